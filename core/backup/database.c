@@ -20,6 +20,7 @@
 #include "base/array.h"
 #include "base/assert.h"
 #include "base/sort.h"
+#include "base/varint.h"
 #include "bolt/write.h"
 
 enum bucket {
@@ -85,10 +86,7 @@ static void add_big_endian(struct buf *out, uint64_t v)
 static void add_number(struct buf *out, unsigned field, uint64_t v)
 {
     buf_add_u8(out, (uint8_t)(field << 3));
-    for (; v >= 0x80; v >>= 7) {
-        buf_add_u8(out, (uint8_t)(v | 0x80));
-    }
-    buf_add_u8(out, (uint8_t)v);
+    buf_add_varint(out, v);
 }
 
 static void add_alarms(struct backup_database *db, const struct alarms *alarms)

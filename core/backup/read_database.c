@@ -8,6 +8,7 @@
 #include "base/assert.h"
 #include "base/fmt.h"
 #include "base/hash.h"
+#include "base/varint.h"
 #include "bolt/read.h"
 #include "mvcc/lease.h"
 #include "source.h"
@@ -137,12 +138,7 @@ static int64_t lease_ttl(struct slice value)
     struct reader r = reader_of(value);
     while (r.len > 0 && !r.failed) {
         uint8_t tag = read_u8(&r);
-        uint64_t number = 0;
-        uint8_t byte = 0x80;
-        for (unsigned shift = 0; shift < 64 && byte >= 0x80; shift += 7) {
-            byte = read_u8(&r);
-            number |= (uint64_t)(byte & 0x7F) << shift;
-        }
+        uint64_t number = read_varint(&r);
         if (tag == 2 << 3) {
             return (int64_t)number;
         }

@@ -1,6 +1,7 @@
 #include "etcd.h"
 
 #include "base/assert.h"
+#include "base/varint.h"
 
 static void add_big_endian(struct etcd_piece *p, uint64_t v)
 {
@@ -9,20 +10,11 @@ static void add_big_endian(struct etcd_piece *p, uint64_t v)
     }
 }
 
-static void add_varint(struct etcd_piece *p, uint64_t v)
-{
-    while (v >= 0x80) {
-        p->bytes[p->len++] = (uint8_t)(v | 0x80);
-        v >>= 7;
-    }
-    p->bytes[p->len++] = (uint8_t)v;
-}
-
 static void add_field(struct etcd_piece *p, uint8_t tag, uint64_t v)
 {
     if (v != 0) {
         p->bytes[p->len++] = tag;
-        add_varint(p, v);
+        p->len = (size_t)(varint_put(p->bytes + p->len, v) - p->bytes);
     }
 }
 
@@ -58,20 +50,6 @@ static uint64_t read_big_endian(const uint8_t *p)
         v = v << 8 | p[i];
     }
     return v;
-}
-
-static uint64_t read_varint(struct reader *r)
-{
-    uint64_t v = 0;
-    for (unsigned shift = 0; shift < 64; shift += 7) {
-        uint8_t byte = read_u8(r);
-        v |= (uint64_t)(byte & 0x7F) << shift;
-        if (byte < 0x80) {
-            return v;
-        }
-    }
-    r->failed = true;
-    return 0;
 }
 
 static void read_field(struct reader *r, struct mvcc_fields *f)

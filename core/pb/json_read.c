@@ -4,6 +4,7 @@
 
 #include "base/assert.h"
 #include "base/fmt.h"
+#include "base/varint.h"
 #include "pb/json.h"
 
 #define NAME_MAX 64
@@ -16,25 +17,16 @@ enum wire_type {
     WIRE_BYTES = 2
 };
 
-static void add_varint(struct buf *out, uint64_t value)
-{
-    while (value >= 0x80) {
-        buf_add_u8(out, (uint8_t)(value | 0x80));
-        value >>= 7;
-    }
-    buf_add_u8(out, (uint8_t)value);
-}
-
 static void add_number(struct buf *out, uint32_t id, uint64_t value)
 {
-    add_varint(out, (uint64_t)id << 3 | WIRE_VARINT);
-    add_varint(out, value);
+    buf_add_varint(out, (uint64_t)id << 3 | WIRE_VARINT);
+    buf_add_varint(out, value);
 }
 
 static void add_bytes(struct buf *out, uint32_t id, struct slice value)
 {
-    add_varint(out, (uint64_t)id << 3 | WIRE_BYTES);
-    add_varint(out, value.len);
+    buf_add_varint(out, (uint64_t)id << 3 | WIRE_BYTES);
+    buf_add_varint(out, value.len);
     buf_add_slice(out, value);
 }
 

@@ -2,29 +2,13 @@
 
 #include "base/assert.h"
 #include "base/fmt.h"
-
-#define VARINT_BYTES_MAX 10
+#include "base/varint.h"
 
 /* Results of the function `step`, besides errors. */
 enum {
     INCOMPLETE = 0,
     TAKEN = 1
 };
-
-/* Removes a varint from the front of `in`. Returns false if it is not complete. */
-static bool take_varint(struct slice *in, uint64_t *value)
-{
-    uint64_t v = 0;
-    for (size_t i = 0; i < VARINT_BYTES_MAX && i < in->len; i++) {
-        v |= (uint64_t)(in->ptr[i] & 0x7f) << (7 * i);
-        if ((in->ptr[i] & 0x80) == 0) {
-            *value = v;
-            *in = slice_of(in->ptr + i + 1, in->len - i - 1);
-            return true;
-        }
-    }
-    return false;
-}
 
 /* Writes the key of a JSON field. For a repeated field, does so only before its first value. */
 static void begin_value(struct pb_json_stream *s, const ProtobufCFieldDescriptor *field)
@@ -80,7 +64,7 @@ static int step(struct pb_json_stream *s, struct slice *in)
     struct slice after = *in;
     uint64_t tag;
     uint64_t number; /* value of a number; for a field of any other type its length */
-    if (!take_varint(&after, &tag) || !take_varint(&after, &number)) {
+    if (!varint_take(&after, &tag) || !varint_take(&after, &number)) {
         return in->len >= 2 * VARINT_BYTES_MAX ? ERR_PROTO : INCOMPLETE;
     }
     const ProtobufCFieldDescriptor *field =

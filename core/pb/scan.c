@@ -10,9 +10,9 @@
  */
 #include "base/assert.h"
 #include "base/probe.h"
+#include "base/varint.h"
 #include "pb/pb.h"
 
-#define VARINT_BYTES_MAX 10
 #define FIELD_NUMBER_MAX ((1u << 29) - 1)
 #define SLAB_FIRST       UINT64_C(16)
 #define SLAB_ENTRY_BYTES 32
@@ -39,29 +39,9 @@ static struct slice take(struct slice *in, size_t n)
     return head;
 }
 
-/* Removes a varint from the front of `in`. Its tenth byte may only have one bit, according to the
- * specification of the encoding. */
 static int take_varint(struct slice *in, uint64_t *value)
 {
-    uint64_t v = 0;
-    if (in->len > 0 && in->ptr[0] < 0x80) { /* most are short */
-        *value = take(in, 1).ptr[0];
-        return 0;
-    }
-    for (size_t i = 0; i < VARINT_BYTES_MAX && i < in->len; i++) {
-        uint8_t byte = in->ptr[i];
-        if (i == VARINT_BYTES_MAX - 1 && byte > 1) {
-            PROBE("pb.varint_overflow");
-            return ERR_PROTO;
-        }
-        v |= (uint64_t)(byte & 0x7f) << (7 * i);
-        if ((byte & 0x80) == 0) {
-            take(in, i + 1);
-            *value = v;
-            return 0;
-        }
-    }
-    return ERR_PROTO;
+    return varint_take(in, value) ? 0 : ERR_PROTO;
 }
 
 static int take_fixed(struct slice *in, uint64_t size, struct slice *value)

@@ -17,6 +17,7 @@
 #include "raft/message.h"
 
 #include "base/assert.h"
+#include "base/varint.h"
 
 #define VERSION         1
 #define FLAG_PRE        1
@@ -25,32 +26,13 @@
 #define FLAG_QUIET      8
 #define ENTRY_BYTES_MIN 6
 
-static void add_varint(struct buf *out, uint64_t v)
+/* Reads a varint. Only the shortest encoding of a number is valid. */
+static uint64_t read_number(struct reader *r)
 {
-    while (v >= 128) {
-        buf_add_u8(out, (uint8_t)(v | 128));
-        v >>= 7;
-    }
-    buf_add_u8(out, (uint8_t)v);
-}
-
-static uint64_t read_varint(struct reader *r)
-{
-    uint64_t v = 0;
-    for (unsigned shift = 0; shift < 64; shift += 7) {
-        uint8_t byte = read_u8(r);
-        v |= (uint64_t)(byte & 127) << shift;
-        if (byte < 128) {
-            /* Each number has exactly one valid encoding: without bits beyond the 64th and without
-             * a last group that is 0. */
-            if ((shift == 63 && byte > 1) || (shift > 0 && byte == 0)) {
-                r->failed = true;
-            }
-            return v;
-        }
-    }
-    r->failed = true;
-    return 0;
+    size_t before = r->len;
+    uint64_t v = read_varint(r);
+    r->failed = r->failed || before - r->len != varint_size(v);
+    return v;
 }
 
 static bool has_entries(enum raft_message_type type)
@@ -60,8 +42,8 @@ static bool has_entries(enum raft_message_type type)
 
 static void add_conf(struct buf *out, const struct raft_conf *conf)
 {
-    add_varint(out, conf->voter_count);
-    add_varint(out, conf->learner_count);
+    buf_add_varint(out, conf->voter_count);
+    buf_add_varint(out, conf->learner_count);
     for (uint32_t i = 0; i < conf->voter_count; i++) {
         buf_add_u64(out, conf->voters[i]);
     }
@@ -79,22 +61,22 @@ void raft_message_encode(const struct raft_message *m, struct buf *out)
     buf_add_u8(out, (uint8_t)flags);
     buf_add_u64(out, m->from);
     buf_add_u64(out, m->to);
-    add_varint(out, m->boot);
-    add_varint(out, m->to_boot);
-    add_varint(out, m->term);
-    add_varint(out, m->index);
-    add_varint(out, m->log_term);
-    add_varint(out, m->commit);
-    add_varint(out, m->hint_index);
-    add_varint(out, m->hint_term);
-    add_varint(out, m->context);
+    buf_add_varint(out, m->boot);
+    buf_add_varint(out, m->to_boot);
+    buf_add_varint(out, m->term);
+    buf_add_varint(out, m->index);
+    buf_add_varint(out, m->log_term);
+    buf_add_varint(out, m->commit);
+    buf_add_varint(out, m->hint_index);
+    buf_add_varint(out, m->hint_term);
+    buf_add_varint(out, m->context);
     buf_add_u64(out, (uint64_t)m->sent_ns);
     if (has_entries(m->type)) {
-        add_varint(out, m->entry_count);
+        buf_add_varint(out, m->entry_count);
         for (size_t i = 0; i < m->entry_count; i++) {
             const struct raft_entry *entry = &m->entries[i];
             buf_add_u8(out, (uint8_t)entry->type);
-            add_varint(out, entry->term);
+            buf_add_varint(out, entry->term);
             buf_add_u32(out, (uint32_t)entry->payload.len);
             buf_add_slice(out, entry->payload);
         }
@@ -119,7 +101,7 @@ void raft_message_space_fini(struct raft_message_space *space)
 
 static int read_entries(struct reader *r, struct raft_message_space *space, struct raft_message *m)
 {
-    uint64_t count = read_varint(r);
+    uint64_t count = read_number(r);
     if (r->failed || count > r->len / ENTRY_BYTES_MIN || m->index > UINT64_MAX - count) {
         return ERR_PROTO;
     }
@@ -131,7 +113,7 @@ static int read_entries(struct reader *r, struct raft_message_space *space, stru
     for (size_t i = 0; i < count; i++) {
         struct raft_entry *entry = &space->entries[i];
         uint8_t type = read_u8(r);
-        entry->term = read_varint(r);
+        entry->term = read_number(r);
         entry->index = m->type == RAFT_APPEND ? m->index + 1 + i : 0;
         entry->payload = read_bytes(r, read_u32(r));
         if (r->failed || type > RAFT_ENTRY_LAST) {
@@ -146,8 +128,8 @@ static int read_entries(struct reader *r, struct raft_message_space *space, stru
 
 static int read_conf(struct reader *r, struct raft_message_space *space, struct raft_message *m)
 {
-    uint64_t voters = read_varint(r);
-    uint64_t learners = read_varint(r);
+    uint64_t voters = read_number(r);
+    uint64_t learners = read_number(r);
     if (r->failed || voters > MEMBERS_MAX || learners > MEMBERS_MAX) {
         return ERR_PROTO;
     }
@@ -171,15 +153,15 @@ static void read_numbers(struct reader *r, struct raft_message *m)
 {
     m->from = read_u64(r);
     m->to = read_u64(r);
-    m->boot = read_varint(r);
-    m->to_boot = read_varint(r);
-    m->term = read_varint(r);
-    m->index = read_varint(r);
-    m->log_term = read_varint(r);
-    m->commit = read_varint(r);
-    m->hint_index = read_varint(r);
-    m->hint_term = read_varint(r);
-    m->context = read_varint(r);
+    m->boot = read_number(r);
+    m->to_boot = read_number(r);
+    m->term = read_number(r);
+    m->index = read_number(r);
+    m->log_term = read_number(r);
+    m->commit = read_number(r);
+    m->hint_index = read_number(r);
+    m->hint_term = read_number(r);
+    m->context = read_number(r);
     m->sent_ns = (int64_t)read_u64(r);
 }
 

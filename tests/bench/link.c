@@ -12,6 +12,8 @@
 #include <sys/socket.h>
 #include <time.h>
 
+#include "base/varint.h"
+
 #define FRAME_BYTES 9
 
 enum frame_type {
@@ -83,19 +85,9 @@ void link_flush(struct link *l)
 
 /* Protobuf ------------------------------------------------------------------------------------- */
 
-static size_t varint(uint8_t *at, uint64_t value)
-{
-    size_t len = 0;
-    for (; value >= 128; value >>= 7) {
-        at[len++] = (uint8_t)(value | 128);
-    }
-    at[len++] = (uint8_t)value;
-    return len;
-}
-
 size_t bytes_field(uint8_t *at, uint8_t field, const void *bytes, size_t len)
 {
-    size_t head = 1 + varint(at + 1, len);
+    size_t head = (size_t)(varint_put(at + 1, len) - at);
     at[0] = (uint8_t)(field << 3 | 2);
     memcpy(at + head, bytes, len);
     return head + len;
@@ -104,20 +96,18 @@ size_t bytes_field(uint8_t *at, uint8_t field, const void *bytes, size_t len)
 size_t number_field(uint8_t *at, uint8_t field, uint64_t value)
 {
     at[0] = (uint8_t)(field << 3);
-    return 1 + varint(at + 1, value);
+    return (size_t)(varint_put(at + 1, value) - at);
 }
 
 static uint64_t take_varint(const uint8_t **at, const uint8_t *end)
 {
-    uint64_t value = 0;
-    for (int shift = 0; *at < end && shift < 64; shift += 7) {
-        uint8_t byte = *(*at)++;
-        value |= (uint64_t)(byte & 127) << shift;
-        if (byte < 128) {
-            return value;
-        }
+    struct slice rest = slice_of(*at, (size_t)(end - *at));
+    uint64_t value;
+    if (!varint_take(&rest, &value)) {
+        fail("a message is malformed");
     }
-    fail("a message is malformed");
+    *at = rest.ptr;
+    return value;
 }
 
 bool field_next(const uint8_t **at, const uint8_t *end, struct field *field)

@@ -7,15 +7,12 @@
 
 #include <string.h>
 
+#include "base/varint.h"
+
 enum wire_type {
     WIRE_VARINT = 0,
     WIRE_BYTES = 2
 };
-
-static size_t varint_size(uint64_t v)
-{
-    return (size_t)(63 - __builtin_clzll(v | 1)) / 7 + 1;
-}
 
 static size_t number_size(int64_t v)
 {
@@ -39,21 +36,11 @@ size_t kvs_measure(const struct mvcc_kv *kv)
     return 1 + varint_size(body) + body;
 }
 
-static uint8_t *put_varint(uint8_t *to, uint64_t v)
-{
-    while (v >= 0x80) {
-        *to++ = (uint8_t)(v | 0x80);
-        v >>= 7;
-    }
-    *to++ = (uint8_t)v;
-    return to;
-}
-
 static uint8_t *put_number(uint8_t *to, unsigned field, int64_t v)
 {
     if (v != 0) {
         *to++ = (uint8_t)(field << 3 | WIRE_VARINT);
-        to = put_varint(to, (uint64_t)v);
+        to = varint_put(to, (uint64_t)v);
     }
     return to;
 }
@@ -62,7 +49,7 @@ static uint8_t *put_bytes(uint8_t *to, unsigned field, struct slice s)
 {
     if (s.len > 0) {
         *to++ = (uint8_t)(field << 3 | WIRE_BYTES);
-        to = put_varint(to, s.len);
+        to = varint_put(to, s.len);
         memcpy(to, s.ptr, s.len);
         to += s.len;
     }
@@ -72,7 +59,7 @@ static uint8_t *put_bytes(uint8_t *to, unsigned field, struct slice s)
 uint8_t *kvs_write(uint8_t *to, unsigned field, const struct mvcc_kv *kv)
 {
     *to++ = (uint8_t)(field << 3 | WIRE_BYTES);
-    to = put_varint(to, body_size(kv));
+    to = varint_put(to, body_size(kv));
     to = put_bytes(to, 1, kv->key);
     to = put_number(to, 2, kv->create_revision);
     to = put_number(to, 3, kv->mod_revision);
@@ -96,7 +83,7 @@ size_t kvs_event_measure(const struct mvcc_event *event)
 uint8_t *kvs_event_write(uint8_t *to, unsigned field, const struct mvcc_event *event)
 {
     *to++ = (uint8_t)(field << 3 | WIRE_BYTES);
-    to = put_varint(to, event_body_size(event));
+    to = varint_put(to, event_body_size(event));
     to = put_number(to, 1, event->deletion);
     to = kvs_write(to, 2, &event->kv);
     return event->has_prev_kv ? kvs_write(to, 3, &event->prev_kv) : to;

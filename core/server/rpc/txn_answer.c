@@ -16,6 +16,8 @@
 #include "rpc/range.h"
 #include "rpc/rpc.h"
 
+#include "base/varint.h"
+
 /* The result of one operation, in the order of struct mvcc_txn_result. */
 struct part {
     enum mvcc_op_type type;
@@ -41,15 +43,6 @@ struct place {
     size_t list;
 };
 
-static size_t varint_size(uint64_t v)
-{
-    size_t size = 1;
-    for (; v >= 0x80; v >>= 7) {
-        size++;
-    }
-    return size;
-}
-
 static size_t number_size(int64_t v)
 {
     return v != 0 ? 1 + varint_size((uint64_t)v) : 0;
@@ -60,19 +53,11 @@ static size_t field_size(size_t body)
     return 1 + varint_size(body) + body;
 }
 
-static void add_varint(struct buf *text, uint64_t v)
-{
-    for (; v >= 0x80; v >>= 7) {
-        buf_add_u8(text, (uint8_t)(v | 0x80));
-    }
-    buf_add_u8(text, (uint8_t)v);
-}
-
 static void add_number(struct buf *text, unsigned field, int64_t v)
 {
     if (v != 0) {
         buf_add_u8(text, (uint8_t)(field << 3));
-        add_varint(text, (uint64_t)v);
+        buf_add_varint(text, (uint64_t)v);
     }
 }
 
@@ -80,7 +65,7 @@ static void add_number(struct buf *text, unsigned field, int64_t v)
 static void add_field(struct buf *text, unsigned field, size_t size)
 {
     buf_add_u8(text, (uint8_t)(field << 3 | 2));
-    add_varint(text, size);
+    buf_add_varint(text, size);
 }
 
 /* Sets the size of the next part, and of the parts nested in it. Returns the size of the next part.

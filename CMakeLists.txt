@@ -3,6 +3,7 @@
 cmake_minimum_required(VERSION 3.25)
 project(quorate VERSION 0.1.0 LANGUAGES C)
 
+option(QUORATE_WERROR "warnings are errors" ON)
 option(QUORATE_SANITIZE "AddressSanitizer and UndefinedBehaviorSanitizer" OFF)
 option(QUORATE_COVERAGE "gcov counters" OFF)
 option(QUORATE_FUZZ "build the libFuzzer targets (clang only)" OFF)
@@ -14,8 +15,8 @@ set(CMAKE_RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/bin)
 set(CMAKE_C_FLAGS_RELEASE "-O2 -g")
 
 # For determinism: floating-point operations are not fused, and signed overflow wraps.
-add_compile_options(-Wall -Wextra -Werror -Wshadow -Wstrict-prototypes -Wmissing-prototypes
-                    -Wpointer-arith -Wcast-qual -Wundef -Wvla -Wformat=2
+add_compile_options(-Wall -Wextra $<$<BOOL:${QUORATE_WERROR}>:-Werror> -Wshadow -Wstrict-prototypes
+                    -Wmissing-prototypes -Wpointer-arith -Wcast-qual -Wundef -Wvla -Wformat=2
                     -Wimplicit-fallthrough -fno-common -fno-strict-aliasing -fwrapv
                     -ffp-contract=off)
 # Assertions print paths below the source tree, so that no output depends on the machine's paths.
@@ -45,6 +46,7 @@ pkg_check_modules(NETTLE REQUIRED IMPORTED_TARGET nettle)
 pkg_check_modules(YAML REQUIRED IMPORTED_TARGET yaml-0.1)
 pkg_check_modules(SQLITE REQUIRED IMPORTED_TARGET sqlite3>=3.40)
 pkg_check_modules(CMOCKA REQUIRED IMPORTED_TARGET cmocka>=1.1)
+pkg_check_modules(SECCOMP REQUIRED IMPORTED_TARGET libseccomp>=2.5)
 find_library(HTTP_PARSER http_parser REQUIRED)
 find_program(PROTOC_C protoc-c REQUIRED)
 
@@ -77,19 +79,31 @@ function(label_parser test program)
     endif()
 endfunction()
 
-# quorate_tests(LIBS library...): declares a program and a test for each test_*.c of the folder.
+# Gives a target what the code of tests needs, and the libraries after its name.
+function(quorate_test_code target)
+    target_link_libraries(${target} PRIVATE ${ARGN} PkgConfig::CMOCKA)
+    target_include_directories(${target} PRIVATE ${CMAKE_SOURCE_DIR}/tests)
+    target_compile_options(${target} PRIVATE -Wno-missing-prototypes)
+endfunction()
+
+# quorate_tests(LIBS library... [SUPPORT source...]): declares a program and a test for each test_*.c of the
+# folder. The SUPPORT files are compiled once and linked into each program.
 function(quorate_tests)
     cmake_parse_arguments(T "" "" "LIBS;SUPPORT" ${ARGN})
     file(GLOB sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/test_*.c)
     file(RELATIVE_PATH place ${CMAKE_SOURCE_DIR}/tests ${CMAKE_CURRENT_SOURCE_DIR})
     string(REPLACE "/" "." place ${place})
+    set(support)
+    if(T_SUPPORT)
+        add_library(${place}-support OBJECT ${T_SUPPORT})
+        quorate_test_code(${place}-support ${T_LIBS})
+        set(support $<TARGET_OBJECTS:${place}-support>)
+    endif()
     foreach(source ${sources})
         get_filename_component(stem ${source} NAME_WE)
         string(REGEX REPLACE "^test_" "" stem ${stem})
-        add_executable(${place}.${stem} ${source} ${T_SUPPORT})
-        target_link_libraries(${place}.${stem} PRIVATE ${T_LIBS} PkgConfig::CMOCKA)
-        target_include_directories(${place}.${stem} PRIVATE ${CMAKE_SOURCE_DIR}/tests)
-        target_compile_options(${place}.${stem} PRIVATE -Wno-missing-prototypes)
+        add_executable(${place}.${stem} ${source} ${support})
+        quorate_test_code(${place}.${stem} ${T_LIBS})
         set_target_properties(${place}.${stem} PROPERTIES
             RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests)
         add_test(NAME ${place}.${stem} COMMAND ${LOW_PRIORITY} $<TARGET_FILE:${place}.${stem}>
@@ -122,5 +136,6 @@ endfunction()
 enable_testing()
 add_subdirectory(core)
 add_subdirectory(sim)
+add_custom_target(programs DEPENDS quorate quorated quoratectl)
 add_subdirectory(tests)
 add_subdirectory(packaging)

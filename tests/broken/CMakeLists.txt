@@ -3,14 +3,8 @@
 # copied file instead of those in the library.
 # Adds the program quorate_NAME, in which the functions of `copies` replace those of core/MODULE.
 function(quorate_with name module copies)
-    get_target_property(sources quorate SOURCES)
-    get_target_property(folder quorate SOURCE_DIR)
-    get_target_property(headers quorate BINARY_DIR)
-    list(TRANSFORM sources PREPEND ${folder}/ REGEX "^[^/]")
-    add_executable(quorate_${name} ${sources} ${copies})
-    add_dependencies(quorate_${name} build_id)
-    target_include_directories(quorate_${name} PRIVATE ${folder} ${headers}
-                               $<TARGET_PROPERTY:${module},INCLUDE_DIRECTORIES>)
+    add_executable(quorate_${name} $<TARGET_OBJECTS:quorate> ${copies})
+    target_include_directories(quorate_${name} PRIVATE $<TARGET_PROPERTY:${module},INCLUDE_DIRECTORIES>)
     target_link_libraries(quorate_${name} PRIVATE $<TARGET_PROPERTY:quorate,LINK_LIBRARIES>)
     set_target_properties(quorate_${name} PROPERTIES
         RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests)

@@ -1,8 +1,42 @@
 /* Calls: the queue, deadlines, attempts and results. */
 #include "base/assert.h"
 #include "base/probe.h"
+#include "client/event.h"
 #include "client/policy.h"
 #include "private.h"
+
+static void report(const struct client_call *call, struct client_event event)
+{
+    struct observer *observer = call->client->env->observer;
+    if (observer != NULL && observer->call != NULL) {
+        event.call = call;
+        event.method = call->method;
+        observer->call(observer, &event);
+    }
+}
+
+static void report_queued(const struct client_call *call)
+{
+    report(call, (struct client_event){.kind = CLIENT_QUEUED,
+                                       .bytes = buf_slice(&call->request),
+                                       .repeated = call->sent,
+                                       .needs_leader = call->needs_leader});
+}
+
+static void report_sent(const struct client_call *call, const struct endpoint *endpoint)
+{
+    const struct login *login = &call->client->login;
+    report(call, (struct client_event){.kind = CLIENT_SENT,
+                                       .endpoint = endpoint->name,
+                                       .user = login->token.len > 0 ? login->user : NULL,
+                                       .login = &login->call});
+}
+
+static void report_abandoned(const struct client_call *call, enum grpc_status status,
+                             struct slice text)
+{
+    report(call, (struct client_event){.kind = CLIENT_ABANDONED, .status = status, .bytes = text});
+}
 
 static void detach(struct client_call *call)
 {
@@ -20,6 +54,13 @@ static void finish(struct client_call *call, enum grpc_status status)
     call->done(call);
 }
 
+/* Ends a call with an error of the client itself, which is in call->text. */
+static void give_up(struct client_call *call, enum grpc_status status)
+{
+    report_abandoned(call, status, buf_slice(&call->text));
+    finish(call, status);
+}
+
 /* Ends a call because its deadline has passed or the client was closed. The error texts are those
  * of Go's package context, which etcdctl prints without a prefix. */
 static void finish_context(struct client_call *call, int err)
@@ -29,7 +70,7 @@ static void finish_context(struct client_call *call, int err)
     if (err == ERR_DEADLINE && call->state == CALL_QUEUED) {
         client_explain(call->client, &call->text);
     }
-    finish(call, err_grpc(err));
+    give_up(call, err_grpc(err));
 }
 
 static void finish_ok(struct client_call *call, struct slice bytes)
@@ -58,7 +99,7 @@ static void finish_too_large(struct client_call *call)
                "rpc error: code = ResourceExhausted desc = trying to send message larger than max "
                "(%zu vs. %zu)",
                call->request.len, CLIENT_SEND_BYTES_MAX);
-    finish(call, GRPC_RESOURCE_EXHAUSTED);
+    give_up(call, GRPC_RESOURCE_EXHAUSTED);
 }
 
 static void enqueue(struct client_call *call)
@@ -97,10 +138,21 @@ static void retry_later(struct client_call *call)
     int64_t wait_ns =
         policy_retry_wait_ns(call->attempts, client->endpoint_count, &client->retry_rng);
     PROBE("client.retry");
+    report_queued(call);
     call->state = CALL_RETRYING;
     call->rpc = NULL;
     call->retry_ns = env_now_ns(client->env) + wait_ns;
     arm(call, call->retry_ns < call->deadline_ns ? call->retry_ns : call->deadline_ns);
+}
+
+/* Makes another attempt at once, which does not count as a retry. */
+static void resend(struct client_call *call)
+{
+    call->attempts--;
+    report_queued(call);
+    enqueue(call);
+    arm(call, call->deadline_ns);
+    calls_send(call->client);
 }
 
 /* Handles the result of one attempt to make a call: ends the call, or plans another attempt. */
@@ -111,7 +163,12 @@ static void attempt_done(struct grpc_rpc *rpc, const struct grpc_result *result)
         return; /* this attempt was abandoned: its call has ended, or has made another one */
     }
     ASSERT(call->state == CALL_OPEN);
-    if (result->status == GRPC_OK) {
+    bool ok = result->status == GRPC_OK;
+    report(call, (struct client_event){.kind = CLIENT_FINISHED,
+                                       .status = result->status,
+                                       .bytes = ok ? result->response : result->text,
+                                       .unprocessed = result->unprocessed});
+    if (ok) {
         finish_ok(call, result->response);
         return;
     }
@@ -120,19 +177,13 @@ static void attempt_done(struct grpc_rpc *rpc, const struct grpc_result *result)
     if (result->unprocessed && !call->resent && !call->streamed && !call->client->closing) {
         PROBE("client.resend_unprocessed");
         call->resent = true;
-        call->attempts--;
-        enqueue(call);
-        arm(call, call->deadline_ns);
-        calls_send(call->client);
+        resend(call);
         return;
     }
     blame(grpc_rpc_ctx(rpc), result->status);
     if (!call->client->closing && !call->streamed &&
         login_again(call, result->status, result->text)) {
-        call->attempts--;
-        enqueue(call);
-        arm(call, call->deadline_ns);
-        calls_send(call->client);
+        resend(call);
         return;
     }
     if (!call->client->closing && !call->streamed &&
@@ -150,6 +201,7 @@ static void attempt_message(struct grpc_rpc *rpc, struct slice bytes)
     struct client_call *call = grpc_rpc_user(rpc);
     if (call != NULL && call->rpc == rpc) {
         call->streamed = true;
+        report(call, (struct client_event){.kind = CLIENT_MESSAGE_IN, .bytes = bytes});
         call->message(call, bytes);
     }
 }
@@ -221,6 +273,7 @@ void calls_send(struct client *client)
         call->state = CALL_OPEN;
         call->sent = true;
         call->attempts++;
+        report_sent(call, endpoint);
         client_conn_flush(conn);
     }
 }
@@ -235,7 +288,7 @@ void calls_refuse(struct client *client, enum grpc_status status, struct slice t
         buf_clear(&call->text);
         buf_add_slice(&call->text, text);
         call->no_login = true;
-        finish(call, status);
+        give_up(call, status);
     }
 }
 
@@ -275,6 +328,7 @@ void client_start(struct client *client, struct client_call *call,
     buf_init(&call->text, client->mem);
     pb_pack(request, &call->request);
     list_init(&call->link);
+    report_queued(call);
     if (call->request.len > CLIENT_SEND_BYTES_MAX) {
         call->state = CALL_RETRYING;
         list_push_back(&client->others, &call->link);
@@ -294,7 +348,10 @@ bool client_send(struct client_call *call, const ProtobufCMessage *message)
     if (call->state != CALL_OPEN) {
         return false;
     }
-    protobuf_c_message_pack(message, grpc_rpc_reserve(call->rpc, pb_packed_size(message)));
+    size_t size = pb_packed_size(message);
+    uint8_t *bytes = grpc_rpc_reserve(call->rpc, size);
+    protobuf_c_message_pack(message, bytes);
+    report(call, (struct client_event){.kind = CLIENT_MESSAGE_OUT, .bytes = slice_of(bytes, size)});
     client_conn_flush(grpc_rpc_ctx(call->rpc));
     return true;
 }
@@ -312,6 +369,7 @@ void client_cancel(struct client_call *call)
         return;
     }
     abandon(call, ERR_CANCELED);
+    report_abandoned(call, GRPC_CANCELED, slice_str("context canceled"));
     detach(call);
     buf_fini(&call->request);
 }

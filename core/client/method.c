@@ -33,6 +33,7 @@ const struct client_method client_status = METHOD("Maintenance", "Status", statu
 const struct client_method client_alarm = METHOD("Maintenance", "Alarm", alarm, alarm, true);
 const struct client_method client_defragment =
     METHOD("Maintenance", "Defragment", defragment, defragment, false);
+const struct client_method client_hash = METHOD("Maintenance", "Hash", hash, hash, true);
 /* METHOD cannot be used for HashKV, because protobuf-c names its messages hash_kvrequest and
  * hash_kvresponse. */
 const struct client_method client_hash_kv = {
@@ -54,23 +55,21 @@ const struct client_method client_lease_leases =
 const struct client_method client_lease_keep_alive =
     METHOD("Lease", "LeaseKeepAlive", lease_keep_alive, lease_keep_alive, false);
 const struct client_method client_watch = METHOD("Watch", "Watch", watch, watch, false);
-const struct client_method client_lock = {
-    .path = "/v3lockpb.Lock/Lock",
-    .request = &v3lockpb__lock_request__descriptor,
-    .response = &v3lockpb__lock_response__descriptor,
-};
-const struct client_method client_campaign = {
-    .path = "/v3electionpb.Election/Campaign",
-    .request = &v3electionpb__campaign_request__descriptor,
-    .response = &v3electionpb__campaign_response__descriptor,
-};
-const struct client_method client_observe = {
-    .path = "/v3electionpb.Election/Observe",
-    .request = &v3electionpb__leader_request__descriptor,
-    .response = &v3electionpb__leader_response__descriptor,
-};
 const struct client_method client_snapshot =
     METHOD("Maintenance", "Snapshot", snapshot, snapshot, false);
+
+#define RECIPE(package, name, type)                                                         \
+    {                                                                                       \
+        .path = "/" #package "." name, .request = &package##__##type##_request__descriptor, \
+        .response = &package##__##type##_response__descriptor,                              \
+    }
+const struct client_method client_lock = RECIPE(v3lockpb, "Lock/Lock", lock);
+const struct client_method client_unlock = RECIPE(v3lockpb, "Lock/Unlock", unlock);
+const struct client_method client_campaign = RECIPE(v3electionpb, "Election/Campaign", campaign);
+const struct client_method client_proclaim = RECIPE(v3electionpb, "Election/Proclaim", proclaim);
+const struct client_method client_leader = RECIPE(v3electionpb, "Election/Leader", leader);
+const struct client_method client_observe = RECIPE(v3electionpb, "Election/Observe", leader);
+const struct client_method client_resign = RECIPE(v3electionpb, "Election/Resign", resign);
 
 /* Changes of users and roles are not repeated. Authenticate is not either, because login.c repeats
  * logins itself. */

@@ -52,6 +52,16 @@ static void relay_event(struct observer *observer, const struct obs_event *event
     turn_leave(before);
 }
 
+static void relay_call(struct observer *observer, const struct client_event *event)
+{
+    struct process *process = container_of(observer, struct process, relay);
+    if (process->observer->call != NULL) {
+        struct turn *before = turn_enter(NULL);
+        process->observer->call(process->observer, event);
+        turn_leave(before);
+    }
+}
+
 static int compare_vars(const void *a, const void *b, void *ctx)
 {
     const struct env_var *x = a;
@@ -118,6 +128,7 @@ static struct process *process_new(struct node *node, const struct node_start *s
     process->pool = mem_pool_new(world->options.node_memory_max, world->options.memory_fill);
     process_turn_init(process);
     process->relay.event = relay_event;
+    process->relay.call = relay_call;
     process->observer = start->observer;
     process->env.ops = &sim_env_ops;
     process->env.mem = mem_pool_mem(process->pool);

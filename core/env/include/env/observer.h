@@ -161,8 +161,12 @@ struct obs_event {
     };
 };
 
+struct client_event;
+
 struct observer {
     void (*event)(struct observer *observer, const struct obs_event *event);
+    /* Receives the calls that the program makes as a client (client/event.h). May be NULL. */
+    void (*call)(struct observer *observer, const struct client_event *event);
 };
 
 struct env;

@@ -228,7 +228,7 @@ static void observe(struct observer *observer, const struct obs_event *event)
 }
 
 static const struct env_program program = {"writer", start};
-static struct observer observer = {observe};
+static struct observer observer = {.event = observe};
 
 static enum node_state live(struct world *world, struct node *node, uint64_t crash_call)
 {

@@ -1,0 +1,1 @@
+quorate_module(journal DEPS client pb env base)

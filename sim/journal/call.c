@@ -1,0 +1,214 @@
+/* Turns the events of clients into the calls of a log. */
+#include "journal/call.h"
+
+#include "base/assert.h"
+#include "base/hash.h"
+#include "call_memory.h"
+
+#define KEEP(log, value) call_log_copy(log, &(value), sizeof(value), sizeof(void *))
+
+const struct client_method *const call_methods[METHOD_COUNT] = {
+#define X(NAME, name) &client_##name,
+    CALL_METHODS(X)
+#undef X
+};
+
+const char *call_method_name(enum call_method method)
+{
+    return strrchr(call_methods[method]->path, '/') + 1;
+}
+
+static uint8_t method_of(const struct client_method *method)
+{
+    uint8_t i = 0;
+    while (call_methods[i] != method) {
+        i++;
+        ASSERT(i < METHOD_COUNT);
+    }
+    return i;
+}
+
+static const char *keep_text(struct call_log *log, const char *text)
+{
+    return text != NULL ? call_log_copy(log, text, strlen(text) + 1, 1) : NULL;
+}
+
+static bool same_text(const char *a, const char *b)
+{
+    return a == NULL || b == NULL ? a == b : strcmp(a, b) == 0;
+}
+
+/* Returns the log's copy of the route. The login determines the user. */
+static const struct call_route *keep_route(struct call_log *log, struct call_route route)
+{
+    uint64_t hash = (uint64_t)route.client->number << 32 | route.login;
+    if (route.endpoint != NULL) {
+        hash = hash64(route.endpoint, strlen(route.endpoint), hash);
+    }
+    struct call_route *kept = map_get(&log->routes, hash);
+    if (kept == NULL || kept->client != route.client || kept->login != route.login ||
+        !same_text(kept->endpoint, route.endpoint)) {
+        route.endpoint = keep_text(log, route.endpoint);
+        route.user = keep_text(log, route.user);
+        kept = KEEP(log, route);
+        map_put(&log->routes, hash, kept);
+    }
+    return kept;
+}
+
+/* Returns the place for the index of the latest attempt of the call at this address. */
+static uint32_t *latest_attempt(struct call_log *log, const void *call)
+{
+    uint32_t *index = map_get(&log->attempts, (uintptr_t)call);
+    if (index == NULL) {
+        uint32_t none = CALL_NONE;
+        index = KEEP(log, none);
+        map_put(&log->attempts, (uintptr_t)call, index);
+    }
+    return index;
+}
+
+static uint32_t next_order(struct call_log *log)
+{
+    ASSERT(log->order < CALL_NONE - 1);
+    return ++log->order;
+}
+
+static void queued(const struct call_client *client, uint32_t *latest,
+                   const struct client_event *event)
+{
+    struct call_log *log = client->log;
+    struct call call = {
+        .route = keep_route(log, (struct call_route){.client = client, .login = CALL_NONE}),
+        .queued_ns = log->now_ns(log->data),
+        .sent_ns = INT64_MAX,
+        .end_ns = INT64_MAX,
+        .sent_order = CALL_NONE,
+        .end_order = CALL_NONE,
+        .previous = event->repeated ? *latest : CALL_NONE,
+        .first_message = CALL_NONE,
+        .last_message = CALL_NONE,
+        .method = method_of(event->method),
+        .needs_leader = event->needs_leader,
+    };
+    call.request =
+        event->repeated ? log->calls.items[*latest].request : call_bytes_keep(log, event->bytes);
+    *latest = (uint32_t)log->calls.count;
+    *ARRAY_PUSH(log->mem, log->calls) = call;
+}
+
+static void sent(struct call_log *log, struct call *call, const struct client_event *event)
+{
+    struct call_route route = {
+        .client = call->route->client,
+        .endpoint = event->endpoint,
+        .user = event->user,
+        .login = event->user != NULL ? *latest_attempt(log, event->login) : CALL_NONE,
+    };
+    call->route = keep_route(log, route);
+    call->sent_ns = log->now_ns(log->data);
+    call->sent_order = next_order(log);
+}
+
+static void add_message(struct call_log *log, uint32_t index, const struct client_event *event)
+{
+    struct call *call = &log->calls.items[index];
+    uint32_t number = (uint32_t)log->messages.count;
+    struct call_message message = {.bytes = call_bytes_keep(log, event->bytes),
+                                   .at_ns = log->now_ns(log->data),
+                                   .order = next_order(log),
+                                   .call = index,
+                                   .next = CALL_NONE,
+                                   .received = event->kind == CLIENT_MESSAGE_IN};
+    *ARRAY_PUSH(log->mem, log->messages) = message;
+    if (call->first_message == CALL_NONE) {
+        call->first_message = number;
+    } else {
+        log->messages.items[call->last_message].next = number;
+    }
+    call->last_message = number;
+}
+
+static enum call_end end_of(const struct client_event *event)
+{
+    if (event->kind == CLIENT_ABANDONED) {
+        return CALL_END_ABANDONED;
+    }
+    if (event->status == GRPC_OK) {
+        return CALL_END_OK;
+    }
+    return event->unprocessed ? CALL_END_UNPROCESSED : CALL_END_ERROR;
+}
+
+static void ended(struct call_log *log, uint32_t index, const struct client_event *event)
+{
+    struct call *call = &log->calls.items[index];
+    call->end = (uint8_t)end_of(event);
+    call->status = (uint8_t)event->status;
+    call->answer = call_bytes_keep(log, event->bytes);
+    call->end_ns = log->now_ns(log->data);
+    call->end_order = next_order(log);
+    if (log->ended != NULL) {
+        log->ended(log->data, index);
+    }
+}
+
+static void on_call(struct observer *observer, const struct client_event *event)
+{
+    struct call_client *client = container_of(observer, struct call_client, observer);
+    struct call_log *log = client->log;
+    uint32_t *latest = latest_attempt(log, event->call);
+    if (event->kind == CLIENT_QUEUED) {
+        queued(client, latest, event);
+        return;
+    }
+    ASSERT(*latest != CALL_NONE && log->calls.items[*latest].end == CALL_END_NONE);
+    if (event->kind == CLIENT_SENT) {
+        sent(log, &log->calls.items[*latest], event);
+    } else if (event->kind == CLIENT_MESSAGE_IN || event->kind == CLIENT_MESSAGE_OUT) {
+        add_message(log, *latest, event);
+    } else {
+        ended(log, *latest, event);
+    }
+}
+
+/* Ignores the events of a member, which quoratectl reports when it writes a data directory. */
+static void on_event(struct observer *observer, const struct obs_event *event)
+{
+    (void)observer;
+    (void)event;
+}
+
+struct call_client *call_log_client(struct call_log *log, const char *name, enum call_source source)
+{
+    struct call_client client = {.observer = {.event = on_event, .call = on_call},
+                                 .log = log,
+                                 .name = keep_text(log, name),
+                                 .source = source,
+                                 .number = (uint32_t)log->clients.count};
+    struct call_client *kept = KEEP(log, client);
+    *ARRAY_PUSH(log->mem, log->clients) = kept;
+    return kept;
+}
+
+void call_log_init(struct call_log *log, struct mem *mem, int64_t (*now_ns)(void *data), void *data)
+{
+    *log = (struct call_log){.mem = mem, .now_ns = now_ns, .data = data};
+    map_init(&log->attempts, mem);
+    map_init(&log->routes, mem);
+    buf_init(&log->scratch, mem);
+}
+
+void call_log_fini(struct call_log *log)
+{
+    for (size_t i = 0; i < log->blocks.count; i++) {
+        mem_free(log->mem, log->blocks.items[i]);
+    }
+    mem_free(log->mem, log->blocks.items);
+    mem_free(log->mem, log->calls.items);
+    mem_free(log->mem, log->messages.items);
+    mem_free(log->mem, log->clients.items);
+    map_fini(&log->attempts);
+    map_fini(&log->routes);
+    buf_fini(&log->scratch);
+}

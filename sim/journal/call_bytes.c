@@ -1,0 +1,135 @@
+/* The bytes of requests and answers, compressed by run lengths.
+ *
+ * A `struct call_bytes` is a sequence of pieces. Each has a varint N and N literal bytes, then a
+ * varint R and one byte that is repeated R times. The last piece ends after R = 0. */
+#include "call_memory.h"
+
+#define RUN_MIN         32 /* shorter runs stay literal, so that most messages are read in place */
+#define BLOCK_BYTES_MIN ((size_t)64 * 1024)
+
+void *call_log_copy(struct call_log *log, const void *ptr, size_t size, size_t align)
+{
+    size_t at = (log->block_used + align - 1) / align * align;
+    if (at + size > log->block_size) {
+        log->block_size = size > BLOCK_BYTES_MIN ? size : BLOCK_BYTES_MIN;
+        uint8_t *block = mem_alloc(log->mem, log->block_size);
+        *ARRAY_PUSH(log->mem, log->blocks) = block;
+        at = 0;
+    }
+    log->block_used = at + size;
+    return memcpy(log->blocks.items[log->blocks.count - 1] + at, ptr, size);
+}
+
+static void add_varint(struct buf *out, size_t n)
+{
+    for (; n >= 0x80; n >>= 7) {
+        buf_add_u8(out, (uint8_t)(n | 0x80));
+    }
+    buf_add_u8(out, (uint8_t)n);
+}
+
+static size_t take_varint(const uint8_t **at)
+{
+    size_t n = 0;
+    for (unsigned shift = 0;; shift += 7) {
+        uint8_t byte = *(*at)++;
+        n |= (size_t)(byte & 0x7F) << shift;
+        if (byte < 0x80) {
+            return n;
+        }
+    }
+}
+
+/* Returns the number of bytes at the start of s that equal the first one. */
+static size_t run_length(struct slice s)
+{
+    uint64_t word = s.ptr[0] * UINT64_C(0x0101010101010101);
+    size_t n = 1;
+    while (n + 8 <= s.len && load_u64(s.ptr + n) == word) {
+        n += 8;
+    }
+    while (n < s.len && s.ptr[n] == s.ptr[0]) {
+        n++;
+    }
+    return n;
+}
+
+const struct call_bytes *call_bytes_keep(struct call_log *log, struct slice bytes)
+{
+    if (bytes.len == 0) {
+        return NULL;
+    }
+    struct buf *out = &log->scratch;
+    size_t literal = 0;
+    buf_clear(out);
+    for (size_t at = 0; at + RUN_MIN <= bytes.len;) {
+        size_t run = run_length(slice_from(bytes, at));
+        if (run < RUN_MIN) {
+            at += RUN_MIN / 2; /* the beginning of a run may be missed, and stays literal */
+            continue;
+        }
+        add_varint(out, at - literal);
+        buf_add(out, bytes.ptr + literal, at - literal);
+        add_varint(out, run);
+        buf_add_u8(out, bytes.ptr[at]);
+        at += run;
+        literal = at;
+    }
+    add_varint(out, bytes.len - literal);
+    buf_add_slice(out, slice_from(bytes, literal));
+    add_varint(out, 0);
+    return call_log_copy(log, out->ptr, out->len, 1);
+}
+
+struct slice call_bytes_read(const struct call_bytes *bytes, struct buf *scratch)
+{
+    const uint8_t *at = (const uint8_t *)bytes;
+    buf_clear(scratch);
+    while (at != NULL) {
+        size_t len = take_varint(&at);
+        struct slice literal = slice_of(at, len);
+        at += len;
+        size_t run = take_varint(&at);
+        if (run == 0 && scratch->len == 0) {
+            return literal;
+        }
+        buf_add_slice(scratch, literal);
+        if (run == 0) {
+            break;
+        }
+        memset(buf_reserve(scratch, run), *at++, run);
+        scratch->len += run;
+    }
+    return buf_slice(scratch);
+}
+
+static void *unpack(const struct call_bytes *bytes, const ProtobufCMessageDescriptor *type,
+                    struct mem *mem)
+{
+    struct buf scratch;
+    ProtobufCMessage *message = NULL;
+    buf_init(&scratch, mem);
+    int err = pb_unpack(mem, type, call_bytes_read(bytes, &scratch), &pb_limits_response, &message);
+    buf_fini(&scratch);
+    return err == 0 ? message : NULL;
+}
+
+void *call_request(const struct call *call, struct mem *mem)
+{
+    return unpack(call->request, call_methods[call->method]->request, mem);
+}
+
+void *call_response(const struct call *call, struct mem *mem)
+{
+    if (call->end != CALL_END_OK) {
+        return NULL;
+    }
+    return unpack(call->answer, call_methods[call->method]->response, mem);
+}
+
+void *call_message_unpack(const struct call_log *log, const struct call_message *message,
+                          struct mem *mem)
+{
+    const struct client_method *method = call_methods[log->calls.items[message->call].method];
+    return unpack(message->bytes, message->received ? method->response : method->request, mem);
+}

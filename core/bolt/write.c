@@ -1,5 +1,8 @@
 /* Builds each bucket's tree from the leaves upwards: one page is open on each level. When it is
- * full, it is written, and its first key goes to the level above. */
+ * full, it is written, and its first key goes to the level above.
+ *
+ * Every branch gets at least two children, even if it then overflows its page: bbolt panics when it
+ * rebalances an only child, and long keys would add levels without end. */
 #include "bolt/write.h"
 
 #include "base/assert.h"
@@ -67,6 +70,7 @@ static void fill_page(struct buf *out, size_t from)
 /* Writes the page of this level and empties it, except for its first key. */
 static uint64_t write_node(struct bolt_writer *w, struct node *node, bool leaf, struct buf *out)
 {
+    ASSERT(leaf || node->count >= 2);
     size_t from = out->len;
     size_t bytes = PAGE_HEAD_BYTES + node->elements.len + node->data.len;
     uint64_t number = begin_page(w, leaf ? PAGE_LEAF : PAGE_BRANCH, node->count, bytes, out);
@@ -99,22 +103,27 @@ static void begin_element(struct node *node, struct slice key)
     }
 }
 
-/* Adds a written page to the level above. */
+static void append_child(struct node *branch, struct slice key, uint64_t page)
+{
+    begin_element(branch, key);
+    buf_add_u32(&branch->elements, (uint32_t)branch->data.len);
+    buf_add_u32(&branch->elements, (uint32_t)key.len);
+    buf_add_u64(&branch->elements, page);
+    buf_add_slice(&branch->data, key);
+}
+
+/* Adds a written page, which is not the last one of its level, to the level above. */
 static void add_child(struct bolt_writer *w, struct tree *tree, size_t level, struct slice key,
                       uint64_t page, struct buf *out)
 {
     ASSERT(level < DEPTH_MAX);
     struct node *node = &tree->levels[level];
     tree->depth = level + 1 > tree->depth ? level + 1 : tree->depth;
-    if (is_full(node, key.len)) {
+    if (node->count >= 2 && is_full(node, key.len)) {
         uint64_t number = write_node(w, node, false, out);
         add_child(w, tree, level + 1, buf_slice(&node->first), number, out);
     }
-    begin_element(node, key);
-    buf_add_u32(&node->elements, (uint32_t)node->data.len);
-    buf_add_u32(&node->elements, (uint32_t)key.len);
-    buf_add_u64(&node->elements, page);
-    buf_add_slice(&node->data, key);
+    append_child(node, key, page);
 }
 
 static void add(struct bolt_writer *w, struct tree *tree, uint32_t flags, struct slice key,
@@ -139,8 +148,8 @@ static uint64_t end_tree(struct bolt_writer *w, struct tree *tree, struct buf *o
 {
     uint64_t number = write_node(w, &tree->levels[0], true, out);
     for (size_t level = 1; level < tree->depth; level++) {
-        /* Adding the page may have filled the branch and made the tree deeper. */
-        add_child(w, tree, level, buf_slice(&tree->levels[level - 1].first), number, out);
+        /* The last child joins even a full branch, because it would be alone in a new one. */
+        append_child(&tree->levels[level], buf_slice(&tree->levels[level - 1].first), number);
         number = write_node(w, &tree->levels[level], false, out);
     }
     tree->depth = 1;

@@ -83,10 +83,13 @@ static void add_big_endian(struct buf *out, uint64_t v)
     }
 }
 
+/* Appends a protobuf field unless it is 0, as etcd does: it finds an alarm by these bytes. */
 static void add_number(struct buf *out, unsigned field, uint64_t v)
 {
-    buf_add_u8(out, (uint8_t)(field << 3));
-    buf_add_varint(out, v);
+    if (v != 0) {
+        buf_add_u8(out, (uint8_t)(field << 3));
+        buf_add_varint(out, v);
+    }
 }
 
 static void add_alarms(struct backup_database *db, const struct alarms *alarms)

@@ -203,10 +203,12 @@ static const struct storage_events storage_events = {
 
 /* The file ------------------------------------------------------------------------------------ */
 
-/* Returns a number that is the same on every member that restores this backup for this cluster. */
+/* Returns a number that is the same on every member that restores this backup for this cluster.
+ * Members whose revisions were bumped differently get different ones, and refuse each other. */
 static uint32_t epoch_tag(const struct restore *r)
 {
-    return (uint32_t)hash64(r->source.hash, sizeof(r->source.hash), r->restored.cluster_id);
+    uint64_t seed = r->restored.cluster_id + (uint64_t)r->options->bump_revision;
+    return (uint32_t)hash64(r->source.hash, sizeof(r->source.hash), seed);
 }
 
 /* Adds the new members to the state of the backup, because the members in a database of etcd have
@@ -253,6 +255,9 @@ static void examined(struct backup_source *source, int err)
     struct restore *r = container_of(source, struct restore, source);
     if (err != 0) {
         note(r, err, buf_cstr(&source->words));
+    } else if (r->options->bump_revision > 0 &&
+               mvcc_bump(source->content.mvcc, r->options->bump_revision) != 0) {
+        note(r, ERR_LIMIT, "--bump-revision is too large: the revision must stay below 2^61");
     } else {
         r->restored.index = source->head.index;
         r->restored.revision = mvcc_revision(source->content.mvcc);

@@ -380,6 +380,12 @@ void command_snapshot_restore(struct ctl *ctl)
         ctl_fail(ctl, EXIT_ARGUMENTS, "snapshot restore requires exactly one argument");
         return;
     }
+    revision_t bump = flag_number(flags, F_BUMP_REVISION);
+    if (bump < 0 || (bump > 0) != flag_bool(flags, F_MARK_COMPACTED)) {
+        ctl_fail(ctl, EXIT_ARGUMENTS,
+                 "--mark-compacted and a --bump-revision above 0 must be given together");
+        return;
+    }
     struct restoring *job = mem_zalloc(ctl->mem, 1, sizeof(*job));
     ctl->job = job;
     ctl->job_fini = restoring_fini;
@@ -392,7 +398,8 @@ void command_snapshot_restore(struct ctl *ctl)
         .initial_cluster = flag_text(flags, F_INITIAL_CLUSTER),
         .initial_token = flag_text(flags, F_INITIAL_CLUSTER_TOKEN),
         .advertise_peer_urls = slice_str(flag_text(flags, F_INITIAL_ADVERTISE_PEER_URLS)),
-        .skip_hash = flag_bool(flags, F_SKIP_HASH_CHECK)};
+        .skip_hash = flag_bool(flags, F_SKIP_HASH_CHECK),
+        .bump_revision = bump};
     if (*job->options.data_dir == '\0') {
         fmt(job->data_dir, sizeof(job->data_dir), "%s.etcd", name);
         job->options.data_dir = job->data_dir;

@@ -107,7 +107,7 @@ const struct command commands[] = {
      "Restores an etcd member snapshot to an etcd directory",
      F_BIT(F_DATA_DIR) | F_BIT(F_INITIAL_ADVERTISE_PEER_URLS) | F_BIT(F_INITIAL_CLUSTER) |
          F_BIT(F_INITIAL_CLUSTER_TOKEN) | F_BIT(F_NAME) | F_BIT(F_SKIP_HASH_CHECK) |
-         F_BIT(F_WAL_DIR),
+         F_BIT(F_WAL_DIR) | F_BIT(F_BUMP_REVISION) | F_BIT(F_MARK_COMPACTED),
      command_snapshot_restore},
     {"snapshot", "save", "<filename>", "Stores an etcd node backend snapshot to a given file", 0,
      command_snapshot_save},

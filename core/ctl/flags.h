@@ -68,6 +68,8 @@ enum flag_kind {
     X(AUTO_PROMOTE, "auto-promote", 0, FLAG_BOOL, "false",                                         \
       "add the member as a learner, which the leader promotes once it has caught up (quorated "    \
       "only)")                                                                                     \
+    X(BUMP_REVISION, "bump-revision", 0, FLAG_INT, "0",                                            \
+      "How much to increase the latest revision after restore")                                    \
     X(CLUSTER, "cluster", 0, FLAG_BOOL, "false", "use all endpoints from the cluster member list") \
     X(CONSISTENCY, "consistency", 0, FLAG_STRING, "l", "Linearizable(l) or Serializable(s)")       \
     X(DATA_DIR, "data-dir", 0, FLAG_STRING, "", "Path to the data directory")                      \
@@ -105,6 +107,8 @@ enum flag_kind {
     X(LISTEN, "listen", 'l', FLAG_BOOL, "false", "observation mode")                               \
     X(LOAD, "load", 0, FLAG_STRING, "s",                                                           \
       "The workload model. Accepted workloads: s(small), m(medium), l(large), xl(xLarge)")         \
+    X(MARK_COMPACTED, "mark-compacted", 0, FLAG_BOOL, "false",                                     \
+      "Compact at the bumped revision (required with --bump-revision, refused without it)")        \
     X(NAME, "name", 0, FLAG_STRING, "default", "Human-readable name for this member")              \
     X(NEW_USER_PASSWORD, "new-user-password", 0, FLAG_STRING, "",                                  \
       "Supply password from the command line for the new user")                                    \

@@ -89,3 +89,9 @@ int mvcc_etcd_read(struct slice key, struct slice value, struct mvcc_fields *f)
     bool same = tombstone == (f->record.version == 0);
     return r.failed || f->key.len == 0 || sub >= UINT32_MAX || !same ? ERR_CORRUPT : 0;
 }
+
+bool mvcc_etcd_is_bump(struct slice key, struct slice value, revision_t compacted)
+{
+    return value.len == 0 && key.len == 17 && key.ptr[8] == '_' && compacted > 0 &&
+           read_big_endian(key.ptr) <= (uint64_t)compacted;
+}

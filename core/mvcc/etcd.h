@@ -37,5 +37,8 @@ struct mvcc_fields {
 /* Reads a record from the key and value in the database. Returns ERR_CORRUPT if they are
  * malformed. */
 MUST_CHECK int mvcc_etcd_read(struct slice key, struct slice value, struct mvcc_fields *fields);
+/* True for the entry that `etcdutl snapshot restore --bump-revision` adds: a compacted revision
+ * without a key. etcd's compactions never remove the newest of them. */
+bool mvcc_etcd_is_bump(struct slice key, struct slice value, revision_t compacted);
 
 #endif

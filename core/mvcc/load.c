@@ -158,23 +158,44 @@ int mvcc_load_entry(struct mvcc_loader *loader, struct slice key, struct slice v
 {
     struct mvcc_fields f;
     ASSERT(loader->etcd);
+    if (mvcc_etcd_is_bump(key, value, loader->m->compacted)) {
+        return 0;
+    }
     int rv = mvcc_etcd_read(key, value, &f);
     return rv != 0 ? rv : load_record(loader, &f);
 }
 
-/* The newest record has to show the revision of the store. etcd's compaction has removed that
- * record if it was a tombstone. This adds a tombstone with that revision, for a key that does not
- * exist. */
+/* The newest record has to show the revision of the store. There is no such record if the revision
+ * was bumped, or if it was a tombstone that etcd's compaction has removed. This adds a tombstone at
+ * the compacted revision, for a key that does not exist. */
 static int replace_newest(struct mvcc_loader *loader)
 {
-    uint8_t name[16] = {0};
-    struct mvcc_fields f = {.key = {name, 1}, .record = {.mod = loader->m->compacted}};
-    while (mvcc_index_find(&loader->m->index, f.key, NULL) != NULL) {
-        if (f.key.len++ == sizeof(name)) {
-            return ERR_CORRUPT;
-        }
+    struct buf name;
+    buf_init(&name, loader->m->mem);
+    do {
+        buf_add_u8(&name, 0);
+    } while (mvcc_index_find(&loader->m->index, buf_slice(&name), NULL) != NULL);
+    const struct mvcc_fields f = {.key = buf_slice(&name), .record = {.mod = loader->m->compacted}};
+    int rv = load_record(loader, &f);
+    buf_fini(&name);
+    return rv;
+}
+
+int mvcc_bump(struct mvcc *m, revision_t amount)
+{
+    struct mvcc_loader loader = {.m = m, .records = UINT64_MAX};
+    ASSERT(amount > 0 && !mvcc_compact_held(m));
+    /* Half of the revisions that an image can have are left for later writes. */
+    if (amount > IMAGE_REVISION_MAX / 2 - m->revision) {
+        return ERR_LIMIT;
     }
-    return load_record(loader, &f);
+    m->revision += amount;
+    int rv = mvcc_compact(m, m->revision);
+    ASSERT(rv == 0);
+    rv = replace_newest(&loader);
+    ASSERT(rv == 0);
+    (void)mvcc_compact_step(m, SIZE_MAX);
+    return 0;
 }
 
 static int end_etcd(struct mvcc_loader *loader, struct mvcc **out)

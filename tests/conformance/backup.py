@@ -7,12 +7,14 @@ and sizes.
     backup.py SERVER CLIENT
 """
 
+import base64
 import hashlib
 import json
 import os
 import re
 import shutil
 import sys
+import urllib.request
 
 import cluster
 
@@ -177,6 +179,20 @@ class Backup:
         self.check(f"etcdctl {at} get key --prefix", 0, re.escape(keys[:keys.index("key9")].strip()))
         self.machine.kill("e", cluster.SIGNALS["TERM"])
 
+    def bump(self):
+        restore = (f"quoratectl snapshot restore t.db --name u --initial-cluster u={self.peer(0)} "
+                   f"--initial-advertise-peer-urls {self.peer(0)}")
+        for flags in ("--bump-revision 5", "--mark-compacted", "--bump-revision=-1"):
+            self.check(f"{restore} {flags}", 128, "", "Error: .* must be given together")
+        self.check(f"{restore} --mark-compacted --bump-revision {2 ** 62}", 1, "", "Error: .* too large.*")
+        self.check(f"{restore} --mark-compacted --bump-revision 1000", 0, "", ".* begins at revision 1102 .*")
+        at = f"--endpoints=127.0.0.1:{self.start('u', 0)}"
+        self.machine.healthy(self.ports[0])
+        self.check(f"etcdctl {at} get key9 --rev=1102", 0, "key9\nvalue99")
+        self.check(f"etcdctl {at} watch key9 --rev=1101", 5, None, "(?s).*has been compacted.*")
+        self.check(f"etcdctl {at} put new 1 -w json", 0, '.*"revision":1103,.*')
+        self.machine.kill("u", cluster.SIGNALS["TERM"])
+
     def first_version(self):
         """Restores a backup that the first version of quoratectl has saved, with ten puts to three keys and a
         deletion."""
@@ -292,6 +308,33 @@ def move(ours, stock):
                     os.path.join(ours.machine.directory, "moved.db"))
 
 
+def rebalance(ours, stock):
+    """Stock etcd compacts and changes trees whose last leaf follows a full branch, or whose keys exceed a page."""
+    port = ours.start("b", 0, "--initial-cluster", "b=" + ours.peer(0))
+    at = f"--endpoints=127.0.0.1:{port}"
+    ours.machine.healthy(port)
+    # Two revisions fill a leaf, and 123 leaves a branch.
+    for key in [b"key%03d" % i for i in range(246)] + [b"last"] * 2:
+        body = json.dumps({"key": base64.b64encode(key).decode(), "value": "QUFB" * 600})
+        urllib.request.urlopen(f"http://127.0.0.1:{port}/v3/kv/put", body.encode()).close()
+    roles = [letter * 5000 for letter in "abcde"]
+    for role in roles:
+        ours.check(f"etcdctl {at} role add {role}", 0)
+    ours.check(f"etcdctl {at} snapshot save b.db", 0)
+    ours.machine.kill("b", cluster.SIGNALS["TERM"])
+    stock.check(f"etcdctl snapshot restore {ours.machine.directory}/b.db --name b --initial-cluster b={ours.peer(0)} "
+                f"--initial-advertise-peer-urls {ours.peer(0)}", 0)
+    stock.machine.healthy(stock.start("b", 0))
+    for role in reversed(roles[1:]):
+        stock.check(f"etcdctl {at} role delete {role}", 0)
+    stock.check(f"etcdctl {at} compaction 249 --physical", 0)
+    stock.check(f"etcdctl {at} del key --prefix", 0, "246")
+    stock.check(f"etcdctl {at} compaction 250 --physical", 0)
+    stock.check(f"etcdctl {at} role list", 0, roles[0])
+    stock.check(f"etcdctl {at} get '' --prefix --keys-only", 0, r"last\s*")
+    stock.machine.kill("b", cluster.SIGNALS["TERM"])
+
+
 def main():
     server, client = sys.argv[1:]
     with cluster.Cluster(server) as machine:
@@ -300,11 +343,13 @@ def main():
         backup.status(data)
         backup.restore(data, own)
         backup.first_version()
+        backup.bump()
         with cluster.Cluster("etcd") as other:
             stock = Backup(other, client)
             stock.ports = backup.ports
             backup.import_etcd(*stock.stock(data))
             move(backup, stock)
+            rebalance(backup, stock)
         backup.failures += stock.failures
         for line in machine.broken_promises():
             backup.failures += 1

@@ -31,6 +31,8 @@ struct backup_restore {
     const char *initial_token;
     struct slice advertise_peer_urls;
     bool skip_hash;
+    /* Added to the revision of the backup; the sum is also the compacted revision. 0: no change. */
+    revision_t bump_revision;
 };
 
 struct backup_restored {

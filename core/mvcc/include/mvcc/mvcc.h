@@ -341,6 +341,9 @@ MUST_CHECK int mvcc_load_end(struct mvcc_loader *loader, struct mvcc **m);
 struct mvcc *mvcc_load_abandon(struct mvcc_loader *loader);
 /* Frees the loader and its unfinished store. Does nothing for NULL. */
 void mvcc_load_free(struct mvcc_loader *loader);
+/* Adds `amount` to the revision of a store that was just loaded, and compacts it there. O(size).
+ * Returns ERR_LIMIT if the revision would reach 2^61. */
+MUST_CHECK int mvcc_bump(struct mvcc *m, revision_t amount);
 
 /* Maintenance.HashKV: the hash that etcd 3.4 computes for the same history, in steps. Like a walk
  * it borrows the store, delays compactions and uses the state of the moment when it began. Revision

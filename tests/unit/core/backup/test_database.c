@@ -180,6 +180,41 @@ static void test_values_may_be_longer_than_a_page(void **state)
     check_loaded(w);
 }
 
+static void test_bumped_store_keeps_its_keys_and_can_be_saved(void **state)
+{
+    struct world *w = *state;
+    for (uint64_t round = 0; round < 4; round++) {
+        write_keys(w, round < 2 ? 0 : 50, 40, round);
+        revision_t before = mvcc_revision(w->mvcc);
+        int64_t live = mvcc_live(w->mvcc);
+        assert_int_equal(mvcc_bump(w->mvcc, INT64_MAX), ERR_LIMIT);
+        assert_int_equal(mvcc_bump(w->mvcc, 1000), 0);
+        mvcc_check(w->mvcc);
+        assert_int_equal(mvcc_revision(w->mvcc), before + 1000);
+        assert_int_equal(mvcc_compacted(w->mvcc), before + 1000);
+        assert_int_equal(mvcc_live(w->mvcc), live);
+        write_file(w, 1000);
+        check_loaded(w);
+    }
+}
+
+/* etcdutl writes the bumped revision as an entry without a value, and marks it as compacted. */
+static void test_revision_that_etcdutl_has_bumped_is_loaded(void **state)
+{
+    struct world *w = *state;
+    const uint8_t key[17] = {[7] = 200, [8] = '_'};
+    struct mvcc *loaded = NULL;
+    struct mvcc_loader *loader = mvcc_load_etcd(w->mem, 199);
+    assert_int_equal(mvcc_load_entry(loader, slice_of(key, 17), slice_str("")), ERR_CORRUPT);
+    mvcc_load_free(loader);
+    loader = mvcc_load_etcd(w->mem, 200);
+    assert_int_equal(mvcc_load_entry(loader, slice_of(key, 17), slice_str("")), 0);
+    assert_int_equal(mvcc_load_end(loader, &loaded), 0);
+    assert_int_equal(mvcc_revision(loaded), 200);
+    assert_int_equal(mvcc_live(loaded), 0);
+    mvcc_free(loaded);
+}
+
 /* A file that was cut, or in which one byte of a used page has changed, is refused, or gives a
  * store with other content. It causes no crash. */
 static void test_damaged_file_is_refused(void **state)
@@ -211,6 +246,10 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(test_loaded_store_is_the_written_one, setup, teardown),
         cmocka_unit_test_setup_teardown(test_values_may_be_longer_than_a_page, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_bumped_store_keeps_its_keys_and_can_be_saved, setup,
+                                        teardown),
+        cmocka_unit_test_setup_teardown(test_revision_that_etcdutl_has_bumped_is_loaded, setup,
+                                        teardown),
         cmocka_unit_test_setup_teardown(test_damaged_file_is_refused, setup, teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -3,6 +3,7 @@
 
 #include <netinet/in.h>
 #include <string.h>
+#include <strings.h>
 
 #include "base/assert.h"
 #include "base/fmt.h"
@@ -33,7 +34,7 @@ int parse_address(const char *text, uint16_t port, struct sockaddr_storage *out)
     char bare[64];
     size_t len = strlen(text);
     memset(out, 0, sizeof(*out));
-    if (strcmp(text, "localhost") == 0) {
+    if (strcasecmp(text, "localhost") == 0 || strcasecmp(text, "localhost.") == 0) {
         /* `localhost` needs no look-up (RFC 6761, section 6.3), and many containers have no
          * resolver. */
         text = "127.0.0.1";

@@ -13,6 +13,7 @@
  *     tls_self.c       certificates of a member's own making
  *     tls_handshake.c  the thread, and what follows from its results
  *     tls_sessions.c   the sessions of servers that this side has connected to
+ *     tls_identity.c   whom a certificate names
  *     tls_judge.c      checks of the other side's certificate, and the texts of errors
  *     tls_names.c      looks up the host names of a certificate
  *     tls_conn.c       encrypting and decrypting */
@@ -59,7 +60,7 @@ struct env_tls {
     struct tls_sessions sessions;
     struct tls_stamp stamps[TLS_FILES];
     SSL_CTX *context;
-    X509_CRL *revoked;
+    STACK_OF(X509_CRL) * revoked;
 };
 
 int tls_new(struct env *env, const struct env_tls_options *options, struct env_tls **tls, char *why,
@@ -69,7 +70,7 @@ int tls_new(struct env *env, const struct env_tls_options *options, struct env_t
 int tls_refresh(struct env_tls *tls, char *why, size_t why_size) MUST_CHECK;
 
 /* Creates a key and a certificate that it has signed itself, unless both files exist. */
-int tls_self_sign(const char *cert, const char *key, const char *const *hosts, size_t host_count,
+int tls_self_sign(const char *cert, const char *key, const struct env_tls_options *options,
                   char *why, size_t why_size) MUST_CHECK;
 
 /* Connections ---------------------------------------------------------------------------------- */
@@ -194,6 +195,23 @@ void tls_sessions_fini(struct tls_sessions *of);
 void tls_sessions_begin(struct tls_sessions *of, SSL_CTX *context);
 /* Offers the server to resume its last session, if it may still be used. */
 void tls_sessions_offer(struct tls_conn *conn);
+
+/* Defined in tls_identity.c. */
+/* Returns the last common name of the subject in UTF-8; free it with OPENSSL_free. NULL: there is
+ * none, or it contains a NUL. */
+char *tls_common_name(X509 *cert);
+/* True if the extended key usage allows the certificate in the chain of a client, or of a server.
+ * The key usage and Netscape's certificate type do not count. */
+bool tls_has_usage(X509 *cert, bool as_client);
+/* What `*` stands for at the beginning of a certificate's host name. */
+enum tls_wildcard {
+    TLS_ONE_LABEL,
+    TLS_MANY_LABELS
+};
+/* True if the certificate is valid for this host name or address, however it is spelled. */
+bool tls_names_host(X509 *cert, struct slice host, enum tls_wildcard wildcard);
+/* Tells the server which host name this side has dialled (RFC 6066, section 3). */
+void tls_indicate_host(SSL *ssl, const char *host);
 
 /* Defined in tls_judge.c. `why` gets the reason in the words of Go's library, which operators of
  * etcd know. */

@@ -81,15 +81,14 @@ static struct tls_bytes *output_of(struct tls_conn *conn)
 
 const char *tls_peer_name(struct tls_conn *conn)
 {
-    char name[256];
     X509 *cert = SSL_get0_peer_certificate(conn->ssl);
     if (conn->peer_name == NULL && cert != NULL &&
         SSL_get_verify_mode(conn->ssl) != SSL_VERIFY_NONE) {
-        int len = X509_NAME_get_text_by_NID(X509_get_subject_name(cert), NID_commonName, name,
-                                            sizeof(name));
-        if (len > 0) {
-            conn->peer_name = mem_strdup(conn->sock->node->own, name, (size_t)len);
+        char *name = tls_common_name(cert);
+        if (name != NULL) {
+            conn->peer_name = mem_strdup(conn->sock->node->own, name, strlen(name));
         }
+        OPENSSL_free(name);
     }
     return conn->peer_name;
 }

@@ -7,10 +7,12 @@
 #include <fcntl.h>
 #include <openssl/err.h>
 #include <openssl/pem.h>
+#include <openssl/x509v3.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/assert.h"
 #include "base/fmt.h"
 #include "tls.h"
 
@@ -96,6 +98,9 @@ static int set_suites(SSL_CTX *context, const char *names, char *why, size_t why
         }
         at += end + (at[end] == ',');
     }
+    if (len == 0 && SSL_CTX_get_max_proto_version(context) == TLS1_2_VERSION) {
+        return REFUSE("--cipher-suites has no suite of TLS 1.2, which is the --tls-max-version");
+    }
     if (len == 0) {
         SSL_CTX_set_min_proto_version(context, TLS1_3_VERSION);
         return 0;
@@ -114,11 +119,14 @@ static int load_identity(SSL_CTX *context, char *const *files, char *why, size_t
     if (SSL_CTX_use_certificate_chain_file(context, files[TLS_CERT]) != 1) {
         return REFUSE("%s: no valid certificate: %s", files[TLS_CERT], reason());
     }
-    if (SSL_CTX_use_PrivateKey_file(context, files[TLS_KEY], SSL_FILETYPE_PEM) != 1) {
-        bool other = ERR_GET_REASON(ERR_peek_last_error()) == X509_R_KEY_VALUES_MISMATCH;
-        return other ? REFUSE("%s does not have the key of the certificate in %s", files[TLS_KEY],
-                              files[TLS_CERT])
-                     : REFUSE("%s: no valid key: %s", files[TLS_KEY], reason());
+    bool loaded = SSL_CTX_use_PrivateKey_file(context, files[TLS_KEY], SSL_FILETYPE_PEM) == 1;
+    if (!loaded && ERR_GET_REASON(ERR_peek_last_error()) != X509_R_KEY_VALUES_MISMATCH) {
+        return REFUSE("%s: no valid key: %s", files[TLS_KEY], reason());
+    }
+    /* OpenSSL loads a key of another type without an error, for a second certificate. */
+    if (!loaded || SSL_CTX_check_private_key(context) != 1) {
+        return REFUSE("%s does not have the key of the certificate in %s", files[TLS_KEY],
+                      files[TLS_CERT]);
     }
     return 0;
 }
@@ -152,22 +160,28 @@ static void complete_chain(SSL_CTX *context)
     }
 }
 
-static int load_revoked(const char *file, X509_CRL **revoked, char *why, size_t why_size)
+/* Reads all revocation lists of a file in PEM format, or the one of a file in DER format. */
+static int load_revoked(const char *file, STACK_OF(X509_CRL) * revoked, char *why, size_t why_size)
 {
     BIO *in = file == NULL ? NULL : BIO_new_file(file, "r");
-    *revoked = NULL;
+    bool whole = false;
     if (in != NULL) {
-        *revoked = PEM_read_bio_X509_CRL(in, NULL, no_password, NULL);
-        if (*revoked == NULL && BIO_reset(in) == 0) {
-            *revoked = d2i_X509_CRL_bio(in, NULL);
+        X509_CRL *list;
+        while ((list = PEM_read_bio_X509_CRL(in, NULL, no_password, NULL)) != NULL) {
+            sk_X509_CRL_push(revoked, list);
+        }
+        whole = ERR_GET_REASON(ERR_peek_last_error()) == PEM_R_NO_START_LINE;
+        if (sk_X509_CRL_num(revoked) == 0) {
+            list = BIO_reset(in) == 0 ? d2i_X509_CRL_bio(in, NULL) : NULL;
+            whole = list != NULL && sk_X509_CRL_push(revoked, list) > 0;
         }
         BIO_free(in);
     }
-    return file == NULL || *revoked != NULL ? 0 : REFUSE("%s: no valid revocation list", file);
+    return file == NULL || whole ? 0 : REFUSE("%s: no valid revocation list", file);
 }
 
-static int load(const struct env_tls *tls, SSL_CTX *context, X509_CRL **revoked, char *why,
-                size_t why_size)
+static int load(const struct env_tls *tls, SSL_CTX *context, STACK_OF(X509_CRL) * revoked,
+                char *why, size_t why_size)
 {
     static const unsigned char session[] = "quorate";
     /* The protocol that this side offers when it connects, after its length. */
@@ -175,7 +189,10 @@ static int load(const struct env_tls *tls, SSL_CTX *context, X509_CRL **revoked,
     const char *protocol = given(tls->options.protocol) ? tls->options.protocol : "h2";
     size_t offered_len = 1 + fmt((char *)offered + 1, sizeof(offered) - 1, "%s", protocol);
     int rv = 0;
-    SSL_CTX_set_min_proto_version(context, TLS1_2_VERSION);
+    SSL_CTX_set_min_proto_version(context,
+                                  tls->options.version_min == 13 ? TLS1_3_VERSION : TLS1_2_VERSION);
+    SSL_CTX_set_max_proto_version(context,
+                                  tls->options.version_max == 12 ? TLS1_2_VERSION : TLS1_3_VERSION);
     SSL_CTX_set_options(context, SSL_OP_NO_RENEGOTIATION | SSL_OP_CIPHER_SERVER_PREFERENCE);
     SSL_CTX_set_mode(context, SSL_MODE_RELEASE_BUFFERS);
     /* Clients keep the ticket with which they resume a session, so the server needs no cache. The
@@ -188,6 +205,9 @@ static int load(const struct env_tls *tls, SSL_CTX *context, X509_CRL **revoked,
     SSL_CTX_set_alpn_protos(context, offered, (unsigned)offered_len);
     /* As in Go, each certificate in the CA file is trusted, even if it is not self-signed. */
     X509_VERIFY_PARAM_set_flags(SSL_CTX_get0_param(context), X509_V_FLAG_PARTIAL_CHAIN);
+    /* A common name is no host name, so the name constraints of authorities do not apply to it. */
+    X509_VERIFY_PARAM_set_hostflags(SSL_CTX_get0_param(context),
+                                    X509_CHECK_FLAG_NEVER_CHECK_SUBJECT);
     for (size_t i = 0; i < TLS_FILES && rv == 0; i++) {
         rv = check_readable(tls->files[i], why, why_size);
     }
@@ -211,18 +231,20 @@ int tls_refresh(struct env_tls *tls, char *why, size_t why_size)
     if (tls->context != NULL && memcmp(now, tls->stamps, sizeof(now)) == 0) {
         return 0;
     }
-    X509_CRL *revoked = NULL;
+    STACK_OF(X509_CRL) *revoked = sk_X509_CRL_new_null();
+    ASSERT(revoked != NULL);
     SSL_CTX *context = SSL_CTX_new(TLS_method());
     ERR_clear_error();
-    int rv = context == NULL ? REFUSE("%s", reason()) : load(tls, context, &revoked, why, why_size);
+    int rv = context == NULL ? REFUSE("%s", reason()) : load(tls, context, revoked, why, why_size);
     ERR_clear_error();
     if (rv != 0) {
         SSL_CTX_free(context);
+        sk_X509_CRL_pop_free(revoked, X509_CRL_free);
         return rv;
     }
     tls_sessions_begin(&tls->sessions, context);
     SSL_CTX_free(tls->context);
-    X509_CRL_free(tls->revoked);
+    sk_X509_CRL_pop_free(tls->revoked, X509_CRL_free);
     tls->context = context;
     tls->revoked = revoked;
     memcpy(tls->stamps, now, sizeof(now));
@@ -284,8 +306,7 @@ int tls_new(struct env *env, const struct env_tls_options *options, struct env_t
     if (self != NULL) {
         /* Other members have self-signed certificates too, which cannot be verified. */
         tls->options.skip_verify = true;
-        int rv = tls_self_sign(tls->files[TLS_CERT], tls->files[TLS_KEY], options->hosts,
-                               options->host_count, why, why_size);
+        int rv = tls_self_sign(tls->files[TLS_CERT], tls->files[TLS_KEY], options, why, why_size);
         if (rv != 0) {
             return rv;
         }
@@ -300,7 +321,7 @@ void tls_drop(struct uv_node *node)
         struct env_tls *tls = container_of(it, struct env_tls, link);
         tls_sessions_fini(&tls->sessions);
         SSL_CTX_free(tls->context);
-        X509_CRL_free(tls->revoked);
+        sk_X509_CRL_pop_free(tls->revoked, X509_CRL_free);
     }
     list_init(&node->tls);
 }

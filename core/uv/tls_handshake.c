@@ -82,17 +82,6 @@ void tls_world_free(struct tls_world *of)
 
 /* In the thread -------------------------------------------------------------------------------- */
 
-/* Sets the host name or address that the server's certificate must be valid for. */
-static void expect_host(SSL *ssl, const char *host)
-{
-    X509_VERIFY_PARAM *param = SSL_get0_param(ssl);
-    if (X509_VERIFY_PARAM_set1_ip_asc(param, host) != 1) {
-        X509_VERIFY_PARAM_set_hostflags(param, X509_CHECK_FLAG_NEVER_CHECK_SUBJECT);
-        SSL_set1_host(ssl, host);
-        SSL_set_tlsext_host_name(ssl, host);
-    }
-}
-
 /* Called by OpenSSL for each certificate of the chain. Judges the other side's own certificate
  * here, and not after the handshake, so that the other side gets an alert if it is refused. */
 static int verify(int ok, X509_STORE_CTX *store)
@@ -100,6 +89,11 @@ static int verify(int ok, X509_STORE_CTX *store)
     SSL *ssl = X509_STORE_CTX_get_ex_data(store, SSL_get_ex_data_X509_STORE_CTX_idx());
     const struct tls_conn *conn = SSL_get_app_data(ssl);
     struct tls_step *step = conn->step;
+    if (ok != 1 && X509_STORE_CTX_get_error(store) == X509_V_ERR_INVALID_PURPOSE &&
+        tls_has_usage(X509_STORE_CTX_get_current_cert(store), conn->accepted)) {
+        X509_STORE_CTX_set_error(store, X509_V_OK);
+        return 1; /* OpenSSL continues with its other checks */
+    }
     if (ok != 1 || X509_STORE_CTX_get_error_depth(store) != 0) {
         return ok;
     }
@@ -130,7 +124,7 @@ static void make_ssl(struct tls_conn *conn)
     } else {
         SSL_set_connect_state(ssl);
         SSL_set_verify(ssl, options->skip_verify ? SSL_VERIFY_NONE : SSL_VERIFY_PEER, verify);
-        expect_host(ssl, conn->host);
+        tls_indicate_host(ssl, conn->host);
     }
     conn->ssl = ssl;
     conn->begun_ns = uv_hrtime();

@@ -24,7 +24,7 @@ static void list_names(const GENERAL_NAMES *names, int type, char *out, size_t s
         if (type == GEN_DNS) {
             fmt(text, sizeof(text), "%.*s", ASN1_STRING_length(name->d.dNSName),
                 (const char *)ASN1_STRING_get0_data(name->d.dNSName));
-        } else {
+        } else if (ASN1_STRING_length(name->d.iPAddress) >= 4) {
             bool v6 = ASN1_STRING_length(name->d.iPAddress) == 16;
             uv_inet_ntop(v6 ? AF_INET6 : AF_INET, ASN1_STRING_get0_data(name->d.iPAddress), text,
                          sizeof(text));
@@ -44,7 +44,7 @@ static int judge_address(X509 *cert, const char *address, char *why, size_t why_
     list_names(names, GEN_DNS, hosts, sizeof(hosts));
     GENERAL_NAMES_free(names);
     if ((addresses[0] == '\0' && hosts[0] == '\0') ||
-        (addresses[0] != '\0' && X509_check_ip_asc(cert, address, 0) == 1)) {
+        tls_names_host(cert, slice_str(address), TLS_ONE_LABEL)) {
         return 0;
     }
     if (hosts[0] != '\0') {
@@ -54,22 +54,54 @@ static int judge_address(X509 *cert, const char *address, char *why, size_t why_
     return REFUSE(ERR_TLS_NAME, "x509: certificate is valid for %s, not %s", addresses, address);
 }
 
-static bool is_revoked(X509_CRL *revoked, X509 *cert, const STACK_OF(X509) * chain)
+static bool is_listed(const STACK_OF(X509_CRL) * revoked, X509 *cert)
 {
     X509_REVOKED *entry;
-    for (int i = 0; revoked != NULL && i < sk_X509_num(chain); i++) {
-        if (X509_CRL_get0_by_cert(revoked, &entry, sk_X509_value(chain, i)) == 1) {
+    for (int i = 0; i < sk_X509_CRL_num(revoked); i++) {
+        if (X509_CRL_get0_by_cert(sk_X509_CRL_value(revoked, i), &entry, cert) == 1) {
             return true;
         }
     }
-    return revoked != NULL && X509_CRL_get0_by_cert(revoked, &entry, cert) == 1;
+    return false;
 }
 
-static bool has_name(X509 *cert, const char *expected)
+static bool is_revoked(const STACK_OF(X509_CRL) * revoked, X509 *cert, const STACK_OF(X509) * chain)
 {
-    char name[256] = "";
-    X509_NAME_get_text_by_NID(X509_get_subject_name(cert), NID_commonName, name, sizeof(name));
-    return strcmp(name, expected) == 0;
+    for (int i = 0; i < sk_X509_num(chain); i++) {
+        if (is_listed(revoked, sk_X509_value(chain, i))) {
+            return true;
+        }
+    }
+    return is_listed(revoked, cert);
+}
+
+static bool has_common_name(X509 *cert, struct slice expected)
+{
+    char *name = tls_common_name(cert);
+    bool same = name != NULL && slice_eq_str(expected, name);
+    OPENSSL_free(name);
+    return same;
+}
+
+static bool has_host(X509 *cert, struct slice host)
+{
+    return tls_names_host(cert, host, TLS_ONE_LABEL);
+}
+
+/* True if there is no list, or the certificate has one of its names. The whole list counts as a
+ * name, too, because etcd 3.4 takes only one, which may contain commas. */
+static bool is_allowed(X509 *cert, const char *list, bool (*has)(X509 *cert, struct slice name))
+{
+    if (list == NULL) {
+        return true;
+    }
+    struct slice rest = slice_str(list);
+    uint8_t separator = list[rest.len - 1] == '\n' ? '\n' : ',';
+    bool found = separator == ',' && has(cert, rest);
+    while (rest.len > 0 && !found) {
+        found = has(cert, slice_cut(&rest, separator));
+    }
+    return found;
 }
 
 int tls_judge(const struct tls_conn *conn, X509 *cert, const STACK_OF(X509) * chain, char *why,
@@ -83,10 +115,11 @@ int tls_judge(const struct tls_conn *conn, X509 *cert, const STACK_OF(X509) * ch
     if (is_revoked(conn->tls->revoked, cert, chain)) {
         return REFUSE(ERR_TLS, "transport: certificate was revoked");
     }
-    if ((options->allowed_cn != NULL && !has_name(cert, options->allowed_cn)) ||
-        (options->allowed_hostname != NULL &&
-         X509_check_host(cert, options->allowed_hostname, 0, X509_CHECK_FLAG_NEVER_CHECK_SUBJECT,
-                         NULL) != 1)) {
+    if (!conn->accepted && !options->skip_verify && !has_host(cert, slice_str(conn->host))) {
+        return REFUSE(ERR_TLS_NAME, "x509: certificate is not valid for %s", conn->host);
+    }
+    if (!is_allowed(cert, options->allowed_cn, has_common_name) ||
+        !is_allowed(cert, options->allowed_hostname, has_host)) {
         return REFUSE(ERR_TLS, "client certificate authentication failed");
     }
     return conn->accepted && options->check_address ? judge_address(cert, conn->host, why, why_size)
@@ -104,9 +137,8 @@ static int explain_verify(const struct tls_conn *conn, char *why, size_t why_siz
     case X509_V_ERR_CERT_HAS_EXPIRED:
     case X509_V_ERR_CERT_NOT_YET_VALID:
         return REFUSE(ERR_TLS_DATE, "%scertificate has expired or is not yet valid", prefix);
-    case X509_V_ERR_HOSTNAME_MISMATCH:
-    case X509_V_ERR_IP_ADDRESS_MISMATCH:
-        return REFUSE(ERR_TLS_NAME, "%scertificate is not valid for %s", prefix, conn->host);
+    case X509_V_ERR_INVALID_PURPOSE:
+        return REFUSE(ERR_TLS, "%scertificate specifies an incompatible key usage", prefix);
     case X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT:
     case X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT_LOCALLY:
     case X509_V_ERR_UNABLE_TO_VERIFY_LEAF_SIGNATURE:

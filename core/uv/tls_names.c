@@ -91,9 +91,8 @@ static void on_name(uv_getnameinfo_t *req, int status, const char *host, const c
         end(names, 0);
         return;
     }
-    unsigned flags = X509_CHECK_FLAG_NEVER_CHECK_SUBJECT | X509_CHECK_FLAG_MULTI_LABEL_WILDCARDS;
     X509 *cert = SSL_get0_peer_certificate(names->conn->ssl);
-    if (status == 0 && X509_check_host(cert, host, 0, flags, NULL) == 1) {
+    if (status == 0 && tls_names_host(cert, slice_str(host), TLS_MANY_LABELS)) {
         end(names, 0);
     } else {
         ask_next(names);

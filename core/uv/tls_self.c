@@ -1,5 +1,5 @@
-/* Certificates that a member makes for itself (--auto-tls): a key on P-521 and a certificate for a
- * year, signed by itself, as etcd makes them. They encrypt, but prove nothing. */
+/* Certificates that a member makes for itself (--auto-tls): a key on P-521 and a certificate that
+ * is signed by itself, as etcd makes them. They encrypt, but prove nothing. */
 #include <arpa/inet.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -14,8 +14,6 @@
 
 #include "base/fmt.h"
 #include "tls.h"
-
-#define YEAR_S (365L * 24 * 3600)
 
 /* Creates the directories in the path of a file that do not exist yet. */
 static int make_dirs(const char *path)
@@ -61,8 +59,9 @@ static bool add_hosts(X509 *cert, const char *const *hosts, size_t count)
     return len < sizeof(names) && (len == 0 || add_extension(cert, NID_subject_alt_name, names));
 }
 
-static X509 *make_cert(EVP_PKEY *key, const char *const *hosts, size_t count)
+static X509 *make_cert(EVP_PKEY *key, const struct env_tls_options *options)
 {
+    int days = 365 * (options->self_signed_years > 0 ? (int)options->self_signed_years : 1);
     X509 *cert = X509_new();
     X509_NAME *name = X509_get_subject_name(cert);
     uint64_t serial = 0;
@@ -70,13 +69,14 @@ static X509 *make_cert(EVP_PKEY *key, const char *const *hosts, size_t count)
               X509_set_version(cert, 2) == 1 &&
               ASN1_INTEGER_set_uint64(X509_get_serialNumber(cert), serial >> 1) == 1 &&
               X509_gmtime_adj(X509_getm_notBefore(cert), 0) != NULL &&
-              X509_gmtime_adj(X509_getm_notAfter(cert), YEAR_S) != NULL &&
+              X509_time_adj_ex(X509_getm_notAfter(cert), days, 0, NULL) != NULL &&
               X509_NAME_add_entry_by_txt(name, "O", MBSTRING_ASC, (const unsigned char *)"etcd", -1,
                                          -1, 0) == 1 &&
               X509_set_issuer_name(cert, name) == 1 && X509_set_pubkey(cert, key) == 1 &&
               add_extension(cert, NID_key_usage, "critical,digitalSignature,keyEncipherment") &&
               add_extension(cert, NID_ext_key_usage, "serverAuth,clientAuth") &&
-              add_hosts(cert, hosts, count) && X509_sign(cert, key, EVP_sha512()) > 0;
+              add_hosts(cert, options->hosts, options->host_count) &&
+              X509_sign(cert, key, EVP_sha512()) > 0;
     if (!ok) {
         X509_free(cert);
         return NULL;
@@ -102,14 +102,14 @@ static int write_file(const char *path, EVP_PKEY *key, X509 *cert)
     return rv;
 }
 
-int tls_self_sign(const char *cert_path, const char *key_path, const char *const *hosts,
-                  size_t host_count, char *why, size_t why_size)
+int tls_self_sign(const char *cert_path, const char *key_path,
+                  const struct env_tls_options *options, char *why, size_t why_size)
 {
     if (access(cert_path, F_OK) == 0 && access(key_path, F_OK) == 0) {
         return 0;
     }
     EVP_PKEY *key = EVP_EC_gen("P-521");
-    X509 *cert = key == NULL ? NULL : make_cert(key, hosts, host_count);
+    X509 *cert = key == NULL ? NULL : make_cert(key, options);
     int rv = make_dirs(cert_path);
     if (cert == NULL) {
         fmt(why, why_size, "cannot make a certificate: %s",

@@ -137,10 +137,16 @@ struct env_tls_options {
     const char *self_signed_dir;
     const char *const *hosts; /* names and addresses in the self-signed certificate */
     size_t host_count;
+    uint32_t self_signed_years; /* how long that certificate is valid; 0: one year */
     /* Names of cipher suites, separated by commas; empty: the default ones. */
     const char *cipher_suites;
-    const char *allowed_cn; /* common name that the other side's certificate must have */
-    /* Host name that the other side's certificate must be valid for. */
+    /* Oldest and newest version: 12 for TLS 1.2, 13 for TLS 1.3; 0: the default, 12 and 13. */
+    uint8_t version_min;
+    uint8_t version_max;
+    /* Common names, separated by commas. The other side's certificate must have one of them. A
+     * list that ends with a line feed has one name in each line, and names may contain commas. */
+    const char *allowed_cn;
+    /* Such a list of hosts. The other side's certificate must be valid for one of them. */
     const char *allowed_hostname;
     /* Name that a server's certificate must be valid for; empty or NULL: the host to which this
      * side connects. */

@@ -146,6 +146,12 @@ int auth_check_keys(struct auth *auth, const struct auth_who *who, enum auth_typ
     return rv;
 }
 
+int auth_check_user(const struct auth *auth, const struct auth_who *who)
+{
+    const struct auth_user *user;
+    return identify(auth, who, &user);
+}
+
 int auth_check_root(const struct auth *auth, const struct auth_who *who)
 {
     const struct auth_user *user;

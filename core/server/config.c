@@ -142,6 +142,8 @@ const struct flag config_flags[] = {
      "'simple', or 'jwt,sign-method=RS256,pub-key=FILE,priv-key=FILE,ttl=5m' for signed tokens."},
     {"auth-token-ttl", FLAG_SECONDS, AT(token_ttl_ns), "300",
      "Seconds that a client stays logged in without a request."},
+    {"auth-strict", FLAG_BOOL, AT(auth_strict), "false",
+     "As in etcd 3.4.45: only root may compact, disarm alarms, move the leader or ask for status."},
     {"bcrypt-cost", FLAG_BCRYPT_COST, AT(bcrypt_cost), "10",
      "Cost of hashing a password, from 4 to 31: each step doubles the time."},
     {"cipher-suites", FLAG_STRING, AT(cipher_suites), "",

@@ -94,6 +94,7 @@ struct server_config {
     const char *cipher_suites;
     bool lease_checkpoints; /* value of --experimental-enable-lease-checkpoint */
     const char *auth_token; /* value of --auth-token; see auth/signed.c */
+    bool auth_strict;       /* see auth/callers.c */
     int64_t token_ttl_ns;
     uint32_t bcrypt_cost;
     enum log_level log_level;

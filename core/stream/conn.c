@@ -419,3 +419,9 @@ bool port_page_is_secure(const struct http_exchange *exchange)
     const struct port_conn *conn = http_exchange_ctx(exchange);
     return conn->secure;
 }
+
+const char *port_page_peer_name(const struct http_exchange *exchange)
+{
+    const struct port_conn *conn = http_exchange_ctx(exchange);
+    return env_stream_peer_name(conn->port->env, &conn->stream);
+}

@@ -22,17 +22,14 @@ bool access_token(const struct grpc_call *call, struct slice *text)
            grpc_call_metadata(call, "authorization", text);
 }
 
-int access_who(struct grpc_call *call, struct auth_who *who)
+/* `text` is the caller's token, `name` the common name of its certificate; NULL: it has none. */
+static int identify(struct server *server, const struct slice *text, const char *name,
+                    struct auth_who *who)
 {
-    struct server *server = rpc_server(call);
     const struct auth *auth = &access_of(server)->store;
-    struct slice text;
     *who = (struct auth_who){0};
-    if (!auth->enabled) {
-        return 0;
-    }
-    if (access_token(call, &text)) {
-        const struct token *token = token_use(server, text);
+    if (text != NULL) {
+        const struct token *token = token_use(server, *text);
         const struct auth_user *user = token == NULL ? NULL : auth_user_find(auth, token->user);
         if (user == NULL || user->since > token->revision) {
             PROBE("server.invalid_token");
@@ -41,11 +38,42 @@ int access_who(struct grpc_call *call, struct auth_who *who)
         *who = (struct auth_who){token->user, token->revision};
         return 0;
     }
-    const char *name = server->config.client_tls.client_auth ? port_call_peer_name(call) : NULL;
-    if (name != NULL) {
+    if (name != NULL && server->config.client_tls.client_auth) {
         *who = (struct auth_who){slice_str(name), UINT64_MAX};
     }
     return 0;
+}
+
+int access_who(struct grpc_call *call, struct auth_who *who)
+{
+    struct server *server = rpc_server(call);
+    struct slice text;
+    if (!access_of(server)->store.enabled) {
+        *who = (struct auth_who){0};
+        return 0;
+    }
+    return access_token(call, &text) ? identify(server, &text, NULL, who)
+                                     : identify(server, NULL, port_call_peer_name(call), who);
+}
+
+int access_user(struct grpc_call *call, struct auth_who *who)
+{
+    int rv = access_who(call, who);
+    return rv != 0 ? rv : auth_check_user(&access_of(rpc_server(call))->store, who);
+}
+
+int access_page(struct server *server, const struct http_exchange *exchange,
+                const struct http_request *request)
+{
+    const struct auth *auth = &access_of(server)->store;
+    struct auth_who who;
+    struct slice text;
+    if (!auth->enabled) {
+        return 0;
+    }
+    bool has_token = http_request_field(request, "authorization", &text);
+    int rv = identify(server, has_token ? &text : NULL, port_page_peer_name(exchange), &who);
+    return rv != 0 ? rv : auth_check_user(auth, &who);
 }
 
 int access_read(struct grpc_call *call, struct slice key, struct slice range_end)
@@ -64,9 +92,9 @@ int access_root(struct grpc_call *call)
     return rv != 0 ? rv : auth_check_root(&access_of(rpc_server(call))->store, &who);
 }
 
-/* Returns true and ends the call if `rv` is an error. */
-static bool refused_maintenance(struct grpc_call *call, int rv)
+bool access_refused_maintenance(struct grpc_call *call)
 {
+    int rv = access_root(call);
     if (rv != 0) {
         struct buf text;
         struct slice reason = slice_str(err_text(rv));
@@ -78,17 +106,6 @@ static bool refused_maintenance(struct grpc_call *call, int rv)
         buf_fini(&text);
     }
     return rv != 0;
-}
-
-bool access_refused_maintenance(struct grpc_call *call)
-{
-    return refused_maintenance(call, access_root(call));
-}
-
-bool access_unknown_maintenance(struct grpc_call *call)
-{
-    struct auth_who who;
-    return refused_maintenance(call, access_who(call, &who));
 }
 
 /* Early tokens ----------------------------------------------------------------------------------
@@ -164,26 +181,13 @@ static void early_ready(struct access_wait *wait)
     buf_fini(&message);
 }
 
-/* True for calls that are always allowed, even with an invalid token. */
-static bool is_open(const struct grpc_call *call)
-{
-    static const char *const open[] = {"Authenticate", "Status", "MemberList", "LeaseLeases"};
-    const char *name = grpc_call_method(call)->name;
-    for (size_t i = 0; i < sizeof(open) / sizeof(open[0]); i++) {
-        if (strcmp(name, open[i]) == 0) {
-            return true;
-        }
-    }
-    return false;
-}
-
 bool access_postponed(struct grpc_call *call, struct slice message)
 {
     struct server *server = rpc_server(call);
     struct access *access = access_of(server);
     struct access_wait wait;
     list_init(&wait.link);
-    if (is_open(call) || !access_must_wait(call, &wait)) {
+    if (!access_must_wait(call, &wait)) {
         return false;
     }
     list_remove(&wait.link);

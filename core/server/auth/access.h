@@ -1,6 +1,7 @@
 /* Authentication: who sends a request, and whether it is permitted. Private to core/server.
  *
  *   access.c    the caller of a call, and checks of reads
+ *   callers.c   who may call the methods that need no permission for keys
  *   tokens.c    the tokens of clients that logged in
  *   signed.c    signed tokens (JWT)
  *   permit.c    checks of writes and transactions
@@ -23,6 +24,9 @@
 struct entry_head;
 struct env_signer;
 struct grpc_call;
+struct http_exchange;
+struct http_request;
+struct ProtobufCMessage;
 struct request;
 struct server;
 struct txn_request;
@@ -59,13 +63,18 @@ int access_root(struct grpc_call *call) MUST_CHECK;
 /* Returns true and ends the call with an error unless the caller has the role `root`. For the
  * Maintenance service, whose errors have other texts and another status in etcd. */
 bool access_refused_maintenance(struct grpc_call *call);
-/* Returns true and ends the call with an error if its token is invalid. Also for the Maintenance
- * service. */
-bool access_unknown_maintenance(struct grpc_call *call);
+/* Like access_who, but also fails if authentication is enabled and the caller is no user. */
+int access_user(struct grpc_call *call, struct auth_who *who) MUST_CHECK;
+/* The same check for a request to an HTTP page that changes something. */
+int access_page(struct server *server, const struct http_exchange *exchange,
+                const struct http_request *request) MUST_CHECK;
+/* Returns true if the method may go on with the request, which was unpacked from `bytes`. Otherwise
+ * the call was refused or postponed. rpc_unpack calls this for every unary call. */
+bool access_admits(struct grpc_call *call, const struct ProtobufCMessage *request,
+                   struct slice bytes);
 
 /* Delays a call whose token is newer than the last entry that this member has applied: its message
- * is delivered again once the missing entries are applied. Returns false if no delay is needed.
- * rpc_unpack calls this for every unary call. */
+ * is delivered again once the missing entries are applied. Returns false if no delay is needed. */
 bool access_postponed(struct grpc_call *call, struct slice message);
 /* A wait until this member can check the token of a stream. access_must_wait begins it, and returns
  * false if no wait is needed. Otherwise `ready` is called once, in a later turn. The stream keeps

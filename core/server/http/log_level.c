@@ -1,4 +1,5 @@
 /* The page /config/local/log, which changes the log level of the running member. */
+#include "auth/access.h"
 #include "base/json.h"
 #include "base/json_read.h"
 #include "http/http.h"
@@ -81,11 +82,16 @@ bool page_log_level(struct server *server, struct http_exchange *exchange,
         http_answer_not_allowed(exchange, "PUT", fields, field_count);
         return true;
     }
+    int rv = access_page(server, exchange, request);
+    if (rv != 0) {
+        http_answer_error(exchange, 401, err_text(rv), fields, field_count);
+        return true;
+    }
     struct buf given;
     struct buf name;
     buf_init(&given, server->env->mem);
     buf_init(&name, server->env->mem);
-    int rv = read_level(request->body, &given);
+    rv = read_level(request->body, &given);
     buf_add_slice(&name, buf_slice(&given));
     to_upper(&name);
     size_t i = 0;

@@ -1,4 +1,5 @@
 /* The stream LeaseKeepAlive. Each of its messages renews one lease. Any member accepts it. */
+#include "auth/access.h"
 #include "base/probe.h"
 #include "lease/leases.h"
 #include "log/consensus.h"
@@ -13,6 +14,9 @@ struct keepalive {
     struct list renewals;
     size_t count;
     bool half_closed;
+    struct buf user; /* the caller's name; empty: not known yet */
+    struct access_wait login;
+    struct buf early; /* IDs of the leases to renew once this member can check the token */
 };
 
 struct renewal {
@@ -37,6 +41,9 @@ static void end_stream(struct pending *pending, int err)
         lease_ask_cancel(&renewal->ask);
         free_renewal(renewal);
     }
+    list_remove(&stream->login.link);
+    buf_fini(&stream->user);
+    buf_fini(&stream->early);
     mem_free(pending->server->env->mem, stream);
 }
 
@@ -48,12 +55,18 @@ static void leader_changed(struct pending *pending)
     }
 }
 
-static const struct pending_hooks stream_hooks = {.end = end_stream,
-                                                  .leader_changed = leader_changed};
+static int login_expired(struct pending *pending)
+{
+    (void)pending;
+    return ERR_ETCD_AUTH_TOKEN;
+}
+
+static const struct pending_hooks stream_hooks = {
+    .end = end_stream, .expired = login_expired, .leader_changed = leader_changed};
 
 static void finish_if_done(struct keepalive *stream)
 {
-    if (stream->half_closed && stream->count == 0) {
+    if (stream->half_closed && stream->count == 0 && stream->early.len == 0) {
         port_call_ok(pending_take(&stream->pending));
     }
 }
@@ -80,6 +93,73 @@ static void answered(struct lease_ask *ask, int err, const struct lease_facts *f
     finish_if_done(stream);
 }
 
+/* Checks that the caller may renew the lease. Clients cannot change the token of a stream. So,
+ * without --auth-strict, a stream outlives its token and works as long as its user exists. */
+static int permit(struct keepalive *stream, int64_t lease)
+{
+    struct server *server = stream->pending.server;
+    struct auth_who who = {buf_slice(&stream->user), UINT64_MAX};
+    if (who.user.len > 0) {
+        return auth_check_user(&access_of(server)->store, &who);
+    }
+    int rv = access_user(stream->pending.call, &who);
+    if (rv == 0 && server->config.auth_strict) {
+        return permit_lease(server, &who, AUTH_WRITE, lease);
+    }
+    buf_add_slice(&stream->user, who.user);
+    return rv;
+}
+
+/* Begins a renewal. The stream may have ended when this returns. */
+static void renew(struct keepalive *stream, int64_t lease)
+{
+    struct server *server = stream->pending.server;
+    int rv = permit(stream, lease);
+    if (rv != 0) {
+        pending_fail(&stream->pending, rv);
+        return;
+    }
+    struct renewal *renewal = mem_zalloc(server->env->mem, 1, sizeof(*renewal));
+    renewal->stream = stream;
+    renewal->ask.question = LEASE_RENEW;
+    renewal->ask.id = lease;
+    renewal->ask.answered = answered;
+    list_push_back(&stream->renewals, &renewal->link);
+    stream->count++;
+    lease_ask(server, &renewal->ask, env_now_ns(server->env) + server_request_timeout_ns(server));
+}
+
+static void login_known(struct access_wait *wait)
+{
+    struct keepalive *stream = container_of(wait, struct keepalive, login);
+    struct list open; /* end_stream removes the stream from this list */
+    list_init(&open);
+    list_push_back(&open, &wait->link);
+    pending_set_deadline(&stream->pending, INT64_MAX);
+    while (!list_empty(&open) && stream->early.len > 0) {
+        int64_t lease = (int64_t)load_u64(stream->early.ptr);
+        buf_consume(&stream->early, sizeof(lease));
+        renew(stream, lease);
+    }
+    (void)list_pop_front(&open);
+}
+
+/* True if this member has not applied the caller's login yet. Then login_known follows. */
+static bool awaits_login(struct keepalive *stream)
+{
+    struct server *server = stream->pending.server;
+    if (stream->early.len > 0) {
+        return true;
+    }
+    if (!access_of(server)->store.enabled || stream->user.len > 0 ||
+        !access_must_wait(stream->pending.call, &stream->login)) {
+        return false;
+    }
+    pending_set_deadline(&stream->pending,
+                         env_now_ns(server->env) + server_request_timeout_ns(server));
+    return true;
+}
+
 void lease_keepalive_start(struct grpc_call *call)
 {
     struct server *server = rpc_server(call);
@@ -88,6 +168,10 @@ void lease_keepalive_start(struct grpc_call *call)
     }
     struct keepalive *stream = mem_zalloc(server->env->mem, 1, sizeof(*stream));
     list_init(&stream->renewals);
+    list_init(&stream->login.link);
+    stream->login.ready = login_known;
+    buf_init(&stream->user, server->env->mem);
+    buf_init(&stream->early, server->env->mem);
     pending_begin(&stream->pending, &stream_hooks, call);
 }
 
@@ -98,7 +182,7 @@ void lease_keepalive_message(struct grpc_call *call, struct slice bytes)
     ProtobufCMessage *message = NULL;
     int rv = pb_unpack(server->env->mem, &etcdserverpb__lease_keep_alive_request__descriptor, bytes,
                        &pb_limits_request, &message);
-    if (rv == 0 && stream->count == RENEWALS_MAX) {
+    if (rv == 0 && stream->count + stream->early.len / sizeof(int64_t) == RENEWALS_MAX) {
         rv = ERR_ETCD_TOO_MANY;
     }
     if (rv != 0) {
@@ -106,15 +190,13 @@ void lease_keepalive_message(struct grpc_call *call, struct slice bytes)
         pending_fail(&stream->pending, rv);
         return;
     }
-    struct renewal *renewal = mem_zalloc(server->env->mem, 1, sizeof(*renewal));
-    renewal->stream = stream;
-    renewal->ask.question = LEASE_RENEW;
-    renewal->ask.id = ((const Etcdserverpb__LeaseKeepAliveRequest *)message)->id;
-    renewal->ask.answered = answered;
+    int64_t lease = ((const Etcdserverpb__LeaseKeepAliveRequest *)message)->id;
     pb_free(server->env->mem, message);
-    list_push_back(&stream->renewals, &renewal->link);
-    stream->count++;
-    lease_ask(server, &renewal->ask, env_now_ns(server->env) + server_request_timeout_ns(server));
+    if (awaits_login(stream)) {
+        buf_add_u64(&stream->early, (uint64_t)lease);
+    } else {
+        renew(stream, lease);
+    }
 }
 
 void lease_keepalive_half_closed(struct grpc_call *call)

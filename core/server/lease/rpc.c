@@ -40,7 +40,7 @@ static void grant_message(struct grpc_call *call, struct slice bytes)
         return;
     }
     Etcdserverpb__LeaseGrantRequest *pb = (Etcdserverpb__LeaseGrantRequest *)message;
-    if (!quota_refuses(call, QUOTA_LEASE_COST)) {
+    if (!quota_refuses(call, QUOTA_LEASE_COST, NULL, NULL)) {
         struct request *request = request_new(server, ENTRY_LEASE_GRANT, call);
         request->grows = true;
         /* etcd checks the time to live last. */
@@ -254,6 +254,18 @@ static int compare_expiry(const void *a, const void *b, void *ctx)
     return (x->expiry_ns > y->expiry_ns) - (x->expiry_ns < y->expiry_ns);
 }
 
+/* Checks that the caller may read the keys of all leases. */
+static int may_see_all(struct grpc_call *call, const struct lessor *lessor)
+{
+    struct auth_who who;
+    int rv = access_who(call, &who);
+    for (struct list *it = lessor->all.next; rv == 0 && it != &lessor->all; it = it->next) {
+        rv = permit_lease(rpc_server(call), &who, AUTH_READ,
+                          container_of(it, struct lease, link)->id);
+    }
+    return rv;
+}
+
 /* Lists the leases that this member knows, as etcd does. On the leader, the lease that expires next
  * is the first one. */
 static void list_message(struct grpc_call *call, struct slice bytes)
@@ -270,6 +282,11 @@ static void list_message(struct grpc_call *call, struct slice bytes)
         return;
     }
     pb_free(mem, message);
+    int rv = server->config.auth_strict ? may_see_all(call, lessor) : 0;
+    if (rv != 0) {
+        port_call_err(call, rv);
+        return;
+    }
     const struct lease **leases = mem_zalloc(mem, lessor->count, sizeof(*leases));
     Etcdserverpb__LeaseStatus *statuses = mem_zalloc(mem, lessor->count, sizeof(*statuses));
     Etcdserverpb__LeaseStatus **rows = mem_zalloc(mem, lessor->count, sizeof(*rows));

@@ -4,7 +4,6 @@
  * room for the entry of the alarm. Once that entry is applied, all members refuse puts; deletions,
  * compactions, membership changes and reads still work. As in etcd, the alarm stays until it is
  * disarmed. */
-#include "auth/access.h"
 #include "base/assert.h"
 #include "base/probe.h"
 #include "node.h"
@@ -28,11 +27,9 @@ void alarm_message(struct grpc_call *call, struct slice bytes)
         return;
     }
     pb_free(server->env->mem, message);
-    if (access_unknown_maintenance(call)) {
-        return;
-    }
     /* Listing alarms goes through the log too, so that the list is no older than the call. */
     struct request *request = request_new(server, ENTRY_ALARM, call);
+    request->refused = 0; /* rpc_unpack has checked the caller, and the list needs no token */
     buf_add_slice(&request->payload, bytes);
     request_submit(request, rpc_deadline_ns(call, server_request_timeout_ns(server)));
 }

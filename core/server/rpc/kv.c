@@ -158,14 +158,13 @@ static void put_message(struct grpc_call *call, struct slice bytes)
         return;
     }
     const struct mvcc_put put = kv_put((const Etcdserverpb__PutRequest *)message);
-    uint64_t cost = quota_put_cost(&put);
     int rv = mvcc_put_check(&put);
-    pb_free(server->env->mem, message);
     if (rv != 0) {
         port_call_err(call, rv);
-        return;
     }
-    if (quota_refuses(call, cost)) {
+    bool refused = rv != 0 || quota_refuses(call, quota_put_cost(&put), &put, NULL);
+    pb_free(server->env->mem, message);
+    if (refused) {
         return;
     }
     struct request *request = request_new(server, ENTRY_PUT, call);

@@ -28,11 +28,7 @@ ProtobufCMessage *rpc_unpack(struct grpc_call *call, const ProtobufCMessageDescr
         port_call_err(call, rv);
         return NULL;
     }
-    if (rpc_refused_without_leader(call)) {
-        pb_free(server->env->mem, unpacked);
-        return NULL;
-    }
-    if (access_postponed(call, message)) {
+    if (rpc_refused_without_leader(call) || !access_admits(call, unpacked, message)) {
         pb_free(server->env->mem, unpacked);
         return NULL;
     }

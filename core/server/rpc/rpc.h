@@ -21,9 +21,9 @@ extern const struct grpc_service rpc_election;
 extern const struct grpc_service rpc_auth;
 struct server *rpc_server(struct grpc_call *call);
 /* Unpacks the call's message; free it with pb_free. Returns NULL and ends the call if the message
- * is malformed, or if the client requires a leader and there is none. Also returns NULL if the
- * message will be delivered again, because the client's token is newer than the state of this
- * member. */
+ * is malformed, the caller may not call the method, or the client requires a leader and there is
+ * none. Also returns NULL if the message will be delivered again, because the client's token is
+ * newer than the state of this member. */
 ProtobufCMessage *rpc_unpack(struct grpc_call *call, const ProtobufCMessageDescriptor *type,
                              struct slice message);
 /* Sends one message of a streaming call. */
@@ -128,13 +128,16 @@ void defragment_message(struct grpc_call *call, struct slice bytes);
 void defragment_failed(struct server *server, index_t index, int err);
 
 /* Defined in upkeep/quota.c. */
+struct txn_request;
 #define QUOTA_LEASE_COST 64
 /* Return how many bytes a request may add to the key space. */
 uint64_t quota_put_cost(const struct mvcc_put *put);
 uint64_t quota_txn_cost(const struct mvcc_txn *txn);
 /* Returns true if the quota does not suffice for a request that costs so many bytes. Then the
- * NOSPACE alarm is proposed, and the call ends with an error when the alarm is in force. */
-bool quota_refuses(struct grpc_call *call, uint64_t cost);
+ * NOSPACE alarm is proposed, and the call ends with an error when the alarm is in force. A put or
+ * transaction (each may be NULL) for which the caller has no permission raises no alarm. */
+bool quota_refuses(struct grpc_call *call, uint64_t cost, const struct mvcc_put *put,
+                   const struct txn_request *txn);
 /* Called when a put was applied: checks whether the keys have reached the quota. */
 void quota_applied(struct server *server);
 

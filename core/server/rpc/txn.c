@@ -103,7 +103,7 @@ void txn_message(struct grpc_call *call, struct slice bytes)
         port_call_err(call, rv);
     }
     uint64_t cost = rv == 0 ? quota_txn_cost(txn.txns) : 0;
-    if (rv != 0 || quota_refuses(call, cost)) {
+    if (rv != 0 || quota_refuses(call, cost, NULL, &txn)) {
         txn_request_fini(&txn);
         return;
     }

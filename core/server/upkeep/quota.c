@@ -5,6 +5,7 @@
  * The costs are etcd's estimates. They exceed what mvcc_size counts for a key, so puts that arrive
  * one after the other never exceed the quota. Those that arrive together may; then the member
  * raises the alarm when they are applied. */
+#include "auth/access.h"
 #include "node.h"
 #include "rpc/rpc.h"
 
@@ -40,12 +41,25 @@ static bool fits(const struct server *server, uint64_t cost)
     return quota == 0 || mvcc_size(server->mvcc) + cost < quota;
 }
 
-bool quota_refuses(struct grpc_call *call, uint64_t cost)
+static bool is_permitted(struct grpc_call *call, const struct mvcc_put *put,
+                         const struct txn_request *txn)
+{
+    struct auth_who who;
+    return access_who(call, &who) == 0 &&
+           (put == NULL || permit_put(rpc_server(call), &who, put) == 0) &&
+           (txn == NULL || permit_txn(rpc_server(call), &who, txn) == 0);
+}
+
+bool quota_refuses(struct grpc_call *call, uint64_t cost, const struct mvcc_put *put,
+                   const struct txn_request *txn)
 {
     struct server *server = rpc_server(call);
     /* With an alarm, request_submit refuses the request. */
     if (cost == 0 || fits(server, cost) || alarms_any(&server->alarms, ALARM_NOSPACE)) {
         return false;
+    }
+    if (!is_permitted(call, put, txn)) {
+        return false; /* it is refused when it is applied, and must not stop the writes of others */
     }
     LOG_REPEATED(server->env, WARN, 1, 0,
                  "the keys have reached --quota-backend-bytes, so puts are refused; delete some "

@@ -140,6 +140,8 @@ int auth_check_keys(struct auth *auth, const struct auth_who *who, enum auth_typ
                     void *ctx) MUST_CHECK;
 /* Checks that the user has the role `root`. */
 int auth_check_root(const struct auth *auth, const struct auth_who *who) MUST_CHECK;
+/* Checks only that the user exists. */
+int auth_check_user(const struct auth *auth, const struct auth_who *who) MUST_CHECK;
 
 /* Returns a hash of the users and roles; 0 if they were never changed. */
 uint64_t auth_hash(struct auth *auth);

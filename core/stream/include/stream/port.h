@@ -113,5 +113,7 @@ void port_call_finish(struct grpc_call *call, enum grpc_status status, struct sl
 
 /* True if the connection on which a page was requested is encrypted. */
 bool port_page_is_secure(const struct http_exchange *exchange);
+/* Like port_call_peer_name. */
+const char *port_page_peer_name(const struct http_exchange *exchange);
 
 #endif

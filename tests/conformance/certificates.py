@@ -1,5 +1,6 @@
 """Certificate authorities and certificates for tests, made with the openssl command."""
 
+import copy
 import os
 import subprocess
 
@@ -9,24 +10,31 @@ class Authority:
         self.directory = directory
         self.name = name
         self.path = os.path.join(directory, name)
-        self._openssl("req", "-x509", *self._new_key(self.path, name), "-days", "30", "-out", self.path + ".crt")
+        self._openssl("req", "-x509", *self._new_key(self.path, "/CN=" + name), "-days", "30", "-out", self.path + ".crt")
 
     @staticmethod
     def _openssl(*args):
         subprocess.run(["openssl", *args], check=True, capture_output=True)
 
     @staticmethod
-    def _new_key(path, name):
-        return ["-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-subj", f"/CN={name}",
+    def _new_key(path, subject):
+        return ["-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-subj", subject,
                 "-keyout", path + ".key"]
 
-    def issue(self, name, names, days=30):
+    def intermediate(self, name, extensions):
+        """Returns an authority whose certificate this one has issued."""
+        self.issue(name, "IP:127.0.0.1", extensions=extensions)
+        made = copy.copy(self)
+        made.name, made.path = name, os.path.join(self.directory, name)
+        return made
+
+    def issue(self, name, names, days=30, subject=None, extensions="extendedKeyUsage=serverAuth,clientAuth"):
         """Writes NAME.crt and NAME.key, and replaces each file atomically. `names` is the subjectAltName in
         openssl's syntax. With `days` below 0 the certificate has expired."""
         new = os.path.join(self.directory, name + ".new")
         with open(new + ".ext", "w", encoding="utf-8") as file:
-            file.write(f"subjectAltName={names}\nextendedKeyUsage=serverAuth,clientAuth\n")
-        self._openssl("req", *self._new_key(new, name), "-out", new + ".csr")
+            file.write(f"subjectAltName={names}\n{extensions}\n")
+        self._openssl("req", *self._new_key(new, subject or "/CN=" + name), "-out", new + ".csr")
         if days > 0:
             self._openssl("x509", "-req", "-in", new + ".csr", "-CA", self.path + ".crt", "-CAkey", self.path + ".key",
                           "-CAcreateserial", "-days", str(days), "-extfile", new + ".ext", "-out", new + ".crt")

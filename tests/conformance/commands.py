@@ -724,10 +724,10 @@ ctl endpoint hashkv
 ctl defrag
 ctl snapshot save x.db 2>&1 | tail -1
 ctl alarm list
-ctl compaction 2
-ctl move-leader 1
-ctl lease revoke 1
-ctl lease list | head -1
+ctl --user=root:secret compaction 2
+ctl --user=root:secret move-leader 1
+ctl --user=root:secret lease revoke 1
+ctl --user=root:secret lease list | head -1
 ctl --user=alice:wrong get k
 ctl --user=nobody:pw get k
 ctl --user=bob:x get k

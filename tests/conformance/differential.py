@@ -31,6 +31,9 @@ CANDIDATES = ("lock/lock", "election/campaign")  # calls that wait until another
 # Fields of answers that describe the server, not its data, so they are not compared.
 OWN = ("raft_term", "raftTerm", "raftIndex", "raftAppliedIndex", "dbSize", "dbSizeInUse", "token", "hash")
 
+# etcd serves these requests without a user before 3.4.42. permissions.py checks them for such callers.
+NEED_A_USER = ("lease/", "kv/compaction", "maintenance/alarm", "maintenance/transfer-leadership")
+
 
 class Side(http_api.Side):
     """A member with a connection for requests. In requests, names such as @LEASE@ stand for values that differ between
@@ -281,9 +284,15 @@ class Run:
             self.watches.read(0.01)
         self.settle()
 
+    def is_logged_in(self, user):
+        served = self.ask("kv/range", '{"key": "YQ=="}', user) is not None
+        return served or self.last_error == "etcdserver: permission denied"
+
     def step(self):
         generator = self.generator
         for path, body, user in generator.next():
+            if generator.secured and path.startswith(NEED_A_USER) and not self.is_logged_in(user):
+                continue
             if path in ("kv/compaction", "auth/enable", "auth/disable", "maintenance/alarm"):
                 self.settle()  # waits for all events, because this request can end watches that are behind
             answer = self.ask(path, body, user)

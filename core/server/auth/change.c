@@ -112,6 +112,9 @@ void change_message(struct grpc_call *call, enum change_kind kind, struct slice 
 struct request *change_request(struct grpc_call *call, enum change_kind kind)
 {
     struct request *request = request_new(rpc_server(call), ENTRY_AUTH, call);
+    if (kind == CHANGE_LOGIN) {
+        request->refused = 0; /* clients send their expired token when they log in again */
+    }
     buf_add_u8(&request->payload, (uint8_t)kind);
     return request;
 }

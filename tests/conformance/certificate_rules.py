@@ -1,0 +1,129 @@
+#!/usr/bin/env python3
+"""Which certificates are accepted, and whom they name. Stock etcd and etcdctl have to give the expected results, too.
+
+    certificate_rules.py SERVER CTL
+"""
+
+import shutil
+import sys
+
+import certificates
+import cluster
+import single
+
+TLS = "--cert-file=node.crt", "--key-file=node.key", "--trusted-ca-file=ca.crt", "--client-cert-auth"
+LOCAL = "IP:127.0.0.1"
+
+# (extensions of a client's certificate, whether it is admitted)
+USAGES = [
+    ("", True), ("extendedKeyUsage=anyExtendedKeyUsage", True), ("nsCertType=server", True),
+    ("keyUsage=keyEncipherment\nextendedKeyUsage=clientAuth", True),
+    ("extendedKeyUsage=serverAuth", False), ("extendedKeyUsage=codeSigning", False),
+]
+# (extensions of an intermediate authority, whether its client is admitted)
+ISSUERS = [
+    ("basicConstraints=CA:TRUE\nextendedKeyUsage=anyExtendedKeyUsage", True),
+    ("basicConstraints=CA:TRUE\nnameConstraints=permitted;DNS:inside.test", True),
+    ("basicConstraints=CA:TRUE\nextendedKeyUsage=serverAuth", False),
+    ("basicConstraints=CA:FALSE\nextendedKeyUsage=anyExtendedKeyUsage", False), ("nsCertType=sslCA", False),
+]
+# (--client-cert-allowed-hostname, {name in the certificate: whether it is admitted})
+HOSTS = [
+    ("My_Host.etcd.", {"DNS:my_host.ETCD": True, "DNS:*.etcd": True, "DNS:etcd": False}),
+    ("ab.c.test", {"DNS:*.c.test": True, "DNS:a*.c.test": False, "DNS:*.test": False}),
+    ("127.0.0.1", {LOCAL: True, "IP:::ffff:127.0.0.1": True, "DNS:127.0.0.1": False, "IP:127.0.0.2": False}),
+    ("[0:0::1]", {"IP:::1": True, LOCAL: False}),
+]
+# (subject, whether it names the user root)
+SUBJECTS = [("/DC=example/CN=Users/CN=root", True), ("/CN=root/CN=guest", False), ("/O=root", False)]
+
+
+def admits(member, certificate):
+    return member.ask("/version", tls=member.tls(certificate))[0] == 200
+
+
+def start(machine, name, *flags):
+    member = single.Member(machine, name, client="https")
+    if machine.server == "etcd":
+        flags += "--heartbeat-interval=20", "--election-timeout=200"
+    assert member.start(*TLS, *flags), member.log()
+    return member
+
+
+def check_clients(machine, ca):
+    member = start(machine, "clients")
+    for extensions, want in USAGES:
+        ca.issue("client", LOCAL, extensions=extensions)
+        assert admits(member, "client") == want, (machine.server, extensions)
+    for extensions, want in ISSUERS:
+        ca.intermediate("middle", extensions).issue("client", LOCAL, subject="/CN=outside.test")
+        machine.shell("cat middle.crt >>client.crt")
+        assert admits(member, "client") == want, (machine.server, extensions)
+    certificates.Authority(machine.directory, "other").issue("client", LOCAL, extensions=USAGES[1][0])
+    assert not admits(member, "client")
+    ca.issue("client", LOCAL, days=-1, extensions=USAGES[1][0])
+    assert not admits(member, "client")
+
+    ctl = f"etcdctl --endpoints={member.url} --cacert=ca.crt --cert=client.crt --key=client.key"
+    ca.issue("client", LOCAL)
+    assert machine.shell(f"{ctl} user add root:p && {ctl} auth enable")[2] == 0
+    for subject, want in SUBJECTS:
+        ca.issue("client", LOCAL, subject=subject)
+        assert (machine.shell(ctl + " put k v")[2] == 0) == want, (machine.server, subject)
+
+
+def check_hosts(machine, ca):
+    for number, (host, names) in enumerate(HOSTS):
+        member = start(machine, f"host{number}", "--client-cert-allowed-hostname=" + host)
+        for name, want in names.items():
+            ca.issue("client", name)
+            assert admits(member, "client") == want, (machine.server, host, name)
+        machine.kill(member.name, cluster.SIGNALS["KILL"])
+
+
+def check_servers(machine, ca, ctl):
+    """quoratectl takes every spelling of a server's host."""
+    ca.issue("any", LOCAL + ",DNS:localhost", extensions="extendedKeyUsage=anyExtendedKeyUsage\nnsCertType=client")
+    member = start(machine, "servers", "--cert-file=any.crt", "--key-file=any.key")
+    for host in ("127.0.0.1", "LocalHost", "localhost."):
+        _, errors, status, _ = machine.shell(
+            f"etcdctl --endpoints=https://{host}:{member.port} --cacert=ca.crt --cert=node.crt --key=node.key get k", client=ctl)
+        assert status == 0, (host, errors)
+
+
+def check_key_of_another_type(machine):
+    member = start(machine, "renewed")
+    client = member.tls("node")
+    assert machine.shell("openssl genpkey -algorithm ed25519 -out new.key")[2] == 0
+    shutil.move(f"{machine.directory}/new.key", f"{machine.directory}/node.key")
+    assert member.ask("/version", tls=client)[0] == 200, "the old pair has to stay in use"
+    refused = single.Member(machine, "refused", client="https")
+    assert not refused.start(*TLS) and "node.key does not have the key of the certificate in node.crt" in refused.log()
+
+
+def check_several_revocation_lists(machine, ca):
+    ca.issue("client", LOCAL)
+    _, errors, status, _ = machine.shell(
+        "printf '[ca]\\ndefault_ca=a\\n[a]\\ndatabase=index\\ndefault_md=sha256\\ndefault_crl_days=1\\n' >cnf; : >index; "
+        'as() { n=$1; shift; openssl ca -config cnf -cert $n.crt -keyfile $n.key "$@"; }; '
+        "as other -gencrl >crl && as ca -revoke client.crt && as ca -gencrl >>crl")
+    assert status == 0, errors
+    member = start(machine, "revoked", "--client-crl-file=crl")
+    assert admits(member, "node") and not admits(member, "client")
+
+
+def main():
+    for server in (sys.argv[1], "etcd"):
+        with cluster.Cluster(server, on_disk=False) as machine:
+            ca = certificates.Authority(machine.directory, "ca")
+            ca.issue("node", LOCAL)
+            check_clients(machine, ca)
+            check_hosts(machine, ca)
+            if server != "etcd":
+                check_servers(machine, ca, sys.argv[2])
+                check_several_revocation_lists(machine, ca)
+                check_key_of_another_type(machine)
+
+
+if __name__ == "__main__":
+    main()

@@ -66,7 +66,7 @@ bool load_event_take(struct slice *text, struct load_event *event)
 bool load_wanted_take(struct slice *text, struct load_wanted *wanted)
 {
     return slice_to_i64(slice_cut(text, ' '), &wanted->at_ns) == 0 &&
-           slice_to_u64(slice_cut(text, ' '), &wanted->kind) == 0 && wanted->kind < 10 &&
+           slice_to_u64(slice_cut(text, ' '), &wanted->kind) == 0 && wanted->kind < LOAD_KINDS &&
            slice_to_u64(slice_cut(text, ' '), &wanted->key) == 0 &&
            slice_to_u64(slice_cut(text, ' '), &wanted->bytes) == 0;
 }

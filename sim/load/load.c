@@ -1,5 +1,6 @@
 #include "load/load.h"
 
+#include "activity.h"
 #include "base/assert.h"
 #include "base/duration.h"
 #include "base/fmt.h"
@@ -25,11 +26,38 @@ enum load_kind {
     LOAD_WATCH,
     LOAD_LOCK,
     LOAD_LEASE,
-    LOAD_KINDS
+    LOAD_ACTIVITY, /* this kind and the further ones have a `first` step */
 };
 
-static const char *const kinds[] = {
-    "put", "get", "get-serializable", "delete", "list", "clear", "txn", "watch", "lock", "lease"};
+static const struct {
+    const char *name;
+    activity_step *first;
+} kinds[LOAD_KINDS] = {
+    {"put", NULL},
+    {"get", NULL},
+    {"get-serializable", NULL},
+    {"delete", NULL},
+    {"list", NULL},
+    {"clear", NULL},
+    {"txn", NULL},
+    {"watch", NULL},
+    {"lock", NULL},
+    {"lease", NULL},
+    {"random-range", random_range},
+    {"random-put", random_put},
+    {"random-delete", random_delete},
+    {"random-txn", random_txn},
+    {"random-compact", random_compact},
+    {"random-watch", random_watch},
+    {"random-lease", random_lease},
+    {"random-lock", random_lock},
+    {"random-election", random_election},
+    {"random-users", random_users},
+    {"random-auth", random_auth},
+    {"random-maintenance", random_maintenance},
+    {"random-alarm", random_alarm},
+    {"kubernetes", kubernetes_request},
+};
 
 struct load {
     struct env *env;
@@ -65,6 +93,7 @@ struct load {
     struct buf value;
     struct buf end;         /* `range_end` of the request that is being built */
     struct load_seen *seen; /* what the last transaction of this client has shown of each key */
+    struct actor actor;
 };
 
 /* A request in progress. With `fresh` it has its own client. */
@@ -83,6 +112,7 @@ struct request {
     struct load_lock lock;
     bool releases; /* true while the lock that the request has taken is being released */
     struct load_lease lease;
+    struct activity activity;
 };
 
 static void say(struct load *load)
@@ -133,7 +163,12 @@ static void draw(struct load *load, struct request *r)
     r->key_number = 0;
     buf_clear(&r->key);
     buf_add_str(&r->key, load->key);
-    if (r->kind == LOAD_LIST || r->kind == LOAD_CLEAR || r->kind == LOAD_WATCH) {
+    if (r->kind >= LOAD_ACTIVITY) {
+        uint64_t seed =
+            load->recorded ? load->next.key : 1 + rng_below(&load->draws, LOAD_SEED_MAX);
+        r->activity = (struct activity){.rng = rng_stream(seed, kinds[r->kind].name, 0)};
+        buf_printf(&r->key, "/seed/%llu", (unsigned long long)seed);
+    } else if (r->kind == LOAD_LIST || r->kind == LOAD_CLEAR || r->kind == LOAD_WATCH) {
         buf_add_u8(&r->key, '/');
     } else if (r->kind == LOAD_LEASE) {
         buf_printf(&r->key, "-lease/%s-%llu/", load->name, (unsigned long long)r->n);
@@ -148,12 +183,18 @@ static void draw(struct load *load, struct request *r)
     }
 }
 
-static void fill_value(struct load *load, uint64_t n)
+static uint64_t draw_value_bytes(struct load *load)
 {
     uint64_t bytes = load->recorded ? load->next.bytes : load->value_bytes;
     if (!load->recorded && load->value_bytes_max > load->value_bytes) {
         bytes += rng_below(&load->draws, load->value_bytes_max - load->value_bytes + 1);
     }
+    return bytes;
+}
+
+static void fill_value(struct load *load, uint64_t n)
+{
+    uint64_t bytes = draw_value_bytes(load);
     buf_clear(&load->value);
     buf_printf(&load->value, "%s-%llu", load->name, (unsigned long long)n);
     if (load->value.len < bytes) {
@@ -176,9 +217,14 @@ static int64_t revision_of(const struct load *load, const struct request *r)
 static void watch_done(struct load_watch *watch);
 static void begin_lock(struct load *load, struct request *r, struct client *client);
 static void lease_done(struct load_lease *lease);
+static void begin_activity(struct load *load, struct request *r, struct client *client);
 
 static void start_call(struct load *load, struct request *r, struct client *client)
 {
+    if (r->kind >= LOAD_ACTIVITY) {
+        begin_activity(load, r, client);
+        return;
+    }
     if (r->kind == LOAD_WATCH) {
         r->watch = (struct load_watch){.done = watch_done, .data = r};
         load_watch_begin(&r->watch, load->env, client, buf_slice(&r->key), load->watched + 1);
@@ -436,6 +482,28 @@ static void lease_done(struct load_lease *lease)
     end_request(r);
 }
 
+static void activity_done(void *data, struct slice error)
+{
+    struct request *r = data;
+    struct load *load = r->load;
+    buf_printf(&load->line, "done %llu %s 0 0 0 0 0 ", (unsigned long long)r->n,
+               load_outcome_name(error.len == 0 ? LOAD_OK : load_outcome_of(error)));
+    buf_add_slice(&load->line, error);
+    buf_add_u8(&load->line, '\n');
+    say(load);
+    end_request(r);
+}
+
+static void begin_activity(struct load *load, struct request *r, struct client *client)
+{
+    load->actor.newest = load->newest > load->actor.newest ? load->newest : load->actor.newest;
+    r->activity.actor = &load->actor;
+    r->activity.client = client;
+    r->activity.done = activity_done;
+    r->activity.data = r;
+    activity_begin(&r->activity, kinds[r->kind].first);
+}
+
 static void done(struct client_call *call)
 {
     struct request *r = call->data;
@@ -463,7 +531,7 @@ static void begin(struct load *load, struct request *r)
     load->open++;
     r->revision = 0;
     draw(load, r);
-    buf_printf(&load->line, "call %llu %s %s ", (unsigned long long)r->n, kinds[r->kind],
+    buf_printf(&load->line, "call %llu %s %s ", (unsigned long long)r->n, kinds[r->kind].name,
                buf_cstr(&r->key));
     if (r->kind == LOAD_PUT) {
         fill_value(load, r->n);
@@ -476,6 +544,9 @@ static void begin(struct load *load, struct request *r)
         buf_add_slice(&load->line, seen.len > 0 ? seen : slice_str("-"));
         buf_add_u8(&load->line, ' ');
         buf_add_slice(&load->line, buf_slice(&r->value));
+    } else if (r->kind >= LOAD_ACTIVITY) {
+        r->activity.value_bytes = draw_value_bytes(load);
+        buf_printf(&load->line, "%llu", (unsigned long long)r->activity.value_bytes);
     }
     buf_add_u8(&load->line, '\n');
     say(load);
@@ -483,13 +554,8 @@ static void begin(struct load *load, struct request *r)
 
 static struct client *client_of(struct load *load)
 {
-    struct client_config config = {.endpoints = load->endpoints,
-                                   .endpoint_count = load->endpoint_count,
-                                   .keepalive_time_ns = 2 * SEC_NS,
-                                   .keepalive_timeout_ns = 6 * SEC_NS,
-                                   .balancer = load->balancer};
     struct client *client = NULL;
-    int err = client_new(load->env, &config, &client);
+    int err = client_new(load->env, &load->actor.config, &client);
     ASSERT(err == 0);
     return client;
 }
@@ -566,15 +632,14 @@ static uint64_t arg_u64(const struct env *env, const char *name, uint64_t otherw
     return value;
 }
 
-/* Reads the kinds of requests from
- * `--mix=PUT,GET,SERIALIZABLE,DELETE[,LIST,CLEAR,TXN,WATCH,LOCK,LEASE]`, or from `--kind`. */
+/* Reads the shares of the kinds from `--mix`, or one kind from `--kind`. */
 static int read_mix(struct load *load)
 {
     const char *kind = arg(load->env, "kind");
     const char *mix = arg(load->env, "mix");
     uint64_t sum = 0;
     for (size_t i = 0; i < LOAD_KINDS && kind != NULL; i++) {
-        load->mix[i] = strcmp(kind, kinds[i]) == 0;
+        load->mix[i] = strcmp(kind, kinds[i].name) == 0;
         sum += load->mix[i];
     }
     for (size_t i = 0; i < LOAD_KINDS && kind == NULL && mix != NULL && *mix != '\0'; i++) {
@@ -650,6 +715,16 @@ static void start(struct env *env)
     for (uint64_t i = 0; i <= load->keys; i++) {
         buf_init(&load->seen[i].value, env->mem);
     }
+    load->actor = (struct actor){.env = env,
+                                 .config = {.endpoints = load->endpoints,
+                                            .endpoint_count = load->endpoint_count,
+                                            .keepalive_time_ns = 2 * SEC_NS,
+                                            .keepalive_timeout_ns = 6 * SEC_NS,
+                                            .balancer = load->balancer},
+                                 .name = load->name,
+                                 .prefix = load->key,
+                                 .keys = load->keys > 0 ? load->keys : 1,
+                                 .timeout_ns = load->timeout_ns};
     load->draws = env_random(env, "load");
     if (!load->fresh) {
         load->lasting = client_of(load);

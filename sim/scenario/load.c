@@ -10,8 +10,30 @@
 #define VALUE_MAX   (1024 * 1024)
 #define RATE_MAX    100000
 
-const char *const scenario_load_ops[LOAD_OPS] = {
-    "put", "get", "get-serializable", "delete", "list", "clear", "txn", "watch", "lock", "lease"};
+const char *const scenario_load_ops[LOAD_OPS] = {"put",
+                                                 "get",
+                                                 "get-serializable",
+                                                 "delete",
+                                                 "list",
+                                                 "clear",
+                                                 "txn",
+                                                 "watch",
+                                                 "lock",
+                                                 "lease",
+                                                 "random-range",
+                                                 "random-put",
+                                                 "random-delete",
+                                                 "random-txn",
+                                                 "random-compact",
+                                                 "random-watch",
+                                                 "random-lease",
+                                                 "random-lock",
+                                                 "random-election",
+                                                 "random-users",
+                                                 "random-auth",
+                                                 "random-maintenance",
+                                                 "random-alarm",
+                                                 "kubernetes"};
 
 static void read_clients(struct parser *p, void *into, const struct tree *t)
 {
@@ -21,83 +43,40 @@ static void read_clients(struct parser *p, void *into, const struct tree *t)
     }
 }
 
-static void read_weight(struct parser *p, struct load_spec *load, const struct tree *t,
-                        enum load_op op)
+static void read_later(struct parser *p, void *into, const struct tree *t)
 {
-    uint64_t weight = 0;
-    if (value_number(p, t, "a share of `mix`", 0, WEIGHT_MAX, &weight)) {
-        load->mix[op] = (uint32_t)weight;
+    (void)p;
+    (void)into;
+    (void)t;
+}
+
+void load_op_rules(struct key_rule *rules)
+{
+    for (size_t i = 0; i < LOAD_OPS; i++) {
+        rules[i] = (struct key_rule){scenario_load_ops[i], read_later};
     }
-}
-
-static void read_put(struct parser *p, void *into, const struct tree *t)
-{
-    read_weight(p, into, t, LOAD_OP_PUT);
-}
-
-static void read_get(struct parser *p, void *into, const struct tree *t)
-{
-    read_weight(p, into, t, LOAD_OP_GET);
-}
-
-static void read_serializable(struct parser *p, void *into, const struct tree *t)
-{
-    read_weight(p, into, t, LOAD_OP_SERIALIZABLE);
-}
-
-static void read_delete(struct parser *p, void *into, const struct tree *t)
-{
-    read_weight(p, into, t, LOAD_OP_DELETE);
-}
-
-static void read_list(struct parser *p, void *into, const struct tree *t)
-{
-    read_weight(p, into, t, LOAD_OP_LIST);
-}
-
-static void read_clear(struct parser *p, void *into, const struct tree *t)
-{
-    read_weight(p, into, t, LOAD_OP_CLEAR);
-}
-
-static void read_txn(struct parser *p, void *into, const struct tree *t)
-{
-    read_weight(p, into, t, LOAD_OP_TXN);
-}
-
-static void read_watch(struct parser *p, void *into, const struct tree *t)
-{
-    read_weight(p, into, t, LOAD_OP_WATCH);
-}
-
-static void read_lock(struct parser *p, void *into, const struct tree *t)
-{
-    read_weight(p, into, t, LOAD_OP_LOCK);
-}
-
-static void read_lease(struct parser *p, void *into, const struct tree *t)
-{
-    read_weight(p, into, t, LOAD_OP_LEASE);
 }
 
 static void read_mix(struct parser *p, void *into, const struct tree *t)
 {
-    static const struct key_rule rules[] = {
-        {"put", read_put},       {"get", read_get},     {"get-serializable", read_serializable},
-        {"delete", read_delete}, {"list", read_list},   {"clear", read_clear},
-        {"txn", read_txn},       {"lease", read_lease}, {"watch", read_watch},
-        {"lock", read_lock}};
+    struct key_rule rules[LOAD_OPS];
     struct load_spec *load = into;
-    uint32_t sum = 0;
+    uint64_t sum = 0;
     size_t before = p->m->count;
-    memset(load->mix, 0, sizeof(load->mix));
-    if (!MAP_READ(p, t, "`mix`", rules, load) || p->m->count > before) {
+    load_op_rules(rules);
+    if (!MAP_READ(p, t, "`mix`", rules, load)) {
         return;
     }
     for (size_t i = 0; i < LOAD_OPS; i++) {
-        sum += load->mix[i];
+        const struct tree *share = tree_get(t, scenario_load_ops[i]);
+        uint64_t weight = 0;
+        if (share != NULL) {
+            value_number(p, share, "a share of `mix`", 0, WEIGHT_MAX, &weight);
+        }
+        load->mix[i] = (uint32_t)weight;
+        sum += weight;
     }
-    if (sum == 0) {
+    if (sum == 0 && p->m->count == before) {
         mistake_add(p->m, t->at, "`mix` asks for nothing, for instance {put: 1, get: 3}");
     }
 }
@@ -245,7 +224,7 @@ static void read_one(struct parser *p, const struct tree *t)
     MAP_READ(p, t, "`load`", rules, load);
     for (size_t i = 0; i < load->request_count; i++) {
         const struct load_request *r = &load->requests[i];
-        if (r->client > load->clients || r->key > load->keys) {
+        if (r->client > load->clients || (r->op < LOAD_OP_SEEDED && r->key > load->keys)) {
             mistake_add(p->m, t->at,
                         "a request names client %zu and key %llu; the group has %zu clients and "
                         "%llu keys",

@@ -88,22 +88,12 @@ static void read_size(struct parser *p, void *into, const struct tree *t)
     value_number(p, t, "`bytes`", 0, BYTES_MAX, &((struct load_request *)into)->bytes);
 }
 
-/* Does nothing when map_read calls it: read_request reads the kind of the request and its key. */
-static void read_op(struct parser *p, void *into, const struct tree *t)
-{
-    (void)p;
-    (void)into;
-    (void)t;
-}
-
 static void read_request(struct parser *p, struct load_request *r, const struct tree *t)
 {
     struct key_rule rules[LOAD_OPS + 3] = {
         {"at", read_at}, {"client", read_client}, {"bytes", read_size}};
     size_t found = 0;
-    for (size_t i = 0; i < LOAD_OPS; i++) {
-        rules[3 + i] = (struct key_rule){scenario_load_ops[i], read_op};
-    }
+    load_op_rules(rules + 3);
     *r = (struct load_request){.client = 1};
     if (!MAP_READ(p, t, "a request", rules, r)) {
         return;
@@ -115,14 +105,16 @@ static void read_request(struct parser *p, struct load_request *r, const struct 
         }
         found++;
         r->op = (enum load_op)i;
-        if (key->kind != TREE_NULL) {
+        if (i >= LOAD_OP_SEEDED) {
+            value_number(p, key, "the seed of a random request", 1, UINT32_MAX, &r->key);
+        } else if (key->kind != TREE_NULL) {
             value_number(p, key, "the number of a key", 1, REQUESTS_MAX, &r->key);
         }
     }
     if (found != 1) {
         mistake_add(p->m, t->at,
-                    "a request has one of %s, with the number of its key: {at: 1s, put: 3}",
-                    key_names(p, rules + 3, LOAD_OPS, "or"));
+                    "a request has one of the kinds of `mix`, with the number of its key: {at: 1s, "
+                    "put: 3}");
     }
 }
 

@@ -129,6 +129,8 @@ void dns_read(struct parser *p, struct dns_list *list, const struct tree *t);
 void dns_title(const struct dns_list *list, struct buf *title);
 
 /* load.c: clients */
+/* Writes a rule for each kind of request. It accepts the key, whose value the caller reads. */
+void load_op_rules(struct key_rule *rules);
 void load_read(struct parser *p, const struct tree *t);
 
 /* nemesis.c: random faults */

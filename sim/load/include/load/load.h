@@ -44,7 +44,10 @@
  * then.
  *
  * `lock` takes the lock KEY and holds it for a moment. Its TEXT is the ID of the lease. The client
- * releases the lock with a second request, `unlock`, whose VALUE is the same ID. */
+ * releases the lock with a second request, `unlock`, whose VALUE is the same ID.
+ *
+ * The kinds `random-…` and `kubernetes` may make many calls (activity.h). Their KEY ends with their
+ * seed, and VALUE is the size of their values. They are ok if any call was acknowledged. */
 #ifndef LOAD_LOAD_H
 #define LOAD_LOAD_H
 
@@ -55,10 +58,14 @@
 #include "base/slice.h"
 #include "env/env.h"
 
+#define LOAD_KINDS    24
+#define LOAD_SEED_MAX 999999999
+/* The password with which clients and the nemesis create the user root. */
+#define LOAD_ROOT_PASSWORD "secret"
+
 /* Arguments, each `--name=value`:
  *   --endpoints=URL,URL…
- *   --kind=put|get|get-serializable|delete|list|clear|txn|watch|lock|lease, or --mix=N,N,…: the
- * share of each kind, in this order
+ *   --kind=KIND, or --mix=N,N,…: the share of each kind, in the order of `kinds` in load.c
  *   --key=KEY               --keys=N: use the keys KEY/1 to KEY/N
  *   --zipf-tenths=N: skew of the choice of keys; 0: none
  *   --interval-ns=N         0: each request follows the answer to the one before
@@ -68,7 +75,7 @@
  *   --timeout-ns=N          --count=N: number of requests; 0: no end
  *   --name=NAME             the value of the N-th request, if a put, is "NAME-N"
  *   --requests='AT_NS KIND KEY BYTES …': these requests instead of drawn ones, each at its time
- * after the start. KIND is the place of the kind in --mix, KEY is 0 for kinds without a key
+ * after the start. KIND is the place of the kind in --mix, KEY the number of a key, a seed or 0
  *   --value-bytes=N         fills values up to this length with dots
  *   --value-bytes-max=N     draws the length between both numbers */
 extern const struct env_program load_program;

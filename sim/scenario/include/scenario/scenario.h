@@ -507,7 +507,9 @@ enum load_op {
     LOAD_OP_WATCH,
     LOAD_OP_LOCK,
     LOAD_OP_LEASE,
-    LOAD_OPS
+    /* The first of the kinds `random-…` and `kubernetes`, which have a seed instead of a key. */
+    LOAD_OP_SEEDED,
+    LOAD_OPS = LOAD_OP_SEEDED + 14
 };
 
 /* A request of a recorded run (`requests` of a group of clients). */

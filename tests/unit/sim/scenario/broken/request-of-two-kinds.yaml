@@ -1,4 +1,4 @@
-# 6:19: a request has one of put, get, get-serializable, delete, list, clear, txn, watch, lock or lease, with the number of its key: {at: 1s, put: 3}
+# 6:19: a request has one of the kinds of `mix`, with the number of its key: {at: 1s, put: 3}
 version: 1
 scenario: t
 members: [n1, n2, n3]

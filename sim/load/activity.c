@@ -1,0 +1,214 @@
+#include "activity.h"
+
+#include "base/assert.h"
+#include "base/hash.h"
+
+#define IMPATIENT_NS (10 * MS_NS)
+
+void *activity_alloc(struct activity *a, size_t size)
+{
+    struct mem *mem = a->actor->env->mem;
+    void *p = mem_zalloc(mem, 1, size);
+    *ARRAY_PUSH(mem, a->memory) = p;
+    return p;
+}
+
+void *activity_message(struct activity *a, const ProtobufCMessageDescriptor *type)
+{
+    void *message = activity_alloc(a, type->sizeof_message);
+    type->message_init(message);
+    return message;
+}
+
+ProtobufCBinaryData activity_copy(struct activity *a, struct slice bytes)
+{
+    ProtobufCBinaryData copy = {bytes.len, activity_alloc(a, bytes.len + 1)};
+    if (bytes.len > 0) {
+        memcpy(copy.data, bytes.ptr, bytes.len);
+    }
+    return copy;
+}
+
+ProtobufCBinaryData activity_text(struct activity *a, const char *format, ...)
+{
+    struct buf text;
+    va_list args;
+    buf_init(&text, a->actor->env->mem);
+    va_start(args, format);
+    buf_vprintf(&text, format, args);
+    va_end(args);
+    ProtobufCBinaryData copy = activity_copy(a, buf_slice(&text));
+    buf_fini(&text);
+    return copy;
+}
+
+static void see_key(struct actor *actor, const Mvccpb__KeyValue *kv)
+{
+    struct seen_key *seen = &actor->seen[hash64(kv->key.data, kv->key.len, 0) % SEEN_KEYS];
+    seen->key.mem = seen->value.mem = actor->env->mem;
+    buf_clear(&seen->key);
+    buf_add_slice(&seen->key, pb_slice(kv->key));
+    buf_clear(&seen->value);
+    buf_add_slice(&seen->value, pb_slice(kv->value));
+    seen->create = kv->create_revision;
+    seen->mod = kv->mod_revision;
+    seen->version = kv->version;
+    seen->lease = kv->lease;
+}
+
+/* Remembers the revisions, keys and leases in a response and in the messages inside it. */
+static void see(struct actor *actor, const void *message)
+{
+    const ProtobufCMessageDescriptor *type = ((const ProtobufCMessage *)message)->descriptor;
+    if (type == &etcdserverpb__response_header__descriptor) {
+        const Etcdserverpb__ResponseHeader *header = message;
+        actor->newest = header->revision > actor->newest ? header->revision : actor->newest;
+        actor->member = header->member_id != 0 ? header->member_id : actor->member;
+    } else if (type == &mvccpb__key_value__descriptor) {
+        see_key(actor, message);
+    } else if (type == client_lease_grant.response) {
+        const Etcdserverpb__LeaseGrantResponse *grant = message;
+        actor->leases[actor->granted++ % SEEN_LEASES] = grant->id;
+    } else if (type == client_watch.response) {
+        int64_t compacted = ((const Etcdserverpb__WatchResponse *)message)->compact_revision;
+        actor->compacted = compacted > actor->compacted ? compacted : actor->compacted;
+    }
+    for (unsigned i = 0; i < type->n_fields; i++) {
+        const ProtobufCFieldDescriptor *field = &type->fields[i];
+        const void *value = (const char *)message + field->offset;
+        const void *quantifier = (const char *)message + field->quantifier_offset;
+        bool oneof = (field->flags & PROTOBUF_C_FIELD_FLAG_ONEOF) != 0;
+        if (field->type != PROTOBUF_C_TYPE_MESSAGE ||
+            (oneof && *(const uint32_t *)quantifier != field->id)) {
+            continue;
+        }
+        bool repeated = field->label == PROTOBUF_C_LABEL_REPEATED;
+        void *const *inner = repeated ? *(void *const *const *)value : (void *const *)value;
+        size_t count = repeated ? *(const size_t *)quantifier : *inner != NULL;
+        for (size_t k = 0; k < count; k++) {
+            see(actor, inner[k]);
+        }
+    }
+}
+
+static void on_answer(struct client_call *call)
+{
+    struct activity *a = call->data;
+    if (call->response != NULL) {
+        a->acknowledged = true;
+        see(a->actor, call->response);
+    }
+    if (call->response != NULL && call->method == &client_lease_grant) {
+        a->lease = ((const Etcdserverpb__LeaseGrantResponse *)activity_response(a))->id;
+    }
+    a->next(a);
+}
+
+static void on_message(struct client_call *stream, struct slice bytes)
+{
+    struct activity *a = stream->data;
+    struct mem *mem = a->actor->env->mem;
+    ProtobufCMessage *message;
+    if (pb_unpack(mem, stream->method->response, bytes, &pb_limits_response, &message) == 0) {
+        a->acknowledged = true;
+        see(a->actor, message);
+        pb_free(mem, message);
+    }
+}
+
+static void on_stream_end(struct client_call *stream)
+{
+    (void)stream; /* the next activity_send opens another stream */
+}
+
+static void on_timer(struct env_timer *timer)
+{
+    struct activity *a = timer->data;
+    a->next(a);
+}
+
+void activity_begin(struct activity *a, activity_step *first)
+{
+    a->call = (struct client_call){.done = on_answer, .data = a};
+    a->stream = (struct client_call){.done = on_stream_end, .message = on_message, .data = a};
+    a->timer = (struct env_timer){.fire = on_timer, .data = a};
+    a->call.needs_leader = a->stream.needs_leader = one_in(a, 8);
+    first(a);
+}
+
+void activity_call_within(struct activity *a, const struct client_method *method,
+                          const void *request, int64_t timeout_ns, activity_step *next)
+{
+    a->next = next;
+    client_start(a->client, &a->call, method, request, env_now_ns(a->actor->env) + timeout_ns);
+}
+
+void activity_call(struct activity *a, const struct client_method *method, const void *request,
+                   activity_step *next)
+{
+    int64_t timeout_ns =
+        one_in(a, 100) ? rng_range(&a->rng, 1, IMPATIENT_NS) : a->actor->timeout_ns;
+    activity_call_within(a, method, request, timeout_ns, next);
+}
+
+const void *activity_response(const struct activity *a)
+{
+    return a->call.response;
+}
+
+void activity_wait(struct activity *a, int64_t max_ns, activity_step *next)
+{
+    struct env *env = a->actor->env;
+    int64_t limit_ns = max_ns / ANY_OF(a, 1, 1, 10, 100);
+    int64_t wait_ns = rng_range(&a->rng, 0, limit_ns);
+    a->next = next;
+    env_timer_set(env, &a->timer, env_now_ns(env) + wait_ns);
+}
+
+void activity_send(struct activity *a, const struct client_method *method, const void *request)
+{
+    if (a->stream.method != method || !a->stream.talks) {
+        client_cancel(&a->stream);
+    }
+    if (a->stream.state == CALL_IDLE) {
+        a->stream.talks = method == &client_watch || method == &client_lease_keep_alive;
+        client_start(a->client, &a->stream, method, request, INT64_MAX);
+    } else {
+        (void)client_send(&a->stream, request); /* without a connection, the request is dropped */
+    }
+}
+
+struct client *activity_connect(struct activity *a, const char *user, const char *password)
+{
+    struct client_config config = a->actor->config;
+    config.user = user;
+    config.password = password;
+    config.login_timeout_ns = a->actor->timeout_ns;
+    ASSERT(a->own_count < OWN_CLIENTS);
+    int err = client_new(a->actor->env, &config, &a->own[a->own_count]);
+    ASSERT(err == 0);
+    return a->own[a->own_count++];
+}
+
+void activity_end(struct activity *a)
+{
+    struct mem *mem = a->actor->env->mem;
+    struct buf error;
+    buf_init(&error, mem);
+    if (!a->acknowledged) {
+        buf_add_slice(&error, buf_slice(a->call.text.len > 0 ? &a->call.text : &a->stream.text));
+        buf_add_str(&error, error.len == 0 ? "no answer" : "");
+    }
+    client_cancel(&a->stream);
+    client_call_fini(&a->stream);
+    client_call_fini(&a->call);
+    for (size_t i = 0; i < a->own_count; i++) {
+        client_close(a->own[i], NULL, NULL);
+    }
+    for (size_t i = 0; i < a->memory.count; i++) {
+        mem_free(mem, a->memory.items[i]);
+    }
+    mem_free(mem, a->memory.items);
+    a->done(a->data, buf_slice(&error));
+    buf_fini(&error);
+}

@@ -1,0 +1,156 @@
+/* Activities: what a client does for the kinds `random-…` and `kubernetes` of its mix.
+ *
+ * An activity is one request with random fields, or the life cycle of a lease, lock, election,
+ * watch or user. It is a chain of steps: each step ends with exactly one of activity_call,
+ * activity_wait and activity_end. Its draws come from its own seed, so that a recorded run needs
+ * one number for it, and other activities can be removed without changing it.
+ *
+ * Activities check nothing. Their calls reach the judges through the observer of the env. */
+#ifndef LOAD_ACTIVITY_H
+#define LOAD_ACTIVITY_H
+
+#include "base/array.h"
+#include "base/duration.h"
+#include "client/client.h"
+#include "pb/rpc.pb-c.h"
+
+#define SEEN_KEYS   8
+#define SEEN_LEASES 4
+#define OWN_CLIENTS 2
+
+struct seen_key {
+    struct buf key; /* empty: the slot is not used yet */
+    struct buf value;
+    int64_t create;
+    int64_t mod;
+    int64_t version;
+    int64_t lease;
+};
+
+/* What the activities of one client share: its settings, and what answers have shown. Requests are
+ * drawn close to what was seen, because bugs are at the edges. */
+struct actor {
+    struct env *env;
+    struct client_config config;
+    const char *name;
+    const char *prefix; /* the keys of the client's group begin with it */
+    uint64_t keys;
+    int64_t timeout_ns;
+    uint64_t values; /* number of values drawn so far */
+    int64_t newest;  /* the highest revision in an answer */
+    int64_t compacted;
+    uint64_t member; /* ID of the member that answered last */
+    struct seen_key seen[SEEN_KEYS];
+    int64_t leases[SEEN_LEASES]; /* leases that were granted lately; 0: none */
+    uint64_t granted;
+};
+
+struct activity;
+typedef void activity_step(struct activity *a);
+
+struct activity {
+    struct actor *actor;
+    struct rng rng;
+    uint64_t value_bytes;
+    struct client *client; /* sends the next call */
+    /* Called by activity_end. `error` is empty if a request was acknowledged. */
+    void (*done)(void *data, struct slice error);
+    void *data;
+
+    void *state;    /* of the life cycle, from activity_alloc */
+    int64_t rounds; /* how many more steps a random walk takes */
+    int64_t lease;  /* the lease of the life cycle; 0: none */
+    struct client_call call;
+    struct client_call stream; /* runs beside the calls */
+
+    /* Private fields. */
+    activity_step *next;
+    struct env_timer timer;
+    bool acknowledged;
+    struct client *own[OWN_CLIENTS];
+    size_t own_count;
+    ARRAY(void *) memory;
+};
+
+/* activity.c */
+
+/* Runs the first step. The caller has set the fields up to `data`, and the others to zero. */
+void activity_begin(struct activity *a, activity_step *first);
+/* Sends a request, then runs `next` with its result in a->call. A few calls get a deadline so short
+ * that the client gives up while a member is working on them. */
+void activity_call(struct activity *a, const struct client_method *method, const void *request,
+                   activity_step *next);
+void activity_call_within(struct activity *a, const struct client_method *method,
+                          const void *request, int64_t timeout_ns, activity_step *next);
+/* Runs `next` after a random time of at most max_ns. Short times are more likely. */
+void activity_wait(struct activity *a, int64_t max_ns, activity_step *next);
+/* Cancels the stream, closes the activity's own clients and frees its memory. */
+void activity_end(struct activity *a);
+/* Returns the response to the last call, valid until the next one; NULL: the call has failed. */
+const void *activity_response(const struct activity *a);
+/* Sends a request on the stream, and opens the stream if it is not running. */
+void activity_send(struct activity *a, const struct client_method *method, const void *request);
+/* Returns a client with connections of its own. user may be NULL. */
+struct client *activity_connect(struct activity *a, const char *user, const char *password);
+
+/* These return memory that is valid until the activity ends. */
+void *activity_alloc(struct activity *a, size_t size);
+void *activity_message(struct activity *a, const ProtobufCMessageDescriptor *type);
+ProtobufCBinaryData activity_copy(struct activity *a, struct slice bytes);
+ProtobufCBinaryData activity_text(struct activity *a, const char *format, ...)
+    __attribute__((format(printf, 2, 3)));
+
+/* Returns a message of the package etcdserverpb with default values, such as put_request. */
+#define MESSAGE(a, type) activity_message((a), &etcdserverpb__##type##__descriptor)
+
+/* draw.c: values that collide. */
+
+static inline bool one_in(struct activity *a, uint64_t n)
+{
+    return rng_below(&a->rng, n) == 0;
+}
+
+/* Returns one of the numbers, whose expressions must not draw. */
+#define ANY_OF(a, ...)                                                                             \
+    ((const int64_t[]){__VA_ARGS__})[rng_below(&(a)->rng, sizeof((const int64_t[]){__VA_ARGS__}) / \
+                                                              sizeof(int64_t))]
+
+ProtobufCBinaryData draw_key(struct activity *a);
+/* Draws one key or a range. A range for writing has no keys of probes or of the plain kinds of
+ * other groups. */
+void draw_range(struct activity *a, bool writing, ProtobufCBinaryData *key,
+                ProtobufCBinaryData *end);
+/* Returns the end of the range of all keys with this prefix. */
+ProtobufCBinaryData prefix_end(struct activity *a, ProtobufCBinaryData prefix);
+/* Returns a value that no other request writes. */
+ProtobufCBinaryData draw_value(struct activity *a);
+/* Returns a revision that is recent, old, compacted or still to come. */
+int64_t draw_revision(struct activity *a);
+/* Returns one of the few lease IDs that all clients of the group ask for. */
+int64_t draw_shared_lease(struct activity *a);
+/* Returns the ID of a lease that may exist. */
+int64_t draw_lease(struct activity *a);
+
+/* random_kv.c */
+Etcdserverpb__RequestOp *request_op(struct activity *a, void *request);
+/* Sends a random Range, Put, DeleteRange or Txn. */
+void call_random_kv(struct activity *a, activity_step *next);
+
+/* random_lease.c */
+void call_lease_grant(struct activity *a, activity_step *next);
+void call_lease_revoke(struct activity *a, activity_step *next);
+/* Sends any request about a->lease but its revocation. */
+void call_random_lease(struct activity *a, activity_step *next);
+
+/* random_watch.c */
+void send_watch_create(struct activity *a, Etcdserverpb__WatchCreateRequest *create);
+void send_watch_progress(struct activity *a);
+/* Creates or cancels a watch, or asks for progress. */
+void send_random_watch(struct activity *a);
+
+/* The first steps of the kinds. */
+activity_step random_range, random_put, random_delete, random_txn, random_compact, random_watch,
+    random_lease, random_lock, random_election, random_users, random_auth, random_maintenance,
+    random_alarm, kubernetes_request;
+
+#endif

@@ -1,0 +1,97 @@
+/* The life cycle of a watch stream: watches with random options are created and canceled, also
+ * twice, while the client writes and asks for progress. Some clients stop reading for a while. */
+#include "activity.h"
+
+#define IDS 4 /* chosen IDs are as small as those that a member assigns, so that they collide */
+
+void send_watch_create(struct activity *a, Etcdserverpb__WatchCreateRequest *create)
+{
+    Etcdserverpb__WatchRequest *request = MESSAGE(a, watch_request);
+    request->request_union_case = ETCDSERVERPB__WATCH_REQUEST__REQUEST_UNION_CREATE_REQUEST;
+    request->create_request = create;
+    activity_send(a, &client_watch, request);
+}
+
+void send_watch_progress(struct activity *a)
+{
+    Etcdserverpb__WatchRequest *request = MESSAGE(a, watch_request);
+    request->request_union_case = ETCDSERVERPB__WATCH_REQUEST__REQUEST_UNION_PROGRESS_REQUEST;
+    request->progress_request = MESSAGE(a, watch_progress_request);
+    activity_send(a, &client_watch, request);
+}
+
+static void send_cancel(struct activity *a)
+{
+    Etcdserverpb__WatchRequest *request = MESSAGE(a, watch_request);
+    request->request_union_case = ETCDSERVERPB__WATCH_REQUEST__REQUEST_UNION_CANCEL_REQUEST;
+    request->cancel_request = MESSAGE(a, watch_cancel_request);
+    request->cancel_request->watch_id = rng_range(&a->rng, 0, IDS - 1);
+    activity_send(a, &client_watch, request);
+}
+
+static Etcdserverpb__WatchCreateRequest *draw_watch(struct activity *a)
+{
+    Etcdserverpb__WatchCreateRequest *create = MESSAGE(a, watch_create_request);
+    draw_range(a, false, &create->key, &create->range_end);
+    create->start_revision = one_in(a, 3) ? 0 : draw_revision(a);
+    create->progress_notify = one_in(a, 3);
+    create->prev_kv = one_in(a, 2);
+    create->fragment = one_in(a, 3);
+    create->watch_id = one_in(a, 4) ? rng_range(&a->rng, 1, IDS - 1) : 0;
+    create->n_filters = (size_t)ANY_OF(a, 0, 0, 0, 0, 0, 1, 1, 2);
+    create->filters = activity_alloc(a, create->n_filters * sizeof(create->filters[0]));
+    for (size_t i = 0; i < create->n_filters; i++) {
+        create->filters[i] = (Etcdserverpb__WatchCreateRequest__FilterType)rng_below(&a->rng, 2);
+    }
+    return create;
+}
+
+void send_random_watch(struct activity *a)
+{
+    bool open = a->stream.state != CALL_IDLE && a->stream.method == &client_watch;
+    switch (rng_below(&a->rng, open ? 4 : 1)) {
+    case 1: send_cancel(a); break;
+    case 2: send_watch_progress(a); break;
+    default: send_watch_create(a, draw_watch(a)); break;
+    }
+}
+
+struct watching {
+    struct client *writer;
+    struct client *reader; /* a slow reader has its own, because it stalls a whole connection */
+};
+
+static void use_stream(struct activity *a)
+{
+    const struct watching *w = a->state;
+    a->client = w->reader;
+    if (a->rounds-- == 0) {
+        /* The answer tells up to which revision no event may be missing. */
+        client_pause(&a->stream, false);
+        send_watch_progress(a);
+        activity_wait(a, SEC_NS, activity_end);
+        return;
+    }
+    if (w->reader != w->writer) {
+        client_pause(&a->stream, !one_in(a, 4));
+    }
+    if (one_in(a, 3) && a->stream.state != CALL_IDLE) {
+        a->client = w->writer;
+        call_random_kv(a, use_stream);
+        return;
+    }
+    for (int64_t n = ANY_OF(a, 1, 1, 1, 2, 3); n > 0; n--) {
+        send_random_watch(a);
+    }
+    activity_wait(a, SEC_NS, use_stream);
+}
+
+void random_watch(struct activity *a)
+{
+    struct watching *w = activity_alloc(a, sizeof(*w));
+    w->writer = a->client;
+    w->reader = one_in(a, 5) ? activity_connect(a, NULL, NULL) : a->client;
+    a->state = w;
+    a->rounds = rng_range(&a->rng, 1, 12);
+    use_stream(a);
+}

@@ -1,8 +1,9 @@
 -- Results of runs. `quorate run --db FILE` appends to such a file; a failure always leaves one.
 -- Times are nanoseconds of simulated time since the start of the timeline (negative: the warm-up
 -- before it) unless a column says otherwise. Names of members and hosts are those of the scenario.
+-- A file of an earlier release gets the tables that it lacks when runs are added to it.
 
-CREATE TABLE run (             -- one run of one scenario with one seed
+CREATE TABLE IF NOT EXISTS run ( -- one run of one scenario with one seed
     run          INTEGER PRIMARY KEY, -- number within this file; what the other tables refer to
     id           TEXT NOT NULL UNIQUE, -- scenario/seed@build; a repeated run replaces the one before; #2 and so on for a different scenario of that name
     scenario     TEXT NOT NULL, -- name of the scenario
@@ -30,7 +31,7 @@ CREATE TABLE run (             -- one run of one scenario with one seed
     may_ns       INTEGER NOT NULL  -- and in which the oracle did not say
 );
 
-CREATE TABLE step (            -- the timeline, as it went
+CREATE TABLE IF NOT EXISTS step ( -- the timeline, as it went
     run          INTEGER NOT NULL, -- run.run
     n            INTEGER NOT NULL, -- place in the file, from 1
     line         INTEGER NOT NULL, -- of the scenario's text, from 1
@@ -44,7 +45,7 @@ CREATE TABLE step (            -- the timeline, as it went
     met          INTEGER           -- 1 or 0; NULL: not judged
 );
 
-CREATE TABLE event (           -- every line of the trace
+CREATE TABLE IF NOT EXISTS event ( -- every line of the trace
     run          INTEGER NOT NULL, -- run.run
     n            INTEGER NOT NULL, -- number of the engine's event; several lines may share it
     time_ns      INTEGER NOT NULL, -- when
@@ -54,7 +55,7 @@ CREATE TABLE event (           -- every line of the trace
     text         TEXT NOT NULL     -- the rest
 );
 
-CREATE TABLE op (              -- client history
+CREATE TABLE IF NOT EXISTS op ( -- client history
     run          INTEGER NOT NULL, -- run.run
     n            INTEGER NOT NULL, -- in the order of the calls, from 1
     client       TEXT NOT NULL,    -- who called
@@ -67,7 +68,7 @@ CREATE TABLE op (              -- client history
     result       TEXT NOT NULL     -- value read, or the error's text
 );
 
-CREATE TABLE fault (           -- what was done to members, disks and links
+CREATE TABLE IF NOT EXISTS fault ( -- what was done to members, disks and links
     run          INTEGER NOT NULL, -- run.run
     n            INTEGER NOT NULL, -- from 1
     label        TEXT NOT NULL,    -- of the step, or of its place in the file
@@ -77,7 +78,7 @@ CREATE TABLE fault (           -- what was done to members, disks and links
     to_ns        INTEGER           -- until when; NULL: it was not undone
 );
 
-CREATE TABLE role (            -- each change of role, term or leader that a member told
+CREATE TABLE IF NOT EXISTS role ( -- each change of role, term or leader that a member told
     run          INTEGER NOT NULL, -- run.run
     time_ns      INTEGER NOT NULL, -- when
     member       TEXT NOT NULL,    -- who
@@ -86,7 +87,7 @@ CREATE TABLE role (            -- each change of role, term or leader that a mem
     leader       TEXT NOT NULL     -- whom it believes to lead; '' if nobody
 );
 
-CREATE TABLE config (          -- each configuration that became active on a member
+CREATE TABLE IF NOT EXISTS config ( -- each configuration that became active on a member
     run          INTEGER NOT NULL, -- run.run
     time_ns      INTEGER NOT NULL, -- when
     member       TEXT NOT NULL,    -- on whom
@@ -96,7 +97,7 @@ CREATE TABLE config (          -- each configuration that became active on a mem
     quorum       INTEGER NOT NULL  -- votes that an election or a commit needs
 );
 
-CREATE TABLE availability (    -- what had to be possible, and what was
+CREATE TABLE IF NOT EXISTS availability ( -- what had to be possible, and what was
     run          INTEGER NOT NULL, -- run.run
     service      TEXT NOT NULL,    -- writes, linearizable-reads, serializable-reads, member-changes
     source       TEXT NOT NULL,    -- predicted (by the oracle) or observed (by the probes)
@@ -106,7 +107,7 @@ CREATE TABLE availability (    -- what had to be possible, and what was
     reason       TEXT NOT NULL     -- quorum arithmetic in words; '' where there is none
 );
 
-CREATE TABLE violation (       -- what was wrong
+CREATE TABLE IF NOT EXISTS violation ( -- what was wrong
     run          INTEGER NOT NULL, -- run.run
     n            INTEGER NOT NULL, -- from 1
     time_ns      INTEGER NOT NULL, -- when it happened
@@ -116,17 +117,28 @@ CREATE TABLE violation (       -- what was wrong
     text         TEXT NOT NULL     -- in words
 );
 
-CREATE TABLE probe (           -- marks on rare branches of the program
+CREATE TABLE IF NOT EXISTS probe ( -- marks on rare branches of the program
     run          INTEGER NOT NULL, -- run.run
     name         TEXT NOT NULL,    -- module.rare_branch
     hits         INTEGER NOT NULL  -- how often it was passed
 );
 
-CREATE TABLE metric (          -- counts that belong to no other table
+CREATE TABLE IF NOT EXISTS metric ( -- counts that belong to no other table
     run          INTEGER NOT NULL, -- run.run
     name         TEXT NOT NULL,    -- what is counted
     value        INTEGER NOT NULL  -- how many
 );
 
-CREATE INDEX event_of_run ON event (run, n);
-CREATE INDEX op_of_run ON op (run, n);
+CREATE TABLE IF NOT EXISTS shard ( -- a campaign, or the part of it that --shard chose
+    campaign     TEXT NOT NULL,    -- hash of its scenarios, seeds, build and number of shards
+    seeds        TEXT NOT NULL,    -- as in --seeds
+    build        TEXT NOT NULL,    -- as in run
+    shard        INTEGER NOT NULL, -- from 1
+    shards       INTEGER NOT NULL, -- of the campaign
+    finished     INTEGER NOT NULL, -- 0: it still runs, was killed, or could not store all its runs
+    verdict      TEXT NOT NULL,    -- the worst of its runs, without known failures
+    UNIQUE (campaign, shard)       -- a repeated shard replaces the one before
+);
+
+CREATE INDEX IF NOT EXISTS event_of_run ON event (run, n);
+CREATE INDEX IF NOT EXISTS op_of_run ON op (run, n);

@@ -1,6 +1,8 @@
-# GitHub Actions: a campaign each night, and a short one for each pull request. Copy to
-# .github/workflows/campaign.yml. Failures are shown beside the line of the scenario. Those whose
-# fingerprint is in the file known-failures, one a line (SCENARIO FINGERPRINT), do not fail the job.
+# GitHub Actions: a campaign with new seeds each night, and a short one with fixed seeds for each pull
+# request. Copy to .github/workflows/campaign.yml.
+# Your repository needs only a folder `scenarios`. Change the image to one with Quorate installed
+# (../Containerfile). Failures are shown beside the line of the scenario. Those whose fingerprint is in
+# the file known-failures, one a line (SCENARIO FINGERPRINT), do not fail the job.
 name: campaign
 
 on:
@@ -19,18 +21,12 @@ permissions:
 jobs:
   campaign:
     runs-on: ubuntu-latest
-    container: debian:12
+    container: registry.example/quorate:latest
     timeout-minutes: 120
     env:
-      SEEDS: ${{ inputs.seeds || github.event_name == 'pull_request' && '1..10' || '1..100' }}
+      SEEDS: ${{ inputs.seeds || github.event_name == 'pull_request' && '1..10' || '' }}
     steps:
-      - name: Install git
-        run: apt-get update && apt-get install --yes --no-install-recommends git ca-certificates
       - uses: actions/checkout@v4
-      - name: Build
-        run: |
-          git config --global --add safe.directory "$GITHUB_WORKSPACE"
-          ./dev build
       # Yesterday's results, to compare with.
       - uses: actions/cache/restore@v4
         with:
@@ -39,12 +35,14 @@ jobs:
           restore-keys: campaign-
       - name: Run the campaign
         run: |
+          # Without SEEDS, each day has its own 1000 seeds.
+          first=$(($(date +%s) / 86400 * 1000))
           touch known-failures
-          build/bin/quorate campaign scenarios --seeds "$SEEDS" --time 90m \
+          quorate campaign scenarios --seeds "${SEEDS:-$first..$((first + 999))}" --time 90m \
               --annotate --known known-failures --db night.db --junit night.xml
       - name: Draw the report
         if: ${{ !cancelled() }}
-        run: build/bin/quorate report --campaign --db night.db -o night
+        run: quorate report --campaign --db night.db -o night
       - uses: actions/cache/save@v4
         if: ${{ !cancelled() }}
         with:

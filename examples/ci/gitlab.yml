@@ -1,9 +1,10 @@
-# GitLab CI: a campaign for each scheduled pipeline, and a short one for each merge request. Copy to
-# .gitlab-ci.yml, or include it there, and add a schedule under Build > Pipeline schedules.
-# Failures are shown beside the line of the scenario. Those whose fingerprint is in the file
-# known-failures, one a line (SCENARIO FINGERPRINT), do not fail the job.
+# GitLab CI: a campaign with new seeds each night, and a short one with fixed seeds for each merge
+# request. Copy to .gitlab-ci.yml, or include it there, and add a schedule under Build > Pipeline schedules.
+# Your repository needs only a folder `scenarios`. Change the image to one with Quorate installed
+# (../Containerfile). Failures are shown beside the line of the scenario. Those whose fingerprint is in
+# the file known-failures, one a line (SCENARIO FINGERPRINT), do not fail the job.
 campaign:
-  image: debian:12
+  image: registry.example/quorate:latest
   timeout: 2h
   rules:
     - if: $CI_PIPELINE_SOURCE == "schedule"
@@ -11,25 +12,21 @@ campaign:
     - if: $CI_PIPELINE_SOURCE == "merge_request_event"
       variables:
         SEEDS: 1..10
-  variables:
-    SEEDS: 1..100
   # Yesterday's results, to compare with.
   cache:
     key: campaign
     when: always
     paths:
       - night.db
-  before_script:
-    - apt-get update
-    - apt-get install --yes --no-install-recommends git ca-certificates
-    - git config --global --add safe.directory "$CI_PROJECT_DIR"
-    - ./dev build
   script:
-    - touch known-failures
-    - build/bin/quorate campaign scenarios --seeds "$SEEDS" --time 90m
-      --annotate --known known-failures --db night.db --junit night.xml
+    - |
+      # Without SEEDS, each day has its own 1000 seeds.
+      first=$(($(date +%s) / 86400 * 1000))
+      touch known-failures
+      quorate campaign scenarios --seeds "${SEEDS:-$first..$((first + 999))}" --time 90m \
+          --annotate --known known-failures --db night.db --junit night.xml
   after_script:
-    - build/bin/quorate report --campaign --db night.db -o night
+    - quorate report --campaign --db night.db -o night
   # The results file has each failed run whole: `quorate replay --db night.db RUN --trace`.
   artifacts:
     when: always

@@ -1,11 +1,16 @@
-# One campaign on many machines with Kubernetes: each pod of an indexed job runs one shard. Then merge:
-#   kubectl create configmap scenarios --from-file=scenarios
+# One campaign on many machines with Kubernetes 1.29 or newer: each pod of an indexed job runs one shard.
+# A config map has no folders, so it gets an archive of the scenarios, with those in scenarios/regress:
+#   tar -czf scenarios.tgz scenarios
+#   kubectl create configmap scenarios --from-file=scenarios.tgz
 #   kubectl apply -f campaign.yaml
-#   kubectl wait --for=condition=complete --timeout=2h job/quorate-campaign
+#   kubectl wait --for=jsonpath='{.status.conditions[0].status}'=True --timeout=2h job/quorate-campaign
 #   kubectl apply -f merge.yaml
-#   kubectl wait --for=condition=complete --timeout=10m job/quorate-merge
-# Change the image to one that has the package `quorate`, the storage class to one that many machines
-# can write, and the number of shards in all three places that have it.
+#   kubectl wait --for=jsonpath='{.status.conditions[0].status}'=True --timeout=10m job/quorate-merge
+#   kubectl logs job/quorate-merge
+#   kubectl wait --for=condition=complete --timeout=10s job/quorate-merge
+# The first two waits end when the job has succeeded or failed. The last one fails unless every shard passed.
+# Change the image to one with Quorate installed (../Containerfile), the storage class to one that many
+# machines can write, and the number of shards in all three places that have it.
 apiVersion: v1
 kind: PersistentVolumeClaim
 metadata:
@@ -24,7 +29,12 @@ spec:
   completionMode: Indexed
   completions: 4 # shards
   parallelism: 4 # shards that run at the same time
-  backoffLimit: 8
+  # A failed shard fails the job once the others have ended. Only an evicted one is run again.
+  backoffLimitPerIndex: 0
+  podFailurePolicy:
+    rules:
+      - action: Ignore
+        onPodConditions: [{type: DisruptionTarget}]
   template:
     spec:
       restartPolicy: Never
@@ -34,22 +44,21 @@ spec:
           env:
             - name: SHARDS
               value: "4"
-          # Exit code 2 is a mistake in the command or a scenario. The others up to 8 are verdicts: the
-          # shard is done, and its failures are in the results.
-          command: [bash, -c]
+            - name: SEEDS
+              value: 1..1000
+          workingDir: /tmp
+          command: [bash, -ec]
           args:
             - |
-              code=0
-              quorate campaign /scenarios --seeds 1..1000 --jobs 2 \
-                  --shard "$((JOB_COMPLETION_INDEX + 1))/$SHARDS" \
-                  --db "/results/$JOB_COMPLETION_INDEX.db" || code=$?
-              echo "exit $code"
-              [ "$code" -ne 2 ] && [ "$code" -le 8 ]
+              rm -f "/results/$JOB_COMPLETION_INDEX.db"
+              tar -xzf /input/scenarios.tgz
+              exec quorate campaign scenarios --seeds "$SEEDS" --jobs 2 \
+                  --shard "$((JOB_COMPLETION_INDEX + 1))/$SHARDS" --db "/results/$JOB_COMPLETION_INDEX.db"
           resources:
             requests: {cpu: "2", memory: 2Gi}
           volumeMounts:
             - {name: results, mountPath: /results}
-            - {name: scenarios, mountPath: /scenarios}
+            - {name: scenarios, mountPath: /input}
       volumes:
         - name: results
           persistentVolumeClaim: {claimName: quorate-results}

@@ -1,4 +1,5 @@
 # Merges the shards of campaign.yaml into /results/merged.db and draws them as /results/report.
+# The job fails if a shard has failed or is missing.
 apiVersion: batch/v1
 kind: Job
 metadata:
@@ -14,8 +15,10 @@ spec:
           command: [bash, -ec]
           args:
             - |
-              quorate merge -o /results/merged.db /results/[0-9]*.db
+              code=0
+              quorate merge --verdict -o /results/merged.db /results/[0-9]*.db || code=$?
               quorate report --campaign --db /results/merged.db -o /results/report
+              exit "$code"
           volumeMounts:
             - {name: results, mountPath: /results}
       volumes:

@@ -1,6 +1,7 @@
 /* Reports failures to CI systems, which show them beside the line of the scenario: one report for
  * each scenario and fingerprint, the worst verdicts first, without known failures. */
 #include "base/json.h"
+#include "base/text.h"
 #include "impl.h"
 
 struct note {
@@ -69,10 +70,8 @@ static void add_note(const struct campaign *c, const struct kind *k, size_t part
     buf_init(&text, c->mem);
     buf_printf(&title, "%s: %s, %llu of %llu seeds", s->name, verdict_name(k->verdict),
                (unsigned long long)count, (unsigned long long)c->parts.items[part].runs);
-    buf_printf(&text, "%s\nfingerprint: %s\nagain: quorate run %s --seed %llu%s%s", first->reason,
-               k->fingerprint, s->path, (unsigned long long)first->seed,
-               s->case_name != NULL ? " --case " : "", s->case_name != NULL ? s->case_name : "");
-    tell_limit(c, k->verdict, &text);
+    buf_printf(&text, "%s\nfingerprint: %s\nagain: ", first->reason, k->fingerprint);
+    tell_command(c, first, &text);
     struct note note = {.verdict = k->verdict,
                         .fingerprint = k->fingerprint,
                         .title = buf_cstr(&title),
@@ -124,7 +123,10 @@ static void each_note(const struct campaign *c, note_fn *take, void *ctx)
  * property. */
 static void add_escaped(struct buf *out, const char *text, bool property)
 {
-    for (; *text != '\0'; text++) {
+    struct buf shown;
+    buf_init(&shown, out->mem);
+    text_printable(&shown, slice_str(text));
+    for (text = buf_cstr(&shown); *text != '\0'; text++) {
         bool special = strchr("%\r\n", *text) != NULL || (property && strchr(":,", *text) != NULL);
         if (special) {
             buf_printf(out, "%%%02X", (unsigned)(uint8_t)*text);
@@ -132,6 +134,7 @@ static void add_escaped(struct buf *out, const char *text, bool property)
             buf_add_u8(out, (uint8_t)*text);
         }
     }
+    buf_fini(&shown);
 }
 
 static void add_command(void *ctx, const struct note *note)
@@ -153,6 +156,10 @@ static void add_command(void *ctx, const struct note *note)
 void campaign_github(struct campaign *c, struct buf *out)
 {
     each_note(c, add_command, out);
+    if (campaign_unfinished(c)) {
+        buf_add_str(out, "::error title=the campaign is unfinished::");
+        tell_stopped(c, out);
+    }
     if (c->not_stored.len > 0) {
         buf_add_str(out, "::warning title=results are incomplete::");
         add_escaped(out, buf_cstr(&c->not_stored), false);
@@ -174,6 +181,15 @@ static const char *severity(enum verdict verdict)
     }
 }
 
+static void add_printable(struct json *j, const char *text)
+{
+    struct buf shown;
+    buf_init(&shown, j->out->mem);
+    text_printable(&shown, slice_str(text));
+    json_str(j, buf_slice(&shown));
+    buf_fini(&shown);
+}
+
 static void add_issue(void *ctx, const struct note *note)
 {
     struct json *j = ctx;
@@ -183,17 +199,17 @@ static void add_issue(void *ctx, const struct note *note)
     buf_printf(&id, "%s %s", note->path, note->fingerprint);
     json_object(j);
     json_key(j, "description");
-    json_cstr(j, note->text);
+    add_printable(j, note->text);
     json_key(j, "check_name");
-    json_cstr(j, note->title);
+    add_printable(j, note->title);
     json_key(j, "fingerprint");
-    json_cstr(j, buf_cstr(&id));
+    add_printable(j, buf_cstr(&id));
     json_key(j, "severity");
     json_cstr(j, severity(note->verdict));
     json_key(j, "location");
     json_object(j);
     json_key(j, "path");
-    json_cstr(j, note->path);
+    add_printable(j, note->path);
     json_key(j, "lines");
     json_object(j);
     json_key(j, "begin");

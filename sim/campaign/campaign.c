@@ -46,6 +46,7 @@ void campaign_free(struct campaign *c)
         mem_free(c->mem, c->kinds.items[i].reason);
         for (size_t k = 0; k < c->kinds.items[i].runs.count; k++) {
             mem_free(c->mem, c->kinds.items[i].runs.items[k].reason);
+            mem_free(c->mem, c->kinds.items[i].runs.items[k].stored_id);
         }
         mem_free(c->mem, c->kinds.items[i].runs.items);
     }
@@ -308,12 +309,16 @@ static int keep_one(struct campaign *c, enum verdict verdict, struct failed_run 
         return err != 0 ? err : ERR_CANCELED;
     }
     run->crashed = run->crashed || result.crashed;
-    run->whole = !result.crashed && result.answer.len == 0;
-    c->whole += run->whole;
-    if (!result.crashed && result.answer.len > 0) {
+    if (result.crashed) {
+        return 0;
+    }
+    if (!slice_starts_with(result.answer, JOB_STORED)) {
         buf_add_slice(why, result.answer);
         return ERR_IO;
     }
+    struct slice id = slice_from(result.answer, strlen(JOB_STORED));
+    run->stored_id = mem_strdup(c->mem, (const char *)id.ptr, id.len);
+    c->whole++;
     return 0;
 }
 
@@ -344,6 +349,11 @@ static int run_all(struct campaign *c, struct buf *why)
     }
     find_next(c);
     c->first_missing = c->next < c->first_missing ? c->next : c->first_missing;
+    c->ended = true;
+    if (c->store != NULL && shard_record(c) != 0) {
+        buf_printf(&c->not_stored, "%s: %s; the campaign's verdict is not in it", c->options.db,
+                   store_error(c->store));
+    }
     store_close(c->store);
     c->store = NULL;
     if (err == 0 && c->not_stored.len == 0) {
@@ -369,6 +379,10 @@ int campaign_go(struct campaign *c, struct buf *why)
     if (c->options.db != NULL && store_open(c->options.db, c->mem, &c->store, why) != 0) {
         return ERR_IO;
     }
+    /* If the disk is full already, storing the first run reports it. */
+    if (c->store != NULL) {
+        (void)shard_record(c);
+    }
     int err = pool_new(c->mem, c->options.jobs, job_work, c, &c->pool);
     if (err == 0) {
         err = run_all(c, why);
@@ -388,8 +402,17 @@ bool campaign_ran(const struct campaign *c)
     return c->done > 0;
 }
 
+bool campaign_unfinished(const struct campaign *c)
+{
+    bool wanted = c->by_failures || (c->by_time && c->done > 0 && !c->by_signal);
+    return !c->ended || (c->done < c->total && !wanted);
+}
+
 enum verdict campaign_worst(const struct campaign *c)
 {
+    if (c->worst < VERDICT_UNFINISHED && campaign_unfinished(c)) {
+        return VERDICT_UNFINISHED;
+    }
     bool unmet = c->worst < VERDICT_UNMET && probes_fail(c);
     return unmet ? VERDICT_UNMET : c->worst;
 }

@@ -3,10 +3,13 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <strings.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/encoding.h"
 #include "base/sort.h"
+#include "base/text.h"
 #include "impl.h"
 
 #define DEPTH_MAX 8
@@ -78,7 +81,68 @@ static bool ends_with(const char *name, const char *end)
 {
     size_t len = strlen(name);
     size_t tail = strlen(end);
-    return len > tail && strcmp(name + len - tail, end) == 0;
+    return len > tail && strcasecmp(name + len - tail, end) == 0;
+}
+
+size_t campaign_yaml_ending(const char *name)
+{
+    return ends_with(name, ".yaml")  ? strlen(".yaml")
+           : ends_with(name, ".yml") ? strlen(".yml")
+                                     : 0;
+}
+
+/* Returns how many of the keys that every scenario has occur in the file; -1: it cannot be read. */
+static int count_scenario_keys(const char *path, struct mem *mem)
+{
+    static const char *const keys[][2] = {{"scenario:", "\"scenario\""},
+                                          {"members:", "\"members\""}};
+    struct buf file;
+    struct buf text;
+    struct buf why;
+    struct text_place place;
+    buf_init(&file, mem);
+    buf_init(&text, mem);
+    buf_init(&why, mem);
+    bool read =
+        read_file(path, &file) == 0 && text_decode(buf_slice(&file), &text, &place, &why) == 0;
+    int count = read ? 0 : -1;
+    for (size_t i = 0; i < 2 && read; i++) {
+        count += text_find(buf_slice(&text), keys[i][0]) >= 0 ||
+                 text_find(buf_slice(&text), keys[i][1]) >= 0;
+    }
+    buf_fini(&why);
+    buf_fini(&text);
+    buf_fini(&file);
+    return count;
+}
+
+/* True if this entry of a folder is a scenario, or a folder with more. Appends a warning for a file
+ * that its owner may expect to run. */
+static bool is_wanted(const char *path, const char *name, struct buf *warnings)
+{
+    struct stat about = {0};
+    bool hidden = name[0] == '.';
+    bool exists = stat(path, &about) == 0;
+    if (S_ISDIR(about.st_mode) || (!hidden && ends_with(name, ".yaml"))) {
+        return !hidden;
+    }
+    int keys = S_ISREG(about.st_mode) ? count_scenario_keys(path, warnings->mem) : -1;
+    const char *reason = NULL;
+    if (!hidden && ends_with(name, ".yml")) {
+        /* Files of other tools, such as compose.yml, often have this ending. */
+        if (keys != 0) {
+            return true;
+        }
+        reason = "it has neither `scenario` nor `members`";
+    } else if (keys == 2 && !ends_with(name, ".md")) {
+        reason = hidden ? "its name begins with a dot" : "its name does not end in .yaml or .yml";
+    } else if (!exists && !hidden) {
+        reason = strerror(errno);
+    }
+    if (reason != NULL) {
+        buf_printf(warnings, "quorate: warning: %s is not run: %s\n", path, reason);
+    }
+    return false;
 }
 
 static int add_folder(struct campaign *c, const char *path, int depth, size_t *found,
@@ -97,19 +161,15 @@ static int add_folder(struct campaign *c, const char *path, int depth, size_t *f
         return ERR_INVALID;
     }
     while ((entry = readdir(folder)) != NULL) {
-        if (entry->d_name[0] != '.') {
-            *ARRAY_PUSH(c->mem, names) = mem_strdup(c->mem, entry->d_name, strlen(entry->d_name));
-        }
+        *ARRAY_PUSH(c->mem, names) = mem_strdup(c->mem, entry->d_name, strlen(entry->d_name));
     }
     closedir(folder);
     sort_stable(names.items, names.count, sizeof(names.items[0]), compare_names, NULL, c->mem);
     buf_init(&below, c->mem);
     for (size_t i = 0; i < names.count; i++) {
-        struct stat about;
         buf_clear(&below);
         buf_printf(&below, "%s%s%s", path, ends_with(path, "/") ? "" : "/", names.items[i]);
-        bool is_folder = stat(buf_cstr(&below), &about) == 0 && S_ISDIR(about.st_mode);
-        if (is_folder || ends_with(names.items[i], ".yaml")) {
+        if (is_wanted(buf_cstr(&below), names.items[i], mistakes)) {
             int one = add_path(c, buf_cstr(&below), depth + 1, found, mistakes);
             err = err != 0 ? err : one;
         }

@@ -7,6 +7,7 @@
  *   tally.c      sums by scenario and by fingerprint
  *   known.c      lists of known failures and unreached probes
  *   probes.c     how often rare branches were reached
+ *   shards.c     which shards of a campaign have ended, and how
  *   tell.c       the summary on the terminal
  *   junit.c      JUnit's XML for CI
  *   annotate.c   failures beside the scenario's line, for CI
@@ -36,6 +37,9 @@ enum job_what {
     JOB_WHOLE_DIFFERS /* like JOB_WHOLE, for a run whose repetition had another result */
 };
 
+/* The answer to JOB_WHOLE is this mark and the ID of the stored run, or an error message. */
+#define JOB_STORED "\x01"
+
 /* A run that was begun but not counted yet. */
 struct pending {
     uint64_t number;
@@ -64,14 +68,14 @@ struct failed_run {
     int64_t sim_ns;
     uint64_t events;
     uint64_t ops;
-    bool crashed; /* the run crashed its process, so it cannot be stored with all events */
-    bool whole;   /* the run was stored with all events */
+    bool crashed;    /* the run crashed its process, so it cannot be stored with all events */
+    char *stored_id; /* ID under which the run was stored with all events; NULL: it was not */
     /* reason of the failure; only set for the first run of each scenario that failed with this
      * verdict and fingerprint, otherwise NULL */
     char *reason;
 };
 
-/* All failures with the same verdict and fingerprint. If the fingerprint names a line of the
+/* All failures with the same verdict and fingerprint. If the fingerprint names a place in the
  * scenario, they are also of the same file. Known failures are apart from others. */
 struct kind {
     char *fingerprint;
@@ -102,6 +106,7 @@ struct campaign {
     bool by_time;
     bool by_failures;
     bool by_signal;
+    bool ended; /* true once no further run will be counted */
     /* The following fields are sums over all runs that are counted. */
     uint64_t done;
     uint64_t first_missing; /* number of the first run that was not done when the campaign ended */
@@ -136,6 +141,12 @@ static inline uint64_t number_seed(const struct campaign *c, uint64_t number)
 
 /* campaign.c: the runs and their order */
 enum verdict campaign_worst(const struct campaign *c);
+/* True if runs are missing, and neither --time nor --max-failures is the reason. A campaign whose
+ * time was over before its first run is unfinished, too. */
+bool campaign_unfinished(const struct campaign *c);
+
+/* shards.c: writes the present state of this shard to the open results file. */
+int shard_record(const struct campaign *c);
 
 /* job.c: the work of a worker process */
 void job_work(void *ctx, const struct pool_job *job, struct buf *out);
@@ -155,9 +166,10 @@ void tally_add(struct campaign *c, uint64_t number, const struct run_result *o, 
 bool verdict_fails(enum verdict verdict);
 
 /* tell.c: the summary */
-/* Appends the option that repeats a run with the campaign's limit of events, if the run has reached
- * it: " --max-events N". */
-void tell_limit(const struct campaign *c, enum verdict verdict, struct buf *out);
+/* Appends the command that repeats a run, for a shell. */
+void tell_command(const struct campaign *c, const struct failed_run *run, struct buf *out);
+/* Appends a line that says what has ended the campaign early, and how many runs were not done. */
+void tell_stopped(const struct campaign *c, struct buf *out);
 
 /* known.c: lists of names */
 /* Takes the next line of `text`, without spaces around it. Skips empty lines and remarks, which
@@ -167,11 +179,15 @@ bool list_line(struct slice *text, struct slice *line);
 bool list_names(struct slice pattern, struct slice name);
 /* True if a line of the list is the fingerprint, or the scenario's name and the fingerprint. */
 bool known_has(struct slice known, const struct scenario *s, const char *fingerprint);
+/* Appends the entries of --known that matched no failure, or that name a line of a scenario. */
+void known_tell(const struct campaign *c, struct buf *out);
 
 /* probes.c: counts of reached probes */
 /* True if a completed campaign never reached a probe that is not on the list of unreached
  * probes. */
 bool probes_fail(const struct campaign *c);
+/* False for a shard or a campaign that ended early: the missing runs might reach the probes. */
+bool probes_judged(const struct campaign *c);
 void probes_tell(const struct campaign *c, struct buf *out);
 /* Appends the names of the probes that should have been reached, each after a space. */
 void probes_add_missing(const struct campaign *c, struct buf *out);

@@ -30,8 +30,7 @@ static struct run_options options_of(const struct campaign *c, uint64_t number)
     return options;
 }
 
-/* Repeats a run and stores it with all events in the database. The answer is empty, or an error
- * message. */
+/* Repeats a run and stores it with all events in the database. */
 static void work_whole(const struct campaign *c, uint64_t number, bool differs, struct buf *out)
 {
     struct run_options options = options_of(c, number);
@@ -50,6 +49,8 @@ static void work_whole(const struct campaign *c, uint64_t number, bool differs, 
         differs ? "in a campaign; `quorate run --twice` finds the first event" : NULL, &run, &why);
     if (err != 0) {
         buf_add_slice(out, buf_slice(&why));
+    } else {
+        buf_printf(out, JOB_STORED "%s", run_saved_id(run));
     }
     if (run != NULL) {
         run_free(run);

@@ -1,6 +1,7 @@
-/* Writes JUnit's XML as CI systems read it: a suite with a testcase for each scenario and one for
- * the probes. */
+/* Writes JUnit's XML as CI systems read it: a suite with a testcase for each scenario, one for
+ * the probes, and one with an error if the campaign is unfinished. */
 #include "base/duration.h"
+#include "base/text.h"
 #include "base/xml.h"
 #include "impl.h"
 
@@ -54,14 +55,11 @@ static void add_failure(const struct campaign *c, size_t part, struct buf *out)
                (unsigned long long)p->runs);
     add_text(out, k->fingerprint);
     buf_add_str(out, "\">\n");
-    add_text(out, "quorate run ");
-    add_text(out, p->s->path);
-    buf_printf(out, " --seed %llu", (unsigned long long)first->seed);
-    if (p->s->case_name != NULL) {
-        add_text(out, " --case ");
-        add_text(out, p->s->case_name);
-    }
-    tell_limit(c, k->verdict, out);
+    struct buf command;
+    buf_init(&command, c->mem);
+    tell_command(c, first, &command);
+    xml_escape(out, buf_slice(&command));
+    buf_fini(&command);
     add_text(out, "   # build ");
     add_text(out, c->options.build);
     buf_add_str(out, "\n");
@@ -94,7 +92,11 @@ static void add_probes(const struct campaign *c, struct buf *out)
     buf_init(&missing, c->mem);
     probes_add_missing(c, &missing);
     buf_add_str(out, "  <testcase classname=\"campaign\" name=\"probes\" time=\"0.000\"");
-    if (missing.len == 0) {
+    if (!probes_judged(c)) {
+        buf_add_str(
+            out,
+            ">\n    <skipped message=\"it needs all runs of the campaign\"/>\n  </testcase>\n");
+    } else if (missing.len == 0) {
         buf_add_str(out, "/>\n");
     } else {
         buf_add_str(out, ">\n    <failure type=\"unmet\" message=\"never reached:");
@@ -104,11 +106,24 @@ static void add_probes(const struct campaign *c, struct buf *out)
     buf_fini(&missing);
 }
 
+static void add_unfinished(const struct campaign *c, struct buf *out)
+{
+    struct buf reason;
+    buf_init(&reason, c->mem);
+    tell_stopped(c, &reason);
+    buf_add_str(out, "  <testcase classname=\"campaign\" name=\"all runs\" time=\"0.000\">\n"
+                     "    <error type=\"unfinished\" message=\"");
+    xml_escape(out, text_trim(buf_slice(&reason)));
+    buf_add_str(out, "\"/>\n  </testcase>\n");
+    buf_fini(&reason);
+}
+
 void campaign_junit(struct campaign *c, struct buf *out)
 {
     bool probes = c->options.unreached_path != NULL;
     size_t failed = probes_fail(c);
-    size_t skipped = 0;
+    size_t skipped = probes && !probes_judged(c);
+    bool unfinished = campaign_unfinished(c);
     for (size_t i = 0; i < c->parts.count; i++) {
         failed += c->parts.items[i].unknown_failures > 0;
         skipped += c->parts.items[i].runs == 0;
@@ -116,8 +131,8 @@ void campaign_junit(struct campaign *c, struct buf *out)
     buf_printf(out,
                "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n"
                "<testsuites>\n<testsuite name=\"quorate campaign\" tests=\"%zu\" failures=\"%zu\" "
-               "errors=\"0\" skipped=\"%zu\" time=\"",
-               c->parts.count + probes, failed, skipped);
+               "errors=\"%d\" skipped=\"%zu\" time=\"",
+               c->parts.count + probes + unfinished, failed, unfinished, skipped);
     add_seconds(out, c->wall_ns);
     buf_add_str(out, "\">\n");
     for (size_t i = 0; i < c->parts.count; i++) {
@@ -139,6 +154,9 @@ void campaign_junit(struct campaign *c, struct buf *out)
     }
     if (probes) {
         add_probes(c, out);
+    }
+    if (unfinished) {
+        add_unfinished(c, out);
     }
     buf_add_str(out, "</testsuite>\n</testsuites>\n");
 }

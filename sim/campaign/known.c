@@ -2,22 +2,14 @@
  */
 #include "impl.h"
 
-static struct slice trim(struct slice s)
-{
-    while (s.len > 0 && (s.ptr[0] == ' ' || s.ptr[0] == '\t')) {
-        s = slice_from(s, 1);
-    }
-    while (s.len > 0 &&
-           (s.ptr[s.len - 1] == ' ' || s.ptr[s.len - 1] == '\t' || s.ptr[s.len - 1] == '\r')) {
-        s.len--;
-    }
-    return s;
-}
+#include "base/fmt.h"
+#include "base/text.h"
+#include "scenario/place.h"
 
 bool list_line(struct slice *text, struct slice *line)
 {
     while (text->len > 0) {
-        *line = trim(slice_cut(text, '\n'));
+        *line = text_trim(text_line(text));
         if (line->len > 0 && line->ptr[0] != '#') {
             return true;
         }
@@ -39,7 +31,7 @@ static struct slice without_remark(struct slice line)
 {
     for (size_t i = 1; i < line.len; i++) {
         if (line.ptr[i] == '#' && (line.ptr[i - 1] == ' ' || line.ptr[i - 1] == '\t')) {
-            return trim(slice_of(line.ptr, i));
+            return text_trim(slice_of(line.ptr, i));
         }
     }
     return line;
@@ -55,18 +47,80 @@ static bool names_scenario(struct slice word, const struct scenario *s)
            (tail > 0 && tail < name.len && slice_eq(word, slice_of(name.ptr, name.len - tail)));
 }
 
-bool known_has(struct slice known, const struct scenario *s, const char *fingerprint)
+static bool entry_names(struct slice entry, const struct scenario *s, const char *fingerprint)
 {
-    struct slice line;
-    while (list_line(&known, &line)) {
-        struct slice rest = without_remark(line);
-        if (list_names(rest, slice_str(fingerprint))) {
-            return true;
-        }
-        struct slice word = slice_cut(&rest, ' ');
-        if (names_scenario(word, s) && list_names(trim(rest), slice_str(fingerprint))) {
+    if (list_names(entry, slice_str(fingerprint))) {
+        return true;
+    }
+    struct slice word = text_word(&entry);
+    return names_scenario(word, s) && list_names(entry, slice_str(fingerprint));
+}
+
+/* True if the entry has the fingerprint in the form of earlier releases, which ends with a line of
+ * the scenario: step/ctl/line-7. */
+static bool entry_names_line(struct slice entry, const struct scenario *s, const char *fingerprint)
+{
+    const char *place = strstr(fingerprint, SCENARIO_PLACE_MARK);
+    int first = 0;
+    int last = 0;
+    if (place == NULL || text_find(entry, "/line") < 0 ||
+        !scenario_place_lines(s, place + 1, &first, &last)) {
+        return false;
+    }
+    for (int line = first; line <= last; line++) {
+        char earlier[128];
+        fmt(earlier, sizeof(earlier), "%.*s/line-%d", (int)(place - fingerprint), fingerprint,
+            line);
+        if (entry_names(entry, s, earlier)) {
             return true;
         }
     }
     return false;
+}
+
+bool known_has(struct slice known, const struct scenario *s, const char *fingerprint)
+{
+    struct slice line;
+    while (list_line(&known, &line)) {
+        struct slice entry = without_remark(line);
+        if (entry_names(entry, s, fingerprint) || entry_names_line(entry, s, fingerprint)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void tell_entry(const struct campaign *c, struct slice entry, struct buf *out)
+{
+    bool matched = false;
+    for (size_t i = 0; i < c->kinds.count; i++) {
+        const struct kind *k = &c->kinds.items[i];
+        for (size_t j = 0; j < k->runs.count && k->known; j++) {
+            const struct scenario *s = c->parts.items[k->runs.items[j].part].s;
+            if (k->runs.items[j].reason == NULL) {
+                continue; /* not the first run of its scenario */
+            }
+            if (entry_names(entry, s, k->fingerprint)) {
+                return;
+            }
+            if (entry_names_line(entry, s, k->fingerprint)) {
+                buf_printf(out, "known: \"%.*s\" breaks when lines move; write \"%s %s\"\n",
+                           (int)entry.len, (const char *)entry.ptr, s->name, k->fingerprint);
+                matched = true;
+            }
+        }
+    }
+    if (!matched) {
+        buf_printf(out, "known: \"%.*s\" matched no failure\n", (int)entry.len,
+                   (const char *)entry.ptr);
+    }
+}
+
+void known_tell(const struct campaign *c, struct buf *out)
+{
+    struct slice known = c->options.known;
+    struct slice line;
+    while (list_line(&known, &line)) {
+        tell_entry(c, without_remark(line), out);
+    }
 }

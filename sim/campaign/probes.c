@@ -110,11 +110,14 @@ bool probes_fail(const struct campaign *c)
     return fail;
 }
 
+bool probes_judged(const struct campaign *c)
+{
+    return c->ended && c->done == c->total && c->options.shards == 1;
+}
+
 void probes_add_missing(const struct campaign *c, struct buf *out)
 {
-    /* Reports nothing for a shard or an unfinished campaign, because the runs that are missing
-     * might have reached the probes. */
-    if (c->options.unreached_path == NULL || c->done < c->total || c->options.shards > 1) {
+    if (c->options.unreached_path == NULL || !probes_judged(c)) {
         return;
     }
     struct names all = names_new(c);
@@ -174,6 +177,10 @@ void probes_tell(const struct campaign *c, struct buf *out)
         tell_never(&all, all.count - reached, out);
     }
     buf_add_str(out, "\n");
+    if (c->options.unreached_path != NULL && !probes_judged(c)) {
+        buf_add_str(
+            out, "             --unreached was not checked: it needs all runs of the campaign\n");
+    }
     if (c->options.probes) {
         tell_each(c, &all, out);
     }

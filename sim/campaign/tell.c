@@ -2,6 +2,7 @@
 #include "base/duration.h"
 #include "base/fmt.h"
 #include "base/sort.h"
+#include "base/text.h"
 #include "impl.h"
 
 #define ROWS_MAX      12 /* with more scenarios than this, the table omits those that passed */
@@ -99,7 +100,7 @@ static bool column_shown(const struct campaign *c, size_t i)
 
 static bool all_passed(const struct part *part)
 {
-    return part->verdicts[VERDICT_PASS] == part->runs;
+    return part->runs > 0 && part->verdicts[VERDICT_PASS] == part->runs;
 }
 
 static void tell_row(const struct campaign *c, const struct part *part, struct buf *out)
@@ -187,7 +188,11 @@ static void add_first_line(struct buf *out, const char *text)
 {
     size_t len = strcspn(text, "\n");
     bool cut = len > REASON_MAX;
-    buf_add(out, text, cut ? REASON_MAX : len);
+    len = cut ? REASON_MAX : len;
+    while (len > 0 && ((uint8_t)text[len] & 0xC0) == 0x80) {
+        len--; /* to the start of a UTF-8 character */
+    }
+    buf_add(out, text, len);
     buf_add_str(out, cut ? "...\n" : "\n");
 }
 
@@ -230,7 +235,9 @@ static void tell_seeds(const struct campaign *c, const struct kind *k, size_t pa
     for (size_t i = 0; i < k->runs.count; i++) {
         count += k->runs.items[i].part == part;
     }
-    buf_printf(out, "     %s seed%s", c->parts.items[part].s->path, count == 1 ? "" : "s");
+    buf_add_str(out, "     ");
+    text_shell_path(out, c->parts.items[part].s->path);
+    buf_add_str(out, count == 1 ? " seed" : " seeds");
     uint64_t told = 0;
     for (size_t i = 0; i < k->runs.count; i++) {
         if (k->runs.items[i].part == part && (verbose || told < SEEDS_MAX)) {
@@ -248,9 +255,17 @@ static void tell_seeds(const struct campaign *c, const struct kind *k, size_t pa
     buf_add_str(out, ")\n");
 }
 
-void tell_limit(const struct campaign *c, enum verdict verdict, struct buf *out)
+void tell_command(const struct campaign *c, const struct failed_run *run, struct buf *out)
 {
-    if (verdict == VERDICT_UNFINISHED && c->options.events_limit > 0) {
+    const struct scenario *s = c->parts.items[run->part].s;
+    buf_add_str(out, "quorate run ");
+    text_shell_path(out, s->path);
+    buf_printf(out, " --seed %llu", (unsigned long long)run->seed);
+    if (s->case_name != NULL) {
+        buf_add_str(out, " --case ");
+        text_shell_word(out, s->case_name);
+    }
+    if (c->options.events_limit > 0) {
         buf_printf(out, " --max-events %llu", (unsigned long long)c->options.events_limit);
     }
 }
@@ -260,9 +275,7 @@ static void tell_kind(const struct campaign *c, const struct kind *k, size_t n, 
 {
     const struct failed_run *best = shortest(k, SIZE_MAX);
     const struct failed_run *whole = NULL;
-    buf_printf(out, "  %zu  %s  ", n, verdict_name(k->verdict));
-    add_first_line(out, k->fingerprint);
-    buf_add_str(out, "     ");
+    buf_printf(out, "  %zu  %s  %s\n     ", n, verdict_name(k->verdict), k->fingerprint);
     add_plural(out, k->runs.count, "run");
     buf_add_str(out, k->known ? ", known: ignored\n" : "\n");
     for (size_t part = 0; part < c->parts.count; part++) {
@@ -271,14 +284,12 @@ static void tell_kind(const struct campaign *c, const struct kind *k, size_t n, 
         }
     }
     tell_reason(k, out);
-    const struct scenario *s = c->parts.items[best->part].s;
-    buf_printf(out, "     quorate run %s --seed %llu%s%s", s->path, (unsigned long long)best->seed,
-               s->case_name != NULL ? " --case " : "", s->case_name != NULL ? s->case_name : "");
-    tell_limit(c, k->verdict, out);
+    buf_add_str(out, "     ");
+    tell_command(c, best, out);
     buf_add_str(out, k->verdict == VERDICT_NONDETERMINISTIC ? " --twice\n" : " --story\n");
     for (size_t i = 0; i < k->runs.count; i++) {
         const struct failed_run *run = &k->runs.items[i];
-        if (run->whole && (whole == NULL || run == best)) {
+        if (run->stored_id != NULL && (whole == NULL || run == best)) {
             whole = run;
         }
     }
@@ -286,8 +297,10 @@ static void tell_kind(const struct campaign *c, const struct kind *k, size_t n, 
         struct buf path;
         buf_init(&path, out->mem);
         job_whole_path(c, whole->number, &path);
-        buf_printf(out, "     quorate replay --db %s ", buf_cstr(&path));
-        run_id(c->parts.items[whole->part].s, whole->seed, c->options.build, out);
+        buf_add_str(out, "     quorate replay --db ");
+        text_shell_word(out, buf_cstr(&path));
+        buf_add_str(out, " ");
+        text_shell_word(out, whole->stored_id);
         buf_add_str(out, " --trace\n");
         buf_fini(&path);
     }
@@ -348,9 +361,13 @@ static void tell_worth(const struct campaign *c, struct buf *out)
 
 /* The whole summary -----------------------------------------------------------------------------*/
 
-static void tell_stopped(const struct campaign *c, struct buf *out)
+void tell_stopped(const struct campaign *c, struct buf *out)
 {
     char limit[32];
+    if (!c->ended) {
+        buf_add_str(out, "the campaign was killed, could not begin, or is still running\n");
+        return;
+    }
     if (c->done == c->total) {
         return;
     }
@@ -414,6 +431,7 @@ void campaign_tell(struct campaign *c, bool verbose, struct buf *out)
     tell_table(c, verbose, out);
     tell_kinds(c, verbose, out);
     tell_worth(c, out);
+    known_tell(c, out);
     tell_stopped(c, out);
     tell_results(c, out);
     buf_printf(out,

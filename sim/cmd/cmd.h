@@ -26,9 +26,22 @@ enum cmd_exit {
 /* Prints a message for the user to the stream `to`. Write errors are ignored, because they could
  * not be reported. */
 void cmd_say(FILE *to, const char *format, ...) __attribute__((format(printf, 2, 3)));
+/* Prints one line to stderr: "quorate: warning: " and the message. */
+void cmd_warn(const char *format, ...) __attribute__((format(printf, 1, 2)));
+/* Prints text that contains users' input, with control characters made visible. */
+void cmd_show(FILE *to, const struct buf *text);
 
 /* Reads at most max + 1 bytes of a file into `into`, so that the caller notices a file that is
  * longer than max. Returns 0, or ERR_IO after a message on stderr. */
 int cmd_read_file(const char *path, size_t max, struct buf *into) MUST_CHECK;
+/* Appends a text file to `into` as UTF-8, if it is UTF-8 or UTF-16, and otherwise as it is. The
+ * path
+ * "-" is standard input. Returns 0, or an error after a message on stderr: ERR_LIMIT if the file is
+ * longer than max. */
+int cmd_read_text(const char *path, size_t max, struct buf *into) MUST_CHECK;
+
+/* Returns how many processors this process may use, by its CPU affinity and the CPU limit of its
+ * container; at least 1 and at most `max`. */
+size_t cmd_processors(size_t max);
 
 #endif

@@ -8,6 +8,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/duration.h"
@@ -27,8 +28,8 @@ struct running {
     struct campaign_options options;
     const char *junit;
     const char *code_quality;
-    const char *known;
-    const char *unreached;
+    struct buf known; /* the text of all files of --known */
+    struct buf unreached;
     bool seeds_given;
     bool annotate;
     bool verbose;
@@ -116,6 +117,24 @@ static int take_failures(void *into, const char *value)
         return refuse("--max-failures", "a number from 1", value);
     }
     return 0;
+}
+
+static int read_list(const char *path, struct buf *into)
+{
+    buf_add_str(into, "\n");
+    return cmd_read_text(path, LIST_BYTES, into) == 0 ? 0 : ERR_USAGE;
+}
+
+static int take_known(void *into, const char *value)
+{
+    return read_list(value, &((struct running *)into)->known);
+}
+
+static int take_unreached(void *into, const char *value)
+{
+    struct running *c = into;
+    c->options.unreached_path = value;
+    return read_list(value, &c->unreached);
 }
 
 /* Progress of the campaign on stderr ------------------------------------------------------------*/
@@ -222,6 +241,18 @@ static int check_files(struct running *running)
     return running->code_quality != NULL ? can_write(running->code_quality) : 0;
 }
 
+/* Writes a JUnit report that says "unfinished". If this process is killed, CI then finds neither an
+ * empty file nor the report of an earlier campaign. A pipe gets only the final report. */
+static void mark_unfinished(const char *junit, struct campaign *c, struct buf *out)
+{
+    struct stat about;
+    if (junit != NULL && lstat(junit, &about) == 0 && S_ISREG(about.st_mode)) {
+        campaign_junit(c, out);
+        (void)write_file(junit, out);
+        buf_clear(out);
+    }
+}
+
 static void tell_ci(const struct running *running, struct campaign *c, struct buf *out)
 {
     if (running->annotate) {
@@ -262,11 +293,13 @@ static int go(struct running *running, struct campaign *c, int count, char **pat
     }
     int lists = campaign_check_unreached(c, &mistakes);
     err = err != 0 ? err : lists;
-    if (err != 0) {
-        cmd_say(stderr, "%snothing was run\n", buf_cstr(&mistakes));
+    cmd_show(stderr, &mistakes);
+    if (check_files(running) != 0) {
         return EXIT_INVALID;
     }
-    if (check_files(running) != 0) {
+    mark_unfinished(running->junit, c, &out);
+    if (err != 0) {
+        cmd_say(stderr, "nothing was run\n");
         return EXIT_INVALID;
     }
     err = campaign_go(c, &why);
@@ -276,7 +309,7 @@ static int go(struct running *running, struct campaign *c, int count, char **pat
         return EXIT_INVALID;
     }
     campaign_tell(c, running->verbose, &out);
-    (void)fwrite(out.ptr, 1, out.len, stdout);
+    cmd_show(stdout, &out);
     (void)fflush(stdout);
     if (err != 0) {
         cmd_say(stderr, "quorate: %s\n", buf_cstr(&why));
@@ -285,36 +318,21 @@ static int go(struct running *running, struct campaign *c, int count, char **pat
     return campaign_exit(c);
 }
 
-static int read_list(const char *path, struct buf *into)
-{
-    return path == NULL ? 0 : cmd_read_file(path, LIST_BYTES, into);
-}
-
 static int run(const struct command *command, int count, char **words)
 {
-    long processors = sysconf(_SC_NPROCESSORS_ONLN);
-    struct running running = {.options = {.jobs = processors > 0 && processors < CAMPAIGN_JOBS_MAX
-                                                      ? (size_t)processors
-                                                      : 1,
-                                          .shard = 1,
-                                          .shards = 1,
-                                          .build = BUILD_ID}};
-    struct buf known;
-    struct buf unreached;
-    int paths = command_parse(command, &running, count, words);
-    if (paths < 0) {
-        return EXIT_INVALID;
-    }
+    struct running running = {
+        .options = {
+            .jobs = cmd_processors(CAMPAIGN_JOBS_MAX), .shard = 1, .shards = 1, .build = BUILD_ID}};
     struct mem_pool *pool = mem_pool_new(UINT64_C(4) << 30, -1);
     struct mem *mem = mem_pool_mem(pool);
     struct progress progress = {{on_progress}, isatty(STDERR_FILENO) == 1, PLAIN_NS, mem};
     int code = EXIT_INVALID;
-    buf_init(&known, mem);
-    buf_init(&unreached, mem);
-    if (read_list(running.known, &known) == 0 && read_list(running.unreached, &unreached) == 0) {
-        running.options.known = buf_slice(&known);
-        running.options.unreached = buf_slice(&unreached);
-        running.options.unreached_path = running.unreached;
+    buf_init(&running.known, mem);
+    buf_init(&running.unreached, mem);
+    int paths = command_parse(command, &running, count, words);
+    if (paths >= 0) {
+        running.options.known = buf_slice(&running.known);
+        running.options.unreached = buf_slice(&running.unreached);
         running.options.sink = &progress.sink;
         struct campaign *c = campaign_new(mem, &running.options);
         code = go(&running, c, paths, words, mem);
@@ -333,7 +351,7 @@ static const struct option options[] = {
     {.name = "--jobs",
      .value = "N",
      .take = take_jobs,
-     .text = "worker processes; without it one for each processor"},
+     .text = "worker processes; without it one for each processor that may be used"},
     {.name = "--shard",
      .value = "I/N",
      .take = take_shard,
@@ -367,12 +385,14 @@ static const struct option options[] = {
      .text = "write the failures as a GitLab Code Quality report"},
     {.name = "--known",
      .value = "FILE",
-     .at = offsetof(struct running, known),
+     .take = take_known,
+     .repeats = true,
      .text = "failures that do not fail the campaign, one a line: a fingerprint (`*` at its\n"
              "end: any rest), or SCENARIO FINGERPRINT; # begins a remark"},
     {.name = "--unreached",
      .value = "FILE",
-     .at = offsetof(struct running, unreached),
+     .take = take_unreached,
+     .repeats = true,
      .text = "fail if a probe in the code is reached by no run, unless this file lists the probe "
              "with a reason"},
     {.name = "--probes",
@@ -389,10 +409,10 @@ const struct command command_campaign = {
     .operands = "SCENARIO|DIR...",
     .operands_min = 1,
     .operands_max = SIZE_MAX,
-    .text = "Runs every scenario file, and every one in the folders, with every seed in\n"
-            "worker processes, and groups the failures by fingerprint. One run in a hundred\n"
-            "is made twice to find nondeterminism. The exit code is that of the worst\n"
-            "verdict.",
+    .text = "Runs every scenario file, and the .yaml and .yml files below each folder, with\n"
+            "every seed in worker processes, and groups the failures by fingerprint. One run\n"
+            "in a hundred is made twice to find nondeterminism. The exit code is that of the\n"
+            "worst verdict.",
     .options = options,
     .exits = exits_of_verdicts,
     .examples = "quorate campaign scenarios --seeds 1..100 --db night.db --junit night.xml",

@@ -6,44 +6,73 @@
 #include <string.h>
 
 #include "base/mem.h"
-#include "store/store.h"
-
-static int merge(const char *into, int count, char **paths)
-{
-    struct mem_pool *pool = mem_pool_new(UINT64_C(1) << 30, -1);
-    struct store *store = NULL;
-    struct buf why;
-    int code = EXIT_INVALID;
-    buf_init(&why, mem_pool_mem(pool));
-    int err = store_open(into, mem_pool_mem(pool), &store, &why);
-    for (int i = 0; i < count && err == 0; i++) {
-        struct store_merged merged = {0, 0, 0};
-        err = store_merge(store, paths[i], &merged, &why);
-        if (err == 0) {
-            cmd_say(stdout, "%s: %llu runs, %llu new, %llu replaced\n", paths[i],
-                    (unsigned long long)merged.runs, (unsigned long long)merged.added,
-                    (unsigned long long)merged.replaced);
-        }
-    }
-    if (err != 0) {
-        cmd_say(stderr, "quorate: %s\n", buf_cstr(&why));
-    } else {
-        code = EXIT_PASS;
-    }
-    store_close(store);
-    mem_pool_free(pool);
-    return code;
-}
+#include "campaign/campaign.h"
+#include "store/shard.h"
 
 struct merge {
     const char *into;
+    bool verdict;
+    bool unrecorded; /* true if a file does not record how its campaign ended */
 };
+
+static int copy_file(struct merge *m, struct store *store, const char *path, struct buf *why)
+{
+    struct store_merged merged;
+    int err = store_merge(store, path, &merged, why);
+    if (err != 0) {
+        return err;
+    }
+    cmd_say(stdout, "%s: %llu runs, %llu new, %llu replaced\n", path,
+            (unsigned long long)merged.runs, (unsigned long long)merged.added,
+            (unsigned long long)merged.replaced);
+    if (m->verdict && merged.shards == 0) {
+        cmd_warn("%s has no verdict of a campaign: `run` or an earlier release wrote it", path);
+        m->unrecorded = true;
+    }
+    return 0;
+}
+
+/* Prints which shards are missing or have failed, and returns the exit code. */
+static int tell_shards(const struct merge *m, struct store *store, struct mem *mem)
+{
+    struct store_shard *shards = NULL;
+    size_t count = 0;
+    struct buf out;
+    buf_init(&out, mem);
+    if (store_shards_merged(store, mem, &shards, &count) != 0) {
+        cmd_say(stderr, "quorate: %s: %s\n", m->into, store_error(store));
+        return EXIT_INVALID;
+    }
+    int code = campaign_judge_shards(shards, count, &out);
+    cmd_show(stdout, &out);
+    if (code == EXIT_PASS && m->unrecorded) {
+        return EXIT_UNDECIDED;
+    }
+    return m->verdict ? code : EXIT_PASS;
+}
 
 static int run(const struct command *command, int count, char **words)
 {
-    struct merge m = {NULL};
+    struct merge m = {.into = NULL};
     int files = command_parse(command, &m, count, words);
-    return files < 0 ? EXIT_INVALID : merge(m.into, files, words);
+    if (files < 0) {
+        return EXIT_INVALID;
+    }
+    struct mem_pool *pool = mem_pool_new(UINT64_C(1) << 30, -1);
+    struct store *store = NULL;
+    struct buf why;
+    buf_init(&why, mem_pool_mem(pool));
+    int err = store_open(m.into, why.mem, &store, &why);
+    for (int i = 0; i < files && err == 0; i++) {
+        err = copy_file(&m, store, words[i], &why);
+    }
+    if (err != 0) {
+        cmd_say(stderr, "quorate: %s\n", buf_cstr(&why));
+    }
+    int code = err == 0 ? tell_shards(&m, store, why.mem) : EXIT_INVALID;
+    store_close(store);
+    mem_pool_free(pool);
+    return code;
 }
 
 static const struct option options[] = {
@@ -52,11 +81,15 @@ static const struct option options[] = {
      .needed = true,
      .at = offsetof(struct merge, into),
      .text = "the results file that the runs are added to; it is made if it does not exist"},
+    {.name = "--verdict",
+     .at = offsetof(struct merge, verdict),
+     .text = "exit as the whole campaign would have: with the code of the worst shard"},
     {.name = NULL}};
 
 static const struct exit_code exits[] = {
     {EXIT_PASS, "all runs are in FILE"},
     {EXIT_INVALID, "a mistake in the command, or a file that cannot be read or written"},
+    {EXIT_UNFINISHED, "with --verdict: a shard is missing or unfinished; others as in `campaign`"},
     {0, NULL}};
 
 const struct command command_merge = {
@@ -67,7 +100,8 @@ const struct command command_merge = {
     .operands_max = SIZE_MAX,
     .text = "Adds the runs of other results files, for instance those of a campaign's shards.\n"
             "Of a run that several files have, a whole one is kept rather than a summary.\n"
-            "Runs of different scenarios with one ID are all kept, as ID#2 and so on.",
+            "Runs of different scenarios with one ID are all kept, as ID#2 and so on.\n"
+            "Then it prints which shards of each campaign are missing or have failed.",
     .options = options,
     .exits = exits,
     .examples = "quorate merge -o night.db shard1.db shard2.db",

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/json.h"
+#include "base/text.h"
 #include "build.h"
 #include "subject.h"
 
@@ -70,17 +71,18 @@ static void tell(const struct recording *r, const struct result *o, bool same)
 {
     struct buf out;
     struct json j;
+    buf_init(&out, r->mem);
     if (!r->json) {
         cmd_say(stderr, "recorded: %s%s%s, %zu steps, %llu requests; %s\n",
                 verdict_name(o->verdict), *o->fingerprint != '\0' ? " " : "", o->fingerprint,
                 o->steps, (unsigned long long)o->ops,
                 same ? "the file plays the same" : "the file plays differently");
         if (same && *o->fingerprint != '\0' && r->out != NULL) {
-            cmd_say(stderr, "quorate shrink %s    makes it small\n", r->out);
+            text_shell_path(&out, r->out);
+            cmd_say(stderr, "quorate shrink %s    # makes it small\n", buf_cstr(&out));
         }
         return;
     }
-    buf_init(&out, r->mem);
     json_init(&j, &out);
     json_object(&j);
     json_key(&j, "verdict");

@@ -18,6 +18,7 @@
 #include "line.h"
 #include "progress.h"
 #include "runner/runner.h"
+#include "subject.h"
 #include "twice.h"
 
 #define FAILURES   "quorate-failures"
@@ -327,7 +328,7 @@ static int run_cases(struct running *c, struct scenario *first)
     }
     c->brief = count > CASES_TOLD && c->only == NULL && !c->story && !c->trace && !c->json;
     for (struct scenario *s = first; s != NULL; s = s->next) {
-        if (c->only != NULL && (s->case_name == NULL || strcmp(c->only, s->case_name) != 0)) {
+        if (c->only != NULL && !subject_is_case(s, c->only)) {
             continue;
         }
         if (found && !c->json && !c->part.asked && !c->brief) {
@@ -418,6 +419,7 @@ static const struct option options[] = {
      .text = "add the whole run to this results file, which is made if it does not exist"},
     {.name = "--story",
      .at = offsetof(struct running, story),
+     .ignored_with = "--json",
      .text = "print every step and change, not only the important ones"},
     {.name = "--trace", .at = offsetof(struct running, trace), .text = "print every event"},
     {.name = "--twice",

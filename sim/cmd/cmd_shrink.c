@@ -9,6 +9,7 @@
 
 #include "base/duration.h"
 #include "base/json.h"
+#include "base/text.h"
 #include "build.h"
 #include "shrink/shrink.h"
 #include "subject.h"
@@ -91,10 +92,11 @@ static void tell(const struct shrinker *s)
                (unsigned long long)shrink->trace_hash);
     buf_printf(&out, "\nthe story\n%.*s", (int)shrink->story.len, (const char *)shrink->story.ptr);
     if (s->out != NULL) {
-        buf_printf(&out,
-                   "\nquorate run %s      plays it; it passes once the bug is fixed\n"
-                   "quorate blame %s    counts how often it fails without each step\n",
-                   s->out, s->out);
+        buf_add_str(&out, "\nquorate run ");
+        text_shell_path(&out, s->out);
+        buf_add_str(&out, "      # plays it; it passes once the bug is fixed\nquorate blame ");
+        text_shell_path(&out, s->out);
+        buf_add_str(&out, "    # counts how often it fails without each step\n");
     }
     cmd_say(s->out != NULL ? stdout : stderr, "%s", buf_cstr(&out));
 }

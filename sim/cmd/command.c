@@ -3,7 +3,10 @@
 #include <stdint.h>
 #include <string.h>
 
+#include "base/text.h"
 #include "cmd.h"
+
+#define OPTIONS_MAX 32
 
 const struct exit_code exits_of_verdicts[] = {
     {EXIT_PASS, "pass or stopped: everything held"},
@@ -14,7 +17,7 @@ const struct exit_code exits_of_verdicts[] = {
     {EXIT_ABORTED, "aborted: a member failed an assertion"},
     {EXIT_UNDECIDED, "undecided: too little happened to judge by"},
     {EXIT_UNMET, "unmet: an expectation of the scenario was not met; nothing unsafe happened"},
-    {EXIT_UNFINISHED, "unfinished: the run reached its limit of events (--max-events)"},
+    {EXIT_UNFINISHED, "unfinished: a run reached --max-events, or a signal ended the campaign"},
     {0, NULL}};
 
 /* Finds the option that a word of the command line names. Sets *value to the text after `=`, or
@@ -46,9 +49,20 @@ static int take(const struct option *o, void *into, const char *value)
     return 0;
 }
 
+/* Returns both lists as one. Like the words of the command line, it is never freed. */
+static const char *join(const char *first, const char *second)
+{
+    static struct mem_pool *pool;
+    struct buf list;
+    pool = pool != NULL ? pool : mem_pool_new(UINT64_C(1) << 30, -1);
+    buf_init(&list, mem_pool_mem(pool));
+    buf_printf(&list, "%s,%s", first, second);
+    return buf_cstr(&list);
+}
+
 /* Parses the option at words[*i], and advances *i to its value if that is the next word. */
 static int parse_option(const struct command *command, void *into, int *i, int count, char **words,
-                        uint32_t *given)
+                        const char **given)
 {
     const char *value = NULL;
     const struct option *o = find(command, words[*i], &value);
@@ -68,32 +82,59 @@ static int parse_option(const struct command *command, void *into, int *i, int c
         cmd_say(stderr, "quorate: %s needs a value: %s %s\n", o->name, o->name, o->value);
         return ERR_USAGE;
     }
-    *given |= UINT32_C(1) << (o - command->options);
+    const char *before = given[o - command->options];
+    if (before != NULL && value != NULL && !o->repeats && strcmp(before, value) != 0) {
+        if (o->list) {
+            value = join(before, value);
+        } else {
+            cmd_warn("%s is given twice: \"%s\" is used, \"%s\" is ignored", o->name, value,
+                     before);
+        }
+    }
+    given[o - command->options] = value != NULL ? value : "";
     return take(o, into, value);
 }
 
 /* Returns the first required option that was not given; NULL if there is none. */
-static const struct option *missing(const struct command *command, uint32_t given)
+static const struct option *missing(const struct command *command, const char *const *given)
 {
     for (const struct option *o = command->options; o != NULL && o->name != NULL; o++) {
-        if (o->needed && (given >> (o - command->options) & 1) == 0) {
+        if (o->needed && given[o - command->options] == NULL) {
             return o;
         }
     }
     return NULL;
 }
 
+static void warn_of_ignored(const struct command *command, const char *const *given)
+{
+    for (size_t i = 0; i < OPTIONS_MAX; i++) {
+        if (given[i] == NULL || command->options[i].ignored_with == NULL) {
+            continue;
+        }
+        for (struct slice rest = slice_str(command->options[i].ignored_with); rest.len > 0;) {
+            struct slice name = text_word(&rest);
+            for (size_t k = 0; k < OPTIONS_MAX; k++) {
+                if (given[k] != NULL && slice_eq_str(name, command->options[k].name)) {
+                    cmd_warn("%s is ignored with %s", command->options[i].name,
+                             command->options[k].name);
+                }
+            }
+        }
+    }
+}
+
 int command_parse(const struct command *command, void *into, int count, char **words)
 {
     int operands = 0;
-    uint32_t given = 0; /* bit i is set if the option i was given */
+    const char *given[OPTIONS_MAX] = {NULL}; /* the value of each option; NULL: not given */
     bool only_operands = false;
     for (int i = 0; i < count; i++) {
         if (!only_operands && strcmp(words[i], "--") == 0) {
             only_operands = true;
-        } else if (only_operands || words[i][0] != '-') {
+        } else if (only_operands || words[i][0] != '-' || words[i][1] == '\0') {
             words[operands++] = words[i];
-        } else if (parse_option(command, into, &i, count, words, &given) != 0) {
+        } else if (parse_option(command, into, &i, count, words, given) != 0) {
             return ERR_USAGE;
         }
     }
@@ -106,6 +147,7 @@ int command_parse(const struct command *command, void *into, int count, char **w
         cmd_say(stderr, "quorate: \"%s\" is one word too many for `%s`\n",
                 words[command->operands_max], command->name);
     } else {
+        warn_of_ignored(command, given);
         return operands;
     }
     command_usage(command, stderr);

@@ -17,6 +17,12 @@ struct option {
      * is internal */
     const char *text;
     bool needed;
+    /* What a repetition of the option means. With `list`, the values are joined by commas; with
+     * `repeats`, `take` gets each of them. Otherwise the last value counts, with a warning. */
+    bool list;
+    bool repeats;
+    /* options that leave this one without effect, separated by blanks; it then gets a warning */
+    const char *ignored_with;
     /* Parses the value. Returns 0, or ERR_USAGE after a message on stderr. If `take` is NULL, the
      * value is stored at offset `at`: as a `bool` if the option has no value, otherwise as a `const
      * char *`. */

@@ -3,9 +3,12 @@
 #include <errno.h>
 #include <stdarg.h>
 
+#include "base/encoding.h"
+#include "base/text.h"
+
 int cmd_read_file(const char *path, size_t max, struct buf *into)
 {
-    FILE *file = fopen(path, "rb");
+    FILE *file = strcmp(path, "-") == 0 ? stdin : fopen(path, "rb");
     if (file == NULL) {
         cmd_say(stderr, "quorate: %s: %s\n", path, strerror(errno));
         return ERR_IO;
@@ -17,12 +20,56 @@ int cmd_read_file(const char *path, size_t max, struct buf *into)
         into->len += got;
     }
     bool failed = ferror(file) != 0;
-    (void)fclose(file);
+    int reason = errno;
+    if (file != stdin) {
+        (void)fclose(file);
+    }
     if (failed) {
-        cmd_say(stderr, "quorate: %s: cannot be read\n", path);
+        cmd_say(stderr, "quorate: %s: cannot be read: %s\n", path, strerror(reason));
         return ERR_IO;
     }
     return 0;
+}
+
+int cmd_read_text(const char *path, size_t max, struct buf *into)
+{
+    struct buf file;
+    struct buf why;
+    struct text_place place;
+    size_t before = into->len;
+    buf_init(&file, into->mem);
+    buf_init(&why, into->mem);
+    int err = cmd_read_file(path, max, &file);
+    if (err == 0 && file.len > max) {
+        cmd_say(stderr, "quorate: %s: longer than %zu bytes\n", path, max);
+        err = ERR_LIMIT;
+    }
+    if (err == 0 && text_decode(buf_slice(&file), into, &place, &why) != 0) {
+        into->len = before;
+        buf_add_slice(into, buf_slice(&file));
+    }
+    buf_fini(&why);
+    buf_fini(&file);
+    return err;
+}
+
+void cmd_show(FILE *to, const struct buf *text)
+{
+    struct buf shown;
+    buf_init(&shown, text->mem);
+    text_printable(&shown, buf_slice(text));
+    (void)fputs(buf_cstr(&shown), to);
+    buf_fini(&shown);
+}
+
+void cmd_warn(const char *format, ...)
+{
+    va_list args;
+    va_start(args, format);
+    (void)fputs("quorate: warning: ", stderr);
+    (void)vfprintf(stderr, format, args);
+    (void)fputs("\n", stderr);
+    va_end(args);
 }
 
 void cmd_say(FILE *to, const char *format, ...)

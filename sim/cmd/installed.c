@@ -9,6 +9,8 @@
 
 #include "base/json.h"
 #include "base/mem.h"
+#include "base/text.h"
+#include "campaign/campaign.h"
 #include "cmd.h"
 #include "scenario/scenario.h"
 
@@ -51,9 +53,7 @@ int installed_find(const char *name, struct buf *path)
         return 0;
     }
     int reason = errno;
-    size_t len = strlen(name);
-    bool is_path = len > strlen(SUFFIX) && strcmp(name + len - strlen(SUFFIX), SUFFIX) == 0;
-    if (!is_path && own_folder(path) == 0) {
+    if (campaign_yaml_ending(name) == 0 && own_folder(path) == 0) {
         buf_printf(path, "/%s" SUFFIX, name);
         if (access(buf_cstr(path), F_OK) == 0) {
             return 0;
@@ -138,9 +138,7 @@ static int list_one(const char *path, const char *name, struct json *j, struct m
 
 static int is_scenario(const struct dirent *entry)
 {
-    size_t len = strlen(entry->d_name);
-    return entry->d_name[0] != '.' && len > strlen(SUFFIX) &&
-           strcmp(entry->d_name + len - strlen(SUFFIX), SUFFIX) == 0;
+    return entry->d_name[0] != '.' && campaign_yaml_ending(entry->d_name) > 0;
 }
 
 int installed_list(const char *folder, bool as_json)
@@ -171,7 +169,7 @@ int installed_list(const char *folder, bool as_json)
     for (int i = 0; i < count; i++) {
         buf_clear(&path);
         buf_printf(&path, "%s/%s", folder, found[i]->d_name);
-        found[i]->d_name[strlen(found[i]->d_name) - strlen(SUFFIX)] = '\0';
+        found[i]->d_name[strlen(found[i]->d_name) - campaign_yaml_ending(found[i]->d_name)] = '\0';
         if (list_one(buf_cstr(&path), found[i]->d_name, as_json ? &j : NULL, mem) != 0) {
             code = EXIT_INVALID;
         }
@@ -182,8 +180,9 @@ int installed_list(const char *folder, bool as_json)
     if (as_json) {
         cmd_say(stdout, "%s\n", buf_cstr(&out));
     } else {
-        cmd_say(stdout, "\nRun one: quorate run %s%sNAME%s\n", own.len > 0 ? "" : folder,
-                own.len > 0 ? "" : "/", own.len > 0 ? "" : SUFFIX);
+        buf_clear(&out);
+        text_shell_path(&out, own.len > 0 ? "NAME" : buf_cstr(&path));
+        cmd_say(stdout, "\nRun one: quorate run %s\n", buf_cstr(&out));
     }
 out:
     mem_pool_free(pool);

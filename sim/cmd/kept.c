@@ -20,10 +20,10 @@ int kept_open(const char *path, const char *id, struct mem *mem, struct kept *ke
         return err;
     }
     if (kept->run.text.len == 0) {
-        cmd_say(
-            stderr,
-            "quorate: %s: only its summary was kept; run it again: quorate run %s --seed %llu\n",
-            kept->run.id, kept->run.path, (unsigned long long)kept->run.seed);
+        buf_clear(&why);
+        store_run_command(kept->run.path, kept->run.scenario, kept->run.seed, &why);
+        cmd_say(stderr, "quorate: %s: only its summary was kept; run it again: %s\n", kept->run.id,
+                buf_cstr(&why));
         return ERR_NOT_FOUND;
     }
     kept->same_build = strcmp(kept->run.build, BUILD_ID) == 0;

@@ -100,5 +100,10 @@ int main(int argc, char **argv)
     if (strcmp(argv[1], "help") == 0) {
         return help(argc - 2, argv + 2);
     }
-    return run_command(argc - 1, argv + 1);
+    int code = run_command(argc - 1, argv + 1);
+    if (fflush(stdout) != 0 || ferror(stdout) != 0) {
+        cmd_say(stderr, "quorate: standard output could not be written, so it is incomplete\n");
+        return code != EXIT_PASS ? code : EXIT_INVALID;
+    }
+    return code;
 }

@@ -20,17 +20,24 @@ static int open_kept(struct subject *subject, const char *id, struct mem *mem)
     return err;
 }
 
+bool subject_is_case(const struct scenario *s, const char *name)
+{
+    return strcmp(s->name, name) == 0 || (s->case_name != NULL && strcmp(s->case_name, name) == 0);
+}
+
 static int choose_case(struct subject *subject)
 {
     struct scenario *found = subject->s;
     const char *name = subject->case_name;
-    while (found != NULL && name != NULL &&
-           (found->case_name == NULL || strcmp(found->case_name, name) != 0)) {
+    while (found != NULL && name != NULL && !subject_is_case(found, name)) {
         found = found->next;
     }
     if (found == NULL) {
         cmd_say(stderr, "quorate: %s has no case \"%s\"\n", subject->s->path, name);
         return ERR_USAGE;
+    }
+    if (name == NULL && found->next != NULL) {
+        cmd_warn("only the first case, \"%s\", is used; --case chooses another", found->case_name);
     }
     subject->s = scenario_take(subject->s, slice_str(found->name));
     return 0;

@@ -20,6 +20,8 @@ struct subject {
 int subject_open(struct subject *subject, const char *word, struct mem *mem) MUST_CHECK;
 /* Returns the options that repeat the run. */
 struct run_options subject_options(const struct subject *subject);
+/* True if the value of --case names this case: as CASE, or as SCENARIO.CASE like a run's ID. */
+bool subject_is_case(const struct scenario *s, const char *name);
 void subject_close(struct subject *subject);
 /* cmd_take_number reads a number from 1 to `max`, cmd_take_time a CPU time. Both return 0, or
  * ERR_USAGE after a message on stderr. */

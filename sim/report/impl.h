@@ -237,7 +237,7 @@ int64_t text_width(const char *text, int64_t size);
 /* Returns the text. If it is wider than `width` pixels, it is cut and gets an ellipsis. */
 const char *text_fit(struct mem *mem, const char *text, int64_t size, int64_t width);
 /* Returns the first line of a text. */
-const char *text_line(struct mem *mem, const char *text);
+const char *text_first_line(struct mem *mem, const char *text);
 /* Appends a time as seconds with six decimals, such as "-3.004081". */
 void text_seconds(struct buf *out, int64_t ns);
 

@@ -171,7 +171,7 @@ void marks_violations(const struct report *r, struct marks *out)
     for (size_t i = 0; i < r->violations.count; i++) {
         const struct violation_row *v = &r->violations.items[i];
         struct mark m = {.from_ns = v->time_ns, .to_ns = v->time_ns, .style = "violation"};
-        m.text = text_line(r->mem, *v->text != '\0' ? v->text : v->rule);
+        m.text = text_first_line(r->mem, *v->text != '\0' ? v->text : v->rule);
         /* Replaces the scenario's path in a text like "FILE:23:34: what" by "line", because the
          * page already shows the path. */
         size_t path = strlen(r->sum.path);

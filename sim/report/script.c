@@ -152,7 +152,7 @@ static void write_title(const struct figure *f, int64_t badge_width, struct buf 
     figure_put(&block, 16, 50, text_fit(f->r->mem, buf_cstr(&text), FONT_SIZE, FIGURE_RIGHT - 16));
     if (*s->reason != '\0') {
         buf_clear(&text);
-        buf_printf(&text, "%s (%s)", text_line(f->r->mem, s->reason), s->fingerprint);
+        buf_printf(&text, "%s (%s)", text_first_line(f->r->mem, s->reason), s->fingerprint);
         figure_put(&reason, 16, 70,
                    text_fit(f->r->mem, buf_cstr(&text), FONT_SIZE, FIGURE_RIGHT - 16));
     }

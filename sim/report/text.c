@@ -93,7 +93,7 @@ const char *text_fit(struct mem *mem, const char *text, int64_t size, int64_t wi
     return buf_cstr(&out);
 }
 
-const char *text_line(struct mem *mem, const char *text)
+const char *text_first_line(struct mem *mem, const char *text)
 {
     return mem_strdup(mem, text, strcspn(text, "\n"));
 }

@@ -40,6 +40,9 @@ int store_choose_id(struct store *store, const char *id, const struct store_sour
  * collected lines. */
 int store_take_lines(struct store *store, int64_t run);
 void store_collect_end(struct store *store);
+/* shard.c: copies the shards of the file that is attached as `other`. An unfinished shard does not
+ * replace a finished one. */
+int store_shards_copy(struct store *store);
 /* Runs statements that return no rows. Returns 0 or ERR_IO. */
 int store_sql(struct store *store, const char *sql);
 

@@ -69,8 +69,18 @@ static int add_columns(struct store *store, const char *table, int from, struct 
     return err;
 }
 
+/* False for a table that the release which wrote the other file did not have. */
+static bool other_has(struct store *store, const char *table)
+{
+    return sqlite3_table_column_metadata(store->db, "other", table, NULL, NULL, NULL, NULL, NULL,
+                                         NULL) == SQLITE_OK;
+}
+
 static int copy_table(struct store *store, const char *table)
 {
+    if (!other_has(store, table)) {
+        return 0;
+    }
     struct buf sql;
     buf_init(&sql, store->mem);
     buf_printf(&sql, "INSERT INTO main.%s SELECT moved.fresh", table);
@@ -195,6 +205,10 @@ static int copy_all(struct store *store, struct store_merged *merged)
             err = err == 0 ? copy_table(store, store_tables[i].name) : err;
         }
     }
+    if (err == 0 && other_has(store, "shard")) {
+        err = ask(store, "SELECT count(*) FROM other.shard", &merged->shards);
+        err = err == 0 ? store_shards_copy(store) : err;
+    }
     buf_fini(&m.columns);
     return err == 0 ? store_sql(store, "DROP TABLE moved") : err;
 }
@@ -203,7 +217,7 @@ int store_merge(struct store *store, const char *path, struct store_merged *merg
 {
     ASSERT(!store->begun);
     uint64_t version = 0;
-    *merged = (struct store_merged){0, 0, 0};
+    *merged = (struct store_merged){0};
     /* Checked before ATTACH, which would create a missing file. */
     if (access(path, R_OK) != 0) {
         buf_printf(why, "%s: cannot be read", path);

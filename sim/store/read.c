@@ -1,6 +1,7 @@
 #include "store/read.h"
 
 #include "base/mem.h"
+#include "base/text.h"
 #include "impl.h"
 
 #define LISTED_MAX 20
@@ -188,4 +189,16 @@ int store_read_lines(const char *path, const struct store_run *run, struct mem *
     sqlite3_close(db);
     buf_fini(&why);
     return err;
+}
+
+void store_run_command(const char *path, const char *scenario, uint64_t seed, struct buf *out)
+{
+    buf_add_str(out, "quorate run ");
+    text_shell_path(out, path);
+    buf_printf(out, " --seed %llu", (unsigned long long)seed);
+    /* A case is stored as SCENARIO.CASE, and --case takes that name, too. */
+    if (strchr(scenario, '.') != NULL) {
+        buf_add_str(out, " --case ");
+        text_shell_word(out, scenario);
+    }
 }

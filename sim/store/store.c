@@ -71,7 +71,9 @@ static int prepare_file(struct store *store)
         err = err == 0 ? store_sql(store, "COMMIT") : err;
     }
     err = err == 0 ? read_version(store, &version) : err;
-    return err == 0 && version != STORE_VERSION ? ERR_FORMAT : err;
+    err = err == 0 && version != STORE_VERSION ? ERR_FORMAT : err;
+    /* Adds the tables that a file of an earlier release lacks. */
+    return err == 0 ? store_sql(store, store_schema) : err;
 }
 
 static int prepare_inserts(struct store *store)

@@ -8,3 +8,5 @@ add_test(NAME campaign.share COMMAND ${run} share WORKING_DIRECTORY ${CMAKE_SOUR
 set_tests_properties(campaign.share PROPERTIES LABELS release-only TIMEOUT 600 RESOURCE_GROUPS cores:1 COST 200)
 add_test(NAME campaign COMMAND ${run} WORKING_DIRECTORY ${CMAKE_SOURCE_DIR})
 set_tests_properties(campaign PROPERTIES LABELS "release-only;slow" TIMEOUT 1200 RESOURCE_GROUPS cores:2 COST 400)
+add_test(NAME campaign.examples COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/examples.py $<TARGET_FILE:quorate>)
+set_tests_properties(campaign.examples PROPERTIES LABELS release-only)

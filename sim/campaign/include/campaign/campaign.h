@@ -78,9 +78,12 @@ struct campaign;
 struct campaign *campaign_new(struct mem *mem, const struct campaign_options *options);
 void campaign_free(struct campaign *c);
 
-/* Adds a scenario file, or all .yaml files below a folder in the order of their names. Returns
- * ERR_INVALID and appends messages to `mistakes` if a file cannot be read or parsed, a folder has
- * no scenarios, or another file has the same scenario name. */
+/* Returns the length of the ending .yaml or .yml of a file's name, in any case; 0: it has none. */
+size_t campaign_yaml_ending(const char *name);
+/* Adds a scenario file, or all .yaml and .yml files below a folder in the order of their names.
+ * Returns ERR_INVALID and appends messages to `mistakes` if a file cannot be read or parsed, a
+ * folder has no scenarios, or another file has the same scenario name. Also appends a warning for
+ * each file that is left out although its name or its content is that of a scenario. */
 int campaign_add(struct campaign *c, const char *path, struct buf *mistakes) MUST_CHECK;
 /* Checks the list of unreached probes. Returns ERR_INVALID and appends messages if a line has no
  * reason or names no probe of this program. */
@@ -91,13 +94,20 @@ int campaign_go(struct campaign *c, struct buf *why) MUST_CHECK;
 /* True if at least one run was done. */
 bool campaign_ran(const struct campaign *c);
 /* Returns the exit code of the program: that of the worst verdict, without known failures. If a
- * probe that runs have to reach was never reached, the verdict is at least "unmet". */
+ * probe that runs have to reach was never reached, the verdict is at least "unmet"; if a signal or
+ * an error has ended the campaign early, at least "unfinished". */
 int campaign_exit(const struct campaign *c);
+
+struct store_shard;
+/* Appends which shards of each campaign are missing or have failed, and returns the exit code of
+ * the worst; a missing shard is unfinished. The shards are sorted by campaign and number. */
+int campaign_judge_shards(const struct store_shard *shards, size_t count, struct buf *out);
 
 /* Appends the summary for a terminal, at most 100 columns wide except for paths and reasons. With
  * `verbose` it lists every scenario and every failed seed. */
 void campaign_tell(struct campaign *c, bool verbose, struct buf *out);
-/* Appends a report in JUnit's XML format, with one testcase for each scenario. */
+/* Appends a report in JUnit's XML format, with one testcase for each scenario. Before
+ * campaign_go, the report says that the campaign is unfinished. */
 void campaign_junit(struct campaign *c, struct buf *out);
 /* Append the failures with the lines of the scenarios that they belong to: as commands that GitHub
  * Actions reads in a job's output, and as GitLab's Code Quality report (JSON). */

@@ -40,4 +40,7 @@ int store_read_run(const char *path, const char *id, struct mem *mem, struct sto
 int store_read_lines(const char *path, const struct store_run *run, struct mem *mem,
                      struct store_line **lines, size_t *count) MUST_CHECK;
 
+/* Appends the shell command that runs the scenario file of a stored run again. */
+void store_run_command(const char *path, const char *scenario, uint64_t seed, struct buf *out);
+
 #endif

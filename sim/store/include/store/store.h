@@ -119,6 +119,7 @@ struct store_merged {
     uint64_t runs;     /* number of runs in the other file */
     uint64_t added;    /* number of runs that are new in this file */
     uint64_t replaced; /* number of runs that replaced one in this file */
+    uint64_t shards;   /* number of shards of campaigns that the other file records */
 };
 
 /* Copies all runs of another file, in their order, with the same rules for IDs as store_begin. A

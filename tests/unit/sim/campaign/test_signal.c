@@ -61,11 +61,14 @@ static void test_signal_ends_campaign_and_keeps_results(void **state)
     assert_int_equal(err, 0);
     assert_int_equal(campaign_go(c, &why), 0);
     campaign_tell(c, false, &out);
-    assert_int_equal(campaign_exit(c), 0);
+    assert_int_equal(campaign_exit(c), 8);
     assert_true(listener.done > 0 && listener.told >= listener.done && listener.told < 1000000);
     assert_non_null(strstr(buf_cstr(&out), "stopped by a signal: "));
     assert_non_null(strstr(buf_cstr(&out), " of 1 000 000 runs done (seeds 1.."));
     assert_non_null(strstr(buf_cstr(&out), " NOT run\n"));
+    campaign_junit(c, &out);
+    assert_non_null(
+        strstr(buf_cstr(&out), "<error type=\"unfinished\" message=\"stopped by a signal"));
     campaign_free(c);
     buf_fini(&out);
     buf_fini(&why);

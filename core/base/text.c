@@ -1,0 +1,125 @@
+#include "base/text.h"
+
+#include "base/xml.h"
+
+#define NO_BREAK_SPACE "\xC2\xA0"
+
+struct slice text_line(struct slice *rest)
+{
+    struct slice line = {rest->ptr, 0};
+    while (line.len < rest->len && line.ptr[line.len] != '\n' && line.ptr[line.len] != '\r') {
+        line.len++;
+    }
+    *rest = slice_from(*rest, line.len);
+    *rest = slice_from(*rest, slice_starts_with(*rest, "\r\n") ? 2 : 1);
+    return line;
+}
+
+/* Returns the length in bytes of the blank at this position; 0 if there is none. */
+static size_t blank_at(struct slice text, size_t at)
+{
+    if (at >= text.len) {
+        return 0;
+    }
+    uint8_t c = text.ptr[at];
+    if (c == ' ' || c == '\t' || c == '\r' || c == '\n') {
+        return 1;
+    }
+    return c > 0x7F && slice_starts_with(slice_from(text, at), NO_BREAK_SPACE) ? 2 : 0;
+}
+
+struct slice text_trim(struct slice text)
+{
+    while (blank_at(text, 0) > 0) {
+        text = slice_from(text, blank_at(text, 0));
+    }
+    for (;;) {
+        if (text.len >= 1 && blank_at(text, text.len - 1) == 1) {
+            text.len--;
+        } else if (text.len >= 2 && blank_at(text, text.len - 2) == 2) {
+            text.len -= 2;
+        } else {
+            return text;
+        }
+    }
+}
+
+struct slice text_word(struct slice *rest)
+{
+    struct slice text = text_trim(*rest);
+    size_t len = 0;
+    while (len < text.len && blank_at(text, len) == 0) {
+        len++;
+    }
+    *rest = text_trim(slice_from(text, len));
+    return slice_of(text.ptr, len);
+}
+
+ptrdiff_t text_find(struct slice text, const char *part)
+{
+    struct slice wanted = slice_str(part);
+    for (size_t i = 0; i < text.len && wanted.len <= text.len - i; i++) {
+        if (slice_eq(slice_of(text.ptr + i, wanted.len), wanted)) {
+            return (ptrdiff_t)i;
+        }
+    }
+    return -1;
+}
+
+/* Returns the length in bytes of the first character; 0 if a terminal would not simply show it. */
+static size_t printable_length(struct slice text)
+{
+    return text.ptr[0] < ' ' ? 0 : xml_character_length(text);
+}
+
+void text_printable(struct buf *out, struct slice text)
+{
+    while (text.len > 0) {
+        size_t len = text.ptr[0] == '\n' ? 1 : printable_length(text);
+        if (len > 0) {
+            buf_add(out, text.ptr, len);
+        } else {
+            buf_printf(out, "\\x%02x", text.ptr[0]);
+        }
+        text = slice_from(text, len > 0 ? len : 1);
+    }
+}
+
+static bool needs_quotes(const char *word)
+{
+    for (const char *c = word; *c != '\0'; c++) {
+        bool plain = (*c >= 'a' && *c <= 'z') || (*c >= 'A' && *c <= 'Z') ||
+                     (*c >= '0' && *c <= '9') || strchr("%+,-./:=@_", *c) != NULL;
+        if (!plain) {
+            return true;
+        }
+    }
+    return *word == '\0';
+}
+
+void text_shell_word(struct buf *out, const char *word)
+{
+    if (!needs_quotes(word)) {
+        buf_add_str(out, word);
+        return;
+    }
+    buf_add_u8(out, '\'');
+    for (struct slice rest = slice_str(word); rest.len > 0;) {
+        size_t len = printable_length(rest);
+        if (len == 0) {
+            buf_printf(out, "'$'\\x%02x''", rest.ptr[0]);
+        } else if (rest.ptr[0] == '\'') {
+            buf_add_str(out, "'\\''");
+        } else {
+            buf_add(out, rest.ptr, len);
+        }
+        rest = slice_from(rest, len > 0 ? len : 1);
+    }
+    buf_add_u8(out, '\'');
+}
+
+void text_shell_path(struct buf *out, const char *path)
+{
+    buf_add_str(out, path[0] == '-' ? "./" : "");
+    text_shell_word(out, path);
+}

@@ -1,0 +1,95 @@
+/* Records in the results file that a shard has begun and how it ended, and judges merged shards. */
+#include "base/fmt.h"
+#include "base/hash.h"
+#include "impl.h"
+#include "store/shard.h"
+
+/* Returns a hash that is the same in all shards of a campaign. */
+static uint64_t identity(const struct campaign *c)
+{
+    uint64_t hash = hash64(c->options.build, strlen(c->options.build), c->options.shards);
+    hash = hash64_mix(hash64_mix(hash, c->options.seed_first), c->options.seed_last);
+    for (size_t i = 0; i < c->parts.count; i++) {
+        hash = hash64(c->parts.items[i].s->text.ptr, c->parts.items[i].s->text.len, hash);
+    }
+    return hash;
+}
+
+int shard_record(const struct campaign *c)
+{
+    char campaign[17];
+    char seeds[48];
+    fmt(campaign, sizeof(campaign), "%016llx", (unsigned long long)identity(c));
+    fmt(seeds, sizeof(seeds), "%llu..%llu", (unsigned long long)c->options.seed_first,
+        (unsigned long long)c->options.seed_last);
+    const struct store_shard row = {.campaign = campaign,
+                                    .seeds = seeds,
+                                    .build = c->options.build,
+                                    .shard = c->options.shard,
+                                    .shards = c->options.shards,
+                                    .finished = !campaign_unfinished(c),
+                                    .verdict = verdict_name(campaign_worst(c))};
+    return store_shard_write(c->store, &row);
+}
+
+static enum verdict worse(enum verdict a, enum verdict b)
+{
+    return a > b ? a : b;
+}
+
+static enum verdict verdict_of(const struct store_shard *shard)
+{
+    for (int verdict = 0; verdict < VERDICT_COUNT; verdict++) {
+        if (strcmp(shard->verdict, verdict_name((enum verdict)verdict)) == 0) {
+            return (enum verdict)verdict;
+        }
+    }
+    return VERDICT_UNDECIDED;
+}
+
+/* Reports the shards from `first` to `last`, if there are any, as missing. */
+static enum verdict judge_gap(uint64_t first, uint64_t last, uint64_t shards, struct buf *out)
+{
+    if (first > last) {
+        return VERDICT_PASS;
+    }
+    if (first == last) {
+        buf_printf(out, "  shard %llu of %llu is missing\n", (unsigned long long)first,
+                   (unsigned long long)shards);
+    } else {
+        buf_printf(out, "  shards %llu to %llu of %llu are missing\n", (unsigned long long)first,
+                   (unsigned long long)last, (unsigned long long)shards);
+    }
+    return VERDICT_UNFINISHED;
+}
+
+static enum verdict judge_campaign(const struct store_shard *shards, size_t count, struct buf *out)
+{
+    enum verdict worst = VERDICT_PASS;
+    uint64_t next = 1;
+    buf_printf(out, "campaign %.8s, seeds %s, build %s: %zu of %llu shards\n", shards->campaign,
+               shards->seeds, shards->build, count, (unsigned long long)shards->shards);
+    for (const struct store_shard *s = shards; s < shards + count; s++) {
+        worst = worse(worst, judge_gap(next, s->shard - 1, s->shards, out));
+        worst = worse(worst, verdict_of(s));
+        if (verdict_fails(verdict_of(s))) {
+            buf_printf(out, "  shard %llu of %llu: %s%s\n", (unsigned long long)s->shard,
+                       (unsigned long long)s->shards, verdict_name(verdict_of(s)),
+                       s->finished ? "" : "; some of its runs are missing");
+        }
+        next = s->shard + 1;
+    }
+    return worse(worst, judge_gap(next, shards->shards, shards->shards, out));
+}
+
+int campaign_judge_shards(const struct store_shard *shards, size_t count, struct buf *out)
+{
+    enum verdict worst = VERDICT_PASS;
+    for (size_t first = 0, end = 0; first < count; first = end) {
+        while (end < count && strcmp(shards[end].campaign, shards[first].campaign) == 0) {
+            end++;
+        }
+        worst = worse(worst, judge_campaign(shards + first, end - first, out));
+    }
+    return verdict_exit(worst);
+}

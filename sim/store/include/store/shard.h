@@ -1,0 +1,26 @@
+/* The shards of campaigns in a results file: which were begun, and how they ended. */
+#ifndef STORE_SHARD_H
+#define STORE_SHARD_H
+
+#include "base/array.h"
+#include "store/store.h"
+
+/* A row of table `shard`. */
+struct store_shard {
+    const char *campaign;
+    const char *seeds;
+    const char *build;
+    uint64_t shard;
+    uint64_t shards;
+    bool finished;
+    const char *verdict;
+};
+
+/* Writes the row of a shard, or replaces it. Returns 0 or ERR_IO. */
+int store_shard_write(struct store *store, const struct store_shard *shard) MUST_CHECK;
+/* Reads all shards of the campaigns of which store_merge has copied one since the file was opened,
+ * sorted by campaign and number. They are allocated from `mem`. Returns 0 or ERR_IO. */
+int store_shards_merged(struct store *store, struct mem *mem, struct store_shard **shards,
+                        size_t *count) MUST_CHECK;
+
+#endif

@@ -1,0 +1,96 @@
+/* Every file, option and line that a user gives is used, or named in a warning. */
+#include "program.h"
+
+#define HEAD    "version: 1\nmembers: [n1]\nsettle: none\n"
+#define PASSING "timeline:\n  - {at: 1s, ctl: put a 1, expect: ok}\n"
+#define FAILING PASSING "  - {at: 2s, ctl: get a, expect: {contains: \"\\e[2J\"}}\n"
+
+static void test_each_scenario_of_a_folder_is_run_or_named(void **state)
+{
+    (void)state;
+    assert_int_equal(shell("mkdir -p all/below && ln -s gone all/link"), 0);
+    write_file("all/a.YAML", HEAD "scenario: a\n" PASSING);
+    write_file("all/below/b.yml", HEAD "scenario: b\n" FAILING);
+    write_file("all/c.yaml.txt", HEAD "scenario: c\n" FAILING);
+    write_file("all/.d.yaml", HEAD "scenario: d\n" FAILING);
+    write_file("all/compose.yml", "services: {}\n");
+    write_file("all/README.md", HEAD "scenario: example\n");
+    assert_int_equal(quorate("campaign all --seeds 1"), 7);
+    assert_says("2 scenarios, 2 runs");
+    assert_says("all/c.yaml.txt is not run: its name does not end in .yaml or .yml\n");
+    assert_says("all/.d.yaml is not run: its name begins with a dot\n");
+    assert_says("all/compose.yml is not run: it has neither");
+    assert_says("all/link is not run: No such file");
+    assert_null(strstr(output, "README"));
+    assert_int_equal(quorate("scenario list all/below"), 0);
+    assert_says("quorate run all/below/b.yml\n");
+}
+
+static void test_options_without_effect_are_named(void **state)
+{
+    (void)state;
+    write_file("a.yaml", HEAD "scenario: a\n" PASSING);
+    assert_int_equal(quorate("run a.yaml --seed 1 --seed 2 --story --json"), 0);
+    assert_says("warning: --seed is given twice: \"2\" is used, \"1\" is ignored\n");
+    assert_says("warning: --story is ignored with --json\n");
+    assert_int_equal(shell("(%s run a.yaml --json >/dev/full)", QUORATE_BIN), 2);
+    assert_says("standard output could not be written");
+}
+
+static void test_known_lists_add_up_in_any_encoding(void **state)
+{
+    (void)state;
+    write_file("b.yaml", HEAD "scenario: b\n" FAILING);
+    write_file("first", "# why\rb\tstep/ctl/*\r");
+    write_file("second", "\xEF\xBB\xBF"
+                         "other/rule");
+    assert_int_equal(shell("iconv -t UTF-16 first >wide"), 0);
+    assert_int_equal(quorate("campaign b.yaml --seeds 1 --known wide --known second"), 0);
+    assert_says("\nknown: \"other/rule\" matched no failure\n");
+    assert_int_equal(shell("head -c 2000000 /dev/zero >long"), 0);
+    assert_int_equal(quorate("campaign b.yaml --seeds 1 --known long"), 2);
+    assert_says("long: longer than");
+}
+
+static void test_printed_commands_can_be_pasted(void **state)
+{
+    (void)state;
+    write_file("-it's $a \x1b*.yaml", HEAD "scenario: odd\n" FAILING);
+    assert_int_equal(shell("env -u GITLAB_CI %s campaign --seeds 1 --db 'my runs' --annotate "
+                           "--code-quality quality -- -it* >printed",
+                           QUORATE_BIN),
+                     7);
+    assert_int_equal(shell("grep -e '\x1b' -e u001b printed quality"), 1);
+    assert_int_equal(
+        shell("sed -n 's|^ *quorate \\(.*\\)|%s \\1 >/dev/null; echo $?|p' printed | bash",
+              QUORATE_BIN),
+        0);
+    assert_string_equal(output, "7\n7\n");
+}
+
+static void test_killed_campaign_leaves_unfinished_reports(void **state)
+{
+    (void)state;
+    write_file("a.yaml", HEAD "scenario: a\n" PASSING);
+    assert_int_equal(quorate("campaign a.yaml --seeds 1 --junit killed.xml"), 0);
+    /* SIGXFSZ kills the campaign when its results file has grown to the limit. */
+    assert_true(shell("ulimit -c 0; ulimit -f 200; %s campaign a.yaml --seeds 1..99999 --jobs 1 "
+                      "--junit killed.xml --db killed.db; exit $?",
+                      QUORATE_BIN) > 128);
+    assert_int_equal(shell("grep '<error type=\"unfinished\"' killed.xml"), 0);
+    assert_int_equal(quorate("merge --verdict -o all.db killed.db"), 8);
+    assert_says("shard 1 of 1: unfinished; some of its runs are missing\n");
+    assert_int_equal(quorate("campaign a.yaml --seeds 1 --time 1ns"), 8);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_each_scenario_of_a_folder_is_run_or_named),
+        cmocka_unit_test(test_options_without_effect_are_named),
+        cmocka_unit_test(test_known_lists_add_up_in_any_encoding),
+        cmocka_unit_test(test_printed_commands_can_be_pasted),
+        cmocka_unit_test(test_killed_campaign_leaves_unfinished_reports),
+    };
+    return cmocka_run_group_tests(tests, enter_folder, leave_folder);
+}

@@ -15,9 +15,6 @@
  * allocation. */
 #define ANSWER_BYTES 1024
 #define SMALL_BYTES  512
-/* Memory that the session may need for each byte of input, at worst: a refused stream takes 13
- * bytes of input and, until its RST_STREAM leaves nghttp2's queue, 420 bytes of memory. */
-#define BYTE_COST 33
 
 static void *account_alloc(struct mem *mem, size_t size)
 {
@@ -124,15 +121,15 @@ static size_t lendable(const struct http2 *h)
     return reserve != NULL && reserve->left >= HTTP2_STREAM_BYTES ? HTTP2_STREAM_BYTES : 0;
 }
 
-/* Returns the memory in use plus the maximum that reading `bytes` more bytes can add. */
-static uint64_t expected(const struct http2 *h, size_t bytes)
+/* Returns the memory in use plus the maximum that the next piece of input can add. */
+static uint64_t expected(const struct http2 *h)
 {
-    return h->account.mem.bytes + SLACK_BYTES + h->stream_count * TABLE_COST + bytes * BYTE_COST;
+    return h->account.mem.bytes + SLACK_BYTES + h->stream_count * TABLE_COST;
 }
 
 bool budget_allows_stream(const struct http2 *h)
 {
-    return h->stream_count < h->options.streams_max && expected(h, 0) <= budget(h) + lendable(h);
+    return h->stream_count < h->options.streams_max && expected(h) <= budget(h) + lendable(h);
 }
 
 bool budget_holds_streams(const struct http2 *h)
@@ -160,9 +157,9 @@ void budget_return(struct http2_stream *s)
     s->granted = 0;
 }
 
-bool budget_is_tight(const struct http2 *h, size_t bytes)
+bool budget_is_tight(const struct http2 *h)
 {
-    return expected(h, bytes) > budget(h);
+    return expected(h) > budget(h);
 }
 
 void bucket_init(struct bucket *b, uint32_t burst, uint32_t per_sec)

@@ -4,8 +4,6 @@
 #include "base/probe.h"
 #include "session.h"
 
-#define FRAME_HEAD_LEN 9
-
 static size_t waiting(const struct http2_stream *s)
 {
     return s->out.len - s->out_head;

@@ -2,11 +2,8 @@
 #include "base/assert.h"
 #include "base/probe.h"
 
-/* Input is passed to nghttp2 in pieces. When little memory is left in the budget, the pieces are
- * small, so that the answers to one piece (refusals, acknowledgements) fit into the memory reserved
- * for them. */
-#define PIECE_BYTES       1024
-#define PIECE_TIGHT_BYTES 128
+/* Most bytes of a frame's payload that are passed to nghttp2 at once. */
+#define PIECE_BYTES 1024
 /* nghttp2 allocates its options and callbacks with malloc, but the session from `mem`. If `mem` had
  * no memory left, the turn would end and the options would leak. So this many bytes are allocated
  * and freed first, to test that there is enough. */
@@ -70,6 +67,7 @@ static struct http2 *session_new(struct mem *mem, const struct http2_options *op
         .ctx = ctx,
         .options = options != NULL ? *options : defaults,
         .server = server,
+        .frame = {.left = server ? NGHTTP2_CLIENT_MAGIC_LEN : 0},
     };
     struct account account;
     account_init(&account, mem);
@@ -173,6 +171,28 @@ static void fail_library(struct http2 *h, ssize_t rv)
     }
 }
 
+/* Returns the length of the next piece of input, and moves the position past it. A piece ends with
+ * its frame, so that its answer (a refusal, an acknowledgement) fits into the memory reserved for
+ * that. The cuts decide when WINDOW_UPDATE is sent, and with it the trace hash of a simulated run.
+ * So they must not depend on the memory in use, which differs between versions of nghttp2. */
+static size_t cut_piece(struct frame_position *frame, struct slice bytes)
+{
+    size_t head = 0;
+    if (frame->left == 0) {
+        while (head < bytes.len && frame->head_len < FRAME_HEAD_LEN) {
+            frame->head[frame->head_len++] = bytes.ptr[head++];
+        }
+        if (frame->head_len == FRAME_HEAD_LEN) {
+            frame->left = (uint32_t)(frame->head[0] << 16 | frame->head[1] << 8 | frame->head[2]);
+            frame->head_len = 0;
+        }
+    }
+    size_t payload = frame->left < PIECE_BYTES ? frame->left : PIECE_BYTES;
+    payload = payload < bytes.len - head ? payload : bytes.len - head;
+    frame->left -= (uint32_t)payload;
+    return head + payload;
+}
+
 static int recv_piece(struct http2 *h, struct slice piece)
 {
     h->received += piece.len;
@@ -185,7 +205,7 @@ static int recv_piece(struct http2 *h, struct slice piece)
     if (rv < 0) {
         fail_library(h, rv);
     }
-    if (h->error == 0 && (h->suspicious || budget_is_tight(h, 0))) {
+    if (h->error == 0 && (h->suspicious || budget_is_tight(h))) {
         session_relieve(h);
     }
     return h->error;
@@ -198,8 +218,7 @@ int http2_recv(struct http2 *h, int64_t now_ns, struct slice bytes)
     h->now_ns = now_ns;
     int err = h->error;
     while (bytes.len > 0 && err == 0) {
-        size_t max = budget_is_tight(h, PIECE_BYTES) ? PIECE_TIGHT_BYTES : PIECE_BYTES;
-        size_t len = bytes.len < max ? bytes.len : max;
+        size_t len = cut_piece(&h->frame, bytes);
         err = recv_piece(h, slice_of(bytes.ptr, len));
         bytes = slice_from(bytes, len);
     }

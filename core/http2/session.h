@@ -11,6 +11,15 @@
 #include "base/list.h"
 #include "http2/http2.h"
 
+#define FRAME_HEAD_LEN 9
+
+/* How much of the current frame has been received. */
+struct frame_position {
+    uint32_t left; /* bytes of the payload, or of a client's preface, that are still to come */
+    uint8_t head[FRAME_HEAD_LEN];
+    uint8_t head_len;
+};
+
 /* A `struct mem` that passes allocations on to its parent and counts them. */
 struct account {
     struct mem mem;
@@ -83,6 +92,7 @@ struct http2 {
     bool leaving; /* http2_goaway was called */
     int error;    /* the first error of the session */
     uint64_t received;
+    struct frame_position frame;
     uint64_t granted; /* sum of `granted` of all streams */
     int64_t now_ns;
     size_t pending; /* unsent body bytes of all streams */
@@ -113,9 +123,8 @@ bool budget_holds_streams(const struct http2 *h);
  * back. */
 void budget_borrow(struct http2_stream *s);
 void budget_return(struct http2_stream *s);
-/* True if so much memory is in use, or could be after reading `bytes` more bytes, that output
- * should be moved out of nghttp2's queue by session_relieve. */
-bool budget_is_tight(const struct http2 *h, size_t bytes);
+/* True if so much memory is in use that session_relieve should empty nghttp2's queue. */
+bool budget_is_tight(const struct http2 *h);
 void bucket_init(struct bucket *b, uint32_t burst, uint32_t per_sec);
 /* Takes one token from the bucket. Returns false if there is none. */
 bool bucket_take(struct bucket *b, int64_t now_ns);

@@ -246,6 +246,39 @@ static void test_empty_and_late_writes_have_no_effect(void **state)
     pair_fini(&p);
 }
 
+/* Uploads a body to a server that has `ballast` more bytes in use, and appends its output. */
+static void answer_upload(size_t ballast, struct buf *out)
+{
+    struct pair p;
+    pair_init(&p, SIZE_MAX, NULL);
+    void *used = mem_alloc(http2_mem(p.server.h), ballast);
+    memset(http2_stream_reserve(pair_begin(&p, "/x", false), 60000), 'x', 60000);
+    pair_move(&p, &p.client, &p.server, SIZE_MAX);
+    assert_int_equal(p.server.body.len, 60000);
+    http2_send(p.server.h, out, SIZE_MAX);
+    mem_free(http2_mem(p.server.h), used);
+    pair_fini(&p);
+}
+
+/* Versions of nghttp2 need different amounts of memory, and a seed has to replay with each. */
+static void test_window_updates_do_not_depend_on_the_memory_in_use(void **state)
+{
+    (void)state;
+    struct mem_pool *pool = mem_pool_new(UINT64_MAX, 0xA5);
+    struct buf first;
+    struct buf other;
+    buf_init(&first, mem_pool_mem(pool));
+    buf_init(&other, mem_pool_mem(pool));
+    answer_upload(1, &first);
+    for (size_t ballast = 1000; ballast <= 16000; ballast += 1000) {
+        buf_clear(&other);
+        answer_upload(ballast, &other);
+        assert_int_equal(other.len, first.len);
+        assert_memory_equal(other.ptr, first.ptr, first.len);
+    }
+    mem_pool_free(pool);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -261,6 +294,7 @@ int main(void)
         cmocka_unit_test(test_output_stops_soon_after_the_requested_size),
         cmocka_unit_test(test_close_ends_every_stream_in_order),
         cmocka_unit_test(test_empty_and_late_writes_have_no_effect),
+        cmocka_unit_test(test_window_updates_do_not_depend_on_the_memory_in_use),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -26,7 +26,9 @@ add_custom_target(man_pages ALL DEPENDS ${pages})
 install(DIRECTORY ${CMAKE_SOURCE_DIR}/scenarios ${CMAKE_SOURCE_DIR}/examples
                   ${CMAKE_SOURCE_DIR}/reports/queries
         DESTINATION ${CMAKE_INSTALL_DATADIR}/quorate COMPONENT quorate USE_SOURCE_PERMISSIONS)
-install(FILES quorated.service DESTINATION ${systemd_dir} COMPONENT quorated)
+set(unit ${CMAKE_CURRENT_BINARY_DIR}/quorated.service)
+install(CODE "set(UNIT [[${unit}]])\nset(BINDIR [[${CMAKE_INSTALL_BINDIR}]])" SCRIPT unit.cmake COMPONENT quorated)
+install(FILES ${unit} DESTINATION ${systemd_dir} COMPONENT quorated)
 install(FILES quoratectl.bash DESTINATION ${completion_dir} RENAME quoratectl COMPONENT quoratectl)
 
 set(CPACK_GENERATOR DEB)

@@ -220,7 +220,7 @@ void services_find(struct env *env, struct env_services *owner, const char *name
         return;
     }
     name_server(inquiry->channel, owner->asked, sizeof(owner->asked));
-    ares_query(inquiry->channel, name, ns_c_in, ns_t_srv, on_answer, inquiry);
+    ares_search(inquiry->channel, name, ns_c_in, ns_t_srv, on_answer, inquiry);
     wait_on(inquiry);
 }
 

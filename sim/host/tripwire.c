@@ -217,7 +217,7 @@ int fsync(int fd)
 int unlink(const char *path)
 {
     forbid("unlink");
-    return (int)syscall(SYS_unlink, path);
+    return (int)syscall(SYS_unlinkat, AT_FDCWD, path, 0);
 }
 
 int socket(int domain, int type, int protocol)

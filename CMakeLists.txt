@@ -47,7 +47,6 @@ pkg_check_modules(YAML REQUIRED IMPORTED_TARGET yaml-0.1)
 pkg_check_modules(SQLITE REQUIRED IMPORTED_TARGET sqlite3>=3.40)
 pkg_check_modules(CMOCKA REQUIRED IMPORTED_TARGET cmocka>=1.1)
 pkg_check_modules(SECCOMP REQUIRED IMPORTED_TARGET libseccomp>=2.5)
-find_library(HTTP_PARSER http_parser REQUIRED)
 find_program(PROTOC_C protoc-c REQUIRED)
 
 # quorate_module(NAME [DEPS module...] [LIBS library...])

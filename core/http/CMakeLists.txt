@@ -1,1 +1,1 @@
-quorate_module(http DEPS base LIBS ${HTTP_PARSER})
+quorate_module(http DEPS base)

@@ -1,6 +1,4 @@
 /* Answers with the header fields and texts that etcd's small pages have (Go's net/http). */
-#include <http_parser.h>
-
 #include "base/assert.h"
 #include "base/duration.h"
 #include "http/exchange.h"
@@ -124,7 +122,32 @@ bool http_answer_date(const struct http_exchange *exchange, char *date)
 
 const char *http_status_text(int status)
 {
-    return http_status_str((enum http_status)status);
+    switch (status) {
+    case 200: return "OK";
+    case 201: return "Created";
+    case 204: return "No Content";
+    case 301: return "Moved Permanently";
+    case 400: return "Bad Request";
+    case 401: return "Unauthorized";
+    case 403: return "Forbidden";
+    case 404: return "Not Found";
+    case 405: return "Method Not Allowed";
+    case 408: return "Request Timeout";
+    case 409: return "Conflict";
+    case 412: return "Precondition Failed";
+    case 413: return "Payload Too Large";
+    case 415: return "Unsupported Media Type";
+    case 417: return "Expectation Failed";
+    case 421: return "Misdirected Request";
+    case 429: return "Too Many Requests";
+    case 431: return "Request Header Fields Too Large";
+    case 500: return "Internal Server Error";
+    case 501: return "Not Implemented";
+    case 502: return "Bad Gateway";
+    case 503: return "Service Unavailable";
+    case 504: return "Gateway Timeout";
+    default: return ""; /* the words are optional (RFC 9112, section 4) */
+    }
 }
 
 /* Common answers ------------------------------------------------------------------------------ */

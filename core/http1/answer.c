@@ -24,7 +24,7 @@ static void begin(struct http_exchange *exchange, const struct http_answer *answ
     struct http_field fields[HTTP_ANSWER_FIELDS_MAX];
     size_t count = http_answer_fields(answer, fields);
     struct buf *out = &s->out;
-    bool old = s->parser.http_minor == 0;
+    bool old = s->parser.state.http_minor == 0;
     char date[HTTP_DATE_SIZE];
     ASSERT(s->waiting);
     s->chunked = !whole && !old;

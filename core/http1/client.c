@@ -1,13 +1,12 @@
 #include "http1/client.h"
 
-#include <http_parser.h>
-
 #include "base/assert.h"
 #include "base/probe.h"
 #include "head.h"
+#include "parser.h"
 
 struct http1_client {
-    http_parser parser;
+    struct parser parser;
     struct mem *mem;
     struct head head;
     struct buf body;
@@ -21,7 +20,7 @@ struct http1_client {
 static int keep(struct http1_client *c, int err)
 {
     c->err = err;
-    return err != 0;
+    return err != 0 ? -1 : 0;
 }
 
 static int on_name(http_parser *parser, const char *at, size_t len)
@@ -57,8 +56,7 @@ static int on_complete(http_parser *parser)
     }
     c->status = (int)parser->status_code;
     c->done = true;
-    http_parser_pause(parser, 1);
-    return 0;
+    return parser_pause(parser);
 }
 
 /* Returns 1 if no body follows. */
@@ -83,8 +81,7 @@ struct http1_client *http1_client_new(struct mem *mem, size_t body_max)
     c->body_max = body_max;
     head_init(&c->head, mem);
     buf_init(&c->body, mem);
-    http_parser_init(&c->parser, HTTP_RESPONSE);
-    c->parser.data = c;
+    parser_init(&c->parser, HTTP_RESPONSE, &settings, c);
     return c;
 }
 
@@ -103,30 +100,24 @@ void http1_client_connects(struct http1_client *c)
     c->connects = true;
 }
 
-static int feed(struct http1_client *c, const void *ptr, size_t len)
-{
-    (void)http_parser_execute(&c->parser, &settings, ptr, len);
-    enum http_errno number = HTTP_PARSER_ERRNO(&c->parser);
-    if (c->err == 0 && !c->done && number != HPE_OK) {
-        PROBE("http1.malformed_answer");
-        c->err = number == HPE_HEADER_OVERFLOW ? ERR_LIMIT : ERR_PROTO;
-    }
-    return c->err;
-}
-
 int http1_client_recv(struct http1_client *c, struct slice bytes)
 {
-    /* The parser treats a call with 0 bytes as the end of the stream. */
     if (c->err != 0 || c->done || bytes.len == 0) {
         return c->err;
     }
-    return feed(c, bytes.ptr, bytes.len);
+    size_t used;
+    int err = parser_feed(&c->parser, bytes, &used);
+    if (c->err == 0 && !c->done && err != 0) {
+        PROBE("http1.malformed_answer");
+        c->err = err;
+    }
+    return c->err;
 }
 
 int http1_client_eof(struct http1_client *c)
 {
     if (c->err == 0 && !c->done) {
-        (void)feed(c, "", 0);
+        parser_finish(&c->parser);
         if (!c->done) {
             PROBE("http1.answer_cut_short");
             c->err = ERR_EOF;

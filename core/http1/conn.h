@@ -2,13 +2,12 @@
 #ifndef HTTP1_SERVER_PRIVATE_H
 #define HTTP1_SERVER_PRIVATE_H
 
-#include <http_parser.h>
-
 #include "head.h"
 #include "http1/server.h"
+#include "parser.h"
 
 struct http1_server {
-    http_parser parser;
+    struct parser parser;
     struct mem *mem;
     struct http_exchange exchange; /* the current request, while `waiting` is set */
     const struct http_events *events;

@@ -48,7 +48,7 @@ static int on_value(http_parser *parser, const char *at, size_t len)
 static int check_expect(struct http1_server *s)
 {
     struct slice expect;
-    const http_parser *parser = &s->parser;
+    const http_parser *parser = &s->parser.state;
     if (parser->http_minor == 0 || !head_find(&s->head, "expect", &expect)) {
         return 0;
     }
@@ -56,8 +56,7 @@ static int check_expect(struct http1_server *s)
         PROBE("http1.unknown_expectation");
         return refuse(s, 417);
     }
-    bool sized = parser->content_length != UINT64_MAX;
-    if (sized ? parser->content_length > 0 : (parser->flags & F_CHUNKED) != 0) {
+    if (parser_content_length(parser) > 0 || (parser->flags & F_CHUNKED) != 0) {
         buf_add_str(&s->out, "HTTP/1.1 100 Continue\r\n\r\n");
     }
     return 0;
@@ -67,7 +66,7 @@ static int on_head(http_parser *parser)
 {
     struct http1_server *s = parser->data;
     parser->upgrade = 0; /* upgrades to other protocols are ignored */
-    if (parser->content_length != UINT64_MAX && parser->content_length > s->body_max) {
+    if (parser_content_length(parser) > s->body_max) {
         return refuse(s, 413);
     }
     return check_expect(s);
@@ -87,10 +86,9 @@ static int on_complete(http_parser *parser)
 {
     struct http1_server *s = parser->data;
     s->complete = true;
-    s->keep_alive = http_should_keep_alive(parser) != 0;
+    s->keep_alive = parser_keeps_alive(parser);
     s->is_head = parser->method == HTTP_HEAD;
-    http_parser_pause(parser, 1);
-    return 0;
+    return parser_pause(parser);
 }
 
 static const http_parser_settings settings = {
@@ -115,8 +113,7 @@ struct http1_server *http1_server_new(struct mem *mem, const struct http_options
     buf_init(&s->body, mem);
     buf_init(&s->in, mem);
     buf_init(&s->out, mem);
-    http_parser_init(&s->parser, HTTP_REQUEST);
-    s->parser.data = s;
+    parser_init(&s->parser, HTTP_REQUEST, &settings, s);
     return s;
 }
 
@@ -136,16 +133,12 @@ void http1_server_free(struct http1_server *s)
 }
 
 /* Answers an invalid request as Go's net/http does, and ends the connection. */
-static void reject(struct http1_server *s)
+static void reject(struct http1_server *s, int status)
 {
-    int status = s->refusal != 0 ? s->refusal : 400;
-    if (HTTP_PARSER_ERRNO(&s->parser) == HPE_HEADER_OVERFLOW) {
-        status = 431;
-    }
     PROBE("http1.rejected");
     s->err = status == 400 ? ERR_PROTO : ERR_LIMIT;
     s->finished = true;
-    const char *text = http_status_str((enum http_status)status);
+    const char *text = http_status_text(status);
     buf_printf(&s->out,
                "HTTP/1.1 %d %s\r\nContent-Type: text/plain; charset=utf-8\r\n"
                "Connection: close\r\n\r\n%d %s",
@@ -159,7 +152,7 @@ static void hand_on(struct http1_server *s)
     s->complete = false;
     if (http_target_split(s->head.text.ptr, s->head.target_len, &path, &query) != 0) {
         PROBE("http1.malformed_target");
-        reject(s);
+        reject(s, 400);
         return;
     }
     struct http_field fields[HTTP_FIELDS_MAX];
@@ -167,7 +160,7 @@ static void hand_on(struct http1_server *s)
         head_field(&s->head, i, &fields[i]);
     }
     struct http_request request = {
-        .method = slice_str(http_method_str((enum http_method)s->parser.method)),
+        .method = slice_str(parser_method(&s->parser.state)),
         .path = path,
         .query = query,
         .body = buf_slice(&s->body),
@@ -180,7 +173,7 @@ static void hand_on(struct http1_server *s)
         .events = s->events,
         .ctx = s->ctx,
         .mem = s->mem,
-        .reads = s->parser.method == HTTP_GET || s->is_head,
+        .reads = s->parser.state.method == HTTP_GET || s->is_head,
     };
     s->events->request(s->ctx, &s->exchange, &request);
 }
@@ -192,13 +185,15 @@ static size_t feed(struct http1_server *s, struct slice bytes)
     size_t used = 0;
     s->feeding = true;
     while (used < bytes.len && !s->waiting && !s->finished && s->out.len - s->out_head < OUT_MAX) {
-        struct slice rest = slice_from(bytes, used);
-        used += http_parser_execute(&s->parser, &settings, (const char *)rest.ptr, rest.len);
+        size_t parsed;
+        int err = parser_feed(&s->parser, slice_from(bytes, used), &parsed);
+        used += parsed;
         if (s->complete) {
-            http_parser_pause(&s->parser, 0);
             hand_on(s);
-        } else if (HTTP_PARSER_ERRNO(&s->parser) != HPE_OK) {
-            reject(s);
+        } else if (s->refusal != 0) {
+            reject(s, s->refusal);
+        } else if (err != 0) {
+            reject(s, err == ERR_LIMIT ? 431 : 400);
         }
     }
     s->feeding = false;

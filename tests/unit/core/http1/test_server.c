@@ -121,6 +121,30 @@ static void test_requests_are_read_however_bytes_are_cut(void **state)
     }
 }
 
+/* llhttp and http-parser differ in their defaults for these forms. */
+static void test_unusual_forms_that_etcd_accepts_are_read(void **state)
+{
+    (void)state;
+    static const char *const requests[] = {
+        "PUT /y HTTP/1.1\nUser-Agent: a\nContent-Length: 2\n\nhi",
+        "PUT /y HTTP/1.2\r\nUser-Agent: a\r\nContent-Length: 2\r\n\r\nhi",
+        "PUT /y HTTP/1.1\r\nEmpty:\r\nUser-Agent: a\r\nContent-Length: 2 \r\n\r\nhi",
+        "PUT /y HTTP/1.1\nEmpty:\nUser-Agent:\ta\nContent-Length: 2\n\nhi",
+        ("PUT /y HTTP/1.1\r\nUser-Agent: a\r\nConnection: Upgrade\r\nUpgrade: h2c\r\n"
+         "Content-Length: 2\r\n\r\nhi"),
+        ("PUT /y HTTP/1.1\r\nUser-Agent: a\r\nTransfer-Encoding: chunked\r\n\r\n"
+         "1 \r\nh\r\n1;x=y\r\ni\r\n0\r\nTrailer: t\r\n\r\n"),
+    };
+    for (size_t i = 0; i < sizeof(requests) / sizeof(requests[0]); i++) {
+        struct rig rig;
+        rig_init(&rig, 0);
+        assert_int_equal(rig_feed(&rig, requests[i], 1), 0);
+        assert_int_equal(rig_feed(&rig, requests[i], 1000), 0);
+        assert_string_equal(buf_cstr(&rig.log), "PUT /y? a [hi]\nPUT /y? a [hi]\n");
+        rig_fini(&rig);
+    }
+}
+
 static void test_pipelined_requests_wait_for_the_answer_before_them(void **state)
 {
     (void)state;
@@ -375,6 +399,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_requests_are_read_however_bytes_are_cut),
+        cmocka_unit_test(test_unusual_forms_that_etcd_accepts_are_read),
         cmocka_unit_test(test_pipelined_requests_wait_for_the_answer_before_them),
         cmocka_unit_test(test_date_header_is_the_given_time),
         cmocka_unit_test(test_fields_are_sorted_as_go_sorts_them),

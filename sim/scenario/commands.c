@@ -59,14 +59,43 @@ void action_ctl(struct parser *p, void *into, const struct tree *t)
     resolve_words(p, ctl);
 }
 
-/* Sets the command of the step to two words: quoratectl's subcommand and its argument. */
-static void set_command(struct parser *p, struct ctl_action *ctl, const char *name,
-                        struct word_part argument)
+/* Returns "root:PASSWORD" of an earlier `user add`, if an earlier step enables
+ * authentication. Otherwise the result is empty. */
+static struct slice root_login(const struct parser *p)
 {
-    const struct word_part parts[] = {{.kind = PART_TEXT, .text = name}, argument};
-    ctl->words = mem_zalloc(p->mem, 2, sizeof(ctl->words[0]));
+    struct slice login = {NULL, 0};
+    bool enabled = false;
+    for (size_t i = 0; i < p->step; i++) {
+        const char *text = p->s->steps[i].action.ctl.text;
+        if (text == NULL) {
+            continue;
+        }
+        enabled = enabled || strstr(text, "auth enable") != NULL;
+        const char *root = strstr(text, "root:");
+        if (root != NULL && strstr(text, "user add root:") != NULL) {
+            struct slice rest = slice_str(root);
+            login = slice_cut(&rest, ' ');
+        }
+    }
+    return enabled ? login : slice_of(NULL, 0);
+}
+
+/* Sets the command of the step: quoratectl's subcommand, its argument, and the user root if the
+ * command may need one. `line` has the text of the first two. */
+static void set_command(struct parser *p, struct ctl_action *ctl, const char *name,
+                        struct word_part argument, struct buf *line)
+{
+    struct word_part parts[] = {{.kind = PART_TEXT, .text = name}, argument, {.kind = PART_TEXT}};
+    struct slice login = root_login(p);
     ctl->word_count = 2;
-    for (size_t i = 0; i < 2; i++) {
+    if (login.len > 0) {
+        size_t begin = line->len + 1;
+        buf_printf(line, " --user=%.*s", (int)login.len, (const char *)login.ptr);
+        parts[ctl->word_count++].text = buf_cstr(line) + begin;
+    }
+    ctl->text = buf_cstr(line);
+    ctl->words = mem_zalloc(p->mem, ctl->word_count, sizeof(ctl->words[0]));
+    for (size_t i = 0; i < ctl->word_count; i++) {
         ctl->words[i].parts = mem_alloc(p->mem, sizeof(parts[0]));
         ctl->words[i].parts[0] = parts[i];
         ctl->words[i].count = 1;
@@ -87,12 +116,12 @@ void action_transfer(struct parser *p, void *into, const struct tree *t)
         mistake_add(p->m, t->at, "`transfer` takes one member's name: the one that is to lead");
         return;
     }
-    set_command(
-        p, ctl, "move-leader",
-        (struct word_part){.kind = PART_ID, .text = t->text, .member = who.member, .at = t->at});
     buf_init(&text, p->mem);
     buf_printf(&text, "move-leader ${%s.id}", t->text);
-    ctl->text = buf_cstr(&text);
+    set_command(
+        p, ctl, "move-leader",
+        (struct word_part){.kind = PART_ID, .text = t->text, .member = who.member, .at = t->at},
+        &text);
     who_add(p, &ctl->via, (struct who){.kind = WHO_LEADER, .at = t->at});
 }
 
@@ -140,8 +169,7 @@ void action_compact(struct parser *p, void *into, const struct tree *t)
                     text);
         return;
     }
-    set_command(p, ctl, "compaction", part);
     buf_init(&line, p->mem);
     buf_printf(&line, "compaction %s", text);
-    ctl->text = buf_cstr(&line);
+    set_command(p, ctl, "compaction", part, &line);
 }

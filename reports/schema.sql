@@ -129,6 +129,11 @@ CREATE TABLE IF NOT EXISTS metric ( -- counts that belong to no other table
     value        INTEGER NOT NULL  -- how many
 );
 
+CREATE TABLE IF NOT EXISTS library ( -- the libraries that the members and clients of a run called
+    run          INTEGER NOT NULL, -- run.run
+    versions     TEXT NOT NULL     -- JSON object: the version of each
+);
+
 CREATE TABLE IF NOT EXISTS shard ( -- a campaign, or the part of it that --shard chose
     campaign     TEXT NOT NULL,    -- hash of its scenarios, seeds, build and number of shards
     seeds        TEXT NOT NULL,    -- as in --seeds

@@ -298,6 +298,9 @@ static void tell_side(const struct side *side, const char *name)
                 "more.\n",
                 run->build, BUILD_ID);
     }
+    if (strcmp(side->hash, run->trace_hash) != 0) {
+        kept_tell_libraries(&side->kept);
+    }
 }
 
 static int tell_difference(struct side *a, struct side *b)

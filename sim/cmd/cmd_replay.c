@@ -99,6 +99,10 @@ static int compare(const struct replay *r, const struct run *run)
     }
     cmd_say(stdout, "replay:  NOT the run that was recorded: %s, trace-hash %s then, %s now\n",
             r->kept.run.verdict, r->kept.run.trace_hash, hash);
+    if (r->kept.run.changed_libraries != NULL) {
+        kept_tell_libraries(&r->kept);
+        return verdict_exit(sum.verdict);
+    }
     return r->kept.same_build ? verdict_exit(VERDICT_NONDETERMINISTIC) : verdict_exit(sum.verdict);
 }
 
@@ -216,8 +220,8 @@ const struct command command_replay = {
     .text = "Runs a run of a results file again, from the scenario text and the seed that\n"
             "the file keeps, and prints its story or what the options ask for. RUN is a\n"
             "run's id, scenario/seed@build, the beginning of one, or its number in the file;\n"
-            "it may be left out if the file has a single run. A program of another commit may\n"
-            "come to another run, and says so.",
+            "it may be left out if the file has a single run. A program of another commit, or\n"
+            "with other libraries, may come to another run, and says so.",
     .options = options,
     .exits = exits_of_verdicts,
     .examples = "quorate replay --db night.db two-member-stall/7 --trace --only n2 --from 5.9s\n"

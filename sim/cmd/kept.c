@@ -45,6 +45,14 @@ void kept_close(struct kept *kept)
     kept->s = NULL;
 }
 
+void kept_tell_libraries(const struct kept *kept)
+{
+    if (kept->run.changed_libraries != NULL) {
+        cmd_say(stdout, "recorded with other libraries; repeat it on a system that has them:\n%s\n",
+                kept->run.changed_libraries);
+    }
+}
+
 struct run_options kept_options(const struct kept *kept)
 {
     struct run_options options = run_options_default(kept->run.seed);

@@ -43,6 +43,9 @@ void store_collect_end(struct store *store);
 /* shard.c: copies the shards of the file that is attached as `other`. An unfinished shard does not
  * replace a finished one. */
 int store_shards_copy(struct store *store);
+/* libraries.c: writes a run's row of table `library`; returns store_run.changed_libraries. */
+void store_libraries_write(struct store *store, int64_t run);
+const char *store_libraries_changed(sqlite3 *db, int64_t run, struct mem *mem);
 /* Runs statements that return no rows. Returns 0 or ERR_IO. */
 int store_sql(struct store *store, const char *sql);
 

@@ -138,6 +138,7 @@ static int find_run(sqlite3 *db, const char *id, struct mem *mem, struct store_r
         err = ERR_IO;
     } else {
         read_run(query, mem, run);
+        run->changed_libraries = store_libraries_changed(db, number, mem);
     }
     sqlite3_finalize(query);
     return err;

@@ -14,6 +14,8 @@ struct store_run {
     const char *scenario;
     uint64_t seed;
     const char *build;
+    /* a line for each library of which this process has another version; NULL: none is known */
+    const char *changed_libraries;
     const char *path; /* path of the scenario, as given by the user */
     struct slice text;
     const char *verdict;

@@ -174,6 +174,22 @@ static void test_only_a_run_of_another_build_may_differ(void **state)
     assert_says("unknown key \"stranger\"");
 }
 
+static void test_replay_that_differs_names_changed_libraries(void **state)
+{
+    (void)state;
+    assert_int_equal(quorate("run " SCENARIOS "/two-member-stall.yaml --db ci.db --json"), 0);
+    change("ci.db", "UPDATE library SET versions = json_set(versions, '$.nghttp2', '1.0.0')");
+    assert_int_equal(quorate("replay --db ci.db"), 0);
+    assert_says("replay:  the same run as recorded");
+    change("ci.db", "UPDATE run SET trace_hash = '0000000000000000'");
+    assert_int_equal(quorate("merge -o laptop.db ci.db"), 0);
+    assert_int_equal(quorate("replay --db laptop.db"), 0);
+    assert_says("replay:  NOT the run that was recorded");
+    assert_says("a system that has them:\n  nghttp2: 1.0.0 then, 1.");
+    change("ci.db", "DROP TABLE library");
+    assert_int_equal(quorate("replay --db ci.db"), 4);
+}
+
 #define CASES                                                                  \
     "version: 1\nscenario: both\nmembers: [n1, n2, n3]\nprobe: {put: 200ms}\n" \
     "vary: {victim: {first: {who: n1}, second: {who: n2}}}\n"                  \
@@ -242,6 +258,7 @@ int main(void)
         cmocka_unit_test(test_state_of_a_member_has_all_parts),
         cmocka_unit_test(test_diff_names_the_first_decision_that_differs),
         cmocka_unit_test(test_only_a_run_of_another_build_may_differ),
+        cmocka_unit_test(test_replay_that_differs_names_changed_libraries),
         cmocka_unit_test(test_cases_are_replayed_separately_and_differ_at_their_step),
         cmocka_unit_test(test_diff_repeats_runs_without_stored_traces),
         cmocka_unit_test(test_mistakes_are_reported_with_the_available_runs),

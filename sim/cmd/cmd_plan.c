@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <unistd.h>
 
+#include "base/text.h"
 #include "plan/plan.h"
 
 #define INPUT_BYTES_MAX (UINT64_C(1) << 20)
@@ -13,7 +14,8 @@
 
 struct planning {
     const char *members;
-    const char *from;
+    struct buf from; /* the text of all files of --from */
+    bool from_given;
     const char *down;
     const char *unstarted;
     const char *learners;
@@ -38,6 +40,14 @@ static int take_seeds(void *into, const char *value)
     return 0;
 }
 
+static int take_from(void *into, const char *value)
+{
+    struct planning *p = into;
+    buf_add_str(&p->from, p->from_given ? "\n" : "");
+    p->from_given = true;
+    return cmd_read_text(value, INPUT_BYTES_MAX, &p->from) == 0 ? 0 : ERR_USAGE;
+}
+
 static void on_progress(const struct plan *plan)
 {
     if (plan->runs % PROGRESS_RUNS == 0) {
@@ -47,7 +57,7 @@ static void on_progress(const struct plan *plan)
 
 static int read_members(const struct planning *p, struct plan *plan, struct buf *why)
 {
-    if ((p->members == NULL) == (p->from == NULL)) {
+    if ((p->members == NULL) == !p->from_given) {
         buf_add_str(why, "name the members by --members LIST, or by --from FILE (- is standard "
                          "input)");
         return ERR_USAGE;
@@ -55,14 +65,18 @@ static int read_members(const struct planning *p, struct plan *plan, struct buf 
     if (p->members != NULL) {
         return plan_take_members(plan, p->members, why);
     }
-    struct buf json;
-    buf_init(&json, plan->mem);
-    const char *path = strcmp(p->from, "-") == 0 ? "/dev/stdin" : p->from;
-    if (cmd_read_file(path, INPUT_BYTES_MAX, &json) != 0) {
-        buf_add_str(why, "the members are not known");
-        return ERR_USAGE;
+    return plan_take_list(plan, buf_slice(&p->from), why);
+}
+
+static void tell_warnings(const struct plan *plan)
+{
+    struct buf shown;
+    buf_init(&shown, plan->mem);
+    text_printable(&shown, buf_slice(&plan->warnings));
+    for (struct slice rest = buf_slice(&shown); rest.len > 0;) {
+        struct slice line = text_line(&rest);
+        cmd_warn("%.*s", (int)line.len, (const char *)line.ptr);
     }
-    return plan_take_json(plan, buf_slice(&json), why);
 }
 
 static int read_all(const struct planning *p, struct plan *plan, int count, char **words,
@@ -81,6 +95,7 @@ static int read_all(const struct planning *p, struct plan *plan, int count, char
     for (int i = 0; i < count && err == 0; i++) {
         err = plan_take_wish(plan, words[i], why);
     }
+    tell_warnings(plan);
     return err;
 }
 
@@ -88,6 +103,10 @@ static int read_all(const struct planning *p, struct plan *plan, int count, char
 static int write_order(const struct planning *p, const struct plan *plan, struct buf *out,
                        struct buf *why)
 {
+    if (plan->wishes.count == 0) {
+        buf_add_str(why, "--script and --scenario need a change, such as 'add n4'");
+        return ERR_NOT_FOUND;
+    }
     if (plan->orders.count == 0 || !plan_is_safe(&plan->orders.items[0])) {
         buf_add_str(why, "no order is safe; without --script or --scenario, this command says why");
         return ERR_NOT_FOUND;
@@ -139,11 +158,9 @@ static int run(const struct command *command, int count, char **words)
     struct planning p = {.seeds = 3};
     struct plan plan;
     struct buf why;
-    int wishes = command_parse(command, &p, count, words);
-    if (wishes < 0) {
-        return EXIT_INVALID;
-    }
     struct mem_pool *pool = mem_pool_new(UINT64_C(1) << 30, -1);
+    buf_init(&p.from, mem_pool_mem(pool));
+    int wishes = command_parse(command, &p, count, words);
     plan_init(&plan, mem_pool_mem(pool));
     buf_init(&why, mem_pool_mem(pool));
     plan.seeds = p.seeds;
@@ -151,14 +168,17 @@ static int run(const struct command *command, int count, char **words)
     plan.etcd = p.etcd;
     plan.progress = isatty(STDERR_FILENO) != 0 ? on_progress : NULL;
     int code = EXIT_INVALID;
-    if (read_all(&p, &plan, wishes, words, &why) == 0 && plan_make(&plan, &why) == 0) {
+    if (wishes >= 0 && read_all(&p, &plan, wishes, words, &why) == 0 &&
+        plan_make(&plan, &why) == 0) {
         if (plan.progress != NULL && plan.runs >= PROGRESS_RUNS) {
             cmd_say(stderr, "\r%40s\r", "");
         }
         code = answer(&p, &plan, &why);
     }
     if (why.len > 0) {
-        cmd_say(stderr, "quorate: %s\n", buf_cstr(&why));
+        buf_add_str(&why, "\n");
+        cmd_say(stderr, "quorate: ");
+        cmd_show(stderr, &why);
     }
     mem_pool_free(pool);
     return code;
@@ -167,23 +187,28 @@ static int run(const struct command *command, int count, char **words)
 static const struct option options[] = {
     {.name = "--members",
      .value = "LIST",
+     .list = true,
      .at = offsetof(struct planning, members),
      .text = "the voters of the cluster, separated by commas: NAME or NAME=PEER_URL"},
     {.name = "--from",
      .value = "FILE",
-     .at = offsetof(struct planning, from),
-     .text = "read the members from the output of `etcdctl member list -w json`; - is standard\n"
-             "input"},
+     .take = take_from,
+     .repeats = true,
+     .text = "read the members from the output of `etcdctl member list`, in any format; - is "
+             "standard input"},
     {.name = "--down",
      .value = "LIST",
+     .list = true,
      .at = offsetof(struct planning, down),
      .text = "members that have run before and do not run now, by name or ID"},
     {.name = "--unstarted",
      .value = "LIST",
+     .list = true,
      .at = offsetof(struct planning, unstarted),
      .text = "members that were added and have never run; --from knows them"},
     {.name = "--learners",
      .value = "LIST",
+     .list = true,
      .at = offsetof(struct planning, learners),
      .text = "members that are learners; --from knows them"},
     {.name = "--no-strict",
@@ -198,13 +223,18 @@ static const struct option options[] = {
      .text = "simulate each step with seeds 1 to N, and show the worst result; 3 without it"},
     {.name = "--all",
      .at = offsetof(struct planning, all),
+     .ignored_with = "--script --scenario",
      .text = "print every order, not only the first 6"},
-    {.name = "--json", .at = offsetof(struct planning, json), .text = "print one JSON object"},
+    {.name = "--json",
+     .at = offsetof(struct planning, json),
+     .ignored_with = "--script --scenario",
+     .text = "print one JSON object"},
     {.name = "--script",
      .at = offsetof(struct planning, script),
      .text = "print the safest order as a shell script that checks the cluster before each step"},
     {.name = "--scenario",
      .at = offsetof(struct planning, scenario),
+     .ignored_with = "--script",
      .text = "print the safest order as a scenario file for `quorate run`"},
     {.name = NULL}};
 
@@ -225,13 +255,14 @@ const struct command command_plan = {
             "member dies. For a cluster that has stalled, it tries the cures. CHANGE is one\n"
             "word for the shell:\n"
             "\n"
-            "  'add M'  'add-learner M'  'remove M'  'promote M'  'replace A B'  'grow N'\n"
+            "  'add M'  'add-learner M'  'remove M'  'promote M'  'replace A [B]'  'grow N'\n"
             "\n"
             "M is a name; for a new member it may be NAME=PEER_URL. `grow N` adds members\n"
-            "until there are N voters. At most 9 members can be planned for, with new ones.",
+            "until there are N voters. At most 9 members can be planned for, with new ones.\n"
+            "Without B, `replace` rebuilds A in place, with its name and peer URL.",
     .options = options,
     .exits = exits,
     .examples = "quorate plan --members node01 'add infra2'\n"
-                "etcdctl member list -w json | quorate plan --from - --down n3 'replace n3 n4'\n"
+                "etcdctl member list | quorate plan --from - --down n3 'replace n3 n4'\n"
                 "quorate plan --members node01,infra2 --unstarted infra2",
     .run = run};

@@ -5,6 +5,18 @@
 #include "base/duration.h"
 #include "plan/plan.h"
 
+/* read.c: members and wanted changes */
+/* True if the text can name a member: it is not too long, and has no control characters. */
+bool is_member_name(struct slice name);
+/* Adds a member that has no role yet. `urls` may be empty. Returns 0, or ERR_USAGE and a message.
+ */
+int members_add(struct plan *plan, struct slice name, struct slice urls,
+                struct buf *why) MUST_CHECK;
+/* True if two comma-separated lists of URLs have a host and port in common. */
+bool urls_overlap(struct slice a, struct slice b);
+/* Sets the predecessors of new members. Returns ERR_USAGE and a message if one is not removed. */
+int members_link(struct plan *plan, struct buf *why) MUST_CHECK;
+
 /* state.c: roles and processes of members */
 /* Returns the role and process of a member as one letter: V, v, u for a running, stopped or never
  * started voter; L, l, m for a learner; w for a learner that waits for its promotion; - for no

@@ -4,12 +4,13 @@
 #include "base/sort.h"
 #include "impl.h"
 
-/* Steps that follow each other without another change between them. `after` is the index of the
- * part that must come before this one; SIZE_MAX: none. */
+#define KIND_REBUILT (1 << 16) /* in part.kind: the removal of a member that has a successor */
+
+/* Steps that follow each other without another change between them. */
 struct part {
     struct plan_step steps[PLAN_STEPS_MAX];
     size_t count;
-    size_t after;
+    uint32_t after; /* parts that must come before this one; bit i is part i */
     /* First verb of the part, and state of its member. Parts of the same kind do the same to equal
      * members, so their order makes no difference. */
     int kind;
@@ -34,8 +35,7 @@ static void add_step(struct part *part, enum plan_verb verb, size_t member)
 static struct part *add_part(struct search *s, enum plan_verb verb, size_t member)
 {
     struct part *part = &s->parts[s->part_count++];
-    *part = (struct part){.after = SIZE_MAX,
-                          .kind = (int)verb << 8 | state_letter(&s->plan->now, member)};
+    *part = (struct part){.kind = (int)verb << 8 | state_letter(&s->plan->now, member)};
     add_step(part, verb, member);
     return part;
 }
@@ -58,7 +58,7 @@ static void add_voter(struct search *s, size_t member, struct part **batch)
     size_t added = s->part_count;
     add_step(add_part(s, verb, member), PLAN_START, member);
     if (s->way == PLAN_WAY_LEARNER) {
-        add_part(s, PLAN_PROMOTE, member)->after = added;
+        add_part(s, PLAN_PROMOTE, member)->after = UINT32_C(1) << added;
     }
 }
 
@@ -80,6 +80,21 @@ static void make_parts(struct search *s)
     for (size_t i = 0; i < plan->wishes.count && batch != NULL; i++) {
         if (plan->wishes.items[i].verb == PLAN_ADD) {
             add_step(batch, PLAN_START, plan->wishes.items[i].member);
+        }
+    }
+}
+
+/* Lets the addition of a member wait for the removal of its predecessors. Such a removal is of
+ * another kind than one for which nothing waits. */
+static void wait_for_removals(struct search *s, struct part *part)
+{
+    for (size_t i = 0; i < part->count; i++) {
+        uint32_t predecessors = s->plan->members[part->steps[i].member].predecessors;
+        for (size_t k = 0; k < s->part_count; k++) {
+            if ((predecessors >> s->parts[k].steps[0].member & 1) != 0) {
+                part->after |= UINT32_C(1) << k;
+                s->parts[k].kind |= KIND_REBUILT;
+            }
         }
     }
 }
@@ -186,20 +201,24 @@ static void keep(struct search *s)
     }
 }
 
-/* True if this part may come next: it is not in the order yet, the part that must come before it
- * is, and no earlier part of the same kind is left. */
+/* True if the part is not in the order yet, and all that must come before it are. */
+static bool is_ready(const struct search *s, size_t part)
+{
+    return (s->used >> part & 1) == 0 && (s->parts[part].after & ~s->used) == 0;
+}
+
+/* True if this part may come next: it is the first of its kind that is ready. Running voters are
+ * rebuilt one at a time, so that the cluster keeps as many copies of its data as it can. */
 static bool may_follow(const struct search *s, size_t part)
 {
-    const struct part *p = &s->parts[part];
-    if ((s->used >> part & 1) != 0 || (p->after != SIZE_MAX && (s->used >> p->after & 1) == 0)) {
-        return false;
-    }
-    for (size_t i = 0; i < part; i++) {
-        if ((s->used >> i & 1) == 0 && s->parts[i].kind == p->kind) {
+    bool rebuilds = s->parts[part].kind == (KIND_REBUILT | PLAN_REMOVE << 8 | 'V');
+    for (size_t i = 0; i < s->part_count; i++) {
+        bool same_kind = i < part && s->parts[i].kind == s->parts[part].kind;
+        if (is_ready(s, i) && (same_kind || (rebuilds && s->parts[i].after != 0))) {
             return false;
         }
     }
-    return true;
+    return is_ready(s, part);
 }
 
 static void search(struct search *s)
@@ -261,6 +280,9 @@ int plan_make(struct plan *plan, struct buf *why)
 {
     struct plan_step steps[2];
     size_t adds = count_adds(plan);
+    if (members_link(plan, why) != 0) {
+        return ERR_USAGE;
+    }
     struct play *play = play_new(plan, 1, plan->lax, why);
     if (play == NULL) {
         return ERR_USAGE;
@@ -278,6 +300,9 @@ int plan_make(struct plan *plan, struct buf *why)
             continue;
         }
         make_parts(&s);
+        for (size_t i = 0; i < s.part_count; i++) {
+            wait_for_removals(&s, &s.parts[i]);
+        }
         search(&s);
         if (s.crowded) {
             buf_printf(why, "there are more than %d orders: plan fewer changes at once",

@@ -1,11 +1,38 @@
 /* Writes steps as a scenario file, so that `quorate run` can play and explain them. */
 #include "impl.h"
+#include "scenario/name.h"
 
 struct writer {
     const struct plan *plan;
     struct plan_state state; /* state of the members after the steps written so far */
     struct buf *out;
+    const char *names[PLAN_MEMBERS_MAX];
 };
+
+/* Names the members as in the plan, with two exceptions that get a comment: a name that the
+ * language does not allow, and the name of a member's predecessor. */
+static void choose_names(struct writer *w)
+{
+    for (size_t i = 0; i < w->plan->member_count; i++) {
+        const char *real = w->plan->members[i].name;
+        struct buf name;
+        buf_init(&name, w->plan->mem);
+        if (scenario_member_name_problem(real) == NULL && strcmp(real, "null") != 0) {
+            buf_add_str(&name, real);
+        } else {
+            buf_printf(&name, "member-%zu", i + 1);
+        }
+        for (size_t k = 0; k < i;) {
+            bool taken = strcmp(w->names[k], buf_cstr(&name)) == 0;
+            buf_add_str(&name, taken ? "-new" : "");
+            k = taken ? 0 : k + 1;
+        }
+        w->names[i] = buf_cstr(&name);
+        if (strcmp(w->names[i], real) != 0) {
+            buf_printf(w->out, "# %s stands for %s\n", w->names[i], real);
+        }
+    }
+}
 
 /* Appends the members to which a command is sent: the running voters, because learners refuse
  * commands; or all voters if none runs. */
@@ -19,7 +46,7 @@ static void add_via(const struct writer *w)
     buf_add_str(w->out, ", via: [");
     for (size_t i = 0; i < w->plan->member_count; i++) {
         if (any ? state_letter(&w->state, i) == 'V' : w->state.role[i] == PLAN_VOTER) {
-            buf_printf(w->out, "%s%s", separator, w->plan->members[i].name);
+            buf_printf(w->out, "%s%s", separator, w->names[i]);
             separator = ", ";
         }
     }
@@ -29,7 +56,7 @@ static void add_via(const struct writer *w)
 /* Appends a step of the timeline that begins 7 s after the one before it. */
 static void add_step(struct writer *w, struct plan_step step, const char *expect, const char *more)
 {
-    const char *name = w->plan->members[step.member].name;
+    const char *name = w->names[step.member];
     const char *option = state_option(step.verb);
     bool command = step.verb != PLAN_START && step.verb != PLAN_DIE;
     buf_add_str(w->out, "  - {after: 7s, ");
@@ -87,7 +114,7 @@ static void add_members(struct writer *w)
     for (size_t i = 0; i < w->plan->member_count; i++) {
         char letter = state_letter(&w->plan->now, i);
         if (letter == 'V' || letter == 'v') {
-            buf_printf(w->out, "%s%s", separator, w->plan->members[i].name);
+            buf_printf(w->out, "%s%s", separator, w->names[i]);
             separator = ", ";
             w->state.role[i] = PLAN_VOTER;
             w->state.process[i] = PLAN_UP;
@@ -117,6 +144,7 @@ void plan_scenario(const struct plan *plan, const struct plan_step *steps, size_
     struct writer w = {.plan = plan, .out = out};
     buf_add_str(out, "version: 1\nscenario: plan\n"
                      "about: Membership changes, as `quorate plan` has played them.\n");
+    choose_names(&w);
     add_members(&w);
     buf_printf(out, "flags: {strict-reconfig-check: %s}\n%stimeline:\n", lax ? "false" : "true",
                has_learner(plan, steps, count) ? "" : "probe: {put: 500ms}\n");

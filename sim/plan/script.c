@@ -1,97 +1,40 @@
-/* Writes an order as a shell script. Names and URLs have been limited to characters without a
- * meaning in a shell (read.c). */
+/* Writes an order as a shell script. */
+#include "base/text.h"
 #include "impl.h"
 
-static const char functions[] =
-    ": \"${ETCDCTL_ENDPOINTS:?set it to the client URLs of the members, separated by commas}\"\n"
-    "export ETCDCTL_API=3\n"
-    "\n"
-    "fail() {\n"
-    "    echo \"stopped: $*\" >&2\n"
-    "    exit 1\n"
-    "}\n"
-    "\n"
-    "# Prints the members that have this name, ID or peer URL.\n"
-    "listed() {\n"
-    "    \"$ctl\" member list | awk -F ', ' -v key=\"$1\" '$1 == key || $3 == key || $4 == key'\n"
-    "}\n"
-    "\n"
-    "# check VOTERS RUNNING: stops unless the cluster has this many voters, serves requests, and "
-    "at\n"
-    "# least this many of its members answer.\n"
-    "check() {\n"
-    "    voters=$(\"$ctl\" member list | awk -F ', ' '$6 !~ /^true/' | wc -l)\n"
-    "    [ \"$voters\" -eq \"$1\" ] || fail \"there are $voters voters instead of $1; plan "
-    "again\"\n"
-    "    \"$ctl\" get quorate-plan >/dev/null || fail \"the cluster has no quorum\"\n"
-    "    running=$(\"$ctl\" endpoint health --cluster 2>&1 | grep -c 'is healthy' || true)\n"
-    "    [ \"$running\" -ge \"$2\" ] || fail \"only $running members are healthy instead of $2\"\n"
-    "}\n"
-    "\n"
-    "# wait_for NAME PEER_URL LEARNER: waits until the member has joined as a learner (true) or a\n"
-    "# voter (false), and its links are older than the 5 s after which it counts as healthy.\n"
-    "wait_for() {\n"
-    "    echo \"Start $1 now, with the settings above. This script waits for it.\"\n"
-    "    until listed \"$2\" | grep -q \", started, .*, $3\\$\"; do sleep 1; done\n"
-    "    sleep 6\n"
-    "}\n"
-    "\n"
-    "id_of() { # a name, ID or peer URL\n"
-    "    id=$(listed \"$1\" | cut -d , -f 1)\n"
-    "    [ -n \"$id\" ] || fail \"$1 is not a member\"\n"
-    "    echo \"$id\"\n"
-    "}\n"
-    "\n"
-    "# Stops unless the member with this name, ID or peer URL runs. A dead learner can be "
-    "promoted,\n"
-    "# too, but then counts towards the quorum.\n"
-    "check_runs() {\n"
-    "    url=$(listed \"$1\" | awk -F ', ' '{print $5}')\n"
-    "    ETCDCTL_ENDPOINTS=${url%%,*} \"$ctl\" endpoint status >/dev/null || fail \"$1 does not "
-    "run\"\n"
-    "}\n"
-    "\n"
-    "# Runs `member` with these arguments, again while a learner catches up, or if a learner was "
-    "asked:\n"
-    "# only voters make changes.\n"
-    "change() {\n"
-    "    until out=$(\"$ctl\" member \"$@\" 2>&1); do\n"
-    "        case $out in\n"
-    "        *'in sync with leader'* | *'not supported for learner'*) sleep 1 ;;\n"
-    "        *) fail \"$out\" ;;\n"
-    "        esac\n"
-    "    done\n"
-    "    echo \"$out\"\n"
-    "}\n";
+extern const char plan_functions[]; /* the text of functions.sh.in */
 
-/* Appends the commands of a step. `learner` is true if its member is a learner after the step. */
+/* Returns the word by which the script finds a member in the member list. jq and JavaScript round
+ * large IDs to 17 digits, so an ID that ends in zeros is not trusted. */
+static const char *key_of(const struct plan *plan, const struct plan_member *m)
+{
+    uint64_t id = 0;
+    bool exact = m->id != NULL && slice_hex_to_u64(slice_str(m->id), &id) == 0 && id % 10 != 0;
+    if (!exact && m->peer_url != NULL) {
+        return mem_strdup(plan->mem, m->peer_url, strcspn(m->peer_url, ","));
+    }
+    return m->id != NULL ? m->id : m->name;
+}
+
+/* Appends the command of a step. `learner` is true if its member is a learner after the step. URLs
+ * contain no quotes (read.c). */
 static void add_step(const struct plan *plan, struct plan_step step, bool learner, struct buf *out)
 {
     const char *option = state_option(step.verb);
     const struct plan_member *m = &plan->members[step.member];
-    const char *key = m->id != NULL ? m->id : m->peer_url != NULL ? m->peer_url : m->name;
-    switch (step.verb) {
-    case PLAN_ADD:
-    case PLAN_ADD_LEARNER:
-    case PLAN_ADD_AUTO:
-        buf_printf(out, "change add '%s' --peer-urls='%s'%s%s\n", m->name, m->peer_url,
-                   *option != '\0' ? " " : "", option);
-        break;
-    case PLAN_START:
-        buf_printf(out, "wait_for '%s' '%s' %s\n", m->name, m->peer_url,
-                   learner ? "true" : "false");
-        break;
-    case PLAN_PROMOTE:
-    case PLAN_REMOVE:
-        if (step.verb == PLAN_PROMOTE) {
-            buf_printf(out, "check_runs '%s'\n", key);
-        }
-        buf_printf(out, "id=$(id_of '%s')\nchange %s \"$id\"\n", key,
-                   step.verb == PLAN_REMOVE ? "remove" : "promote");
-        break;
-    case PLAN_DIE:
-    case PLAN_VERBS: break;
+    if (state_adds(step)) {
+        buf_add_str(out, "change add ");
+        text_shell_word(out, m->name);
+        buf_printf(out, " --peer-urls='%s'%s%s", m->peer_url, *option != '\0' ? " " : "", option);
+    } else if (step.verb == PLAN_START) {
+        buf_add_str(out, "wait_for ");
+        text_shell_word(out, m->name);
+        buf_printf(out, " '%s' %s", key_of(plan, m), learner ? "true" : "false");
+    } else {
+        buf_add_str(out, step.verb == PLAN_REMOVE ? "remove " : "promote ");
+        text_shell_word(out, key_of(plan, m));
     }
+    buf_add_str(out, "\n");
 }
 
 void plan_script(const struct plan *plan, const struct plan_order *order, struct buf *out)
@@ -107,9 +50,9 @@ void plan_script(const struct plan *plan, const struct plan_order *order, struct
     }
     buf_add_str(out, "# The script checks the cluster before each step, and stops if it is not as "
                      "planned.\n");
-    buf_printf(out, "set -eu\nctl=${ETCDCTL:-%s}\n",
+    buf_printf(out, "set -euf\nctl=${ETCDCTL:-%s}\n",
                order->way == PLAN_WAY_AUTO ? "quoratectl" : "etcdctl");
-    buf_add_str(out, functions);
+    buf_add_str(out, plan_functions);
     for (size_t i = 0; i < order->count; i++) {
         buf_printf(out, "\ncheck %zu %zu\n", before->voters, before->up);
         state_step(&state, order->rows[i].step);

@@ -8,7 +8,6 @@
 #define TENTH_NS    (100 * MS_NS)
 #define STEP_WIDTH  30
 #define NEVER_WIDTH 17
-#define DEATH_WIDTH 23
 
 void plan_step_words(const struct plan *plan, struct plan_step step, struct buf *out)
 {
@@ -28,15 +27,38 @@ struct shown {
     bool adds; /* true if the changes add members */
 };
 
-/* Appends a text as a column of the table: cut if it is too long, filled up with spaces if it is
- * short. */
+/* Returns the number of characters in the last line. */
+static int column_of(const struct buf *out)
+{
+    int column = 0;
+    for (size_t i = out->len; i > 0 && out->ptr[i - 1] != '\n'; i--) {
+        column += (out->ptr[i - 1] & 0xC0) != 0x80;
+    }
+    return column;
+}
+
+/* Appends a text as a column of the table. After a text that is too long, the row continues in the
+ * next line, because names often differ only at their ends. */
 static void add_column(struct buf *out, const char *text, int width)
 {
-    int len = (int)strlen(text);
-    if (len > width) {
-        buf_printf(out, "%.*s.. ", width - 2, text);
-    } else {
-        buf_printf(out, "%-*s ", width, text);
+    int end = column_of(out) + width;
+    buf_add_str(out, text);
+    buf_add_str(out, column_of(out) > end ? "\n" : "");
+    buf_printf(out, "%*s ", end - column_of(out), "");
+}
+
+/* Breaks lines that long names have made too wide, at blanks. */
+static void wrap_lines(struct buf *out, size_t from)
+{
+    size_t blank = from;
+    for (size_t i = from; i < out->len; i++) {
+        blank = out->ptr[i] == ' ' ? i : blank;
+        if (out->ptr[i] == '\n') {
+            from = i + 1;
+        } else if (i - from >= COLUMNS && blank > from) {
+            out->ptr[blank] = '\n';
+            from = blank + 1;
+        }
     }
 }
 
@@ -87,17 +109,17 @@ static void add_death(const struct plan *plan, const struct plan_row *row, struc
         buf_add_str(&text, "stall if ");
         add_names(plan, row->fatal, &text);
     }
-    add_column(out, buf_cstr(&text), DEATH_WIDTH);
+    buf_add_slice(out, buf_slice(&text));
 }
 
 /* Appends the error with which the cluster has refused a change, cut at the end of the line. */
-static void add_refusal(const struct plan_result *r, size_t line, struct buf *out)
+static void add_refusal(const struct plan_result *r, struct buf *out)
 {
     static const char prefix[] = "etcdserver: ";
     struct slice error = slice_str(r->error);
     buf_add_str(out, r->outcome == PLAN_REFUSED ? "REFUSED: " : "NO ANSWER: ");
     error = slice_starts_with(error, prefix) ? slice_from(error, sizeof(prefix) - 1) : error;
-    size_t room = COLUMNS - (out->len - line);
+    size_t room = (size_t)(COLUMNS - column_of(out));
     buf_printf(out, "%.*s\n", (int)(error.len < room ? error.len : room), (const char *)error.ptr);
 }
 
@@ -105,7 +127,6 @@ static void add_row(const struct shown *s, const char *name, const struct plan_r
                     struct buf *out)
 {
     const struct plan_result *r = &row->result;
-    size_t line = out->len;
     bool is_step = row != &s->plan->before;
     struct buf words;
     buf_init(&words, s->plan->mem);
@@ -117,7 +138,7 @@ static void add_row(const struct shown *s, const char *name, const struct plan_r
     buf_printf(out, "%-2s ", name);
     if (r->outcome != PLAN_DONE) {
         add_column(out, buf_cstr(&words), STEP_WIDTH - 4);
-        add_refusal(r, line, out);
+        add_refusal(r, out);
         return;
     }
     add_column(out, buf_cstr(&words), STEP_WIDTH);
@@ -202,6 +223,19 @@ static void add_trap(const struct shown *s, struct buf *out)
     }
 }
 
+static void add_predecessors(const struct plan *plan, struct buf *out)
+{
+    for (size_t i = 0; i < plan->member_count; i++) {
+        if (plan->members[i].predecessors != 0) {
+            buf_printf(out, "The new %s takes over the peer URL or name of ",
+                       plan->members[i].name);
+            add_names(plan, plan->members[i].predecessors, out);
+            buf_add_str(out,
+                        ", so the removal comes first. Start it with an empty data directory.\n");
+        }
+    }
+}
+
 static void add_conclusion(const struct shown *s, struct buf *out)
 {
     if (s->safe == 0) {
@@ -227,6 +261,7 @@ static void add_conclusion(const struct shown *s, struct buf *out)
             buf_add_str(out, "as few moments at which a death stalls it.\n");
         }
     }
+    add_predecessors(s->plan, out);
     add_trap(s, out);
     for (size_t i = s->safe; i < s->count; i++) {
         add_fault(s, i, out);
@@ -322,6 +357,7 @@ static void choose(struct shown *s, bool all)
 void plan_tell(const struct plan *plan, bool all, struct buf *out)
 {
     struct shown *s = mem_zalloc(plan->mem, 1, sizeof(*s));
+    size_t start = out->len;
     s->plan = plan;
     choose(s, all);
     add_head(s, out);
@@ -340,4 +376,5 @@ void plan_tell(const struct plan *plan, bool all, struct buf *out)
     buf_printf(out, "%llu simulated runs with %llu seed%s, strict reconfiguration check %s\n",
                (unsigned long long)plan->runs, (unsigned long long)plan->seeds,
                plan->seeds == 1 ? "" : "s", plan->lax ? "off" : "on");
+    wrap_lines(out, start);
 }

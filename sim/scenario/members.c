@@ -2,6 +2,7 @@
 
 #include "base/fmt.h"
 #include "base/url.h"
+#include "scenario/name.h"
 
 #define RANGE_MAX 9 /* highest number of members in a range such as `members: 3..7` */
 
@@ -35,18 +36,34 @@ bool name_is_word(struct parser *p, const char *name, struct position at)
     return true;
 }
 
-static bool name_is_good(struct parser *p, const char *name, struct position at)
+const char *scenario_member_name_problem(const char *name)
 {
+    static const char allowed[] =
+        "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_.";
     static const char *const taken[] = {"leader", "none", "others", "majority", "minority",
                                         "all",    "end",  "not",    "and",      "or"};
     for (size_t i = 0; i < sizeof(taken) / sizeof(taken[0]); i++) {
         if (strcmp(name, taken[i]) == 0) {
-            mistake_add(p->m, at, "\"%s\" is a word of the language and cannot name a member",
-                        name);
-            return false;
+            return "is a word of the language and cannot name a member";
         }
     }
-    return name_is_word(p, name, at);
+    size_t len = strlen(name);
+    if (strspn(name, allowed) < len) {
+        return "is not a valid name; use letters, digits, `-`, `_` and `.`";
+    }
+    if (len == 0 || len > SCENARIO_MEMBER_NAME_MAX || name[0] == '-' || name[0] == '.') {
+        return "is not a valid name; it has 1 to 253 characters and does not begin with `-` or `.`";
+    }
+    return NULL;
+}
+
+static bool name_is_good(struct parser *p, const char *name, struct position at)
+{
+    const char *problem = scenario_member_name_problem(name);
+    if (problem != NULL) {
+        mistake_add(p->m, at, "\"%s\" %s", name, problem);
+    }
+    return problem == NULL;
 }
 
 static const struct member_spec *member_at_host(const struct scenario *s, const char *host)

@@ -12,8 +12,9 @@
 #include "parser.h"
 
 #include "base/fmt.h"
+#include "scenario/name.h"
 
-#define WORD_MAX       128
+#define WORD_MAX       (SCENARIO_MEMBER_NAME_MAX + 1)
 #define DEPTH_MAX      32
 #define NODES_MAX      256
 #define ROLE_COUNT     5

@@ -26,14 +26,14 @@ def main():
     with cluster.Cluster(server) as machine:
         start(machine, "a", clients[0], peers[0], "--initial-cluster", f"a={peers[0]}")
         machine.healthy(ports[0])
-        members = f"etcdctl --endpoints={clients[0]} member list -w json"
+        members = f"etcdctl --endpoints={clients[0]} member list -w table"
         plan = f"{os.path.abspath(quorate)} plan --from - {option} --script 'replace a b={peers[1]}'"
         _, err, status, _ = machine.shell(f"{members} | {plan} >script")
         assert status == 0, err
 
         ended = []
         ctl = os.path.abspath(client) if "/" in client else client
-        command = f"ETCDCTL={ctl} ETCDCTL_ENDPOINTS={','.join(clients)} sh script"
+        command = f"ETCDCTL={ctl} ETCDCTL_ENDPOINTS={clients[0]} sh script"
         script = threading.Thread(target=lambda: ended.append(machine.shell(command)))
         script.start()
         machine.until(f"etcdctl --endpoints={clients[0]} member list", lambda out, _: len(out) == 2, 20, "the new member")

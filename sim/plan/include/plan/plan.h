@@ -7,6 +7,7 @@
  *
  *   state.c     roles and processes of members, and how steps change them
  *   read.c      reads members and wanted changes
+ *   list*.c     reads member lists as etcdctl and etcd print them
  *   orders.c    lists the orders, and judges their steps
  *   judge.c     results of steps, with several seeds
  *   play.c      plays steps on a simulated cluster
@@ -47,9 +48,12 @@ enum plan_process {
 
 struct plan_member {
     const char *name;
-    const char *peer_url; /* peer URL of the member; NULL: not known */
+    const char *peer_url; /* its peer URLs, separated by commas; NULL: not known */
     const char *id;       /* ID of the member in hexadecimal; NULL: not known */
     bool fresh;           /* true if one of the changes adds the member */
+    /* members whose name or peer URL a new member takes over, so that they have to be removed
+     * before it is added; bit i is member i */
+    uint32_t predecessors;
 };
 
 /* The role and the process of each member, by its index in plan.members. */
@@ -156,6 +160,7 @@ struct plan {
     size_t member_count;
     struct plan_state now;
     ARRAY(struct plan_wish) wishes;
+    struct buf warnings; /* about the input, one a line */
     uint64_t seeds;
     bool lax;  /* the cluster runs with --strict-reconfig-check=false */
     bool etcd; /* the cluster is one of stock etcd, which has no automatic promotion */
@@ -177,14 +182,15 @@ struct plan {
 void plan_init(struct plan *plan, struct mem *mem);
 /* Adds the members of a comma-separated list of NAME or NAME=PEER_URL. */
 int plan_take_members(struct plan *plan, const char *list, struct buf *why) MUST_CHECK;
-/* Adds the members in the output of `etcdctl member list -w json`. */
-int plan_take_json(struct plan *plan, struct slice json, struct buf *why) MUST_CHECK;
+/* Adds the members in the output of `etcdctl member list`, in any of its formats, or of etcd's HTTP
+ * APIs. Other lines around the list, such as a prompt, get a warning. */
+int plan_take_list(struct plan *plan, struct slice text, struct buf *why) MUST_CHECK;
 /* Sets the state of the processes of the members in a comma-separated list of names or IDs. */
 int plan_take_process(struct plan *plan, const char *list, enum plan_process process,
                       struct buf *why) MUST_CHECK;
 int plan_take_learners(struct plan *plan, const char *list, struct buf *why) MUST_CHECK;
 /* Adds the wanted changes that `text` describes: "add M", "add-learner M", "remove M", "promote M",
- * "replace A B" or "grow N". */
+ * "replace A B", "replace A" or "grow N". */
 int plan_take_wish(struct plan *plan, const char *text, struct buf *why) MUST_CHECK;
 
 /* orders.c --------------------------------------------------------------------------------------*/

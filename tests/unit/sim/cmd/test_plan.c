@@ -52,7 +52,7 @@ static void test_a_stalled_cluster_exits_1_with_cures(void **state)
     assert_says("\nNo order is safe.\n");
     assert_narrow();
     assert_int_equal(quorate("plan --members n1,n2,n3 --down n3"), 0);
-    assert_int_equal(quorate("plan --members n1,n2,n3 --down n3,n2"), 1);
+    assert_int_equal(quorate("plan --members n1,n2,n3 --down n3 --down n2"), 1);
 }
 
 static void test_member_list_comes_from_standard_input(void **state)
@@ -75,19 +75,18 @@ static void test_scripts_pass_shellcheck(void **state)
     assert_int_equal(shell("shellcheck script"), 0);
     assert_int_equal(shell("grep -A 99 '^check 3 3' script"), 0);
     assert_string_equal(output,
-                        "check 3 3\nchange add 'n4' --peer-urls='http://10.0.0.4:2380' --learner\n"
-                        "\ncheck 3 3\nwait_for 'n4' 'http://10.0.0.4:2380' true\n"
-                        "\ncheck 3 3\ncheck_runs 'http://10.0.0.4:2380'\nid=$(id_of "
-                        "'http://10.0.0.4:2380')\nchange promote \"$id\"\n"
-                        "\ncheck 4 4\nid=$(id_of 'n3')\nchange remove \"$id\"\n"
+                        "check 3 3\nchange add n4 --peer-urls='http://10.0.0.4:2380' --learner\n"
+                        "\ncheck 3 3\nwait_for n4 'http://10.0.0.4:2380' true\n"
+                        "\ncheck 3 3\npromote http://10.0.0.4:2380\n"
+                        "\ncheck 4 4\nremove n3\n"
                         "\ncheck 3 3\necho 'All steps are done.'\n");
     assert_int_equal(shell(QUORATE_BIN " plan --members n1 --script "
                                        "'add n2=http://10.0.0.2:2380' >script"),
                      0);
     assert_int_equal(shell("shellcheck script"), 0);
-    assert_int_equal(shell("grep -e '^ctl' -e '^wait_for .n2' script"), 0);
+    assert_int_equal(shell("grep -e '^ctl' -e '^wait_for n2' script"), 0);
     assert_string_equal(output, "ctl=${ETCDCTL:-quoratectl}\n"
-                                "wait_for 'n2' 'http://10.0.0.2:2380' false\n");
+                                "wait_for n2 'http://10.0.0.2:2380' false\n");
     assert_int_equal(quorate("plan --members n1 --script 'add n2'"), 2);
     assert_says("a script needs the peer URL of n2: 'add n2=http://HOST:2380'");
     assert_int_equal(quorate("plan --members n1 --script 'remove n1'"), 1);
@@ -128,9 +127,24 @@ static void test_mistakes_exit_2(void **state)
     }
 }
 
+#define HOST "kubernetes-production-controlplane.eu-central-1.compute.internal-"
+
+static void test_names_of_real_machines_stay_whole(void **state)
+{
+    const char *plan =
+        "plan --seeds 1 --members " HOST "1," HOST "2,10.9.0.1,leader,etcd@b 'replace " HOST "2'";
+    (void)state;
+    assert_int_equal(quorate(plan), 0);
+    assert_says("\nA  remove " HOST "2\n");
+    assert_narrow();
+    assert_int_equal(shell("%s %s --scenario >names.yaml", QUORATE_BIN, plan), 0);
+    assert_int_equal(quorate("run names.yaml"), 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_names_of_real_machines_stay_whole),
         cmocka_unit_test(test_the_safest_order_is_first),
         cmocka_unit_test(test_refused_changes_are_shown),
         cmocka_unit_test(test_a_stalled_cluster_exits_1_with_cures),

@@ -243,7 +243,7 @@ static void test_member_list_is_read(void **state)
                                "\"isLearner\":true,\"autoPromote\":true}]}\n";
     (void)state;
     struct fixture *f = begin("", "", "");
-    assert_int_equal(plan_take_json(&f->plan, slice_str(json), &f->why), 0);
+    assert_int_equal(plan_take_list(&f->plan, slice_str(json), &f->why), 0);
     assert_int_equal(f->plan.member_count, 4);
     assert_string_equal(f->plan.members[0].id, "ff");
     assert_string_equal(f->plan.members[0].peer_url, "http://10.0.0.1:2380");
@@ -253,7 +253,7 @@ static void test_member_list_is_read(void **state)
     assert_int_equal(f->plan.now.role[3], PLAN_WAITING);
     for (size_t len = 0; len + 2 < sizeof(json); len++) {
         struct fixture *cut = begin("", "", "");
-        assert_int_equal(plan_take_json(&cut->plan, slice_of(json, len), &cut->why), ERR_USAGE);
+        assert_int_equal(plan_take_list(&cut->plan, slice_of(json, len), &cut->why), ERR_USAGE);
         end(cut);
     }
     end(f);
@@ -314,9 +314,47 @@ static void test_too_many_orders_are_refused(void **state)
     end(f);
 }
 
+static void test_a_member_that_takes_over_a_url_or_name_is_added_after_the_removal(void **state)
+{
+    (void)state;
+    struct fixture *f =
+        make("n1,n2,n3=http://a:2380,n3=http://c:2380", "", "", "replace n3 n4=https://C:2380");
+    for (size_t i = 0; i < f->plan.orders.count; i++) {
+        assert_int_equal(f->plan.orders.items[i].rows[0].step.verb, PLAN_REMOVE);
+    }
+    end(f);
+    f = begin("n1,n2,n3=http://c:2380", "n3", "");
+    f->plan.seeds = 1;
+    assert_int_equal(plan_take_wish(&f->plan, "replace n2 n2", &f->why), 0);
+    assert_int_equal(plan_take_wish(&f->plan, "replace n3", &f->why), 0);
+    assert_int_equal(plan_make(&f->plan, &f->why), 0);
+    assert_string_equal(f->plan.members[4].peer_url, "http://c:2380");
+    assert_true(plan_is_safe(&f->plan.orders.items[0]));
+    assert_int_equal(f->plan.orders.items[0].rows[0].step.member, 2);
+    end(f);
+    f = begin("n1=http://a:2380", "", "");
+    assert_int_equal(plan_take_wish(&f->plan, "add n2=http://a:2380", &f->why), 0);
+    assert_int_equal(plan_make(&f->plan, &f->why), ERR_USAGE);
+    assert_non_null(strstr(buf_cstr(&f->why), "n2 would have the peer URL of n1"));
+    end(f);
+}
+
+static void test_grow_counts_earlier_changes_and_keeps_the_domain(void **state)
+{
+    (void)state;
+    struct fixture *f = begin("db01.example.com,b,c", "", "");
+    assert_int_equal(plan_take_wish(&f->plan, "replace c d", &f->why), 0);
+    assert_int_equal(plan_take_wish(&f->plan, "grow 5", &f->why), 0);
+    assert_int_equal(f->plan.member_count, 6);
+    assert_string_equal(f->plan.members[5].name, "db03.example.com");
+    end(f);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_a_member_that_takes_over_a_url_or_name_is_added_after_the_removal),
+        cmocka_unit_test(test_grow_counts_earlier_changes_and_keeps_the_domain),
         cmocka_unit_test(test_a_single_voter_gets_a_learner_first),
         cmocka_unit_test(test_stock_etcd_does_not_promote),
         cmocka_unit_test(test_a_dead_member_is_removed_before_another_is_added),

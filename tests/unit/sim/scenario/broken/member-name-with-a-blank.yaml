@@ -1,4 +1,4 @@
-# 4:19: "n 3" is not a valid name; use letters, digits, `-` and `_`
+# 4:19: "n 3" is not a valid name; use letters, digits, `-`, `_` and `.`
 version: 1
 scenario: t
 members: [n1, n2, n 3]

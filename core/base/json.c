@@ -1,6 +1,7 @@
 #include "base/json.h"
 
 #include "base/assert.h"
+#include "base/base64.h"
 
 void json_init(struct json *j, struct buf *out)
 {
@@ -141,17 +142,8 @@ void json_null(struct json *j)
 
 void json_base64(struct json *j, struct slice s)
 {
-    static const char digits[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
     separate(j);
     buf_add_u8(j->out, '"');
-    for (size_t i = 0; i < s.len; i += 3) {
-        uint32_t v = (uint32_t)s.ptr[i] << 16;
-        v |= i + 1 < s.len ? (uint32_t)s.ptr[i + 1] << 8 : 0;
-        v |= i + 2 < s.len ? s.ptr[i + 2] : 0;
-        buf_add_u8(j->out, (uint8_t)digits[v >> 18 & 63]);
-        buf_add_u8(j->out, (uint8_t)digits[v >> 12 & 63]);
-        buf_add_u8(j->out, i + 1 < s.len ? (uint8_t)digits[v >> 6 & 63] : '=');
-        buf_add_u8(j->out, i + 2 < s.len ? (uint8_t)digits[v & 63] : '=');
-    }
+    base64_add(j->out, s, BASE64_STANDARD);
     buf_add_u8(j->out, '"');
 }

@@ -1,5 +1,7 @@
 /* Checks JSON before json-c reads it: finds mistakes in the order and with the words of Go's
- * encoding/json, which clients of etcd's gateway see, and limits what json-c will allocate. */
+ * encoding/json, which clients of etcd's gateway see, and limits what json-c will allocate.
+ * It also refuses what json-c would change silently: names with NUL, and integers beyond 64 bits.
+ */
 #include "base/fmt.h"
 #include "base/probe.h"
 #include "pb/json.h"
@@ -93,7 +95,7 @@ static int refuse(struct check *c, const char *where)
     return ERR_PROTO;
 }
 
-static int check_string(struct check *c)
+static int check_string(struct check *c, bool is_name)
 {
     c->at++;
     for (;;) {
@@ -111,6 +113,10 @@ static int check_string(struct check *c)
         byte = peek(c);
         if (byte == 0 || strchr("bfnrt\\/\"u", byte) == NULL) {
             return refuse(c, "in string escape code");
+        }
+        if (is_name && slice_starts_with(slice_from(c->text, c->at), "u0000")) {
+            buf_add_str(c->why, "the name of a field contains a NUL");
+            return ERR_PROTO;
         }
         c->at++;
         for (int i = 0; byte == 'u' && i < 4; i++, c->at++) {
@@ -133,14 +139,32 @@ static int check_digits(struct check *c, const char *where)
     return 0;
 }
 
+static int check_integer(struct check *c, struct slice digits)
+{
+    const size_t shown = 40;
+    int64_t negative;
+    uint64_t positive;
+    if (slice_to_u64(digits, &positive) == 0 || slice_to_i64(digits, &negative) == 0) {
+        return 0;
+    }
+    buf_printf(c->why, "json: cannot unmarshal number %.*s%s into a value of 64 bits",
+               (int)(digits.len < shown ? digits.len : shown), (const char *)digits.ptr,
+               digits.len > shown ? "..." : "");
+    return ERR_PROTO;
+}
+
 static int check_number(struct check *c)
 {
+    size_t begin = c->at;
     int rv = 0;
     c->at += peek(c) == '-';
     if (peek(c) == '0') {
         c->at++;
     } else {
         rv = check_digits(c, "in numeric literal");
+    }
+    if (rv == 0 && c->depth > 0 && peek(c) != '.' && (peek(c) | 0x20) != 'e') {
+        return check_integer(c, slice_of(c->text.ptr + begin, c->at - begin));
     }
     if (rv == 0 && peek(c) == '.') {
         c->at++;
@@ -169,7 +193,7 @@ static int check_word(struct check *c, const char *word)
 static int check_scalar(struct check *c)
 {
     switch (peek(c)) {
-    case '"': return check_string(c);
+    case '"': return check_string(c, false);
     case 't': return check_word(c, "true");
     case 'f': return check_word(c, "false");
     case 'n': return check_word(c, "null");
@@ -194,7 +218,7 @@ static int check_key(struct check *c)
     if (skip_space(c) != '"') {
         return refuse(c, "looking for beginning of object key string");
     }
-    int rv = check_string(c);
+    int rv = check_string(c, true);
     if (rv != 0) {
         return rv;
     }

@@ -3,6 +3,7 @@
 #include <json-c/json.h>
 
 #include "base/assert.h"
+#include "base/base64.h"
 #include "base/fmt.h"
 #include "base/varint.h"
 #include "pb/json.h"
@@ -117,7 +118,7 @@ static int read_enum(struct json_object *value, const ProtobufCEnumDescriptor *t
     }
     const char *name = json_object_get_string(value);
     const ProtobufCEnumValue *found = protobuf_c_enum_descriptor_get_value_by_name(type, name);
-    if (found == NULL) {
+    if (found == NULL || strlen(name) != text_of(value).len) {
         buf_printf(why, "unknown value \"%s\" for enum %s", name, go_name);
         return ERR_INVALID;
     }
@@ -125,49 +126,12 @@ static int read_enum(struct json_object *value, const ProtobufCEnumDescriptor *t
     return 0;
 }
 
-static int digit_of(uint8_t c)
-{
-    static const char digits[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
-    const char *found = c != 0 ? strchr(digits, c) : NULL;
-    return found != NULL ? (int)(found - digits) : -1;
-}
-
-/* Appends bytes from standard base64 with padding (RFC 4648, section 4). Line ends are ignored, as
- * in Go. */
 static int read_base64(struct slice text, struct buf *out, struct buf *why)
 {
-    uint32_t bits = 0;
-    size_t count = 0; /* number of characters in the current group of four, padding included */
-    size_t padding = 0;
-    size_t at = 0;
-    for (; at < text.len; at++) {
-        uint8_t c = text.ptr[at];
-        int digit = digit_of(c);
-        if (c == '\r' || c == '\n') {
-            continue;
-        }
-        bool pads = c == '=' && count >= 2;
-        if ((digit < 0 && !pads) || (digit >= 0 && padding > 0)) {
-            break;
-        }
-        padding += pads;
-        bits = bits << 6 | (uint32_t)(digit >= 0 ? digit : 0);
-        if (++count == 4) {
-            const uint8_t group[] = {(uint8_t)(bits >> 16), (uint8_t)(bits >> 8), (uint8_t)bits};
-            buf_add(out, group, 3 - padding);
-            count = 0;
-            bits = 0;
-        }
-    }
-    if (at == text.len && count == 0) {
+    size_t position;
+    if (base64_read(out, text, BASE64_STANDARD, &position) == 0) {
         return 0;
     }
-    bool cut = at == text.len;
-    size_t position = cut ? at - count : at;
-    if (padding == 1 && count == 3) {
-        position = cut ? at : at - 1; /* the first `=` is there, but the second one is missing */
-    }
-    /* If the last group is incomplete, Go reports the position where this group begins. */
     buf_printf(why, "illegal base64 data at input byte %zu", position);
     return ERR_INVALID;
 }

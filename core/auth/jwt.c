@@ -1,44 +1,9 @@
 #include "auth/jwt.h"
 
-#include <nettle/base64.h>
-
+#include "base/base64.h"
+#include "base/decimal.h"
 #include "base/json.h"
 #include "base/json_read.h"
-
-/* base64url without padding (RFC 4648, section 5) ---------------------------------------------- */
-
-static void encode(struct buf *out, struct slice bytes)
-{
-    struct base64_encode_ctx ctx;
-    char *to =
-        (char *)buf_reserve(out, BASE64_ENCODE_LENGTH(bytes.len) + BASE64_ENCODE_FINAL_LENGTH);
-    base64url_encode_init(&ctx);
-    size_t len = base64_encode_update(&ctx, to, bytes.len, bytes.ptr);
-    len += base64_encode_final(&ctx, to + len);
-    while (len > 0 && to[len - 1] == '=') {
-        len--;
-    }
-    out->len += len;
-}
-
-static int decode(struct buf *out, struct slice text)
-{
-    static const char padding[] = "==";
-    struct base64_decode_ctx ctx;
-    uint8_t *to = buf_reserve(out, BASE64_DECODE_LENGTH(text.len + 2));
-    size_t len = 0;
-    size_t more = 0;
-    size_t missing = (4 - text.len % 4) % 4;
-    base64url_decode_init(&ctx);
-    if (missing == 3 || slice_find(text, '=') >= 0 ||
-        base64_decode_update(&ctx, &len, to, text.len, (const char *)text.ptr) != 1 ||
-        base64_decode_update(&ctx, &more, to + len, missing, padding) != 1 ||
-        base64_decode_final(&ctx) != 1) {
-        return ERR_PROTO;
-    }
-    out->len += len + more;
-    return 0;
-}
 
 /* Writing -------------------------------------------------------------------------------------- */
 
@@ -54,7 +19,7 @@ void jwt_begin(struct buf *out, const char *method, const struct jwt_claims *cla
     json_key(&json, "typ");
     json_cstr(&json, "JWT");
     json_object_end(&json);
-    encode(out, buf_slice(&text));
+    base64_add(out, buf_slice(&text), BASE64_URL);
     buf_add_u8(out, '.');
     buf_clear(&text);
     json_init(&json, &text);
@@ -66,17 +31,23 @@ void jwt_begin(struct buf *out, const char *method, const struct jwt_claims *cla
     json_key(&json, "username");
     json_str(&json, claims->user);
     json_object_end(&json);
-    encode(out, buf_slice(&text));
+    base64_add(out, buf_slice(&text), BASE64_URL);
     buf_fini(&text);
 }
 
 void jwt_end(struct buf *out, struct slice signature)
 {
     buf_add_u8(out, '.');
-    encode(out, signature);
+    base64_add(out, signature, BASE64_URL);
 }
 
 /* Reading -------------------------------------------------------------------------------------- */
+
+static int decode(struct buf *out, struct slice text)
+{
+    size_t bad;
+    return base64_read(out, text, BASE64_URL, &bad);
+}
 
 static int read_method(struct slice json, const char *method)
 {
@@ -87,6 +58,9 @@ static int read_method(struct slice json, const char *method)
         return ERR_PROTO;
     }
     while (json_next(&r) == JSON_KEY) {
+        if (json_text_is(&r, "crit")) {
+            return ERR_PROTO; /* no extension is understood (RFC 7515, section 4.1.11) */
+        }
         bool is_method = json_text_is(&r, "alg");
         if (json_next(&r) == JSON_STRING && is_method) {
             same = json_text_is(&r, method);
@@ -116,31 +90,63 @@ int jwt_read(struct slice token, const char *method, struct slice *signed_part,
     return rv;
 }
 
+/* Reads a date in whole seconds (RFC 7519, section 2). One before 1970 becomes 0. */
+static int read_date(const struct json_reader *r, uint64_t *seconds)
+{
+    bool exact;
+    *seconds = 0;
+    if (r->token != JSON_NUMBER) {
+        return ERR_PROTO;
+    }
+    return slice_starts_with(r->text, "-") ? 0 : decimal_read(r->text, seconds, &exact);
+}
+
+/* Reads the value of a claim other than the user's name. */
+static int read_claim(struct json_reader *r, struct slice key, struct jwt_claims *claims)
+{
+    if (slice_eq_str(key, "revision")) {
+        bool exact;
+        return r->token == JSON_NUMBER ? decimal_read(r->text, &claims->revision, &exact)
+                                       : ERR_PROTO;
+    }
+    if (slice_eq_str(key, "exp")) {
+        return read_date(r, &claims->expiry_s);
+    }
+    if (slice_eq_str(key, "nbf") || slice_eq_str(key, "iat")) {
+        uint64_t seconds;
+        int rv = read_date(r, &seconds);
+        claims->begin_s = seconds > claims->begin_s ? seconds : claims->begin_s;
+        return rv;
+    }
+    return json_skip(r);
+}
+
 static int read_claims(struct slice json, struct jwt_claims *claims, struct buf *name)
 {
     struct json_reader r;
+    struct buf key;
+    size_t name_at = name->len;
     bool named = false;
-    bool dated = false;
-    int rv = 0;
+    bool has_revision = false;
     json_reader_init(&r, json);
-    if (json_next(&r) != JSON_OBJECT) {
-        return ERR_PROTO;
-    }
+    buf_init(&key, name->mem);
+    int rv = json_next(&r) == JSON_OBJECT ? 0 : ERR_PROTO;
     while (rv == 0 && json_next(&r) == JSON_KEY) {
-        uint64_t *number = json_text_is(&r, "exp")        ? &claims->expiry_s
-                           : json_text_is(&r, "revision") ? &claims->revision
-                                                          : NULL;
-        bool is_name = json_text_is(&r, "username");
-        dated = dated || number == &claims->revision;
-        if (json_next(&r) == JSON_STRING && is_name && !named) {
-            rv = json_text(&r, name);
+        buf_clear(&key);
+        rv = json_text(&r, &key);
+        enum json_token value = json_next(&r);
+        has_revision = has_revision || slice_eq_str(buf_slice(&key), "revision");
+        if (rv == 0 && slice_eq_str(buf_slice(&key), "username")) {
+            name->len = name_at; /* the last one counts (RFC 7519, section 4) */
+            rv = value == JSON_STRING ? json_text(&r, name) : ERR_PROTO;
             named = true;
-        } else {
-            rv = number != NULL ? json_to_u64(&r, number) : json_skip(&r);
+        } else if (rv == 0) {
+            rv = read_claim(&r, buf_slice(&key), claims);
         }
     }
+    buf_fini(&key);
     bool whole = rv == 0 && r.token == JSON_OBJECT_END && json_next(&r) == JSON_END;
-    return whole && named && dated ? 0 : ERR_PROTO;
+    return whole && named && has_revision ? 0 : ERR_PROTO;
 }
 
 int jwt_claims(struct slice signed_part, struct jwt_claims *claims, struct buf *name)

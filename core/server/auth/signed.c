@@ -120,7 +120,7 @@ int signed_make(struct server *server, struct slice user, struct buf *token)
 {
     const struct access *access = access_of(server);
     int64_t end_ns = env_wall_ns(server->env) + access->signed_ttl_ns;
-    const struct jwt_claims claims = {user, access->store.revision, (uint64_t)(end_ns / SEC_NS)};
+    const struct jwt_claims claims = {user, access->store.revision, (uint64_t)(end_ns / SEC_NS), 0};
     struct buf signature;
     buf_init(&signature, server->env->mem);
     jwt_begin(token, access->method, &claims);
@@ -144,7 +144,8 @@ const struct token *signed_verify(struct server *server, struct slice text)
     uint64_t now_s = (uint64_t)(env_wall_ns(server->env) / SEC_NS);
     if (jwt_read(text, access->method, &signed_part, &signature) == 0 &&
         env_verify(server->env, access->signer, signed_part, buf_slice(&signature)) &&
-        jwt_claims(signed_part, &claims, &name) == 0 && claims.expiry_s > now_s) {
+        jwt_claims(signed_part, &claims, &name) == 0 && claims.begin_s <= now_s &&
+        claims.expiry_s > now_s) {
         uint64_t left_s = claims.expiry_s - now_s;
         left_s = left_s < UINT32_MAX ? left_s : UINT32_MAX;
         token = token_add(server, text, claims.user, claims.revision,

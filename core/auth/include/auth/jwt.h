@@ -13,6 +13,8 @@ struct jwt_claims {
     uint64_t revision;
     /* Time at which the token expires, in seconds since 1970; UINT64_MAX: never. */
     uint64_t expiry_s;
+    /* Time from which it is valid: the later one of `nbf` and `iat`, as in etcd. Only read. */
+    uint64_t begin_s;
 };
 
 /* Appends the part of the token that has to be signed. `method` is the name of the algorithm, such

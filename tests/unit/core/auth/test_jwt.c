@@ -36,7 +36,7 @@ static int teardown(void **state)
 
 static void test_a_token_has_the_claims_it_was_made_with(void **state)
 {
-    const struct jwt_claims claims = {slice_str("a\"b\\\xc3\xa9"), UINT64_MAX, 1798039933};
+    const struct jwt_claims claims = {slice_str("a\"b\\\xc3\xa9"), UINT64_MAX, 1798039933, 0};
     struct jwt_claims got;
     struct slice signed_part;
     (void)state;
@@ -58,7 +58,7 @@ static void test_a_token_has_the_claims_it_was_made_with(void **state)
 
 static void test_the_text_is_that_of_etcd(void **state)
 {
-    const struct jwt_claims claims = {slice_str("root"), 4, 1798039933};
+    const struct jwt_claims claims = {slice_str("root"), 4, 1798039933, 0};
     (void)state;
     jwt_begin(&token, "RS256", &claims);
     assert_true(slice_eq_str(buf_slice(&token), HEAD "." BODY));

@@ -181,9 +181,23 @@ static int parse_signed(const char *text, unsigned base, int64_t *value, struct 
     }
 }
 
+/* Reads an ID as any output format prints it. JSON, fields and `alarm list` have decimal numbers,
+ * which are told apart by being too large as hexadecimal ones. */
+static enum number parse_id(const char *text, uint64_t max, uint64_t *value)
+{
+    enum number result = parse_digits(text, 16, max, value);
+    bool decimal = result == NUMBER_RANGE && strlen(text) > 16 &&
+                   parse_digits(text, 10, max, value) == NUMBER_OK;
+    return decimal ? NUMBER_OK : result;
+}
+
 int text_hex_u64(const char *text, uint64_t *value, struct buf *error)
 {
-    switch (parse_digits(text, 16, UINT64_MAX, value)) {
+    const char *digits = text;
+    while (*digits == ' ') {
+        digits++; /* `member add` pads the ID */
+    }
+    switch (parse_id(digits, UINT64_MAX, value)) {
     case NUMBER_SYNTAX: return complain(error, "ParseUint", text, "invalid syntax");
     case NUMBER_RANGE: return complain(error, "ParseUint", text, "value out of range");
     default: return 0;
@@ -192,7 +206,14 @@ int text_hex_u64(const char *text, uint64_t *value, struct buf *error)
 
 int text_hex_i64(const char *text, int64_t *value, struct buf *error)
 {
-    return parse_signed(text, 16, value, error);
+    /* A negative ID is printed with its sign, or as its 64 bits. */
+    bool minus = *text == '-';
+    uint64_t bits = 0;
+    if (parse_id(text + minus, minus ? UINT64_C(1) << 63 : UINT64_MAX, &bits) != NUMBER_OK) {
+        return parse_signed(text, 16, value, error);
+    }
+    *value = (int64_t)(minus ? 0 - bits : bits);
+    return 0;
 }
 
 int text_i64(const char *text, int64_t *value, struct buf *error)

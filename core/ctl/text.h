@@ -13,8 +13,9 @@ void text_quote(struct buf *out, struct slice s);
  * \u, and removes it from the text. Returns ERR_INVALID if there is none; `out` may then have a
  * part of it. */
 int text_unquote(struct slice *text, struct buf *out) MUST_CHECK;
-/* Parse a number in base 10 or 16; only `_i64` accepts a sign. Return ERR_INVALID and append
- * strconv's message to error: `strconv.ParseUint: parsing "zz": invalid syntax`. */
+/* Parse a number in base 10, or (`_hex`) an ID as quoratectl prints it; only `_i64` accepts a sign.
+ * Return ERR_INVALID and append strconv's message to error: `strconv.ParseUint: parsing "zz":
+ * invalid syntax`. */
 int text_hex_u64(const char *text, uint64_t *value, struct buf *error) MUST_CHECK;
 int text_hex_i64(const char *text, int64_t *value, struct buf *error) MUST_CHECK;
 int text_i64(const char *text, int64_t *value, struct buf *error) MUST_CHECK;

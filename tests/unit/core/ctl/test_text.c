@@ -85,10 +85,16 @@ static void test_invalid_numbers_are_refused_with_gos_message(void **state)
                     "strconv.ParseUint: parsing \"-1\": invalid syntax");
     check_complaint(&b, text_hex_u64("", &id, &b),
                     "strconv.ParseUint: parsing \"\": invalid syntax");
-    check_complaint(&b, text_hex_u64("11111111111111111", &id, &b),
-                    "strconv.ParseUint: parsing \"11111111111111111\": value out of range");
-    check_complaint(&b, text_hex_i64("8000000000000000", &n, &b),
-                    "strconv.ParseInt: parsing \"8000000000000000\": value out of range");
+    check_complaint(&b, text_hex_u64("1111111111111111f", &id, &b),
+                    "strconv.ParseUint: parsing \"1111111111111111f\": value out of range");
+    check_complaint(&b, text_hex_i64("-8000000000000001", &n, &b),
+                    "strconv.ParseInt: parsing \"-8000000000000001\": value out of range");
+    assert_int_equal(text_hex_u64("975050037397374526", &id, &b), 0);
+    assert_true(id == UINT64_C(0xd8812d7cd4d463e));
+    assert_int_equal(text_hex_u64(" d8812d7cd4d463f", &id, &b), 0);
+    assert_true(id == UINT64_C(0xd8812d7cd4d463f));
+    assert_int_equal(text_hex_i64("fffffffffffffffb", &n, &b), 0);
+    assert_true(n == -5);
     assert_int_equal(text_hex_i64("-8000000000000000", &n, &b), 0);
     assert_true(n == INT64_MIN);
     assert_int_equal(text_i64("0x10", &n, &b), 0);

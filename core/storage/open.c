@@ -111,6 +111,14 @@ static void member_listed(struct storage *s, int status)
         s->place.has_note = s->place.has_note || strcmp(name, STORAGE_NOTE) == 0;
     }
     env_disk_names_free(s->env, &s->req);
+    if (etcd && (s->place.has_wal || s->place.has_snap || s->place.has_note)) {
+        fmt(s->words, sizeof(s->words),
+            "etcd was started on %s, and has begun a new database in its folder `member`; this "
+            "member's own data is still there: stop etcd, move `member` away, and start again",
+            s->dir);
+        storage_open_failed(s, ERR_FOREIGN);
+        return;
+    }
     if (etcd) {
         PROBE("storage.etcd_directory");
         fmt(s->words, sizeof(s->words),

@@ -450,7 +450,8 @@ static void test_unknown_files_and_etcds_directory_are_refused(void **state)
     start();
     flat_settle(&m.disk);
     assert_int_equal(m.status, ERR_FOREIGN);
-    assert_non_null(strstr(storage_words(m.storage), "data holds the data of an etcd member; "));
+    assert_non_null(strstr(storage_words(m.storage), "move `member` away"));
+    assert_null(strstr(storage_words(m.storage), "restore"));
     stop_cleanly();
 }
 

@@ -8,6 +8,8 @@
 /* Maximum number of accepted links. Each member dials one link, but may dial again before this side
  * notices that the old link is broken. */
 #define ACCEPTED_MAX (4 * MEMBERS_MAX)
+/* Maximum number of those without an accepted hello, beside one for each member. */
+#define STRANGERS_MAX 16
 
 void links_changed(struct peers *peers)
 {
@@ -144,12 +146,31 @@ void accepted_retire(struct peer_accepted *accepted)
     }
 }
 
+/* At the limit, drops the oldest link without an accepted hello. A member sends its hello at once,
+ * so strangers can neither keep it out nor hold many file descriptors. */
+static void limit_strangers(struct peers *peers)
+{
+    struct peer_accepted *oldest = NULL;
+    size_t count = 0;
+    list_each (it, &peers->accepted) {
+        struct peer_accepted *accepted = container_of(it, struct peer_accepted, link);
+        if (accepted->from == 0 && !accepted->closing) {
+            oldest = oldest != NULL ? oldest : accepted;
+            count++;
+        }
+    }
+    if (oldest != NULL && count >= STRANGERS_MAX + peers->by_id.count) {
+        PROBE("peer.too_many_links");
+        accepted_drop(oldest);
+    }
+}
+
 void peers_accept(struct peers *peers, struct env_incoming *incoming)
 {
     if (peers->closing || peers->accepted_count >= ACCEPTED_MAX) {
-        PROBE("peer.too_many_links");
         return;
     }
+    limit_strangers(peers);
     struct peer_accepted *accepted = mem_zalloc(peers->env->mem, 1, sizeof(*accepted));
     accepted->peers = peers;
     accepted->env_link = (struct env_link){.events = &link_events, .data = accepted};

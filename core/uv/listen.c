@@ -24,10 +24,13 @@
 /* Bounds for the number of connections that have not sent their first bytes. Between them it is one
  * for each FREE_PER_HELLO descriptors that the process may still open, because links of members and
  * the disk need descriptors too. */
-#define HELLOS_MAX         256
-#define HELLOS_FEW         32
-#define FREE_PER_HELLO     8
-#define BACKLOG            1024
+#define HELLOS_MAX     256
+#define HELLOS_FEW     32
+#define FREE_PER_HELLO 8
+#define BACKLOG        1024
+
+/* Number of descriptors that accepted connections never get, so that files can always be opened. */
+#define KEPT_FOR_FILES     32
 
 #define HANDSHAKES_MAX     4096 /* limit on an address with TLS, in place of HELLOS_MAX */
 #define HANDSHAKE_LEAST_NS INT64_C(1000000000)
@@ -259,6 +262,15 @@ static void hello_begin(struct listening *listening, struct sock *sock)
     sock_read(sock, true);
 }
 
+/* True if the connection has one of the last descriptors. The system hands out the lowest free one.
+ */
+static bool is_one_too_many(const struct sock *sock)
+{
+    uv_os_fd_t fd;
+    return uv_fileno((const uv_handle_t *)&sock->tcp->uv, &fd) == 0 &&
+           (size_t)fd + KEPT_FOR_FILES >= sock->node->world->descriptor_limit;
+}
+
 static void on_connection(uv_stream_t *server, int status)
 {
     struct listening *listening = server->data;
@@ -275,6 +287,12 @@ static void on_connection(uv_stream_t *server, int status)
     sock->listening = listening;
     if (sock_accept(sock, server) < 0) {
         sock_close(sock);
+    } else if (is_one_too_many(sock)) {
+        LOG_REPEATED(
+            &node->env, WARN, 1, 0,
+            "refused a connection, because the process is near its limit of open files (ulimit -n)",
+            log_u64("limit", node->world->descriptor_limit));
+        sock_reset(sock);
     } else if (listening->listener->tls != NULL) {
         tls_begin(sock, listening->listener->tls, NULL);
         hello_begin(listening, sock);

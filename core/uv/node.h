@@ -39,6 +39,7 @@ struct uv_world {
     bool until_dropped;
     struct list nodes;
     struct uv_world_options options;
+    size_t descriptor_limit; /* that of the process, whatever options.open_max says */
     struct disk_threads disk;
     struct tls_world *tls; /* state of all encrypted connections; NULL: no node uses TLS */
     /* Buffer into which all connections are read. Its bytes are passed on before the next read. */

@@ -188,8 +188,9 @@ struct uv_world *uv_world_new(const struct uv_world_options *options)
     if (world->options.record_ns == 0) {
         world->options.record_ns = RECORD_NS_DEFAULT;
     }
+    world->descriptor_limit = descriptor_limit();
     if (world->options.open_max == 0) {
-        world->options.open_max = descriptor_limit();
+        world->options.open_max = world->descriptor_limit;
     }
     must(uv_loop_init(&world->loop));
     must(uv_timer_init(&world->loop, &world->timer));

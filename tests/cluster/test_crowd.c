@@ -19,8 +19,9 @@
 
 #define MEMBERS     3
 #define CONNECTIONS 16384 /* maximum number of connections on one port */
-#define LINKS       256 /* maximum number of peer links: four for each member that a cluster may have */
-#define BEYOND      100
+#define STRANGERS \
+    16 /* links without a hello that a member keeps, beside one for each other member */
+#define BEYOND 100
 
 /* The program `crowd` opens connections to member m0, sends nothing, and keeps them open. */
 struct crowd {
@@ -269,7 +270,7 @@ static void test_member_exits_if_it_may_open_too_few_files(void **state)
 }
 
 /* Members keep their links to each other. A member that is started while silent connections fill
- * the port can connect after those have timed out. */
+ * the port takes the place of the oldest one. */
 static void test_silent_connections_on_the_peer_port_do_not_block_members(void **state)
 {
     struct sim_cluster cluster;
@@ -278,7 +279,7 @@ static void test_silent_connections_on_the_peer_port_do_not_block_members(void *
     start(&cluster, MEMBERS);
     term_t term = cluster.leader_term;
     passed_begin(&passed, cluster.world, "peer.too_many_links");
-    size_t room = LINKS - (MEMBERS - 1);
+    size_t room = STRANGERS + (MEMBERS - 1);
     (void)let_in(&cluster, "crowd", 0, room + BEYOND);
     sim_run_until(&cluster, sim_now_ns(&cluster) + SEC_NS / 2);
     assert_int_equal(turned_away, BEYOND);

@@ -2,9 +2,10 @@
  *
  * Each page runs some of the checks below. Of /livez and /readyz, each check is also a page of its
  * own, such as /readyz/linearizable_read; `exclude=NAME` leaves a check out, and `verbose` lists
- * the results. */
+ * the results. /health takes `exclude=ALARM`, and with `serializable=true` it needs no leader. */
 #include "base/list.h"
 #include "base/probe.h"
+#include "http/form.h"
 #include "http/http.h"
 #include "links/links.h"
 #include "rpc/rpc.h"
@@ -37,6 +38,8 @@ struct health {
     size_t field_count;
     unsigned checks; /* set of checks that the page makes; 0: the page is /health */
     bool verbose;
+    bool serializable;
+    unsigned excluded_alarms; /* one bit for each enum alarm_type */
 };
 
 static void answer_health(struct health *health, bool healthy)
@@ -118,13 +121,25 @@ static void on_gone(struct http_later *later)
     mem_free(health->server->env->mem, health);
 }
 
+static bool is_alarmed(const struct health *health)
+{
+    const struct alarms *alarms = &health->server->alarms;
+    for (size_t i = 0; i < alarms->count; i++) {
+        if ((health->excluded_alarms & BIT(alarms->at[i].type)) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* Begins with the checks that need no read, so that a member without a leader answers at once. */
 static void begin(struct health *health)
 {
     struct server *server = health->server;
     bool stopping = server->phase >= SERVER_REMOVED;
-    if (health->checks == 0 && (server->leader == 0 || stopping || server->alarms.count > 0)) {
-        answer(health, ERR_ETCD_NO_LEADER);
+    bool failed = stopping || is_alarmed(health) || (server->leader == 0 && !health->serializable);
+    if (health->checks == 0 && (failed || health->serializable)) {
+        answer(health, failed ? ERR_ETCD_NO_LEADER : 0);
         return;
     }
     bool reads = health->checks == 0 || (health->checks & BIT(CHECK_LINEARIZABLE_READ)) != 0;
@@ -172,14 +187,21 @@ static unsigned checks_of(struct slice path)
 
 static void read_query(struct health *health, struct slice query)
 {
+    struct buf value;
+    buf_init(&value, health->server->env->mem);
+    health->serializable = http_form_find(query, "serializable", &value) == 0 &&
+                           slice_eq_str(buf_slice(&value), "true");
+    health->verbose = http_form_find(query, "verbose", &value) == 0;
     while (query.len > 0) {
-        struct slice one = slice_cut(&query, '&');
-        if (slice_eq_str(one, "verbose") || slice_starts_with(one, "verbose=")) {
-            health->verbose = true;
-        } else if (slice_starts_with(one, "exclude=")) {
-            health->checks &= ~BIT(check_of(slice_from(one, strlen("exclude="))));
+        buf_clear(&value);
+        if (http_form_find(slice_cut(&query, '&'), "exclude", &value) == 0) {
+            struct slice name = buf_slice(&value);
+            health->checks &= ~BIT(check_of(name));
+            health->excluded_alarms |= slice_eq_str(name, "NOSPACE") ? BIT(ALARM_NOSPACE) : 0;
+            health->excluded_alarms |= slice_eq_str(name, "CORRUPT") ? BIT(ALARM_CORRUPT) : 0;
         }
     }
+    buf_fini(&value);
 }
 
 bool page_health(struct server *server, struct http_exchange *exchange,
@@ -199,8 +221,8 @@ bool page_health(struct server *server, struct http_exchange *exchange,
     health->fields = fields;
     health->field_count = field_count;
     health->checks = checks;
+    read_query(health, request->query);
     if (checks != 0) {
-        read_query(health, request->query);
         /* An additional bit, so that the set is not 0 even if the client excludes all checks. */
         health->checks |= BIT(CHECKS);
     }

@@ -658,7 +658,7 @@ ctl role grant-permission r WRITE w
 ctl role grant-permission r read m n
 ctl role grant-permission r read n o
 ctl role grant-permission r read p --prefix
-ctl role grant-permission r read q b
+ctl role grant-permission r read q qb
 ctl role grant-permission r bad k
 ctl role grant-permission r read
 ctl role grant-permission r read a b --prefix
@@ -677,7 +677,7 @@ ctl role revoke-permission s '' --prefix
 ctl role revoke-permission s x --from-key
 ctl role revoke-permission s x --from-key
 ctl role revoke-permission s
-ctl role revoke-permission r q b
+ctl role revoke-permission r q qb
 ctl user grant-role alice r
 ctl user grant-role alice r
 ctl user grant-role alice nobody

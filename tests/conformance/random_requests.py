@@ -157,6 +157,9 @@ class Generator:
         """A new permission of a role. An old permission for the same range is removed first, because etcd 3.4 would
         keep both."""
         keys = self.keys(0.6)
+        key, end = (base64.b64decode(keys.get(name, "")) for name in ("key", "range_end"))
+        if not key or b"\0" < end <= key:
+            keys = {"key": encode(b"a")}  # etcd refuses such ranges only from 3.4.25 on
         permission = {**keys, "permType": self.rng.choice(["READ", "WRITE", "READWRITE"])}
         return [("auth/role/revoke", {"role": role, **keys}), ("auth/role/grant", {"name": role, "perm": permission})]
 

@@ -94,6 +94,22 @@ static const struct change {
                             apply_role_revoke},
 };
 
+/* True if the request grants a permission for a range that can contain no key. Older logs have such
+ * requests, so they are refused before they are proposed, and not when they are applied. */
+static bool grants_nothing(const ProtobufCMessage *message)
+{
+    const Authpb__Permission *perm =
+        ((const Etcdserverpb__AuthRoleGrantPermissionRequest *)message)->perm;
+    if (perm == NULL) {
+        return false;
+    }
+    struct slice end = pb_slice(perm->range_end);
+    if (end.len == 0) {
+        return perm->key.len == 0;
+    }
+    return !slice_eq(end, slice_of("", 1)) && slice_cmp(end, pb_slice(perm->key)) <= 0;
+}
+
 void change_message(struct grpc_call *call, enum change_kind kind, struct slice bytes)
 {
     struct server *server = rpc_server(call);
@@ -102,8 +118,12 @@ void change_message(struct grpc_call *call, enum change_kind kind, struct slice 
     }
     ProtobufCMessage *message = rpc_unpack(call, changes[kind].type, bytes);
     if (message != NULL) {
-        pb_free(server->env->mem, message);
         struct request *request = change_request(call, kind);
+        if (kind == CHANGE_ROLE_GRANT && grants_nothing(message)) {
+            int rv = access_root(call);
+            request->refused = rv != 0 ? rv : ERR_ETCD_AUTH_MANAGEMENT;
+        }
+        pb_free(server->env->mem, message);
         buf_add_slice(&request->payload, bytes);
         change_submit(request);
     }
@@ -208,6 +228,11 @@ void change_apply(struct server *server, struct request *request, const struct e
                                                       : carry_out(server, &head->who, kind, body);
     if (!access_of(server)->store.enabled) {
         tokens_clear(server);
+    }
+    if (request != NULL && err == ERR_LIMIT) {
+        rpc_fail_at_limit(request, err, AUTH_BYTES_MAX >> 20,
+                          "MiB of users and roles, with their permissions; delete some");
+        return;
     }
     struct grpc_call *call = request == NULL ? NULL : rpc_take_call(request, err);
     if (call != NULL) {

@@ -169,6 +169,9 @@ void leases_apply_grant(struct server *server, struct request *request, struct s
     if (err == 0) {
         err = grant(server, pb);
     }
+    if (request != NULL && err == ERR_ETCD_TOO_MANY) {
+        rpc_fail_at_limit(request, err, LEASES_MAX, "leases; revoke some");
+    }
     struct grpc_call *call = request == NULL ? NULL : rpc_take_call(request, err);
     if (call != NULL) {
         Etcdserverpb__ResponseHeader header;

@@ -175,6 +175,10 @@ void cluster_propose(struct request *request, const struct membership_change *ch
 
 void cluster_answer(struct request *request, int err)
 {
+    if (err == ERR_LIMIT) {
+        rpc_fail_at_limit(request, err, MEMBERS_MAX, "members; remove one");
+        return;
+    }
     if (err != 0) {
         rpc_fail(request, err);
         return;

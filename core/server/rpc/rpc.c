@@ -2,6 +2,7 @@
 #include "rpc/rpc.h"
 #include "auth/access.h"
 #include "base/assert.h"
+#include "base/fmt.h"
 #include "base/probe.h"
 #include "links/links.h"
 #include "node.h"
@@ -102,6 +103,19 @@ void rpc_fail(struct request *request, int err)
         port_call_err(call, err);
     } else if (request->asker != 0) {
         promote_reply(request, err);
+    }
+}
+
+void rpc_fail_at_limit(struct request *request, int err, uint64_t limit, const char *what)
+{
+    struct grpc_call *call = request->call;
+    char text[160];
+    if (call != NULL) {
+        fmt(text, sizeof(text), "%s: at most %llu %s", err_text(err), (unsigned long long)limit,
+            what);
+        observe_answer(request->server, request->head.seq, (int)err_grpc(err));
+        request->call = NULL;
+        port_call_finish(call, err_grpc(err), slice_str(text));
     }
 }
 

@@ -44,6 +44,9 @@ bool rpc_refused_without_leader(struct grpc_call *call);
 /* Reports the error to the client, or to the member that forwarded the request. Does nothing if the
  * client is gone. */
 void rpc_fail(struct request *request, int err);
+/* Like rpc_fail, for a request that exceeds a limit. The error's text continues with ": at most",
+ * the number and `what`. */
+void rpc_fail_at_limit(struct request *request, int err, uint64_t limit, const char *what);
 /* Returns the call of an applied request, which the caller answers. NULL if the client is gone, or
  * if there was an error, which is then reported. The caller does not free the request. */
 struct grpc_call *rpc_take_call(struct request *request, int err);

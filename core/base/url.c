@@ -72,6 +72,11 @@ static int keep_host(struct slice host, struct url *url)
         memcpy(url->host, host.ptr, host.len);
     }
     url->host[host.len] = '\0';
+    /* In a URL, the '%' before the zone of an IPv6 address is written as %25 (RFC 6874). */
+    char *zone = strstr(url->host, "%25");
+    if (zone != NULL && zone[3] != '\0') {
+        memmove(zone + 1, zone + 3, strlen(zone + 3) + 1);
+    }
     return 0;
 }
 

@@ -1,16 +1,8 @@
-/* The flags of quorated, and how their values are read. */
-#include "auth/password.h"
-#include "base/assert.h"
-#include "base/duration.h"
+/* The flags of quorated. */
 #include "config_parse.h"
-#include "state/entry.h"
-#include "storage/storage.h"
+#include "server/server.h"
 
-/* Maximum of --max-append-entries and --max-turn-keys. More entries do not fit into a record
- * between members, and more keys would make a turn too long. */
-#define AT_ONCE_MAX 65536
-
-#define AT(field)   offsetof(struct server_config, field)
+#define AT(field) offsetof(struct server_config, field)
 
 const struct flag config_flags[] = {
     {"config-file", FLAG_STRING, AT(file), "",
@@ -23,6 +15,9 @@ const struct flag config_flags[] = {
      "URLs to listen on for other members."},
     {"listen-client-urls", FLAG_URLS, AT(listen_client), "http://localhost:2379",
      "URLs to listen on for clients."},
+    {"listen-client-http-urls", FLAG_URLS, AT(listen_http), NULL,
+     "URLs for the JSON API and all pages; --listen-client-urls then serves only gRPC."},
+    {"enable-grpc-gateway", FLAG_BOOL, AT(gateway), "true", "Serve the JSON API under /v3/."},
     {"listen-metrics-urls", FLAG_URLS, AT(listen_metrics), NULL,
      "URLs to serve /metrics and /health on, beside those for clients."},
     {"metrics", FLAG_METRICS, AT(metrics_extensive), "basic",
@@ -117,13 +112,18 @@ const struct flag config_flags[] = {
      "Certificate authorities for clients; with this flag, clients need a certificate."},
     {"client-crl-file", FLAG_STRING, AT(client_tls.crl_file), "",
      "List of revoked certificates of clients."},
+    {"client-cert-allowed-cn", FLAG_STRING, AT(client_tls.allowed_cn), "",
+     "Common names, separated by commas; the certificate of a client must have one of them."},
     {"client-cert-allowed-hostname", FLAG_STRING, AT(client_tls.allowed_hostname), "",
-     "Host name for which certificates of clients must be valid."},
+     "Hosts, separated by commas; the certificate of a client must be valid for one of them."},
     {"auto-tls", FLAG_BOOL, AT(client_auto_tls), "false",
      "Without --cert-file: create a certificate, which clients cannot verify."},
     {"peer-cert-file", FLAG_STRING, AT(peer_tls.cert_file), "",
      "Certificate for connections to other members, in both directions."},
     {"peer-key-file", FLAG_STRING, AT(peer_tls.key_file), "", "Key of that certificate."},
+    {"peer-client-cert-file", FLAG_STRING, AT(dial_cert_file), "",
+     "Another certificate for the connections that this member opens to other members."},
+    {"peer-client-key-file", FLAG_STRING, AT(dial_key_file), "", "Key of that certificate."},
     {"peer-client-cert-auth", FLAG_BOOL, AT(peer_tls.client_auth), "false",
      "Require certificates from other members."},
     {"peer-trusted-ca-file", FLAG_STRING, AT(peer_tls.ca_file), "",
@@ -131,9 +131,9 @@ const struct flag config_flags[] = {
     {"peer-crl-file", FLAG_STRING, AT(peer_tls.crl_file), "",
      "List of revoked certificates of other members."},
     {"peer-cert-allowed-cn", FLAG_STRING, AT(peer_tls.allowed_cn), "",
-     "Common name that the certificates of other members must have."},
+     "Common names, separated by commas; the certificate of a member must have one of them."},
     {"peer-cert-allowed-hostname", FLAG_STRING, AT(peer_tls.allowed_hostname), "",
-     "Host name for which certificates of other members must be valid."},
+     "Hosts, separated by commas; the certificate of a member must be valid for one of them."},
     {"peer-auto-tls", FLAG_BOOL, AT(peer_auto_tls), "false",
      "Without --peer-cert-file: create a certificate, and accept any from other members."},
     {"experimental-peer-skip-client-san-verification", FLAG_BOOL, AT(peer_skip_address), "false",
@@ -146,10 +146,19 @@ const struct flag config_flags[] = {
      "As in etcd 3.4.45: only root may compact, disarm alarms, move the leader or ask for status."},
     {"bcrypt-cost", FLAG_BCRYPT_COST, AT(bcrypt_cost), "10",
      "Cost of hashing a password, from 4 to 31: each step doubles the time."},
+    {"self-signed-cert-validity", FLAG_YEARS, AT(self_signed_years), "1",
+     "Years for which the certificates of --auto-tls and --peer-auto-tls are valid."},
+    {"tls-min-version", FLAG_TLS_VERSION, AT(tls_min), "TLS1.2",
+     "Oldest version of TLS for clients and members: 'TLS1.2' or 'TLS1.3'."},
+    {"tls-max-version", FLAG_TLS_VERSION, AT(tls_max), "TLS1.3", "Newest version of TLS."},
     {"cipher-suites", FLAG_STRING, AT(cipher_suites), "",
      "Cipher suites of TLS 1.2, separated by commas; empty: the usual ones."},
     {"experimental-watch-progress-notify-interval", FLAG_DURATION, AT(watch_notify_ns), "10m",
      "Interval of progress notifications for watches that request them."},
+    {"feature-gates", FLAG_STRING, AT(feature_gates), "",
+     "Settings in the form of etcd 3.6, such as InitialCorruptCheck=true,LeaseCheckpoint=true."},
+    {"reported-version", FLAG_VERSION, AT(version), SERVER_ETCD_VERSION,
+     "Version of etcd to report, for programs that demand another one; nothing else changes."},
     {"debug", FLAG_BOOL, AT(debug), "false", "The same as --log-level=debug."},
     {"log-level", FLAG_LEVEL, AT(log_level), "info",
      "Lowest level that is logged: debug, info, warn, error, panic or fatal."},
@@ -161,323 +170,17 @@ const size_t config_flag_count = sizeof(config_flags) / sizeof(config_flags[0]);
 _Static_assert(sizeof(config_flags) / sizeof(config_flags[0]) <= CONFIG_FLAGS_MAX,
                "struct parse has no room for another flag");
 
-/* Copies a value and makes its line ends visible, because environment files from other systems may
- * contain carriage returns. */
-static void show(const char *value, char *out, size_t size)
+bool config_is_named(const char *flag, struct slice name)
 {
-    size_t n = 0;
-    for (; *value != '\0' && n + 3 < size; value++) {
-        const char *escape = *value == '\r' ? "\\r" : *value == '\n' ? "\\n" : NULL;
-        n += escape != NULL ? fmt(out + n, size - n, "%s", escape) : 0;
-        if (escape == NULL) {
-            out[n++] = *value;
-        }
-    }
-    out[n] = '\0';
-}
-
-/* Reports a bad value in the words of Go's flag library or, for a variable, of etcd. */
-static int bad_value(struct parse *p, const struct flag *flag, const char *given, const char *what)
-{
-    char value[256];
-    show(given, value, sizeof(value));
-    if (p->variable != NULL) {
-        return CONTRADICT(p, "invalid value \"%s\" for %s: %s", value, p->variable, what);
-    }
-    return REFUSE(p, "invalid value \"%s\" for flag -%s: %s", value, flag->name, what);
-}
-
-static void *field_of(struct parse *p, const struct flag *flag)
-{
-    return (char *)p->config + flag->offset;
-}
-
-static int set_bool(struct parse *p, const struct flag *flag, const char *value)
-{
-    static const char *const yes[] = {"1", "t", "T", "true", "TRUE", "True"};
-    static const char *const no[] = {"0", "f", "F", "false", "FALSE", "False"};
-    bool *field = field_of(p, flag);
-    for (size_t i = 0; i < sizeof(yes) / sizeof(yes[0]); i++) {
-        if (strcmp(value, yes[i]) == 0 || strcmp(value, no[i]) == 0) {
-            *field = strcmp(value, yes[i]) == 0;
-            return 0;
-        }
-    }
-    if (p->variable != NULL) {
-        return bad_value(p, flag, value, "parse error");
-    }
-    return REFUSE(p, "invalid boolean value \"%s\" for -%s: parse error", value, flag->name);
-}
-
-static int set_urls(struct parse *p, const struct flag *flag, const char *value)
-{
-    struct config_urls *urls = field_of(p, flag);
-    mem_free(p->mem, urls->owned);
-    urls->owned = mem_strdup(p->mem, value, strlen(value));
-    url_lower_schemes(urls->owned);
-    struct slice rest = slice_str(urls->owned);
-    urls->count = 0;
-    while (rest.len > 0) {
-        struct slice one = url_trim(slice_cut(&rest, ','));
-        if (urls->count == MEMBER_URLS_MAX) {
-            return REFUSE(p, "--%s: at most %d URLs", flag->name, MEMBER_URLS_MAX);
-        }
-        struct url *url = &urls->url[urls->count];
-        if (url_parse(one, url) != 0) {
-            return REFUSE(
-                p,
-                "invalid value \"%.*s\" for --%s: URL must be http:// or https:// with host and "
-                "port and no path",
-                (int)one.len, (const char *)one.ptr, flag->name);
-        }
-        if (url->local && strstr(flag->name, "peer") != NULL) {
-            return REFUSE(p,
-                          "--%s: members cannot reach each other by the unix socket \"%.*s\"; use "
-                          "http:// or https://",
-                          flag->name, (int)one.len, (const char *)one.ptr);
-        }
-        urls->text[urls->count++] = one;
-    }
-    if (urls->count == 0 && flag->initial != NULL) {
-        return REFUSE(p, "--%s is empty", flag->name);
-    }
-    return 0;
-}
-
-/* Sets a list of URLs that are compared as texts, or "*". */
-static int set_origins(struct parse *p, const struct flag *flag, const char *value)
-{
-    struct slice rest = slice_str(value);
-    while (!slice_eq_str(rest, "*")) {
-        ptrdiff_t comma = slice_find(rest, ',');
-        struct slice one = comma < 0 ? rest : slice_of(rest.ptr, (size_t)comma);
-        struct url url;
-        if (url_parse(one, &url) != 0) {
-            return bad_value(p, flag, value, "URLs with http:// or https://, host and port");
-        }
-        if (comma < 0) {
-            break;
-        }
-        rest = slice_from(rest, one.len + 1);
-    }
-    const char **field = field_of(p, flag);
-    *field = value;
-    return 0;
-}
-
-static int set_milliseconds(struct parse *p, const struct flag *flag, const char *value)
-{
-    uint64_t ms = 0;
-    if (slice_to_u64(slice_str(value), &ms) != 0 || ms > 1000 * 1000) {
-        return bad_value(p, flag, value, "parse error");
-    }
-    int64_t *field = field_of(p, flag);
-    *field = (int64_t)ms * MS_NS;
-    return 0;
-}
-
-static int set_member_count(struct parse *p, const struct flag *flag, const char *value)
-{
-    uint64_t count = 0;
-    if (slice_to_u64(slice_str(value), &count) != 0 || count < 1 || count > MEMBERS_MAX) {
-        char what[64];
-        fmt(what, sizeof(what), "a number from 1 to %d", MEMBERS_MAX);
-        return bad_value(p, flag, value, what);
-    }
-    uint8_t *field = field_of(p, flag);
-    *field = (uint8_t)count;
-    return 0;
-}
-
-static int set_entries(struct parse *p, const struct flag *flag, const char *value)
-{
-    uint64_t count = 0;
-    if (slice_to_u64(slice_str(value), &count) != 0) {
-        return bad_value(p, flag, value, "parse error");
-    }
-    if (count == 0) {
-        return bad_value(p, flag, value, "must be at least 1");
-    }
-    uint64_t *field = field_of(p, flag);
-    *field = count;
-    return 0;
-}
-
-static int set_duration(struct parse *p, const struct flag *flag, const char *value)
-{
-    int64_t *field = field_of(p, flag);
-    if (duration_parse(slice_str(value), field) != 0 || *field < 0) {
-        return bad_value(p, flag, value, "parse error");
-    }
-    return 0;
-}
-
-/* Sets a uint32_t field to the number in `value`, which must be at most `most`. */
-static int set_number(struct parse *p, const struct flag *flag, const char *value, uint64_t most)
-{
-    uint64_t number = 0;
-    if (slice_to_u64(slice_str(value), &number) != 0) {
-        return bad_value(p, flag, value, "parse error");
-    }
-    if (number > most) {
-        char what[64];
-        fmt(what, sizeof(what), "a number from 0 to %llu", (unsigned long long)most);
-        return bad_value(p, flag, value, what);
-    }
-    uint32_t *field = field_of(p, flag);
-    *field = (uint32_t)number;
-    return 0;
-}
-
-static int set_request_bytes(struct parse *p, const struct flag *flag, const char *value)
-{
-    uint64_t bytes = 0;
-    if (slice_to_u64(slice_str(value), &bytes) != 0) {
-        return bad_value(p, flag, value, "parse error");
-    }
-    if (bytes < 1 || bytes > REQUEST_BYTES_TOP) {
-        char what[96];
-        fmt(what, sizeof(what),
-            "from 1 to %d, because a larger request does not fit into a message between members",
-            REQUEST_BYTES_TOP);
-        return bad_value(p, flag, value, what);
-    }
-    uint32_t *field = field_of(p, flag);
-    *field = (uint32_t)bytes;
-    return 0;
-}
-
-#define QUOTA_DEFAULT (UINT64_C(2) << 30)
-
-static int set_quota(struct parse *p, const struct flag *flag, const char *value)
-{
-    int64_t bytes = 0;
-    uint64_t *field = field_of(p, flag);
-    if (slice_to_i64(slice_str(value), &bytes) != 0) {
-        return bad_value(p, flag, value, "parse error");
-    }
-    *field = bytes == 0 ? QUOTA_DEFAULT : bytes < 0 ? 0 : (uint64_t)bytes;
-    return 0;
-}
-
-static int set_streams(struct parse *p, const struct flag *flag, const char *value)
-{
-    uint64_t count = 0;
-    if (slice_to_u64(slice_str(value), &count) != 0 || count > UINT32_MAX) {
-        return bad_value(p, flag, value, "parse error");
-    }
-    if (count == 0) {
-        return bad_value(p, flag, value, "must be at least 1");
-    }
-    uint32_t *field = field_of(p, flag);
-    *field = (uint32_t)count;
-    return 0;
-}
-
-static int set_at_once(struct parse *p, const struct flag *flag, const char *value)
-{
-    uint64_t count = 0;
-    if (slice_to_u64(slice_str(value), &count) != 0 || count < 1 || count > AT_ONCE_MAX) {
-        return REFUSE(p, "invalid value \"%s\" for flag -%s: a number from 1 to %d", value,
-                      flag->name, AT_ONCE_MAX);
-    }
-    uint32_t *field = field_of(p, flag);
-    *field = (uint32_t)count;
-    return 0;
-}
-
-static int set_segment_bytes(struct parse *p, const struct flag *flag, const char *value)
-{
-    uint64_t bytes = 0;
-    if (slice_to_u64(slice_str(value), &bytes) != 0 || bytes < STORAGE_SEGMENT_BYTES_MIN ||
-        bytes > STORAGE_SEGMENT_BYTES_MAX) {
-        return REFUSE(p, "invalid value \"%s\" for flag -%s: a number from %llu to %llu", value,
-                      flag->name, (unsigned long long)STORAGE_SEGMENT_BYTES_MIN,
-                      (unsigned long long)STORAGE_SEGMENT_BYTES_MAX);
-    }
-    uint64_t *field = field_of(p, flag);
-    *field = bytes;
-    return 0;
-}
-
-static int set_seconds(struct parse *p, const struct flag *flag, const char *value)
-{
-    uint64_t seconds = 0;
-    if (slice_to_u64(slice_str(value), &seconds) != 0 || seconds < 1 || seconds > UINT32_MAX) {
-        return bad_value(p, flag, value, "a number of seconds from 1 on");
-    }
-    int64_t *field = field_of(p, flag);
-    *field = (int64_t)seconds * SEC_NS;
-    return 0;
-}
-
-static int set_bcrypt_cost(struct parse *p, const struct flag *flag, const char *value)
-{
-    uint64_t cost = 0;
-    if (slice_to_u64(slice_str(value), &cost) != 0 || cost < PASSWORD_COST_MIN ||
-        cost > PASSWORD_COST_MAX) {
-        return bad_value(p, flag, value, "a number from 4 to 31");
-    }
-    uint32_t *field = field_of(p, flag);
-    *field = (uint32_t)cost;
-    return 0;
-}
-
-/* Sets a bool field to whether the value is the second of two words. */
-static int set_choice(struct parse *p, const struct flag *flag, const char *value,
-                      const char *first, const char *second)
-{
-    bool *field = field_of(p, flag);
-    if (strcmp(value, first) != 0 && strcmp(value, second) != 0) {
-        char what[64];
-        fmt(what, sizeof(what), "'%s' or '%s'", first, second);
-        return bad_value(p, flag, value, what);
-    }
-    *field = strcmp(value, second) == 0;
-    return 0;
-}
-
-int config_flag_set(struct parse *p, const struct flag *flag, const char *value)
-{
-    switch (flag->kind) {
-    case FLAG_STRING: {
-        const char **field = field_of(p, flag);
-        *field = value;
-        return 0;
-    }
-    case FLAG_BOOL: return set_bool(p, flag, value);
-    case FLAG_URLS: return set_urls(p, flag, value);
-    case FLAG_ORIGINS: return set_origins(p, flag, value);
-    case FLAG_MILLISECONDS: return set_milliseconds(p, flag, value);
-    case FLAG_COUNT_OF_MEMBERS: return set_member_count(p, flag, value);
-    case FLAG_ENTRIES: return set_entries(p, flag, value);
-    case FLAG_DURATION: return set_duration(p, flag, value);
-    case FLAG_REQUEST_BYTES: return set_request_bytes(p, flag, value);
-    case FLAG_STREAMS: return set_streams(p, flag, value);
-    case FLAG_AT_ONCE: return set_at_once(p, flag, value);
-    case FLAG_COUNT_OF_OPS: return set_number(p, flag, value, UINT32_MAX);
-    case FLAG_QUOTA: return set_quota(p, flag, value);
-    case FLAG_FEATURE_LEVEL: return set_number(p, flag, value, FEATURE_LEVEL);
-    case FLAG_SEGMENT_BYTES: return set_segment_bytes(p, flag, value);
-    case FLAG_STATE: return set_choice(p, flag, value, "new", "existing");
-    case FLAG_METRICS: return set_choice(p, flag, value, "basic", "extensive");
-    case FLAG_SECONDS: return set_seconds(p, flag, value);
-    case FLAG_BCRYPT_COST: return set_bcrypt_cost(p, flag, value);
-    case FLAG_LEVEL: {
-        enum log_level *field = field_of(p, flag);
-        if (log_level_parse(slice_str(value), field) != 0) {
-            return bad_value(p, flag, value, "debug, info, warn, error, panic or fatal");
-        }
-        return 0;
-    }
-    }
-    UNREACHABLE();
+    static const char prefix[] = "experimental-";
+    return slice_eq_str(name, flag) || (slice_starts_with(slice_str(flag), prefix) &&
+                                        slice_eq_str(name, flag + strlen(prefix)));
 }
 
 int config_flag_find(struct slice name)
 {
     for (size_t i = 0; i < config_flag_count; i++) {
-        if (slice_eq_str(name, config_flags[i].name)) {
+        if (config_is_named(config_flags[i].name, name)) {
             return (int)i;
         }
     }
@@ -488,7 +191,8 @@ void config_help(struct buf *out)
 {
     buf_add_str(out, "usage: quorated [flags]\n\n"
                      "Starts one member of a cluster. Instead of a flag, its variable can be set,\n"
-                     "such as ETCD_DATA_DIR for --data-dir. To use both is an error.\n\n");
+                     "such as ETCD_DATA_DIR for --data-dir. To use both is an error.\n"
+                     "The prefix experimental- may be left out.\n\n");
     for (size_t i = 0; i < config_flag_count; i++) {
         buf_printf(out, "  --%s", config_flags[i].name);
         if (config_flags[i].initial != NULL) {

@@ -3,14 +3,17 @@
  * A flag is `--name value`, `--name=value` or, for booleans, `--name`; as in Go, one dash is
  * enough. Its variable is ETCD_NAME; as in etcd, setting both is refused. An error is one line that
  * names the flag and the reason. Flags of etcd for features that do not exist here
- * (config_absent.c) are accepted with values that do not need the feature, and refused with
- * others. */
+ * (config_absent.c) are accepted with values that do not need the feature; other values
+ * cause a warning, or are refused if clients would notice. */
 #ifndef SERVER_CONFIG_H
 #define SERVER_CONFIG_H
 
 #include "base/limits.h"
 #include "base/url.h"
 #include "env/env.h"
+
+#define CONFIG_ABSENTS_MAX 96
+#define CONFIG_VERSION_MAX 16
 
 struct config_urls {
     char *owned;                        /* text of the flag, with schemes in lower case */
@@ -45,6 +48,11 @@ struct server_config {
     const char *wal_dir;  /* directory of the log; empty: it is in the data directory */
     struct config_urls listen_peer;
     struct config_urls listen_client;
+    struct config_urls listen_http;  /* if there are any, listen_client serves only gRPC */
+    bool gateway;                    /* the JSON API is served */
+    const char *version;             /* version of etcd that clients see, such as "3.4.45" */
+    char series[CONFIG_VERSION_MAX]; /* its first two numbers */
+    const char *feature_gates;
     struct config_urls listen_metrics;
     bool metrics_extensive;
     const char *cors;           /* origins, separated by commas; "*": all */
@@ -87,6 +95,11 @@ struct server_config {
     int64_t keepalive_timeout_ns;
     struct env_tls_options client_tls;
     struct env_tls_options peer_tls;
+    const char *dial_cert_file; /* value of --peer-client-cert-file */
+    const char *dial_key_file;
+    uint8_t tls_min; /* versions of TLS, as in struct env_tls_options */
+    uint8_t tls_max;
+    uint32_t self_signed_years;
     bool client_auto_tls; /* value of --auto-tls */
     bool peer_auto_tls;
     bool peer_skip_address; /* value of --experimental-peer-skip-client-san-verification */
@@ -98,8 +111,8 @@ struct server_config {
     int64_t token_ttl_ns;
     uint32_t bcrypt_cost;
     enum log_level log_level;
-    bool debug;              /* value of --debug, which sets log_level to DEBUG */
-    uint32_t without_effect; /* flags of config_absents that were set and have no effect, as bits */
+    bool debug;                              /* value of --debug, which sets log_level to DEBUG */
+    bool without_effect[CONFIG_ABSENTS_MAX]; /* flags of config_absents that need a warning */
     bool show_version;
     bool show_help;
 };

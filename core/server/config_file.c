@@ -4,6 +4,7 @@
 
 #include "base/assert.h"
 #include "base/fmt.h"
+#include "http/message.h"
 
 /* Reading -------------------------------------------------------------------------------------- */
 
@@ -89,6 +90,8 @@ void config_file_load(struct env *env, const char *path,
 /* Parsing -------------------------------------------------------------------------------------- */
 
 #define ENTRIES_MAX 256
+/* Maximum number of mappings that are read. With aliases, a mapping can contain itself. */
+#define MAPPINGS_MAX 64
 /* Maximum size of all names and values. They can be longer than the file, because aliases repeat
  * texts. */
 #define TEXTS_MAX (2 * CONFIG_FILE_MAX)
@@ -101,6 +104,7 @@ struct parse {
     struct buf texts;
     size_t names[ENTRIES_MAX];
     size_t values[ENTRIES_MAX];
+    size_t mappings;
     char *why;
     size_t why_size;
 };
@@ -108,7 +112,10 @@ struct parse {
 static const struct {
     const char *name;
     const char *prefix; /* prefix of the flags to which the keys of this section belong */
-} sections[] = {{"client-transport-security", ""}, {"peer-transport-security", "peer-"}};
+} sections[] = {{"client-transport-security", ""},
+                {"peer-transport-security", "peer-"},
+                {"socket-options", "socket-"},
+                {"discovery-config", "discovery-"}};
 
 static int refuse(struct parse *p, size_t line, const char *what)
 {
@@ -138,15 +145,30 @@ static int add_text(struct parse *p, const yaml_node_t *node)
     if (slice_find(text, 0) >= 0) {
         return refuse(p, line, "the text contains a NUL");
     }
-    if (text.len > TEXTS_MAX - p->texts.len) {
+    if (p->texts.len + text.len > TEXTS_MAX) {
         return refuse(p, line, "the values are too long");
     }
     buf_add_slice(&p->texts, text);
     return 0;
 }
 
-/* Appends a value. The items of a list are separated by commas, as on the command line. */
-static int add_value(struct parse *p, yaml_node_t *node)
+static bool is_nested(struct parse *p, const yaml_node_t *node)
+{
+    if (node->type != YAML_SEQUENCE_NODE) {
+        return node->type != YAML_SCALAR_NODE;
+    }
+    const yaml_node_item_t *item = node->data.sequence.items.start;
+    for (; item < node->data.sequence.items.top; item++) {
+        if (yaml_document_get_node(&p->document, *item)->type != YAML_SCALAR_NODE) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Appends a value. The items of a list are separated by commas, as on the command line, or each one
+ * is a line. */
+static int add_value(struct parse *p, yaml_node_t *node, bool as_lines)
 {
     if (node->type != YAML_SEQUENCE_NODE) {
         return add_text(p, node);
@@ -154,8 +176,9 @@ static int add_value(struct parse *p, yaml_node_t *node)
     int rv = 0;
     yaml_node_item_t *first = node->data.sequence.items.start;
     for (yaml_node_item_t *item = first; item < node->data.sequence.items.top && rv == 0; item++) {
-        buf_add_str(&p->texts, item > first ? "," : "");
+        buf_add_str(&p->texts, item > first && !as_lines ? "," : "");
         rv = add_text(p, yaml_document_get_node(&p->document, *item));
+        buf_add_str(&p->texts, as_lines ? "\n" : "");
     }
     return rv;
 }
@@ -174,8 +197,16 @@ static int add_entry(struct parse *p, const char *prefix, const yaml_node_t *key
     buf_add_str(&p->texts, prefix);
     int rv = add_text(p, key);
     buf_add_u8(&p->texts, 0);
+    char *name = (char *)p->texts.ptr + p->names[entries->count];
+    for (char *c = name; *c != '\0'; c++) {
+        *c = (char)(*c >= 'A' && *c <= 'Z' ? *c - 'A' + 'a' : *c);
+    }
     p->values[entries->count] = p->texts.len;
-    rv = rv != 0 ? rv : add_value(p, value);
+    entries->at[entries->count].nested = is_nested(p, value);
+    if (rv == 0 && !entries->at[entries->count].nested) {
+        /* Common names may contain commas. */
+        rv = add_value(p, value, strstr(name, "allowed-cn") != NULL);
+    }
     buf_add_u8(&p->texts, 0);
     entries->at[entries->count++].line = key->start_mark.line + 1;
     return rv;
@@ -185,11 +216,29 @@ static int add_entry(struct parse *p, const char *prefix, const yaml_node_t *key
 static const char *prefix_of(const yaml_node_t *key)
 {
     for (size_t i = 0; i < sizeof(sections) / sizeof(sections[0]); i++) {
-        if (key->type == YAML_SCALAR_NODE && slice_eq_str(text_of(key), sections[i].name)) {
+        if (key->type == YAML_SCALAR_NODE &&
+            http_same_name(text_of(key), slice_str(sections[i].name))) {
             return sections[i].prefix;
         }
     }
     return NULL;
+}
+
+static int add_mapping(struct parse *p, const yaml_node_t *node, const char *prefix);
+
+/* Adds the mappings after the key `<<`. Of a list the first one counts most, so it is added last.
+ */
+static int add_merged(struct parse *p, const yaml_node_t *node, const char *prefix)
+{
+    if (node->type != YAML_SEQUENCE_NODE) {
+        return add_mapping(p, node, prefix);
+    }
+    int rv = 0;
+    const yaml_node_item_t *item = node->data.sequence.items.top;
+    while (item > node->data.sequence.items.start && rv == 0) {
+        rv = add_mapping(p, yaml_document_get_node(&p->document, *--item), prefix);
+    }
+    return rv;
 }
 
 /* Adds the entries of a mapping. prefix: flag prefix of the section; NULL: the mapping is the whole
@@ -199,13 +248,18 @@ static int add_mapping(struct parse *p, const yaml_node_t *node, const char *pre
     if (node->type != YAML_MAPPING_NODE) {
         return refuse(p, node->start_mark.line, "lines of the form `key: value` are expected here");
     }
+    if (++p->mappings > MAPPINGS_MAX) {
+        return refuse(p, node->start_mark.line, "there are too many sections");
+    }
     int rv = 0;
     const yaml_node_pair_t *pair = node->data.mapping.pairs.start;
     for (; pair < node->data.mapping.pairs.top && rv == 0; pair++) {
         const yaml_node_t *key = yaml_document_get_node(&p->document, pair->key);
         yaml_node_t *value = yaml_document_get_node(&p->document, pair->value);
         const char *section = prefix == NULL ? prefix_of(key) : NULL;
-        if (section == NULL) {
+        if (key->type == YAML_SCALAR_NODE && slice_eq_str(text_of(key), "<<")) {
+            rv = add_merged(p, value, prefix);
+        } else if (section == NULL) {
             rv = add_entry(p, prefix != NULL ? prefix : "", key, value);
         } else if (!is_null(value)) {
             rv = add_mapping(p, value, section);
@@ -238,7 +292,6 @@ int config_file_parse(struct mem *mem, struct slice text, struct config_entries 
     buf_init(&p.texts, mem);
     int ready = yaml_parser_initialize(&yaml);
     ASSERT(ready != 0); /* fails only if there is no memory */
-    yaml_parser_set_encoding(&yaml, YAML_UTF8_ENCODING);
     yaml_parser_set_input_string(&yaml, text.ptr, text.len);
     if (yaml_parser_load(&yaml, &p.document) != 0) {
         rv = add_document(&p);

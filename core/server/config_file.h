@@ -1,7 +1,7 @@
 /* The configuration file of --config-file. Private to core/server.
  *
- * It is YAML with etcd's keys: the names of flags, and the sections client-transport-security and
- * peer-transport-security with those for TLS. */
+ * It is YAML with etcd's keys, in upper or lower case: the names of flags, and sections such as
+ * peer-transport-security. */
 #ifndef SERVER_CONFIG_FILE_H
 #define SERVER_CONFIG_FILE_H
 
@@ -15,8 +15,9 @@ void config_file_load(struct env *env, const char *path,
                       void (*done)(void *data, int err, struct slice text), void *data);
 
 struct config_entry {
-    const char *name; /* name of the flag */
+    const char *name; /* the key in lower case, after the prefix of its section */
     const char *value;
+    bool nested; /* the value is no text and no list of texts; `value` is empty */
     size_t line;
 };
 

@@ -1,4 +1,4 @@
-/* Types and functions that config.c and config_read.c share. */
+/* Types and functions that the files config*.c share. */
 #ifndef SERVER_CONFIG_PARSE_H
 #define SERVER_CONFIG_PARSE_H
 
@@ -27,6 +27,9 @@ enum flag_kind {
     FLAG_FEATURE_LEVEL,
     FLAG_LEVEL,
     FLAG_SECONDS,
+    FLAG_YEARS,
+    FLAG_TLS_VERSION,
+    FLAG_VERSION,
     FLAG_BCRYPT_COST
 };
 
@@ -47,6 +50,7 @@ struct parse {
     char *why;
     size_t why_size;
     bool given[CONFIG_FLAGS_MAX];
+    struct slice typed[CONFIG_FLAGS_MAX]; /* the name that a flag has on the command line */
     /* Name of the environment variable that is being read; NULL: a flag is being read. */
     const char *variable;
 };
@@ -54,6 +58,17 @@ struct parse {
 #define REFUSE(p, ...)     (fmt((p)->why, (p)->why_size, __VA_ARGS__), ERR_USAGE)
 #define CONTRADICT(p, ...) (fmt((p)->why, (p)->why_size, __VA_ARGS__), ERR_INVALID)
 
+/* True if `name` stands for this flag. etcd 3.6 has dropped the prefix "experimental-". */
+bool config_is_named(const char *flag, struct slice name);
+/* Reads a truth value as Go does. Returns false if the text is none. */
+bool config_read_bool(const char *text, bool *truth);
+/* Sets the flag of this name, which may be one of config_absents. ERR_NOT_FOUND: there is none. */
+int config_set(struct parse *p, const char *name, const char *value);
+/* Sets the flags for which the items of --feature-gates stand. */
+int config_read_gates(struct parse *p);
+/* Sets the flag for which an entry of the configuration file stands. Errors as config_set. */
+struct config_entry;
+int config_set_entry(struct parse *p, const struct config_entry *entry);
 /* Returns the position of the flag in config_flags; -1: there is none with this name. */
 int config_flag_find(struct slice name);
 /* Sets the field of a flag. Returns ERR_USAGE or ERR_INVALID, and p->why, if the value is wrong. */

@@ -23,10 +23,20 @@ static int take_absent(struct parse *p, const struct config_absent *flag, const 
         return 0;
     }
     if (flag->optional) {
-        p->config->without_effect |= 1U << (flag - config_absents);
+        p->config->without_effect[flag - config_absents] = true;
         return 0;
     }
     return CONTRADICT(p, "--%s=%s: %s", flag->name, value, flag->why);
+}
+
+int config_set(struct parse *p, const char *name, const char *value)
+{
+    int i = config_flag_find(slice_str(name));
+    if (i >= 0) {
+        return config_flag_set(p, &config_flags[i], value);
+    }
+    const struct config_absent *absent = config_absent_find(slice_str(name));
+    return absent != NULL ? take_absent(p, absent, value) : ERR_NOT_FOUND;
 }
 
 static bool is_given(const struct parse *p, const char *name)
@@ -70,6 +80,7 @@ static int read_argument(struct parse *p, struct env *env, size_t *at)
         return take_absent(p, absent, value);
     }
     p->given[i] = true;
+    p->typed[i] = name;
     return config_flag_set(p, &config_flags[i], value);
 }
 
@@ -106,7 +117,7 @@ static int read_variables(struct parse *p, const struct env *env)
             continue;
         }
         int i = config_flag_find(slice_str(name));
-        if (i >= 0 && p->given[i]) {
+        if (i >= 0 && slice_eq_str(p->typed[i], name)) {
             return CONTRADICT(p,
                               "conflicting environment variable \"%s\" is shadowed by "
                               "corresponding command-line flag (either unset environment variable "
@@ -115,7 +126,7 @@ static int read_variables(struct parse *p, const struct env *env)
         }
         const struct config_absent *absent = i < 0 ? config_absent_find(slice_str(name)) : NULL;
         int rv = 0;
-        if (*value != '\0' && i >= 0) {
+        if (*value != '\0' && i >= 0 && p->typed[i].len == 0) {
             p->variable = variable;
             p->given[i] = true;
             rv = config_flag_set(p, &config_flags[i], value);
@@ -181,6 +192,32 @@ static bool is_same_path(const char *a, const char *b)
     return a_len == b_len && a_len > 0 && memcmp(a, b, a_len) == 0;
 }
 
+/* Refuses two URLs to listen on that have the same address, such as one with http and one with
+ * https. */
+static int check_addresses(struct parse *p)
+{
+    const struct config_urls *const lists[] = {&p->config->listen_peer, &p->config->listen_client,
+                                               &p->config->listen_http, &p->config->listen_metrics};
+    const struct url *seen[4 * MEMBER_URLS_MAX];
+    size_t count = 0;
+    for (size_t i = 0; i < sizeof(lists) / sizeof(lists[0]); i++) {
+        for (size_t k = 0; k < lists[i]->count; k++) {
+            seen[count++] = &lists[i]->url[k];
+        }
+    }
+    for (size_t i = 0; i < count; i++) {
+        for (size_t k = 0; k < i && seen[i]->port != 0; k++) {
+            if (seen[i]->port == seen[k]->port && strcmp(seen[i]->host, seen[k]->host) == 0) {
+                return CONTRADICT(p,
+                                  "two --listen URLs have the host \"%s\" and the port %u; each "
+                                  "scheme and each flag needs a port of its own",
+                                  seen[i]->host, (unsigned)seen[i]->port);
+            }
+        }
+    }
+    return 0;
+}
+
 static int check(struct parse *p)
 {
     const struct server_config *config = p->config;
@@ -205,11 +242,16 @@ static int check(struct parse *p)
         return CONTRADICT(p, "--wal-dir and --data-dir are both \"%s\"; name two directories",
                           config->data_dir);
     }
+    if (config->tls_min > config->tls_max) {
+        return CONTRADICT(p, "--tls-min-version is greater than --tls-max-version");
+    }
     if (config->debug) {
         p->config->log_level = LOG_DEBUG;
     }
     int rv = config_read_compaction(&p->config->compaction, p->why, p->why_size);
     rv = rv != 0 ? rv : config_read_discovery(&p->config->discovery, p->why, p->why_size);
+    rv = rv != 0 ? rv : config_read_gates(p);
+    rv = rv != 0 ? rv : check_addresses(p);
     return rv != 0 ? rv : check_times(p);
 }
 
@@ -230,9 +272,9 @@ static char *default_cluster(const struct server_config *config, struct env *env
 
 static void free_urls(struct server_config *config, struct env *env)
 {
-    struct config_urls *const all[] = {&config->listen_peer, &config->listen_client,
-                                       &config->listen_metrics, &config->advertise_peer,
-                                       &config->advertise_client};
+    struct config_urls *const all[] = {&config->listen_peer,    &config->listen_client,
+                                       &config->listen_http,    &config->listen_metrics,
+                                       &config->advertise_peer, &config->advertise_client};
     for (size_t i = 0; i < sizeof(all) / sizeof(all[0]); i++) {
         mem_free(env->mem, all[i]->owned);
         *all[i] = (struct config_urls){0};
@@ -332,18 +374,6 @@ int config_read(struct server_config *config, struct env *env, char *why, size_t
     return complete(&p, env, rv != 0 ? rv : read_variables(&p, env));
 }
 
-/* A file may have a duration as a number of nanoseconds, as in etcd. */
-static int set_from_file(struct parse *p, const struct flag *flag, const char *value)
-{
-    char text[32];
-    uint64_t number;
-    if (flag->kind == FLAG_DURATION && slice_to_u64(slice_str(value), &number) == 0) {
-        fmt(text, sizeof(text), "%lluns", (unsigned long long)number);
-        value = text;
-    }
-    return config_flag_set(p, flag, value);
-}
-
 int config_read_file(struct server_config *config, struct env *env, struct slice text, char *why,
                      size_t why_size)
 {
@@ -355,14 +385,10 @@ int config_read_file(struct server_config *config, struct env *env, struct slice
     rv = rv != 0 ? rv : read_defaults(&p);
     for (size_t i = 0; i < entries.count && rv == 0; i++) {
         const struct config_entry *entry = &entries.at[i];
-        const struct config_absent *absent = config_absent_find(slice_str(entry->name));
-        int flag = config_flag_find(slice_str(entry->name));
         p.variable = entry->name;
-        if (flag >= 0) {
-            rv = set_from_file(&p, &config_flags[flag], entry->value);
-        } else if (absent != NULL) {
-            rv = entry->value[0] != '\0' ? take_absent(&p, absent, entry->value) : 0;
-        } else {
+        rv = config_set_entry(&p, entry);
+        if (rv == ERR_NOT_FOUND) {
+            rv = 0;
             LOG(env, WARN, "unknown key in the configuration file", log_str("file", file),
                 log_str("key", entry->name), log_u64("line", entry->line));
         }

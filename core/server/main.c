@@ -138,11 +138,11 @@ static const char *why_not_listening(const struct url *url, int err)
 }
 
 static bool listen_all(struct server *server, struct port *port, const struct config_urls *urls,
-                       struct env_tls *tls)
+                       struct env_tls *tls, enum port_use use)
 {
     for (size_t i = 0; i < urls->count; i++) {
         const struct url *url = &urls->url[i];
-        int rv = port_listen(port, url->host, url->port, url->secure ? tls : NULL);
+        int rv = port_listen(port, url->host, url->port, url->secure ? tls : NULL, use);
         if (rv != 0) {
             char why[512];
             char where[HOST_PORT_MAX];
@@ -154,6 +154,18 @@ static bool listen_all(struct server *server, struct port *port, const struct co
         }
     }
     return true;
+}
+
+static bool open_ports(struct server *server)
+{
+    const struct server_config *config = &server->config;
+    struct env_tls *tls = server->client_tls;
+    return listen_all(server, &server->metrics_port, &config->listen_metrics, tls, PORT_ALL) &&
+           listen_all(server, &server->peer_port, &config->listen_peer, server->peer_port_tls,
+                      PORT_ALL) &&
+           listen_all(server, &server->clients, &config->listen_client, tls,
+                      config->listen_http.count > 0 ? PORT_CALLS : PORT_ALL) &&
+           listen_all(server, &server->clients, &config->listen_http, tls, PORT_PAGES);
 }
 
 /* Of the system's limit of open files, clients get what remains after a reserve for the disk and
@@ -197,16 +209,13 @@ static void begin(struct server *server)
         log_duration("heartbeat", server->config.heartbeat_ns),
         log_duration("election", server->config.election_ns));
     for (size_t i = 0; i < config_absent_count; i++) {
-        if ((server->config.without_effect >> i & 1) != 0) {
+        if (server->config.without_effect[i]) {
             LOG(env, WARN, "a setting has no effect", log_str("flag", config_absents[i].name),
                 log_str("reason", config_absents[i].why));
         }
     }
     if (share_open_files(server) && secure_open(server) && signed_open(server) &&
-        listen_all(server, &server->metrics_port, &server->config.listen_metrics,
-                   server->client_tls) &&
-        listen_all(server, &server->peer_port, &server->config.listen_peer, server->peer_tls) &&
-        listen_all(server, &server->clients, &server->config.listen_client, server->client_tls)) {
+        open_ports(server)) {
         server_boot(server);
     }
 }

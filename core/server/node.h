@@ -120,8 +120,9 @@ struct server {
     struct mvcc *mvcc;
     struct membership members;
     uint64_t members_hash;
-    struct env_tls *client_tls; /* encryption for clients; NULL: no URL for clients needs it */
-    struct env_tls *peer_tls;   /* encryption for members; NULL: this env has no encryption */
+    struct env_tls *client_tls;    /* encryption for clients; NULL: no URL for clients needs it */
+    struct env_tls *peer_tls;      /* for connecting to members; NULL: this env has no encryption */
+    struct env_tls *peer_port_tls; /* for members that connect to this one */
     struct peers peers;
     struct port clients;
     struct port peer_port;

@@ -145,6 +145,10 @@ static void on_request(void *ctx, struct http_exchange *exchange,
                        const struct http_request *request)
 {
     struct port_conn *conn = ctx;
+    if (conn->use == PORT_CALLS) {
+        http_answer_error(exchange, 404, "this address serves only gRPC", NULL, 0);
+        return;
+    }
     conn->port->events->page(conn->port, exchange, request);
 }
 
@@ -237,7 +241,8 @@ static void choose(struct port_conn *conn, enum http2_match match)
     struct port *port = conn->port;
     if (match == HTTP2_MATCH_YES) {
         conn->grpc =
-            grpc_server_new(port->env->mem, port->services, port->service_count, &port->grpc, conn);
+            grpc_server_new(port->env->mem, port->services,
+                            conn->use == PORT_PAGES ? 0 : port->service_count, &port->grpc, conn);
         conn->state = CONN_HTTP2;
         if (port->draining) {
             grpc_server_goaway(conn->grpc);
@@ -336,11 +341,13 @@ static const struct env_stream_events stream_events = {
     .closed = on_closed,
 };
 
-void port_conn_accept(struct port *port, struct env_incoming *incoming, bool secure)
+void port_conn_accept(const struct port_listener *at, struct env_incoming *incoming)
 {
+    struct port *port = at->port;
     struct port_conn *conn = mem_zalloc(port->env->mem, 1, sizeof(*conn));
     conn->port = port;
-    conn->secure = secure;
+    conn->secure = at->listener.tls != NULL;
+    conn->use = at->use;
     conn->stream.events = &stream_events;
     conn->stream.data = conn;
     conn->reading = true;

@@ -20,6 +20,7 @@ struct port_conn {
     struct port *port;
     struct env_stream stream;
     enum conn_state state;
+    enum port_use use;
     struct grpc_server *grpc; /* the HTTP/2 session, for calls and pages */
     struct http1_server *http1;
     /* First bytes of the connection, kept until they show its protocol. */
@@ -38,7 +39,7 @@ struct port_conn {
 
 /* Takes over a request that is not gRPC: it is for a page. `ctx` is the connection. */
 void port_conn_page(void *ctx, struct http2_stream *stream);
-void port_conn_accept(struct port *port, struct env_incoming *incoming, bool secure);
+void port_conn_accept(const struct port_listener *at, struct env_incoming *incoming);
 void port_conn_mark_dirty(struct port_conn *conn);
 /* Writes the pending output, and ends the connection if its HTTP session has ended. */
 void port_conn_flush(struct port_conn *conn);

@@ -60,7 +60,7 @@ static void on_incoming(struct env_listener *listener, struct env_incoming *inco
         return;
     }
     port->full = port->full && port->conn_count >= port->connections_max / 2;
-    port_conn_accept(port, incoming, own->listener.tls != NULL);
+    port_conn_accept(own, incoming);
 }
 
 static void on_listener_closed(struct env_listener *listener)
@@ -74,14 +74,15 @@ static void on_listener_closed(struct env_listener *listener)
     }
 }
 
-int port_listen(struct port *port, const char *host, uint16_t number, struct env_tls *tls)
+int port_listen(struct port *port, const char *host, uint16_t number, struct env_tls *tls,
+                enum port_use use)
 {
     ASSERT(!port->closing && !port->draining);
     if (port->listener_count == PORT_LISTENERS_MAX) {
         return ERR_LIMIT;
     }
     struct port_listener *own = &port->listeners[port->listener_count];
-    *own = (struct port_listener){.port = port};
+    *own = (struct port_listener){.port = port, .use = use};
     own->listener.incoming = on_incoming;
     own->listener.closed = on_listener_closed;
     own->listener.data = own;

@@ -76,6 +76,7 @@ set_property(TEST conformance.certificate_rules APPEND PROPERTY LABELS slow)
 add_test(NAME conformance.permissions CONFIGURATIONS long
          COMMAND /usr/bin/python3 ${CMAKE_CURRENT_SOURCE_DIR}/permissions.py $<TARGET_FILE:quorated>)
 set_tests_properties(conformance.permissions PROPERTIES LABELS release-only TIMEOUT 200)
+conformance_test(deployments 200 deployments.py $<TARGET_FILE:quoratectl>)
 conformance_test(refusals 200 refusals.py)
 conformance_test(watches 600 watches.py)
 conformance_test(many_watches 100 many_watches.py $<TARGET_FILE:bench_watch>)

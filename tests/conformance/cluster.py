@@ -58,10 +58,10 @@ def free_ports(count):
 
 
 class Cluster:
-    def __init__(self, server, on_disk=True):
+    def __init__(self, server, on_disk=True, version="3.4.23"):
         """With on_disk=False the data is in memory, for tests that only compare answers and waits: on a disk that
         many tests share, a sync may take seconds. Stock etcd, which is not under test, always has its data in
-        memory."""
+        memory. quorated reports `version`, by default that of the transcripts; None: its own."""
         self.server = os.path.abspath(server) if "/" in server else server
         in_memory = (server == "etcd" or not on_disk) and os.access("/dev/shm", os.W_OK)
         memory = "/dev/shm" if in_memory else None
@@ -69,6 +69,8 @@ class Cluster:
         self.running = {}
         self.env = {k: v for k, v in os.environ.items() if not k.startswith(("ETCD", "QUORATE"))}
         self.env["ETCDCTL_API"] = "3"
+        if version and server != "etcd":
+            self.env["ETCD_REPORTED_VERSION"] = version
 
     def __enter__(self):
         return self

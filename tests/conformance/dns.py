@@ -43,7 +43,7 @@ class Session(checks.Checks):
         with open(os.path.join(path, "dnsmasq.conf"), "w", encoding="utf-8") as file:
             file.write("\n".join(lines) + "\n")
         with open(os.path.join(path, "resolv.conf"), "w", encoding="utf-8") as file:
-            file.write("nameserver 127.0.0.1\n")
+            file.write("nameserver 127.0.0.1\nsearch elsewhere.test test\noptions ndots:5\n")
         _, err, status, _ = self.machine.shell("ip link set lo up && mount --bind resolv.conf /etc/resolv.conf")
         if status != 0:
             sys.exit(f"cannot prepare the network namespace: {err}")
@@ -74,6 +74,7 @@ class Session(checks.Checks):
             self.check(f"{client} --endpoints=127.0.0.1:{CLIENTS[0]} member list", 0, "\n".join(order))
             self.check(f"{client} --discovery-srv {DOMAIN} member list", 0, "\n".join(order))
             self.check(f"{client} --discovery-srv {DOMAIN} put k v", 0, "OK")
+            self.check(f"{client} --discovery-srv example get k", 0, "k\nv")  # by the search list
             self.check(f"{client} --discovery-srv {DOMAIN} --endpoints=127.0.0.1:{CLIENTS[0]} get k", 0, "k\nv")
             self.check(f"{client} --discovery-srv {DOMAIN} endpoint health --cluster", 0, "",
                        r"(?:http://infra\d\.example\.test:\d+ is healthy: [^\n]+\n?){3}")

@@ -68,7 +68,7 @@ def same_data(machine, ports):
 
 
 def main():
-    with cluster.Cluster(sys.argv[1], on_disk=False) as machine:
+    with cluster.Cluster(sys.argv[1], on_disk=False, version=None) as machine:
         ports = machine.start_three()
         kubernetes = Kubernetes(machine, sys.argv[2], ports)
         print(kubernetes.ctl("version"))

@@ -132,7 +132,7 @@ def fail_over(machine, ports, databases, user):
 def main():
     user = "postgres" if os.getuid() == 0 else None
     directory = tempfile.mkdtemp(prefix="quorate-patroni-")
-    with cluster.Cluster(sys.argv[1]) as machine:
+    with cluster.Cluster(sys.argv[1], version=None) as machine:
         ports = machine.start_three()
         databases = [Database(directory, name, ports) for name in ("one", "two")]
         if user:

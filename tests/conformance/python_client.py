@@ -152,7 +152,7 @@ def users(one):
 
 def through_proxies():
     """The proxies fail to pass on a single renewal of a lease, so there are no tests of leases here."""
-    with cluster.Cluster(sys.argv[1]) as machine, cluster.Cluster("etcd") as proxies:
+    with cluster.Cluster(sys.argv[1], version=None) as machine, cluster.Cluster("etcd") as proxies:
         members = ",".join(f"127.0.0.1:{port}" for port in machine.start_three())
         clients = []
         for port in cluster.free_ports(2):
@@ -165,7 +165,7 @@ def through_proxies():
 
 
 def main():
-    with cluster.Cluster(sys.argv[1]) as machine:
+    with cluster.Cluster(sys.argv[1], version=None) as machine:
         one, two = (etcd3.client(port=port, timeout=20) for port in machine.start_three()[:2])
         try:
             for part in (keys, transactions, watches, leases, locks):

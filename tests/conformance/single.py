@@ -53,11 +53,14 @@ class Member:
             context.minimum_version = context.maximum_version = version
         return context
 
+    def connect(self, port=None, tls=None):
+        where = "127.0.0.1", port or self.port
+        return (http.client.HTTPSConnection(*where, context=tls, timeout=30) if tls
+                else http.client.HTTPConnection(*where, timeout=30))
+
     def ask(self, path, body=None, *, port=None, tls=None, token=None, method="POST"):
         """Returns the status and the first line of the answer; 0 and the reason if the connection fails."""
-        where = "127.0.0.1", port or self.port
-        connection = (http.client.HTTPSConnection(*where, context=tls, timeout=30) if tls
-                      else http.client.HTTPConnection(*where, timeout=30))
+        connection = self.connect(port, tls)
         try:
             connection.request("GET" if body is None else method, path, json.dumps(body) if isinstance(body, dict) else body,
                                {"Authorization": token} if token else {})

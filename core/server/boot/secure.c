@@ -20,6 +20,34 @@ static bool given(const char *text)
     return text != NULL && text[0] != '\0';
 }
 
+/* Adds the settings that clients and members share. */
+static int open_files(struct server *server, struct env_tls_options options, struct env_tls **tls,
+                      char *why, size_t why_size)
+{
+    options.cipher_suites = server->config.cipher_suites;
+    options.version_min = server->config.tls_min;
+    options.version_max = server->config.tls_max;
+    options.self_signed_years = server->config.self_signed_years;
+    return env_tls_new(server->env, &options, tls, why, why_size);
+}
+
+/* Warns of each URL on which a restriction has no effect, because no certificate is asked for. */
+static void warn_of_open_urls(struct server *server, const struct config_urls *urls,
+                              const struct env_tls_options *options)
+{
+    bool restricts = options->client_auth || given(options->allowed_cn) ||
+                     given(options->allowed_hostname) || given(options->crl_file);
+    bool asks = options->client_auth || given(options->ca_file);
+    for (size_t i = 0; i < urls->count && restricts; i++) {
+        if (!urls->url[i].secure || !asks) {
+            LOG(server->env, WARN,
+                "a URL admits connections without a certificate; checks of certificates need https "
+                "and a trusted CA file",
+                log_slice("url", urls->text[i]));
+        }
+    }
+}
+
 /* Reads the certificate files. `self` is the directory for a self-signed certificate, which is
  * created if it is missing; NULL: there is none. */
 static int open_one(struct server *server, const struct config_urls *urls,
@@ -47,8 +75,7 @@ static int open_one(struct server *server, const struct config_urls *urls,
         LOG(server->env, WARN, "a certificate is given, but no URL to listen on has https",
             log_str("certificate", options.cert_file));
     }
-    options.cipher_suites = server->config.cipher_suites;
-    return env_tls_new(server->env, &options, tls, why, why_size);
+    return open_files(server, options, tls, why, why_size);
 }
 
 bool secure_open(struct server *server)
@@ -59,13 +86,22 @@ bool secure_open(struct server *server)
     peers.check_address = !config->peer_skip_address;
     /* A member without https in its own URLs may still have to connect to a member that has it. */
     int rv = open_one(server, &config->listen_peer, peers, config->peer_auto_tls ? "peer" : NULL,
-                      &server->peer_tls, why, sizeof(why));
+                      &server->peer_port_tls, why, sizeof(why));
+    server->peer_tls = server->peer_port_tls;
+    if (rv == 0 && (given(config->dial_cert_file) || given(config->dial_key_file))) {
+        peers.cert_file = config->dial_cert_file;
+        peers.key_file = config->dial_key_file;
+        rv = open_files(server, peers, &server->peer_tls, why, sizeof(why));
+    }
+    warn_of_open_urls(server, &config->listen_peer, &config->peer_tls);
+    warn_of_open_urls(server, &config->listen_client, &config->client_tls);
+    warn_of_open_urls(server, &config->listen_http, &config->client_tls);
     if (rv == ERR_UNIMPLEMENTED && first_secure(&config->listen_peer) == NULL) {
         rv = 0;
     }
-    const struct config_urls *clients = first_secure(&config->listen_client) != NULL
-                                            ? &config->listen_client
-                                            : &config->listen_metrics;
+    const struct config_urls *clients = &config->listen_client;
+    clients = first_secure(clients) != NULL ? clients : &config->listen_http;
+    clients = first_secure(clients) != NULL ? clients : &config->listen_metrics;
     if (rv == 0 && first_secure(clients) != NULL) {
         rv =
             open_one(server, clients, config->client_tls, config->client_auto_tls ? "client" : NULL,

@@ -61,9 +61,11 @@ static void write_member(const struct server *server, struct buf *out)
     fmt(labels, sizeof(labels), "server_id=\"%llx\"", (unsigned long long)server->id);
     metrics_value(out, "etcd_server_id", labels, 1);
     metrics_head(out, "etcd_cluster_version", gauge, "The version of the cluster, as a label.");
-    metrics_value(out, "etcd_cluster_version", "cluster_version=\"3.4\"", 1);
+    fmt(labels, sizeof(labels), "cluster_version=\"%s\"", server->config.series);
+    metrics_value(out, "etcd_cluster_version", labels, 1);
     metrics_head(out, "etcd_server_version", gauge, "The version of etcd's API, as a label.");
-    metrics_value(out, "etcd_server_version", "server_version=\"" SERVER_ETCD_VERSION "\"", 1);
+    fmt(labels, sizeof(labels), "server_version=\"%s\"", server->config.version);
+    metrics_value(out, "etcd_server_version", labels, 1);
 }
 
 static void write_keys(const struct server *server, struct buf *out)

@@ -9,10 +9,11 @@
 static void page_version(struct server *server, struct http_exchange *exchange,
                          const struct http_field *fields, size_t count)
 {
-    char body[96];
+    char body[160];
     bool decided = server->cluster_version[0] != '\0';
-    fmt(body, sizeof(body), "{\"etcdserver\":\"%s\",\"etcdcluster\":\"%s\"}", SERVER_ETCD_VERSION,
-        decided ? SERVER_CLUSTER_VERSION : "not_decided");
+    fmt(body, sizeof(body), "{\"etcdserver\":\"%s\",\"etcdcluster\":\"%s%s\"}",
+        server->config.version, decided ? server->config.series : "not_decided",
+        decided ? ".0" : "");
     const struct http_answer answer = {.status = 200,
                                        .content_type = "application/json",
                                        .fields = fields,
@@ -56,7 +57,7 @@ void pages_client(struct port *port, struct http_exchange *exchange,
         return;
     }
     if (redirect(server, exchange, request, fields, count) ||
-        gateway_request(server, exchange, request, fields, count) ||
+        (server->config.gateway && gateway_request(server, exchange, request, fields, count)) ||
         page_health(server, exchange, request, fields, count) ||
         page_metrics(server, exchange, request, fields, count) ||
         page_log_level(server, exchange, request, fields, count) ||

@@ -40,7 +40,7 @@ static void status_message(struct grpc_call *call, struct slice bytes)
     rpc_header(server, &header);
     etcdserverpb__status_response__init(&response);
     response.header = &header;
-    response.version = pb_string(SERVER_ETCD_VERSION);
+    response.version = pb_string(server->config.version);
     /* The quota limits this size. dbSize and dbSizeInUse are equal, because a compaction frees all
      * memory that is no longer in use. */
     response.dbsize = bytes_in_use(server);

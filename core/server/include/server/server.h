@@ -12,7 +12,7 @@ extern const struct env_program server_program;
 
 /* The versions that clients see (those of etcd, whose API this is), and the one that --version
  * prints. */
-#define SERVER_ETCD_VERSION    "3.4.23"
+#define SERVER_ETCD_VERSION    "3.4.45"
 #define SERVER_CLUSTER_VERSION "3.4.0"
 #define SERVER_VERSION         "0.1.0"
 

@@ -35,9 +35,17 @@ struct port_events {
     void (*closed)(struct port *port);
 };
 
+/* What is served on an address. */
+enum port_use {
+    PORT_ALL,
+    PORT_CALLS,
+    PORT_PAGES
+};
+
 struct port_listener {
     struct env_listener listener;
     struct port *port;
+    enum port_use use;
     bool open;
 };
 
@@ -84,8 +92,8 @@ void port_init(struct port *port, struct env *env, const struct port_events *eve
                const struct grpc_service *const *services, size_t service_count);
 /* Listens on one more address, encrypted unless tls is NULL. Returns the errors of env_listen, and
  * ERR_LIMIT beyond PORT_LISTENERS_MAX. */
-int port_listen(struct port *port, const char *host, uint16_t number,
-                struct env_tls *tls) MUST_CHECK;
+int port_listen(struct port *port, const char *host, uint16_t number, struct env_tls *tls,
+                enum port_use use) MUST_CHECK;
 /* Starts to read from the accepted connections. */
 void port_serve(struct port *port);
 /* Writes the output that was produced in this turn; the owner calls it at the end of each turn. */

@@ -143,7 +143,7 @@ static void start(struct env *env, member_id_t id)
     peers_identify(&end->peers, CLUSTER, id, &self, 0);
     peers_enter_epoch(&end->peers, end->epoch);
     port_init(&end->port, env, &port_events, end, NULL, 0);
-    int rv = port_listen(&end->port, addresses[id].host, 2380, NULL);
+    int rv = port_listen(&end->port, addresses[id].host, 2380, NULL, PORT_ALL);
     ASSERT(rv == 0);
     port_serve(&end->port);
     peers_set(&end->peers, 3 - id, &addresses[3 - id], 1);

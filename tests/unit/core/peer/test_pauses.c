@@ -106,7 +106,7 @@ static void start_member(struct env *env, size_t i)
     peers_identify(&member->peers, CLUSTER, i, &self, 0);
     port_init(&member->port, env, &port_events, member, NULL, 0);
     write_address(&address, i);
-    int rv = port_listen(&member->port, address.host, PORT, NULL);
+    int rv = port_listen(&member->port, address.host, PORT, NULL, PORT_ALL);
     ASSERT(rv == 0);
     port_serve(&member->port);
     for (size_t other = 1; other <= member_count; other++) {

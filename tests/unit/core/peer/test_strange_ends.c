@@ -137,7 +137,7 @@ static void start_member(struct env *env)
     const struct peer_start self = {INSTANCE, 1, 1};
     peers_identify(&member.peers, CLUSTER, 1, &self, 0);
     port_init(&member.port, env, &port_events, NULL, NULL, 0);
-    int rv = port_listen(&member.port, "10.0.0.1", 2380, NULL);
+    int rv = port_listen(&member.port, "10.0.0.1", 2380, NULL, PORT_ALL);
     ASSERT(rv == 0);
     port_serve(&member.port);
     peers_set(&member.peers, 2, &other, 1);

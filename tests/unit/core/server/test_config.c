@@ -232,7 +232,6 @@ static void test_flags_set_the_limits_for_clients(void **state)
     expect(READ("--max-request-bytes=0"), ERR_USAGE, "from 1 to 4194304");
     expect(READ("--max-request-bytes=4194305"), ERR_USAGE, "from 1 to 4194304");
     expect(READ("--max-request-bytes=-1"), ERR_USAGE, "parse error");
-    expect(READ("--max-concurrent-streams=0"), ERR_USAGE, "must be at least 1");
     expect(READ("--max-concurrent-streams=4294967296"), ERR_USAGE, "parse error");
     expect(READ("--grpc-keepalive-interval=5"), ERR_USAGE,
            "invalid value \"5\" for flag -grpc-keepalive-interval: parse error");
@@ -249,15 +248,15 @@ static void test_flags_of_missing_features_accept_the_default(void **state)
         const struct config_absent *flag = &config_absents[i];
         assert_ptr_equal(config_absent_find(slice_str(flag->name)), flag);
         char arg[96];
-        const char *first = flag->bare ? "false" : flag->taken;
+        const char *first = flag->taken;
         fmt(arg, sizeof(arg), "--%s=%.*s", flag->name, (int)strcspn(first, "|"), first);
         assert_int_equal(READ(arg), 0);
-        assert_int_equal(config.without_effect, 0);
+        assert_false(config.without_effect[i]);
         config_fini(&config, &env);
         fmt(arg, sizeof(arg), "--%s=no-such-value", flag->name);
         if (flag->optional) {
             assert_int_equal(READ(arg), 0);
-            assert_int_equal(config.without_effect, 1U << i);
+            assert_true(config.without_effect[i]);
             config_fini(&config, &env);
             continue;
         }
@@ -269,95 +268,63 @@ static void test_flags_of_missing_features_accept_the_default(void **state)
     expect(READ("--proxy"), ERR_USAGE, "flag needs an argument: -proxy");
 }
 
-/* Every flag of etcd 3.4.23 is known: implemented, or refused with a reason. */
+/* Every flag of etcd 3.4 to 3.6 is known: implemented, or refused with a reason. */
 static void test_no_flag_of_etcd_is_unknown(void **state)
 {
-    static const char *const etcds[] = {"name",
-                                        "data-dir",
-                                        "wal-dir",
-                                        "snapshot-count",
-                                        "heartbeat-interval",
-                                        "election-timeout",
-                                        "initial-election-tick-advance",
-                                        "listen-peer-urls",
-                                        "listen-client-urls",
-                                        "max-snapshots",
-                                        "max-wals",
-                                        "quota-backend-bytes",
-                                        "backend-batch-interval",
-                                        "backend-batch-limit",
-                                        "max-txn-ops",
-                                        "max-request-bytes",
-                                        "max-concurrent-streams",
-                                        "grpc-keepalive-min-time",
-                                        "grpc-keepalive-interval",
-                                        "grpc-keepalive-timeout",
-                                        "initial-advertise-peer-urls",
-                                        "initial-cluster",
-                                        "initial-cluster-state",
-                                        "initial-cluster-token",
-                                        "advertise-client-urls",
-                                        "discovery",
-                                        "discovery-fallback",
-                                        "discovery-proxy",
-                                        "discovery-srv",
-                                        "discovery-srv-name",
-                                        "strict-reconfig-check",
-                                        "pre-vote",
-                                        "auto-compaction-retention",
-                                        "auto-compaction-mode",
-                                        "enable-v2",
-                                        "cert-file",
-                                        "key-file",
-                                        "client-cert-auth",
-                                        "client-crl-file",
-                                        "client-cert-allowed-hostname",
-                                        "trusted-ca-file",
-                                        "auto-tls",
-                                        "peer-cert-file",
-                                        "peer-key-file",
-                                        "peer-client-cert-auth",
-                                        "peer-trusted-ca-file",
-                                        "peer-cert-allowed-cn",
-                                        "peer-cert-allowed-hostname",
-                                        "peer-auto-tls",
-                                        "peer-crl-file",
-                                        "cipher-suites",
-                                        "cors",
-                                        "host-whitelist",
-                                        "auth-token",
-                                        "bcrypt-cost",
-                                        "auth-token-ttl",
-                                        "enable-pprof",
-                                        "metrics",
-                                        "listen-metrics-urls",
-                                        "logger",
-                                        "log-outputs",
-                                        "log-level",
-                                        "proxy",
-                                        "proxy-failure-wait",
-                                        "proxy-refresh-interval",
-                                        "proxy-dial-timeout",
-                                        "proxy-write-timeout",
-                                        "proxy-read-timeout",
-                                        "experimental-initial-corrupt-check",
-                                        "experimental-corrupt-check-time",
-                                        "experimental-enable-v2v3",
-                                        "experimental-backend-bbolt-freelist-type",
-                                        "experimental-enable-lease-checkpoint",
-                                        "experimental-compaction-batch-limit",
-                                        "experimental-peer-skip-client-san-verification",
-                                        "experimental-watch-progress-notify-interval",
-                                        "experimental-warning-apply-duration",
-                                        "force-new-cluster",
-                                        "debug",
-                                        "log-package-levels",
-                                        "config-file",
-                                        "version"};
+    static const char *const lines[] = {
+        "advertise-client-urls auth-token auth-token-ttl auto-compaction-mode",
+        "auto-compaction-retention auto-tls backend-batch-interval backend-batch-limit",
+        "backend-bbolt-freelist-type bcrypt-cost bootstrap-defrag-threshold-megabytes cert-file",
+        "cipher-suites client-cert-allowed-hostname client-cert-auth client-cert-file",
+        "client-crl-file client-key-file compact-hash-check-time compaction-batch-limit",
+        "compaction-sleep-interval config-file corrupt-check-time cors data-dir debug discovery",
+        "discovery-cacert discovery-cert discovery-dial-timeout discovery-endpoints",
+        "discovery-fallback discovery-insecure-skip-tls-verify discovery-insecure-transport",
+        "discovery-keepalive-time discovery-keepalive-timeout discovery-key discovery-password",
+        "discovery-proxy discovery-request-timeout discovery-srv discovery-srv-name",
+        "discovery-token discovery-user distributed-tracing-address",
+        "distributed-tracing-instance-id distributed-tracing-sampling-rate",
+        "distributed-tracing-service-name downgrade-check-time election-timeout",
+        "enable-distributed-tracing enable-grpc-gateway enable-log-rotation enable-pprof",
+        "enable-v2 experimental-backend-bbolt-freelist-type",
+        "experimental-bootstrap-defrag-threshold-megabytes",
+        "experimental-compact-hash-check-enabled experimental-compact-hash-check-time",
+        "experimental-compaction-batch-limit experimental-compaction-sleep-interval",
+        "experimental-corrupt-check-time experimental-distributed-tracing-address",
+        "experimental-distributed-tracing-instance-id",
+        "experimental-distributed-tracing-sampling-rate",
+        "experimental-distributed-tracing-service-name experimental-downgrade-check-time",
+        "experimental-enable-distributed-tracing experimental-enable-lease-checkpoint",
+        "experimental-enable-lease-checkpoint-persist experimental-enable-v2v3",
+        "experimental-initial-corrupt-check experimental-memory-mlock",
+        "experimental-peer-skip-client-san-verification experimental-snapshot-catchup-entries",
+        "experimental-stop-grpc-service-on-defrag experimental-txn-mode-write-with-shared-buffer",
+        "experimental-warning-apply-duration experimental-warning-unary-request-duration",
+        "experimental-watch-progress-notify-interval feature-gates force-new-cluster",
+        "grpc-keepalive-interval grpc-keepalive-min-time grpc-keepalive-timeout",
+        "heartbeat-interval host-whitelist initial-advertise-peer-urls initial-cluster",
+        "initial-cluster-state initial-cluster-token initial-election-tick-advance key-file",
+        "listen-client-http-urls listen-client-urls listen-metrics-urls listen-peer-urls",
+        "log-format log-level log-output log-outputs log-package-levels log-rotation-config-json",
+        "logger max-concurrent-streams max-learners max-request-bytes max-snapshots max-txn-ops",
+        "max-wals memory-mlock metrics name next-cluster-version-compatible peer-auto-tls",
+        "peer-cert-allowed-cn peer-cert-allowed-hostname peer-cert-file peer-client-cert-auth",
+        "peer-client-cert-file peer-client-key-file peer-crl-file peer-key-file",
+        "peer-skip-client-san-verification peer-trusted-ca-file pre-vote proxy proxy-dial-timeout",
+        "proxy-failure-wait proxy-read-timeout proxy-refresh-interval proxy-write-timeout",
+        "quota-backend-bytes raft-read-timeout raft-write-timeout self-signed-cert-validity",
+        "snapshot-catchup-entries snapshot-count socket-reuse-address socket-reuse-port",
+        "strict-reconfig-check tls-max-version tls-min-version trusted-ca-file unsafe-no-fsync",
+        "v2-deprecation version wal-dir warning-apply-duration warning-unary-request-duration",
+        "watch-progress-notify-interval",
+    };
+    struct slice rest = {NULL, 0};
     (void)state;
-    for (size_t i = 0; i < sizeof(etcds) / sizeof(etcds[0]); i++) {
+    for (size_t i = 0; i < sizeof(lines) / sizeof(lines[0]) || rest.len > 0;) {
         char arg[96];
-        fmt(arg, sizeof(arg), "--%s=", etcds[i]);
+        rest = rest.len > 0 ? rest : slice_str(lines[i++]);
+        struct slice name = slice_cut(&rest, ' ');
+        fmt(arg, sizeof(arg), "--%.*s=", (int)name.len, (const char *)name.ptr);
         if (READ(arg) == 0) {
             config_fini(&config, &env);
         } else if (strstr(why, "not defined") != NULL) {
@@ -441,7 +408,7 @@ static void test_a_file_has_flags_as_keys_and_sections_for_tls(void **state)
                   "grpc-keepalive-interval: 3000000000\n"
                   "grpc-keepalive-timeout: 7s\n"
                   "pre-vote: false\n"
-                  "unknown: {a: b}\n"
+                  "wal-dir: {a: b}\n"
                   "client-transport-security:\n"
                   "  cert-file: c.crt\n"
                   "  client-cert-auth: true\n"
@@ -457,7 +424,7 @@ static void test_a_file_has_flags_as_keys_and_sections_for_tls(void **state)
                   "grpc-keepalive-interval: 3000000000\n"
                   "grpc-keepalive-timeout: 7s\n"
                   "pre-vote: false\n"
-                  "unknown: b\n"
+                  "unknown: {a: [{b: c}]}\n"
                   "client-transport-security:\n"
                   "  cert-file: c.crt\n"
                   "  client-cert-auth: true\n"
@@ -492,6 +459,47 @@ static void test_mistakes_in_a_file_are_reported_with_their_place(void **state)
     assert_int_equal(read_file("proxy: 'on'\n"), ERR_INVALID);
 }
 
+static void test_flags_have_the_forms_of_later_versions(void **state)
+{
+    (void)state;
+    assert_int_equal(READ("--feature-gates=InitialCorruptCheck=true, LeaseCheckpoint=1,",
+                          "--corrupt-check-time=1m", "--compaction-batch-limit=0",
+                          "--listen-peer-urls=http://[fe80::1%25lo]:1"),
+                     0);
+    assert_true(config.initial_corrupt_check && config.lease_checkpoints);
+    assert_true(config.corrupt_check_ns == MIN_NS);
+    assert_int_equal(config.compact_batch, 1000);
+    assert_string_equal(config.listen_peer.url[0].host, "fe80::1%lo");
+    config_fini(&config, &env);
+    expect(READ("--feature-gates=Magic=true"), ERR_INVALID, "\"Magic\" is not");
+    expect(READ("--feature-gates=LeaseCheckpoint"), ERR_INVALID, "needs =true or =false");
+    expect(READ("--tls-min-version=TLS1.1"), ERR_USAGE, "'TLS1.2' or 'TLS1.3'");
+    expect(READ("--tls-min-version=TLS1.3", "--tls-max-version=TLS1.2"), ERR_INVALID, "greater");
+    expect(READ("--reported-version=3.5"), ERR_USAGE, "three numbers");
+    expect(READ("--listen-peer-urls=http://a:1,https://a:1"), ERR_INVALID, "a port of its own");
+}
+
+static void test_a_file_is_read_as_by_the_yaml_library_of_etcd(void **state)
+{
+    (void)state;
+    assert_int_equal(read_file("\xef\xbb\xbfTLS-Min-Version: TLS1.3\r\n"
+                               "quota-backend-bytes: 8.589934592e+09\n"
+                               "listen-peer-urls: ''\n"
+                               "Client-Transport-Security:\n"
+                               "  <<: [{client-cert-auth: yes}, {client-cert-auth: no}]\n"
+                               "  allowed-cn: ['a,b', c]\n"),
+                     0);
+    assert_int_equal(config.tls_min, 13);
+    assert_true(config.quota_bytes == UINT64_C(8) << 30);
+    assert_int_equal(config.listen_peer.url[0].port, 2380);
+    assert_true(config.client_tls.client_auth);
+    assert_string_equal(config.client_tls.allowed_cn, "a,b\nc\n");
+    expect(read_file("snapshot-count: 1.5"), ERR_INVALID, "\"1.5\"");
+    expect(read_file("&all {<<: *all}"), ERR_INVALID, "too many sections");
+    expect(read_file("PeerTLSInfo: {AllowedCN: a}"), ERR_INVALID, "peer-transport-security");
+    expect(read_file("discovery-config: {token: t}"), ERR_INVALID, "API v3 is not supported");
+}
+
 static void test_version_and_help_accept_any_other_flag(void **state)
 {
     (void)state;
@@ -505,6 +513,10 @@ static void test_version_and_help_accept_any_other_flag(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup_teardown(test_flags_have_the_forms_of_later_versions, setup,
+                                        teardown),
+        cmocka_unit_test_setup_teardown(test_a_file_is_read_as_by_the_yaml_library_of_etcd, setup,
+                                        teardown),
         cmocka_unit_test_setup_teardown(test_version_and_help_accept_any_other_flag, setup,
                                         teardown),
         cmocka_unit_test_setup_teardown(test_defaults_of_flags_are_those_of_etcd_except_pre_vote,

@@ -1,0 +1,112 @@
+/* Other forms in which etcd takes its flags: feature gates, and entries of a configuration file. */
+#include "base/decimal.h"
+#include "config_file.h"
+#include "config_parse.h"
+
+struct synonym {
+    const char *word;
+    const char *meaning;
+};
+
+/* The table ends with an empty row. Returns `otherwise` if it does not have the word. */
+static const char *look_up(const struct synonym *table, struct slice word, const char *otherwise)
+{
+    while (table->word != NULL && !slice_eq_str(word, table->word)) {
+        table++;
+    }
+    return table->word != NULL ? table->meaning : otherwise;
+}
+
+static const struct synonym gates[] = {
+    {"InitialCorruptCheck", "initial-corrupt-check"},
+    {"LeaseCheckpoint", "enable-lease-checkpoint"},
+    {"LeaseCheckpointPersist", "enable-lease-checkpoint-persist"},
+    {"CompactHashCheck", "compact-hash-check-enabled"},
+    {"SetMemberLocalAddr", "set-member-localaddr"},
+    {"StopGRPCServiceOnDefrag", "stop-grpc-service-on-defrag"},
+    {"TxnModeWriteWithSharedBuffer", "txn-mode-write-with-shared-buffer"},
+    {NULL, NULL},
+};
+
+int config_read_gates(struct parse *p)
+{
+    struct slice rest = slice_str(p->config->feature_gates);
+    int rv = 0;
+    while (rest.len > 0 && rv == 0) {
+        struct slice value = slice_cut(&rest, ',');
+        if (value.len == 0) {
+            continue;
+        }
+        struct slice name = url_trim(slice_cut(&value, '='));
+        const char *flag = look_up(gates, name, NULL);
+        char text[8];
+        bool truth;
+        value = url_trim(value);
+        fmt(text, sizeof(text), "%.*s", (int)value.len,
+            value.len > 0 ? (const char *)value.ptr : "");
+        if (flag == NULL || !config_read_bool(text, &truth)) {
+            return CONTRADICT(
+                p, "--feature-gates: \"%.*s\" %s", (int)name.len, (const char *)name.ptr,
+                flag == NULL ? "is not a single feature of etcd 3.6, such as InitialCorruptCheck"
+                             : "needs =true or =false");
+        }
+        rv = config_set(p, flag, text);
+    }
+    return rv;
+}
+
+/* Keys, with the prefix of their section, that differ from their flags. */
+static const struct synonym keys[] = {
+    {"allowed-cn", "client-cert-allowed-cn"},
+    {"allowed-hostname", "client-cert-allowed-hostname"},
+    {"crl-file", "client-crl-file"},
+    {"peer-allowed-cn", "peer-cert-allowed-cn"},
+    {"peer-allowed-hostname", "peer-cert-allowed-hostname"},
+    {"experimental-snapshot-catch-up-entries", "snapshot-catchup-entries"},
+    {NULL, NULL},
+};
+
+/* Truth values of YAML 1.1. */
+static const struct synonym truths[] = {
+    {"y", "true"},    {"Y", "true"},   {"yes", "true"}, {"Yes", "true"},  {"YES", "true"},
+    {"on", "true"},   {"On", "true"},  {"ON", "true"},  {"n", "false"},   {"N", "false"},
+    {"no", "false"},  {"No", "false"}, {"NO", "false"}, {"off", "false"}, {"Off", "false"},
+    {"OFF", "false"}, {NULL, NULL},
+};
+
+int config_set_entry(struct parse *p, const struct config_entry *entry)
+{
+    const char *name = look_up(keys, slice_str(entry->name), entry->name);
+    const char *value = entry->value;
+    const struct config_absent *absent = config_absent_find(slice_str(name));
+    int at = config_flag_find(slice_str(name));
+    /* etcd fills these structures of its own from the file, and they may restrict access. */
+    if (strcmp(name, "clienttlsinfo") == 0 || strcmp(name, "peertlsinfo") == 0) {
+        return CONTRADICT(p,
+                          "line %zu: write the settings of TLS under client-transport-security and "
+                          "peer-transport-security",
+                          entry->line);
+    }
+    if (at < 0 && absent == NULL) {
+        return ERR_NOT_FOUND;
+    }
+    if (entry->nested) {
+        return CONTRADICT(p, "line %zu: a text or a number is expected here", entry->line);
+    }
+    enum flag_kind kind = at >= 0 ? config_flags[at].kind : absent->bare ? FLAG_BOOL : FLAG_STRING;
+    if (value[0] == '\0' && (at < 0 || kind != FLAG_STRING)) {
+        return 0;
+    }
+    char text[32];
+    uint64_t number;
+    bool exact;
+    if (kind == FLAG_BOOL) {
+        value = look_up(truths, slice_str(value), value);
+    } else if (kind != FLAG_STRING && decimal_read(slice_str(value), &number, &exact) == 0 &&
+               exact) {
+        fmt(text, sizeof(text), "%llu%s", (unsigned long long)number,
+            kind == FLAG_DURATION ? "ns" : "");
+        value = text;
+    }
+    return config_set(p, name, value);
+}

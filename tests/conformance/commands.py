@@ -368,7 +368,7 @@ bare put --ignore-value
 bare put a b --lease=
 bare put a b --lease=x
 bare put a b --lease=-0x1
-bare put a b --lease=8000000000000000
+bare put a b --lease=1ffffffffffffffff
 bare put a b --ignore-value
 bare put a b --prev-kv=x
 bare put a b --prefix

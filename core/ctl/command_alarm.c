@@ -86,7 +86,9 @@ static void found(struct client_call *call)
     }
     struct ctl *ctl = session->ctl;
     const Etcdserverpb__AlarmResponse *answer = (const Etcdserverpb__AlarmResponse *)call->response;
-    ctl->alarm_count = answer->n_alarms;
+    /* Without an alarm, one of the type NONE is disarmed. That changes nothing, but a caller
+     * without permission gets an error now, and not only when there is an alarm. */
+    ctl->alarm_count = answer->n_alarms > 0 ? answer->n_alarms : 1;
     ctl->alarms = mem_zalloc(ctl->mem, answer->n_alarms + 1, sizeof(ctl->alarms[0]));
     for (size_t i = 0; i < answer->n_alarms; i++) {
         etcdserverpb__alarm_member__init(&ctl->alarms[i].message);

@@ -134,12 +134,14 @@ def check_early_renewals(member):
     assert b"invalid auth token" in clients["absent"].getresponse().read()
 
 
-def dates_of_tokens(machine):
+def signed_tokens(machine):
     member = single.Member(machine, "tokens")
     machine.shell("printf secret >secret")
     assert member.start("--auth-token=jwt,sign-method=HS256,priv-key=secret")
     member.add_root()
     member.api("auth/enable", {})
+    assert ctl(member, "alarm disarm") == "Error: etcdserver: user name is empty"
+    assert ctl(member, "alarm list") == ctl(member, "--user=root:p alarm disarm") == ""
     now = time.time()
     for claims, want in ((f'"exp":{now + 900},"nbf":{now - 1},"iat":-1', 200), ('"exp":1e30', 200), ('"exp":-1', 401),
                          (f'"exp":{now - 1}', 401), (f'"nbf":{now + 900}', 401), (f'"iat":{now + 900}', 401),
@@ -205,7 +207,7 @@ def main():
         ca.issue("node", "IP:127.0.0.1,DNS:node.test")
         ca.issue("comma", "IP:127.0.0.1", subject="/CN=node,inc")
         ca.issue("server", "IP:127.0.0.1", extensions="extendedKeyUsage=serverAuth")
-        for case in (kubeadm, talos, k3s, two_certificates, self_signed, probes, dates_of_tokens, edges_of_requests,
+        for case in (kubeadm, talos, k3s, two_certificates, self_signed, probes, signed_tokens, edges_of_requests,
                      crowded_ports):
             case(machine).stop()
 

@@ -447,6 +447,37 @@ static const struct command *find_command(const char *const *words, size_t count
     return found;
 }
 
+int ctl_line_read(const char *const *words, size_t count, struct ctl_line *line, struct buf *error)
+{
+    uint64_t named = 0;
+    const char *unknown = NULL;
+    struct flags flags;
+    *line = (struct ctl_line){.name = "", .subcommand = ""};
+    const struct command *command = find_command(words, count, &named, &unknown);
+    if (unknown != NULL && strcmp(unknown, "help") == 0) {
+        return 0;
+    }
+    flags_init(&flags, error->mem);
+    int err = flags_parse(&flags, words, count, named, command != NULL ? command->flags : 0);
+    if (command != NULL && command->run == NULL && flags.arg_count > 0) {
+        buf_printf(error, "unknown command \"%s %s\"", command->name, flags.args[0]);
+        err = ERR_USAGE;
+    } else if (unknown != NULL) {
+        buf_printf(error, "unknown command \"%s\"", unknown);
+        err = ERR_USAGE;
+    } else if (err != 0) {
+        buf_add_slice(error, buf_slice(&flags.error));
+    } else if (command != NULL && command->run != NULL && !flags.help) {
+        line->name = command->group != NULL ? command->group : command->name;
+        line->subcommand = command->group != NULL ? command->name : "";
+        line->argument = flags.arg_count > 0 ? flags.args[0] : NULL;
+        line->has_endpoints =
+            flags.values[F_ENDPOINTS].given || flags.values[F_DISCOVERY_SRV].given;
+    }
+    flags_fini(&flags);
+    return err;
+}
+
 /* Executes the command line. If its first word is `help`, prints the help of the named command. */
 static void run(struct ctl *ctl)
 {

@@ -1,5 +1,6 @@
 /* Reads the actions of steps that run quoratectl: `ctl`, and its short forms `transfer` and
  * `compact`. */
+#include "ctl/ctl.h"
 #include "steps.h"
 
 /* Looks up the members that the command names by ${…}. To be called when a member that the command
@@ -20,6 +21,38 @@ static void resolve_words(struct parser *p, struct ctl_action *ctl)
                 part->member = (size_t)member;
             }
         }
+    }
+}
+
+/* Reads the command as quoratectl will. Returns why quoratectl refuses it, or NULL. The values of
+ * placeholders are not known yet; a digit stands for each. */
+static const char *read_line(struct parser *p, const struct ctl_action *ctl, struct ctl_line *line)
+{
+    const char **words = mem_zalloc(p->mem, ctl->word_count + 1, sizeof(words[0]));
+    struct buf error = {.mem = p->mem};
+    for (size_t i = 0; i < ctl->word_count; i++) {
+        struct buf word = {.mem = p->mem};
+        for (size_t k = 0; k < ctl->words[i].count; k++) {
+            const struct word_part *part = &ctl->words[i].parts[k];
+            buf_add_str(&word, part->kind == PART_TEXT ? part->text : "1");
+        }
+        words[i] = buf_cstr(&word);
+    }
+    return ctl_line_read(words, ctl->word_count, line, &error) != 0 ? buf_cstr(&error) : NULL;
+}
+
+bool step_expects_failure(const struct step *step)
+{
+    const struct step_expect *e = &step->expect;
+    return e->errors.count > 0 || e->outcome > OUTCOME_OK ||
+           (e->exit.op != COMPARE_NONE && !(e->exit.op == COMPARE_EQ && e->exit.value == 0));
+}
+
+void command_check(struct parser *p, const struct step_reading *r)
+{
+    if (r->refusal != NULL && !step_expects_failure(r->step)) {
+        mistake_add(p->m, r->action->at,
+                    "quoratectl refuses this line: %s; see `quoratectl --help`", r->refusal);
     }
 }
 
@@ -55,7 +88,12 @@ void action_ctl(struct parser *p, void *into, const struct tree *t)
                     "`put color blue`; it is empty");
         return;
     }
-    member_announce(p, t, ctl);
+    struct ctl_line line;
+    r->refusal = read_line(p, ctl, &line);
+    if (strcmp(line.name, "member") == 0 && strcmp(line.subcommand, "add") == 0 &&
+        line.argument != NULL) {
+        member_announce(p, t, ctl, line.argument);
+    }
     resolve_words(p, ctl);
 }
 

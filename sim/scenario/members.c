@@ -350,6 +350,8 @@ void flags_read(struct parser *p, struct flag_list *list, const struct tree *t)
                                         "experimental-compaction-batch-limit",
                                         "max-request-bytes",
                                         "bcrypt-cost",
+                                        "auth-token-ttl",
+                                        "experimental-watch-progress-notify-interval",
                                         "max-txn-ops",
                                         "experimental-initial-corrupt-check",
                                         "experimental-corrupt-check-time",
@@ -426,33 +428,17 @@ static void place_by_url(struct parser *p, struct member_spec *m, const struct c
     m->peer_port = url.port;
 }
 
-void member_announce(struct parser *p, const struct tree *t, const struct ctl_action *ctl)
+void member_announce(struct parser *p, const struct tree *t, const struct ctl_action *ctl,
+                     const char *name)
 {
-    const char *words[3] = {NULL, NULL, NULL};
-    size_t found = 0;
-    for (size_t i = 0; i < ctl->word_count && found < 3; i++) {
-        const char *text = word_text(&ctl->words[i]);
-        if (text == NULL || (text[0] == '-' && strchr(text, '=') != NULL)) {
-            continue;
-        }
-        if (text[0] == '-') {
-            /* The word after a flag is its value, except for these two flags. */
-            i += strcmp(text, "--learner") != 0 && strcmp(text, "--hex") != 0 ? 1 : 0;
-            continue;
-        }
-        words[found++] = text;
-    }
-    if (found < 3 || strcmp(words[0], "member") != 0 || strcmp(words[1], "add") != 0) {
-        return;
-    }
-    int known = member_spec_find(p->s, words[2]);
+    int known = member_spec_find(p->s, name);
     if (known >= 0 && !p->s->members[known].listed && p->s->members[known].added_by == SIZE_MAX) {
         p->s->members[known].added_by = p->step;
     }
-    if (known >= 0 || !name_is_good(p, words[2], t->at)) {
+    if (known >= 0 || !name_is_good(p, name, t->at)) {
         return;
     }
-    struct member_spec *m = member_new(p, words[2], t->at);
+    struct member_spec *m = member_new(p, name, t->at);
     if (m == NULL) {
         return;
     }

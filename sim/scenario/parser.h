@@ -96,8 +96,6 @@ void who_add(struct parser *p, struct who_list *list, struct who who);
 bool words_split(struct parser *p, const struct tree *t, struct word **words, size_t *count);
 /* Reads the whole scalar as one word of a command, for commands that are given as a list. */
 bool word_plain(struct parser *p, const struct tree *t, struct word *word);
-/* Returns the text of a word; NULL if it contains ${…}, whose value is not known yet. */
-const char *word_text(const struct word *word);
 
 /* predicate.c: conditions of steps */
 const struct predicate *predicate_read(struct parser *p, const struct tree *t);
@@ -105,8 +103,9 @@ const struct predicate *predicate_read(struct parser *p, const struct tree *t);
 /* members.c: members and their flags */
 void members_read(struct parser *p, const struct tree *t);
 void flags_read(struct parser *p, struct flag_list *list, const struct tree *t);
-/* If the command is `member add NAME --peer-urls=URL`, adds NAME to the known members. */
-void member_announce(struct parser *p, const struct tree *t, const struct ctl_action *ctl);
+/* Adds the member of the command `member add NAME --peer-urls=URL` to the known members. */
+void member_announce(struct parser *p, const struct tree *t, const struct ctl_action *ctl,
+                     const char *name);
 /* Reports a mistake and returns false if the name has other characters than letters, digits, `-`
  * and
  * `_`, or a wrong length. */

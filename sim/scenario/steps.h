@@ -24,6 +24,7 @@ struct step_reading {
     const struct tree *of_link;
     const struct tree *action; /* the key of the step's action; NULL: not read yet */
     const char *action_name;
+    const char *refusal; /* why quoratectl refuses the line of `ctl`; NULL: it does not */
 };
 
 /* Sets the action of the step that is being read. Reports a mistake and returns false if the step
@@ -35,6 +36,8 @@ bool action_begin(struct parser *p, struct step_reading *r, const struct tree *t
  *
  * commands.c: actions that run quoratectl. */
 void action_ctl(struct parser *p, void *into, const struct tree *t);
+/* Reports a command line that quoratectl refuses, unless the step expects that it fails. */
+void command_check(struct parser *p, const struct step_reading *r);
 void action_transfer(struct parser *p, void *into, const struct tree *t);
 void action_compact(struct parser *p, void *into, const struct tree *t);
 

@@ -165,8 +165,3 @@ bool word_plain(struct parser *p, const struct tree *t, struct word *word)
     buf_fini(&k.text);
     return p->m->count == before;
 }
-
-const char *word_text(const struct word *word)
-{
-    return word->count == 1 && word->parts[0].kind == PART_TEXT ? word->parts[0].text : NULL;
-}

@@ -22,4 +22,19 @@ void ctl_start(struct env *env);
 
 extern const struct env_program ctl_program;
 
+/* What a command line says. The texts point into its words or are constants. */
+struct ctl_line {
+    /* The command with its full names, such as "member" and "add", or "put" and "". Both are "" if
+     * the line only prints help. */
+    const char *name;
+    const char *subcommand;
+    const char *argument; /* the first argument; NULL: there is none */
+    bool has_endpoints;   /* --endpoints or --discovery-srv is given */
+};
+
+/* Reads the words after the program's name as ctl_start does, but runs nothing. Returns ERR_USAGE
+ * and appends the reason to `error` for an unknown command or flag, or a malformed value. */
+int ctl_line_read(const char *const *words, size_t count, struct ctl_line *line,
+                  struct buf *error) MUST_CHECK;
+
 #endif

@@ -724,6 +724,8 @@ void scenario_write(const struct scenario *s, const int64_t *fired_ns, struct bu
 
 /* The names of requests, as in `mix`. */
 extern const char *const scenario_load_ops[LOAD_OPS];
+/* True if the expectations of a `ctl` step allow for an error of the command. */
+bool step_expects_failure(const struct step *step);
 /* Appends the name by which steps and the random draws of faults refer to a step: its label, or
  * "step-3"; in the second round of `repeat` "LABEL-2". */
 void scenario_step_name(const struct scenario *s, size_t step, struct buf *out);

@@ -179,12 +179,15 @@ static void test_the_timeline_agrees_with_the_diagram(void **state)
     assert_null(strstr(output, "does not run"));
 }
 
-static void test_a_request_that_failed_is_shown_with_its_error(void **state)
+static void test_a_mistyped_flag_is_invalid_unless_it_is_expected(void **state)
 {
     (void)state;
     write_file("flag.yaml", THREE "timeline:\n  - {at: 1s, ctl: put a b --foo}\nuntil: 9s\n");
-    (void)quorate("run flag.yaml");
-    assert_says("    ctl: put a b --foo, called 1.000, unknown 1.000: unknown flag: --foo\n");
+    assert_int_equal(quorate("run flag.yaml"), 2);
+    assert_says("quoratectl refuses this line: unknown flag: --foo");
+    write_file("flag.yaml", THREE
+               "timeline:\n  - {at: 1s, ctl: version --foo, expect: {error: unknown flag}}\n");
+    assert_int_equal(quorate("run flag.yaml"), 0);
 }
 
 static void test_missing_output_and_missing_events_are_shown(void **state)
@@ -403,7 +406,7 @@ int main(void)
         cmocka_unit_test(test_roles_in_steps_are_shown_with_their_members),
         cmocka_unit_test(test_why_a_request_was_not_served_is_told_for_the_time_of_the_cause),
         cmocka_unit_test(test_the_timeline_agrees_with_the_diagram),
-        cmocka_unit_test(test_a_request_that_failed_is_shown_with_its_error),
+        cmocka_unit_test(test_a_mistyped_flag_is_invalid_unless_it_is_expected),
         cmocka_unit_test(test_missing_output_and_missing_events_are_shown),
         cmocka_unit_test(test_interval_without_requests_is_undecided),
         cmocka_unit_test(test_a_run_that_does_nothing_is_stalled),

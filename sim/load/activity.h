@@ -124,6 +124,7 @@ void draw_range(struct activity *a, bool writing, ProtobufCBinaryData *key,
 ProtobufCBinaryData prefix_end(struct activity *a, ProtobufCBinaryData prefix);
 /* Returns a value that no other request writes. */
 ProtobufCBinaryData draw_value(struct activity *a);
+ProtobufCBinaryData draw_value_of(struct activity *a, size_t bytes);
 /* Returns a revision that is recent, old, compacted or still to come. */
 int64_t draw_revision(struct activity *a);
 /* Returns one of the few lease IDs that all clients of the group ask for. */

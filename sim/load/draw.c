@@ -76,17 +76,22 @@ void draw_range(struct activity *a, bool writing, ProtobufCBinaryData *key,
     }
 }
 
-ProtobufCBinaryData draw_value(struct activity *a)
+ProtobufCBinaryData draw_value_of(struct activity *a, size_t bytes)
 {
     ProtobufCBinaryData name =
         activity_text(a, "%s-v%llu", a->actor->name, (unsigned long long)++a->actor->values);
-    if (name.len >= a->value_bytes) {
+    if (name.len >= bytes) {
         return name;
     }
-    ProtobufCBinaryData value = {a->value_bytes, activity_alloc(a, a->value_bytes)};
+    ProtobufCBinaryData value = {bytes, activity_alloc(a, bytes)};
     memset(value.data, '.', value.len);
     memcpy(value.data, name.data, name.len);
     return value;
+}
+
+ProtobufCBinaryData draw_value(struct activity *a)
+{
+    return draw_value_of(a, a->value_bytes);
 }
 
 int64_t draw_revision(struct activity *a)

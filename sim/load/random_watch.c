@@ -2,7 +2,10 @@
  * twice, while the client writes and asks for progress. Some clients stop reading for a while. */
 #include "activity.h"
 
-#define IDS 4 /* chosen IDs are as small as those that a member assigns, so that they collide */
+/* More than the buffers between a member and a client hold. */
+#define FLOOD_BYTES ((uint64_t)384 * 1024)
+#define FLOOD_KEYS  3
+#define IDS         4 /* chosen IDs are as small as those that a member assigns, so that they collide */
 
 void send_watch_create(struct activity *a, Etcdserverpb__WatchCreateRequest *create)
 {
@@ -58,7 +61,10 @@ void send_random_watch(struct activity *a)
 
 struct watching {
     struct client *writer;
-    struct client *reader; /* a slow reader has its own, because it stalls a whole connection */
+    struct client *reader;     /* a slow reader has its own, because it stalls a whole connection */
+    ProtobufCBinaryData large; /* prefix of the keys with large values */
+    size_t large_bytes;
+    int large_count;
 };
 
 static void use_stream(struct activity *a)
@@ -86,6 +92,42 @@ static void use_stream(struct activity *a)
     activity_wait(a, SEC_NS, use_stream);
 }
 
+/* Writes large values that the reader does not read, and deletes them in one revision. */
+static void flood(struct activity *a)
+{
+    struct watching *w = a->state;
+    a->client = w->writer;
+    client_pause(&a->stream, true);
+    if (w->large_count == FLOOD_KEYS) {
+        Etcdserverpb__DeleteRangeRequest *deletion = MESSAGE(a, delete_range_request);
+        deletion->key = w->large;
+        deletion->range_end = prefix_end(a, w->large);
+        activity_call(a, &client_delete_range, deletion, use_stream);
+        return;
+    }
+    Etcdserverpb__PutRequest *put = MESSAGE(a, put_request);
+    put->key = activity_text(a, "%s%d", (const char *)w->large.data, w->large_count++);
+    put->value = draw_value_of(a, w->large_bytes);
+    activity_call(a, &client_put, put, flood);
+}
+
+/* Watches the large values so many times that the member has to hold events back. */
+static void prepare_flood(struct activity *a)
+{
+    struct watching *w = a->state;
+    w->large = activity_text(a, "%s-large/", a->actor->prefix);
+    w->large_bytes = (size_t)ANY_OF(a, 6, 6, 40) * 1024;
+    send_random_watch(a);
+    for (size_t bytes = 0; bytes < FLOOD_BYTES; bytes += FLOOD_KEYS * w->large_bytes) {
+        Etcdserverpb__WatchCreateRequest *create = draw_watch(a);
+        create->key = w->large;
+        create->range_end = prefix_end(a, w->large);
+        create->start_revision = 0;
+        send_watch_create(a, create);
+    }
+    activity_wait(a, 20 * MS_NS, flood);
+}
+
 void random_watch(struct activity *a)
 {
     struct watching *w = activity_alloc(a, sizeof(*w));
@@ -93,5 +135,10 @@ void random_watch(struct activity *a)
     w->reader = one_in(a, 5) ? activity_connect(a, NULL, NULL) : a->client;
     a->state = w;
     a->rounds = rng_range(&a->rng, 1, 12);
-    use_stream(a);
+    if (w->reader != w->writer && one_in(a, 4)) {
+        a->client = w->reader; /* once the call is answered, the reader has a connection */
+        call_random_kv(a, prepare_flood);
+    } else {
+        use_stream(a);
+    }
 }

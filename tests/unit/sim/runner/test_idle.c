@@ -36,8 +36,8 @@ static void test_cluster_expectation_does_not_excuse_idle_clients(void **state)
 static void test_run_whose_commands_all_fail_unexpectedly_is_stalled(void **state)
 {
     (void)state;
-    expect(HEAD "timeline: [{at: 1s, ctl: member promote 1}, {at: 2s, ctl: compaction 9}]\n", VERDICT_STALLED,
-           "run/idle");
+    expect(HEAD "timeline: [{at: 1s, ctl: member promote 1}, {at: 2s, ctl: compaction 9}]\n",
+           VERDICT_STALLED, "run/idle");
     expect(HEAD "timeline: [{at: 1s, ctl: put, expect: {exit: \">= 1\"}}]\n", VERDICT_PASS, "");
 }
 

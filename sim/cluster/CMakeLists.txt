@@ -1,1 +1,1 @@
-quorate_module(cluster DEPS scenario oracle check host net disk engine server membership ctl env base)
+quorate_module(cluster DEPS scenario oracle check platform engine membership ctl env base)

@@ -30,19 +30,17 @@ static void member_init(struct cluster *cluster, size_t i, const struct member_s
     if (!spec->startable) {
         return;
     }
-    int err = host_new(cluster->world, spec->name, spec->host, &m->host);
-    /* creating the machine cannot fail, because names and addresses in a scenario are unique */
-    ASSERT(err == 0);
-    m->node = node_new(m->host, spec->name);
+    m->host = machine_new(cluster->platform, spec->name, spec->host);
+    m->node = task_new(m->host, spec->name);
 }
 
-void cluster_init(struct cluster *cluster, struct mem *mem, struct world *world,
+void cluster_init(struct cluster *cluster, struct mem *mem, struct platform *platform,
                   const struct member_spec *specs, size_t count, const struct flag_list *flags)
 {
     ASSERT(count <= SCENARIO_MEMBERS_MAX);
     memset(cluster, 0, sizeof(*cluster));
     cluster->mem = mem;
-    cluster->world = world;
+    cluster->platform = platform;
     cluster->flags = flags;
     cluster->member_count = count;
     for (size_t i = 0; i < count; i++) {

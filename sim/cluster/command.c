@@ -19,9 +19,9 @@ static void add_endpoints(const struct cluster *cluster, uint64_t via, struct bu
     }
 }
 
-bool cluster_command(const struct cluster *cluster, struct node *node, uint64_t via,
+bool cluster_command(const struct cluster *cluster, struct task *node, uint64_t via,
                      const char *const *words, size_t count, struct slice input,
-                     void (*ended)(struct node *node, void *data), void *data)
+                     void (*ended)(struct task *node, void *data), void *data)
 {
     const char *args[WORDS_MAX + 2] = {"quoratectl"};
     size_t arg_count = 1;
@@ -38,21 +38,20 @@ bool cluster_command(const struct cluster *cluster, struct node *node, uint64_t 
     for (size_t i = 0; i < count && i < WORDS_MAX; i++) {
         args[arg_count++] = words[i];
     }
-    const struct node_start start = {.program = &ctl_program,
+    const struct task_start start = {.program = &ctl_program,
                                      .args = args,
                                      .arg_count = arg_count,
                                      .input = input,
-                                     .log_level = LOG_ERROR,
                                      .ended = ended,
                                      .data = data};
-    bool started = node_start(node, &start) == 0;
+    bool started = task_start(node, &start);
     buf_fini(&endpoints);
     return started;
 }
 
-bool cluster_change(const struct cluster *cluster, struct node *node, uint64_t via,
+bool cluster_change(const struct cluster *cluster, struct task *node, uint64_t via,
                     enum change change, const struct listed *target,
-                    void (*ended)(struct node *node, void *data), void *data)
+                    void (*ended)(struct task *node, void *data), void *data)
 {
     static const char *const commands[CHANGE_COUNT][5] = {
         [CHANGE_ADD] = {"member", "add", "NAME", "URL"},

@@ -2,31 +2,30 @@
 #include <string.h>
 
 #include "base/assert.h"
-#include "disk/fault.h"
 #include "impl.h"
 
 void member_stop(struct member *m)
 {
     m->stopping = true;
     m->cluster->changed = true;
-    node_stop(m->node, 15);
+    task_signal(m->node, SIGNAL_STOP);
 }
 
 void member_crash(struct member *m)
 {
     m->stopping = true;
-    node_crash(m->node);
+    task_signal(m->node, SIGNAL_KILL);
 }
 
 void member_power_off(struct member *m)
 {
     m->stopping = true;
-    host_power_off(m->host);
+    machine_power(m->host, false);
 }
 
 void member_pause(struct member *m)
 {
-    node_pause(m->node);
+    task_signal(m->node, SIGNAL_PAUSE);
     m->paused = true;
     m->cluster->changed = true;
 }
@@ -34,7 +33,7 @@ void member_pause(struct member *m)
 void member_resume(struct member *m)
 {
     if (m->paused) {
-        node_resume(m->node);
+        task_signal(m->node, SIGNAL_RESUME);
         m->paused = false;
         m->cluster->changed = true;
     }
@@ -42,41 +41,29 @@ void member_resume(struct member *m)
 
 void member_heal(struct member *m)
 {
-    disk_heal(host_disk(m->host));
-    host_cpu_heal(m->host);
+    machine_disk_heal(m->host, DISK_ALL_FAULTS);
+    machine_slow_cpu(m->host, CPU_NORMAL);
     if (m->node != NULL) {
-        node_crash_at_call(m->node, 0);
-        node_crash_at_probe(m->node, "", 0);
+        task_trap(m->node, NULL, 0);
+        task_trap(m->node, "", 0);
     }
     member_resume(m);
 }
 
-uint64_t disk_troubles(const struct disk *disk)
-{
-    return disk_counts(disk)->failed + disk_counts(disk)->reads_bad;
-}
-
-uint64_t disk_losses(const struct disk *disk)
-{
-    return disk_counts(disk)->false_syncs_lost + disk_counts(disk)->damage_kept;
-}
-
 bool member_disk_explains_end(const struct member *m)
 {
-    const struct disk *disk = host_disk(m->host);
-    return m->on_damaged_disk || !disk_is_well(disk) || disk_troubles(disk) != m->disk_failed;
+    const struct machine *disk = m->host;
+    return m->on_damaged_disk || !machine_disk_is(disk, DISK_IS_WELL) ||
+           machine_disk_totals(disk).failures != m->disk_failed;
 }
 
-void member_replace_disk(struct member *m, const struct disk_image *image)
+void member_replace_disk(struct member *m, const struct image *image)
 {
     if (m->running) {
         member_power_off(m);
     }
-    host_power_on(m->host);
-    disk_wipe(host_disk(m->host));
-    if (image != NULL) {
-        disk_load(host_disk(m->host), image);
-    }
+    machine_power(m->host, true);
+    machine_disk_load(m->host, image);
     m->wiped = true;
     m->foreign = false;
     m->data_id = image != NULL ? UINT64_MAX : 0;
@@ -84,7 +71,7 @@ void member_replace_disk(struct member *m, const struct disk_image *image)
     m->on_damaged_disk = false;
     m->lacks_writes = false;
     m->rejects_log = false;
-    m->disk_losses = disk_losses(host_disk(m->host));
+    m->disk_losses = machine_disk_totals(m->host).losses;
     m->logs[0] = (struct log_file){0};
     m->logs[1] = (struct log_file){0};
     /* If the member ends with an error at its next start, that is no failure: it may rightly refuse
@@ -98,11 +85,11 @@ void member_replace_disk(struct member *m, const struct disk_image *image)
     member_check_amnesia(m);
 }
 
-void member_copy_disk(struct member *m, struct host *from)
+void member_copy_disk(struct member *m, struct machine *from)
 {
-    struct disk_image *image = disk_save(host_disk(from));
+    struct image *image = machine_disk_save(from);
     member_replace_disk(m, image);
-    disk_image_free(image);
+    platform_free_image(from->platform, image);
 }
 
 void member_copy_member(struct member *m, const struct member *from)
@@ -111,13 +98,13 @@ void member_copy_member(struct member *m, const struct member *from)
     m->foreign = from->foreign;
 }
 
-void member_load_foreign(struct member *m, const struct disk_image *image)
+void member_load_foreign(struct member *m, const struct image *image)
 {
     member_replace_disk(m, image);
     m->foreign = true;
 }
 
-void member_load_older(struct member *m, const struct disk_image *image)
+void member_load_older(struct member *m, const struct image *image)
 {
     member_replace_disk(m, image);
     m->disk_losses = UINT64_MAX; /* member_note_disk then finds that the disk has lost data */
@@ -144,7 +131,6 @@ void member_move_data(struct member *m, const char *data)
 
 void member_move_address(struct member *m, const char *address)
 {
-    int rv = host_address_add(m->host, address);
-    ASSERT(rv == 0);
+    machine_add_address(m->host, address);
     m->address = address;
 }

@@ -5,7 +5,7 @@
 
 static bool survives(void *disk, const char *path, uint64_t offset, uint64_t len)
 {
-    return disk_survives(disk, path, offset, len);
+    return machine_disk_keeps(disk, path, offset, len);
 }
 
 static void places_make(struct cluster *cluster, struct epoch *epoch)
@@ -13,8 +13,7 @@ static void places_make(struct cluster *cluster, struct epoch *epoch)
     for (size_t i = 0; i < cluster->member_count; i++) {
         struct member *m = &cluster->members[i];
         if (m->host != NULL) {
-            epoch->places[i] =
-                check_place_new(epoch->check, m->spec->name, survives, host_disk(m->host));
+            epoch->places[i] = check_place_new(epoch->check, m->spec->name, survives, m->host);
         }
     }
 }

@@ -10,13 +10,8 @@ static inline uint64_t member_bit(size_t i)
 }
 static inline int64_t cluster_now(const struct cluster *cluster)
 {
-    return world_engine(cluster->world)->now_ns;
+    return cluster->platform->engine->now_ns;
 }
-
-/* end.c: returns how many requests of the disk have failed or read wrong bytes so far. */
-uint64_t disk_troubles(const struct disk *disk);
-/* end.c: returns how many durable changes the disk has lost or damaged for good so far. */
-uint64_t disk_losses(const struct disk *disk);
 
 /* epochs.c: cluster epochs */
 void epochs_init(struct cluster *cluster);

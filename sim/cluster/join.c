@@ -200,7 +200,7 @@ void cluster_take_list(struct cluster *cluster, struct slice out)
 void member_take_refusal(struct member *m)
 {
     struct cluster *cluster = m->cluster;
-    struct slice text = node_output(m->node, ENV_STDERR);
+    struct slice text = task_output(m->node, ENV_STDERR);
     (void)take(&text, "Members:[");
     if (text.len == 0) {
         /* the error message does not list the members, so the process ended for another reason than

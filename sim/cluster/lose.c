@@ -1,5 +1,4 @@
 /* Decides which members may lose their data, and which may be removed. */
-#include "disk/fault.h"
 #include "impl.h"
 
 /* Tells the checks of all epochs which disks may have lost or damaged durable data, and returns the
@@ -9,11 +8,11 @@ static const struct check_place *with_damage(struct cluster *cluster, size_t mem
     const struct epoch *newest = &cluster->epochs.items[epoch_newest(cluster)];
     for (size_t i = 0; i < cluster->member_count; i++) {
         const struct member *m = &cluster->members[i];
-        const struct disk *disk = m->host != NULL ? host_disk(m->host) : NULL;
+        const struct machine *disk = m->host != NULL ? m->host : NULL;
         for (size_t e = 0; e < cluster->epochs.count && disk != NULL; e++) {
             check_damaged(cluster->epochs.items[e].places[i],
-                          m->on_damaged_disk || !disk_is_sound(disk) ||
-                              disk_losses(disk) != m->disk_losses);
+                          m->on_damaged_disk || !machine_disk_is(disk, DISK_IS_SOUND) ||
+                              machine_disk_totals(disk).losses != m->disk_losses);
         }
     }
     return newest->places[member];

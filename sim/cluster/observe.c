@@ -153,7 +153,7 @@ static void observe_persisted(struct member *m, const struct obs_event *e)
 
 static const struct check_violation *check(struct member *m, const struct obs_event *e)
 {
-    const struct engine *engine = world_engine(m->cluster->world);
+    const struct engine *engine = m->cluster->platform->engine;
     struct epoch *epoch = &m->cluster->epochs.items[m->epoch];
     const struct check_violation *v = NULL;
     check_event(epoch->places[m->index], engine->now_ns, engine->event, e);

@@ -12,7 +12,7 @@
  * member has to start again. */
 static bool may_lack_data(const struct member *m)
 {
-    bool restarts = !m->running && disk_losses(host_disk(m->host)) != m->disk_losses;
+    bool restarts = !m->running && machine_disk_totals(m->host).losses != m->disk_losses;
     return restarts || m->rejects_log || (m->lacks_writes && m->fetching);
 }
 
@@ -51,7 +51,7 @@ static int released(const struct cluster *cluster, const struct oracle_config *c
             continue;
         }
         bool votes = m->running && !m->paused && !m->wiped && !m->lacks_writes;
-        bool ended = !m->running && m->ever_booted && !m->stopping && node_exit_code(m->node) == 0;
+        bool ended = !m->running && m->ever_booted && !m->stopping && m->node->exit_code == 0;
         count += votes || ended;
     }
     return count;
@@ -217,7 +217,7 @@ static void on_event(struct engine_event *event)
             if (++s->looks == LOOKS_PATIENT) {
                 stop_emptied(s->cluster);
             }
-            engine_set(world_engine(s->cluster->world), event,
+            engine_set(s->cluster->platform->engine, event,
                        cluster_now(s->cluster) + LOOK_AGAIN_NS);
             return;
         }
@@ -243,12 +243,12 @@ bool settle_start(struct settle *s)
     if (!choose(s)) {
         return false;
     }
-    net_heal(world_net(s->cluster->world), NULL);
+    platform_heal_links(s->cluster->platform, NULL);
     heal_emptied(s->cluster);
     heal(s, 0);
     s->event.run = on_event;
     s->event.kind = ENGINE_STEP;
-    engine_set(world_engine(s->cluster->world), &s->event, cluster_now(s->cluster));
+    engine_set(s->cluster->platform->engine, &s->event, cluster_now(s->cluster));
     return true;
 }
 
@@ -267,6 +267,6 @@ void settle_answered(struct settle *s, bool ok)
         s->stage -= s->stage != SETTLE_WRITE;
     }
     if (s->stage != SETTLE_DONE) {
-        engine_set(world_engine(s->cluster->world), &s->event, now + (ok ? 0 : TRY_AGAIN_NS));
+        engine_set(s->cluster->platform->engine, &s->event, now + (ok ? 0 : TRY_AGAIN_NS));
     }
 }

@@ -2,9 +2,7 @@
 #include <string.h>
 
 #include "base/assert.h"
-#include "disk/fault.h"
 #include "impl.h"
-#include "server/server.h"
 
 #define ARGS_MAX 32
 
@@ -93,9 +91,9 @@ static void command_fill(struct command *c, const struct member *m, const char *
 
 void member_note_disk(struct member *m)
 {
-    const struct disk *disk = host_disk(m->host);
-    uint64_t losses = disk_losses(disk);
-    bool forgets = !disk_is_sound(disk) || losses != m->disk_losses;
+    const struct machine *disk = m->host;
+    uint64_t losses = machine_disk_totals(disk).losses;
+    bool forgets = !machine_disk_is(disk, DISK_IS_SOUND) || losses != m->disk_losses;
     if (forgets) {
         member_check_amnesia(m);
     }
@@ -132,7 +130,7 @@ static void reset(struct member *m)
     m->cluster->changed = true;
 }
 
-static void on_ended(struct node *node, void *data)
+static void on_ended(struct task *node, void *data)
 {
     struct member *m = data;
     (void)node;
@@ -198,20 +196,17 @@ bool member_start(struct member *m, const struct flag_list *own)
             vars[var_count++] = m->settings[i];
         }
     }
-    host_power_on(m->host);
+    machine_power(m->host, true);
     member_note_disk(m);
-    m->disk_failed = disk_troubles(host_disk(m->host));
-    const struct node_start start = {.program = &server_program,
-                                     .args = args,
+    m->disk_failed = machine_disk_totals(m->host).failures;
+    const struct task_start start = {.args = args,
                                      .arg_count = c.count + 1,
                                      .vars = vars,
                                      .var_count = var_count,
-                                     .log_to_stderr = true,
-                                     .log_level = LOG_ERROR,
                                      .observer = &m->observer,
                                      .ended = on_ended,
                                      .data = m};
-    bool started = node_start(m->node, &start) == 0;
+    bool started = task_start(m->node, &start);
     for (size_t i = 0; i < c.count; i++) {
         buf_fini(&texts[i]);
     }

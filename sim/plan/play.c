@@ -5,6 +5,7 @@
 #include "base/fmt.h"
 #include "cluster/cluster.h"
 #include "impl.h"
+#include "simulated/simulated.h"
 
 #define MEMORY_MAX (UINT64_C(1) << 30)
 /* Pause after each step. It is longer than an election, and than the 5 s for which a link must be
@@ -26,14 +27,14 @@ struct play {
     const struct plan *plan;
     struct mem_pool *pool;
     struct mem *mem;
-    struct world *world;
+    struct platform *platform;
     struct cluster cluster;
     struct plan_state state;
     struct place places[PLAN_MEMBERS_MAX];
     struct member_spec specs[PLAN_MEMBERS_MAX];
     struct flag flag;
     struct flag_list flags;
-    struct host *desk; /* the machine on which quoratectl runs */
+    struct machine *desk; /* the machine on which quoratectl runs */
     uint64_t commands;
 };
 
@@ -52,8 +53,8 @@ static void on_ended(struct cluster *cluster, struct member *m)
 
 static void run_for(struct play *play, int64_t ns)
 {
-    (void)world_run(play->world, world_engine(play->world)->now_ns + ns, UINT64_MAX);
-    ASSERT(world_first_fault(play->world) == NULL);
+    (void)platform_advance(play->platform, play->platform->engine->now_ns + ns, UINT64_MAX);
+    ASSERT(play->platform->aborted == NULL);
 }
 
 /* Returns the running voters, as bits. Learners are left out, because they refuse changes and
@@ -69,25 +70,27 @@ static uint64_t voters_up(const struct play *play)
 
 /* Runs quoratectl on a machine until it has ended, or kills it after COMMAND_NS. Returns its node.
  */
-static struct node *command_on(struct play *play, struct host *host, const char *const *words,
+static struct task *command_on(struct play *play, struct machine *host, const char *const *words,
                                size_t count)
 {
     char name[24];
     (void)fmt(name, sizeof(name), "ctl-%llu", (unsigned long long)++play->commands);
-    struct node *node = node_new(host, name);
+    struct task *node = task_new(host, name);
     bool started = cluster_command(&play->cluster, node, voters_up(play), words, count,
                                    slice_str(""), NULL, NULL);
     ASSERT(started);
-    for (int64_t ns = 0; node_state(node) == NODE_RUNNING && ns < COMMAND_NS; ns += LOOK_NS) {
+    for (int64_t ns = 0; node->state == TASK_RUNNING && ns < COMMAND_NS; ns += LOOK_NS) {
         run_for(play, LOOK_NS);
     }
-    if (node_state(node) == NODE_RUNNING) {
-        node_crash(node); /* quoratectl still runs, because some of its commands have no deadline */
+    if (node->state == TASK_RUNNING) {
+        task_signal(
+            node,
+            SIGNAL_KILL); /* quoratectl still runs, because some of its commands have no deadline */
     }
     return node;
 }
 
-static struct node *command(struct play *play, const char *const *words, size_t count)
+static struct task *command(struct play *play, const char *const *words, size_t count)
 {
     return command_on(play, play->desk, words, count);
 }
@@ -106,7 +109,7 @@ void play_count(const struct play *play, struct plan_result *result)
 
 bool play_serves(struct play *play, const char *const *words, size_t count)
 {
-    return voters_up(play) != 0 && node_exit_code(command(play, words, count)) == 0;
+    return voters_up(play) != 0 && command(play, words, count)->exit_code == 0;
 }
 
 static bool put(struct play *play, const char *key)
@@ -123,15 +126,15 @@ bool play_write(struct play *play)
 bool play_has_data(struct play *play)
 {
     const char *words[] = {"get", "before"};
-    struct node *node = command(play, words, 2);
-    return node_exit_code(node) == 0 && node_output(node, ENV_STDOUT).len > 0;
+    struct task *node = command(play, words, 2);
+    return node->exit_code == 0 && task_output(node, ENV_STDOUT).len > 0;
 }
 
 /* Writes the last line that a command printed to stderr, without "Error: ". */
-static void last_error(struct node *node, struct buf *out)
+static void last_error(struct task *node, struct buf *out)
 {
     static const char prefix[] = "Error: ";
-    struct slice text = node_output(node, ENV_STDERR);
+    struct slice text = task_output(node, ENV_STDERR);
     while (text.len > 0 && text.ptr[text.len - 1] == '\n') {
         text.len--;
     }
@@ -143,11 +146,11 @@ static void last_error(struct node *node, struct buf *out)
 }
 
 /* Writes why the process of a member has ended after its start. */
-static void start_error(struct node *node, struct buf *out)
+static void start_error(struct task *node, struct buf *out)
 {
     struct buf text;
     buf_init(&text, out->mem);
-    buf_add_slice(&text, node_output(node, ENV_STDERR));
+    buf_add_slice(&text, task_output(node, ENV_STDERR));
     buf_add_str(out, strstr(buf_cstr(&text), "member count is unequal") != NULL
                          ? "its settings are out of date, as others were added since"
                          : "its process ends");
@@ -185,13 +188,13 @@ static enum plan_outcome change(struct play *play, struct plan_step step, struct
         buf_add_str(error, "no voter is running");
         return PLAN_UNANSWERED;
     }
-    struct node *node = command(play, words, !adds ? 3 : step.verb == PLAN_ADD ? 4 : 5);
-    if (node_exit_code(node) != 0) {
+    struct task *node = command(play, words, !adds ? 3 : step.verb == PLAN_ADD ? 4 : 5);
+    if (node->exit_code != 0) {
         last_error(node, error);
         return is_unanswered(buf_cstr(error)) ? PLAN_UNANSWERED : PLAN_REFUSED;
     }
     if (adds) {
-        member_added(m, node_output(node, ENV_STDOUT));
+        member_added(m, task_output(node, ENV_STDOUT));
     }
     return PLAN_DONE;
 }
@@ -224,10 +227,10 @@ enum plan_outcome play_step(struct play *play, struct plan_step step, struct buf
 /* Returns after which time a write is acknowledged; -1: none was within CURE_NS. */
 static int64_t wait_for_write(struct play *play)
 {
-    int64_t from = world_engine(play->world)->now_ns;
-    while (world_engine(play->world)->now_ns < from + CURE_NS) {
+    int64_t from = play->platform->engine->now_ns;
+    while (play->platform->engine->now_ns < from + CURE_NS) {
         if (play_write(play)) {
-            return world_engine(play->world)->now_ns - from;
+            return play->platform->engine->now_ns - from;
         }
     }
     return -1;
@@ -292,12 +295,12 @@ int64_t play_restore(struct play *play, size_t member)
     const char *restore[] = {"snapshot", "restore",     "backup.db",
                              "--name",   m->spec->name, "--data-dir=restored",
                              url,        initial,       "--initial-cluster-token=restored"};
-    struct node *saved = command_on(play, m->host, save, 3);
-    if (node_exit_code(saved) != 0) {
+    struct task *saved = command_on(play, m->host, save, 3);
+    if (saved->exit_code != 0) {
         return -1;
     }
     leave_only(play, member);
-    if (node_exit_code(command_on(play, m->host, restore, 9)) != 0) {
+    if (command_on(play, m->host, restore, 9)->exit_code != 0) {
         return -1;
     }
     member_move_data(m, "restored");
@@ -391,22 +394,21 @@ struct play *play_new(const struct plan *plan, uint64_t seed, bool lax, struct b
 {
     struct mem_pool *pool = mem_pool_new(MEMORY_MAX, -1);
     struct play *play = mem_zalloc(mem_pool_mem(pool), 1, sizeof(*play));
-    struct world_options options = world_options_default(seed);
+    const struct simulated_options options = {.seed = seed, .memory_fill = -1};
     play->plan = plan;
     play->pool = pool;
     play->mem = mem_pool_mem(pool);
-    play->world = world_new(&options);
+    play->platform = simulated_new(play->mem, &options);
     play->flag = (struct flag){.name = "strict-reconfig-check", .value = lax ? "false" : "true"};
     play->flags = (struct flag_list){&play->flag, 1};
     for (size_t i = 0; i < plan->member_count; i++) {
         describe(play, i);
     }
-    cluster_init(&play->cluster, play->mem, play->world, play->specs, plan->member_count,
+    cluster_init(&play->cluster, play->mem, play->platform, play->specs, plan->member_count,
                  &play->flags);
     play->cluster.observed = on_observed;
     play->cluster.ended = on_ended;
-    int err = host_new(play->world, "desk", "10.255.0.1", &play->desk);
-    ASSERT(err == 0);
+    play->desk = machine_new(play->platform, "desk", "10.255.0.1");
     if (!form(play, why)) {
         play_free(play);
         return NULL;
@@ -416,7 +418,7 @@ struct play *play_new(const struct plan *plan, uint64_t seed, bool lax, struct b
 
 void play_free(struct play *play)
 {
-    world_free(play->world);
+    platform_free(play->platform);
     cluster_fini(&play->cluster);
     mem_pool_free(play->pool);
 }

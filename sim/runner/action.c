@@ -95,7 +95,7 @@ static void prepare_dir(struct run *run, struct member *m, const struct action *
         run->notes[m->index].copied = true;
         break;
     case DIR_HOST:
-        member_copy_disk(m, host_find(run->world, run->s->steps[a->dir_of].action.ctl.host));
+        member_copy_disk(m, machine_find(run->platform, run->s->steps[a->dir_of].action.ctl.host));
         break;
     case DIR_SAVED:
         if (run->s->steps[a->dir_of].action.who.items[0].member == m->index) {
@@ -119,7 +119,7 @@ static void prepare_dir(struct run *run, struct member *m, const struct action *
 static void do_save(struct run *run, size_t index)
 {
     const struct member *m = &run->members[run->s->steps[index].action.who.items[0].member];
-    run->steps[index].image = disk_save(host_disk(m->host));
+    run->steps[index].image = machine_disk_save(m->host);
     run->steps[index].image_is_foreign = m->foreign;
     step_finish(run, index);
 }
@@ -194,9 +194,9 @@ static void set_trap(struct member *m, const struct action *a, bool on)
         return;
     }
     if (a->crash_probe != NULL) {
-        node_crash_at_probe(m->node, a->crash_probe, on ? 1 : 0);
+        task_trap(m->node, a->crash_probe, on ? 1 : 0);
     } else {
-        node_crash_at_call(m->node, on ? a->crash_call : 0);
+        task_trap(m->node, NULL, on ? a->crash_call : 0);
     }
 }
 

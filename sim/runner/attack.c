@@ -48,7 +48,7 @@ static const char *draw_probe(struct run *run)
     const char *name = NULL;
     for (size_t i = 0; i < probe_count(); i++) {
         uint64_t hash = hash64(sites[i].name, strlen(sites[i].name), seed);
-        if (run->probe_hits[i] > 0 && hash < least) {
+        if (run->platform->probe_hits[i] > 0 && hash < least) {
             least = hash;
             name = sites[i].name;
         }

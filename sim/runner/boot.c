@@ -41,7 +41,7 @@ static void begin_timeline(struct run *run)
     for (size_t i = 0; i < run->member_count; i++) {
         const struct member *m = &run->members[i];
         run->notes[i].disk_requests_before =
-            m->host != NULL ? disk_requests(host_disk(m->host)) : 0;
+            m->host != NULL ? machine_disk_totals(m->host).requests : 0;
     }
     probes_begin(run);
     loads_begin(run);
@@ -71,7 +71,7 @@ static void on_zero(struct engine_event *event)
     begin_timeline(run);
 }
 
-static void on_handed(struct node *node, void *data)
+static void on_handed(struct task *node, void *data)
 {
     (void)node;
     (void)data;

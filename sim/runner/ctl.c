@@ -10,26 +10,18 @@ static uint64_t bit(size_t i)
     return UINT64_C(1) << i;
 }
 
-struct host *run_host(struct run *run, const char *name, const char *address)
-{
-    struct host *host = NULL;
-    int err = host_new(run->world, name, address, &host);
-    ASSERT(err == 0);
-    run->machine_count = host_machine(host);
-    return host;
-}
-
 /* Adds the machine on which quoratectl commands run by default, and one for each other machine that
  * steps name with `host`. */
 void ctl_hosts_make(struct run *run)
 {
     int made = 0;
-    run->client_host = run_host(run, CLIENT_HOST, "10.255.0.1");
+    run->client_host = machine_new(run->platform, CLIENT_HOST, "10.255.0.1");
     for (size_t i = 0; i < run->s->step_count; i++) {
         const char *name = run->s->steps[i].action.ctl.host;
-        if (name != NULL && host_find(run->world, name) == NULL) {
+        if (name != NULL && machine_find(run->platform, name) == NULL) {
             made++;
-            run_host(run, name, run_text(run, "10.255.%d.%d", 1 + made / 250, 1 + made % 250));
+            machine_new(run->platform, name,
+                        run_text(run, "10.255.%d.%d", 1 + made / 250, 1 + made % 250));
         }
     }
 }
@@ -50,11 +42,11 @@ static uint64_t via_of(const struct run *run, const struct ctl_action *ctl)
     return now != 0 ? now : ever;
 }
 
-struct node *ctl_launch(struct run *run, struct host *host, const char *name, uint64_t via,
+struct task *ctl_launch(struct run *run, struct machine *host, const char *name, uint64_t via,
                         const char *const *words, size_t count, const char *input,
-                        void (*ended)(struct node *node, void *data), void *data)
+                        void (*ended)(struct task *node, void *data), void *data)
 {
-    struct node *node = node_new(host, name);
+    struct task *node = task_new(host, name);
     struct slice text = slice_str(input != NULL ? input : "");
     return cluster_command(&run->cluster, node, via, words, count, text, ended, data) ? node : NULL;
 }
@@ -162,21 +154,21 @@ static void add_member(struct run *run, size_t step, struct slice out)
     }
 }
 
-static void on_ended(struct node *node, void *data)
+static void on_ended(struct task *node, void *data)
 {
     struct step_state *st = data;
     struct run *run = st->run;
-    struct slice out = node_output(node, ENV_STDOUT);
-    struct slice error = ctl_last_lines(node_output(node, ENV_STDERR), 1);
+    struct slice out = task_output(node, ENV_STDOUT);
+    struct slice error = ctl_last_lines(task_output(node, ENV_STDERR), 1);
     enum load_outcome outcome = LOAD_OK;
     if (run->phase == RUN_OVER) {
         return; /* the run is being freed, so its steps no longer matter */
     }
-    if (node_state(node) == NODE_ABORTED) {
+    if (node->state == TASK_ABORTED) {
         run->stopping = true;
         return;
     }
-    int code = node_exit_code(node);
+    int code = node->exit_code;
     static const char prefix[] = "Error: ";
     bool is_error = slice_starts_with(error, prefix);
     if (is_error) {
@@ -187,7 +179,7 @@ static void on_ended(struct node *node, void *data)
         /* The last line of the error output may be a hint such as "see --help", with the reason
          * above it. */
         if (!is_error) {
-            error = ctl_last_lines(node_output(node, ENV_STDERR), PRINTED_LINES);
+            error = ctl_last_lines(task_output(node, ENV_STDERR), PRINTED_LINES);
         }
     }
     op_end(run, st->op, outcome, run_copy(run, code == 0 ? out : error));
@@ -219,7 +211,8 @@ void ctl_do(struct run *run, size_t index)
                     .return_ns = NEVER_NS,
                     .outcome = LOAD_UNKNOWN,
                     .result = ""};
-    struct host *host = ctl->host != NULL ? host_find(run->world, ctl->host) : run->client_host;
+    struct machine *host =
+        ctl->host != NULL ? machine_find(run->platform, ctl->host) : run->client_host;
     struct row *row = row_add(run, ROW_PLAIN, "op", ctl->text);
     for (size_t i = 0; i < WORDS_MAX; i++) {
         words[i] = "";

@@ -6,7 +6,6 @@
  * recurring step, or one that `nemesis` has drawn, skips a member if the other voters would not
  * hold every committed entry. Any other step is always carried out; if it exceeds the budget, the
  * output says so. */
-#include "disk/fault.h"
 
 #include "base/assert.h"
 #include "checks.h"
@@ -81,14 +80,14 @@ static bool charge(struct run *run, size_t index, struct member *m)
 
 void disk_power_fails(struct run *run, struct member *m)
 {
-    struct disk *disk = host_disk(m->host);
+    struct machine *disk = m->host;
     struct buf who;
-    if (!disk_has_false_syncs(disk) || run->s->unbounded) {
+    if (machine_disk_is(disk, DISK_IS_HONEST) || run->s->unbounded) {
         return;
     }
     buf_init(&who, run->mem);
     if (!cluster_can_forget(&run->cluster, m->index, &who)) {
-        disk_keep_false_syncs(disk);
+        machine_disk_spare(disk);
         row_add(
             run, ROW_PLAIN, m->spec->name,
             run_text(run, "skipped: its disk keeps the data of false syncs: %s", buf_cstr(&who)));
@@ -100,10 +99,10 @@ void disk_power_fails(struct run *run, struct member *m)
  * count as skipped. */
 void disk_starts(struct run *run, struct member *m)
 {
-    struct disk *disk = host_disk(m->host);
+    struct machine *disk = m->host;
     struct buf who;
     bool spared = false;
-    if (run->s->unbounded || disk_is_sound(disk)) {
+    if (run->s->unbounded || machine_disk_is(disk, DISK_IS_SOUND)) {
         return;
     }
     buf_init(&who, run->mem);
@@ -116,7 +115,7 @@ void disk_starts(struct run *run, struct member *m)
         for (size_t i = 0; i < st->disk_faults.count && recurs(step); i++) {
             const struct disk_mark *mark = &st->disk_faults.items[i];
             if (mark->member == m->index && is_charged(&step->action.disk)) {
-                disk_fault_end(disk, mark->number);
+                machine_disk_heal(disk, mark->number);
                 spared = true;
             }
         }
@@ -157,7 +156,7 @@ static void begin_one(struct run *run, size_t index, struct member *m,
      * failure leaves. */
     bool nowhere = fault.kind == DISK_FAULT_CORRUPT && fault.offset == DISK_ANYWHERE &&
                    !place_corruption(m, &fault);
-    uint32_t number = nowhere ? 0 : disk_fault_add(host_disk(m->host), &fault);
+    uint32_t number = nowhere ? 0 : machine_disk_fault(m->host, &fault);
     if (number == 0) {
         found_no_place(run, index, m, spec);
         return;
@@ -197,7 +196,7 @@ void action_disk_end(struct run *run, size_t index)
     struct step_state *st = &run->steps[index];
     for (size_t i = 0; i < st->disk_faults.count; i++) {
         const struct disk_mark *mark = &st->disk_faults.items[i];
-        disk_fault_end(host_disk(run->members[mark->member].host), mark->number);
+        machine_disk_heal(run->members[mark->member].host, mark->number);
     }
     st->disk_faults.count = 0;
     run->cluster.changed = true;

@@ -33,7 +33,7 @@ static const struct flag *find_named(const struct flag_list *list, const char *t
 static size_t tell_refusal(struct run *run, const struct member *m, const struct action *action,
                            struct buf *out)
 {
-    struct slice printed = node_output(m->node, ENV_STDERR);
+    struct slice printed = task_output(m->node, ENV_STDERR);
     ptrdiff_t end = slice_find(printed, '\n');
     const char *why = run_copy(run, end < 0 ? printed : slice_of(printed.ptr, (size_t)end));
     const struct flag *flag = action != NULL ? find_named(&action->flags, why) : NULL;
@@ -58,11 +58,11 @@ static size_t try_flags(struct run *run, struct member *m, const struct action *
     if (m->host == NULL || !run_start(run, m, action)) {
         return 0;
     }
-    (void)world_run(run->world, run_now(run), UINT64_MAX);
-    if (node_state(m->node) == NODE_EXITED && node_exit_code(m->node) != 0) {
+    (void)platform_advance(run->platform, run_now(run), UINT64_MAX);
+    if (m->node->state == TASK_EXITED && m->node->exit_code != 0) {
         refused = tell_refusal(run, m, action, out);
     }
-    node_crash(m->node);
+    task_signal(m->node, SIGNAL_KILL);
     m->running = false;
     return refused;
 }

@@ -4,7 +4,6 @@
 #include "run.h"
 
 #include "base/assert.h"
-#include "server/server.h"
 
 #define ADDRESS "10.253.0.2"
 #define CLIENTS "http://" ADDRESS ":2379"
@@ -25,7 +24,8 @@ void foreign_make(struct run *run)
 {
     if (is_needed(run)) {
         /* No member can have this name, because names in scenarios have no dots. */
-        run->stranger = node_new(run_host(run, "other.cluster", ADDRESS), "other.cluster");
+        run->stranger =
+            task_new(machine_new(run->platform, "other.cluster", ADDRESS), "other.cluster");
     }
 }
 
@@ -42,22 +42,19 @@ void foreign_begin(struct run *run)
         "--initial-cluster=a=" PEERS ",b=http://10.253.0.3:2380,c=http://10.254.0.4:2380",
         "--initial-cluster-token=other",
     };
-    const struct node_start start = {.program = &server_program,
-                                     .args = args,
-                                     .arg_count = sizeof(args) / sizeof(args[0]),
-                                     .log_level = LOG_ERROR};
+    const struct task_start start = {.args = args, .arg_count = sizeof(args) / sizeof(args[0])};
     if (run->stranger != NULL) {
-        int err = node_start(run->stranger, &start);
-        ASSERT(err == 0);
+        bool started = task_start(run->stranger, &start);
+        ASSERT(started);
     }
 }
 
-const struct disk_image *foreign_dir(struct run *run)
+const struct image *foreign_dir(struct run *run)
 {
     if (run->foreign == NULL) {
-        struct host *host = host_find(run->world, "other.cluster");
-        run->foreign = disk_save(host_disk(host));
-        node_crash(run->stranger);
+        struct machine *host = machine_find(run->platform, "other.cluster");
+        run->foreign = machine_disk_save(host);
+        task_signal(run->stranger, SIGNAL_KILL);
     }
     return run->foreign;
 }

@@ -2,16 +2,16 @@
  * members report, whenever one of them changes. */
 #include "run.h"
 
-static bool both_open(const struct run *run, uint32_t a, uint32_t b)
+static bool both_open(const struct machine *a, const struct machine *b)
 {
-    return net_is_open(run->net, a, b) && net_is_open(run->net, b, a);
+    return machine_link_is(a, b, LINK_IS_OPEN) && machine_link_is(b, a, LINK_IS_OPEN);
 }
 
 static void view_member(struct run *run, size_t i)
 {
     const struct member *m = &run->members[i];
     struct oracle_member *o = &run->view->members[i];
-    uint32_t client = host_machine(run->client_host);
+    struct machine *client = run->client_host;
     run->view->open[i] = 0;
     o->id = m->id;
     /* A member with the data of another cluster is of no use for this one. */
@@ -20,9 +20,9 @@ static void view_member(struct run *run, size_t i)
     if (m->host == NULL) {
         return;
     }
-    o->disk_works = disk_works(host_disk(m->host));
+    o->disk_works = machine_disk_is(m->host, DISK_IS_WORKING);
     o->published = m->published;
-    o->reached = both_open(run, client, host_machine(m->host));
+    o->reached = both_open(client, m->host);
     o->replaying = m->replaying;
     o->fetching = m->fetching;
     o->behind = !m->fetching && run->cluster.commit_max > m->applied + BEHIND_ENTRIES;
@@ -32,8 +32,8 @@ static void view_member(struct run *run, size_t i)
         o->config = (struct oracle_config){0};
     }
     for (size_t k = 0; k < run->member_count; k++) {
-        const struct host *other = run->members[k].host;
-        if (other != NULL && net_is_open(run->net, host_machine(m->host), host_machine(other))) {
+        const struct machine *other = run->members[k].host;
+        if (other != NULL && machine_link_is(m->host, other, LINK_IS_OPEN)) {
             run->view->open[i] |= UINT64_C(1) << k;
         }
     }
@@ -132,7 +132,7 @@ static bool some_disk_is_bad(const struct run *run)
 {
     for (size_t i = 0; i < run->member_count; i++) {
         const struct member *m = &run->members[i];
-        if (m->running && !disk_is_well(host_disk(m->host))) {
+        if (m->running && !machine_disk_is(m->host, DISK_IS_WELL)) {
             return true;
         }
     }

@@ -162,7 +162,7 @@ static bool start_is_met(struct run *run, size_t index)
     const struct step_expect *e = &run->s->steps[index].expect;
     struct step_state *st = &run->steps[index];
     struct member *m = &run->members[run->s->steps[index].action.who.items[0].member];
-    const char *log = run_copy(run, node_output(m->node, ENV_STDERR));
+    const char *log = run_copy(run, task_output(m->node, ENV_STDERR));
     bool must_exit = e->exit.op != COMPARE_NONE || run->s->steps[index].action.kind == ACTION_EXIT;
     engine_cancel(run->engine, &st->late);
     run->notes[m->index].waiting_exit = SIZE_MAX;
@@ -170,8 +170,8 @@ static bool start_is_met(struct run *run, size_t index)
         return false;
     }
     st->got = m->running ? run_text(run, "still running; log \"%s\"", log)
-                         : run_text(run, "exit %d, log \"%s\"", node_exit_code(m->node), log);
-    return (!must_exit || scenario_compare(&e->exit, node_exit_code(m->node))) &&
+                         : run_text(run, "exit %d, log \"%s\"", m->node->exit_code, log);
+    return (!must_exit || scenario_compare(&e->exit, m->node->exit_code)) &&
            all_contained(&e->logs, log);
 }
 
@@ -191,8 +191,8 @@ void judge_step(struct run *run, size_t index)
     } else if (step->action.kind == ACTION_CTL && *st->got != '\0') {
         st->met = false; /* quoratectl could not be started, so it has no exit code */
     } else if (step->action.kind == ACTION_CTL) {
-        int code = node_exit_code(st->node);
-        struct slice out = node_output(st->node, ENV_STDOUT);
+        int code = st->node->exit_code;
+        struct slice out = task_output(st->node, ENV_STDOUT);
         got_ctl(run, st, code);
         st->met = !step->expect.present ||
                   ctl_is_met(run, &step->expect, &run->ops.items[st->op], code, run_copy(run, out));

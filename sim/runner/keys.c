@@ -9,7 +9,7 @@ struct reading {
     const struct key_expect *expect;
 };
 
-static void on_read(struct node *node, void *data)
+static void on_read(struct task *node, void *data)
 {
     struct reading *reading = data;
     struct run *run = reading->run;
@@ -17,8 +17,8 @@ static void on_read(struct node *node, void *data)
     if (run->phase == RUN_OVER) {
         return;
     }
-    int code = node_exit_code(node);
-    const char *got = run_copy(run, node_output(node, code == 0 ? ENV_STDOUT : ENV_STDERR));
+    int code = node->exit_code;
+    const char *got = run_copy(run, task_output(node, code == 0 ? ENV_STDOUT : ENV_STDERR));
     const char *wanted = e->value != NULL ? run_text(run, "%s\n", e->value) : "";
     if (code != 0 || strcmp(got, wanted) != 0) {
         judge_key(run, e, code == 0 && *got == '\0' ? "the key does not exist" : got);

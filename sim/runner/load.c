@@ -14,11 +14,11 @@ static struct probe *client_new_in(struct run *run, size_t group, size_t number)
     const char *address = run_text(run, "10.254.%zu.%zu", n / ADDRESSES, n % ADDRESSES + 1);
     *client = (struct probe){.run = run, .load = true, .group = group, .number = number + 1};
     client->name = run_text(run, "%s.%zu", run->s->loads[group].name, number + 1);
-    struct host *host = run_host(run, client->name, address);
-    client->node = node_new(host, client->name);
+    struct machine *host = machine_new(run->platform, client->name, address);
+    client->node = task_new(host, client->name);
     /* The machine of a client is never busy. Otherwise a client with recorded requests would send
      * them at other times than the client that has drawn them, because it has other turns. */
-    host_cpu_slow(host, 1, 0);
+    machine_slow_cpu(host, 0);
     return client;
 }
 
@@ -108,13 +108,13 @@ static void client_begin(struct run *run, struct probe *client)
     if (load->recorded) {
         args[count++] = requests_of(run, load, client->number);
     }
-    struct node_start start = {.program = &load_program,
+    struct task_start start = {.program = &load_program,
                                .args = args,
                                .arg_count = count,
-                               .output_to_sink = true,
-                               .log_level = LOG_ERROR};
-    int err = node_start(client->node, &start);
-    ASSERT(err == 0);
+                               .printed = probes_output,
+                               .data = run};
+    bool started = task_start(client->node, &start);
+    ASSERT(started);
 }
 
 void loads_begin(struct run *run)
@@ -127,8 +127,8 @@ void loads_begin(struct run *run)
 void loads_end(struct run *run)
 {
     for (size_t i = 0; i < run->clients.count; i++) {
-        if (node_state(run->clients.items[i].node) == NODE_RUNNING) {
-            node_crash(run->clients.items[i].node);
+        if (run->clients.items[i].node->state == TASK_RUNNING) {
+            task_signal(run->clients.items[i].node, SIGNAL_KILL);
         }
     }
 }

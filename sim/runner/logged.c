@@ -38,7 +38,7 @@ const char *logged_last(struct mem *mem, const struct member *m, size_t lines)
 {
     struct buf out;
     struct slice before = slice_of("", 0);
-    struct slice text = ctl_last_lines(node_output(m->node, ENV_STDERR), lines);
+    struct slice text = ctl_last_lines(task_output(m->node, ENV_STDERR), lines);
     buf_init(&out, mem);
     while (text.len > 0) {
         struct slice line = slice_cut(&text, '\n');

@@ -5,7 +5,7 @@
 static void set_offset(struct run *run, const struct member *m, int64_t offset_ns)
 {
     struct note *note = &run->notes[m->index];
-    host_wall_jump(m->host, offset_ns - note->wall_offset_ns);
+    machine_change_clock(m->host, CLOCK_WALL_JUMP, offset_ns - note->wall_offset_ns);
     note->wall_offset_ns = offset_ns;
 }
 
@@ -15,13 +15,13 @@ static void set_clock(struct run *run, struct member *m, const struct clock_acti
         set_offset(run, m, clock->offset_ns);
     }
     if (clock->has_drift) {
-        host_clock_drift(m->host, clock->drift_ppm);
+        machine_change_clock(m->host, CLOCK_DRIFT, clock->drift_ppm);
     }
     if (clock->jump_ns != 0) {
-        host_wall_jump(m->host, clock->jump_ns);
+        machine_change_clock(m->host, CLOCK_WALL_JUMP, clock->jump_ns);
     }
     if (clock->forward_ns != 0) {
-        host_clock_forward(m->host, clock->forward_ns);
+        machine_change_clock(m->host, CLOCK_FORWARD, clock->forward_ns);
     }
 }
 
@@ -48,7 +48,7 @@ void machine_begin(struct run *run, size_t index)
             continue;
         }
         if (a->kind == ACTION_CPU) {
-            host_cpu_slow(m->host, 1, a->cpu_slow_ns);
+            machine_slow_cpu(m->host, a->cpu_slow_ns);
             run->notes[i].cpu_slow_ns = a->cpu_slow_ns;
         } else {
             set_clock(run, m, &a->clock);
@@ -69,14 +69,14 @@ void machine_end(struct run *run, size_t index)
             continue;
         }
         if (a->kind == ACTION_CPU) {
-            host_cpu_heal(m->host);
+            machine_slow_cpu(m->host, CPU_NORMAL);
             run->notes[i].cpu_slow_ns = 0;
         }
         if (a->clock.has_offset) {
             set_offset(run, m, 0);
         }
         if (a->clock.has_drift) {
-            host_clock_drift(m->host, 0);
+            machine_change_clock(m->host, CLOCK_DRIFT, 0);
         }
     }
     tell_oracle(run);

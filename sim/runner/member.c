@@ -15,7 +15,7 @@ static void trace_printed(struct run *run, const struct member *m, struct slice 
 {
     while (engine_traced(run->engine) && text.len > 0) {
         struct slice line = slice_cut(&text, '\n');
-        engine_trace(run->engine, node_number(m->node), "stderr", "%.*s", (int)line.len,
+        engine_trace(run->engine, m->node->number, "stderr", "%.*s", (int)line.len,
                      (const char *)line.ptr);
     }
 }
@@ -24,7 +24,7 @@ static void trace_printed(struct run *run, const struct member *m, struct slice 
  * corrupt because an earlier process read wrong data from the disk and wrote after it. */
 static bool rejects_log(const struct member *m, const char *why)
 {
-    bool misled = m->on_damaged_disk && disk_is_sound(host_disk(m->host));
+    bool misled = m->on_damaged_disk && machine_disk_is(m->host, DISK_IS_SOUND);
     return strstr(why, "this member has an earlier state of its log") != NULL ||
            (misled && strstr(why, err_text(ERR_CORRUPT)) != NULL);
 }
@@ -35,12 +35,12 @@ static bool rejects_log(const struct member *m, const char *why)
  * printed an error message. */
 static void exited(struct run *run, struct member *m)
 {
-    int code = node_exit_code(m->node);
+    int code = m->node->exit_code;
     const char *why = logged_last(run->mem, m, PRINTED_LINES);
     struct row *row =
         row_add(run, ROW_PLAIN, m->spec->name, run_text(run, "exits by itself, code %d", code));
     row->detail = *why != '\0' ? why : NULL;
-    trace_printed(run, m, ctl_last_lines(node_output(m->node, ENV_STDERR), PRINTED_LINES));
+    trace_printed(run, m, ctl_last_lines(task_output(m->node, ENV_STDERR), PRINTED_LINES));
     m->rejects_log = m->rejects_log || rejects_log(m, why);
     /* A random fault may replace a member's disk by an empty one, or start another member with a
      * copy of its directory. The other members then refuse the member. */
@@ -63,9 +63,9 @@ static void on_ended(struct cluster *cluster, struct member *m)
         return; /* the run is being freed, so the end of the process is not judged */
     }
     role_record(run, m, true);
-    if (node_state(m->node) == NODE_ABORTED) {
+    if (m->node->state == TASK_ABORTED) {
         run->stopping = true; /* the event loop (run.c) reports why the process was aborted */
-    } else if (!m->stopping && node_state(m->node) == NODE_CRASHED) {
+    } else if (!m->stopping && m->node->state == TASK_KILLED) {
         row_add(run, ROW_PLAIN, m->spec->name, "crashes at the place that a step has named");
     } else if (!m->stopping) {
         exited(run, m);
@@ -86,7 +86,7 @@ static void on_ended(struct cluster *cluster, struct member *m)
 
 void members_make(struct run *run)
 {
-    cluster_init(&run->cluster, run->mem, run->world, run->s->members, run->s->member_count,
+    cluster_init(&run->cluster, run->mem, run->platform, run->s->members, run->s->member_count,
                  &run->s->flags);
     run->cluster.observed = run_observed;
     run->cluster.ended = on_ended;

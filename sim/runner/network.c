@@ -10,7 +10,7 @@ static void set_group(struct run *run, uint32_t *group, uint64_t set, uint32_t n
 {
     for (size_t i = 0; i < run->member_count; i++) {
         if ((set & bit(i)) != 0 && run->members[i].host != NULL) {
-            group[host_machine(run->members[i].host) - 1] = number;
+            group[run->members[i].host->index] = number;
         }
     }
 }
@@ -22,11 +22,25 @@ static void set_clients(struct run *run, uint32_t *group, size_t machines, uint3
     for (size_t i = 0; i < machines; i++) {
         bool member = false;
         for (size_t k = 0; k < run->member_count; k++) {
-            const struct host *host = run->members[k].host;
-            member = member || (host != NULL && host_machine(host) == i + 1);
+            const struct machine *host = run->members[k].host;
+            member = member || (host != NULL && host->index == i);
         }
         if (!member) {
             group[i] = number;
+        }
+    }
+}
+
+/* Blocks the links between machines of different groups. Machines of group 0 reach all. */
+static void separate(struct run *run, const char *label, const uint32_t *group)
+{
+    const struct net_fault blocked = {.blocked = true};
+    struct machine **machines = run->platform->machines.items;
+    for (size_t a = 0; a < run->platform->machines.count; a++) {
+        for (size_t b = 0; b < run->platform->machines.count; b++) {
+            if (group[a] != 0 && group[b] != 0 && group[a] != group[b]) {
+                machine_link_fault(machines[a], machines[b], label, &blocked);
+            }
         }
     }
 }
@@ -36,7 +50,7 @@ static void set_clients(struct run *run, uint32_t *group, size_t machines, uint3
 static void cut_groups(struct run *run, size_t index, const char *label)
 {
     const struct action *a = &run->s->steps[index].action;
-    size_t machines = run->machine_count;
+    size_t machines = run->platform->machines.count;
     uint32_t *group = mem_zalloc(run->mem, machines, sizeof(*group));
     size_t largest = 0;
     uint32_t clients = 1;
@@ -52,7 +66,7 @@ static void cut_groups(struct run *run, size_t index, const char *label)
     if (!a->keep_clients) {
         set_clients(run, group, machines, clients);
     }
-    net_partition(run->net, label, group, machines);
+    separate(run, label, group);
 }
 
 /* Begins a partition in which each isolated member is alone. All other members and the clients stay
@@ -60,7 +74,7 @@ static void cut_groups(struct run *run, size_t index, const char *label)
 static void cut_isolated(struct run *run, size_t index, const char *label)
 {
     const struct action *a = &run->s->steps[index].action;
-    size_t machines = run->machine_count;
+    size_t machines = run->platform->machines.count;
     uint32_t *group = mem_zalloc(run->mem, machines, sizeof(*group));
     uint64_t alone = whos_resolve(run, &a->groups[0]);
     uint32_t next = 2;
@@ -70,7 +84,7 @@ static void cut_isolated(struct run *run, size_t index, const char *label)
     if (!a->keep_clients) {
         set_clients(run, group, machines, 1);
     }
-    net_partition(run->net, label, group, machines);
+    separate(run, label, group);
 }
 
 /* Adds the fault to each link from a member of `from` to a member of `to`. */
@@ -81,8 +95,7 @@ static void fault_links(struct run *run, const char *label, uint64_t from, uint6
         for (size_t k = 0; k < run->member_count; k++) {
             if ((from & bit(i)) != 0 && (to & bit(k)) != 0 && i != k &&
                 run->members[i].host != NULL && run->members[k].host != NULL) {
-                net_fault_add(run->net, label, host_machine(run->members[i].host),
-                              host_machine(run->members[k].host), fault);
+                machine_link_fault(run->members[i].host, run->members[k].host, label, fault);
             }
         }
     }
@@ -169,8 +182,7 @@ static void reset_links(struct run *run, uint64_t from, uint64_t to)
         for (size_t k = 0; k < run->member_count; k++) {
             if ((from & bit(i)) != 0 && (to & bit(k)) != 0 && i != k &&
                 run->members[i].host != NULL && run->members[k].host != NULL) {
-                net_reset(run->net, host_machine(run->members[i].host),
-                          host_machine(run->members[k].host));
+                machine_link_reset(run->members[i].host, run->members[k].host);
             }
         }
     }
@@ -183,15 +195,15 @@ static void fault_clients(struct run *run, const char *label, uint64_t set,
 {
     for (size_t i = 0; i < run->member_count; i++) {
         for (size_t k = 0; k < run->clients.count && run->members[i].host != NULL; k++) {
-            uint32_t member = host_machine(run->members[i].host);
-            uint32_t client = host_machine(node_host(run->clients.items[k].node));
+            struct machine *member = run->members[i].host;
+            struct machine *client = run->clients.items[k].node->machine;
             if ((set & bit(i)) == 0) {
                 continue;
             }
-            net_fault_add(run->net, label, member, client, fault);
-            net_fault_add(run->net, label, client, member, fault);
+            machine_link_fault(member, client, label, fault);
+            machine_link_fault(client, member, label, fault);
             if (link->reset_now) {
-                net_reset(run->net, member, client);
+                machine_link_reset(member, client);
             }
         }
     }
@@ -224,7 +236,7 @@ const char *network_link(struct run *run, size_t index, const char *label)
 
 void network_heal(struct run *run, size_t index, const char *label)
 {
-    bool found = net_heal(run->net, label);
+    bool found = platform_heal_links(run->platform, label);
     const struct action *a = &run->s->steps[index].action;
     if (found && a->kind == ACTION_LINK && !a->link.clients) {
         run->bad_link_count--;

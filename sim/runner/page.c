@@ -108,7 +108,7 @@ static bool is_ours(const struct run *run, uint32_t node)
     bool ours = node == 0;
     for (size_t i = 0; i < run->member_count; i++) {
         const struct member *m = &run->members[i];
-        ours = ours || (m->node != NULL && node_number(m->node) == node);
+        ours = ours || (m->node != NULL && m->node->number == node);
     }
     return ours;
 }
@@ -190,11 +190,11 @@ static void pick_causes(const struct run *run, const struct failure *f, struct p
 void page_line(const struct run *run, const struct record_line *line, struct buf *out)
 {
     const struct record_event *event = record_event(run, line->event);
-    struct node *node = line->node != 0 ? node_by_number(run->world, line->node) : NULL;
+    struct task *node = line->node != 0 ? run->platform->tasks.items[line->node - 1] : NULL;
     struct run_line told = {.time_ns = run_time(run, line->time_ns),
                             .event = line->event,
                             .cause = event != NULL ? event->cause : 0,
-                            .node = node != NULL ? node_name(node) : "",
+                            .node = node != NULL ? node->name : "",
                             .kind = line->kind};
     struct buf cause;
     struct buf text;

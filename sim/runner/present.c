@@ -29,11 +29,10 @@ static void look_at_links(struct run *run)
 {
     for (size_t a = 0; a < run->member_count; a++) {
         for (size_t b = 0; b < a; b++) {
-            const struct host *x = run->members[a].host;
-            const struct host *y = run->members[b].host;
-            bool plain = x != NULL && y != NULL &&
-                         net_is_plain(run->net, host_machine(x), host_machine(y)) &&
-                         net_is_plain(run->net, host_machine(y), host_machine(x));
+            const struct machine *x = run->members[a].host;
+            const struct machine *y = run->members[b].host;
+            bool plain = x != NULL && y != NULL && machine_link_is(x, y, LINK_IS_PLAIN) &&
+                         machine_link_is(y, x, LINK_IS_PLAIN);
             int64_t *since = links_since(run, a, b);
             *since = !plain ? NOT_YET_NS : *since == NOT_YET_NS ? run_now(run) : *since;
         }
@@ -61,7 +60,7 @@ static int64_t links_ready_ns(const struct run *run, size_t a, size_t b)
 static int64_t well_since_ns(struct run *run, const struct member *m)
 {
     struct note *note = &run->notes[m->index];
-    bool disk = disk_is_well(host_disk(m->host));
+    bool disk = machine_disk_is(m->host, DISK_IS_WELL);
     if (!m->running || m->paused || m->stopping || !disk) {
         note->well_since_ns = NOT_YET_NS;
         note->was_held = m->running && (m->paused || !disk || note->was_held);

@@ -19,7 +19,7 @@ static void probe_make(struct run *run, const char *kind, enum service service, 
     /* The addresses of clients must differ from those of members. Members have addresses below
      * 10.0, unless the scenario sets others. */
     const char *address = run_text(run, "10.255.0.%d", (int)run->probe_count + 2);
-    probe->node = node_new(run_host(run, probe->name, address), probe->name);
+    probe->node = task_new(machine_new(run->platform, probe->name, address), probe->name);
     run->probe_count++;
 }
 
@@ -51,13 +51,13 @@ void probes_begin(struct run *run)
             run_text(run, "--interval-ns=%lld", (long long)probe->interval_ns),
             run_text(run, "--endpoints=%s", buf_cstr(&endpoints)),
         };
-        struct node_start start = {.program = &load_program,
+        struct task_start start = {.program = &load_program,
                                    .args = args,
                                    .arg_count = sizeof(args) / sizeof(args[0]),
-                                   .output_to_sink = true,
-                                   .log_level = LOG_ERROR};
-        int err = node_start(probe->node, &start);
-        ASSERT(err == 0);
+                                   .printed = probes_output,
+                                   .data = run};
+        bool started = task_start(probe->node, &start);
+        ASSERT(started);
     }
 }
 
@@ -112,7 +112,7 @@ static void called(struct run *run, struct probe *client, const struct load_line
     *PUSH(run, client->ops) = op_add(run, op);
 }
 
-static struct probe *client_of(struct run *run, const struct node *node)
+static struct probe *client_of(struct run *run, const struct task *node)
 {
     for (size_t i = 0; i < run->probe_count; i++) {
         if (run->probes[i].node == node) {
@@ -121,13 +121,14 @@ static struct probe *client_of(struct run *run, const struct node *node)
     }
     /* loads_make creates the nodes of these clients one after the other, so their numbers have no
      * gaps. */
-    const struct node *first = run->clients.count > 0 ? run->clients.items[0].node : node;
-    size_t at = node_number(node) - node_number(first);
+    const struct task *first = run->clients.count > 0 ? run->clients.items[0].node : node;
+    size_t at = node->number - first->number;
     return at < run->clients.count ? &run->clients.items[at] : NULL;
 }
 
-void probes_output(struct run *run, struct node *node, struct slice text)
+void probes_output(struct task *node, struct slice text, void *data)
 {
+    struct run *run = data;
     struct probe *client = client_of(run, node);
     struct load_line line;
     if (client == NULL || text.len == 0) {

@@ -57,7 +57,7 @@ static void tell_candidate(const struct run *run, size_t member, struct buf *out
 static void tell_ended(const struct run *run, const struct member *m, struct buf *out)
 {
     const char *text = logged_last(run->mem, m, LOGGED_LINES);
-    buf_printf(out, "    %s has ended with code %d%s\n", m->spec->name, node_exit_code(m->node),
+    buf_printf(out, "    %s has ended with code %d%s\n", m->spec->name, m->node->exit_code,
                *text != '\0' ? "; its last lines:" : "");
     page_text(text, 6, out);
 }

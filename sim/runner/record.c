@@ -171,8 +171,8 @@ void record_words(const struct run *run, uint64_t event, uint32_t node, size_t c
         return;
     }
     if (e->node != node) {
-        struct node *who = e->node != 0 ? node_by_number(run->world, e->node) : NULL;
-        buf_printf(out, "%s ", who != NULL ? node_name(who) : "world");
+        struct task *who = e->node != 0 ? run->platform->tasks.items[e->node - 1] : NULL;
+        buf_printf(out, "%s ", who != NULL ? who->name : "world");
     }
     buf_add_str(out, e->kind);
     if (e->line != 0) {

@@ -9,6 +9,7 @@
 #include "base/probe.h"
 #include "checks.h"
 #include "record.h"
+#include "simulated/simulated.h"
 
 #define RUN_MEMORY_MAX    (UINT64_C(8) << 30)
 #define EVENTS_BASE       UINT64_C(50000000)
@@ -116,7 +117,7 @@ void op_end(struct run *run, size_t index, enum load_outcome outcome, const char
 static void on_line(struct engine_sink *sink, const struct engine_line *line)
 {
     struct run *run = container_of(sink, struct run, engine_sink);
-    struct node *node = line->node != 0 ? node_by_number(run->world, line->node) : NULL;
+    struct task *node = line->node != 0 ? run->platform->tasks.items[line->node - 1] : NULL;
     struct buf cause;
     if (run->record != NULL) {
         record_line(run, line);
@@ -132,29 +133,13 @@ static void on_line(struct engine_sink *sink, const struct engine_line *line)
     struct run_line out = {.time_ns = run_time(run, line->time_ns),
                            .event = line->event,
                            .cause = line->cause,
-                           .node = node != NULL ? node_name(node) : "",
+                           .node = node != NULL ? node->name : "",
                            .kind = line->kind,
                            .text = buf_cstr(&text),
                            .cause_text = buf_cstr(&cause)};
     run->options.sink->line(run->options.sink, &out);
     buf_fini(&cause);
     buf_fini(&text);
-}
-
-static void on_output(struct world_sink *sink, struct node *node, enum env_output to,
-                      struct slice text)
-{
-    struct run *run = container_of(sink, struct run, world_sink);
-    if (to == ENV_STDOUT) {
-        probes_output(run, node, text);
-    }
-}
-
-static void on_probe(struct world_sink *sink, struct node *node, const struct probe_site *site)
-{
-    struct run *run = container_of(sink, struct run, world_sink);
-    (void)node;
-    run->probe_hits[site - probe_sites()]++;
 }
 
 /* Called after each event. Updates the oracle, and checks the predicates of steps if the event has
@@ -199,14 +184,14 @@ static int64_t flag_ms(const struct run *run, const char *name, int64_t otherwis
 
 /* Reads the timeouts that the members' flags set, from which the oracle derives its limits. Where
  * members have different timeouts, the longest counts. */
-static void read_timeouts(struct run *run, const struct world_options *options)
+static void read_timeouts(struct run *run)
 {
     run->timeouts.election_ns = flag_ms(run, "election-timeout", 1000);
     /* A connection attempt without an answer is given up after 1 s and the election timeout (etcd:
      * peer dial timeout); after a refused one the next follows much sooner. */
     run->timeouts.redial_ns = 100 * MS_NS;
-    run->timeouts.round_trip_ns = 2 * options->net.latency_max_ns;
-    run->timeouts.sync_ns = options->disk.sync_max_ns;
+    run->timeouts.round_trip_ns = 2 * run->platform->latency_max_ns;
+    run->timeouts.sync_ns = run->platform->sync_max_ns;
     run->bound_ns = oracle_bound_ns(&run->timeouts);
     run->bound_local_ns = oracle_bound_local_ns(&run->timeouts);
     run->pre_vote = true;
@@ -221,31 +206,25 @@ struct run *run_new(const struct scenario *s, const struct run_options *options)
     struct mem_pool *pool = mem_pool_new(RUN_MEMORY_MAX, -1);
     struct mem *mem = mem_pool_mem(pool);
     struct run *run = mem_zalloc(mem, 1, sizeof(*run));
-    struct world_options world = world_options_default(options->seed);
     run->s = s;
     run->options = *options;
     run->pool = pool;
     run->mem = mem;
-    world.memory_fill = options->memory_fill;
     if (scenario_draws(s)) {
         scenario_draw(run, s);
     }
-    if (run->s->latency_max_ns != 0) {
-        world.net.latency_max_ns = run->s->latency_max_ns;
-    }
-    if (run->s->sync_max_ns != 0) {
-        world.disk.sync_max_ns = run->s->sync_max_ns;
-    }
-    run->world = world_new(&world);
-    run->engine = world_engine(run->world);
-    run->net = world_net(run->world);
+    const struct simulated_options simulated = {.seed = options->seed,
+                                                .memory_fill = options->memory_fill,
+                                                .latency_max_ns = run->s->latency_max_ns,
+                                                .sync_max_ns = run->s->sync_max_ns};
+    run->platform = simulated_new(mem, &simulated);
+    run->engine = run->platform->engine;
     dns_apply(run, &s->dns);
     run->rng = engine_rng(run->engine, "scenario", 0);
-    run->probe_hits = mem_zalloc(mem, probe_count() + 1, sizeof(run->probe_hits[0]));
     run->view = mem_zalloc(mem, 1, sizeof(*run->view));
     map_init(&run->texts, mem);
     run->leader_known = SIZE_MAX;
-    read_timeouts(run, &world);
+    read_timeouts(run);
     run->zero_ns = s->cold && s->discovery == 0 ? 0 : 10 * run->timeouts.election_ns + 10 * SEC_NS;
     run->until_ns = s->until_given ? run->zero_ns + s->until_ns : INT64_MAX;
     run->engine_sink.line = on_line;
@@ -253,9 +232,6 @@ struct run *run_new(const struct scenario *s, const struct run_options *options)
     run->engine->sink = options->sink != NULL || options->record ? &run->engine_sink : NULL;
     run->watch.after = after_event;
     run->engine->watch = &run->watch;
-    run->world_sink.output = on_output;
-    run->world_sink.probe = on_probe;
-    world_sink_set(run->world, &run->world_sink);
     members_make(run);
     run->checks = checks_new(run);
     ctl_hosts_make(run);
@@ -273,17 +249,16 @@ void run_free(struct run *run)
     /* Removes the sinks first: the end of processes from here on is not part of the run. */
     run->engine->sink = NULL;
     run->engine->watch = NULL;
-    world_sink_set(run->world, NULL);
     run->phase = RUN_OVER;
     for (size_t i = 0; i < run->s->step_count; i++) {
         if (run->steps[i].image != NULL) {
-            disk_image_free(run->steps[i].image);
+            platform_free_image(run->platform, run->steps[i].image);
         }
     }
     if (run->foreign != NULL) {
-        disk_image_free(run->foreign);
+        platform_free_image(run->platform, run->foreign);
     }
-    world_free(run->world);
+    platform_free(run->platform);
     cluster_fini(&run->cluster);
     mem_pool_free(run->pool);
 }
@@ -303,13 +278,13 @@ static enum engine_end run_events(struct run *run, int64_t until_ns, uint64_t mo
     int64_t total_ns = run->s->until_given ? run->s->until_ns : INT64_MAX;
     total_ns = run->options.until_ns < total_ns ? run->options.until_ns : total_ns;
     for (; progress != NULL && most > PROGRESS_EVENTS; most -= PROGRESS_EVENTS) {
-        enum engine_end end = world_run(run->world, until_ns, PROGRESS_EVENTS);
+        enum engine_end end = platform_advance(run->platform, until_ns, PROGRESS_EVENTS);
         if (end != ENGINE_COUNTED) {
             return end;
         }
         progress->show(progress, run_time(run, run_now(run)), total_ns);
     }
-    return world_run(run->world, until_ns, most);
+    return platform_advance(run->platform, until_ns, most);
 }
 
 /* Runs the world until this time, for at most `most` events. Calls options.at_break right before
@@ -353,7 +328,7 @@ static void loop(struct run *run, int64_t until_ns)
         most = run->options.events_max - ran;
     }
     enum engine_end end = run_world(run, until_ns, most);
-    struct node *faulty = world_first_fault(run->world);
+    const struct task *faulty = run->platform->aborted;
     if (end == ENGINE_COUNTED && !asked) {
         char reached[32];
         duration_format(reached, sizeof(reached), run_time(run, run_now(run)) / SEC_NS * SEC_NS);
@@ -365,10 +340,9 @@ static void loop(struct run *run, int64_t until_ns)
     }
     run->cut_short = run->cut_short || (end == ENGINE_COUNTED && asked);
     if (faulty != NULL) {
-        run_fail(run, VERDICT_ABORTED, "node", node_fault_name(node_fault(faulty)),
-                 node_fault_text(faulty),
-                 run_text(run, "%s was aborted: %s\n%s", node_name(faulty),
-                          node_fault_name(node_fault(faulty)), node_fault_text(faulty)));
+        run_fail(run, VERDICT_ABORTED, "node", faulty->fault, faulty->fault_text,
+                 run_text(run, "%s was aborted: %s\n%s", faulty->name, faulty->fault,
+                          faulty->fault_text));
     }
     if (end == ENGINE_CROWDED) {
         run_fail(run, VERDICT_STALLED, "engine", "crowded", "",
@@ -407,7 +381,7 @@ void run_go(struct run *run)
     }
     run->phase = RUN_OVER;
     run->engine->sink = NULL;
-    world_forget(run->world);
+    platform_finish(run->platform);
     /* The rules about histories explain more than the oracle, so they are the first to fail. */
     checks_end(run->checks);
     judge_oracle(run);
@@ -473,7 +447,7 @@ void run_reason(const struct run *run, struct buf *out)
 
 const uint64_t *run_probe_hits(const struct run *run)
 {
-    return run->probe_hits;
+    return run->platform->probe_hits;
 }
 
 void run_id(const struct scenario *s, uint64_t seed, const char *build, struct buf *out)

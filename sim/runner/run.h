@@ -109,12 +109,12 @@ struct step_state {
     uint64_t victims;  /* members that the step affects; bit i is member i */
     /* number of members in `victims` whose processes have not ended yet */
     size_t pending;
-    struct disk_image *image; /* `save-dir` steps: the saved contents of the disk */
-    bool image_is_foreign;    /* true if this is the data of another cluster's member */
+    struct image *image;   /* `save-dir` steps: the saved contents of the disk */
+    bool image_is_foreign; /* true if this is the data of another cluster's member */
     ARRAY(struct disk_mark) disk_faults;
     size_t firings; /* how often the step has fired; more than once only with `every` and `each` */
     bool was_true;  /* `each`: whether the condition was true at its last check */
-    struct node *node; /* `ctl` steps: the node on which quoratectl runs */
+    struct task *node; /* `ctl` steps: the node on which quoratectl runs */
     size_t op;         /* `ctl` steps: index of the request in run.ops; SIZE_MAX: none */
     bool judged;
     bool met;
@@ -166,7 +166,7 @@ static inline bool op_swapped(const struct op *op)
 
 struct probe {
     struct run *run;
-    struct node *node;
+    struct task *node;
     const char *name;
     const char *kind;
     enum service service;
@@ -293,12 +293,10 @@ struct run {
     struct run_options options;
     struct mem_pool *pool;
     struct mem *mem;
-    struct world *world;
+    struct platform *platform;
     struct engine *engine;
-    struct net *net;
     struct engine_sink engine_sink;
     struct engine_watch watch;
-    struct world_sink world_sink;
     struct rng rng;
     enum run_phase phase;
     bool stopping; /* ends the event loop after the current event */
@@ -317,12 +315,11 @@ struct run {
     size_t keys_left;
     size_t steps_left; /* number of steps that have not finished */
     size_t watched;    /* number of steps in phase STEP_WATCHED */
-    struct host *client_host;
-    struct node *stranger;      /* a member of another cluster; NULL: there is none */
-    struct disk_image *foreign; /* the disk of that member; NULL: the member still runs */
-    struct node *service;       /* the discovery service; NULL: there is none */
+    struct machine *client_host;
+    struct task *stranger; /* a member of another cluster; NULL: there is none */
+    struct image *foreign; /* the disk of that member; NULL: the member still runs */
+    struct task *service;  /* the discovery service; NULL: there is none */
     void (*service_ready)(struct run *run); /* called when the service has a token */
-    size_t machine_count; /* number of machines in the world; they are numbered from 1 */
     struct probe probes[PROBE_COUNT];
     size_t probe_count;
     ARRAY(struct probe) clients; /* the clients of `load` */
@@ -364,7 +361,6 @@ struct run {
     const char *saved_id;  /* ID of the run in the database `saved` */
     /* number of the first event whose trace lines are in the database `saved`; 0: all are */
     uint64_t kept_from;
-    uint64_t *probe_hits;
     struct map texts; /* the texts that run_shared has returned, by their hash */
     ARRAY(struct op) ops;
     ARRAY(struct row) rows;
@@ -481,15 +477,13 @@ void disk_power_fails(struct run *run, struct member *m);
 void ctl_do(struct run *run, size_t index);
 /* Starts quoratectl with these arguments on a host. It connects to the members in the set `via`.
  * Calls `ended` when the process has ended. Returns NULL if the host has no power. */
-struct node *ctl_launch(struct run *run, struct host *host, const char *name, uint64_t via,
+struct task *ctl_launch(struct run *run, struct machine *host, const char *name, uint64_t via,
                         const char *const *words, size_t count, const char *input,
-                        void (*ended)(struct node *node, void *data), void *data);
+                        void (*ended)(struct task *node, void *data), void *data);
 /* Returns the end of what a process printed: at most `lines` lines, without the last newline. */
 struct slice ctl_last_lines(struct slice text, size_t lines);
 /* logged.c: returns the last lines that a member has logged, in words. */
 const char *logged_last(struct mem *mem, const struct member *m, size_t lines);
-/* Adds a machine that belongs to no member, such as that of a client. */
-struct host *run_host(struct run *run, const char *name, const char *address);
 void ctl_hosts_make(struct run *run);
 
 /* foreign.c: a member of another cluster, whose data directory `dir: foreign` stands for */
@@ -497,7 +491,7 @@ void ctl_hosts_make(struct run *run);
 void foreign_make(struct run *run);
 void foreign_begin(struct run *run);
 /* Ends the member at the first call, and returns its disk. */
-const struct disk_image *foreign_dir(struct run *run);
+const struct image *foreign_dir(struct run *run);
 
 /* service.c: the discovery service, a server beside the cluster */
 /* Adds the machine of the discovery service if the scenario has one. To be called before any member
@@ -536,7 +530,7 @@ void auth_judge(struct run *run);
 /* Returns the newest revision that is known to be committed. For an `auth` command, op.create is
  * this revision when the command began, and op.mod when it ended. */
 revision_t auth_revision(const struct run *run);
-void probes_output(struct run *run, struct node *node, struct slice text);
+void probes_output(struct task *node, struct slice text, void *data);
 
 /* load.c: clients of `load` */
 void loads_make(struct run *run);

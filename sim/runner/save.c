@@ -193,7 +193,7 @@ static void save_probes(struct saving *s)
     const struct probe_site *sites = probe_sites();
     for (size_t i = 0; i < probe_count(); i++) {
         STORE_ROW(s->store, STORE_PROBE, store_int(s->number), store_text(sites[i].name),
-                  store_int((int64_t)s->run->probe_hits[i]));
+                  store_int((int64_t)s->run->platform->probe_hits[i]));
     }
 }
 
@@ -205,13 +205,10 @@ static void save_metric(struct saving *s, const char *name, uint64_t value)
 
 static void save_metrics(struct saving *s)
 {
-    const struct net_counts *net = net_counts(s->run->net);
-    save_metric(s, "net.records_sent", net->records_sent);
-    save_metric(s, "net.records_lost", net->records_lost);
-    save_metric(s, "net.records_delivered", net->records_delivered);
-    save_metric(s, "net.bytes_delivered", net->bytes_delivered);
-    save_metric(s, "net.connects", net->connects);
-    save_metric(s, "net.resets", net->resets);
+    const struct platform *platform = s->run->platform;
+    for (size_t i = 0; i < platform->counters.count; i++) {
+        save_metric(s, platform->counters.items[i].name, platform->counters.items[i].value);
+    }
     save_metric(s, "check.events", checks_count(s->run->checks));
     save_metric(s, "check.comparisons", checks_performed(s->run->checks));
     save_metric(s, "left-out.events", s->run->kept_from > 0 ? s->run->kept_from - 1 : 0);

@@ -4,7 +4,6 @@
 #include "run.h"
 
 #include "base/assert.h"
-#include "server/server.h"
 
 #define ADDRESS "10.253.0.1"
 #define CLIENTS "http://" ADDRESS ":2379"
@@ -14,7 +13,7 @@
 void service_make(struct run *run)
 {
     if (run->s->discovery > 0) {
-        run->service = node_new(run_host(run, "discovery", ADDRESS), "discovery");
+        run->service = task_new(machine_new(run->platform, "discovery", ADDRESS), "discovery");
         run->cluster.discovery = CLIENTS "/v2/keys" TOKEN;
     }
 }
@@ -29,30 +28,27 @@ void service_start(struct run *run)
         "--listen-peer-urls=" PEERS,
         "--initial-advertise-peer-urls=" PEERS,
     };
-    const struct node_start start = {.program = &server_program,
-                                     .args = args,
-                                     .arg_count = sizeof(args) / sizeof(args[0]),
-                                     .log_level = LOG_ERROR};
-    if (node_state(run->service) != NODE_RUNNING) {
-        int err = node_start(run->service, &start);
-        ASSERT(err == 0);
+    const struct task_start start = {.args = args, .arg_count = sizeof(args) / sizeof(args[0])};
+    if (run->service->state != TASK_RUNNING) {
+        bool started = task_start(run->service, &start);
+        ASSERT(started);
     }
 }
 
 void service_crash(struct run *run)
 {
-    if (node_state(run->service) == NODE_RUNNING) {
-        node_crash(run->service);
+    if (run->service->state == TASK_RUNNING) {
+        task_signal(run->service, SIGNAL_KILL);
     }
 }
 
-static void on_token(struct node *node, void *data)
+static void on_token(struct task *node, void *data)
 {
     struct run *run = data;
     if (run->phase == RUN_OVER) {
         return;
     }
-    ASSERT(node_exit_code(node) == 0);
+    ASSERT(node->exit_code == 0);
     run->service_ready(run);
 }
 

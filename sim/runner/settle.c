@@ -8,24 +8,24 @@
 
 #define WORDS_MAX 6
 
-static void on_read(struct node *node, void *data)
+static void on_read(struct task *node, void *data)
 {
     struct run *run = data;
     if (run->phase == RUN_OVER) {
         return;
     }
-    bool ok = node_exit_code(node) == 0;
+    bool ok = node->exit_code == 0;
     settle_answered(&run->settle, ok);
     if (ok) {
         run->settled = true;
         run->stopping = true;
-        ledger_judge(run, node_output(node, ENV_STDOUT));
+        ledger_judge(run, task_output(node, ENV_STDOUT));
     }
 }
 
 /* Runs quoratectl on the healed members, as a user if authentication may still be enabled. */
 static void command(struct run *run, const char *name, const char *const *words, size_t count,
-                    void (*ended)(struct node *node, void *data))
+                    void (*ended)(struct task *node, void *data))
 {
     const char *all[WORDS_MAX] = {"--user=" OPERATOR};
     size_t first = has_authentication(run) ? 1 : 0;
@@ -42,7 +42,7 @@ static void read_all(struct run *run)
     command(run, run_text(run, "ledger-%zu", ++run->ledger_tries), words, 5, on_read);
 }
 
-static void on_put(struct node *node, void *data)
+static void on_put(struct task *node, void *data)
 {
     struct run *run = data;
     size_t op = run->ops.count - 1;
@@ -52,7 +52,7 @@ static void on_put(struct node *node, void *data)
     while (strcmp(run->ops.items[op].client, "settle") != 0) {
         op--;
     }
-    bool ok = node_exit_code(node) == 0;
+    bool ok = node->exit_code == 0;
     op_end(run, op, ok ? LOAD_OK : LOAD_UNKNOWN, "");
     settle_answered(&run->settle, ok);
 }

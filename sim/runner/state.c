@@ -64,17 +64,17 @@ static void state_links(const struct run *run, const struct member *m, struct bu
         return;
     }
     buf_printf(out, "  disk       %s\n  links      ",
-               !disk_works(host_disk(m->host))      ? "does not work"
-               : !disk_is_sound(host_disk(m->host)) ? "has damaged data or returns wrong data"
-               : !disk_is_well(host_disk(m->host))  ? "works, but has a fault"
-                                                    : "works");
+               !machine_disk_is(m->host, DISK_IS_WORKING) ? "does not work"
+               : !machine_disk_is(m->host, DISK_IS_SOUND) ? "has damaged data or returns wrong data"
+               : !machine_disk_is(m->host, DISK_IS_WELL)  ? "works, but has a fault"
+                                                          : "works");
     for (size_t i = 0; i < run->member_count; i++) {
         const struct member *other = &run->members[i];
         if (other == m || other->host == NULL) {
             continue;
         }
-        bool to = net_is_open(run->net, host_machine(m->host), host_machine(other->host));
-        bool from = net_is_open(run->net, host_machine(other->host), host_machine(m->host));
+        bool to = machine_link_is(m->host, other->host, LINK_IS_OPEN);
+        bool from = machine_link_is(other->host, m->host, LINK_IS_OPEN);
         buf_printf(out, "%s%s %s", first ? "" : ", ", other->spec->name,
                    to && from ? "open"
                    : to       ? "open only towards it"
@@ -104,7 +104,7 @@ static void state_lines(const struct run *run, const struct member *m, struct bu
     const struct record *record = run->record;
     size_t lines[LINES_MAX];
     size_t count = 0;
-    uint32_t number = m->node != NULL ? node_number(m->node) : 0;
+    uint32_t number = m->node != NULL ? m->node->number : 0;
     for (size_t i = record->lines.count; i > 0 && count < LINES_MAX && number != 0; i--) {
         if (record->lines.items[i - 1].node == number) {
             lines[count++] = i - 1;

@@ -111,6 +111,6 @@ void trace_observed(struct run *run, const struct member *m, const struct obs_ev
     case OBS_PUBLISHED: buf_add_str(&out, "serves clients"); break;
     default: trace_log(e, &out); break;
     }
-    engine_trace(run->engine, node_number(m->node), obs_kind_name(e->kind), "%s", buf_cstr(&out));
+    engine_trace(run->engine, m->node->number, obs_kind_name(e->kind), "%s", buf_cstr(&out));
     buf_fini(&out);
 }

@@ -46,7 +46,8 @@ static int64_t disk_ops_of(const struct run *run, const struct who *who)
         return 0;
     }
     const struct member *m = &run->members[member];
-    return (int64_t)(disk_requests(host_disk(m->host)) - run->notes[member].disk_requests_before);
+    return (int64_t)(machine_disk_totals(m->host).requests -
+                     run->notes[member].disk_requests_before);
 }
 
 /* Returns the term, commit index or applied index of a member; of several members the lowest. 0 for

@@ -2,7 +2,7 @@
 # that run at the same time. tests/broken links its object files with members that have a planted bug.
 add_library(story_churn OBJECT build.c follow.c clients.c operate.c faults.c settle.c run.c
                                test_churn.c)
-target_link_libraries(story_churn PUBLIC cluster load)
+target_link_libraries(story_churn PUBLIC cluster simulated host load)
 target_include_directories(story_churn PRIVATE ${CMAKE_SOURCE_DIR}/tests)
 add_executable(story.churn)
 target_link_libraries(story.churn PRIVATE story_churn)

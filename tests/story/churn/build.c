@@ -16,12 +16,9 @@ void churn_fail(struct churn *c, const char *checker, const char *rule, const ch
     va_end(args);
 }
 
-struct node *churn_machine(struct churn *c, const char *name, const char *address)
+struct task *churn_machine(struct churn *c, const char *name, const char *address)
 {
-    struct host *host;
-    int err = host_new(c->world, name, address, &host);
-    ASSERT(err == 0);
-    return node_new(host, name);
+    return task_new(machine_new(c->platform, name, address), name);
 }
 
 static uint32_t one_of(struct rng *rng, const uint32_t *values, size_t count)
@@ -129,7 +126,7 @@ static void build_cluster(struct churn *c)
     for (int i = 0; i < PLACES; i++) {
         describe_place(c, i);
     }
-    cluster_init(&c->cluster, c->mem, c->world, c->specs, PLACES, &c->flag_list);
+    cluster_init(&c->cluster, c->mem, c->platform, c->specs, PLACES, &c->flag_list);
     c->cluster.observed = churn_observed;
     c->cluster.ended = churn_ended;
     for (int i = 0; i < c->draws.members; i++) {
@@ -150,7 +147,8 @@ void churn_build(struct churn *c, uint64_t seed)
     draw_world(c, &options);
     c->cut_until_ns = NOT_PLANNED_NS;
     c->strike_place = -1;
-    c->world = world_new(&options);
+    c->platform = simulated_with(NULL, &options);
+    c->world = simulated_world(c->platform);
     c->mem = world_mem(c->world);
     c->history = history_new(c->mem);
     c->sink.output = client_output;

@@ -24,7 +24,9 @@
 #include "base/duration.h"
 #include "check/clients.h"
 #include "cluster/cluster.h"
+#include "host/host.h"
 #include "load/load.h"
+#include "simulated/simulated.h"
 
 #define PLACES  9 /* machines for members, from n0 (10.0.0.1) up; at most 7 have a member */
 #define MEMBERS 7
@@ -66,7 +68,7 @@ struct request {
 };
 
 struct client {
-    struct node *node;
+    struct task *node;
     uint64_t starts; /* number of bursts so far, used in the names of their nodes */
 };
 
@@ -81,7 +83,7 @@ enum verb {
 struct operator
 {
     struct churn *churn;
-    struct node *node;
+    struct task *node;
     bool busy;
     bool ok;   /* true if the last command succeeded */
     bool look; /* true if the next command is `member list` */
@@ -156,6 +158,7 @@ struct churn {
     struct rng rng;      /* random stream for faults */
     struct rng rng_op;   /* random stream for the decisions of operators */
     struct rng rng_plan; /* random stream for all other decisions */
+    struct platform *platform;
     struct world *world;
     struct mem *mem;
     struct cluster cluster;
@@ -199,7 +202,7 @@ void churn_build(struct churn *c, uint64_t seed);
 void churn_free(struct churn *c);
 void churn_fail(struct churn *c, const char *checker, const char *rule, const char *format, ...)
     __attribute__((format(printf, 4, 5)));
-struct node *churn_machine(struct churn *c, const char *name, const char *address);
+struct task *churn_machine(struct churn *c, const char *name, const char *address);
 static inline int64_t churn_now(const struct churn *c)
 {
     return world_engine(c->world)->now_ns;

@@ -21,10 +21,11 @@ static void load_start(struct churn *c, int i, const char *endpoints, const char
 {
     struct client *client = &c->clients[i];
     char name[32];
-    if (node_state(client->node) == NODE_RUNNING) {
+    if (node_state(simulated_node(client->node)) == NODE_RUNNING) {
         return;
     }
-    snprintf(name, sizeof(name), "--name=%s.%d", node_name(client->node), (int)++client->starts);
+    snprintf(name, sizeof(name), "--name=%s.%d", node_name(simulated_node(client->node)),
+             (int)++client->starts);
     const char *const args[] = {"load",
                                 name,
                                 mix,
@@ -40,7 +41,7 @@ static void load_start(struct churn *c, int i, const char *endpoints, const char
                                    .args = args,
                                    .arg_count = sizeof(args) / sizeof(args[0]),
                                    .log_level = LOG_ERROR};
-    int err = node_start(client->node, &how);
+    int err = node_start(simulated_node(client->node), &how);
     ASSERT(err == 0);
 }
 
@@ -91,8 +92,8 @@ void client_burst(struct churn *c, int place, bool other)
 void clients_stop(struct churn *c)
 {
     for (int i = 0; i < CLIENTS; i++) {
-        if (node_state(c->clients[i].node) == NODE_RUNNING) {
-            node_crash(c->clients[i].node);
+        if (node_state(simulated_node(c->clients[i].node)) == NODE_RUNNING) {
+            node_crash(simulated_node(c->clients[i].node));
         }
     }
 }
@@ -126,7 +127,7 @@ static void add_request(struct churn *c, struct request *r, const struct load_li
     if (r->kind == HISTORY_RANGE && outcome != HISTORY_OK) {
         return; /* a read without an answer is not added to the history, because it shows nothing */
     }
-    struct history_op op = {.client = node_name(c->clients[r->client].node),
+    struct history_op op = {.client = node_name(simulated_node(c->clients[r->client].node)),
                             .kind = r->kind,
                             .outcome = outcome,
                             .serializable = r->serializable,
@@ -171,7 +172,7 @@ void client_output(struct world_sink *sink, struct node *node, enum env_output t
     struct churn *c = container_of(sink, struct churn, sink);
     struct load_line line;
     int client = 0;
-    while (client < CLIENTS && c->clients[client].node != node) {
+    while (client < CLIENTS && simulated_node(c->clients[client].node) != node) {
         client++;
     }
     if (client == CLIENTS || to != ENV_STDOUT) {

@@ -15,7 +15,7 @@ enum strike {
 
 static uint32_t machine_of(const struct churn *c, int i)
 {
-    return host_machine(c->cluster.members[i].host);
+    return host_machine(simulated_host(c->cluster.members[i].host));
 }
 
 static void cut(struct churn *c, int a, int b, bool out, bool in)
@@ -55,7 +55,7 @@ static void fall(struct churn *c, struct member *m, bool power, int64_t for_ns)
 static void slow(struct churn *c, struct member *m, bool stall, int64_t for_ns)
 {
     if (stall) {
-        disk_stall(host_disk(m->host), true);
+        disk_stall(host_disk(simulated_host(m->host)), true);
     } else {
         member_pause(m);
     }
@@ -64,7 +64,7 @@ static void slow(struct churn *c, struct member *m, bool stall, int64_t for_ns)
 
 static void quicken(struct churn *c, struct member *m)
 {
-    disk_stall(host_disk(m->host), false);
+    disk_stall(host_disk(simulated_host(m->host)), false);
     member_resume(m);
     c->places[m->index].slow_until_ns = NOT_PLANNED_NS;
 }
@@ -193,7 +193,7 @@ static void befall(struct churn *c, struct member *m)
         int64_t for_ns = rng_range(&c->rng, 0, far ? 4000 : 1000) * MS_NS;
         if (how < 2) {
             c->sums.crashes++;
-            node_crash_at_call(m->node, 1 + rng_below(&c->rng, 200));
+            node_crash_at_call(simulated_node(m->node), 1 + rng_below(&c->rng, 200));
         } else {
             fall(c, m, how < 6, for_ns);
         }

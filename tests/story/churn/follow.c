@@ -67,7 +67,7 @@ void churn_observed(struct cluster *cluster, struct member *m, const struct obs_
  * join, or if it was removed; anything else is a failure. */
 static void exited(struct churn *c, struct member *m)
 {
-    int code = node_exit_code(m->node);
+    int code = node_exit_code(simulated_node(m->node));
     if (m->wiped) {
         c->sums.wipes_refused += code == 1;
     } else if (!m->ever_booted) {
@@ -94,9 +94,9 @@ void churn_ended(struct cluster *cluster, struct member *m)
     if (c->over || m->stopping) {
         return;
     }
-    if (node_state(m->node) == NODE_EXITED) {
+    if (node_state(simulated_node(m->node)) == NODE_EXITED) {
         exited(c, m);
-    } else if (node_state(m->node) == NODE_CRASHED) {
+    } else if (node_state(simulated_node(m->node)) == NODE_CRASHED) {
         /* The process crashed at a planned call, in the middle of a turn. */
         m->start_ns = churn_now(c) + rng_range(&c->rng_plan, 0, 1500 * MS_NS);
     }

@@ -20,7 +20,7 @@ void operators_stop(struct churn *c)
 {
     for (int i = 0; i < OPERATORS; i++) {
         if (c->operators[i].busy) {
-            node_crash(c->operators[i].node);
+            node_crash(simulated_node(c->operators[i].node));
         }
     }
 }
@@ -43,8 +43,8 @@ static void plan_joins(struct churn *c)
 
 static void take_output(struct churn *c, const struct operator* op)
 {
-    struct slice out = node_output(op->node, ENV_STDOUT);
-    const char *name = node_name(op->node);
+    struct slice out = node_output(simulated_node(op->node), ENV_STDOUT);
+    const char *name = node_name(simulated_node(op->node));
     char text[4096];
     size_t len = out.len < sizeof(text) - 1 ? out.len : sizeof(text) - 1;
     if (len > 0) {
@@ -63,7 +63,7 @@ static void take_output(struct churn *c, const struct operator* op)
     }
 }
 
-static void command_ended(struct node *node, void *data)
+static void command_ended(struct task *node, void *data)
 {
     struct operator* op = data;
     struct churn *c = op->churn;
@@ -71,7 +71,7 @@ static void command_ended(struct node *node, void *data)
         return;
     }
     op->busy = false;
-    op->ok = node_state(node) == NODE_EXITED && node_exit_code(node) == 0;
+    op->ok = node->state == TASK_EXITED && node->exit_code == 0;
     op->look = !op->ok || (op->verb != VERB_LIST && rng_chance(&c->rng_op, 700000));
     op->next_ns = churn_now(c) + rng_range(&c->rng_op, 10, 300) * MS_NS;
     c->sums.commands[op->verb] += op->ok;

@@ -34,8 +34,8 @@ static void leave_behind(struct churn *c, size_t i, enum rest rest)
         return;
     }
     for (size_t k = 0; k < PLACES; k++) {
-        uint32_t mine = host_machine(m->host);
-        uint32_t other = host_machine(c->cluster.members[k].host);
+        uint32_t mine = host_machine(simulated_host(m->host));
+        uint32_t other = host_machine(simulated_host(c->cluster.members[k].host));
         if (k == i) {
             continue;
         }

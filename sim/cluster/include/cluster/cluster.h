@@ -26,8 +26,8 @@
 #include "base/rng.h"
 #include "check/check.h"
 #include "env/observer.h"
-#include "host/host.h"
 #include "oracle/oracle.h"
+#include "platform/platform.h"
 #include "scenario/scenario.h"
 
 #define NOT_PLANNED_NS INT64_MAX
@@ -54,8 +54,8 @@ struct member {
     struct cluster *cluster;
     const struct member_spec *spec;
     size_t index;
-    struct host *host; /* the machine of the member; NULL: the member can never run */
-    struct node *node;
+    struct machine *host; /* the machine of the member; NULL: the member can never run */
+    struct task *node;
     /* address on which the member listens for other members; NULL: that of its URLs */
     const char *address;
     const char *data; /* path of the member's data directory */
@@ -171,7 +171,7 @@ struct epoch_move {
 
 struct cluster {
     struct mem *mem;
-    struct world *world;
+    struct platform *platform;
     const struct flag_list *flags; /* flags with which every member is started */
     /* URL through which members of a new cluster find each other; NULL: each member is started with
      * a list of all members */
@@ -201,7 +201,7 @@ struct cluster {
 /* Adds a machine for each member that can start. Sets every field except `observed` and `ended`.
  * The cluster keeps the pointers `specs` and `flags`, and allocates from `mem`; all three have to
  * live longer than the cluster. */
-void cluster_init(struct cluster *cluster, struct mem *mem, struct world *world,
+void cluster_init(struct cluster *cluster, struct mem *mem, struct platform *platform,
                   const struct member_spec *specs, size_t count, const struct flag_list *flags);
 /* Frees the checks. Events that members report later are not checked. */
 void cluster_fini(struct cluster *cluster);
@@ -251,14 +251,14 @@ void member_note_disk(struct member *m);
 void member_heal(struct member *m);
 /* Cuts the power and replaces the contents of the disk: by the image (NULL: an empty disk), or by a
  * copy of another machine's disk. */
-void member_replace_disk(struct member *m, const struct disk_image *image);
-void member_copy_disk(struct member *m, struct host *from);
+void member_replace_disk(struct member *m, const struct image *image);
+void member_copy_disk(struct member *m, struct machine *from);
 /* Like member_copy_disk, for the machine of another member. */
 void member_copy_member(struct member *m, const struct member *from);
 /* Replaces the disk by the image of another cluster's member. */
-void member_load_foreign(struct member *m, const struct disk_image *image);
+void member_load_foreign(struct member *m, const struct image *image);
 /* Replaces the disk by an older image of itself, so that it has lost durable data. */
-void member_load_older(struct member *m, const struct disk_image *image);
+void member_load_older(struct member *m, const struct image *image);
 /* Deletes the data of an earlier member from the machine of a new one, which has lost nothing. */
 void member_renew(struct member *m);
 /* Sets the path of the data directory for later starts. The checks no longer expect what was
@@ -359,9 +359,9 @@ bool cluster_can_add(const struct cluster *cluster);
 
 /* Starts quoratectl with these arguments on a node. quoratectl sends its request to the members in
  * `via`, unless the arguments contain --endpoints. Returns false if the machine has no power. */
-bool cluster_command(const struct cluster *cluster, struct node *node, uint64_t via,
+bool cluster_command(const struct cluster *cluster, struct task *node, uint64_t via,
                      const char *const *words, size_t count, struct slice input,
-                     void (*ended)(struct node *node, void *data), void *data);
+                     void (*ended)(struct task *node, void *data), void *data);
 
 enum change {
     CHANGE_ADD,
@@ -375,9 +375,9 @@ enum change {
 
 /* Starts quoratectl with a membership change. `target` names the member: by its ID, or a new one by
  * its name and peer_url. CHANGE_UPDATE changes the member's URL to peer_url. */
-bool cluster_change(const struct cluster *cluster, struct node *node, uint64_t via,
+bool cluster_change(const struct cluster *cluster, struct task *node, uint64_t via,
                     enum change change, const struct listed *target,
-                    void (*ended)(struct node *node, void *data), void *data);
+                    void (*ended)(struct task *node, void *data), void *data);
 
 /* settle.c: heals members and waits until the cluster works again -------------------------------*/
 

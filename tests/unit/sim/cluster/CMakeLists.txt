@@ -1,1 +1,1 @@
-quorate_tests(LIBS cluster)
+quorate_tests(LIBS cluster simulated host)

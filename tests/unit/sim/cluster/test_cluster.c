@@ -12,6 +12,8 @@
 #include "base/duration.h"
 #include "cluster/cluster.h"
 #include "disk/fault.h"
+#include "host/host.h"
+#include "simulated/simulated.h"
 
 #define MEMBERS 5
 #define ALL     7 /* the set of n1, n2 and n3 */
@@ -21,7 +23,7 @@ struct fixture {
     struct cluster cluster;
     struct settle settle;
     struct rng rng;
-    struct node *client;
+    struct task *client;
     struct flag_list flags;
     bool busy;
     int code;
@@ -75,11 +77,11 @@ static void run_for(struct fixture *f, int64_t ns)
     (void)world_run(f->world, world_engine(f->world)->now_ns + ns, UINT64_MAX);
 }
 
-static void client_ended(struct node *node, void *data)
+static void client_ended(struct task *node, void *data)
 {
     struct fixture *f = data;
     f->busy = false;
-    f->code = node_exit_code(node);
+    f->code = node->exit_code;
 }
 
 static void wait_for_client(struct fixture *f)
@@ -106,7 +108,7 @@ static void add(struct fixture *f, size_t member)
     f->busy = true;
     assert_true(cluster_change(&f->cluster, f->client, ALL, CHANGE_ADD, &target, client_ended, f));
     wait_for_client(f);
-    member_added(&f->cluster.members[member], node_output(f->client, ENV_STDOUT));
+    member_added(&f->cluster.members[member], node_output(simulated_node(f->client), ENV_STDOUT));
     assert_true(f->cluster.members[member].added);
 }
 
@@ -117,16 +119,15 @@ static int setup(void **state)
     static struct fixture f;
     static struct flag flag = {.name = "strict-reconfig-check", .value = "false"};
     struct world_options options = world_options_default(1);
-    struct host *host = NULL;
     memset(&f, 0, sizeof(f));
     f.flags = (struct flag_list){&flag, 1};
-    f.world = world_new(&options);
+    struct platform *platform = simulated_with(NULL, &options);
+    f.world = simulated_world(platform);
     f.rng = rng_stream(1, "test", 0);
-    cluster_init(&f.cluster, world_mem(f.world), f.world, specs, MEMBERS, &f.flags);
+    cluster_init(&f.cluster, world_mem(f.world), platform, specs, MEMBERS, &f.flags);
     f.cluster.observed = on_observed;
     f.cluster.ended = on_ended;
-    assert_int_equal(host_new(f.world, "client", "10.1.0.1", &host), 0);
-    f.client = node_new(host, "client");
+    f.client = task_new(machine_new(platform, "client", "10.1.0.1"), "client");
     for (size_t i = 0; i < 3; i++) {
         assert_true(member_start(&f.cluster.members[i], NULL));
     }
@@ -214,10 +215,10 @@ static void test_member_with_the_last_copy_cannot_be_wiped(void **state)
     assert_false(cluster_can_lose(&f->cluster, 0, NULL));
 }
 
-static void settle_ended(struct node *node, void *data)
+static void settle_ended(struct task *node, void *data)
 {
     struct fixture *f = data;
-    settle_answered(&f->settle, node_exit_code(node) == 0);
+    settle_answered(&f->settle, node->exit_code == 0);
 }
 
 static void settle_call(struct settle *settle, enum settle_stage stage)
@@ -258,7 +259,7 @@ static void test_no_progress_is_demanded_without_a_quorum(void **state)
 /* Lets the disk of n1 lose writes that it had reported as durable. n1 does not run afterwards. */
 static void lose_writes(struct fixture *f)
 {
-    struct disk *disk = host_disk(f->cluster.members[0].host);
+    struct disk *disk = host_disk(simulated_host(f->cluster.members[0].host));
     const struct disk_fault lie = {.kind = DISK_FAULT_FALSE_SYNC, .count = DISK_FOR_EVER};
     assert_int_not_equal(disk_fault_add(disk, &lie), 0);
     for (int i = 0; i < 10; i++) {

@@ -8,7 +8,9 @@
 #include <cmocka.h>
 
 #include "base/duration.h"
+#include "host/host.h"
 #include "run.h"
+#include "simulated/simulated.h"
 
 struct fixture {
     struct mem_pool *pool;
@@ -68,7 +70,7 @@ static void test_recurring_damage_beyond_the_budget_is_skipped(void **state)
     assert_true(was_told(&f, "skipped: n3 still holds every committed entry without n2"));
     assert_false(was_told(&f, "beyond the budget"));
     for (size_t i = 0; i < 3; i++) {
-        assert_int_equal(disk_is_sound(host_disk(f.run->members[i].host)), i > 0);
+        assert_int_equal(disk_is_sound(host_disk(simulated_host(f.run->members[i].host))), i > 0);
     }
     teardown(&f);
 }
@@ -100,7 +102,7 @@ static void test_without_a_budget_nothing_is_skipped(void **state)
     assert_true(was_told(&f, "beyond the budget: n3 still holds every"));
     assert_true(f.run->beyond_budget);
     for (size_t i = 0; i < 3; i++) {
-        assert_false(disk_is_sound(host_disk(f.run->members[i].host)));
+        assert_false(disk_is_sound(host_disk(simulated_host(f.run->members[i].host))));
     }
     teardown(&f);
 }
@@ -116,8 +118,8 @@ static void test_single_damage_beyond_the_budget_is_not_skipped(void **state)
     assert_true(was_told(&f, "charged: n2, n3 still hold every committed"));
     assert_true(was_told(&f, "beyond the budget: n3 still holds every"));
     for (size_t i = 0; i < 3; i++) {
-        assert_true(disk_is_well(
-            host_disk(f.run->members[i].host))); /* the fault has ended after the time in `for` */
+        assert_true(disk_is_well(host_disk(simulated_host(
+            f.run->members[i].host)))); /* the fault has ended after the time in `for` */
     }
     teardown(&f);
 }
@@ -133,8 +135,9 @@ static void test_false_syncs_keep_data_that_no_quorum_has(void **state)
                   "  - {at: 7s, start: n3}\n");
     expect_verdict(&f, VERDICT_PASS);
     assert_true(was_told(&f, "skipped: its disk keeps the data of false syncs: n2"));
-    assert_int_equal(disk_counts(host_disk(f.run->members[0].host))->false_syncs_lost, 0);
-    assert_true(disk_counts(host_disk(f.run->members[0].host))->false_syncs > 10);
+    assert_int_equal(
+        disk_counts(host_disk(simulated_host(f.run->members[0].host)))->false_syncs_lost, 0);
+    assert_true(disk_counts(host_disk(simulated_host(f.run->members[0].host)))->false_syncs > 10);
     teardown(&f);
 }
 
@@ -146,7 +149,8 @@ static void test_false_syncs_lose_data_that_the_others_have(void **state)
                   "  - {at: 1s, disk: {member: n3, lie: true, drop: 100%}}\n"
                   "  - {at: 6s, power-off: n3, for: 500ms}\n");
     expect_verdict(&f, VERDICT_PASS);
-    assert_true(disk_counts(host_disk(f.run->members[2].host))->false_syncs_lost > 0);
+    assert_true(disk_counts(host_disk(simulated_host(f.run->members[2].host)))->false_syncs_lost >
+                0);
     assert_true(f.run->members[2].lacks_writes);
     teardown(&f);
 }

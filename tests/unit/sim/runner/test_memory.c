@@ -30,7 +30,7 @@ static void test_members_need_no_memory_once_they_are_judged(void **state)
     go(&f);
     for (size_t i = 0; i < f.run->member_count; i++) {
         assert_true(f.run->members[i].running);
-        assert_int_equal(node_memory_peak(f.run->members[i].node), 0);
+        assert_int_equal(node_memory_peak(simulated_node(f.run->members[i].node)), 0);
     }
     teardown(&f);
 }

@@ -8,7 +8,9 @@
 
 #include <cmocka.h>
 
+#include "host/host.h"
 #include "run.h"
+#include "simulated/simulated.h"
 
 static const char text[] = "version: 1\n"
                            "scenario: reset\n"
@@ -37,10 +39,11 @@ static struct seen run_with_reset(const struct scenario *s, uint64_t n, bool ans
     struct seen outcome = {FATE_OK, "", 0};
     struct run_options options = run_options_default(1);
     struct run *run = run_new(s, &options);
-    uint32_t client = host_machine(host_find(run->world, "desk"));
-    uint32_t member = host_machine(run->members[0].host);
+    uint32_t client = host_machine(host_find(simulated_world(run->platform), "desk"));
+    uint32_t member = host_machine(simulated_host(run->members[0].host));
     const struct net_fault fault = {.reset_after = n};
-    net_fault_add(run->net, "cut", answer ? member : client, answer ? client : member, &fault);
+    net_fault_add(world_net(simulated_world(run->platform)), "cut", answer ? member : client,
+                  answer ? client : member, &fault);
     run_go(run);
     /* The run passes, because the oracle does not judge commands that a step sends to a chosen
      * member. */
@@ -58,7 +61,7 @@ static struct seen run_with_reset(const struct scenario *s, uint64_t n, bool ans
         assert_true(strlen(put->result) < sizeof(outcome.error));
         memcpy(outcome.error, put->result, strlen(put->result) + 1);
     }
-    outcome.resets = net_counts(run->net)->resets;
+    outcome.resets = net_counts(world_net(simulated_world(run->platform)))->resets;
     run_free(run);
     return outcome;
 }

@@ -11,7 +11,9 @@
 #include <cmocka.h>
 
 #include "base/duration.h"
+#include "host/host.h"
 #include "run.h"
+#include "simulated/simulated.h"
 
 #define MOMENTS 4096
 #define RESTORE                                                                                \
@@ -86,7 +88,7 @@ static void go(int64_t cut_ns, const char *rest, struct run_sink *sink)
     }
     struct run *run = run_new(s, &options);
     if (cut_ns != 0) {
-        cut.host = run->members[1].host;
+        cut.host = simulated_host(run->members[1].host);
         engine_set(run->engine, &cut.event, run->zero_ns + cut_ns);
     }
     run_go(run);

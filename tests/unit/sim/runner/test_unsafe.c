@@ -67,7 +67,7 @@ static void start_again(struct fixture *f, const struct action *action)
 {
     struct member *m = &f->run->members[1];
     m->stopping = true;
-    node_crash(m->node);
+    node_crash(simulated_node(m->node));
     assert_true(run_start(f->run, m, action));
 }
 
@@ -81,7 +81,8 @@ static void start_with_a_bad_flag(struct engine_event *event)
 static void start_on_a_bad_disk(struct engine_event *event)
 {
     struct fixture *f = container_of(event, struct fixture, event);
-    disk_fail(host_disk(f->run->members[1].host), DISK_READ, UINT64_MAX, ERR_IO, NULL);
+    disk_fail(host_disk(simulated_host(f->run->members[1].host)), DISK_READ, UINT64_MAX, ERR_IO,
+              NULL);
     start_again(f, NULL);
 }
 

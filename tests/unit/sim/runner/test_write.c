@@ -9,7 +9,9 @@
 #include <cmocka.h>
 
 #include "base/duration.h"
+#include "host/host.h"
 #include "nemesis.h"
+#include "simulated/simulated.h"
 
 #define HEAD "version: 1\nscenario: t\nuntil: 12s\n"
 
@@ -175,7 +177,7 @@ static void test_removing_a_fault_changes_no_other(void **state)
     (void)state;
     play(&a, with, 1);
     play(&b, without, 1);
-    assert_true(net_counts(a.run->net)->records_lost > 0);
+    assert_true(net_counts(world_net(simulated_world(a.run->platform)))->records_lost > 0);
     assert_true(a.run->ops.items[0].return_ns == b.run->ops.items[0].return_ns);
     teardown(&b);
     teardown(&a);

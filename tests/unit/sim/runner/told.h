@@ -11,7 +11,9 @@
 
 #include <cmocka.h>
 
+#include "host/host.h"
 #include "run.h"
+#include "simulated/simulated.h"
 
 struct fixture {
     struct mem_pool *pool;

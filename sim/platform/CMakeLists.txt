@@ -1,0 +1,1 @@
+quorate_module(platform DEPS engine fault env base)

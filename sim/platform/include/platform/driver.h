@@ -1,0 +1,56 @@
+/* What a platform implements. platform.h describes the functions with the same names.
+ *
+ * A platform embeds struct platform, struct machine and struct task as the first fields of its own
+ * structs. */
+#ifndef PLATFORM_DRIVER_H
+#define PLATFORM_DRIVER_H
+
+#include "platform/platform.h"
+
+struct platform_driver {
+    /* Sizes of the platform's own structs. They are zeroed, and their common fields are set, before
+     * add_machine and add_task are called. */
+    size_t machine_size;
+    size_t task_size;
+    void (*add_machine)(struct machine *machine);
+    void (*add_task)(struct task *task);
+    /* Calls no callback of the task before it returns. */
+    bool (*start)(struct task *task, const struct task_start *start);
+    enum engine_end (*advance)(struct platform *platform, int64_t until_ns, uint64_t count);
+    void (*finish)(struct platform *platform);
+    void (*free)(struct platform *platform);
+    void (*power)(struct machine *machine, bool on);
+    void (*signal)(struct task *task, enum task_signal signal);
+    struct slice (*output)(const struct task *task, enum env_output from);
+    void (*link_fault)(struct machine *from, struct machine *to, const char *label,
+                       const struct net_fault *fault);
+    bool (*heal_links)(struct platform *platform, const char *label);
+    void (*link_reset)(struct machine *a, struct machine *b);
+    bool (*link_is)(const struct machine *from, const struct machine *to,
+                    enum link_quality quality);
+    uint32_t (*disk_fault)(struct machine *machine, const struct disk_fault *fault);
+    void (*disk_heal)(struct machine *machine, uint32_t number);
+    bool (*disk_is)(const struct machine *machine, enum disk_quality quality);
+    struct disk_totals (*disk_totals)(const struct machine *machine);
+    struct image *(*disk_save)(struct machine *machine);
+    void (*disk_load)(struct machine *machine, const struct image *image);
+    void (*free_image)(struct platform *platform, struct image *image);
+
+    /* These may be NULL. Scenarios that need them must then be refused before the run. */
+    void (*set_dns)(struct platform *platform, const struct dns_record *record);
+    void (*add_address)(struct machine *machine, const char *address);
+    void (*change_clock)(struct machine *machine, enum clock_change change, int64_t amount);
+    void (*slow_cpu)(struct machine *machine, int64_t busy_ns);
+    void (*trap)(struct task *task, const char *probe, uint64_t n);
+    bool (*disk_keeps)(const struct machine *machine, const char *path, uint64_t offset,
+                       uint64_t len);
+    void (*disk_spare)(struct machine *machine);
+};
+
+/* Sets the common fields. The platform itself sets reports_all_events and the latencies. */
+void platform_init(struct platform *platform, const struct platform_driver *driver, struct mem *mem,
+                   struct engine *engine);
+/* Reports the end of a process. For TASK_ABORTED, `fault` and `fault_text` must be set. */
+void task_ended(struct task *task, enum task_state state, int exit_code);
+
+#endif

@@ -1,0 +1,188 @@
+/* Where the programs of a run execute: machines, their processes, links and disks.
+ *
+ * This is the only way by which a run acts. It knows neither steps nor the journal. Callers use the
+ * addresses of the scenario; a platform that has other ones translates them, in arguments and in
+ * output. Timers of the run are events of `engine`, whose clock the platform advances. Callbacks
+ * come from platform_advance, or from the call that ends a process. driver.h has what a platform
+ * implements. */
+#ifndef PLATFORM_PLATFORM_H
+#define PLATFORM_PLATFORM_H
+
+#include "base/array.h"
+#include "base/list.h"
+#include "engine/engine.h"
+#include "env/env.h"
+#include "env/observer.h"
+#include "fault/fault.h"
+
+struct dns_record;
+struct image; /* the saved contents of a disk */
+
+/* A host with an address, a disk, clocks and power. It lives as long as its platform. */
+struct machine {
+    struct platform *platform;
+    const char *name;
+    const char *address;
+    size_t index; /* in platform.machines */
+};
+
+enum task_state {
+    TASK_NEW,
+    TASK_RUNNING, /* also while it is paused */
+    TASK_EXITED,
+    TASK_KILLED, /* by SIGNAL_KILL, a trap or a power failure */
+    TASK_ABORTED /* by a fault of the program, such as a failed assertion */
+};
+
+/* A place for one process at a time. It lives as long as its platform. */
+struct task {
+    struct machine *machine;
+    const char *name;
+    uint32_t number; /* from 1; the `node` of its trace lines */
+    enum task_state state;
+    int exit_code;          /* of the last process; minus the signal's number if one ended it */
+    const char *fault;      /* TASK_ABORTED: the kind of fault in a word */
+    const char *fault_text; /* and its description */
+    /* The callbacks of the newest start. */
+    void (*printed)(struct task *task, struct slice text, void *data);
+    void (*ended)(struct task *task, void *data);
+    void *data;
+};
+
+struct task_start {
+    const struct env_program *program; /* a client; NULL: the server under test */
+    const char *const *args;           /* args[0] is the name of the program */
+    size_t arg_count;
+    const struct env_var *vars;
+    size_t var_count;
+    struct slice input;
+    /* Makes a server a member: receives its events, and its errors are logged to stderr. */
+    struct observer *observer;
+    /* Receives each write to stdout, which task_output then does not keep. May be NULL. */
+    void (*printed)(struct task *task, struct slice text, void *data);
+    void (*ended)(struct task *task, void *data); /* may be NULL */
+    void *data;
+};
+
+struct platform_counter {
+    const char *name;
+    uint64_t value;
+};
+
+/* Callers only read the fields. */
+struct platform {
+    const struct platform_driver *driver;
+    struct mem *mem;
+    struct engine *engine;
+    /* True: members report every event, so that Raft's rules can be checked. False: the platform
+     * polls them, and reports changes as OBS_BOOT, OBS_ROLE, OBS_COMMIT, OBS_APPLY, OBS_CONFIG and
+     * OBS_PUBLISHED. */
+    bool reports_all_events;
+    int64_t latency_max_ns; /* of a message without faults */
+    int64_t sync_max_ns;
+    ARRAY(struct machine *) machines;
+    ARRAY(struct task *) tasks;
+    const struct task *aborted; /* the first task that was aborted; NULL: none */
+    uint64_t *probe_hits;       /* how often each PROBE was reached: probe_count() numbers */
+    ARRAY(struct platform_counter) counters; /* valid after platform_finish */
+};
+
+/* Lets time pass and runs the engine's events, like engine_run. */
+enum engine_end platform_advance(struct platform *platform, int64_t until_ns, uint64_t count);
+/* Releases processes and disks without callbacks. Names and output can still be read. */
+void platform_finish(struct platform *platform);
+void platform_free(struct platform *platform);
+void platform_set_dns(struct platform *platform, const struct dns_record *record);
+
+/* Machines --------------------------------------------------------------------------------------*/
+
+/* Adds a machine that is switched on. Name and address must be unique. */
+struct machine *machine_new(struct platform *platform, const char *name, const char *address);
+/* Returns the machine with this name or first address; NULL: none. */
+struct machine *machine_find(const struct platform *platform, const char *name);
+void machine_add_address(struct machine *machine, const char *address);
+/* Without power, processes end at once and unsynced writes may be lost. */
+void machine_power(struct machine *machine, bool on);
+
+enum clock_change {
+    CLOCK_DRIFT,    /* both clocks run faster by `amount` ppm */
+    CLOCK_FORWARD,  /* both clocks jump forward by `amount` ns */
+    CLOCK_WALL_JUMP /* the wall clock jumps by `amount` ns */
+};
+void machine_change_clock(struct machine *machine, enum clock_change change, int64_t amount);
+
+#define CPU_NORMAL INT64_C(-1)
+/* Keeps processes busy for up to busy_ns after each turn. CPU_NORMAL ends this. */
+void machine_slow_cpu(struct machine *machine, int64_t busy_ns);
+
+/* Processes -------------------------------------------------------------------------------------*/
+
+enum task_signal {
+    SIGNAL_STOP, /* SIGTERM */
+    SIGNAL_KILL, /* `ended` is called before task_signal returns */
+    SIGNAL_PAUSE,
+    SIGNAL_RESUME
+};
+
+/* Adds a task, whose name must be unique. */
+struct task *task_new(struct machine *machine, const char *name);
+/* Starts a process; the texts are copied. Returns false if one runs or there is no power. */
+bool task_start(struct task *task, const struct task_start *start);
+/* Does nothing if no process runs. */
+void task_signal(struct task *task, enum task_signal signal);
+/* Kills the process when it reaches the PROBE for the n-th time, or with NULL at its n-th call into
+ * its env. n = 0 cancels this. */
+void task_trap(struct task *task, const char *probe, uint64_t n);
+/* Returns what the newest process has printed. Valid until the platform advances. */
+struct slice task_output(const struct task *task, enum env_output from);
+
+/* Links, each in one direction ------------------------------------------------------------------*/
+
+enum link_quality {
+    LINK_IS_OPEN, /* both machines have power, and bytes pass */
+    LINK_IS_PLAIN /* no fault is in force */
+};
+
+void machine_link_fault(struct machine *from, struct machine *to, const char *label,
+                        const struct net_fault *fault);
+/* Ends the faults with this label; NULL: all. Returns false if there was none. */
+bool platform_heal_links(struct platform *platform, const char *label);
+/* Breaks all connections between two machines. */
+void machine_link_reset(struct machine *a, struct machine *b);
+bool machine_link_is(const struct machine *from, const struct machine *to,
+                     enum link_quality quality);
+
+/* Disks -----------------------------------------------------------------------------------------*/
+
+enum disk_quality {
+    DISK_IS_WORKING, /* it is not stalled, and not all writes or syncs fail */
+    DISK_IS_HONEST,  /* no data depends on a false sync */
+    DISK_IS_SOUND,   /* honest, without damage, and without a fault that damages data silently */
+    DISK_IS_WELL     /* sound, without any fault, and not full */
+};
+
+struct disk_totals {
+    uint64_t requests;
+    uint64_t failures; /* requests that failed or read wrong bytes */
+    uint64_t losses;   /* durable changes that are lost or damaged for good */
+};
+
+#define DISK_ALL_FAULTS 0
+/* Begins a fault and returns its number; 0: there are no bytes to corrupt. */
+uint32_t machine_disk_fault(struct machine *machine, const struct disk_fault *fault);
+/* Ends the fault with this number if it is still in force, or DISK_ALL_FAULTS. */
+void machine_disk_heal(struct machine *machine, uint32_t number);
+bool machine_disk_is(const struct machine *machine, enum disk_quality quality);
+struct disk_totals machine_disk_totals(const struct machine *machine);
+/* True if a power failure now would keep these bytes. Only with reports_all_events. */
+bool machine_disk_keeps(const struct machine *machine, const char *path, uint64_t offset,
+                        uint64_t len);
+/* Lets the next power failure keep the data of false syncs. */
+void machine_disk_spare(struct machine *machine);
+/* Saves the files of the machine. The caller frees the image before the platform. */
+struct image *machine_disk_save(struct machine *machine);
+/* Replaces the files by those of the image; NULL: by none. No process may be running. */
+void machine_disk_load(struct machine *machine, const struct image *image);
+void platform_free_image(struct platform *platform, struct image *image);
+
+#endif

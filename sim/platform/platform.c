@@ -1,0 +1,208 @@
+/* Keeps the lists of machines and tasks, and passes everything else to the driver. */
+#include "platform/driver.h"
+
+#include "base/probe.h"
+
+void platform_init(struct platform *platform, const struct platform_driver *driver, struct mem *mem,
+                   struct engine *engine)
+{
+    *platform = (struct platform){.driver = driver, .mem = mem, .engine = engine};
+    platform->probe_hits = mem_zalloc(mem, probe_count() + 1, sizeof(platform->probe_hits[0]));
+}
+
+struct machine *machine_new(struct platform *platform, const char *name, const char *address)
+{
+    struct machine *machine = mem_zalloc(platform->mem, 1, platform->driver->machine_size);
+    machine->platform = platform;
+    machine->name = mem_strdup(platform->mem, name, strlen(name));
+    machine->address = mem_strdup(platform->mem, address, strlen(address));
+    machine->index = platform->machines.count;
+    *ARRAY_PUSH(platform->mem, platform->machines) = machine;
+    platform->driver->add_machine(machine);
+    return machine;
+}
+
+struct machine *machine_find(const struct platform *platform, const char *name)
+{
+    for (size_t i = 0; i < platform->machines.count; i++) {
+        struct machine *machine = platform->machines.items[i];
+        if (strcmp(machine->name, name) == 0 || strcmp(machine->address, name) == 0) {
+            return machine;
+        }
+    }
+    return NULL;
+}
+
+struct task *task_new(struct machine *machine, const char *name)
+{
+    struct platform *platform = machine->platform;
+    struct task *task = mem_zalloc(platform->mem, 1, platform->driver->task_size);
+    task->machine = machine;
+    task->name = mem_strdup(platform->mem, name, strlen(name));
+    *ARRAY_PUSH(platform->mem, platform->tasks) = task;
+    task->number = (uint32_t)platform->tasks.count;
+    platform->driver->add_task(task);
+    return task;
+}
+
+bool task_start(struct task *task, const struct task_start *start)
+{
+    if (task->state == TASK_RUNNING || !task->machine->platform->driver->start(task, start)) {
+        return false;
+    }
+    task->state = TASK_RUNNING;
+    task->printed = start->printed;
+    task->ended = start->ended;
+    task->data = start->data;
+    return true;
+}
+
+void task_ended(struct task *task, enum task_state state, int exit_code)
+{
+    struct platform *platform = task->machine->platform;
+    task->state = state;
+    task->exit_code = exit_code;
+    if (state == TASK_ABORTED && platform->aborted == NULL) {
+        platform->aborted = task;
+    }
+    if (task->ended != NULL) {
+        task->ended(task, task->data);
+    }
+}
+
+enum engine_end platform_advance(struct platform *platform, int64_t until_ns, uint64_t count)
+{
+    return platform->driver->advance(platform, until_ns, count);
+}
+
+void platform_finish(struct platform *platform)
+{
+    platform->driver->finish(platform);
+}
+
+void platform_free(struct platform *platform)
+{
+    platform->driver->free(platform);
+}
+
+void platform_set_dns(struct platform *platform, const struct dns_record *record)
+{
+    if (platform->driver->set_dns != NULL) {
+        platform->driver->set_dns(platform, record);
+    }
+}
+
+void machine_add_address(struct machine *machine, const char *address)
+{
+    if (machine->platform->driver->add_address != NULL) {
+        machine->platform->driver->add_address(machine, address);
+    }
+}
+
+void machine_power(struct machine *machine, bool on)
+{
+    machine->platform->driver->power(machine, on);
+}
+
+void machine_change_clock(struct machine *machine, enum clock_change change, int64_t amount)
+{
+    if (machine->platform->driver->change_clock != NULL) {
+        machine->platform->driver->change_clock(machine, change, amount);
+    }
+}
+
+void machine_slow_cpu(struct machine *machine, int64_t busy_ns)
+{
+    if (machine->platform->driver->slow_cpu != NULL) {
+        machine->platform->driver->slow_cpu(machine, busy_ns);
+    }
+}
+
+void task_signal(struct task *task, enum task_signal signal)
+{
+    if (task->state == TASK_RUNNING) {
+        task->machine->platform->driver->signal(task, signal);
+    }
+}
+
+void task_trap(struct task *task, const char *probe, uint64_t n)
+{
+    if (task->machine->platform->driver->trap != NULL) {
+        task->machine->platform->driver->trap(task, probe, n);
+    }
+}
+
+struct slice task_output(const struct task *task, enum env_output from)
+{
+    return task->machine->platform->driver->output(task, from);
+}
+
+void machine_link_fault(struct machine *from, struct machine *to, const char *label,
+                        const struct net_fault *fault)
+{
+    from->platform->driver->link_fault(from, to, label, fault);
+}
+
+bool platform_heal_links(struct platform *platform, const char *label)
+{
+    return platform->driver->heal_links(platform, label);
+}
+
+void machine_link_reset(struct machine *a, struct machine *b)
+{
+    a->platform->driver->link_reset(a, b);
+}
+
+bool machine_link_is(const struct machine *from, const struct machine *to,
+                     enum link_quality quality)
+{
+    return from->platform->driver->link_is(from, to, quality);
+}
+
+uint32_t machine_disk_fault(struct machine *machine, const struct disk_fault *fault)
+{
+    return machine->platform->driver->disk_fault(machine, fault);
+}
+
+void machine_disk_heal(struct machine *machine, uint32_t number)
+{
+    machine->platform->driver->disk_heal(machine, number);
+}
+
+bool machine_disk_is(const struct machine *machine, enum disk_quality quality)
+{
+    return machine->platform->driver->disk_is(machine, quality);
+}
+
+struct disk_totals machine_disk_totals(const struct machine *machine)
+{
+    return machine->platform->driver->disk_totals(machine);
+}
+
+bool machine_disk_keeps(const struct machine *machine, const char *path, uint64_t offset,
+                        uint64_t len)
+{
+    return machine->platform->driver->disk_keeps(machine, path, offset, len);
+}
+
+void machine_disk_spare(struct machine *machine)
+{
+    if (machine->platform->driver->disk_spare != NULL) {
+        machine->platform->driver->disk_spare(machine);
+    }
+}
+
+struct image *machine_disk_save(struct machine *machine)
+{
+    return machine->platform->driver->disk_save(machine);
+}
+
+void machine_disk_load(struct machine *machine, const struct image *image)
+{
+    machine->platform->driver->disk_load(machine, image);
+}
+
+void platform_free_image(struct platform *platform, struct image *image)
+{
+    platform->driver->free_image(platform, image);
+}

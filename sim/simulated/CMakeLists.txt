@@ -1,0 +1,1 @@
+quorate_module(simulated DEPS platform LIBS host scenario server)

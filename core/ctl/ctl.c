@@ -447,6 +447,21 @@ static const struct command *find_command(const char *const *words, size_t count
     return found;
 }
 
+static bool is_endless(const struct command *command, const struct flags *flags)
+{
+    return command->run == command_watch || command->run == command_elect ||
+           command->run == command_make_mirror ||
+           (command->run == command_lock && flags->arg_count == 1) ||
+           (command->run == command_lease_keep_alive && !flag_bool(flags, F_ONCE));
+}
+
+static int64_t shortest_timeout_ns(const struct flags *flags)
+{
+    int64_t request_ns = flag_number(flags, F_COMMAND_TIMEOUT);
+    int64_t login_ns = flags->values[F_USER].given ? flag_number(flags, F_DIAL_TIMEOUT) : 0;
+    return login_ns > 0 && login_ns < request_ns ? login_ns : request_ns;
+}
+
 int ctl_line_read(const char *const *words, size_t count, struct ctl_line *line, struct buf *error)
 {
     uint64_t named = 0;
@@ -470,9 +485,10 @@ int ctl_line_read(const char *const *words, size_t count, struct ctl_line *line,
     } else if (command != NULL && command->run != NULL && !flags.help) {
         line->name = command->group != NULL ? command->group : command->name;
         line->subcommand = command->group != NULL ? command->name : "";
+        line->endless = is_endless(command, &flags);
+        line->timeout_ns = shortest_timeout_ns(&flags);
         line->argument = flags.arg_count > 0 ? flags.args[0] : NULL;
-        line->has_endpoints =
-            flags.values[F_ENDPOINTS].given || flags.values[F_DISCOVERY_SRV].given;
+        line->has_endpoints = flags.values[F_ENDPOINTS].given;
     }
     flags_fini(&flags);
     return err;

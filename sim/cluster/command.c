@@ -19,34 +19,36 @@ static void add_endpoints(const struct cluster *cluster, uint64_t via, struct bu
     }
 }
 
+bool cluster_start_command(const struct cluster *cluster, struct task *node, uint64_t via,
+                           struct task_start start)
+{
+    const char *args[WORDS_MAX + 2] = {"quoratectl"};
+    size_t arg_count = 1;
+    struct ctl_line line;
+    struct buf text = {.mem = cluster->mem};
+    if (ctl_line_read(start.args, start.arg_count, &line, &text) == 0 && *line.name != '\0' &&
+        !line.has_endpoints) {
+        add_endpoints(cluster, via, &text);
+        args[arg_count++] = buf_cstr(&text);
+    }
+    for (size_t i = 0; i < start.arg_count && i < WORDS_MAX; i++) {
+        args[arg_count++] = start.args[i];
+    }
+    start.program = &ctl_program;
+    start.args = args;
+    start.arg_count = arg_count;
+    bool started = task_start(node, &start);
+    buf_fini(&text);
+    return started;
+}
+
 bool cluster_command(const struct cluster *cluster, struct task *node, uint64_t via,
                      const char *const *words, size_t count, struct slice input,
                      void (*ended)(struct task *node, void *data), void *data)
 {
-    const char *args[WORDS_MAX + 2] = {"quoratectl"};
-    size_t arg_count = 1;
-    bool given = false;
-    struct buf endpoints;
-    buf_init(&endpoints, cluster->mem);
-    for (size_t i = 0; i < count; i++) {
-        given = given || strncmp(words[i], "--endpoints", 11) == 0;
-    }
-    if (!given) {
-        add_endpoints(cluster, via, &endpoints);
-        args[arg_count++] = buf_cstr(&endpoints);
-    }
-    for (size_t i = 0; i < count && i < WORDS_MAX; i++) {
-        args[arg_count++] = words[i];
-    }
-    const struct task_start start = {.program = &ctl_program,
-                                     .args = args,
-                                     .arg_count = arg_count,
-                                     .input = input,
-                                     .ended = ended,
-                                     .data = data};
-    bool started = task_start(node, &start);
-    buf_fini(&endpoints);
-    return started;
+    const struct task_start start = {
+        .args = words, .arg_count = count, .input = input, .ended = ended, .data = data};
+    return cluster_start_command(cluster, node, via, start);
 }
 
 bool cluster_change(const struct cluster *cluster, struct task *node, uint64_t via,

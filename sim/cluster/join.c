@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "impl.h"
+#include "pb/rpc.pb-c.h"
 
 static const char *const names[] = {"ETCD_INITIAL_ADVERTISE_PEER_URLS", "ETCD_INITIAL_CLUSTER",
                                     "ETCD_INITIAL_CLUSTER_STATE", "ETCD_NAME"};
@@ -40,6 +41,16 @@ static void set_id(struct member *m, member_id_t id)
     }
 }
 
+static void set_settings(struct member *m, const char *own_urls, const char *all)
+{
+    const char *const values[] = {own_urls, all, "existing", m->spec->name};
+    for (size_t i = 0; i < 4; i++) {
+        m->settings[i] = (struct env_var){names[i], values[i]};
+    }
+    m->setting_count = 4;
+    m->added = true;
+}
+
 bool member_is_in(const struct member *m, struct slice out)
 {
     struct buf name;
@@ -58,25 +69,6 @@ bool member_is_in(const struct member *m, struct slice out)
     return found == 2;
 }
 
-struct slice added_url_twice(struct slice out)
-{
-    (void)take(&out, "ETCD_INITIAL_CLUSTER=\"");
-    struct slice all = take(&out, "\"");
-    while (all.len > 0) {
-        struct slice entry = take(&all, ",");
-        struct slice rest = all;
-        (void)take(&entry, "=");
-        while (rest.len > 0) {
-            struct slice other = take(&rest, ",");
-            (void)take(&other, "=");
-            if (entry.len > 0 && slice_eq(entry, other)) {
-                return entry;
-            }
-        }
-    }
-    return slice_str("");
-}
-
 /* Reads the output of `member add`. The first line has the ID; each line `NAME="VALUE"` becomes an
  * environment variable of the new member. */
 void member_added(struct member *m, struct slice out)
@@ -87,6 +79,9 @@ void member_added(struct member *m, struct slice out)
         struct slice line = slice_cut(&out, '\n');
         if (slice_starts_with(line, member)) {
             struct slice rest = slice_from(line, sizeof(member) - 1);
+            while (slice_starts_with(rest, " ")) {
+                rest = slice_from(rest, 1); /* a short ID is padded */
+            }
             ptrdiff_t blank = slice_find(rest, ' ');
             uint64_t id = 0;
             if (blank > 0 && slice_hex_to_u64(slice_of(rest.ptr, (size_t)blank), &id) == 0) {
@@ -105,6 +100,30 @@ void member_added(struct member *m, struct slice out)
     m->added = m->setting_count == 4;
     m->added_ns = cluster_now(m->cluster);
     m->cluster->changed = true;
+}
+
+void member_added_by(struct member *m, const Etcdserverpb__MemberAddResponse *answer,
+                     struct slice out)
+{
+    member_added(m, out);
+    set_id(m, answer->member->id);
+    if (m->added) {
+        return;
+    }
+    struct buf own = {.mem = m->cluster->mem};
+    struct buf all = {.mem = m->cluster->mem};
+    for (size_t i = 0; i < answer->n_members; i++) {
+        const Etcdserverpb__Member *member = answer->members[i];
+        bool is_new = member->id == answer->member->id;
+        for (size_t k = 0; k < member->n_peerurls; k++) {
+            buf_printf(&all, "%s%s=%s", all.len > 0 ? "," : "",
+                       is_new ? m->spec->name : member->name, member->peerurls[k]);
+            if (is_new) {
+                buf_printf(&own, "%s%s", k > 0 ? "," : "", member->peerurls[k]);
+            }
+        }
+    }
+    set_settings(m, buf_cstr(&own), buf_cstr(&all));
 }
 
 /* Returns the member whose machine has the address in this URL; SIZE_MAX: none. */
@@ -149,13 +168,8 @@ void member_join_listed(struct member *m)
         buf_printf(&all, "%s%s=%s", i > 0 ? "," : "", cluster->members[l->member].spec->name,
                    l->peer_url);
     }
-    const char *const values[] = {own->peer_url, buf_cstr(&all), "existing", m->spec->name};
-    for (size_t i = 0; i < 4; i++) {
-        m->settings[i] = (struct env_var){names[i], values[i]};
-    }
-    m->setting_count = 4;
     set_id(m, own->id);
-    m->added = true;
+    set_settings(m, own->peer_url, buf_cstr(&all));
 }
 
 /* Adds a member to cluster->list, unless its URL is not that of a machine of this cluster. */

@@ -185,6 +185,7 @@ struct call_client *call_log_client(struct call_log *log, const char *name, enum
                                  .log = log,
                                  .name = keep_text(log, name),
                                  .source = source,
+                                 .calls_before = (uint32_t)log->calls.count,
                                  .number = (uint32_t)log->clients.count};
     struct call_client *kept = KEEP(log, client);
     *ARRAY_PUSH(log->mem, log->clients) = kept;

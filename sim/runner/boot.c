@@ -90,8 +90,7 @@ static void on_half(struct engine_event *event)
     }
     const char *words[] = {
         "move-leader", run_text(run, "%llx", (unsigned long long)run->members[run->s->leader].id)};
-    ctl_launch(run, run->client_host, "move-leader", UINT64_C(1) << leader, words, 2, NULL,
-               on_handed, run);
+    ctl_launch(run, "move-leader", UINT64_C(1) << leader, words, 2, 0, on_handed, run);
 }
 
 static void start_members(struct run *run)

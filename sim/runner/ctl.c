@@ -2,6 +2,7 @@
 
 #include "base/assert.h"
 #include "base/duration.h"
+#include "journal/command.h"
 
 #define WORDS_MAX 128
 
@@ -42,13 +43,33 @@ static uint64_t via_of(const struct run *run, const struct ctl_action *ctl)
     return now != 0 ? now : ever;
 }
 
-struct task *ctl_launch(struct run *run, struct machine *host, const char *name, uint64_t via,
-                        const char *const *words, size_t count, const char *input,
-                        void (*ended)(struct task *node, void *data), void *data)
+/* Puts the flag that logs in as root before the words, if authentication may be enabled. Returns
+ * their new number. */
+static size_t add_login(struct run *run, size_t attempt, const char **words, size_t count)
 {
-    struct task *node = task_new(host, name);
-    struct slice text = slice_str(input != NULL ? input : "");
-    return cluster_command(&run->cluster, node, via, words, count, text, ended, data) ? node : NULL;
+    const char *password = root_password(&run->calls, attempt, run->mem);
+    if (password == NULL) {
+        return count;
+    }
+    ASSERT(count < WORDS_MAX);
+    memmove(words + 1, words, count * sizeof(words[0]));
+    words[0] = run_text(run, "--user=root:%s", password);
+    return count + 1;
+}
+
+void ctl_launch(struct run *run, const char *name, uint64_t via, const char *const *words,
+                size_t count, size_t attempt, void (*ended)(struct task *node, void *data),
+                void *data)
+{
+    const char *all[WORDS_MAX];
+    memcpy(all, words, count * sizeof(words[0]));
+    struct call_client *client = call_log_client(&run->calls, name, SOURCE_SETTLE);
+    const struct task_start start = {.args = all,
+                                     .arg_count = add_login(run, attempt, all, count),
+                                     .observer = &client->observer,
+                                     .ended = ended,
+                                     .data = data};
+    (void)cluster_start_command(&run->cluster, task_new(run->client_host, name), via, start);
 }
 
 struct slice ctl_last_lines(struct slice text, size_t lines)
@@ -109,58 +130,12 @@ static bool fill_words(struct run *run, size_t index, const char **words)
     return true;
 }
 
-/* Returns the service whose availability the command depends on (such as writes or linearizable
- * reads); SERVICE_COUNT: none. */
-static enum service service_of(const char *const *words, size_t count, const char **kind)
-{
-    const char *found[2] = {"", ""};
-    size_t at = 0;
-    bool serializable = false;
-    for (size_t i = 0; i < count; i++) {
-        serializable = serializable || strcmp(words[i], "--consistency=s") == 0;
-        if (words[i][0] != '-' && at < 2) {
-            found[at++] = words[i];
-        }
-    }
-    *kind = found[0];
-    if (strcmp(found[0], "put") == 0 || strcmp(found[0], "del") == 0) {
-        return SERVICE_WRITES;
-    }
-    if (strcmp(found[0], "get") == 0) {
-        return serializable ? SERVICE_SERIALIZABLE : SERVICE_LINEARIZABLE;
-    }
-    if (strcmp(found[0], "member") == 0) {
-        return strcmp(found[1], "list") == 0 ? SERVICE_COUNT : SERVICE_MEMBERS;
-    }
-    return SERVICE_COUNT;
-}
-
-/* Judges the output of a successful `member add`, and gives the new member its settings. */
-static void add_member(struct run *run, size_t step, struct slice out)
-{
-    struct slice url = added_url_twice(out);
-    if (url.len > 0) {
-        run_fail(run, VERDICT_UNSAFE, "config", "one-url", "",
-                 run_text(run,
-                          "config: one-url\ntwo members have the peer URL %.*s\nrule: the "
-                          "cluster refuses a URL that a member has",
-                          (int)url.len, (const char *)url.ptr));
-    }
-    for (size_t i = 0; i < run->member_count; i++) {
-        struct member *m = &run->members[i];
-        if ((!m->spec->listed && m->spec->added_by == step) || member_is_in(m, out)) {
-            member_added(m, out);
-        }
-    }
-}
-
 static void on_ended(struct task *node, void *data)
 {
     struct step_state *st = data;
     struct run *run = st->run;
     struct slice out = task_output(node, ENV_STDOUT);
     struct slice error = ctl_last_lines(task_output(node, ENV_STDERR), 1);
-    enum load_outcome outcome = LOAD_OK;
     if (run->phase == RUN_OVER) {
         return; /* the run is being freed, so its steps no longer matter */
     }
@@ -173,26 +148,15 @@ static void on_ended(struct task *node, void *data)
     bool is_error = slice_starts_with(error, prefix);
     if (is_error) {
         error = slice_from(error, sizeof(prefix) - 1);
-    }
-    if (code != 0) {
-        outcome = code == 128 ? LOAD_REFUSED : load_outcome_of(error);
+    } else {
         /* The last line of the error output may be a hint such as "see --help", with the reason
          * above it. */
-        if (!is_error) {
-            error = ctl_last_lines(task_output(node, ENV_STDERR), PRINTED_LINES);
-        }
+        error = ctl_last_lines(task_output(node, ENV_STDERR), PRINTED_LINES);
     }
-    op_end(run, st->op, outcome, run_copy(run, code == 0 ? out : error));
+    command_ended(run, st, run_copy(run, code == 0 ? out : error));
     present_command(run, &run->ops.items[st->op]);
     if (strcmp(run->ops.items[st->op].kind, "auth") == 0) {
         run->ops.items[st->op].mod = auth_revision(run);
-    }
-    if (code == 0) {
-        add_member(run, st->index, out);
-    }
-    if (run->s->steps[st->index].drawn && code == 0 &&
-        slice_starts_with(slice_str(run->s->steps[st->index].action.ctl.text), "member list")) {
-        cluster_take_list(&run->cluster, out);
     }
     step_finish(run, st->index);
     judge_step(run, st->index);
@@ -206,6 +170,7 @@ void ctl_do(struct run *run, size_t index)
     size_t count = ctl->word_count < WORDS_MAX ? ctl->word_count : WORDS_MAX;
     struct op op = {.client = "ctl",
                     .arg = ctl->text,
+                    .service = SERVICE_COUNT,
                     .usual = ctl->host == NULL && ctl->via.count == 0,
                     .call_ns = run_now(run),
                     .return_ns = NEVER_NS,
@@ -224,7 +189,12 @@ void ctl_do(struct run *run, size_t index)
         judge_step(run, index);
         return;
     }
-    op.service = service_of(words, count, &op.kind);
+    count = ctl->as_root ? add_login(run, 0, words, count) : count;
+    struct buf refusal = {.mem = run->mem};
+    bool runs = ctl_line_read(words, count, &st->line, &refusal) == 0 && *st->line.name != '\0';
+    buf_fini(&refusal);
+    op.kind = runs ? st->line.name : "help";
+    op.usual = op.usual && !st->line.has_endpoints;
     op.create = strcmp(op.kind, "auth") == 0 ? auth_revision(run) : 0;
     st->op = op_add(run, op);
     row->op = st->op;
@@ -234,9 +204,17 @@ void ctl_do(struct run *run, size_t index)
     if (st->firings > 1) {
         name = run_text(run, "%s.%zu", name, st->firings);
     }
-    st->node =
-        ctl_launch(run, host, name, via_of(run, ctl), words, count, ctl->input, on_ended, st);
-    if (st->node == NULL) {
+    struct call_client *client = call_log_client(&run->calls, name, SOURCE_COMMAND);
+    const struct task_start start = {.args = words,
+                                     .arg_count = count,
+                                     .input = slice_str(ctl->input != NULL ? ctl->input : ""),
+                                     .observer = &client->observer,
+                                     .ended = on_ended,
+                                     .data = st};
+    st->client = client;
+    st->node = task_new(host, name);
+    if (!cluster_start_command(&run->cluster, st->node, via_of(run, ctl), start)) {
+        st->node = NULL;
         st->got = "its host has no power";
         judge_step(run, index);
     }

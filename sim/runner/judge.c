@@ -450,6 +450,23 @@ void judge_key(struct run *run, const struct key_expect *e, const char *got)
              e->value != NULL ? e->value : "the key does not exist", got);
 }
 
+/* Judges a command that runs until it is interrupted, such as `watch`, by what it has printed. */
+static void judge_endless(struct run *run, size_t index)
+{
+    const struct step_expect *e = &run->s->steps[index].expect;
+    struct step_state *st = &run->steps[index];
+    const char *out = run_copy(run, task_output(st->node, ENV_STDOUT));
+    bool must_end = e->ok || e->errors.count > 0 || e->exit.op != COMPARE_NONE || e->took.present ||
+                    e->outcome != OUTCOME_NONE;
+    st->got = run_text(run, "it had not finished when the run ended; stdout \"%s\"", out);
+    st->judged = true;
+    st->met = !must_end && all_contained(&e->contains, out) &&
+              (e->stdout_text == NULL || strcmp(e->stdout_text, out) == 0);
+    if (!st->met) {
+        fail_step(run, index);
+    }
+}
+
 /* Judges the steps that have not fired or not finished by the end of the timeline. */
 static void judge_leftovers(struct run *run)
 {
@@ -459,6 +476,10 @@ static void judge_leftovers(struct run *run)
         bool recurs = trigger->kind == TRIGGER_EVERY || trigger->each;
         if (st->judged || recurs || run->s->steps[i].drawn ||
             (st->phase == STEP_FINISHED && !run->s->steps[i].expect.present)) {
+            continue;
+        }
+        if (st->line.endless && st->node != NULL) {
+            judge_endless(run, i);
             continue;
         }
         if (*st->got == '\0') {

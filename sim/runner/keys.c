@@ -35,8 +35,8 @@ static void read_key(struct run *run, const struct key_expect *e, size_t number)
     *reading = (struct reading){run, e};
     uint64_t via = cluster_running(&run->cluster);
     run->keys_left++;
-    ctl_launch(run, run->client_host, run_text(run, "key-%zu", number), via != 0 ? via : 1, words,
-               4, NULL, on_read, reading);
+    ctl_launch(run, run_text(run, "key-%zu", number), via != 0 ? via : 1, words, 4, 0, on_read,
+               reading);
 }
 
 bool keys_begin(struct run *run)

@@ -108,11 +108,13 @@ static void client_begin(struct run *run, struct probe *client)
     if (load->recorded) {
         args[count++] = requests_of(run, load, client->number);
     }
-    struct task_start start = {.program = &load_program,
-                               .args = args,
-                               .arg_count = count,
-                               .printed = probes_output,
-                               .data = run};
+    struct task_start start = {
+        .program = &load_program,
+        .args = args,
+        .arg_count = count,
+        .observer = &call_log_client(&run->calls, client->name, SOURCE_LOAD)->observer,
+        .printed = probes_output,
+        .data = run};
     bool started = task_start(client->node, &start);
     ASSERT(started);
 }

@@ -24,7 +24,7 @@ struct attack {
 };
 
 /* User and password of the operator who enables authentication. */
-#define OPERATOR "root:secret"
+#define OPERATOR "root:" LOAD_ROOT_PASSWORD
 
 struct nemesis {
     struct scenario *scenario; /* the run's own copy of the scenario, to which run.s points */
@@ -59,8 +59,6 @@ void attack_cpu(struct run *run, struct attack *attack);
 
 /* Draws a command of an operator that does not change the membership. */
 void command_draw(struct run *run);
-/* True if a step of the run enables authentication. Then commands of the run itself need a user. */
-bool has_authentication(const struct run *run);
 
 /* Draws a membership change from the variants in `spec` that are possible now. */
 void change_draw(struct run *run);

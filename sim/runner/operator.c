@@ -115,14 +115,3 @@ void command_draw(struct run *run)
     }
     change_endpoint(run, &nemesis->scenario->steps[index].action.ctl);
 }
-
-bool has_authentication(const struct run *run)
-{
-    for (size_t i = 0; i < run->s->step_count; i++) {
-        const char *text = run->s->steps[i].action.ctl.text;
-        if (text != NULL && strstr(text, "auth enable") != NULL) {
-            return true;
-        }
-    }
-    return false;
-}

@@ -51,11 +51,13 @@ void probes_begin(struct run *run)
             run_text(run, "--interval-ns=%lld", (long long)probe->interval_ns),
             run_text(run, "--endpoints=%s", buf_cstr(&endpoints)),
         };
-        struct task_start start = {.program = &load_program,
-                                   .args = args,
-                                   .arg_count = sizeof(args) / sizeof(args[0]),
-                                   .printed = probes_output,
-                                   .data = run};
+        struct task_start start = {
+            .program = &load_program,
+            .args = args,
+            .arg_count = sizeof(args) / sizeof(args[0]),
+            .observer = &call_log_client(&run->calls, probe->name, SOURCE_PROBE)->observer,
+            .printed = probes_output,
+            .data = run};
         bool started = task_start(probe->node, &start);
         ASSERT(started);
     }
@@ -67,11 +69,10 @@ static enum service service_of(struct slice kind)
         slice_eq_str(kind, "txn")) {
         return SERVICE_WRITES;
     }
-    if (slice_eq_str(kind, "watch") || slice_eq_str(kind, "lease") || slice_eq_str(kind, "lock") ||
-        slice_eq_str(kind, "unlock")) {
-        return SERVICE_COUNT;
+    if (slice_eq_str(kind, "get") || slice_eq_str(kind, "list")) {
+        return SERVICE_LINEARIZABLE;
     }
-    return slice_eq_str(kind, "get-serializable") ? SERVICE_SERIALIZABLE : SERVICE_LINEARIZABLE;
+    return slice_eq_str(kind, "get-serializable") ? SERVICE_SERIALIZABLE : SERVICE_COUNT;
 }
 
 const char *run_value(struct run *run, struct slice value)
@@ -101,7 +102,10 @@ static void called(struct run *run, struct probe *client, const struct load_line
                     .result = ""};
     bool has_value = slice_eq_str(line->kind, "put") || slice_eq_str(line->kind, "unlock");
     op.arg = has_value ? run_value(run, line->text) : op.key;
-    op.bytes = has_value ? line->text.len : 0;
+    /* The text of a random kind is the size of its values. */
+    if (has_value || slice_to_u64(line->text, &op.bytes) != 0) {
+        op.bytes = has_value ? line->text.len : 0;
+    }
     ptrdiff_t space = slice_eq_str(line->kind, "txn") ? slice_find(line->text, ' ') : -1;
     if (space >= 0) {
         struct slice expected = slice_of(line->text.ptr, (size_t)space);

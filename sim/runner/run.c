@@ -201,6 +201,11 @@ static void read_timeouts(struct run *run)
     }
 }
 
+static int64_t call_time_ns(void *run)
+{
+    return run_now(run);
+}
+
 struct run *run_new(const struct scenario *s, const struct run_options *options)
 {
     struct mem_pool *pool = mem_pool_new(RUN_MEMORY_MAX, -1);
@@ -222,6 +227,7 @@ struct run *run_new(const struct scenario *s, const struct run_options *options)
     dns_apply(run, &s->dns);
     run->rng = engine_rng(run->engine, "scenario", 0);
     run->view = mem_zalloc(mem, 1, sizeof(*run->view));
+    call_log_init(&run->calls, mem, call_time_ns, run);
     map_init(&run->texts, mem);
     run->leader_known = SIZE_MAX;
     read_timeouts(run);
@@ -313,6 +319,7 @@ static void end_timeline(struct run *run)
         return;
     }
     run->end_ns = run_now(run);
+    commands_end(run);
     lost_judge(run);
     judge_end(run);
 }

@@ -26,6 +26,8 @@
 
 #include "base/map.h"
 #include "cluster/cluster.h"
+#include "ctl/ctl.h"
+#include "journal/call.h"
 #include "load/load.h"
 #include "oracle/oracle.h"
 #include "runner/runner.h"
@@ -114,8 +116,10 @@ struct step_state {
     ARRAY(struct disk_mark) disk_faults;
     size_t firings; /* how often the step has fired; more than once only with `every` and `each` */
     bool was_true;  /* `each`: whether the condition was true at its last check */
-    struct task *node; /* `ctl` steps: the node on which quoratectl runs */
-    size_t op;         /* `ctl` steps: index of the request in run.ops; SIZE_MAX: none */
+    struct task *node;    /* `ctl` steps: the node on which quoratectl runs */
+    size_t op;            /* `ctl` steps: index of the request in run.ops; SIZE_MAX: none */
+    struct ctl_line line; /* `ctl` steps: what the command line says */
+    const struct call_client *client; /* `ctl` steps: the command in run.calls */
     bool judged;
     bool met;
     const char *got;
@@ -363,6 +367,7 @@ struct run {
     uint64_t kept_from;
     struct map texts; /* the texts that run_shared has returned, by their hash */
     ARRAY(struct op) ops;
+    struct call_log calls; /* every call of every client of the cluster */
     ARRAY(struct row) rows;
     ARRAY(struct role_change) roles;
     ARRAY(struct fault) faults;
@@ -475,11 +480,15 @@ void disk_power_fails(struct run *run, struct member *m);
 
 /* ctl.c: quoratectl commands */
 void ctl_do(struct run *run, size_t index);
-/* Starts quoratectl with these arguments on a host. It connects to the members in the set `via`.
- * Calls `ended` when the process has ended. Returns NULL if the host has no power. */
-struct task *ctl_launch(struct run *run, struct machine *host, const char *name, uint64_t via,
-                        const char *const *words, size_t count, const char *input,
-                        void (*ended)(struct task *node, void *data), void *data);
+/* Starts a command of the testbed itself, as root if authentication may be enabled. Each further
+ * `attempt` tries another password that root has had. */
+void ctl_launch(struct run *run, const char *name, uint64_t via, const char *const *words,
+                size_t count, size_t attempt, void (*ended)(struct task *node, void *data),
+                void *data);
+/* command_result.c: records what the command of a step has done. `result` is what it printed. */
+void command_ended(struct run *run, const struct step_state *st, const char *result);
+/* Records which services the commands are waiting for at the end of the timeline. */
+void commands_end(struct run *run);
 /* Returns the end of what a process printed: at most `lines` lines, without the last newline. */
 struct slice ctl_last_lines(struct slice text, size_t lines);
 /* logged.c: returns the last lines that a member has logged, in words. */

@@ -58,5 +58,7 @@ void service_begin(struct run *run, void (*ready)(struct run *run))
                            run_text(run, "%llu", (unsigned long long)run->s->discovery)};
     run->service_ready = ready;
     service_start(run);
-    ctl_launch(run, run->client_host, "token", 0, words, 4, NULL, on_token, run);
+    /* The service is another cluster, so this call is not part of the history. */
+    (void)cluster_command(&run->cluster, task_new(run->client_host, "token"), 0, words, 4,
+                          slice_str(""), on_token, run);
 }

@@ -6,8 +6,6 @@
 #include "base/duration.h"
 #include "nemesis.h"
 
-#define WORDS_MAX 6
-
 static void on_read(struct task *node, void *data)
 {
     struct run *run = data;
@@ -27,12 +25,7 @@ static void on_read(struct task *node, void *data)
 static void command(struct run *run, const char *name, const char *const *words, size_t count,
                     void (*ended)(struct task *node, void *data))
 {
-    const char *all[WORDS_MAX] = {"--user=" OPERATOR};
-    size_t first = has_authentication(run) ? 1 : 0;
-    for (size_t i = 0; i < count; i++) {
-        all[first + i] = words[i];
-    }
-    ctl_launch(run, run->client_host, name, run->settle.set, all, first + count, NULL, ended, run);
+    ctl_launch(run, name, run->settle.set, words, count, run->settle_tries - 1, ended, run);
 }
 
 /* Reads all keys with their revisions, for ledger_judge. */

@@ -41,7 +41,7 @@ static const char *read_line(struct parser *p, const struct ctl_action *ctl, str
     return ctl_line_read(words, ctl->word_count, line, &error) != 0 ? buf_cstr(&error) : NULL;
 }
 
-bool step_expects_failure(const struct step *step)
+static bool expects_failure(const struct step *step)
 {
     const struct step_expect *e = &step->expect;
     return e->errors.count > 0 || e->outcome > OUTCOME_OK ||
@@ -50,7 +50,7 @@ bool step_expects_failure(const struct step *step)
 
 void command_check(struct parser *p, const struct step_reading *r)
 {
-    if (r->refusal != NULL && !step_expects_failure(r->step)) {
+    if (r->refusal != NULL && !expects_failure(r->step)) {
         mistake_add(p->m, r->action->at,
                     "quoratectl refuses this line: %s; see `quoratectl --help`", r->refusal);
     }
@@ -97,43 +97,15 @@ void action_ctl(struct parser *p, void *into, const struct tree *t)
     resolve_words(p, ctl);
 }
 
-/* Returns "root:PASSWORD" of an earlier `user add`, if an earlier step enables
- * authentication. Otherwise the result is empty. */
-static struct slice root_login(const struct parser *p)
-{
-    struct slice login = {NULL, 0};
-    bool enabled = false;
-    for (size_t i = 0; i < p->step; i++) {
-        const char *text = p->s->steps[i].action.ctl.text;
-        if (text == NULL) {
-            continue;
-        }
-        enabled = enabled || strstr(text, "auth enable") != NULL;
-        const char *root = strstr(text, "root:");
-        if (root != NULL && strstr(text, "user add root:") != NULL) {
-            struct slice rest = slice_str(root);
-            login = slice_cut(&rest, ' ');
-        }
-    }
-    return enabled ? login : slice_of(NULL, 0);
-}
-
-/* Sets the command of the step: quoratectl's subcommand, its argument, and the user root if the
- * command may need one. `line` has the text of the first two. */
+/* Sets the command of the step to two words: quoratectl's subcommand and its argument. */
 static void set_command(struct parser *p, struct ctl_action *ctl, const char *name,
-                        struct word_part argument, struct buf *line)
+                        struct word_part argument)
 {
-    struct word_part parts[] = {{.kind = PART_TEXT, .text = name}, argument, {.kind = PART_TEXT}};
-    struct slice login = root_login(p);
+    const struct word_part parts[] = {{.kind = PART_TEXT, .text = name}, argument};
+    ctl->words = mem_zalloc(p->mem, 2, sizeof(ctl->words[0]));
     ctl->word_count = 2;
-    if (login.len > 0) {
-        size_t begin = line->len + 1;
-        buf_printf(line, " --user=%.*s", (int)login.len, (const char *)login.ptr);
-        parts[ctl->word_count++].text = buf_cstr(line) + begin;
-    }
-    ctl->text = buf_cstr(line);
-    ctl->words = mem_zalloc(p->mem, ctl->word_count, sizeof(ctl->words[0]));
-    for (size_t i = 0; i < ctl->word_count; i++) {
+    ctl->as_root = true;
+    for (size_t i = 0; i < 2; i++) {
         ctl->words[i].parts = mem_alloc(p->mem, sizeof(parts[0]));
         ctl->words[i].parts[0] = parts[i];
         ctl->words[i].count = 1;
@@ -154,12 +126,12 @@ void action_transfer(struct parser *p, void *into, const struct tree *t)
         mistake_add(p->m, t->at, "`transfer` takes one member's name: the one that is to lead");
         return;
     }
-    buf_init(&text, p->mem);
-    buf_printf(&text, "move-leader ${%s.id}", t->text);
     set_command(
         p, ctl, "move-leader",
-        (struct word_part){.kind = PART_ID, .text = t->text, .member = who.member, .at = t->at},
-        &text);
+        (struct word_part){.kind = PART_ID, .text = t->text, .member = who.member, .at = t->at});
+    buf_init(&text, p->mem);
+    buf_printf(&text, "move-leader ${%s.id}", t->text);
+    ctl->text = buf_cstr(&text);
     who_add(p, &ctl->via, (struct who){.kind = WHO_LEADER, .at = t->at});
 }
 
@@ -207,7 +179,8 @@ void action_compact(struct parser *p, void *into, const struct tree *t)
                     text);
         return;
     }
+    set_command(p, ctl, "compaction", part);
     buf_init(&line, p->mem);
     buf_printf(&line, "compaction %s", text);
-    set_command(p, ctl, "compaction", part, &line);
+    ctl->text = buf_cstr(&line);
 }

@@ -22,6 +22,8 @@ void ctl_start(struct env *env);
 
 extern const struct env_program ctl_program;
 
+#define CTL_EXIT_ARGUMENTS 128
+
 /* What a command line says. The texts point into its words or are constants. */
 struct ctl_line {
     /* The command with its full names, such as "member" and "add", or "put" and "". Both are "" if
@@ -29,7 +31,9 @@ struct ctl_line {
     const char *name;
     const char *subcommand;
     const char *argument; /* the first argument; NULL: there is none */
-    bool has_endpoints;   /* --endpoints or --discovery-srv is given */
+    bool has_endpoints;   /* --endpoints is given */
+    int64_t timeout_ns;   /* the shortest time limit of a request or a login */
+    bool endless;         /* the command runs until it is interrupted */
 };
 
 /* Reads the words after the program's name as ctl_start does, but runs nothing. Returns ERR_USAGE

@@ -302,12 +302,13 @@ void member_check_amnesia(struct member *m);
 
 /* True if this is the output of a successful `member add` with the name and URL of the member. */
 bool member_is_in(const struct member *m, struct slice out);
-/* Returns a peer URL that the output of a successful `member add` gives to two members, which no
- * cluster may accept; empty: there is none. */
-struct slice added_url_twice(struct slice out);
 /* Sets the member's ID and its settings for joining from the output of a successful `member add`. A
  * process that still runs keeps its ID until it ends. */
 void member_added(struct member *m, struct slice out);
+/* The same for any output format: what the output lacks is taken from the answer. */
+struct Etcdserverpb__MemberAddResponse;
+void member_added_by(struct member *m, const struct Etcdserverpb__MemberAddResponse *answer,
+                     struct slice out);
 /* Reads the output of a successful `member list`. Members that have not started yet get their
  * settings from it. */
 void cluster_take_list(struct cluster *cluster, struct slice out);
@@ -362,6 +363,9 @@ bool cluster_can_add(const struct cluster *cluster);
 bool cluster_command(const struct cluster *cluster, struct task *node, uint64_t via,
                      const char *const *words, size_t count, struct slice input,
                      void (*ended)(struct task *node, void *data), void *data);
+/* The same with all options of a start. Its `args` lack the name of the program. */
+bool cluster_start_command(const struct cluster *cluster, struct task *node, uint64_t via,
+                           struct task_start start);
 
 enum change {
     CHANGE_ADD,

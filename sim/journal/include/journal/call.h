@@ -91,7 +91,7 @@ enum call_source {
     SOURCE_LOAD,
     SOURCE_PROBE,
     SOURCE_COMMAND, /* quoratectl in a step */
-    SOURCE_SETTLE,  /* the settle phase */
+    SOURCE_SETTLE,  /* the testbed itself: the warm-up and the settle phase */
 };
 
 /* A program that makes calls. */
@@ -100,7 +100,8 @@ struct call_client {
     struct call_log *log;
     const char *name;
     enum call_source source;
-    uint32_t number; /* index in the log's `clients` */
+    uint32_t number;       /* index in the log's `clients` */
+    uint32_t calls_before; /* number of calls in the log when the client was added */
 };
 
 /* Who has sent a call, and where to. Calls share these structs. */

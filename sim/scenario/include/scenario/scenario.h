@@ -326,6 +326,7 @@ struct ctl_action {
      * default machine */
     const char *host;
     const char *input; /* the standard input of quoratectl; NULL: empty */
+    bool as_root;      /* the command logs in as root if authentication may be enabled */
 };
 
 enum start_dir {
@@ -724,8 +725,6 @@ void scenario_write(const struct scenario *s, const int64_t *fired_ns, struct bu
 
 /* The names of requests, as in `mix`. */
 extern const char *const scenario_load_ops[LOAD_OPS];
-/* True if the expectations of a `ctl` step allow for an error of the command. */
-bool step_expects_failure(const struct step *step);
 /* Appends the name by which steps and the random draws of faults refer to a step: its label, or
  * "step-3"; in the second round of `repeat` "LABEL-2". */
 void scenario_step_name(const struct scenario *s, size_t step, struct buf *out);

@@ -292,22 +292,9 @@ static void test_a_new_disk_does_not_count_as_damaged(void **state)
     assert_false(m->on_damaged_disk);
 }
 
-static void test_two_members_with_one_url_are_found(void **state)
-{
-    static const char good[] =
-        "Member 1 added\n\nETCD_NAME=\"b\"\nETCD_INITIAL_CLUSTER=\"a=http://h:1,b=http://h:12\"\n";
-    static const char bad[] =
-        "ETCD_INITIAL_CLUSTER=\"a=http://h:1,b=http://h:2,c=http://h:1\"\nETCD_NAME=\"c\"\n";
-    (void)state;
-    assert_int_equal(added_url_twice(slice_str(good)).len, 0);
-    assert_int_equal(added_url_twice(slice_str("Member 1 removed from cluster 2\n")).len, 0);
-    assert_true(slice_eq_str(added_url_twice(slice_str(bad)), "http://h:1"));
-}
-
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_two_members_with_one_url_are_found),
         cmocka_unit_test_setup_teardown(test_refused_member_joins_with_the_list_from_the_error,
                                         setup, teardown),
         cmocka_unit_test_setup_teardown(test_member_with_an_emptied_disk_is_no_new_one, setup,

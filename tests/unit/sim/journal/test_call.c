@@ -9,7 +9,7 @@
 #include "base/duration.h"
 #include "base/fmt.h"
 #include "ctl/ctl.h"
-#include "journal/call.h"
+#include "journal/command.h"
 #include "pb/rpc.pb-c.h"
 #include "support/sim_cluster.h"
 
@@ -160,13 +160,44 @@ static void test_padding_of_values_needs_no_memory(void **state)
     assert_true(mem->bytes_peak < sizeof(value) / 10);
 }
 
+static void test_passwords_of_root_are_tried_from_the_newest(void **state)
+{
+    (void)state;
+    CTL("user", "add", "root:old");
+    CTL("user", "delete", "root");
+    CTL("us", "add", "--new-user-password", "new", "root");
+    CTL("user", "add", "root:refused");
+    CTL("user", "add", "ann:other");
+    CTL("put", "auth enable", "1");
+    assert_null(root_password(&calls, 0, mem));
+    CTL("au", "--hex", "en");
+    assert_string_equal(root_password(&calls, 0, mem), "new");
+    assert_string_equal(root_password(&calls, 1, mem), "old");
+    assert_string_equal(root_password(&calls, 2, mem), "new");
+}
+
+static void test_two_members_with_one_url_are_found(void **state)
+{
+    (void)state;
+    struct call add = CTL("member", "add", "b", "--learner", "--peer-urls=http://10.0.0.1:23801");
+    Etcdserverpb__MemberAddResponse *answer = call_response(&add, mem);
+    assert_null(added_url_twice(answer));
+    answer->members[1]->peerurls[0] = answer->members[0]->peerurls[0];
+    assert_non_null(added_url_twice(answer));
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
     const struct CMUnitTest tests[] = {
-        TEST(test_request_and_answer_are_kept),     TEST(test_errors_of_server_and_client_differ),
-        TEST(test_a_call_names_its_user_and_login), TEST(test_messages_of_a_stream_are_linked),
-        TEST(test_compressed_bytes_are_read_back),  TEST(test_padding_of_values_needs_no_memory),
+        TEST(test_request_and_answer_are_kept),
+        TEST(test_errors_of_server_and_client_differ),
+        TEST(test_a_call_names_its_user_and_login),
+        TEST(test_messages_of_a_stream_are_linked),
+        TEST(test_passwords_of_root_are_tried_from_the_newest),
+        TEST(test_two_members_with_one_url_are_found),
+        TEST(test_compressed_bytes_are_read_back),
+        TEST(test_padding_of_values_needs_no_memory),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -8,8 +8,13 @@ set_tests_properties(conformance.compare PROPERTIES LABELS release-only)
 
 # conformance_test(NAME TIMEOUT script argument...): declares a test that starts build/bin/quorated.
 function(conformance_test name timeout script)
+    # Recorded sessions need several commands within one second, so the other tests give way to them.
+    set(priority nice -n 5)
+    if(script MATCHES "^(run_session|partitions)")
+        set(priority)
+    endif()
     add_test(NAME conformance.${name}
-             COMMAND ${PYTHON3} ${CMAKE_CURRENT_SOURCE_DIR}/${script} $<TARGET_FILE:quorated> ${ARGN}
+             COMMAND ${priority} ${PYTHON3} ${CMAKE_CURRENT_SOURCE_DIR}/${script} $<TARGET_FILE:quorated> ${ARGN}
              CONFIGURATIONS long)
     set_tests_properties(conformance.${name} PROPERTIES LABELS release-only TIMEOUT ${timeout} COST ${timeout})
 endfunction()

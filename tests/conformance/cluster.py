@@ -11,6 +11,8 @@ import subprocess
 import tempfile
 import time
 
+import stock
+
 
 class Ports:
     """Reserves blocks of ports for this process until it ends. A test may start a server minutes after it has
@@ -134,6 +136,7 @@ class Cluster:
         seconds = time.monotonic() - begin
         out = done.stdout.decode("utf-8", "replace").splitlines()
         err = done.stderr.decode("utf-8", "replace").splitlines()
+        out, err = stock.etcdctl_output(command, out, err)
         return out, err, done.returncode, seconds
 
     def popen(self, command):

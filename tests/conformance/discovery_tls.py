@@ -71,7 +71,7 @@ def start_service(machine, service):
                               "--initial-cluster", "service=" + peer, "--cert-file", "node.crt", "--key-file", "node.key",
                               "--enable-v2" if service == "etcd" else "--enable-discovery-service"])
     machine.server = member
-    machine.until(f"curl -s --cacert ca.crt {url}/health", lambda out, _: out == ['{"health":"true"}'], 20, "the service")
+    machine.until(f"curl -s --cacert ca.crt {url}/health", lambda out, _: '"health":"true"' in str(out), 20, "the service")
     return url
 
 

@@ -10,6 +10,7 @@ import socket
 import sys
 
 import cluster
+import stock
 
 PUT = '{"key":"Zm9v","value":"YmFy"}'
 TXN = {"compare": [{"result": "EQUAL", "target": "VALUE", "key": "Zm9v", "value": "YmFyMg=="}],
@@ -108,6 +109,31 @@ LIMITED = [
     ("GET", "/config/local/log", ""),
 ]
 
+# Requests that etcd 3.5 answers in another way than 3.4, as patterns for "METHOD PATH BODY", with the status of 3.4.
+# Where 3.5 is installed, only that status is checked.
+CHANGED_IN_3_5 = {
+    r"POST /v3/maintenance/alarm|GET /health": 200,
+    r"POST /v3/(auth/authenticate|maintenance/transfer-leadership)": 412,
+    r"POST /v3/(auth/status|nosuch|kv/range/|) ": 404,
+    r'POST /v3/kv/range (null|.*("limit":1e2|"sort_order":"UP"|"Zm\\n9v"))': 400,
+    r"(GET|PUT) /v3/kv/range|GET /config/local/log": 405,
+    r'PUT /config/local/log .*"(DEBUG|n|5)"': 204,
+    r"PUT /config/local/log": 400,
+}
+
+
+def agrees(request, want, got):
+    """True if quorated's answer `got` is right, given the answer `want` of the installed etcd."""
+    if stock.version() == (3, 4):
+        return want == got
+    for pattern, status in CHANGED_IN_3_5.items():
+        if re.match(pattern, " ".join(request[:3])):
+            return got[0][0].split()[1] == str(status)
+    # 3.5 sends no trailers.
+    want, got = (([line for line in head if not line.startswith("Trailer:")],
+                  re.sub(r'"3\.\d\.\d+"', "VERSION", stock.comparable_json(body))) for head, body, _ in (want, got))
+    return want == got
+
 
 def read_answer(file):
     """Returns the status line, the header fields without the date, the body, and the trailer fields."""
@@ -172,7 +198,7 @@ def watch(side):
             while text.count("\n") <= step:
                 text += file.read(int(file.readline(), 16)).decode()
                 file.readline()
-    return side.masked(text).splitlines()
+    return stock.comparable_json(side.masked(text)).splitlines()
 
 
 def metric_types(side):
@@ -184,6 +210,8 @@ def different_metrics(theirs, ours):
     """Returns the metrics of quorated that etcd does not have, or has with another type. A member without peers does
     not report its traffic with them in etcd."""
     want = metric_types(theirs)
+    if stock.version() == (3, 5):
+        want["etcd_debugging_mvcc_db_total_size_in_bytes"] = "gauge"  # only 3.4 has this name
     return [name for name, kind in metric_types(ours).items()
             if want.get(name) != kind and not name.startswith(("etcd_network_peer_", "etcd_network_active_peers"))]
 
@@ -195,7 +223,7 @@ def main():
             sides = Side(theirs, name, flags), Side(ours, name, flags)
             for request in requests:
                 want, got = (side.ask(*request) for side in sides)
-                if want != got:
+                if not agrees(request, want, got):
                     differ += 1
                     shown = re.sub(r"(.{200}).*", r"\1…", " ".join(map(str, request)))
                     print(f"{shown}\n  etcd:     {want}\n  quorated: {got}")

@@ -9,6 +9,7 @@ import re
 import sys
 
 import cluster
+import stock
 from hash_kv import Side
 
 PREPARE = [
@@ -46,7 +47,7 @@ class Member(Side):
     def shell(self, command):
         prelude = f"URL=http://127.0.0.1:{self.port}; ctl() {{ etcdctl --endpoints=$URL \"$@\"; }}; "
         out, err, status, _ = self.machine.shell(prelude + command)
-        lines = out + [line for line in err if not line.startswith("{")]
+        lines = [*map(stock.comparable_json, out)] + [line for line in err if not line.startswith("{")]
         return [re.sub(r"127\.0\.0\.1:\d+", "ENDPOINT", line) for line in lines], status
 
     def prepare(self):

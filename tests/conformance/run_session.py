@@ -17,6 +17,7 @@ import time
 import cluster
 import compare
 import sessions
+import stock
 import transcript
 
 HERE = os.path.dirname(os.path.abspath(__file__))
@@ -291,6 +292,7 @@ class Player:
             # A member of stock etcd that removes itself may stop before it answers.
             if "member remove" in text and err == ["Error: etcdserver: server stopped"]:
                 return
+        step.out, step.err, out, err = ([*map(stock.comparable_log, lines)] for lines in (step.out, step.err, out, err))
         if "member add" in text:
             self.added_at = time.monotonic()
         problems = compare.differences(self.names, step.text, (step.out, step.err), (out, err),

@@ -12,6 +12,8 @@ import sys
 import tempfile
 import threading
 
+import stock
+
 # (environment variables, arguments)
 CASES = [
     ({}, ["--no-such-flag"]),
@@ -59,10 +61,10 @@ REFUSED = [
 
 def said(text):
     """Returns the line with the error message, without the time and module that etcd prints before it."""
-    for line in text.splitlines():
+    for line in map(stock.fatal_message, text.splitlines()):
         line = re.sub(r"^\d{4}-\d\d-\d\d [\d:.]+ [CE] \| (?:etcdmain|pkg/flags): ", "", line)
         line = re.sub(r"^error verifying flags, (.*)\. See '\w+ --help'\.$", r"\1", line)
-        if not re.match(r"\d{4}-\d\d-\d\d |\[WARNING\] ", line):
+        if not re.match(r'\d{4}-\d\d-\d\d |\[WARNING\] |\{"level":"(info|warn)"', line):
             return line
     return ""
 

@@ -3,6 +3,8 @@ waited, and which commands are not run."""
 
 import re
 
+import stock
+
 # Commands that are not run: reason -> [(transcript, section, beginning of the command)].
 SKIPPED = {
     "counts of requests that this session does not repeat exactly": [("03", "A3", "curl -s http://127.0.0.1:23810/metrics")],
@@ -42,6 +44,12 @@ SKIPPED_BY_CLIENT = {
     "the same as the command before or after it, with the endpoints in the other order": [
         "--endpoints=127.0.0.1:23932,127.0.0.1:23930 watch w > watch.out 2>watch.err & WP=$!; sleep 1; kill",
         "--endpoints=127.0.0.1:23930,127.0.0.1:23932 watch w > watch.out 2>watch.err & WP=$!; sleep 1; iptables"],
+}
+
+# Commands that are not run with etcdctl 3.5: end of the command -> reason.
+SKIPPED_BY_3_5 = {
+    "etcdctl version": "no server is asked",
+    "member list -w json --hex": "3.5 prints the same answer as without --hex in a format of its own",
 }
 
 # The wording of quorated's log is its own, so log lines (`| `) and the notes before them are not compared.
@@ -231,6 +239,9 @@ def expand(step):
 def skip_reason(step, transcript, by_client=False):
     if by_client:
         return next((why for why, texts in SKIPPED_BY_CLIENT.items() if any(t in step.text for t in texts)), None)
+    for end, reason in SKIPPED_BY_3_5.items():
+        if step.text.endswith(end) and stock.version("etcdctl") == (3, 5):
+            return reason
     for reason, entries in SKIPPED.items():
         for name, section, text in entries:
             if key(step, transcript) == (name, section) and step.text.startswith(text):

@@ -13,6 +13,7 @@ import urllib.error
 import urllib.request
 
 import cluster
+import stock
 
 METHODS = [family + size for family in ("HS", "RS", "PS", "ES") for size in ("256", "384", "512")]
 CURVES = {"ES256": "prime256v1", "ES384": "secp384r1", "ES512": "secp521r1"}
@@ -63,7 +64,7 @@ class Member:
                 text = answer.read()
         except urllib.error.HTTPError as error:
             text = error.read()
-        answer = json.loads(text)
+        answer = json.loads(stock.comparable_json(text.decode()))
         answer.pop("header", None)
         return answer
 
@@ -121,7 +122,7 @@ def check_member_with_public_key(ours, theirs):
     ours.until(f"curl -s 127.0.0.1:{signer.port}/health", lambda out, _: out == ['{"health":"true"}'], 20, "health")
     later = [signer.ask("auth/role/add", {"name": "r"}, token), signer.ask("kv/range", {"key": "YQ=="}, token),
              signer.ask("auth/user/changepw", {"name": "root", "password": "q"}, token),
-             signer.ask("kv/range", {"key": "YQ=="}, token).get("error")]
+             signer.ask("kv/range", {"key": "YQ=="}, token).get("message")]
     wrong = [] if answers[0] == answers[1] and answers[0][1] == {} else [f"with a public key only: {answers}"]
     return wrong + ([] if later == [{}, {}, {}, "etcdserver: invalid auth token"] else [f"after a start: {later}"])
 

@@ -45,6 +45,7 @@ struct link {
     uint32_t blocked;
     uint32_t hung;
     uint32_t refusing;
+    int64_t cut_until_ns; /* when a fault that blocked the link has last ended */
     struct fault_here *faults;
     size_t fault_count;
     struct list waiters;
@@ -97,6 +98,7 @@ struct pipe {
     /* earliest time at which anything can arrive: that of the answer to the connect */
     int64_t floor_ns;
     int64_t last_ns; /* when the latest chunk or record arrives */
+    int64_t lost_ns; /* with tcp_backoff: since when a cut has lost what was sent; 0: it has not */
     /* number of calls that dropped everything; a delivery compares it before and after the
      * program's callback */
     uint32_t clears;
@@ -214,6 +216,10 @@ struct fate link_fate(struct link *link, size_t len, bool is_record);
 /* Draws the latency of a message without payload, such as SYN or RST. */
 int64_t link_latency(struct link *link);
 int64_t link_retransmit(struct link *link);
+/* To be called when something cannot pass the pipe's link. */
+void pipe_note_loss(struct pipe *pipe);
+/* Returns until when the pipe stays silent after a cut that has ended; 0: it has lost nothing. */
+int64_t pipe_silent_until(const struct pipe *pipe);
 void link_wait(struct link *link, struct waiter *waiter);
 void waiter_cancel(struct waiter *waiter);
 void link_kick(struct link *link);

@@ -6,6 +6,9 @@
 #include "base/duration.h"
 #include "impl.h"
 
+#define BACKOFF_FIRST_NS (200 * MS_NS)
+#define BACKOFF_MAX_NS   (120 * SEC_NS)
+
 /* Faults of a single link: how each one affects a chunk or record. */
 
 static bool applies(const struct fault *fault, const struct link *link)
@@ -41,6 +44,8 @@ static void detach(struct link *link, const struct fault *fault)
                     (link->fault_count - i - 1) * sizeof(struct fault_here));
             link->fault_count--;
             link->blocked -= fault->what.blocked;
+            link->cut_until_ns =
+                fault->what.blocked ? link->net->engine->now_ns : link->cut_until_ns;
             link->hung -= fault->what.hang;
             link->refusing -= fault->what.refuse;
             return;
@@ -131,6 +136,24 @@ int64_t link_latency(struct link *link)
 int64_t link_retransmit(struct link *link)
 {
     return rng_range(&link->rng, MS_NS, link->net->options.retransmit_max_ns);
+}
+
+void pipe_note_loss(struct pipe *pipe)
+{
+    const struct net *net = pipe->link->net;
+    if (net->options.tcp_backoff && pipe->link->blocked > 0 && pipe->lost_ns == 0) {
+        pipe->lost_ns = net->engine->now_ns;
+    }
+}
+
+int64_t pipe_silent_until(const struct pipe *pipe)
+{
+    int64_t at_ns = pipe->lost_ns;
+    for (int64_t wait_ns = BACKOFF_FIRST_NS; at_ns != 0 && at_ns <= pipe->link->cut_until_ns;) {
+        at_ns += wait_ns;
+        wait_ns = 2 * wait_ns < BACKOFF_MAX_NS ? 2 * wait_ns : BACKOFF_MAX_NS;
+    }
+    return at_ns;
 }
 
 static void fault_fate(struct link *link, struct fault_here *here, size_t len, bool is_record,
@@ -249,8 +272,8 @@ void net_machine_up(struct net *net, uint32_t machine, bool up)
 
 /* Adding and removing faults. */
 
-void net_fault_add(struct net *net, const char *label, uint32_t from, uint32_t to,
-                   const struct net_fault *what)
+static void add_fault(struct net *net, const char *label, uint32_t from, uint32_t to,
+                      const struct net_fault *what)
 {
     struct fault *fault = mem_zalloc(net->mem, 1, sizeof(*fault));
     fault->label = mem_strdup(net->mem, label, strlen(label));
@@ -265,6 +288,15 @@ void net_fault_add(struct net *net, const char *label, uint32_t from, uint32_t t
                 attach(link, fault);
             }
         }
+    }
+}
+
+void net_fault_add(struct net *net, const char *label, uint32_t from, uint32_t to,
+                   const struct net_fault *what)
+{
+    add_fault(net, label, from, to, what);
+    if (net->options.tcp_backoff && what->blocked) {
+        add_fault(net, label, to, from, what);
     }
 }
 

@@ -125,7 +125,12 @@ int net_send(struct net_end *end, struct slice record)
     pipe->burst += record.len;
     net->counts.records_sent++;
     struct fate fate = link_fate(link, record.len, true);
-    if (fate.lost || link->blocked > 0 || !net->machines[link->to].up) {
+    pipe_note_loss(pipe);
+    if (pipe->lost_ns != 0 && link->blocked == 0 &&
+        net->engine->now_ns >= pipe_silent_until(pipe)) {
+        pipe->lost_ns = 0;
+    }
+    if (fate.lost || pipe->lost_ns != 0 || link->blocked > 0 || !net->machines[link->to].up) {
         net->counts.records_lost++;
         return 0;
     }

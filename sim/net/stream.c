@@ -84,6 +84,7 @@ bool pipe_has_unread(const struct pipe *pipe)
 static void stall(struct pipe *pipe)
 {
     pipe->stalled = true;
+    pipe_note_loss(pipe);
     link_wait(pipe->link, &pipe->waiter);
 }
 
@@ -182,8 +183,11 @@ static void pipe_kick(struct waiter *waiter)
         return;
     }
     struct segment *first = first_of(pipe);
+    int64_t silent_ns = pipe_silent_until(pipe);
+    pipe->lost_ns = 0;
     if (first != NULL && first->sent) {
         int64_t again_ns = net_of(pipe)->engine->now_ns + link_retransmit(pipe->link);
+        again_ns = silent_ns != 0 ? silent_ns : again_ns;
         if (again_ns > first->arrive_ns) {
             first->arrive_ns = again_ns;
         }

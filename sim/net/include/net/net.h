@@ -37,6 +37,11 @@ struct net_options {
     int64_t loopback_ns; /* latency between programs on the same machine */
     /* maximum delay after a lost packet or a partition, until the bytes are sent again */
     int64_t retransmit_max_ns;
+    /* True: as with real packets, a cut of one direction stops both, because acknowledgements are
+     * lost. After a cut, a connection stays silent until its next retransmission: 200 ms after the
+     * first loss, then each time twice as long, up to 120 s (RFC 6298, with the limits of Linux).
+     */
+    bool tcp_backoff;
     uint32_t split_ppm; /* share of chunks that arrive in two pieces */
     /* maximum number of bytes of a stream that were sent and not yet read by the peer */
     size_t window_bytes;

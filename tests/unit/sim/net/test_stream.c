@@ -202,6 +202,34 @@ static void test_partition_delays_bytes_without_losing_them(void **state)
     net_expect_text(&f->server, "waits");
 }
 
+/* Retransmissions follow 0.2, 0.6, 1.4, 3, 6.2, 12.6 and 25.4 s after the first loss. */
+static void test_tcp_backoff_keeps_both_directions_silent_after_a_one_way_cut(void **state)
+{
+    struct net_options options = net_options_default;
+    const struct net_fault fault = {.blocked = true};
+    (void)state;
+    options.tcp_backoff = true;
+    for (int is_link = 0; is_link < 2; is_link++) {
+        struct fixture *f = fixture_new(&options);
+        net_pair(f, is_link);
+        net_break(f, &fault);
+        for (int second = 0; second <= 26; second++) {
+            if (second == 15) {
+                assert_true(net_heal(f->net, NULL));
+            }
+            if (is_link) {
+                net_send_number(f, &f->server, 1);
+            } else {
+                net_say(f, &f->server, "x");
+            }
+            net_run_for(f, 100 * MS_NS);
+            assert_int_equal(f->client.got.len > 0, second == 26);
+            net_run_for(f, 900 * MS_NS);
+        }
+        fixture_free(f);
+    }
+}
+
 static void test_connect_hangs_in_a_partition_and_opens_after_it(void **state)
 {
     struct fixture *f = *state;
@@ -283,6 +311,7 @@ int main(void)
         NET_CASE(test_stream_breaks_after_a_given_byte),
         NET_CASE(test_loss_is_only_a_delay),
         NET_CASE(test_partition_delays_bytes_without_losing_them),
+        cmocka_unit_test(test_tcp_backoff_keeps_both_directions_silent_after_a_one_way_cut),
         NET_CASE(test_connect_hangs_in_a_partition_and_opens_after_it),
         NET_CASE(test_one_way_partition_only_closes_the_window),
         NET_CASE(test_peer_notices_power_failure_only_when_the_machine_is_back),

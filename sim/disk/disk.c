@@ -111,7 +111,7 @@ uint64_t change_key(struct disk *disk)
     return rng_hash(disk->request_key, ++disk->request_draws);
 }
 
-const char *req_path(const struct disk_req *req)
+const char *disk_request_path(const struct disk_req *req)
 {
     return req->path != NULL ? req->path : req->handle != NULL ? req->handle->path : "";
 }
@@ -120,7 +120,7 @@ const char *req_path(const struct disk_req *req)
  * are derived. */
 static uint64_t request_key(struct disk *disk, const struct disk_req *req)
 {
-    const char *path = req_path(req);
+    const char *path = disk_request_path(req);
     uint64_t file = hash64(path, strlen(path), disk->key);
     struct tally *tally = map_get(&disk->tally_by_path, file);
     if (tally == NULL) {

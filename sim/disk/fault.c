@@ -170,7 +170,7 @@ int64_t fault_latency(struct disk *disk, const struct disk_req *req, int64_t ns)
 {
     list_each (it, &disk->faults) {
         const struct disk_fault *f = &container_of(it, struct fault, link)->what;
-        if (f->file != NULL && strstr(req_path(req), f->file) == NULL) {
+        if (f->file != NULL && strstr(disk_request_path(req), f->file) == NULL) {
             continue;
         }
         if (f->kind == DISK_FAULT_SLOW) {

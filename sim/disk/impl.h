@@ -190,7 +190,6 @@ uint64_t change_key(struct disk *disk);
 struct rng draw_from(uint64_t key, enum draw purpose, uint64_t more);
 void handle_free(struct disk_handle *handle);
 void req_free(struct disk_req *req);
-const char *req_path(const struct disk_req *req);
 /* Completes the requests that were held back by a stall, after its end. */
 void requests_resume(struct disk *disk);
 /* Completes the outstanding requests earlier, after the end of a fault that slowed them down. */

@@ -12,7 +12,7 @@ static struct rng draw_of(const struct fault *fault, uint64_t key)
 
 static struct fault *failure_of(struct disk *disk, const struct disk_req *req)
 {
-    const char *path = req_path(req);
+    const char *path = disk_request_path(req);
     list_each (it, &disk->faults) {
         struct fault *fault = container_of(it, struct fault, link);
         if (fault->what.kind == DISK_FAULT_FAIL && fault->what.op == req->op &&
@@ -46,7 +46,7 @@ int strike_fail(struct disk_req *req)
 bool strike_sync(struct disk_req *req)
 {
     struct disk *disk = req->disk;
-    struct fault *fault = fault_of(disk, DISK_FAULT_FALSE_SYNC, req_path(req));
+    struct fault *fault = fault_of(disk, DISK_FAULT_FALSE_SYNC, disk_request_path(req));
     if (fault == NULL) {
         return false;
     }
@@ -63,7 +63,7 @@ bool strike_sync(struct disk_req *req)
 void strike_write(struct disk_req *req)
 {
     struct disk *disk = req->disk;
-    struct fault *fault = fault_of(disk, DISK_FAULT_MISDIRECT, req_path(req));
+    struct fault *fault = fault_of(disk, DISK_FAULT_MISDIRECT, disk_request_path(req));
     if (fault == NULL || req->len == 0) {
         return;
     }
@@ -115,7 +115,7 @@ void strike_read(struct disk_req *req)
                    {DISK_FAULT_SHORT, read_short}};
     struct disk *disk = req->disk;
     for (size_t i = 0; i < sizeof(strikes) / sizeof(strikes[0]); i++) {
-        struct fault *fault = fault_of(disk, strikes[i].kind, req_path(req));
+        struct fault *fault = fault_of(disk, strikes[i].kind, disk_request_path(req));
         if (fault != NULL && req->count > 0) {
             strikes[i].strike(fault, req);
             disk->counts.reads_bad++;

@@ -34,6 +34,10 @@ static void done_call(struct process *process, void *ctx)
     const struct completion *completion = ctx;
     struct disk_req *req = completion->req;
     struct env_disk_req *handle = req->owner;
+    if (process->syncs_left > 0 && (req->op == DISK_SYNC || req->op == DISK_SYNC_DIR) &&
+        strstr(disk_request_path(req), process->sync_file) != NULL && --process->syncs_left == 0) {
+        process_abandon(process, ABANDON_CRASH);
+    }
     handle->impl = NULL;
     handle->count = req->count;
     handle->size = req->size;

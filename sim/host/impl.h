@@ -121,6 +121,8 @@ struct process {
     uint64_t crash_call; /* number of the env call at which the process crashes; UINT64_MAX: none */
     uint64_t probes_left; /* the process crashes when this many more probes were passed; 0: never */
     char *probe_name;
+    uint64_t syncs_left; /* likewise for syncs of files whose path contains `sync_file` */
+    const char *sync_file;
     bool crash_wanted;
     bool exiting;
     bool exit_clean;

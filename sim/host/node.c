@@ -259,6 +259,14 @@ void node_crash_at_probe(struct node *node, const char *name, uint64_t n)
     }
 }
 
+void node_crash_at_sync(struct node *node, const char *file, uint64_t n)
+{
+    if (node->process != NULL) {
+        node->process->sync_file = file != NULL ? file : "";
+        node->process->syncs_left = n;
+    }
+}
+
 void node_pause(struct node *node)
 {
     if (node->process != NULL && !node->paused) {

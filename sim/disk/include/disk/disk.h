@@ -117,6 +117,8 @@ struct disk_options *disk_options(struct disk *disk);
  * passes it to disk_submit, which takes ownership. */
 struct disk_req *disk_request(struct disk *disk, enum disk_op op, uint32_t node);
 void disk_path(struct disk_req *req, const char *path, const char *path_to);
+/* Returns the path of the file or directory that the request concerns. */
+const char *disk_request_path(const struct disk_req *req);
 void disk_slices(struct disk_req *req, const struct slice *bytes, size_t count);
 void disk_submit(struct disk_req *req);
 

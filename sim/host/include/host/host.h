@@ -202,6 +202,9 @@ void node_crash_at_call(struct node *node, uint64_t n);
 /* Kills the process when it passes the probe with this name for the n-th time from now; 0 cancels
  * this. */
 void node_crash_at_probe(struct node *node, const char *name, uint64_t n);
+/* Kills the process before it learns the result of its n-th sync from now of a file whose path
+ * contains `file` (borrowed; NULL: any); 0 cancels this. */
+void node_crash_at_sync(struct node *node, const char *file, uint64_t n);
 /* Pauses the process: it gets no turns, while its machine's network and disk continue. */
 void node_pause(struct node *node);
 void node_resume(struct node *node);

@@ -54,8 +54,8 @@ static void free_list(struct uv_node *node, char **list)
     mem_free(node->own, list);
 }
 
-int command_run(struct env *env, struct env_command *command, const char *const *args,
-                size_t arg_count, const struct env_var *vars, size_t var_count)
+int command_spawn(struct env *env, struct env_command *command, const char *const *args,
+                  size_t arg_count, const struct env_var *vars, size_t var_count)
 {
     struct uv_node *node = node_of(env);
     struct running *running = mem_zalloc(node->own, 1, sizeof(*running));

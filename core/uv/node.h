@@ -35,6 +35,7 @@ struct uv_world {
     int64_t armed_ns; /* deadline that `timer` is set to; INT64_MAX: none */
     int64_t now_ns;   /* time of the current turn; 0: the clock was not read yet */
     bool stop;
+    bool lent; /* the caller of uv_world_loop runs the loop, also while there is no node */
     /* uv_world_run returns when all nodes are dropped, without waiting for their last requests. */
     bool until_dropped;
     struct list nodes;
@@ -176,8 +177,8 @@ void console_hide_input(struct env *env, bool hide);
 void console_drop(struct uv_node *node);
 
 /* Defined in command.c. */
-int command_run(struct env *env, struct env_command *command, const char *const *args,
-                size_t arg_count, const struct env_var *vars, size_t var_count);
+int command_spawn(struct env *env, struct env_command *command, const char *const *args,
+                  size_t arg_count, const struct env_var *vars, size_t var_count);
 void commands_drop(struct uv_node *node);
 
 /* Defined in notify.c. */

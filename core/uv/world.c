@@ -102,7 +102,7 @@ static void on_prepare(uv_prepare_t *prepare)
     struct uv_world *world = prepare->data;
     end_turn(world);
     arm_timer(world);
-    if (world->stop || all_gone(world)) {
+    if (!world->lent && (world->stop || all_gone(world))) {
         /* uv_world_run is about to return, so the loop must not wait for events. */
         world_hurry(world);
     }
@@ -234,6 +234,12 @@ void uv_world_break(struct uv_world *world)
     world->stop = true;
 }
 
+struct uv_loop_s *uv_world_loop(struct uv_world *world)
+{
+    world->lent = true;
+    return &world->loop;
+}
+
 static void close_handle(uv_handle_t *handle, void *data)
 {
     (void)data;
@@ -244,6 +250,7 @@ static void close_handle(uv_handle_t *handle, void *data)
 
 void uv_world_free(struct uv_world *world)
 {
+    world->lent = false;
     list_each (it, &world->nodes) {
         uv_node_crash(container_of(it, struct uv_node, link));
     }

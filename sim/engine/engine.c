@@ -206,8 +206,7 @@ enum engine_end engine_run(struct engine *engine, int64_t until_ns, uint64_t cou
         if (engine->event >= last) {
             return ENGINE_COUNTED;
         }
-        ASSERT(top.at_ns >= engine->now_ns);
-        if (top.at_ns != engine->now_ns) {
+        if (top.at_ns > engine->now_ns) {
             engine->now_ns = top.at_ns;
             engine->instant_events = 0;
         }
@@ -234,4 +233,17 @@ enum engine_end engine_run(struct engine *engine, int64_t until_ns, uint64_t cou
 void engine_stop(struct engine *engine)
 {
     engine->stopping = true;
+}
+
+void engine_move_clock(struct engine *engine, int64_t now_ns)
+{
+    if (now_ns > engine->now_ns) {
+        engine->now_ns = now_ns;
+        engine->instant_events = 0;
+    }
+}
+
+int64_t engine_next_ns(const struct engine *engine)
+{
+    return engine->count > 0 ? engine->slots[0].at_ns : INT64_MAX;
 }

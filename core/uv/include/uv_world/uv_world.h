@@ -76,6 +76,8 @@ void uv_node_free(struct uv_node *node);
 bool uv_world_run(struct uv_world *world, int64_t limit_ns);
 /* Makes uv_world_run return after this turn. To be called from a callback. */
 void uv_world_break(struct uv_world *world);
+/* Returns libuv's loop, for a caller that adds handles of its own and calls uv_run itself. */
+struct uv_loop_s *uv_world_loop(struct uv_world *world);
 
 /* Asks the node to stop, as the signal would; see env_at_stop. */
 void uv_node_stop(struct uv_node *node, int signal);

@@ -145,6 +145,11 @@ static inline bool engine_is_set(const struct engine_event *event)
 enum engine_end engine_run(struct engine *engine, int64_t until_ns, uint64_t count);
 /* Ends engine_run after the running event. */
 void engine_stop(struct engine *engine);
+/* For an engine that follows a real clock: moves its clock forward. Events that are overdue then
+ * run in their order, at the new time. */
+void engine_move_clock(struct engine *engine, int64_t now_ns);
+/* Returns the time of the next event; INT64_MAX: there is none. */
+int64_t engine_next_ns(const struct engine *engine);
 
 /* Events for a frozen node wait when their time comes, and run in their order when it thaws.
  * engine_thaw returns how many have waited. */

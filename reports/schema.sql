@@ -11,7 +11,7 @@ CREATE TABLE IF NOT EXISTS run ( -- one run of one scenario with one seed
     build        TEXT NOT NULL, -- commit of the program, "-dirty" behind it if files were changed
     path         TEXT NOT NULL, -- the scenario file as it was named
     text         TEXT NOT NULL, -- the whole scenario; '' in the summary of a run that passed in a campaign
-    knobs        TEXT NOT NULL, -- JSON object: what the seed drew or a flag set
+    knobs        TEXT NOT NULL, -- JSON object: what the seed drew or a flag set; for real processes platform, server and flags
     verdict      TEXT NOT NULL, -- pass, stopped, unsafe, stalled, nondeterministic, aborted, undecided, unmet
     fingerprint  TEXT NOT NULL, -- checker/rule/place, the same for the same kind of failure; '' if none
     reason       TEXT NOT NULL, -- the failure in words; '' if none
@@ -132,6 +132,12 @@ CREATE TABLE IF NOT EXISTS metric ( -- counts that belong to no other table
 CREATE TABLE IF NOT EXISTS library ( -- the libraries that the members and clients of a run called
     run          INTEGER NOT NULL, -- run.run
     versions     TEXT NOT NULL     -- JSON object: the version of each
+);
+
+CREATE TABLE IF NOT EXISTS artifact ( -- what a run on real processes leaves, because it cannot be repeated
+    run          INTEGER NOT NULL, -- run.run
+    name         TEXT NOT NULL,    -- story: its output; recording: the run as a scenario; journal: what `replay` judges
+    text         TEXT NOT NULL     -- the contents
 );
 
 CREATE TABLE IF NOT EXISTS shard ( -- a campaign, or the part of it that --shard chose

@@ -30,6 +30,7 @@ struct campaign *campaign_new(struct mem *mem, const struct campaign_options *op
     c->hits = mem_zalloc(mem, probe_count() + 1, sizeof(c->hits[0]));
     c->first_missing = UINT64_MAX;
     buf_init(&c->not_stored, mem);
+    buf_init(&c->not_run, mem);
     return c;
 }
 
@@ -58,6 +59,7 @@ void campaign_free(struct campaign *c)
     mem_free(c->mem, c->pending.items);
     mem_free(c->mem, c->hits);
     buf_fini(&c->not_stored);
+    buf_fini(&c->not_run);
     mem_free(c->mem, c);
 }
 
@@ -107,11 +109,12 @@ static void store_outcome(struct campaign *c, const struct pending *p)
     uint64_t seed = number_seed(c, p->number);
     struct buf id;
     int64_t row = 0;
-    if (c->store == NULL) {
+    if (c->store == NULL || result_is_stored(&p->outcome)) {
         return;
     }
     buf_init(&id, c->mem);
     run_id(s, seed, c->options.build, &id);
+    target_add_id(c->options.target, &id);
     bool whole = verdict_fails(p->outcome.sum.verdict);
     const struct store_source source = {s->path, whole ? s->text : slice_str("")};
     int err = store_begin(c->store, buf_cstr(&id), &source, &row);
@@ -206,7 +209,7 @@ static bool choose(struct campaign *c, struct pool_job *job)
     }
     struct pending *p = ARRAY_PUSH(c->mem, c->pending);
     p->number = c->next++;
-    p->twice = is_twice(p->number);
+    p->twice = c->options.target == NULL && is_twice(p->number);
     c->begun++;
     *job = (struct pool_job){p->number, JOB_RUN, false};
     return true;
@@ -218,6 +221,7 @@ static void read_outcome(struct campaign *c, const struct pool_result *result, s
     memset(o, 0, sizeof(*o));
     if (result->crashed || job_read(c->mem, result->answer, o) != 0) {
         job_crashed(c->mem, s, result, o);
+        o->sum.target = c->options.target;
     }
 }
 
@@ -356,7 +360,7 @@ static int run_all(struct campaign *c, struct buf *why)
     }
     store_close(c->store);
     c->store = NULL;
-    if (err == 0 && c->not_stored.len == 0) {
+    if (err == 0 && c->not_stored.len == 0 && c->options.target == NULL) {
         /* Replaces all workers by a single new one, because they may be busy with runs that do not
          * count any more. */
         pool_free(c->pool);
@@ -373,6 +377,11 @@ static int run_all(struct campaign *c, struct buf *why)
 
 int campaign_go(struct campaign *c, struct buf *why)
 {
+    if (c->parts.count == 0) {
+        buf_add_str(why, "no scenario can run on this platform");
+        tell_not_run(c, why);
+        return ERR_INVALID;
+    }
     ASSERT(c->parts.count > 0 && c->begun == 0);
     c->started_ns = clock_ns();
     c->total = count_ours(c);

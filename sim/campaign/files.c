@@ -34,6 +34,19 @@ static int read_file(const char *path, struct buf *into)
     return err;
 }
 
+static void add_case(struct campaign *c, struct scenario *s)
+{
+    struct buf lines = {.mem = c->mem};
+    if (c->options.target == NULL || target_refusals(c->options.target, s, &lines) == 0) {
+        ARRAY_PUSH(c->mem, c->parts)->s = s;
+    } else {
+        const char *reasons = buf_cstr(&lines);
+        buf_printf(&c->not_run, "%s\t%.*s\n", s->name, (int)strcspn(reasons, "\n"), reasons);
+        scenario_free(s);
+    }
+    buf_fini(&lines);
+}
+
 static int add_file(struct campaign *c, const char *path, struct buf *mistakes)
 {
     struct buf text;
@@ -65,7 +78,7 @@ static int add_file(struct campaign *c, const char *path, struct buf *mistakes)
          * counted separately. */
         struct scenario *next = s->next;
         s->next = NULL;
-        ARRAY_PUSH(c->mem, c->parts)->s = s;
+        add_case(c, s);
         s = next;
     }
     return 0;

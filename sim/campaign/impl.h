@@ -25,10 +25,16 @@ struct run_result {
     struct run_summary sum; /* summary of the run; its texts are `fingerprint` and `reason` */
     char *fingerprint;
     char *reason;
+    char *stored_id; /* under which the worker has stored the run; NULL or "": it has not */
     /* how often each of the probe_count() probes was reached; NULL: unknown, because the run
      * crashed */
     uint64_t *hits;
 };
+
+static inline bool result_is_stored(const struct run_result *o)
+{
+    return o->stored_id != NULL && o->stored_id[0] != '\0';
+}
 
 enum job_what {
     JOB_RUN,
@@ -90,6 +96,8 @@ struct campaign {
     struct campaign_options options;
     ARRAY(struct part) parts;
     ARRAY(struct kind) kinds;
+    /* a line "NAME\tREASON" for each scenario that cannot run on the platform */
+    struct buf not_run;
     uint64_t total; /* number of runs that this shard of the campaign does */
     uint64_t seeds;
     /* The following fields describe the runs that are in progress, and what ended the campaign. */
@@ -166,6 +174,8 @@ void tally_add(struct campaign *c, uint64_t number, const struct run_result *o, 
 bool verdict_fails(enum verdict verdict);
 
 /* tell.c: the summary */
+/* Appends the scenarios that cannot run on the platform, with the reasons. */
+void tell_not_run(const struct campaign *c, struct buf *out);
 /* Appends the command that repeats a run, for a shell. */
 void tell_command(const struct campaign *c, const struct failed_run *run, struct buf *out);
 /* Appends a line that says what has ended the campaign early, and how many runs were not done. */

@@ -27,6 +27,7 @@ static struct run_options options_of(const struct campaign *c, uint64_t number)
 {
     struct run_options options = run_options_default(number_seed(c, number));
     options.events_limit = c->options.events_limit;
+    options.target = c->options.target;
     return options;
 }
 
@@ -57,6 +58,24 @@ static void work_whole(const struct campaign *c, uint64_t number, bool differs, 
     }
 }
 
+/* Stores a failed run on real processes, and returns its ID. If that fails, returns "" and says why
+ * in `reason`. */
+static const char *store_real(const struct campaign *c, uint64_t number, struct run *run,
+                              struct buf *reason)
+{
+    struct buf path = {.mem = reason->mem};
+    struct buf why = {.mem = reason->mem};
+    job_whole_path(c, number, &path);
+    if (c->options.db == NULL) {
+        (void)mkdir(CAMPAIGN_FAILURES, 0777);
+    }
+    if (run_store(run, c->options.build, buf_cstr(&path), &why) != 0) {
+        buf_printf(reason, "\nnot stored: %s", buf_cstr(&why));
+        return "";
+    }
+    return run_saved_id(run);
+}
+
 static void add_text(struct buf *out, const char *text)
 {
     buf_add_u32(out, (uint32_t)strlen(text));
@@ -78,9 +97,12 @@ void job_work(void *ctx, const struct pool_job *job, struct buf *out)
     run_go(run);
     struct run_summary sum = run_summary(run);
     run_reason(run, &reason);
+    bool stores = options.target != NULL && verdict_fails(sum.verdict);
+    const char *stored_id = stores ? store_real(c, job->tag, run, &reason) : "";
     buf_add(out, &sum, sizeof(sum));
     add_text(out, sum.fingerprint);
     add_text(out, buf_cstr(&reason));
+    add_text(out, stored_id);
     buf_add(out, run_probe_hits(run), probe_count() * sizeof(uint64_t));
     run_free(run);
 }
@@ -108,6 +130,7 @@ int job_read(struct mem *mem, struct slice answer, struct run_result *out)
     memcpy(&out->sum, sum.ptr, sizeof(out->sum));
     out->fingerprint = take_text(mem, &r);
     out->reason = take_text(mem, &r);
+    out->stored_id = take_text(mem, &r);
     set_texts(out);
     struct slice counts = read_bytes(&r, hits);
     if (r.failed || r.len != 0) {
@@ -196,6 +219,7 @@ void result_drop(struct mem *mem, struct run_result *o)
 {
     mem_free(mem, o->fingerprint);
     mem_free(mem, o->reason);
+    mem_free(mem, o->stored_id);
     mem_free(mem, o->hits);
     memset(o, 0, sizeof(*o));
 }

@@ -118,12 +118,29 @@ static void add_unfinished(const struct campaign *c, struct buf *out)
     buf_fini(&reason);
 }
 
+/* Appends the scenarios that cannot run on the platform, and returns their number. */
+static size_t add_not_run(const struct campaign *c, struct buf *out)
+{
+    size_t count = 0;
+    for (struct slice rest = buf_slice(&c->not_run); rest.len > 0; count++) {
+        struct slice reason = slice_cut(&rest, '\n');
+        buf_add_str(out, "  <testcase classname=\"not run\" name=\"");
+        xml_escape(out, slice_cut(&reason, '\t'));
+        buf_add_str(out, "\" time=\"0.000\">\n    <skipped message=\"");
+        xml_escape(out, reason);
+        buf_add_str(out, "\"/>\n  </testcase>\n");
+    }
+    return count;
+}
+
 void campaign_junit(struct campaign *c, struct buf *out)
 {
     bool probes = c->options.unreached_path != NULL;
     size_t failed = probes_fail(c);
     size_t skipped = probes && !probes_judged(c);
     bool unfinished = campaign_unfinished(c);
+    struct buf not_run = {.mem = c->mem};
+    size_t refused = add_not_run(c, &not_run);
     for (size_t i = 0; i < c->parts.count; i++) {
         failed += c->parts.items[i].unknown_failures > 0;
         skipped += c->parts.items[i].runs == 0;
@@ -132,7 +149,8 @@ void campaign_junit(struct campaign *c, struct buf *out)
                "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n"
                "<testsuites>\n<testsuite name=\"quorate campaign\" tests=\"%zu\" failures=\"%zu\" "
                "errors=\"%d\" skipped=\"%zu\" time=\"",
-               c->parts.count + probes + unfinished, failed, unfinished, skipped);
+               c->parts.count + refused + probes + unfinished, failed, unfinished,
+               skipped + refused);
     add_seconds(out, c->wall_ns);
     buf_add_str(out, "\">\n");
     for (size_t i = 0; i < c->parts.count; i++) {
@@ -152,6 +170,8 @@ void campaign_junit(struct campaign *c, struct buf *out)
         add_failure(c, i, out);
         buf_add_str(out, "  </testcase>\n");
     }
+    buf_add_slice(out, buf_slice(&not_run));
+    buf_fini(&not_run);
     if (probes) {
         add_probes(c, out);
     }

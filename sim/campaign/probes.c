@@ -30,9 +30,12 @@ static struct names names_new(const struct campaign *c)
 {
     const struct probe_site *sites = probe_sites();
     struct names all = {mem_alloc(c->mem, (probe_count() + 1) * sizeof(struct named)), 0};
-    size_t sites_count = probe_count();
-    for (size_t i = 0; i < sites_count; i++) {
-        all.items[i] = (struct named){slice_str(sites[i].name), c->hits[i]};
+    size_t sites_count = 0;
+    for (size_t i = 0; i < probe_count(); i++) {
+        /* The program has real sockets only for runs on real processes, which count no probes. */
+        if (strstr(sites[i].file, "core/uv/") == NULL) {
+            all.items[sites_count++] = (struct named){slice_str(sites[i].name), c->hits[i]};
+        }
     }
     sort_stable(all.items, sites_count, sizeof(struct named), compare_names, NULL, c->mem);
     for (size_t i = 0; i < sites_count; i++) {

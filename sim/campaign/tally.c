@@ -61,6 +61,10 @@ static void add_failure(struct campaign *c, uint64_t number, const struct run_re
     run->events = o->sum.events;
     run->ops = o->sum.ops;
     run->crashed = crashed;
+    if (result_is_stored(o)) {
+        run->stored_id = mem_strdup(c->mem, o->stored_id, strlen(o->stored_id));
+        c->whole++;
+    }
     if (!k->known) {
         c->failing++;
         c->parts.items[run->part].unknown_failures++;

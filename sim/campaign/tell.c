@@ -265,6 +265,7 @@ void tell_command(const struct campaign *c, const struct failed_run *run, struct
         buf_add_str(out, " --case ");
         text_shell_word(out, s->case_name);
     }
+    target_add_options(c->options.target, out);
     if (c->options.events_limit > 0) {
         buf_printf(out, " --max-events %llu", (unsigned long long)c->options.events_limit);
     }
@@ -352,6 +353,9 @@ static void tell_worth(const struct campaign *c, struct buf *out)
     campaign_number(c->settles[RUN_SETTLE_NONE], out);
     buf_printf(out, " without\n  idle runs  %llu (counted as failed)\n",
                (unsigned long long)c->idle);
+    if (c->options.target != NULL) {
+        return;
+    }
     probes_tell(c, out);
     buf_add_str(out, "  rechecked  ");
     add_plural(out, c->twice, "run");
@@ -400,13 +404,32 @@ void tell_stopped(const struct campaign *c, struct buf *out)
     buf_add_str(out, " NOT run\n");
 }
 
+void tell_not_run(const struct campaign *c, struct buf *out)
+{
+    struct slice before = {NULL, 0};
+    if (c->not_run.len > 0) {
+        buf_printf(out, "\nNOT run on %s\n", c->options.target->version);
+    }
+    for (struct slice rest = buf_slice(&c->not_run); rest.len > 0;) {
+        struct slice reason = slice_cut(&rest, '\n');
+        (void)slice_cut(&reason, '\t');
+        if (!slice_eq(reason, before)) { /* the cases of a file often share it */
+            buf_printf(out, "  %.*s\n", (int)reason.len, (const char *)reason.ptr);
+        }
+        before = reason;
+    }
+}
+
 static void tell_results(const struct campaign *c, struct buf *out)
 {
     if (c->options.db != NULL && c->not_stored.len == 0) {
         buf_printf(out, "results: %s (", c->options.db);
         campaign_number(c->done - c->whole, out);
-        buf_printf(out, " summaries, %llu whole; at most %d whole per fingerprint)\n",
-                   (unsigned long long)c->whole, CAMPAIGN_WHOLE_MAX);
+        buf_printf(out, " summaries, %llu whole", (unsigned long long)c->whole);
+        if (c->options.target == NULL) {
+            buf_printf(out, "; at most %d whole per fingerprint", CAMPAIGN_WHOLE_MAX);
+        }
+        buf_add_str(out, ")\n");
     }
 }
 
@@ -418,7 +441,11 @@ void campaign_tell(struct campaign *c, bool verbose, struct buf *out)
     buf_add_str(out, ", ");
     add_tenths(out, c->wall_ns, SEC_NS);
     buf_add_str(out, "s wall, ");
-    add_sim_time(out, c->sim_ns);
+    if (c->options.target != NULL) {
+        buf_printf(out, "on %s", c->options.target->version);
+    } else {
+        add_sim_time(out, c->sim_ns);
+    }
     buf_add_str(out, ", ");
     add_large(out, c->events);
     buf_add_str(out, " events, ");
@@ -430,6 +457,7 @@ void campaign_tell(struct campaign *c, bool verbose, struct buf *out)
     }
     tell_table(c, verbose, out);
     tell_kinds(c, verbose, out);
+    tell_not_run(c, out);
     tell_worth(c, out);
     known_tell(c, out);
     tell_stopped(c, out);

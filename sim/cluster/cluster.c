@@ -25,7 +25,10 @@ static void member_init(struct cluster *cluster, size_t i, const struct member_s
     m->observer.event = on_event;
     if (spec->listed) {
         const char *token = member_flag(spec, cluster->flags, "initial-cluster-token");
-        m->id = listed_member_id(spec->peer_url, token != NULL ? token : "etcd-cluster");
+        struct buf url = {.mem = cluster->mem};
+        platform_real_url(cluster->platform, spec->peer_url, &url);
+        m->id = listed_member_id(buf_cstr(&url), token != NULL ? token : "etcd-cluster");
+        buf_fini(&url);
     }
     if (!spec->startable) {
         return;

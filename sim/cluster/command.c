@@ -26,15 +26,15 @@ bool cluster_start_command(const struct cluster *cluster, struct task *node, uin
     size_t arg_count = 1;
     struct ctl_line line;
     struct buf text = {.mem = cluster->mem};
-    if (ctl_line_read(start.args, start.arg_count, &line, &text) == 0 && *line.name != '\0' &&
-        !line.has_endpoints) {
+    if (start.program != NULL || (ctl_line_read(start.args, start.arg_count, &line, &text) == 0 &&
+                                  *line.name != '\0' && !line.has_endpoints)) {
         add_endpoints(cluster, via, &text);
         args[arg_count++] = buf_cstr(&text);
     }
     for (size_t i = 0; i < start.arg_count && i < WORDS_MAX; i++) {
         args[arg_count++] = start.args[i];
     }
-    start.program = &ctl_program;
+    start.program = start.program != NULL ? start.program : &ctl_program;
     start.args = args;
     start.arg_count = arg_count;
     bool started = task_start(node, &start);

@@ -46,6 +46,7 @@ void member_heal(struct member *m)
     if (m->node != NULL) {
         task_trap(m->node, NULL, 0);
         task_trap(m->node, "", 0);
+        task_trap_sync(m->node, NULL, 0);
     }
     member_resume(m);
 }

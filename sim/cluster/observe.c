@@ -168,7 +168,8 @@ const struct check_violation *cluster_observe(struct member *m, const struct obs
 {
     struct cluster *cluster = m->cluster;
     epoch_route(m, e);
-    const struct check_violation *violation = check(m, e);
+    const struct check_violation *violation =
+        cluster->platform->reports_all_events ? check(m, e) : NULL;
     switch (e->kind) {
     case OBS_BOOT: observe_boot(m, e); break;
     case OBS_ROLE:

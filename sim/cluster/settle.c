@@ -123,6 +123,9 @@ static bool agrees(const struct settle *s)
 {
     const struct cluster *cluster = s->cluster;
     const struct member *first = NULL;
+    /* Polled members are seen at different moments, while clients may still write. */
+    bool exact = cluster->platform->reports_all_events;
+    index_t needed = exact ? cluster->commit_max : s->written;
     for (size_t i = 0; i < cluster->member_count; i++) {
         const struct member *m = &cluster->members[i];
         if ((s->set & member_bit(i)) == 0) {
@@ -134,11 +137,12 @@ static bool agrees(const struct settle *s)
             }
             continue;
         }
-        if (!m->running || !m->published || m->applied < cluster->commit_max ||
+        if (!m->running || !m->published || m->applied < needed ||
             m->config.index < cluster->newest.index) {
             return false;
         }
-        if (first != NULL && (m->applied != first->applied || m->state_hash != first->state_hash)) {
+        if (exact && first != NULL &&
+            (m->applied != first->applied || m->state_hash != first->state_hash)) {
             return false;
         }
         first = m;
@@ -260,6 +264,7 @@ void settle_answered(struct settle *s, bool ok)
     }
     if (ok) {
         s->stage++;
+        s->written = s->cluster->commit_max;
     } else {
         stop_emptied(s->cluster);
         /* After a failed request the members have to agree again before the request is repeated,

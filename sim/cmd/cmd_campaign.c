@@ -16,12 +16,15 @@
 #include "build.h"
 #include "campaign/campaign.h"
 #include "installed.h"
+#include "platforms.h"
 #include "progress.h"
 
 #define PLAIN_NS   (10 * SEC_NS) /* time between lines of progress if stderr is not a terminal */
 #define LIST_BYTES (1 << 20)
 /* The name that GitLab's own CI templates use for a Code Quality report. */
 #define CODE_QUALITY "gl-code-quality-report.json"
+#define TIMED_SEEDS  10000
+#define CLUSTERS_MAX 16 /* by default; three members of etcd need 400 MB of disk */
 #define SEEDS_MAX    UINT64_C(1000000000)
 
 struct running {
@@ -31,6 +34,8 @@ struct running {
     struct buf known; /* the text of all files of --known */
     struct buf unreached;
     bool seeds_given;
+    bool jobs_given;
+    struct platforms platforms;
     bool annotate;
     bool verbose;
 };
@@ -74,6 +79,7 @@ static int take_jobs(void *into, const char *value)
         return refuse("--jobs", "a number from 1 to 256", value);
     }
     c->options.jobs = (size_t)jobs;
+    c->jobs_given = true;
     return 0;
 }
 
@@ -318,6 +324,32 @@ static int go(struct running *running, struct campaign *c, int count, char **pat
     return campaign_exit(c);
 }
 
+/* Runs on real processes mostly wait, and take too long for many seeds. */
+static int choose_platform(const struct command *command, struct running *r, struct mem *mem)
+{
+    if (platforms_open(&r->platforms, 1, mem) != 0) {
+        return ERR_USAGE;
+    }
+    r->options.target = r->platforms.targets[0];
+    if (r->options.target == NULL && !r->seeds_given) {
+        cmd_say(stderr, "quorate: `campaign` needs --seeds A..B\n");
+        command_usage(command, stderr);
+        return ERR_USAGE;
+    }
+    if (r->options.target != NULL && (r->options.unreached_path != NULL || r->options.probes)) {
+        cmd_say(stderr, "quorate: --unreached and --probes need the simulator\n");
+        return ERR_USAGE;
+    }
+    if (!r->seeds_given) {
+        r->options.seed_first = 1;
+        r->options.seed_last = r->options.time_ns > 0 ? TIMED_SEEDS : 1;
+    }
+    if (r->options.target != NULL && !r->jobs_given) {
+        r->options.jobs = 2 * cmd_processors(CLUSTERS_MAX / 2);
+    }
+    return 0;
+}
+
 static int run(const struct command *command, int count, char **words)
 {
     struct running running = {
@@ -330,7 +362,7 @@ static int run(const struct command *command, int count, char **words)
     buf_init(&running.known, mem);
     buf_init(&running.unreached, mem);
     int paths = command_parse(command, &running, count, words);
-    if (paths >= 0) {
+    if (paths >= 0 && choose_platform(command, &running, mem) == 0) {
         running.options.known = buf_slice(&running.known);
         running.options.unreached = buf_slice(&running.unreached);
         running.options.sink = &progress.sink;
@@ -345,13 +377,15 @@ static int run(const struct command *command, int count, char **words)
 static const struct option options[] = {
     {.name = "--seeds",
      .value = "A..B",
-     .needed = true,
      .take = take_seeds,
-     .text = "run every scenario with each of these seeds"},
+     .text = "run every scenario with each of these seeds; the simulator needs it, real\n"
+             "processes take seed 1, or with --time as many as fit"},
+    PLATFORM_OPTIONS(struct running, platforms),
     {.name = "--jobs",
      .value = "N",
      .take = take_jobs,
-     .text = "worker processes; without it one for each processor that may be used"},
+     .text = "worker processes; without it one for each processor that may be used, or two\n"
+             "for real processes"},
     {.name = "--shard",
      .value = "I/N",
      .take = take_shard,
@@ -415,5 +449,6 @@ const struct command command_campaign = {
             "worst verdict.",
     .options = options,
     .exits = exits_of_verdicts,
-    .examples = "quorate campaign scenarios --seeds 1..100 --db night.db --junit night.xml",
+    .examples = "quorate campaign scenarios --seeds 1..100 --db night.db --junit night.xml\n"
+                "quorate campaign scenarios/etcd --on etcd",
     .run = run};

@@ -76,6 +76,13 @@ static int side_read(struct side *side, const char *db, const char *id, struct m
     if (err != 0) {
         return err;
     }
+    if (*side->kept.run.platform != '\0') {
+        cmd_say(stderr,
+                "quorate: %s was on real processes, whose events differ each time; `quorate run "
+                "--on A,B` compares outcomes\n",
+                side->kept.run.id);
+        return ERR_USAGE;
+    }
     fmt(side->hash, sizeof(side->hash), "%s", side->kept.run.trace_hash);
     if (side->kept.run.events > 0) {
         err = store_read_lines(db, &side->kept.run, mem, &side->lines, &side->count);

@@ -10,6 +10,8 @@
 #include "build.h"
 #include "subject.h"
 
+#define REAL_RUNS 3 /* of the file on real processes, where each run has another timing */
+
 struct recording {
     struct subject subject;
     const char *out;
@@ -39,6 +41,15 @@ static struct result play(struct recording *r, const struct scenario *s, struct 
     }
     run_free(run);
     return outcome;
+}
+
+/* Takes the recording that a run on real processes has left. */
+static struct result stored(const struct recording *r, struct buf *text)
+{
+    const struct scenario *s = r->subject.s;
+    buf_add_slice(text, s->text);
+    return (struct result){.verdict = kept_verdict(&r->subject.kept),
+                           .fingerprint = s->from.fails != NULL ? s->from.fails : ""};
 }
 
 /* Runs the scenario file that was written. Returns true if this run ends in the same way as the
@@ -79,6 +90,7 @@ static void tell(const struct recording *r, const struct result *o, bool same)
                 same ? "the file plays the same" : "the file plays differently");
         if (same && *o->fingerprint != '\0' && r->out != NULL) {
             text_shell_path(&out, r->out);
+            target_add_options(r->subject.platforms.targets[0], &out);
             cmd_say(stderr, "quorate shrink %s    # makes it small\n", buf_cstr(&out));
         }
         return;
@@ -104,9 +116,18 @@ static int record(struct recording *r)
     struct buf text;
     struct result again = {0};
     buf_init(&text, r->mem);
-    struct result was = play(r, r->subject.s, &text);
-    bool same = replays(r, &text, &was, &again);
+    struct result was = r->subject.stored ? stored(r, &text) : play(r, r->subject.s, &text);
+    bool real = r->subject.platforms.targets[0] != NULL;
+    int alike = 0;
+    for (int i = 0; i < (real ? REAL_RUNS : 1); i++) {
+        alike += replays(r, &text, &was, &again);
+    }
+    if (real) {
+        cmd_say(stderr, "%d of %d runs of the file end like the recorded one\n", alike, REAL_RUNS);
+    }
+    bool same = alike > 0;
     was.steps = again.steps;
+    was.ops = r->subject.stored ? again.ops : was.ops;
     if (r->out != NULL && subject_write(r->out, &text) != 0) {
         return EXIT_INVALID;
     }

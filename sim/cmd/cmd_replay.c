@@ -126,6 +126,41 @@ static int tell(const struct replay *r, struct run *run)
     return compare(r, run);
 }
 
+static int print_stored_lines(const struct replay *r, struct line_printer *print)
+{
+    struct store_line *lines = NULL;
+    size_t count = 0;
+    int err = store_read_lines(r->db, &r->kept.run, r->mem, &lines, &count);
+    for (const struct store_line *l = lines; l < lines + count && l->time_ns <= r->until_ns; l++) {
+        const struct run_line line = {l->time_ns, l->event, 0, l->node, l->kind, l->text, ""};
+        line_print(&print->sink, &line);
+    }
+    return err;
+}
+
+/* Shows a run on real processes as it was stored, because it cannot be repeated. */
+static int show_stored(const struct replay *r, struct line_printer *print)
+{
+    const struct store_run *run = &r->kept.run;
+    struct buf out = {.mem = r->mem};
+    enum verdict verdict = kept_verdict(&r->kept);
+    if (r->state != NULL || r->break_event != 0) {
+        cmd_say(stderr, "quorate: --state and --break need a simulated run; this one was on %s\n",
+                run->server);
+        return EXIT_INVALID;
+    }
+    if (r->trace && print_stored_lines(r, print) != 0) {
+        cmd_say(stderr, "quorate: %s: the trace cannot be read\n", r->db);
+        return EXIT_INVALID;
+    }
+    if (!r->trace) {
+        buf_add_slice(&out, store_read_artifact(r->db, run, "story", r->mem));
+    }
+    buf_printf(&out, "replay:  the stored run on %s; no process was started\n", run->server);
+    cmd_show(stdout, &out);
+    return verdict_exit(verdict);
+}
+
 static int replay(struct replay *r)
 {
     struct buf scratch;
@@ -137,6 +172,9 @@ static int replay(struct replay *r)
                                  .from_ns = r->from_ns};
     struct run_options options = kept_options(&r->kept);
     buf_init(&scratch, r->mem);
+    if (*r->kept.run.platform != '\0') {
+        return show_stored(r, &print);
+    }
     options.record = true;
     options.break_event = r->break_event;
     options.at_break = at_break;

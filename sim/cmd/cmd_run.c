@@ -1,7 +1,7 @@
 /* `quorate run SCENARIO`: runs a scenario once, or twice to compare the results, and prints a
  * story, JSON or a trace. With --db, the results go to a database. Without it, only a failed run is
  * stored: it is repeated with all events recorded, which gives the same run because runs are
- * deterministic. */
+ * deterministic. A run on real processes cannot be repeated, and is stored as it was. */
 #define _DEFAULT_SOURCE
 #include "cmd.h"
 #include "command.h"
@@ -14,6 +14,7 @@
 #include "base/duration.h"
 #include "base/mem.h"
 #include "build.h"
+#include "compare.h"
 #include "installed.h"
 #include "line.h"
 #include "progress.h"
@@ -46,16 +47,35 @@ struct running {
     struct twice_part part;
     bool keeping; /* true while a failed run is repeated to store it */
     struct run_meter meter;
+    struct platforms platforms;
+    const struct target *target; /* of the present run; NULL: the simulator */
+    struct comparison comparison;
+    const char *const *application; /* the words after `--`; NULL: none */
+    int64_t wait_ns;
+    bool interactive;
     struct scenario *s;
     struct mem_pool *pool;
     struct mem *mem;
 };
 
+static void console_say(const char *text)
+{
+    cmd_say(stderr, "%s", text);
+}
+
+static int console_save(const char *path, const struct buf *text)
+{
+    return subject_write(path, text);
+}
+
+static const struct run_console console = {STDIN_FILENO, BUILD_ID, console_say, console_save};
+
 /* Returns the options of a run that begins now. */
 static struct run_options options_of(struct running *c)
 {
     struct run_options o = run_options_default(c->seed);
-    bool silent = c->json || c->trace || c->part.asked || isatty(STDERR_FILENO) != 1;
+    bool silent =
+        c->json || c->trace || c->part.asked || c->interactive || isatty(STDERR_FILENO) != 1;
     run_meter_begin(&c->meter, c->mem, c->keeping ? "storing the failed run: " : "");
     o.progress = silent ? NULL : &c->meter.progress;
     o.until_ns = c->until_ns;
@@ -63,6 +83,11 @@ static struct run_options options_of(struct running *c)
     o.memory_fill = c->part.fill;
     o.events_limit = c->events_limit;
     o.keep_bytes = c->keep_bytes;
+    o.target = c->target;
+    o.application = c->application;
+    o.application_wait_ns = c->wait_ns;
+    o.console = c->interactive ? &console : NULL;
+    c->meter.real = c->target != NULL;
     return o;
 }
 
@@ -103,6 +128,13 @@ static void keep_failure(struct running *c, struct run **run, struct buf *told)
     buf_printf(&path, FAILURES "/%s-%llu.db", c->s->name, (unsigned long long)c->seed);
     if (mkdir(FAILURES, 0777) != 0 && errno != EEXIST) {
         cmd_say(stderr, "quorate: " FAILURES ": %s\n", strerror(errno));
+        return;
+    }
+    if (c->target != NULL) {
+        struct buf why = {.mem = c->mem};
+        if (run_store(*run, BUILD_ID, buf_cstr(&path), &why) != 0) {
+            cmd_say(stderr, "quorate: %s\n", buf_cstr(&why));
+        }
         return;
     }
     c->keeping = true;
@@ -220,10 +252,14 @@ static int run_scenario(struct running *c)
     }
     /* A run that reached its limit of events is not stored: a recording would not explain why the
      * run takes so many events. */
-    if (has_failed(sum.verdict) && sum.verdict != VERDICT_UNFINISHED && c->db == NULL) {
+    if (has_failed(sum.verdict) && (sum.verdict != VERDICT_UNFINISHED || c->target != NULL) &&
+        c->db == NULL) {
         keep_failure(c, &run, &kept);
     }
     count_case(c, run);
+    if (c->platforms.count > 1) {
+        comparison_add(&c->comparison, c->target != NULL ? c->target->version : "sim", run);
+    }
     if (c->brief && !has_failed(sum.verdict)) {
         tell_brief(c, &sum);
     } else {
@@ -296,6 +332,11 @@ static int take_until(void *into, const char *value)
     return 0;
 }
 
+static int take_wait(void *into, const char *value)
+{
+    return cmd_take_time("--wait", value, &((struct running *)into)->wait_ns);
+}
+
 static int take_answer(void *into, const char *value)
 {
     return twice_take(&((struct running *)into)->part, value);
@@ -314,19 +355,48 @@ static void tell_cases(struct running *c, int worst)
             verdict < VERDICT_COUNT ? verdict_name(verdict) : "invalid");
 }
 
-/* Runs all cases, or the one that was chosen. Returns the exit code of the worst verdict;
- * rank[code] is the severity of the verdict with that exit code. */
-static int run_cases(struct running *c, struct scenario *first)
+/* Returns the exit code of the worse verdict. */
+static int worse(int code, int other)
 {
     static const int rank[] = {[EXIT_PASS] = 0, [8] = 1, [6] = 2, [7] = 3,           [3] = 4,
                                [1] = 5,         [4] = 6, [5] = 7, [EXIT_INVALID] = 8};
+    return rank[other] > rank[code] ? other : code;
+}
+
+/* Runs the present case on each platform, and shows where they disagree. */
+static int run_platforms(struct running *c)
+{
+    struct buf out = {.mem = c->mem};
+    int worst = EXIT_PASS;
+    c->comparison = (struct comparison){.mem = c->mem};
+    for (size_t i = 0; i < c->platforms.count; i++) {
+        c->target = c->platforms.targets[i];
+        worst = worse(worst, run_scenario(c));
+        cmd_say(stdout, "%s", c->platforms.count > 1 && !c->json ? "\n" : "");
+        (void)fflush(stdout);
+    }
+    if (c->comparison.count > 1) {
+        comparison_write(&c->comparison, c->json, &out);
+        cmd_show(stdout, &out);
+    }
+    return worst;
+}
+
+/* Runs all cases, or the one that was chosen. Returns the exit code of the worst verdict. */
+static int run_cases(struct running *c, struct scenario *first)
+{
     int worst = EXIT_PASS;
     bool found = false;
     size_t count = 0;
     for (const struct scenario *s = first; s != NULL; s = s->next) {
+        bool chosen = c->only == NULL || subject_is_case(s, c->only);
+        if (chosen && !platforms_accept(&c->platforms, s, c->mem)) {
+            return EXIT_INVALID;
+        }
         count++;
     }
-    c->brief = count > CASES_TOLD && c->only == NULL && !c->story && !c->trace && !c->json;
+    c->brief = count > CASES_TOLD && c->platforms.on == NULL && c->only == NULL && !c->story &&
+               !c->trace && !c->json;
     for (struct scenario *s = first; s != NULL; s = s->next) {
         if (c->only != NULL && !subject_is_case(s, c->only)) {
             continue;
@@ -336,17 +406,55 @@ static int run_cases(struct running *c, struct scenario *first)
         }
         found = true;
         c->s = s;
-        int code = run_scenario(c);
-        worst = rank[code] > rank[worst] ? code : worst;
+        worst = worse(worst, run_platforms(c));
     }
     if (!found) {
         cmd_say(stderr, "quorate: %s has no case \"%s\"\n", c->path, c->only);
         return EXIT_INVALID;
     }
-    if (c->cases > 1 && !c->json && !c->trace) {
+    if (c->cases > c->platforms.count && !c->json && !c->trace) {
         tell_cases(c, worst);
     }
     return worst;
+}
+
+/* Takes the words after `SCENARIO … --` as the application, and returns how many words are left. In
+ * `run -- FILE` the word is the scenario. */
+static int take_application(struct running *c, const struct command *command, int count,
+                            char **words)
+{
+    bool named = false;
+    for (int i = 0; i < count; i++) {
+        if (strcmp(words[i], "--") == 0) {
+            c->application = named && i + 1 < count ? (const char *const *)&words[i + 1] : NULL;
+            return named ? i : count;
+        }
+        named = named || words[i][0] != '-';
+        const struct option *o = command->options;
+        while (o->name != NULL && strcmp(o->name, words[i]) != 0) {
+            o++;
+        }
+        i += o->value != NULL;
+    }
+    return count;
+}
+
+static int open_platforms(struct running *c)
+{
+    int err = platforms_open(&c->platforms, c->interactive ? 1 : PLATFORMS_MAX, c->mem);
+    for (size_t i = 0; i < c->platforms.count && err == 0; i++) {
+        bool real = c->platforms.targets[i] != NULL;
+        if (!real && (c->application != NULL || c->interactive)) {
+            cmd_say(stderr, "quorate: %s needs real processes: --on quorated or --on etcd\n",
+                    c->interactive ? "--interactive" : "a command after `--`");
+            err = ERR_USAGE;
+        } else if (real && c->twice) {
+            cmd_say(stderr, "quorate: --twice needs the simulator: on real processes a seed "
+                            "repeats the faults, not the timing\n");
+            err = ERR_USAGE;
+        }
+    }
+    return err;
 }
 
 static int run(const struct command *command, int count, char **words)
@@ -359,6 +467,8 @@ static int run(const struct command *command, int count, char **words)
     size_t wrong = 0;
     int code = EXIT_INVALID;
     c.part.fill = -1;
+    c.wait_ns = 10 * MIN_NS;
+    count = take_application(&c, command, count, words);
     if (command_parse(command, &c, count, words) < 0) {
         return EXIT_INVALID;
     }
@@ -370,7 +480,7 @@ static int run(const struct command *command, int count, char **words)
     buf_init(&found, c.mem);
     buf_init(&text, c.mem);
     buf_init(&mistakes, c.mem);
-    if (installed_find(c.path, &found) != 0) {
+    if (open_platforms(&c) != 0 || installed_find(c.path, &found) != 0) {
         goto out;
     }
     c.path = buf_cstr(&found);
@@ -403,6 +513,14 @@ static const struct option options[] = {
      .value = "NAME",
      .at = offsetof(struct running, only),
      .text = "run one case of a scenario with `vary`; without it all of them are run"},
+    PLATFORM_OPTIONS(struct running, platforms),
+    {.name = "--interactive",
+     .at = offsetof(struct running, interactive),
+     .text = "on real processes: also play the steps that you type, until `quit`"},
+    {.name = "--wait",
+     .value = "TIME",
+     .take = take_wait,
+     .text = "how long a command after `--` may go on after the timeline; 10m without it"},
     {.name = "--until",
      .value = "TIME",
      .take = take_until,
@@ -440,9 +558,15 @@ const struct command command_run = {
     .text = "Runs the scenario once and prints what happened, the verdict and the trace hash;\n"
             "the same program, scenario and seed give the same hash. SCENARIO is a file, or\n"
             "the name of a scenario that came with the program (quorate scenario list). A run\n"
-            "that fails is saved in " FAILURES "/ unless --db names a file.",
+            "that fails is saved in " FAILURES "/ unless --db names a file.\n\n"
+            "With --on the members are real processes; a seed then repeats the faults, not\n"
+            "the timing. With several platforms, separated by commas, their outcomes are\n"
+            "compared. A command after `--` runs beside the timeline, with the endpoints in\n"
+            "ETCDCTL_ENDPOINTS; the run passes only if it ends with code 0.",
     .options = options,
     .exits = exits_of_verdicts,
     .examples = "quorate run scenarios/two-member-stall.yaml --seed 7\n"
-                "quorate run scenarios/two-member-stall.yaml --db results.db",
+                "quorate run scenarios/two-member-stall.yaml --db results.db\n"
+                "quorate run two-member-stall --on sim,quorated,etcd\n"
+                "quorate run leader-crash --on etcd -- pytest",
     .run = run};

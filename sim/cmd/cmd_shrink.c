@@ -14,9 +14,10 @@
 #include "shrink/shrink.h"
 #include "subject.h"
 
-#define SEEDS_MAX    100
-#define LIMIT_NS     (120 * SEC_NS)
-#define PROGRESS_RUN 10
+#define SEEDS_MAX     100
+#define LIMIT_NS      (120 * SEC_NS)
+#define REAL_LIMIT_NS (20 * MIN_NS)
+#define PROGRESS_RUN  10
 
 struct shrinker {
     struct subject subject;
@@ -54,7 +55,7 @@ static void add_size(struct buf *out, const struct shrink_size *size)
 static void on_progress(const struct shrink *shrink)
 {
     struct buf line;
-    if (shrink->runs % PROGRESS_RUN != 0) {
+    if (shrink->runs % PROGRESS_RUN != 0 && shrink->target == NULL) {
         return;
     }
     buf_init(&line, shrink->mem);
@@ -86,16 +87,23 @@ static void tell(const struct shrinker *s)
     buf_add_slice(&out, buf_slice(&shrink->why_not));
     buf_printf(&out, "%llu runs, ", (unsigned long long)shrink->runs);
     add_seconds(&out, shrink->cpu_ns);
-    buf_printf(&out, " of CPU time; %llu of %d fresh seeds fail, too\n",
-               (unsigned long long)shrink->failing, SHRINK_FRESH_SEEDS);
-    buf_printf(&out, "verified twice, trace-hash %016llx\n",
-               (unsigned long long)shrink->trace_hash);
+    if (shrink->target != NULL) {
+        buf_printf(&out, "; %llu of %d further runs on %s fail\n",
+                   (unsigned long long)shrink->failing, SHRINK_REAL_RUNS, shrink->target->version);
+    } else {
+        buf_printf(&out, " of CPU time; %llu of %d fresh seeds fail, too\n",
+                   (unsigned long long)shrink->failing, SHRINK_FRESH_SEEDS);
+        buf_printf(&out, "verified twice, trace-hash %016llx\n",
+                   (unsigned long long)shrink->trace_hash);
+    }
     buf_printf(&out, "\nthe story\n%.*s", (int)shrink->story.len, (const char *)shrink->story.ptr);
     if (s->out != NULL) {
         buf_add_str(&out, "\nquorate run ");
         text_shell_path(&out, s->out);
+        target_add_options(shrink->target, &out);
         buf_add_str(&out, "      # plays it; it passes once the bug is fixed\nquorate blame ");
         text_shell_path(&out, s->out);
+        target_add_options(shrink->target, &out);
         buf_add_str(&out, "    # counts how often it fails without each step\n");
     }
     cmd_say(s->out != NULL ? stdout : stderr, "%s", buf_cstr(&out));
@@ -152,7 +160,8 @@ static int shrink(struct shrinker *s)
     struct buf why;
     buf_init(&why, s->shrink.mem);
     s->shrink.seeds = s->seeds;
-    s->shrink.limit_ns = s->limit_ns;
+    int64_t usual_ns = options.target != NULL ? REAL_LIMIT_NS : LIMIT_NS;
+    s->shrink.limit_ns = s->limit_ns != 0 ? s->limit_ns : usual_ns;
     s->shrink.build = BUILD_ID;
     s->shrink.path = s->out;
     s->shrink.progress = isatty(STDERR_FILENO) != 0 ? on_progress : NULL;
@@ -180,7 +189,7 @@ static int shrink(struct shrinker *s)
 
 static int run(const struct command *command, int count, char **words)
 {
-    struct shrinker s = {.seeds = 4, .limit_ns = LIMIT_NS};
+    struct shrinker s = {.seeds = 4};
     int code = EXIT_INVALID;
     int named = command_parse(command, &s, count, words);
     if (named < 0) {

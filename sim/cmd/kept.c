@@ -22,6 +22,7 @@ int kept_open(const char *path, const char *id, struct mem *mem, struct kept *ke
     if (kept->run.text.len == 0) {
         buf_clear(&why);
         store_run_command(kept->run.path, kept->run.scenario, kept->run.seed, &why);
+        buf_printf(&why, "%s%s", *kept->run.platform != '\0' ? " --on " : "", kept->run.platform);
         cmd_say(stderr, "quorate: %s: only its summary was kept; run it again: %s\n", kept->run.id,
                 buf_cstr(&why));
         return ERR_NOT_FOUND;
@@ -63,4 +64,13 @@ struct run_options kept_options(const struct kept *kept)
     bool unfinished = strcmp(kept->run.verdict, "unfinished") == 0;
     options.events_limit = unfinished ? kept->run.ran : UINT64_MAX;
     return options;
+}
+
+enum verdict kept_verdict(const struct kept *kept)
+{
+    enum verdict verdict = VERDICT_PASS;
+    while (verdict < VERDICT_ABORTED && strcmp(verdict_name(verdict), kept->run.verdict) != 0) {
+        verdict++;
+    }
+    return verdict;
 }

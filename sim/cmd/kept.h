@@ -16,6 +16,7 @@ struct kept {
  * Everything except the scenario is allocated from mem. */
 int kept_open(const char *path, const char *id, struct mem *mem, struct kept *kept) MUST_CHECK;
 void kept_close(struct kept *kept);
+enum verdict kept_verdict(const struct kept *kept);
 /* Prints the libraries that have changed since the run was recorded, if any have. */
 void kept_tell_libraries(const struct kept *kept);
 /* Returns options that repeat the run exactly. */

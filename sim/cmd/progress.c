@@ -61,6 +61,19 @@ void run_meter_add(int64_t time_ns, int64_t total_ns, int64_t wall_ns, struct bu
     progress_add_left(done, total, wall_ns, out);
 }
 
+static void add_real_time(int64_t time_ns, int64_t total_ns, struct buf *out)
+{
+    if (time_ns < 0 || time_ns >= total_ns) {
+        buf_add_str(out, time_ns < 0 ? "the cluster warms up" : "the timeline has ended; settling");
+    } else if (total_ns == INT64_MAX) {
+        buf_printf(out, "%llds of the timeline", (long long)(time_ns / SEC_NS));
+    } else {
+        progress_add_bar((uint64_t)(time_ns / (total_ns / 100 + 1)), out);
+        buf_printf(out, "%llds of %llds", (long long)(time_ns / SEC_NS),
+                   (long long)(total_ns / SEC_NS));
+    }
+}
+
 static void show(struct run_progress *progress, int64_t time_ns, int64_t total_ns)
 {
     struct run_meter *meter = (struct run_meter *)progress;
@@ -73,7 +86,11 @@ static void show(struct run_progress *progress, int64_t time_ns, int64_t total_n
     meter->shown = true;
     buf_init(&line, meter->mem);
     buf_add_str(&line, meter->label);
-    run_meter_add(time_ns, total_ns, now_ns - meter->began_ns, &line);
+    if (meter->real) {
+        add_real_time(time_ns, total_ns, &line);
+    } else {
+        run_meter_add(time_ns, total_ns, now_ns - meter->began_ns, &line);
+    }
     progress_write(buf_cstr(&line));
     buf_fini(&line);
 }
@@ -81,7 +98,7 @@ static void show(struct run_progress *progress, int64_t time_ns, int64_t total_n
 void run_meter_begin(struct run_meter *meter, struct mem *mem, const char *label)
 {
     int64_t now_ns = wall_now();
-    *meter = (struct run_meter){{show}, mem, label, now_ns, now_ns + QUIET_NS, false};
+    *meter = (struct run_meter){{show}, mem, label, now_ns, now_ns + QUIET_NS, false, false};
 }
 
 void run_meter_end(struct run_meter *meter)

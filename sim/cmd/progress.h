@@ -20,6 +20,7 @@ struct run_meter {
     int64_t began_ns;
     int64_t next_ns; /* when the line is written next */
     bool shown;      /* true if the run took so long that the line was written */
+    bool real;       /* the run takes real time */
 };
 
 /* Starts the clock; the run then gets &meter->progress. */

@@ -8,6 +8,31 @@
 #include "cmd.h"
 #include "installed.h"
 
+/* A seed does not repeat a run on real processes, so its recording takes the scenario's place. A
+ * results file never chooses the program: one that is not in PATH has to be named again. */
+static int take_recording(struct subject *subject, struct mem *mem)
+{
+    const struct store_run *run = &subject->kept.run;
+    struct slice text = store_read_artifact(subject->db, run, "recording", mem);
+    struct buf mistakes = {.mem = mem};
+    size_t wrong = 0;
+    if (subject->platforms.on == NULL && strchr(run->platform, '=') != NULL) {
+        cmd_say(stderr, "quorate: the run was on %s; name the program: --on %s\n", run->server,
+                run->platform);
+        return ERR_USAGE;
+    }
+    subject->platforms.on = subject->platforms.on != NULL ? subject->platforms.on : run->platform;
+    if (subject->platforms.flags == NULL && *run->flags != '\0' &&
+        strcmp(subject->platforms.on, "sim") != 0) {
+        subject->platforms.flags = run->flags;
+    }
+    scenario_free(subject->s);
+    subject->stored = true;
+    int err = scenario_parse(text, "recording", &subject->s, &mistakes, &wrong);
+    cmd_show(stderr, &mistakes);
+    return err;
+}
+
 static int open_kept(struct subject *subject, const char *id, struct mem *mem)
 {
     if (subject->seed_text != NULL || subject->case_name != NULL) {
@@ -17,7 +42,7 @@ static int open_kept(struct subject *subject, const char *id, struct mem *mem)
     int err = kept_open(subject->db, id, mem, &subject->kept);
     subject->s = subject->kept.s;
     subject->seed = err == 0 ? subject->kept.run.seed : 0;
-    return err;
+    return err == 0 && *subject->kept.run.platform != '\0' ? take_recording(subject, mem) : err;
 }
 
 bool subject_is_case(const struct scenario *s, const char *name)
@@ -69,7 +94,7 @@ static int open_file(struct subject *subject, const char *word, struct mem *mem)
     return choose_case(subject);
 }
 
-int subject_open(struct subject *subject, const char *word, struct mem *mem)
+static int open_scenario(struct subject *subject, const char *word, struct mem *mem)
 {
     if (subject->db != NULL) {
         return open_kept(subject, word, mem);
@@ -87,9 +112,19 @@ int subject_open(struct subject *subject, const char *word, struct mem *mem)
     return err;
 }
 
+int subject_open(struct subject *subject, const char *word, struct mem *mem)
+{
+    int err = open_scenario(subject, word, mem);
+    err = err != 0 ? err : platforms_open(&subject->platforms, 1, mem);
+    return err == 0 && !platforms_accept(&subject->platforms, subject->s, mem) ? ERR_USAGE : err;
+}
+
 struct run_options subject_options(const struct subject *subject)
 {
-    return subject->db != NULL ? kept_options(&subject->kept) : run_options_default(subject->seed);
+    struct run_options options =
+        subject->db != NULL ? kept_options(&subject->kept) : run_options_default(subject->seed);
+    options.target = subject->platforms.targets[0];
+    return options;
 }
 
 int cmd_take_number(const char *name, const char *value, uint64_t max, uint64_t *out)

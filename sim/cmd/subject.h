@@ -4,6 +4,7 @@
 #define CMD_SUBJECT_H
 
 #include "kept.h"
+#include "platforms.h"
 
 struct subject {
     const char *db;        /* value of --db, a results file; NULL: the operand names a scenario */
@@ -12,6 +13,8 @@ struct subject {
     const char *seed_text;
     uint64_t seed;
     struct kept kept;
+    struct platforms platforms;
+    bool stored; /* `s` is the recording that a run on real processes has left in --db */
     struct scenario *s;
 };
 
@@ -32,10 +35,11 @@ int subject_write(const char *path, const struct buf *text) MUST_CHECK;
 
 /* The options that select the run, for the tables of the commands. */
 #define SUBJECT_OPTIONS(type, field)                                                     \
-    {.name = "--seed",                                                                   \
-     .value = "N",                                                                       \
-     .at = offsetof(type, field.seed_text),                                              \
-     .text = "the seed of the run; without it the one that SCENARIO records, or 1"},     \
+    PLATFORM_OPTIONS(type, field.platforms),                                             \
+        {.name = "--seed",                                                               \
+         .value = "N",                                                                   \
+         .at = offsetof(type, field.seed_text),                                          \
+         .text = "the seed of the run; without it the one that SCENARIO records, or 1"}, \
         {.name = "--case",                                                               \
          .value = "NAME",                                                                \
          .at = offsetof(type, field.case_name),                                          \

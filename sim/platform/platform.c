@@ -206,3 +206,24 @@ void platform_free_image(struct platform *platform, struct image *image)
 {
     platform->driver->free_image(platform, image);
 }
+
+void task_trap_sync(struct task *task, const char *file, uint64_t n)
+{
+    task->machine->platform->driver->trap_sync(task, file, n);
+}
+
+void platform_real_url(struct platform *platform, const char *url, struct buf *out)
+{
+    if (platform->driver->real_url != NULL) {
+        platform->driver->real_url(platform, url, out);
+    } else {
+        buf_add_str(out, url);
+    }
+}
+
+void machine_disk_flush(struct machine *machine)
+{
+    if (machine->platform->driver->disk_flush != NULL) {
+        machine->platform->driver->disk_flush(machine);
+    }
+}

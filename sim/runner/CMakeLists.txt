@@ -1,2 +1,2 @@
-quorate_module(runner DEPS journal cluster scenario store oracle load check simulated engine fault env
+quorate_module(runner DEPS journal cluster scenario store oracle load check simulated processes engine fault env
                base)

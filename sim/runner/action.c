@@ -193,7 +193,9 @@ static void set_trap(struct member *m, const struct action *a, bool on)
     if (!m->running) {
         return;
     }
-    if (a->crash_probe != NULL) {
+    if (a->crash_sync != 0) {
+        task_trap_sync(m->node, a->crash_file, on ? a->crash_sync : 0);
+    } else if (a->crash_probe != NULL) {
         task_trap(m->node, a->crash_probe, on ? 1 : 0);
     } else {
         task_trap(m->node, NULL, on ? a->crash_call : 0);

@@ -35,7 +35,8 @@ void auth_judge(struct run *run)
 {
     struct auth_switch *switches = mem_zalloc(run->mem, run->ops.count + 1, sizeof(*switches));
     size_t count = 0;
-    bool known = run->cluster.epochs.count == 1 && collect(run, switches, &count) && count > 0;
+    bool known = !run_is_real(run) && run->cluster.epochs.count == 1 &&
+                 collect(run, switches, &count) && count > 0;
     for (size_t i = 0; known && i < run->ops.count; i++) {
         const struct op *op = &run->ops.items[i];
         bool wrote = op->outcome == LOAD_OK && strcmp(op->kind, "put") == 0;

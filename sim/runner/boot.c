@@ -4,8 +4,6 @@
 
 #include "base/duration.h"
 
-#define LINKS_OLD_NS (6 * SEC_NS)
-
 bool boot_ready(const struct run *run)
 {
     size_t leader = cluster_leader(&run->cluster);
@@ -49,6 +47,12 @@ static void begin_timeline(struct run *run)
     if (run->nemesis != NULL) {
         nemesis_begin(run);
     }
+    if (run->options.application != NULL) {
+        application_begin(run);
+    }
+    if (run->options.console != NULL) {
+        console_begin(run);
+    }
 }
 
 static void not_formed(struct run *run, const char *why)
@@ -57,9 +61,8 @@ static void not_formed(struct run *run, const char *why)
              run_text(run, "the cluster had not formed when the timeline was to begin: %s", why));
 }
 
-static void on_zero(struct engine_event *event)
+void boot_end(struct run *run)
 {
-    struct run *run = container_of(event, struct run, boot_event);
     if (!run->s->cold && !boot_ready(run)) {
         not_formed(run, "not every listed member serves and follows one leader");
         return;
@@ -71,10 +74,24 @@ static void on_zero(struct engine_event *event)
     begin_timeline(run);
 }
 
+static void on_zero(struct engine_event *event)
+{
+    boot_end(container_of(event, struct run, boot_event));
+}
+
 static void on_handed(struct task *node, void *data)
 {
     (void)node;
-    (void)data;
+    ((struct run *)data)->real.transferring = false;
+}
+
+void boot_transfer(struct run *run)
+{
+    const char *words[] = {
+        "move-leader", run_text(run, "%llx", (unsigned long long)run->members[run->s->leader].id)};
+    run->real.transferring = true;
+    ctl_launch(run, "move-leader", UINT64_C(1) << cluster_leader(&run->cluster), words, 2, 0,
+               on_handed, run);
 }
 
 /* Called LINKS_OLD_NS before the timeline begins. If the cluster has formed and another member
@@ -85,18 +102,15 @@ static void on_half(struct engine_event *event)
     size_t leader = cluster_leader(&run->cluster);
     event->run = on_zero;
     engine_set(run->engine, event, run->zero_ns);
-    if (!boot_ready(run) || !run->s->leader_given || leader == run->s->leader) {
-        return;
+    if (boot_ready(run) && run->s->leader_given && leader != run->s->leader) {
+        boot_transfer(run);
     }
-    const char *words[] = {
-        "move-leader", run_text(run, "%llx", (unsigned long long)run->members[run->s->leader].id)};
-    ctl_launch(run, "move-leader", UINT64_C(1) << leader, words, 2, 0, on_handed, run);
 }
 
 static void start_members(struct run *run)
 {
     if (run->s->cold) {
-        run->boot_event.run = on_zero;
+        run->boot_event.run = run_is_real(run) ? real_warm_up : on_zero;
         engine_set(run->engine, &run->boot_event, run->zero_ns);
         return;
     }
@@ -105,8 +119,8 @@ static void start_members(struct run *run)
             not_formed(run, "a listed member could not be started");
         }
     }
-    run->boot_event.run = on_half;
-    engine_set(run->engine, &run->boot_event, run->zero_ns - LINKS_OLD_NS);
+    run->boot_event.run = run_is_real(run) ? real_warm_up : on_half;
+    engine_set(run->engine, &run->boot_event, run_is_real(run) ? 0 : run->zero_ns - LINKS_OLD_NS);
 }
 
 void boot_begin(struct run *run)

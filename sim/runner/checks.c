@@ -259,7 +259,8 @@ void checks_end(struct checks *checks)
     for (size_t i = 0; i < run->ops.count; i++) {
         checks->probed = checks->probed || run->ops.items[i].revision != 0;
     }
-    for (size_t e = 0; checks->probed && e < run->cluster.epochs.count; e++) {
+    for (size_t e = 0;
+         checks->probed && run->options.application == NULL && e < run->cluster.epochs.count; e++) {
         judge_epoch(checks, e);
         if (checks->verdict.result == HISTORY_VIOLATED) {
             return;
@@ -297,6 +298,9 @@ uint64_t checks_violations(const struct checks *checks)
 const char *checks_history(const struct checks *checks)
 {
     const struct clients_verdict *v = &checks->verdict;
+    if (checks->run->options.application != NULL) {
+        return "not judged: the requests of the application are not known";
+    }
     if (!checks->probed) {
         return "none to judge: `probe` and `load` make requests";
     }

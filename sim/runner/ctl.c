@@ -3,6 +3,7 @@
 #include "base/assert.h"
 #include "base/duration.h"
 #include "journal/command.h"
+#include "load/script.h"
 
 #define WORDS_MAX 128
 
@@ -193,8 +194,8 @@ void ctl_do(struct run *run, size_t index)
     struct buf refusal = {.mem = run->mem};
     bool runs = ctl_line_read(words, count, &st->line, &refusal) == 0 && *st->line.name != '\0';
     buf_fini(&refusal);
-    op.kind = runs ? st->line.name : "help";
-    op.usual = op.usual && !st->line.has_endpoints;
+    op.kind = runs ? st->line.name : ctl->script != NULL ? "calls" : "help";
+    op.usual = op.usual && ctl->script == NULL && !st->line.has_endpoints;
     op.create = strcmp(op.kind, "auth") == 0 ? auth_revision(run) : 0;
     st->op = op_add(run, op);
     row->op = st->op;
@@ -205,9 +206,11 @@ void ctl_do(struct run *run, size_t index)
         name = run_text(run, "%s.%zu", name, st->firings);
     }
     struct call_client *client = call_log_client(&run->calls, name, SOURCE_COMMAND);
-    const struct task_start start = {.args = words,
+    const char *input = ctl->script != NULL ? ctl->script : ctl->input;
+    const struct task_start start = {.program = ctl->script != NULL ? &script_program : NULL,
+                                     .args = words,
                                      .arg_count = count,
-                                     .input = slice_str(ctl->input != NULL ? ctl->input : ""),
+                                     .input = slice_str(input != NULL ? input : ""),
                                      .observer = &client->observer,
                                      .ended = on_ended,
                                      .data = st};

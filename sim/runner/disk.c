@@ -59,7 +59,7 @@ static bool charge(struct run *run, size_t index, struct member *m)
 {
     const struct step *step = &run->s->steps[index];
     struct buf who;
-    if (!is_charged(&step->action.disk)) {
+    if (!is_charged(&step->action.disk) || run_is_real(run)) {
         return true;
     }
     buf_init(&who, run->mem);

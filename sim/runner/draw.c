@@ -256,10 +256,11 @@ void scenario_draw(struct run *run, const struct scenario *s)
             draw_upkeep(run, &rng, drawn);
         }
     }
-    if (s->swarm || drawn->nemesis[NEMESIS_MEMBERSHIP].mean_ns != 0) {
+    if (s->swarm || run->options.console != NULL ||
+        drawn->nemesis[NEMESIS_MEMBERSHIP].mean_ns != 0) {
         add_spares(run, drawn);
     }
-    size_t limit = steps_limit(drawn);
+    size_t limit = run->options.console != NULL ? SCENARIO_STEPS_MAX : steps_limit(drawn);
     limit = limit > s->step_count ? limit : s->step_count;
     drawn->steps = mem_alloc(run->mem, (limit + 1) * sizeof(s->steps[0]));
     if (s->step_count > 0) {

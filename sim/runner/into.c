@@ -45,6 +45,94 @@ static void on_line(struct run_sink *sink, const struct run_line *line)
     store_line(into->store, &kept);
 }
 
+/* Runs on real processes cannot be repeated, so each keeps its trace in memory. -----------------*/
+
+static void drop_oldest_lines(struct run *run)
+{
+    struct real *real = &run->real;
+    size_t count = real->lines.count / PARTS;
+    for (size_t i = 0; i < count; i++) {
+        real->line_bytes -= LINE_BYTES + strlen(real->lines.items[i].text);
+        mem_free(run->mem, (char *)(uintptr_t)real->lines.items[i].text);
+    }
+    real->lines.count -= count;
+    real->lines_passed -= count < real->lines_passed ? count : real->lines_passed;
+    memmove(real->lines.items, real->lines.items + count,
+            real->lines.count * sizeof(struct store_line));
+    run->kept_from = real->lines.items[0].event;
+}
+
+void real_keep_line(struct run *run, const struct engine_line *line)
+{
+    struct real *real = &run->real;
+    struct run_sink *sink = run->options.sink;
+    struct buf text = {.mem = run->mem};
+    if (strcmp(line->kind, "log") == 0) {
+        buf_add_str(&text, line->text);
+    } else {
+        words_render(run, line->text, &text);
+    }
+    const char *node = line->node != 0 ? run->platform->tasks.items[line->node - 1]->name : "";
+    *PUSH(run, real->lines) =
+        (struct store_line){line->time_ns, line->event, 0, node, line->kind, buf_cstr(&text)};
+    real->line_bytes += LINE_BYTES + text.len;
+    /* Times of the timeline are known after the warm-up. */
+    while (sink != NULL && run->phase != RUN_BOOTING && real->lines_passed < real->lines.count) {
+        const struct store_line *l = &real->lines.items[real->lines_passed++];
+        sink->line(sink, &(struct run_line){run_time(run, l->time_ns), l->event, 0, l->node,
+                                            l->kind, l->text, ""});
+    }
+    if (run->options.keep_bytes != 0 && real->line_bytes > run->options.keep_bytes / 4 * 3) {
+        drop_oldest_lines(run);
+    }
+}
+
+static void save_artifacts(const struct run *run, const char *build, struct store *store,
+                           int64_t number)
+{
+    struct buf text = {.mem = run->mem};
+    run_tell(run, build, true, &text);
+    STORE_ROW(store, STORE_ARTIFACT, store_int(number), store_text("story"),
+              store_slice(buf_slice(&text)));
+    buf_clear(&text);
+    run_write(run, build, &text);
+    STORE_ROW(store, STORE_ARTIFACT, store_int(number), store_text("recording"),
+              store_slice(buf_slice(&text)));
+    buf_fini(&text);
+}
+
+int run_store(struct run *run, const char *build, const char *path, struct buf *why)
+{
+    const struct store_source source = {run->s->path, run->s->text};
+    struct store *store = NULL;
+    struct buf id = {.mem = run->mem};
+    int64_t number = 0;
+    if (store_open(path, why->mem, &store, why) != 0) {
+        return ERR_IO;
+    }
+    run_id(run->s, run->options.seed, build, &id);
+    target_add_id(run->options.target, &id);
+    int err = store_collect(store);
+    for (size_t i = 0; i < run->real.lines.count && err == 0; i++) {
+        struct store_line line = run->real.lines.items[i];
+        line.time_ns = run_time(run, line.time_ns);
+        store_line(store, &line);
+    }
+    err = err != 0 ? err : store_begin(store, buf_cstr(&id), &source, &number);
+    if (err == 0) {
+        run_save(run, build, store, number);
+        save_artifacts(run, build, store, number);
+        err = store_end(store);
+    }
+    if (err == 0) {
+        run_saved(run, path, store_id(store));
+    } else {
+        buf_printf(why, "%s: %s", path, store_error(store));
+    }
+    store_close(store);
+    return err;
+}
+
 int run_into(const struct scenario *s, const struct run_options *options, const char *build,
              const char *path, const char *differs, struct run **out, struct buf *why)
 {
@@ -55,6 +143,12 @@ int run_into(const struct scenario *s, const struct run_options *options, const 
     *out = NULL;
     if (store_open(path, why->mem, &into.store, why) != 0) {
         return ERR_IO;
+    }
+    if (options->target != NULL) {
+        store_close(into.store);
+        *out = run_new(s, options);
+        run_go(*out);
+        return run_store(*out, build, path, why);
     }
     buf_init(&id, why->mem);
     run_id(s, options->seed, build, &id);

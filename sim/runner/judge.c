@@ -145,13 +145,13 @@ static bool ctl_is_met(struct run *run, const struct step_expect *e, const struc
 {
     static const enum load_outcome outcomes[] = {LOAD_OK, LOAD_OK, LOAD_REFUSED, LOAD_UNKNOWN};
     int64_t took = op->return_ns - op->call_ns;
-    (void)run;
     return (!e->ok || code == 0) &&
            (e->errors.count == 0 || (code != 0 && any_contained(&e->errors, op->result))) &&
            scenario_compare(&e->exit, code) &&
            (e->stdout_text == NULL || strcmp(e->stdout_text, out) == 0) &&
            all_contained(&e->contains, out) &&
-           (!e->took.present || (took >= e->took.low && took <= e->took.high)) &&
+           (!e->took.present ||
+            (took >= e->took.low && took - run->platform->slack_ns <= e->took.high)) &&
            (e->outcome == OUTCOME_NONE || outcomes[e->outcome] == op->outcome);
 }
 
@@ -172,7 +172,7 @@ static bool start_is_met(struct run *run, size_t index)
     st->got = m->running ? run_text(run, "still running; log \"%s\"", log)
                          : run_text(run, "exit %d, log \"%s\"", m->node->exit_code, log);
     return (!must_exit || scenario_compare(&e->exit, m->node->exit_code)) &&
-           all_contained(&e->logs, log);
+           ((run_is_real(run) && run->options.target->etcd) || all_contained(&e->logs, log));
 }
 
 /* Judges the expectations of a step. To be called when the step's command, process or condition has
@@ -304,7 +304,7 @@ static void judge_interval(struct run *run, const struct interval_expect *e, enu
         return;
     }
     j.bound = service == SERVICE_SERIALIZABLE ? run->bound_local_ns : run->bound_ns;
-    j.bound = e->limit_ns[service] > 0 ? e->limit_ns[service] : j.bound;
+    j.bound = e->limit_ns[service] > 0 ? e->limit_ns[service] + run->platform->slack_ns : j.bound;
     if (j.from == NEVER_NS || j.to == NEVER_NS) {
         struct buf text;
         buf_init(&text, run->mem);
@@ -435,8 +435,10 @@ static void judge_ends(struct run *run)
                      (int64_t)oracle_quorum(run->cluster.newest.voter_count));
         judge_number(run, &e->ops_ok, "ops-ok", ok);
         /* The percentage is rounded up, so that 15.1 % is not accepted as 15 %. */
-        judge_number(run, &e->oracle_may, "oracle-may",
-                     whole > 0 ? (may * 100 + whole - 1) / whole : 0);
+        if (!run_is_real(run)) {
+            judge_number(run, &e->oracle_may, "oracle-may",
+                         whole > 0 ? (may * 100 + whole - 1) / whole : 0);
+        }
         judge_roles(run, e);
         for (size_t k = 0; k < e->served_count; k++) {
             judge_served(run, &e->served[k]);
@@ -580,10 +582,11 @@ static bool was_impossible(const struct run *run, const struct op *op)
     if (op->return_ns == NEVER_NS || op->return_ns > run->end_ns || op->outcome != LOAD_OK) {
         return false;
     }
-    bool cannot =
-        (op->usual && oracle_track_during(track, op->call_ns, op->return_ns) == ORACLE_CANNOT) ||
-        (!local &&
-         oracle_track_during(&run->led.track, op->call_ns, op->return_ns) == ORACLE_CANNOT);
+    bool cannot = (op->usual &&
+                   oracle_track_during(track, op->call_ns,
+                                       op->return_ns + run->platform->slack_ns) == ORACLE_CANNOT) ||
+                  (!local && oracle_track_during(&run->led.track, op->call_ns, op->return_ns) ==
+                                 ORACLE_CANNOT);
     return cannot &&
            (op->service == SERVICE_WRITES || disks_worked(run, op->call_ns, op->return_ns));
 }
@@ -624,7 +627,7 @@ static void judge_foresight(struct run *run, const struct op *op)
     }
     int64_t failed = returned && op->return_ns < limit ? op->return_ns : limit;
     if (failed <= run->end_ns && !met_other_change(run, op) &&
-        oracle_track_during(track, op->call_ns, failed) == ORACLE_MUST) {
+        oracle_track_during(track, op->call_ns, failed + run->platform->slack_ns) == ORACLE_MUST) {
         contradict(run, op, "must", VERDICT_STALLED, bound);
     }
 }

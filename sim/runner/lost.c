@@ -81,7 +81,7 @@ void lost_end(struct run *run, struct member *m)
 
 void lost_look(struct run *run)
 {
-    for (size_t i = 0; i < run->member_count; i++) {
+    for (size_t i = 0; i < run->member_count && !run_is_real(run); i++) {
         struct note *note = &run->notes[i];
         if (!leads_unheard(run, i)) {
             lost_end(run, &run->members[i]);

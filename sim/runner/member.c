@@ -69,7 +69,7 @@ static void on_ended(struct cluster *cluster, struct member *m)
         row_add(run, ROW_PLAIN, m->spec->name, "crashes at the place that a step has named");
     } else if (!m->stopping) {
         exited(run, m);
-        if (run->nemesis != NULL) {
+        if (run->nemesis != NULL && scenario_draws(run->given)) {
             nemesis_ended(run, m);
         }
     }

@@ -179,6 +179,9 @@ static void attack_disk(struct run *run)
     nemesis_name(run, &step->action.who, nemesis_pick(run, set));
     step->action.disk.faults[kind] = (struct disk_fault_spec){
         .present = true, .at = spec->at, .fault = draw_disk_fault(&run->nemesis->rng, kind)};
+    if (kind == DISK_FAULT_FAIL && run_is_real(run)) {
+        step->action.disk.faults[kind].fault.op = DISK_SYNC;
+    }
     nemesis_after(run, index, SIZE_MAX, 0);
 }
 

@@ -2,6 +2,7 @@
  * every member, the requests involved, and the commands for further analysis. */
 #include "page.h"
 
+#include "base/text.h"
 #include "checks.h"
 #include "tell.h"
 
@@ -371,8 +372,17 @@ static void page_commands(const struct run *run, const struct failure *f, struct
     if (run->options.events_limit != 0 && run->options.events_limit != UINT64_MAX) {
         buf_printf(out, " --max-events %llu", (unsigned long long)run->options.events_limit);
     }
+    target_add_options(run->options.target, out);
+    for (const char *const *word = run->options.application; word != NULL && *word != NULL;
+         word++) {
+        buf_add_str(out, word == run->options.application ? " -- " : " ");
+        text_shell_word(out, *word);
+    }
     buf_add_u8(out, '\n');
-    if (run->saved != NULL) {
+    if (run->saved != NULL && run_is_real(run)) {
+        buf_printf(out, "logs:    quorate replay --db %s %s --kinds log\n", run->saved,
+                   run->saved_id);
+    } else if (run->saved != NULL) {
         buf_printf(out, "stop at: quorate replay --db %s %s --break %llu\n", run->saved,
                    run->saved_id, (unsigned long long)f->event);
     }
@@ -395,6 +405,8 @@ void page_tell(const struct run *run, struct buf *out)
         page_events(run, f, out);
         page_states(run, out);
         reasons_tell(run, out);
+    } else if (run_is_real(run)) {
+        page_ops(run, f, out);
     } else if (f->state != NULL) {
         buf_printf(out, "\nstate of every member\n%s", f->state);
     }

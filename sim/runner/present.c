@@ -223,7 +223,7 @@ static enum oracle_now present_writes(const struct oracle_view *view)
 void present_look(struct run *run, bool faults)
 {
     struct led *led = &run->led;
-    if (run->phase != RUN_BOOTING && run->phase != RUN_TIMELINE) {
+    if ((run->phase != RUN_BOOTING && run->phase != RUN_TIMELINE) || run_is_real(run)) {
         return;
     }
     judge_waiting(run);
@@ -308,7 +308,7 @@ void present_observed(struct run *run, const struct member *m, const struct obs_
 {
     struct led *led = &run->led;
     struct note *note = &run->notes[m->index];
-    if (run->phase != RUN_BOOTING && run->phase != RUN_TIMELINE) {
+    if ((run->phase != RUN_BOOTING && run->phase != RUN_TIMELINE) || run_is_real(run)) {
         return;
     }
     switch (e->kind) {

@@ -14,6 +14,8 @@
 #define RUN_MEMORY_MAX    (UINT64_C(8) << 30)
 #define EVENTS_BASE       UINT64_C(50000000)
 #define EVENTS_PER_MINUTE UINT64_C(1000000)
+#define REAL_WARM_UP_NS   MIN_NS /* how much longer than simulated ones real members may need */
+#define REAL_PROGRESS_NS  (250 * MS_NS)
 #define CAUSE_COLUMNS     40
 #define PROGRESS_EVENTS   50000 /* number of events between two calls of run_progress.show */
 
@@ -119,6 +121,10 @@ static void on_line(struct engine_sink *sink, const struct engine_line *line)
     struct run *run = container_of(sink, struct run, engine_sink);
     struct task *node = line->node != 0 ? run->platform->tasks.items[line->node - 1] : NULL;
     struct buf cause;
+    if (run_is_real(run)) {
+        real_keep_line(run, line);
+        return;
+    }
     if (run->record != NULL) {
         record_line(run, line);
     }
@@ -211,18 +217,21 @@ struct run *run_new(const struct scenario *s, const struct run_options *options)
     struct mem_pool *pool = mem_pool_new(RUN_MEMORY_MAX, -1);
     struct mem *mem = mem_pool_mem(pool);
     struct run *run = mem_zalloc(mem, 1, sizeof(*run));
-    run->s = s;
+    run->given = s;
     run->options = *options;
     run->pool = pool;
     run->mem = mem;
-    if (scenario_draws(s)) {
+    s = run_is_real(run) ? real_scenario(run, s) : s;
+    run->s = s;
+    if (scenario_draws(s) || options->console != NULL) {
         scenario_draw(run, s);
     }
     const struct simulated_options simulated = {.seed = options->seed,
                                                 .memory_fill = options->memory_fill,
                                                 .latency_max_ns = run->s->latency_max_ns,
-                                                .sync_max_ns = run->s->sync_max_ns};
-    run->platform = simulated_new(mem, &simulated);
+                                                .sync_max_ns = run->s->sync_max_ns,
+                                                .tcp_backoff = run->s->tcp_backoff};
+    run->platform = run_is_real(run) ? real_platform(run) : simulated_new(mem, &simulated);
     run->engine = run->platform->engine;
     dns_apply(run, &s->dns);
     run->rng = engine_rng(run->engine, "scenario", 0);
@@ -232,10 +241,12 @@ struct run *run_new(const struct scenario *s, const struct run_options *options)
     run->leader_known = SIZE_MAX;
     read_timeouts(run);
     run->zero_ns = s->cold && s->discovery == 0 ? 0 : 10 * run->timeouts.election_ns + 10 * SEC_NS;
+    run->zero_ns += run_is_real(run) && !s->cold ? REAL_WARM_UP_NS : 0;
     run->until_ns = s->until_given ? run->zero_ns + s->until_ns : INT64_MAX;
     run->engine_sink.line = on_line;
-    run->record = options->record ? record_new(run) : NULL;
-    run->engine->sink = options->sink != NULL || options->record ? &run->engine_sink : NULL;
+    run->record = options->record && !run_is_real(run) ? record_new(run) : NULL;
+    run->engine->sink =
+        options->sink != NULL || options->record || run_is_real(run) ? &run->engine_sink : NULL;
     run->watch.after = after_event;
     run->engine->watch = &run->watch;
     members_make(run);
@@ -266,6 +277,7 @@ void run_free(struct run *run)
     }
     platform_free(run->platform);
     cluster_fini(&run->cluster);
+    console_free(run->real.console);
     mem_pool_free(run->pool);
 }
 
@@ -283,6 +295,16 @@ static enum engine_end run_events(struct run *run, int64_t until_ns, uint64_t mo
     struct run_progress *progress = run->options.progress;
     int64_t total_ns = run->s->until_given ? run->s->until_ns : INT64_MAX;
     total_ns = run->options.until_ns < total_ns ? run->options.until_ns : total_ns;
+    while (progress != NULL && run_is_real(run) && run_now(run) + REAL_PROGRESS_NS < until_ns) {
+        uint64_t before = run->engine->event;
+        enum engine_end end =
+            platform_advance(run->platform, run_now(run) + REAL_PROGRESS_NS, most);
+        if (end != ENGINE_UNTIL) {
+            return end;
+        }
+        most -= run->engine->event - before;
+        progress->show(progress, run_time(run, run_now(run)), total_ns);
+    }
     for (; progress != NULL && most > PROGRESS_EVENTS; most -= PROGRESS_EVENTS) {
         enum engine_end end = platform_advance(run->platform, until_ns, PROGRESS_EVENTS);
         if (end != ENGINE_COUNTED) {
@@ -361,14 +383,21 @@ void run_go(struct run *run)
 {
     int64_t wall = clock_ns(CLOCK_MONOTONIC);
     int64_t cpu = clock_ns(CLOCK_PROCESS_CPUTIME_ID);
+    foresee_begin(run);
+    boot_begin(run);
+    if (run_is_real(run)) {
+        loop(run, INT64_MAX); /* the warm-up, which sets the times of the timeline */
+        run->stopping = run->failures.count > 0 || run->phase == RUN_BOOTING;
+        run->zero_ns = run->phase == RUN_BOOTING ? run_now(run) : run->zero_ns;
+    }
     int64_t until = run->until_ns;
     if (run->options.until_ns != INT64_MAX && run->zero_ns + run->options.until_ns < until) {
         until = run->zero_ns + run->options.until_ns;
         run->cut_short = true;
     }
-    foresee_begin(run);
-    boot_begin(run);
-    loop(run, until);
+    if (!run->stopping || !run_is_real(run)) {
+        loop(run, until);
+    }
     bool failed = run->failures.count > 0;
     end_timeline(run);
     if (run->failures.count == 0 && !run->cut_short && keys_begin(run)) {
@@ -386,6 +415,11 @@ void run_go(struct run *run)
                               (long long)(run->s->settle_ns / SEC_NS)));
         }
     }
+    if (run->failures.count == 0 && !run->cut_short && application_await(run)) {
+        run->stopping = false;
+        loop(run, run->end_ns + run->options.application_wait_ns);
+        application_judge(run);
+    }
     run->phase = RUN_OVER;
     run->engine->sink = NULL;
     platform_finish(run->platform);
@@ -393,6 +427,7 @@ void run_go(struct run *run)
     checks_end(run->checks);
     judge_oracle(run);
     judge_idle(run);
+    real_judge(run);
     run->wall_ns = clock_ns(CLOCK_MONOTONIC) - wall;
     run->cpu_ns = clock_ns(CLOCK_PROCESS_CPUTIME_ID) - cpu;
 }
@@ -407,6 +442,7 @@ struct run_summary run_summary(const struct run *run)
     const struct failure *worst = worst_failure(run);
     struct run_summary sum = {.verdict = run->cut_short ? VERDICT_STOPPED : VERDICT_PASS,
                               .fingerprint = "",
+                              .target = run->options.target,
                               .reason = "",
                               .trace_hash = run->engine->hash,
                               .events = run->engine->event,

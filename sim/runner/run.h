@@ -37,6 +37,7 @@
 #define NEVER_NS     INT64_MIN
 #define NOT_YET_NS   INT64_MAX
 #define ATTEMPTS_MIN 3
+#define LINKS_OLD_NS (6 * SEC_NS) /* for the strict reconfiguration check */
 /* limit for the answer to a request of `probe`; etcdctl has the same default */
 #define OP_TIMEOUT_NS (5 * SEC_NS)
 /* how many of the last lines of a process that exited by itself are shown */
@@ -291,7 +292,22 @@ struct checks;
 struct record;
 struct nemesis;
 
+/* The state of a run on real processes. */
+struct real {
+    const char *not_drawn; /* the random faults that the platform cannot do */
+    int64_t ready_ns;      /* when the warm-up may end; 0: the cluster has not formed */
+    bool transferring;     /* a command moves the leader in the warm-up */
+    struct task *application;
+    bool awaits_application;
+    struct console *console;
+    ARRAY(struct store_line) lines; /* the trace, with engine times */
+    uint64_t line_bytes;
+    size_t lines_passed; /* to the sink of the options */
+};
+
 struct run {
+    const struct scenario *given; /* before anything was drawn or left out */
+    struct real real;
     const struct scenario *s;
     struct nemesis *nemesis; /* what the seed draws of the scenario; NULL: nothing */
     struct run_options options;
@@ -398,6 +414,36 @@ const char *run_shared(struct run *run, struct slice text);
 void boot_begin(struct run *run);
 /* True if all listed members have published themselves and agree on a leader. */
 bool boot_ready(const struct run *run);
+/* Starts the command that gives the leadership to the member that the scenario names. */
+void boot_transfer(struct run *run);
+/* Begins the timeline, or fails the run if the cluster has not formed. */
+void boot_end(struct run *run);
+
+/* real.c: runs on real processes */
+static inline bool run_is_real(const struct run *run)
+{
+    return run->options.target != NULL;
+}
+/* Returns a copy with the target's flags, and without random faults that cannot be done. */
+const struct scenario *real_scenario(struct run *run, const struct scenario *s);
+struct platform *real_platform(const struct run *run);
+void real_warm_up(struct engine_event *event);
+/* Makes failures undecided that this machine may have caused. To be called after all judges. */
+void real_judge(struct run *run);
+void real_not_checked(const struct run *run, struct buf *out);
+/* into.c: keeps a line of the trace for run_store. */
+void real_keep_line(struct run *run, const struct engine_line *line);
+
+/* application.c: the user's program */
+void real_add_endpoints(const struct run *run, struct buf *out);
+void application_begin(struct run *run);
+/* Returns false if no application runs. Otherwise the event loop stops when it ends. */
+bool application_await(struct run *run);
+void application_judge(struct run *run);
+
+/* console.c: typed steps */
+void console_begin(struct run *run);
+void console_free(struct console *c);
 
 /* member.c: starts and ends of members */
 void members_make(struct run *run);

@@ -2,6 +2,7 @@
 
 #include "base/duration.h"
 #include "base/fmt.h"
+#include "base/json.h"
 #include "base/probe.h"
 
 #define OP_BYTES 128 /* size of a request's row in the database without its texts, in bytes */
@@ -215,6 +216,31 @@ static void save_metrics(struct saving *s)
     save_metric(s, "left-out.requests", first_op(s->run));
 }
 
+static void write_knobs(const struct run_summary *sum, struct buf *out)
+{
+    struct buf flags = {.mem = out->mem};
+    struct json j;
+    json_init(&j, out);
+    json_object(&j);
+    if (sum->until_ns > 0 && sum->until_ns != INT64_MAX) {
+        json_key(&j, "until_ns");
+        json_i64(&j, sum->until_ns);
+    }
+    if (sum->target != NULL) {
+        for (size_t i = 0; i < sum->target->flags.count; i++) {
+            const struct flag *flag = &sum->target->flags.items[i];
+            buf_printf(&flags, "%s%s=%s", i > 0 ? "," : "", flag->name, flag->value);
+        }
+        json_key(&j, "platform");
+        json_cstr(&j, sum->target->name);
+        json_key(&j, "server");
+        json_cstr(&j, sum->target->version);
+        json_key(&j, "flags");
+        json_cstr(&j, buf_cstr(&flags));
+    }
+    json_object_end(&j);
+}
+
 void run_save_summary(const struct scenario *sc, uint64_t seed, const char *build,
                       const struct run_summary *sum, bool whole, struct store *store,
                       int64_t number)
@@ -224,11 +250,7 @@ void run_save_summary(const struct scenario *sc, uint64_t seed, const char *buil
     fmt(hash, sizeof(hash), "%016llx", (unsigned long long)sum->trace_hash);
     struct buf knobs;
     buf_init(&knobs, mem_pool_mem(pool));
-    buf_add_str(&knobs, "{");
-    if (sum->until_ns > 0 && sum->until_ns != INT64_MAX) {
-        buf_printf(&knobs, "\"until_ns\":%lld", (long long)sum->until_ns);
-    }
-    buf_add_str(&knobs, "}");
+    write_knobs(sum, &knobs);
     STORE_ROW(store, STORE_RUN, store_int(number), store_text(store_id(store)),
               store_text(sc->name), store_int((int64_t)seed), store_text(build),
               store_text(sc->path), whole ? store_slice(sc->text) : store_text(""),

@@ -15,6 +15,10 @@ static void tell_header(struct telling *t, const char *build)
     buf_printf(t->out, "%s   seed %llu   %zu member%s   build %s\n", run->s->name,
                (unsigned long long)run->options.seed, run->s->listed_count,
                run->s->listed_count == 1 ? "" : "s", build);
+    if (run_is_real(run)) {
+        buf_printf(t->out, "on %s (%s): the seed repeats the faults, not the timing\n",
+                   run->options.target->version, run->options.target->path);
+    }
     duration_format(bound, sizeof(bound), run->bound_ns);
     duration_format(part, sizeof(part), run->timeouts.election_ns);
     buf_printf(t->out,
@@ -39,6 +43,33 @@ static int per_cent(int64_t part, int64_t whole)
     return whole > 0 ? (int)((part * 100 + whole / 2) / whole) : 0;
 }
 
+static void tell_list(struct telling *t, const char *title, const char *text)
+{
+    if (*text != '\0') {
+        buf_printf(t->out, "%-11s", title);
+        tell_wrapped(t, text, 11, TELL_WIDTH - 11);
+    }
+}
+
+/* Names what a run on real processes has not done. */
+static void tell_left_out(struct telling *t)
+{
+    const struct run *run = t->run;
+    struct buf text = {.mem = run->mem};
+    real_not_checked(run, &text);
+    tell_list(t, "unchecked", buf_cstr(&text));
+    tell_list(t, "not drawn", run->real.not_drawn);
+    buf_clear(&text);
+    for (size_t i = 0; i < run->s->flags.count; i++) {
+        const char *name = run->s->flags.items[i].name;
+        if (target_ignores(run->options.target, slice_str(name))) {
+            buf_printf(&text, "%s --%s", text.len == 0 ? "flags that this server lacks:" : "",
+                       name);
+        }
+    }
+    tell_list(t, "left out", buf_cstr(&text));
+}
+
 static void tell_sums(struct telling *t)
 {
     const struct run *run = t->run;
@@ -61,12 +92,16 @@ static void tell_sums(struct telling *t)
     buf_printf(t->out, "\nsteps      %zu of %zu as expected", met, expected);
     buf_printf(t->out, "        predicted   must %d%%  cannot %d%%  may %d%%\n", must, cannot,
                100 - must - cannot);
-    buf_add_str(t->out, "checks     ");
-    tell_count(t->out, checks_count(run->checks));
-    buf_add_str(t->out, " events of members, ");
-    tell_count(t->out, checks_performed(run->checks));
-    buf_printf(t->out, " comparisons, %llu violations\n",
-               (unsigned long long)checks_violations(run->checks));
+    if (run_is_real(run)) {
+        tell_left_out(t);
+    } else {
+        buf_add_str(t->out, "checks     ");
+        tell_count(t->out, checks_count(run->checks));
+        buf_add_str(t->out, " events of members, ");
+        tell_count(t->out, checks_performed(run->checks));
+        buf_printf(t->out, " comparisons, %llu violations\n",
+                   (unsigned long long)checks_violations(run->checks));
+    }
     buf_printf(t->out, "histories  %s\n", checks_history(run->checks));
     for (size_t i = 1; i < run->cluster.epochs.count; i++) {
         buf_printf(t->out, "epoch      begun by %s after entry %llu; lost: ",
@@ -148,6 +183,10 @@ void run_tell(const struct run *run, const char *build, bool story, struct buf *
         tell_lesson(&t);
     }
     page_tell(run, out);
+    if (run_is_real(run)) {
+        buf_printf(out, "verdict: %s\n", verdict_name(sum.verdict));
+        return;
+    }
     buf_printf(out, "verdict: %s\ntrace-hash: %016llx\n", verdict_name(sum.verdict),
                (unsigned long long)sum.trace_hash);
     int64_t sim = sum.timeline_ns / (10 * MS_NS);
@@ -171,6 +210,16 @@ void run_tell_json(const struct run *run, const char *build, struct buf *out)
     json_u64(&j, run->options.seed);
     json_key(&j, "build");
     json_cstr(&j, build);
+    if (run_is_real(run)) {
+        json_key(&j, "platform");
+        json_cstr(&j, sum.target->name);
+        json_key(&j, "server");
+        json_cstr(&j, sum.target->version);
+        json_key(&j, "unchecked");
+        real_not_checked(run, &text);
+        json_str(&j, buf_slice(&text));
+        buf_clear(&text);
+    }
     json_key(&j, "verdict");
     json_cstr(&j, verdict_name(sum.verdict));
     json_key(&j, "fingerprint");

@@ -154,21 +154,37 @@ static void read_crash_probe(struct parser *p, void *into, const struct tree *t)
     value_text(p, t, "`probe`", &((struct step_reading *)into)->step->action.crash_probe);
 }
 
+static void read_crash_sync(struct parser *p, void *into, const struct tree *t)
+{
+    value_number(p, t, "`sync`", 1, UINT32_MAX,
+                 &((struct step_reading *)into)->step->action.crash_sync);
+}
+
+static void read_crash_file(struct parser *p, void *into, const struct tree *t)
+{
+    value_text(p, t, "`file`", &((struct step_reading *)into)->step->action.crash_file);
+}
+
 void action_crash(struct parser *p, void *into, const struct tree *t)
 {
-    static const struct key_rule rules[] = {
-        {"member", read_crash_member}, {"call", read_crash_call}, {"probe", read_crash_probe}};
+    static const struct key_rule rules[] = {{"member", read_crash_member},
+                                            {"call", read_crash_call},
+                                            {"probe", read_crash_probe},
+                                            {"sync", read_crash_sync},
+                                            {"file", read_crash_file}};
     struct step_reading *r = into;
     if (t->kind != TREE_MAP) {
         read_victims(p, r, t, ACTION_CRASH, "crash");
         return;
     }
+    bool at_sync = tree_get(t, "sync") != NULL;
+    int places = (tree_get(t, "call") != NULL) + (tree_get(t, "probe") != NULL) + at_sync;
     if (action_begin(p, r, t, ACTION_TRAP, "crash") && MAP_READ(p, t, "`crash`", rules, r) &&
-        (tree_get(t, "member") == NULL ||
-         (tree_get(t, "call") == NULL) == (tree_get(t, "probe") == NULL))) {
+        (tree_get(t, "member") == NULL || places != 1 ||
+         (tree_get(t, "file") != NULL && !at_sync))) {
         mistake_add(p->m, t->at,
                     "`crash` takes members, or {member: n1, call: 100}, or {member: n1, probe: "
-                    "raft.step_down}");
+                    "raft.step_down}, or {member: n1, sync: 4, file: wal}");
     }
 }
 

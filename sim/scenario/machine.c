@@ -137,6 +137,11 @@ void machine_title(const struct action *a, struct buf *title)
         add_time(title, "slow", a->cpu_slow_ns);
         return;
     }
+    if (a->kind == ACTION_TRAP && a->crash_sync != 0) {
+        buf_printf(title, " at sync %llu of %s", (unsigned long long)a->crash_sync,
+                   a->crash_file != NULL ? a->crash_file : "any file");
+        return;
+    }
     if (a->kind == ACTION_TRAP && a->crash_probe != NULL) {
         buf_printf(title, " at %s", a->crash_probe);
         return;

@@ -62,9 +62,15 @@ static void read_sync(struct parser *p, void *into, const struct tree *t)
     read_time(p, t, "`sync`", SYNC_LEAST_NS, &((struct scenario *)into)->sync_max_ns);
 }
 
+static void read_tcp_backoff(struct parser *p, void *into, const struct tree *t)
+{
+    value_bool(p, t, "`tcp-backoff`", &((struct scenario *)into)->tcp_backoff);
+}
+
 void machines_read(struct parser *p, void *into, const struct tree *t)
 {
-    static const struct key_rule rules[] = {{"latency", read_latency}, {"sync", read_sync}};
+    static const struct key_rule rules[] = {
+        {"latency", read_latency}, {"sync", read_sync}, {"tcp-backoff", read_tcp_backoff}};
     (void)into;
     MAP_READ(p, t, "`machines`", rules, p->s);
 }

@@ -202,7 +202,8 @@ static void judge_companions(struct parser *p, struct step_reading *r)
     const struct tree *ctl_only[3] = {r->via, r->host, r->input};
     static const char *const names[3] = {"via", "host", "stdin"};
     for (int i = 0; i < 3; i++) {
-        if (ctl_only[i] != NULL && a->kind != ACTION_CTL) {
+        if (ctl_only[i] != NULL &&
+            (a->kind != ACTION_CTL || (ctl_only[i] == r->input && a->ctl.script != NULL))) {
             mistake_add(p->m, ctl_only[i]->at, "`%s` belongs to `ctl`", names[i]);
             return;
         }
@@ -289,6 +290,7 @@ static const struct key_rule own_keys[] = {
     {"clock", action_clock},
     {"cpu", action_cpu},
     {"compact", action_compact},
+    {"calls", action_calls},
     {"tolerant", NULL},
 };
 #define OWN_KEYS (sizeof(own_keys) / sizeof(own_keys[0]))

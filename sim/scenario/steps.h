@@ -41,6 +41,9 @@ void command_check(struct parser *p, const struct step_reading *r);
 void action_transfer(struct parser *p, void *into, const struct tree *t);
 void action_compact(struct parser *p, void *into, const struct tree *t);
 
+/* calls.c: requests of the API. */
+void action_calls(struct parser *p, void *into, const struct tree *t);
+
 /* actions.c: actions on members, links and disks. */
 void action_start(struct parser *p, void *into, const struct tree *t);
 void action_stop(struct parser *p, void *into, const struct tree *t);

@@ -154,8 +154,12 @@ static void add_probe(struct buf *out, const char *name, int64_t interval_ns, bo
 static void add_settings(const struct scenario *s, struct buf *out)
 {
     bool probes = false;
-    if (s->latency_max_ns != 0 || s->sync_max_ns != 0) {
+    bool times = s->latency_max_ns != 0 || s->sync_max_ns != 0;
+    if (times || s->tcp_backoff) {
         buf_add_str(out, "machines: {");
+        if (s->tcp_backoff) {
+            buf_printf(out, "tcp-backoff: true%s", times ? ", " : "");
+        }
         if (s->latency_max_ns != 0) {
             buf_add_str(out, "latency: ");
             write_duration(out, s->latency_max_ns);

@@ -13,16 +13,16 @@
 #define ATTEMPT_EVENTS 100000
 #define SEEDS_FACTOR   8
 
-static int64_t cpu_ns(void)
+int64_t shrink_clock_ns(const struct shrink *shrink)
 {
     struct timespec now;
-    clock_gettime(CLOCK_PROCESS_CPUTIME_ID, &now);
+    clock_gettime(shrink->target != NULL ? CLOCK_MONOTONIC : CLOCK_PROCESS_CPUTIME_ID, &now);
     return now.tv_sec * SEC_NS + now.tv_nsec;
 }
 
 bool is_over(const struct shrinking *sh)
 {
-    return cpu_ns() >= sh->end_ns || sh->events >= sh->events_max;
+    return shrink_clock_ns(sh->shrink) >= sh->end_ns || sh->events >= sh->events_max;
 }
 
 struct shrink_size size_of(const struct scenario *s)
@@ -69,6 +69,7 @@ struct run *attempt_play(struct shrinking *sh, const struct scenario *s, uint64_
 {
     struct shrink *shrink = sh->shrink;
     struct run_options options = run_options_default(seed);
+    options.target = shrink->target;
     options.events_limit = 2 * sh->best.events + EVENTS_SPARE;
     struct run *run = run_new(s, &options);
     run_go(run);
@@ -98,7 +99,7 @@ struct scenario *draft_read(const struct draft *d, struct mem *mem)
 static bool fails_alike(struct shrinking *sh, const struct scenario *s, uint64_t seed)
 {
     struct shrink *shrink = sh->shrink;
-    int64_t before = cpu_ns();
+    int64_t before = shrink_clock_ns(sh->shrink);
     bool same = false;
     struct run *run = attempt_play(sh, s, seed, &same);
     same = same && (sh->idle || !run_is_idle(run));
@@ -106,7 +107,7 @@ static bool fails_alike(struct shrinking *sh, const struct scenario *s, uint64_t
         attempt_take(sh, run);
     }
     run_free(run);
-    int64_t took = cpu_ns() - before;
+    int64_t took = shrink_clock_ns(sh->shrink) - before;
     shrink->runs++;
     shrink->cpu_ns += took;
     if (shrink->progress != NULL) {
@@ -119,7 +120,7 @@ uint64_t attempt_seeds(const struct shrinking *sh, uint64_t seeds)
 {
     uint64_t cheap = ATTEMPT_EVENTS / (sh->best.events + 1);
     cheap = cheap < SEEDS_FACTOR * seeds ? cheap : SEEDS_FACTOR * seeds;
-    return cheap > seeds ? cheap : seeds;
+    return cheap > seeds && sh->shrink->target == NULL ? cheap : seeds;
 }
 
 bool attempt_once(struct shrinking *sh, const struct draft *d, uint64_t seed)

@@ -93,6 +93,8 @@ struct scenario *draft_read(const struct draft *d, struct mem *mem);
 void attempt_take(struct shrinking *sh, const struct run *run);
 struct shrink_size size_of(const struct scenario *s);
 bool is_over(const struct shrinking *sh);
+/* Returns the time to which the limit applies: CPU time, or wall time on real processes. */
+int64_t shrink_clock_ns(const struct shrink *shrink);
 
 /* firm.c ----------------------------------------------------------------------------------------*/
 

@@ -2,7 +2,6 @@
 #include "shrink/shrink.h"
 
 #include <string.h>
-#include <time.h>
 
 #include "base/duration.h"
 #include "impl.h"
@@ -209,6 +208,13 @@ static bool is_failure(enum verdict verdict)
     return verdict != VERDICT_PASS && verdict != VERDICT_STOPPED && verdict != VERDICT_UNFINISHED;
 }
 
+static bool fails_as_recorded(const struct run *run, const struct scenario *s)
+{
+    struct run_summary sum = run_summary(run);
+    return s->from.fails != NULL ? run_fails_alike(s->from.fails, sum.fingerprint)
+                                 : sum.verdict > VERDICT_UNDECIDED;
+}
+
 /* Returns the text for the key `about` of the file: the rule that the run breaks, or else the first
  * line of the reason for its failure, without its place in the old file. */
 static const char *about_of(const struct run *run, const struct scenario *s, struct mem *mem)
@@ -231,13 +237,17 @@ int shrinking_begin(struct shrinking *sh, const struct scenario *s,
                     const struct run_options *options, struct buf *why)
 {
     struct shrink *shrink = sh->shrink;
-    struct timespec now;
-    clock_gettime(CLOCK_PROCESS_CPUTIME_ID, &now);
-    sh->end_ns = now.tv_sec * SEC_NS + now.tv_nsec + shrink->limit_ns;
+    shrink->target = options->target;
+    sh->end_ns = shrink_clock_ns(shrink) + shrink->limit_ns;
     sh->events_max = UINT64_MAX;
     sh->first_seed = options->seed;
     buf_init(&shrink->text, shrink->mem);
     struct run *run = play(s, options);
+    for (int i = 1; i < SHRINK_REAL_RUNS && options->target != NULL && !fails_as_recorded(run, s);
+         i++) {
+        run_free(run);
+        run = play(s, options);
+    }
     struct run_summary sum = run_summary(run);
     shrink->verdict = sum.verdict;
     shrink->fails = mem_strdup(shrink->mem, sum.fingerprint, strlen(sum.fingerprint));
@@ -284,7 +294,8 @@ static void explain(struct shrinking *sh)
     struct shrink *shrink = sh->shrink;
     struct buf *out = &shrink->why_not;
     if (!shrink->complete) {
-        buf_add_str(out, "not smaller: the CPU time was over (--time allows more)\n");
+        buf_printf(out, "not smaller: the %stime was over (--time allows more)\n",
+                   shrink->target != NULL ? "" : "CPU ");
         return;
     }
     if (shrink->now.steps > 0 || shrink->now.requests > 0) {
@@ -326,6 +337,32 @@ static int verify(struct shrinking *sh, struct buf *why)
     return 0;
 }
 
+/* Each run on real processes takes seconds and has another timing. So only the changes that remove
+ * most are tried, and the result is a rate of failure. */
+static void reduce_by_rate(struct shrinking *sh)
+{
+    struct shrink *shrink = sh->shrink;
+    for (size_t parts = 2; !is_over(sh); parts *= FIRST_PARTS) {
+        size_t all = draft_requests(sh->best.s) + sh->best.s->step_count;
+        shrink->stage = SHRINK_STEPS;
+        thin_out(sh, draft_remove_steps, count_steps, parts);
+        shrink->stage = SHRINK_REQUESTS;
+        thin_out(sh, draft_remove_requests, draft_requests, parts);
+        if (parts > all) {
+            break;
+        }
+    }
+    shrink->complete = !is_over(sh);
+    for (int i = 0; i < SHRINK_REAL_RUNS; i++) {
+        bool same = false;
+        struct run *run = attempt_play(sh, sh->best.s, shrink->seed, &same);
+        if (same && shrink->failing++ == 0) {
+            run_story(run, STORY_LINES, &shrink->story);
+        }
+        run_free(run);
+    }
+}
+
 int shrink_run(struct shrink *shrink, const struct scenario *s, const struct run_options *options,
                struct buf *why)
 {
@@ -336,7 +373,10 @@ int shrink_run(struct shrink *shrink, const struct scenario *s, const struct run
     if (err == 0) {
         err = check_file(&sh, why);
     }
-    if (err == 0) {
+    if (err == 0 && shrink->target != NULL) {
+        reduce_by_rate(&sh);
+        explain(&sh);
+    } else if (err == 0) {
         reduce(&sh);
         explain(&sh);
         err = verify(&sh, why);

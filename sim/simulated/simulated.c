@@ -217,6 +217,11 @@ static void sim_trap(struct task *task, const char *probe, uint64_t n)
     }
 }
 
+static void sim_trap_sync(struct task *task, const char *file, uint64_t n)
+{
+    node_crash_at_sync(simulated_node(task), file, n);
+}
+
 static struct slice sim_output(const struct task *task, enum env_output from)
 {
     return node_output(simulated_node(task), from);
@@ -325,6 +330,7 @@ static const struct platform_driver driver = {
     .slow_cpu = sim_slow_cpu,
     .signal = sim_signal,
     .trap = sim_trap,
+    .trap_sync = sim_trap_sync,
     .output = sim_output,
     .link_fault = sim_link_fault,
     .heal_links = sim_heal_links,
@@ -345,6 +351,7 @@ struct platform *simulated_new(struct mem *mem, const struct simulated_options *
 {
     struct world_options world = world_options_default(options->seed);
     world.memory_fill = options->memory_fill;
+    world.net.tcp_backoff = options->tcp_backoff;
     if (options->latency_max_ns != 0) {
         world.net.latency_max_ns = options->latency_max_ns;
     }

@@ -5,6 +5,7 @@
 #include "impl.h"
 
 #define LISTED_MAX 20
+#define KNOB(name) "CASE WHEN json_valid(knobs) THEN json_extract(knobs, '$." name "') END"
 
 static struct slice column_slice(sqlite3_stmt *query, int at)
 {
@@ -76,6 +77,9 @@ static void read_run(sqlite3_stmt *query, struct mem *mem, struct store_run *run
                                                                     : INT64_MAX;
     run->events = (uint64_t)sqlite3_column_int64(query, 10);
     run->ran = (uint64_t)sqlite3_column_int64(query, 11);
+    run->platform = column_copy(query, 12, mem);
+    run->flags = column_copy(query, 13, mem);
+    run->server = column_copy(query, 14, mem);
 }
 
 /* Executes a query with one parameter. Sets *number to the first run. Returns ERR_NOT_FOUND if
@@ -117,9 +121,11 @@ static int find_run(sqlite3 *db, const char *id, struct mem *mem, struct store_r
                     struct buf *why)
 {
     static const char sql[] =
-        "SELECT run, id, scenario, seed, build, path, text, verdict, trace_hash, "
-        "CASE WHEN json_valid(knobs) THEN json_extract(knobs, '$.until_ns') END, "
-        "(SELECT count(*) FROM event WHERE event.run = run.run), events FROM run WHERE run = ?1";
+        "SELECT run, id, scenario, seed, build, path, text, verdict, trace_hash, " KNOB(
+            "until_ns") ", "
+                        "(SELECT count(*) FROM event WHERE event.run = run.run), events, " KNOB(
+                            "platform") ", " KNOB("flags") ", " KNOB("server") " FROM run WHERE "
+                                                                               "run = ?1";
     const char *wanted = id != NULL ? id : "";
     sqlite3_stmt *query = NULL;
     int64_t number = 0;
@@ -190,6 +196,27 @@ int store_read_lines(const char *path, const struct store_run *run, struct mem *
     sqlite3_close(db);
     buf_fini(&why);
     return err;
+}
+
+struct slice store_read_artifact(const char *path, const struct store_run *run, const char *name,
+                                 struct mem *mem)
+{
+    static const char sql[] = "SELECT text FROM artifact WHERE run = ?1 AND name = ?2";
+    struct buf why = {.mem = mem};
+    const char *text = "";
+    sqlite3 *db = NULL;
+    sqlite3_stmt *query = NULL;
+    if (open_file(path, &db, &why) == 0 &&
+        sqlite3_prepare_v2(db, sql, -1, &query, NULL) == SQLITE_OK &&
+        sqlite3_bind_int64(query, 1, run->number) == SQLITE_OK &&
+        sqlite3_bind_text(query, 2, name, -1, SQLITE_STATIC) == SQLITE_OK &&
+        sqlite3_step(query) == SQLITE_ROW) {
+        text = column_copy(query, 0, mem);
+    }
+    sqlite3_finalize(query);
+    sqlite3_close(db);
+    buf_fini(&why);
+    return slice_str(text);
 }
 
 void store_run_command(const char *path, const char *scenario, uint64_t seed, struct buf *out)

@@ -43,7 +43,12 @@ struct campaign_sink {
     void (*progress)(struct campaign_sink *sink, const struct campaign_progress *progress);
 };
 
+struct target;
+
 struct campaign_options {
+    /* the server for real processes; NULL: the simulator. Such runs are not repeated: each failed
+     * one is stored at once. */
+    const struct target *target;
     uint64_t seed_first;
     uint64_t seed_last; /* the last seed to run */
     size_t jobs;        /* number of worker processes */

@@ -414,6 +414,7 @@ struct settle {
     uint64_t set; /* the healed members; bit i is member i */
     size_t looks; /* how often they did not agree yet */
     int64_t agreed_ns;
+    index_t written; /* the commit index after the last request that succeeded */
     struct engine_event event;
 };
 

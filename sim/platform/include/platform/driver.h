@@ -21,6 +21,7 @@ struct platform_driver {
     void (*free)(struct platform *platform);
     void (*power)(struct machine *machine, bool on);
     void (*signal)(struct task *task, enum task_signal signal);
+    void (*trap_sync)(struct task *task, const char *file, uint64_t n);
     struct slice (*output)(const struct task *task, enum env_output from);
     void (*link_fault)(struct machine *from, struct machine *to, const char *label,
                        const struct net_fault *fault);
@@ -45,6 +46,9 @@ struct platform_driver {
     bool (*disk_keeps)(const struct machine *machine, const char *path, uint64_t offset,
                        uint64_t len);
     void (*disk_spare)(struct machine *machine);
+    /* These are NULL in the simulator. */
+    void (*real_url)(struct platform *platform, const char *url, struct buf *out);
+    void (*disk_flush)(struct machine *machine);
 };
 
 /* Sets the common fields. The platform itself sets reports_all_events and the latencies. */

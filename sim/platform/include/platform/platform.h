@@ -51,7 +51,8 @@ struct task {
 
 struct task_start {
     const struct env_program *program; /* a client; NULL: the server under test */
-    const char *const *args;           /* args[0] is the name of the program */
+    bool external; /* instead the program args[0] of this machine; only on real processes */
+    const char *const *args; /* args[0] is the name of the program */
     size_t arg_count;
     const struct env_var *vars;
     size_t var_count;
@@ -69,6 +70,14 @@ struct platform_counter {
     uint64_t value;
 };
 
+/* A time in which a process had to wait for a processor. */
+struct starvation {
+    int64_t from_ns;
+    int64_t to_ns;
+    int64_t waited_ns;
+    const char *who;
+};
+
 /* Callers only read the fields. */
 struct platform {
     const struct platform_driver *driver;
@@ -80,6 +89,10 @@ struct platform {
     bool reports_all_events;
     int64_t latency_max_ns; /* of a message without faults */
     int64_t sync_max_ns;
+    /* how late an answer or a polled change may be seen without starvation; 0 in the simulator */
+    int64_t slack_ns;
+    ARRAY(struct starvation) starved;
+    const char *trouble; /* the error of the real machine that has ended the run; NULL: none */
     ARRAY(struct machine *) machines;
     ARRAY(struct task *) tasks;
     const struct task *aborted; /* the first task that was aborted; NULL: none */
@@ -92,6 +105,8 @@ enum engine_end platform_advance(struct platform *platform, int64_t until_ns, ui
 /* Releases processes and disks without callbacks. Names and output can still be read. */
 void platform_finish(struct platform *platform);
 void platform_free(struct platform *platform);
+/* Appends the URLs that processes really use for a list of the scenario's URLs. */
+void platform_real_url(struct platform *platform, const char *url, struct buf *out);
 void platform_set_dns(struct platform *platform, const struct dns_record *record);
 
 /* Machines --------------------------------------------------------------------------------------*/
@@ -133,6 +148,8 @@ void task_signal(struct task *task, enum task_signal signal);
 /* Kills the process when it reaches the PROBE for the n-th time, or with NULL at its n-th call into
  * its env. n = 0 cancels this. */
 void task_trap(struct task *task, const char *probe, uint64_t n);
+/* Likewise at its n-th sync of a file whose path contains `file` (NULL: any). */
+void task_trap_sync(struct task *task, const char *file, uint64_t n);
 /* Returns what the newest process has printed. Valid until the platform advances. */
 struct slice task_output(const struct task *task, enum env_output from);
 
@@ -179,6 +196,8 @@ bool machine_disk_keeps(const struct machine *machine, const char *path, uint64_
                         uint64_t len);
 /* Lets the next power failure keep the data of false syncs. */
 void machine_disk_spare(struct machine *machine);
+/* Makes all writes durable, as a real kernel does after a while. */
+void machine_disk_flush(struct machine *machine);
 /* Saves the files of the machine. The caller frees the image before the platform. */
 struct image *machine_disk_save(struct machine *machine);
 /* Replaces the files by those of the image; NULL: by none. No process may be running. */

@@ -9,6 +9,9 @@
  * A run is a pure function of (scenario, seed, code). Options may only add output, end the run
  * early, or change things that must not influence it.
  *
+ * With a `target`, the members are real processes instead. The warm-up then ends when the cluster
+ * is ready, and the seed decides the faults but not the timing.
+ *
  * This module knows the world, its programs and the checkers. It knows nothing about terminals or
  * databases, except for the rows that it passes to store. */
 #ifndef RUNNER_RUNNER_H
@@ -20,6 +23,7 @@
 
 #include "base/err.h"
 #include "base/slice.h"
+#include "processes/target.h"
 #include "scenario/scenario.h"
 #include "store/store.h"
 
@@ -72,7 +76,22 @@ struct run_progress {
 /* Default limit for the size of a stored trace and its requests, in bytes. */
 #define RUN_KEEP_BYTES (UINT64_C(64) << 20)
 
+/* Where a person types steps. */
+struct run_console {
+    int fd;
+    const char *build;
+    void (*say)(const char *text);
+    int (*save)(const char *path, const struct buf *text); /* returns 0, or says what failed */
+};
+
 struct run_options {
+    /* the server of real processes, which has accepted the scenario; NULL: the simulator */
+    const struct target *target;
+    /* With a target: a command that runs beside the timeline (it ends with NULL), how long it may
+     * go on afterwards, and the console. They may be NULL. */
+    const char *const *application;
+    int64_t application_wait_ns;
+    const struct run_console *console;
     uint64_t seed;
     /* number of events after which the run ends as unfinished; 0: run_events_limit() */
     uint64_t events_limit;
@@ -117,6 +136,7 @@ enum run_settle {
 /* The result of a run. Its strings live as long as the run. A summary contains everything for the
  * row of table `run`, so that another process can store it. */
 struct run_summary {
+    const struct target *target; /* that of the options */
     enum verdict verdict;
     /* identifies the kind of failure: runs that fail in the same way have the same one; "" if
      * nothing failed */
@@ -208,6 +228,11 @@ void run_save(const struct run *run, const char *build, struct store *store, int
  * error. Returns ERR_IO and writes `why` if the run could not be stored. */
 int run_into(const struct scenario *s, const struct run_options *options, const char *build,
              const char *path, const char *differs, struct run **out, struct buf *why) MUST_CHECK;
+/* Stores a finished run on real processes, which has kept its trace. Errors are as for run_into. */
+int run_store(struct run *run, const char *build, const char *path, struct buf *why) MUST_CHECK;
+/* Appends a line "SUBJECT\tOUTCOME" for each outcome that should be the same on all platforms. The
+ * outcome is empty if the run has not reached it. */
+void run_outcomes(const struct run *run, struct buf *out);
 /* Stores only the row of table `run`, from a summary that may come from another process. With
  * `whole`, the row has the text of the scenario. */
 void run_save_summary(const struct scenario *s, uint64_t seed, const char *build,

@@ -327,6 +327,9 @@ struct ctl_action {
     const char *host;
     const char *input; /* the standard input of quoratectl; NULL: empty */
     bool as_root;      /* the command logs in as root if authentication may be enabled */
+    /* `calls`: the input of the client of load/script.h, which runs instead of quoratectl; or NULL
+     */
+    const char *script;
 };
 
 enum start_dir {
@@ -360,6 +363,9 @@ struct action {
      */
     uint64_t crash_call;
     const char *crash_probe;
+    /* trap: instead at its n-th sync of a file whose path contains `crash_file` (NULL: any) */
+    uint64_t crash_sync;
+    const char *crash_file;
     int64_t cpu_slow_ns; /* cpu: how long a process is busy after each turn, at most */
     enum partition_kind partition;
     struct who_list *groups;
@@ -682,6 +688,7 @@ struct scenario {
     /* `machines`: how long a message or a sync takes at most without faults; 0: by default */
     int64_t latency_max_ns;
     int64_t sync_max_ns;
+    bool tcp_backoff;            /* connections behave as over real packets; see net/net.h */
     const struct tree *root;     /* the file, with the values of this case */
     const struct tree **expects; /* the items of `expect`, with the values of this case */
     size_t expect_count;

@@ -18,6 +18,7 @@
 #include "runner/runner.h"
 
 #define SHRINK_FRESH_SEEDS 20
+#define SHRINK_REAL_RUNS   5 /* by which the rate of failure on real processes is measured */
 
 /* The size of a scenario. */
 struct shrink_size {
@@ -52,6 +53,9 @@ struct shrink {
     /* The following fields are the result. */
     const char *fails; /* fingerprint of the failure */
     enum verdict verdict;
+    /* The server of a run on real processes, or NULL. With it, times are wall times, only steps and
+     * requests are removed, and `failing` counts SHRINK_REAL_RUNS runs. */
+    const struct target *target;
     struct shrink_size first;
     struct shrink_size now;
     enum shrink_stage stage;

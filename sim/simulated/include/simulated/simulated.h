@@ -12,6 +12,7 @@ struct simulated_options {
     int memory_fill;        /* value of each byte in new memory of processes; -1: not set */
     int64_t latency_max_ns; /* 0: the default */
     int64_t sync_max_ns;    /* 0: the default */
+    bool tcp_backoff;
 };
 
 /* `mem` is a pool, which the caller frees after platform_free. */

@@ -20,6 +20,10 @@ struct store_run {
     struct slice text;
     const char *verdict;
     const char *trace_hash;
+    /* A run on real processes: the values of --on and --flag, and the server's version. Else "". */
+    const char *platform;
+    const char *flags;
+    const char *server;
     /* time of the timeline at which an option ended the run; INT64_MAX: none did */
     int64_t until_ns;
     uint64_t events; /* number of the run's rows in table `event` */
@@ -41,6 +45,10 @@ int store_read_run(const char *path, const char *id, struct mem *mem, struct sto
  * error. Returns ERR_IO or ERR_FORMAT. */
 int store_read_lines(const char *path, const struct store_run *run, struct mem *mem,
                      struct store_line **lines, size_t *count) MUST_CHECK;
+
+/* Returns the text of a row of table `artifact`; empty: the run has none with this name. */
+struct slice store_read_artifact(const char *path, const struct store_run *run, const char *name,
+                                 struct mem *mem);
 
 /* Appends the shell command that runs the scenario file of a stored run again. */
 void store_run_command(const char *path, const char *scenario, uint64_t seed, struct buf *out);

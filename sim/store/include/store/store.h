@@ -33,6 +33,7 @@ enum store_table {
     STORE_VIOLATION,
     STORE_PROBE,
     STORE_METRIC,
+    STORE_ARTIFACT,
     STORE_LIBRARY, /* written by store_begin */
     STORE_TABLE_COUNT
 };

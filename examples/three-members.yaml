@@ -1,0 +1,6 @@
+version: 1
+scenario: three-members
+about: A cluster without faults, for `quorate run --on etcd --interactive`.
+members: [n1, n2, n3]
+probe: {put: 500ms}
+until: 2s

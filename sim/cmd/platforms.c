@@ -1,0 +1,68 @@
+#include "platforms.h"
+
+#include "cmd.h"
+
+static const char *copy(struct mem *mem, struct slice text)
+{
+    return mem_strdup(mem, text.len > 0 ? (const char *)text.ptr : "", text.len);
+}
+
+static int read_flags(struct target *target, const char *given, struct buf *why)
+{
+    struct slice rest = slice_str(given != NULL ? given : "");
+    target->flags.items = mem_zalloc(why->mem, rest.len + 1, sizeof(struct flag));
+    while (rest.len > 0) {
+        struct slice value = slice_cut(&rest, ',');
+        const char *name = copy(why->mem, slice_cut(&value, '='));
+        struct flag *flag = &target->flags.items[target->flags.count++];
+        flag->name = name + strspn(name, "-");
+        flag->value = value.len > 0 ? copy(why->mem, value) : "true";
+        if (!target_accepts(target, flag, why)) {
+            return ERR_USAGE;
+        }
+    }
+    return 0;
+}
+
+int platforms_open(struct platforms *platforms, size_t max, struct mem *mem)
+{
+    struct buf why = {.mem = mem};
+    bool real = false;
+    for (struct slice rest = slice_str(platforms->on != NULL ? platforms->on : "sim");
+         rest.len > 0;) {
+        const char *name = copy(mem, slice_cut(&rest, ','));
+        struct target *target = strcmp(name, "sim") != 0 ? mem_alloc(mem, sizeof(*target)) : NULL;
+        if (platforms->count == max) {
+            cmd_say(stderr, "quorate: --on takes at most %zu platform%s here\n", max,
+                    max == 1 ? "" : "s");
+            return ERR_USAGE;
+        }
+        if (target != NULL && (target_find(name, target, &why) != 0 ||
+                               read_flags(target, platforms->flags, &why) != 0)) {
+            cmd_say(stderr, "quorate: %s\n", buf_cstr(&why));
+            return ERR_USAGE;
+        }
+        platforms->targets[platforms->count++] = target;
+        real = real || target != NULL;
+    }
+    if (platforms->flags != NULL && !real) {
+        cmd_say(stderr, "quorate: --flag needs --on quorated or --on etcd; the simulator takes "
+                        "`flags` of the scenario\n");
+        return ERR_USAGE;
+    }
+    return 0;
+}
+
+bool platforms_accept(const struct platforms *platforms, const struct scenario *s, struct mem *mem)
+{
+    for (size_t i = 0; i < platforms->count; i++) {
+        const struct target *target = platforms->targets[i];
+        struct buf lines = {.mem = mem};
+        if (target != NULL && target_refusals(target, s, &lines) > 0) {
+            buf_printf(&lines, "%s cannot run on %s; nothing was run\n", s->name, target->version);
+            cmd_show(stderr, &lines);
+            return false;
+        }
+    }
+    return true;
+}

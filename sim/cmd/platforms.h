@@ -1,0 +1,34 @@
+/* The options --on and --flag, which choose where a scenario runs. */
+#ifndef CMD_PLATFORMS_H
+#define CMD_PLATFORMS_H
+
+#include "processes/target.h"
+
+#define PLATFORMS_MAX 8
+
+struct platforms {
+    const char *on;    /* the value of --on; NULL: the simulator */
+    const char *flags; /* the values of --flag, joined by commas; NULL: none */
+    const struct target *targets[PLATFORMS_MAX]; /* NULL stands for the simulator */
+    size_t count;
+};
+
+/* Finds the programs of at most `max` platforms. Returns 0, or an error after a message on stderr.
+ */
+int platforms_open(struct platforms *platforms, size_t max, struct mem *mem) MUST_CHECK;
+/* True if the scenario can run on all platforms. Otherwise says why on stderr. */
+bool platforms_accept(const struct platforms *platforms, const struct scenario *s, struct mem *mem);
+
+#define PLATFORM_OPTIONS(type, field)                                                             \
+    {.name = "--on",                                                                              \
+     .value = "PLATFORM",                                                                         \
+     .list = true,                                                                                \
+     .at = offsetof(type, field.on),                                                              \
+     .text = "where the members run: sim (the default), or as real processes of quorated,\n"      \
+             "etcd, quorated=PATH or etcd=PATH"},                                                 \
+    {                                                                                             \
+        .name = "--flag", .value = "NAME=VALUE", .list = true, .at = offsetof(type, field.flags), \
+        .text = "a further flag for all real members, for instance unsafe-no-fsync=true"          \
+    }
+
+#endif

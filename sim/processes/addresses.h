@@ -1,0 +1,47 @@
+/* Translates the addresses of a scenario, such as 10.0.0.1:2380, into ports of 127.0.0.1, and back.
+ *
+ * Each address gets two ports: the server listens on the inner one, and everybody else dials the
+ * outer one, which belongs to the proxy. Both stay bound until the run ends. So no other program
+ * gets them, and a connection to an address without a server is refused. */
+#ifndef PROCESSES_ADDRESSES_H
+#define PROCESSES_ADDRESSES_H
+
+#include <netinet/in.h>
+
+#include "base/array.h"
+#include "base/slice.h"
+
+#define LOOPBACK "127.0.0.1"
+
+enum side {
+    SIDE_OUTER,
+    SIDE_INNER,
+    SIDES
+};
+
+struct address {
+    const char *name;      /* "host:port", as the scenario has it */
+    uint16_t ports[SIDES]; /* 0, which nobody can dial, after an error */
+    int sockets[SIDES];
+};
+
+/* Initialise it with zeros and `mem`. */
+struct addresses {
+    struct mem *mem;
+    ARRAY(struct address *) known;
+    int err; /* negative errno of the last port that could not be reserved; 0: none */
+};
+
+void addresses_fini(struct addresses *addresses);
+/* Returns the address with this name, and reserves its ports at the first call. */
+struct address *addresses_get(struct addresses *addresses, struct slice name);
+/* Appends a list such as "n1=http://10.0.0.1:2380,n2=…" with each host and port replaced. Returns
+ * the address of the first item; NULL: the list is empty. */
+struct address *addresses_to_real(struct addresses *addresses, struct slice list, enum side side,
+                                  struct buf *out);
+/* Appends what a program has printed, with the scenario's addresses instead of the real ones. */
+void addresses_to_scenario(const struct addresses *addresses, struct slice text, struct buf *out);
+
+struct sockaddr_in loopback_address(uint16_t port);
+
+#endif

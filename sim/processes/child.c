@@ -1,0 +1,387 @@
+#include "child.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <poll.h>
+#include <stdlib.h>
+#include <sys/prctl.h>
+#include <sys/resource.h>
+#include <sys/signalfd.h>
+#include <sys/socket.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "base/assert.h"
+#include "base/duration.h"
+#include "procfs.h"
+
+#define PIPE_BYTES (1 << 20) /* so that a child does not wait for a busy runner */
+
+struct child {
+    struct child_options options;
+    pid_t supervisor;
+    pid_t pid;
+    int socket;
+    int output;
+    int descriptor;
+    uv_poll_t socket_poll;
+    uv_poll_t output_poll;
+    int open_handles;
+};
+
+/* The socket carries two numbers: the child's process ID or a negative errno, then its exit code.
+ */
+
+union control {
+    struct cmsghdr header;
+    char bytes[CMSG_SPACE(sizeof(int))];
+};
+
+static void send_number(int socket, int number, int descriptor)
+{
+    union control control = {.bytes = {0}};
+    struct iovec data = {&number, sizeof(number)};
+    struct msghdr message = {.msg_iov = &data, .msg_iovlen = 1};
+    if (descriptor >= 0) {
+        control.header.cmsg_len = CMSG_LEN(sizeof(int));
+        control.header.cmsg_level = SOL_SOCKET;
+        control.header.cmsg_type = SCM_RIGHTS;
+        memcpy(control.bytes + CMSG_LEN(0), &descriptor, sizeof(int));
+        message.msg_control = &control;
+        message.msg_controllen = sizeof(control);
+    }
+    (void)sendmsg(socket, &message, MSG_NOSIGNAL);
+}
+
+/* Waits for the next number. Returns `otherwise` if the supervisor has ended. */
+static int receive_number(struct child *child, int otherwise)
+{
+    int number = 0;
+    union control control = {.bytes = {0}};
+    struct iovec data = {&number, sizeof(number)};
+    struct msghdr message = {.msg_iov = &data,
+                             .msg_iovlen = 1,
+                             .msg_control = &control,
+                             .msg_controllen = sizeof(control)};
+    struct pollfd readable = {.fd = child->socket, .events = POLLIN};
+    while (poll(&readable, 1, -1) < 0 && errno == EINTR) {
+    }
+    if (recvmsg(child->socket, &message, MSG_CMSG_CLOEXEC) != (ssize_t)sizeof(number)) {
+        return otherwise;
+    }
+    if (message.msg_controllen > 0) {
+        memcpy(&child->descriptor, control.bytes + CMSG_LEN(0), sizeof(int));
+    }
+    return number;
+}
+
+/* In the child and in its supervisor ------------------------------------------------------------*/
+
+void child_detach(const int *kept, size_t count)
+{
+    int highest = STDERR_FILENO;
+    (void)setpgid(0, 0);
+    for (size_t i = 0; i < count; i++) {
+        highest = kept[i] > highest ? kept[i] : highest;
+    }
+    closefrom(highest + 1);
+    for (int fd = 0; fd <= highest; fd++) {
+        bool keep = false;
+        for (size_t i = 0; i < count; i++) {
+            keep = keep || (kept[i] == fd && fd > STDERR_FILENO);
+        }
+        if (!keep) {
+            (void)close(fd);
+        }
+    }
+    for (int fd = 0; fd <= STDERR_FILENO; fd++) {
+        (void)open("/dev/null", O_RDWR);
+    }
+    sigset_t all;
+    sigfillset(&all);
+    (void)sigprocmask(SIG_SETMASK, &all, NULL);
+}
+
+static void set_variables(const struct child_options *o)
+{
+    char **kept = environ;
+    for (char **var = environ; *var != NULL; var++) {
+        if (o->hidden == NULL || !slice_starts_with(slice_str(*var), o->hidden)) {
+            *kept++ = *var;
+        }
+    }
+    *kept = NULL;
+    for (size_t i = 0; o->vars != NULL && o->vars[i] != NULL; i++) {
+        (void)putenv((char *)(uintptr_t)o->vars[i]);
+    }
+}
+
+static _Noreturn void execute(const struct child_options *o, pid_t parent, int socket, int output)
+{
+    sigset_t none;
+    sigemptyset(&none);
+    for (int number = 1; number < SIGRTMIN; number++) {
+        (void)signal(number, SIG_DFL);
+    }
+    if (prctl(PR_SET_PDEATHSIG, SIGKILL) != 0 || getppid() != parent || setpgid(0, 0) != 0 ||
+        dup2(output, STDOUT_FILENO) < 0 || dup2(output, STDERR_FILENO) < 0 ||
+        (o->dir != NULL && chdir(o->dir) != 0) || sigprocmask(SIG_SETMASK, &none, NULL) != 0) {
+        send_number(socket, -errno, -1);
+        _exit(127);
+    }
+    set_variables(o);
+    int descriptor = o->prepare != NULL ? o->prepare() : -1;
+    if (o->prepare != NULL && descriptor < 0) {
+        send_number(socket, descriptor, -1);
+        _exit(127);
+    }
+    send_number(socket, getpid(), descriptor);
+    execvp(o->args[0], (char *const *)(uintptr_t)o->args);
+    dprintf(STDERR_FILENO, "%s: %s\n", o->args[0], strerror(errno));
+    _exit(127);
+}
+
+/* Reaps adopted processes. Returns true if the child has ended. The child is not reaped, so that no
+ * other process gets its ID while the runner may send signals to it. */
+static bool report_end(pid_t pid, int socket)
+{
+    for (;;) {
+        siginfo_t info = {.si_pid = 0};
+        if (waitid(P_ALL, 0, &info, WEXITED | WNOHANG | WNOWAIT) != 0 || info.si_pid == 0) {
+            return false;
+        }
+        if (info.si_pid == pid) {
+            send_number(socket, info.si_code == CLD_EXITED ? info.si_status : -info.si_status, -1);
+            return true;
+        }
+        (void)waitpid(info.si_pid, NULL, 0);
+    }
+}
+
+static void kill_descendants(pid_t pid)
+{
+    (void)kill(-pid, SIGKILL);
+    (void)kill(pid, SIGKILL);
+    (void)waitpid(pid, NULL, 0);
+    while (waitpid(-1, NULL, WNOHANG) >= 0) {
+        pid_t adopted[64];
+        size_t count = procfs_children(getpid(), adopted, 64);
+        size_t killed = 0;
+        for (size_t i = 0; i < count; i++) {
+            killed += kill(adopted[i], SIGKILL) == 0 && waitpid(adopted[i], NULL, 0) > 0;
+        }
+        if (killed == 0) {
+            return; /* none is left, or only processes of another user */
+        }
+    }
+}
+
+static _Noreturn void supervise(const struct child_options *o, int socket, int output)
+{
+    const int kept[] = {socket, output, o->held};
+    sigset_t ends;
+    child_detach(kept, 3);
+    sigemptyset(&ends);
+    sigaddset(&ends, SIGCHLD);
+    (void)signal(SIGCHLD, SIG_DFL);
+    (void)prctl(PR_SET_NAME, "quorate-child");
+    int signals = signalfd(-1, &ends, SFD_CLOEXEC);
+    pid_t self = getpid();
+    pid_t pid = signals >= 0 && prctl(PR_SET_CHILD_SUBREAPER, 1) == 0 ? fork() : -1;
+    if (pid == 0) {
+        execute(o, self, socket, output);
+    }
+    if (pid < 0) {
+        send_number(socket, -errno, -1);
+        _exit(1);
+    }
+    struct pollfd fds[] = {{.fd = socket, .events = POLLIN}, {.fd = signals, .events = POLLIN}};
+    while (fds[0].revents == 0) {
+        struct signalfd_siginfo info;
+        if (poll(fds, 2, -1) > 0 && fds[1].revents != 0 && read(signals, &info, sizeof(info)) > 0 &&
+            report_end(pid, socket)) {
+            fds[1].fd = -1;
+        }
+    }
+    kill_descendants(pid);
+    _exit(0);
+}
+
+/* In the runner ---------------------------------------------------------------------------------*/
+
+static bool read_output(struct child *child)
+{
+    uint8_t bytes[16384];
+    ssize_t len = read(child->output, bytes, sizeof(bytes));
+    if (len > 0) {
+        child->options.output(child->options.data, slice_of(bytes, (size_t)len));
+    }
+    return len > 0;
+}
+
+static void on_output(uv_poll_t *handle, int status, int events)
+{
+    (void)status;
+    (void)events;
+    (void)read_output(handle->data);
+}
+
+static void on_closed(uv_handle_t *handle)
+{
+    struct child *child = handle->data;
+    if (--child->open_handles == 0) {
+        free(child);
+    }
+}
+
+/* Ends the supervisor and all descendants, and returns their CPU time. */
+static int64_t end_supervisor(struct child *child)
+{
+    struct rusage used = {.ru_maxrss = 0};
+    (void)shutdown(child->socket, SHUT_RDWR);
+    (void)close(child->socket);
+    while (child->supervisor > 0 && wait4(child->supervisor, NULL, 0, &used) < 0 &&
+           errno == EINTR) {
+    }
+    return (used.ru_utime.tv_sec + used.ru_stime.tv_sec) * SEC_NS +
+           (used.ru_utime.tv_usec + used.ru_stime.tv_usec) * US_NS;
+}
+
+static void finish(struct child *child)
+{
+    int code = receive_number(child, -SIGKILL);
+    uv_close((uv_handle_t *)&child->socket_poll, on_closed);
+    uv_close((uv_handle_t *)&child->output_poll, on_closed);
+    int64_t cpu_ns = end_supervisor(child);
+    while (read_output(child)) {
+    }
+    (void)close(child->output);
+    child->options.ended(child->options.data, code, cpu_ns);
+}
+
+static void on_socket(uv_poll_t *handle, int status, int events)
+{
+    (void)status;
+    (void)events;
+    finish(handle->data);
+}
+
+static void watch(struct child *child, uv_loop_t *loop, uv_poll_t *handle, int fd, uv_poll_cb call)
+{
+    int err = uv_poll_init(loop, handle, fd);
+    ASSERT(err == 0);
+    handle->data = child;
+    child->open_handles++;
+    uv_poll_start(handle, UV_READABLE, call);
+}
+
+int child_start(uv_loop_t *loop, const struct child_options *options, struct child **out)
+{
+    int sockets[2];
+    int pipes[2];
+    if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, sockets) != 0) {
+        return -errno;
+    }
+    if (pipe2(pipes, O_CLOEXEC) != 0) {
+        (void)close(sockets[0]);
+        (void)close(sockets[1]);
+        return -EMFILE;
+    }
+    (void)fcntl(pipes[0], F_SETPIPE_SZ, PIPE_BYTES);
+    struct child child = {
+        .options = *options, .socket = sockets[0], .output = pipes[0], .descriptor = -1};
+    child.supervisor = fork();
+    if (child.supervisor == 0) {
+        supervise(options, sockets[1], pipes[1]);
+    }
+    (void)close(sockets[1]);
+    (void)close(pipes[1]);
+    child.pid = receive_number(&child, -EAGAIN);
+    if (child.pid <= 0) {
+        (void)end_supervisor(&child);
+        (void)close(child.output);
+        return child.pid < 0 ? child.pid : -ECHILD;
+    }
+    *out = malloc(sizeof(child));
+    ASSERT(*out != NULL);
+    **out = child;
+    watch(*out, loop, &(*out)->socket_poll, child.socket, on_socket);
+    watch(*out, loop, &(*out)->output_poll, child.output, on_output);
+    return 0;
+}
+
+pid_t child_pid(const struct child *child)
+{
+    return child->pid;
+}
+
+int child_take_descriptor(struct child *child)
+{
+    int descriptor = child->descriptor;
+    child->descriptor = -1;
+    return descriptor;
+}
+
+void child_signal(const struct child *child, int signal)
+{
+    if (kill(-child->pid, signal) != 0) {
+        (void)kill(child->pid, signal); /* the child has left its group */
+    }
+}
+
+void child_kill(struct child *child)
+{
+    child_signal(child, SIGKILL);
+    finish(child);
+}
+
+struct collecting {
+    uv_timer_t limit;
+    struct child *child;
+    struct buf *output;
+    int code;
+};
+
+static void on_collected(void *data, struct slice text)
+{
+    struct collecting *c = data;
+    if (c->output->len < PIPE_BYTES) {
+        buf_add_slice(c->output, text);
+    }
+}
+
+static void on_collected_all(void *data, int code, int64_t cpu_ns)
+{
+    struct collecting *c = data;
+    (void)cpu_ns;
+    c->code = code;
+    uv_close((uv_handle_t *)&c->limit, NULL);
+}
+
+static void on_limit(uv_timer_t *timer)
+{
+    child_kill(((struct collecting *)timer)->child);
+}
+
+int child_run(const char *const *args, const char *hidden, int64_t limit_ns, struct buf *output)
+{
+    uv_loop_t loop;
+    struct collecting c = {.output = output, .code = 127};
+    const struct child_options options = {.args = args,
+                                          .hidden = hidden,
+                                          .output = on_collected,
+                                          .ended = on_collected_all,
+                                          .data = &c};
+    int err = uv_loop_init(&loop);
+    ASSERT(err == 0);
+    err = child_start(&loop, &options, &c.child);
+    if (err == 0) {
+        uv_timer_init(&loop, &c.limit);
+        uv_timer_start(&c.limit, on_limit, (uint64_t)(limit_ns / MS_NS), 0);
+        uv_run(&loop, UV_RUN_DEFAULT);
+    } else {
+        buf_printf(output, "%s: %s\n", args[0], strerror(-err));
+    }
+    uv_loop_close(&loop);
+    return c.code;
+}

@@ -1,0 +1,32 @@
+/* The platform of real processes: each member is an unmodified program, quorated or stock etcd.
+ *
+ * It needs no privilege and uses only loopback. Time is real, so a seed repeats the faults of a run
+ * but not its timing. Clients run inside of the runner, on the same event loop as the proxy.
+ *
+ *   driver.c      links, disks and power             program.c     servers and external programs
+ *   guest.c       clients inside of the runner       poller.c      what a member says of itself
+ *   views.c       polled states as events            starvation.c  waits for a processor
+ *   child.c       supervision of processes           workdir.c     directories and their removal
+ *   addresses.c   scenario addresses and ports       proxy.c, links.c   connections and faults
+ *   syncs.c       intercepted syncs                  durable.c     what a power failure leaves
+ *   target.c      the server program                 refusals.c    what cannot be done
+ *   loop.c        the engine in real time            procfs.c      what Linux tells */
+#ifndef PROCESSES_PROCESSES_H
+#define PROCESSES_PROCESSES_H
+
+#include "platform/platform.h"
+#include "processes/target.h"
+
+struct processes_options {
+    const struct target *target; /* must live longer than the platform */
+    uint64_t seed;
+    /* name of the machine whose links other programs use; NULL: their connections are reset */
+    const char *outside;
+    bool power_fails;    /* true: synced data is copied, so that a power failure can restore it */
+    int64_t sync_max_ns; /* longest time of a sync without faults */
+};
+
+/* An error of this machine, now or later, is reported in platform.trouble. */
+struct platform *processes_new(const struct processes_options *options);
+
+#endif

@@ -1,0 +1,39 @@
+/* The faults that are in force on the links between machines. Machines are numbered from 1. The
+ * proxy asks what they do to each chunk of bytes. */
+#ifndef PROCESSES_LINKS_H
+#define PROCESSES_LINKS_H
+
+#include "base/array.h"
+#include "base/rng.h"
+#include "fault/fault.h"
+
+struct link_fault {
+    char *label;
+    uint32_t from;
+    uint32_t to;
+    struct net_fault fault;
+    struct rng rng;
+    int64_t free_ns; /* with a rate: when the link has carried the bytes that it has accepted */
+};
+
+/* Initialise it with zeros and `mem`. */
+struct links {
+    struct mem *mem;
+    ARRAY(struct link_fault) faults;
+};
+
+void links_add(struct links *links, const char *label, uint32_t from, uint32_t to,
+               const struct net_fault *fault);
+/* Removes the faults with this label; NULL: all. Returns false if there was none. */
+bool links_heal(struct links *links, const char *label);
+/* True if bytes pass from one machine to the other. */
+bool links_open(const struct links *links, uint32_t from, uint32_t to);
+/* True if the link has no fault. */
+bool links_plain(const struct links *links, uint32_t from, uint32_t to);
+
+#define LINK_RESETS INT64_MIN
+/* Returns when a chunk that is sent now arrives; LINK_RESETS: it breaks its connection. */
+int64_t links_arrival_ns(struct links *links, uint32_t from, uint32_t to, size_t bytes,
+                         int64_t now_ns);
+
+#endif

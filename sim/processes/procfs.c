@@ -1,0 +1,118 @@
+#include "procfs.h"
+
+#include <dirent.h>
+#include <fcntl.h>
+#include <linux/inet_diag.h>
+#include <linux/netlink.h>
+#include <linux/sock_diag.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "base/fmt.h"
+
+/* Reads the file of the next entry whose name is a number, and returns the number; 0: no more. */
+static pid_t read_next(DIR *dir, const char *file, char *text, size_t size)
+{
+    for (struct dirent *entry = readdir(dir); entry != NULL; entry = readdir(dir)) {
+        char path[64];
+        pid_t number = (pid_t)strtol(entry->d_name, NULL, 10);
+        fmt(path, sizeof(path), "%d/%s", number, file);
+        int fd = number > 0 ? openat(dirfd(dir), path, O_RDONLY | O_CLOEXEC) : -1;
+        if (fd < 0) {
+            continue;
+        }
+        ssize_t len = read(fd, text, size - 1);
+        (void)close(fd);
+        text[len > 0 ? len : 0] = '\0';
+        return number;
+    }
+    return 0;
+}
+
+static DIR *open_dir(pid_t pid, const char *name)
+{
+    char path[64];
+    fmt(path, sizeof(path), "/proc/%d/%s", pid, name);
+    return opendir(path);
+}
+
+size_t procfs_children(pid_t parent, pid_t *children, size_t max)
+{
+    char text[256]; /* "PID (NAME) STATE PARENT …" */
+    size_t count = 0;
+    DIR *dir = opendir("/proc");
+    if (dir == NULL) {
+        return 0;
+    }
+    for (pid_t pid; count < max && (pid = read_next(dir, "stat", text, sizeof(text))) != 0;) {
+        const char *end = strrchr(text, ')');
+        if (end != NULL && strlen(end) > 4 && strtol(end + 4, NULL, 10) == parent) {
+            children[count++] = pid;
+        }
+    }
+    (void)closedir(dir);
+    return count;
+}
+
+int64_t procfs_waited_ns(pid_t pid)
+{
+    char text[96]; /* "RAN WAITED SLICES" */
+    int64_t waited_ns = 0;
+    DIR *dir = open_dir(pid, "task");
+    if (dir == NULL) {
+        return 0;
+    }
+    while (read_next(dir, "schedstat", text, sizeof(text)) != 0) {
+        waited_ns += strtoll(text + strcspn(text, " "), NULL, 10);
+    }
+    (void)closedir(dir);
+    return waited_ns;
+}
+
+uint32_t procfs_socket_inode(const struct sockaddr_in *from, const struct sockaddr_in *to)
+{
+    const struct {
+        struct nlmsghdr header;
+        struct inet_diag_req_v2 body;
+    } request = {{sizeof(request), SOCK_DIAG_BY_FAMILY, NLM_F_REQUEST, 0, 0},
+                 {.sdiag_family = AF_INET,
+                  .sdiag_protocol = IPPROTO_TCP,
+                  .idiag_states = UINT32_MAX,
+                  .id = {.idiag_sport = from->sin_port,
+                         .idiag_dport = to->sin_port,
+                         .idiag_src = {from->sin_addr.s_addr},
+                         .idiag_dst = {to->sin_addr.s_addr},
+                         .idiag_cookie = {INET_DIAG_NOCOOKIE, INET_DIAG_NOCOOKIE}}}};
+    struct {
+        struct nlmsghdr header;
+        struct inet_diag_msg body;
+    } answer;
+    int fd = socket(AF_NETLINK, SOCK_DGRAM | SOCK_CLOEXEC, NETLINK_SOCK_DIAG);
+    if (fd < 0) {
+        return 0;
+    }
+    bool found = send(fd, &request, sizeof(request), 0) == (ssize_t)sizeof(request) &&
+                 recv(fd, &answer, sizeof(answer), MSG_DONTWAIT) == (ssize_t)sizeof(answer) &&
+                 answer.header.nlmsg_type == SOCK_DIAG_BY_FAMILY;
+    (void)close(fd);
+    return found ? answer.body.idiag_inode : 0;
+}
+
+bool procfs_has_socket(pid_t pid, uint32_t inode)
+{
+    char wanted[32];
+    char link[32];
+    size_t len = fmt(wanted, sizeof(wanted), "socket:[%u]", inode);
+    bool found = false;
+    DIR *dir = open_dir(pid, "fd");
+    if (dir == NULL) {
+        return false;
+    }
+    for (struct dirent *entry = readdir(dir); entry != NULL && !found; entry = readdir(dir)) {
+        found = readlinkat(dirfd(dir), entry->d_name, link, sizeof(link)) == (ssize_t)len &&
+                memcmp(link, wanted, len) == 0;
+    }
+    (void)closedir(dir);
+    return found;
+}

@@ -1,0 +1,273 @@
+/* Tasks that are processes of their own: servers, and external programs such as an application. */
+#include "impl.h"
+#include "procfs.h"
+
+#define OUTPUT_KEPT                                                                 \
+    ((size_t)1 << 20)    /* bytes at the end of the output; the trace has all of it \
+                          */
+#define LINE_BYTES 16384 /* longer lines are split */
+
+/* The arguments and variables of a process, with real addresses. */
+struct command_line {
+    struct processes *p;
+    struct mem *mem;
+    ARRAY(const char *) args;
+    ARRAY(const char *) vars;
+    const struct address *peer; /* where a server listens */
+    const struct address *client;
+};
+
+static bool holds_addresses(struct slice name)
+{
+    static const char *const names[] = {
+        "--advertise-client-urls",          "--initial-advertise-peer-urls", "--initial-cluster",
+        "ETCD_INITIAL_ADVERTISE_PEER_URLS", "ETCD_INITIAL_CLUSTER",          "ETCDCTL_ENDPOINTS"};
+    for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
+        if (slice_eq_str(name, names[i])) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Returns "NAME=VALUE" for a flag or a variable. */
+static const char *translate(struct command_line *c, struct slice name, struct slice value)
+{
+    struct addresses *addresses = &c->p->addresses;
+    struct buf text = {.mem = c->mem};
+    buf_add_slice(&text, name);
+    buf_add_str(&text, "=");
+    if (slice_eq_str(name, "--listen-peer-urls")) {
+        c->peer = addresses_to_real(addresses, value, SIDE_INNER, &text);
+    } else if (slice_eq_str(name, "--listen-client-urls")) {
+        c->client = addresses_to_real(addresses, value, SIDE_INNER, &text);
+    } else if (holds_addresses(name)) {
+        addresses_to_real(addresses, value, SIDE_OUTER, &text);
+    } else {
+        buf_add_slice(&text, value);
+    }
+    return buf_cstr(&text);
+}
+
+static void add_server_args(struct command_line *c, const struct task_start *start)
+{
+    const struct target *target = c->p->options.target;
+    *ARRAY_PUSH(c->mem, c->args) = target->path;
+    if (target->etcd) {
+        /* Scenarios assume the defaults of quorated and etcd 3.5. A later flag overrides these. */
+        *ARRAY_PUSH(c->mem, c->args) = "--pre-vote=true";
+        *ARRAY_PUSH(c->mem, c->args) = "--logger=zap";
+    }
+    for (size_t i = 1; i < start->arg_count; i++) {
+        struct slice value = slice_str(start->args[i]);
+        struct slice name = slice_cut(&value, '=');
+        /* A run cannot be repeated to learn more, so members log as much as by default. */
+        bool quiet = strcmp(start->args[i], "--log-level=error") == 0;
+        if (!quiet && !target_ignores(target, slice_from(name, 2))) {
+            const char *arg = translate(c, name, value);
+            *ARRAY_PUSH(c->mem, c->args) = arg;
+        }
+    }
+}
+
+static void fill(struct command_line *c, const struct task_start *start)
+{
+    for (size_t i = 0; i < start->arg_count && start->external; i++) {
+        *ARRAY_PUSH(c->mem, c->args) = start->args[i];
+    }
+    if (!start->external) {
+        add_server_args(c, start);
+    }
+    for (size_t i = 0; i < start->var_count; i++) {
+        const struct env_var *var = &start->vars[i];
+        const char *text = translate(c, slice_str(var->name), slice_str(var->value));
+        *ARRAY_PUSH(c->mem, c->vars) = text;
+    }
+    *ARRAY_PUSH(c->mem, c->args) = NULL;
+    *ARRAY_PUSH(c->mem, c->vars) = NULL;
+}
+
+static void end_line(struct real_task *t)
+{
+    struct processes *p = processes_of(t->task.machine);
+    struct buf *out = &t->output[!t->external];
+    if (out->len > 2 * OUTPUT_KEPT) {
+        buf_consume(out, out->len - OUTPUT_KEPT);
+    }
+    size_t from = out->len;
+    addresses_to_scenario(&p->addresses, buf_slice(&t->line), out);
+    buf_clear(&t->line);
+    if (!p->finished && engine_traced(&p->engine)) {
+        loop_enter(p);
+        /* engine_trace would shorten the line. */
+        const struct engine_line line = {p->engine.now_ns, p->engine.event, 0,
+                                         t->task.number,   "log",           buf_cstr(out) + from};
+        p->engine.sink->line(p->engine.sink, &line);
+    }
+    buf_add_str(out, "\n");
+}
+
+static void on_output(void *data, struct slice text)
+{
+    struct real_task *t = data;
+    while (text.len > 0) {
+        bool complete = slice_find(text, '\n') >= 0;
+        buf_add_slice(&t->line, slice_cut(&text, '\n'));
+        if (complete || t->line.len >= LINE_BYTES) {
+            end_line(t);
+        }
+    }
+}
+
+static void on_ended(void *data, int code, int64_t cpu_ns)
+{
+    struct real_task *t = data;
+    struct real_machine *m = machine_of(t);
+    struct processes *p = processes_of(&m->machine);
+    if (t->line.len > 0) {
+        end_line(t);
+    }
+    t->child = NULL;
+    t->poller = NULL;
+    list_remove(&t->link);
+    loop_retire(t);
+    if (!t->external) {
+        p->servers_cpu_ns += cpu_ns;
+        m->paused = false;
+        syncs_detach(&m->syncs);
+        if (!m->off) { /* a machine without power does not even refuse connections */
+            proxy_unlisten(&p->proxy, machine_number(&m->machine));
+        }
+        proxy_resume(&p->proxy);
+    }
+    if (!p->finished) {
+        loop_enter(p);
+        task_ended(&t->task, t->killed ? TASK_KILLED : TASK_EXITED, code);
+    }
+}
+
+static void on_polled(void *data, const struct polled *state)
+{
+    struct real_task *t = data;
+    struct processes *p = processes_of(t->task.machine);
+    loop_enter(p);
+    view_update(&t->view, &p->newest, state);
+    guests_polled(p);
+}
+
+/* Connects a started server to the proxy, its disk and its poller. */
+static void attach(struct real_task *t, const struct command_line *c, struct observer *observer)
+{
+    struct processes *p = c->p;
+    struct real_machine *m = machine_of(t);
+    uint32_t number = machine_number(&m->machine);
+    int descriptor = child_take_descriptor(t->child);
+    m->server = t;
+    if (descriptor >= 0) {
+        syncs_attach(&m->syncs, p->loop, descriptor);
+    }
+    if (c->peer == NULL || c->client == NULL) {
+        return;
+    }
+    loop_check(p, proxy_listen(&p->proxy, number, c->peer), "listen on " LOOPBACK);
+    loop_check(p, proxy_listen(&p->proxy, number, c->client), "listen on " LOOPBACK);
+    m->client_port = c->client->ports[SIDE_OUTER];
+    t->view = (struct view){.observer = observer};
+    if (observer != NULL) {
+        const struct poller_options options = {c->client->ports[SIDE_INNER],
+                                               c->peer->ports[SIDE_INNER], on_polled, t};
+        t->node = poller_start(p->world, p->platform.mem, &options, &t->poller);
+    }
+}
+
+bool program_start(struct real_task *t, const struct task_start *start)
+{
+    struct processes *p = processes_of(t->task.machine);
+    struct mem_pool *pool = mem_pool_new(UINT64_MAX, -1);
+    struct command_line c = {.p = p, .mem = mem_pool_mem(pool)};
+    fill(&c, start);
+    struct child_options options = {.args = c.args.items,
+                                    .vars = c.vars.items,
+                                    .held = p->workdir.in_use,
+                                    .output = on_output,
+                                    .ended = on_ended,
+                                    .data = t};
+    if (!start->external) {
+        options.hidden = "ETCD_"; /* the user's settings for another cluster */
+        options.dir = machine_of(t)->dir;
+        options.prepare = p->options.target->seccomp_err == 0 ? syncs_intercept : NULL;
+    }
+    t->external = start->external;
+    t->killed = false;
+    t->waited_ns = 0;
+    bool started = loop_check(p, p->addresses.err, "reserve a port on " LOOPBACK) &&
+                   p->platform.trouble == NULL &&
+                   loop_check(p, child_start(p->loop, &options, &t->child), "start a process");
+    if (started) {
+        list_push_back(&p->children, &t->link);
+    }
+    if (started && !start->external) {
+        attach(t, &c, start->observer);
+    }
+    mem_pool_free(pool);
+    return started;
+}
+
+void program_signal(struct real_task *t, enum task_signal signal)
+{
+    switch (signal) {
+    case SIGNAL_STOP: child_signal(t->child, SIGTERM); break;
+    case SIGNAL_KILL:
+        t->killed = true;
+        child_kill(t->child);
+        break;
+    case SIGNAL_PAUSE:
+    case SIGNAL_RESUME:
+        /* Threads stop a moment after the signal, so the proxy holds their bytes, too. */
+        machine_of(t)->paused = signal == SIGNAL_PAUSE;
+        proxy_resume(&processes_of(t->task.machine)->proxy);
+        child_signal(t->child, signal == SIGNAL_PAUSE ? SIGSTOP : SIGCONT);
+        break;
+    }
+}
+
+/* True if the process has the socket, or with depth > 0 one of its descendants. */
+static bool owns(pid_t pid, uint32_t inode, int depth)
+{
+    pid_t children[16];
+    bool found = procfs_has_socket(pid, inode);
+    size_t count = !found && depth > 0 ? procfs_children(pid, children, 16) : 0;
+    for (size_t i = 0; i < count && !found; i++) {
+        found = owns(children[i], inode, depth - 1);
+    }
+    return found;
+}
+
+uint32_t program_dialler(struct proxy *proxy, const struct sockaddr_in *from,
+                         const struct sockaddr_in *to)
+{
+    struct processes *p = container_of(proxy, struct processes, proxy);
+    uint32_t number = ntohl(from->sin_addr.s_addr) - CLIENT_SOURCES;
+    if (number <= p->platform.machines.count) {
+        return number;
+    }
+    for (size_t i = 0; i < p->platform.machines.count; i++) {
+        const struct real_machine *m = (struct real_machine *)p->platform.machines.items[i];
+        if (m->client_port == ntohs(to->sin_port)) {
+            const struct machine *outside =
+                p->options.outside != NULL ? machine_find(&p->platform, p->options.outside) : NULL;
+            return outside != NULL ? machine_number(outside) : 0;
+        }
+    }
+    /* The second round is for a server that was started by a script. */
+    uint32_t inode = procfs_socket_inode(from, to);
+    for (int depth = 0; depth <= 2 && inode != 0; depth += 2) {
+        list_each (it, &p->children) {
+            const struct real_task *t = container_of(it, struct real_task, link);
+            if (!t->external && owns(child_pid(t->child), inode, depth)) {
+                return machine_number(t->task.machine);
+            }
+        }
+    }
+    return 0;
+}

@@ -1,0 +1,232 @@
+/* The parts of the scenario language that need the simulator, with the reasons. */
+#include "processes/target.h"
+
+#define BIT(n)     (UINT32_C(1) << (n))
+
+#define DISK_KINDS (BIT(DISK_FAULT_SLOW) | BIT(DISK_FAULT_STALL) | BIT(DISK_FAULT_FAIL))
+#define AIMS_SEEN  (BIT(AIM_ELECTION) | BIT(AIM_COMMIT) | BIT(AIM_CHANGE))
+#define NO_DNS     "names in DNS: real processes have no name server of their own"
+
+struct checking {
+    const struct target *target;
+    const struct scenario *s;
+    struct buf *out;
+    size_t count;
+};
+
+__attribute__((format(printf, 3, 4))) static void refuse(struct checking *c, struct position at,
+                                                         const char *format, ...)
+{
+    struct buf line = {.mem = c->out->mem};
+    va_list args;
+    va_start(args, format);
+    buf_printf(&line, "%s:%d:%d: ", c->s->path, at.line, at.column);
+    buf_vprintf(&line, format, args);
+    buf_add_str(&line, "\n");
+    va_end(args);
+    /* Rounds and cases share their lines. */
+    if (strstr(buf_cstr(c->out), buf_cstr(&line)) == NULL) {
+        buf_add_slice(c->out, buf_slice(&line));
+    }
+    buf_fini(&line);
+    c->count++;
+}
+
+static void check_flags(struct checking *c, const struct flag_list *flags)
+{
+    for (size_t i = 0; i < flags->count; i++) {
+        struct buf why = {.mem = c->out->mem};
+        if (!target_accepts(c->target, &flags->items[i], &why)) {
+            refuse(c, flags->items[i].at, "%s", buf_cstr(&why));
+        }
+    }
+}
+
+static void need_seccomp(struct checking *c, struct position at)
+{
+    if (c->target->seccomp_err != 0) {
+        refuse(c, at, "disk faults need seccomp notification, which this system forbids (%s)",
+               strerror(-c->target->seccomp_err));
+    }
+}
+
+static void check_predicate(struct checking *c, const struct predicate *p)
+{
+    if (p == NULL) {
+        return;
+    }
+    if (p->op == PRED_DISK_OPS) {
+        refuse(c, p->at, "`disk-ops`: only the syncs of a real process can be counted");
+    } else if (p->op == PRED_EVENT && (BIT(p->value) & AIMS_SEEN) == 0) {
+        refuse(c, p->at, "polling does not show votes, writes to the log and snapshots");
+    } else if (p->op == PRED_ROLE_NAME &&
+               (p->value == ROLE_CANDIDATE || p->value == ROLE_PRE_CANDIDATE)) {
+        refuse(c, p->at, "polling does not tell a candidate from a follower");
+    }
+    check_predicate(c, p->a);
+    check_predicate(c, p->b);
+}
+
+static void check_disk(struct checking *c, const struct disk_action *disk)
+{
+    for (enum disk_fault_kind kind = 0; kind < DISK_FAULT_COUNT; kind++) {
+        const struct disk_fault_spec *spec = &disk->faults[kind];
+        if (!spec->present) {
+            continue;
+        }
+        if (kind == DISK_FAULT_POWER) {
+            refuse(c, spec->at, "a power failure of a real process drops all unsynced writes");
+        } else if ((BIT(kind) & DISK_KINDS) == 0 ||
+                   (kind == DISK_FAULT_FAIL && spec->fault.op != DISK_SYNC)) {
+            refuse(c, spec->at, "`%s`: real disks have only slow, stalled and failed syncs",
+                   disk_fault_name(kind));
+        } else {
+            need_seccomp(c, spec->at);
+        }
+    }
+}
+
+static void check_path(struct checking *c, struct position at, const char *path)
+{
+    if (path[0] == '/' || strstr(path, "=/") != NULL || strstr(path, "..") != NULL) {
+        refuse(c, at, "\"%s\" may lie outside of the run's directory; use a relative path", path);
+    }
+}
+
+static bool has_word(const struct ctl_action *ctl, const char *word)
+{
+    for (size_t i = 0; i < ctl->word_count; i++) {
+        const struct word *w = &ctl->words[i];
+        if (w->count == 1 && w->parts[0].kind == PART_TEXT && strcmp(w->parts[0].text, word) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void check_command(struct checking *c, const struct action *a)
+{
+    bool snapshot = has_word(&a->ctl, "snapshot");
+    if (snapshot && has_word(&a->ctl, "restore")) {
+        refuse(c, a->at, "`snapshot restore`: polling does not show which writes it keeps");
+    }
+    if (c->target->etcd && has_word(&a->ctl, "--auto-promote")) {
+        refuse(c, a->at, "--auto-promote: etcd does not promote learners by itself");
+    }
+    for (size_t i = 0; i < a->ctl.word_count && (snapshot || has_word(&a->ctl, "defrag")); i++) {
+        for (size_t k = 0; k < a->ctl.words[i].count; k++) {
+            if (a->ctl.words[i].parts[k].kind == PART_TEXT) {
+                check_path(c, a->at, a->ctl.words[i].parts[k].text);
+            }
+        }
+    }
+}
+
+static void check_start(struct checking *c, const struct action *a)
+{
+    check_flags(c, &a->flags);
+    if (a->data != NULL) {
+        check_path(c, a->at, a->data);
+    }
+    if (a->address != NULL) {
+        refuse(c, a->at, "`address`: a real member keeps its ports");
+    }
+    if (a->dir == DIR_FOREIGN) {
+        refuse(c, a->at, "`dir: foreign`: polling cannot follow two clusters");
+    }
+}
+
+static void check_action(struct checking *c, const struct action *a)
+{
+    const struct net_fault *link = &a->link.fault;
+    switch (a->kind) {
+    case ACTION_CTL: check_command(c, a); break;
+    case ACTION_START: check_start(c, a); break;
+    case ACTION_POWER_OFF: need_seccomp(c, a->at); break;
+    case ACTION_DISK: check_disk(c, &a->disk); break;
+    case ACTION_DNS: refuse(c, a->at, NO_DNS); break;
+    case ACTION_CLOCK:
+        refuse(c, a->at, "`clock`: real processes share this machine's clocks");
+        break;
+    case ACTION_CPU: refuse(c, a->at, "`cpu`: a real process can only be paused"); break;
+    case ACTION_LINK:
+        if (link->loss_ppm != 0 || link->duplicate_ppm != 0 || link->reorder_ppm != 0) {
+            refuse(c, a->at, "`loss`, `duplicate`, `reorder`: the proxy sees streams, not packets");
+        }
+        break;
+    case ACTION_TRAP:
+        if (a->crash_sync == 0) {
+            refuse(c, a->at, "`call`, `probe`: a real process can only crash at a `sync`");
+        } else {
+            need_seccomp(c, a->at);
+        }
+        break;
+    default: break;
+    }
+}
+
+size_t target_refusals(const struct target *target, const struct scenario *s, struct buf *out)
+{
+    struct checking c = {target, s, out, 0};
+    if (s->discovery > 0) {
+        refuse(&c, s->members[0].at, "`discovery`: no discovery service runs beside real members");
+    }
+    if (s->dns.count > 0) {
+        refuse(&c, s->dns.items[0].at, NO_DNS);
+    }
+    check_flags(&c, &s->flags);
+    for (size_t i = 0; i < s->member_count; i++) {
+        check_flags(&c, &s->members[i].flags);
+        if (s->members[i].dns_name != NULL && s->dns.count == 0) {
+            refuse(&c, s->members[i].at, NO_DNS);
+        }
+    }
+    for (size_t i = 0; i < s->step_count; i++) {
+        check_predicate(&c, s->steps[i].trigger.when);
+        check_action(&c, &s->steps[i].action);
+    }
+    return c.count;
+}
+
+static void add_name(struct buf *removed, const char *name)
+{
+    buf_printf(removed, "%s%s", removed->len > 0 ? ", " : "", name);
+}
+
+/* Keeps these variants of a kind of fault; with 0 the kind is removed. */
+static void keep(struct nemesis_spec *spec, uint32_t variants, const char *others,
+                 struct buf *removed)
+{
+    if (spec->mean_ns != 0 && (variants == 0 || (spec->variants & ~variants) != 0)) {
+        add_name(removed, others);
+        spec->variants &= variants;
+        spec->mean_ns = spec->variants != 0 ? spec->mean_ns : 0;
+    }
+}
+
+void target_limit_nemesis(const struct target *target, struct scenario *s, struct buf *removed)
+{
+    /* These need the disk budget, which needs to know the entries of each log. */
+    const uint32_t replaced = BIT(DRAW_STALE_START) | BIT(DRAW_FOREIGN_START) |
+                              BIT(DRAW_EMPTY_START) | BIT(DRAW_OLD_START);
+    struct nemesis_spec *n = s->nemesis;
+    struct net_fault *worst = &n[NEMESIS_LINK].worst;
+    if (target->seccomp_err != 0) {
+        keep(&n[NEMESIS_POWER_OFF], 0, "power-off (seccomp is forbidden)", removed);
+        keep(&n[NEMESIS_DISK], 0, "disk (seccomp is forbidden)", removed);
+    }
+    keep(&n[NEMESIS_CLOCK], 0, "clock", removed);
+    keep(&n[NEMESIS_CPU], 0, "cpu", removed);
+    keep(&n[NEMESIS_CRASH], BIT(CRASH_ONCE) | BIT(CRASH_LOOP), "crashes in the code", removed);
+    keep(&n[NEMESIS_DISK], DISK_KINDS, "damaged data", removed);
+    keep(&n[NEMESIS_MEMBERSHIP], ~replaced, "replaced directories", removed);
+    if (worst->loss_ppm != 0 || worst->duplicate_ppm != 0 || worst->reorder_ppm != 0) {
+        add_name(removed, "faults of packets");
+    }
+    worst->loss_ppm = 0;
+    worst->duplicate_ppm = 0;
+    worst->reorder_ppm = 0;
+    for (size_t i = 0; i < NEMESIS_KINDS; i++) {
+        n[i].aims &= AIMS_SEEN;
+    }
+}

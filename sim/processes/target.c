@@ -1,0 +1,188 @@
+#include "processes/target.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+#include "base/duration.h"
+#include "base/text.h"
+#include "child.h"
+#include "syncs.h"
+
+#define ANSWER_NS (30 * SEC_NS) /* time limit for --version */
+
+/* Flags that scenarios set to reach rare code of quorated sooner. A scenario keeps its meaning
+ * without them, so they are left out for a server that does not have them. */
+static const char *const tuning[] = {"experimental-snapshot-catchup-entries",
+                                     "experimental-compaction-batch-limit",
+                                     "experimental-corrupt-check-time",
+                                     "log-memory-bytes",
+                                     "max-append-entries",
+                                     "max-learners",
+                                     "max-turn-keys",
+                                     "wal-segment-bytes"};
+#define TUNING_COUNT (sizeof(tuning) / sizeof(tuning[0]))
+
+/* Returns the absolute path of the program in this directory; NULL: it is not there. */
+static const char *program_in(struct mem *mem, struct slice dir, const char *name)
+{
+    char here[PATH_MAX];
+    struct buf path = {.mem = mem};
+    bool absolute = dir.len > 0 ? dir.ptr[0] == '/' : name[0] == '/';
+    if (!absolute && getcwd(here, sizeof(here)) != NULL) {
+        buf_printf(&path, "%s/", here);
+    }
+    buf_add_slice(&path, dir);
+    buf_printf(&path, "%s%s", dir.len > 0 ? "/" : "", name);
+    return access(buf_cstr(&path), X_OK) == 0 ? buf_cstr(&path) : NULL;
+}
+
+/* quorated is first looked for beside this program. */
+static const char *search(struct mem *mem, const char *name)
+{
+    char self[PATH_MAX];
+    const char *dirs = getenv("PATH");
+    const char *found = NULL;
+    if (strcmp(name, "quorated") == 0 && realpath("/proc/self/exe", self) != NULL) {
+        found = program_in(mem, slice_of(self, (size_t)(strrchr(self, '/') - self)), name);
+    }
+    for (struct slice rest = slice_str(dirs != NULL ? dirs : ""); found == NULL && rest.len > 0;) {
+        found = program_in(mem, slice_cut(&rest, ':'), name);
+    }
+    return found;
+}
+
+/* Runs the program with one or two arguments. Returns its exit code, and its output in *text. */
+static int ask(const struct target *target, const char *first, const char *second, struct mem *mem,
+               const char **text)
+{
+    const char *const args[] = {target->path, first, second, NULL};
+    struct buf output = {.mem = mem};
+    int code = child_run(args, "ETCD_", ANSWER_NS, &output);
+    *text = buf_cstr(&output);
+    return code;
+}
+
+static int read_version(struct target *target, const char *kind, struct buf *why)
+{
+    const char *mark = target->etcd ? "etcd Version: " : "quorated (Quorate) ";
+    struct buf version = {.mem = why->mem};
+    const char *text = NULL;
+    int code = ask(target, "--version", NULL, why->mem, &text);
+    const char *number = strstr(text, mark);
+    if (code != 0 || number == NULL) {
+        buf_printf(why, "%s is not %s: --version ends with code %d and prints \"%.*s\"",
+                   target->path, kind, code, (int)strcspn(text, "\n"), text);
+        return ERR_NOT_FOUND;
+    }
+    number += strlen(mark);
+    buf_printf(&version, "%s %.*s", kind, (int)strcspn(number, "\n"), number);
+    target->version = buf_cstr(&version);
+    if (target->etcd && strverscmp(target->version, "etcd 3.4") < 0) {
+        buf_printf(why, "%s is %s, which does not report its applied index; use 3.4 or later",
+                   target->path, target->version);
+        return ERR_NOT_FOUND;
+    }
+    return 0;
+}
+
+int target_find(const char *name, struct target *target, struct buf *why)
+{
+    const char *given = strchr(name, '=');
+    const char *kind = mem_strdup(why->mem, name, strcspn(name, "="));
+    *target = (struct target){.name = name, .etcd = strcmp(kind, "etcd") == 0};
+    if (!target->etcd && strcmp(kind, "quorated") != 0) {
+        buf_printf(why,
+                   "\"%s\" is no platform; use sim, quorated, etcd, quorated=PATH or etcd=PATH",
+                   name);
+        return ERR_NOT_FOUND;
+    }
+    target->path =
+        given != NULL ? program_in(why->mem, slice_str(""), given + 1) : search(why->mem, kind);
+    if (target->path == NULL && given != NULL) {
+        buf_printf(why, "cannot run %s: %s", given + 1, strerror(errno));
+    } else if (target->path == NULL) {
+        buf_printf(why, "there is no %s in PATH; install it, or name the program: --on %s=PATH",
+                   kind, kind);
+    }
+    if (target->path == NULL || read_version(target, kind, why) != 0) {
+        return ERR_NOT_FOUND;
+    }
+    if (target->etcd) {
+        const char *help = NULL;
+        (void)ask(target, "--help", NULL, why->mem, &help);
+        for (size_t i = 0; i < TUNING_COUNT; i++) {
+            const char *at = strstr(help, tuning[i]);
+            bool known = at != NULL && at >= help + 2 && at[-2] == '-';
+            target->ignored |= known ? 0 : UINT32_C(1) << i;
+        }
+    }
+    target->seccomp_err = syncs_available();
+    return 0;
+}
+
+void target_add_options(const struct target *target, struct buf *out)
+{
+    if (target == NULL) {
+        return;
+    }
+    buf_add_str(out, " --on ");
+    text_shell_word(out, target->name);
+    for (size_t i = 0; i < target->flags.count; i++) {
+        buf_printf(out, " --flag %s=", target->flags.items[i].name);
+        text_shell_word(out, target->flags.items[i].value);
+    }
+}
+
+void target_add_id(const struct target *target, struct buf *out)
+{
+    if (target != NULL) {
+        buf_printf(out, "+%s-%s", target->etcd ? "etcd" : "quorated",
+                   strchr(target->version, ' ') + 1);
+    }
+}
+
+bool target_ignores(const struct target *target, struct slice flag)
+{
+    for (size_t i = 0; i < TUNING_COUNT; i++) {
+        if (slice_eq_str(flag, tuning[i])) {
+            return (target->ignored >> i & 1) != 0;
+        }
+    }
+    return false;
+}
+
+/* True if the flag could lead a server to an address or a file outside of the run. */
+static bool leads_outside(const char *name)
+{
+    static const char *const parts[] = {"url", "addr", "discovery", "proxy",      "tracing",
+                                        "tls", "file", "-dir",      "log-output", "="};
+    for (size_t i = 0; i < sizeof(parts) / sizeof(parts[0]); i++) {
+        if (strstr(name, parts[i]) != NULL) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool target_accepts(const struct target *target, const struct flag *flag, struct buf *why)
+{
+    struct buf arg = {.mem = why->mem};
+    const char *text = NULL;
+    if (leads_outside(flag->name)) {
+        buf_printf(why, "--%s: the run itself chooses the addresses and files of members",
+                   flag->name);
+        return false;
+    }
+    if (strcmp(flag->name, "force-new-cluster") == 0) {
+        buf_add_str(why, "--force-new-cluster: polling does not show which writes it keeps");
+        return false;
+    }
+    buf_printf(&arg, "--%s=%s", flag->name, flag->value);
+    if (target_ignores(target, slice_str(flag->name)) ||
+        ask(target, "--version", buf_cstr(&arg), why->mem, &text) == 0) {
+        return true;
+    }
+    buf_printf(why, "%s refuses the flag: %.*s", target->version, (int)strcspn(text, "\n"), text);
+    return false;
+}

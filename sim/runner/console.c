@@ -1,0 +1,205 @@
+/* Steps that a person types during a run on real processes.
+ *
+ * "crash leader, for: 2s" is the step {at: NOW, crash: leader, for: 2s}. It is parsed as the last
+ * step of a file with the run's members and the steps typed before, and then added to the run. */
+#define _DEFAULT_SOURCE
+#include <poll.h>
+#include <unistd.h>
+
+#include "base/duration.h"
+#include "base/text.h"
+#include "nemesis.h"
+
+#define LOOK_NS (20 * MS_NS)
+#define HELP                                                                                     \
+    "Type steps of the scenario language, such as `crash leader`, `start n1`, `ctl put a 1`,\n"  \
+    "`pause n2, for: 3s`, `partition {isolate: leader}` or `heal`. `sleep 2s` delays the next\n" \
+    "line, `save FILE` writes the run as a scenario, and `quit` ends and judges it.\n"
+
+struct console {
+    struct engine_event look;
+    struct run *run;
+    struct buf input;
+    struct buf file;
+    ARRAY(struct scenario *) parsed; /* for each typed step: the owner of its memory */
+    ARRAY(size_t) indexes;           /* and its index in the run */
+    size_t rows_shown;
+    int64_t sleeps_until_ns;
+};
+
+static void say(const struct console *c, const char *text)
+{
+    c->run->options.console->say(text);
+}
+
+static void begin_file(struct console *c)
+{
+    const struct scenario *s = c->run->s;
+    buf_add_str(&c->file, "version: 1\nscenario: typed\nmembers: [");
+    for (size_t i = 0; i < s->member_count; i++) {
+        buf_add_str(&c->file, i == s->listed_count ? "]\nspares: [" : i > 0 ? ", " : "");
+        buf_add_str(&c->file, s->members[i].name);
+    }
+    buf_add_str(&c->file, "]\ntimeline:\n");
+}
+
+/* Returns the file with the new step; NULL after a message. */
+static struct scenario *parse(struct console *c)
+{
+    struct run *run = c->run;
+    struct scenario *s = NULL;
+    struct buf mistakes = {.mem = run->mem};
+    size_t count = 0;
+    if (scenario_parse(buf_slice(&c->file), "typed", &s, &mistakes, &count) == 0 &&
+        target_refusals(run->options.target, s, &mistakes) == 0) {
+        if (s->member_count == run->s->member_count && s->step_count == c->indexes.count + 1 &&
+            s->steps[c->indexes.count].trigger.kind == TRIGGER_AT &&
+            run->s->step_count < run->nemesis->step_limit) {
+            return s;
+        }
+        say(c,
+            run_text(
+                run,
+                "a line is one step without a trigger; the last member that can be added is %s\n",
+                run->s->members[run->s->member_count - 1].name));
+    }
+    for (struct slice rest = buf_slice(&mistakes); rest.len > 0;) {
+        struct slice line = slice_cut(&rest, '\n');
+        (void)slice_cut(&line, ' '); /* the place in a file that the user does not see */
+        say(c, run_text(run, "%s\n", run_copy(run, line)));
+    }
+    scenario_free(s);
+    return NULL;
+}
+
+static void add_step(struct console *c, struct slice key, const char *value)
+{
+    struct run *run = c->run;
+    size_t before = c->file.len;
+    key.len -= key.ptr[key.len - 1] == ':';
+    buf_printf(&c->file, "  - {at: %lldms, %s: %s }\n",
+               (long long)(run_time(run, run_now(run)) / MS_NS), run_copy(run, key), value);
+    struct scenario *s = parse(c);
+    if (s == NULL) {
+        c->file.len = before;
+        return;
+    }
+    size_t index = run->nemesis->scenario->step_count++;
+    struct step *step = &run->nemesis->scenario->steps[index];
+    struct action *a = &step->action;
+    *step = s->steps[c->indexes.count];
+    if (a->kind == ACTION_HEAL && !a->heal_all) {
+        a->heal_step = c->indexes.items[a->heal_step];
+    }
+    if (a->dir == DIR_HOST || a->dir == DIR_SAVED) {
+        a->dir_of = c->indexes.items[a->dir_of];
+    }
+    if (a->ctl.host != NULL && machine_find(run->platform, a->ctl.host) == NULL) {
+        machine_new(run->platform, a->ctl.host, a->ctl.host);
+    }
+    step->drawn = !step->expect.present; /* so it is skipped if it makes no sense */
+    *PUSH(run, c->parsed) = s;
+    *PUSH(run, c->indexes) = index;
+    step_init(run, index);
+    step_fire(run, index);
+}
+
+static void take_line(struct console *c, struct slice line)
+{
+    struct run *run = c->run;
+    struct slice word = text_word(&line);
+    const char *rest = run_copy(run, text_trim(line));
+    struct buf text = {.mem = run->mem};
+    int64_t sleep_ns = 0;
+    run->nemesis->scenario->until_given = true;
+    run->nemesis->scenario->until_ns = (run_time(run, run_now(run)) / SEC_NS + 1) * SEC_NS;
+    if (slice_eq_str(word, "quit")) {
+        run->stopping = true;
+    } else if (slice_eq_str(word, "sleep") && duration_parse(slice_str(rest), &sleep_ns) == 0) {
+        c->sleeps_until_ns = run_now(run) + sleep_ns;
+    } else if (slice_eq_str(word, "save") && *rest != '\0') {
+        run_write(run, run->options.console->build, &text);
+        if (run->options.console->save(rest, &text) == 0) {
+            say(c, run_text(run, "saved as %s\n", rest));
+        }
+    } else if (slice_eq_str(word, "help") || slice_eq_str(word, "save") ||
+               slice_eq_str(word, "sleep")) {
+        say(c, HELP);
+    } else if (word.len > 0) {
+        add_step(c, word, rest);
+    }
+}
+
+/* Shows what has happened. Returns false while a command still runs, for up to its usual timeout.
+ */
+static bool show_rows(struct console *c)
+{
+    struct run *run = c->run;
+    for (; c->rows_shown < run->rows.count; c->rows_shown++) {
+        const struct row *row = &run->rows.items[c->rows_shown];
+        const struct op *op = row->op != SIZE_MAX ? &run->ops.items[row->op] : NULL;
+        const char *more = op != NULL ? op->result : row->detail != NULL ? row->detail : "";
+        struct buf line = {.mem = run->mem};
+        if (op != NULL && op->return_ns == NEVER_NS &&
+            run_now(run) < op->call_ns + OP_TIMEOUT_NS + SEC_NS) {
+            return false;
+        }
+        if (row->kind == ROW_PLAIN || strcmp(row->who, "step") == 0) {
+            words_time(run, row->time_ns, &line);
+            buf_printf(&line, "  %-8s ", row->who);
+            words_render(run, row->text, &line);
+            buf_printf(&line, "\n%s%s", run_copy(run, text_trim(slice_str(more))),
+                       *more != '\0' ? "\n" : "");
+            say(c, buf_cstr(&line));
+        }
+    }
+    return true;
+}
+
+static void on_look(struct engine_event *event)
+{
+    struct console *c = container_of(event, struct console, look);
+    struct run *run = c->run;
+    struct pollfd input = {.fd = run->options.console->fd, .events = POLLIN};
+    if (run->phase != RUN_TIMELINE) {
+        return;
+    }
+    engine_set(run->engine, event, run_now(run) + LOOK_NS);
+    if (!show_rows(c) || run_now(run) < c->sleeps_until_ns) {
+        return;
+    }
+    ptrdiff_t end = slice_find(buf_slice(&c->input), '\n');
+    if (end >= 0) {
+        take_line(c, slice_of(c->input.ptr, (size_t)end));
+        buf_consume(&c->input, (size_t)end + 1);
+    } else if (poll(&input, 1, 0) > 0) {
+        ssize_t len = read(input.fd, buf_reserve(&c->input, 4096), 4096);
+        c->input.len += len > 0 ? (size_t)len : 0;
+        buf_add_str(&c->input, len <= 0 ? "\nquit\n" : "");
+    }
+}
+
+void console_begin(struct run *run)
+{
+    struct console *c = mem_alloc(run->mem, sizeof(*c));
+    struct buf endpoints = {.mem = run->mem};
+    struct buf real = {.mem = run->mem};
+    *c = (struct console){.look = {.run = on_look},
+                          .run = run,
+                          .input = {.mem = run->mem},
+                          .file = {.mem = run->mem}};
+    run->real.console = c;
+    run->steps_left++; /* the timeline does not end with its last step */
+    begin_file(c);
+    real_add_endpoints(run, &endpoints);
+    platform_real_url(run->platform, buf_cstr(&endpoints), &real);
+    say(c, run_text(run, "ETCDCTL_ENDPOINTS=%s\n" HELP, buf_cstr(&real)));
+    engine_set(run->engine, &c->look, run_now(run));
+}
+
+void console_free(struct console *c)
+{
+    for (size_t i = 0; c != NULL && i < c->parsed.count; i++) {
+        scenario_free(c->parsed.items[i]);
+    }
+}

@@ -4,10 +4,10 @@
 
 #include "hub.h"
 
-/* Work that the hub may do in one turn, in microseconds. At least BEHIND_CREDIT of it is for
- * watches that are behind. */
-#define TURN_CREDIT   5000
-#define BEHIND_CREDIT 1500
+/* Work that the hub may do in one turn, in microseconds. Even if hub->head has used all of it, the
+ * other cohorts, the backlog and the large responses each get SHARE_CREDIT. */
+#define TURN_CREDIT  5000
+#define SHARE_CREDIT 700
 
 struct watch_hub *watch_hub_new(struct mem *mem, const struct watch_sink *sink,
                                 uint64_t fragment_bytes)
@@ -19,7 +19,10 @@ struct watch_hub *watch_hub_new(struct mem *mem, const struct watch_sink *sink,
     hub->head.index.mem = mem;
     list_init(&hub->streams);
     list_init(&hub->cohorts);
+    list_init(&hub->head.touched);
     list_init(&hub->behind);
+    list_init(&hub->urgent);
+    list_init(&hub->backlog);
     list_init(&hub->large_ready);
     list_init(&hub->large_all);
     list_init(&hub->asking);
@@ -29,9 +32,16 @@ struct watch_hub *watch_hub_new(struct mem *mem, const struct watch_sink *sink,
 static void cohort_free(struct watch_hub *hub, struct cohort *cohort)
 {
     ASSERT(cohort->index.root == NULL);
-    cohort_release(cohort);
     list_remove(&cohort->link);
     mem_free(hub->mem, cohort);
+}
+
+static void release_hold(struct watch_hub *hub)
+{
+    if (hub->holding) {
+        mvcc_release(&hub->hold);
+        hub->holding = false;
+    }
 }
 
 void watch_hub_free(struct watch_hub *hub)
@@ -44,20 +54,19 @@ void watch_hub_free(struct watch_hub *hub)
     while (!list_empty(&hub->cohorts)) {
         cohort_free(hub, container_of(hub->cohorts.next, struct cohort, link));
     }
-    cohort_release(&hub->head);
+    release_hold(hub);
     mem_free(hub->mem, hub);
 }
 
-static struct mvcc_place end_of(const struct mvcc *m)
+/* Sends the new events. The head reads on only when its last deliveries are sent or wait for their
+ * clients, so no watch falls behind for lack of time. */
+static void serve_head(struct watch_hub *hub, struct mvcc *m, revision_t end)
 {
-    return (struct mvcc_place){mvcc_events_revision(m) + 1, 0};
-}
-
-static void scan_head(struct watch_hub *hub, const struct mvcc *m)
-{
-    const struct mvcc_place end = end_of(m);
-    while (mvcc_place_less(hub->head.at, end) && hub->credit > 0) {
+    queues_send(hub, m, &hub->urgent);
+    while (hub->head.next < end && hub->credit > 0) {
+        hub->urgent_from = hub->head.next;
         cohort_scan(hub, m, &hub->head, end);
+        queues_send(hub, m, &hub->urgent);
     }
 }
 
@@ -65,70 +74,102 @@ static void scan_head(struct watch_hub *hub, const struct mvcc *m)
  * cohort, its watches move to that one. */
 static void catch_up(struct watch_hub *hub, struct mvcc *m, struct cohort *cohort)
 {
-    struct cohort *next = cohort->link.next == &hub->cohorts
-                              ? &hub->head
-                              : container_of(cohort->link.next, struct cohort, link);
-    if (cohort->at.revision < mvcc_compacted(m) && !cohort->holding) {
+    struct cohort *ahead = cohort->link.next == &hub->cohorts
+                               ? &hub->head
+                               : container_of(cohort->link.next, struct cohort, link);
+    if (cohort->next < hub_oldest(hub, m)) {
         PROBE("watch.cohort_compacted");
         cohort_dissolve(cohort);
-    } else if (mvcc_place_less(cohort->at, next->at)) {
-        cohort_scan(hub, m, cohort, next->at);
-        cohort->hold.revision = cohort->at.revision;
+    } else if (cohort->at.revision < ahead->at.revision) {
+        cohort_scan(hub, m, cohort, ahead->at.revision);
     }
-    if (cohort->index.root != NULL && !mvcc_place_less(cohort->at, next->at)) {
-        cohort_merge(cohort, next, m);
+    if (cohort->next == ahead->next && cohort->at.sub == 0 && ahead->at.sub == 0) {
+        cohort_merge(cohort, ahead);
     }
     if (cohort->index.root == NULL) {
         cohort_free(hub, cohort);
     }
 }
 
-static void answer_progress(struct watch_hub *hub, const struct mvcc *m)
+static void grant_share(struct watch_hub *hub)
 {
-    /* A progress notification must cover all revisions that clients have already seen in other
-     * answers, so it waits until hub->head has the newest one. */
-    if (hub->head.at.revision <= mvcc_revision(m)) {
-        return;
-    }
-    list_each_safe (it, &hub->asking) {
-        struct watch_stream *stream = container_of(it, struct watch_stream, asking);
-        if (stream->lagging == 0 && !stream_is_busy(stream)) {
-            list_remove(&stream->asking);
-            for (; stream->asked > 0; stream->asked--) {
-                hub->sink->progress(stream->data, WATCH_ALL, hub->head.at.revision - 1);
-            }
-        }
-    }
+    hub->credit = hub->credit > SHARE_CREDIT ? hub->credit : SHARE_CREDIT;
 }
 
-bool watch_hub_turn(struct watch_hub *hub, struct mvcc *m)
+static void serve_others(struct watch_hub *hub, struct mvcc *m)
 {
-    if (!hub->head.holding) {
-        /* This is the first turn with this store, so there are no watches in hub->head yet. */
-        ASSERT(hub->head.index.root == NULL);
-        hub->head.at = end_of(m);
-        cohort_hold(&hub->head, m);
-    }
-    hub->credit = TURN_CREDIT;
-    watch_assign(hub, m);
-    scan_head(hub, m);
-    /* Watches that had to leave hub->head in this turn get a new place now, while the history still
-     * has their events. */
-    watch_assign(hub, m);
-    hub->head.hold.revision = hub->head.at.revision;
-    hub->credit = hub->credit > BEHIND_CREDIT ? hub->credit : BEHIND_CREDIT;
+    grant_share(hub);
     list_each_safe (it, &hub->cohorts) {
         if (hub->credit > 0) {
             catch_up(hub, m, container_of(it, struct cohort, link));
         }
     }
+    grant_share(hub);
+    queues_send(hub, m, &hub->backlog);
+    grant_share(hub);
     while (!list_empty(&hub->large_ready) && hub->credit > 0) {
         large_step(hub, m);
     }
+}
+
+/* Lowers *oldest to a revision that is still needed, unless the hold has passed it already. */
+static void keep(const struct watch_hub *hub, revision_t needed, revision_t *oldest)
+{
+    if (needed >= hub->hold.revision && needed < *oldest) {
+        *oldest = needed;
+    }
+}
+
+static void advance_hold(struct watch_hub *hub)
+{
+    revision_t oldest = hub->head.next;
+    list_each (it, &hub->cohorts) {
+        keep(hub, container_of(it, struct cohort, link)->next, &oldest);
+    }
+    list_each (it, &hub->backlog) {
+        keep(hub, queue_first(container_of(it, struct watch_stream, ready))->unsent, &oldest);
+    }
+    list_each (it, &hub->large_all) {
+        keep(hub, container_of(it, struct large, all)->revision, &oldest);
+    }
+    if (!list_empty(&hub->urgent)) {
+        keep(hub, hub->urgent_from, &oldest);
+    }
+    hub->hold.revision = oldest;
+}
+
+static void answer_progress(struct watch_hub *hub, const struct mvcc *m)
+{
+    /* A progress notification must cover all revisions that clients have already seen in other
+     * answers, so it waits until hub->head has the newest one. */
+    if (hub->head.next <= mvcc_revision(m)) {
+        return;
+    }
+    list_each_safe (it, &hub->asking) {
+        stream_answer_progress(container_of(it, struct watch_stream, asking), hub->head.next - 1);
+    }
+}
+
+bool watch_hub_turn(struct watch_hub *hub, struct mvcc *m)
+{
+    revision_t end = mvcc_events_revision(m) + 1;
+    if (!hub->holding) {
+        /* This is the first turn with this store, so there are no watches in hub->head yet. */
+        ASSERT(hub->head.index.root == NULL);
+        hub->head.next = end;
+        hub->head.at = (struct mvcc_place){end, 0};
+        mvcc_hold(m, &hub->hold, end);
+        hub->holding = true;
+    }
+    hub->credit = TURN_CREDIT;
     watch_assign(hub, m);
+    serve_head(hub, m, end);
+    serve_others(hub, m);
+    watch_assign(hub, m);
+    advance_hold(hub);
     answer_progress(hub, m);
-    return !list_empty(&hub->behind) || !list_empty(&hub->cohorts) ||
-           !list_empty(&hub->large_ready) || mvcc_place_less(hub->head.at, end_of(m));
+    return hub->head.next < end || !list_empty(&hub->cohorts) || !list_empty(&hub->urgent) ||
+           !list_empty(&hub->backlog) || !list_empty(&hub->large_ready);
 }
 
 static void break_stream(struct watch_stream *stream, int err)
@@ -148,10 +189,7 @@ void watch_hub_leave_store(struct watch_hub *hub, int err)
         cohort_free(hub, cohort);
     }
     cohort_dissolve(&hub->head);
-    cohort_release(&hub->head);
-    list_each (it, &hub->behind) {
-        container_of(it, struct watch, link)->held = false;
-    }
+    release_hold(hub);
 }
 
 void watch_hub_hurry(struct watch_hub *hub, const struct mvcc *m)

@@ -147,7 +147,6 @@ void watch_index_remove(struct watch_index *index, struct watch_group *group)
     ASSERT(list_empty(&group->watches));
     index->root = take(index->root, group);
     list_remove(&group->touched);
-    mem_free(index->mem, group->events);
     mem_free(index->mem, group);
 }
 

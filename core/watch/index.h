@@ -18,7 +18,7 @@ struct watch_span {
     struct slice from;
     struct slice to;
     bool bounded;
-    bool one; /* the range is a single key, which has at most one event in a revision */
+    bool one; /* the range is a single key */
     uint8_t options;
 };
 
@@ -30,15 +30,8 @@ struct watch_group {
     struct cohort *cohort;
     struct list watches;
 
-    /* Fields for one scan of the history (scan.c): the events that it has found for this group. */
-    struct list touched;
-    struct mvcc_event *events;
-    size_t count;
-    size_t cap;
-    size_t bytes_found;
-    size_t newest;        /* index in `events` of the first event of the newest revision */
-    size_t newest_bytes;  /* size of the events of the newest revision */
-    revision_t too_large; /* revision whose events need a large response; 0: none */
+    struct delivery *delivery; /* what the cohort's unfinished scan has found; NULL: nothing */
+    struct list touched;       /* link in cohort->touched while there is a delivery */
     uint8_t bytes[];
 };
 
@@ -49,7 +42,7 @@ struct watch_index {
 
 /* Returns the group for this range and these options. Creates it if there is none. */
 struct watch_group *watch_index_get(struct watch_index *index, const struct watch_span *span);
-/* Removes the group from the tree and frees it. It must have no watches. */
+/* Removes the group from the tree and frees it. It must have no watches and no delivery. */
 void watch_index_remove(struct watch_index *index, struct watch_group *group);
 /* Calls visit for each group whose range contains the key. */
 void watch_index_find(const struct watch_index *index, struct slice key,

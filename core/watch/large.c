@@ -1,5 +1,5 @@
 /* Responses that are too large to be in memory as a whole: all events of one revision, for one
- * watch. The revision is read twice: once to measure the events, because the length comes first on
+ * watch. They are read twice: once to measure them, because the length comes first on
  * the wire, and once to send them while the client reads. A watch that accepts fragments gets
  * several responses, each with its own two passes. A hold keeps the events in the history. */
 #include "base/assert.h"
@@ -22,21 +22,19 @@ void large_begin(struct watch *watch, struct mvcc *m)
     struct watch_stream *stream = watch->stream;
     struct watch_hub *hub = stream->hub;
     struct large *large = mem_zalloc(hub->mem, 1, sizeof(*large));
-    revision_t needed = watch->next - ((watch->span.options & GROUP_PREV_KV) != 0);
+    revision_t needed = watch->unsent - ((watch->span.options & GROUP_PREV_KV) != 0);
     ASSERT(stream->large == NULL);
     large->watch = watch;
-    large->held = watch->held;
-    large->revision = watch->next;
+    large->revision = watch->unsent;
     large->header = mvcc_events_revision(m);
     large->compacted = mvcc_compacted(m);
-    large->from = (struct mvcc_place){watch->next, 0};
+    large->from = (struct mvcc_place){watch->unsent, 0};
     large->at = large->from;
     mvcc_hold(m, &large->hold, needed);
     list_push_back(&hub->large_ready, &large->link);
     list_push_back(&hub->large_all, &large->all);
     hub->stats.large++;
     stream->large = large;
-    watch->state = WATCH_LARGE;
 }
 
 void large_free(struct large *large)
@@ -48,22 +46,6 @@ void large_free(struct large *large)
     list_remove(&large->link);
     list_remove(&large->all);
     mem_free(stream->hub->mem, large);
-}
-
-static bool is_wanted(const struct watch_span *span, const struct mvcc_event *event)
-{
-    unsigned unwanted = event->deletion ? GROUP_NO_DELETE : GROUP_NO_PUT;
-    return (span->options & unwanted) == 0 && slice_cmp(event->kv.key, span->from) >= 0 &&
-           (!span->bounded || slice_cmp(event->kv.key, span->to) < 0);
-}
-
-static struct mvcc_event with_prev(const struct large *large, const struct mvcc_event *found)
-{
-    struct mvcc_event event = *found;
-    if ((large->watch->span.options & GROUP_PREV_KV) != 0) {
-        mvcc_event_add_prev(&event, large->compacted);
-    }
-    return event;
 }
 
 /* Counts an event that the step visits. Returns true, and saves the position, if the step has
@@ -91,14 +73,11 @@ static bool measure(const struct mvcc_event *found, void *ctx)
     struct pass *pass = ctx;
     struct large *large = pass->large;
     const struct mvcc_place place = {found->kv.mod_revision, found->sub};
-    if (place.revision != large->revision) {
-        return false;
-    }
     if (stop(pass, place)) {
         return false;
     }
-    if (is_wanted(&large->watch->span, found)) {
-        const struct mvcc_event event = with_prev(large, found);
+    if (span_wants(&large->watch->span, found)) {
+        const struct mvcc_event event = span_event(&large->watch->span, found, large->compacted);
         size_t bytes = pass->sink->measure(&event);
         uint64_t max = large->watch->stream->hub->fragment_bytes;
         if (large->watch->fragment && large->count > 0 && large->bytes + bytes > max) {
@@ -125,8 +104,8 @@ static bool write(const struct mvcc_event *found, void *ctx)
         pass->stopped = true;
         return false;
     }
-    if (is_wanted(&large->watch->span, found)) {
-        const struct mvcc_event event = with_prev(large, found);
+    if (span_wants(&large->watch->span, found)) {
+        const struct mvcc_event event = span_event(&large->watch->span, found, large->compacted);
         stream->full = !pass->sink->add(stream->data, &event);
     }
     return true;
@@ -136,19 +115,12 @@ static bool write(const struct mvcc_event *found, void *ctx)
 static void finish(struct large *large)
 {
     struct watch *watch = large->watch;
-    struct watch_stream *stream = watch->stream;
-    revision_t next = large->revision + 1;
-    bool held = large->held;
     large_free(large);
     if (watch->canceled) {
         watch_free(watch);
     } else {
-        watch->large = false;
-        watch->quiet = false;
-        watch->held = held;
-        watch_wait(watch, next);
+        queue_remove(watch);
     }
-    stream_go_on(stream);
 }
 
 static void begin_writing(struct large *large)
@@ -191,8 +163,8 @@ void large_step(struct watch_hub *hub, const struct mvcc *m)
      * turn. */
     list_remove(&large->link);
     list_push_back(&hub->large_ready, &large->link);
-    mvcc_events(m, large->at, large->writing ? write : measure, &pass);
-    hub->credit -= (int64_t)(STEP_EVENTS - pass.left) / 4 + 10;
+    delivery_read(large->watch->delivery, m, large->at, large->writing ? write : measure, &pass);
+    hub->credit -= (int64_t)(STEP_EVENTS - pass.left) / EVENTS_PER_US + 10;
     if (large->writing) {
         if (!pass.stopped) {
             end_writing(large);

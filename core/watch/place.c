@@ -27,13 +27,12 @@ void watch_part(struct watch *watch)
     if (is_in_head(watch)) {
         count_lag(watch, true);
     }
-    watch->held = watch->state == WATCH_SERVED && watch->group->cohort->holding;
     list_remove(&watch->link);
     watch->group = NULL;
-    watch->state = WATCH_BEHIND;
+    watch->state = WATCH_WAITING;
 }
 
-void watch_join(struct watch *watch, struct cohort *cohort)
+static void watch_join(struct watch *watch, struct cohort *cohort)
 {
     struct watch_group *group = watch_index_get(&cohort->index, &watch->span);
     group->cohort = cohort;
@@ -45,31 +44,44 @@ void watch_join(struct watch *watch, struct cohort *cohort)
     }
 }
 
-void watch_wait(struct watch *watch, revision_t next)
+void watch_wait(struct watch *watch)
 {
     struct watch_stream *stream = watch->stream;
-    watch->next = next;
-    if (stream_is_busy(stream)) {
-        watch->state = WATCH_LATE;
-        watch->held = false;
-        list_push_back(&stream->late, &watch->link);
-    } else {
-        watch->state = WATCH_BEHIND;
-        list_push_back(&stream->hub->behind, &watch->link);
+    if (watch->delivery != NULL) {
+        return; /* queue_remove calls this function again */
     }
+    if (list_empty(&stream->late)) {
+        stream->before_late = stream->queued;
+    }
+    list_push_back(&stream->late, &watch->link);
+    stream_go_on(stream);
+}
+
+void watch_end(struct watch *watch)
+{
+    struct watch_group *group = watch->group;
+    if (watch->state == WATCH_ENDED) {
+        return;
+    }
+    watch_part(watch);
+    if (group != NULL) {
+        group_tidy(group);
+    }
+    count_lag(watch, false);
+    watch->state = WATCH_ENDED;
 }
 
 void watch_end_compacted(struct watch *watch, revision_t compacted)
 {
     struct watch_stream *stream = watch->stream;
-    count_lag(watch, false);
-    watch->state = WATCH_ENDED;
+    watch_end(watch);
     stream->hub->sink->compacted(stream->data, watch->id, compacted);
 }
 
 void group_tidy(struct watch_group *group)
 {
     if (list_empty(&group->watches)) {
+        delivery_release(group->delivery, group->cohort->index.mem);
         watch_index_remove(&group->cohort->index, group);
     }
 }
@@ -84,8 +96,8 @@ static void empty(struct cohort *cohort, void (*move)(struct watch *watch, void 
             struct watch *watch = container_of(group->watches.next, struct watch, link);
             /* The cohort has read all revisions before its position, and they had no more events
              * for this watch. */
-            if (watch->next < cohort->at.revision) {
-                watch->next = cohort->at.revision;
+            if (watch->next < cohort->next) {
+                watch->next = cohort->next;
             }
             watch_part(watch);
             move(watch, ctx);
@@ -97,7 +109,7 @@ static void empty(struct cohort *cohort, void (*move)(struct watch *watch, void 
 static void wait_again(struct watch *watch, void *ctx)
 {
     (void)ctx;
-    watch_wait(watch, watch->next);
+    watch_wait(watch);
 }
 
 void cohort_dissolve(struct cohort *cohort)
@@ -110,28 +122,9 @@ static void join_next(struct watch *watch, void *ctx)
     watch_join(watch, ctx);
 }
 
-void cohort_hold(struct cohort *cohort, struct mvcc *m)
+void cohort_merge(struct cohort *cohort, struct cohort *into)
 {
-    if (!cohort->holding) {
-        mvcc_hold(m, &cohort->hold, cohort->at.revision);
-        cohort->holding = true;
-    }
-}
-
-void cohort_release(struct cohort *cohort)
-{
-    if (cohort->holding) {
-        mvcc_release(&cohort->hold);
-        cohort->holding = false;
-    }
-}
-
-void cohort_merge(struct cohort *cohort, struct cohort *into, struct mvcc *m)
-{
-    if (cohort->holding) {
-        cohort_hold(into, m);
-    }
-    ASSERT(!mvcc_place_less(cohort->at, into->at) && !mvcc_place_less(into->at, cohort->at));
+    ASSERT(cohort->next == into->next && cohort->at.sub == 0 && into->at.sub == 0);
     empty(cohort, join_next, into);
 }
 
@@ -140,6 +133,8 @@ static struct cohort *cohort_new(struct watch_hub *hub, revision_t at, struct li
     struct cohort *cohort = mem_zalloc(hub->mem, 1, sizeof(*cohort));
     cohort->index.mem = hub->mem;
     cohort->at = (struct mvcc_place){at, 0};
+    cohort->next = at;
+    list_init(&cohort->touched);
     list_push_back(before, &cohort->link);
     return cohort;
 }
@@ -147,9 +142,8 @@ static struct cohort *cohort_new(struct watch_hub *hub, revision_t at, struct li
 /* Returns a cohort for a watch that wants the events from `next` on. An existing cohort that is
  * further behind is used if it reads the additional history faster than a new one would catch up.
  * So each cohort is at most half as far behind hub->head as the one before it, and there are few
- * cohorts. If the watch is held, the history must still have all events of the cohort. */
-static struct cohort *cohort_for(struct watch_hub *hub, const struct mvcc *m, revision_t next,
-                                 bool held)
+ * cohorts. A watch whose events are held needs a cohort whose events are held, too. */
+static struct cohort *cohort_for(struct watch_hub *hub, revision_t next)
 {
     const struct mvcc_place wanted = {next, 0};
     if (!mvcc_place_less(wanted, hub->head.at)) {
@@ -162,8 +156,8 @@ static struct cohort *cohort_for(struct watch_hub *hub, const struct mvcc *m, re
     }
     if (before->prev != &hub->cohorts) {
         struct cohort *last = container_of(before->prev, struct cohort, link);
-        bool whole = last->holding || last->at.revision >= mvcc_compacted(m);
-        if (next - last->at.revision <= hub->head.at.revision - next && (whole || !held)) {
+        bool safe = last->next >= hub->hold.revision || next < hub->hold.revision;
+        if (next - last->at.revision <= hub->head.at.revision - next && safe) {
             return last;
         }
     }
@@ -178,26 +172,18 @@ static int by_next(const void *a, const void *b, void *ctx)
     return (x->next > y->next) - (x->next < y->next);
 }
 
-static void assign(struct watch_hub *hub, struct mvcc *m, struct watch *watch)
+static void assign(struct watch_hub *hub, const struct mvcc *m, struct watch *watch)
 {
-    bool held = watch->held;
-    bool compacted = watch->next < mvcc_compacted(m) && !held;
-    if (stream_is_busy(watch->stream)) {
-        watch_wait(watch, watch->next);
-    } else if (compacted) {
-        watch_end_compacted(watch, mvcc_compacted(m));
-    } else if (watch->large) {
-        large_begin(watch, m);
+    if (!watch->too_old && watch->next >= hub_oldest(hub, m)) {
+        watch_join(watch, cohort_for(hub, watch->next));
+    } else if (watch->stream->large != NULL) {
+        watch_wait(watch); /* no other response may come between two fragments */
     } else {
-        struct cohort *cohort = cohort_for(hub, m, watch->next, held);
-        if (held) {
-            cohort_hold(cohort, m);
-        }
-        watch_join(watch, cohort);
+        watch_end_compacted(watch, mvcc_compacted(m));
     }
 }
 
-void watch_assign(struct watch_hub *hub, struct mvcc *m)
+void watch_assign(struct watch_hub *hub, const struct mvcc *m)
 {
     size_t count = 0;
     list_each (it, &hub->behind) {

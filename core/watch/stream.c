@@ -14,6 +14,8 @@ struct watch_stream *watch_stream_new(struct watch_hub *hub, void *data)
     stream->hub = hub;
     stream->data = data;
     list_init(&stream->watches);
+    list_init(&stream->queue);
+    list_init(&stream->ready);
     list_init(&stream->late);
     list_init(&stream->asking);
     map_init(&stream->ids, hub->mem);
@@ -26,17 +28,15 @@ void watch_free(struct watch *watch)
 {
     struct watch_stream *stream = watch->stream;
     struct watch_hub *hub = stream->hub;
-    if (watch->state == WATCH_LARGE && stream->large != NULL) {
+    if (stream->large != NULL && stream->large->watch == watch) {
         large_free(stream->large);
     }
-    if (watch->state != WATCH_ENDED) {
-        struct watch_group *group = watch->group;
-        watch_part(watch);
-        if (group != NULL) {
-            group_tidy(group);
-        }
-        stream->lagging--;
-        hub->stats.behind--;
+    watch_end(watch);
+    if (watch->delivery != NULL) {
+        queue_remove(watch);
+    }
+    if (watch->start == stream->start_max && watch->start > hub->head.next) {
+        stream->start_max = 0;
     }
     list_remove(&watch->of_stream);
     if (!watch->canceled) {
@@ -61,17 +61,6 @@ void watch_stream_free(struct watch_stream *stream)
     mem_free(hub->mem, stream);
 }
 
-void stream_go_on(struct watch_stream *stream)
-{
-    if (stream_is_busy(stream)) {
-        return;
-    }
-    list_each (it, &stream->late) {
-        container_of(it, struct watch, link)->state = WATCH_BEHIND;
-    }
-    list_splice_back(&stream->hub->behind, &stream->late);
-}
-
 void watch_stream_drained(struct watch_stream *stream)
 {
     stream->full = false;
@@ -90,14 +79,37 @@ void watch_stream_ask_progress(struct watch_stream *stream)
     stream->asked += stream->asked < ASKED_MAX ? 1 : 0;
 }
 
+void stream_answer_progress(struct watch_stream *stream, revision_t revision)
+{
+    if (stream->lagging > 0 || stream->queued > 0 || stream_is_busy(stream)) {
+        return;
+    }
+    if (stream->start_max == 0) {
+        list_each (it, &stream->watches) {
+            revision_t start = container_of(it, struct watch, of_stream)->start;
+            stream->start_max = start > stream->start_max ? start : stream->start_max;
+        }
+    }
+    /* Clients resume all watches after the revision, which must not be before the start of one. */
+    if (revision + 1 >= stream->start_max) {
+        list_remove(&stream->asking);
+        for (; stream->asked > 0; stream->asked--) {
+            stream->hub->sink->progress(stream->data, WATCH_ALL, revision);
+        }
+    }
+}
+
 void watch_stream_notify(struct watch_stream *stream)
 {
     struct watch_hub *hub = stream->hub;
+    revision_t revision = hub->head.next - 1;
     list_each (it, &stream->watches) {
         struct watch *watch = container_of(it, struct watch, of_stream);
-        bool current = watch->state == WATCH_SERVED && watch->group->cohort == &hub->head;
-        if (watch->notify && watch->quiet && current && !stream_is_busy(stream)) {
-            hub->sink->progress(stream->data, watch->id, hub->head.at.revision - 1);
+        bool current = watch->state == WATCH_SERVED && watch->group->cohort == &hub->head &&
+                       watch->delivery == NULL;
+        bool begun = revision >= (watch->names_start ? watch->start : watch->start - 1);
+        if (watch->notify && watch->quiet && current && begun && !stream_is_busy(stream)) {
+            hub->sink->progress(stream->data, watch->id, revision);
         }
         watch->quiet = true;
     }
@@ -152,7 +164,7 @@ int watch_create(struct watch_stream *stream, const struct mvcc *m,
 {
     struct watch_hub *hub = stream->hub;
     struct watch_span span;
-    int rv = read_span(request, &span);
+    int rv = request->start_revision < 0 ? ERR_ETCD_COMPACTED : read_span(request, &span);
     if (rv != 0) {
         return rv;
     }
@@ -180,8 +192,14 @@ int watch_create(struct watch_stream *stream, const struct mvcc *m,
     hub->stats.watches++;
     hub->stats.behind++;
     stream->lagging++;
-    watch_wait(watch,
-               request->start_revision != 0 ? request->start_revision : mvcc_revision(m) + 1);
+    watch->names_start = request->start_revision != 0;
+    watch->start = watch->names_start ? request->start_revision : mvcc_revision(m) + 1;
+    watch->next = watch->start;
+    watch->too_old = watch->start < mvcc_compacted(m);
+    if (stream->start_max != 0 && watch->start > stream->start_max) {
+        stream->start_max = watch->start;
+    }
+    watch_wait(watch);
     *id = watch->id;
     return 0;
 }
@@ -192,15 +210,11 @@ bool watch_cancel(struct watch_stream *stream, int64_t id)
     if (watch == NULL) {
         return false;
     }
-    if (watch->state == WATCH_LARGE && stream->large->writing) {
+    if (stream->large != NULL && stream->large->watch == watch && stream->large->writing) {
         PROBE("watch.canceled_within_response");
         watch->canceled = true;
         (void)map_remove(&stream->ids, (uint64_t)id);
         return true;
-    }
-    if (watch->state == WATCH_LARGE) {
-        large_free(stream->large);
-        stream_go_on(stream);
     }
     watch_free(watch);
     return true;

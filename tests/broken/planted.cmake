@@ -142,7 +142,7 @@ plant(compaction_of_new_deletions "watch/missing,linearizability/" 150
 set(MODULE watch)
 # A watch whose client reads slowly continues after the events that did not fit.
 plant(watch_of_slow_client "watch/missing" 60
-    scan.c "watch_wait(watch, batch->events[0].kv.mod_revision);" "watch_wait(watch, batch->events[batch->count - 1].kv.mod_revision);")
+    scan.c "        watch_wait(watch);" "        watch->next = delivery->last + 1;\n        watch_wait(watch);")
 set(MODULE client)
 # A client sends a write again although the first attempt may have taken effect.
 plant(write_sent_twice "client/twice,linearizability/" 60

@@ -396,9 +396,11 @@ static void test_refused_watches_leave_the_stream_open(void **state)
     PLAY("7 created\n"
          "-1 created canceled (mvcc: duplicate watch ID provided on the WatchStream)\n"
          "-1 created canceled (mvcc: watcher range is empty)\n"
-         "7 2:a=3\n",
+         "-1 created canceled (etcdserver: mvcc: required revision has been compacted)\n"
+         "7 2:a=4\n",
          {CREATE, .key = "a", .id = 7}, {CREATE, .key = "b", .id = 7},
-         {CREATE, .key = "b", .end = "a"}, {PUT, .key = "a"}, {AWAIT, .number = 1});
+         {CREATE, .key = "b", .end = "a"}, {CREATE, .key = "a", .number = -1}, {PUT, .key = "a"},
+         {AWAIT, .number = 1});
 }
 
 static void test_large_revisions_are_divided_on_request(void **state)

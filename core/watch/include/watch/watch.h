@@ -89,10 +89,10 @@ void watch_stream_free(struct watch_stream *stream);
 /* Called when the stream can send again. watch_hub_turn must follow. */
 void watch_stream_drained(struct watch_stream *stream);
 /* Requests a progress notification for the whole stream. It is sent when all watches of the stream
- * have received everything. */
+ * have received everything, and none begins later than the next revision. */
 void watch_stream_ask_progress(struct watch_stream *stream);
 /* Sends a progress notification to each watch that wants them and has had no event since the last
- * call. */
+ * call, unless its start revision is in the future. */
 void watch_stream_notify(struct watch_stream *stream);
 
 /* A request for a watch (etcdserverpb.WatchCreateRequest). The range is written as in struct
@@ -110,6 +110,7 @@ struct watch_request {
 };
 
 /* Creates a watch and sets *id. Errors:
+ *   ERR_ETCD_COMPACTED     the start revision is negative
  *   ERR_ETCD_WATCH_RANGE   the range contains no key
  *   ERR_ETCD_WATCH_ID      the stream has a watch with this ID
  *   ERR_ETCD_TOO_MANY      WATCH_BYTES_MAX is reached */

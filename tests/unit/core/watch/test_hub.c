@@ -39,6 +39,7 @@ struct seen {
     bool over;
     /* index of the first change that was not compared with the events of this watch yet */
     size_t at;
+    revision_t start;
     revision_t last;
     bool unfinished; /* the last response was a fragment, and another follows */
 };
@@ -103,8 +104,8 @@ static void add_change(unsigned key, bool deletion)
 
 static bool wants(const struct seen *watch, const struct change *change)
 {
-    return change->key >= watch->from && change->key < watch->to &&
-           !(change->deletion ? watch->no_delete : watch->no_put);
+    return change->revision >= watch->start && change->key >= watch->from &&
+           change->key < watch->to && !(change->deletion ? watch->no_delete : watch->no_put);
 }
 
 /* Returns the next change that the watch wants; NULL if there is none yet. */
@@ -252,6 +253,7 @@ static void on_progress(void *data, int64_t id, revision_t revision)
         if (&w.streams[watch->stream] == stream && !watch->over &&
             (id == WATCH_ALL || watch->id == id)) {
             check_sent(watch, revision);
+            assert_true(revision + 1 >= watch->start);
         }
     }
 }
@@ -337,16 +339,8 @@ static void create(void)
     if (rng_below(&w.rng, 2) == 0) {
         request.start_revision = rng_range(&w.rng, 1, newest + 3);
     }
-    revision_t start = request.start_revision > 0 ? request.start_revision : newest + 1;
-    while (watch->at < w.count && w.changes[watch->at].revision < start) {
-        watch->at++;
-    }
+    watch->start = request.start_revision > 0 ? request.start_revision : newest + 1;
     assert_int_equal(watch_create(w.streams[watch->stream].stream, w.m, &request, &watch->id), 0);
-    /* Cancels a watch that starts in the future: the test would expect the next events from it. */
-    if (start > newest + 1) {
-        assert_true(watch_cancel(w.streams[watch->stream].stream, watch->id));
-        return;
-    }
     w.watch_count++;
 }
 
@@ -588,12 +582,41 @@ static void test_a_compaction_does_not_end_a_watch_that_is_up_to_date(void **sta
     }
 }
 
+static void test_progress_waits_for_the_start_revision(void **state)
+{
+    const struct watch_request request = {
+        .key = slice_str("a"), .start_revision = 3, .progress_notify = true};
+    const struct watch_request later = {.key = slice_str("a"), .start_revision = INT64_MAX};
+    int64_t id;
+    (void)state;
+    open_world();
+    struct watch_stream *stream = w.streams[0].stream;
+    assert_int_equal(watch_create(stream, w.m, &request, &id), 0);
+    watch_stream_ask_progress(stream);
+    /* The request is answered at revision 2, and the first notification comes at 3. */
+    for (unsigned revision = 1; revision <= 3; revision++) {
+        (void)watch_hub_turn(w.hub, w.m);
+        watch_stream_notify(stream);
+        assert_int_equal(w.progress, revision - 1);
+        put(1, 1);
+    }
+    assert_int_equal(watch_create(stream, w.m, &later, &id), 0);
+    watch_stream_ask_progress(stream);
+    (void)watch_hub_turn(w.hub, w.m);
+    assert_int_equal(w.progress, 2);
+    assert_true(watch_cancel(stream, id));
+    (void)watch_hub_turn(w.hub, w.m);
+    assert_int_equal(w.progress, 3);
+    close_world();
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_ids_are_unique_within_a_stream),
         cmocka_unit_test(test_a_range_without_keys_is_refused),
         cmocka_unit_test(test_a_compaction_does_not_end_a_watch_that_is_up_to_date),
+        cmocka_unit_test(test_progress_waits_for_the_start_revision),
         cmocka_unit_test(test_each_watch_receives_its_events_in_order),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -9,7 +9,7 @@ timeline:
   - {at: 1s, ctl: put color blue, expect: ok}
   - {at: 2s, ctl: "member add n3 --learner --peer-urls=${n3.peer}", expect: ok}
   - {at: 3s, start: n3}
-  - {at: 5s, ctl: snapshot save copy.db, via: n3, expect: {error: "etcdserver: rpc not supported for learner", exit: 5}}
+  - {at: 5s, ctl: snapshot save copy.db, via: n3, expect: ok}
   - {at: 6s, power-off: [n1, n2], as: lost}
   - {at: 8s, stop: n3}
   - {at: 9s, start: {member: n3, flags: {force-new-cluster: true}}, expect: {lost: 0}}

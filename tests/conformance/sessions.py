@@ -11,7 +11,7 @@ SKIPPED = {
     "an endpoint that answers nothing is asked for 90 s": [("01", "2", "curl -s -i http://127.0.0.1:23790/health")],
     "bytes of IDs and ports": [("01", "4", "etcdctl --endpoints=127.0.0.1:23790 member list -w protobuf")],
     "it is etcd's": [("01", "4", "etcd --version"), ("01", "5", "find infra0.etcd")],
-    "a learner's snapshot is tried again without end": [("05", "B2", "etcdctl --endpoints=127.0.0.1:23892 snapshot save")],
+    "a learner serves snapshots, unlike the recorded etcd 3.4.23": [("05", "B2", "etcdctl --endpoints=127.0.0.1:23892 snapshot save")],
     "which endpoint comes first is chance": [("05", "B2", "for i in 1 2 3 4 5 6")],
     # Commands whose answers differ from those of etcd on purpose; core/README.md has the reasons.
     "a leader that removes itself hands leadership on": [

@@ -195,9 +195,6 @@ static bool is_quoratectl(struct grpc_call *call)
 void rpc_snapshot_message(struct grpc_call *call, struct slice bytes)
 {
     struct server *server = rpc_server(call);
-    if (rpc_refused_by_learner(call)) {
-        return;
-    }
     ProtobufCMessage *message =
         rpc_unpack(call, &etcdserverpb__snapshot_request__descriptor, bytes);
     if (message == NULL) {

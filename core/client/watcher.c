@@ -7,6 +7,8 @@
 
 /* Pause before the stream of watches is opened again after the server has refused it at once. */
 #define REOPEN_NS (100 * MS_NS)
+/* Number of logins in a row after which a refused watch ends. */
+#define LOGINS_MAX 3
 
 struct client_watcher {
     struct client *client;
@@ -16,7 +18,9 @@ struct client_watcher {
     struct env_timer reopen;
     /* Number of progress notifications to request as soon as all watches are created. */
     size_t progress_asked;
-    bool heard; /* a message was received on the stream that is open now */
+    bool heard;      /* a message was received on the stream that is open now */
+    bool served;     /* a server has created a watch, on this stream or an earlier one */
+    unsigned logins; /* number of logins for refused watches since all watches existed */
     /* Watch whose creation was requested and not answered yet; NULL: none. */
     struct client_watch *creating;
 };
@@ -119,6 +123,20 @@ static struct client_watch *find(const struct client_watcher *watcher, int64_t i
     return NULL;
 }
 
+/* Drops the client's token and returns true if the server may accept the watch with a new one. */
+static bool wants_login(struct client_watcher *watcher, const char *reason)
+{
+    struct slice text = slice_str(reason);
+    (void)slice_cut(&text, '='); /* rpc error: code = STATUS desc = TEXT */
+    (void)slice_cut(&text, '=');
+    text = slice_from(text, 1);
+    /* Older servers, such as etcd 3.4.23, report an invalid token as a missing permission. */
+    if (watcher->served && watcher->logins == 0 && slice_eq_str(text, err_text(ERR_ETCD_DENIED))) {
+        text = slice_str(err_text(ERR_ETCD_AUTH_TOKEN));
+    }
+    return watcher->logins < LOGINS_MAX && login_again(&watcher->call, GRPC_UNAUTHENTICATED, text);
+}
+
 static void take_created(struct client_watcher *watcher,
                          const Etcdserverpb__WatchResponse *response)
 {
@@ -127,9 +145,20 @@ static void take_created(struct client_watcher *watcher,
     if (watch == NULL) {
         return;
     }
+    if (response->canceled && wants_login(watcher, response->cancel_reason)) {
+        /* A stream keeps the token with which it was opened, so all watches move to a new one. */
+        watcher->logins++;
+        env_timer_set(watcher->env, &watcher->reopen, env_now_ns(watcher->env));
+        return;
+    }
     if (response->canceled) {
+        watcher->logins = 0;
         end_canceled(watch, response);
         return;
+    }
+    watcher->served = true;
+    if (watch->link.next == &watcher->watches) {
+        watcher->logins = 0;
     }
     watch->id = response->watch_id;
     watch->created = true;
@@ -198,7 +227,12 @@ static void on_message(struct client_call *call, struct slice bytes)
 
 static void on_reopen(struct env_timer *timer)
 {
-    create_next(timer->data);
+    struct client_watcher *watcher = timer->data;
+    client_cancel(&watcher->call);
+    list_each (it, &watcher->watches) {
+        container_of(it, struct client_watch, link)->created = false;
+    }
+    create_next(watcher);
 }
 
 static void end_all(struct client_watcher *watcher, struct slice text)
@@ -217,13 +251,12 @@ static void on_done(struct client_call *call)
 {
     struct client_watcher *watcher = call->data;
     struct slice text = buf_slice(&call->text);
-    bool again = !watcher->client->closing &&
-                 (call->status == GRPC_UNAVAILABLE || call->status == GRPC_INTERNAL) &&
-                 !slice_eq_str(text, err_text(ERR_ETCD_NO_LEADER));
+    bool slow_login = watcher->served && call->no_login && call->status == GRPC_DEADLINE_EXCEEDED;
+    bool again =
+        !watcher->client->closing &&
+        (call->status == GRPC_UNAVAILABLE || call->status == GRPC_INTERNAL || slow_login) &&
+        !slice_eq_str(text, err_text(ERR_ETCD_NO_LEADER));
     watcher->creating = NULL;
-    list_each (it, &watcher->watches) {
-        container_of(it, struct client_watch, link)->created = false;
-    }
     if (!again) {
         end_all(watcher, text);
         return;

@@ -166,6 +166,7 @@ static void hand_on(struct http1_server *s)
         .body = buf_slice(&s->body),
         .fields = fields,
         .field_count = s->head.count,
+        .chunks = s->parser.state.http_minor > 0,
     };
     s->waiting = true;
     s->exchange = (struct http_exchange){
@@ -249,6 +250,9 @@ void http1_server_send(struct http1_server *s, struct buf *out, size_t max)
         s->out_head += n;
     }
     if (s->out_head == s->out.len) {
+        if (s->out.cap > HTTP_KEPT_BYTES) {
+            buf_fini(&s->out);
+        }
         buf_clear(&s->out);
         s->out_head = 0;
         http1_server_continue(s);

@@ -195,6 +195,24 @@ static void test_a_revoked_role_ends_writes_in_the_order_of_the_log(void **state
                         "permission denied)\nError: watch is canceled by the server\n");
 }
 
+static void test_a_watch_logs_in_again_after_each_restart(void **state)
+{
+    (void)state;
+    populate();
+    struct node *watcher = BEGIN(endpoints[1], ALICE, "watch", "k");
+    for (size_t round = 1; round <= 4; round++) {
+        pass(2);
+        /* The member takes a snapshot, so that it does not learn the token from its log again. */
+        assert_non_null(strstr(RUN(endpoints[1], ROOT, "defrag"), "Finished"));
+        node_crash(cluster.members[1].node);
+        pass(7);
+        assert_string_equal(RUN(endpoints[0], ALICE, "put", "k", "v"), "OK\n");
+        sim_member_start(&cluster, 1);
+        pass(15);
+        assert_int_equal(node_output(watcher, ENV_STDOUT).len, round * strlen("PUT\nk\nv\n"));
+    }
+}
+
 static void test_users_survive_crashes_and_snapshots(void **state)
 {
     (void)state;
@@ -263,6 +281,7 @@ int main(void)
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
         TEST(test_a_token_is_valid_on_all_members),
         TEST(test_a_revoked_role_ends_writes_in_the_order_of_the_log),
+        TEST(test_a_watch_logs_in_again_after_each_restart),
         TEST(test_users_survive_crashes_and_snapshots),
         TEST(test_authentication_can_be_switched_under_load),
         cmocka_unit_test_setup_teardown(test_signed_tokens_need_no_entry_in_the_log, setup_signed,

@@ -84,6 +84,7 @@ set_tests_properties(conformance.permissions PROPERTIES LABELS release-only TIME
 conformance_test(deployments 200 deployments.py $<TARGET_FILE:quoratectl>)
 conformance_test(refusals 200 refusals.py)
 conformance_test(watches 600 watches.py)
+conformance_test(json_watches 100 json_watches.py)
 conformance_test(many_watches 100 many_watches.py $<TARGET_FILE:bench_watch>)
 conformance_test(backup 300 backup.py $<TARGET_FILE:quoratectl>)
 conformance_test(server_flags 100 server_flags.py)

@@ -3,7 +3,8 @@
  * A request becomes a local call of the method that serves gRPC clients. Messages are translated by
  * their descriptors, so a method needs no code here, only a route. The answer to a unary call is
  * sent when the call has ended; each message of a stream is a line {"result":…}, which is sent as
- * soon as the client has taken the lines before it. */
+ * soon as the client has taken the lines before it. Over HTTP/1.1 each line is one chunk, because
+ * clients such as python3-etcd3gw decode each chunk as a message. */
 #include "base/assert.h"
 #include "base/json.h"
 #include "base/probe.h"
@@ -15,7 +16,9 @@
 
 /* Size at which a part of the answer is sent. */
 #define PART_BYTES ((size_t)64 * 1024)
-#define FIELDS_MAX 8
+/* Size at which even a line that should be one chunk is divided. */
+#define CHUNK_BYTES ((size_t)16 * 1024 * 1024)
+#define FIELDS_MAX  8
 
 struct gateway {
     struct http_later later;
@@ -28,8 +31,9 @@ struct gateway {
     const struct http_field *fields;
     size_t field_count;
     bool streams;
-    bool began;  /* the head of the answer was written, and parts follow */
-    bool within; /* a message of the answer is translated to JSON only in part */
+    bool line_chunks; /* each line of the stream is sent as one chunk */
+    bool began;       /* the head of the answer was written, and parts follow */
+    bool within;      /* a message of the answer is translated to JSON only in part */
     struct pb_json_stream json;
     struct buf out; /* JSON that was not sent yet */
 };
@@ -173,6 +177,9 @@ static void send_part(struct gateway *g)
     } else {
         http_answer_part(g->later.exchange, buf_slice(&g->out));
     }
+    if (g->out.cap > HTTP_KEPT_BYTES) {
+        buf_fini(&g->out);
+    }
     buf_clear(&g->out);
 }
 
@@ -222,14 +229,15 @@ static void on_pull(struct http_later *later)
     struct grpc_piece piece;
     enum grpc_status status;
     struct slice text;
-    while (g->out.len < PART_BYTES && grpc_local_next_piece(g->local, &piece)) {
+    size_t part_max = g->line_chunks ? CHUNK_BYTES : PART_BYTES;
+    for (size_t sent = 0; sent < PART_BYTES && grpc_local_next_piece(g->local, &piece);) {
         translate(g, &piece);
+        if (g->out.len >= part_max || (g->streams && piece.ends)) {
+            sent += g->out.len;
+            send_part(g);
+        }
     }
-    bool ended = grpc_local_ended(g->local, &status, &text);
-    if (g->out.len >= PART_BYTES || (g->streams && g->out.len > 0)) {
-        send_part(g);
-    }
-    if (ended) {
+    if (grpc_local_ended(g->local, &status, &text)) {
         finish(g, status, text);
     }
 }
@@ -364,6 +372,7 @@ static void call(struct server *server, struct http_exchange *exchange,
         g->later = (struct http_later){.gone = on_gone, .pull = on_pull};
         g->server = server;
         g->method = descriptor;
+        g->line_chunks = method->server_streams && request->chunks;
         g->fields = fields;
         g->field_count = field_count;
         buf_init(&g->texts, mem);

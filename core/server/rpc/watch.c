@@ -5,6 +5,7 @@
 #include "auth/access.h"
 #include "base/assert.h"
 #include "base/probe.h"
+#include "grpc/wire.h"
 #include "node.h"
 #include "rpc/kvs.h"
 #include "rpc/rpc.h"
@@ -41,6 +42,7 @@ struct watching {
     /* Answers that wait for the end of the response that is being written, each after its length (4
      * bytes). */
     struct buf answers;
+    size_t answered; /* size of the answers without events that may be unread */
     /* Requests that wait until this member knows the client's token, each after its length. */
     struct buf early;
     struct access_wait login;
@@ -71,13 +73,14 @@ static void init_response(const struct watching *watching, Etcdserverpb__Respons
 static void answer(struct watching *watching, const Etcdserverpb__WatchResponse *response)
 {
     struct buf *answers = &watching->answers;
+    size_t size = pb_packed_size(&response->base);
+    watching->answered += size;
     if (watching->owed > 0) {
         PROBE("server.watch_answer_waits");
-        buf_add_u32(answers, (uint32_t)pb_packed_size(&response->base));
+        buf_add_u32(answers, (uint32_t)size);
         pb_pack(&response->base, answers);
         return;
     }
-    size_t size = pb_packed_size(&response->base);
     protobuf_c_message_pack(&response->base, port_call_reserve(watching->pending.call, size));
 }
 
@@ -89,8 +92,6 @@ static void send_waiting_answers(struct watching *watching)
         port_call_send(watching->pending.call, read_bytes(&r, len));
     }
     buf_fini(&watching->answers);
-    buf_fini(&watching->early);
-    list_remove(&watching->login.link);
 }
 
 static bool has_room(const struct watching *watching)
@@ -229,26 +230,27 @@ static void create(struct watching *watching, const Etcdserverpb__WatchCreateReq
     Etcdserverpb__WatchResponse response;
     int64_t id = -1;
     struct slice key = request.key.len > 0 ? request.key : slice_of("", 1);
-    if (access_read(watching->pending.call, key, request.range_end) != 0) {
+    struct buf reason;
+    buf_init(&reason, watching->pending.server->env->mem);
+    int rv = access_read(watching->pending.call, key, request.range_end);
+    if (rv != 0) {
+        /* Clients compare the whole text, to decide whether to log in again. */
         PROBE("server.watch_denied");
-        init_response(watching, &header, &response, pb->watch_id);
-        response.created = true;
-        response.canceled = true;
-        response.cancel_reason =
-            pb_string("rpc error: code = PermissionDenied desc = etcdserver: permission denied");
-        answer(watching, &response);
-        return;
+        buf_printf(&reason, "rpc error: code = %s desc = ", grpc_status_name((int)err_grpc(rv)));
+    } else {
+        rv = watch_create(watching->stream, watching->pending.server->mvcc, &request, &id);
     }
-    int rv = watch_create(watching->stream, watching->pending.server->mvcc, &request, &id);
     init_response(watching, &header, &response, rv == 0 ? id : -1);
     response.created = true;
     if (rv != 0) {
         response.canceled = true;
-        response.cancel_reason = pb_string(err_text(rv));
+        buf_add_str(&reason, err_text(rv));
+        response.cancel_reason = pb_string(buf_cstr(&reason));
     } else if (pb->progress_notify && !env_timer_is_set(&watching->notify)) {
         notify_later(watching);
     }
     answer(watching, &response);
+    buf_fini(&reason);
 }
 
 static void cancel(struct watching *watching, int64_t id)
@@ -289,7 +291,10 @@ static bool process(struct grpc_call *call, struct slice bytes)
     default: break; /* as in etcd, an empty request has no answer */
     }
     pb_free(mem, message);
-    if (watching->answers.len + grpc_call_pending(call) > ANSWERS_MAX + UNREAD_MAX) {
+    /* Unread events do not count, because a single one may be larger than the limit. */
+    size_t unread = watching->answers.len + grpc_call_pending(call);
+    watching->answered = watching->answered < unread ? watching->answered : unread;
+    if (watching->answered > ANSWERS_MAX + UNREAD_MAX) {
         PROBE("server.watch_answers_unread");
         pending_fail(&watching->pending, ERR_ETCD_TOO_MANY);
         return false;
@@ -336,6 +341,8 @@ static void end(struct pending *pending, int err)
     env_timer_stop(env, &watching->notify);
     watch_stream_free(watching->stream);
     buf_fini(&watching->answers);
+    buf_fini(&watching->early);
+    list_remove(&watching->login.link);
     mem_free(env->mem, watching);
 }
 

@@ -24,9 +24,13 @@ struct http_request {
     struct slice body;
     const struct http_field *fields;
     size_t field_count;
+    bool chunks; /* HTTP/1.1: each part of the answer becomes a chunk */
 };
 
-#define HTTP_TYPE_TEXT "text/plain; charset=utf-8"
+/* Largest buffer that is kept for the next part of an answer. */
+#define HTTP_KEPT_BYTES ((size_t)256 * 1024)
+
+#define HTTP_TYPE_TEXT  "text/plain; charset=utf-8"
 
 struct http_answer {
     int status;

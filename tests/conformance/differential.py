@@ -275,7 +275,10 @@ class Run:
         if self.watches is not None:
             self.watches.close()
         last = {"create_request": {"key": random_requests.encode(LAST), "watch_id": LAST_WATCH}}
-        requests = [*self.generator.watches(), last, {"progress_request": {}}]
+        requests = [*self.generator.watches(), last]
+        # etcd 3.4.23 reports progress before the start of a watch, which later versions have corrected.
+        if all(r.get("create_request", {}).get("start_revision", 0) <= self.generator.revision for r in requests):
+            requests.append({"progress_request": {}})
         self.watches = Watches(self.sides, requests, "root" if self.generator.secured else None)
         self.watches.wait(lambda want, got: want[LAST_WATCH] and got[LAST_WATCH])
         # etcd sends events from before the creation of a watch with a delay. A compaction in that time would cancel the

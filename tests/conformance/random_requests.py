@@ -272,9 +272,9 @@ class Generator:
         revision."""
         messages = []
         for watch in range(self.rng.randrange(4, 12)):
-            # etcd 3.4 does not send the deletions of the compacted revision. Before the first compaction, a watch from
-            # a negative revision makes etcd lose events of other watches.
-            start = self.at() if self.compacted > 0 else abs(self.at())
+            # etcd 3.4 does not send the deletions of the compacted revision. Debian's versions do not refuse a
+            # negative revision yet.
+            start = max(0, self.at())
             create = {**self.keys(0.7), **self.some({
                 "start_revision": (0.4, lambda: start + 1 if start == self.compacted else start),
                 "filters": (0.2, lambda: self.rng.choice([["NOPUT"], ["NODELETE"], ["NOPUT", "NODELETE"]])),

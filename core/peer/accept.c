@@ -86,7 +86,7 @@ static void on_record(struct env_link *link, struct slice record)
         PROBE("peer.record_before_hello");
     } else if (kind == WIRE_PING) {
         uint8_t pong[WIRE_BEAT_BYTES];
-        accepted->pause_ns = wire_get_pause_ns(slice_from(record, 1), PEER_PAUSE_MAX_NS);
+        accepted->pause_ns = wire_get_pause_ns(slice_from(record, 1), LARGE_RECORD_NS);
         reply(accepted, wire_beat(pong, WIRE_PONG, accepted->pause_ns));
     } else if (kind >= PEER_KIND_USER) {
         links_received(peers, accepted->from, record.len);

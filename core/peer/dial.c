@@ -16,6 +16,9 @@
 #define PING_NS(peers) ((peers)->election_ns / 3)
 /* Number of links up to which the pings of a member never pause. */
 #define LINKS_FEW 6
+/* How long a link counts as narrow after the last sign of it, and its least bytes per second. */
+#define NARROW_NS   (60 * SEC_NS)
+#define NARROW_RATE (32 * 1024)
 
 static void send_record(struct peer *peer, struct slice record)
 {
@@ -23,6 +26,46 @@ static void send_record(struct peer *peer, struct slice record)
     if (rv != 0) {
         PROBE("peer.send_refused");
     }
+}
+
+bool dial_is_narrow(const struct peer *peer, size_t len)
+{
+    return len >= LARGE_RECORD_BYTES && env_now_ns(peer->peers->env) < peer->narrow_until_ns;
+}
+
+/* An entry cannot be divided, and pings wait behind it. If that takes an election timeout, each new
+ * link would be dropped before the entry has arrived. So once a new link has fallen silent after a
+ * large record, both sides allow such records extra time. */
+int dial_send(struct peer *peer, struct slice record)
+{
+    struct env *env = peer->peers->env;
+    peer->sent_large = peer->sent_large || record.len >= LARGE_RECORD_BYTES;
+    if (dial_is_narrow(peer, record.len)) {
+        uint8_t ping[WIRE_BEAT_BYTES];
+        int64_t now = env_now_ns(env);
+        int64_t extra_ns = (int64_t)record.len * SEC_NS / NARROW_RATE;
+        extra_ns = extra_ns < LARGE_RECORD_NS ? extra_ns : LARGE_RECORD_NS;
+        if (now + extra_ns > peer->busy_until_ns) {
+            peer->busy_until_ns = now + extra_ns;
+        }
+        send_record(peer, wire_beat(ping, WIRE_PING, extra_ns));
+    }
+    return env_link_send(env, &peer->env_link, record);
+}
+
+/* True if the peer has not answered for too long. Notes whether a large record may be the cause. */
+static bool check_silence(struct peer *peer, int64_t now)
+{
+    int64_t election_ns = peer->peers->election_ns;
+    if (now - peer->heard_ns < peer->pause_ns + election_ns) {
+        return false;
+    }
+    bool busy = now < peer->busy_until_ns;
+    if (busy || (peer->sent_large && peer->heard_ns - peer->up_since_ns < election_ns)) {
+        PROBE("peer.link_narrow");
+        peer->narrow_until_ns = now + NARROW_NS;
+    }
+    return !busy;
 }
 
 /* Returns the pause that this member wants between its pings to the peer. It is 0 in a small
@@ -118,6 +161,8 @@ static void on_welcome(struct peer *peer, struct slice body)
     links_met(peers, peer->id, &welcome.start, welcome.level);
     peer->up_since_ns = env_now_ns(peers->env);
     peer->pause_ns = 0;
+    peer->sent_large = false;
+    peer->busy_until_ns = 0;
     env_timer_set(peers->env, &peer->timer, peer->up_since_ns + PING_NS(peers));
     peers->events->up(peers, peer->id);
 }
@@ -217,7 +262,7 @@ static void on_timer(struct env_timer *timer)
         dial_drop(peer);
         break;
     case PEER_UP:
-        if (now - peer->heard_ns >= peer->pause_ns + peers->election_ns) {
+        if (check_silence(peer, now)) {
             PROBE("peer.link_silent");
             dial_drop(peer);
             break;

@@ -28,7 +28,10 @@ struct peer {
     int64_t heard_ns;
     int64_t pinged_ns; /* time at which a ping was sent that is not answered yet; 0: none */
     struct peer_traffic traffic;
-    int64_t pause_ns; /* additional time until the next ping, to which the peer has agreed */
+    bool sent_large;         /* a large record was sent since the link came up */
+    int64_t narrow_until_ns; /* until then, large records get extra time; see dial_send */
+    int64_t busy_until_ns;   /* end of the extra time */
+    int64_t pause_ns;        /* additional time until the next ping, to which the peer has agreed */
     /* Start (log ID, boot number, process) that the peer has reported on this link; valid while the
      * link is up. */
     struct peer_start start;
@@ -55,6 +58,15 @@ struct peer_accepted {
     bool closing;
 };
 
+/* Size from which a record may keep a narrow link from carrying pings, and the longest time that it
+ * may take. */
+#define LARGE_RECORD_BYTES ((size_t)16 * 1024)
+#define LARGE_RECORD_NS    (50 * SEC_NS)
+
+/* Sends a record of the user on the link, which must be up. */
+int dial_send(struct peer *peer, struct slice record);
+/* True if the link has recently been too slow for records of this size. */
+bool dial_is_narrow(const struct peer *peer, size_t len);
 void dial_now(struct peer *peer);
 /* Sends a ping now if the pings on this link pause, but may not pause any more because of a new
  * leader (peers->hub). */

@@ -187,7 +187,10 @@ static struct peer_accepted *accepted_from(const struct peers *peers, member_id_
 static int send(struct peers *peers, struct peer *peer, member_id_t id, struct slice record)
 {
     if (peer != NULL && peer->state == PEER_UP) {
-        return env_link_send(peers->env, &peer->env_link, record);
+        return dial_send(peer, record);
+    }
+    if (peer != NULL && dial_is_narrow(peer, record.len)) {
+        return ERR_CONN_CLOSED; /* only the dialling side can announce extra time */
     }
     struct peer_accepted *accepted = accepted_from(peers, id);
     if (accepted != NULL) {

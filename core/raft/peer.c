@@ -8,6 +8,19 @@ static void inflights_clear(struct inflights *f)
     f->head = 0;
     f->count = 0;
     f->bytes = 0;
+    f->arrived = 0;
+    f->window.used = 0;
+}
+
+static bool inflights_are_full(const struct inflights *f, const struct raft_config *config)
+{
+    return f->count >= config->inflight_max || f->bytes >= config->inflight_bytes_max;
+}
+
+/* Returns the oldest append that is still on its way; NULL if there is none. */
+static const struct inflight *inflights_under_way(const struct inflights *f)
+{
+    return f->arrived < f->count ? &f->ring[(f->head + f->arrived) & (f->cap - 1)] : NULL;
 }
 
 static void inflights_add(struct inflights *f, struct mem *mem, struct inflight item)
@@ -26,11 +39,17 @@ static void inflights_add(struct inflights *f, struct mem *mem, struct inflight 
     f->ring[(f->head + f->count) & (f->cap - 1)] = item;
     f->count++;
     f->bytes += item.bytes;
+    f->window.used += item.bytes;
 }
 
 static void inflights_free_oldest(struct inflights *f)
 {
     ASSERT(f->count > 0);
+    if (f->arrived > 0) {
+        f->arrived--;
+    } else {
+        f->window.used -= f->ring[f->head].bytes;
+    }
     f->bytes -= f->ring[f->head].bytes;
     f->head = (f->head + 1) & (f->cap - 1);
     f->count--;
@@ -53,9 +72,12 @@ void peer_reset(struct peer *peer, index_t last)
     peer->next = last + 1;
     peer->commit_sent = 0;
     peer->pending_snapshot = 0;
+    peer->after_snapshot = false;
     peer->heard_ns = 0;
     peer->round_acked = 0;
     peer->lease_from_ns = INT64_MIN;
+    peer->probed_ns = INT64_MIN;
+    window_reset(&peer->inflights.window);
     inflights_clear(&peer->inflights);
     /* Forwarded proposals are accepted only in the term for which they were sent, so a new leader
      * needs no sequence numbers of earlier terms. */
@@ -72,23 +94,46 @@ bool peer_is_paused(const struct peer *peer, const struct raft_config *config)
     switch (peer->state) {
     case RAFT_PROBE: return peer->probe_paused;
     case RAFT_REPLICATE:
-        return peer->inflights.count >= config->inflight_max ||
-               peer->inflights.bytes >= config->inflight_bytes_max;
+        return inflights_are_full(&peer->inflights, config) ||
+               peer->inflights.window.used >= peer->inflights.window.size;
     case RAFT_SENDING_SNAPSHOT: return true;
     }
     UNREACHABLE();
 }
 
-void peer_sent(struct peer *peer, struct mem *mem, index_t last, uint64_t bytes)
+void peer_sent(struct peer *peer, struct mem *mem, index_t last, uint64_t bytes, int64_t now_ns)
 {
     ASSERT(last >= peer->next);
     if (peer->state == RAFT_REPLICATE) {
         peer->next = last + 1;
-        inflights_add(&peer->inflights, mem, (struct inflight){last, bytes});
+        inflights_add(&peer->inflights, mem, (struct inflight){last, bytes, now_ns});
     } else {
         ASSERT(peer->state == RAFT_PROBE);
         peer->probe_paused = true;
+        peer->probed_ns = now_ns;
     }
+}
+
+void peer_arrived_through(struct peer *peer, const struct raft_config *config, index_t index,
+                          int64_t now_ns)
+{
+    struct inflights *f = &peer->inflights;
+    const struct inflight *append;
+    for (; (append = inflights_under_way(f)) != NULL && append->last <= index; f->arrived++) {
+        window_answered(&f->window, config, append->bytes, append->sent_ns, now_ns);
+    }
+}
+
+void peer_arrived_before(struct peer *peer, const struct raft_config *config, int64_t sent_ns,
+                         int64_t now_ns)
+{
+    struct inflights *f = &peer->inflights;
+    const struct inflight *append;
+    uint64_t bytes = 0;
+    for (; (append = inflights_under_way(f)) != NULL && append->sent_ns <= sent_ns; f->arrived++) {
+        bytes += append->bytes;
+    }
+    window_answered(&f->window, config, bytes, sent_ns, now_ns);
 }
 
 bool peer_acked(struct peer *peer, index_t index, index_t base)
@@ -188,13 +233,14 @@ void peer_to_snapshot(struct peer *peer, index_t snapshot)
 {
     peer->state = RAFT_SENDING_SNAPSHOT;
     peer->pending_snapshot = snapshot;
+    peer->after_snapshot = true;
     peer->probe_paused = false;
     inflights_clear(&peer->inflights);
 }
 
-void peer_free_oldest(struct peer *peer)
+void peer_free_oldest(struct peer *peer, const struct raft_config *config)
 {
-    if (peer->inflights.count > 0) {
+    if (inflights_are_full(&peer->inflights, config)) {
         inflights_free_oldest(&peer->inflights);
     }
 }

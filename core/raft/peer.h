@@ -6,12 +6,13 @@
 #ifndef RAFT_PEER_H
 #define RAFT_PEER_H
 
-#include "raft/raft.h"
+#include "window.h"
 
 /* An append that was sent but not acknowledged: the index of its last entry and its size. */
 struct inflight {
     index_t last;
     uint64_t bytes;
+    int64_t sent_ns;
 };
 
 struct inflights {
@@ -19,6 +20,8 @@ struct inflights {
     uint32_t cap; /* a power of two; grows with the number of unacknowledged appends */
     uint32_t head;
     uint32_t count;
+    uint32_t arrived; /* number of the oldest appends that no longer count in `window` */
+    struct window window;
     uint64_t bytes;
 };
 
@@ -46,11 +49,13 @@ struct peer {
     enum raft_progress_state state;
     bool probe_paused; /* in state RAFT_PROBE: one append is unanswered; no other is sent before an
                           answer to it or to a heartbeat */
+    int64_t probed_ns; /* when the last append with entries was sent in state RAFT_PROBE */
     index_t match;
     uint64_t match_boot; /* boot number of the member when it acknowledged `match` */
     index_t next;
     index_t commit_sent;
     index_t pending_snapshot;
+    bool after_snapshot; /* see struct raft_progress */
     int64_t heard_ns;
     uint64_t round_acked;  /* the last read round that the member answered */
     int64_t lease_from_ns; /* when the leader sent the last heartbeat that the member answered */
@@ -63,12 +68,18 @@ struct peer {
 void peer_reset(struct peer *peer, index_t last);
 void peer_fini(struct peer *peer, struct mem *mem);
 
-/* True if the member may get no append now: too many are unacknowledged, or a snapshot is being
- * sent. */
+/* True if the member may get no append now: too many are unacknowledged or on their way, or a
+ * snapshot is being sent. */
 bool peer_is_paused(const struct peer *peer, const struct raft_config *config);
 /* Records that entries through `last` were sent. In state RAFT_REPLICATE the next append continues
  * after them without waiting for an answer. */
-void peer_sent(struct peer *peer, struct mem *mem, index_t last, uint64_t bytes);
+void peer_sent(struct peer *peer, struct mem *mem, index_t last, uint64_t bytes, int64_t now_ns);
+/* Record that appends have left the link: those with entries through `index`, which the member has
+ * acknowledged, or those before a heartbeat that it has answered. */
+void peer_arrived_through(struct peer *peer, const struct raft_config *config, index_t index,
+                          int64_t now_ns);
+void peer_arrived_before(struct peer *peer, const struct raft_config *config, int64_t sent_ns,
+                         int64_t now_ns);
 /* Records that the member acknowledged the entries through `index`. Returns true if match
  * increased. `base` is the last entry that the leader has compacted. */
 bool peer_acked(struct peer *peer, index_t index, index_t base);
@@ -81,9 +92,9 @@ bool peer_refused(struct peer *peer, index_t prev, index_t agree);
 void peer_lost_entries(struct peer *peer, uint64_t boot, index_t agree);
 void peer_to_probe(struct peer *peer);
 void peer_to_snapshot(struct peer *peer, index_t snapshot);
-/* Removes the oldest unacknowledged append, so that one more may be sent. Used when the member
- * answers heartbeats although the maximum is reached. */
-void peer_free_oldest(struct peer *peer);
+/* Removes the oldest unacknowledged append if their maximum is reached, so that one more may be
+ * sent. Used when the member answers heartbeats. */
+void peer_free_oldest(struct peer *peer, const struct raft_config *config);
 
 /* Marks a forwarded proposal as accepted. Returns false if it was accepted before. */
 bool forward_window_take(struct forward_window *window, uint64_t boot, uint64_t seq);

@@ -165,6 +165,7 @@ bool raft_progress(const struct raft *r, member_id_t id, struct raft_progress *p
                                        .learner = peer->learner,
                                        .recent_active = self || peer->recent_active,
                                        .state = self ? RAFT_REPLICATE : peer->state,
+                                       .after_snapshot = peer->after_snapshot,
                                        .match = peer->match,
                                        .next = self ? entries_last(&r->log) + 1 : peer->next,
                                        .heard_ns = self ? r->now_ns : peer->heard_ns};

@@ -33,12 +33,14 @@ static void acked(struct raft *r, struct peer *peer, uint64_t boot, index_t inde
         peer->match_boot = boot;
     }
     bool was_paused = peer_is_paused(peer, &r->config);
+    peer_arrived_through(peer, &r->config, index, r->now_ns);
     bool news = peer_acked(peer, index, r->log.base);
     if (news && !peer->learner && advance_commit(r)) {
         broadcast_appends(r);
     }
     bool tell = was_paused && peer->commit_sent < r->commit;
     send_all_appends(r, peer, tell ? EMPTY_TELLS : EMPTY_NEVER);
+    peer->after_snapshot = peer->after_snapshot && peer->next <= entries_last(&r->log);
     transfer_try(r, peer);
 }
 

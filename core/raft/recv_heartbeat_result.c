@@ -4,14 +4,16 @@
 /* Sends an append if the follower has not acknowledged all entries, because earlier appends may be
  * lost. The follower refuses it if entries before it are missing, and the leader then continues at
  * the missing ones. */
-static void resend(struct raft *r, struct peer *peer)
+static void resend(struct raft *r, struct peer *peer, int64_t heartbeat_sent_ns)
 {
-    peer->probe_paused = false;
-    if (peer->state == RAFT_REPLICATE && peer_is_paused(peer, &r->config)) {
-        peer_free_oldest(peer);
+    /* A heartbeat from before the last probe does not show that the probe is lost. */
+    if (heartbeat_sent_ns >= peer->probed_ns) {
+        peer->probe_paused = false;
     }
+    peer_arrived_before(peer, &r->config, heartbeat_sent_ns, r->now_ns);
+    peer_free_oldest(peer, &r->config);
     if (peer->match < entries_last(&r->log) || peer->state == RAFT_PROBE) {
-        send_append(r, peer, EMPTY_ASKS);
+        send_all_appends(r, peer, EMPTY_ASKS);
     }
 }
 
@@ -30,7 +32,7 @@ void recv_heartbeat_result(struct raft *r, const struct raft_message *m)
     if (m->sent_ns > peer->lease_from_ns) {
         peer->lease_from_ns = m->sent_ns;
     }
-    resend(r, peer);
+    resend(r, peer, m->sent_ns);
     transfer_try(r, peer);
     if (m->context > peer->round_acked) {
         peer->round_acked = m->context;

@@ -28,16 +28,19 @@ static bool send_snapshot(struct raft *r, struct peer *peer)
     return true;
 }
 
-/* Returns how many entries from `first` on fit into one append. Sets `bytes` to their size. Entries
- * that are only on the disk do not share a message with others. */
-static size_t fill_append(const struct raft *r, index_t first, uint64_t *bytes)
+/* Returns how many entries fit into the next append to the peer. Sets `bytes` to their size.
+ * Entries that are only on the disk do not share a message with others. */
+static size_t fill_append(const struct raft *r, const struct peer *peer, uint64_t *bytes)
 {
+    uint64_t half = peer->inflights.window.size / 2;
+    uint64_t bytes_max = half < r->config.append_bytes_max ? half : r->config.append_bytes_max;
+    index_t first = peer->next;
     size_t count = 0;
     index_t last = first <= r->log.spilled ? r->log.spilled : entries_last(&r->log);
     *bytes = 0;
     for (index_t i = first; i <= last && count < r->config.append_entries_max; i++) {
         uint64_t size = entries_size(&r->log, i) + RAFT_ENTRY_OVERHEAD;
-        if (count > 0 && *bytes + size > r->config.append_bytes_max) {
+        if (count > 0 && *bytes + size > bytes_max) {
             break;
         }
         *bytes += size;
@@ -62,7 +65,7 @@ bool send_append(struct raft *r, struct peer *peer, enum empty_append empty)
         return false;
     }
     uint64_t bytes;
-    size_t count = fill_append(r, peer->next, &bytes);
+    size_t count = fill_append(r, peer, &bytes);
     struct raft_message *m = send_message(r, RAFT_APPEND, peer->id);
     m->index = prev;
     m->log_term = entries_term(&r->log, prev);
@@ -71,7 +74,7 @@ bool send_append(struct raft *r, struct peer *peer, enum empty_append empty)
     m->entry_count = count; /* output_finish sets the pointer to the entries */
     peer->commit_sent = r->commit;
     if (count > 0) {
-        peer_sent(peer, r->mem, prev + count, bytes);
+        peer_sent(peer, r->mem, prev + count, bytes, r->now_ns);
     } else if (peer->state == RAFT_PROBE) {
         peer->probe_paused = true;
     }

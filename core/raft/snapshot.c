@@ -42,9 +42,14 @@ void event_snapshot_sent(struct raft *r, member_id_t to, bool ok)
 void event_unreachable(struct raft *r, member_id_t to)
 {
     struct peer *peer = find_peer(r, to);
-    if (r->role == RAFT_LEADER && peer != NULL && peer->state == RAFT_REPLICATE) {
+    if (r->role != RAFT_LEADER || peer == NULL) {
+        return;
+    }
+    if (peer->state == RAFT_REPLICATE) {
         peer_to_probe(peer);
     }
+    ASSERT(peer->inflights.count == 0);
+    window_reset(&peer->inflights.window);
 }
 
 void event_reachable(struct raft *r, member_id_t to)

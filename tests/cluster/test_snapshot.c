@@ -57,7 +57,9 @@ static void test_replaced_store_is_freed_in_steps(void **state)
         size_t i = snapshots_leave_behind(&s);
         struct node *node = s.cluster.members[i].node;
         sim_member_start(&s.cluster, i);
+        int64_t start_ns = sim_now_ns(&s.cluster);
         while (s.installed[i] == 0) {
+            assert_true(sim_now_ns(&s.cluster) < start_ns + 30 * SEC_NS);
             sim_run_until(&s.cluster, sim_now_ns(&s.cluster) + MS_NS / 4);
             snapshots_sound(&s);
         }

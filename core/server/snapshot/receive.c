@@ -269,7 +269,7 @@ static void begin_file(struct snapshot_receive *receive)
     receive->file = 0;
     receive->size = 0;
     receive->state = RECEIVE_OFFERED;
-    snapshot_pace_init(&receive->pace);
+    snapshot_pace_init(&receive->pace, receive->server->config.election_ns);
     receive->sink = storage_receive_snapshot(receive->server->storage, &sink_events, receive);
 }
 

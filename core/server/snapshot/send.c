@@ -37,6 +37,12 @@ static struct send *find(struct server *server, member_id_t to)
     return NULL;
 }
 
+index_t snapshot_being_sent(struct server *server, member_id_t to)
+{
+    const struct send *send = find(server, to);
+    return send != NULL ? send->index : 0;
+}
+
 static void drop(struct send *send)
 {
     struct server *server = send->server;

@@ -71,6 +71,8 @@ void snapshot_take_outrun(struct server *server);
 void snapshot_log_durable(struct server *server);
 
 /* Defined in send.c. */
+/* Returns the index of the snapshot that the member is being sent; 0: none. */
+index_t snapshot_being_sent(struct server *server, member_id_t to);
 /* True if raft's message about the snapshot at that index must not be sent, because another
  * snapshot is being taken and this one is corrupt, or older than the cluster epoch that began in
  * this log. A new member that starts from such an old snapshot could find itself the only voter in

@@ -61,9 +61,49 @@ static void more(void *data)
     buf_fini(&chunk);
 }
 
+/* Returns the entry after which a follower needs the log: the end of the snapshot that it is being
+ * sent, or its last entry. 0 unless it is catching up from a snapshot. */
+static index_t needed_after(struct server *server, member_id_t id)
+{
+    struct raft_progress progress;
+    if (!raft_progress(server->raft, id, &progress) || !progress.after_snapshot) {
+        return 0;
+    }
+    if (progress.state == RAFT_SENDING_SNAPSHOT) {
+        return snapshot_being_sent(server, id);
+    }
+    if (peers_up_since(&server->peers, id) < 0) {
+        return 0;
+    }
+    return progress.state == RAFT_PROBE ? progress.next - 1 : progress.match;
+}
+
+/* Lowers the last entry to compact, so that followers that are catching up need no further
+ * snapshot. The additional entries may have twice the size of the state: then a snapshot is
+ * cheaper, and a follower that is slower than the writes cannot fill the disk. */
+static index_t spare_followers(struct server *server, index_t last)
+{
+    index_t least = last;
+    uint64_t bytes = 0;
+    for (; least >= raft_first(server->raft); least--) {
+        bytes += raft_log_size(server->raft, least);
+        if (bytes > 2 * mvcc_size(server->mvcc)) {
+            break;
+        }
+    }
+    for (size_t i = 0; i < server->members.count; i++) {
+        index_t needed = needed_after(server, server->members.members[i]->id);
+        if (needed != 0 && needed >= least && needed < last) {
+            PROBE("server.entries_kept_for_follower");
+            last = needed;
+        }
+    }
+    return last;
+}
+
 /* Returns the last entry that a lagging member need not get from the log, because it gets a
  * snapshot. */
-static index_t compact_to(const struct server *server, index_t snapshot)
+static index_t compact_to(struct server *server, index_t snapshot)
 {
     index_t index = snapshot;
     index_t first = raft_first(server->raft);
@@ -78,6 +118,7 @@ static index_t compact_to(const struct server *server, index_t snapshot)
         left--;
         index--;
     }
+    index = spare_followers(server, index);
     return unreadable > index && unreadable <= snapshot ? unreadable : index;
 }
 

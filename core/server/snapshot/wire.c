@@ -84,9 +84,10 @@ int snapshot_get_end(struct slice body, struct snapshot_end *end)
     return 0;
 }
 
-void snapshot_pace_init(struct snapshot_pace *pace)
+void snapshot_pace_init(struct snapshot_pace *pace, int64_t election_ns)
 {
-    *pace = (struct snapshot_pace){.want = SNAPSHOT_WANT_MIN, .fastest_ns = INT64_MAX};
+    *pace = (struct snapshot_pace){
+        .want = SNAPSHOT_WANT_MIN, .fastest_ns = INT64_MAX, .extra_max_ns = election_ns / 5};
 }
 
 void snapshot_pace_answered(struct snapshot_pace *pace, int64_t took_ns, int64_t heartbeat_ns)
@@ -96,9 +97,15 @@ void snapshot_pace_answered(struct snapshot_pace *pace, int64_t took_ns, int64_t
         pace->fastest_ns = took_ns;
     }
     int64_t longer = took_ns - pace->fastest_ns;
-    if (longer > heartbeat_ns && pace->want > SNAPSHOT_WANT_MIN) {
+    /* The link is idle for a round trip between two pieces, so a distant member needs larger ones.
+     * The round trip is the time of the smallest piece without that for its bytes. */
+    int64_t further = pace->want / SNAPSHOT_WANT_MIN - 1;
+    int64_t extra_ns = 2 * (pace->fastest_ns - (further > 0 ? longer / further : 0));
+    extra_ns = extra_ns > 0 ? extra_ns : 0;
+    extra_ns = extra_ns < pace->extra_max_ns ? extra_ns : pace->extra_max_ns;
+    if (longer > heartbeat_ns + 2 * extra_ns && pace->want > SNAPSHOT_WANT_MIN) {
         pace->want /= 2;
-    } else if (longer < heartbeat_ns / 4 && pace->want < SNAPSHOT_WANT_MAX) {
+    } else if (longer < heartbeat_ns / 4 + extra_ns && pace->want < SNAPSHOT_WANT_MAX) {
         pace->want *= 2;
     }
 }

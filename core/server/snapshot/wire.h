@@ -64,13 +64,14 @@ int snapshot_get_end(struct slice body, struct snapshot_end *end) MUST_CHECK;
  * for less when they do. */
 struct snapshot_pace {
     uint32_t want;
-    int64_t fastest_ns; /* shortest time between a request and its answer so far */
+    int64_t fastest_ns;   /* shortest time between a request and its answer so far */
+    int64_t extra_max_ns; /* most extra time for a piece on a link with a long round trip */
 };
 
 #define SNAPSHOT_WANT_MIN 4096u /* size of the first piece, with which later ones are compared */
 #define SNAPSHOT_WANT_MAX (1024u * 1024)
 
-void snapshot_pace_init(struct snapshot_pace *pace);
+void snapshot_pace_init(struct snapshot_pace *pace, int64_t election_ns);
 /* Adapts `want` to the time that the last answer took, relative to the heartbeat interval. */
 void snapshot_pace_answered(struct snapshot_pace *pace, int64_t took_ns, int64_t heartbeat_ns);
 void snapshot_pace_lost(struct snapshot_pace *pace);

@@ -146,6 +146,7 @@ struct raft_progress {
     /* The member has answered since the last check of the quorum; always true for this member
      * itself. */
     bool recent_active;
+    bool after_snapshot; /* it has needed a snapshot, and not all later entries were sent yet */
     enum raft_progress_state state;
     index_t match; /* index up to which the member's log is durable, as far as the leader knows */
     index_t next;

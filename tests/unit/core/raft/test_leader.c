@@ -379,11 +379,57 @@ static void commit_and_compact(void)
         .type = RAFT_EVENT_SNAPSHOT_TAKEN, .index = last, .conf = &conf, .compact_to = last});
 }
 
+static void answer_heartbeat(member_id_t from, int64_t sent_ns)
+{
+    receive((struct raft_message){
+        .type = RAFT_HEARTBEAT_RESULT, .from = from, .term = 2, .sent_ns = sent_ns});
+}
+
+static void test_probe_is_repeated_only_after_a_later_heartbeat(void **state)
+{
+    (void)state;
+    answer_heartbeat(3, one.now_ns - 1);
+    assert_int_equal(one.u.message_count, 0);
+    answer_heartbeat(3, one.now_ns);
+    assert_int_equal(one.u.message_count, 1);
+}
+
+/* Lets member 2 answer a heartbeat after this time. Returns how many entries it is then sent. */
+static size_t round_trip(int64_t took_ns)
+{
+    size_t count = 0;
+    one.now_ns += took_ns;
+    answer_heartbeat(2, one.now_ns - took_ns);
+    for (size_t i = 0; i < one.u.message_count; i++) {
+        count += one.u.messages[i].entry_count;
+    }
+    return count;
+}
+
+/* The follower acknowledges no entry, as if its disk were slow. */
+static void test_window_follows_the_delay_of_heartbeats(void **state)
+{
+    static const uint8_t bytes[4096 - RAFT_ENTRY_OVERHEAD];
+    const struct slice payload = slice_of(bytes, sizeof(bytes));
+    (void)state;
+    for (int i = 0; i < 200; i++) {
+        act((struct raft_event){.type = RAFT_EVENT_PROPOSE, .proposals = &payload, .count = 1});
+    }
+    assert_int_equal(round_trip(MS_NS), 8);
+    assert_int_equal(round_trip(MS_NS), 16);
+    assert_int_equal(round_trip(200 * MS_NS), 16);
+    assert_int_equal(round_trip(400 * MS_NS), 8);
+    assert_int_equal(round_trip(400 * MS_NS), 4);
+    /* The delay has stayed, so the link has become longer and not narrower. */
+    assert_int_equal(round_trip(400 * MS_NS), 8);
+    assert_int_equal(round_trip(400 * MS_NS), 16);
+}
+
 static void test_follower_that_has_only_an_old_snapshot_gets_the_next_one(void **state)
 {
     (void)state;
     commit_and_compact();
-    receive((struct raft_message){.type = RAFT_HEARTBEAT_RESULT, .from = 3, .term = 2});
+    answer_heartbeat(3, one.now_ns);
     assert_int_equal(one.u.message_count, 1);
     assert_int_equal(one.u.messages[0].type, RAFT_SNAPSHOT);
     assert_int_equal(one.u.messages[0].index, 3);
@@ -429,6 +475,8 @@ int main(void)
         TEST(test_unreachable_follower_is_probed),
         TEST(test_refusal_of_what_was_acknowledged_waits_for_a_heartbeat),
         TEST(test_restarted_follower_may_report_a_shorter_log),
+        TEST(test_probe_is_repeated_only_after_a_later_heartbeat),
+        TEST(test_window_follows_the_delay_of_heartbeats),
         TEST(test_follower_that_has_only_an_old_snapshot_gets_the_next_one),
         TEST(test_only_a_leader_reports_progress),
     };

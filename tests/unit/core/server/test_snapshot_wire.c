@@ -104,7 +104,7 @@ static void test_end_with_an_unknown_result_is_refused(void **state)
 static uint32_t settle(int64_t bytes_per_second, int64_t latency_ns)
 {
     struct snapshot_pace pace;
-    snapshot_pace_init(&pace);
+    snapshot_pace_init(&pace, SEC_NS);
     for (int i = 0; i < 100; i++) {
         snapshot_pace_answered(&pace, latency_ns + (int64_t)pace.want * SEC_NS / bytes_per_second,
                                100 * MS_NS);
@@ -122,9 +122,11 @@ static void test_size_of_pieces_adapts_to_the_link(void **state)
      * minimum size. */
     assert_int_equal(settle(100 * 1024, MS_NS), 8192);
     assert_int_equal(settle(1024, MS_NS), SNAPSHOT_WANT_MIN);
+    /* With a long round trip, pieces keep the link busy for more than half of the time. */
+    assert_int_equal(settle(100 * 1024, 100 * MS_NS), 32768);
     /* Lost pieces do not reduce the size below the minimum. */
     struct snapshot_pace pace;
-    snapshot_pace_init(&pace);
+    snapshot_pace_init(&pace, SEC_NS);
     for (int i = 0; i < 10; i++) {
         snapshot_pace_lost(&pace);
     }

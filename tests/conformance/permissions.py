@@ -175,8 +175,7 @@ def main():
                 for caller in callers:
                     want = None if caller.level >= least[strict] else caller.refusal
                     wrong += [f"strict={strict}: {name} {request} by {caller.name}: {text[:200]}; expected {want or 'no refusal'}"
-                              for text in caller.answers(name, request) if refusal_in(text) != want
-                              and not (name == "Watch" and want and refusal_in(text))]
+                              for text in caller.answers(name, request) if refusal_in(text) != want]
             member.stop()
     print("\n".join(wrong))
     sys.exit(1 if wrong else 0)

@@ -14,6 +14,10 @@
  *       nothing until standard input ends.
  *   bench_watch puts HOST:PORT RUN PUTS RATE
  *       Sends RATE puts per second, unless 256 are unanswered. Prints the seconds that it took.
+ *   bench_watch crowd HOST:PORT overlap|prefixes WATCHES
+ *       Creates watches whose different ranges contain one key, or that have a prefix with a key
+ *       each, and prints "ready". After a line of input it puts the key, or deletes all keys, and
+ *       prints "ready" when each watch has its event. Ends with standard input.
  *
  * RUN is a word: runs with different words have different keys. */
 #define _GNU_SOURCE
@@ -39,6 +43,8 @@ struct watcher {
     struct link link;
     uint64_t versions[PER_STREAM]; /* newest version of its key that each watch has received */
     size_t created;
+    bool counts; /* each watch expects one event, of any version */
+    size_t events;
     size_t have; /* number of bytes of an incomplete message */
     uint8_t message[MESSAGE_MAX];
 };
@@ -86,6 +92,11 @@ static void take_response(struct watcher *w, const uint8_t *at, const uint8_t *e
             w->created++;
         } else if (field.number == 4) {
             fail("a watch was canceled");
+        } else if (field.number == 11 && id < PER_STREAM && w->counts) {
+            if (w->versions[id]++ > 0) {
+                fail("a watch has received a second event");
+            }
+            w->events++;
         } else if (field.number == 11 && id < PER_STREAM) {
             take_event(&w->versions[id], field.bytes, field.bytes + field.value);
         }
@@ -125,18 +136,25 @@ static size_t key_of(char *key, size_t size, const char *run, uint64_t i)
     return (size_t)len;
 }
 
-static void create(struct watcher *w, uint32_t stream, const char *key, size_t len, bool prefix)
+static void create_range(struct watcher *w, uint32_t stream, const char *key, const char *end)
 {
-    uint8_t range[128];
+    uint8_t range[144];
     uint8_t message[160];
-    char end[64];
-    size_t size = bytes_field(range, 1, key, len);
-    if (prefix) {
-        memcpy(end, key, len);
-        end[len - 1]++;
-        size += bytes_field(range + size, 2, end, len);
+    size_t size = bytes_field(range, 1, key, strlen(key));
+    if (end != NULL) {
+        size += bytes_field(range + size, 2, end, strlen(end));
     }
     link_message(&w->link, stream, message, bytes_field(message, 1, range, size), false);
+}
+
+static void create(struct watcher *w, uint32_t stream, const char *key, size_t len, bool prefix)
+{
+    char from[64] = "";
+    char end[64] = "";
+    memcpy(from, key, len);
+    memcpy(end, key, len);
+    end[len - 1]++;
+    create_range(w, stream, from, prefix ? end : NULL);
 }
 
 static struct watcher *connect_watcher(const char *address, uint32_t *stream)
@@ -229,6 +247,53 @@ static void be_silent(const char *address, const char *run, uint64_t count)
     }
 }
 
+static void crowd(const char *address, bool overlap, size_t streams)
+{
+    static struct link writer;
+    struct watcher **watchers = calloc(streams, sizeof(*watchers));
+    uint8_t message[64];
+    char key[48];
+    if (watchers == NULL) {
+        fail("no memory");
+    }
+    link_connect(&writer, address);
+    for (size_t n = 0; n < streams * PER_STREAM && !overlap; n++) {
+        size_t len = (size_t)snprintf(key, sizeof(key), "w%zu/k", n);
+        link_call(&writer, "/etcdserverpb.KV/Put", message, bytes_field(message, 1, key, len));
+        link_wait(&writer, n % IN_FLIGHT == 0 ? 0 : IN_FLIGHT);
+    }
+    link_wait(&writer, 0);
+    for (size_t i = 0; i < streams; i++) {
+        uint32_t stream;
+        watchers[i] = connect_watcher(address, &stream);
+        watchers[i]->counts = true;
+        for (size_t n = i * PER_STREAM; n < (i + 1) * PER_STREAM; n++) {
+            size_t len = (size_t)snprintf(key, sizeof(key), "w%zu/", n);
+            if (overlap) {
+                create_range(watchers[i], stream, "w", key);
+            } else {
+                create(watchers[i], stream, key, len, true);
+            }
+        }
+        wait_for_created(watchers[i], PER_STREAM);
+    }
+    tell_ready();
+    (void)getchar();
+    size_t len = bytes_field(message, 1, "w", 1);
+    len += bytes_field(message + len, 2, "x", 1); /* the value, or the end of the range */
+    link_call(&writer, overlap ? "/etcdserverpb.KV/Put" : "/etcdserverpb.KV/DeleteRange", message,
+              len);
+    link_wait(&writer, 0);
+    alarm(PATIENCE_MS / 1000);
+    for (size_t i = 0; i < streams; i++) {
+        while (watchers[i]->events < PER_STREAM) {
+            link_pump(&watchers[i]->link);
+        }
+    }
+    tell_ready();
+    (void)getchar();
+}
+
 /* Reads answers until the clock shows `until_ns`. */
 static void wait_until(struct link *l, int64_t until_ns)
 {
@@ -273,6 +338,8 @@ int main(int argc, char **argv)
         watch(argv[2], argv[3], number);
     } else if (argc == 5 && strcmp(command, "silent") == 0) {
         be_silent(argv[2], argv[3], number);
+    } else if (argc == 5 && strcmp(command, "crowd") == 0) {
+        crowd(argv[2], strcmp(argv[3], "overlap") == 0, number / PER_STREAM);
     } else if (argc == 6 && strcmp(command, "puts") == 0 && atoi(argv[5]) > 0) {
         put(argv[2], argv[3], number, strtoull(argv[5], NULL, 10));
     } else {

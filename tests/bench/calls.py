@@ -4,6 +4,7 @@ data is in memory: the syncs of a disk, one for each member and single put in bo
 import json
 import os
 import re
+import resource
 import shutil
 import statistics
 import subprocess
@@ -65,19 +66,38 @@ def h2load(cluster, file, method, *options):
             *map(str, options), f"{cluster.scheme}://{cluster.leader}/etcdserverpb.{method}"]
 
 
-def load(cluster, file, call, connections, streams, count):
-    """Returns the requests per second of one h2load run. Checks that all of them took effect."""
+def p99(times):
+    return sorted(times)[len(times) * 99 // 100]
+
+
+def cpu_seconds(cluster):
+    """Returns the CPU time of all members, and that of the programs that have ended, such as h2load."""
+    return sum(map(sizes.cpu_seconds, cluster.processes)), sum(resource.getrusage(resource.RUSAGE_CHILDREN)[:2])
+
+
+def load(cluster, file, call, connections, streams, count, *options):
+    """Runs h2load and checks that all requests took effect. Returns the requests per second, and the microseconds of CPU
+    time that the members and h2load have used for each."""
     label, method, _, growth, answer_bytes, _ = call
     before = cluster.revision()
-    out = subprocess.run(h2load(cluster, file, method, "-n", count, "-c", connections, "-m", streams),
+    cpu = cpu_seconds(cluster)
+    out = subprocess.run(h2load(cluster, file, method, "-n", count, "-c", connections, "-m", streams, *options),
                          capture_output=True, text=True).stdout
+    used = [(b - a) * 1e6 / count for a, b in zip(cpu, cpu_seconds(cluster))]
     rate = float(re.search(r"([\d.]+) req/s", out).group(1))
     done = int(re.search(r"(\d+) succeeded", out).group(1))
     data = int(re.search(r"headers \(space savings.*?\), .*?\((\d+)\) data", out).group(1))
     grew = cluster.revision() - before
     if done == 0 or grew != done * growth or data < done * answer_bytes:
         sys.exit(f"invalid: {cluster.name} answered {done} of '{label}' with {data} bytes, its revision grew by {grew}")
-    return rate
+    return rate, *used
+
+
+def tail_ms(*arguments):
+    """Returns the 99th percentile of a further run, because writing the time of each request slows h2load down."""
+    with tempfile.NamedTemporaryFile("r") as log:
+        load(*arguments, "--log-file", log.name)
+        return p99([int(line.split()[2]) for line in log]) / 1000
 
 
 def compare(ours, theirs, file, call, runs, scale):
@@ -85,22 +105,23 @@ def compare(ours, theirs, file, call, runs, scale):
         count = max(connections * streams, int(count * scale))
         pairs = [(load(ours, file, call, connections, streams, count),
                   load(theirs, file, call, connections, streams, count)) for _ in range(runs)]
-        a = statistics.median(p[0] for p in pairs)
-        b = statistics.median(p[1] for p in pairs)
-        ratio = statistics.median(p[0] / p[1] for p in pairs)
-        print(f"  {call[0]:18} {connections:8} x {streams:<10} {a:12.0f} {b:13.0f} {ratio:8.2f}", flush=True)
+        a, b = ([statistics.median(p[side][i] for p in pairs) for i in range(3)] for side in range(2))
+        ratio = statistics.median(p[0][0] / p[1][0] for p in pairs)
+        tails = [tail_ms(cluster, file, call, connections, streams, count) for cluster in (ours, theirs)]
+        print(f"  {call[0]:17}{connections:3} x {streams:<3}{a[0]:9.0f}{b[0]:8.0f}{ratio:7.2f}{tails[0]:11.2f}{tails[1]:8.2f}"
+              f"{a[1]:11.1f}{b[1]:8.1f}{a[2]:8.1f}", flush=True)
 
 
-def calls(build, runs, scale, tls=None):
+def calls(build, etcd, runs, scale, tls=None):
     """`tls`: a folder with certificates. Then only the first two calls are measured, over encrypted connections."""
-    etcd = shutil.which("etcd")
-    if etcd is None or shutil.which("h2load") is None:
-        sys.exit("etcd and h2load are needed: apt-get install etcd-server etcd-client nghttp2-client")
+    if shutil.which("h2load") is None:
+        sys.exit("h2load is needed: apt-get install nghttp2-client")
     ours = Cluster("quorated", os.path.join(build, "bin", "quorated"), tls=tls)
     theirs = Cluster("etcd", etcd, tls=tls)
     print(f"\n3 members beside 3 members of stock etcd{', with TLS' if tls else ''}, {VALUE_BYTES}-byte values, alternating, median of {runs};"
           "\nevery run is checked against the growth of the revision and the size of the answers")
-    print("            connections x streams     quorated/s        etcd/s    ratio", flush=True)
+    print(f"{'requests a second':>52}{'99% in ms':>19}{'CPU us for a request':>27}\n{'connections x streams':>28}"
+          " quorated    etcd  ratio   quorated    etcd   quorated    etcd  h2load", flush=True)
     with tempfile.TemporaryDirectory() as folder:
         file = os.path.join(folder, "message")
         for cluster in (ours, theirs):
@@ -112,6 +133,6 @@ def calls(build, runs, scale, tls=None):
             write_message(file, call[2])
             compare(ours, theirs, file, call, runs, scale)
     a, b = (max(sizes.status(p, "VmRSS") for p in cluster.processes) / sizes.MIB for cluster in (ours, theirs))
-    print(f"  memory of the largest member after it, MiB {a:10.0f} {b:13.0f} {b / a:8.2f}")
+    print(f"  MiB of the largest member {a:9.0f}{b:8.0f}{b / a:7.2f}")
     ours.stop()
     theirs.stop()

@@ -1,7 +1,6 @@
 """Measures how much a large read or deletion by one client delays other clients: quorated compared with stock etcd."""
 
 import os
-import shutil
 import statistics
 import subprocess
 import sys
@@ -78,10 +77,7 @@ def run(build, name, program, keys, preload=None):
         cluster.stop()
 
 
-def large(build, scale):
-    etcd = shutil.which("etcd")
-    if etcd is None:
-        sys.exit("etcd is needed: apt-get install etcd-server etcd-client")
+def large(build, etcd, scale):
     keys = max(1000, int(KEYS * scale))
     report = sizes.Report()
     print(f"\n{keys} keys with {VALUE_BYTES}-byte values, 3 members beside 3 members of stock etcd: one client reads all of them,"

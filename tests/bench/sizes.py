@@ -86,9 +86,8 @@ def status(process, name):
 
 
 def cpu_seconds(process):
-    with open(f"/proc/{process.pid}/stat") as f:
-        user, system = f.read().rsplit(")", 1)[1].split()[11:13]
-    return (int(user) + int(system)) / os.sysconf("SC_CLK_TCK")
+    """Returns the CPU time of all threads. The clock's ID is that of clock_getcpuclockid, which Python lacks."""
+    return time.clock_gettime(~process.pid << 3 | 2)
 
 
 def forget_peak(process):
@@ -138,15 +137,13 @@ def churn(build, scale):
     report.end()
 
 
-def memory(build, scale):
+def memory(build, etcd, scale):
     """Compares the memory of members with that of etcd's after puts of one key without a compaction."""
     puts = max(1000, int(MEMORY_PUTS * scale))
     report = Report()
     print(f"\nmemory of the largest of 3 members after {puts} puts of {MEMORY_VALUE_BYTES + KEY_BYTES} bytes without a compaction")
     used = []
-    for name, program in (("quorated", os.path.join(build, "bin", "quorated")), ("etcd", shutil.which("etcd"))):
-        if program is None:
-            sys.exit("etcd is needed: apt-get install etcd-server etcd-client")
+    for name, program in (("quorated", os.path.join(build, "bin", "quorated")), ("etcd", etcd)):
         cluster = Cluster(name, program)
         put(build, cluster, puts, 1, MEMORY_VALUE_BYTES)
         used.append(max(status(p, "VmRSS") for p in cluster.processes))

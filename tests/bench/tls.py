@@ -18,10 +18,6 @@ STREAMS = 64
 PHASE_SECONDS = 3
 
 
-def p99(times):
-    return sorted(times)[len(times) * 99 // 100]
-
-
 def measure(build, cluster, folder):
     """Returns the 99th percentile of the milliseconds of a put without and with new connections, the share of these
     connections that was answered, and the 99th percentile of the milliseconds that they took."""
@@ -43,11 +39,11 @@ def measure(build, cluster, folder):
     phases = ([took / 1000 for start, _, took in puts if 0 <= start / 1e6 - since < PHASE_SECONDS]
               for since in (begin - PHASE_SECONDS, begin))
     answered, _, slowest = map(float, out.split())
-    return [*map(p99, phases), answered / NEW_PER_SECOND / PHASE_SECONDS, slowest]
+    return [*map(calls.p99, phases), answered / NEW_PER_SECOND / PHASE_SECONDS, slowest]
 
 
-def new_connections(build, runs, folder):
-    clusters = [Cluster("quorated", os.path.join(build, "bin", "quorated"), tls=folder), Cluster("etcd", "etcd", tls=folder)]
+def new_connections(build, etcd, runs, folder):
+    clusters = [Cluster("quorated", os.path.join(build, "bin", "quorated"), tls=folder), Cluster("etcd", etcd, tls=folder)]
     calls.write_message(os.path.join(folder, "put"), calls.PUT)
     rows = [[measure(build, cluster, folder) for cluster in clusters] for _ in range(runs)]
     alone, beside, answered, slowest = ([statistics.median(row[i][figure] for row in rows) for i in range(2)] for figure in range(4))
@@ -62,8 +58,8 @@ def new_connections(build, runs, folder):
         cluster.stop()
 
 
-def tls(build, runs, scale):
+def tls(build, etcd, runs, scale):
     with tempfile.TemporaryDirectory() as folder:
         certificates.Authority(folder, "ca").issue("node", "IP:127.0.0.1")
-        calls.calls(build, runs, scale, folder)
-        new_connections(build, runs, folder)
+        calls.calls(build, etcd, runs, scale, folder)
+        new_connections(build, etcd, runs, folder)

@@ -1,7 +1,6 @@
-"""Measures 2,000 watches during many puts: quorated compared with stock etcd."""
+"""Measures 2,000 watches during many puts, and single writes that reach very many watches: quorated compared with stock etcd."""
 
 import os
-import shutil
 import subprocess
 import sys
 
@@ -13,6 +12,7 @@ SECONDS = 10
 RATE = 10_000
 SILENT = 100
 SILENT_MAX = 256 * 1024  # most bytes of memory that a client may cost that does not read
+CROWDS = [("overlap", 20_000, "a put in {} different ranges"), ("prefixes", 10_000, "a deletion of {} watched prefixes")]
 
 
 class Program:
@@ -47,6 +47,29 @@ def run(build, cluster, name, puts):
     return puts / float(out.stdout), delays, sizes.status(process, "VmRSS") - before, sizes.cpu_seconds(process) - cpu
 
 
+def beside_busy_core(build, cluster, puts):
+    with subprocess.Popen(["sh", "-c", "while kill -0 $PPID; do :; done"]) as spinner:
+        try:
+            return run(build, cluster, "busy", puts)
+        finally:
+            spinner.kill()
+
+
+def crowd_ms(build, name, program, shape, count):
+    """Returns the CPU time that a member uses from one write until `count` watches have its events."""
+    cluster = Cluster(name, program, members=1)
+    try:
+        crowd = Program(build, "crowd", cluster.leader, shape, count)
+        before = sizes.cpu_seconds(cluster.processes[0])
+        print(file=crowd.process.stdin, flush=True)
+        crowd.process.stdout.readline()
+        used = sizes.cpu_seconds(cluster.processes[0]) - before
+        crowd.end()
+        return used * 1000
+    finally:
+        cluster.stop()
+
+
 def both(build, name, program, puts):
     cluster = Cluster(name, program, members=1)
     try:
@@ -55,7 +78,7 @@ def both(build, name, program, puts):
         silent = Program(build, "silent", cluster.leader, "beside", SILENT)
         beside = run(build, cluster, "beside", puts)
         silent.end()
-        return alone, beside, max(0, beside[2] - alone[2]) / SILENT
+        return alone, beside, max(0, beside[2] - alone[2]) / SILENT, beside_busy_core(build, cluster, puts)
     finally:
         cluster.stop()
 
@@ -65,10 +88,7 @@ def words(result):
     return f"{median:.1f} / {most:.1f} / {worst:.0f} ms at {rate:.0f} puts/s"
 
 
-def watch(build, scale):
-    etcd = shutil.which("etcd")
-    if etcd is None:
-        sys.exit("etcd is needed: apt-get install etcd-server etcd-client")
+def watch(build, etcd, scale):
     puts = max(1, int(RATE * SECONDS * scale) // PUTS_IN_TURN) * PUTS_IN_TURN
     report = sizes.Report()
     print(f"\n1000 watches of one key and 1000 of a prefix each, during {puts} puts, {RATE} per second; one member beside one"
@@ -76,9 +96,13 @@ def watch(build, scale):
           f"\nworst", flush=True)
     ours = both(build, "quorated", os.path.join(build, "bin", "quorated"), puts)
     theirs = both(build, "etcd", etcd, puts)
-    report.line("events", f"{words(ours[0])}\n{'':46} etcd: {words(theirs[0])}")
-    report.line(f"beside {SILENT} watches that do not read", f"{words(ours[1])}\n{'':46} etcd: {words(theirs[1])}")
-    report.line("ratio of the median times", f"{theirs[0][1][0] / ours[0][1][0]:.2f}")
+    for i, label in ((0, "events"), (3, "with one core busy"), (1, f"beside {SILENT} watches that do not read")):
+        median, tail = (theirs[i][1][figure] / ours[i][1][figure] for figure in range(2))
+        report.line(label, f"{words(ours[i])}\n{'':46} etcd: {words(theirs[i])}\n{'':46} ratio {median:.2f} / {tail:.2f}")
     report.line("CPU time of the member", f"{ours[0][3]:.1f} s, etcd: {theirs[0][3]:.1f} s; ratio {theirs[0][3] / ours[0][3]:.2f}")
-    report.line("memory for each of these", f"{ours[2] / 1024:.0f} KiB, etcd: {theirs[2] / 1024:.0f} KiB", ours[2] < SILENT_MAX)
+    report.line("memory for each watch that does not read", f"{ours[2] / 1024:.0f} KiB, etcd: {theirs[2] / 1024:.0f} KiB", ours[2] < SILENT_MAX)
+    for shape, count, label in CROWDS:
+        a = crowd_ms(build, "quorated", os.path.join(build, "bin", "quorated"), shape, count)
+        b = crowd_ms(build, "etcd", etcd, shape, count)
+        report.line(label.format(count), f"{a:.0f} ms of CPU time, etcd: {b:.0f} ms; ratio {b / a:.2f}", a <= b)
     report.end()

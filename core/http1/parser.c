@@ -7,26 +7,58 @@
 
 void parser_init(struct parser *p, int type, const http_parser_settings *callbacks, void *data)
 {
+    *p = (struct parser){.last = '\n'};
     llhttp_init(&p->state, (llhttp_type_t)type, callbacks);
     p->state.data = data;
-    p->callbacks = callbacks;
     /* etcd (Go's net/http) and http-parser accept these forms, too. */
-    llhttp_set_lenient_optional_cr_before_lf(&p->state, 1);
     llhttp_set_lenient_spaces_after_chunk_size(&p->state, 1);
     llhttp_set_lenient_version(&p->state, 1);
 }
 
+/* Parses a head up to its next LF, or that LF. As in etcd, an LF alone ends a line (RFC 9112,
+ * section 2.2). The CR is added here, because the option of llhttp 9.2 for that fails on the
+ * request line. */
+static llhttp_errno_t feed_head(struct parser *p, const char *text, size_t *len)
+{
+    const char *lf = memchr(text, '\n', *len);
+    if (lf == text) {
+        llhttp_errno_t result = p->last == '\r' ? HPE_OK : llhttp_execute(&p->state, "\r", 1);
+        if (result != HPE_OK) {
+            return HPE_STRICT;
+        }
+        bool empty = p->line_len == (p->last == '\r' ? 1 : 0);
+        p->in_body = empty && p->has_line;
+        p->has_line = !empty;
+        p->line_len = 0;
+        *len = 1;
+    } else {
+        *len = lf != NULL ? (size_t)(lf - text) : *len;
+        p->line_len += *len;
+    }
+    p->last = text[*len - 1];
+    return llhttp_execute(&p->state, text, *len);
+}
+
 int parser_feed(struct parser *p, struct slice bytes, size_t *used)
 {
-    const char *text = (const char *)bytes.ptr;
-    llhttp_errno_t result = llhttp_execute(&p->state, text, bytes.len);
-    *used = bytes.len;
-    if (result == HPE_PAUSED) {
-        *used = (size_t)(llhttp_get_error_pos(&p->state) - text);
-        llhttp_resume(&p->state);
-        return 0;
+    for (*used = 0; *used < bytes.len;) {
+        const char *text = (const char *)bytes.ptr + *used;
+        size_t len = bytes.len - *used;
+        llhttp_errno_t result =
+            p->in_body ? llhttp_execute(&p->state, text, len) : feed_head(p, text, &len);
+        if (result == HPE_PAUSED) {
+            *used += (size_t)(llhttp_get_error_pos(&p->state) - text);
+            llhttp_resume(&p->state);
+            p->in_body = false;
+            return 0;
+        }
+        /* After PRI, llhttp would wait for the rest of the preface of HTTP/2. */
+        if (result != HPE_OK || p->state.method == HTTP_PRI) {
+            return ERR_PROTO;
+        }
+        *used += len;
     }
-    return result == HPE_OK ? 0 : ERR_PROTO;
+    return 0;
 }
 
 void parser_finish(struct parser *p)

@@ -16,7 +16,14 @@ typedef llhttp_settings_t http_parser_settings;
 
 struct parser {
     http_parser state; /* what the callbacks get */
+#ifdef HAVE_LLHTTP
+    size_t line_len; /* bytes of the head's current line */
+    char last;       /* the newest byte of the head */
+    bool has_line;   /* the head has a complete line that is not empty */
+    bool in_body;
+#else
     const http_parser_settings *callbacks;
+#endif
 };
 
 /* `type` is HTTP_REQUEST or HTTP_RESPONSE. Callbacks find `data` in their first argument. */

@@ -82,6 +82,16 @@ def leases(one, two):
     cancel()
 
 
+def try_lock(lock):
+    """Asks for a lock once. With the tenacity of Debian 13, python3-etcd3 raises TypeError instead of returning False."""
+    try:
+        return lock.acquire(timeout=0)
+    except TypeError as error:
+        if "delay_since_first_attempt" not in str(error):
+            raise
+        return False
+
+
 def locks(one, two):
     """Several clients increase a number that only the holder of a lock may change. Debian's python3-etcd3 cannot wait
     for a lock, because it does not fit Debian's python3-tenacity; so the test waits for changes of the lock's key."""
@@ -91,7 +101,7 @@ def locks(one, two):
     def work(client):
         for _ in range(5):
             lock = client.lock("numbers", ttl=60)
-            while not lock.acquire(timeout=0):
+            while not try_lock(lock):
                 try:
                     client.watch_once(lock.key, timeout=0.1)
                 except etcd3.exceptions.WatchTimedOut:
@@ -108,7 +118,7 @@ def locks(one, two):
         thread.join()
     assert len(done) == 4 and one.get("number")[0] == b"20", one.get("number")[0]
     with one.lock("numbers"):
-        assert two.lock("numbers").acquire(timeout=0) is False
+        assert try_lock(two.lock("numbers")) is False
 
 
 def maintenance(machine, one, two):

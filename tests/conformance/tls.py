@@ -141,7 +141,7 @@ def section_b(s):
         (f"ctl {s.at} --cacert=infra0.etcd/fixtures/client/cert.pem get foo", 0),
         ("find infra0.etcd/fixtures -type f | sort", 0, "\n".join(
             f"infra0.etcd/fixtures/{who}/{what}.pem" for who in ("client", "peer") for what in ("cert", "key"))),
-        ("openssl x509 -in infra0.etcd/fixtures/peer/cert.pem -noout -subject", 0, "subject=O = etcd"),
+        ("openssl x509 -in infra0.etcd/fixtures/peer/cert.pem -noout -subject", 0, "subject=O ?= ?etcd"),
     ])
 
 

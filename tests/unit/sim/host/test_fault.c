@@ -150,7 +150,7 @@ static void test_crash_requested_by_an_observer_follows_the_turn(void **state)
 {
     struct fixture *f = *state;
     static const struct env_program program = {"observed", observe_twice};
-    struct killer killer = {{kill_it}, f->node, 0};
+    struct killer killer = {{.event = kill_it}, f->node, 0};
     const char *const args[] = {"x"};
     const struct node_start how = {
         .program = &program, .args = args, .arg_count = 1, .observer = &killer.observer};

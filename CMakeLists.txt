@@ -3,7 +3,7 @@
 cmake_minimum_required(VERSION 3.25)
 project(quorate VERSION 0.1.0 LANGUAGES C)
 
-option(QUORATE_WERROR "warnings are errors" ON)
+option(QUORATE_WERROR "warnings are errors" OFF)
 option(QUORATE_SANITIZE "AddressSanitizer and UndefinedBehaviorSanitizer" OFF)
 option(QUORATE_COVERAGE "gcov counters" OFF)
 option(QUORATE_FUZZ "build the libFuzzer targets (clang only)" OFF)

@@ -1,1 +1,1 @@
-quorate_module(cluster DEPS scenario oracle check platform engine membership ctl env base)
+quorate_module(cluster DEPS journal scenario oracle check platform engine membership ctl env base)

@@ -9,7 +9,7 @@
 static void on_event(struct observer *observer, const struct obs_event *e)
 {
     struct member *m = container_of(observer, struct member, observer);
-    if (!m->foreign) {
+    if (!m->view->foreign) {
         m->cluster->observed(m->cluster, m, e);
     }
 }
@@ -20,6 +20,8 @@ static void member_init(struct cluster *cluster, size_t i, const struct member_s
     m->cluster = cluster;
     m->spec = spec;
     m->index = i;
+    m->view = &cluster->journal->members[i];
+    *m->view = (struct member_view){.spec = spec, .index = i, .last_lines = ""};
     m->data = "data";
     m->start_ns = NOT_PLANNED_NS;
     m->observer.event = on_event;
@@ -27,7 +29,7 @@ static void member_init(struct cluster *cluster, size_t i, const struct member_s
         const char *token = member_flag(spec, cluster->flags, "initial-cluster-token");
         struct buf url = {.mem = cluster->mem};
         platform_real_url(cluster->platform, spec->peer_url, &url);
-        m->id = listed_member_id(buf_cstr(&url), token != NULL ? token : "etcd-cluster");
+        m->view->id = listed_member_id(buf_cstr(&url), token != NULL ? token : "etcd-cluster");
         buf_fini(&url);
     }
     if (!spec->startable) {
@@ -35,14 +37,18 @@ static void member_init(struct cluster *cluster, size_t i, const struct member_s
     }
     m->host = machine_new(cluster->platform, spec->name, spec->host);
     m->node = task_new(m->host, spec->name);
+    m->view->node = m->node->number;
 }
 
-void cluster_init(struct cluster *cluster, struct mem *mem, struct platform *platform,
+void cluster_init(struct cluster *cluster, struct journal *journal, struct platform *platform,
                   const struct member_spec *specs, size_t count, const struct flag_list *flags)
 {
     ASSERT(count <= SCENARIO_MEMBERS_MAX);
     memset(cluster, 0, sizeof(*cluster));
-    cluster->mem = mem;
+    cluster->journal = journal;
+    cluster->mem = journal->mem;
+    journal->engine = platform->engine;
+    journal->member_count = count;
     cluster->platform = platform;
     cluster->flags = flags;
     cluster->member_count = count;
@@ -57,68 +63,6 @@ void cluster_fini(struct cluster *cluster)
     epochs_fini(cluster);
 }
 
-size_t cluster_find(const struct cluster *cluster, member_id_t id)
-{
-    for (size_t i = 0; i < cluster->member_count && id != 0; i++) {
-        if (cluster->members[i].id == id) {
-            return i;
-        }
-    }
-    return SIZE_MAX;
-}
-
-size_t cluster_find_ever(const struct cluster *cluster, member_id_t id)
-{
-    size_t found = cluster_find(cluster, id);
-    for (size_t i = 0; i < cluster->epoch_moves.count && found == SIZE_MAX; i++) {
-        const struct epoch_move *move = &cluster->epoch_moves.items[i];
-        found = move->member == id ? move->index : SIZE_MAX;
-    }
-    return found;
-}
-
-size_t cluster_leader(const struct cluster *cluster)
-{
-    size_t leader = SIZE_MAX;
-    for (size_t i = 0; i < cluster->member_count; i++) {
-        const struct member *m = &cluster->members[i];
-        if (m->running && m->role == OBS_LEADER && m->epoch == epoch_newest(cluster) &&
-            (leader == SIZE_MAX || m->term > cluster->members[leader].term)) {
-            leader = i;
-        }
-    }
-    return leader;
-}
-
-uint64_t cluster_running(const struct cluster *cluster)
-{
-    uint64_t set = 0;
-    for (size_t i = 0; i < cluster->member_count; i++) {
-        set |= cluster->members[i].running ? member_bit(i) : 0;
-    }
-    return set;
-}
-
-static bool contains(const member_id_t *ids, size_t count, member_id_t id)
-{
-    for (size_t i = 0; i < count; i++) {
-        if (ids[i] == id) {
-            return true;
-        }
-    }
-    return false;
-}
-
-bool config_votes(const struct oracle_config *config, member_id_t id)
-{
-    return contains(config->voters, config->voter_count, id);
-}
-
-bool config_has(const struct oracle_config *config, member_id_t id)
-{
-    return config_votes(config, id) || contains(config->learners, config->learner_count, id);
-}
-
 bool member_is_new(const struct member *m)
 {
     return m->added_id != 0 && !m->joined;
@@ -129,9 +73,35 @@ bool member_has_old_data(const struct member *m)
     return member_is_new(m) && m->data_id != 0;
 }
 
-bool config_same_members(const struct oracle_config *a, const struct oracle_config *b)
+static void survey_links(const struct member *m, const struct machine *client)
 {
-    return a->voter_count == b->voter_count && a->learner_count == b->learner_count &&
-           memcmp(a->voters, b->voters, a->voter_count * sizeof(a->voters[0])) == 0 &&
-           memcmp(a->learners, b->learners, a->learner_count * sizeof(a->learners[0])) == 0;
+    struct member_view *view = m->view;
+    view->reached = machine_link_is(client, m->host, LINK_IS_OPEN) &&
+                    machine_link_is(m->host, client, LINK_IS_OPEN);
+    view->open_to = 0;
+    view->plain_to = 0;
+    for (size_t k = 0; k < m->cluster->member_count; k++) {
+        const struct machine *other = m->cluster->members[k].host;
+        if (other != NULL) {
+            view->open_to |= machine_link_is(m->host, other, LINK_IS_OPEN) ? bit(k) : 0;
+            view->plain_to |= machine_link_is(m->host, other, LINK_IS_PLAIN) ? bit(k) : 0;
+        }
+    }
+}
+
+void cluster_survey(struct cluster *cluster, const struct machine *client)
+{
+    for (size_t i = 0; i < cluster->member_count; i++) {
+        const struct member *m = &cluster->members[i];
+        if (m->host == NULL) {
+            continue;
+        }
+        bool well = machine_disk_is(m->host, DISK_IS_WELL);
+        m->view->disk_is_well = well;
+        m->view->disk_is_sound = well || machine_disk_is(m->host, DISK_IS_SOUND);
+        m->view->disk_is_working = well || machine_disk_is(m->host, DISK_IS_WORKING);
+        if (client != NULL) {
+            survey_links(m, client);
+        }
+    }
 }

@@ -12,7 +12,7 @@ static void add_endpoints(const struct cluster *cluster, uint64_t via, struct bu
     buf_add_str(out, "--endpoints=");
     size_t start = out->len;
     for (size_t i = 0; i < cluster->member_count; i++) {
-        if ((via & member_bit(i)) != 0) {
+        if ((via & bit(i)) != 0) {
             buf_printf(out, "%s%s", out->len > start ? "," : "",
                        cluster->members[i].spec->client_url);
         }

@@ -6,35 +6,35 @@
 
 void member_stop(struct member *m)
 {
-    m->stopping = true;
+    m->view->stopping = true;
     m->cluster->changed = true;
     task_signal(m->node, SIGNAL_STOP);
 }
 
 void member_crash(struct member *m)
 {
-    m->stopping = true;
+    m->view->stopping = true;
     task_signal(m->node, SIGNAL_KILL);
 }
 
 void member_power_off(struct member *m)
 {
-    m->stopping = true;
+    m->view->stopping = true;
     machine_power(m->host, false);
 }
 
 void member_pause(struct member *m)
 {
     task_signal(m->node, SIGNAL_PAUSE);
-    m->paused = true;
+    m->view->paused = true;
     m->cluster->changed = true;
 }
 
 void member_resume(struct member *m)
 {
-    if (m->paused) {
+    if (m->view->paused) {
         task_signal(m->node, SIGNAL_RESUME);
-        m->paused = false;
+        m->view->paused = false;
         m->cluster->changed = true;
     }
 }
@@ -54,22 +54,22 @@ void member_heal(struct member *m)
 bool member_disk_explains_end(const struct member *m)
 {
     const struct machine *disk = m->host;
-    return m->on_damaged_disk || !machine_disk_is(disk, DISK_IS_WELL) ||
+    return m->view->on_damaged_disk || !machine_disk_is(disk, DISK_IS_WELL) ||
            machine_disk_totals(disk).failures != m->disk_failed;
 }
 
 void member_replace_disk(struct member *m, const struct image *image)
 {
-    if (m->running) {
+    if (m->view->running) {
         member_power_off(m);
     }
     machine_power(m->host, true);
     machine_disk_load(m->host, image);
-    m->wiped = true;
-    m->foreign = false;
+    m->view->wiped = true;
+    m->view->foreign = false;
     m->data_id = image != NULL ? UINT64_MAX : 0;
     /* What the earlier disk has lost says nothing about this one. */
-    m->on_damaged_disk = false;
+    m->view->on_damaged_disk = false;
     m->lacks_writes = false;
     m->rejects_log = false;
     m->disk_losses = machine_disk_totals(m->host).losses;
@@ -77,8 +77,8 @@ void member_replace_disk(struct member *m, const struct image *image)
     m->logs[1] = (struct log_file){0};
     /* If the member ends with an error at its next start, that is no failure: it may rightly refuse
      * the new data. */
-    m->ever_booted = false;
-    m->last = 0;
+    m->view->ever_booted = false;
+    m->view->last = 0;
     m->seen = (struct oracle_config){0};
     m->seen_before = (struct oracle_config){0};
     m->commit_durable = 0;
@@ -96,13 +96,13 @@ void member_copy_disk(struct member *m, struct machine *from)
 void member_copy_member(struct member *m, const struct member *from)
 {
     member_copy_disk(m, from->host);
-    m->foreign = from->foreign;
+    m->view->foreign = from->view->foreign;
 }
 
 void member_load_foreign(struct member *m, const struct image *image)
 {
     member_replace_disk(m, image);
-    m->foreign = true;
+    m->view->foreign = true;
 }
 
 void member_load_older(struct member *m, const struct image *image)
@@ -114,9 +114,9 @@ void member_load_older(struct member *m, const struct image *image)
 void member_renew(struct member *m)
 {
     member_replace_disk(m, NULL);
-    m->wiped = false;
+    m->view->wiped = false;
     m->epoch_id = 0;
-    m->id = m->added_id;
+    m->view->id = m->added_id;
 }
 
 void member_move_data(struct member *m, const char *data)
@@ -124,8 +124,8 @@ void member_move_data(struct member *m, const char *data)
     if (strcmp(data, m->data) != 0) {
         m->data = data;
         m->data_id = UINT64_MAX;
-        m->wiped = true;
-        m->ever_booted = false;
+        m->view->wiped = true;
+        m->view->ever_booted = false;
         member_check_amnesia(m);
     }
 }

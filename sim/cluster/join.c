@@ -33,11 +33,11 @@ static struct slice take(struct slice *rest, const char *separator)
 /* A member that keeps its ID is no new one, for instance one whose disk was emptied. */
 static void set_id(struct member *m, member_id_t id)
 {
-    m->joined = id == m->added_id ? m->joined : id == m->id;
+    m->joined = id == m->added_id ? m->joined : id == m->view->id;
     m->added_id = id;
-    m->id = m->running ? m->id : id;
+    m->view->id = m->view->running ? m->view->id : id;
     if (member_is_new(m) && m->data_id == 0) {
-        m->wiped = false; /* the new member has lost nothing */
+        m->view->wiped = false; /* the new member has lost nothing */
     }
 }
 
@@ -48,7 +48,7 @@ static void set_settings(struct member *m, const char *own_urls, const char *all
         m->settings[i] = (struct env_var){names[i], values[i]};
     }
     m->setting_count = 4;
-    m->added = true;
+    m->view->added = true;
 }
 
 bool member_is_in(const struct member *m, struct slice out)
@@ -97,8 +97,8 @@ void member_added(struct member *m, struct slice out)
             }
         }
     }
-    m->added = m->setting_count == 4;
-    m->added_ns = cluster_now(m->cluster);
+    m->view->added = m->setting_count == 4;
+    m->view->added_ns = cluster_now(m->cluster);
     m->cluster->changed = true;
 }
 
@@ -107,7 +107,7 @@ void member_added_by(struct member *m, const Etcdserverpb__MemberAddResponse *an
 {
     member_added(m, out);
     set_id(m, answer->member->id);
-    if (m->added) {
+    if (m->view->added) {
         return;
     }
     struct buf own = {.mem = m->cluster->mem};
@@ -203,9 +203,9 @@ void cluster_take_list(struct cluster *cluster, struct slice out)
         const struct listed *l = &cluster->list.items[i];
         struct member *m = &cluster->members[l->member];
         /* A list from a member that lags behind may have the ID of a removed member. */
-        bool again = l->id != m->id && config_has(&cluster->newest, l->id);
-        bool joins = member_is_new(m) || (!m->ever_booted && !m->wiped);
-        if (again || (joins && !m->running)) {
+        bool again = l->id != m->view->id && config_has(&cluster->journal->newest, l->id);
+        bool joins = member_is_new(m) || (!m->view->ever_booted && !m->view->wiped);
+        if (again || (joins && !m->view->running)) {
             member_join_listed(m);
         }
     }

@@ -5,13 +5,13 @@
  * member's place in the check of the newest epoch. */
 static const struct check_place *with_damage(struct cluster *cluster, size_t member)
 {
-    const struct epoch *newest = &cluster->epochs.items[epoch_newest(cluster)];
+    const struct epoch *newest = &cluster->journal->epochs.items[epoch_newest(cluster->journal)];
     for (size_t i = 0; i < cluster->member_count; i++) {
         const struct member *m = &cluster->members[i];
         const struct machine *disk = m->host != NULL ? m->host : NULL;
-        for (size_t e = 0; e < cluster->epochs.count && disk != NULL; e++) {
-            check_damaged(cluster->epochs.items[e].places[i],
-                          m->on_damaged_disk || !machine_disk_is(disk, DISK_IS_SOUND) ||
+        for (size_t e = 0; e < cluster->journal->epochs.count && disk != NULL; e++) {
+            check_damaged(cluster->journal->epochs.items[e].places[i],
+                          m->view->on_damaged_disk || !machine_disk_is(disk, DISK_IS_SOUND) ||
                               machine_disk_totals(disk).losses != m->disk_losses);
         }
     }
@@ -36,8 +36,8 @@ static bool is_known_to_all(const struct cluster *cluster, size_t member)
         if (i == member || other->host == NULL) {
             continue;
         }
-        if (other->wiped || (other->running && !other->ever_booted) ||
-            (other->ever_booted && other->commit_durable < published_at)) {
+        if (other->view->wiped || (other->view->running && !other->view->ever_booted) ||
+            (other->view->ever_booted && other->commit_durable < published_at)) {
             return false;
         }
     }
@@ -47,19 +47,20 @@ static bool is_known_to_all(const struct cluster *cluster, size_t member)
 bool cluster_can_wipe(struct cluster *cluster, size_t member)
 {
     const struct member *m = &cluster->members[member];
-    return m->ever_booted && !m->wiped && config_has(&cluster->newest, m->id) &&
-           m->last <= cluster->commit_max && is_known_to_all(cluster, member) &&
+    return m->view->ever_booted && !m->view->wiped &&
+           config_has(&cluster->journal->newest, m->view->id) &&
+           m->view->last <= cluster->journal->commit_max && is_known_to_all(cluster, member) &&
            cluster_can_forget(cluster, member, NULL);
 }
 
 /* Returns how many voters other than this one run or can run again. */
 static size_t able_without(const struct cluster *cluster, member_id_t id)
 {
-    const struct oracle_config *newest = &cluster->newest;
+    const struct oracle_config *newest = &cluster->journal->newest;
     size_t able = 0;
     for (size_t i = 0; i < newest->voter_count; i++) {
-        size_t k = cluster_find(cluster, newest->voters[i]);
-        able += newest->voters[i] != id && k != SIZE_MAX && !cluster->members[k].wiped &&
+        size_t k = journal_find_member(cluster->journal, newest->voters[i]);
+        able += newest->voters[i] != id && k != SIZE_MAX && !cluster->members[k].view->wiped &&
                 !member_has_old_data(&cluster->members[k]);
     }
     return able;
@@ -67,7 +68,7 @@ static size_t able_without(const struct cluster *cluster, member_id_t id)
 
 bool cluster_can_remove(const struct cluster *cluster, member_id_t id)
 {
-    const struct oracle_config *newest = &cluster->newest;
+    const struct oracle_config *newest = &cluster->journal->newest;
     size_t voters = newest->voter_count - (config_votes(newest, id) ? 1 : 0);
     return voters > 0 && able_without(cluster, id) >= voters / 2 + 1;
 }
@@ -77,8 +78,8 @@ bool cluster_can_add(const struct cluster *cluster)
     size_t started = 0;
     for (size_t i = 0; i < cluster->member_count; i++) {
         const struct member *m = &cluster->members[i];
-        started += config_votes(&cluster->newest, m->id) && m->ever_booted && !m->wiped &&
-                   !member_has_old_data(m);
+        started += config_votes(&cluster->journal->newest, m->view->id) && m->view->ever_booted &&
+                   !m->view->wiped && !member_has_old_data(m);
     }
-    return started >= oracle_quorum(cluster->newest.voter_count + 1);
+    return started >= oracle_quorum(cluster->journal->newest.voter_count + 1);
 }

@@ -17,13 +17,14 @@ static void copy_ids(member_id_t *to, size_t *to_count, const member_id_t *from,
 static index_t made_at(const struct cluster *cluster, const struct oracle_config *config)
 {
     const struct oracle_config *found = NULL;
-    if (cluster->newest.index <= config->index && cluster->newest.voter_count > 0) {
-        found = &cluster->newest;
+    if (cluster->journal->newest.index <= config->index &&
+        cluster->journal->newest.voter_count > 0) {
+        found = &cluster->journal->newest;
     }
-    for (size_t i = cluster->configs.count; found == NULL && i-- > 0;) {
-        if (cluster->configs.items[i].config.index <= config->index &&
-            config_same_members(&cluster->configs.items[i].config, config)) {
-            found = &cluster->configs.items[i].config;
+    for (size_t i = cluster->journal->configs.count; found == NULL && i-- > 0;) {
+        if (cluster->journal->configs.items[i].config.index <= config->index &&
+            config_same_members(&cluster->journal->configs.items[i].config, config)) {
+            found = &cluster->journal->configs.items[i].config;
         }
     }
     return found != NULL && config_same_members(found, config) ? found->index : config->index;
@@ -38,36 +39,37 @@ static void observe_config(struct member *m, const struct obs_event *e)
     if (e->config.restored) {
         config.index = made_at(cluster, &config);
     }
-    bool same = config_same_members(&config, &m->config);
-    m->config = config;
+    bool same = config_same_members(&config, &m->view->config);
+    m->view->config = config;
     if (config.index > m->seen.index) {
         m->seen_before = m->seen;
         m->seen = config;
     }
-    if (m->epoch == epoch_newest(cluster) && config.index >= cluster->newest.index) {
-        cluster->newest = config;
+    if (m->view->epoch == epoch_newest(cluster->journal) &&
+        config.index >= cluster->journal->newest.index) {
+        cluster->journal->newest = config;
     }
     cluster->changed = true;
     if (!same) {
-        *PUSH(cluster, cluster->configs) =
+        *PUSH(cluster, cluster->journal->configs) =
             (struct config_change){cluster_now(cluster), m->index, config};
     }
 }
 
 static void observe_boot(struct member *m, const struct obs_event *e)
 {
-    m->id = e->member;
+    m->view->id = e->member;
     m->data_id = e->member;
     m->joined = m->joined || e->member == m->added_id;
     m->booting = false;
-    m->ever_booted = true;
+    m->view->ever_booted = true;
     m->boot_commit = e->boot.commit;
-    m->replaying = e->boot.commit > 0;
-    m->fetching = m->fetch_target > 0;
-    m->term = e->boot.term;
-    m->vote_term = e->boot.term;
-    m->vote = e->boot.vote;
-    m->last = e->boot.last;
+    m->view->replaying = e->boot.commit > 0;
+    m->view->fetching = m->fetch_target > 0;
+    m->view->term = e->boot.term;
+    m->view->vote_term = e->boot.term;
+    m->view->vote = e->boot.vote;
+    m->view->last = e->boot.last;
     if (e->boot.commit > m->commit_durable) {
         m->commit_durable = e->boot.commit;
     }
@@ -82,16 +84,16 @@ static void observe_append(struct member *m, const struct obs_event *e)
     if (e->append.count == 0) {
         return;
     }
-    m->last = e->append.first + e->append.count - 1;
+    m->view->last = e->append.first + e->append.count - 1;
     if (m->append_last == 0) {
-        m->append_last = m->last;
-        m->append_commit = m->applied;
+        m->append_last = m->view->last;
+        m->append_commit = m->view->applied;
     }
 }
 
 static void observe_truncate(struct member *m, index_t from)
 {
-    m->last = from - 1;
+    m->view->last = from - 1;
     if (m->append_last >= from) {
         m->append_last = 0;
     }
@@ -100,15 +102,15 @@ static void observe_truncate(struct member *m, index_t from)
 static void observe_applied(struct member *m, index_t index, uint64_t state_hash,
                             revision_t revision)
 {
-    m->applied = index;
-    m->state_hash = state_hash;
-    m->revision = revision;
-    if (m->replaying && m->applied >= m->boot_commit) {
-        m->replaying = false;
+    m->view->applied = index;
+    m->view->state_hash = state_hash;
+    m->view->revision = revision;
+    if (m->view->replaying && m->view->applied >= m->boot_commit) {
+        m->view->replaying = false;
         m->cluster->changed = true;
     }
-    if (m->fetching && m->applied >= m->fetch_target) {
-        m->fetching = false;
+    if (m->view->fetching && m->view->applied >= m->fetch_target) {
+        m->view->fetching = false;
         m->cluster->changed = true;
     }
 }
@@ -118,11 +120,11 @@ static void observe_snapshot(struct member *m, const struct obs_event *e)
     if (e->snapshot.what == OBS_SNAPSHOT_TAKEN) {
         return;
     }
-    if (e->snapshot.index > m->commit) {
-        m->commit = e->snapshot.index;
+    if (e->snapshot.index > m->view->commit) {
+        m->view->commit = e->snapshot.index;
     }
     if (e->snapshot.what == OBS_SNAPSHOT_INSTALLED) {
-        m->last = e->snapshot.index;
+        m->view->last = e->snapshot.index;
         m->append_last = 0;
     }
     observe_applied(m, e->snapshot.index, e->snapshot.state_hash, e->snapshot.revision);
@@ -154,7 +156,7 @@ static void observe_persisted(struct member *m, const struct obs_event *e)
 static const struct check_violation *check(struct member *m, const struct obs_event *e)
 {
     const struct engine *engine = m->cluster->platform->engine;
-    struct epoch *epoch = &m->cluster->epochs.items[m->epoch];
+    struct epoch *epoch = &m->cluster->journal->epochs.items[m->view->epoch];
     const struct check_violation *v = NULL;
     check_event(epoch->places[m->index], engine->now_ns, engine->event, e);
     if (check_violation_count(epoch->check) > epoch->seen) {
@@ -173,20 +175,21 @@ const struct check_violation *cluster_observe(struct member *m, const struct obs
     switch (e->kind) {
     case OBS_BOOT: observe_boot(m, e); break;
     case OBS_ROLE:
-        m->role = e->role.role;
-        m->term = e->role.term;
-        m->leader = e->role.leader;
+        m->view->role = e->role.role;
+        m->view->term = e->role.term;
+        m->view->leader = e->role.leader;
         break;
     case OBS_VOTE:
-        m->vote_term = e->vote.term;
-        m->vote = e->vote.candidate;
+        m->view->vote_term = e->vote.term;
+        m->view->vote = e->vote.candidate;
         break;
     case OBS_APPEND: observe_append(m, e); break;
     case OBS_TRUNCATE: observe_truncate(m, e->truncate.index); break;
     case OBS_COMMIT:
-        m->commit = e->commit.index;
-        if (m->epoch == epoch_newest(cluster) && m->commit > cluster->commit_max) {
-            cluster->commit_max = m->commit;
+        m->view->commit = e->commit.index;
+        if (m->view->epoch == epoch_newest(cluster->journal) &&
+            m->view->commit > cluster->journal->commit_max) {
+            cluster->journal->commit_max = m->view->commit;
         }
         break;
     case OBS_APPLY:
@@ -196,12 +199,12 @@ const struct check_violation *cluster_observe(struct member *m, const struct obs
     case OBS_SNAPSHOT: observe_snapshot(m, e); break;
     case OBS_PERSISTED: observe_persisted(m, e); break;
     case OBS_PUBLISHED:
-        m->published = true;
-        m->wiped = false;
+        m->view->published = true;
+        m->view->wiped = false;
         if (m->published_at == 0) {
             /* m->applied is the index before the entry by which the member published itself,
              * because the member reports the publication first. */
-            m->published_at = m->applied + 1;
+            m->published_at = m->view->applied + 1;
         }
         cluster->changed = true;
         break;

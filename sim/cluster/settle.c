@@ -12,8 +12,8 @@
  * member has to start again. */
 static bool may_lack_data(const struct member *m)
 {
-    bool restarts = !m->running && machine_disk_totals(m->host).losses != m->disk_losses;
-    return restarts || m->rejects_log || (m->lacks_writes && m->fetching);
+    bool restarts = !m->view->running && machine_disk_totals(m->host).losses != m->disk_losses;
+    return restarts || m->rejects_log || (m->lacks_writes && m->view->fetching);
 }
 
 /* Returns the voters of this configuration that must be able to run: they have a host, and have
@@ -27,12 +27,13 @@ static uint64_t able(const struct cluster *cluster, const struct oracle_config *
 {
     uint64_t set = 0;
     for (size_t i = 0; i < config->voter_count; i++) {
-        size_t k = cluster_find(cluster, config->voters[i]);
+        size_t k = journal_find_member(cluster->journal, config->voters[i]);
         const struct member *m = k != SIZE_MAX ? &cluster->members[k] : NULL;
-        if (m != NULL && m->host != NULL && !m->wiped && !member_has_old_data(m) &&
-            !may_lack_data(m) && m->epoch == epoch_newest(cluster) &&
-            (m->ever_started || m->added) && config_has(&cluster->newest, m->id)) {
-            set |= member_bit(k);
+        if (m != NULL && m->host != NULL && !m->view->wiped && !member_has_old_data(m) &&
+            !may_lack_data(m) && m->view->epoch == epoch_newest(cluster->journal) &&
+            (m->view->ever_started || m->view->added) &&
+            config_has(&cluster->journal->newest, m->view->id)) {
+            set |= bit(k);
         }
     }
     return set;
@@ -45,13 +46,14 @@ static int released(const struct cluster *cluster, const struct oracle_config *c
 {
     int count = 0;
     for (size_t i = 0; i < config->voter_count; i++) {
-        size_t k = cluster_find(cluster, config->voters[i]);
+        size_t k = journal_find_member(cluster->journal, config->voters[i]);
         const struct member *m = k != SIZE_MAX ? &cluster->members[k] : NULL;
-        if (m == NULL || m->node == NULL || config_has(&cluster->newest, m->id)) {
+        if (m == NULL || m->node == NULL || config_has(&cluster->journal->newest, m->view->id)) {
             continue;
         }
-        bool votes = m->running && !m->paused && !m->wiped && !m->lacks_writes;
-        bool ended = !m->running && m->ever_booted && !m->stopping && m->node->exit_code == 0;
+        bool votes = m->view->running && !m->view->paused && !m->view->wiped && !m->lacks_writes;
+        bool ended = !m->view->running && m->view->ever_booted && !m->view->stopping &&
+                     m->node->exit_code == 0;
         count += votes || ended;
     }
     return count;
@@ -86,9 +88,9 @@ static bool make_quorum_of(struct settle *s, const struct oracle_config *config)
  * restart. */
 static bool make_quorum_for(struct settle *s, const struct member *m)
 {
-    bool acts = m->running && m->config.voter_count > 0;
-    const struct oracle_config *first = acts ? &m->config : &m->seen;
-    const struct oracle_config *second = acts ? &m->config : &m->seen_before;
+    bool acts = m->view->running && m->view->config.voter_count > 0;
+    const struct oracle_config *first = acts ? &m->view->config : &m->seen;
+    const struct oracle_config *second = acts ? &m->view->config : &m->seen_before;
     return (first->voter_count == 0 || make_quorum_of(s, first)) &&
            (second->voter_count == 0 || make_quorum_of(s, second));
 }
@@ -101,12 +103,12 @@ static bool make_quorum(struct settle *s)
     uint64_t before;
     do {
         before = s->set;
-        if (!make_quorum_of(s, &cluster->newest)) {
+        if (!make_quorum_of(s, &cluster->journal->newest)) {
             return false;
         }
         for (size_t i = 0; i < cluster->member_count && s->every_config; i++) {
             const struct member *m = &cluster->members[i];
-            if ((s->set & member_bit(i)) != 0 && config_votes(&cluster->newest, m->id) &&
+            if ((s->set & bit(i)) != 0 && config_votes(&cluster->journal->newest, m->view->id) &&
                 !make_quorum_for(s, m)) {
                 return false;
             }
@@ -125,29 +127,31 @@ static bool agrees(const struct settle *s)
     const struct member *first = NULL;
     /* Polled members are seen at different moments, while clients may still write. */
     bool exact = cluster->platform->reports_all_events;
-    index_t needed = exact ? cluster->commit_max : s->written;
+    index_t needed = exact ? cluster->journal->commit_max : s->written;
     for (size_t i = 0; i < cluster->member_count; i++) {
         const struct member *m = &cluster->members[i];
-        if ((s->set & member_bit(i)) == 0) {
+        if ((s->set & bit(i)) == 0) {
             continue;
         }
-        if (!config_has(&cluster->newest, m->id)) {
-            if (s->all && m->running && (m->config.voter_count > 0 || m->last > 0)) {
+        if (!config_has(&cluster->journal->newest, m->view->id)) {
+            if (s->all && m->view->running &&
+                (m->view->config.voter_count > 0 || m->view->last > 0)) {
                 return false;
             }
             continue;
         }
-        if (!m->running || !m->published || m->applied < needed ||
-            m->config.index < cluster->newest.index) {
+        if (!m->view->running || !m->view->published || m->view->applied < needed ||
+            m->view->config.index < cluster->journal->newest.index) {
             return false;
         }
         if (exact && first != NULL &&
-            (m->applied != first->applied || m->state_hash != first->state_hash)) {
+            (m->view->applied != first->view->applied ||
+             m->view->state_hash != first->view->state_hash)) {
             return false;
         }
         first = m;
     }
-    return first != NULL && cluster_leader(cluster) != SIZE_MAX;
+    return first != NULL && journal_leader(cluster->journal) != SIZE_MAX;
 }
 
 /* Chooses the members to heal. Unless all have to agree, a member that was chosen before and has
@@ -157,9 +161,9 @@ static bool choose(struct settle *s)
     for (size_t i = 0; i < s->cluster->member_count; i++) {
         const struct member *m = &s->cluster->members[i];
         if (s->all) {
-            s->set |= m->host != NULL && m->id != 0 && !m->wiped ? member_bit(i) : 0;
+            s->set |= m->host != NULL && m->view->id != 0 && !m->view->wiped ? bit(i) : 0;
         } else if (m->rejects_log) {
-            s->set &= ~member_bit(i);
+            s->set &= ~bit(i);
         }
     }
     if (!make_quorum(s)) {
@@ -175,18 +179,19 @@ static void heal(struct settle *s, uint64_t before)
 {
     for (size_t i = 0; i < s->cluster->member_count; i++) {
         struct member *m = &s->cluster->members[i];
-        bool added = (before & member_bit(i)) == 0;
-        if ((s->set & member_bit(i)) == 0) {
+        bool added = (before & bit(i)) == 0;
+        if ((s->set & bit(i)) == 0) {
             continue;
         }
         if (added) {
             member_heal(m);
         }
         bool planned = m->start_ns != NOT_PLANNED_NS;
-        if (!m->running && (planned ? added : config_has(&s->cluster->newest, m->id))) {
+        if (!m->view->running &&
+            (planned ? added : config_has(&s->cluster->journal->newest, m->view->id))) {
             m->start_ns = cluster_now(s->cluster);
         }
-        cluster_tend(s->cluster, member_bit(i));
+        cluster_tend(s->cluster, bit(i));
     }
 }
 
@@ -207,7 +212,7 @@ static void stop_emptied(struct cluster *cluster)
 {
     for (size_t i = 0; i < cluster->member_count; i++) {
         struct member *m = &cluster->members[i];
-        if (m->wiped && !m->added && m->running) {
+        if (m->view->wiped && !m->view->added && m->view->running) {
             member_stop(m);
         }
     }
@@ -236,7 +241,7 @@ static void on_event(struct engine_event *event)
 static void heal_emptied(struct cluster *cluster)
 {
     for (size_t i = 0; i < cluster->member_count; i++) {
-        if (cluster->members[i].wiped && cluster->members[i].running) {
+        if (cluster->members[i].view->wiped && cluster->members[i].view->running) {
             member_heal(&cluster->members[i]);
         }
     }
@@ -264,7 +269,7 @@ void settle_answered(struct settle *s, bool ok)
     }
     if (ok) {
         s->stage++;
-        s->written = s->cluster->commit_max;
+        s->written = s->cluster->journal->commit_max;
     } else {
         stop_emptied(s->cluster);
         /* After a failed request the members have to agree again before the request is repeated,

@@ -6,21 +6,6 @@
 
 #define ARGS_MAX 32
 
-const char *member_flag(const struct member_spec *spec, const struct flag_list *flags,
-                        const char *name)
-{
-    const struct flag_list *const lists[] = {flags, &spec->flags};
-    const char *value = NULL;
-    for (size_t k = 0; k < 2; k++) {
-        for (size_t i = 0; i < lists[k]->count; i++) {
-            if (strcmp(lists[k]->items[i].name, name) == 0) {
-                value = lists[k]->items[i].value;
-            }
-        }
-    }
-    return value;
-}
-
 /* The flags of a quorated command line. Setting a flag again replaces its value. */
 struct command {
     const char *names[ARGS_MAX];
@@ -70,7 +55,7 @@ static void command_fill(struct command *c, const struct member *m, const char *
     command_set(c, "log-level", "error");
     /* A member that was added with `member add` gets its name, URLs and cluster from environment
      * variables instead (join.c). */
-    if (!m->added) {
+    if (!m->view->added) {
         command_set(c, "name", spec->name);
         command_set(c, "initial-advertise-peer-urls", spec->peer_url);
         const char *url = spec->listed ? m->cluster->discovery : NULL;
@@ -98,35 +83,35 @@ void member_note_disk(struct member *m)
         member_check_amnesia(m);
     }
     /* stays true until the disk is replaced, even if the next process finds no damage */
-    m->on_damaged_disk = m->on_damaged_disk || forgets;
-    m->lacks_writes = forgets || (m->lacks_writes && m->fetching);
+    m->view->on_damaged_disk = m->view->on_damaged_disk || forgets;
+    m->lacks_writes = forgets || (m->lacks_writes && m->view->fetching);
     m->disk_losses = losses;
 }
 
 static void reset(struct member *m)
 {
-    m->running = true;
+    m->view->running = true;
     m->booting = true;
-    m->ever_started = true;
+    m->view->ever_started = true;
     m->start_ns = NOT_PLANNED_NS;
-    m->stopping = false;
-    m->paused = false;
-    m->published = false;
-    if (m->epoch_id == 0 || m->wiped) {
-        m->epoch = epoch_newest(m->cluster);
+    m->view->stopping = false;
+    m->view->paused = false;
+    m->view->published = false;
+    if (m->epoch_id == 0 || m->view->wiped) {
+        m->view->epoch = epoch_newest(m->cluster->journal);
     }
-    m->replaying = true;
-    m->fetching = true;
+    m->view->replaying = true;
+    m->view->fetching = true;
     m->boot_commit = 0;
-    m->fetch_target = m->cluster->commit_max;
-    m->role = OBS_FOLLOWER;
-    m->term = 0;
-    m->leader = 0;
-    m->commit = 0;
-    m->applied = 0;
-    m->config.voter_count = 0;
-    m->config.learner_count = 0;
-    m->config.index = 0;
+    m->fetch_target = m->cluster->journal->commit_max;
+    m->view->role = OBS_FOLLOWER;
+    m->view->term = 0;
+    m->view->leader = 0;
+    m->view->commit = 0;
+    m->view->applied = 0;
+    m->view->config.voter_count = 0;
+    m->view->config.learner_count = 0;
+    m->view->config.index = 0;
     m->cluster->changed = true;
 }
 
@@ -134,12 +119,12 @@ static void on_ended(struct task *node, void *data)
 {
     struct member *m = data;
     (void)node;
-    m->running = false;
+    m->view->running = false;
     m->booting = false;
-    m->paused = false;
-    m->published = false;
+    m->view->paused = false;
+    m->view->published = false;
     m->append_last = 0;
-    m->id = member_is_new(m) ? m->added_id : m->id;
+    m->view->id = member_is_new(m) ? m->added_id : m->view->id;
     m->cluster->changed = true;
     member_check_ended(m);
     m->cluster->ended(m->cluster, m);
@@ -191,7 +176,7 @@ bool member_start(struct member *m, const struct flag_list *own)
         buf_printf(&texts[i], "--%s=%s", c.names[i], c.values[i]);
         args[i + 1] = buf_cstr(&texts[i]);
     }
-    for (size_t i = 0; i < m->setting_count && m->added; i++) {
+    for (size_t i = 0; i < m->setting_count && m->view->added; i++) {
         if (!command_has(&c, m->settings[i].name)) {
             vars[var_count++] = m->settings[i];
         }

@@ -7,7 +7,8 @@ bool cluster_list_is_false(const struct cluster *cluster)
 {
     for (size_t i = 0; i < cluster->member_count; i++) {
         const struct member *m = &cluster->members[i];
-        if (m->wiped && !m->added && (m->running || m->start_ns != NOT_PLANNED_NS)) {
+        if (m->view->wiped && !m->view->added &&
+            (m->view->running || m->start_ns != NOT_PLANNED_NS)) {
             return true;
         }
     }
@@ -18,8 +19,8 @@ void cluster_tend(struct cluster *cluster, uint64_t set)
 {
     for (size_t i = 0; i < cluster->member_count; i++) {
         struct member *m = &cluster->members[i];
-        bool joins = m->added && !m->ever_booted;
-        if ((set & member_bit(i)) != 0 && !m->running && m->start_ns <= cluster_now(cluster) &&
+        bool joins = m->view->added && !m->view->ever_booted;
+        if ((set & bit(i)) != 0 && !m->view->running && m->start_ns <= cluster_now(cluster) &&
             !(joins && cluster_list_is_false(cluster))) {
             (void)member_start(m, NULL);
         }
@@ -30,8 +31,9 @@ bool cluster_counts_on(const struct cluster *cluster, member_id_t id)
 {
     for (size_t i = 0; i < cluster->member_count; i++) {
         const struct member *m = &cluster->members[i];
-        bool present = config_has(&cluster->newest, m->id) && !member_has_old_data(m);
-        if (m->id != id && present && config_votes(&m->seen, id)) {
+        bool present =
+            config_has(&cluster->journal->newest, m->view->id) && !member_has_old_data(m);
+        if (m->view->id != id && present && config_votes(&m->seen, id)) {
             return true;
         }
     }
@@ -43,7 +45,7 @@ void member_vacate(struct member *m)
     member_heal(m);
     m->added_id = 0;
     member_renew(m);
-    m->added = false;
-    m->ever_started = false;
+    m->view->added = false;
+    m->view->ever_started = false;
     m->start_ns = NOT_PLANNED_NS;
 }

@@ -1,5 +1,7 @@
 #include "oracle/oracle.h"
 
+#include "base/bits.h"
+
 #include "base/assert.h"
 #include "base/duration.h"
 
@@ -18,11 +20,6 @@ struct judging {
     uint64_t voters[ORACLE_MEMBERS_MAX + 1];
     size_t config_count;
 };
-
-static uint64_t bit(size_t i)
-{
-    return UINT64_C(1) << i;
-}
 
 static size_t bits(uint64_t set)
 {

@@ -1,9 +1,6 @@
 #include "oracle/oracle.h"
 
-static uint64_t bit(size_t i)
-{
-    return UINT64_C(1) << i;
-}
+#include "base/bits.h"
 
 static bool votes(const struct oracle_config *config, member_id_t id)
 {

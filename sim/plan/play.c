@@ -97,13 +97,13 @@ static struct task *command(struct play *play, const char *const *words, size_t 
 
 void play_count(const struct play *play, struct plan_result *result)
 {
-    const struct oracle_config *config = &play->cluster.newest;
+    const struct oracle_config *config = &play->cluster.journal->newest;
     result->voters = config->voter_count;
     result->quorum = oracle_quorum(config->voter_count);
     result->up = 0;
     for (size_t i = 0; i < config->voter_count; i++) {
-        size_t member = cluster_find(&play->cluster, config->voters[i]);
-        result->up += member != SIZE_MAX && play->cluster.members[member].running;
+        size_t member = journal_find_member(play->cluster.journal, config->voters[i]);
+        result->up += member != SIZE_MAX && play->cluster.members[member].view->running;
     }
 }
 
@@ -181,7 +181,7 @@ static enum plan_outcome change(struct play *play, struct plan_step step, struct
     char url[64];
     bool adds = state_adds(step);
     const char *option = state_option(step.verb);
-    (void)fmt(id, sizeof(id), "%llx", (unsigned long long)m->id);
+    (void)fmt(id, sizeof(id), "%llx", (unsigned long long)m->view->id);
     (void)fmt(url, sizeof(url), "--peer-urls=%s", m->spec->peer_url);
     const char *words[] = {"member", verbs[step.verb], adds ? m->spec->name : id, url, option};
     if (voters_up(play) == 0) {
@@ -215,7 +215,7 @@ enum plan_outcome play_step(struct play *play, struct plan_step step, struct buf
         state_step(&play->state, step);
         run_for(play, CALM_NS);
     }
-    if (step.verb == PLAN_START && !m->running) {
+    if (step.verb == PLAN_START && !m->view->running) {
         start_error(m->node, error);
         return PLAN_REFUSED;
     }
@@ -265,7 +265,7 @@ static void leave_only(struct play *play, size_t member)
         if (i != member) {
             play->state.role[i] = PLAN_ABSENT;
         }
-        if (i != member && play->cluster.members[i].running) {
+        if (i != member && play->cluster.members[i].view->running) {
             member_stop(&play->cluster.members[i]);
         }
     }
@@ -404,8 +404,8 @@ struct play *play_new(const struct plan *plan, uint64_t seed, bool lax, struct b
     for (size_t i = 0; i < plan->member_count; i++) {
         describe(play, i);
     }
-    cluster_init(&play->cluster, play->mem, play->platform, play->specs, plan->member_count,
-                 &play->flags);
+    cluster_init(&play->cluster, journal_new(play->mem), play->platform, play->specs,
+                 plan->member_count, &play->flags);
     play->cluster.observed = on_observed;
     play->cluster.ended = on_ended;
     play->desk = machine_new(play->platform, "desk", "10.255.0.1");

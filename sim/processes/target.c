@@ -121,27 +121,6 @@ int target_find(const char *name, struct target *target, struct buf *why)
     return 0;
 }
 
-void target_add_options(const struct target *target, struct buf *out)
-{
-    if (target == NULL) {
-        return;
-    }
-    buf_add_str(out, " --on ");
-    text_shell_word(out, target->name);
-    for (size_t i = 0; i < target->flags.count; i++) {
-        buf_printf(out, " --flag %s=", target->flags.items[i].name);
-        text_shell_word(out, target->flags.items[i].value);
-    }
-}
-
-void target_add_id(const struct target *target, struct buf *out)
-{
-    if (target != NULL) {
-        buf_printf(out, "+%s-%s", target->etcd ? "etcd" : "quorated",
-                   strchr(target->version, ' ') + 1);
-    }
-}
-
 bool target_ignores(const struct target *target, struct slice flag)
 {
     for (size_t i = 0; i < TUNING_COUNT; i++) {

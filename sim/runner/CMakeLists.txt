@@ -1,2 +1,2 @@
-quorate_module(runner DEPS journal cluster scenario store oracle load check simulated processes engine fault env
-               base)
+quorate_module(runner DEPS output journal scenario store processes
+               LIBS timeline nemesis judge simulated)

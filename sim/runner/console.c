@@ -8,7 +8,7 @@
 
 #include "base/duration.h"
 #include "base/text.h"
-#include "nemesis.h"
+#include "run.h"
 
 #define LOOK_NS (20 * MS_NS)
 #define HELP                                                                                     \
@@ -29,7 +29,7 @@ struct console {
 
 static void say(const struct console *c, const char *text)
 {
-    c->run->options.console->say(text);
+    c->run->journal->options.console->say(text);
 }
 
 static void begin_file(struct console *c)
@@ -51,22 +51,22 @@ static struct scenario *parse(struct console *c)
     struct buf mistakes = {.mem = run->mem};
     size_t count = 0;
     if (scenario_parse(buf_slice(&c->file), "typed", &s, &mistakes, &count) == 0 &&
-        target_refusals(run->options.target, s, &mistakes) == 0) {
+        target_refusals(run->journal->options.target, s, &mistakes) == 0) {
         if (s->member_count == run->s->member_count && s->step_count == c->indexes.count + 1 &&
             s->steps[c->indexes.count].trigger.kind == TRIGGER_AT &&
-            run->s->step_count < run->nemesis->step_limit) {
+            run->s->step_count < run->journal->step_limit) {
             return s;
         }
         say(c,
-            run_text(
-                run,
+            journal_text(
+                run->journal,
                 "a line is one step without a trigger; the last member that can be added is %s\n",
                 run->s->members[run->s->member_count - 1].name));
     }
     for (struct slice rest = buf_slice(&mistakes); rest.len > 0;) {
         struct slice line = slice_cut(&rest, '\n');
         (void)slice_cut(&line, ' '); /* the place in a file that the user does not see */
-        say(c, run_text(run, "%s\n", run_copy(run, line)));
+        say(c, journal_text(run->journal, "%s\n", journal_copy(run->journal, line)));
     }
     scenario_free(s);
     return NULL;
@@ -78,14 +78,15 @@ static void add_step(struct console *c, struct slice key, const char *value)
     size_t before = c->file.len;
     key.len -= key.ptr[key.len - 1] == ':';
     buf_printf(&c->file, "  - {at: %lldms, %s: %s }\n",
-               (long long)(run_time(run, run_now(run)) / MS_NS), run_copy(run, key), value);
+               (long long)(journal_time(run->journal, journal_now(run->journal)) / MS_NS),
+               journal_copy(run->journal, key), value);
     struct scenario *s = parse(c);
     if (s == NULL) {
         c->file.len = before;
         return;
     }
-    size_t index = run->nemesis->scenario->step_count++;
-    struct step *step = &run->nemesis->scenario->steps[index];
+    size_t index = nemesis_scenario(run->nemesis)->step_count++;
+    struct step *step = &nemesis_scenario(run->nemesis)->steps[index];
     struct action *a = &step->action;
     *step = s->steps[c->indexes.count];
     if (a->kind == ACTION_HEAL && !a->heal_all) {
@@ -100,27 +101,28 @@ static void add_step(struct console *c, struct slice key, const char *value)
     step->drawn = !step->expect.present; /* so it is skipped if it makes no sense */
     *PUSH(run, c->parsed) = s;
     *PUSH(run, c->indexes) = index;
-    step_init(run, index);
-    step_fire(run, index);
+    step_init(run->timeline, index);
+    step_fire(run->timeline, index);
 }
 
 static void take_line(struct console *c, struct slice line)
 {
     struct run *run = c->run;
     struct slice word = text_word(&line);
-    const char *rest = run_copy(run, text_trim(line));
+    const char *rest = journal_copy(run->journal, text_trim(line));
     struct buf text = {.mem = run->mem};
     int64_t sleep_ns = 0;
-    run->nemesis->scenario->until_given = true;
-    run->nemesis->scenario->until_ns = (run_time(run, run_now(run)) / SEC_NS + 1) * SEC_NS;
+    nemesis_scenario(run->nemesis)->until_given = true;
+    nemesis_scenario(run->nemesis)->until_ns =
+        (journal_time(run->journal, journal_now(run->journal)) / SEC_NS + 1) * SEC_NS;
     if (slice_eq_str(word, "quit")) {
-        run->stopping = true;
+        run->journal->stopping = true;
     } else if (slice_eq_str(word, "sleep") && duration_parse(slice_str(rest), &sleep_ns) == 0) {
-        c->sleeps_until_ns = run_now(run) + sleep_ns;
+        c->sleeps_until_ns = journal_now(run->journal) + sleep_ns;
     } else if (slice_eq_str(word, "save") && *rest != '\0') {
-        run_write(run, run->options.console->build, &text);
-        if (run->options.console->save(rest, &text) == 0) {
-            say(c, run_text(run, "saved as %s\n", rest));
+        run_write(run, run->journal->options.console->build, &text);
+        if (run->journal->options.console->save(rest, &text) == 0) {
+            say(c, journal_text(run->journal, "saved as %s\n", rest));
         }
     } else if (slice_eq_str(word, "help") || slice_eq_str(word, "save") ||
                slice_eq_str(word, "sleep")) {
@@ -135,20 +137,20 @@ static void take_line(struct console *c, struct slice line)
 static bool show_rows(struct console *c)
 {
     struct run *run = c->run;
-    for (; c->rows_shown < run->rows.count; c->rows_shown++) {
-        const struct row *row = &run->rows.items[c->rows_shown];
-        const struct op *op = row->op != SIZE_MAX ? &run->ops.items[row->op] : NULL;
+    for (; c->rows_shown < run->journal->rows.count; c->rows_shown++) {
+        const struct row *row = &run->journal->rows.items[c->rows_shown];
+        const struct op *op = row->op != SIZE_MAX ? &run->journal->ops.items[row->op] : NULL;
         const char *more = op != NULL ? op->result : row->detail != NULL ? row->detail : "";
         struct buf line = {.mem = run->mem};
         if (op != NULL && op->return_ns == NEVER_NS &&
-            run_now(run) < op->call_ns + OP_TIMEOUT_NS + SEC_NS) {
+            journal_now(run->journal) < op->call_ns + OP_TIMEOUT_NS + SEC_NS) {
             return false;
         }
         if (row->kind == ROW_PLAIN || strcmp(row->who, "step") == 0) {
-            words_time(run, row->time_ns, &line);
+            format_time(run->journal, row->time_ns, &line);
             buf_printf(&line, "  %-8s ", row->who);
-            words_render(run, row->text, &line);
-            buf_printf(&line, "\n%s%s", run_copy(run, text_trim(slice_str(more))),
+            format_names(run->journal, row->text, &line);
+            buf_printf(&line, "\n%s%s", journal_copy(run->journal, text_trim(slice_str(more))),
                        *more != '\0' ? "\n" : "");
             say(c, buf_cstr(&line));
         }
@@ -160,12 +162,12 @@ static void on_look(struct engine_event *event)
 {
     struct console *c = container_of(event, struct console, look);
     struct run *run = c->run;
-    struct pollfd input = {.fd = run->options.console->fd, .events = POLLIN};
-    if (run->phase != RUN_TIMELINE) {
+    struct pollfd input = {.fd = run->journal->options.console->fd, .events = POLLIN};
+    if (run->journal->phase != RUN_TIMELINE) {
         return;
     }
-    engine_set(run->engine, event, run_now(run) + LOOK_NS);
-    if (!show_rows(c) || run_now(run) < c->sleeps_until_ns) {
+    engine_set(run->engine, event, journal_now(run->journal) + LOOK_NS);
+    if (!show_rows(c) || journal_now(run->journal) < c->sleeps_until_ns) {
         return;
     }
     ptrdiff_t end = slice_find(buf_slice(&c->input), '\n');
@@ -189,12 +191,12 @@ void console_begin(struct run *run)
                           .input = {.mem = run->mem},
                           .file = {.mem = run->mem}};
     run->real.console = c;
-    run->steps_left++; /* the timeline does not end with its last step */
+    run->timeline->steps_left++; /* the timeline does not end with its last step */
     begin_file(c);
-    real_add_endpoints(run, &endpoints);
+    real_add_endpoints(run->timeline, &endpoints);
     platform_real_url(run->platform, buf_cstr(&endpoints), &real);
-    say(c, run_text(run, "ETCDCTL_ENDPOINTS=%s\n" HELP, buf_cstr(&real)));
-    engine_set(run->engine, &c->look, run_now(run));
+    say(c, journal_text(run->journal, "ETCDCTL_ENDPOINTS=%s\n" HELP, buf_cstr(&real)));
+    engine_set(run->engine, &c->look, journal_now(run->journal));
 }
 
 void console_free(struct console *c)

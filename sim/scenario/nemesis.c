@@ -1,4 +1,4 @@
-/* Reads `nemesis`: random faults, which the runner draws during a run (sim/runner/nemesis.c). Each
+/* Reads `nemesis`: random faults, which sim/nemesis draws during a run. Each
  * key is a kind of fault, with the mean time between two faults, their length and their variants.
  */
 #include "steps.h"

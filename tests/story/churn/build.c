@@ -126,7 +126,7 @@ static void build_cluster(struct churn *c)
     for (int i = 0; i < PLACES; i++) {
         describe_place(c, i);
     }
-    cluster_init(&c->cluster, c->mem, c->platform, c->specs, PLACES, &c->flag_list);
+    cluster_init(&c->cluster, journal_new(c->mem), c->platform, c->specs, PLACES, &c->flag_list);
     c->cluster.observed = churn_observed;
     c->cluster.ended = churn_ended;
     for (int i = 0; i < c->draws.members; i++) {

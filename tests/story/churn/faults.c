@@ -74,7 +74,7 @@ static void on_strike(struct engine_event *event)
     struct churn *c = container_of(event, struct churn, strike);
     struct member *m = &c->cluster.members[c->strike_place];
     c->strike_place = -1;
-    if (!c->storm || !m->running) {
+    if (!c->storm || !m->view->running) {
         return;
     }
     int64_t for_ns = rng_range(&c->rng, 0, 3 * c->draws.election_ms) * MS_NS;
@@ -113,7 +113,7 @@ static size_t another(struct churn *c, size_t member)
     size_t from = (size_t)rng_below(&c->rng, PLACES);
     for (size_t step = 0; step < PLACES; step++) {
         size_t other = (from + step) % PLACES;
-        if (other != member && c->cluster.members[other].running) {
+        if (other != member && c->cluster.members[other].view->running) {
             return other;
         }
     }
@@ -131,7 +131,7 @@ static void cut_links(struct churn *c)
     if (c->cut_until_ns != NOT_PLANNED_NS || !rng_chance(&c->rng, c->draws.cut_ppm)) {
         return;
     }
-    size_t leader = cluster_leader(&c->cluster);
+    size_t leader = journal_leader(c->cluster.journal);
     uint64_t side = 0;
     uint64_t kind = rng_below(&c->rng, 4);
     bool out = rng_chance(&c->rng, 800000);
@@ -180,7 +180,7 @@ void faults_wipe(struct churn *c, size_t member)
 static void befall(struct churn *c, struct member *m)
 {
     struct place *p = &c->places[m->index];
-    if (!m->running) {
+    if (!m->view->running) {
         return;
     }
     if (p->slow_until_ns == NOT_PLANNED_NS && rng_chance(&c->rng, c->draws.slow_ppm)) {

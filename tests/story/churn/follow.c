@@ -20,10 +20,10 @@ static void count_snapshot(struct churn *c, const struct member *m, enum obs_sna
 void churn_observed(struct cluster *cluster, struct member *m, const struct obs_event *e)
 {
     struct churn *c = container_of(cluster, struct churn, cluster);
-    bool led = m->role == OBS_LEADER;
-    bool joins = m->added && !m->ever_booted;
-    index_t last = m->last;
-    index_t newest = cluster->newest.index;
+    bool led = m->view->role == OBS_LEADER;
+    bool joins = m->view->added && !m->view->ever_booted;
+    index_t last = m->view->last;
+    index_t newest = cluster->journal->newest.index;
     const struct check_violation *v = cluster_observe(m, e);
     if (v != NULL) {
         churn_fail(c, v->checker, v->rule, "at %lld ns, event %llu, on %s\n%s\n%s\n%s",
@@ -36,7 +36,7 @@ void churn_observed(struct cluster *cluster, struct member *m, const struct obs_
         history_started(c->history, e->member, churn_now(c));
         break;
     case OBS_ROLE:
-        if (m->role == OBS_LEADER && !led) {
+        if (m->view->role == OBS_LEADER && !led) {
             c->sums.elections++;
             faults_tempt(c, m, 500000);
         }
@@ -53,7 +53,7 @@ void churn_observed(struct cluster *cluster, struct member *m, const struct obs_
         }
         break;
     case OBS_CONFIG:
-        if (cluster->newest.index > newest) {
+        if (cluster->journal->newest.index > newest) {
             c->sums.configs++;
             faults_tempt(c, m, 1000000);
         }
@@ -68,15 +68,15 @@ void churn_observed(struct cluster *cluster, struct member *m, const struct obs_
 static void exited(struct churn *c, struct member *m)
 {
     int code = node_exit_code(simulated_node(m->node));
-    if (m->wiped) {
+    if (m->view->wiped) {
         c->sums.wipes_refused += code == 1;
-    } else if (!m->ever_booted) {
+    } else if (!m->view->ever_booted) {
         /* The member could not join: its --initial-cluster differed from the member list of the
          * cluster. */
         c->sums.joins_failed++;
         member_take_refusal(m);
         m->start_ns = churn_now(c) + 300 * MS_NS;
-    } else if (config_has(&c->cluster.newest, m->id)) {
+    } else if (config_has(&c->cluster.journal->newest, m->view->id)) {
         churn_fail(c, "node", "exit", "%s, a member, ended by itself with code %d", m->spec->name,
                    code);
     } else {
@@ -91,7 +91,7 @@ static void exited(struct churn *c, struct member *m)
 void churn_ended(struct cluster *cluster, struct member *m)
 {
     struct churn *c = container_of(cluster, struct churn, cluster);
-    if (c->over || m->stopping) {
+    if (c->over || m->view->stopping) {
         return;
     }
     if (node_state(simulated_node(m->node)) == NODE_EXITED) {
@@ -107,11 +107,12 @@ static void tend_removed(struct churn *c, size_t i)
 {
     struct member *m = &c->cluster.members[i];
     struct place *p = &c->places[i];
-    if (m->id == 0 || c->cluster.newest.index == 0 || config_has(&c->cluster.newest, m->id)) {
+    if (m->view->id == 0 || c->cluster.journal->newest.index == 0 ||
+        config_has(&c->cluster.journal->newest, m->view->id)) {
         p->retire_ns = NOT_PLANNED_NS;
     } else if (p->retire_ns == NOT_PLANNED_NS) {
         p->retire_ns = churn_now(c) + rng_range(&c->rng_plan, 0, 3 * SEC_NS);
-    } else if (churn_now(c) >= p->retire_ns && !cluster_counts_on(&c->cluster, m->id)) {
+    } else if (churn_now(c) >= p->retire_ns && !cluster_counts_on(&c->cluster, m->view->id)) {
         member_vacate(m);
         p->slow_until_ns = NOT_PLANNED_NS;
         p->retire_ns = NOT_PLANNED_NS;
@@ -125,7 +126,7 @@ void churn_tend(struct churn *c)
     for (size_t i = 0; i < PLACES; i++) {
         const struct member *m = &c->cluster.members[i];
         tend_removed(c, i);
-        if (c->places[i].wipe_due && !m->running && churn_now(c) >= m->start_ns) {
+        if (c->places[i].wipe_due && !m->view->running && churn_now(c) >= m->start_ns) {
             faults_wipe(c, i);
         }
     }

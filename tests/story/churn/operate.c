@@ -32,8 +32,8 @@ static void plan_joins(struct churn *c)
         const struct listed *listed = &c->cluster.list.items[i];
         struct member *m = &c->cluster.members[listed->member];
         struct place *p = &c->places[listed->member];
-        if (!listed->started && !m->running && !m->ever_booted && !m->wiped && !p->never &&
-            m->start_ns == NOT_PLANNED_NS && !c->settling) {
+        if (!listed->started && !m->view->running && !m->view->ever_booted && !m->view->wiped &&
+            !p->never && m->start_ns == NOT_PLANNED_NS && !c->settling) {
             int64_t delay = rng_range(&c->rng_op, 0, 2500) * MS_NS;
             p->never = rng_chance(&c->rng_op, 150000);
             m->start_ns = p->never ? NOT_PLANNED_NS : churn_now(c) + (delay > SEC_NS ? delay : 0);
@@ -105,10 +105,10 @@ void operator_call(struct churn *c, struct operator* op, int verb, uint64_t thro
  * too. */
 static uint64_t draw_endpoints(struct churn *c)
 {
-    uint64_t all = cluster_running(&c->cluster);
+    uint64_t all = journal_running(c->cluster.journal);
     bool alone = rng_chance(&c->rng_op, 400000);
     uint64_t chosen = rng_below(&c->rng_op, PLACES);
-    size_t leader = cluster_leader(&c->cluster);
+    size_t leader = journal_leader(c->cluster.journal);
     if (alone && leader != SIZE_MAX && rng_chance(&c->rng_op, 500000)) {
         chosen = leader;
     }
@@ -121,7 +121,7 @@ static bool draw_free_place(struct churn *c, struct listed *target)
     for (size_t step = 0; step < PLACES; step++) {
         size_t i = (from + step) % PLACES;
         const struct member *m = &c->cluster.members[i];
-        if (cluster_listed(&c->cluster, i) == NULL && m->id == 0 && !m->running) {
+        if (cluster_listed(&c->cluster, i) == NULL && m->view->id == 0 && !m->view->running) {
             *target = (struct listed){.member = i, .peer_url = m->spec->peer_url};
             return true;
         }
@@ -140,7 +140,7 @@ static const struct listed *find_wiped(const struct churn *c)
     for (size_t i = 0; i < c->cluster.list.count; i++) {
         const struct listed *listed = &c->cluster.list.items[i];
         const struct member *m = &c->cluster.members[listed->member];
-        if (m->wiped && m->id == listed->id) {
+        if (m->view->wiped && m->view->id == listed->id) {
             return listed;
         }
     }
@@ -152,7 +152,7 @@ static const struct listed *find_wiped(const struct churn *c)
 static const struct listed *draw_removed(struct churn *c)
 {
     const struct listed *wiped = find_wiped(c);
-    size_t leader = cluster_leader(&c->cluster);
+    size_t leader = journal_leader(c->cluster.journal);
     bool the_leader = rng_chance(&c->rng_op, 250000);
     const struct listed *leads =
         the_leader && leader != SIZE_MAX ? cluster_listed(&c->cluster, leader) : NULL;

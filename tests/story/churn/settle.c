@@ -13,11 +13,6 @@ enum rest {
     REST_COUNT
 };
 
-static uint64_t bit(size_t i)
-{
-    return UINT64_C(1) << i;
-}
-
 static void left_label(size_t i, char *out, size_t size)
 {
     snprintf(out, size, "left-%zu", i);
@@ -64,7 +59,7 @@ static uint64_t endpoints(const struct churn *c)
     uint64_t set = 0;
     for (size_t i = 0; i < PLACES; i++) {
         const struct member *m = &c->cluster.members[i];
-        bool votes = m->running && config_votes(&c->cluster.newest, m->id);
+        bool votes = m->view->running && config_votes(&c->cluster.journal->newest, m->view->id);
         set |= votes ? c->settle.set & bit(i) : 0;
     }
     return set;
@@ -115,15 +110,17 @@ static void tell_stuck(struct churn *c)
         const struct member *m = &cluster->members[i];
         if ((c->settle.set & bit(i)) != 0) {
             buf_printf(&text, " %s(%llx%s%s applied %llu conf %llu)", m->spec->name,
-                       (unsigned long long)m->id, m->running ? "" : " down",
-                       m->published ? "" : " unpublished", (unsigned long long)m->applied,
-                       (unsigned long long)m->config.index);
+                       (unsigned long long)m->view->id, m->view->running ? "" : " down",
+                       m->view->published ? "" : " unpublished",
+                       (unsigned long long)m->view->applied,
+                       (unsigned long long)m->view->config.index);
         }
     }
     buf_printf(&text, "; committed %llu, configuration %llu with %zu voters, %zu learners\n",
-               (unsigned long long)cluster->commit_max, (unsigned long long)cluster->newest.index,
-               cluster->newest.voter_count, cluster->newest.learner_count);
-    check_write_state(cluster->epochs.items[epoch_newest(cluster)].check, &text);
+               (unsigned long long)cluster->journal->commit_max,
+               (unsigned long long)cluster->journal->newest.index,
+               cluster->journal->newest.voter_count, cluster->journal->newest.learner_count);
+    check_write_state(cluster->journal->epochs.items[epoch_newest(cluster->journal)].check, &text);
     churn_fail(c, "settle", name, "%s", buf_cstr(&text));
     buf_fini(&text);
 }
@@ -154,7 +151,7 @@ void churn_settle(struct churn *c)
                               .call = call};
     if (settle_start(settle)) {
         for (size_t i = 0; i < PLACES; i++) {
-            bool wiped = c->cluster.members[i].wiped;
+            bool wiped = c->cluster.members[i].view->wiped;
             if ((settle->set & bit(i)) == 0 && (rest != REST_HEALED || wiped)) {
                 leave_behind(c, i, wiped ? REST_OFF : rest);
             }

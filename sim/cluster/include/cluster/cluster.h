@@ -2,13 +2,13 @@
  * report, and heals them until they agree.
  *
  * A user of this module describes the members (struct member_spec), reads their state from the
- * structs below, and decides what happens to them. The functions here carry it out. sim/runner uses
- * the module for the steps of a scenario, tests/story/churn for random operations. Every event of a
- * member is compared with the rules of sim/check before it changes the state.
+ * structs below, and decides what happens to them. The functions here carry it out. sim/timeline
+ * uses the module for the steps of a scenario, tests/story/churn for random operations. Every event
+ * of a member is compared with the rules of sim/check before it changes the state.
  *
  * `struct member` is also a name in core's membership.h, so no file can include both.
  *
- *   cluster.c  creation, questions about the state   start.c    command line and start of a member
+ *   cluster.c  creation, state of disks and links    start.c    command line and start of a member
  *   end.c      stops, crashes, replaced disks        observe.c  events that members report
  *   epochs.c   cluster epochs                        command.c  quoratectl, membership changes
  *   join.c     settings of members that join         tend.c     planned starts
@@ -26,15 +26,12 @@
 #include "base/rng.h"
 #include "check/check.h"
 #include "env/observer.h"
+#include "journal/journal.h"
 #include "oracle/oracle.h"
 #include "platform/platform.h"
 #include "scenario/scenario.h"
 
 #define NOT_PLANNED_NS INT64_MAX
-
-/* Appends an item to an ARRAY of `owner` and returns a pointer to it. The item is zeroed; the
- * memory is from owner->mem. */
-#define PUSH(owner, array) ARRAY_PUSH((owner)->mem, array)
 
 struct cluster;
 
@@ -46,63 +43,35 @@ struct log_file {
     uint64_t end;
 };
 
-/* What the newest process of a member reported, the true state of that process, and what is known
- * about the disk of the member. */
+/* What it takes to start a member, and to decide whether its data may be lost. */
 struct member {
     /* must be the first field, because the simulator passes only a pointer to it */
     struct observer observer;
     struct cluster *cluster;
     const struct member_spec *spec;
     size_t index;
-    struct machine *host; /* the machine of the member; NULL: the member can never run */
+    struct member_view *view; /* in the journal */
+    struct machine *host;     /* the machine of the member; NULL: the member can never run */
     struct task *node;
     /* address on which the member listens for other members; NULL: that of its URLs */
     const char *address;
     const char *data; /* path of the member's data directory */
-    member_id_t id;   /* the member's ID; 0: not known yet */
     /* ID that the newest `member add` of the member's URL has given; 0: the URL was not added */
     member_id_t added_id;
     bool joined; /* true if a process has had the ID `added_id` */
     /* ID of the member whose data the disk has; 0: the disk is empty; UINT64_MAX: it has a copy of
      * other data, and no process has read it yet */
     member_id_t data_id;
-    size_t epoch; /* index in cluster.epochs of the cluster epoch to which the member belongs */
     member_id_t epoch_id; /* ID of that epoch; 0: the member has not reported one */
-    bool running;
-    /* true if the disk has the data of another cluster's member, whose events are not observed */
-    bool foreign;
-    bool paused;
-    bool ever_started;
-    bool booting;     /* the process has not reported its boot yet */
-    bool ever_booted; /* true if a process of the member has read its log and reported its boot */
-    bool stopping;    /* true if the process was told to end, so that its end is no failure */
-    bool published;   /* true if the process serves clients */
-    /* the process has not applied all entries that it knew as committed when it started */
-    bool replaying;
-    /* the process has not applied all entries that the cluster had committed when it started */
-    bool fetching;
+    bool booting;         /* the process has not reported its boot yet */
     index_t boot_commit;
     index_t fetch_target;
-    enum obs_role role;
-    term_t term;
-    member_id_t leader;
-    term_t vote_term; /* term of the last vote that the member reported */
-    member_id_t vote;
-    index_t commit;
-    index_t applied;
-    uint64_t state_hash;
-    revision_t revision;
-    /* the configuration that the process uses; no voters: it has reported none */
-    struct oracle_config config;
     int64_t start_ns; /* time at which cluster_tend starts the member; NOT_PLANNED_NS: never */
-    /* Environment variables with which the member joins an existing cluster; join.c sets them. */
-    bool added;
-    int64_t added_ns;
+    /* Environment variables with which the member joins an existing cluster. */
     struct env_var settings[4];
     size_t setting_count;
-    /* What the log of the member contains. After a restart, the member uses the configuration
-     * `seen` or `seen_before`, and knows all entries through commit_durable to be committed. */
-    index_t last;
+    /* After a restart, the member uses the configuration `seen` or `seen_before`, and knows all
+     * entries through commit_durable to be committed. */
     struct oracle_config seen;
     struct oracle_config seen_before;
     index_t commit_durable;
@@ -113,11 +82,6 @@ struct member {
     /* applied index when the member first served clients, plus 1; 0: it has not served clients
      * yet */
     index_t published_at;
-    /* What is known of the member's disk. */
-    bool wiped; /* true if the disk was replaced and the member has not served clients since */
-    /* a process of the member has started on this disk after the disk had lost or damaged durable
-     * data */
-    bool on_damaged_disk;
     /* like `on_damaged_disk`, but false again once the process has applied all entries that it
      * lacked */
     bool lacks_writes;
@@ -141,35 +105,8 @@ struct listed {
     bool learner;
 };
 
-struct config_change {
-    int64_t time_ns;
-    size_t member;
-    struct oracle_config config;
-};
-
-/* A cluster epoch: the first one, or one that a member began without the consent of a quorum. The
- * safety rules apply within each epoch. */
-struct epoch {
-    uint64_t id; /* ID of the epoch, as reported by members; 0: the first epoch */
-    /* index of the epoch that this one continues; the first epoch has its own index */
-    size_t parent;
-    size_t member; /* index of the member that began the epoch; SIZE_MAX: the first epoch */
-    int64_t time_ns;
-    index_t kept; /* entries up to this index are the same as in the parent epoch */
-    struct check *check;
-    struct check_place *places[SCENARIO_MEMBERS_MAX];
-    uint64_t seen; /* how many violations cluster_observe has already returned */
-};
-
-/* Records that a member belongs to an epoch from time_ns on. */
-struct epoch_move {
-    member_id_t member;
-    size_t index; /* index in cluster.members */
-    int64_t time_ns;
-    size_t epoch;
-};
-
 struct cluster {
+    struct journal *journal;
     struct mem *mem;
     struct platform *platform;
     const struct flag_list *flags; /* flags with which every member is started */
@@ -186,50 +123,29 @@ struct cluster {
     /* True after a change of processes, configurations, epochs, links or disks. This module sets it
      * after events of members. The user of the module sets it after faults, and clears it. */
     bool changed;
-    /* Highest commit index that a member of the newest epoch has reported. */
-    index_t commit_max;
-    /* the newest configuration that any member of the newest epoch has reported */
-    struct oracle_config newest;
-    ARRAY(struct config_change) configs;
     ARRAY(struct listed) list; /* the members in the last output of `member list` */
-    ARRAY(struct epoch) epochs;
-    ARRAY(struct epoch_move) epoch_moves;
 };
 
-/* cluster.c: creation, and questions about the state --------------------------------------------*/
+/* cluster.c: creation, and the state of disks and links
+ * -------------------------------------------*/
 
 /* Adds a machine for each member that can start. Sets every field except `observed` and `ended`.
- * The cluster keeps the pointers `specs` and `flags`, and allocates from `mem`; all three have to
- * live longer than the cluster. */
-void cluster_init(struct cluster *cluster, struct mem *mem, struct platform *platform,
+ * The cluster keeps the pointers `specs` and `flags`, and writes into the journal; all three have
+ * to live longer than the cluster. */
+void cluster_init(struct cluster *cluster, struct journal *journal, struct platform *platform,
                   const struct member_spec *specs, size_t count, const struct flag_list *flags);
 /* Frees the checks. Events that members report later are not checked. */
 void cluster_fini(struct cluster *cluster);
-/* Returns the index of the member with this ID; SIZE_MAX: none. */
-size_t cluster_find(const struct cluster *cluster, member_id_t id);
-/* Like cluster_find, but also finds members by IDs that they had before they were added again. */
-size_t cluster_find_ever(const struct cluster *cluster, member_id_t id);
-/* Returns the running member of the newest epoch with the role of leader and the highest term;
- * SIZE_MAX: there is none. */
-size_t cluster_leader(const struct cluster *cluster);
-/* Returns the set of running members; bit i is member i. */
-uint64_t cluster_running(const struct cluster *cluster);
-bool config_votes(const struct oracle_config *config, member_id_t id);
-/* True if the member is a voter or a learner in this configuration. */
-bool config_has(const struct oracle_config *config, member_id_t id);
+/* Writes the state of all disks into the views of the members. With the machine of commands as
+ * `client`, also the state of all links. */
+void cluster_survey(struct cluster *cluster, const struct machine *client);
 /* True if the newest `member add` has made a new member of this machine that never ran. */
 bool member_is_new(const struct member *m);
 /* True if a new member's machine still has the data of an earlier member. */
 bool member_has_old_data(const struct member *m);
-/* True if both configurations have the same voters and learners. */
-bool config_same_members(const struct oracle_config *a, const struct oracle_config *b);
 
 /* start.c: starting a member --------------------------------------------------------------------*/
 
-/* Returns the value of a flag for a member: its own, or else that for all members; NULL: neither is
- * set, so quorated's default applies. */
-const char *member_flag(const struct member_spec *spec, const struct flag_list *flags,
-                        const char *name);
 /* Switches the machine on and starts the member's process. The flags in `own` (NULL: none) override
  * all others. Returns false if the process cannot start. */
 bool member_start(struct member *m, const struct flag_list *own);
@@ -279,20 +195,6 @@ const struct check_violation *cluster_observe(struct member *m, const struct obs
 /* epochs.c: cluster epochs. --force-new-cluster and a restored backup may rightly lose committed
  * entries: they begin a new epoch, which continues the log of the surviving member. ------------ */
 
-static inline size_t epoch_newest(const struct cluster *cluster)
-{
-    return cluster->epochs.count - 1;
-}
-/* Returns the index of the epoch to which a member belonged at an engine time, for instance when it
- * answered a request. */
-size_t epoch_of_answer(const struct cluster *cluster, member_id_t member, int64_t time_ns);
-/* Returns the last revision up to which an epoch has the same writes as `other`, from which it
- * descends; INT64_MAX if both are the same epoch, 0 if it does not descend from `other`. */
-revision_t epoch_shares(const struct cluster *cluster, size_t epoch, size_t other);
-/* epoch_lost returns the number of writes of the parent epoch that this epoch does not have.
- * epoch_words_lost appends the same in words: "7 writes (revisions 5 to 11)". */
-uint64_t epoch_lost(const struct cluster *cluster, size_t epoch);
-void epoch_words_lost(const struct cluster *cluster, size_t epoch, struct buf *out);
 /* Tell the checks of all epochs that the member's process has ended (member_check_ended), or that
  * its disk may have lost durable data (member_check_amnesia). */
 void member_check_ended(struct member *m);

@@ -109,7 +109,7 @@ static void add(struct fixture *f, size_t member)
     assert_true(cluster_change(&f->cluster, f->client, ALL, CHANGE_ADD, &target, client_ended, f));
     wait_for_client(f);
     member_added(&f->cluster.members[member], node_output(simulated_node(f->client), ENV_STDOUT));
-    assert_true(f->cluster.members[member].added);
+    assert_true(f->cluster.members[member].view->added);
 }
 
 /* Starts three members. They accept a new member even if the one added before it has not
@@ -124,7 +124,7 @@ static int setup(void **state)
     struct platform *platform = simulated_with(NULL, &options);
     f.world = simulated_world(platform);
     f.rng = rng_stream(1, "test", 0);
-    cluster_init(&f.cluster, world_mem(f.world), platform, specs, MEMBERS, &f.flags);
+    cluster_init(&f.cluster, journal_new(world_mem(f.world)), platform, specs, MEMBERS, &f.flags);
     f.cluster.observed = on_observed;
     f.cluster.ended = on_ended;
     f.client = task_new(machine_new(platform, "client", "10.1.0.1"), "client");
@@ -132,7 +132,7 @@ static int setup(void **state)
         assert_true(member_start(&f.cluster.members[i], NULL));
     }
     run_for(&f, 5 * SEC_NS);
-    assert_int_not_equal(cluster_leader(&f.cluster), SIZE_MAX);
+    assert_int_not_equal(journal_leader(f.cluster.journal), SIZE_MAX);
     *state = &f;
     return 0;
 }
@@ -154,16 +154,16 @@ static void test_refused_member_joins_with_the_list_from_the_error(void **state)
     m->start_ns = 0;
     cluster_tend(&f->cluster, UINT64_MAX);
     run_for(f, 2 * SEC_NS);
-    assert_false(m->running);
-    assert_false(m->ever_booted);
+    assert_false(m->view->running);
+    assert_false(m->view->ever_booted);
     member_take_refusal(m);
     assert_int_equal(f->cluster.list.count, 5);
     assert_ptr_equal(cluster_listed(&f->cluster, 3)->peer_url, m->settings[0].value);
     m->start_ns = 0;
     cluster_tend(&f->cluster, UINT64_MAX);
     run_for(f, 5 * SEC_NS);
-    assert_true(m->published);
-    assert_true(config_votes(&f->cluster.newest, m->id));
+    assert_true(m->view->published);
+    assert_true(config_votes(&f->cluster.journal->newest, m->view->id));
 }
 
 static void test_member_with_an_emptied_disk_is_no_new_one(void **state)
@@ -172,11 +172,11 @@ static void test_member_with_an_emptied_disk_is_no_new_one(void **state)
     struct member *m = &f->cluster.members[2];
     char line[128];
     (void)snprintf(line, sizeof(line), "%llx, started, n3, %s, %s, false\n",
-                   (unsigned long long)m->id, specs[2].peer_url, specs[2].client_url);
+                   (unsigned long long)m->view->id, specs[2].peer_url, specs[2].client_url);
     cluster_take_list(&f->cluster, slice_str(line));
     member_replace_disk(m, NULL);
     member_join_listed(m);
-    assert_true(m->added && m->wiped);
+    assert_true(m->view->added && m->view->wiped);
     assert_false(member_is_new(m));
 }
 
@@ -184,23 +184,23 @@ static void test_removed_member_is_added_again_on_its_machine(void **state)
 {
     struct fixture *f = *state;
     struct member *m = &f->cluster.members[2];
-    const member_id_t old = m->id;
+    const member_id_t old = m->view->id;
     const struct listed target = {.member = 2, .id = old, .peer_url = specs[2].peer_url};
     f->busy = true;
     assert_true(cluster_change(&f->cluster, f->client, 3, CHANGE_REMOVE, &target, client_ended, f));
     wait_for_client(f);
     add(f, 2);
-    assert_true(m->running && m->id == old); /* the removed member has not ended yet */
+    assert_true(m->view->running && m->view->id == old); /* the removed member has not ended yet */
     run_for(f, 2 * SEC_NS);
-    assert_false(m->running);
-    assert_true(m->id != old && config_votes(&f->cluster.newest, m->id));
+    assert_false(m->view->running);
+    assert_true(m->view->id != old && config_votes(&f->cluster.journal->newest, m->view->id));
     assert_true(member_has_old_data(m));
     assert_false(cluster_counts_on(&f->cluster, old));
     member_renew(m);
     assert_true(member_start(m, NULL));
     run_for(f, 2 * SEC_NS);
-    assert_true(m->published && m->joined);
-    assert_int_equal(cluster_find_ever(&f->cluster, old), 2);
+    assert_true(m->view->published && m->joined);
+    assert_int_equal(journal_find_ever(f->cluster.journal, old), 2);
 }
 
 static void test_member_with_the_last_copy_cannot_be_wiped(void **state)
@@ -243,7 +243,7 @@ static void test_settling_starts_and_heals_a_quorum(void **state)
     run_for(f, 20 * SEC_NS);
     assert_int_equal(f->settle.stage, SETTLE_DONE);
     assert_int_equal(__builtin_popcountll(f->settle.set), 2);
-    assert_int_equal(cluster_running(&f->cluster), f->settle.set);
+    assert_int_equal(journal_running(f->cluster.journal), f->settle.set);
 }
 
 static void test_no_progress_is_demanded_without_a_quorum(void **state)
@@ -289,7 +289,7 @@ static void test_a_new_disk_does_not_count_as_damaged(void **state)
     member_heal(m);
     member_replace_disk(m, NULL);
     assert_true(member_start(m, NULL));
-    assert_false(m->on_damaged_disk);
+    assert_false(m->view->on_damaged_disk);
 }
 
 int main(void)

@@ -1,7 +1,7 @@
-quorate_tests(LIBS runner host)
+quorate_tests(LIBS runner timeline nemesis judge simulated host)
 # These tests need the private headers of the module, to read and change a running scenario.
 foreach(test commands auth leases reasons reset budget ledger unsafe histories force restore idle memory nemesis served write present reworded)
-    target_include_directories(unit.sim.runner.${test} PRIVATE ${CMAKE_SOURCE_DIR}/sim/runner)
+    target_include_directories(unit.sim.runner.${test} PRIVATE ${CMAKE_SOURCE_DIR}/sim/runner ${CMAKE_SOURCE_DIR}/sim)
 endforeach()
 # The texts of today's messages are searched in the programs.
 target_compile_definitions(unit.sim.runner.reworded PRIVATE

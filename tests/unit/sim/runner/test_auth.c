@@ -6,9 +6,10 @@
 static struct op *command(struct engine_event *event, const char *text)
 {
     struct run *run = container_of(event, struct fixture, event)->run;
-    for (size_t i = 0; i < run->ops.count; i++) {
-        if (run->ops.items[i].key == NULL && strstr(run->ops.items[i].arg, text) != NULL) {
-            return &run->ops.items[i];
+    for (size_t i = 0; i < run->journal->ops.count; i++) {
+        if (run->journal->ops.items[i].key == NULL &&
+            strstr(run->journal->ops.items[i].arg, text) != NULL) {
+            return &run->journal->ops.items[i];
         }
     }
     fail_msg("no command %s", text);
@@ -43,7 +44,7 @@ static void play(struct fixture *f, void (*change)(struct engine_event *event))
           true);
     if (change != NULL) {
         f->event.run = change;
-        engine_set(f->run->engine, &f->event, f->run->zero_ns + 9 * SEC_NS);
+        engine_set(f->run->engine, &f->event, f->run->journal->zero_ns + 9 * SEC_NS);
     }
     go(f);
 }

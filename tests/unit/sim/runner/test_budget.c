@@ -70,7 +70,8 @@ static void test_recurring_damage_beyond_the_budget_is_skipped(void **state)
     assert_true(was_told(&f, "skipped: n3 still holds every committed entry without n2"));
     assert_false(was_told(&f, "beyond the budget"));
     for (size_t i = 0; i < 3; i++) {
-        assert_int_equal(disk_is_sound(host_disk(simulated_host(f.run->members[i].host))), i > 0);
+        assert_int_equal(disk_is_sound(host_disk(simulated_host(f.run->timeline->members[i].host))),
+                         i > 0);
     }
     teardown(&f);
 }
@@ -100,9 +101,9 @@ static void test_without_a_budget_nothing_is_skipped(void **state)
     expect_verdict(&f, VERDICT_PASS); /* the members never read the corrupt bytes */
     assert_false(was_told(&f, "skipped"));
     assert_true(was_told(&f, "beyond the budget: n3 still holds every"));
-    assert_true(f.run->beyond_budget);
+    assert_true(f.run->timeline->beyond_budget);
     for (size_t i = 0; i < 3; i++) {
-        assert_false(disk_is_sound(host_disk(simulated_host(f.run->members[i].host))));
+        assert_false(disk_is_sound(host_disk(simulated_host(f.run->timeline->members[i].host))));
     }
     teardown(&f);
 }
@@ -119,7 +120,7 @@ static void test_single_damage_beyond_the_budget_is_not_skipped(void **state)
     assert_true(was_told(&f, "beyond the budget: n3 still holds every"));
     for (size_t i = 0; i < 3; i++) {
         assert_true(disk_is_well(host_disk(simulated_host(
-            f.run->members[i].host)))); /* the fault has ended after the time in `for` */
+            f.run->timeline->members[i].host)))); /* the fault has ended after the time in `for` */
     }
     teardown(&f);
 }
@@ -136,8 +137,10 @@ static void test_false_syncs_keep_data_that_no_quorum_has(void **state)
     expect_verdict(&f, VERDICT_PASS);
     assert_true(was_told(&f, "skipped: its disk keeps the data of false syncs: n2"));
     assert_int_equal(
-        disk_counts(host_disk(simulated_host(f.run->members[0].host)))->false_syncs_lost, 0);
-    assert_true(disk_counts(host_disk(simulated_host(f.run->members[0].host)))->false_syncs > 10);
+        disk_counts(host_disk(simulated_host(f.run->timeline->members[0].host)))->false_syncs_lost,
+        0);
+    assert_true(
+        disk_counts(host_disk(simulated_host(f.run->timeline->members[0].host)))->false_syncs > 10);
     teardown(&f);
 }
 
@@ -149,9 +152,10 @@ static void test_false_syncs_lose_data_that_the_others_have(void **state)
                   "  - {at: 1s, disk: {member: n3, lie: true, drop: 100%}}\n"
                   "  - {at: 6s, power-off: n3, for: 500ms}\n");
     expect_verdict(&f, VERDICT_PASS);
-    assert_true(disk_counts(host_disk(simulated_host(f.run->members[2].host)))->false_syncs_lost >
-                0);
-    assert_true(f.run->members[2].lacks_writes);
+    assert_true(
+        disk_counts(host_disk(simulated_host(f.run->timeline->members[2].host)))->false_syncs_lost >
+        0);
+    assert_true(f.run->timeline->members[2].lacks_writes);
     teardown(&f);
 }
 

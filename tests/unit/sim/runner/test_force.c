@@ -91,8 +91,8 @@ static enum came_of go(int snapshot_count, const char *fault, struct run_sink *s
         run_reason(run, &reason);
         fail_msg("%s%s", fault, buf_cstr(&reason));
     }
-    assert_int_equal(run->cluster.epochs.count, 2);
-    int64_t begun_ns = run_time(run, run->cluster.epochs.items[1].time_ns);
+    assert_int_equal(run->journal->epochs.count, 2);
+    int64_t begun_ns = journal_time(run->journal, run->journal->epochs.items[1].time_ns);
     run_free(run);
     scenario_free(s);
     mem_pool_free(pool);

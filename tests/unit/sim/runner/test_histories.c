@@ -10,14 +10,14 @@ static const char text[] = "version: 1\nscenario: t\nmembers: [n1]\nuntil: 10s\n
 static void answer_again(struct engine_event *event)
 {
     struct fixture *f = container_of(event, struct fixture, event);
-    for (size_t i = 0; i < f->run->ops.count; i++) {
-        struct op op = f->run->ops.items[i];
+    for (size_t i = 0; i < f->run->journal->ops.count; i++) {
+        struct op op = f->run->journal->ops.items[i];
         if (op.service == f->service && op.mod != 0) {
             assert_true(op.member != 0);
             op.client = "old";
-            op.call_ns = run_now(f->run) - 1;
-            op.return_ns = run_now(f->run);
-            op_add(f->run, op);
+            op.call_ns = journal_now(f->run->journal) - 1;
+            op.return_ns = journal_now(f->run->journal);
+            journal_add_op(f->run->journal, op);
             return;
         }
     }
@@ -29,7 +29,7 @@ static void run_with_old_answer(struct fixture *f, enum service service)
     setup(f, text, false);
     f->service = service; /* the service whose first answer is repeated */
     f->event.run = answer_again;
-    engine_set(f->run->engine, &f->event, f->run->zero_ns + 8 * SEC_NS);
+    engine_set(f->run->engine, &f->event, f->run->journal->zero_ns + 8 * SEC_NS);
     go(f);
     assert_int_equal(run_summary(f->run).verdict, VERDICT_UNSAFE);
 }

@@ -6,8 +6,8 @@
 /* Returns the first lease whose end a client has seen. */
 static struct op *ended_lease(struct run *run)
 {
-    for (size_t i = 0; i < run->ops.count; i++) {
-        struct op *op = &run->ops.items[i];
+    for (size_t i = 0; i < run->journal->ops.count; i++) {
+        struct op *op = &run->journal->ops.items[i];
         if (strcmp(op->kind, "lease") == 0 && op->outcome == LOAD_OK) {
             return op;
         }
@@ -37,7 +37,7 @@ static void play(struct fixture *f, void (*change)(struct engine_event *event))
           true);
     if (change != NULL) {
         f->event.run = change;
-        engine_set(f->run->engine, &f->event, f->run->zero_ns + 9 * SEC_NS);
+        engine_set(f->run->engine, &f->event, f->run->journal->zero_ns + 9 * SEC_NS);
     }
     go(f);
 }

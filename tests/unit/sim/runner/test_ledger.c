@@ -51,21 +51,21 @@ static int teardown(void **state)
 static void told(struct fixture *f, const char *kind, const char *key, int64_t revision,
                  enum load_outcome outcome)
 {
-    op_add(f->run, (struct op){.client = "c",
-                               .kind = kind,
-                               .arg = key,
-                               .key = key,
-                               .service = SERVICE_WRITES,
-                               .return_ns = f->run->zero_ns + SEC_NS,
-                               .outcome = outcome,
-                               .revision = revision,
-                               .result = ""});
+    journal_add_op(f->run->journal, (struct op){.client = "c",
+                                                .kind = kind,
+                                                .arg = key,
+                                                .key = key,
+                                                .service = SERVICE_WRITES,
+                                                .return_ns = f->run->journal->zero_ns + SEC_NS,
+                                                .outcome = outcome,
+                                                .revision = revision,
+                                                .result = ""});
 }
 
 static void expect(struct fixture *f, const char *words)
 {
-    ledger_judge(f->run, slice_str(READ));
-    const struct failure *failure = worst_failure(f->run);
+    durability_judge(f->run->journal, slice_str(READ));
+    const struct failure *failure = journal_worst_failure(f->run->journal);
     if (words == NULL) {
         assert_null(failure);
         return;

@@ -28,9 +28,9 @@ static void test_members_need_no_memory_once_they_are_judged(void **state)
     (void)state;
     setup(&f, SCENARIO, false);
     go(&f);
-    for (size_t i = 0; i < f.run->member_count; i++) {
-        assert_true(f.run->members[i].running);
-        assert_int_equal(node_memory_peak(simulated_node(f.run->members[i].node)), 0);
+    for (size_t i = 0; i < f.run->journal->member_count; i++) {
+        assert_true(f.run->timeline->members[i].view->running);
+        assert_int_equal(node_memory_peak(simulated_node(f.run->timeline->members[i].node)), 0);
     }
     teardown(&f);
 }

@@ -9,7 +9,8 @@
 #include <cmocka.h>
 
 #include "base/duration.h"
-#include "nemesis.h"
+#include "nemesis/impl.h"
+#include "run.h"
 
 #define HEAD "version: 1\nscenario: t\nprobe: {put: 100ms}\nuntil: 20s\n"
 
@@ -75,7 +76,8 @@ static void test_drawn_faults_are_told_like_written_steps(void **state)
     assert_true(f.run->s->step_count > 3);
     assert_non_null(strstr(buf_cstr(&f.told), "step     crash n"));
     assert_non_null(strstr(buf_cstr(&f.told), "step     start n"));
-    assert_int_equal(f.run->faults.items[0].to_ns - f.run->faults.items[0].from_ns, SEC_NS);
+    assert_int_equal(
+        f.run->journal->faults.items[0].to_ns - f.run->journal->faults.items[0].from_ns, SEC_NS);
     teardown(&f);
 }
 
@@ -83,8 +85,8 @@ static void test_drawn_faults_are_told_like_written_steps(void **state)
 static size_t members_seen(const struct run *run)
 {
     size_t count = 0;
-    for (size_t i = 0; i < run->member_count; i++) {
-        count += run->members[i].published_at != 0;
+    for (size_t i = 0; i < run->journal->member_count; i++) {
+        count += run->timeline->members[i].published_at != 0;
     }
     return count;
 }
@@ -98,7 +100,7 @@ static void test_members_are_added_started_and_removed(void **state)
          1);
     assert_true(members_seen(f.run) > 4);
     /* A replacement may be unfinished when the run ends, so there are 2 to 4 voters. */
-    assert_in_range(f.run->cluster.newest.voter_count, 2, 4);
+    assert_in_range(f.run->journal->newest.voter_count, 2, 4);
     teardown(&f);
 }
 
@@ -111,7 +113,7 @@ static void test_members_start_with_the_wrong_data(void **state)
               "nemesis: {membership: {mean-every: 2s, kinds: foreign-start}}\n",
          3);
     assert_non_null(strstr(buf_cstr(&f.told), "start n4 with the directory of another cluster"));
-    assert_true(f.run->members[3].published_at != 0);
+    assert_true(f.run->timeline->members[3].published_at != 0);
     teardown(&f);
     play(&f,
          HEAD "members: [n1, n2, n3]\nnemesis: {membership: {mean-every: 2s, kinds: old-start}}\n",
@@ -124,11 +126,11 @@ static void test_members_start_with_the_wrong_data(void **state)
 static size_t machines_with_two_members(const struct run *run)
 {
     size_t count = 0;
-    for (size_t i = 0; i < run->member_count; i++) {
+    for (size_t i = 0; i < run->journal->member_count; i++) {
         member_id_t first = 0;
         bool two = false;
-        for (size_t k = 0; k < run->cluster.epoch_moves.count; k++) {
-            const struct epoch_move *move = &run->cluster.epoch_moves.items[k];
+        for (size_t k = 0; k < run->journal->epoch_moves.count; k++) {
+            const struct epoch_move *move = &run->journal->epoch_moves.items[k];
             first = move->index == i && first == 0 ? move->member : first;
             two = two || (move->index == i && move->member != first);
         }
@@ -160,7 +162,7 @@ static void test_swarm_adds_learners_without_other_faults(void **state)
     while (added == 0 && seed < 10) {
         play(&f, HEAD "members: [n1, n2, n3]\nswarm: true\n", ++seed);
         added = f.run->nemesis->learners;
-        assert_int_equal(f.run->cluster.newest.learner_count, added > 0 ? 1 : 0);
+        assert_int_equal(f.run->journal->newest.learner_count, added > 0 ? 1 : 0);
         teardown(&f);
     }
     assert_true(added > 0);
@@ -199,7 +201,7 @@ static void test_damage_stays_within_the_budget(void **state)
               "nemesis: {power-off: {mean-every: 1s, for: 100ms}, "
               "disk: {mean-every: 500ms, for: 3s, kinds: [rot, lie]}}\n",
          1);
-    assert_false(f.run->beyond_budget);
+    assert_false(f.run->timeline->beyond_budget);
     assert_non_null(strstr(buf_cstr(&f.told), ", rot"));
     assert_non_null(strstr(buf_cstr(&f.told), ", lie"));
     teardown(&f);
@@ -317,7 +319,7 @@ static void test_a_cluster_without_space_settles(void **state)
          HEAD "members: [n1, n2, n3]\nflags: {quota-backend-bytes: 4096}\n"
               "nemesis: {commands: {mean-every: 30s, kinds: disarm}}\n",
          1);
-    const struct op *last = &f.run->ops.items[f.run->ops.count - 1];
+    const struct op *last = &f.run->journal->ops.items[f.run->journal->ops.count - 1];
     while (last->settling) {
         last--;
     }

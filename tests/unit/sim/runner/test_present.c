@@ -9,8 +9,8 @@
 
 static void report(struct fixture *f, size_t member, struct obs_event event)
 {
-    struct member *m = &f->run->members[member];
-    event.member = m->id;
+    struct member *m = &f->run->timeline->members[member];
+    event.member = m->view->id;
     m->observer.event(&m->observer, &event);
 }
 
@@ -57,7 +57,7 @@ static void run_with(struct fixture *f, const char *text, void (*change)(struct 
 {
     setup(f, text, false);
     f->event.run = change;
-    engine_set(f->run->engine, &f->event, f->run->zero_ns + 3 * SEC_NS);
+    engine_set(f->run->engine, &f->event, f->run->journal->zero_ns + 3 * SEC_NS);
     go(f);
 }
 
@@ -119,11 +119,12 @@ static void test_prediction_follows_the_leader(void **state)
     go(&f);
     const struct run *run = f.run;
     assert_int_equal(run_summary(f.run).verdict, VERDICT_PASS);
-    assert_int_equal(
-        oracle_track_during(&run->predicted, run->zero_ns + SEC_NS, run->zero_ns + 2 * SEC_NS),
-        ORACLE_MUST);
-    assert_int_equal(oracle_track_during(&run->predicted, run->zero_ns + 3001 * MS_NS,
-                                         run->zero_ns + 3500 * MS_NS),
+    assert_int_equal(oracle_track_during(&run->journal->predicted, run->journal->zero_ns + SEC_NS,
+                                         run->journal->zero_ns + 2 * SEC_NS),
+                     ORACLE_MUST);
+    assert_int_equal(oracle_track_during(&run->journal->predicted,
+                                         run->journal->zero_ns + 3001 * MS_NS,
+                                         run->journal->zero_ns + 3500 * MS_NS),
                      ORACLE_CANNOT);
     assert_true(run_summary(f.run).may_ns < SEC_NS);
     teardown(&f);

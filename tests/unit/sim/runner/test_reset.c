@@ -40,7 +40,7 @@ static struct seen run_with_reset(const struct scenario *s, uint64_t n, bool ans
     struct run_options options = run_options_default(1);
     struct run *run = run_new(s, &options);
     uint32_t client = host_machine(host_find(simulated_world(run->platform), "desk"));
-    uint32_t member = host_machine(simulated_host(run->members[0].host));
+    uint32_t member = host_machine(simulated_host(run->timeline->members[0].host));
     const struct net_fault fault = {.reset_after = n};
     net_fault_add(world_net(simulated_world(run->platform)), "cut", answer ? member : client,
                   answer ? client : member, &fault);
@@ -48,9 +48,9 @@ static struct seen run_with_reset(const struct scenario *s, uint64_t n, bool ans
     /* The run passes, because the oracle does not judge commands that a step sends to a chosen
      * member. */
     assert_int_equal(run_summary(run).verdict, VERDICT_PASS);
-    assert_int_equal(run->ops.count, 2);
-    const struct op *put = &run->ops.items[0];
-    const struct op *get = &run->ops.items[1];
+    assert_int_equal(run->journal->ops.count, 2);
+    const struct op *put = &run->journal->ops.items[0];
+    const struct op *get = &run->journal->ops.items[1];
     bool there = strcmp(get->result, "color\nblue\n") == 0;
     assert_int_equal(get->outcome, LOAD_OK);
     if (put->outcome == LOAD_OK) {

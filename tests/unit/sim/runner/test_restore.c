@@ -88,8 +88,8 @@ static void go(int64_t cut_ns, const char *rest, struct run_sink *sink)
     }
     struct run *run = run_new(s, &options);
     if (cut_ns != 0) {
-        cut.host = simulated_host(run->members[1].host);
-        engine_set(run->engine, &cut.event, run->zero_ns + cut_ns);
+        cut.host = simulated_host(run->timeline->members[1].host);
+        engine_set(run->engine, &cut.event, run->journal->zero_ns + cut_ns);
     }
     run_go(run);
     if (run_summary(run).verdict != VERDICT_PASS) {
@@ -98,8 +98,8 @@ static void go(int64_t cut_ns, const char *rest, struct run_sink *sink)
         run_reason(run, &reason);
         fail_msg("cut at %lld: %s", (long long)cut_ns, buf_cstr(&reason));
     }
-    for (size_t i = 0; i < run->ops.count; i++) {
-        const struct op *op = &run->ops.items[i];
+    for (size_t i = 0; i < run->journal->ops.count; i++) {
+        const struct op *op = &run->journal->ops.items[i];
         if (op->key == NULL && op->result != NULL) {
             (void)snprintf(said, sizeof(said), "%s", op->result);
         }

@@ -6,6 +6,8 @@
 
 #include "told.h"
 
+#include "judge/impl.h"
+
 /* Reads a program. Its size is returned in *size; to be freed. */
 static char *read_program(const char *name, size_t *size)
 {
@@ -28,7 +30,7 @@ static void test_todays_texts_are_those_of_the_programs(void **state)
     (void)state;
     char *server = read_program(QUORATED_BIN, &server_size);
     char *client = read_program(QUORATECTL_BIN, &client_size);
-    for (const struct rewording *r = run_rewordings; r->before != NULL; r++) {
+    for (const struct rewording *r = rewordings; r->before != NULL; r++) {
         size_t len = strlen(r->today);
         if (memmem(server, server_size, r->today, len) == NULL &&
             memmem(client, client_size, r->today, len) == NULL) {
@@ -43,12 +45,12 @@ static void test_an_old_text_matches_only_the_same_message(void **state)
 {
     const char *corrupt = "{\"level\":\"warn\",\"msg\":\"records of the log are corrupt\"}\n";
     (void)state;
-    assert_true(run_output_has(corrupt, "records of the log are corrupt"));
-    assert_true(run_output_has(corrupt, "records of the log have rotted"));
-    assert_true(run_output_has(corrupt, "have rotted"));
-    assert_false(run_output_has(corrupt, "entries of the log have rotted"));
-    assert_false(run_output_has(corrupt, "the last boot number has rotted"));
-    assert_false(run_output_has("", "have rotted"));
+    assert_true(has_expected_text(corrupt, "records of the log are corrupt"));
+    assert_true(has_expected_text(corrupt, "records of the log have rotted"));
+    assert_true(has_expected_text(corrupt, "have rotted"));
+    assert_false(has_expected_text(corrupt, "entries of the log have rotted"));
+    assert_false(has_expected_text(corrupt, "the last boot number has rotted"));
+    assert_false(has_expected_text("", "have rotted"));
 }
 
 /* Plays a scenario in which the log of n1 cannot be written, and n1 is expected to log `words`. */

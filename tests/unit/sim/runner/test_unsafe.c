@@ -9,16 +9,16 @@
 static void forge_leader(struct engine_event *event)
 {
     struct fixture *f = container_of(event, struct fixture, event);
-    size_t leader = cluster_leader(&f->run->cluster);
-    struct member *m = &f->run->members[leader == 0 ? 1 : 0];
-    const member_id_t votes[] = {m->id};
+    size_t leader = journal_leader(f->run->journal);
+    struct member *m = &f->run->timeline->members[leader == 0 ? 1 : 0];
+    const member_id_t votes[] = {m->view->id};
     struct obs_event forged;
     memset(&forged, 0, sizeof(forged));
     forged.kind = OBS_ROLE;
-    forged.member = m->id;
+    forged.member = m->view->id;
     forged.role.role = OBS_LEADER;
-    forged.role.term = f->run->members[leader].term;
-    forged.role.leader = m->id;
+    forged.role.term = f->run->timeline->members[leader].view->term;
+    forged.role.leader = m->view->id;
     forged.role.votes = votes;
     forged.role.vote_count = 1;
     m->observer.event(&m->observer, &forged);
@@ -30,13 +30,13 @@ static void test_violated_rule_ends_the_run_as_unsafe(void **state)
     (void)state;
     setup(&f, "version: 1\nscenario: t\nmembers: [n1, n2, n3]\nuntil: 10s\n", true);
     f.event.run = forge_leader;
-    engine_set(f.run->engine, &f.event, f.run->zero_ns + 2 * SEC_NS);
+    engine_set(f.run->engine, &f.event, f.run->journal->zero_ns + 2 * SEC_NS);
     go(&f);
     struct run_summary sum = run_summary(f.run);
     assert_int_equal(sum.verdict, VERDICT_UNSAFE);
     assert_int_equal(verdict_exit(sum.verdict), 1);
     assert_int_equal(strncmp(sum.fingerprint, "election/", 9), 0);
-    assert_int_equal(f.run->end_ns, f.run->zero_ns + 2 * SEC_NS);
+    assert_int_equal(f.run->journal->end_ns, f.run->journal->zero_ns + 2 * SEC_NS);
     assert_told(&f, "\nFAIL  election: ");
     assert_told(
         &f, "    rule: at most one leader is elected in a term (thesis 3.4, election safety)\n");
@@ -65,10 +65,10 @@ static void test_a_cluster_that_does_not_form_is_stalled(void **state)
 /* Restarts a member with an invalid flag or a failing disk, so that its process ends by itself. */
 static void start_again(struct fixture *f, const struct action *action)
 {
-    struct member *m = &f->run->members[1];
-    m->stopping = true;
+    struct member *m = &f->run->timeline->members[1];
+    m->view->stopping = true;
     node_crash(simulated_node(m->node));
-    assert_true(run_start(f->run, m, action));
+    assert_true(timeline_start_member(f->run->timeline, m, action));
 }
 
 static void start_with_a_bad_flag(struct engine_event *event)
@@ -81,8 +81,8 @@ static void start_with_a_bad_flag(struct engine_event *event)
 static void start_on_a_bad_disk(struct engine_event *event)
 {
     struct fixture *f = container_of(event, struct fixture, event);
-    disk_fail(host_disk(simulated_host(f->run->members[1].host)), DISK_READ, UINT64_MAX, ERR_IO,
-              NULL);
+    disk_fail(host_disk(simulated_host(f->run->timeline->members[1].host)), DISK_READ, UINT64_MAX,
+              ERR_IO, NULL);
     start_again(f, NULL);
 }
 
@@ -92,7 +92,7 @@ static void test_member_that_ends_by_itself_is_aborted(void **state)
     (void)state;
     setup(&f, "version: 1\nscenario: t\nmembers: [n1, n2, n3]\nuntil: 10s\n", true);
     f.event.run = start_with_a_bad_flag;
-    engine_set(f.run->engine, &f.event, f.run->zero_ns + 2 * SEC_NS);
+    engine_set(f.run->engine, &f.event, f.run->journal->zero_ns + 2 * SEC_NS);
     go(&f);
     assert_int_equal(run_summary(f.run).verdict, VERDICT_ABORTED);
     assert_int_equal(verdict_exit(VERDICT_ABORTED), 5);
@@ -107,7 +107,7 @@ static void test_member_may_end_with_an_error_after_a_disk_fault(void **state)
     setup(&f, "version: 1\nscenario: t\nmembers: [n1, n2, n3]\nprobe: {put: 1s}\nuntil: 10s\n",
           true);
     f.event.run = start_on_a_bad_disk;
-    engine_set(f.run->engine, &f.event, f.run->zero_ns + 2 * SEC_NS);
+    engine_set(f.run->engine, &f.event, f.run->journal->zero_ns + 2 * SEC_NS);
     go(&f);
     assert_int_equal(run_summary(f.run).verdict, VERDICT_PASS);
     assert_told(&f, "n2       exits by itself, code 1");

@@ -10,7 +10,7 @@
 
 #include "base/duration.h"
 #include "host/host.h"
-#include "nemesis.h"
+#include "run.h"
 #include "simulated/simulated.h"
 
 #define HEAD "version: 1\nscenario: t\nuntil: 12s\n"
@@ -50,10 +50,10 @@ static void teardown(struct fixture *f)
 /* Checks that all requests have the same answers in both runs. */
 static void assert_same_answers(const struct run *a, const struct run *b)
 {
-    assert_int_equal(a->ops.count, b->ops.count);
-    for (size_t i = 0; i < a->ops.count; i++) {
-        const struct op *one = &a->ops.items[i];
-        const struct op *two = &b->ops.items[i];
+    assert_int_equal(a->journal->ops.count, b->journal->ops.count);
+    for (size_t i = 0; i < a->journal->ops.count; i++) {
+        const struct op *one = &a->journal->ops.items[i];
+        const struct op *two = &b->journal->ops.items[i];
         assert_string_equal(one->kind, two->kind);
         assert_true(one->call_ns == two->call_ns && one->return_ns == two->return_ns);
         assert_string_equal(one->result, two->result);
@@ -178,7 +178,7 @@ static void test_removing_a_fault_changes_no_other(void **state)
     play(&a, with, 1);
     play(&b, without, 1);
     assert_true(net_counts(world_net(simulated_world(a.run->platform)))->records_lost > 0);
-    assert_true(a.run->ops.items[0].return_ns == b.run->ops.items[0].return_ns);
+    assert_true(a.run->journal->ops.items[0].return_ns == b.run->journal->ops.items[0].return_ns);
     teardown(&b);
     teardown(&a);
 }
@@ -212,9 +212,9 @@ static void test_a_step_waits_for_its_event(void **state)
          "  - {at: 2s, when: election(leader), after: 5ms, within: 9s, pause: leader, for: 1s}\n"
          "  - {at: 2s, when: vote(n2), within: 9s, ctl: put a b}\n",
          1);
-    const struct step_state *steps = f.run->steps;
-    const struct note *n2 = &f.run->notes[1];
-    const struct note *n3 = &f.run->notes[2];
+    const struct step_record *steps = f.run->journal->steps;
+    const struct note *n2 = &f.run->timeline->notes[1];
+    const struct note *n3 = &f.run->timeline->notes[2];
     int64_t elected_ns = n2->event_ns[AIM_ELECTION] > n3->event_ns[AIM_ELECTION]
                              ? n2->event_ns[AIM_ELECTION]
                              : n3->event_ns[AIM_ELECTION];

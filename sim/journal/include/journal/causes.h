@@ -1,0 +1,82 @@
+/* What explains a failure: each event with its cause, the lines of the trace, and the state that
+ * each member reported. A failed run is repeated to record them, which does not change it. At least
+ * the newest half of RECORD_EVENTS_MAX events is kept. */
+#ifndef JOURNAL_CAUSES_H
+#define JOURNAL_CAUSES_H
+
+#include "base/array.h"
+#include "engine/engine.h"
+#include "journal/member.h"
+
+/* maximum number of waiting requests that are recorded for each member; further ones are only
+ * counted */
+#define RECORD_WAITING_MAX 64
+
+#define RECORD_EVENTS_MAX  (1 << 20)
+
+/* A line of the trace. Lines of timers, network and disks are not kept. */
+struct record_line {
+    int64_t time_ns;
+    uint64_t event;
+    uint32_t node;
+    const char *kind;
+    char *text; /* names members by MEMBER_MARK and ID; format_names replaces these by names */
+};
+
+struct record_event {
+    uint64_t cause;
+    /* kind of the event's first recorded line, or else of its first line; NULL: the event has no
+     * line */
+    const char *kind;
+    uint32_t node;
+    uint32_t line; /* index of the event's first line in record.lines, plus 1; 0: it has none */
+};
+
+struct record_request {
+    uint64_t id;
+    uint64_t event;
+    int64_t since_ns;
+    const char *method;
+};
+
+/* What a member has reported, as far as `struct member_view` does not contain it. */
+struct record_member {
+    uint64_t boot;
+    index_t first;
+    index_t last;
+    index_t durable;
+    term_t durable_term;
+    term_t hard_term;
+    member_id_t hard_vote;
+    index_t snapshot;
+    uint64_t reads;
+    uint64_t answered;
+    struct record_request waiting[RECORD_WAITING_MAX];
+    size_t waiting_count;
+    uint64_t waiting_more;
+};
+
+struct record {
+    struct record_event *events; /* events[i] is the event with the number event_first + i */
+    uint64_t event_first;
+    size_t event_cap;
+    ARRAY(struct record_line) lines;
+    struct record_member *members; /* one for each member, in the order of journal.members */
+};
+
+/* causes.c */
+struct record *record_new(struct journal *journal);
+/* Adds a line of the trace to the record of the current event. */
+void record_line(struct journal *journal, const struct engine_line *line);
+/* To be called at the end of each event. */
+void record_ran(struct journal *journal);
+void record_observed(struct journal *journal, const struct member_view *m,
+                     const struct obs_event *e);
+/* Returns the event with this number, or NULL if it is not recorded. */
+const struct record_event *record_event(const struct journal *journal, uint64_t event);
+/* Describes an event in at most `columns` columns: "n2 vote for n3 in term 8". The name is left out
+ * if the event's node is `node`. Writes nothing if the event is not recorded. */
+void record_words(const struct journal *journal, uint64_t event, uint32_t node, size_t columns,
+                  struct buf *out);
+
+#endif

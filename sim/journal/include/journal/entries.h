@@ -1,0 +1,185 @@
+/* The entries of the journal: steps, requests, faults, roles, predictions and failures. */
+#ifndef JOURNAL_ENTRIES_H
+#define JOURNAL_ENTRIES_H
+
+#include "base/duration.h"
+#include "journal/call.h"
+#include "journal/member.h"
+#include "journal/summary.h"
+#include "load/load.h"
+
+#define NEVER_NS INT64_MIN
+/* limit for the answer to a request of `probe`; etcdctl has the same default */
+#define OP_TIMEOUT_NS (5 * SEC_NS)
+/* how many of the last lines of a process that exited by itself are shown */
+#define PRINTED_LINES 8
+#define MEMBER_MARK   "\x01"
+
+/* A jump of the monotonic clocks of some members. */
+struct clock_jump {
+    int64_t time_ns;
+    int64_t forward_ns;
+    uint64_t victims; /* bit i is member i */
+};
+
+enum step_phase {
+    STEP_WAITING, /* the step's trigger has not come yet */
+    STEP_WATCHED, /* the condition of this `when` step is checked after each event */
+    STEP_FIRED,
+    STEP_FINISHED
+};
+
+/* The event of a member at which a random fault was aimed. */
+struct cue {
+    bool present;
+    enum nemesis_aim event;
+    size_t member;
+    int64_t event_ns;
+    int64_t before_ns; /* when the event had happened last before */
+};
+
+struct op {
+    const char *client;
+    const char *kind;
+    const char *arg;
+    /* the key of a `probe` or `load` request; NULL: a quoratectl command, see `arg` */
+    const char *key;
+    uint64_t bytes; /* size of the value that the request writes */
+    /* `txn` requests: the value that the key must have; "": the key must not exist */
+    const char *expected;
+    enum service service; /* the service that the request needs; SERVICE_COUNT: none of them */
+    enum load_outcome outcome;
+    uint16_t group;  /* `load`: index of the group of the client */
+    uint16_t number; /* `load`: number of the client in its group, from 1 */
+    /* true if the oracle's prediction applies: a request from the default host that may use every
+     * member */
+    bool usual;
+    bool load;     /* true if a client of `load` sent the request; it may know only some members */
+    bool fresh;    /* true if a new `load` client sent the request, so that no back-off delays it */
+    bool settling; /* true if the settle phase sent the request */
+    int64_t call_ns;
+    int64_t return_ns; /* time of the answer; NEVER_NS: none yet */
+    /* revision in the header of the answer; 0: unknown, as for commands that print none */
+    int64_t revision;
+    int64_t create; /* create revision of the key that was read; 0: the key does not exist */
+    int64_t mod;
+    int64_t version;
+    uint64_t member; /* ID of the member that answered; 0: unknown */
+    const char *result;
+    /* numbers of the engine events in which the request was sent and answered */
+    uint64_t call_event;
+    uint64_t return_event;
+};
+
+enum row_kind {
+    ROW_PLAIN,
+    ROW_STORY, /* shown only with --story */
+    ROW_ORACLE /* a change of the oracle's prediction for writes; `sample` has the details */
+};
+
+/* A row of the table that a run prints on the terminal. Its text names members by MEMBER_MARK and
+ * ID, because an ID may be known before its name. */
+struct row {
+    enum row_kind kind;
+    int64_t time_ns;
+    const char *who;
+    const char *text;
+    const char *detail; /* further lines below the row; NULL: none */
+    size_t op;          /* index in journal.ops of the command that the row shows; SIZE_MAX: none */
+    size_t sample;      /* ROW_ORACLE: index in journal.samples */
+    size_t voters;
+    size_t up;
+};
+
+struct boot_seen {
+    uint64_t member;
+    int64_t time_ns; /* of the timeline */
+};
+
+struct journal_counter {
+    const char *name;
+    uint64_t value;
+};
+
+struct role_change {
+    int64_t time_ns;
+    size_t member;
+    bool down;
+    enum obs_role role;
+    term_t term;
+    member_id_t leader;
+};
+
+struct fault {
+    const char *label;
+    const char *kind;
+    const char *target;
+    int64_t from_ns;
+    int64_t to_ns; /* when the fault ended; NEVER_NS: not yet */
+};
+
+/* What the oracle was given and what it answered. Valid from time_ns until the time of the next
+ * sample. Sets of members have bit i for member i. */
+struct oracle_sample {
+    int64_t time_ns;
+    struct oracle_answer answer;
+    struct oracle_config newest;
+    uint64_t running; /* without paused members */
+    uint64_t paused;
+    uint64_t published;
+    uint64_t ever_started;
+    uint64_t reached;
+    uint64_t disk_works;
+    member_id_t ids[ORACLE_MEMBERS_MAX];
+    uint64_t open[ORACLE_MEMBERS_MAX];
+};
+
+struct failure {
+    enum verdict verdict;
+    int64_t time_ns;
+    /* number of the engine event in which the rule was broken; the chain of causes begins there */
+    uint64_t event;
+    size_t line; /* how many trace lines were recorded when the failure happened; 0: unknown */
+    /* number of the event in which the failed request was sent; 0: the failure is about no
+     * request */
+    uint64_t since;
+    /* index in journal.ops of a second request that contradicts the failed one; SIZE_MAX: none */
+    size_t witness;
+    const char *checker;
+    const char *rule;
+    const char *place;
+    const char *text;  /* the first line says what failed, further lines give details */
+    const char *state; /* the state of all members, as the checks knew it; NULL: unknown */
+};
+
+enum run_phase {
+    RUN_BOOTING,
+    RUN_TIMELINE,
+    RUN_SETTLING,
+    RUN_OVER
+};
+
+/* What has become of a step. */
+struct step_record {
+    enum step_phase phase;
+    int64_t fired_ns;
+    int64_t finished_ns;
+    int64_t length_ns; /* how long the fault lasts, as drawn from `for` */
+    int64_t ended_ns;  /* when the fault that the step began ended; NEVER_NS: not yet */
+    uint64_t victims;  /* members that the step affects; bit i is member i */
+    size_t firings; /* how often the step has fired; more than once only with `every` and `each` */
+    size_t op;      /* `ctl` steps: index of the request in journal.ops; SIZE_MAX: none */
+    /* How the command or the member of the step has ended, and its stdout or stderr. */
+    int exit_code;
+    const char *output;
+    bool endless; /* true if the command still ran at the end, as `watch` does */
+    bool judged;
+    bool met;
+    const char *got;
+    /* What the writer of recorded runs (export_scenario.c) needs to know of a drawn step. */
+    struct cue cue;
+    size_t follows; /* index of the membership change that this one waited for; SIZE_MAX: none */
+    size_t leader;  /* index of the leader when the step fired; SIZE_MAX: none */
+};
+
+#endif

@@ -1,0 +1,169 @@
+/* What has happened in a run. The timeline and the cluster write the journal; judges read it and
+ * add predictions and failures; the output reads it. It knows no platform.
+ *
+ * Times are engine times; journal_time converts them to times of the timeline. */
+#ifndef JOURNAL_JOURNAL_H
+#define JOURNAL_JOURNAL_H
+
+#include "base/bits.h"
+#include "base/map.h"
+#include "journal/causes.h"
+#include "journal/entries.h"
+
+struct journal {
+    const struct scenario *s;
+    struct mem *mem;
+    struct engine *engine;                            /* the clock of the run, and its trace */
+    struct member_view members[SCENARIO_MEMBERS_MAX]; /* in the order of the scenario */
+    size_t member_count;
+    /* Highest commit index that a member of the newest epoch has reported. */
+    index_t commit_max;
+    /* the newest configuration that any member of the newest epoch has reported */
+    struct oracle_config newest;
+    ARRAY(struct config_change) configs;
+    ARRAY(struct epoch) epochs;
+    ARRAY(struct epoch_move) epoch_moves;
+    struct step_record *steps;    /* one for each step of the scenario */
+    const struct scenario *given; /* before anything was drawn or left out */
+    struct run_options options;
+    enum run_phase phase;
+    bool stopping; /* ends the event loop after the current event */
+    bool cut_short;
+    int64_t zero_ns;
+    /* when the timeline ends, as engine time; INT64_MAX: when every step has finished */
+    int64_t until_ns;
+    int64_t end_ns; /* when the timeline ended, as engine time; valid in the phases after it */
+    /* number of `link` faults in force; while there are any, requests need not succeed */
+    size_t bad_link_count;
+    struct oracle_track writes;
+    struct oracle_track serializable;
+    /* the prediction for writes: `writes` and `led.track` together; valid after the timeline */
+    struct oracle_track predicted;
+    bool pre_vote;
+    struct oracle_timeouts timeouts;
+    int64_t bound_ns;
+    int64_t bound_local_ns;
+    bool leases_ended; /* true: none of them may exist any more */
+    bool settled;
+
+    struct record *record; /* the recorded events; NULL: the run is not recorded */
+    const char *saved;     /* path of the database in which the run is stored; NULL: none */
+    const char *saved_id;  /* ID of the run in the database `saved` */
+    /* number of the first event whose trace lines are in the database `saved`; 0: all are */
+    uint64_t kept_from;
+    struct map texts; /* the texts that journal_shared has returned, by their hash */
+    ARRAY(struct op) ops;
+    struct call_log calls; /* every call of every client of the cluster */
+    ARRAY(struct row) rows;
+    ARRAY(struct role_change) roles;
+    ARRAY(struct fault) faults;
+    ARRAY(struct oracle_sample) samples;
+    ARRAY(struct clock_jump) jumps;
+    ARRAY(struct failure) failures;
+    bool draws;             /* true if the nemesis may add steps */
+    size_t client_count;    /* of `probe` and `load` */
+    uint64_t healed;        /* the members that the settle phase has healed; 0: it was excused */
+    int64_t agreed_ns;      /* when they had the same state */
+    uint64_t member_events; /* number of events that members have reported */
+    ARRAY(struct boot_seen) boots;
+    const char *histories;          /* the verdict on the histories of clients, in words */
+    ARRAY(const char *) node_names; /* by the number of the node in trace lines, minus 1 */
+    const uint64_t *probe_hits;
+    ARRAY(struct journal_counter) counters; /* of the platform */
+    size_t step_limit;     /* with `draws`: the number of steps that the scenario has room for */
+    const char *not_drawn; /* the random faults that the platform cannot do */
+    int64_t slack_ns;      /* how late the platform may report a change */
+    const char *flags_left_out; /* the flags that the server of real processes lacks, in words */
+    int64_t wall_ns;
+    int64_t cpu_ns;
+};
+
+static inline size_t epoch_newest(const struct journal *journal)
+{
+    return journal->epochs.count - 1;
+}
+
+static inline int64_t journal_now(const struct journal *journal)
+{
+    return journal->engine->now_ns;
+}
+
+/* Converts an engine time to a time of the timeline. */
+static inline int64_t journal_time(const struct journal *journal, int64_t engine_ns)
+{
+    return engine_ns - journal->zero_ns;
+}
+
+static inline bool journal_is_real(const struct journal *journal)
+{
+    return journal->options.target != NULL;
+}
+
+/* journal.c */
+/* journal_text formats a text, journal_copy copies one. The result lives as long as the run. */
+const char *journal_text(struct journal *journal, const char *format, ...)
+    __attribute__((format(printf, 2, 3)));
+const char *journal_copy(struct journal *journal, struct slice text);
+/* Like journal_copy, but equal texts share one copy. Saves memory for texts that occur often. */
+const char *journal_shared(struct journal *journal, struct slice text);
+/* Converts a point of the scenario's timeline, such as "2s after step x", to engine time. Returns
+ * NEVER_NS if the step on which it depends has not finished. */
+int64_t journal_point_ns(const struct journal *journal, const struct point *point);
+/* Returns a copy of a key's value that lives as long as the run. A long value is replaced by its
+ * beginning, length and hash, to limit the memory for each request; equal values stay equal. */
+const char *journal_value(struct journal *journal, struct slice value);
+/* Returns what the oracle answered at an engine time; NULL: before its first answer. */
+const struct oracle_sample *journal_sample_at(const struct journal *journal, int64_t time_ns);
+struct row *journal_add_row(struct journal *journal, enum row_kind kind, const char *who,
+                            const char *text);
+struct fault *journal_add_fault(struct journal *journal, const char *label, const char *kind,
+                                const char *target);
+size_t journal_add_op(struct journal *journal, struct op op);
+void journal_end_op(struct journal *journal, size_t index, enum load_outcome outcome,
+                    const char *result);
+/* Returns an empty journal. It is freed with the pool of `mem`. */
+struct journal *journal_new(struct mem *mem);
+
+/* member_log.c */
+/* Returns the end of what a process printed: at most `lines` lines, without the last newline. */
+struct slice last_lines_of(struct slice text, size_t lines);
+/* Returns the last lines that a member has logged, in words. */
+const char *logged_last(struct mem *mem, const struct member_view *m, size_t lines);
+
+/* epochs.c */
+/* Returns the newest revision that is known to be committed. For an `auth` command, op.create is
+ * this revision when the command began, and op.mod when it ended. */
+revision_t auth_revision(const struct journal *journal);
+/* Return how many events were checked, and how many comparisons this took. */
+uint64_t checks_count(const struct journal *journal);
+uint64_t checks_performed(const struct journal *journal);
+uint64_t checks_violations(const struct journal *journal);
+
+/* failures.c */
+void journal_fail(struct journal *journal, enum verdict verdict, const char *checker,
+                  const char *rule, const char *place, const char *text);
+/* Links the last failure to the request that failed. If the request was answered, the chain of
+ * causes begins at the answer. */
+void journal_blame_op(struct journal *journal, const struct op *op);
+const struct failure *journal_worst_failure(const struct journal *journal);
+void journal_differs(struct journal *journal, const char *how);
+
+/* format.c */
+/* Writes how many voters there are, how many a quorum needs, and why other voters do not
+ * count, at the time of `sample`. Members are named by MEMBER_MARK and ID. */
+void format_quorum(const struct journal *journal, const struct oracle_sample *sample,
+                   struct buf *out);
+/* Writes MEMBER_MARK and the ID as 16 hexadecimal digits. */
+void format_member(member_id_t id, struct buf *out);
+/* Replaces each MEMBER_MARK and ID by the member's name, or by the ID alone if the name is
+ * unknown. */
+void format_names(const struct journal *journal, const char *text, struct buf *out);
+/* Writes an engine time as seconds of the timeline, such as "2.004". */
+void format_time(const struct journal *journal, int64_t engine_ns, struct buf *out);
+void format_expected(const struct step_expect *e, struct buf *out);
+
+/* summary.c */
+struct run_summary journal_summary(const struct journal *journal);
+void journal_reason(const struct journal *journal, struct buf *out);
+
+#endif

@@ -1,0 +1,131 @@
+/* What the journal knows of members, configurations and cluster epochs. */
+#ifndef JOURNAL_MEMBER_H
+#define JOURNAL_MEMBER_H
+
+#include "check/check.h"
+#include "env/observer.h"
+#include "oracle/oracle.h"
+#include "scenario/scenario.h"
+
+struct journal;
+
+/* Appends an item to an ARRAY of `owner` and returns a pointer to it. The item is zeroed; the
+ * memory is from owner->mem. */
+#define PUSH(owner, array) ARRAY_PUSH((owner)->mem, array)
+
+/* What a member has reported, and the true state of its process, disk and links. */
+struct member_view {
+    const struct member_spec *spec;
+    size_t index;
+    uint32_t node;  /* number of the member in trace lines; 0: it can never run */
+    member_id_t id; /* the member's ID; 0: not known yet */
+    size_t epoch;   /* index in cluster.epochs of the cluster epoch to which the member belongs */
+    bool running;
+    /* true if the disk has the data of another cluster's member, whose events are not observed */
+    bool foreign;
+    bool paused;
+    bool ever_started;
+    bool ever_booted; /* true if a process of the member has read its log and reported its boot */
+    bool stopping;    /* true if the process was told to end, so that its end is no failure */
+    bool published;   /* true if the process serves clients */
+    /* the process has not applied all entries that it knew as committed when it started */
+    bool replaying;
+    /* the process has not applied all entries that the cluster had committed when it started */
+    bool fetching;
+    enum obs_role role;
+    term_t term;
+    member_id_t leader;
+    term_t vote_term; /* term of the last vote that the member reported */
+    member_id_t vote;
+    index_t commit;
+    index_t applied;
+    uint64_t state_hash;
+    revision_t revision;
+    /* the configuration that the process uses; no voters: it has reported none */
+    struct oracle_config config;
+    /* True if the member has the settings to join an existing cluster. */
+    bool added;
+    int64_t added_ns;
+    index_t last; /* of its log */
+    /* What is known of the member's disk. */
+    bool wiped; /* true if the disk was replaced and the member has not served clients since */
+    /* a process of the member has started on this disk after the disk had lost or damaged durable
+     * data */
+    bool on_damaged_disk;
+    /* How its last process ended. */
+    int exit_code;
+    const char *last_lines; /* of its error output */
+    bool disk_explains_end;
+    /* Its disk and links, as of the last cluster_survey. platform.h explains the qualities. */
+    bool disk_is_working;
+    bool disk_is_sound;
+    bool disk_is_well;
+    bool reached;     /* the links to and from the machine of commands are open */
+    uint64_t open_to; /* the members to which its links are open */
+    uint64_t plain_to;
+    int64_t cpu_slow_ns; /* how long the slow processor is busy at most; 0: it is not slow */
+    bool copied; /* true if this member and another one were started with the same directory */
+};
+
+struct config_change {
+    int64_t time_ns;
+    size_t member;
+    struct oracle_config config;
+};
+
+/* A cluster epoch: the first one, or one that a member began without the consent of a quorum. The
+ * safety rules apply within each epoch. */
+struct epoch {
+    uint64_t id; /* ID of the epoch, as reported by members; 0: the first epoch */
+    /* index of the epoch that this one continues; the first epoch has its own index */
+    size_t parent;
+    size_t member; /* index of the member that began the epoch; SIZE_MAX: the first epoch */
+    int64_t time_ns;
+    index_t kept; /* entries up to this index are the same as in the parent epoch */
+    struct check *check;
+    struct check_place *places[SCENARIO_MEMBERS_MAX];
+    uint64_t seen; /* how many violations cluster_observe has already returned */
+};
+
+/* Records that a member belongs to an epoch from time_ns on. */
+struct epoch_move {
+    member_id_t member;
+    size_t index; /* index in cluster.members */
+    int64_t time_ns;
+    size_t epoch;
+};
+
+/* members.c */
+/* Returns the index of the member with this ID; SIZE_MAX: none. */
+size_t journal_find_member(const struct journal *journal, member_id_t id);
+/* Like journal_find_member, but also finds members by IDs that they had before they were added
+ * again. */
+size_t journal_find_ever(const struct journal *journal, member_id_t id);
+/* Returns the running member of the newest epoch with the role of leader and the highest term;
+ * SIZE_MAX: there is none. */
+size_t journal_leader(const struct journal *journal);
+/* Returns the set of running members; bit i is member i. */
+uint64_t journal_running(const struct journal *journal);
+bool config_votes(const struct oracle_config *config, member_id_t id);
+/* True if the member is a voter or a learner in this configuration. */
+bool config_has(const struct oracle_config *config, member_id_t id);
+/* True if both configurations have the same voters and learners. */
+bool config_same_members(const struct oracle_config *a, const struct oracle_config *b);
+/* Returns the value of a flag for a member: its own, or else that for all members; NULL: neither is
+ * set, so quorated's default applies. */
+const char *member_flag(const struct member_spec *spec, const struct flag_list *flags,
+                        const char *name);
+
+/* epochs.c */
+/* Returns the index of the epoch to which a member belonged at an engine time, for instance when it
+ * answered a request. */
+size_t epoch_of_answer(const struct journal *journal, member_id_t member, int64_t time_ns);
+/* Returns the last revision up to which an epoch has the same writes as `other`, from which it
+ * descends; INT64_MAX if both are the same epoch, 0 if it does not descend from `other`. */
+revision_t epoch_shares(const struct journal *journal, size_t epoch, size_t other);
+/* epoch_lost returns the number of writes of the parent epoch that this epoch does not have.
+ * epoch_words_lost appends the same in words: "7 writes (revisions 5 to 11)". */
+uint64_t epoch_lost(const struct journal *journal, size_t epoch);
+void epoch_words_lost(const struct journal *journal, size_t epoch, struct buf *out);
+
+#endif

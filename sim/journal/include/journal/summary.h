@@ -1,0 +1,143 @@
+/* How a run is asked for, and its result in short. */
+#ifndef JOURNAL_SUMMARY_H
+#define JOURNAL_SUMMARY_H
+
+#include "base/slice.h"
+#include "scenario/target.h"
+
+enum verdict {
+    VERDICT_PASS,
+    VERDICT_STOPPED,    /* the run was ended early by an option, without a failure */
+    VERDICT_UNFINISHED, /* the run reached its limit of events before its end */
+    VERDICT_UNDECIDED,
+    VERDICT_UNMET,
+    VERDICT_STALLED,
+    VERDICT_UNSAFE,
+    VERDICT_NONDETERMINISTIC,
+    VERDICT_ABORTED,
+    VERDICT_COUNT
+};
+
+const char *verdict_name(enum verdict verdict);
+/* Returns the exit code of the program for this verdict. */
+int verdict_exit(enum verdict verdict);
+
+struct run;
+
+/* A line of the trace. Its strings are only valid until run_sink.line returns. time_ns counts from
+ * timeline zero. */
+struct run_line {
+    int64_t time_ns;
+    uint64_t event;
+    uint64_t cause;
+    const char *node; /* name of the node to which the event belongs; "" for the world itself */
+    const char *kind;
+    const char *text;
+    const char *cause_text; /* the causing event in a few words; "" unless the run is recorded */
+};
+
+/* Writes a line without a newline:
+ *   5.911870  #31410  n2  role     leader term 8  < #31402 n3 vote for n2 in term 8
+ * All parts are on one line, so that grep finds them. */
+void run_line_write(const struct run_line *line, struct buf *out);
+
+struct run_sink {
+    void (*line)(struct run_sink *sink, const struct run_line *line);
+};
+
+/* Learns how far a run has come. `show` is called between two events, after every 50,000. time_ns
+ * is a time of the timeline and total_ns its end, or INT64_MAX if it ends with the last step. */
+struct run_progress {
+    void (*show)(struct run_progress *progress, int64_t time_ns, int64_t total_ns);
+};
+
+/* Default limit for the size of a stored trace and its requests, in bytes. */
+#define RUN_KEEP_BYTES (UINT64_C(64) << 20)
+
+/* Where a person types steps. */
+struct run_console {
+    int fd;
+    const char *build;
+    void (*say)(const char *text);
+    int (*save)(const char *path, const struct buf *text); /* returns 0, or says what failed */
+};
+
+struct run_options {
+    /* the server of real processes, which has accepted the scenario; NULL: the simulator */
+    const struct target *target;
+    /* With a target: a command that runs beside the timeline (it ends with NULL), how long it may
+     * go on afterwards, and the console. They may be NULL. */
+    const char *const *application;
+    int64_t application_wait_ns;
+    const struct run_console *console;
+    uint64_t seed;
+    /* number of events after which the run ends as unfinished; 0: run_events_limit() */
+    uint64_t events_limit;
+    /* run_into: maximum size of the stored trace and requests, in bytes; 0: no limit */
+    uint64_t keep_bytes;
+    /* time of the timeline at which the run is ended; INT64_MAX: it runs to its end */
+    int64_t until_ns;
+    uint64_t events_max; /* number of events after which the run is ended; 0: it runs to its end */
+    /* value of each byte in new memory of nodes, to find reads of uninitialised memory; -1: the
+     * memory stays as it is */
+    int memory_fill;
+    bool record;          /* true: record causes and states, for the failure page and for replay */
+    uint64_t break_event; /* number of the event before which at_break is called; 0: none */
+    void (*at_break)(const struct run *run);
+    struct run_sink *sink;
+    struct run_progress *progress; /* NULL: none */
+};
+
+/* The result of the settle phase. */
+enum run_settle {
+    RUN_SETTLE_NONE, /* the settle phase was switched off, was not reached, or failed */
+    RUN_SETTLE_PROGRESS,
+    /* progress was not demanded, because fewer voters than a quorum could be started */
+    RUN_SETTLE_EXCUSED
+};
+
+/* The result of a run. Its strings live as long as the run. A summary contains everything for the
+ * row of table `run`, so that another process can store it. */
+struct run_summary {
+    const struct target *target; /* that of the options */
+    enum verdict verdict;
+    /* identifies the kind of failure: runs that fail in the same way have the same one; "" if
+     * nothing failed */
+    const char *fingerprint;
+    /* reason of the failure; "" if nothing failed. Members are named by MEMBER_MARK and ID, which
+     * run_reason replaces by their names */
+    const char *reason;
+    uint64_t trace_hash;
+    uint64_t events;
+    uint64_t ops;
+    uint64_t ops_ok;
+    uint64_t ops_refused;
+    uint64_t ops_unknown;
+    int64_t sim_ns; /* simulated time of the whole run, with warm-up and settle phase */
+    int64_t timeline_ns;
+    int64_t wall_ns;
+    int64_t cpu_ns;
+    uint64_t members;
+    int64_t bound_ns;
+    int64_t must_ns; /* how long writes had to succeed, as the oracle computed it */
+    int64_t cannot_ns;
+    int64_t may_ns;
+    /* time of the timeline at which an option ended the run; 0 or INT64_MAX: no option did */
+    int64_t until_ns;
+    enum run_settle settle;
+    uint64_t steps_fired; /* bit i is set if step i has fired; only for the first 64 steps */
+};
+
+/* The cluster at one time of the timeline. */
+struct run_past {
+    int64_t time_ns;
+    uint64_t voters; /* of the newest configuration; bit i is set for the member with index i */
+    size_t leader;   /* index of the newest leader; SIZE_MAX: none led then */
+};
+
+/* True if both fingerprints are of the same kind of failure. Some fingerprints end with the line of
+ * an expectation in the scenario file. This line is not compared, because run_write may move the
+ * expectation. */
+bool run_fails_alike(const char *fingerprint, const char *other);
+
+#endif

@@ -1,0 +1,125 @@
+/* Creates a journal, and adds texts and entries to it. */
+#include "journal/journal.h"
+#include "base/fmt.h"
+#include "base/hash.h"
+
+const char *journal_copy(struct journal *journal, struct slice text)
+{
+    return mem_strdup(journal->mem, (const char *)text.ptr, text.len);
+}
+
+const char *journal_shared(struct journal *journal, struct slice text)
+{
+    uint64_t hash = hash64(text.ptr, text.len, 0);
+    const char *known = map_get(&journal->texts, hash);
+    if (known != NULL && slice_eq_str(text, known)) {
+        return known;
+    }
+    const char *copy = journal_copy(journal, text);
+    if (known == NULL) {
+        map_put(&journal->texts, hash, (void *)(uintptr_t)copy);
+    }
+    return copy;
+}
+
+const char *journal_text(struct journal *journal, const char *format, ...)
+{
+    struct buf text;
+    va_list args;
+    buf_init(&text, journal->mem);
+    va_start(args, format);
+    buf_vprintf(&text, format, args);
+    va_end(args);
+    return buf_cstr(&text);
+}
+
+struct row *journal_add_row(struct journal *journal, enum row_kind kind, const char *who,
+                            const char *text)
+{
+    struct row *row = PUSH(journal, journal->rows);
+    row->kind = kind;
+    row->time_ns = journal_now(journal);
+    row->who = who;
+    row->text = text;
+    row->op = SIZE_MAX;
+    row->voters = journal->newest.voter_count;
+    for (size_t i = 0; i < journal->member_count; i++) {
+        const struct member_view *m = &journal->members[i];
+        row->up += m->running && !m->foreign && config_votes(&journal->newest, m->id);
+    }
+    return row;
+}
+
+struct fault *journal_add_fault(struct journal *journal, const char *label, const char *kind,
+                                const char *target)
+{
+    struct fault *fault = PUSH(journal, journal->faults);
+    *fault = (struct fault){label, kind, target, journal_now(journal), NEVER_NS};
+    return fault;
+}
+
+size_t journal_add_op(struct journal *journal, struct op op)
+{
+    op.call_event = journal->engine->event;
+    *PUSH(journal, journal->ops) = op;
+    return journal->ops.count - 1;
+}
+
+void journal_end_op(struct journal *journal, size_t index, enum load_outcome outcome,
+                    const char *result)
+{
+    struct op *op = &journal->ops.items[index];
+    op->return_ns = journal_now(journal);
+    op->return_event = journal->engine->event;
+    op->outcome = outcome;
+    op->result = result;
+}
+
+static int64_t call_time_ns(void *journal)
+{
+    return journal_now(journal);
+}
+
+struct journal *journal_new(struct mem *mem)
+{
+    struct journal *journal = mem_zalloc(mem, 1, sizeof(*journal));
+    journal->mem = mem;
+    call_log_init(&journal->calls, mem, call_time_ns, journal);
+    map_init(&journal->texts, mem);
+    return journal;
+}
+
+/* values of keys are kept up to this many bytes; longer ones are shortened */
+#define VALUE_KEPT 256
+
+const char *journal_value(struct journal *journal, struct slice value)
+{
+    char text[VALUE_KEPT + 64];
+    if (value.len <= VALUE_KEPT) {
+        return journal_shared(journal, value);
+    }
+    fmt(text, sizeof(text), "%.*s...(%zu bytes, hash %016llx)", VALUE_KEPT / 2,
+        (const char *)value.ptr, value.len, (unsigned long long)hash64(value.ptr, value.len, 0));
+    return journal_shared(journal, slice_str(text));
+}
+
+int64_t journal_point_ns(const struct journal *journal, const struct point *point)
+{
+    int64_t base = journal->zero_ns;
+    if (point->kind == POINT_STEP) {
+        base = journal->steps[point->step].finished_ns;
+    } else if (point->kind == POINT_STEP_END) {
+        base = journal->steps[point->step].ended_ns;
+    }
+    return base == NEVER_NS ? NEVER_NS : base + point->offset_ns;
+}
+
+const struct oracle_sample *journal_sample_at(const struct journal *journal, int64_t time_ns)
+{
+    const struct oracle_sample *found = NULL;
+    for (size_t i = 0; i < journal->samples.count && journal->samples.items[i].time_ns <= time_ns;
+         i++) {
+        found = &journal->samples.items[i];
+    }
+    return found;
+}

@@ -1,0 +1,73 @@
+/* The verdict of a run, and its result in numbers. */
+#include "journal/journal.h"
+
+const char *verdict_name(enum verdict verdict)
+{
+    static const char *const names[VERDICT_COUNT] = {
+        "pass",    "stopped", "unfinished",       "undecided", "unmet",
+        "stalled", "unsafe",  "nondeterministic", "aborted"};
+    return names[verdict];
+}
+
+int verdict_exit(enum verdict verdict)
+{
+    static const int exits[VERDICT_COUNT] = {0, 0, 8, 6, 7, 3, 1, 4, 5};
+    return exits[verdict];
+}
+
+static int64_t share(const struct journal *journal, enum oracle_state state)
+{
+    return oracle_track_share(&journal->predicted, state, journal->zero_ns, journal->end_ns);
+}
+
+struct run_summary journal_summary(const struct journal *journal)
+{
+    const struct failure *worst = journal_worst_failure(journal);
+    struct run_summary sum = {.verdict = journal->cut_short ? VERDICT_STOPPED : VERDICT_PASS,
+                              .fingerprint = "",
+                              .target = journal->options.target,
+                              .reason = "",
+                              .trace_hash = journal->engine->hash,
+                              .events = journal->engine->event,
+                              .sim_ns = journal_now(journal),
+                              .timeline_ns = journal->end_ns - journal->zero_ns,
+                              .wall_ns = journal->wall_ns,
+                              .cpu_ns = journal->cpu_ns,
+                              .members = journal->member_count,
+                              .bound_ns = journal->bound_ns,
+                              .must_ns = share(journal, ORACLE_MUST),
+                              .cannot_ns = share(journal, ORACLE_CANNOT),
+                              .may_ns = share(journal, ORACLE_MAY),
+                              .until_ns = journal->options.until_ns};
+    if (journal->settled) {
+        sum.settle = journal->healed != 0 ? RUN_SETTLE_PROGRESS : RUN_SETTLE_EXCUSED;
+    }
+    for (size_t i = 0; i < journal->s->step_count && i < 64 && !journal->s->steps[i].drawn; i++) {
+        bool fired =
+            journal->steps[i].phase == STEP_FIRED || journal->steps[i].phase == STEP_FINISHED;
+        sum.steps_fired |= (uint64_t)fired << i;
+    }
+    if (worst != NULL) {
+        sum.verdict = worst->verdict;
+        sum.reason = worst->text;
+        sum.fingerprint = worst->checker;
+    }
+    for (size_t i = 0; i < journal->ops.count; i++) {
+        const struct op *op = &journal->ops.items[i];
+        if (op->return_ns != NEVER_NS) {
+            sum.ops++;
+            sum.ops_ok += op->outcome == LOAD_OK ? 1 : 0;
+            sum.ops_refused += op->outcome == LOAD_REFUSED ? 1 : 0;
+            sum.ops_unknown += op->outcome == LOAD_UNKNOWN ? 1 : 0;
+        }
+    }
+    return sum;
+}
+
+void journal_reason(const struct journal *journal, struct buf *out)
+{
+    const struct failure *worst = journal_worst_failure(journal);
+    if (worst != NULL) {
+        format_names(journal, worst->text, out);
+    }
+}

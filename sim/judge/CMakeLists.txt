@@ -1,0 +1,1 @@
+quorate_module(judge DEPS journal)

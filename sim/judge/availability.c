@@ -1,0 +1,139 @@
+/* Finds contradictions between the predictions of the oracle and the results of clients. */
+#include "base/assert.h"
+#include "base/duration.h"
+#include "impl.h"
+
+static void contradict(struct journal *journal, const struct op *op, const char *rule,
+                       enum verdict verdict, int64_t bound)
+{
+    struct buf text;
+    struct buf why;
+    char within[32];
+    buf_init(&text, journal->mem);
+    buf_init(&why, journal->mem);
+    duration_format(within, sizeof(within), bound);
+    if (verdict == VERDICT_UNSAFE) {
+        buf_printf(&text,
+                   "%s acknowledged though it CANNOT pass\n"
+                   "rule: nothing is decided without a leader and a quorum that run and are "
+                   "connected (thesis 3.5)\n",
+                   scenario_service_name(op->service));
+    } else {
+        buf_printf(&text,
+                   "%s not served within %s though they MUST pass\n"
+                   "rule: a quorum that runs and is connected elects a leader and serves (thesis "
+                   "3.4, 3.9)\n",
+                   scenario_service_name(op->service), within);
+    }
+    buf_printf(&text, "%s: %s, called ", op->client, op->arg);
+    format_time(journal, op->call_ns, &text);
+    if (op->return_ns == NEVER_NS) {
+        buf_add_str(&text, ", never answered");
+    } else {
+        buf_printf(&text, ", %s ", load_outcome_name(op->outcome));
+        format_time(journal, op->return_ns, &text);
+        if (op->outcome != LOAD_OK && *op->result != '\0') {
+            buf_printf(&text, ": %.*s", (int)strcspn(op->result, "\n"), op->result);
+        }
+    }
+    const struct oracle_sample *sample = journal_sample_at(journal, op->call_ns);
+    if (sample != NULL) {
+        format_quorum(journal, sample, &why);
+        buf_printf(&text, "\n%s", buf_cstr(&why));
+    }
+    journal_fail(journal, verdict, "oracle", rule, scenario_service_name(op->service),
+                 buf_cstr(&text));
+    journal_blame_op(journal, op);
+}
+
+/* True if the disks of all running members worked between these times. A failed disk stops only
+ * writes, so a read may succeed although the oracle answered *cannot*. */
+static bool disks_worked(const struct journal *journal, int64_t from_ns, int64_t to_ns)
+{
+    for (size_t i = 0; i < journal->samples.count; i++) {
+        const struct oracle_sample *sample = &journal->samples.items[i];
+        int64_t end_ns = i + 1 < journal->samples.count ? sample[1].time_ns : INT64_MAX;
+        if (sample->time_ns <= to_ns && end_ns >= from_ns &&
+            (sample->running & ~sample->disk_works) != 0) {
+            return false;
+        }
+    }
+    return true;
+}
+
+/* True if the request was served although the oracle says that it could not be. What it says about
+ * the present leader applies to every client, the rest only to usual requests. */
+static bool was_impossible(const struct judge *judge, const struct op *op)
+{
+    bool local = op->service == SERVICE_SERIALIZABLE;
+    const struct oracle_track *track =
+        local ? &judge->journal->serializable : &judge->journal->writes;
+    if (op->return_ns == NEVER_NS || op->return_ns > judge->journal->end_ns ||
+        op->outcome != LOAD_OK) {
+        return false;
+    }
+    bool cannot = (op->usual && oracle_track_during(track, op->call_ns,
+                                                    op->return_ns + judge->journal->slack_ns) ==
+                                    ORACLE_CANNOT) ||
+                  (!local && oracle_track_during(&judge->deadline.track, op->call_ns,
+                                                 op->return_ns) == ORACLE_CANNOT);
+    return cannot && (op->service == SERVICE_WRITES ||
+                      disks_worked(judge->journal, op->call_ns, op->return_ns));
+}
+
+static int64_t end_of(const struct op *op)
+{
+    return op->return_ns != NEVER_NS ? op->return_ns : INT64_MAX;
+}
+
+/* True if another membership change was in progress at the same time. As in etcd, the leader then
+ * ignores the later one, whose client waits until its timeout. */
+static bool met_other_change(const struct journal *journal, const struct op *op)
+{
+    for (size_t i = 0; i < journal->ops.count && op->service == SERVICE_MEMBERS; i++) {
+        const struct op *other = &journal->ops.items[i];
+        if (other != op && other->service == SERVICE_MEMBERS && other->call_ns <= end_of(op) &&
+            op->call_ns <= end_of(other)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void judge_prediction(struct judge *judge, const struct op *op)
+{
+    const struct oracle_track *track = op->service == SERVICE_SERIALIZABLE
+                                           ? &judge->journal->serializable
+                                           : &judge->journal->writes;
+    int64_t bound = track->bound_ns;
+    int64_t limit = op->call_ns + bound;
+    bool returned = op->return_ns != NEVER_NS && op->return_ns <= judge->journal->end_ns;
+    if (was_impossible(judge, op)) {
+        contradict(judge->journal, op, "cannot", VERDICT_UNSAFE, bound);
+        return;
+    }
+    if (!op->usual || (returned && op->outcome == LOAD_OK && op->return_ns <= limit) ||
+        (returned && op->outcome == LOAD_REFUSED)) {
+        return;
+    }
+    int64_t failed = returned && op->return_ns < limit ? op->return_ns : limit;
+    if (failed <= judge->journal->end_ns && !met_other_change(judge->journal, op) &&
+        oracle_track_during(track, op->call_ns, failed + judge->journal->slack_ns) == ORACLE_MUST) {
+        contradict(judge->journal, op, "must", VERDICT_STALLED, bound);
+    }
+}
+
+void judge_oracle(struct judge *judge)
+{
+    for (size_t i = 0;
+         i < judge->journal->ops.count && judge->journal->end_ns > judge->journal->zero_ns; i++) {
+        const struct op *op = &judge->journal->ops.items[i];
+        size_t failures = judge->journal->failures.count;
+        if (!op->settling && op->service != SERVICE_COUNT && op->call_ns < judge->journal->end_ns) {
+            judge_prediction(judge, op);
+        }
+        if (judge->journal->failures.count > failures) {
+            return; /* stop here: further contradictions would repeat the same failure */
+        }
+    }
+}

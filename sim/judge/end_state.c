@@ -1,0 +1,125 @@
+/* Judges the expectations for the end of the timeline. */
+#include "base/assert.h"
+#include "base/duration.h"
+#include "impl.h"
+
+static void fail_end(struct journal *journal, struct position at, const char *what,
+                     const char *expected, const char *got)
+{
+    struct buf text;
+    buf_init(&text, journal->mem);
+    failure_add_place(journal, at, &text);
+    buf_printf(&text, "%s at the end was not as expected", what);
+    failure_add_line(&text, "expected", expected);
+    failure_add_line(&text, "got", got);
+    failure_add_why(journal, journal->end_ns, &text);
+    journal_fail(journal, VERDICT_UNMET, "expect", what, failure_place(journal, at),
+                 buf_cstr(&text));
+}
+
+static void judge_number(struct journal *journal, const struct compare *c, const char *what,
+                         int64_t got)
+{
+    if (!scenario_compare(c, got)) {
+        fail_end(
+            journal, c->at, what,
+            journal_text(journal, "%s %lld", scenario_compare_name(c->op), (long long)c->value),
+            journal_text(journal, "%lld", (long long)got));
+    }
+}
+
+static void judge_leader(struct journal *journal, const struct end_expect *e)
+{
+    size_t leader = journal_leader(journal);
+    size_t wanted = e->leader == END_LEADER_MEMBER ? e->leader_member : SIZE_MAX;
+    if (e->leader == END_LEADER_UNASKED || leader == wanted) {
+        return;
+    }
+    fail_end(journal, e->leader_at, "leader",
+             wanted == SIZE_MAX ? "none" : journal->members[wanted].spec->name,
+             leader == SIZE_MAX ? "none" : journal->members[leader].spec->name);
+}
+
+static void judge_roles(struct journal *journal, const struct end_expect *e)
+{
+    for (size_t i = 0; i < e->role_count; i++) {
+        const struct role_expect *r = &e->roles[i];
+        const struct member_view *m = &journal->members[r->member];
+        const char *got = m->running ? obs_role_name(m->role) : "down";
+        if (strcmp(got, scenario_role_name(r->role)) != 0) {
+            fail_end(journal, r->at, journal_text(journal, "role of %s", m->spec->name),
+                     scenario_role_name(r->role), got);
+        }
+    }
+}
+
+/* Judges which share of the requests of a group of `load` was served. The percentage is rounded
+ * down, so that 100% means all. */
+static void judge_served(struct journal *journal, const struct served_expect *e)
+{
+    int64_t ok = 0;
+    int64_t count = 0;
+    for (size_t i = 0; i < journal->ops.count; i++) {
+        const struct op *op = &journal->ops.items[i];
+        if (op->load && op->group == e->group) {
+            ok += op->return_ns != NEVER_NS && op->outcome == LOAD_OK;
+            count++;
+        }
+    }
+    judge_number(journal, &e->percent,
+                 journal_text(journal, "percentage served of %s", journal->s->loads[e->group].name),
+                 count > 0 ? ok * 100 / count : 0);
+}
+
+static void judge_ends(struct journal *journal)
+{
+    int64_t ok = 0;
+    for (size_t i = 0; i < journal->ops.count; i++) {
+        ok +=
+            journal->ops.items[i].return_ns != NEVER_NS && journal->ops.items[i].outcome == LOAD_OK;
+    }
+    int64_t whole = journal->end_ns - journal->zero_ns;
+    int64_t may =
+        oracle_track_share(&journal->predicted, ORACLE_MAY, journal->zero_ns, journal->end_ns);
+    for (size_t i = 0; i < journal->s->end_count; i++) {
+        const struct end_expect *e = &journal->s->ends[i];
+        judge_leader(journal, e);
+        judge_number(journal, &e->voters, "voters", (int64_t)journal->newest.voter_count);
+        judge_number(journal, &e->quorum, "quorum",
+                     (int64_t)oracle_quorum(journal->newest.voter_count));
+        judge_number(journal, &e->ops_ok, "ops-ok", ok);
+        /* The percentage is rounded up, so that 15.1 % is not accepted as 15 %. */
+        if (!journal_is_real(journal)) {
+            judge_number(journal, &e->oracle_may, "oracle-may",
+                         whole > 0 ? (may * 100 + whole - 1) / whole : 0);
+        }
+        judge_roles(journal, e);
+        for (size_t k = 0; k < e->served_count; k++) {
+            judge_served(journal, &e->served[k]);
+        }
+    }
+}
+
+void judge_key(struct journal *journal, const struct key_expect *e, const char *got)
+{
+    fail_end(journal, e->at, journal_text(journal, "key %s", e->key),
+             e->value != NULL ? e->value : "the key does not exist", got);
+}
+
+void judge_end(struct judge *judge)
+{
+    oracle_track_end(&judge->journal->writes, judge->journal->end_ns);
+    oracle_track_end(&judge->journal->serializable, judge->journal->end_ns);
+    oracle_track_end(&judge->deadline.track, judge->journal->end_ns);
+    judge->journal->predicted.mem = judge->journal->mem;
+    oracle_track_join(&judge->journal->predicted, &judge->journal->writes, &judge->deadline.track);
+    if (judge->journal->failures.count > 0 || judge->journal->cut_short) {
+        return;
+    }
+    judge_leftovers(judge->journal);
+    epochs_judge(judge->journal);
+    if (judge->journal->failures.count == 0) {
+        judge_ends(judge->journal);
+        judge_intervals(judge->journal);
+    }
+}

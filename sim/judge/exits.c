@@ -1,0 +1,21 @@
+/* Judges members that end by themselves. */
+#include "impl.h"
+
+/* Records a failure if a member exited by itself without a valid reason. Exit code 0 is always
+ * valid, for example after the member was removed. An error is valid if the member has never booted
+ * (it could not join), if a step expects the exit, or if its disk had a fault and the member
+ * printed an error message. */
+void judge_exit(struct journal *journal, const struct member_view *m, bool expected)
+{
+    int code = m->exit_code;
+    const char *why = logged_last(journal->mem, m, PRINTED_LINES);
+    /* A random fault may replace a member's disk by an empty one, or start another member with a
+     * copy of its directory. The other members then refuse the member. */
+    bool refused = journal->draws && (m->wiped || journal->members[m->index].copied);
+    bool explained = refused || (*why != '\0' && m->disk_explains_end);
+    if (m->ever_booted && code != 0 && !expected && !explained) {
+        journal_fail(
+            journal, VERDICT_ABORTED, "node", "exit", "",
+            journal_text(journal, "%s ended by itself with code %d\n%s", m->spec->name, code, why));
+    }
+}

@@ -1,0 +1,138 @@
+/* What the files of sim/judge share. */
+#ifndef JUDGE_IMPL_H
+#define JUDGE_IMPL_H
+
+#include "judge/judge.h"
+
+#define NOT_YET_NS     INT64_MAX
+#define ATTEMPTS_MIN   3
+#define BEHIND_ENTRIES 5000 /* number of log entries that etcd keeps for slow followers */
+
+/* A write that a member has accepted and must answer. `set` contains the members that were prompt
+ * all the time since then. */
+struct accepted {
+    size_t member;
+    uint64_t id;
+    int64_t call_ns;
+    int64_t delay_ns; /* time limit for the answer */
+    int64_t end_ns;   /* deadline of the client or the member, after which the write is refused */
+    uint64_t set;
+};
+
+/* The present leader, and the writes that its quorum must answer. */
+struct leader_deadline {
+    struct oracle_track track;
+    struct oracle_sum sum; /* see oracle_input_sum */
+    size_t leader;
+    term_t term;
+    int64_t delay_ns;    /* time limit for writes that are accepted now */
+    bool changed;        /* true if an event of a member may have changed the oracle's answer */
+    bool short_memory;   /* true if a member keeps only a few entries of its log in memory */
+    int64_t transfer_ns; /* until then a leader may wait for a transfer to another member */
+    int64_t due_ns;      /* when a member has been without faults for long enough to be prompt */
+    /* since when no fault has affected the links between two members, for each pair (see
+     * links_since); NOT_YET_NS: one does */
+    int64_t *plain_since;
+    ARRAY(struct accepted) accepted; /* in the order of time */
+};
+
+struct rewording {
+    const char *before;
+    const char *today;
+};
+
+/* What the judges of availability remember of a member. */
+struct judged_member {
+    bool unheard; /* true while the member is leader but no quorum can reach it */
+    int64_t unheard_ns;
+    term_t unheard_term;
+    /* the last term in which the member has committed an entry as leader */
+    term_t led_term;
+    /* since when no fault has affected the member's process and disk; NOT_YET_NS: one does */
+    int64_t well_since_ns;
+    /* true if the member was paused or its disk had a fault, since it was last without faults */
+    bool was_held;
+    /* the entry that the member has to apply next to catch up; 0: it does not follow a leader
+     * without faults */
+    index_t awaited;
+    size_t caught; /* how often the member has applied the entry `awaited`, see leader_deadline.c */
+};
+
+struct judge {
+    struct journal *journal;
+    struct judged_member notes[SCENARIO_MEMBERS_MAX];
+    bool clock_jumps; /* true while a monotonic clock jumps forward */
+    struct oracle_view *view;
+    struct oracle_sum writes_sum; /* see oracle_input_sum */
+    struct leader_deadline deadline;
+};
+
+/* True if the request is a compare-and-swap that has put its value. See load.h. */
+static inline bool op_swapped(const struct op *op)
+{
+    return op->expected != NULL && op->outcome == LOAD_OK && op->mod != 0 && op->create == 0;
+}
+
+/* watches.c */
+/* Judges the watches of `load` clients. */
+void watches_judge(struct journal *journal);
+
+/* locks.c */
+void locks_judge(struct journal *journal);
+
+/* leases.c */
+/* Judges the leases of `load` clients. */
+void leases_judge(struct journal *journal);
+/* Fails the run because this key of the lease still exists. */
+void leases_judge_key(struct journal *journal, const struct op *op, const char *key);
+
+/* auth.c */
+/* Judges the requests of `load` clients while authentication is enabled and disabled. */
+void auth_judge(struct journal *journal);
+
+/* oracle_input.c */
+/* To be called after each answer of the oracle. Several states, in each of which nothing can be
+ * committed, may together allow it, because a leader keeps the answers that it has received. `sum`
+ * collects these states. When `ask` finds that they allow a commit, requests that began earlier are
+ * no longer predicted. */
+void oracle_input_sum(struct judge *judge, struct oracle_track *track, struct oracle_sum *sum,
+                      enum oracle_now (*ask)(const struct oracle_view *view));
+
+/* leader_deadline.c */
+/* Call this when the monotonic clock of a member has jumped forward. The timers of all its links
+ * are due then, so that the members dial them again. */
+void deadline_clock_jumped(struct judge *judge, size_t member);
+
+/* step_down.c */
+/* Finds leaders that do not step down although no quorum can reach them. */
+void step_down_update(struct judge *judge);
+
+/* intervals.c */
+void judge_intervals(struct journal *journal);
+
+/* reworded.c */
+/* Ends with a row of NULL. */
+extern const struct rewording rewordings[];
+/* True if the output has the expected text, or a message that had this text before it was
+ * reworded. */
+bool has_expected_text(const char *output, const char *expected);
+
+/* lost_writes.c */
+/* True if the request belongs to the history of this cluster epoch. A request answered in an
+ * earlier epoch belongs to it if it wrote something that this epoch has kept. */
+bool epoch_holds(const struct journal *journal, const struct op *op, size_t epoch);
+/* Compares the writes that each new epoch lacks with `expect: {lost: …}`. Without this expectation
+ * no write may be lost. */
+void epochs_judge(struct journal *journal);
+
+/* failure_text.c */
+void failure_add_line(struct buf *out, const char *name, const char *text);
+void failure_add_quoted(struct buf *out, const char *name, const char *text);
+void failure_add_place(struct journal *journal, struct position at, struct buf *out);
+void failure_add_why(struct journal *journal, int64_t time_ns, struct buf *out);
+const char *failure_place(struct journal *journal, struct position at);
+
+/* steps.c */
+void judge_leftovers(struct journal *journal);
+
+#endif

@@ -1,0 +1,60 @@
+/* The judges of a run: expectations, availability and the answers of clients. They read only the
+ * journal, and add their predictions and failures to it. `struct judge` is the state of those that
+ * follow a run while it goes on. */
+#ifndef JUDGE_JUDGE_H
+#define JUDGE_JUDGE_H
+
+#include "journal/journal.h"
+
+struct judge;
+
+/* oracle_input.c */
+void oracle_input_begin(struct judge *judge);
+void oracle_input_update(struct judge *judge);
+
+/* leader_deadline.c */
+/* Asks the oracle again. `faults` is true if a fault may have begun or ended. */
+void deadline_update(struct judge *judge, bool faults);
+void deadline_observed(struct judge *judge, const struct member_view *m, const struct obs_event *e);
+/* To be called when a quoratectl command begins and ends. */
+void deadline_command(struct judge *judge, const struct op *op);
+
+/* step_down.c */
+/* To be called when the member stops being leader, and for every member when the run ends. */
+void step_down_end(struct judge *judge, struct member_view *m);
+void step_down_judge(struct judge *judge);
+
+/* steps.c */
+void judge_step(struct journal *journal, size_t index);
+
+/* end_state.c */
+void judge_end(struct judge *judge);
+void judge_key(struct journal *journal, const struct key_expect *e, const char *got);
+
+/* availability.c */
+void judge_oracle(struct judge *judge);
+
+/* vacuous.c */
+void judge_vacuous(struct journal *journal);
+bool judge_is_idle(const struct journal *journal);
+
+/* durability.c */
+/* Fails the run if an acknowledged write is missing in `read`, quoratectl's JSON output
+ * with all keys. */
+void durability_judge(struct journal *journal, struct slice read);
+
+/* judge.c */
+struct judge *judge_new(struct journal *journal);
+/* True if deadline_update has to be called although no fault has begun or ended. */
+bool deadline_is_due(const struct judge *judge);
+void judge_clock_jump(struct judge *judge, uint64_t victims);
+
+/* exits.c */
+void judge_exit(struct journal *journal, const struct member_view *m, bool expected);
+
+/* histories.c */
+/* Judges the histories of all clients for linearizability, and records a failure if they violate
+ * it. */
+void judge_histories(struct journal *journal);
+
+#endif

@@ -1,0 +1,28 @@
+/* The state of the judges that follow a run while it goes on. */
+#include "impl.h"
+
+struct judge *judge_new(struct journal *journal)
+{
+    struct judge *judge = mem_zalloc(journal->mem, 1, sizeof(*judge));
+    judge->journal = journal;
+    judge->view = mem_zalloc(journal->mem, 1, sizeof(*judge->view));
+    return judge;
+}
+
+bool deadline_is_due(const struct judge *judge)
+{
+    return judge->deadline.changed || journal_now(judge->journal) >= judge->deadline.due_ns;
+}
+
+void judge_clock_jump(struct judge *judge, uint64_t victims)
+{
+    /* A jump of a monotonic clock can depose a leader, so the oracle's bound begins again. */
+    judge->clock_jumps = true;
+    oracle_input_update(judge);
+    judge->clock_jumps = false;
+    for (size_t i = 0; i < judge->journal->member_count; i++) {
+        if ((victims & bit(i)) != 0 && judge->journal->members[i].spec->startable) {
+            deadline_clock_jumped(judge, i);
+        }
+    }
+}

@@ -1,0 +1,361 @@
+/* Compares the answers of members with what the oracle says about the present leader
+ * (oracle_present): while it leads a quorum without faults, each write that one of these members
+ * has accepted must be answered in time. This judges the writes of every client, whatever member
+ * the client has chosen. */
+#include "impl.h"
+
+#include "base/assert.h"
+#include "base/duration.h"
+
+#define GRPC_UNAVAILABLE 14
+#define CATCH_UPS        2
+/* A write waits for at most this many busy times of slow processors. */
+#define SLOW_TURNS 10
+
+/* The members that can answer at once -----------------------------------------------------------*/
+
+static int64_t *links_since(const struct judge *judge, size_t a, size_t b)
+{
+    return &judge->deadline.plain_since[a > b ? a * judge->journal->member_count + b
+                                              : b * judge->journal->member_count + a];
+}
+
+/* Notes since when the links between members have been without faults. */
+static void look_at_links(struct judge *judge)
+{
+    for (size_t a = 0; a < judge->journal->member_count; a++) {
+        for (size_t b = 0; b < a; b++) {
+            bool plain = (judge->journal->members[a].plain_to & bit(b)) != 0 &&
+                         (judge->journal->members[b].plain_to & bit(a)) != 0;
+            int64_t *since = links_since(judge, a, b);
+            *since = !plain                 ? NOT_YET_NS
+                     : *since == NOT_YET_NS ? journal_now(judge->journal)
+                                            : *since;
+        }
+    }
+}
+
+void deadline_clock_jumped(struct judge *judge, size_t member)
+{
+    judge->notes[member].well_since_ns = NOT_YET_NS;
+    for (size_t i = 0; i < judge->journal->member_count; i++) {
+        int64_t *since = links_since(judge, member, i);
+        *since = i == member || *since == NOT_YET_NS ? *since : journal_now(judge->journal);
+    }
+}
+
+/* Returns the time from which on the links between two members work. Until the next ping, a link
+ * may still break because of messages that a fault has lost. */
+static int64_t links_ready_ns(const struct judge *judge, size_t a, size_t b)
+{
+    int64_t since = a == b ? 0 : *links_since(judge, a, b);
+    return since == 0 || since == NOT_YET_NS ? since
+                                             : since + judge->journal->timeouts.election_ns / 3;
+}
+
+/* Returns since when no fault has affected the member's process and disk. */
+static int64_t well_since_ns(struct judge *judge, const struct member_view *m)
+{
+    struct judged_member *note = &judge->notes[m->index];
+    bool disk = m->disk_is_well;
+    if (!m->running || m->paused || m->stopping || !disk) {
+        note->well_since_ns = NOT_YET_NS;
+        note->was_held = m->running && (m->paused || !disk || note->was_held);
+    } else if (note->well_since_ns == NOT_YET_NS) {
+        /* The other members may need this time to notice that links of a paused one are broken, and
+         * a leader to end a transfer of leadership that it began because of its disk. */
+        note->well_since_ns = journal_now(judge->journal) +
+                              (note->was_held ? judge->journal->timeouts.election_ns * 4 / 3 : 0);
+        note->was_held = false;
+    }
+    return note->well_since_ns;
+}
+
+/* Returns the index of the member that leads the term of `m`; ORACLE_NOBODY: unknown. */
+static size_t leader_of(const struct journal *journal, const struct member_view *m)
+{
+    size_t leader = m->leader != 0 ? journal_find_member(journal, m->leader) : SIZE_MAX;
+    bool leads = leader != SIZE_MAX && journal->members[leader].running &&
+                 journal->members[leader].role == OBS_LEADER &&
+                 journal->members[leader].term == m->term;
+    return leads ? leader : ORACLE_NOBODY;
+}
+
+static void await(struct judge *judge, const struct member_view *m, index_t index)
+{
+    struct judged_member *note = &judge->notes[m->index];
+    note->awaited = index > judge->journal->commit_max ? index : judge->journal->commit_max;
+    note->caught = 0;
+}
+
+/* True if the member has applied what the leader had when it began to follow, and then also what
+ * had been committed meanwhile. In a member that only did the first, the leader may have compacted
+ * the next entries, so that it needs a snapshot. */
+static bool has_caught_up(struct judge *judge, const struct member_view *m)
+{
+    struct judged_member *note = &judge->notes[m->index];
+    while (note->caught < CATCH_UPS && m->applied >= note->awaited) {
+        note->caught++;
+        note->awaited = judge->journal->commit_max;
+    }
+    return note->caught == CATCH_UPS;
+}
+
+/* True if the member runs and still has to apply more than one committed entry. */
+static bool lags(const struct journal *journal, const struct member_view *m)
+{
+    return m->running && m->applied + 1 < journal->commit_max;
+}
+
+/* True if the member may have to wait for old entries, which the leader reads from its disk, for
+ * one message after the other. On a slow processor this delays all members. */
+static bool needs_old_entries(const struct judge *judge, const struct member_view *m)
+{
+    bool needed = judge->deadline.short_memory && lags(judge->journal, m);
+    if (judge->deadline.short_memory && judge->journal->members[m->index].cpu_slow_ns > 0) {
+        for (size_t i = 0; i < judge->journal->member_count; i++) {
+            needed = needed || lags(judge->journal, &judge->journal->members[i]);
+        }
+    }
+    return needed;
+}
+
+/* True if the member can answer at once. Before that it needs time without faults, in which broken
+ * links are dialled again, and then has to catch up. */
+static bool is_prompt(struct judge *judge, const struct member_view *m, size_t leader)
+{
+    struct judged_member *note = &judge->notes[m->index];
+    int64_t since = well_since_ns(judge, m);
+    int64_t links = leader != ORACLE_NOBODY ? links_ready_ns(judge, m->index, leader) : NOT_YET_NS;
+    since = links > since ? links : since;
+    /* The other members refuse one that has lost data, but perhaps not before the next time that a
+     * link between them is dialled. */
+    if (since == NOT_YET_NS || m->replaying || m->on_damaged_disk) {
+        note->awaited = 0;
+        return false;
+    }
+    int64_t due =
+        since + judge->journal->timeouts.redial_ns + oracle_delay_ns(&judge->journal->timeouts);
+    if (due > journal_now(judge->journal)) {
+        note->awaited = 0;
+        judge->deadline.due_ns = due < judge->deadline.due_ns ? due : judge->deadline.due_ns;
+        return false;
+    }
+    if (note->awaited == 0) {
+        await(judge, m, judge->journal->members[leader].last);
+    }
+    return has_caught_up(judge, m) && !needs_old_entries(judge, m);
+}
+
+static void look_at_members(struct judge *judge)
+{
+    int64_t busy = 0;
+    judge->deadline.due_ns = INT64_MAX;
+    for (size_t i = 0; i < judge->journal->member_count; i++) {
+        const struct member_view *m = &judge->journal->members[i];
+        struct oracle_member *o = &judge->view->members[i];
+        o->leads = m->role == OBS_LEADER && judge->notes[i].led_term == m->term;
+        o->leader = m->spec->startable ? leader_of(judge->journal, m) : ORACLE_NOBODY;
+        o->prompt = m->spec->startable && is_prompt(judge, m, o->leader);
+        busy = judge->journal->members[i].cpu_slow_ns > busy
+                   ? judge->journal->members[i].cpu_slow_ns
+                   : busy;
+    }
+    judge->deadline.delay_ns = oracle_delay_ns(&judge->journal->timeouts) + SLOW_TURNS * busy;
+}
+
+/* The writes that they have accepted ------------------------------------------------------------*/
+
+static void fail_write(struct judge *judge, const struct accepted *a, const char *what)
+{
+    struct buf text;
+    char within[32];
+    buf_init(&text, judge->journal->mem);
+    duration_format(within, sizeof(within), a->delay_ns);
+    buf_printf(
+        &text,
+        "%s %s a write that MUST pass\n"
+        "rule: a leader with a quorum that is free of faults answers within %s (thesis 3.5)\n"
+        "accepted ",
+        judge->journal->members[a->member].spec->name, what, within);
+    format_time(judge->journal, a->call_ns, &text);
+    buf_printf(&text, ", leader %s", judge->journal->members[judge->deadline.leader].spec->name);
+    journal_fail(judge->journal, VERDICT_STALLED, "oracle", "must", "answer", buf_cstr(&text));
+}
+
+/* Fails the run if an accepted write has waited too long. */
+static void judge_waiting(struct judge *judge)
+{
+    struct leader_deadline *deadline = &judge->deadline;
+    for (size_t i = 0; i < deadline->accepted.count; i++) {
+        const struct accepted *a = &deadline->accepted.items[i];
+        if (journal_now(judge->journal) - a->call_ns > a->delay_ns) {
+            fail_write(judge, a, "has not answered");
+            deadline->accepted.count = 0;
+        }
+    }
+}
+
+/* Keeps the writes that still must be answered: the leader, the member that has accepted the write,
+ * and further members, together a quorum, were prompt all the time since then. */
+static void narrow(struct judge *judge, uint64_t set)
+{
+    struct leader_deadline *deadline = &judge->deadline;
+    ASSERT(deadline->leader < judge->journal->member_count);
+    size_t quorum = oracle_quorum(judge->journal->members[deadline->leader].config.voter_count);
+    size_t kept = 0;
+    for (size_t i = 0; i < deadline->accepted.count; i++) {
+        struct accepted a = deadline->accepted.items[i];
+        uint64_t needed = bit(a.member) | bit(deadline->leader);
+        a.set &= set;
+        a.delay_ns = a.delay_ns > deadline->delay_ns ? a.delay_ns : deadline->delay_ns;
+        if ((a.set & needed) == needed && (size_t)__builtin_popcountll(a.set) >= quorum) {
+            deadline->accepted.items[kept++] = a;
+        }
+    }
+    deadline->accepted.count = kept;
+}
+
+static enum oracle_now present_writes(const struct oracle_view *view)
+{
+    return oracle_present(view).writes;
+}
+
+void deadline_update(struct judge *judge, bool faults)
+{
+    struct leader_deadline *deadline = &judge->deadline;
+    if ((judge->journal->phase != RUN_BOOTING && judge->journal->phase != RUN_TIMELINE) ||
+        journal_is_real(judge->journal)) {
+        return;
+    }
+    judge_waiting(judge);
+    if (faults) {
+        look_at_links(judge);
+    }
+    look_at_members(judge);
+    deadline->changed = false;
+    struct oracle_present p = oracle_present(judge->view);
+    if (p.writes == ORACLE_SOUND && deadline->transfer_ns > journal_now(judge->journal)) {
+        p = (struct oracle_present){ORACLE_UNSURE, ORACLE_NOBODY, 0};
+        deadline->due_ns =
+            deadline->due_ns < deadline->transfer_ns ? deadline->due_ns : deadline->transfer_ns;
+    }
+    term_t term = p.leader != ORACLE_NOBODY ? judge->journal->members[p.leader].term : 0;
+    if (p.writes == ORACLE_SOUND && p.leader == deadline->leader && term == deadline->term) {
+        uint64_t common = deadline->track.set & p.set;
+        narrow(judge, p.set);
+        if (common != deadline->track.set &&
+            (size_t)__builtin_popcountll(common) >=
+                oracle_quorum(judge->journal->members[p.leader].config.voter_count)) {
+            oracle_track_move(&deadline->track, journal_now(judge->journal), p.set);
+        }
+    } else {
+        deadline->accepted.count = 0;
+    }
+    deadline->leader = p.leader;
+    deadline->term = term;
+    oracle_track_set(&deadline->track, journal_now(judge->journal), p.writes, p.set);
+    oracle_input_sum(judge, &deadline->track, &deadline->sum, present_writes);
+}
+
+static void answered(struct judge *judge, const struct member_view *m, const struct obs_event *e)
+{
+    struct leader_deadline *deadline = &judge->deadline;
+    for (size_t i = 0; i < deadline->accepted.count; i++) {
+        struct accepted *a = &deadline->accepted.items[i];
+        if (a->member != m->index || a->id != e->answer.id) {
+            continue;
+        }
+        /* The member's clock may be faster than the simulation's. */
+        bool ended =
+            journal_now(judge->journal) >= a->end_ns - oracle_delay_ns(&judge->journal->timeouts);
+        if (e->answer.status == GRPC_UNAVAILABLE && !deadline->changed && !ended) {
+            fail_write(judge, a, "has refused");
+        }
+        deadline->accepted.count--;
+        memmove(a, a + 1, (deadline->accepted.count - i) * sizeof(*a));
+        return;
+    }
+}
+
+static bool is_write(const char *method)
+{
+    return strcmp(method, "Put") == 0 || strcmp(method, "DeleteRange") == 0 ||
+           strcmp(method, "Txn") == 0;
+}
+
+static bool moves_leader(const struct op *op)
+{
+    return strcmp(op->kind, "move-leader") == 0;
+}
+
+/* During `move-leader` a leader accepts no writes, for up to an election timeout (thesis 3.10).
+ * Several of these commands may be under way. */
+void deadline_command(struct judge *judge, const struct op *op)
+{
+    if (!moves_leader(op)) {
+        return;
+    }
+    int64_t last_ns = journal_now(judge->journal);
+    for (size_t i = 0; i < judge->journal->ops.count; i++) {
+        const struct op *other = &judge->journal->ops.items[i];
+        if (other->return_ns == NEVER_NS && moves_leader(other)) {
+            int64_t end_ns = other->call_ns + OP_TIMEOUT_NS;
+            last_ns = end_ns > last_ns ? end_ns : last_ns;
+        }
+    }
+    judge->deadline.transfer_ns = last_ns + judge->journal->timeouts.election_ns;
+    judge->deadline.changed = true;
+}
+
+void deadline_observed(struct judge *judge, const struct member_view *m, const struct obs_event *e)
+{
+    struct leader_deadline *deadline = &judge->deadline;
+    struct judged_member *note = &judge->notes[m->index];
+    if ((judge->journal->phase != RUN_BOOTING && judge->journal->phase != RUN_TIMELINE) ||
+        journal_is_real(judge->journal)) {
+        return;
+    }
+    switch (e->kind) {
+    case OBS_BOOT:
+    case OBS_ROLE:
+    case OBS_CONFIG:
+        deadline->changed = true;
+        break; /* it may remove the leader, which then refuses */
+    case OBS_COMMIT:
+        if (e->commit.by_leader && note->led_term != m->term) {
+            /* The member may end in the same event, before the oracle is asked again. */
+            oracle_track_break(&deadline->track, journal_now(judge->journal));
+            note->led_term = m->term;
+            deadline->changed = true;
+        }
+        break;
+    case OBS_SNAPSHOT:
+        if (e->snapshot.what == OBS_SNAPSHOT_INSTALLED && note->awaited != 0) {
+            await(judge, m, 0);
+            deadline->changed = true;
+        }
+        break;
+    case OBS_APPLY:
+        deadline->changed = deadline->changed || (note->awaited != 0 && note->caught < CATCH_UPS &&
+                                                  m->applied >= note->awaited);
+        break;
+    case OBS_REQUEST:
+        if (judge->journal->phase == RUN_TIMELINE && deadline->track.now == ORACLE_SOUND &&
+            (deadline->track.set & bit(m->index)) != 0 && is_write(e->request.method)) {
+            *PUSH(judge->journal, deadline->accepted) =
+                (struct accepted){m->index,
+                                  e->request.id,
+                                  journal_now(judge->journal),
+                                  deadline->delay_ns,
+                                  journal_now(judge->journal) + e->request.left_ns,
+                                  deadline->track.set};
+        }
+        break;
+    case OBS_ANSWER:
+        judge_waiting(judge);
+        answered(judge, m, e);
+        break;
+    default: break;
+    }
+}

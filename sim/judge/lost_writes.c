@@ -1,0 +1,79 @@
+/* Cluster epochs in the judgement of a run: which requests belong to the history of an epoch, and
+ * whether the writes that a new epoch lacks are as many as `expect: {lost: …}` allows. */
+#include "impl.h"
+
+bool epoch_holds(const struct journal *journal, const struct op *op, size_t epoch)
+{
+    if (journal->epochs.count == 1 || op->outcome != LOAD_OK || op->member == 0) {
+        return true;
+    }
+    size_t own = epoch_of_answer(journal, op->member, op->return_ns);
+    bool wrote =
+        op->service == SERVICE_WRITES &&
+        (op->expected != NULL ? op_swapped(op)
+                              : strcmp(op->kind, "put") == 0 || op->key == NULL || op->version > 0);
+    return own == epoch || (wrote && op->revision <= epoch_shares(journal, epoch, own));
+}
+
+/* Returns the cluster epoch that the member began or joined when this step started it; SIZE_MAX:
+ * none. Members that restore the same backup start together, and the first of them begins the epoch
+ * for all. */
+static size_t begun_by(const struct journal *journal, size_t step)
+{
+    const struct step_record *st = &journal->steps[step];
+    size_t member = journal->s->steps[step].action.who.items[0].member;
+    for (size_t i = 0; i < journal->epoch_moves.count; i++) {
+        const struct epoch_move *move = &journal->epoch_moves.items[i];
+        if (st->fired_ns != NEVER_NS && move->index == member && move->epoch != 0 &&
+            journal->epochs.items[move->epoch].time_ns >= st->fired_ns) {
+            return move->epoch;
+        }
+    }
+    return SIZE_MAX;
+}
+
+static void fail(struct journal *journal, size_t epoch, struct position at, const char *expected)
+{
+    struct buf text;
+    buf_init(&text, journal->mem);
+    if (at.line != 0) {
+        buf_printf(&text, "%s:%d:%d: ", journal->s->path, at.line, at.column);
+    }
+    buf_printf(
+        &text,
+        "the writes lost by a new cluster epoch were not as expected\nexpected  %s\ngot       ",
+        expected);
+    if (epoch == SIZE_MAX) {
+        buf_add_str(&text, "no new cluster epoch began");
+    } else {
+        epoch_words_lost(journal, epoch, &text);
+    }
+    journal_fail(journal, VERDICT_UNMET, "epoch", "lost",
+                 at.line != 0 ? journal_text(journal, "line-%d", at.line) : "", buf_cstr(&text));
+}
+
+void epochs_judge(struct journal *journal)
+{
+    /* bit i is set if the lost writes of epoch i were compared; the first epoch has lost nothing */
+    uint64_t judged = 1;
+    for (size_t i = 0; i < journal->s->step_count; i++) {
+        const struct compare *lost = &journal->s->steps[i].expect.lost;
+        if (lost->op == COMPARE_NONE) {
+            continue;
+        }
+        size_t epoch = begun_by(journal, i);
+        judged |= epoch < 64 ? bit(epoch) : 0;
+        if (epoch == SIZE_MAX || !scenario_compare(lost, (int64_t)epoch_lost(journal, epoch))) {
+            fail(journal, epoch, lost->at,
+                 journal_text(journal, "%s %lld writes", scenario_compare_name(lost->op),
+                              (long long)lost->value));
+        }
+    }
+    for (size_t i = 1; i < journal->epochs.count; i++) {
+        bool expected = i < 64 && (judged & bit(i)) != 0;
+        if (!expected && epoch_lost(journal, i) > 0) {
+            fail(journal, i, (struct position){0},
+                 "nothing: no start has `expect: {lost: ...}` for it");
+        }
+    }
+}

@@ -1,0 +1,233 @@
+/* Gives the oracle the true state of processes, disks and links, and the configurations that
+ * members report, whenever one of them changes. */
+#include "impl.h"
+
+static void view_member(struct judge *judge, size_t i)
+{
+    const struct member_view *m = &judge->journal->members[i];
+    struct oracle_member *o = &judge->view->members[i];
+
+    judge->view->open[i] = m->open_to;
+    o->id = m->id;
+    /* A member with the data of another cluster is of no use for this one. */
+    o->running = m->running && !m->paused && !m->foreign;
+    o->leaving = m->stopping;
+    if (!m->spec->startable) {
+        return;
+    }
+    o->disk_works = m->disk_is_working;
+    o->published = m->published;
+    o->reached = m->reached;
+    o->replaying = m->replaying;
+    o->fetching = m->fetching;
+    o->behind = !m->fetching && judge->journal->commit_max > m->applied + BEHIND_ENTRIES;
+    if (m->epoch == epoch_newest(judge->journal)) {
+        o->config = m->config;
+    } else {
+        o->config = (struct oracle_config){0};
+    }
+}
+
+static struct oracle_sample sample_of(const struct judge *judge, const struct oracle_answer *answer)
+{
+    const struct oracle_view *view = judge->view;
+    struct oracle_sample sample;
+    memset(&sample, 0, sizeof(sample));
+    sample.time_ns = journal_now(judge->journal);
+    sample.answer = *answer;
+    sample.newest = judge->journal->newest;
+    for (size_t i = 0; i < view->count; i++) {
+        uint64_t mask = bit(i);
+        sample.running |= view->members[i].running ? mask : 0;
+        sample.paused |=
+            judge->journal->members[i].running && judge->journal->members[i].paused ? mask : 0;
+        sample.published |= view->members[i].published ? mask : 0;
+        sample.reached |= view->members[i].reached ? mask : 0;
+        sample.disk_works |= view->members[i].disk_works ? mask : 0;
+        sample.ever_started |= judge->journal->members[i].ever_started ? mask : 0;
+        sample.ids[i] = view->members[i].id;
+        sample.open[i] = view->open[i];
+    }
+    return sample;
+}
+
+static uint64_t followers_of(const struct journal *journal, size_t leader)
+{
+    const struct member_view *l = &journal->members[leader];
+    uint64_t set = 0;
+    for (size_t i = 0; i < journal->member_count; i++) {
+        const struct member_view *m = &journal->members[i];
+        if (m->running && m->leader == l->id && m->term == l->term) {
+            set |= bit(i);
+        }
+    }
+    return set;
+}
+
+static uint64_t published(const struct journal *journal)
+{
+    uint64_t set = 0;
+    for (size_t i = 0; i < journal->member_count; i++) {
+        set |= journal->members[i].published ? bit(i) : 0;
+    }
+    return set;
+}
+
+/* True if the set of members that serve requests has changed without the need for an election: the
+ * leader is the same, and a quorum of the earlier set still follows it. Members may leave the set.
+ * A member may also join it before it has published itself through the log: clients do not use it
+ * yet, and pre-vote keeps it from disturbing the leader. */
+static bool goes_on(const struct judge *judge, uint64_t before, uint64_t after)
+{
+    size_t leader = journal_leader(judge->journal);
+    uint64_t common = before & after;
+    if (leader == SIZE_MAX || before == 0 || after == 0 || !judge->journal->pre_vote) {
+        return false;
+    }
+    return (common & bit(leader)) != 0 &&
+           (common & followers_of(judge->journal, leader)) == common &&
+           (after & ~before & published(judge->journal)) == 0 &&
+           oracle_set_is_quorum(judge->view, common);
+}
+
+/* Updates the predicted availability of serializable reads. Any published member can answer them.
+ * If a member leaves the set of those that can, requests to it may fail. */
+static void track_local(struct judge *judge, enum oracle_now now)
+{
+    uint64_t set = 0;
+    for (size_t i = 0; i < judge->journal->member_count && now == ORACLE_SOUND; i++) {
+        const struct oracle_member *m = &judge->view->members[i];
+        set |= m->running && m->reached && m->published ? bit(i) : 0;
+    }
+    if (now == ORACLE_SOUND && judge->journal->serializable.now == ORACLE_SOUND &&
+        set != judge->journal->serializable.set) {
+        oracle_track_move(&judge->journal->serializable, journal_now(judge->journal), set);
+    }
+    oracle_track_set(&judge->journal->serializable, journal_now(judge->journal), now, set);
+}
+
+/* True if a member of an earlier cluster epoch still runs. It may answer requests from the data of
+ * that epoch. */
+static bool two_histories(const struct journal *journal)
+{
+    for (size_t i = 0; i < journal->member_count; i++) {
+        if (journal->members[i].running && journal->members[i].epoch != epoch_newest(journal)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* True if the disk of a running member has a fault in force or damaged data. */
+static bool some_disk_is_bad(const struct journal *journal)
+{
+    for (size_t i = 0; i < journal->member_count; i++) {
+        const struct member_view *m = &journal->members[i];
+        if (m->running && !m->disk_is_well) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* True if a processor is slow, or a monotonic clock jumps. */
+static bool is_strained(const struct judge *judge)
+{
+    bool strained = judge->clock_jumps;
+    for (size_t i = 0; i < judge->journal->member_count; i++) {
+        strained = strained || judge->journal->members[i].cpu_slow_ns > 0;
+    }
+    return strained;
+}
+
+void oracle_input_sum(struct judge *judge, struct oracle_track *track, struct oracle_sum *sum,
+                      enum oracle_now (*ask)(const struct oracle_view *view))
+{
+    if (track->now != ORACLE_NEVER) {
+        *sum = (struct oracle_sum){0};
+        return;
+    }
+    oracle_sum_add(sum, judge->view);
+    oracle_sum_swap(sum, judge->view);
+    enum oracle_now together = ask(judge->view);
+    oracle_sum_swap(sum, judge->view);
+    if (together != ORACLE_NEVER) {
+        oracle_track_break(track, journal_now(judge->journal));
+        *sum = (struct oracle_sum){0};
+        oracle_sum_add(sum, judge->view);
+    }
+}
+
+static enum oracle_now possible_writes(const struct oracle_view *view)
+{
+    return oracle_judge(view, 0).writes;
+}
+
+void oracle_input_update(struct judge *judge)
+{
+    struct oracle_view *view = judge->view;
+    view->count = judge->journal->member_count;
+    view->newest = judge->journal->newest;
+    view->pre_vote = judge->journal->pre_vote;
+    for (size_t i = 0; i < judge->journal->member_count; i++) {
+        view_member(judge, i);
+    }
+    step_down_update(judge);
+    enum oracle_now before = judge->journal->writes.now;
+    struct oracle_answer answer = oracle_judge(view, judge->journal->writes.set);
+    if (two_histories(judge->journal)) {
+        answer = (struct oracle_answer){ORACLE_UNSURE, ORACLE_UNSURE, 0};
+    }
+    if (judge->journal->bad_link_count > 0 || some_disk_is_bad(judge->journal) ||
+        is_strained(judge)) {
+        /* With bad links, disks or processors the oracle no longer predicts that requests must
+         * succeed. It still predicts when they cannot succeed. */
+        answer.writes = answer.writes == ORACLE_SOUND ? ORACLE_UNSURE : answer.writes;
+        answer.serializable =
+            answer.serializable == ORACLE_SOUND ? ORACLE_UNSURE : answer.serializable;
+        answer.set = 0;
+    }
+    if (judge->journal->phase == RUN_SETTLING || judge->journal->phase == RUN_OVER) {
+        return;
+    }
+    if (judge->journal->writes.set != answer.set &&
+        goes_on(judge, judge->journal->writes.set, answer.set)) {
+        oracle_track_move(&judge->journal->writes, journal_now(judge->journal), answer.set);
+    }
+    oracle_track_set(&judge->journal->writes, journal_now(judge->journal), answer.writes,
+                     answer.set);
+    oracle_input_sum(judge, &judge->journal->writes, &judge->writes_sum, possible_writes);
+    track_local(judge, answer.serializable);
+    *PUSH(judge->journal, judge->journal->samples) = sample_of(judge, &answer);
+    if (answer.writes != before) {
+        struct row *row = journal_add_row(judge->journal, ROW_ORACLE, "oracle", "");
+        row->sample = judge->journal->samples.count - 1;
+    }
+}
+
+static bool has_short_memory(const struct journal *journal)
+{
+    for (size_t i = 0; i < journal->s->member_count; i++) {
+        const char *text =
+            member_flag(&journal->s->members[i], &journal->s->flags, "log-memory-bytes");
+        uint64_t bytes = UINT64_MAX;
+        if (text != NULL && slice_to_u64(slice_str(text), &bytes) == 0 && bytes < 65536) {
+            return true;
+        }
+    }
+    return false;
+}
+
+void oracle_input_begin(struct judge *judge)
+{
+    judge->deadline.short_memory = has_short_memory(judge->journal);
+    oracle_track_init(&judge->journal->writes, judge->journal->mem, judge->journal->bound_ns, 0);
+    oracle_track_init(&judge->journal->serializable, judge->journal->mem,
+                      judge->journal->bound_local_ns, 0);
+    oracle_track_init(&judge->deadline.track, judge->journal->mem, 0, 0);
+    judge->deadline.plain_since =
+        mem_zalloc(judge->journal->mem, judge->journal->member_count * judge->journal->member_count,
+                   sizeof(judge->deadline.plain_since[0]));
+    judge->deadline.track.least_ns = oracle_delay_ns(&judge->journal->timeouts);
+    judge->deadline.leader = ORACLE_NOBODY;
+}

@@ -1,0 +1,152 @@
+/* Fails runs that prove nothing, such as a run in which no request was acknowledged. Only requests
+ * of clients and steps count, because the settle phase always writes a key itself. */
+#include "base/duration.h"
+#include "impl.h"
+
+struct asked {
+    size_t called;
+    size_t by_clients; /* number of requests by clients of `probe` and `load` */
+    size_t acknowledged;
+};
+
+static struct asked count_requests(const struct journal *journal)
+{
+    struct asked asked = {0};
+    for (size_t i = 0; i < journal->ops.count; i++) {
+        const struct op *op = &journal->ops.items[i];
+        if (!op->settling) {
+            asked.called++;
+            asked.by_clients += op->key != NULL ? 1 : 0;
+            asked.acknowledged += op->return_ns != NEVER_NS && op->outcome == LOAD_OK ? 1 : 0;
+        }
+    }
+    return asked;
+}
+
+/* True if the scenario has expectations about requests that were judged. Then it may be right that
+ * no request was acknowledged. */
+static bool judged_requests(const struct journal *journal)
+{
+    for (size_t i = 0; i < journal->s->step_count; i++) {
+        const struct step *step = &journal->s->steps[i];
+        if (step->expect.present && step->action.kind == ACTION_CTL && journal->steps[i].judged) {
+            return true;
+        }
+    }
+    for (size_t i = 0; i < journal->s->interval_count; i++) {
+        for (int service = 0; service < SERVICE_COUNT; service++) {
+            enum demand demand = journal->s->intervals[i].demand[service];
+            if (demand == DEMAND_MUST || demand == DEMAND_CANNOT) {
+                return true;
+            }
+        }
+    }
+    for (size_t i = 0; i < journal->s->end_count; i++) {
+        if (journal->s->ends[i].ops_ok.op != COMPARE_NONE || journal->s->ends[i].key_count > 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool judge_is_idle(const struct journal *journal)
+{
+    struct asked asked = count_requests(journal);
+    return asked.called > 0 && asked.acknowledged == 0 && !judged_requests(journal);
+}
+
+static bool judged_members(const struct journal *journal)
+{
+    for (size_t i = 0; i < journal->s->step_count; i++) {
+        if (journal->s->steps[i].expect.present && journal->steps[i].judged) {
+            return true;
+        }
+    }
+    return journal->s->end_count > 0;
+}
+
+/* Fails the run if it ended before an `every` step has fired once. */
+static void judge_never_fired(struct journal *journal)
+{
+    for (size_t i = 0; i < journal->s->step_count; i++) {
+        const struct step *step = &journal->s->steps[i];
+        if (step->trigger.kind != TRIGGER_EVERY || journal->steps[i].firings > 0) {
+            continue;
+        }
+        journal_fail(
+            journal, VERDICT_UNDECIDED, "run", "never-fired",
+            journal_text(journal, "line-%d", step->at.line),
+            journal_text(journal,
+                         "%s:%d:%d: the run ended before this step fired once: `every` is longer "
+                         "than the run",
+                         journal->s->path, step->at.line, step->at.column));
+        return;
+    }
+}
+
+/* True if writes had to pass for so long that each client must have reached a member. A client that
+ * has failed for some time waits at most about as long again, and a second more, before it tries
+ * the next time. False if the links of clients had faults. */
+static bool clients_must_succeed(const struct journal *journal)
+{
+    for (size_t i = 0; i < journal->s->step_count; i++) {
+        if (journal->s->steps[i].action.link.clients) {
+            return false;
+        }
+    }
+    for (size_t i = 0; i < journal->writes.count; i++) {
+        const struct oracle_span *span = &journal->writes.spans[i];
+        int64_t from = span->from_ns > journal->zero_ns ? span->from_ns : journal->zero_ns;
+        int64_t to = span->to_ns < journal->end_ns ? span->to_ns : journal->end_ns;
+        if (span->state == ORACLE_MUST && to - from > from - journal->zero_ns + SEC_NS) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* True if `nemesis` has drawn faults. They may prevent every request. */
+static bool has_drawn_faults(const struct journal *journal)
+{
+    for (size_t i = 0; i < journal->s->step_count; i++) {
+        if (journal->s->steps[i].drawn) {
+            return true;
+        }
+    }
+    return false;
+}
+
+void judge_vacuous(struct journal *journal)
+{
+    struct asked asked = count_requests(journal);
+    bool settled = journal->settled && journal->healed != 0;
+    if (journal->failures.count > 0 || journal->cut_short) {
+        return;
+    }
+    judge_never_fired(journal);
+    if (journal->failures.count > 0 || asked.acknowledged > 0) {
+        return;
+    }
+    /* True if the scenario has clients but none of them sent a request. A client may never begin if
+     * no member answers it. */
+    bool silent = asked.by_clients == 0 && journal->client_count > 0;
+    if ((silent || asked.by_clients >= ATTEMPTS_MIN) && clients_must_succeed(journal)) {
+        journal_fail(journal, VERDICT_STALLED, "oracle", "idle", "",
+                     "not one request was acknowledged, though writes had to pass for long enough");
+        return;
+    }
+    if (judged_requests(journal) || has_drawn_faults(journal)) {
+        return;
+    }
+    if (asked.called > 0) {
+        journal_fail(
+            journal, VERDICT_STALLED, "run", "idle", "",
+            journal_text(journal,
+                         "not one of %zu requests was acknowledged, and no expectation says that "
+                         "this is right",
+                         asked.called));
+    } else if (!settled && !judged_members(journal)) {
+        journal_fail(journal, VERDICT_STALLED, "run", "idle", "",
+                     "nothing was expected, and not one request was acknowledged");
+    }
+}

@@ -1,0 +1,286 @@
+/* Random changes of the membership. An operator adds, promotes, removes and replaces members with
+ * the real quoratectl. */
+#include "impl.h"
+
+#include "base/assert.h"
+#include "base/duration.h"
+
+#define VOTERS_MAX  7
+#define SINGLE_PPM  400000 /* share of the commands that are sent to one member only */
+#define AT_ONCE_PPM 400000 /* chance that a change is requested together with another one */
+/* `budget: survivable` keeps the cluster from shrinking below this size, unless a member has to be
+ * removed because its data is lost */
+#define VOTERS_MIN 3
+
+static const char *name_of(const struct nemesis *nemesis, size_t member)
+{
+    return nemesis->timeline->members[member].spec->name;
+}
+
+void change_command(struct nemesis *nemesis, struct ctl_action *ctl, const char *text,
+                    const char *const *words, size_t count, enum part_kind last, size_t member)
+{
+    ctl->text = text;
+    ctl->words = mem_zalloc(nemesis->mem, count, sizeof(ctl->words[0]));
+    ctl->word_count = count;
+    for (size_t i = 0; i < count; i++) {
+        struct word_part *part = mem_zalloc(nemesis->mem, 1, sizeof(*part));
+        *part = (struct word_part){
+            .kind = i + 1 == count ? last : PART_TEXT, .text = words[i], .member = member};
+        ctl->words[i] = (struct word){part, 1};
+    }
+}
+
+void change_endpoint(struct nemesis *nemesis, struct ctl_action *ctl)
+{
+    struct rng *rng = &nemesis->rng;
+    uint64_t running = journal_running(nemesis->journal);
+    size_t leader = journal_leader(nemesis->journal);
+    bool single = rng_chance(rng, SINGLE_PPM);
+    bool leads = rng_chance(rng, 600000);
+    if (single && running != 0) {
+        nemesis_name(nemesis, &ctl->via,
+                     leads && leader != SIZE_MAX ? leader : nemesis_pick(nemesis, running));
+    }
+}
+
+/* Draws `member remove`, `member promote` or `move-leader` of a member. */
+static size_t draw_command(struct nemesis *nemesis, const char *verb, size_t member, size_t after,
+                           int64_t delay_ns)
+{
+    size_t index;
+    bool transfer = strcmp(verb, "move-leader") == 0;
+    const char *const words[] = {"member", verb, ""};
+    struct step *step = nemesis_step(nemesis, NEMESIS_MEMBERSHIP, ACTION_CTL, &index);
+    const char *text = journal_text(nemesis->journal, "%s%s ${%s.id}", transfer ? "" : "member ",
+                                    verb, name_of(nemesis, member));
+    change_command(nemesis, &step->action.ctl, text, words + transfer, transfer ? 2 : 3, PART_ID,
+                   member);
+    if (transfer) {
+        struct who_list *via = &step->action.ctl.via;
+        nemesis_name(nemesis, via, member);
+        via->items[0].kind = WHO_LEADER;
+    } else {
+        change_endpoint(nemesis, &step->action.ctl);
+    }
+    nemesis_after(nemesis, index, after, delay_ns);
+    return index;
+}
+
+/* Gives a member its peer URL once more, which is a membership change of its own. */
+static size_t draw_update(struct nemesis *nemesis, size_t member)
+{
+    size_t index;
+    const struct member_spec *spec = nemesis->timeline->members[member].spec;
+    const char *const words[] = {
+        "member", "update", journal_text(nemesis->journal, "--peer-urls=%s", spec->peer_url), ""};
+    struct step *step = nemesis_step(nemesis, NEMESIS_MEMBERSHIP, ACTION_CTL, &index);
+    const char *text = journal_text(
+        nemesis->journal, "member update --peer-urls=${%s.peer} ${%s.id}", spec->name, spec->name);
+    change_command(nemesis, &step->action.ctl, text, words, 4, PART_ID, member);
+    change_endpoint(nemesis, &step->action.ctl);
+    nemesis_after(nemesis, index, SIZE_MAX, 0);
+    return index;
+}
+
+/* Returns the members of the newest configuration: voters, learners or both. */
+static uint64_t members_of(const struct nemesis *nemesis, bool voters, bool learners)
+{
+    const struct oracle_config *newest = &nemesis->journal->newest;
+    uint64_t set = 0;
+    for (size_t i = 0; i < nemesis->journal->member_count; i++) {
+        member_id_t id = nemesis->journal->members[i].id;
+        bool votes = config_votes(newest, id);
+        set |= id != 0 && config_has(newest, id) && (votes ? voters : learners) ? bit(i) : 0;
+    }
+    return set;
+}
+
+static uint64_t removable(const struct nemesis *nemesis)
+{
+    uint64_t set = members_of(nemesis, true, true);
+    bool small =
+        nemesis->journal->newest.voter_count <= VOTERS_MIN && !nemesis->scenario->unbounded;
+    for (size_t i = 0; i < nemesis->journal->member_count; i++) {
+        const struct member *m = &nemesis->timeline->members[i];
+        bool can = nemesis->scenario->unbounded ||
+                   cluster_can_remove(&nemesis->timeline->cluster, m->view->id);
+        bool kept =
+            small && !m->view->wiped && config_votes(&nemesis->journal->newest, m->view->id);
+        set &= can && !kept ? UINT64_MAX : ~bit(i);
+    }
+    return set;
+}
+
+static uint64_t wiped(const struct nemesis *nemesis)
+{
+    uint64_t set = 0;
+    for (size_t i = 0; i < nemesis->journal->member_count; i++) {
+        set |= nemesis->journal->members[i].wiped ? bit(i) : 0;
+    }
+    return set & members_of(nemesis, true, true);
+}
+
+static size_t draw_isolation(struct nemesis *nemesis, size_t member, int64_t delay_ns)
+{
+    size_t cut;
+    struct step *step = nemesis_step(nemesis, NEMESIS_MEMBERSHIP, ACTION_PARTITION, &cut);
+    step->duration = (struct range){.present = true, .low = 2 * SEC_NS, .high = 8 * SEC_NS};
+    step->action.partition = PARTITION_ISOLATE;
+    step->action.group_count = 1;
+    step->action.groups = mem_zalloc(nemesis->mem, 1, sizeof(step->action.groups[0]));
+    nemesis_name(nemesis, &step->action.groups[0], member);
+    nemesis_after(nemesis, cut, SIZE_MAX, delay_ns);
+    return cut;
+}
+
+/* Cuts a member off and removes it meanwhile, so that it does not learn of its removal at once. */
+static size_t draw_unheard(struct nemesis *nemesis, size_t member)
+{
+    return draw_command(nemesis, "remove", member, draw_isolation(nemesis, member, 0), 100 * MS_NS);
+}
+
+/* Removes the leader and cuts it off before, while or after the removal is committed. */
+static size_t draw_cut_leader(struct nemesis *nemesis, size_t leader)
+{
+    size_t last = draw_command(nemesis, "remove", leader, SIZE_MAX, 0);
+    draw_isolation(nemesis, leader, rng_range(&nemesis->rng, 0, 50) * MS_NS);
+    return last;
+}
+
+/* Promotes two learners, or one twice, at the same time. */
+static size_t draw_race(struct nemesis *nemesis, uint64_t learners)
+{
+    draw_command(nemesis, "promote", nemesis_pick(nemesis, learners), SIZE_MAX, 0);
+    return draw_command(nemesis, "promote", nemesis_pick(nemesis, learners), SIZE_MAX,
+                        rng_range(&nemesis->rng, 0, 20) * MS_NS);
+}
+
+/* The orders in which an operator replaces a member. */
+enum replacement {
+    REMOVE_ADD_AGAIN, /* the new member has the URL and the machine of the removed one */
+    REMOVE_ADD_START,
+    ADD_REMOVE_START,
+    ADD_START_REMOVE,
+    ADD_START_PROMOTE_REMOVE, /* the new member begins as a learner */
+    REPLACEMENTS
+};
+
+/* Replaces a member by a new one. Returns the last step; SIZE_MAX: no machine is free. */
+static size_t draw_replacement(struct nemesis *nemesis, size_t member)
+{
+    struct rng *rng = &nemesis->rng;
+    int64_t pause_ns = rng_range(rng, 0, 2000) * MS_NS;
+    enum replacement order = (enum replacement)rng_below(rng, REPLACEMENTS);
+    size_t fresh = joiner_machine(nemesis);
+    size_t last = SIZE_MAX;
+    if (order == REMOVE_ADD_AGAIN) {
+        last = draw_command(nemesis, "remove", member, SIZE_MAX, 0);
+        last = joiner_add(nemesis, member, false, last, pause_ns);
+        return joiner_start(nemesis, member, last, pause_ns, DIR_EMPTY);
+    }
+    if (fresh == SIZE_MAX) {
+        return SIZE_MAX;
+    }
+    if (order == REMOVE_ADD_START) {
+        last = draw_command(nemesis, "remove", member, SIZE_MAX, 0);
+    }
+    last = joiner_add(nemesis, fresh, order == ADD_START_PROMOTE_REMOVE, last,
+                      last != SIZE_MAX ? pause_ns : 0);
+    if (order == ADD_REMOVE_START) {
+        last = draw_command(nemesis, "remove", member, last, pause_ns);
+    }
+    last = joiner_start(nemesis, fresh, last, rng_range(rng, 0, 1000) * MS_NS, DIR_OWN);
+    if (order == ADD_START_PROMOTE_REMOVE) {
+        last = draw_command(nemesis, "promote", fresh, last, 500 * MS_NS + pause_ns);
+    }
+    return order >= ADD_START_REMOVE ? draw_command(nemesis, "remove", member, last, pause_ns)
+                                     : last;
+}
+
+/* Draws one change. Returns its last step; SIZE_MAX: the change is not possible now. */
+static size_t draw(struct nemesis *nemesis, enum nemesis_change change)
+{
+    const struct oracle_config *newest = &nemesis->journal->newest;
+    uint64_t learners = members_of(nemesis, false, true);
+    uint64_t others = members_of(nemesis, true, false);
+    uint64_t victims = removable(nemesis);
+    size_t leader = journal_leader(nemesis->journal);
+    bool full = newest->voter_count >= VOTERS_MAX;
+    switch (change) {
+    case DRAW_ADD:
+    case DRAW_ADD_LEARNER:
+    case DRAW_NEVER_START:
+    case DRAW_LATE_START:
+    case DRAW_STALE_START:
+    case DRAW_FOREIGN_START: return full ? SIZE_MAX : joiner_draw(nemesis, change, SIZE_MAX);
+    case DRAW_ADD_AGAIN: return full ? SIZE_MAX : joiner_again(nemesis);
+    case DRAW_EMPTY_START:
+    case DRAW_OLD_START: return restart_without_data(nemesis, change == DRAW_OLD_START);
+    case DRAW_PROMOTE:
+        return learners == 0
+                   ? SIZE_MAX
+                   : draw_command(nemesis, "promote", nemesis_pick(nemesis, learners), SIZE_MAX, 0);
+    case DRAW_RACE: return learners == 0 ? SIZE_MAX : draw_race(nemesis, learners);
+    case DRAW_UPDATE:
+        others |= learners;
+        return others == 0 ? SIZE_MAX : draw_update(nemesis, nemesis_pick(nemesis, others));
+    case DRAW_REMOVE_LEADER:
+    case DRAW_REMOVE_CUT:
+        victims &= leader != SIZE_MAX ? bit(leader) : 0;
+        if (victims == 0) {
+            return SIZE_MAX;
+        }
+        return change == DRAW_REMOVE_CUT ? draw_cut_leader(nemesis, leader)
+                                         : draw_command(nemesis, "remove", leader, SIZE_MAX, 0);
+    case DRAW_REMOVE:
+        return victims == 0
+                   ? SIZE_MAX
+                   : draw_command(nemesis, "remove", nemesis_pick(nemesis, victims), SIZE_MAX, 0);
+    case DRAW_REMOVE_UNHEARD:
+        return victims == 0 ? SIZE_MAX : draw_unheard(nemesis, nemesis_pick(nemesis, victims));
+    case DRAW_REPLACE:
+        return others == 0 ? SIZE_MAX : draw_replacement(nemesis, nemesis_pick(nemesis, others));
+    case DRAW_TRANSFER:
+        return others == 0 ? SIZE_MAX
+                           : draw_command(nemesis, "move-leader", nemesis_pick(nemesis, others),
+                                          SIZE_MAX, 0);
+    case DRAW_CHANGES: break;
+    }
+    UNREACHABLE();
+}
+
+/* Draws one of the changes that are possible now. Returns its last step; SIZE_MAX: there is none. A
+ * member whose data is lost is replaced first. */
+static size_t draw_any(struct nemesis *nemesis)
+{
+    uint32_t left = nemesis->scenario->nemesis[NEMESIS_MEMBERSHIP].variants;
+    uint64_t lost = wiped(nemesis);
+    size_t last = lost != 0 ? draw_replacement(nemesis, nemesis_pick(nemesis, lost)) : SIZE_MAX;
+    while (last == SIZE_MAX && left != 0) {
+        size_t change = nemesis_pick(nemesis, left);
+        left &= ~(UINT32_C(1) << change);
+        last = draw(nemesis, (enum nemesis_change)change);
+    }
+    nemesis->change = last != SIZE_MAX ? last : nemesis->change;
+    return last;
+}
+
+void change_draw(struct nemesis *nemesis)
+{
+    size_t first = nemesis->scenario->step_count;
+    size_t before = nemesis->change;
+    bool busy = before != SIZE_MAX && nemesis->journal->steps[before].phase == STEP_WAITING;
+    /* Usually a change waits until the one before it has ended. Sometimes both overlap, or two are
+     * requested at once, as with two operators. */
+    if (busy && !rng_chance(&nemesis->rng, 250000)) {
+        return;
+    }
+    if (draw_any(nemesis) != SIZE_MAX && wiped(nemesis) == 0 &&
+        rng_chance(&nemesis->rng, AT_ONCE_PPM)) {
+        draw_any(nemesis);
+    }
+    for (size_t i = first; i < nemesis->scenario->step_count && !busy; i++) {
+        nemesis->journal->steps[i].follows = before;
+    }
+}

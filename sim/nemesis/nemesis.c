@@ -1,0 +1,342 @@
+/* When random faults begin and whom they hit; faults of links and disks. */
+#include "impl.h"
+
+#include "base/assert.h"
+#include "base/duration.h"
+
+#define STEPS_SPARE   16 /* maximum number of steps that one fault adds */
+#define AIMED_PPM     750000
+#define STRUCK_PPM    300000 /* chance that an aimed fault begins at an event that fits its aim */
+#define RESTART_PPM   300000 /* share of the removed members that are started again */
+#define PER_CENT_PPM  10000
+#define FAULT_COUNT   4 /* maximum number of requests that `fail`, `flip` and `misdirect` affect */
+#define MISFORTUNE_NS (5 * MS_NS)
+
+struct step *nemesis_step(struct nemesis *nemesis, enum nemesis_kind kind, enum action_kind action,
+                          size_t *index)
+{
+    struct scenario *s = nemesis->scenario;
+    const struct nemesis_spec *spec = &s->nemesis[kind];
+    ASSERT(s->step_count < nemesis->journal->step_limit);
+    *index = s->step_count++;
+    struct step *step = &s->steps[*index];
+    *step =
+        (struct step){.at = spec->at, .drawn = true, .action = {.kind = action, .at = spec->at}};
+    step_init(nemesis->timeline, *index);
+    return step;
+}
+
+void nemesis_after(struct nemesis *nemesis, size_t index, size_t after, int64_t delay_ns)
+{
+    struct trigger *trigger = &nemesis->scenario->steps[index].trigger;
+    if (after != SIZE_MAX) {
+        trigger->kind = TRIGGER_AFTER;
+        trigger->point = (struct point){.kind = POINT_STEP, .step = after, .offset_ns = delay_ns};
+        return;
+    }
+    /* The step fires one nanosecond later, when no other event is due. So it has the same place in
+     * the order of events if the run is recorded and repeated from the recorded time. */
+    int64_t at = journal_now(nemesis->journal) + delay_ns + 1;
+    trigger->kind = TRIGGER_AT;
+    trigger->point =
+        (struct point){.kind = POINT_ABSOLUTE, .offset_ns = journal_time(nemesis->journal, at)};
+    engine_set(nemesis->journal->engine, &nemesis->timeline->steps[index].trigger, at);
+}
+
+void nemesis_name(struct nemesis *nemesis, struct who_list *list, size_t member)
+{
+    list->items = mem_resize(nemesis->mem, list->items, (list->count + 1) * sizeof(list->items[0]));
+    list->items[list->count++] = (struct who){.kind = WHO_MEMBER, .member = member};
+}
+
+void nemesis_name_all(struct nemesis *nemesis, struct who_list *list, uint64_t set)
+{
+    for (size_t i = 0; i < nemesis->journal->member_count; i++) {
+        if ((set & bit(i)) != 0) {
+            nemesis_name(nemesis, list, i);
+        }
+    }
+}
+
+size_t nemesis_pick(struct nemesis *nemesis, uint64_t set)
+{
+    uint64_t nth = rng_below(&nemesis->rng, (uint64_t)__builtin_popcountll(set));
+    while (nth-- > 0) {
+        set &= set - 1;
+    }
+    return (size_t)__builtin_ctzll(set);
+}
+
+size_t nemesis_victim(struct nemesis *nemesis, const struct attack *attack)
+{
+    uint64_t running = journal_running(nemesis->journal);
+    size_t leader = journal_leader(nemesis->journal);
+    bool leads = rng_chance(&nemesis->rng, 333333);
+    size_t victim = nemesis_pick(nemesis, running);
+    if (attack->victim != SIZE_MAX && nemesis->journal->members[attack->victim].running) {
+        return attack->victim;
+    }
+    return leads && leader != SIZE_MAX ? leader : victim;
+}
+
+/* Returns a random share between 0 and `worst`, in whole per cents if `worst` is more than one per
+ * cent. */
+static uint32_t draw_share(struct rng *rng, uint32_t worst)
+{
+    uint32_t share = (uint32_t)rng_range(rng, 0, worst);
+    return worst > PER_CENT_PPM ? share / PER_CENT_PPM * PER_CENT_PPM : share;
+}
+
+static void attack_links(struct nemesis *nemesis)
+{
+    const struct nemesis_spec *spec = &nemesis->scenario->nemesis[NEMESIS_LINK];
+    struct rng *rng = &nemesis->rng;
+    const struct net_fault *worst = &spec->worst;
+    uint64_t running = journal_running(nemesis->journal);
+    bool everywhere = rng_chance(rng, 500000);
+    size_t victim = nemesis_pick(nemesis, running);
+    size_t index;
+    struct step *step = nemesis_step(nemesis, NEMESIS_LINK, ACTION_LINK, &index);
+    struct action *a = &step->action;
+    struct net_fault *fault = &a->link.fault;
+    step->duration = spec->duration;
+    a->link.clients = spec->clients && rng_chance(rng, 500000);
+    a->group_count = 2;
+    a->groups = mem_zalloc(nemesis->mem, 2, sizeof(a->groups[0]));
+    nemesis_name_all(nemesis, &a->groups[0], everywhere ? running : bit(victim));
+    nemesis_name_all(nemesis, &a->groups[1],
+                     a->link.clients && !everywhere ? bit(victim) : running);
+    a->link.both = !everywhere && rng_chance(rng, 500000);
+    fault->loss_ppm = draw_share(rng, worst->loss_ppm);
+    fault->duplicate_ppm = draw_share(rng, worst->duplicate_ppm);
+    fault->reorder_ppm = draw_share(rng, worst->reorder_ppm);
+    fault->reset_ppm = draw_share(rng, worst->reset_ppm);
+    fault->hang = worst->hang && rng_chance(rng, 200000);
+    a->link.reset_now = spec->resets && rng_chance(rng, 500000);
+    fault->delay_min_ns = worst->delay_min_ns;
+    fault->delay_max_ns = rng_range(rng, worst->delay_min_ns, worst->delay_max_ns) / MS_NS * MS_NS;
+    fault->delay_max_ns =
+        fault->delay_max_ns < fault->delay_min_ns ? fault->delay_min_ns : fault->delay_max_ns;
+    if (worst->bytes_per_second != 0) {
+        fault->bytes_per_second = worst->bytes_per_second * (uint64_t)rng_range(rng, 1, 10);
+    }
+    nemesis_after(nemesis, index, SIZE_MAX, 0);
+}
+
+/* Returns the running members whose disks may have this fault within the disk budget. */
+static uint64_t disks_to_harm(struct nemesis *nemesis, enum disk_fault_kind kind)
+{
+    uint64_t set = journal_running(nemesis->journal);
+    for (size_t i = 0; i < nemesis->journal->member_count && disk_fault_is_silent(kind); i++) {
+        bool can =
+            nemesis->scenario->unbounded || cluster_can_lose(&nemesis->timeline->cluster, i, NULL);
+        set &= can ? UINT64_MAX : ~bit(i);
+    }
+    return set;
+}
+
+static struct disk_fault draw_disk_fault(struct rng *rng, enum disk_fault_kind kind)
+{
+    static const enum disk_op ops[] = {DISK_WRITE, DISK_SYNC, DISK_READ, DISK_RENAME};
+    struct disk_fault fault = {.kind = kind,
+                               .count = DISK_FOR_EVER,
+                               .err = ERR_IO,
+                               .offset = DISK_ANYWHERE,
+                               .below = DISK_ANYWHERE};
+    uint64_t few = 1 + rng_below(rng, FAULT_COUNT);
+    switch (kind) {
+    case DISK_FAULT_SLOW:
+        fault.low_ns = MS_NS;
+        fault.high_ns = rng_range(rng, 10, 500) * MS_NS;
+        break;
+    case DISK_FAULT_FAIL:
+        fault.op = ops[rng_below(rng, sizeof(ops) / sizeof(ops[0]))];
+        fault.count = 1;
+        break;
+    case DISK_FAULT_CORRUPT: fault.bytes = few; break;
+    case DISK_FAULT_FLIP:
+        fault.bytes = few;
+        fault.count = 1;
+        break;
+    case DISK_FAULT_MISDIRECT: fault.count = 1; break;
+    default: break;
+    }
+    return fault;
+}
+
+static void attack_disk(struct nemesis *nemesis)
+{
+    const struct nemesis_spec *spec = &nemesis->scenario->nemesis[NEMESIS_DISK];
+    enum disk_fault_kind kind = (enum disk_fault_kind)nemesis_pick(nemesis, spec->variants);
+    uint64_t set = disks_to_harm(nemesis, kind);
+    size_t index;
+    if (set == 0) {
+        return;
+    }
+    struct step *step = nemesis_step(nemesis, NEMESIS_DISK, ACTION_DISK, &index);
+    step->duration = spec->duration;
+    nemesis_name(nemesis, &step->action.who, nemesis_pick(nemesis, set));
+    step->action.disk.faults[kind] = (struct disk_fault_spec){
+        .present = true, .at = spec->at, .fault = draw_disk_fault(&nemesis->rng, kind)};
+    if (kind == DISK_FAULT_FAIL && journal_is_real(nemesis->journal)) {
+        step->action.disk.faults[kind].fault.op = DISK_SYNC;
+    }
+    nemesis_after(nemesis, index, SIZE_MAX, 0);
+}
+
+static bool has_room(const struct nemesis *nemesis)
+{
+    return nemesis->scenario->step_count + STEPS_SPARE <= nemesis->journal->step_limit;
+}
+
+/* Begins a fault of this kind, unless no member runs or the scenario has no room for more steps. */
+static void begin(struct nemesis *nemesis, struct attack *attack)
+{
+    if (journal_running(nemesis->journal) == 0 || !has_room(nemesis)) {
+        return;
+    }
+    switch (attack->kind) {
+    case NEMESIS_CRASH:
+    case NEMESIS_POWER_OFF:
+    case NEMESIS_PAUSE: attack_members(nemesis, attack); break;
+    case NEMESIS_PARTITION: attack_connections(nemesis, attack); break;
+    case NEMESIS_LINK: attack_links(nemesis); break;
+    case NEMESIS_DISK: attack_disk(nemesis); break;
+    case NEMESIS_MEMBERSHIP: change_draw(nemesis); break;
+    case NEMESIS_CLOCK: attack_clock(nemesis, attack); break;
+    case NEMESIS_CPU: attack_cpu(nemesis, attack); break;
+    case NEMESIS_COMMANDS: command_draw(nemesis); break;
+    case NEMESIS_KINDS: UNREACHABLE();
+    }
+}
+
+static void set_due(struct attack *attack)
+{
+    struct nemesis *nemesis = attack->nemesis;
+    int64_t mean = nemesis->scenario->nemesis[attack->kind].mean_ns;
+    engine_set(nemesis->journal->engine, &attack->due,
+               journal_now(nemesis->journal) + 1 + rng_range(&nemesis->rng, 0, 2 * mean));
+}
+
+static void on_due(struct engine_event *event)
+{
+    struct attack *attack = container_of(event, struct attack, due);
+    struct nemesis *nemesis = attack->nemesis;
+    uint32_t aims = nemesis->scenario->nemesis[attack->kind].aims;
+    if (nemesis->journal->phase != RUN_TIMELINE) {
+        return;
+    }
+    set_due(attack);
+    attack->victim = SIZE_MAX;
+    if (aims != 0 && rng_chance(&nemesis->rng, AIMED_PPM)) {
+        attack->aim = (int)nemesis_pick(nemesis, aims);
+    } else {
+        attack->aim = -1;
+        begin(nemesis, attack);
+    }
+}
+
+static void on_hit(struct engine_event *event)
+{
+    struct attack *attack = container_of(event, struct attack, hit);
+    struct nemesis *nemesis = attack->nemesis;
+    size_t first = nemesis->scenario->step_count;
+    if (nemesis->journal->phase != RUN_TIMELINE) {
+        return;
+    }
+    begin(nemesis, attack);
+    for (size_t i = first; i < nemesis->scenario->step_count; i++) {
+        nemesis->journal->steps[i].cue = attack->cue;
+    }
+}
+
+void nemesis_attach(struct nemesis *nemesis, struct timeline *timeline)
+{
+    nemesis->timeline = timeline;
+}
+
+void nemesis_begin(struct nemesis *nemesis)
+{
+    nemesis->rng = engine_rng(nemesis->journal->engine, "nemesis", 0);
+    nemesis->change = SIZE_MAX;
+    nemesis->disable = SIZE_MAX;
+    for (size_t i = 0; i < NEMESIS_KINDS; i++) {
+        struct attack *attack = &nemesis->attacks[i];
+        *attack = (struct attack){
+            .nemesis = nemesis, .kind = (enum nemesis_kind)i, .aim = -1, .victim = SIZE_MAX};
+        attack->due.run = on_due;
+        attack->due.kind = ENGINE_STEP;
+        attack->hit.run = on_hit;
+        attack->hit.kind = ENGINE_STEP;
+        if (nemesis->scenario->nemesis[i].mean_ns != 0) {
+            set_due(attack);
+        }
+    }
+    learners_draw(nemesis);
+}
+
+/* Returns the event at which a fault is aimed. An election is one of the cluster, so the elections
+ * of the other members count as earlier ones. */
+static struct cue cue_of(const struct nemesis *nemesis, const struct member *m,
+                         enum nemesis_aim event)
+{
+    struct cue cue = {.present = true,
+                      .event = event,
+                      .member = m->index,
+                      .event_ns = journal_now(nemesis->journal)};
+    for (size_t i = 0; i < nemesis->journal->member_count; i++) {
+        int64_t last = nemesis->timeline->notes[i].event_ns[event];
+        bool counts = i == m->index || event == AIM_ELECTION;
+        cue.before_ns = counts && last > cue.before_ns ? last : cue.before_ns;
+    }
+    return cue;
+}
+
+void nemesis_observed(struct nemesis *nemesis, const struct member *m, enum nemesis_aim event)
+{
+    struct rng *rng = &nemesis->rng;
+    if (nemesis->journal->phase != RUN_TIMELINE) {
+        return;
+    }
+    for (size_t i = 0; i < NEMESIS_KINDS; i++) {
+        struct attack *attack = &nemesis->attacks[i];
+        if (attack->aim == (int)event && rng_chance(rng, STRUCK_PPM)) {
+            bool at_once = rng_chance(rng, 500000);
+            attack->aim = -1;
+            attack->victim = m->index;
+            attack->cue = cue_of(nemesis, m, event);
+            engine_set(nemesis->journal->engine, &attack->hit,
+                       journal_now(nemesis->journal) +
+                           (at_once ? 0 : rng_range(rng, 0, MISFORTUNE_NS)));
+        }
+    }
+}
+
+void nemesis_ended(struct nemesis *nemesis, struct member *m)
+{
+    if (!scenario_draws(nemesis->journal->given)) {
+        return; /* all added steps are typed by a person */
+    }
+    struct rng *rng = &nemesis->rng;
+    bool belongs = config_has(&nemesis->journal->newest, m->view->id);
+    bool again = rng_chance(rng, RESTART_PPM);
+    int64_t delay_ns = rng_range(rng, 300, 3000) * MS_NS;
+    size_t index;
+    if (m->view->added && !m->view->ever_booted && !m->view->wiped) {
+        member_take_refusal(m);
+    }
+    if (nemesis->journal->phase == RUN_SETTLING &&
+        (nemesis->timeline->settle.set & bit(m->index)) != 0) {
+        m->start_ns = journal_now(nemesis->journal) + 300 * MS_NS;
+    }
+    if (nemesis->scenario->from.given || nemesis->journal->phase != RUN_TIMELINE ||
+        !(belongs || again) || !has_room(nemesis)) {
+        return;
+    }
+    struct step *step = nemesis_step(nemesis, NEMESIS_MEMBERSHIP, ACTION_START, &index);
+    /* The other members refuse a member whose directory is not its own or has lost its data. */
+    bool useless = (m->view->wiped && m->view->added) || member_has_old_data(m);
+    step->action.dir = useless ? DIR_EMPTY : DIR_OWN;
+    nemesis_name(nemesis, &step->action.who, m->index);
+    nemesis_after(nemesis, index, SIZE_MAX, delay_ns);
+}

@@ -1,0 +1,214 @@
+/* Random crashes, partitions, and faults of clocks and processors. */
+#include "impl.h"
+
+#include "base/duration.h"
+#include "base/hash.h"
+#include "base/probe.h"
+
+#define REPEATS_MAX 5
+#define CALLS_BITS  12 /* a busy member makes about 2^12 env calls in a second */
+#define CUT_SPREAD  (2 * SEC_NS)
+
+/* Has the fault of a step begin and end several times, with short pauses. */
+static void repeat(struct nemesis *nemesis, enum nemesis_kind kind, size_t first)
+{
+    struct step *steps = nemesis->scenario->steps;
+    struct rng *rng = &nemesis->rng;
+    const struct range brief = {.present = true, .low = 20 * MS_NS, .high = SEC_NS};
+    size_t last = first;
+    steps[first].duration = brief;
+    for (int64_t left = rng_range(rng, 1, REPEATS_MAX); left > 0; left--) {
+        size_t index;
+        struct step *step = nemesis_step(nemesis, kind, steps[first].action.kind, &index);
+        step->action = steps[first].action;
+        step->duration = brief;
+        nemesis_after(nemesis, index, last, rng_range(rng, 0, 1000) * MS_NS);
+        step->trigger.point.kind = POINT_STEP_END;
+        last = index;
+    }
+}
+
+static void tell_source(struct nemesis *nemesis, size_t index)
+{
+    scenario_step_source(nemesis->scenario, &nemesis->scenario->steps[index], nemesis->mem);
+}
+
+/* Returns the name of a probe that a member has passed in this run; NULL: there is none. The choice
+ * does not depend on the order of the probes in the program. */
+static const char *draw_probe(struct nemesis *nemesis)
+{
+    const struct probe_site *sites = probe_sites();
+    uint64_t seed = rng_u64(&nemesis->rng);
+    uint64_t least = UINT64_MAX;
+    const char *name = NULL;
+    for (size_t i = 0; i < probe_count(); i++) {
+        uint64_t hash = hash64(sites[i].name, strlen(sites[i].name), seed);
+        if (nemesis->timeline->platform->probe_hits[i] > 0 && hash < least) {
+            least = hash;
+            name = sites[i].name;
+        }
+    }
+    return name;
+}
+
+/* Draws how the members of a crash step crash. */
+static void draw_crash(struct nemesis *nemesis, size_t index)
+{
+    struct action *a = &nemesis->scenario->steps[index].action;
+    struct rng *rng = &nemesis->rng;
+    enum nemesis_crash how = (enum nemesis_crash)nemesis_pick(
+        nemesis, nemesis->scenario->nemesis[NEMESIS_CRASH].variants);
+    switch (how) {
+    case CRASH_ONCE: break;
+    case CRASH_LOOP: repeat(nemesis, NEMESIS_CRASH, index); break;
+    case CRASH_CALL:
+        /* Small numbers of calls are as likely as large ones, because bugs are likely soon after
+         * the event at which a crash is aimed. */
+        a->crash_call = 1 + rng_below(rng, UINT64_C(2) << rng_below(rng, CALLS_BITS));
+        break;
+    case CRASH_PROBE: a->crash_probe = draw_probe(nemesis); break;
+    }
+    if (a->crash_call != 0 || a->crash_probe != NULL) {
+        a->kind = ACTION_TRAP;
+        tell_source(nemesis, index);
+    }
+}
+
+void attack_members(struct nemesis *nemesis, struct attack *attack)
+{
+    static const enum action_kind actions[] = {[NEMESIS_CRASH] = ACTION_CRASH,
+                                               [NEMESIS_POWER_OFF] = ACTION_POWER_OFF,
+                                               [NEMESIS_PAUSE] = ACTION_PAUSE};
+    struct rng *rng = &nemesis->rng;
+    uint64_t running = journal_running(nemesis->journal);
+    uint64_t set = bit(nemesis_victim(nemesis, attack));
+    uint64_t more = rng_below(rng, 10);
+    size_t index;
+    if (more == 0) {
+        set = running;
+    } else if (more <= 2) {
+        set |= bit(nemesis_pick(nemesis, running));
+    }
+    struct step *step = nemesis_step(nemesis, attack->kind, actions[attack->kind], &index);
+    step->duration = nemesis->scenario->nemesis[attack->kind].duration;
+    nemesis_name_all(nemesis, &step->action.who, set);
+    nemesis_after(nemesis, index, SIZE_MAX, 0);
+    if (attack->kind == NEMESIS_CRASH) {
+        draw_crash(nemesis, index);
+    }
+}
+
+/* Returns a random part of the set that contains `member` and, if possible, leaves out another
+ * member. */
+static uint64_t draw_side(struct nemesis *nemesis, uint64_t set, size_t member)
+{
+    uint64_t side = bit(member);
+    for (size_t i = 0; i < nemesis->journal->member_count; i++) {
+        side |= rng_chance(&nemesis->rng, 400000) ? set & bit(i) : 0;
+    }
+    return side == set ? bit(member) : side;
+}
+
+/* Draws a partition between the sets `from` and `to`, or around `from` if `to` is empty. Returns
+ * the number of its step. */
+static size_t cut(struct nemesis *nemesis, enum partition_kind kind, uint64_t from, uint64_t to,
+                  int64_t delay_ns)
+{
+    size_t index;
+    struct step *step = nemesis_step(nemesis, NEMESIS_PARTITION, ACTION_PARTITION, &index);
+    struct action *a = &step->action;
+    step->duration = nemesis->scenario->nemesis[NEMESIS_PARTITION].duration;
+    a->partition = kind;
+    a->keep_clients = rng_chance(&nemesis->rng, 500000);
+    a->group_count = to != 0 ? 2 : 1;
+    a->groups = mem_zalloc(nemesis->mem, 2, sizeof(a->groups[0]));
+    nemesis_name_all(nemesis, &a->groups[0], from);
+    nemesis_name_all(nemesis, &a->groups[1], to);
+    nemesis_after(nemesis, index, SIZE_MAX, delay_ns);
+    return index;
+}
+
+/* Cuts the links between the member and the others one after the other. */
+static void stagger(struct nemesis *nemesis, uint64_t running, size_t victim)
+{
+    for (size_t i = 0; i < nemesis->journal->member_count; i++) {
+        if ((running & bit(i)) != 0 && i != victim) {
+            bool in = rng_chance(&nemesis->rng, 500000);
+            cut(nemesis, PARTITION_ONE_WAY, bit(in ? i : victim), bit(in ? victim : i),
+                rng_range(&nemesis->rng, 0, CUT_SPREAD));
+        }
+    }
+}
+
+void attack_connections(struct nemesis *nemesis, struct attack *attack)
+{
+    uint64_t running = journal_running(nemesis->journal);
+    size_t victim = nemesis_victim(nemesis, attack);
+    size_t variant = nemesis_pick(nemesis, nemesis->scenario->nemesis[NEMESIS_PARTITION].variants);
+    bool swap = rng_chance(&nemesis->rng, 500000);
+    if (__builtin_popcountll(running) < 2) {
+        return;
+    }
+    if (variant == CUT_STAGGERED) {
+        stagger(nemesis, running, victim);
+        return;
+    }
+    bool flapping = variant == CUT_FLAPPING;
+    enum partition_kind kind = flapping ? PARTITION_GROUPS : (enum partition_kind)variant;
+    size_t index;
+    if (kind == PARTITION_GROUPS || kind == PARTITION_ONE_WAY) {
+        uint64_t side = draw_side(nemesis, running, victim);
+        uint64_t rest = running & ~side;
+        index = cut(nemesis, kind, swap ? rest : side, swap ? side : rest, 0);
+    } else {
+        index = cut(nemesis, kind, kind == PARTITION_RING ? running : bit(victim), 0, 0);
+    }
+    if (flapping) {
+        repeat(nemesis, NEMESIS_PARTITION, index);
+    }
+}
+
+static int64_t either_way(struct rng *rng, int64_t worst)
+{
+    worst = worst < 0 ? -worst : worst;
+    return rng_range(rng, -worst, worst);
+}
+
+void attack_clock(struct nemesis *nemesis, struct attack *attack)
+{
+    const struct nemesis_spec *spec = &nemesis->scenario->nemesis[NEMESIS_CLOCK];
+    const struct clock_action *worst = &spec->clock;
+    struct rng *rng = &nemesis->rng;
+    size_t victim = nemesis_victim(nemesis, attack);
+    size_t index;
+    struct step *step = nemesis_step(nemesis, NEMESIS_CLOCK, ACTION_CLOCK, &index);
+    struct clock_action *clock = &step->action.clock;
+    clock->has_drift = worst->has_drift && rng_chance(rng, 500000);
+    clock->has_offset = worst->has_offset && rng_chance(rng, 500000);
+    clock->drift_ppm = clock->has_drift ? (int32_t)either_way(rng, worst->drift_ppm) : 0;
+    clock->offset_ns = clock->has_offset ? either_way(rng, worst->offset_ns / MS_NS) * MS_NS : 0;
+    if (rng_chance(rng, 500000) || !(clock->has_drift || clock->has_offset)) {
+        clock->jump_ns = either_way(rng, worst->jump_ns / MS_NS) * MS_NS;
+        clock->forward_ns = rng_range(rng, 0, worst->forward_ns / MS_NS) * MS_NS;
+    }
+    if (clock->has_drift || clock->has_offset) {
+        step->duration = spec->duration;
+    }
+    nemesis_name(nemesis, &step->action.who, victim);
+    nemesis_after(nemesis, index, SIZE_MAX, 0);
+    tell_source(nemesis, index);
+}
+
+void attack_cpu(struct nemesis *nemesis, struct attack *attack)
+{
+    const struct nemesis_spec *spec = &nemesis->scenario->nemesis[NEMESIS_CPU];
+    struct rng *rng = &nemesis->rng;
+    size_t victim = nemesis_victim(nemesis, attack);
+    size_t index;
+    struct step *step = nemesis_step(nemesis, NEMESIS_CPU, ACTION_CPU, &index);
+    step->duration = spec->duration;
+    step->action.cpu_slow_ns = rng_range(rng, 1, spec->cpu_slow_ns / US_NS) * US_NS;
+    nemesis_name(nemesis, &step->action.who, victim);
+    nemesis_after(nemesis, index, SIZE_MAX, 0);
+    tell_source(nemesis, index);
+}

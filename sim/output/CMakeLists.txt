@@ -1,0 +1,1 @@
+quorate_module(output DEPS journal store)

@@ -1,0 +1,56 @@
+/* What the files of sim/output share. */
+#ifndef OUTPUT_IMPL_H
+#define OUTPUT_IMPL_H
+
+#include "journal/journal.h"
+#include "output/output.h"
+
+#define PRINT_WIDTH 100
+
+struct printing {
+    const struct journal *journal;
+    struct buf *out;
+    bool story;
+    struct buf scratch;
+};
+
+/* outcomes.c */
+void real_not_checked(const struct journal *journal, struct buf *out);
+
+/* failure_page.c */
+/* Writes the failure page; nothing if the run has not failed. The last requests and the events that
+ * led to the failure are only part of it if the run was recorded. */
+void print_failure_page(const struct journal *journal, struct buf *out);
+/* Writes a line of the trace, cut at 100 columns, in the format of `--trace`. */
+void page_line(const struct journal *journal, const struct record_line *line, struct buf *out);
+/* Writes a text in lines of at most 100 columns, each indented by `indent` spaces. */
+void page_text(const char *text, size_t indent, struct buf *out);
+/* Writes the members of a configuration, such as "n1 n2 n3, learners n4". */
+void page_config(const struct journal *journal, const struct oracle_config *c, struct buf *out);
+
+/* failure_reasons.c */
+/* Appends what the states of the members mean; nothing if there is nothing to say. */
+void print_failure_reasons(const struct journal *journal, struct buf *out);
+
+/* print_text.c */
+/* Finds how many bytes at the beginning of a text fit into `columns` columns of a terminal; each
+ * UTF-8 character counts as one. Returns the rest of the text, or NULL if all of it fits. */
+const char *print_cut(const char *text, size_t columns, size_t *bytes);
+/* Writes a paragraph of at most `columns` columns, each line indented by `indent` spaces. The
+ * caller has already indented the first line. */
+void print_wrapped(struct printing *t, const char *text, size_t indent, size_t columns);
+/* Writes a duration, such as "3ms" or "5.000s". */
+void print_took(int64_t ns, struct buf *out);
+size_t print_columns(struct slice text);
+/* Writes a number in groups of three digits, such as "2 811". */
+void print_count(struct buf *out, uint64_t n);
+/* Returns what the oracle predicted at an engine time: requests must, cannot or may succeed. */
+enum oracle_state print_state_at(const struct oracle_track *track, int64_t time_ns);
+
+/* print_table.c */
+void print_rows(struct printing *t);
+
+/* print_lanes.c */
+void print_lanes(struct printing *t);
+
+#endif

@@ -1,0 +1,148 @@
+/* Writes everything that a recorded run knows of one member: what it reported, and the true state
+ * of its process, disk and links. */
+#include "impl.h"
+
+#define U(x)      ((unsigned long long)(x))
+#define LINES_MAX 8
+
+static void add_name(const struct journal *journal, member_id_t id, struct buf *out)
+{
+    size_t i = journal_find_member(journal, id);
+    if (id == 0) {
+        buf_add_str(out, "nobody");
+    } else if (i != SIZE_MAX) {
+        buf_add_str(out, journal->members[i].spec->name);
+    } else {
+        buf_printf(out, "%llx", U(id));
+    }
+}
+
+static void state_process(const struct journal *journal, const struct member_view *m,
+                          struct buf *out)
+{
+    const struct record_member *r = &journal->record->members[m->index];
+    buf_printf(out, "  process    %s",
+               !m->ever_started ? "never started"
+               : !m->running    ? "does not run"
+               : m->paused      ? "paused"
+                                : "running");
+    if (m->ever_started) {
+        buf_printf(out, ", boot %llu, ID %llx, %s", U(r->boot), U(m->id),
+                   m->published ? "serves clients" : "does not serve clients");
+    }
+    buf_add_str(out, "\n");
+}
+
+static void state_raft(const struct journal *journal, const struct member_view *m, struct buf *out)
+{
+    const struct record_member *r = &journal->record->members[m->index];
+    buf_printf(out, "  term       %llu\n  role       %s, leader ", U(m->term),
+               m->running ? obs_role_name(m->role) : "none");
+    add_name(journal, m->leader, out);
+    buf_add_str(out, "\n  vote       for ");
+    add_name(journal, m->vote, out);
+    buf_printf(out, " in term %llu; durable: for ", U(m->vote_term));
+    add_name(journal, r->hard_vote, out);
+    buf_printf(out, " in term %llu\n", U(r->hard_term));
+    buf_printf(out, "  log        %llu..%llu, durable through %llu (term %llu), snapshot at %llu\n",
+               U(r->first), U(r->last), U(r->durable), U(r->durable_term), U(r->snapshot));
+    buf_printf(out, "  commit     %llu (largest of any member: %llu)\n", U(m->commit),
+               U(journal->commit_max));
+    buf_printf(out, "  applied    %llu, revision %lld, state %016llx%s\n", U(m->applied),
+               (long long)m->revision, U(m->state_hash),
+               m->replaying  ? ", replaying its log"
+               : m->fetching ? ", fetching earlier committed entries"
+                             : "");
+    buf_printf(out, "  config     index %llu: voters ", U(m->config.index));
+    page_config(journal, &m->config, out);
+    buf_printf(out, "; quorum %zu\n", oracle_quorum(m->config.voter_count));
+}
+
+static void state_links(const struct journal *journal, const struct member_view *m, struct buf *out)
+{
+    bool first = true;
+    if (!m->spec->startable) {
+        return;
+    }
+    buf_printf(out, "  disk       %s\n  links      ",
+               !m->disk_is_working ? "does not work"
+               : !m->disk_is_sound ? "has damaged data or returns wrong data"
+               : !m->disk_is_well  ? "works, but has a fault"
+                                   : "works");
+    for (size_t i = 0; i < journal->member_count; i++) {
+        const struct member_view *other = &journal->members[i];
+        if (other == m || !other->spec->startable) {
+            continue;
+        }
+        bool to = (m->open_to & bit(other->index)) != 0;
+        bool from = (other->open_to & bit(m->index)) != 0;
+        buf_printf(out, "%s%s %s", first ? "" : ", ", other->spec->name,
+                   to && from ? "open"
+                   : to       ? "open only towards it"
+                   : from     ? "open only from it"
+                              : "closed");
+        first = false;
+    }
+    buf_add_str(out, first ? "none\n" : "\n");
+}
+
+static void state_requests(const struct journal *journal, const struct member_view *m,
+                           struct buf *out)
+{
+    const struct record_member *r = &journal->record->members[m->index];
+    buf_printf(out, "  served     %llu requests answered, %llu reads\n", U(r->answered),
+               U(r->reads));
+    buf_printf(out, "  waiting    %llu requests\n", U(r->waiting_count + r->waiting_more));
+    for (size_t i = 0; i < r->waiting_count; i++) {
+        const struct record_request *q = &r->waiting[i];
+        buf_printf(out, "    %llu %s since ", U(q->id), q->method);
+        format_time(journal, q->since_ns, out);
+        buf_printf(out, ", event %llu\n", U(q->event));
+    }
+}
+
+static void state_lines(const struct journal *journal, const struct member_view *m, struct buf *out)
+{
+    const struct record *record = journal->record;
+    size_t lines[LINES_MAX];
+    size_t count = 0;
+    uint32_t number = m->node;
+    for (size_t i = record->lines.count; i > 0 && count < LINES_MAX && number != 0; i--) {
+        if (record->lines.items[i - 1].node == number) {
+            lines[count++] = i - 1;
+        }
+    }
+    buf_add_str(out, "  last events\n");
+    for (size_t i = count; i > 0; i--) {
+        page_line(journal, &record->lines.items[lines[i - 1]], out);
+    }
+}
+
+bool output_member_state(const struct journal *journal, const char *member, struct buf *out)
+{
+    const struct member_view *m = NULL;
+    for (size_t i = 0; i < journal->member_count; i++) {
+        if (strcmp(journal->members[i].spec->name, member) == 0) {
+            m = &journal->members[i];
+        }
+    }
+    if (m == NULL) {
+        for (size_t i = 0; i < journal->member_count; i++) {
+            buf_printf(out, "%s%s", i > 0 ? ", " : "", journal->members[i].spec->name);
+        }
+        return false;
+    }
+    buf_printf(out, "%s at ", member);
+    format_time(journal, journal_now(journal), out);
+    buf_printf(out, "s, after event %llu\n", U(journal->engine->event));
+    state_process(journal, m, out);
+    if (m->ever_started) {
+        state_raft(journal, m, out);
+    }
+    state_links(journal, m, out);
+    if (m->ever_started) {
+        state_requests(journal, m, out);
+        state_lines(journal, m, out);
+    }
+    return true;
+}

@@ -1,0 +1,244 @@
+/* The output of a run on a terminal, at most 100 columns wide. Equal runs give equal output, except
+ * for the last line. */
+#include "impl.h"
+
+#include "base/duration.h"
+#include "base/json.h"
+
+static void print_header(struct printing *t, const char *build)
+{
+    const struct journal *journal = t->journal;
+    char bound[32];
+    char part[32];
+    buf_printf(t->out, "%s   seed %llu   %zu member%s   build %s\n", journal->s->name,
+               (unsigned long long)journal->options.seed, journal->s->listed_count,
+               journal->s->listed_count == 1 ? "" : "s", build);
+    if (journal_is_real(journal)) {
+        buf_printf(t->out, "on %s (%s): the seed repeats the faults, not the timing\n",
+                   journal->options.target->version, journal->options.target->path);
+    }
+    duration_format(bound, sizeof(bound), journal->bound_ns);
+    duration_format(part, sizeof(part), journal->timeouts.election_ns);
+    buf_printf(t->out,
+               "oracle bound %s (2 elections of at most 2 x %s, redial, round trips and syncs)\n",
+               bound, part);
+    buf_clear(&t->scratch);
+    buf_add_str(&t->scratch, journal->s->about);
+    while (t->scratch.len > 0 && t->scratch.ptr[t->scratch.len - 1] == '\n') {
+        t->scratch.len--;
+    }
+    for (size_t i = 0; i < t->scratch.len; i++) {
+        t->scratch.ptr[i] = t->scratch.ptr[i] == '\n' ? ' ' : t->scratch.ptr[i];
+    }
+    const char *about = buf_cstr(&t->scratch);
+    if (*about != '\0') {
+        print_wrapped(t, about, 0, PRINT_WIDTH);
+    }
+}
+
+static int per_cent(int64_t part, int64_t whole)
+{
+    return whole > 0 ? (int)((part * 100 + whole / 2) / whole) : 0;
+}
+
+static void print_list(struct printing *t, const char *title, const char *text)
+{
+    if (*text != '\0') {
+        buf_printf(t->out, "%-11s", title);
+        print_wrapped(t, text, 11, PRINT_WIDTH - 11);
+    }
+}
+
+/* Names what a run on real processes has not done. */
+static void print_left_out(struct printing *t)
+{
+    const struct journal *journal = t->journal;
+    struct buf text = {.mem = journal->mem};
+    real_not_checked(journal, &text);
+    print_list(t, "unchecked", buf_cstr(&text));
+    print_list(t, "not drawn", journal->not_drawn);
+    print_list(t, "left out", journal->flags_left_out);
+}
+
+static void print_sums(struct printing *t)
+{
+    const struct journal *journal = t->journal;
+    struct run_summary sum = journal_summary(journal);
+    int64_t whole = journal->end_ns - journal->zero_ns;
+    size_t expected = 0;
+    size_t met = 0;
+    for (size_t i = 0; i < journal->s->step_count; i++) {
+        bool asked = journal->s->steps[i].expect.present ||
+                     journal->s->steps[i].trigger.kind == TRIGGER_WHEN;
+        expected += asked ? 1 : 0;
+        met += asked && journal->steps[i].judged && journal->steps[i].met ? 1 : 0;
+    }
+    int64_t must_ns =
+        oracle_track_share(&journal->predicted, ORACLE_MUST, journal->zero_ns, journal->end_ns);
+    int64_t cannot_ns =
+        oracle_track_share(&journal->predicted, ORACLE_CANNOT, journal->zero_ns, journal->end_ns);
+    /* The sums are rounded instead of the parts, so that the three percentages add up to 100. */
+    int must = per_cent(must_ns, whole);
+    int cannot = per_cent(must_ns + cannot_ns, whole) - must;
+    buf_printf(t->out, "\nsteps      %zu of %zu as expected", met, expected);
+    buf_printf(t->out, "        predicted   must %d%%  cannot %d%%  may %d%%\n", must, cannot,
+               100 - must - cannot);
+    if (journal_is_real(journal)) {
+        print_left_out(t);
+    } else {
+        buf_add_str(t->out, "checks     ");
+        print_count(t->out, checks_count(journal));
+        buf_add_str(t->out, " events of members, ");
+        print_count(t->out, checks_performed(journal));
+        buf_printf(t->out, " comparisons, %llu violations\n",
+                   (unsigned long long)checks_violations(journal));
+    }
+    buf_printf(t->out, "histories  %s\n", journal->histories);
+    for (size_t i = 1; i < journal->epochs.count; i++) {
+        buf_printf(t->out, "epoch      begun by %s after entry %llu; lost: ",
+                   journal->members[journal->epochs.items[i].member].spec->name,
+                   (unsigned long long)journal->epochs.items[i].kept);
+        epoch_words_lost(journal, i, t->out);
+        buf_add_u8(t->out, '\n');
+    }
+    buf_add_str(t->out, "ops        ");
+    print_count(t->out, sum.ops);
+    buf_add_str(t->out, ": ");
+    print_count(t->out, sum.ops_ok);
+    buf_add_str(t->out, " ok, ");
+    print_count(t->out, sum.ops_refused);
+    buf_add_str(t->out, " refused, ");
+    print_count(t->out, sum.ops_unknown);
+    buf_add_str(t->out, " unknown (a timeout is not a failure)\n");
+}
+
+static void print_settle(struct printing *t)
+{
+    const struct journal *journal = t->journal;
+    if (!journal->settled) {
+        return;
+    }
+    if (journal->healed == 0) {
+        buf_add_str(t->out, "settle     excused: fewer than a quorum of the voters can be "
+                            "started\n");
+        return;
+    }
+    buf_add_str(t->out, "settle     ");
+    bool first = true;
+    for (size_t i = 0; i < journal->member_count; i++) {
+        if ((journal->healed & bit(i)) != 0) {
+            buf_printf(t->out, "%s%s", first ? "" : ", ", journal->members[i].spec->name);
+            first = false;
+        }
+    }
+    buf_add_str(t->out, " healed: a write passed and they agree after ");
+    print_took(journal->agreed_ns - journal->end_ns, t->out);
+    buf_add_str(t->out, "\n");
+}
+
+/* Explains a stall whose cause is a voter that was never started. */
+static void print_lesson(struct printing *t)
+{
+    const struct journal *journal = t->journal;
+    for (size_t i = 0; i < journal->samples.count; i++) {
+        const struct oracle_sample *sample = &journal->samples.items[i];
+        if (sample->time_ns < journal->zero_ns || sample->answer.writes != ORACLE_NEVER) {
+            continue;
+        }
+        for (size_t v = 0; v < sample->newest.voter_count; v++) {
+            size_t k = journal_find_member(journal, sample->newest.voters[v]);
+            if (k != SIZE_MAX && !journal->s->members[k].listed &&
+                (sample->ever_started & bit(k)) == 0) {
+                buf_printf(t->out,
+                           "lesson     A member counts from the commit of `member add`, not from "
+                           "its start. The cure that\n           keeps everything is to start %s "
+                           "with the settings that the command printed.\n",
+                           journal->members[k].spec->name);
+                return;
+            }
+        }
+    }
+}
+
+void output_print(const struct journal *journal, const char *build, bool story, struct buf *out)
+{
+    struct printing t = {.journal = journal, .out = out, .story = story};
+    struct run_summary sum = journal_summary(journal);
+    buf_init(&t.scratch, journal->mem);
+    print_header(&t, build);
+    print_rows(&t);
+    print_lanes(&t);
+    print_sums(&t);
+    print_settle(&t);
+    if (sum.verdict == VERDICT_PASS) {
+        print_lesson(&t);
+    }
+    print_failure_page(journal, out);
+    if (journal_is_real(journal)) {
+        buf_printf(out, "verdict: %s\n", verdict_name(sum.verdict));
+        return;
+    }
+    buf_printf(out, "verdict: %s\ntrace-hash: %016llx\n", verdict_name(sum.verdict),
+               (unsigned long long)sum.trace_hash);
+    int64_t sim = sum.timeline_ns / (10 * MS_NS);
+    int64_t wall = sum.wall_ns / (10 * MS_NS);
+    buf_printf(out, "(%lld.%02llds simulated in %lld.%02llds)\n", (long long)(sim / 100),
+               (long long)(sim % 100), (long long)(wall / 100), (long long)(wall % 100));
+    buf_fini(&t.scratch);
+}
+
+void output_json(const struct journal *journal, const char *build, struct buf *out)
+{
+    struct run_summary sum = journal_summary(journal);
+    struct json j;
+    struct buf text;
+    buf_init(&text, journal->mem);
+    json_init(&j, out);
+    json_object(&j);
+    json_key(&j, "scenario");
+    json_cstr(&j, journal->s->name);
+    json_key(&j, "seed");
+    json_u64(&j, journal->options.seed);
+    json_key(&j, "build");
+    json_cstr(&j, build);
+    if (journal_is_real(journal)) {
+        json_key(&j, "platform");
+        json_cstr(&j, sum.target->name);
+        json_key(&j, "server");
+        json_cstr(&j, sum.target->version);
+        json_key(&j, "unchecked");
+        real_not_checked(journal, &text);
+        json_str(&j, buf_slice(&text));
+        buf_clear(&text);
+    }
+    json_key(&j, "verdict");
+    json_cstr(&j, verdict_name(sum.verdict));
+    json_key(&j, "fingerprint");
+    json_cstr(&j, sum.fingerprint);
+    json_key(&j, "reason");
+    format_names(journal, sum.reason, &text);
+    json_str(&j, buf_slice(&text));
+    buf_clear(&text);
+    buf_printf(&text, "%016llx", (unsigned long long)sum.trace_hash);
+    json_key(&j, "trace_hash");
+    json_str(&j, buf_slice(&text));
+    json_key(&j, "events");
+    json_u64(&j, sum.events);
+    json_key(&j, "ops");
+    json_u64(&j, sum.ops);
+    json_key(&j, "ops_ok");
+    json_u64(&j, sum.ops_ok);
+    json_key(&j, "ops_refused");
+    json_u64(&j, sum.ops_refused);
+    json_key(&j, "ops_unknown");
+    json_u64(&j, sum.ops_unknown);
+    json_key(&j, "sim_ns");
+    json_i64(&j, sum.sim_ns);
+    json_key(&j, "wall_ns");
+    json_i64(&j, sum.wall_ns);
+    json_key(&j, "cpu_ns");
+    json_i64(&j, sum.cpu_ns);
+    json_object_end(&j);
+    buf_add_str(out, "\n");
+    buf_fini(&text);
+}

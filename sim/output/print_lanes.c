@@ -1,0 +1,173 @@
+/* The diagram in the output of a run: a column for each interval of time and a line for each
+ * member, and below them the predicted and the observed availability of writes. */
+#include "impl.h"
+
+#include "base/duration.h"
+
+#define MINUTE_NS (60 * SEC_NS)
+#define HOUR_NS   (60 * MINUTE_NS)
+#define LANE_MAX  72
+#define NAME_MIN  9
+#define NAME_MAX  24 /* columns for the name of a member; a longer name is cut */
+
+struct lanes {
+    int64_t step_ns;
+    size_t count;
+    int name; /* width of the members' names, in columns */
+};
+
+static struct lanes lanes_of(const struct journal *journal)
+{
+    static const int64_t steps[] = {
+        MS_NS,       5 * MS_NS,     10 * MS_NS,    50 * MS_NS,     100 * MS_NS,    200 * MS_NS,
+        500 * MS_NS, SEC_NS,        2 * SEC_NS,    5 * SEC_NS,     10 * SEC_NS,    30 * SEC_NS,
+        MINUTE_NS,   2 * MINUTE_NS, 5 * MINUTE_NS, 10 * MINUTE_NS, 20 * MINUTE_NS, HOUR_NS,
+        2 * HOUR_NS, 6 * HOUR_NS,   12 * HOUR_NS,  24 * HOUR_NS};
+    int64_t whole = journal->end_ns - journal->zero_ns;
+    int64_t days = whole / (LANE_MAX * 24 * HOUR_NS) + 1;
+    struct lanes lanes = {.step_ns = days * 24 * HOUR_NS, .name = NAME_MIN};
+    for (size_t i = sizeof(steps) / sizeof(steps[0]); i > 0; i--) {
+        if (whole / steps[i - 1] < LANE_MAX) {
+            lanes.step_ns = steps[i - 1];
+        }
+    }
+    lanes.count = (size_t)((whole + lanes.step_ns - 1) / lanes.step_ns);
+    lanes.count = lanes.count < LANE_MAX ? lanes.count : LANE_MAX;
+    for (size_t i = 0; i < journal->member_count; i++) {
+        int columns = (int)print_columns(slice_str(journal->members[i].spec->name));
+        lanes.name = columns > lanes.name ? columns : lanes.name;
+    }
+    lanes.name = lanes.name < NAME_MAX ? lanes.name : NAME_MAX;
+    return lanes;
+}
+
+static void print_scale(struct printing *t, const struct lanes *lanes)
+{
+    struct buf line;
+    buf_init(&line, t->journal->mem);
+    for (size_t i = 0; i < lanes->count; i += 10) {
+        char text[32];
+        duration_format(text, sizeof(text), (int64_t)i * lanes->step_ns);
+        while (line.len < i) {
+            buf_add_u8(&line, ' ');
+        }
+        if (line.len == i) {
+            buf_add_str(&line, text);
+        }
+    }
+    buf_printf(t->out, "\n%*s%s\n", lanes->name + 3, "", buf_cstr(&line));
+    buf_fini(&line);
+}
+
+static char role_letter(const struct role_change *r)
+{
+    static const char letters[] = {[OBS_FOLLOWER] = 'f',
+                                   [OBS_PRE_CANDIDATE] = 'c',
+                                   [OBS_CANDIDATE] = 'c',
+                                   [OBS_LEADER] = 'L',
+                                   [OBS_LEARNER] = 'l'};
+    return r->down ? 'x' : letters[r->role];
+}
+
+static void print_lane(struct printing *t, const struct lanes *lanes, const char *name,
+                       const char *lane)
+{
+    size_t bytes = 0;
+    bool cut = print_cut(name, (size_t)lanes->name, &bytes) != NULL;
+    if (cut) {
+        (void)print_cut(name, (size_t)lanes->name - 2, &bytes);
+    }
+    int columns = (int)print_columns(slice_of(name, bytes)) + (cut ? 2 : 0);
+    buf_printf(t->out, "  %.*s%s%*s %s\n", (int)bytes, name, cut ? ".." : "", lanes->name - columns,
+               "", lane);
+}
+
+/* Writes the line of a member: its role in the middle of the interval of each column. */
+static void print_member(struct printing *t, const struct lanes *lanes, size_t member)
+{
+    const struct journal *journal = t->journal;
+    char lane[LANE_MAX + 1];
+    bool announced = journal->members[member].spec->listed;
+    for (size_t i = 0; i < lanes->count; i++) {
+        int64_t at = journal->zero_ns + (int64_t)i * lanes->step_ns + lanes->step_ns / 2;
+        char letter =
+            announced || (journal->members[member].added && journal->members[member].added_ns <= at)
+                ? '-'
+                : '.';
+        for (size_t r = 0; r < journal->roles.count && journal->roles.items[r].time_ns <= at; r++) {
+            if (journal->roles.items[r].member == member) {
+                letter = role_letter(&journal->roles.items[r]);
+            }
+        }
+        lane[i] = letter;
+    }
+    lane[lanes->count] = '\0';
+    print_lane(t, lanes, journal->members[member].spec->name, lane);
+}
+
+static void print_predicted(struct printing *t, const struct lanes *lanes)
+{
+    static const char letters[] = {'~', 'x', '='};
+    char lane[LANE_MAX + 1];
+    for (size_t i = 0; i < lanes->count; i++) {
+        int64_t at = t->journal->zero_ns + (int64_t)i * lanes->step_ns + lanes->step_ns / 2;
+        at = at < t->journal->end_ns ? at : t->journal->end_ns - 1;
+        lane[i] = letters[print_state_at(&t->journal->predicted, at)];
+    }
+    lane[lanes->count] = '\0';
+    print_lane(t, lanes, "predicted", lane);
+}
+
+/* Writes the line of observed availability: for the writes sent in each column's interval, whether
+ * most of them were served within the length of one interval. */
+static void print_observed(struct printing *t, const struct lanes *lanes)
+{
+    char lane[LANE_MAX + 1];
+    size_t served[LANE_MAX] = {0};
+    size_t failed[LANE_MAX] = {0};
+    for (size_t i = 0; i < t->journal->ops.count; i++) {
+        const struct op *op = &t->journal->ops.items[i];
+        int64_t column = journal_time(t->journal, op->call_ns) / lanes->step_ns;
+        if (op->service != SERVICE_WRITES || !op->usual || op->settling || column < 0 ||
+            column >= (int64_t)lanes->count) {
+            continue;
+        }
+        bool ok = op->return_ns != NEVER_NS && op->outcome == LOAD_OK &&
+                  op->return_ns - op->call_ns <= lanes->step_ns;
+        served[column] += ok ? 1 : 0;
+        failed[column] += ok ? 0 : 1;
+    }
+    bool any = false;
+    for (size_t i = 0; i < lanes->count; i++) {
+        lane[i] = served[i] > failed[i] ? '=' : failed[i] > 0 ? 'x' : ' ';
+        any = any || lane[i] != ' ';
+    }
+    lane[lanes->count] = '\0';
+    print_lane(t, lanes, "observed", any ? lane : "(`probe: {put: 500ms}` would show it)");
+}
+
+void print_lanes(struct printing *t)
+{
+    const struct journal *journal = t->journal;
+    struct lanes lanes = lanes_of(journal);
+    if (lanes.count == 0) {
+        return;
+    }
+    print_scale(t, &lanes);
+    for (size_t i = 0; i < journal->member_count; i++) {
+        if (journal->members[i].spec->listed || journal->members[i].added) {
+            print_member(t, &lanes, i);
+        }
+    }
+    print_predicted(t, &lanes);
+    print_observed(t, &lanes);
+    buf_printf(t->out,
+               "  %*s L leader, f follower, c candidate, l learner, x down, "
+               "- never started, . not there yet\n",
+               NAME_MIN, "");
+    char within[32];
+    duration_format(within, sizeof(within), lanes.step_ns);
+    buf_printf(t->out,
+               "  %*s writes: = must (most served within %s), x cannot (not served), ~ may\n",
+               NAME_MIN, "", within);
+}

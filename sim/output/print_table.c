@@ -1,0 +1,263 @@
+/* The table in the output of a run: a row for each event of interest, and beside it the number of
+ * voters, the size of a quorum, and the number of members that ran. */
+#include "impl.h"
+
+#include "base/duration.h"
+
+#define TEXT_WIDTH 62
+#define ROW_INDENT 19 /* column in which the text of a row begins */
+#define WHO_WIDTH  16 /* columns for the name in front of a row; a longer name is cut */
+/* at least this many equal rows after a row are replaced by one line that counts them */
+#define FOLD_MIN 4
+/* a prediction of the oracle that is replaced within this time is not shown */
+#define QUIET_NS (100 * MS_NS)
+
+static void print_numbers(struct printing *t, const struct row *row, struct buf *line)
+{
+    while (print_columns(buf_slice(line)) < 17 + TEXT_WIDTH + 2) {
+        buf_add_u8(line, ' ');
+    }
+    buf_printf(line, " %5zu  %5zu %2zu", row->voters, oracle_quorum(row->voters), row->up);
+    buf_printf(t->out, "%s\n", buf_cstr(line));
+}
+
+static void begin_line(struct printing *t, const struct row *row, struct buf *line)
+{
+    struct buf time;
+    buf_init(&time, t->journal->mem);
+    buf_clear(line);
+    format_time(t->journal, row->time_ns, &time);
+    size_t bytes = 0;
+    if (print_cut(row->who, WHO_WIDTH, &bytes) == NULL) {
+        buf_printf(line, "%8s  %-8s ", buf_cstr(&time), row->who);
+    } else {
+        (void)print_cut(row->who, WHO_WIDTH - 2, &bytes);
+        buf_printf(line, "%8s  %.*s.. ", buf_cstr(&time), (int)bytes, row->who);
+    }
+    buf_fini(&time);
+}
+
+static void print_detail(struct printing *t, const char *detail)
+{
+    buf_printf(t->out, "%19s", "");
+    print_wrapped(t, detail, 19, PRINT_WIDTH - 19);
+}
+
+/* Writes a row of the table: time, name, text and numbers. Text that does not fit continues on the
+ * next line. */
+static void print_row(struct printing *t, const struct row *row, const char *text,
+                      const char *detail)
+{
+    struct buf line;
+    size_t bytes = 0;
+    buf_init(&line, t->journal->mem);
+    begin_line(t, row, &line);
+    /* A long name leaves less space for the text of the row. */
+    size_t used = print_columns(buf_slice(&line));
+    size_t room = used > ROW_INDENT ? TEXT_WIDTH + ROW_INDENT - used : TEXT_WIDTH;
+    const char *rest = print_cut(text, room, &bytes);
+    buf_add(&line, text, bytes);
+    print_numbers(t, row, &line);
+    if (rest != NULL) {
+        print_detail(t, rest);
+    }
+    if (detail != NULL && *detail != '\0') {
+        print_detail(t, detail);
+    }
+    buf_fini(&line);
+}
+
+/* Appends the output of a successful command on one line, cut if it is long, or its error message.
+ * The output "OK" is left out. */
+static void print_result(const struct op *op, struct buf *out)
+{
+    if (op->outcome != LOAD_OK || op->return_ns == NEVER_NS) {
+        buf_add_str(out, op->result);
+        return;
+    }
+    size_t start = out->len;
+    if (*op->result == '\0' || strcmp(op->result, "OK\n") == 0) {
+        return;
+    }
+    buf_add_str(out, "\"");
+    for (const char *at = op->result; *at != '\0'; at++) {
+        if (out->len - start > PRINT_WIDTH - 30) {
+            buf_add_str(out, " ...");
+            break;
+        }
+        if (*at == '\n') {
+            buf_add_str(out, at[1] != '\0' ? "\\n" : "");
+        } else {
+            buf_add_u8(out, (uint8_t)*at);
+        }
+    }
+    buf_add_str(out, "\"");
+}
+
+/* Writes the row of a command with its outcome and duration, such as "put color blue  ok  3ms". */
+static void print_op(struct printing *t, const struct row *row)
+{
+    const struct op *op = &t->journal->ops.items[row->op];
+    struct buf text;
+    struct buf detail;
+    size_t bytes = 0;
+    buf_init(&text, t->journal->mem);
+    buf_init(&detail, t->journal->mem);
+    const char *rest = print_cut(op->arg, TEXT_WIDTH - 20, &bytes);
+    buf_add(&text, op->arg, bytes);
+    while (print_columns(buf_slice(&text)) < TEXT_WIDTH - 18) {
+        buf_add_u8(&text, ' ');
+    }
+    if (op->return_ns == NEVER_NS) {
+        buf_add_str(&text, "not answered");
+    } else {
+        static const char *const words[] = {"ok", "refused", "unknown"};
+        buf_printf(&text, "%-9s ", words[op->outcome]);
+        print_took(op->return_ns - op->call_ns, &text);
+    }
+    if (rest != NULL) {
+        buf_printf(&detail, "%s\n", rest);
+    }
+    print_result(op, &detail);
+    print_row(t, row, buf_cstr(&text), buf_cstr(&detail));
+    buf_fini(&text);
+    buf_fini(&detail);
+}
+
+static const char *loud(enum oracle_state state)
+{
+    static const char *const names[] = {"MAY", "CANNOT", "MUST"};
+    return names[state];
+}
+
+static void print_prediction(struct printing *t, const struct row *row, enum oracle_state before)
+{
+    const struct journal *journal = t->journal;
+    const struct oracle_sample *sample = &journal->samples.items[row->sample];
+    struct buf text;
+    struct buf why;
+    buf_init(&text, journal->mem);
+    buf_init(&why, journal->mem);
+    buf_printf(&text, "writes: %s -> ", loud(before));
+    if (sample->answer.writes == ORACLE_SOUND) {
+        buf_add_str(&text, "MUST by ");
+        format_time(journal, row->time_ns + journal->bound_ns, &text);
+    } else {
+        buf_add_str(&text, sample->answer.writes == ORACLE_NEVER ? "CANNOT" : "MAY");
+        format_quorum(journal, sample, &why);
+    }
+    buf_clear(&t->scratch);
+    format_names(journal, buf_cstr(&why), &t->scratch);
+    print_row(t, row, buf_cstr(&text),
+              sample->answer.writes == ORACLE_NEVER ? buf_cstr(&t->scratch) : NULL);
+    buf_fini(&text);
+    buf_fini(&why);
+}
+
+/* True if the prediction in this row is replaced so soon by another one that the row is not
+ * shown. */
+static bool is_brief(const struct journal *journal, size_t index)
+{
+    for (size_t i = index + 1; i < journal->rows.count; i++) {
+        if (journal->rows.items[i].kind == ROW_ORACLE) {
+            return journal->rows.items[i].time_ns - journal->rows.items[index].time_ns < QUIET_NS;
+        }
+    }
+    return false;
+}
+
+/* True if both rows show the same command with the same answer, as happens with `every` and
+ * `repeat`. */
+static bool is_equal(const struct journal *journal, const struct row *a, const struct row *b)
+{
+    if (a->op == SIZE_MAX || b->op == SIZE_MAX) {
+        return false;
+    }
+    const struct op *x = &journal->ops.items[a->op];
+    const struct op *y = &journal->ops.items[b->op];
+    return x->outcome == y->outcome && (x->return_ns == NEVER_NS) == (y->return_ns == NEVER_NS) &&
+           a->voters == b->voters && a->up == b->up && strcmp(x->arg, y->arg) == 0 &&
+           strcmp(x->result, y->result) == 0;
+}
+
+/* Returns how many rows after this one are equal to it, without other visible rows between them.
+ * *last is set to the index of the last of them. */
+static size_t count_equal(const struct printing *t, size_t index, size_t *last)
+{
+    const struct journal *journal = t->journal;
+    size_t count = 0;
+    for (size_t i = index + 1; i < journal->rows.count && !t->story; i++) {
+        const struct row *row = &journal->rows.items[i];
+        if (row->kind == ROW_STORY) {
+            continue;
+        }
+        if (row->kind != ROW_PLAIN || !is_equal(journal, &journal->rows.items[index], row)) {
+            break;
+        }
+        count++;
+        *last = i;
+    }
+    return count;
+}
+
+static void print_folded(struct printing *t, size_t count, const struct row *last)
+{
+    buf_printf(t->out, "%*s... and ", ROW_INDENT, "");
+    print_count(t->out, count);
+    buf_add_str(t->out, " more of these, the last at ");
+    format_time(t->journal, last->time_ns, t->out);
+    buf_add_str(t->out, "\n");
+}
+
+/* True for the predictions of the oracle during the warm-up. */
+static bool is_blank(const struct row *row)
+{
+    return row->op == SIZE_MAX && *row->text == '\0';
+}
+
+/* Returns the prediction for writes from this row on. If the row itself says MAY, a leader that has
+ * a quorum without faults can still make it MUST. */
+static enum oracle_state state_after(const struct journal *journal, const struct row *row)
+{
+    enum oracle_now now = journal->samples.items[row->sample].answer.writes;
+    if (now != ORACLE_UNSURE) {
+        return now == ORACLE_NEVER ? ORACLE_CANNOT : ORACLE_MUST;
+    }
+    return print_state_at(&journal->predicted, row->time_ns) == ORACLE_MUST ? ORACLE_MUST
+                                                                            : ORACLE_MAY;
+}
+
+void print_rows(struct printing *t)
+{
+    const struct journal *journal = t->journal;
+    enum oracle_state state = print_state_at(&journal->writes, journal->zero_ns);
+    buf_printf(t->out, "\n%8s  %-8s %-*s  %s\n", "time", "who", TEXT_WIDTH, "what",
+               "voters quorum up");
+    for (size_t i = 0; i < journal->rows.count; i++) {
+        const struct row *row = &journal->rows.items[i];
+        if (row->kind == ROW_ORACLE) {
+            enum oracle_state after = state_after(journal, row);
+            if (row->time_ns > journal->zero_ns && after != state &&
+                (t->story || !is_brief(journal, i))) {
+                print_prediction(t, row, state);
+                state = after;
+            }
+        } else if (row->kind == ROW_STORY && (!t->story || is_blank(row))) {
+            continue;
+        } else if (row->op != SIZE_MAX) {
+            size_t last = i;
+            size_t equal = count_equal(t, i, &last);
+            print_op(t, row);
+            if (equal >= FOLD_MIN) {
+                print_folded(t, equal, &journal->rows.items[last]);
+                i = last;
+            }
+        } else {
+            struct buf text;
+            buf_init(&text, journal->mem);
+            format_names(journal, row->text, &text);
+            print_row(t, row, buf_cstr(&text), row->detail);
+            buf_fini(&text);
+        }
+    }
+}

@@ -1,0 +1,299 @@
+/* Writes a journal into the tables of a results file. */
+#include "impl.h"
+
+#include "base/duration.h"
+#include "base/fmt.h"
+#include "base/json.h"
+#include "base/probe.h"
+
+#define OP_BYTES 128 /* size of a request's row in the database without its texts, in bytes */
+
+struct saving {
+    const struct journal *journal;
+    struct store *store;
+    int64_t number;
+    struct buf text; /* buffer for a text that is only needed for a moment */
+};
+
+static struct store_value time_value(const struct saving *s, int64_t engine_ns)
+{
+    return engine_ns == NEVER_NS ? store_null() : store_int(journal_time(s->journal, engine_ns));
+}
+
+static const char *rendered(struct saving *s, const char *text)
+{
+    buf_clear(&s->text);
+    format_names(s->journal, text, &s->text);
+    return buf_cstr(&s->text);
+}
+
+static void save_steps(struct saving *s)
+{
+    struct buf title;
+    struct buf expected;
+    buf_init(&title, s->journal->mem);
+    buf_init(&expected, s->journal->mem);
+    for (size_t i = 0; i < s->journal->s->step_count; i++) {
+        const struct step *step = &s->journal->s->steps[i];
+        const struct step_record *st = &s->journal->steps[i];
+        buf_clear(&expected);
+        format_expected(&step->expect, &expected);
+        STORE_ROW(s->store, STORE_STEP, store_int(s->number), store_int((int64_t)i + 1),
+                  store_int(step->at.line), store_int(step->at.column),
+                  step->label != NULL ? store_text(step->label) : store_null(),
+                  store_text(scenario_step_title(s->journal->s, i, &title)),
+                  time_value(s, st->fired_ns), time_value(s, st->finished_ns),
+                  store_text(buf_cstr(&expected)), store_text(st->got),
+                  st->judged ? store_int(st->met) : store_null());
+    }
+}
+
+/* Returns the index of the oldest request that is stored. Only as many of the newest requests are
+ * stored as fit into a quarter of options.keep_bytes. */
+static size_t first_op(const struct journal *journal)
+{
+    uint64_t most = journal->options.keep_bytes / 4;
+    uint64_t bytes = 0;
+    size_t first = journal->ops.count;
+    while (first > 0 && (journal->options.keep_bytes == 0 || bytes < most)) {
+        const struct op *op = &journal->ops.items[--first];
+        bytes += OP_BYTES + strlen(op->arg) + strlen(op->result);
+    }
+    return first;
+}
+
+static void save_ops(struct saving *s)
+{
+    for (size_t i = first_op(s->journal); i < s->journal->ops.count; i++) {
+        const struct op *op = &s->journal->ops.items[i];
+        STORE_ROW(s->store, STORE_OP, store_int(s->number), store_int((int64_t)i + 1),
+                  store_text(op->client), store_text(op->kind), store_text(op->arg),
+                  time_value(s, op->call_ns), time_value(s, op->return_ns),
+                  store_text(load_outcome_name(op->outcome)),
+                  op->revision != 0 ? store_int(op->revision) : store_null(),
+                  store_text(op->result));
+    }
+}
+
+static void save_faults(struct saving *s)
+{
+    for (size_t i = 0; i < s->journal->faults.count; i++) {
+        const struct fault *f = &s->journal->faults.items[i];
+        STORE_ROW(s->store, STORE_FAULT, store_int(s->number), store_int((int64_t)i + 1),
+                  store_text(f->label), store_text(f->kind), store_text(f->target),
+                  time_value(s, f->from_ns), time_value(s, f->to_ns));
+    }
+}
+
+static void save_roles(struct saving *s)
+{
+    for (size_t i = 0; i < s->journal->roles.count; i++) {
+        const struct role_change *r = &s->journal->roles.items[i];
+        buf_clear(&s->text);
+        if (r->leader != 0) {
+            struct buf mark;
+            buf_init(&mark, s->journal->mem);
+            format_member(r->leader, &mark);
+            format_names(s->journal, buf_cstr(&mark), &s->text);
+            buf_fini(&mark);
+        }
+        STORE_ROW(s->store, STORE_ROLE, store_int(s->number), time_value(s, r->time_ns),
+                  store_text(s->journal->members[r->member].spec->name),
+                  store_text(r->down ? "down" : obs_role_name(r->role)),
+                  store_int((int64_t)r->term), store_text(buf_cstr(&s->text)));
+    }
+}
+
+static const char *ids_text(struct saving *s, const member_id_t *ids, size_t count, struct buf *out)
+{
+    struct buf marks;
+    buf_init(&marks, s->journal->mem);
+    for (size_t i = 0; i < count; i++) {
+        buf_add_str(&marks, i > 0 ? " " : "");
+        format_member(ids[i], &marks);
+    }
+    buf_clear(out);
+    format_names(s->journal, buf_cstr(&marks), out);
+    buf_fini(&marks);
+    return buf_cstr(out);
+}
+
+static void save_configs(struct saving *s)
+{
+    struct buf voters;
+    struct buf learners;
+    buf_init(&voters, s->journal->mem);
+    buf_init(&learners, s->journal->mem);
+    for (size_t i = 0; i < s->journal->configs.count; i++) {
+        const struct config_change *c = &s->journal->configs.items[i];
+        const struct oracle_config *o = &c->config;
+        STORE_ROW(s->store, STORE_CONFIG, store_int(s->number), time_value(s, c->time_ns),
+                  store_text(s->journal->members[c->member].spec->name),
+                  store_int((int64_t)o->index),
+                  store_text(ids_text(s, o->voters, o->voter_count, &voters)),
+                  store_text(ids_text(s, o->learners, o->learner_count, &learners)),
+                  store_int((int64_t)oracle_quorum(o->voter_count)));
+    }
+}
+
+static void save_track(struct saving *s, const struct oracle_track *track, enum service service)
+{
+    struct buf why;
+    buf_init(&why, s->journal->mem);
+    for (size_t i = 0; i < track->count; i++) {
+        const struct oracle_span *span = &track->spans[i];
+        const struct oracle_sample *sample = journal_sample_at(s->journal, span->from_ns);
+        buf_clear(&why);
+        if (sample != NULL && sample->newest.voter_count > 0) {
+            format_quorum(s->journal, sample, &why);
+            if (service != SERVICE_SERIALIZABLE && span->state == ORACLE_CANNOT &&
+                sample->answer.writes != ORACLE_NEVER) {
+                buf_add_str(&why, "\nNo member leads them that can commit an entry.");
+            }
+        }
+        STORE_ROW(s->store, STORE_AVAILABILITY, store_int(s->number),
+                  store_text(scenario_service_name(service)), store_text("predicted"),
+                  time_value(s, span->from_ns), time_value(s, span->to_ns),
+                  store_text(oracle_state_name(span->state)),
+                  store_text(rendered(s, buf_cstr(&why))));
+    }
+}
+
+/* Stores the observed availability of a service as a series of intervals. The result of a request
+ * counts from its call until the next request was sent. */
+static void save_observed(struct saving *s, enum service service)
+{
+    const struct op *last = NULL;
+    for (size_t i = 0; i <= s->journal->ops.count; i++) {
+        const struct op *op = i < s->journal->ops.count ? &s->journal->ops.items[i] : NULL;
+        if (op != NULL && (op->service != service || !op->usual || op->settling ||
+                           strcmp(op->client, "ctl") == 0)) {
+            continue;
+        }
+        if (last != NULL) {
+            STORE_ROW(s->store, STORE_AVAILABILITY, store_int(s->number),
+                      store_text(scenario_service_name(service)), store_text("observed"),
+                      time_value(s, last->call_ns),
+                      time_value(s, op != NULL ? op->call_ns : s->journal->end_ns),
+                      store_text(last->outcome == LOAD_OK ? "served" : "failed"), store_text(""));
+        }
+        last = op;
+    }
+}
+
+static void save_failures(struct saving *s)
+{
+    for (size_t i = 0; i < s->journal->failures.count; i++) {
+        const struct failure *f = &s->journal->failures.items[i];
+        STORE_ROW(s->store, STORE_VIOLATION, store_int(s->number), store_int((int64_t)i + 1),
+                  time_value(s, f->time_ns), store_text(f->checker), store_text(f->rule),
+                  store_text(f->place), store_text(rendered(s, f->text)));
+    }
+}
+
+static void save_probes(struct saving *s)
+{
+    const struct probe_site *sites = probe_sites();
+    for (size_t i = 0; i < probe_count(); i++) {
+        STORE_ROW(s->store, STORE_PROBE, store_int(s->number), store_text(sites[i].name),
+                  store_int((int64_t)s->journal->probe_hits[i]));
+    }
+}
+
+static void save_metric(struct saving *s, const char *name, uint64_t value)
+{
+    STORE_ROW(s->store, STORE_METRIC, store_int(s->number), store_text(name),
+              store_int((int64_t)value));
+}
+
+static void save_metrics(struct saving *s)
+{
+    for (size_t i = 0; i < s->journal->counters.count; i++) {
+        save_metric(s, s->journal->counters.items[i].name, s->journal->counters.items[i].value);
+    }
+    save_metric(s, "check.events", checks_count(s->journal));
+    save_metric(s, "check.comparisons", checks_performed(s->journal));
+    save_metric(s, "left-out.events", s->journal->kept_from > 0 ? s->journal->kept_from - 1 : 0);
+    save_metric(s, "left-out.requests", first_op(s->journal));
+}
+
+static void write_knobs(const struct run_summary *sum, struct buf *out)
+{
+    struct buf flags = {.mem = out->mem};
+    struct json j;
+    json_init(&j, out);
+    json_object(&j);
+    if (sum->until_ns > 0 && sum->until_ns != INT64_MAX) {
+        json_key(&j, "until_ns");
+        json_i64(&j, sum->until_ns);
+    }
+    if (sum->target != NULL) {
+        for (size_t i = 0; i < sum->target->flags.count; i++) {
+            const struct flag *flag = &sum->target->flags.items[i];
+            buf_printf(&flags, "%s%s=%s", i > 0 ? "," : "", flag->name, flag->value);
+        }
+        json_key(&j, "platform");
+        json_cstr(&j, sum->target->name);
+        json_key(&j, "server");
+        json_cstr(&j, sum->target->version);
+        json_key(&j, "flags");
+        json_cstr(&j, buf_cstr(&flags));
+    }
+    json_object_end(&j);
+}
+
+void run_save_summary(const struct scenario *sc, uint64_t seed, const char *build,
+                      const struct run_summary *sum, bool whole, struct store *store,
+                      int64_t number)
+{
+    struct mem_pool *pool = mem_pool_new(UINT64_C(1) << 20, -1);
+    char hash[17];
+    fmt(hash, sizeof(hash), "%016llx", (unsigned long long)sum->trace_hash);
+    struct buf knobs;
+    buf_init(&knobs, mem_pool_mem(pool));
+    write_knobs(sum, &knobs);
+    STORE_ROW(store, STORE_RUN, store_int(number), store_text(store_id(store)),
+              store_text(sc->name), store_int((int64_t)seed), store_text(build),
+              store_text(sc->path), whole ? store_slice(sc->text) : store_text(""),
+              store_text(buf_cstr(&knobs)), store_text(verdict_name(sum->verdict)),
+              store_text(sum->fingerprint), store_text(sum->reason), store_text(hash),
+              store_int((int64_t)sum->members), store_int((int64_t)sum->events),
+              store_int((int64_t)sum->ops), store_int((int64_t)sum->ops_ok),
+              store_int((int64_t)sum->ops_refused), store_int((int64_t)sum->ops_unknown),
+              store_int(sum->sim_ns), store_int(sum->wall_ns), store_int(sum->cpu_ns),
+              store_int(sum->bound_ns), store_int(sum->must_ns), store_int(sum->cannot_ns),
+              store_int(sum->may_ns));
+    mem_pool_free(pool);
+}
+
+static void save_run(struct saving *s, const char *build)
+{
+    struct run_summary sum = journal_summary(s->journal);
+    sum.reason = rendered(s, sum.reason);
+    run_save_summary(s->journal->s, s->journal->options.seed, build, &sum, true, s->store,
+                     s->number);
+}
+
+void output_save(const struct journal *journal, const char *build, struct store *store,
+                 int64_t number)
+{
+    struct saving s = {.journal = journal, .store = store, .number = number};
+    buf_init(&s.text, journal->mem);
+    save_run(&s, build);
+    save_steps(&s);
+    save_ops(&s);
+    save_faults(&s);
+    save_roles(&s);
+    save_configs(&s);
+    save_track(&s, &journal->predicted, SERVICE_WRITES);
+    save_track(&s, &journal->predicted, SERVICE_LINEARIZABLE);
+    save_track(&s, &journal->serializable, SERVICE_SERIALIZABLE);
+    save_track(&s, &journal->predicted, SERVICE_MEMBERS);
+    save_observed(&s, SERVICE_WRITES);
+    save_observed(&s, SERVICE_LINEARIZABLE);
+    save_observed(&s, SERVICE_SERIALIZABLE);
+    save_failures(&s);
+    save_probes(&s);
+    save_metrics(&s);
+    buf_fini(&s.text);
+}

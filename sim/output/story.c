@@ -1,0 +1,112 @@
+/* Tells a short run in a few numbered lines: steps, requests, new leaders, and what failed. */
+#include <stdlib.h>
+
+#include "base/fmt.h"
+#include "impl.h"
+
+#define REASON_LINES 3
+#define INDENT       5
+
+struct moment {
+    int64_t time_ns;
+    size_t order;
+    const char *text;
+};
+
+static int by_time(const void *a, const void *b)
+{
+    const struct moment *one = a;
+    const struct moment *two = b;
+    if (one->time_ns != two->time_ns) {
+        return one->time_ns < two->time_ns ? -1 : 1;
+    }
+    return (one->order > two->order) - (one->order < two->order);
+}
+
+static const char *op_words(struct journal *journal, const struct op *op)
+{
+    const char *result = op->return_ns == NEVER_NS ? "no answer"
+                         : op->outcome == LOAD_OK  ? *op->result != '\0' ? op->result : "ok"
+                                                   : op->result;
+    bool writes = op->arg != op->key;
+    return journal_text(journal, "%s: %s %s%s%.24s: %.40s", op->client, op->kind, op->key,
+                        writes ? " " : "", writes ? op->arg : "", result);
+}
+
+/* Returns the text of an output row; for a command of quoratectl also its result. */
+static const char *row_words(struct journal *journal, const struct row *row)
+{
+    if (row->op == SIZE_MAX) {
+        return strcmp(row->who, "step") == 0 ? row->text
+                                             : journal_text(journal, "%s: %s", row->who, row->text);
+    }
+    const struct op *op = &journal->ops.items[row->op];
+    return journal_text(journal, "quoratectl %s: %s", op->arg,
+                        op->return_ns == NEVER_NS ? "no answer"
+                        : op->outcome == LOAD_OK  ? "ok"
+                                                  : op->result);
+}
+
+/* Appends a numbered paragraph. */
+static void add_numbered(size_t number, const char *text, struct buf *out)
+{
+    char head[16];
+    size_t start = out->len;
+    size_t len = fmt(head, sizeof(head), " %2zu", number);
+    page_text(text, INDENT, out);
+    if (out->len > start) {
+        memcpy(out->ptr + start, head, len < INDENT ? len : INDENT);
+    }
+}
+
+/* Appends the first lines of the reason for the run's failure, numbered from `number` on. Returns
+ * how many lines were appended. */
+static size_t add_reason(struct journal *journal, size_t number, struct buf *out)
+{
+    struct buf reason;
+    size_t lines = 0;
+    buf_init(&reason, journal->mem);
+    journal_reason(journal, &reason);
+    for (const char *at = buf_cstr(&reason); *at != '\0' && lines < REASON_LINES; lines++) {
+        size_t len = strcspn(at, "\n");
+        add_numbered(number + lines, journal_text(journal, "%.*s", (int)len, at), out);
+        at += len + (at[len] == '\n' ? 1 : 0);
+    }
+    buf_fini(&reason);
+    return lines;
+}
+
+void output_story(struct journal *journal, size_t lines, struct buf *out)
+{
+    ARRAY(struct moment) all = {0};
+    struct buf text;
+    buf_init(&text, journal->mem);
+    for (size_t i = 0; i < journal->rows.count; i++) {
+        const struct row *row = &journal->rows.items[i];
+        if (row->kind == ROW_PLAIN && row->time_ns >= journal->zero_ns) {
+            *PUSH(journal, all) = (struct moment){row->time_ns, all.count, row_words(journal, row)};
+        }
+    }
+    for (size_t i = 0; i < journal->ops.count; i++) {
+        const struct op *op = &journal->ops.items[i];
+        if (op->key != NULL && !op->settling) {
+            *PUSH(journal, all) = (struct moment){op->call_ns, all.count, op_words(journal, op)};
+        }
+    }
+    if (all.count > 0) {
+        qsort(all.items, all.count, sizeof(all.items[0]), by_time);
+    }
+    size_t room = lines > REASON_LINES ? lines - REASON_LINES : 1;
+    size_t first = all.count > room ? all.count - room : 0;
+    for (size_t i = first; i < all.count; i++) {
+        const struct moment *m = &all.items[i];
+        buf_clear(&text);
+        format_time(journal, m->time_ns, &text);
+        buf_add_str(&text, "s  ");
+        format_names(journal, m->text, &text);
+        text.len = strcspn(buf_cstr(&text), "\n"); /* only the first line of a result */
+        add_numbered(i - first + 1, buf_cstr(&text), out);
+    }
+    add_reason(journal, all.count - first + 1, out);
+    buf_fini(&text);
+}

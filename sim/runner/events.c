@@ -1,0 +1,89 @@
+/* Passes the events of the timeline to the judges and the nemesis. */
+#include "run.h"
+
+static void on_console_wanted(void *listener)
+{
+    struct run *run = listener;
+    console_begin(run);
+}
+
+static void on_draws_begin(void *listener)
+{
+    struct run *run = listener;
+    nemesis_begin(run->nemesis);
+}
+
+static void on_aim_reached(void *listener, const struct member *m, enum nemesis_aim event)
+{
+    struct run *run = listener;
+    nemesis_observed(run->nemesis, m, event);
+}
+
+static void on_member_down(void *listener, struct member *m)
+{
+    struct run *run = listener;
+    nemesis_ended(run->nemesis, m);
+}
+
+static void on_member_reported(void *listener, const struct member *m, const struct obs_event *e)
+{
+    struct run *run = listener;
+    deadline_observed(run->judge, m->view, e);
+}
+
+static void on_command_changed(void *listener, const struct op *op)
+{
+    struct run *run = listener;
+    deadline_command(run->judge, op);
+}
+
+static void on_role_changed(void *listener, struct member *m)
+{
+    struct run *run = listener;
+    step_down_end(run->judge, m->view);
+}
+
+static void on_step_ended(void *listener, size_t index)
+{
+    struct run *run = listener;
+    judge_step(run->journal, index);
+}
+
+static void on_key_differs(void *listener, const struct key_expect *e, const char *got)
+{
+    struct run *run = listener;
+    judge_key(run->journal, e, got);
+}
+
+static void on_keys_read(void *listener, struct slice read)
+{
+    struct run *run = listener;
+    durability_judge(run->journal, read);
+}
+
+static void on_clock_jumped(void *listener, uint64_t victims)
+{
+    struct run *run = listener;
+    judge_clock_jump(run->judge, victims);
+}
+
+static void on_member_exited(void *listener, const struct member *m, bool expected)
+{
+    struct run *run = listener;
+    judge_exit(run->journal, m->view, expected);
+}
+
+const struct timeline_events run_listener = {
+    .console_wanted = on_console_wanted,
+    .draws_begin = on_draws_begin,
+    .aim_reached = on_aim_reached,
+    .member_down = on_member_down,
+    .member_reported = on_member_reported,
+    .command_changed = on_command_changed,
+    .role_changed = on_role_changed,
+    .step_ended = on_step_ended,
+    .key_differs = on_key_differs,
+    .keys_read = on_keys_read,
+    .clock_jumped = on_clock_jumped,
+    .member_exited = on_member_exited,
+};

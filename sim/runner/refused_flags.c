@@ -1,0 +1,92 @@
+/* Finds flags in a scenario that quorated refuses, before the run. Each member is started once in a
+ * separate world and runs until it has read its flags. If it refuses them, its own error message is
+ * reported. */
+#include "run.h"
+
+static bool is_letter(char c)
+{
+    return (c >= 'a' && c <= 'z') || c == '-';
+}
+
+/* True if the text contains the flag with its hyphen, as in "-pre-vote: parse error". */
+static bool names_flag(const char *text, const char *name)
+{
+    size_t len = strlen(name);
+    for (const char *at = strstr(text, name); at != NULL; at = strstr(at + 1, name)) {
+        if (at > text && at[-1] == '-' && !is_letter(at[len])) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static const struct flag *find_named(const struct flag_list *list, const char *text)
+{
+    for (size_t i = list->count; i > 0; i--) {
+        if (names_flag(text, list->items[i - 1].name)) {
+            return &list->items[i - 1];
+        }
+    }
+    return NULL;
+}
+
+static size_t tell_refusal(struct run *run, const struct member *m, const struct action *action,
+                           struct buf *out)
+{
+    struct slice printed = task_output(m->node, ENV_STDERR);
+    ptrdiff_t end = slice_find(printed, '\n');
+    const char *why =
+        journal_copy(run->journal, end < 0 ? printed : slice_of(printed.ptr, (size_t)end));
+    const struct flag *flag = action != NULL ? find_named(&action->flags, why) : NULL;
+    struct position at = action != NULL ? action->at : m->spec->at;
+    flag = flag != NULL ? flag : find_named(&m->spec->flags, why);
+    flag = flag != NULL ? flag : find_named(&run->s->flags, why);
+    at = flag != NULL ? flag->at : at;
+    const char *line = journal_text(run->journal, "%s:%d:%d: quorated refuses its flags: %s\n",
+                                    run->s->path, at.line, at.column, why);
+    /* The same flag may apply to several members and steps: it is reported once. */
+    if (strstr(buf_cstr(out), line) != NULL) {
+        return 0;
+    }
+    buf_add_str(out, line);
+    return 1;
+}
+
+static size_t try_flags(struct run *run, struct member *m, const struct action *action,
+                        struct buf *out)
+{
+    size_t refused = 0;
+    if (m->host == NULL || !timeline_start_member(run->timeline, m, action)) {
+        return 0;
+    }
+    (void)platform_advance(run->platform, journal_now(run->journal), UINT64_MAX);
+    if (m->node->state == TASK_EXITED && m->node->exit_code != 0) {
+        refused = tell_refusal(run, m, action, out);
+    }
+    task_signal(m->node, SIGNAL_KILL);
+    m->view->running = false;
+    return refused;
+}
+
+size_t run_check_flags(const struct scenario *s, struct buf *mistakes)
+{
+    struct run_options options = run_options_default(1);
+    struct run *run = run_new(s, &options);
+    size_t refused = 0;
+    run->engine->watch = NULL;
+    run->journal->phase = RUN_OVER; /* in this phase no event is judged */
+    for (size_t i = 0; i < run->journal->member_count; i++) {
+        refused += try_flags(run, &run->timeline->members[i], NULL, mistakes);
+    }
+    for (size_t i = 0; i < s->step_count; i++) {
+        const struct step *step = &s->steps[i];
+        /* A start with expectations may test that a flag is refused. */
+        if (step->action.kind == ACTION_START && step->action.flags.count > 0 &&
+            !step->expect.present) {
+            refused += try_flags(run, &run->timeline->members[step->action.who.items[0].member],
+                                 &step->action, mistakes);
+        }
+    }
+    run_free(run);
+    return refused;
+}

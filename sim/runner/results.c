@@ -1,0 +1,67 @@
+/* The results of a finished run, all of which come from its journal. */
+#include "run.h"
+
+void run_write(const struct run *run, const char *build, struct buf *out)
+{
+    output_scenario(run->journal, build, out);
+}
+
+void run_fired(const struct run *run, int64_t *fired_ns, size_t count)
+{
+    output_fired(run->journal, fired_ns, count);
+}
+
+struct run_past run_past(const struct run *run, int64_t time_ns)
+{
+    return output_past(run->journal, time_ns);
+}
+
+void run_story(struct run *run, size_t lines, struct buf *out)
+{
+    output_story(run->journal, lines, out);
+}
+
+void run_differs(struct run *run, const char *how)
+{
+    journal_differs(run->journal, how);
+}
+
+struct run_summary run_summary(const struct run *run)
+{
+    return journal_summary(run->journal);
+}
+
+bool run_is_idle(const struct run *run)
+{
+    return judge_is_idle(run->journal);
+}
+
+void run_reason(const struct run *run, struct buf *out)
+{
+    journal_reason(run->journal, out);
+}
+
+bool run_tell_state(const struct run *run, const char *member, struct buf *out)
+{
+    return output_member_state(run->journal, member, out);
+}
+
+void run_tell(const struct run *run, const char *build, bool story, struct buf *out)
+{
+    output_print(run->journal, build, story, out);
+}
+
+void run_tell_json(const struct run *run, const char *build, struct buf *out)
+{
+    output_json(run->journal, build, out);
+}
+
+void run_save(const struct run *run, const char *build, struct store *store, int64_t number)
+{
+    output_save(run->journal, build, store, number);
+}
+
+void run_outcomes(const struct run *run, struct buf *out)
+{
+    output_outcomes(run->journal, out);
+}

@@ -1,0 +1,186 @@
+/* Runs a scenario and stores the run in a database with its trace. If the trace is longer than the
+ * limit, its newest part is kept, because it contains the failure. */
+#include "run.h"
+#include "store/store.h"
+
+/* The trace is stored in parts, each an eighth of the limit. When all parts are full, the oldest is
+ * deleted. */
+#define PARTS      8
+#define LINE_BYTES 64 /* size of a trace line in the database without its text, in bytes */
+
+struct into {
+    /* must be the first field, because on_line casts the sink to this struct */
+    struct run_sink sink;
+    struct store *store;
+    uint64_t part_bytes; /* maximum size of a part; 0: no limit */
+    /* number of the first event in each part; the newest part comes last */
+    uint64_t part_first[PARTS];
+    uint64_t bytes;     /* size of the newest part so far */
+    uint64_t kept_from; /* number of the first event that is still stored; 0: all are */
+};
+
+/* Begins a new part of the trace, with the first line of an event, so that every event is stored
+ * completely or not at all. */
+static void next_part(struct into *into, uint64_t event)
+{
+    if (into->part_first[1] > 0) {
+        into->kept_from = into->part_first[1];
+        store_drop_lines(into->store, into->kept_from);
+    }
+    memmove(&into->part_first[0], &into->part_first[1], (PARTS - 1) * sizeof(uint64_t));
+    into->part_first[PARTS - 1] = event;
+    into->bytes = 0;
+}
+
+static void on_line(struct run_sink *sink, const struct run_line *line)
+{
+    struct into *into = (struct into *)sink;
+    if (into->part_bytes > 0 && into->bytes >= into->part_bytes &&
+        line->event > into->part_first[PARTS - 1]) {
+        next_part(into, line->event);
+    }
+    into->bytes += LINE_BYTES + strlen(line->text);
+    const struct store_line kept = {line->time_ns, line->event, line->cause,
+                                    line->node,    line->kind,  line->text};
+    store_line(into->store, &kept);
+}
+
+/* Runs on real processes cannot be repeated, so each keeps its trace in memory. -----------------*/
+
+static void drop_oldest_lines(struct run *run)
+{
+    struct real *real = &run->real;
+    size_t count = real->lines.count / PARTS;
+    for (size_t i = 0; i < count; i++) {
+        real->line_bytes -= LINE_BYTES + strlen(real->lines.items[i].text);
+        mem_free(run->mem, (char *)(uintptr_t)real->lines.items[i].text);
+    }
+    real->lines.count -= count;
+    real->lines_passed -= count < real->lines_passed ? count : real->lines_passed;
+    memmove(real->lines.items, real->lines.items + count,
+            real->lines.count * sizeof(struct store_line));
+    run->journal->kept_from = real->lines.items[0].event;
+}
+
+void real_keep_line(struct run *run, const struct engine_line *line)
+{
+    struct real *real = &run->real;
+    struct run_sink *sink = run->journal->options.sink;
+    struct buf text = {.mem = run->mem};
+    if (strcmp(line->kind, "log") == 0) {
+        buf_add_str(&text, line->text);
+    } else {
+        format_names(run->journal, line->text, &text);
+    }
+    const char *node = line->node != 0 ? run->platform->tasks.items[line->node - 1]->name : "";
+    *PUSH(run, real->lines) =
+        (struct store_line){line->time_ns, line->event, 0, node, line->kind, buf_cstr(&text)};
+    real->line_bytes += LINE_BYTES + text.len;
+    /* Times of the timeline are known after the warm-up. */
+    while (sink != NULL && run->journal->phase != RUN_BOOTING &&
+           real->lines_passed < real->lines.count) {
+        const struct store_line *l = &real->lines.items[real->lines_passed++];
+        sink->line(sink, &(struct run_line){journal_time(run->journal, l->time_ns), l->event, 0,
+                                            l->node, l->kind, l->text, ""});
+    }
+    if (run->journal->options.keep_bytes != 0 &&
+        real->line_bytes > run->journal->options.keep_bytes / 4 * 3) {
+        drop_oldest_lines(run);
+    }
+}
+
+static void save_artifacts(const struct run *run, const char *build, struct store *store,
+                           int64_t number)
+{
+    struct buf text = {.mem = run->mem};
+    run_tell(run, build, true, &text);
+    STORE_ROW(store, STORE_ARTIFACT, store_int(number), store_text("story"),
+              store_slice(buf_slice(&text)));
+    buf_clear(&text);
+    run_write(run, build, &text);
+    STORE_ROW(store, STORE_ARTIFACT, store_int(number), store_text("recording"),
+              store_slice(buf_slice(&text)));
+    buf_fini(&text);
+}
+
+int run_store(struct run *run, const char *build, const char *path, struct buf *why)
+{
+    const struct store_source source = {run->s->path, run->s->text};
+    struct store *store = NULL;
+    struct buf id = {.mem = run->mem};
+    int64_t number = 0;
+    if (store_open(path, why->mem, &store, why) != 0) {
+        return ERR_IO;
+    }
+    run_id(run->s, run->journal->options.seed, build, &id);
+    target_add_id(run->journal->options.target, &id);
+    int err = store_collect(store);
+    for (size_t i = 0; i < run->real.lines.count && err == 0; i++) {
+        struct store_line line = run->real.lines.items[i];
+        line.time_ns = journal_time(run->journal, line.time_ns);
+        store_line(store, &line);
+    }
+    err = err != 0 ? err : store_begin(store, buf_cstr(&id), &source, &number);
+    if (err == 0) {
+        run_save(run, build, store, number);
+        save_artifacts(run, build, store, number);
+        err = store_end(store);
+    }
+    if (err == 0) {
+        run_saved(run, path, store_id(store));
+    } else {
+        buf_printf(why, "%s: %s", path, store_error(store));
+    }
+    store_close(store);
+    return err;
+}
+
+int run_into(const struct scenario *s, const struct run_options *options, const char *build,
+             const char *path, const char *differs, struct run **out, struct buf *why)
+{
+    struct run_options recorded = *options;
+    /* The requests of the run get the last quarter of the limit (first_op in store_rows.c). */
+    struct into into = {.sink = {on_line}, .part_bytes = options->keep_bytes / 4 * 3 / PARTS};
+    struct buf id;
+    *out = NULL;
+    if (store_open(path, why->mem, &into.store, why) != 0) {
+        return ERR_IO;
+    }
+    if (options->target != NULL) {
+        store_close(into.store);
+        *out = run_new(s, options);
+        run_go(*out);
+        return run_store(*out, build, path, why);
+    }
+    buf_init(&id, why->mem);
+    run_id(s, options->seed, build, &id);
+    const struct store_source source = {s->path, s->text};
+    int64_t number = 0;
+    int err = store_collect(into.store);
+    if (err == 0) {
+        recorded.sink = &into.sink;
+        recorded.record = true;
+        *out = run_new(s, &recorded);
+        run_go(*out);
+        /* The caller uses the run after this function has returned, when its sink no longer
+         * exists. */
+        (*out)->journal->options.sink = NULL;
+        if (differs != NULL) {
+            run_differs(*out, differs);
+        }
+        (*out)->journal->kept_from = into.kept_from;
+        err = store_begin(into.store, buf_cstr(&id), &source, &number);
+    }
+    if (err == 0) {
+        run_save(*out, build, into.store, number);
+        err = store_end(into.store);
+    }
+    if (err == 0) {
+        run_saved(*out, path, store_id(into.store));
+    } else {
+        buf_printf(why, "%s: %s", path, store_error(into.store));
+    }
+    buf_fini(&id);
+    store_close(into.store);
+    return err;
+}

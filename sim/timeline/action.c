@@ -1,0 +1,410 @@
+/* What steps do when they fire, and when their faults end. */
+#include "impl.h"
+
+#include "base/assert.h"
+
+static uint64_t voters(const struct timeline *t)
+{
+    uint64_t set = 0;
+    for (size_t i = 0; i < t->journal->newest.voter_count; i++) {
+        size_t member = journal_find_member(t->journal, t->journal->newest.voters[i]);
+        set |= member != SIZE_MAX ? bit(member) : 0;
+    }
+    return set;
+}
+
+/* Returns a smallest quorum of the voters: the leader if it is a voter, then voters in the order of
+ * the scenario file. */
+static uint64_t majority(const struct timeline *t)
+{
+    size_t leader = journal_leader(t->journal);
+    size_t left = oracle_quorum(t->journal->newest.voter_count);
+    uint64_t set = 0;
+    if (leader != SIZE_MAX && (voters(t) & bit(leader)) != 0) {
+        set = bit(leader);
+        left--;
+    }
+    for (size_t i = 0; i < t->member_count && left > 0; i++) {
+        if ((voters(t) & ~set & bit(i)) != 0) {
+            set |= bit(i);
+            left--;
+        }
+    }
+    return set;
+}
+
+uint64_t who_resolve(const struct timeline *t, const struct who *who)
+{
+    size_t leader = journal_leader(t->journal);
+    uint64_t leads = leader != SIZE_MAX ? bit(leader) : 0;
+    switch (who->kind) {
+    case WHO_MEMBER: return bit(who->member);
+    case WHO_LEADER: return leads;
+    case WHO_OTHERS: return journal_running(t->journal) & ~leads;
+    case WHO_MAJORITY: return majority(t);
+    case WHO_MINORITY: return voters(t) & ~majority(t);
+    case WHO_ALL: return journal_running(t->journal);
+    }
+    UNREACHABLE();
+}
+
+uint64_t whos_resolve(const struct timeline *t, const struct who_list *list)
+{
+    uint64_t set = 0;
+    for (size_t i = 0; i < list->count; i++) {
+        set |= who_resolve(t, &list->items[i]);
+    }
+    return set;
+}
+
+const char *members_named(struct timeline *t, uint64_t set)
+{
+    struct buf text;
+    buf_init(&text, t->mem);
+    for (size_t i = 0; i < t->member_count; i++) {
+        if ((set & bit(i)) != 0) {
+            buf_printf(&text, "%s%s", text.len > 0 ? ", " : "", t->members[i].spec->name);
+        }
+    }
+    return buf_cstr(&text);
+}
+
+static void note_fault(struct timeline *t, size_t index, const char *kind, const char *target)
+{
+    struct step_state *st = &t->steps[index];
+    journal_add_fault(t->journal, step_name(t, index), kind, target);
+    st->fault = t->journal->faults.count - 1;
+    st->fault_count = 1;
+}
+
+/* If the step starts the member with another data directory than its own, replaces the contents of
+ * the member's disk. Its old data is lost. */
+static void prepare_dir(struct timeline *t, struct member *m, const struct action *a)
+{
+    if (a->dir == DIR_OWN || (a->dir == DIR_MEMBER && a->dir_of == m->index)) {
+        return;
+    }
+    switch (a->dir) {
+    case DIR_MEMBER:
+        member_copy_member(m, &t->members[a->dir_of]);
+        t->journal->members[a->dir_of].copied = true;
+        t->journal->members[m->index].copied = true;
+        break;
+    case DIR_HOST:
+        member_copy_disk(m, machine_find(t->platform, t->s->steps[a->dir_of].action.ctl.host));
+        break;
+    case DIR_SAVED:
+        if (t->s->steps[a->dir_of].action.who.items[0].member == m->index) {
+            member_load_older(m, t->steps[a->dir_of].image);
+        } else {
+            member_replace_disk(m, t->steps[a->dir_of].image);
+        }
+        m->view->foreign = t->steps[a->dir_of].image_is_foreign;
+        break;
+    case DIR_FOREIGN: member_load_foreign(m, foreign_dir(t)); break;
+    default:
+        if (member_is_new(m)) {
+            member_renew(m);
+        } else {
+            member_replace_disk(m, NULL);
+        }
+        break;
+    }
+}
+
+static void do_save(struct timeline *t, size_t index)
+{
+    const struct member *m = &t->members[t->s->steps[index].action.who.items[0].member];
+    t->steps[index].image = machine_disk_save(m->host);
+    t->steps[index].image_is_foreign = m->view->foreign;
+    step_finish(t, index);
+}
+
+/* Executes an `exit` step: waits until the member exits by itself. If it has already ended, the
+ * step finishes at once. */
+static void do_exit(struct timeline *t, size_t index)
+{
+    const struct step *step = &t->s->steps[index];
+    struct member *m = &t->members[step->action.who.items[0].member];
+    if (!m->view->running) {
+        step_finish(t, index);
+        step_conclude(t, index);
+        return;
+    }
+    t->notes[m->index].waiting_exit = index;
+    engine_set(t->engine, &t->steps[index].late, journal_now(t->journal) + step->expect.within_ns);
+}
+
+static void do_start(struct timeline *t, size_t index)
+{
+    const struct step *step = &t->s->steps[index];
+    struct step_state *st = &t->steps[index];
+    struct member *m = &t->members[step->action.who.items[0].member];
+    st->record->victims = bit(m->index);
+    note_fault(t, index, "start", m->spec->name);
+    if (m->view->running) {
+        st->record->got = "it runs already";
+        st->record->finished_ns = journal_now(t->journal);
+        step_conclude(t, index);
+        return;
+    }
+    prepare_dir(t, m, &step->action);
+    if (step->action.data != NULL) {
+        member_move_data(m, step->action.data);
+    }
+    if (step->action.address != NULL) {
+        member_move_address(m, step->action.address);
+    }
+    bool started = timeline_start_member(t, m, &step->action);
+    ASSERT(started);
+    if (step->expect.present) {
+        t->notes[m->index].waiting_exit = index;
+        engine_set(t->engine, &st->late, journal_now(t->journal) + step->expect.within_ns);
+    }
+    step_finish(t, index);
+}
+
+/* Stops, kills, pauses or cuts the power of a member. Only a regular stop takes time: then the step
+ * finishes when the process has ended. */
+static void end_member(struct timeline *t, struct member *m, enum action_kind kind, size_t index)
+{
+    if (kind == ACTION_PAUSE) {
+        member_pause(m);
+    } else if (kind == ACTION_STOP) {
+        t->notes[m->index].waiting_stop = index;
+        t->steps[index].pending++;
+        member_stop(m);
+    } else if (kind == ACTION_CRASH) {
+        member_crash(m);
+    } else {
+        disk_power_fails(t, m);
+        member_power_off(m);
+    }
+}
+
+/* Chooses the place in the code at which the running process crashes; with `on` false, cancels the
+ * crash. */
+static void set_trap(struct member *m, const struct action *a, bool on)
+{
+    if (!m->view->running) {
+        return;
+    }
+    if (a->crash_sync != 0) {
+        task_trap_sync(m->node, a->crash_file, on ? a->crash_sync : 0);
+    } else if (a->crash_probe != NULL) {
+        task_trap(m->node, a->crash_probe, on ? 1 : 0);
+    } else {
+        task_trap(m->node, NULL, on ? a->crash_call : 0);
+    }
+}
+
+static void do_end(struct timeline *t, size_t index)
+{
+    static const char *const kinds[] = {[ACTION_STOP] = "stop",
+                                        [ACTION_CRASH] = "crash",
+                                        [ACTION_POWER_OFF] = "power-off",
+                                        [ACTION_PAUSE] = "pause",
+                                        [ACTION_TRAP] = "crash"};
+    const struct action *a = &t->s->steps[index].action;
+    struct step_state *st = &t->steps[index];
+    st->record->victims = whos_resolve(t, &a->who);
+    note_fault(t, index, kinds[a->kind], members_named(t, st->record->victims));
+    /* The loop counts its members from 1, so that the step cannot finish before the loop has ended.
+     */
+    st->pending = 1;
+    for (size_t i = 0; i < t->member_count; i++) {
+        if ((st->record->victims & bit(i)) != 0 && a->kind == ACTION_TRAP) {
+            set_trap(&t->members[i], a, true);
+        } else if ((st->record->victims & bit(i)) != 0 && t->journal->members[i].running) {
+            end_member(t, &t->members[i], a->kind, index);
+        }
+    }
+    t->cluster.changed = true;
+    t->changed = true;
+    if (--st->pending == 0) {
+        step_finish(t, index);
+    }
+}
+
+static void do_network(struct timeline *t, size_t index)
+{
+    const struct action *a = &t->s->steps[index].action;
+    bool partition = a->kind == ACTION_PARTITION;
+    const char *label = step_name(t, index);
+    const char *target =
+        partition ? network_partition(t, index, label) : network_link(t, index, label);
+    note_fault(t, index, partition ? "partition" : "link", target);
+    step_finish(t, index);
+}
+
+static void do_disk(struct timeline *t, size_t index)
+{
+    struct step_state *st = &t->steps[index];
+    st->record->victims = whos_resolve(t, &t->s->steps[index].action.who);
+    note_fault(t, index, "disk", members_named(t, st->record->victims));
+    action_disk_begin(t, index);
+    step_finish(t, index);
+}
+
+static void do_machine(struct timeline *t, size_t index)
+{
+    const struct action *a = &t->s->steps[index].action;
+    t->journal->steps[index].victims = whos_resolve(t, &a->who);
+    note_fault(t, index, a->kind == ACTION_CLOCK ? "clock" : "cpu",
+               members_named(t, t->journal->steps[index].victims));
+    machine_begin(t, index);
+    step_finish(t, index);
+}
+
+static void end_fault(struct timeline *t, size_t index)
+{
+    const struct step_state *st = &t->steps[index];
+    for (size_t i = 0; i < st->fault_count; i++) {
+        struct fault *fault = &t->journal->faults.items[st->fault + i];
+        fault->to_ns = fault->to_ns == NEVER_NS ? journal_now(t->journal) : fault->to_ns;
+    }
+}
+
+static void heal(struct timeline *t, size_t index)
+{
+    enum action_kind kind = t->s->steps[index].action.kind;
+    if (kind == ACTION_DISK) {
+        action_disk_end(t, index);
+    } else if (kind == ACTION_CLOCK || kind == ACTION_CPU) {
+        machine_end(t, index);
+    } else {
+        network_heal(t, index, step_name(t, index));
+    }
+    end_fault(t, index);
+}
+
+static void do_heal(struct timeline *t, size_t index)
+{
+    const struct action *a = &t->s->steps[index].action;
+    for (size_t i = 0; i < t->s->step_count; i++) {
+        enum action_kind kind = t->s->steps[i].action.kind;
+        bool cut = kind == ACTION_PARTITION || kind == ACTION_LINK;
+        bool meant = a->heal_all ? cut : a->heal_step == i;
+        if (meant && t->journal->steps[i].fired_ns != NEVER_NS) {
+            heal(t, i);
+        }
+    }
+    step_finish(t, index);
+}
+
+/* True if a step of a recorded run can still have an effect: the member can start, and the fault
+ * hits at least one member. */
+static bool makes_sense(struct timeline *t, size_t index)
+{
+    const struct action *a = &t->s->steps[index].action;
+    if (a->kind == ACTION_START) {
+        return drawn_start_prepare(t, index);
+    }
+    return (a->who.count == 0 || whos_resolve(t, &a->who) != 0) &&
+           (a->group_count == 0 || whos_resolve(t, &a->groups[0]) != 0);
+}
+
+/* Returns the title of a step for the output. If the step names members by their role, as in "crash
+ * leader", the title also tells which ones have it now. */
+static const char *title_now(struct timeline *t, size_t index, struct buf *title)
+{
+    const struct action *a = &t->s->steps[index].action;
+    const char *text = scenario_step_title(t->s, index, title);
+    bool by_role = false;
+    for (size_t i = 0; i < a->who.count; i++) {
+        by_role = by_role || a->who.items[i].kind != WHO_MEMBER;
+    }
+    if (!by_role) {
+        return text;
+    }
+    uint64_t set = whos_resolve(t, &a->who);
+    return journal_text(t->journal, "%s (%s)", text, set != 0 ? members_named(t, set) : "nobody");
+}
+
+void action_do(struct timeline *t, size_t index)
+{
+    const struct action *a = &t->s->steps[index].action;
+    struct buf title;
+    buf_init(&title, t->mem);
+    if (t->s->steps[index].drawn && !makes_sense(t, index)) {
+        step_skip(t, index);
+        return;
+    }
+    if (a->kind != ACTION_WAIT && a->kind != ACTION_CTL) {
+        journal_add_row(t->journal, ROW_PLAIN, "step", title_now(t, index, &title));
+    }
+    switch (a->kind) {
+    case ACTION_WAIT:
+        step_finish(t, index);
+        step_conclude(t, index);
+        break;
+    case ACTION_CTL: ctl_do(t, index); break;
+    case ACTION_START: do_start(t, index); break;
+    case ACTION_STOP:
+    case ACTION_CRASH:
+    case ACTION_POWER_OFF:
+    case ACTION_PAUSE:
+    case ACTION_TRAP: do_end(t, index); break;
+    case ACTION_PARTITION:
+    case ACTION_LINK: do_network(t, index); break;
+    case ACTION_EXIT: do_exit(t, index); break;
+    case ACTION_SAVE_DIR: do_save(t, index); break;
+    case ACTION_HEAL: do_heal(t, index); break;
+    case ACTION_DISK: do_disk(t, index); break;
+    case ACTION_DNS:
+        dns_apply(t, &a->dns);
+        step_finish(t, index);
+        break;
+    case ACTION_DISCOVERY:
+        discovery_service_crash(t);
+        note_fault(t, index, "crash", "discovery service");
+        step_finish(t, index);
+        break;
+    case ACTION_CLOCK:
+    case ACTION_CPU: do_machine(t, index); break;
+    }
+}
+
+void action_undo(struct timeline *t, size_t index)
+{
+    const struct action *a = &t->s->steps[index].action;
+    const struct step_state *st = &t->steps[index];
+    if (a->kind == ACTION_PARTITION || a->kind == ACTION_LINK || a->kind == ACTION_DISK ||
+        a->kind == ACTION_CLOCK || a->kind == ACTION_CPU) {
+        journal_add_row(t->journal, ROW_PLAIN, "step",
+                        journal_text(t->journal, "heal %s", step_name(t, index)));
+        heal(t, index);
+        step_undone(t, index);
+        return;
+    }
+    end_fault(t, index);
+    if (a->kind == ACTION_DISCOVERY) {
+        journal_add_row(t->journal, ROW_PLAIN, "step", "start the discovery service");
+        discovery_service_start(t);
+    }
+    for (size_t i = 0; i < t->member_count; i++) {
+        struct member *m = &t->members[i];
+        if ((st->record->victims & bit(i)) == 0) {
+            continue;
+        }
+        if (a->kind == ACTION_PAUSE && m->view->paused) {
+            journal_add_row(t->journal, ROW_PLAIN, "step",
+                            journal_text(t->journal, "resume %s", m->spec->name));
+            member_resume(m);
+        } else if (a->kind == ACTION_TRAP && m->view->running) {
+            set_trap(m, a, false);
+        } else if (a->kind == ACTION_START && m->view->running) {
+            journal_add_row(t->journal, ROW_PLAIN, "step",
+                            journal_text(t->journal, "stop %s", m->spec->name));
+            member_stop(m);
+        } else if (a->kind != ACTION_PAUSE && a->kind != ACTION_START && !m->view->running &&
+                   m->host != NULL) {
+            journal_add_row(t->journal, ROW_PLAIN, "step",
+                            journal_text(t->journal, "start %s", m->spec->name));
+            (void)timeline_start_member(t, m, NULL);
+        }
+    }
+    t->cluster.changed = true;
+    t->changed = true;
+    step_undone(t, index);
+}

@@ -1,0 +1,208 @@
+/* Starts quoratectl, for steps and for the testbed itself. */
+#include "impl.h"
+
+#include "base/assert.h"
+#include "base/duration.h"
+#include "journal/command.h"
+#include "load/script.h"
+
+#define WORDS_MAX 128
+
+/* Adds the machine on which quoratectl commands run by default, and one for each other machine that
+ * steps name with `host`. */
+void ctl_hosts_make(struct timeline *t)
+{
+    int made = 0;
+    t->client_host = machine_new(t->platform, CLIENT_HOST, "10.255.0.1");
+    for (size_t i = 0; i < t->s->step_count; i++) {
+        const char *name = t->s->steps[i].action.ctl.host;
+        if (name != NULL && machine_find(t->platform, name) == NULL) {
+            made++;
+            machine_new(t->platform, name,
+                        journal_text(t->journal, "10.255.%d.%d", 1 + made / 250, 1 + made % 250));
+        }
+    }
+}
+
+/* Returns the members to which a quoratectl command connects: those of `via`; by default all
+ * running members; if none runs, those that are listed or were started before. */
+static uint64_t via_of(const struct timeline *t, const struct ctl_action *ctl)
+{
+    uint64_t ever = 0;
+    uint64_t now = 0;
+    if (ctl->via.count > 0) {
+        return whos_resolve(t, &ctl->via);
+    }
+    for (size_t i = 0; i < t->member_count; i++) {
+        now |= t->journal->members[i].running ? bit(i) : 0;
+        ever |= t->journal->members[i].ever_started || t->members[i].spec->listed ? bit(i) : 0;
+    }
+    return now != 0 ? now : ever;
+}
+
+/* Puts the flag that logs in as root before the words, if authentication may be enabled. Returns
+ * their new number. */
+static size_t add_login(struct timeline *t, size_t attempt, const char **words, size_t count)
+{
+    const char *password = root_password(&t->journal->calls, attempt, t->mem);
+    if (password == NULL) {
+        return count;
+    }
+    ASSERT(count < WORDS_MAX);
+    memmove(words + 1, words, count * sizeof(words[0]));
+    words[0] = journal_text(t->journal, "--user=root:%s", password);
+    return count + 1;
+}
+
+void ctl_launch(struct timeline *t, const char *name, uint64_t via, const char *const *words,
+                size_t count, size_t attempt, void (*ended)(struct task *node, void *data),
+                void *data)
+{
+    const char *all[WORDS_MAX];
+    memcpy(all, words, count * sizeof(words[0]));
+    struct call_client *client = call_log_client(&t->journal->calls, name, SOURCE_SETTLE);
+    const struct task_start start = {.args = all,
+                                     .arg_count = add_login(t, attempt, all, count),
+                                     .observer = &client->observer,
+                                     .ended = ended,
+                                     .data = data};
+    (void)cluster_start_command(&t->cluster, task_new(t->client_host, name), via, start);
+}
+
+/* Returns the value of the placeholder `newest` in a command: the highest revision that a running
+ * member has reported. */
+static revision_t newest_revision(const struct timeline *t)
+{
+    revision_t newest = 1;
+    for (size_t i = 0; i < t->member_count; i++) {
+        const struct member *m = &t->members[i];
+        newest = m->view->running && m->view->revision > newest ? m->view->revision : newest;
+    }
+    return newest;
+}
+
+/* Writes the command's arguments, with the present values of placeholders such as ${n1.id}. Returns
+ * false if a value is not known. */
+static bool fill_words(struct timeline *t, size_t index, const char **words)
+{
+    const struct ctl_action *ctl = &t->s->steps[index].action.ctl;
+    for (size_t i = 0; i < ctl->word_count && i < WORDS_MAX; i++) {
+        struct buf word;
+        buf_init(&word, t->mem);
+        for (size_t k = 0; k < ctl->words[i].count; k++) {
+            const struct word_part *part = &ctl->words[i].parts[k];
+            const struct member *m = &t->members[part->member];
+            switch (part->kind) {
+            case PART_TEXT: buf_add_str(&word, part->text); break;
+            case PART_PEER: buf_add_str(&word, m->spec->peer_url); break;
+            case PART_CLIENT: buf_add_str(&word, m->spec->client_url); break;
+            case PART_ID:
+                if (m->view->id == 0) {
+                    t->journal->steps[index].got = journal_text(
+                        t->journal, "${%s.id} is not known: it was neither added nor started",
+                        m->spec->name);
+                    return false;
+                }
+                buf_printf(&word, "%llx", (unsigned long long)m->view->id);
+                break;
+            case PART_REVISION:
+                buf_printf(&word, "%lld", (long long)(newest_revision(t) - part->back));
+                break;
+            }
+        }
+        words[i] = buf_cstr(&word);
+    }
+    return true;
+}
+
+static void on_ended(struct task *node, void *data)
+{
+    struct step_state *st = data;
+    struct timeline *t = st->timeline;
+    struct slice out = task_output(node, ENV_STDOUT);
+    struct slice error = last_lines_of(task_output(node, ENV_STDERR), 1);
+    if (t->journal->phase == RUN_OVER) {
+        return; /* the run is being freed, so its steps no longer matter */
+    }
+    if (node->state == TASK_ABORTED) {
+        t->journal->stopping = true;
+        return;
+    }
+    int code = node->exit_code;
+    static const char prefix[] = "Error: ";
+    bool is_error = slice_starts_with(error, prefix);
+    if (is_error) {
+        error = slice_from(error, sizeof(prefix) - 1);
+    } else {
+        /* The last line of the error output may be a hint such as "see --help", with the reason
+         * above it. */
+        error = last_lines_of(task_output(node, ENV_STDERR), PRINTED_LINES);
+    }
+    command_ended(t, st, journal_copy(t->journal, code == 0 ? out : error));
+    t->events->command_changed(t->listener, &t->journal->ops.items[st->record->op]);
+    if (strcmp(t->journal->ops.items[st->record->op].kind, "auth") == 0) {
+        t->journal->ops.items[st->record->op].mod = auth_revision(t->journal);
+    }
+    step_finish(t, st->index);
+    step_conclude(t, st->index);
+}
+
+void ctl_do(struct timeline *t, size_t index)
+{
+    const struct ctl_action *ctl = &t->s->steps[index].action.ctl;
+    struct step_state *st = &t->steps[index];
+    const char *words[WORDS_MAX];
+    size_t count = ctl->word_count < WORDS_MAX ? ctl->word_count : WORDS_MAX;
+    struct op op = {.client = "ctl",
+                    .arg = ctl->text,
+                    .service = SERVICE_COUNT,
+                    .usual = ctl->host == NULL && ctl->via.count == 0,
+                    .call_ns = journal_now(t->journal),
+                    .return_ns = NEVER_NS,
+                    .outcome = LOAD_UNKNOWN,
+                    .result = ""};
+    struct machine *host =
+        ctl->host != NULL ? machine_find(t->platform, ctl->host) : t->client_host;
+    struct row *row = journal_add_row(t->journal, ROW_PLAIN, "op", ctl->text);
+    for (size_t i = 0; i < WORDS_MAX; i++) {
+        words[i] = "";
+    }
+    if (!fill_words(t, index, words)) {
+        if (t->s->steps[index].drawn) {
+            step_skip(t, index);
+        }
+        step_conclude(t, index);
+        return;
+    }
+    count = ctl->as_root ? add_login(t, 0, words, count) : count;
+    struct buf refusal = {.mem = t->mem};
+    bool runs = ctl_line_read(words, count, &st->line, &refusal) == 0 && *st->line.name != '\0';
+    buf_fini(&refusal);
+    op.kind = runs ? st->line.name : ctl->script != NULL ? "calls" : "help";
+    op.usual = op.usual && ctl->script == NULL && !st->line.has_endpoints;
+    op.create = strcmp(op.kind, "auth") == 0 ? auth_revision(t->journal) : 0;
+    st->record->op = journal_add_op(t->journal, op);
+    row->op = st->record->op;
+    t->events->command_changed(t->listener, &t->journal->ops.items[st->record->op]);
+    const char *name = step_name(t, index);
+    name = journal_text(t->journal, "ctl-%s", strncmp(name, "step-", 5) == 0 ? name + 5 : name);
+    if (st->record->firings > 1) {
+        name = journal_text(t->journal, "%s.%zu", name, st->record->firings);
+    }
+    struct call_client *client = call_log_client(&t->journal->calls, name, SOURCE_COMMAND);
+    const char *input = ctl->script != NULL ? ctl->script : ctl->input;
+    const struct task_start start = {.program = ctl->script != NULL ? &script_program : NULL,
+                                     .args = words,
+                                     .arg_count = count,
+                                     .input = slice_str(input != NULL ? input : ""),
+                                     .observer = &client->observer,
+                                     .ended = on_ended,
+                                     .data = st};
+    st->client = client;
+    st->node = task_new(host, name);
+    if (!cluster_start_command(&t->cluster, st->node, via_of(t, ctl), start)) {
+        st->node = NULL;
+        st->record->got = "its host has no power";
+        step_conclude(t, index);
+    }
+}

@@ -1,0 +1,115 @@
+/* What the command of a step has done to the cluster, according to its calls. */
+#include "base/duration.h"
+#include "impl.h"
+#include "journal/command.h"
+
+/* Returns the service whose availability a command depends on; SERVICE_COUNT: none or several. */
+static enum service service_of(struct timeline *t, struct command_calls calls)
+{
+    switch (calls.requests == 1 ? calls.last->method : METHOD_COUNT) {
+    case METHOD_PUT:
+    case METHOD_DELETE_RANGE: return SERVICE_WRITES;
+    case METHOD_RANGE: {
+        Etcdserverpb__RangeRequest *range = call_request(calls.last, t->mem);
+        bool serializable = range->serializable;
+        pb_free(t->mem, &range->base);
+        return serializable ? SERVICE_SERIALIZABLE : SERVICE_LINEARIZABLE;
+    }
+    case METHOD_MEMBER_ADD:
+    case METHOD_MEMBER_REMOVE:
+    case METHOD_MEMBER_UPDATE:
+    case METHOD_MEMBER_PROMOTE: return SERVICE_MEMBERS;
+    default: return SERVICE_COUNT;
+    }
+}
+
+/* Returns the outcome of a command that has ended with an error. */
+static enum load_outcome failed_outcome(struct timeline *t, struct command_calls calls, int code)
+{
+    const struct call *call = calls.last;
+    if (call == NULL || code == CTL_EXIT_ARGUMENTS) {
+        return LOAD_REFUSED;
+    }
+    if (call->end == CALL_END_OK) {
+        /* For example, the answer cannot be printed in the chosen format. */
+        return service_of(t, calls) != SERVICE_COUNT ? LOAD_OK : LOAD_UNKNOWN;
+    }
+    struct buf scratch = {.mem = t->mem};
+    struct slice text = call_bytes_read(call->answer, &scratch);
+    enum load_outcome outcome = load_outcome_of(text);
+    /* These statuses come from checks before a request is proposed, whatever their text is. */
+    if (call->status == GRPC_INVALID_ARGUMENT || call->status == GRPC_RESOURCE_EXHAUSTED) {
+        outcome = LOAD_REFUSED;
+    }
+    buf_fini(&scratch);
+    return outcome;
+}
+
+/* Judges the answer to a `member add`, and gives the new member its ID and settings. */
+static void add_member(struct timeline *t, const struct step_state *st, const struct call *call)
+{
+    Etcdserverpb__MemberAddResponse *answer = call_response(call, t->mem);
+    struct slice out = task_output(st->node, ENV_STDOUT);
+    if (answer == NULL) {
+        return;
+    }
+    const char *url = added_url_twice(answer);
+    if (url != NULL) {
+        journal_fail(t->journal, VERDICT_UNSAFE, "config", "one-url", "",
+                     journal_text(t->journal,
+                                  "config: one-url\ntwo members have the peer URL %s\nrule: the "
+                                  "cluster refuses a URL that a member has",
+                                  url));
+    }
+    for (size_t i = 0; i < t->member_count && answer->member != NULL; i++) {
+        struct member *m = &t->members[i];
+        bool named = strcmp(m->spec->name, st->line.argument) == 0 &&
+                     answer->member->n_peerurls == 1 &&
+                     strcmp(answer->member->peerurls[0], m->spec->peer_url) == 0;
+        if ((!m->spec->listed && m->spec->added_by == st->index) || named || member_is_in(m, out)) {
+            member_added_by(m, answer, out);
+        }
+    }
+    pb_free(t->mem, &answer->base);
+}
+
+void command_ended(struct timeline *t, const struct step_state *st, const char *result)
+{
+    struct command_calls calls = command_calls(st->client);
+    const struct step *step = &t->s->steps[st->index];
+    struct op *op = &t->journal->ops.items[st->record->op];
+    int code = st->node->exit_code;
+    op->service = service_of(t, calls);
+    journal_end_op(t->journal, st->record->op, code == 0 ? LOAD_OK : failed_outcome(t, calls, code),
+                   result);
+    /* The oracle promises no answer before its bound to a command that waits less long. A member
+     * may end the call a little before the client's deadline. */
+    int64_t patience_ns = st->line.timeout_ns;
+    if (op->outcome == LOAD_UNKNOWN && patience_ns < t->journal->bound_ns &&
+        op->return_ns - op->call_ns >= patience_ns - patience_ns / 100) {
+        op->usual = false;
+    }
+    if (calls.last == NULL) {
+        return;
+    }
+    if (calls.last->method == METHOD_MEMBER_ADD) {
+        add_member(t, st, calls.last);
+    } else if (calls.last->method == METHOD_MEMBER_LIST && step->drawn && code == 0) {
+        cluster_take_list(&t->cluster, task_output(st->node, ENV_STDOUT));
+    }
+}
+
+void commands_end(struct timeline *t)
+{
+    for (size_t i = 0; i < t->s->step_count; i++) {
+        const struct step_state *st = &t->steps[i];
+        if (st->line.endless && st->node != NULL) {
+            st->record->endless = true;
+            st->record->output = journal_copy(t->journal, task_output(st->node, ENV_STDOUT));
+        }
+        if (st->client != NULL && t->journal->ops.items[st->record->op].return_ns == NEVER_NS) {
+            t->journal->ops.items[st->record->op].service =
+                service_of(t, command_calls(st->client));
+        }
+    }
+}

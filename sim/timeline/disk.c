@@ -1,0 +1,211 @@
+/* Disk faults of a scenario, and the disk budget.
+ *
+ * Some faults can destroy durable data without being detected, or make a member unavailable until
+ * it is repaired. The disk budget counts such a fault when it begins: from then on the member
+ * counts as one that holds no entry (check_damaged in check/check.h). With `budget: survivable` a
+ * recurring step, or one that `nemesis` has drawn, skips a member if the other voters would not
+ * hold every committed entry. Any other step is always carried out; if it exceeds the budget, the
+ * output says so. */
+
+#include "base/assert.h"
+#include "impl.h"
+
+/* Choosing the place of a corruption ------------------------------------------------------------*/
+
+/* Chooses where to corrupt the log so that the member must notice it: below the newest record of
+ * the newest file, or anywhere in the file before that one. Only bytes that a later mark covers may
+ * be corrupted, because damage after the last mark looks like a torn tail. Returns false if the
+ * fault is meant for other files, or if these two are too short. */
+static bool place_corruption(const struct member *m, struct disk_fault *fault)
+{
+    for (size_t i = 0; i < 2; i++) {
+        const struct log_file *log = &m->logs[i];
+        uint64_t below = i == 0 ? log->covered : log->end;
+        bool meant =
+            log->file != NULL && (fault->file == NULL || strstr(log->file, fault->file) != NULL);
+        if (meant && below >= fault->bytes) {
+            fault->file = log->file;
+            fault->below = below;
+            return true;
+        }
+    }
+    return false;
+}
+
+/* The disk budget -------------------------------------------------------------------------------*/
+
+/* True if a disk fault of a scenario can destroy data without an error, so that it counts against
+ * the disk budget. */
+static bool is_charged(const struct disk_action *disk)
+{
+    bool charged = disk->wipe || disk->clone;
+    for (size_t kind = 0; kind < DISK_FAULT_COUNT; kind++) {
+        charged = charged ||
+                  (disk->faults[kind].present && disk_fault_is_silent((enum disk_fault_kind)kind));
+    }
+    return charged;
+}
+
+/* True if the step may skip members. */
+static bool recurs(const struct step *step)
+{
+    return step->trigger.kind == TRIGGER_EVERY || step->trigger.each || step->drawn;
+}
+
+/* Counts the step's fault on this member's disk against the disk budget and writes the result to
+ * the output. Returns false if the budget does not allow the fault, so that it has to be
+ * skipped. */
+static bool charge(struct timeline *t, size_t index, struct member *m)
+{
+    const struct step *step = &t->s->steps[index];
+    struct buf who;
+    if (!is_charged(&step->action.disk) || journal_is_real(t->journal)) {
+        return true;
+    }
+    buf_init(&who, t->mem);
+    bool fits = m->booting ? cluster_can_forget(&t->cluster, m->index, &who)
+                           : cluster_can_lose(&t->cluster, m->index, &who);
+    if (fits) {
+        journal_add_row(t->journal, ROW_STORY, m->spec->name,
+                        journal_text(t->journal, "charged: %s", buf_cstr(&who)));
+        return true;
+    }
+    if (recurs(step) && !t->s->unbounded) {
+        journal_add_row(t->journal, ROW_PLAIN, m->spec->name,
+                        journal_text(t->journal, "skipped: %s", buf_cstr(&who)));
+        return false;
+    }
+    t->beyond_budget = true;
+    journal_add_row(t->journal, ROW_PLAIN, m->spec->name,
+                    journal_text(t->journal, "beyond the budget: %s", buf_cstr(&who)));
+    return true;
+}
+
+void disk_power_fails(struct timeline *t, struct member *m)
+{
+    struct machine *disk = m->host;
+    struct buf who;
+    if (machine_disk_is(disk, DISK_IS_HONEST) || t->s->unbounded) {
+        return;
+    }
+    buf_init(&who, t->mem);
+    if (!cluster_can_forget(&t->cluster, m->index, &who)) {
+        machine_disk_spare(disk);
+        journal_add_row(t->journal, ROW_PLAIN, m->spec->name,
+                        journal_text(t->journal,
+                                     "skipped: its disk keeps the data of false syncs: %s",
+                                     buf_cstr(&who)));
+    }
+}
+
+/* Called before a member's process starts. If it would read damaged data that the other members
+ * cannot replace, ends the recurring faults of its disk, which restores the data. These faults
+ * count as skipped. */
+void disk_starts(struct timeline *t, struct member *m)
+{
+    struct machine *disk = m->host;
+    struct buf who;
+    bool spared = false;
+    if (t->s->unbounded || machine_disk_is(disk, DISK_IS_SOUND)) {
+        return;
+    }
+    buf_init(&who, t->mem);
+    if (cluster_can_forget(&t->cluster, m->index, &who)) {
+        return;
+    }
+    for (size_t index = 0; index < t->s->step_count; index++) {
+        const struct step *step = &t->s->steps[index];
+        const struct step_state *st = &t->steps[index];
+        for (size_t i = 0; i < st->disk_faults.count && recurs(step); i++) {
+            const struct disk_mark *mark = &st->disk_faults.items[i];
+            if (mark->member == m->index && is_charged(&step->action.disk)) {
+                machine_disk_heal(disk, mark->number);
+                spared = true;
+            }
+        }
+    }
+    if (spared) {
+        journal_add_row(
+            t->journal, ROW_PLAIN, m->spec->name,
+            journal_text(t->journal, "skipped: the faults of its disk end: %s", buf_cstr(&who)));
+    }
+}
+
+/* What `disk` steps do --------------------------------------------------------------------------*/
+
+static void found_no_place(struct timeline *t, size_t index, const struct member *m,
+                           const struct disk_fault_spec *spec)
+{
+    const struct disk_fault *rot = &spec->fault;
+    if (t->s->steps[index].drawn) {
+        return;
+    }
+    journal_fail(
+        t->journal, VERDICT_UNMET, "step", "disk",
+        journal_text(t->journal, "line-%d", spec->at.line),
+        journal_text(t->journal,
+                     "%s:%d:%d: step %zu found no bytes to corrupt: %s has no %llu durable bytes "
+                     "%s%s",
+                     t->s->path, spec->at.line, spec->at.column, index + 1, m->spec->name,
+                     (unsigned long long)rot->bytes,
+                     rot->offset != DISK_ANYWHERE ? "at that offset in " : "in ",
+                     rot->file != NULL ? rot->file : "its log"));
+}
+
+static void begin_one(struct timeline *t, size_t index, struct member *m,
+                      const struct disk_fault_spec *spec)
+{
+    struct step_state *st = &t->steps[index];
+    struct disk_fault fault = spec->fault;
+    fault.key = rng_hash(engine_rng(t->engine, "scenario-disk", step_key(t, index)).key,
+                         (uint64_t)st->record->firings * SCENARIO_MEMBERS_MAX + m->index);
+    /* If the scenario gives no offset, the corruption must not look like the torn tail that a power
+     * failure leaves. */
+    bool nowhere = fault.kind == DISK_FAULT_CORRUPT && fault.offset == DISK_ANYWHERE &&
+                   !place_corruption(m, &fault);
+    uint32_t number = nowhere ? 0 : machine_disk_fault(m->host, &fault);
+    if (number == 0) {
+        found_no_place(t, index, m, spec);
+        return;
+    }
+    *PUSH(t, st->disk_faults) = (struct disk_mark){m->index, number};
+}
+
+void action_disk_begin(struct timeline *t, size_t index)
+{
+    const struct disk_action *disk = &t->s->steps[index].action.disk;
+    uint64_t set = t->journal->steps[index].victims;
+    for (size_t i = 0; i < t->member_count; i++) {
+        struct member *m = &t->members[i];
+        if ((set & bit(i)) == 0 || m->host == NULL || !charge(t, index, m)) {
+            continue;
+        }
+        if (disk->wipe) {
+            member_replace_disk(m, NULL);
+        } else if (disk->clone) {
+            member_copy_member(m, &t->members[disk->clone_of]);
+        }
+        for (size_t kind = 0; kind < DISK_FAULT_COUNT; kind++) {
+            if (disk->faults[kind].present) {
+                begin_one(t, index, m, &disk->faults[kind]);
+            }
+        }
+        if (m->booting) {
+            member_note_disk(m);
+        }
+    }
+    t->cluster.changed = true;
+    t->changed = true;
+}
+
+void action_disk_end(struct timeline *t, size_t index)
+{
+    struct step_state *st = &t->steps[index];
+    for (size_t i = 0; i < st->disk_faults.count; i++) {
+        const struct disk_mark *mark = &st->disk_faults.items[i];
+        machine_disk_heal(t->members[mark->member].host, mark->number);
+    }
+    st->disk_faults.count = 0;
+    t->cluster.changed = true;
+    t->changed = true;
+}

@@ -1,0 +1,179 @@
+/* Plays a scenario on a platform: the warm-up, steps, clients and the settle phase. It writes what
+ * happens into the journal. It knows neither judges nor the nemesis, which listen to its events. */
+#ifndef TIMELINE_TIMELINE_H
+#define TIMELINE_TIMELINE_H
+
+#include "cluster/cluster.h"
+#include "ctl/ctl.h"
+#include "journal/journal.h"
+
+struct timeline;
+
+#define PROBE_COUNT  3
+#define CLIENT_HOST  "client"
+#define LINKS_OLD_NS (6 * SEC_NS) /* for the strict reconfiguration check */
+
+struct disk_mark {
+    size_t member;
+    uint32_t number; /* number of the disk fault on the machine of the member */
+};
+
+struct probe {
+    struct timeline *timeline;
+    struct task *node;
+    const char *name;
+    const char *kind;
+    enum service service;
+    int64_t interval_ns;
+    bool load; /* true: a client of `load`, in the group `group`; false: a client of `probe` */
+    size_t group;
+    size_t number;     /* number of the client in its group, from 1 */
+    ARRAY(size_t) ops; /* items[n - 1] is the index in journal.ops of this client's n-th request */
+};
+
+/* The timers of a step, and what it needs to end its fault. */
+struct step_state {
+    struct step_record *record;
+    struct engine_event trigger;
+    struct engine_event late; /* set for the end of the step's time limit, `within` */
+    struct engine_event undo;
+    struct timeline *timeline;
+    size_t index;
+    int64_t watched_ns;
+    /* number of members in `victims` whose processes have not ended yet */
+    size_t pending;
+    struct image *image;   /* `save-dir` steps: the saved contents of the disk */
+    bool image_is_foreign; /* true if this is the data of another cluster's member */
+    ARRAY(struct disk_mark) disk_faults;
+    bool was_true;                    /* `each`: whether the condition was true at its last check */
+    struct task *node;                /* `ctl` steps: the node on which quoratectl runs */
+    struct ctl_line line;             /* `ctl` steps: what the command line says */
+    const struct call_client *client; /* `ctl` steps: the command in journal.calls */
+    size_t
+        fault; /* index in journal.faults of the first fault that the step began; SIZE_MAX: none */
+    size_t fault_count;
+};
+
+/* What steps have done to a member, and which of them wait for it. */
+struct note {
+    /* how many requests the disk had received when the timeline began */
+    uint64_t disk_requests_before;
+    int64_t wall_offset_ns; /* how far a step has moved the member's wall clock */
+    int64_t event_ns[AIMS]; /* when the member last had each of these events; 0: never */
+    size_t waiting_stop; /* index of the step that waits for the member to stop; SIZE_MAX: none */
+    size_t waiting_exit;
+};
+
+/* What the timeline tells its listener. */
+struct timeline_events {
+    void (*console_wanted)(void *listener);
+    /* This event and the next two come only with journal.draws. */
+    void (*draws_begin)(void *listener);
+    void (*aim_reached)(void *listener, const struct member *m, enum nemesis_aim event);
+    void (*member_down)(void *listener, struct member *m);
+    /* The view of the member already contains the event. */
+    void (*member_reported)(void *listener, const struct member *m, const struct obs_event *e);
+    /* A command has begun or ended. */
+    void (*command_changed)(void *listener, const struct op *op);
+    void (*role_changed)(void *listener, struct member *m);
+    /* The result of the step is in its record. */
+    void (*step_ended)(void *listener, size_t index);
+    /* A key has another value at the end than the scenario expects. */
+    void (*key_differs)(void *listener, const struct key_expect *e, const char *got);
+    /* The settle phase has read all keys; `read` is quoratectl's JSON output. */
+    void (*keys_read)(void *listener, struct slice read);
+    void (*clock_jumped)(void *listener, uint64_t victims);
+    /* A member has ended by itself. `expected`: a step waits for that. */
+    void (*member_exited)(void *listener, const struct member *m, bool expected);
+};
+
+struct timeline {
+    const struct scenario *s;
+    struct mem *mem;
+    struct journal *journal;
+    struct platform *platform;
+    struct engine *engine;
+    const struct timeline_events *events;
+    void *listener;
+    struct member *members; /* those of `cluster` */
+    size_t member_count;
+    struct note notes[SCENARIO_MEMBERS_MAX];
+    struct step_state *steps;
+    struct rng rng;
+    struct cluster cluster;
+    /* number of keys whose value at the end of the run has not been read yet (final_keys.c) */
+    size_t keys_left;
+    size_t steps_left; /* number of steps that have not finished */
+    size_t watched;    /* number of steps in phase STEP_WATCHED */
+    struct machine *client_host;
+    struct task *stranger; /* a member of another cluster; NULL: there is none */
+    struct image *foreign; /* the disk of that member; NULL: the member still runs */
+    struct task *service;  /* the discovery service; NULL: there is none */
+    void (*service_ready)(struct timeline *t); /* called when the service has a token */
+    struct probe probes[PROBE_COUNT];
+    size_t probe_count;
+    ARRAY(struct probe) clients; /* the clients of `load` */
+    struct engine_event boot_event;
+    /* set for the time at which a `stable` condition may become true */
+    struct engine_event stable_event;
+    int64_t stable_since_ns; /* when the leader or the configuration last changed */
+    /* index of the member that has been leader since stable_since_ns; SIZE_MAX: none */
+    size_t leader_known;
+    bool changed;    /* true if something has changed that the conditions of steps may depend on */
+    bool asks_disks; /* true if the condition of a step counts disk requests */
+    /* true if a fault exceeded the disk budget, so that committed entries may be lost */
+    bool beyond_budget;
+    /* State of the settle phase, for settle.c. */
+    struct settle settle;
+    size_t settle_tries;
+    size_t ledger_tries;
+    struct engine_event
+        ledger_due;            /* when all leases of clients have ended and the keys are read */
+    int64_t warm_up_ready_ns;  /* when the warm-up of real processes may end; 0: not known yet */
+    bool warm_up_transferring; /* true while a command moves the leader in it */
+    struct task *application;
+    bool awaits_application;
+};
+
+/* warm_up.c */
+void boot_begin(struct timeline *t);
+
+/* application.c */
+void real_add_endpoints(const struct timeline *t, struct buf *out);
+/* Returns false if no application runs. Otherwise the event loop stops when it ends. */
+bool application_await(struct timeline *t);
+void application_judge(struct timeline *t);
+
+/* member.c */
+/* Starts the member's process. Flags in `action` (NULL: none) override the member's other flags.
+ * Returns false if the process cannot start. */
+bool timeline_start_member(struct timeline *t, struct member *m, const struct action *action);
+
+/* step.c */
+/* Prepares the state of a step. To be called for each step that is added during the run. */
+void step_init(struct timeline *t, size_t index);
+void step_fire(struct timeline *t, size_t index);
+
+/* command_result.c */
+/* Records which services the commands are waiting for at the end of the timeline. */
+void commands_end(struct timeline *t);
+
+/* condition.c */
+void predicates_look(struct timeline *t);
+
+/* final_keys.c */
+/* Begins to read the keys for which the scenario has expectations at the end. Returns false
+ * if there are none. Each read ends within quoratectl's timeout. */
+bool keys_begin(struct timeline *t);
+
+/* settle.c */
+void settle_begin(struct timeline *t);
+
+/* timeline.c */
+/* Creates the timeline of the scenario in the journal, from the memory of the journal. */
+struct timeline *timeline_new(struct journal *journal, struct platform *platform,
+                              const struct timeline_events *events, void *listener);
+/* Frees the saved disks. To be called before the platform is freed. */
+void timeline_free_images(struct timeline *t);
+
+#endif

@@ -1,0 +1,137 @@
+/* The clients of `load`. Each is a program on its own machine, which runs from the beginning to the
+ * end of the timeline. Its requests are part of the clients' histories. */
+#include "impl.h"
+
+#include "base/assert.h"
+#include "base/duration.h"
+
+#define ADDRESSES 250
+
+static struct probe *client_new_in(struct timeline *t, size_t group, size_t number)
+{
+    struct probe *client = PUSH(t, t->clients);
+    size_t n = t->clients.count - 1;
+    const char *address =
+        journal_text(t->journal, "10.254.%zu.%zu", n / ADDRESSES, n % ADDRESSES + 1);
+    *client = (struct probe){.timeline = t, .load = true, .group = group, .number = number + 1};
+    client->name = journal_text(t->journal, "%s.%zu", t->s->loads[group].name, number + 1);
+    struct machine *host = machine_new(t->platform, client->name, address);
+    client->node = task_new(host, client->name);
+    /* The machine of a client is never busy. Otherwise a client with recorded requests would send
+     * them at other times than the client that has drawn them, because it has other turns. */
+    machine_slow_cpu(host, 0);
+    return client;
+}
+
+void loads_make(struct timeline *t)
+{
+    for (size_t i = 0; i < t->s->load_count; i++) {
+        for (size_t k = 0; k < t->s->loads[i].clients; k++) {
+            client_new_in(t, i, k);
+        }
+    }
+}
+
+static const char *endpoints_of(struct timeline *t, const struct load_spec *load)
+{
+    struct buf text;
+    uint64_t set = whos_resolve(t, &load->endpoints);
+    buf_init(&text, t->mem);
+    for (size_t i = 0; i < t->member_count; i++) {
+        const struct member_spec *spec = t->members[i].spec;
+        bool asked = load->endpoints.count == 0 ? spec->startable : (set & bit(i)) != 0;
+        if (asked) {
+            buf_printf(&text, "%s%s", text.len > 0 ? "," : "", spec->client_url);
+        }
+    }
+    return buf_cstr(&text);
+}
+
+/* Returns the flag --mix, the share of each kind of request. Kinds that were added to the scenario
+ * language later are left out if their share is 0, so that the trace of an older scenario stays the
+ * same. */
+static const char *mix_of(struct timeline *t, const struct load_spec *load)
+{
+    struct buf text;
+    size_t count = LOAD_OPS;
+    buf_init(&text, t->mem);
+    while (count > LOAD_OP_DELETE + 1 && load->mix[count - 1] == 0) {
+        count--;
+    }
+    buf_add_str(&text, "--mix=");
+    for (size_t i = 0; i < count; i++) {
+        buf_printf(&text, "%s%u", i > 0 ? "," : "", load->mix[i]);
+    }
+    return buf_cstr(&text);
+}
+
+/* Returns the flag --requests for the clients of a recorded run: four numbers for each
+ * request of this client. */
+static const char *requests_of(struct timeline *t, const struct load_spec *load, size_t client)
+{
+    struct buf text;
+    buf_init(&text, t->mem);
+    buf_add_str(&text, "--requests=");
+    for (size_t i = 0; i < load->request_count; i++) {
+        const struct load_request *r = &load->requests[i];
+        if (r->client == client) {
+            buf_printf(&text, "%lld %d %llu %llu ", (long long)r->at_ns, (int)r->op,
+                       (unsigned long long)r->key, (unsigned long long)r->bytes);
+        }
+    }
+    return buf_cstr(&text);
+}
+
+static void client_begin(struct timeline *t, struct probe *client)
+{
+    const struct load_spec *load = &t->s->loads[client->group];
+    int64_t interval = load->rate > 0 ? (int64_t)load->clients * SEC_NS / (int64_t)load->rate : 0;
+    const char *args[] = {
+        "load",
+        journal_text(t->journal, "--name=%s", client->name),
+        mix_of(t, load),
+        journal_text(t->journal, "--key=load-%zu", client->group + 1),
+        journal_text(t->journal, "--keys=%llu", (unsigned long long)load->keys),
+        journal_text(t->journal, "--zipf-tenths=%u", load->zipf_tenths),
+        journal_text(t->journal, "--value-bytes=%llu", (unsigned long long)load->value_min),
+        journal_text(t->journal, "--value-bytes-max=%llu", (unsigned long long)load->value_max),
+        journal_text(t->journal, "--interval-ns=%lld", (long long)interval),
+        journal_text(t->journal, "--calling=%s", load->open ? "open" : "paced"),
+        journal_text(t->journal, "--session=%s", load->fresh ? "fresh" : "lasting"),
+        journal_text(t->journal, "--endpoints=%s", endpoints_of(t, load)),
+        NULL,
+        NULL,
+    };
+    size_t count = sizeof(args) / sizeof(args[0]) - 2;
+    if (load->balancer != NULL) {
+        args[count++] = journal_text(t->journal, "--balancer=%s", load->balancer);
+    }
+    if (load->recorded) {
+        args[count++] = requests_of(t, load, client->number);
+    }
+    struct task_start start = {
+        .program = &load_program,
+        .args = args,
+        .arg_count = count,
+        .observer = &call_log_client(&t->journal->calls, client->name, SOURCE_LOAD)->observer,
+        .printed = probes_output,
+        .data = t};
+    bool started = task_start(client->node, &start);
+    ASSERT(started);
+}
+
+void loads_begin(struct timeline *t)
+{
+    for (size_t i = 0; i < t->clients.count; i++) {
+        client_begin(t, &t->clients.items[i]);
+    }
+}
+
+void loads_end(struct timeline *t)
+{
+    for (size_t i = 0; i < t->clients.count; i++) {
+        if (t->clients.items[i].node->state == TASK_RUNNING) {
+            task_signal(t->clients.items[i].node, SIGNAL_KILL);
+        }
+    }
+}

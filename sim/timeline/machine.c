@@ -1,0 +1,78 @@
+/* Faults of clocks and processors. Each member has one drift and one offset, those of the step that
+ * fired last. */
+#include "impl.h"
+
+static void set_offset(struct timeline *t, const struct member *m, int64_t offset_ns)
+{
+    struct note *note = &t->notes[m->index];
+    machine_change_clock(m->host, CLOCK_WALL_JUMP, offset_ns - note->wall_offset_ns);
+    note->wall_offset_ns = offset_ns;
+}
+
+static void set_clock(struct timeline *t, struct member *m, const struct clock_action *clock)
+{
+    if (clock->has_offset) {
+        set_offset(t, m, clock->offset_ns);
+    }
+    if (clock->has_drift) {
+        machine_change_clock(m->host, CLOCK_DRIFT, clock->drift_ppm);
+    }
+    if (clock->jump_ns != 0) {
+        machine_change_clock(m->host, CLOCK_WALL_JUMP, clock->jump_ns);
+    }
+    if (clock->forward_ns != 0) {
+        machine_change_clock(m->host, CLOCK_FORWARD, clock->forward_ns);
+    }
+}
+
+static void tell_oracle(struct timeline *t)
+{
+    t->cluster.changed = true;
+    t->changed = true;
+}
+
+void machine_begin(struct timeline *t, size_t index)
+{
+    const struct action *a = &t->s->steps[index].action;
+    if (a->kind == ACTION_CLOCK && a->clock.forward_ns > 0) {
+        cluster_survey(&t->cluster, t->client_host);
+        *PUSH(t, t->journal->jumps) = (struct clock_jump){
+            journal_now(t->journal), a->clock.forward_ns, t->journal->steps[index].victims};
+        t->events->clock_jumped(t->listener, t->journal->steps[index].victims);
+    }
+    for (size_t i = 0; i < t->member_count; i++) {
+        struct member *m = &t->members[i];
+        if ((t->journal->steps[index].victims & bit(i)) == 0 || m->host == NULL) {
+            continue;
+        }
+        if (a->kind == ACTION_CPU) {
+            machine_slow_cpu(m->host, a->cpu_slow_ns);
+            t->journal->members[i].cpu_slow_ns = a->cpu_slow_ns;
+        } else {
+            set_clock(t, m, &a->clock);
+        }
+    }
+    tell_oracle(t);
+}
+
+void machine_end(struct timeline *t, size_t index)
+{
+    const struct action *a = &t->s->steps[index].action;
+    for (size_t i = 0; i < t->member_count; i++) {
+        struct member *m = &t->members[i];
+        if ((t->journal->steps[index].victims & bit(i)) == 0 || m->host == NULL) {
+            continue;
+        }
+        if (a->kind == ACTION_CPU) {
+            machine_slow_cpu(m->host, CPU_NORMAL);
+            t->journal->members[i].cpu_slow_ns = 0;
+        }
+        if (a->clock.has_offset) {
+            set_offset(t, m, 0);
+        }
+        if (a->clock.has_drift) {
+            machine_change_clock(m->host, CLOCK_DRIFT, 0);
+        }
+    }
+    tell_oracle(t);
+}

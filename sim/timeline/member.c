@@ -1,0 +1,93 @@
+/* The members of a run: starting their processes, and what the end of a process means for the steps
+ * that wait for it. */
+#include "impl.h"
+
+bool timeline_start_member(struct timeline *t, struct member *m, const struct action *action)
+{
+    disk_starts(t, m);
+    bool started = member_start(m, action != NULL ? &action->flags : NULL);
+    t->changed = t->changed || started;
+    return started;
+}
+
+/* Adds each line that the member printed to the trace. */
+static void trace_printed(struct timeline *t, const struct member *m, struct slice text)
+{
+    while (engine_traced(t->engine) && text.len > 0) {
+        struct slice line = slice_cut(&text, '\n');
+        engine_trace(t->engine, m->node->number, "stderr", "%.*s", (int)line.len,
+                     (const char *)line.ptr);
+    }
+}
+
+/* True if the member will refuse its log at each start: the log is an earlier state, or it is
+ * corrupt because an earlier process read wrong data from the disk and wrote after it. */
+static bool rejects_log(const struct member *m, const char *why)
+{
+    bool misled = m->view->on_damaged_disk && machine_disk_is(m->host, DISK_IS_SOUND);
+    return strstr(why, "this member has an earlier state of its log") != NULL ||
+           (misled && strstr(why, err_text(ERR_CORRUPT)) != NULL);
+}
+
+static void exited(struct timeline *t, struct member *m)
+{
+    int code = m->node->exit_code;
+    const char *why = logged_last(t->mem, m->view, PRINTED_LINES);
+    struct row *row = journal_add_row(t->journal, ROW_PLAIN, m->spec->name,
+                                      journal_text(t->journal, "exits by itself, code %d", code));
+    row->detail = *why != '\0' ? why : NULL;
+    trace_printed(t, m, last_lines_of(task_output(m->node, ENV_STDERR), PRINTED_LINES));
+    m->rejects_log = m->rejects_log || rejects_log(m, why);
+    m->view->disk_explains_end = member_disk_explains_end(m);
+    t->events->member_exited(t->listener, m, t->notes[m->index].waiting_exit != SIZE_MAX);
+}
+
+static void on_ended(struct cluster *cluster, struct member *m)
+{
+    struct timeline *t = container_of(cluster, struct timeline, cluster);
+    struct note *note = &t->notes[m->index];
+    size_t stop = note->waiting_stop;
+    size_t exit = note->waiting_exit;
+    if (t->journal->phase == RUN_OVER) {
+        return; /* the run is being freed, so the end of the process is not judged */
+    }
+    m->view->exit_code = m->node->exit_code;
+    m->view->last_lines =
+        journal_copy(t->journal, last_lines_of(task_output(m->node, ENV_STDERR), PRINTED_LINES));
+    role_record(t, m, true);
+    if (m->node->state == TASK_ABORTED) {
+        t->journal->stopping =
+            true; /* the event loop (run.c) reports why the process was aborted */
+    } else if (!m->view->stopping && m->node->state == TASK_KILLED) {
+        journal_add_row(t->journal, ROW_PLAIN, m->spec->name,
+                        "crashes at the place that a step has named");
+    } else if (!m->view->stopping) {
+        exited(t, m);
+        if (t->journal->draws) {
+            t->events->member_down(t->listener, m);
+        }
+    }
+    note->waiting_stop = SIZE_MAX;
+    if (stop != SIZE_MAX && --t->steps[stop].pending == 0) {
+        step_finish(t, stop);
+    }
+    note->waiting_exit = SIZE_MAX;
+    if (exit != SIZE_MAX) {
+        step_finish(t, exit); /* does nothing for a `start` step, which has already finished */
+        step_conclude(t, exit);
+    }
+}
+
+void members_make(struct timeline *t)
+{
+    cluster_init(&t->cluster, t->journal, t->platform, t->s->members, t->s->member_count,
+                 &t->s->flags);
+    t->cluster.observed = timeline_observed;
+    t->cluster.ended = on_ended;
+    t->members = t->cluster.members;
+    t->member_count = t->cluster.member_count;
+    for (size_t i = 0; i < t->member_count; i++) {
+        t->notes[i].waiting_stop = SIZE_MAX;
+        t->notes[i].waiting_exit = SIZE_MAX;
+    }
+}

@@ -1,0 +1,209 @@
+/* Turns the events that members report into rows of the output, and has predicates of steps checked
+ * again. */
+#include "impl.h"
+
+/* Adds an output row for a member's change of role. A new term without a known leader is only shown
+ * with --story. */
+static void tell_role(struct timeline *t, struct member *m, enum obs_role before,
+                      term_t term_before, member_id_t leader_before)
+{
+    struct buf text;
+    buf_init(&text, t->mem);
+    bool plain = true;
+    if (m->view->role == OBS_LEADER) {
+        if (before == OBS_LEADER && term_before == m->view->term) {
+            return;
+        }
+        buf_printf(&text, "leader, term %llu", (unsigned long long)m->view->term);
+    } else if (before == OBS_LEADER) {
+        buf_printf(&text, "leader -> %s, term %llu", obs_role_name(m->view->role),
+                   (unsigned long long)m->view->term);
+        if (m->view->term == term_before && m->view->leader == 0) {
+            buf_add_str(&text, " (no majority heard for an election timeout)");
+        }
+    } else if (m->view->leader != 0 &&
+               (m->view->leader != leader_before || m->view->term != term_before)) {
+        buf_printf(&text, "%s, term %llu, leader ", obs_role_name(m->view->role),
+                   (unsigned long long)m->view->term);
+        format_member(m->view->leader, &text);
+    } else {
+        buf_printf(&text, "%s, term %llu", obs_role_name(m->view->role),
+                   (unsigned long long)m->view->term);
+        plain = false;
+    }
+    journal_add_row(t->journal, plain ? ROW_PLAIN : ROW_STORY, m->spec->name, buf_cstr(&text));
+}
+
+void role_record(struct timeline *t, struct member *m, bool down)
+{
+    struct role_change *change = PUSH(t, t->journal->roles);
+    *change = (struct role_change){journal_now(t->journal), m->index,      down,
+                                   m->view->role,           m->view->term, m->view->leader};
+    size_t leader = journal_leader(t->journal);
+    if (leader != t->leader_known) {
+        t->leader_known = leader;
+        t->stable_since_ns = journal_now(t->journal);
+    }
+    t->changed = true;
+}
+
+/* Passes an event about a member's role to the checks, and writes to the output what changed. */
+static void observe_role(struct timeline *t, struct member *m, const struct obs_event *e)
+{
+    enum obs_role role = m->view->role;
+    term_t term = m->view->term;
+    member_id_t leader = m->view->leader;
+    checks_observe(t, m, e);
+    if (role == m->view->role && term == m->view->term && leader == m->view->leader) {
+        return;
+    }
+    t->events->role_changed(t->listener, m);
+    tell_role(t, m, role, term, leader);
+    role_record(t, m, false);
+}
+
+static void tell_config(struct timeline *t, struct member *m)
+{
+    struct buf text;
+    buf_init(&text, t->mem);
+    buf_add_str(&text, "configuration: voters");
+    for (size_t i = 0; i < m->view->config.voter_count; i++) {
+        buf_add_str(&text, " ");
+        format_member(m->view->config.voters[i], &text);
+    }
+    for (size_t i = 0; i < m->view->config.learner_count; i++) {
+        buf_add_str(&text, i == 0 ? ", learners " : " ");
+        format_member(m->view->config.learners[i], &text);
+    }
+    journal_add_row(t->journal, ROW_STORY, m->spec->name, buf_cstr(&text));
+}
+
+static void observe_config(struct timeline *t, struct member *m, const struct obs_event *e)
+{
+    const struct oracle_config newest = t->journal->newest;
+    size_t known = t->journal->configs.count;
+    checks_observe(t, m, e);
+    if (!config_same_members(&newest, &t->journal->newest)) {
+        t->stable_since_ns = journal_now(t->journal);
+    }
+    t->changed = true;
+    if (t->journal->configs.count > known) {
+        tell_config(t, m);
+    }
+}
+
+static void observe_epoch(struct timeline *t, struct member *m, const struct obs_event *e)
+{
+    size_t known = t->journal->epochs.count;
+    struct buf lost;
+    checks_observe(t, m, e);
+    if (t->journal->epochs.count == known) {
+        return;
+    }
+    t->changed = true;
+    buf_init(&lost, t->mem);
+    epoch_words_lost(t->journal, known, &lost);
+    journal_add_row(
+        t->journal, ROW_PLAIN, m->spec->name,
+        journal_text(t->journal, "begins a new cluster epoch after entry %llu; lost: %s",
+                     (unsigned long long)t->journal->epochs.items[known].kept, buf_cstr(&lost)));
+}
+
+static void tell_boot(struct timeline *t, struct member *m, const struct obs_event *e)
+{
+    journal_add_row(t->journal, ROW_STORY, m->spec->name,
+                    journal_text(t->journal, "boot %llu, term %llu, log %llu..%llu, commit %llu",
+                                 (unsigned long long)e->boot.boot, (unsigned long long)e->boot.term,
+                                 (unsigned long long)e->boot.first,
+                                 (unsigned long long)e->boot.last,
+                                 (unsigned long long)e->boot.commit));
+}
+
+static void tell_snapshot(struct timeline *t, struct member *m, const struct obs_event *e)
+{
+    static const char *const words[] = {"took", "installed", "begins with"};
+    journal_add_row(t->journal, ROW_STORY, m->spec->name,
+                    journal_text(t->journal, "%s a snapshot at %llu", words[e->snapshot.what],
+                                 (unsigned long long)e->snapshot.index));
+}
+
+/* Returns the event of scenarios (`aim`, `when: vote(n1)`) that a member reports; AIMS: none. */
+static enum nemesis_aim event_of(const struct member *m, const struct obs_event *e)
+{
+    switch (e->kind) {
+    case OBS_ROLE:
+        return e->role.role == OBS_LEADER && m->view->role != OBS_LEADER ? AIM_ELECTION : AIMS;
+    case OBS_VOTE: return AIM_VOTE;
+    case OBS_APPEND: return e->append.count > 0 ? AIM_WRITE : AIMS;
+    case OBS_COMMIT: return e->commit.by_leader ? AIM_COMMIT : AIMS;
+    case OBS_CONFIG: return AIM_CHANGE;
+    case OBS_SNAPSHOT: return AIM_SNAPSHOT;
+    default: return AIMS;
+    }
+}
+
+static void observe_event(struct timeline *t, const struct member *m, const struct obs_event *e)
+{
+    enum nemesis_aim event = event_of(m, e);
+    if (event == AIMS) {
+        return;
+    }
+    if (t->journal->draws) {
+        t->events->aim_reached(t->listener, m, event);
+    }
+    t->notes[m->index].event_ns[event] = journal_now(t->journal);
+}
+
+void timeline_observed(struct cluster *cluster, struct member *m, const struct obs_event *e)
+{
+    struct timeline *t = container_of(cluster, struct timeline, cluster);
+    if (t->journal->record != NULL) {
+        record_observed(t->journal, m->view, e);
+    }
+    trace_observed(t, m, e);
+    observe_event(t, m, e);
+    switch (e->kind) {
+    case OBS_ROLE: observe_role(t, m, e); break;
+    case OBS_CONFIG: observe_config(t, m, e); break;
+    case OBS_EPOCH: observe_epoch(t, m, e); break;
+    default: checks_observe(t, m, e); break;
+    }
+    t->events->member_reported(t->listener, m, e);
+    switch (e->kind) {
+    case OBS_BOOT: tell_boot(t, m, e); break;
+    case OBS_SNAPSHOT:
+        tell_snapshot(t, m, e);
+        t->changed = t->changed || t->watched > 0;
+        break;
+    case OBS_VOTE:
+    case OBS_APPLY:
+    case OBS_COMMIT: t->changed = t->changed || t->watched > 0; break;
+    case OBS_PUBLISHED:
+        t->changed = true;
+        journal_add_row(t->journal, ROW_STORY, m->spec->name, "serves clients");
+        break;
+    default: break;
+    }
+}
+
+static void tell_violation(struct timeline *t, const struct check_violation *v)
+{
+    struct buf text;
+    buf_init(&text, t->mem);
+    buf_printf(&text, "%s: %s\nrule: %s\n%s", v->checker, v->rule, v->law, v->text);
+    journal_fail(t->journal, VERDICT_UNSAFE, v->checker, v->rule, v->place, buf_cstr(&text));
+    t->journal->failures.items[t->journal->failures.count - 1].state = v->state;
+}
+
+void checks_observe(struct timeline *t, struct member *m, const struct obs_event *event)
+{
+    t->journal->member_events++;
+    if (event->kind == OBS_BOOT) {
+        *PUSH(t, t->journal->boots) =
+            (struct boot_seen){event->member, journal_time(t->journal, journal_now(t->journal))};
+    }
+    const struct check_violation *v = cluster_observe(m, event);
+    if (v != NULL) {
+        tell_violation(t, v);
+    }
+}

@@ -1,0 +1,239 @@
+/* Network faults of a scenario: partitions and bad links. */
+#include "impl.h"
+
+static void set_group(struct timeline *t, uint32_t *group, uint64_t set, uint32_t number)
+{
+    for (size_t i = 0; i < t->member_count; i++) {
+        if ((set & bit(i)) != 0 && t->members[i].host != NULL) {
+            group[t->members[i].host->index] = number;
+        }
+    }
+}
+
+/* Puts every machine that belongs to no member, such as those of clients, into the group
+ * `number`. */
+static void set_clients(struct timeline *t, uint32_t *group, size_t machines, uint32_t number)
+{
+    for (size_t i = 0; i < machines; i++) {
+        bool member = false;
+        for (size_t k = 0; k < t->member_count; k++) {
+            const struct machine *host = t->members[k].host;
+            member = member || (host != NULL && host->index == i);
+        }
+        if (!member) {
+            group[i] = number;
+        }
+    }
+}
+
+/* Blocks the links between machines of different groups. Machines of group 0 reach all. */
+static void separate(struct timeline *t, const char *label, const uint32_t *group)
+{
+    const struct net_fault blocked = {.blocked = true};
+    struct machine **machines = t->platform->machines.items;
+    for (size_t a = 0; a < t->platform->machines.count; a++) {
+        for (size_t b = 0; b < t->platform->machines.count; b++) {
+            if (group[a] != 0 && group[b] != 0 && group[a] != group[b]) {
+                machine_link_fault(machines[a], machines[b], label, &blocked);
+            }
+        }
+    }
+}
+
+/* Begins a partition into the groups that the step lists. Clients are in the largest group (the
+ * first, if several are equally large), or reach all groups with `keep: clients`. */
+static void cut_groups(struct timeline *t, size_t index, const char *label)
+{
+    const struct action *a = &t->s->steps[index].action;
+    size_t machines = t->platform->machines.count;
+    uint32_t *group = mem_zalloc(t->mem, machines, sizeof(*group));
+    size_t largest = 0;
+    uint32_t clients = 1;
+    for (size_t i = 0; i < a->group_count; i++) {
+        uint64_t set = whos_resolve(t, &a->groups[i]);
+        set_group(t, group, set, (uint32_t)i + 1);
+        size_t size = (size_t)__builtin_popcountll(set);
+        if (size > largest) {
+            largest = size;
+            clients = (uint32_t)i + 1;
+        }
+    }
+    if (!a->keep_clients) {
+        set_clients(t, group, machines, clients);
+    }
+    separate(t, label, group);
+}
+
+/* Begins a partition in which each isolated member is alone. All other members and the clients stay
+ * connected. */
+static void cut_isolated(struct timeline *t, size_t index, const char *label)
+{
+    const struct action *a = &t->s->steps[index].action;
+    size_t machines = t->platform->machines.count;
+    uint32_t *group = mem_zalloc(t->mem, machines, sizeof(*group));
+    uint64_t alone = whos_resolve(t, &a->groups[0]);
+    uint32_t next = 2;
+    for (size_t i = 0; i < t->member_count; i++) {
+        set_group(t, group, bit(i), (alone & bit(i)) != 0 ? next++ : 1);
+    }
+    if (!a->keep_clients) {
+        set_clients(t, group, machines, 1);
+    }
+    separate(t, label, group);
+}
+
+/* Adds the fault to each link from a member of `from` to a member of `to`. */
+static void fault_links(struct timeline *t, const char *label, uint64_t from, uint64_t to,
+                        const struct net_fault *fault)
+{
+    for (size_t i = 0; i < t->member_count; i++) {
+        for (size_t k = 0; k < t->member_count; k++) {
+            if ((from & bit(i)) != 0 && (to & bit(k)) != 0 && i != k &&
+                t->members[i].host != NULL && t->members[k].host != NULL) {
+                machine_link_fault(t->members[i].host, t->members[k].host, label, fault);
+            }
+        }
+    }
+}
+
+static void cut_one_way(struct timeline *t, size_t index, const char *label)
+{
+    const struct action *a = &t->s->steps[index].action;
+    const struct net_fault fault = {.blocked = true};
+    fault_links(t, label, whos_resolve(t, &a->groups[0]), whos_resolve(t, &a->groups[1]), &fault);
+}
+
+/* Splits the running members into two halves that are only connected through the bridge, a member
+ * that reaches both. The halves are taken in the order of the scenario file. Clients reach all
+ * members. */
+static void cut_bridged(struct timeline *t, size_t index, const char *label)
+{
+    const struct net_fault fault = {.blocked = true};
+    uint64_t bridge = whos_resolve(t, &t->s->steps[index].action.groups[0]);
+    uint64_t rest = journal_running(t->journal) & ~bridge;
+    size_t half = (size_t)__builtin_popcountll(rest) / 2;
+    uint64_t left = 0;
+    for (size_t i = 0; i < t->member_count && half > 0; i++) {
+        if ((rest & bit(i)) != 0) {
+            left |= bit(i);
+            half--;
+        }
+    }
+    fault_links(t, label, left, rest & ~left, &fault);
+    fault_links(t, label, rest & ~left, left, &fault);
+}
+
+/* Connects the members in a ring: each reaches only the members before and after it in the scenario
+ * file, and the last one reaches the first. Clients reach all members. */
+static void cut_ring(struct timeline *t, size_t index, const char *label)
+{
+    const struct net_fault fault = {.blocked = true};
+    uint64_t set = whos_resolve(t, &t->s->steps[index].action.groups[0]);
+    size_t ring[SCENARIO_MEMBERS_MAX];
+    size_t count = 0;
+    for (size_t i = 0; i < t->member_count; i++) {
+        if ((set & bit(i)) != 0) {
+            ring[count++] = i;
+        }
+    }
+    for (size_t i = 0; i < count; i++) {
+        uint64_t near =
+            bit(ring[i]) | bit(ring[(i + 1) % count]) | bit(ring[(i + count - 1) % count]);
+        fault_links(t, label, bit(ring[i]), set & ~near, &fault);
+    }
+}
+
+/* Returns the names of the members in each group of a partition, for output. */
+static const char *targets(struct timeline *t, const struct action *a)
+{
+    struct buf target;
+    buf_init(&target, t->mem);
+    for (size_t i = 0; i < a->group_count; i++) {
+        buf_printf(&target, "%s%s", i > 0 ? " | " : "",
+                   members_named(t, whos_resolve(t, &a->groups[i])));
+    }
+    return buf_cstr(&target);
+}
+
+const char *network_partition(struct timeline *t, size_t index, const char *label)
+{
+    const struct action *a = &t->s->steps[index].action;
+    const char *target = targets(t, a);
+    switch (a->partition) {
+    case PARTITION_GROUPS: cut_groups(t, index, label); break;
+    case PARTITION_ISOLATE: cut_isolated(t, index, label); break;
+    case PARTITION_ONE_WAY: cut_one_way(t, index, label); break;
+    case PARTITION_BRIDGE: cut_bridged(t, index, label); break;
+    case PARTITION_RING: cut_ring(t, index, label); break;
+    }
+    t->cluster.changed = true;
+    return target;
+}
+
+static void reset_links(struct timeline *t, uint64_t from, uint64_t to)
+{
+    for (size_t i = 0; i < t->member_count; i++) {
+        for (size_t k = 0; k < t->member_count; k++) {
+            if ((from & bit(i)) != 0 && (to & bit(k)) != 0 && i != k &&
+                t->members[i].host != NULL && t->members[k].host != NULL) {
+                machine_link_reset(t->members[i].host, t->members[k].host);
+            }
+        }
+    }
+}
+
+/* Adds the fault to the links between these members and the clients of `load`, in both directions.
+ */
+static void fault_clients(struct timeline *t, const char *label, uint64_t set,
+                          const struct link_action *link, const struct net_fault *fault)
+{
+    for (size_t i = 0; i < t->member_count; i++) {
+        for (size_t k = 0; k < t->clients.count && t->members[i].host != NULL; k++) {
+            struct machine *member = t->members[i].host;
+            struct machine *client = t->clients.items[k].node->machine;
+            if ((set & bit(i)) == 0) {
+                continue;
+            }
+            machine_link_fault(member, client, label, fault);
+            machine_link_fault(client, member, label, fault);
+            if (link->reset_now) {
+                machine_link_reset(member, client);
+            }
+        }
+    }
+}
+
+const char *network_link(struct timeline *t, size_t index, const char *label)
+{
+    const struct action *a = &t->s->steps[index].action;
+    const struct link_action *link = &a->link;
+    uint64_t from = whos_resolve(t, &a->groups[0]);
+    uint64_t to = whos_resolve(t, &a->groups[1]);
+    struct net_fault fault = link->fault;
+    fault.key = engine_rng(t->engine, "scenario-link", step_key(t, index)).key;
+    const char *target = targets(t, a);
+    if (link->clients) {
+        fault_clients(t, label, from | to, link, &fault);
+        return target;
+    }
+    fault_links(t, label, from, to, &fault);
+    if (link->both) {
+        fault_links(t, label, to, from, &fault);
+    }
+    if (link->reset_now) {
+        reset_links(t, from, to);
+    }
+    t->journal->bad_link_count++;
+    t->cluster.changed = true;
+    return target;
+}
+
+void network_heal(struct timeline *t, size_t index, const char *label)
+{
+    bool found = platform_heal_links(t->platform, label);
+    const struct action *a = &t->s->steps[index].action;
+    if (found && a->kind == ACTION_LINK && !a->link.clients) {
+        t->journal->bad_link_count--;
+    }
+    t->cluster.changed = true;
+}

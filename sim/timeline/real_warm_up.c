@@ -1,0 +1,50 @@
+/* The warm-up of real processes, which has no fixed length. */
+#include "impl.h"
+
+#define LOOK_NS (50 * MS_NS)
+/* After a start, etcd's members need this long until all their streams are open. */
+#define STREAMS_NS (300 * MS_NS)
+
+/* True if the run may change the membership, which needs links that are older than 5 s. */
+static bool changes_members(const struct timeline *t)
+{
+    bool changes =
+        t->s->member_count > t->s->listed_count || t->s->nemesis[NEMESIS_MEMBERSHIP].mean_ns != 0;
+    for (size_t i = 0; i < t->s->step_count; i++) {
+        const char *command = t->s->steps[i].action.ctl.text;
+        changes = changes || (command != NULL && strstr(command, "member") != NULL);
+    }
+    return changes && t->s->listed_count > 1;
+}
+
+/* Ends the warm-up as soon as the cluster is ready. Until then, zero_ns is its deadline. */
+void real_warm_up(struct engine_event *event)
+{
+    struct timeline *t = container_of(event, struct timeline, boot_event);
+
+    bool formed = boot_ready(t);
+    bool led = !t->s->leader_given || journal_leader(t->journal) == t->s->leader;
+    bool lost = (size_t)__builtin_popcountll(journal_running(t->journal)) < t->s->listed_count;
+    if (formed && t->warm_up_ready_ns == 0) {
+        t->warm_up_ready_ns =
+            journal_now(t->journal) + (changes_members(t) ? LINKS_OLD_NS : STREAMS_NS);
+    }
+    if (formed && !led && !t->warm_up_transferring) {
+        boot_transfer(t);
+    }
+    if (!lost && journal_now(t->journal) < t->journal->zero_ns &&
+        !(formed && led && journal_now(t->journal) >= t->warm_up_ready_ns)) {
+        engine_set(t->engine, event, journal_now(t->journal) + LOOK_NS);
+        return;
+    }
+    /* The cluster stands for one that has run for long, so its first files are on the disk. */
+    for (size_t i = 0; i < t->s->listed_count; i++) {
+        machine_disk_flush(t->members[i].host);
+    }
+    t->journal->zero_ns = journal_now(t->journal);
+    bool ends = t->s->until_given && t->journal->options.console == NULL;
+    t->journal->until_ns = ends ? t->journal->zero_ns + t->s->until_ns : INT64_MAX;
+    t->journal->stopping =
+        true; /* run_go goes on with the end of the timeline, which is known now */
+    boot_end(t);
+}

@@ -1,0 +1,154 @@
+/* The settle phase, after the timeline. All network faults end, and a random quorum of the voters
+ * is healed; other members stay as they are. Then the cluster must make progress: a write is
+ * acknowledged, the members of the quorum agree on their state, and all keys can be read, for the
+ * check that no acknowledged write is missing. Progress is not demanded if too few voters for a
+ * quorum can be started. */
+#include "base/duration.h"
+#include "impl.h"
+
+static void on_read(struct task *node, void *data)
+{
+    struct timeline *t = data;
+    if (t->journal->phase == RUN_OVER) {
+        return;
+    }
+    bool ok = node->exit_code == 0;
+    settle_answered(&t->settle, ok);
+    if (ok) {
+        t->journal->settled = true;
+        t->journal->stopping = true;
+        t->events->keys_read(t->listener, task_output(node, ENV_STDOUT));
+    }
+}
+
+/* Runs quoratectl on the healed members, as a user if authentication may still be enabled. */
+static void command(struct timeline *t, const char *name, const char *const *words, size_t count,
+                    void (*ended)(struct task *node, void *data))
+{
+    ctl_launch(t, name, t->settle.set, words, count, t->settle_tries - 1, ended, t);
+}
+
+/* Reads all keys with their revisions, for durability_judge. */
+static void read_all(struct timeline *t)
+{
+    const char *words[] = {"get", "", "--prefix", "--keys-only", "--write-out=json"};
+    command(t, journal_text(t->journal, "ledger-%zu", ++t->ledger_tries), words, 5, on_read);
+}
+
+static void on_put(struct task *node, void *data)
+{
+    struct timeline *t = data;
+    size_t op = t->journal->ops.count - 1;
+    if (t->journal->phase == RUN_OVER) {
+        return;
+    }
+    while (strcmp(t->journal->ops.items[op].client, "settle") != 0) {
+        op--;
+    }
+    bool ok = node->exit_code == 0;
+    journal_end_op(t->journal, op, ok ? LOAD_OK : LOAD_UNKNOWN, "");
+    settle_answered(&t->settle, ok);
+}
+
+static void on_ledger_due(struct engine_event *event)
+{
+    struct timeline *t = container_of(event, struct timeline, ledger_due);
+    t->journal->leases_ended = leases_left_ns(t) == 0;
+    read_all(t);
+}
+
+/* Reads all keys when the leases of clients must have ended, unless there is no time to wait. */
+static void read_after_leases(struct timeline *t)
+{
+    int64_t left_ns = leases_left_ns(t);
+    int64_t limit_ns =
+        t->journal->end_ns + t->s->settle_ns - journal_now(t->journal) - OP_TIMEOUT_NS;
+    t->journal->leases_ended = left_ns == 0;
+    if (t->journal->leases_ended || left_ns > limit_ns) {
+        read_all(t);
+        return;
+    }
+    t->ledger_due.run = on_ledger_due;
+    t->ledger_due.kind = ENGINE_STEP;
+    engine_set(t->engine, &t->ledger_due, journal_now(t->journal) + left_ns);
+}
+
+static bool has_quota(const struct timeline *t)
+{
+    const char *quota = member_flag(&t->s->members[0], &t->s->flags, "quota-backend-bytes");
+    return quota != NULL && strcmp(quota, "0") != 0;
+}
+
+static void put(struct timeline *t)
+{
+    static const char *const disarm[] = {"alarm", "disarm"};
+    const char *words[] = {"put", "settle", journal_text(t->journal, "%zu", ++t->settle_tries)};
+    journal_add_op(t->journal,
+                   (struct op){.client = "settle",
+                               .kind = "put",
+                               .arg = journal_text(t->journal, "put settle %zu", t->settle_tries),
+                               .service = SERVICE_WRITES,
+                               .settling = true,
+                               .call_ns = journal_now(t->journal),
+                               .return_ns = NEVER_NS,
+                               .outcome = LOAD_UNKNOWN,
+                               .result = ""});
+    /* If the quota is reached, puts are refused. `alarm disarm` needs an entry of the log, too. */
+    command(t, journal_text(t->journal, "settle-%zu", t->settle_tries),
+            has_quota(t) ? disarm : words, has_quota(t) ? 2 : 3, on_put);
+}
+
+static void call(struct settle *settle, enum settle_stage stage)
+{
+    struct timeline *t = container_of(settle, struct timeline, settle);
+    if (stage == SETTLE_WRITE) {
+        put(t);
+    } else if (stage == SETTLE_READ) {
+        read_after_leases(t);
+    } else {
+        t->journal->settled =
+            true; /* no quorum can be started, so the cluster need not make progress */
+        t->journal->stopping = true;
+    }
+}
+
+void settle_begin(struct timeline *t)
+{
+    t->journal->phase = RUN_SETTLING;
+    loads_end(t);
+    /* `every_config` is set because a voter may still need the vote of a removed member that was
+     * killed before the others knew of its removal. */
+    t->settle =
+        (struct settle){.cluster = &t->cluster, .rng = &t->rng, .call = call, .every_config = true};
+    if (settle_start(&t->settle)) {
+        journal_add_fault(t->journal, "settle", "settle", "");
+    } else {
+        t->journal->settled = true;
+        t->journal->stopping = true;
+    }
+}
+
+/* The lowest time to live that a client asks for (sim/load/lease.c). Members raise it to 1.5
+ * election timeouts, and a new leader lets each lease live an election timeout longer. */
+#define TTL_NS (2 * SEC_NS)
+/* Time in which the end of a lease is certainly committed and applied. */
+#define SLACK_NS (2 * SEC_NS)
+
+int64_t leases_left_ns(const struct timeline *t)
+{
+    size_t leader = journal_leader(t->journal);
+    int64_t election_ns = t->journal->timeouts.election_ns;
+    int64_t ttl_ns = 2 * election_ns > TTL_NS ? 2 * election_ns : TTL_NS;
+    int64_t from_ns = t->journal->end_ns;
+    if (leader != SIZE_MAX && t->notes[leader].event_ns[AIM_ELECTION] > from_ns) {
+        from_ns = t->notes[leader].event_ns[AIM_ELECTION];
+    }
+    int64_t left_ns = from_ns + ttl_ns + election_ns + SLACK_NS - journal_now(t->journal);
+    for (size_t i = 0; i < t->journal->ops.count; i++) {
+        const struct op *op = &t->journal->ops.items[i];
+        if (strcmp(op->kind, "lease") == 0 && op->outcome != LOAD_OK) {
+            return leader == SIZE_MAX ? INT64_MAX : left_ns > 0 ? left_ns : 0;
+        }
+    }
+    return 0;
+}

@@ -1,0 +1,278 @@
+/* When steps fire and finish. */
+#include "impl.h"
+
+#include "base/assert.h"
+#include "base/hash.h"
+
+/* True if the step can fire more than once, with `every` or `each`. */
+static bool recurs(const struct timeline *t, size_t index)
+{
+    const struct trigger *trigger = &t->s->steps[index].trigger;
+    return trigger->kind == TRIGGER_EVERY || trigger->each;
+}
+
+static void set_next(struct timeline *t, size_t index)
+{
+    const struct range *every = &t->s->steps[index].trigger.every;
+    int64_t length = rng_range(&t->rng, every->low, every->high);
+    engine_set(t->engine, &t->steps[index].trigger, journal_now(t->journal) + length);
+}
+
+/* Begins to check the condition of a `when` step. */
+static void watch(struct timeline *t, size_t index)
+{
+    struct step_state *st = &t->steps[index];
+    st->record->phase = STEP_WATCHED;
+    st->watched_ns = journal_now(t->journal);
+    t->watched++;
+    t->changed = true;
+    if (t->s->steps[index].trigger.within_ns > 0) {
+        engine_set(t->engine, &st->late,
+                   journal_now(t->journal) + t->s->steps[index].trigger.within_ns);
+    }
+}
+
+/* Begins to check the condition of a `when` step whose step before it has now fired. */
+static void watch_next(struct timeline *t, size_t index)
+{
+    if (index < t->s->step_count && t->s->steps[index].trigger.kind == TRIGGER_WHEN &&
+        !t->s->steps[index].trigger.dated && t->journal->steps[index].phase == STEP_WAITING) {
+        watch(t, index);
+    }
+}
+
+static void on_trigger(struct engine_event *event)
+{
+    struct step_state *st = container_of(event, struct step_state, trigger);
+    struct timeline *t = st->timeline;
+    const struct trigger *trigger = &t->s->steps[st->index].trigger;
+    bool under_way = st->record->phase == STEP_FIRED || engine_is_set(&st->undo);
+    if (t->journal->phase != RUN_TIMELINE) {
+        return;
+    }
+    if (trigger->dated && st->record->phase == STEP_WAITING) {
+        watch(t, st->index);
+        return;
+    }
+    if (trigger->kind == TRIGGER_EVERY) {
+        set_next(t, st->index);
+    }
+    /* A recurring step does not fire again while its previous firing is still in progress. */
+    if (!under_way) {
+        step_fire(t, st->index);
+    }
+}
+
+static void on_late(struct engine_event *event)
+{
+    struct step_state *st = container_of(event, struct step_state, late);
+    struct timeline *t = st->timeline;
+    if (t->journal->phase != RUN_TIMELINE) {
+        return;
+    }
+    if (st->record->phase == STEP_WATCHED && t->s->steps[st->index].drawn) {
+        t->watched--;
+        step_skip(t, st->index);
+    } else if (st->record->phase == STEP_WATCHED) {
+        st->record->phase = STEP_FINISHED;
+        t->watched--;
+        st->record->got = "it never came";
+    } else {
+        st->record->got = "the process still runs";
+    }
+    step_conclude(t, st->index);
+}
+
+static void on_undo(struct engine_event *event)
+{
+    struct step_state *st = container_of(event, struct step_state, undo);
+    if (st->timeline->journal->phase == RUN_TIMELINE) {
+        action_undo(st->timeline, st->index);
+    }
+}
+
+void step_init(struct timeline *t, size_t index)
+{
+    struct step_state *st = &t->steps[index];
+    *st = (struct step_state){.record = &t->journal->steps[index],
+                              .timeline = t,
+                              .index = index,
+                              .watched_ns = NEVER_NS,
+                              .fault = SIZE_MAX};
+    *st->record = (struct step_record){.fired_ns = NEVER_NS,
+                                       .finished_ns = NEVER_NS,
+                                       .ended_ns = NEVER_NS,
+                                       .op = SIZE_MAX,
+                                       .follows = SIZE_MAX,
+                                       .leader = SIZE_MAX,
+                                       .got = "",
+                                       .output = ""};
+    st->trigger.run = on_trigger;
+    st->late.run = on_late;
+    st->undo.run = on_undo;
+    st->trigger.kind = ENGINE_STEP;
+    st->late.kind = ENGINE_STEP;
+    st->undo.kind = ENGINE_STEP;
+    t->steps_left++;
+}
+
+void steps_make(struct timeline *t, size_t room)
+{
+    t->journal->steps = mem_alloc(t->mem, (room + 1) * sizeof(struct step_record));
+    t->steps = mem_alloc(t->mem, (room + 1) * sizeof(t->steps[0]));
+    for (size_t i = 0; i < t->s->step_count; i++) {
+        step_init(t, i);
+    }
+}
+
+const char *step_name(struct timeline *t, size_t index)
+{
+    struct buf name;
+    buf_init(&name, t->mem);
+    scenario_step_name(t->s, index, &name);
+    return buf_cstr(&name);
+}
+
+uint64_t step_key(struct timeline *t, size_t index)
+{
+    const char *name = step_name(t, index);
+    return hash64(name, strlen(name), 0);
+}
+
+void steps_begin(struct timeline *t)
+{
+    for (size_t i = 0; i < t->s->step_count; i++) {
+        const struct trigger *trigger = &t->s->steps[i].trigger;
+        if (trigger->kind == TRIGGER_AT || trigger->dated) {
+            engine_set(t->engine, &t->steps[i].trigger,
+                       t->journal->zero_ns + trigger->point.offset_ns);
+        } else if (trigger->kind == TRIGGER_EVERY) {
+            set_next(t, i);
+        }
+    }
+    watch_next(t, 0);
+}
+
+static void trace_step(struct timeline *t, size_t index)
+{
+    struct buf title;
+    if (!engine_traced(t->engine)) {
+        return;
+    }
+    buf_init(&title, t->mem);
+    engine_trace(t->engine, 0, "step", "%s (step %zu, line %d)",
+                 scenario_step_title(t->s, index, &title), index + 1, t->s->steps[index].at.line);
+    buf_fini(&title);
+}
+
+void step_fire(struct timeline *t, size_t index)
+{
+    struct step_state *st = &t->steps[index];
+    if (st->record->phase == STEP_WATCHED) {
+        t->watched -= recurs(t, index) ? 0 : 1;
+    }
+    if (st->record->firings++ > 0) {
+        st->record->judged = false;
+        st->record->got = "";
+        st->record->victims = 0;
+        st->record->op = SIZE_MAX;
+    }
+    st->record->phase = STEP_FIRED;
+    st->record->fired_ns = journal_now(t->journal);
+    st->record->leader = journal_leader(t->journal);
+    /* `each`: the events before this firing do not count any more */
+    t->changed = t->changed || t->s->steps[index].trigger.each;
+    trace_step(t, index);
+    watch_next(t, index + 1);
+    action_do(t, index);
+}
+
+/* Schedules the steps that are to fire a given time after this step has finished, or after its
+ * fault has ended. */
+static void trigger_dependents(struct timeline *t, size_t index, enum point_kind kind)
+{
+    for (size_t i = index + 1; i < t->s->step_count; i++) {
+        const struct trigger *trigger = &t->s->steps[i].trigger;
+        if (trigger->kind == TRIGGER_AFTER && trigger->point.kind == kind &&
+            trigger->point.step == index && t->journal->steps[i].phase == STEP_WAITING &&
+            !engine_is_set(&t->steps[i].trigger)) {
+            int64_t at = journal_now(t->journal) + trigger->point.offset_ns;
+            engine_set(t->engine, &t->steps[i].trigger, at);
+        }
+    }
+}
+
+static void step_over(struct timeline *t, size_t index)
+{
+    if (recurs(t, index)) {
+        return; /* a run with a recurring step is ended by `until`, not by its last step */
+    }
+    ASSERT(t->steps_left > 0);
+    t->steps_left--;
+    if (t->steps_left == 0 && t->journal->until_ns == INT64_MAX) {
+        t->journal->stopping = true;
+    }
+}
+
+void step_finish(struct timeline *t, size_t index)
+{
+    struct step_state *st = &t->steps[index];
+    const struct step *step = &t->s->steps[index];
+    if (t->journal->phase != RUN_TIMELINE || st->record->phase != STEP_FIRED) {
+        return;
+    }
+    st->record->phase = STEP_FINISHED;
+    st->record->finished_ns = journal_now(t->journal);
+    trigger_dependents(t, index, POINT_STEP);
+    if (!step->duration.present) {
+        step_over(t, index);
+        return;
+    }
+    int64_t length = rng_range(&t->rng, step->duration.low, step->duration.high);
+    st->record->length_ns = length;
+    engine_set(t->engine, &st->undo, journal_now(t->journal) + length);
+}
+
+void step_undone(struct timeline *t, size_t index)
+{
+    struct step_state *st = &t->steps[index];
+    st->record->ended_ns = journal_now(t->journal);
+    trigger_dependents(t, index, POINT_STEP_END);
+    step_over(t, index);
+}
+
+void step_skip(struct timeline *t, size_t index)
+{
+    struct step_state *st = &t->steps[index];
+    struct buf title;
+    buf_init(&title, t->mem);
+    journal_add_row(
+        t->journal, ROW_STORY, "step",
+        journal_text(t->journal, "skipped: %s", scenario_step_title(t->s, index, &title)));
+    st->record->phase = STEP_FINISHED;
+    st->record->fired_ns = NEVER_NS;
+    st->record->finished_ns = journal_now(t->journal);
+    trigger_dependents(t, index, POINT_STEP);
+    step_undone(t, index);
+}
+
+void step_conclude(struct timeline *t, size_t index)
+{
+    const struct step *step = &t->s->steps[index];
+    struct step_state *st = &t->steps[index];
+    enum action_kind kind = step->action.kind;
+    if (st->record->judged || step->drawn || t->journal->phase != RUN_TIMELINE) {
+        return;
+    }
+    if (kind == ACTION_CTL && st->node != NULL) {
+        st->record->exit_code = st->node->exit_code;
+        st->record->output = journal_copy(t->journal, task_output(st->node, ENV_STDOUT));
+    } else if (st->record->fired_ns != NEVER_NS &&
+               (kind == ACTION_EXIT || (kind == ACTION_START && step->expect.present))) {
+        const struct member *m = &t->members[step->action.who.items[0].member];
+        st->record->output = journal_copy(t->journal, task_output(m->node, ENV_STDERR));
+        engine_cancel(t->engine, &st->late);
+        t->notes[m->index].waiting_exit = SIZE_MAX;
+    }
+    t->events->step_ended(t->listener, index);
+}

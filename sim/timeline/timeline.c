@@ -1,0 +1,41 @@
+/* Creates the machines, members, clients and steps of a scenario. */
+#include "impl.h"
+
+struct timeline *timeline_new(struct journal *journal, struct platform *platform,
+                              const struct timeline_events *events, void *listener)
+{
+    struct timeline *t = mem_zalloc(journal->mem, 1, sizeof(*t));
+    t->s = journal->s;
+    t->mem = journal->mem;
+    t->journal = journal;
+    t->platform = platform;
+    t->engine = platform->engine;
+    t->events = events;
+    t->listener = listener;
+    t->rng = engine_rng(t->engine, "scenario", 0);
+    t->leader_known = SIZE_MAX;
+    dns_apply(t, &t->s->dns);
+    members_make(t);
+
+    ctl_hosts_make(t);
+    discovery_service_make(t);
+    probes_make(t);
+    loads_make(t);
+    steps_make(t, journal->draws ? journal->step_limit : t->s->step_count);
+    foreign_make(t);
+    t->asks_disks = predicates_ask_disks(t);
+    journal->client_count = t->probe_count + t->clients.count;
+    return t;
+}
+
+void timeline_free_images(struct timeline *t)
+{
+    for (size_t i = 0; i < t->s->step_count; i++) {
+        if (t->steps[i].image != NULL) {
+            platform_free_image(t->platform, t->steps[i].image);
+        }
+    }
+    if (t->foreign != NULL) {
+        platform_free_image(t->platform, t->foreign);
+    }
+}

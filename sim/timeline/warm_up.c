@@ -1,0 +1,143 @@
+/* The warm-up; see runner.h. If the scenario names a leader, leadership is transferred to that
+ * member during the warm-up, by `quoratectl move-leader`. */
+#include "impl.h"
+
+#include "base/duration.h"
+
+bool boot_ready(const struct timeline *t)
+{
+    size_t leader = journal_leader(t->journal);
+    if (leader == SIZE_MAX) {
+        return false;
+    }
+    for (size_t i = 0; i < t->s->listed_count; i++) {
+        const struct member *m = &t->members[i];
+        if (!m->view->running || !m->view->published ||
+            m->view->term != t->journal->members[leader].term ||
+            m->view->leader != t->journal->members[leader].id) {
+            return false;
+        }
+    }
+    return true;
+}
+
+static void begin_timeline(struct timeline *t)
+{
+    t->journal->phase = RUN_TIMELINE;
+    if (t->stranger != NULL && !t->s->cold) {
+        (void)foreign_dir(t);
+    }
+    /* Output rows about the warm-up are only shown with --story. */
+    for (size_t i = 0; i < t->journal->rows.count; i++) {
+        t->journal->rows.items[i].kind = ROW_STORY;
+    }
+    size_t leader = journal_leader(t->journal);
+    if (leader != SIZE_MAX) {
+        const struct member *m = &t->members[leader];
+        journal_add_row(
+            t->journal, ROW_PLAIN, m->spec->name,
+            journal_text(t->journal, "leader, term %llu", (unsigned long long)m->view->term));
+    }
+    for (size_t i = 0; i < t->member_count; i++) {
+        const struct member *m = &t->members[i];
+        t->notes[i].disk_requests_before =
+            m->host != NULL ? machine_disk_totals(m->host).requests : 0;
+    }
+    probes_begin(t);
+    loads_begin(t);
+    steps_begin(t);
+    if (t->journal->draws) {
+        t->events->draws_begin(t->listener);
+    }
+    if (t->journal->options.application != NULL) {
+        application_begin(t);
+    }
+    if (t->journal->options.console != NULL) {
+        t->events->console_wanted(t->listener);
+    }
+}
+
+static void not_formed(struct timeline *t, const char *why)
+{
+    journal_fail(t->journal, VERDICT_STALLED, "boot", "not-formed", "",
+                 journal_text(t->journal,
+                              "the cluster had not formed when the timeline was to begin: %s",
+                              why));
+}
+
+void boot_end(struct timeline *t)
+{
+    if (!t->s->cold && !boot_ready(t)) {
+        not_formed(t, "not every listed member serves and follows one leader");
+        return;
+    }
+    if (t->s->leader_given && journal_leader(t->journal) != t->s->leader) {
+        not_formed(t, "leadership could not be handed to the member that was to have it");
+        return;
+    }
+    begin_timeline(t);
+}
+
+static void on_zero(struct engine_event *event)
+{
+    boot_end(container_of(event, struct timeline, boot_event));
+}
+
+static void on_handed(struct task *node, void *data)
+{
+    (void)node;
+    ((struct timeline *)data)->warm_up_transferring = false;
+}
+
+void boot_transfer(struct timeline *t)
+{
+    const char *words[] = {
+        "move-leader",
+        journal_text(t->journal, "%llx", (unsigned long long)t->journal->members[t->s->leader].id)};
+    t->warm_up_transferring = true;
+    ctl_launch(t, "move-leader", UINT64_C(1) << journal_leader(t->journal), words, 2, 0, on_handed,
+               t);
+}
+
+/* Called LINKS_OLD_NS before the timeline begins. If the cluster has formed and another member
+ * leads than the scenario demands, transfers leadership by `quoratectl move-leader`. */
+static void on_half(struct engine_event *event)
+{
+    struct timeline *t = container_of(event, struct timeline, boot_event);
+    size_t leader = journal_leader(t->journal);
+    event->run = on_zero;
+    engine_set(t->engine, event, t->journal->zero_ns);
+    if (boot_ready(t) && t->s->leader_given && leader != t->s->leader) {
+        boot_transfer(t);
+    }
+}
+
+static void start_members(struct timeline *t)
+{
+    if (t->s->cold) {
+        t->boot_event.run = journal_is_real(t->journal) ? real_warm_up : on_zero;
+        engine_set(t->engine, &t->boot_event, t->journal->zero_ns);
+        return;
+    }
+    for (size_t i = 0; i < t->s->listed_count; i++) {
+        if (!timeline_start_member(t, &t->members[i], NULL)) {
+            not_formed(t, "a listed member could not be started");
+        }
+    }
+    t->boot_event.run = journal_is_real(t->journal) ? real_warm_up : on_half;
+    engine_set(t->engine, &t->boot_event,
+               journal_is_real(t->journal) ? 0 : t->journal->zero_ns - LINKS_OLD_NS);
+}
+
+void boot_begin(struct timeline *t)
+{
+    t->journal->phase = RUN_BOOTING;
+    t->cluster.changed = true;
+    t->boot_event.kind = ENGINE_STEP;
+    foreign_begin(t);
+    if (t->service != NULL) {
+        discovery_service_begin(t, start_members);
+    } else {
+        start_members(t);
+    }
+}

@@ -232,6 +232,12 @@ static void take(struct campaign *c, const struct pool_result *result)
         read_outcome(c, result, &p->outcome);
         p->done = true;
         p->twice = p->twice && p->outcome.hits != NULL;
+        if (c->options.target != NULL) {
+            /* No order makes such runs repeatable, and a long one must not hide the progress. */
+            const struct pending done = *p;
+            *p = c->pending.items[c->settled];
+            c->pending.items[c->settled] = done;
+        }
         return;
     }
     struct run_result again;

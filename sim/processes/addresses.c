@@ -3,6 +3,8 @@
 #include <errno.h>
 #include <unistd.h>
 
+#include "base/fmt.h"
+
 struct sockaddr_in loopback_address(uint16_t port)
 {
     return (struct sockaddr_in){
@@ -30,7 +32,8 @@ static int reserve(struct address *address, enum side side)
 struct address *addresses_get(struct addresses *addresses, struct slice name)
 {
     for (size_t i = 0; i < addresses->known.count; i++) {
-        if (slice_eq_str(name, addresses->known.items[i]->name)) {
+        if (slice_eq_str(name, addresses->known.items[i]->name) ||
+            slice_eq_str(name, addresses->known.items[i]->outer)) {
             return addresses->known.items[i];
         }
     }
@@ -40,6 +43,7 @@ struct address *addresses_get(struct addresses *addresses, struct slice name)
         int err = reserve(address, side);
         addresses->err = err != 0 ? err : addresses->err;
     }
+    fmt(address->outer, sizeof(address->outer), LOOPBACK ":%u", address->ports[SIDE_OUTER]);
     *ARRAY_PUSH(addresses->mem, addresses->known) = address;
     return address;
 }

@@ -23,6 +23,7 @@ struct address {
     const char *name;      /* "host:port", as the scenario has it */
     uint16_t ports[SIDES]; /* 0, which nobody can dial, after an error */
     int sockets[SIDES];
+    char outer[16]; /* its real name, which clients may read in the member list */
 };
 
 /* Initialise it with zeros and `mem`. */
@@ -33,7 +34,7 @@ struct addresses {
 };
 
 void addresses_fini(struct addresses *addresses);
-/* Returns the address with this name, and reserves its ports at the first call. */
+/* Returns the address with this name or real name, and reserves its ports at the first call. */
 struct address *addresses_get(struct addresses *addresses, struct slice name);
 /* Appends a list such as "n1=http://10.0.0.1:2380,n2=…" with each host and port replaced. Returns
  * the address of the first item; NULL: the list is empty. */

@@ -8,8 +8,10 @@
 #include "base/duration.h"
 #include "base/hash.h"
 #include "base/url.h"
+#include "client/event.h"
 #include "env/ops.h"
 #include "impl.h"
+#include "pb/rpc.pb-c.h"
 
 #define POLL_WAIT_NS (100 * MS_NS) /* how long the end of a command waits for fresh views */
 
@@ -33,13 +35,9 @@ static void connect_to_proxy(struct env *env, struct env_stream *stream, const c
                              uint16_t port)
 {
     struct guest *g = guest_of(env);
-    struct buf name = {.mem = env->mem};
     char given[HOST_PORT_MAX];
     host_port_format(given, sizeof(given), host, port);
-    /* The client may have read a real address in the member list. */
-    addresses_to_scenario(&g->p->addresses, slice_str(given), &name);
-    const struct address *address = addresses_get(&g->p->addresses, buf_slice(&name));
-    buf_fini(&name);
+    const struct address *address = addresses_get(&g->p->addresses, slice_str(given));
     g->real->stream_connect(env, stream, LOOPBACK, address->ports[SIDE_OUTER]);
 }
 
@@ -119,9 +117,29 @@ static void on_event(struct observer *observer, const struct obs_event *event)
     (void)event;
 }
 
+static void announce_removal(struct processes *p, struct slice bytes)
+{
+    ProtobufCMessage *request = NULL;
+    if (pb_unpack(p->platform.mem, client_member_remove.request, bytes, &pb_limits_request,
+                  &request) != 0) {
+        return;
+    }
+    list_each (it, &p->children) {
+        struct poller *poller = container_of(it, struct real_task, link)->poller;
+        if (poller != NULL) {
+            poller_expect_removal(poller, ((Etcdserverpb__MemberRemoveRequest *)request)->id);
+        }
+    }
+    pb_free(p->platform.mem, request);
+}
+
 static void on_call(struct observer *observer, const struct client_event *event)
 {
     struct guest *g = container_of(observer, struct guest, relay);
+    if (event->kind == CLIENT_QUEUED && event->method == &client_member_remove &&
+        g->p->options.target->etcd) {
+        announce_removal(g->p, event->bytes);
+    }
     if (g->observer != NULL && g->observer->call != NULL) {
         loop_enter(g->p);
         g->observer->call(g->observer, event);

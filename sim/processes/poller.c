@@ -11,6 +11,7 @@
 
 #define INTERVAL_NS (40 * MS_NS)
 #define TIMEOUT_NS  SEC_NS
+#define REMOVAL_NS  (200 * MS_NS) /* usually enough to apply a removal */
 
 struct poller {
     struct observer handle; /* leads from the env to this struct */
@@ -23,6 +24,8 @@ struct poller {
     struct polled state;
     bool listens; /* the peer port has answered */
     bool hurried;
+    int64_t removal_ns; /* when the last requested removal should be applied; 0: there was none */
+    bool checking;      /* the list is read to see whether it still has the member */
     /* Number of applied entries that have made no revision, when the list was last read. The list
      * cannot change while this number stays. */
     int64_t other_entries;
@@ -45,15 +48,9 @@ static void fetch_members(struct poller *p)
     peer_fetch_start(&p->fetch, p->env, &request);
 }
 
-static void ask(struct env_timer *timer)
+static void ask_status(struct poller *p)
 {
-    struct poller *p = container_of(timer, struct poller, timer);
     const Etcdserverpb__StatusRequest request = ETCDSERVERPB__STATUS_REQUEST__INIT;
-    p->hurried = false;
-    if (!p->listens) {
-        fetch_members(p); /* a client that is refused would back off for a second */
-        return;
-    }
     if (p->client == NULL) {
         char text[32];
         fmt(text, sizeof(text), LOOPBACK ":%u", p->options.client_port);
@@ -65,6 +62,36 @@ static void ask(struct env_timer *timer)
     p->state.asked_ns = env_now_ns(p->env);
     client_start(p->client, &p->call, &client_status, &request.base,
                  p->state.asked_ns + TIMEOUT_NS);
+}
+
+static void ask(struct env_timer *timer)
+{
+    struct poller *p = container_of(timer, struct poller, timer);
+    p->hurried = false;
+    p->checking = p->removal_ns != 0;
+    if (env_now_ns(p->env) < p->removal_ns) {
+        ask_later(p);
+    } else if (!p->listens || p->checking) {
+        fetch_members(p); /* a client that is refused would back off for a second */
+    } else {
+        ask_status(p);
+    }
+}
+
+static void ask_unless_removed(struct poller *p, const struct polled_config *config)
+{
+    p->checking = false;
+    for (size_t i = 0; i < MEMBERS_MAX; i++) {
+        if (config->voters[i] == p->state.id || config->learners[i] == p->state.id) {
+            ask_status(p);
+            return;
+        }
+    }
+    p->state.config = *config;
+    p->state.leader = 0;
+    p->state.applied++;
+    p->state.asked_ns = INT64_MAX; /* this is its last state */
+    p->options.polled(p->options.data, &p->state);
 }
 
 static bool read_config(struct mem *mem, struct slice json, struct polled_config *config)
@@ -91,6 +118,10 @@ static void on_members(struct peer_fetch *fetch, int err, int status, struct sli
     p->listens = p->listens || err == 0;
     if (err != 0 || status != 200 || !read_config(p->env->mem, body, &config)) {
         ask_later(p);
+        return;
+    }
+    if (p->checking) {
+        ask_unless_removed(p, &config);
         return;
     }
     if (p->state.id != 0 && memcmp(&config, &p->state.config, sizeof(config)) == 0) {
@@ -168,5 +199,12 @@ void poller_hurry(struct poller *poller)
     poller->hurried = true;
     if (env_timer_is_set(&poller->timer)) {
         ask_later(poller);
+    }
+}
+
+void poller_expect_removal(struct poller *poller, member_id_t id)
+{
+    if (id != 0 && poller->state.id == id) {
+        poller->removal_ns = env_now_ns(poller->env) + REMOVAL_NS;
     }
 }

@@ -43,5 +43,9 @@ struct uv_node *poller_start(struct uv_world *world, struct mem *mem,
                              const struct poller_options *options, struct poller **poller);
 /* Has the member asked again at once. */
 void poller_hurry(struct poller *poller);
+/* To be called when the removal of a member is requested. etcd panics if it is asked for its status
+ * after it has applied its own removal. So its poller pauses, and from then on reads the member
+ * list first. */
+void poller_expect_removal(struct poller *poller, member_id_t id);
 
 #endif

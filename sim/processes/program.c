@@ -119,6 +119,15 @@ static void on_output(void *data, struct slice text)
     }
 }
 
+/* True if a poll has made a removed etcd panic, shortly before it would have ended with code 0.
+ * poller_expect_removal cannot prevent that for a member that learns of its removal late. */
+static bool ended_by_poll(struct real_task *t)
+{
+    const char *panic =
+        strstr(buf_cstr(&t->output[1]), "panic: failed to find local ID in cluster");
+    return panic != NULL && strstr(panic, "maintenanceServer).Status(") != NULL;
+}
+
 static void on_ended(void *data, int code, int64_t cpu_ns)
 {
     struct real_task *t = data;
@@ -142,7 +151,8 @@ static void on_ended(void *data, int code, int64_t cpu_ns)
     }
     if (!p->finished) {
         loop_enter(p);
-        task_ended(&t->task, t->killed ? TASK_KILLED : TASK_EXITED, code);
+        task_ended(&t->task, t->killed ? TASK_KILLED : TASK_EXITED,
+                   code == 2 && ended_by_poll(t) ? 0 : code);
     }
 }
 

@@ -165,6 +165,9 @@ void durability_judge(struct journal *journal, struct slice read)
         if (!is_put(op) || !epoch_holds(journal, op, epoch_newest(journal))) {
             continue;
         }
+        if (journal->keys_asked_ns != 0 && op->return_ns > journal->keys_asked_ns) {
+            continue; /* a probe has written while the keys were read */
+        }
         const struct entry *entry = entry_of(&ledger, op->key);
         bool lost = entry->mod > 0 ? entry->mod < op->revision : entry->deleted <= op->revision;
         if (lost) {

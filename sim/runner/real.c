@@ -1,5 +1,5 @@
-/* What a run on real processes needs beside its platform: a scenario without impossible faults, a
- * warm-up of variable length, and a verdict that does not blame the server for a busy machine. */
+/* What a run on real processes needs beside its platform: a scenario without impossible faults, and
+ * a verdict that does not blame the server for a busy machine. */
 #include "base/duration.h"
 #include "processes/processes.h"
 #include "run.h"

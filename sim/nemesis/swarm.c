@@ -256,6 +256,8 @@ struct nemesis *nemesis_new(struct journal *journal, const struct scenario *s)
         draw_options(nemesis, &rng, drawn);
         drawn->latency_max_ns = ONE_OF(&rng, 450 * US_NS, MS_NS, 3 * MS_NS, 15 * MS_NS);
         drawn->sync_max_ns = ONE_OF(&rng, MS_NS, 2 * MS_NS, 10 * MS_NS, 40 * MS_NS);
+        struct rng tcp = rng_stream(rng.key, "tcp", 0);
+        drawn->tcp_backoff = s->tcp_backoff || rng_below(&tcp, 8) == 0;
         if (s->nemesis[NEMESIS_COMMANDS].mean_ns != 0) {
             draw_upkeep(nemesis, &rng, drawn);
         }

@@ -100,7 +100,7 @@ void snapshot_pace_answered(struct snapshot_pace *pace, int64_t took_ns, int64_t
     /* The link is idle for a round trip between two pieces, so a distant member needs larger ones.
      * The round trip is the time of the smallest piece without that for its bytes. */
     int64_t further = pace->want / SNAPSHOT_WANT_MIN - 1;
-    int64_t extra_ns = 2 * (pace->fastest_ns - (further > 0 ? longer / further : 0));
+    int64_t extra_ns = 4 * (pace->fastest_ns - (further > 0 ? longer / further : 0));
     extra_ns = extra_ns > 0 ? extra_ns : 0;
     extra_ns = extra_ns < pace->extra_max_ns ? extra_ns : pace->extra_max_ns;
     if (longer > heartbeat_ns + 2 * extra_ns && pace->want > SNAPSHOT_WANT_MIN) {

@@ -13,7 +13,8 @@
  *       Prints "ready" when each of STREAMS connections has a watch of all keys of RUN. Then reads
  *       nothing until standard input ends.
  *   bench_watch puts HOST:PORT RUN PUTS RATE
- *       Sends RATE puts per second, unless 256 are unanswered. Prints the seconds that it took.
+ *       Sends RATE puts per second, unless 256 are unanswered. Prints the seconds that it took,
+ *       and the most milliseconds by which a put was sent later than it was due.
  *   bench_watch crowd HOST:PORT overlap|prefixes WATCHES
  *       Creates watches whose different ranges contain one key, or that have a prefix with a key
  *       each, and prints "ready". After a line of input it puts the key, or deletes all keys, and
@@ -313,11 +314,14 @@ static void put(const char *address, const char *run, uint64_t count, uint64_t r
     uint8_t value[VALUE_BYTES] = {0};
     link_connect(&link, address);
     int64_t begin_ns = now_ns();
+    int64_t latest_ns = 0;
     for (uint64_t i = 0; i < count; i++) {
         char key[48];
         uint8_t message[VALUE_BYTES + 64];
         int64_t due_ns = begin_ns + (int64_t)(i * 1000000000 / rate);
-        if (due_ns > now_ns()) {
+        int64_t late_ns = now_ns() - due_ns;
+        latest_ns = late_ns > latest_ns ? late_ns : latest_ns;
+        if (late_ns < 0) {
             wait_until(&link, due_ns);
         }
         memcpy(value, &due_ns, sizeof(due_ns));
@@ -327,7 +331,7 @@ static void put(const char *address, const char *run, uint64_t count, uint64_t r
         link_wait(&link, IN_FLIGHT);
     }
     link_wait(&link, 0);
-    printf("%.3f\n", (double)(now_ns() - begin_ns) / 1e9);
+    printf("%.3f %.3f\n", (double)(now_ns() - begin_ns) / 1e9, (double)latest_ns / 1e6);
 }
 
 int main(int argc, char **argv)

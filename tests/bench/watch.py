@@ -44,7 +44,8 @@ def run(build, cluster, name, puts):
     if out.returncode != 0:
         sys.exit(f"puts failed: {out.stderr}")
     _, *delays = watches.end()
-    return puts / float(out.stdout), delays, sizes.status(process, "VmRSS") - before, sizes.cpu_seconds(process) - cpu
+    seconds, unsent = map(float, out.stdout.split())
+    return puts / seconds, [*delays, unsent], sizes.status(process, "VmRSS") - before, sizes.cpu_seconds(process) - cpu
 
 
 def beside_busy_core(build, cluster, puts):
@@ -84,8 +85,8 @@ def both(build, name, program, puts):
 
 
 def words(result):
-    rate, (median, most, worst), _, _ = result
-    return f"{median:.1f} / {most:.1f} / {worst:.0f} ms at {rate:.0f} puts/s"
+    rate, (median, most, worst, unsent), _, _ = result
+    return f"{median:.1f} / {most:.1f} / {worst:.0f} ({unsent:.0f}) ms at {rate:.0f} puts/s"
 
 
 def watch(build, etcd, scale):
@@ -93,7 +94,7 @@ def watch(build, etcd, scale):
     report = sizes.Report()
     print(f"\n1000 watches of one key and 1000 of a prefix each, during {puts} puts, {RATE} per second; one member beside one"
           f"\nmember of stock etcd. Each watch gets every event once and in order. Time from a put to its events: median / 99% /"
-          f"\nworst", flush=True)
+          f"\nworst (longest wait of a put in the load generator)", flush=True)
     ours = both(build, "quorated", os.path.join(build, "bin", "quorated"), puts)
     theirs = both(build, "etcd", etcd, puts)
     for i, label in ((0, "events"), (3, "with one core busy"), (1, f"beside {SILENT} watches that do not read")):

@@ -40,7 +40,7 @@ def main():
         out, _ = watches.communicate()
         if ready != "ready\n" or puts.returncode != 0 or watches.returncode != 0:
             sys.exit(machine.logs())
-        print(f"{out.split()[0]} events of {PUTS} puts, which took {puts.stdout.strip()} s")
+        print(f"{out.split()[0]} events of {PUTS} puts, which took {puts.stdout.split()[0]} s")
 
 
 if __name__ == "__main__":

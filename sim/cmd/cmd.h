@@ -28,6 +28,8 @@ enum cmd_exit {
 void cmd_say(FILE *to, const char *format, ...) __attribute__((format(printf, 2, 3)));
 /* Prints one line to stderr: "quorate: warning: " and the message. */
 void cmd_warn(const char *format, ...) __attribute__((format(printf, 1, 2)));
+/* Prints each line as a warning, with control characters made visible. */
+void cmd_warn_lines(const struct buf *lines);
 /* Prints text that contains users' input, with control characters made visible. */
 void cmd_show(FILE *to, const struct buf *text);
 

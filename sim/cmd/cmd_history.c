@@ -1,67 +1,253 @@
 /* `quorate history check FILE`: checks whether recorded requests of clients and their answers are
  * linearizable. The file may come from any program. */
+#define _DEFAULT_SOURCE
 #include "cmd.h"
 #include "command.h"
 
-#include <stdio.h>
+#include <dirent.h>
+#include <errno.h>
+#include <stdlib.h>
+#include <sys/stat.h>
+#include <unistd.h>
 
+#include "base/array.h"
 #include "base/encoding.h"
-#include "base/mem.h"
+#include "base/json.h"
+#include "base/text.h"
 #include "check/clients.h"
+#include "recorded/recorded.h"
+#include "subject.h"
 
-#define HISTORY_BYTES_MAX ((size_t)1 << 28)
+#define HISTORY_BYTES_MAX ((size_t)1 << 28) /* of all files together */
 
-static int tell(const char *path, const struct history *h, const struct clients_verdict *v)
+struct checking {
+    const char *path;
+    struct recorded r;
+    uint64_t steps_max; /* 0: not given */
+    bool json;
+    size_t bytes;
+    size_t answered;
+    const char *broken; /* what the history is not, if it fails */
+    struct buf methods;
+    ARRAY(struct recorded_file) files;
+};
+
+/* Adds a file to c->files. Returns 0, or an error after a message. */
+static int read_file(struct checking *c, const char *path, const char *name)
 {
-    cmd_say(stdout, "%s: %zu requests, %zu answered, %zu unknown; %s (%llu steps, %zu states)\n",
-            path, history_count(h), v->witness.ok, v->witness.unknown, v->methods,
-            (unsigned long long)v->box.steps, v->box.states);
-    switch (v->result) {
-    case HISTORY_LINEARIZABLE: cmd_say(stdout, "linearizable\n"); return EXIT_PASS;
-    case HISTORY_UNDECIDED: cmd_say(stdout, "undecided: %s\n", v->text); return EXIT_UNDECIDED;
-    case HISTORY_VIOLATED: break;
-    }
-    cmd_say(stdout, "NOT %s: %s: %s\n%s\n",
-            strcmp(v->checker, "linearizability") == 0 ? "linearizable" : "as it must be",
-            v->checker, v->rule, v->text);
-    return EXIT_UNSAFE;
-}
-
-static int check(const char *path)
-{
-    struct mem_pool *pool = mem_pool_new(UINT64_C(1) << 32, -1);
-    struct history *h = history_new(mem_pool_mem(pool));
+    struct buf file;
     struct buf text;
     struct buf mistake;
-    struct buf decoded;
     struct text_place place;
-    int code = EXIT_INVALID;
-    buf_init(&text, mem_pool_mem(pool));
-    buf_init(&mistake, mem_pool_mem(pool));
-    buf_init(&decoded, mem_pool_mem(pool));
-    if (cmd_read_file(path, HISTORY_BYTES_MAX, &text) == 0) {
-        if (text.len > HISTORY_BYTES_MAX) {
-            cmd_say(stderr, "quorate: %s: longer than %zu bytes\n", path, HISTORY_BYTES_MAX);
-        } else if (text_decode(buf_slice(&text), &decoded, &place, &mistake) != 0) {
-            cmd_say(stderr, "quorate: %s:%d:%d: %s\n", path, place.line, place.column,
-                    buf_cstr(&mistake));
-        } else if (history_read(h, buf_slice(&decoded), &mistake) != 0) {
-            cmd_say(stderr, "quorate: %s: %s\n", path, buf_cstr(&mistake));
-        } else {
-            const struct box_limits limits = box_limits_default();
-            struct clients_verdict verdict;
-            clients_check(h, &limits, &verdict);
-            code = tell(path, h, &verdict);
+    buf_init(&file, c->r.mem);
+    buf_init(&text, c->r.mem);
+    buf_init(&mistake, c->r.mem);
+    if (cmd_read_file(path, HISTORY_BYTES_MAX - c->bytes, &file) != 0) {
+        return ERR_IO;
+    }
+    c->bytes += file.len;
+    if (c->bytes > HISTORY_BYTES_MAX) {
+        cmd_say(stderr, "quorate: %s: longer than %zu bytes\n", c->path, HISTORY_BYTES_MAX);
+        return ERR_LIMIT;
+    }
+    if (text_decode(buf_slice(&file), &text, &place, &mistake) != 0) {
+        cmd_say(stderr, "quorate: %s:%d:%d: %s\n", path, place.line, place.column,
+                buf_cstr(&mistake));
+        return ERR_INVALID;
+    }
+    buf_fini(&file);
+    *ARRAY_PUSH(c->r.mem, c->files) = (struct recorded_file){name, buf_slice(&text)};
+    return 0;
+}
+
+/* Reads the files of one client-N folder of a report, and warns of any other entry. */
+static int read_client(struct checking *c, const char *entry)
+{
+    static const char *const names[] = {"operations.json", "watch.json"};
+    size_t before = c->files.count;
+    int err = 0;
+    for (size_t i = 0; i < 2 && err == 0 && strncmp(entry, "client-", 7) == 0; i++) {
+        struct buf path;
+        buf_init(&path, c->r.mem);
+        buf_printf(&path, "%s/%s/%s", c->path, entry, names[i]);
+        const char *file = buf_cstr(&path);
+        if (access(file, F_OK) == 0 || (errno != ENOENT && errno != ENOTDIR)) {
+            err = read_file(c, file, file + strlen(c->path) + 1);
         }
     }
-    mem_pool_free(pool);
+    if (err == 0 && c->files.count == before && entry[0] != '.') {
+        buf_printf(&c->r.warnings, "%s is ignored: it has no requests or watches of a client\n",
+                   entry);
+    }
+    return err;
+}
+
+static int check_folder(struct checking *c)
+{
+    struct dirent **entries = NULL;
+    int count = scandir(c->path, &entries, NULL, alphasort);
+    int err = 0;
+    if (count < 0) {
+        buf_add_str(&c->r.reason, strerror(errno));
+        return ERR_IO;
+    }
+    for (int i = 0; i < count; i++) {
+        err = err == 0 ? read_client(c, entries[i]->d_name) : err;
+        free(entries[i]);
+    }
+    free(entries);
+    if (err == 0 && c->files.count == 0) {
+        buf_add_str(&c->r.reason,
+                    "this folder has no client-N/operations.json, as a report of etcd's "
+                    "robustness tests has; for other histories, name a file");
+        return ERR_INVALID;
+    }
+    return err == 0 ? recorded_etcd(&c->r, c->files.items, c->files.count) : err;
+}
+
+static int check_own(struct checking *c, struct slice text)
+{
+    struct history *h = history_new(c->r.mem);
+    struct box_limits limits = box_limits_default();
+    struct clients_verdict v;
+    if (history_read(h, text, &c->r.reason) != 0) {
+        return ERR_INVALID;
+    }
+    limits.steps = c->steps_max > 0 ? c->steps_max : limits.steps;
+    clients_check(h, &limits, &v);
+    c->r.format = "Quorate";
+    c->r.requests = history_count(h);
+    c->r.unknown = v.witness.unknown;
+    c->answered = v.witness.ok;
+    c->r.result = v.result == HISTORY_LINEARIZABLE ? RECORDED_LINEARIZABLE
+                  : v.result == HISTORY_VIOLATED   ? RECORDED_VIOLATED
+                                                   : RECORDED_UNDECIDED;
+    buf_printf(&c->methods, "%s (%llu steps, %zu states)", v.methods,
+               (unsigned long long)v.box.steps, v.box.states);
+    if (v.result == HISTORY_VIOLATED) {
+        c->broken = strcmp(v.checker, "linearizability") == 0 ? "linearizable" : "as it must be";
+        buf_printf(&c->r.reason, "%s: %s\n", v.checker, v.rule);
+    }
+    buf_add_str(&c->r.reason, v.text);
+    return 0;
+}
+
+/* Judges a file in the format that its first characters show: JSON has strings as keys. */
+static int check_file(struct checking *c)
+{
+    int err = read_file(c, c->path, c->path);
+    if (err != 0) {
+        return err;
+    }
+    struct slice text = c->files.items[0].text;
+    struct slice start = text_trim(text);
+    start = slice_starts_with(start, "[") ? text_trim(slice_from(start, 1)) : start;
+    struct slice key =
+        slice_starts_with(start, "{") ? text_trim(slice_from(start, 1)) : slice_str("");
+    if (slice_starts_with(key, "\"ClientId\"") || slice_starts_with(key, "\"Request\"")) {
+        buf_add_str(&c->r.reason,
+                    "this is one client's part of a report; name the report's folder");
+        return ERR_INVALID;
+    }
+    return start.len == 0 || slice_starts_with(key, "\"") ? check_own(c, text)
+                                                          : recorded_jepsen(&c->r, text);
+}
+
+static void tell_json(const struct checking *c, struct buf *out)
+{
+    static const char *const verdicts[] = {"linearizable", "violated", "violated", "undecided"};
+    struct json j;
+    json_init(&j, out);
+    json_object(&j);
+    json_key(&j, "format");
+    json_cstr(&j, c->r.format);
+    json_key(&j, "requests");
+    json_u64(&j, c->r.requests);
+    json_key(&j, "answered");
+    json_u64(&j, c->answered);
+    json_key(&j, "unknown");
+    json_u64(&j, c->r.unknown);
+    json_key(&j, "verdict");
+    json_cstr(&j, verdicts[c->r.result]);
+    json_key(&j, "reason");
+    json_str(&j, buf_slice(&c->r.reason));
+    json_object_end(&j);
+}
+
+static int tell(struct checking *c)
+{
+    static const int codes[] = {EXIT_PASS, EXIT_UNSAFE, EXIT_UNSAFE, EXIT_UNDECIDED};
+    int code = codes[c->r.result];
+    struct buf out;
+    buf_init(&out, c->r.mem);
+    if (c->methods.len == 0) {
+        buf_printf(&c->methods, "%s (%llu steps)", c->r.format, (unsigned long long)c->r.steps);
+        c->answered = c->r.requests - c->r.unknown;
+        c->broken = c->r.result == RECORDED_WRONG_WATCH ? "as it must be: watch" : "linearizable";
+    }
+    if (c->r.initial != NULL && strstr(c->r.format, "Jepsen") == NULL) {
+        cmd_warn("--initial is ignored: it is for Jepsen's registers");
+    }
+    cmd_warn_lines(&c->r.warnings);
+    if (c->json) {
+        tell_json(c, &out);
+        cmd_say(stdout, "%s\n", buf_cstr(&out));
+        return code;
+    }
+    buf_printf(&out, "%s: %zu requests, %zu answered, %zu unknown; %s\n", c->path, c->r.requests,
+               c->answered, c->r.unknown, buf_cstr(&c->methods));
+    if (code == EXIT_UNSAFE) {
+        buf_printf(&out, "NOT %s: ", c->broken);
+    } else {
+        buf_add_str(&out, code == EXIT_PASS ? "linearizable" : "undecided: ");
+    }
+    buf_printf(&out, "%s\n", buf_cstr(&c->r.reason));
+    cmd_show(stdout, &out);
     return code;
+}
+
+static int take_steps(void *into, const char *value)
+{
+    return cmd_take_number("--max-steps", value, INT64_MAX, &((struct checking *)into)->steps_max);
 }
 
 static int run(const struct command *command, int count, char **words)
 {
-    return command_parse(command, NULL, count, words) < 0 ? EXIT_INVALID : check(words[0]);
+    struct checking c = {.path = NULL};
+    struct stat about;
+    if (command_parse(command, &c, count, words) < 0) {
+        return EXIT_INVALID;
+    }
+    struct mem_pool *pool = mem_pool_new(UINT64_C(1) << 34, -1);
+    c.path = words[0];
+    c.r.mem = mem_pool_mem(pool);
+    c.r.steps_max = c.steps_max > 0 ? c.steps_max : RECORDED_STEPS;
+    buf_init(&c.r.reason, c.r.mem);
+    buf_init(&c.r.warnings, c.r.mem);
+    buf_init(&c.methods, c.r.mem);
+    int err =
+        stat(c.path, &about) == 0 && S_ISDIR(about.st_mode) ? check_folder(&c) : check_file(&c);
+    if (err != 0 && c.r.reason.len > 0) {
+        cmd_say(stderr, "quorate: %s: ", c.path);
+        buf_add_str(&c.r.reason, "\n");
+        cmd_show(stderr, &c.r.reason);
+    }
+    int code = err == 0 ? tell(&c) : EXIT_INVALID;
+    mem_pool_free(pool);
+    return code;
 }
+
+static const struct option options[] = {
+    {.name = "--initial",
+     .value = "VALUE",
+     .at = offsetof(struct checking, r.initial),
+     .text = "the first value of Jepsen's registers, such as nil or 0"},
+    {.name = "--max-steps",
+     .value = "N",
+     .take = take_steps,
+     .text = "end a search for an order as undecided after this many steps"},
+    {.name = "--json", .at = offsetof(struct checking, json), .text = "print one JSON object"},
+    {.name = NULL}};
 
 static const struct exit_code exits[] = {
     {EXIT_PASS, "linearizable"},
@@ -77,12 +263,16 @@ const struct command command_history_check = {
     .operands_min = 1,
     .operands_max = 1,
     .text = "Could one copy of a key-value store, empty at first, have given these answers?\n"
-            "FILE has one JSON object a line, one for each request, in any order:\n"
+            "FILE is a log or an EDN history of Jepsen (registers with read, write and cas),\n"
+            "the folder of a report of etcd's robustness tests, or a file with one JSON\n"
+            "object a line, one for each request, in any order:\n"
             "\n"
             "  client        who asked, for people\n"
             "  op            put, delete or get\n"
             "  key, end      end as in etcd: none for one key, \"\\u0000\" for all from key on\n"
             "  value         what a put writes\n"
+            "  expected      makes it a compare-and-swap with this value (\"\": no key): a put\n"
+            "                if it succeeded or is unknown, a get of the key if it failed\n"
             "  call, return  whole nanoseconds since any instant\n"
             "  outcome       ok, refused (certainly without effect) or unknown; without it:\n"
             "                ok with a return, unknown without\n"
@@ -97,6 +287,8 @@ const struct command command_history_check = {
             "Revisions (revision, create, mod, version) may be missing; then only the values\n"
             "are compared. A line {\"started\": MEMBER, \"at\": TIME} tells when a member\n"
             "started.",
+    .options = options,
     .exits = exits,
-    .examples = "quorate history check history.jsonl",
+    .examples = "quorate history check history.jsonl\n"
+                "quorate history check store/latest/history.edn",
     .run = run};

@@ -6,7 +6,6 @@
 #include <stdio.h>
 #include <unistd.h>
 
-#include "base/text.h"
 #include "plan/plan.h"
 
 #define INPUT_BYTES_MAX (UINT64_C(1) << 20)
@@ -68,17 +67,6 @@ static int read_members(const struct planning *p, struct plan *plan, struct buf 
     return plan_take_list(plan, buf_slice(&p->from), why);
 }
 
-static void tell_warnings(const struct plan *plan)
-{
-    struct buf shown;
-    buf_init(&shown, plan->mem);
-    text_printable(&shown, buf_slice(&plan->warnings));
-    for (struct slice rest = buf_slice(&shown); rest.len > 0;) {
-        struct slice line = text_line(&rest);
-        cmd_warn("%.*s", (int)line.len, (const char *)line.ptr);
-    }
-}
-
 static int read_all(const struct planning *p, struct plan *plan, int count, char **words,
                     struct buf *why)
 {
@@ -95,7 +83,7 @@ static int read_all(const struct planning *p, struct plan *plan, int count, char
     for (int i = 0; i < count && err == 0; i++) {
         err = plan_take_wish(plan, words[i], why);
     }
-    tell_warnings(plan);
+    cmd_warn_lines(&plan->warnings);
     return err;
 }
 

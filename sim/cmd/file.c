@@ -72,6 +72,18 @@ void cmd_warn(const char *format, ...)
     va_end(args);
 }
 
+void cmd_warn_lines(const struct buf *lines)
+{
+    struct buf shown;
+    buf_init(&shown, lines->mem);
+    text_printable(&shown, buf_slice(lines));
+    for (struct slice rest = buf_slice(&shown); rest.len > 0;) {
+        struct slice line = text_line(&rest);
+        cmd_warn("%.*s", (int)line.len, (const char *)line.ptr);
+    }
+    buf_fini(&shown);
+}
+
 void cmd_say(FILE *to, const char *format, ...)
 {
     va_list args;

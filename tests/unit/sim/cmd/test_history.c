@@ -54,9 +54,24 @@ static void test_mistakes_exit_2(void **state)
     assert_says("Could one copy of a key-value store");
 }
 
+static void test_the_format_is_recognised_by_its_content(void **state)
+{
+    (void)state;
+    write_file("edn",
+               "[{:process 0 :type :invoke :f :read} {:process 0 :type :ok :f :read :value 5}]");
+    assert_int_equal(quorate("history check --json - <edn"), 1);
+    assert_says("{\"format\":\"Jepsen "
+                "EDN\",\"requests\":1,\"answered\":1,\"unknown\":0,\"verdict\":\"violated\",");
+    assert_int_equal(quorate("history check edn --initial 5"), 0);
+    assert_int_equal(quorate("history check edn --max-steps 1"), 6);
+    assert_int_equal(quorate("history check ."), 2);
+    assert_says("this folder has no client-N/operations.json");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_the_format_is_recognised_by_its_content),
         cmocka_unit_test(test_a_linearizable_history_exits_0),
         cmocka_unit_test(test_other_history_exits_1_with_a_reason),
         cmocka_unit_test(test_a_history_without_answers_is_undecided),

@@ -1,0 +1,1 @@
+quorate_fuzz(member_list fuzz_member_list.c LIBS plan base)

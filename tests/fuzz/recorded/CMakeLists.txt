@@ -1,0 +1,1 @@
+quorate_fuzz(recorded fuzz_recorded.c LIBS recorded base)

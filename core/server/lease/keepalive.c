@@ -23,6 +23,8 @@ struct renewal {
     struct list link;
     struct lease_ask ask;
     struct keepalive *stream;
+    bool answered; /* the answer waits for those of earlier renewals */
+    int64_t ttl;   /* time to live of the lease; 0: it does not exist */
 };
 
 static void free_renewal(struct renewal *renewal)
@@ -38,7 +40,9 @@ static void end_stream(struct pending *pending, int err)
     (void)err;
     while (!list_empty(&stream->renewals)) {
         struct renewal *renewal = container_of(stream->renewals.next, struct renewal, link);
-        lease_ask_cancel(&renewal->ask);
+        if (!renewal->answered) {
+            lease_ask_cancel(&renewal->ask);
+        }
         free_renewal(renewal);
     }
     list_remove(&stream->login.link);
@@ -71,25 +75,37 @@ static void finish_if_done(struct keepalive *stream)
     }
 }
 
+/* Sends answers in the order of the requests, as etcd does. The leader's may arrive in another. */
+static void send_answers(struct keepalive *stream)
+{
+    while (!list_empty(&stream->renewals)) {
+        struct renewal *renewal = container_of(stream->renewals.next, struct renewal, link);
+        if (!renewal->answered) {
+            return;
+        }
+        Etcdserverpb__ResponseHeader header;
+        Etcdserverpb__LeaseKeepAliveResponse response;
+        rpc_header(stream->pending.server, &header);
+        etcdserverpb__lease_keep_alive_response__init(&response);
+        response.header = &header;
+        response.id = renewal->ask.id;
+        response.ttl = renewal->ttl;
+        free_renewal(renewal);
+        rpc_send(stream->pending.call, &response.base);
+    }
+}
+
 static void answered(struct lease_ask *ask, int err, const struct lease_facts *facts)
 {
     struct renewal *renewal = container_of(ask, struct renewal, ask);
     struct keepalive *stream = renewal->stream;
-    struct server *server = ask->server;
-    int64_t id = ask->id;
-    free_renewal(renewal);
+    renewal->answered = true;
     if (err != 0) {
         pending_fail(&stream->pending, err);
         return;
     }
-    Etcdserverpb__ResponseHeader header;
-    Etcdserverpb__LeaseKeepAliveResponse response;
-    rpc_header(server, &header);
-    etcdserverpb__lease_keep_alive_response__init(&response);
-    response.header = &header;
-    response.id = id;
-    response.ttl = facts->granted; /* time to live of the lease; 0: it does not exist */
-    rpc_send(stream->pending.call, &response.base);
+    renewal->ttl = facts->granted;
+    send_answers(stream);
     finish_if_done(stream);
 }
 

@@ -1,0 +1,1 @@
+quorate_module(answers DEPS journal base LIBS model check)

@@ -1,0 +1,64 @@
+#include "base/duration.h"
+#include "gaps.h"
+#include "keys.h"
+#include "leases.h"
+
+#define OTHER_CLIENTS "the calls of the application are not known"
+#define OTHER_EPOCH   "it is not known which state a new cluster epoch began with"
+
+/* The check of the number of gaps is last, because the others say more precisely what is wrong. */
+static void (*const checks[])(struct audit *a) = {
+    audit_index,       audit_order,       lease_book_fill, audit_replay,
+    audit_permissions, audit_watches,     audit_locks,     audit_lease_calls,
+    audit_errors,      audit_maintenance, gaps_count,
+};
+
+static bool has_unknown_origin(const struct answers_facts *facts, size_t epoch)
+{
+    while (epoch != 0 && facts->epochs[epoch].kept >= 0) {
+        epoch = facts->epochs[epoch].parent;
+    }
+    return epoch != 0;
+}
+
+static void judge_epoch(struct audit *a)
+{
+    struct mem_pool *pool = mem_pool_new(UINT64_MAX, -1);
+    a->mem = mem_pool_mem(pool);
+    arena_init(&a->arena, a->mem);
+    a->scratch = &a->arena.mem;
+    a->model = (struct model){.mem = a->mem,
+                              .scratch = a->scratch,
+                              .key_size = sizeof(struct key),
+                              .version_size = sizeof(struct version),
+                              .lease_size = sizeof(struct lease)};
+    model_init(&a->model);
+    a->pendings = mem_zalloc(a->mem, 1, sizeof(*a->pendings));
+    a->leases = mem_zalloc(a->mem, 1, sizeof(*a->leases));
+    a->other_writers = a->facts->other_clients || has_unknown_origin(a->facts, a->epoch);
+    for (size_t i = 0; i < sizeof(checks) / sizeof(checks[0]) && !a->stopped; i++) {
+        checks[i](a);
+    }
+    if (a->other_writers) {
+        const char **skipped = a->verdict->skipped;
+        skipped[ANSWERS_VALUES] = skipped[ANSWERS_PERMISSIONS] = skipped[ANSWERS_LEASE_TIMES] =
+            a->facts->other_clients ? OTHER_CLIENTS : OTHER_EPOCH;
+    } else if (a->newest > 0) {
+        audit_values(a);
+    }
+    mem_pool_free(pool);
+}
+
+void answers_judge(const struct call_log *log, const struct answers_facts *facts,
+                   struct answers_verdict *verdict)
+{
+    struct answers_facts all = *facts;
+    all.election_ns = all.election_ns > 0 ? all.election_ns : SEC_NS;
+    all.txn_ops_max = all.txn_ops_max > 0 ? all.txn_ops_max : 128;
+    all.request_bytes_max = all.request_bytes_max > 0 ? all.request_bytes_max : (size_t)1536 * 1024;
+    all.epoch_count = all.epoch_count > 0 ? all.epoch_count : 1;
+    *verdict = (struct answers_verdict){.call = CALL_NONE, .witness = CALL_NONE};
+    for (size_t epoch = 0; epoch < all.epoch_count && verdict->checker == NULL; epoch++) {
+        judge_epoch(&(struct audit){.log = log, .facts = &all, .verdict = verdict, .epoch = epoch});
+    }
+}

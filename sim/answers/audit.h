@@ -1,0 +1,229 @@
+/* The judgement of one cluster epoch. These files do it, in this order:
+ *
+ *   index.c        reads each call once: its outcome, its revision, what it may have written
+ *   order.c        revisions against real time, and the headers of each member
+ *   replay.c       the answered requests on the model; gaps.c has the revisions without an answer
+ *   watches.c, locks.c, lease_calls.c, errors.c, permissions.c, maintenance.c   all other answers
+ *   values.c       the check by values */
+#ifndef ANSWERS_AUDIT_H
+#define ANSWERS_AUDIT_H
+
+#include "answers/answers.h"
+#include "arena.h"
+#include "model/kv.h"
+#include "rules.h"
+
+enum outcome {
+    OUTCOME_IGNORED, /* the call was not sent, or belongs to another epoch */
+    OUTCOME_OK,
+    OUTCOME_FAILED,  /* it had no effect, and the model must give the same error */
+    OUTCOME_REFUSED, /* it had no effect, for a reason outside of the model, such as an alarm */
+    OUTCOME_UNKNOWN,
+    OUTCOME_STREAM, /* its messages are judged one by one */
+};
+
+/* What the revision in the header of an answer means. */
+enum role {
+    ROLE_LOCAL,   /* the member has reached it; the answer may be old */
+    ROLE_BOUNDED, /* the call took effect at this revision or before it */
+    ROLE_READER,  /* the call took effect at this revision */
+    ROLE_REMOVER, /* the same, or it made the revision: the answer does not say what it deleted */
+    ROLE_WRITER,  /* the call made the revision */
+};
+
+/* Errors of elections, which base/err.h does not have. */
+enum {
+    ELECTION_NOT_LEADER = 1,
+    ELECTION_NO_LEADER,
+    ELECTION_NO_KEY
+};
+
+/* A call with what the judge needs to know about it without unpacking it. */
+struct exchange {
+    const struct call *call;
+    uint64_t member;
+    uint32_t revision;
+    uint32_t term;
+    uint32_t member_floor; /* revision that its member had shown before it was sent */
+    uint32_t next;         /* index of the next call in `readers` of its revision */
+    int16_t error;
+    uint8_t outcome;
+    uint8_t role;
+    bool inherited; /* it was answered in an earlier epoch */
+};
+
+/* Times are `order`s of the call log. */
+struct revision {
+    uint32_t not_before; /* the revision was made after this time */
+    uint32_t seen;       /* first answer that shows this revision or a later one */
+    uint32_t writer;     /* index of the call that made it, or CALL_NONE */
+    uint32_t readers;    /* index of the first other call with this revision, or CALL_NONE */
+    uint32_t changes;    /* number of the model's changes up to this revision */
+    uint32_t last_gap;   /* the newest gap up to this revision, or 0; see keys.h */
+    uint32_t gaps;       /* number of gaps up to this revision */
+};
+
+/* Bounds for the moment at which something took effect: by time, and by its place in the history,
+ * where 2r is the write of revision r, and 2r + 1 is between that write and the next one. */
+struct span {
+    uint32_t from;
+    uint32_t to;
+    int64_t low;
+    int64_t high;
+};
+
+static inline bool precedes(struct span a, struct span b)
+{
+    return a.to < b.from || a.high < b.low;
+}
+
+struct compaction {
+    const struct exchange *by;
+    int64_t revision;
+};
+
+struct audit {
+    const struct call_log *log;
+    const struct answers_facts *facts;
+    struct answers_verdict *verdict;
+    struct mem *mem; /* freed as a whole */
+    struct arena arena;
+    struct mem *scratch; /* the arena; emptied by audit_unpack */
+    size_t epoch;
+    bool other_writers; /* the log lacks some of the calls */
+    bool stopped;       /* a rule is broken, or the history cannot be judged */
+
+    struct exchange *exchanges; /* one for each call of the log */
+    uint32_t *call_at;          /* by order: the index of the call */
+    int64_t *time_at;           /* by order */
+    uint32_t orders;            /* the last order + 1 */
+    /* Up to `newest`, then one for all revisions that no client has seen, and a sentinel. */
+    ARRAY(struct revision) revisions;
+    int64_t newest;
+    uint64_t cluster;
+    ARRAY(struct compaction) compactions;
+
+    struct model model;
+    struct pendings *pendings;
+    struct lease_book *leases;
+    struct permissions *permissions;
+};
+
+#define AUDIT_EACH(x, a)                      \
+    for (struct exchange *x = (a)->exchanges; \
+         (x) < (a)->exchanges + (a)->log->calls.count && !(a)->stopped; (x)++)
+
+/* A call in scratch memory. */
+struct unpacked {
+    void *request;
+    void *response;              /* NULL unless a unary call has succeeded */
+    Etcdserverpb__RequestOp *op; /* see model_op */
+    /* The steps that the response shows, or else those of all branches. */
+    struct model_steps steps;
+    ARRAY(void *) results; /* for each step of a successful call of KV: its response */
+    bool misshapen;        /* the responses of a transaction do not match its operations */
+};
+
+/* index.c */
+void audit_index(struct audit *a);
+void audit_unpack(struct audit *a, const struct exchange *x, struct unpacked *u);
+/* Returns the next message of a stream; the first one after NULL. */
+const struct call_message *audit_message(const struct audit *a, const struct exchange *x,
+                                         const struct call_message *previous);
+
+static inline bool is_kv(const struct exchange *x)
+{
+    return x->call->method <= METHOD_TXN;
+}
+static inline bool is_claim(const struct exchange *x)
+{
+    return x->call->method == METHOD_LOCK || x->call->method == METHOD_CAMPAIGN;
+}
+static inline bool is_lease_call(const struct exchange *x)
+{
+    return x->call->method >= METHOD_LEASE_GRANT && x->call->method <= METHOD_LEASE_KEEP_ALIVE;
+}
+static inline bool is_auth(const struct exchange *x)
+{
+    return x->call->method >= METHOD_AUTH_ENABLE;
+}
+static inline bool may_have_effect(const struct exchange *x)
+{
+    return x->outcome == OUTCOME_OK || x->outcome == OUTCOME_UNKNOWN;
+}
+/* Every response begins with its header. */
+static inline Etcdserverpb__ResponseHeader **header_of(void *response)
+{
+    return &((Etcdserverpb__CompactionResponse *)response)->header;
+}
+static inline struct revision *revision_at(const struct audit *a, int64_t revision)
+{
+    return &a->revisions.items[revision];
+}
+static inline struct exchange *exchange_at(const struct audit *a, uint32_t index)
+{
+    return index != CALL_NONE ? &a->exchanges[index] : NULL;
+}
+static inline struct exchange *writer_of(const struct audit *a, int64_t revision)
+{
+    return exchange_at(a, revision_at(a, revision)->writer);
+}
+/* Returns the call that has first shown this revision or a later one. */
+static inline struct exchange *witness_of(const struct audit *a, int64_t revision)
+{
+    return exchange_at(a, a->call_at[revision_at(a, revision)->seen]);
+}
+static inline int64_t time_of(const struct audit *a, uint32_t order)
+{
+    return order != CALL_NONE ? a->time_at[order] : INT64_MAX;
+}
+
+/* order.c */
+/* Checks a header that was received at this time, and notes its revision. */
+void audit_header(struct audit *a, struct exchange *x, const Etcdserverpb__ResponseHeader *header,
+                  uint32_t order);
+void audit_order(struct audit *a);
+/* These return the newest revision that certainly, or possibly, existed at a time. */
+int64_t audit_floor(const struct audit *a, uint32_t order);
+int64_t audit_ceiling(const struct audit *a, uint32_t order);
+struct span audit_span(const struct audit *a, const struct exchange *x);
+struct span audit_span_between(const struct audit *a, uint32_t from, uint32_t to);
+struct span audit_span_of_revision(const struct audit *a, int64_t revision);
+
+/* errors.c */
+/* Sets the outcome and error of a call that has ended with an error. */
+void audit_classify(struct audit *a, struct exchange *x);
+/* Returns the highest revision that was certainly, or possibly, compacted before the span. */
+int64_t audit_compacted(const struct audit *a, struct span span, bool possibly);
+/* Returns the model's error for the steps, in the possible state that best explains the answer. */
+int audit_check(struct audit *a, const struct exchange *x, const struct model_steps *steps);
+void audit_wrong_error(struct audit *a, const struct exchange *x, int expected);
+void audit_errors(struct audit *a);
+
+/* replay.c */
+void audit_replay(struct audit *a);
+/* Carries out a step, and compares its response with `result`, which may be NULL. */
+void audit_step(struct audit *a, const struct exchange *x, const Etcdserverpb__RequestOp *op,
+                void *result);
+
+/* permissions.c */
+void audit_permissions(struct audit *a);
+/* True if a member may have permitted, or refused, to watch the range by this time. */
+bool audit_may_watch(struct audit *a, const struct exchange *x, struct model_range range,
+                     uint32_t order, bool refused);
+bool audit_is_auth_error(int error);
+
+void audit_watches(struct audit *a);
+/* Called by the replay at the revision of a successful Lock or Campaign. */
+void audit_lock_granted(struct audit *a, const struct exchange *x, const struct unpacked *u);
+void audit_locks(struct audit *a);
+void audit_maintenance(struct audit *a);
+void audit_values(struct audit *a);
+
+/* failure.c */
+/* Records the first violation and stops the audit. `witness` may be NULL. */
+void audit_fail(struct audit *a, enum answer_rule rule, const struct exchange *x,
+                const struct exchange *witness, const char *format, ...)
+    __attribute__((format(printf, 5, 6)));
+
+#endif

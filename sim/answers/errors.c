@@ -1,0 +1,279 @@
+/* Errors have no revision. So the model must give the same error in one of the states that existed
+ * during the call. */
+#include "keys.h"
+#include "leases.h"
+#include "pb/election.pb-c.h"
+
+/* Bytes that etcd adds to a request before it checks the size: an ID and the user. */
+#define ENTRY_HEAD_BYTES 64
+/* quorated limits the operations of all levels together to this multiple of --max-txn-ops. */
+#define NESTED_OPS_FACTOR 16
+
+/* The lists end with 0. */
+static const int model_errors[] = {ERR_ETCD_KEY_EMPTY,
+                                   ERR_ETCD_KEY_NOT_FOUND,
+                                   ERR_ETCD_VALUE_PROVIDED,
+                                   ERR_ETCD_LEASE_PROVIDED,
+                                   ERR_ETCD_TOO_LARGE,
+                                   ERR_ETCD_LEASE_NOT_FOUND,
+                                   ERR_ETCD_COMPACTED,
+                                   ERR_ETCD_FUTURE_REV,
+                                   ERR_ETCD_INVALID_SORT,
+                                   ERR_ETCD_TOO_MANY_OPS,
+                                   ERR_ETCD_DUPLICATE_KEY,
+                                   ERR_ETCD_LEASE_EXISTS,
+                                   ERR_ETCD_LEASE_TTL,
+                                   ELECTION_NOT_LEADER,
+                                   ELECTION_NO_LEADER,
+                                   ELECTION_NO_KEY,
+                                   0};
+static const int auth_errors[] = {ERR_ETCD_AUTH_FAILED,
+                                  ERR_ETCD_AUTH_MANAGEMENT,
+                                  ERR_ETCD_AUTH_OFF,
+                                  ERR_ETCD_AUTH_TOKEN,
+                                  ERR_ETCD_DENIED,
+                                  ERR_ETCD_USER_EMPTY,
+                                  ERR_ETCD_USER_EXISTS,
+                                  ERR_ETCD_USER_NOT_FOUND,
+                                  ERR_ETCD_ROLE_EMPTY,
+                                  ERR_ETCD_ROLE_EXISTS,
+                                  ERR_ETCD_ROLE_NOT_FOUND,
+                                  ERR_ETCD_ROLE_NOT_GRANTED,
+                                  ERR_ETCD_PERMISSION_NOT_GRANTED,
+                                  ERR_ETCD_NO_ROOT_USER,
+                                  ERR_ETCD_NO_ROOT_ROLE,
+                                  ERR_ETCD_NO_PASSWORD,
+                                  0};
+/* Whether a member may refuse for these reasons is a question of availability. */
+static const int refusals[] = {ERR_ETCD_NO_SPACE,    ERR_ETCD_TOO_MANY, ERR_ETCD_LEARNER_RPC,
+                               ERR_ETCD_NOT_CAPABLE, ERR_ETCD_CORRUPT,  0};
+
+static const char *text_of(int error)
+{
+    static const char *const texts[] = {"no error", "election: not leader", "election: no leader",
+                                        "\"leader\" field must be provided"};
+    return error < 0 ? err_text(error) : texts[error];
+}
+
+static int find(const int *list, struct slice text)
+{
+    while (*list != 0 && !slice_eq_str(text, text_of(*list))) {
+        list++;
+    }
+    return *list;
+}
+
+bool audit_is_auth_error(int error)
+{
+    return error != 0 && find(auth_errors, slice_str(text_of(error))) != 0;
+}
+
+void audit_classify(struct audit *a, struct exchange *x)
+{
+    const struct call *call = x->call;
+    struct slice text = call_bytes_read(call->answer, &(struct buf){.mem = a->scratch});
+    int error = find(model_errors, text) + find(auth_errors, text);
+    int refusal = find(refusals, text);
+    if (is_claim(x) && error != ERR_ETCD_LEASE_NOT_FOUND) {
+        return; /* it may have failed after it put its key */
+    }
+    if (error == 0) {
+        /* etcd carries out the write that exceeds its quota, and then returns the error. */
+        if (refusal != 0 && !(refusal == ERR_ETCD_NO_SPACE && a->facts->etcd)) {
+            x->outcome = OUTCOME_REFUSED;
+        }
+        return;
+    }
+    x->outcome = OUTCOME_FAILED;
+    x->error = (int16_t)error;
+    /* The services Lock and Election pass errors on without their status. */
+    enum grpc_status status = error < 0 ? err_grpc(error) : GRPC_UNKNOWN;
+    bool passed_on = call->method >= METHOD_LOCK && call->method <= METHOD_RESIGN;
+    if (call->status != status && !(passed_on && call->status == GRPC_UNKNOWN)) {
+        audit_fail(a, WRONG_ERROR, x, NULL, "an error has the gRPC status %d instead of %d",
+                   call->status, status);
+    }
+}
+
+void audit_wrong_error(struct audit *a, const struct exchange *x, int expected)
+{
+    audit_fail(a, WRONG_ERROR, x, NULL, "the model expects %s", text_of(expected));
+}
+
+int64_t audit_compacted(const struct audit *a, struct span span, bool possibly)
+{
+    if (possibly && (a->facts->auto_compaction || a->other_writers)) {
+        return span.high / 2;
+    }
+    int64_t highest = -1;
+    for (size_t i = a->compactions.count; i-- > 0;) {
+        const struct compaction *c = &a->compactions.items[i];
+        if (c->revision <= highest || c->by->call->sent_order > span.to ||
+            (c->revision > span.high / 2 && span.high / 2 <= a->newest)) {
+            continue;
+        }
+        struct span own = audit_span(a, c->by);
+        highest = (possibly ? !precedes(span, own) : precedes(own, span)) ? c->revision : highest;
+    }
+    return highest;
+}
+
+/* Returns the put without the need for its key, if that is in doubt. */
+static const Etcdserverpb__RequestOp *without_doubt(struct audit *a,
+                                                    const Etcdserverpb__RequestOp *op)
+{
+    const Etcdserverpb__PutRequest *put = op->request_put;
+    if ((!put->ignore_value && !put->ignore_lease) ||
+        key_doubt(a, model_key(&a->model, pb_slice(put->key)), a->model.revision) == 0) {
+        return op;
+    }
+    Etcdserverpb__PutRequest *copy = memcpy(mem_alloc(a->scratch, sizeof(*put)), put, sizeof(*put));
+    copy->ignore_value = copy->ignore_lease = false;
+    return model_op(a->scratch, copy);
+}
+
+int audit_check(struct audit *a, const struct exchange *x, const struct model_steps *steps)
+{
+    struct model_steps checked = {0};
+    struct span span = audit_span(a, x);
+    for (size_t i = 0; i < steps->count; i++) {
+        const Etcdserverpb__RequestOp *op = steps->items[i];
+        int64_t id = op->request_case == OP_PUT ? op->request_put->lease : 0;
+        if (op->request_case == OP_RANGE && op->request_range->revision != 0) {
+            a->model.compacted = audit_compacted(a, span, x->error == ERR_ETCD_COMPACTED);
+        }
+        if (id != 0 && x->error == 0) {
+            lease_has_key(a, x, id, a->model.revision, span);
+        }
+        if (id != 0) {
+            lease_of(a, id)->base.exists = x->error == ERR_ETCD_LEASE_NOT_FOUND
+                                               ? !lease_may_be_absent(a, id, span)
+                                               : lease_may_exist(a, id, span);
+        }
+        op = op->request_case == OP_PUT ? without_doubt(a, op) : op;
+        if (op != steps->items[i] && x->error == ERR_ETCD_KEY_NOT_FOUND) {
+            return x->error;
+        }
+        *ARRAY_PUSH(a->scratch, checked) = op;
+    }
+    return model_check(&a->model, &checked);
+}
+
+/* Chooses the branches of compares in doubt by the bits of a number. */
+struct guess {
+    struct audit *audit;
+    unsigned bits;
+    unsigned used;
+};
+
+#define GUESSES_MAX 10
+
+static enum model_branch guess_branch(void *data, const Etcdserverpb__TxnRequest *txn)
+{
+    struct guess *guess = data;
+    enum model_branch branch = keys_branch(guess->audit, txn);
+    if (branch != BRANCH_BOTH) {
+        return branch;
+    }
+    return guess->bits >> guess->used++ % GUESSES_MAX & 1 ? BRANCH_FAILURE : BRANCH_SUCCESS;
+}
+
+static int op_error(struct audit *a, const struct exchange *x, const Etcdserverpb__RequestOp *op)
+{
+    int err = 0;
+    for (unsigned bits = 0, used = 0; err != x->error && bits < 1U << used; bits++) {
+        struct guess guess = {.audit = a, .bits = bits};
+        struct model_steps steps = {0};
+        model_steps(a->scratch, op, guess_branch, &guess, &steps);
+        if (guess.used > GUESSES_MAX) {
+            a->verdict->skipped[ANSWERS_ERRORS] =
+                "a failed transaction has too many compares of keys with unanswered writes";
+            return x->error;
+        }
+        used = guess.used > used ? guess.used : used;
+        err = x->call->method == METHOD_PROCLAIM && steps.count == 1 ? ELECTION_NOT_LEADER
+                                                                     : audit_check(a, x, &steps);
+    }
+    return err;
+}
+
+static int leader_error(struct audit *a, const V3electionpb__LeaderRequest *request)
+{
+    struct model_range rivals = model_rivals(a->scratch, pb_slice(request->name));
+    MODEL_EACH(key, &a->model, rivals)
+    {
+        if (version_at(key, a->model.revision) != NULL &&
+            !(key_doubt(a, key, a->model.revision) & MAY_BE_GONE)) {
+            return 0;
+        }
+    }
+    return ELECTION_NO_LEADER;
+}
+
+static int error_at(struct audit *a, const struct exchange *x, const struct unpacked *u,
+                    int64_t revision)
+{
+    a->model.revision = revision;
+    switch (x->call->method) {
+    case METHOD_LEADER: return leader_error(a, u->request);
+    case METHOD_COMPACT:
+    case METHOD_HASH_KV:
+        a->model.compacted = audit_compacted(a, audit_span(a, x), x->error == ERR_ETCD_COMPACTED);
+        /* Both requests begin with the revision. */
+        return model_compact_check(&a->model,
+                                   ((Etcdserverpb__CompactionRequest *)u->request)->revision);
+    case METHOD_PROCLAIM:
+    case METHOD_RESIGN: return u->op != NULL ? op_error(a, x, u->op) : ELECTION_NO_KEY;
+    default: return u->op != NULL ? op_error(a, x, u->op) : 0;
+    }
+}
+
+static bool exceeds_limit(struct audit *a, const struct exchange *x, const struct unpacked *u)
+{
+    size_t ops_max = a->facts->txn_ops_max;
+    if (x->error == ERR_ETCD_TOO_LARGE) {
+        size_t bytes = pb_packed_size(u->request);
+        /* A lock or election repeats its name in the transaction that it makes. */
+        return (is_kv(x) ? bytes : 8 * bytes) + ENTRY_HEAD_BYTES > a->facts->request_bytes_max;
+    }
+    return x->error == ERR_ETCD_TOO_MANY_OPS && u->op != NULL &&
+           (u->steps.count > NESTED_OPS_FACTOR * ops_max ||
+            model_validate(a->scratch, u->op, ops_max) == x->error);
+}
+
+static void check_error(struct audit *a, const struct exchange *x)
+{
+    struct span span = audit_span(a, x);
+    int64_t first = span.low > 2 ? span.low / 2 : 1;
+    struct unpacked u;
+    audit_unpack(a, x, &u);
+    if (exceeds_limit(a, x, &u)) {
+        return;
+    }
+    int invalid = u.op != NULL ? model_validate(a->scratch, u.op, SIZE_MAX) : 0;
+    int err = invalid != 0 ? invalid : error_at(a, x, &u, first);
+    for (int64_t r = span.high / 2; invalid == 0 && err != x->error && r > first; r--) {
+        err = error_at(a, x, &u, r);
+    }
+    if (err == x->error) {
+        return;
+    }
+    for (size_t i = 0; x->error == ERR_ETCD_LEASE_NOT_FOUND && err == 0 && i < u.steps.count; i++) {
+        if (u.steps.items[i]->request_case == OP_PUT) {
+            lease_is_absent(a, x, u.steps.items[i]->request_put->lease, span);
+        }
+    }
+    audit_wrong_error(a, x, err);
+}
+
+void audit_errors(struct audit *a)
+{
+    AUDIT_EACH(x, a)
+    {
+        if (x->outcome == OUTCOME_FAILED
+                ? !audit_is_auth_error(x->error) && !is_lease_call(x)
+                : x->outcome == OUTCOME_OK && x->call->method == METHOD_COMPACT) {
+            check_error(a, x);
+        }
+    }
+}

@@ -1,0 +1,143 @@
+#include "fields.h"
+#include "keys.h"
+#include "watches.h"
+
+static void fail_missing(struct audit *a, const struct watcher *w, enum answer_rule rule,
+                         const struct model_version *change, const struct exchange *witness)
+{
+    audit_fail(a, rule, w->stream, witness, "the watch %s %s the %s of %s at revision %lld%s",
+               fields_text(a->scratch, w->request),
+               rule == WATCH_WHOLE ? "got only a part of a revision in one response, without"
+                                   : "got a later event or progress notification, but not",
+               change->version > 0 ? "put" : "deletion",
+               fields_quoted(a->scratch, change->key->name), (long long)change->revision,
+               ((const struct version *)change)->open & OPEN_REVISION ? " or before" : "");
+}
+
+void watcher_advance(struct audit *a, struct watcher *w, int64_t revision, enum answer_rule rule)
+{
+    for (; w->through < revision && !a->stopped; w->through++) {
+        const struct revision *r = revision_at(a, w->through + 1);
+        size_t got = 0;
+        for (size_t i = r[-1].changes; i < r->changes; i++) {
+            struct model_version *change = a->model.changes.items[i];
+            if (got < w->partial.count && w->partial.items[got] == i) {
+                got++;
+            } else if (!(version_of(change)->open & OPEN_EVENT) &&
+                       model_watch_receives(w->request, change)) {
+                fail_missing(a, w, rule, change, exchange_at(a, r->writer));
+            }
+        }
+        w->partial.count = 0;
+        for (const struct unseen_deletion *d =
+                 map_get(&a->pendings->unseen_deletions, (uint64_t)w->through + 1);
+             d != NULL; d = d->next) {
+            if (d->first >= w->first && model_watch_receives(w->request, &d->version->base)) {
+                fail_missing(a, w, rule, &d->version->base, d->witness);
+            }
+        }
+    }
+}
+
+/* Finds the change that an event reports, and adds it to `partial`. Returns NULL after a failure.
+ */
+static struct model_version *find_change(struct audit *a, struct watcher *w,
+                                         const Mvccpb__Event *event)
+{
+    const struct revision *r = revision_at(a, event->kv->mod_revision);
+    size_t count = r->changes - r[-1].changes;
+    size_t last = w->partial.count > 0 ? w->partial.items[w->partial.count - 1] : r->changes - 1;
+    for (size_t k = 1; k <= count; k++) {
+        size_t i = last + k < r->changes ? last + k : last + k - count;
+        struct model_version *change = a->model.changes.items[i];
+        if (!slice_eq(change->key->name, pb_slice(event->kv->key)) ||
+            (change->version > 0) != (event->type == MVCCPB__EVENT__EVENT_TYPE__PUT) ||
+            !model_watch_receives(w->request, change)) {
+            continue;
+        }
+        size_t *at = ARRAY_PUSH(a->mem, w->partial);
+        for (; at > w->partial.items && at[-1] >= i; at--) {
+            /* The order of the changes of a gap is not known. */
+            if (at[-1] == i || r->last_gap != change->revision) {
+                audit_fail(a, WATCH_ORDER, w->stream, exchange_at(a, r->writer),
+                           "the event %s comes twice, or after a later one of its revision",
+                           fields_text(a->scratch, event));
+            }
+            at[0] = at[-1];
+        }
+        *at = i;
+        return change;
+    }
+    audit_fail(a, WATCH_DIFFER, w->stream, exchange_at(a, r->writer),
+               "the model has no event %s for the watch %s", fields_text(a->scratch, event),
+               fields_text(a->scratch, w->request));
+    return NULL;
+}
+
+static void compare_event(struct audit *a, const struct watcher *w, const Mvccpb__Event *event,
+                          struct model_version *change, uint32_t order)
+{
+    int64_t revision = change->revision;
+    version_of(change)->open &= ~OPEN_EVENT;
+    if (model_get(change->key, revision) == change) {
+        key_shown(a, w->stream, event->kv, 0, revision);
+    } else if (version_of(change)->open != 0) {
+        a->verdict->inexact++; /* its own transaction has deleted this put again */
+        return;
+    }
+    a->model.compacted = -1;
+    if (event->prev_kv != NULL) {
+        key_shown(a, w->stream, event->prev_kv, 0, revision - 1);
+    } else if (w->request->prev_kv) {
+        /* etcd does not look for the previous version of a key that was created. */
+        a->model.compacted = change->version == 1
+                                 ? revision
+                                 : audit_compacted(a, audit_span_between(a, 0, order), true);
+    }
+    const char *difference =
+        fields_difference(a->scratch, model_event(&a->model, w->request, change), event);
+    if (difference != NULL) {
+        audit_fail(a, WATCH_DIFFER, w->stream, writer_of(a, revision),
+                   "in the event for %s at revision %lld, %s",
+                   fields_quoted(a->scratch, change->key->name), (long long)revision, difference);
+    }
+    /* Any other put in the time of the watch would be known from its event. */
+    const struct version *old = version_at(change->key, revision - 1);
+    if (change->version > 1 && old != NULL && old->base.revision >= w->first &&
+        !(old->open & OPEN_ORIGIN) && old->base.version + 1 != change->version) {
+        audit_fail(a, WATCH_MISSING, w->stream, NULL, "a watch got version %lld of %s after %lld",
+                   (long long)change->version, fields_quoted(a->scratch, change->key->name),
+                   (long long)old->base.version);
+    }
+}
+
+void watcher_take_events(struct audit *a, struct watcher *w,
+                         const Etcdserverpb__WatchResponse *response, uint32_t order)
+{
+    for (size_t i = 0; i < response->n_events && !a->stopped; i++) {
+        const Mvccpb__Event *event = response->events[i];
+        long long revision = event->kv != NULL ? event->kv->mod_revision : 0;
+        if (revision < w->first) {
+            audit_fail(a, WATCH_EARLY, w->stream, NULL,
+                       "a watch from revision %lld got an event of revision %lld",
+                       (long long)w->first, revision);
+        } else if (revision <= w->through) {
+            audit_fail(a, WATCH_ORDER, w->stream, NULL,
+                       "a watch got an event of revision %lld after all of revision %lld", revision,
+                       (long long)w->through);
+        } else if (revision > response->header->revision) {
+            audit_fail(a, WRONG_HEADER, w->stream, NULL,
+                       "a response for revision %lld has an event of revision %lld",
+                       (long long)response->header->revision, revision);
+        } else {
+            watcher_advance(a, w, revision - 1, WATCH_MISSING);
+            struct model_version *change = a->stopped ? NULL : find_change(a, w, event);
+            if (change != NULL) {
+                compare_event(a, w, event, change, order);
+            }
+        }
+    }
+    if (!response->fragment) {
+        watcher_advance(a, w, w->through + 1, WATCH_WHOLE);
+    }
+}

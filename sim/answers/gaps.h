@@ -1,0 +1,27 @@
+/* The revisions that no answer claims for its own write. */
+#ifndef ANSWERS_GAPS_H
+#define ANSWERS_GAPS_H
+
+#include "audit.h"
+
+/* What an answer shows of the change of one key at such a revision. */
+struct clue {
+    struct model_key *key;
+    const struct exchange *by;
+    uint64_t value_hash;
+    int64_t lease;
+    unsigned open; /* fields that no answer shows */
+    bool deletion;
+    struct clue *next; /* of the same revision */
+};
+
+/* Fills the map with lists of clues, by revision. */
+void clues_collect(struct audit *a, struct map *clues);
+/* Makes the model's next revision from the clues and the pending writes. */
+void gaps_fill(struct audit *a, const struct clue *clues);
+/* Checks that the keys are gone which an Unlock, Resign or LeaseRevoke had to delete. */
+void gaps_check_removal(struct audit *a, const struct exchange *x, const struct unpacked *u);
+/* Checks that each of these revisions can have a cause of its own. */
+void gaps_count(struct audit *a);
+
+#endif

@@ -1,0 +1,306 @@
+#include "leases.h"
+
+#include "base/duration.h"
+#include "fields.h"
+#include "keys.h"
+
+/* Time in which a leader without faults notices, commits and applies the end of a lease. */
+#define EXPIRY_NS (2 * SEC_NS)
+/* Longer times to live are cut to this, so that sums of times fit 64 bits. */
+#define TTL_LONGEST INT64_C(1000000000)
+
+static int64_t ttl_ns(int64_t ttl)
+{
+    return (ttl < 1 ? 1 : ttl < TTL_LONGEST ? ttl : TTL_LONGEST) * SEC_NS;
+}
+
+static bool is_answered(const struct lease_fact *fact)
+{
+    return fact->by->outcome == OUTCOME_OK;
+}
+
+static void renew(const struct audit *a, struct grant *grant, const struct lease_fact *fact)
+{
+    const struct answers_facts *facts = a->facts;
+    int64_t from_ns = fact == &grant->fact ? fact->by->call->sent_ns : time_of(a, fact->span.from);
+    int64_t to_ns = from_ns + ttl_ns(fact->ttl);
+    to_ns -= facts->early_ns != NULL ? facts->early_ns(facts->data, from_ns, to_ns) : 0;
+    if (grant->renewer == NULL || to_ns > grant->expires_ns) {
+        grant->expires_ns = to_ns;
+        grant->renewer = fact->by;
+    }
+}
+
+/* Notes that the lease did not exist at some moment of the fact. */
+static void end_grants(struct lease *lease, const struct lease_fact *fact)
+{
+    for (size_t i = 0; i < lease->grants.count; i++) {
+        struct lease_fact *over = &lease->grants.items[i].over;
+        if (!precedes(lease->grants.items[i].fact.span, fact->span)) {
+            continue;
+        }
+        over->by = fact->span.to < over->span.to ? fact->by : over->by;
+        over->span.to = fact->span.to < over->span.to ? fact->span.to : over->span.to;
+        over->span.high = fact->span.high < over->span.high ? fact->span.high : over->span.high;
+    }
+}
+
+static bool overlaps(const struct grant *grant, struct span from, struct span to)
+{
+    return !precedes(to, grant->fact.span) && !precedes(grant->over.span, from);
+}
+
+/* Returns the only life of the lease that can overlap the span, or NULL. */
+static struct grant *only_grant(struct lease *lease, struct span span)
+{
+    struct grant *found = NULL;
+    for (size_t i = 0; i < lease->grants.count; i++) {
+        if (overlaps(&lease->grants.items[i], span, span)) {
+            if (found != NULL) {
+                return NULL;
+            }
+            found = &lease->grants.items[i];
+        }
+    }
+    return found;
+}
+
+static void prepare(struct audit *a, struct lease *lease)
+{
+    lease->prepared = true;
+    if (lease->grants.count == 0 && a->leases->anonymous.count > 0 && lease->base.id != 0) {
+        lease->anonymous = true;
+        struct grant *grant = ARRAY_PUSH(a->mem, lease->grants);
+        grant->fact.by = a->leases->anonymous.items[0].by;
+        grant->fact.span = audit_span_between(a, 0, CALL_NONE);
+    }
+    for (size_t i = 0; i < lease->grants.count; i++) {
+        struct grant *grant = &lease->grants.items[i];
+        grant->over.span = (struct span){.to = CALL_NONE, .high = INT64_MAX};
+        renew(a, grant, &grant->fact);
+    }
+    for (size_t i = 0; i < lease->absences.count; i++) {
+        end_grants(lease, &lease->absences.items[i]);
+    }
+    for (size_t i = 0; i < lease->renewals.count; i++) {
+        struct grant *grant = only_grant(lease, lease->renewals.items[i].span);
+        if (grant != NULL) {
+            renew(a, grant, &lease->renewals.items[i]);
+        }
+    }
+    /* A lease that was revoked has not expired. */
+    for (size_t i = 0; i < lease->revokes.count && !a->other_writers; i++) {
+        const struct lease_fact *revoke = &lease->revokes.items[i];
+        struct grant *grant = is_answered(revoke) ? only_grant(lease, revoke->span) : NULL;
+        if (grant != NULL && grant->expires_ns == INT64_MAX) {
+            audit_fail(a, LEASE_ENDED, revoke->by, grant->renewer, "a lease was revoked twice");
+        } else if (grant != NULL) {
+            grant->expires_ns = INT64_MAX;
+            grant->renewer = revoke->by;
+        }
+    }
+}
+
+struct lease *lease_of(struct audit *a, int64_t id)
+{
+    struct lease *lease = (struct lease *)model_lease(&a->model, id);
+    if (!lease->prepared) {
+        prepare(a, lease);
+    }
+    return lease;
+}
+
+bool lease_is_unique(struct audit *a, int64_t id)
+{
+    return lease_of(a, id)->grants.count == 1;
+}
+
+/* True if a leader had enough time to end the lease. A new one adds an election timeout. */
+static bool is_overdue(const struct audit *a, const struct lease *lease, const struct grant *grant,
+                       int64_t now_ns)
+{
+    const struct answers_facts *facts = a->facts;
+    int64_t life_ns = ttl_ns(model_granted_ttl(grant->fact.ttl, facts->election_ns));
+    if (lease->anonymous || a->epoch + 1 < facts->epoch_count) {
+        return false;
+    }
+    for (size_t i = 0; i < facts->calm_count; i++) {
+        const struct answers_calm *calm = &facts->calms[i];
+        int64_t from_ns = calm->from_ns > lease->touched_ns ? calm->from_ns : lease->touched_ns;
+        int64_t due_ns = from_ns + life_ns + facts->election_ns + EXPIRY_NS;
+        if (due_ns <= calm->to_ns && due_ns <= now_ns) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool lease_may_exist(struct audit *a, int64_t id, struct span span)
+{
+    const struct lease *lease = lease_of(a, id);
+    for (size_t i = 0; i < lease->grants.count; i++) {
+        const struct grant *grant = &lease->grants.items[i];
+        if (overlaps(grant, span, span) && !is_overdue(a, lease, grant, time_of(a, span.from))) {
+            return true;
+        }
+    }
+    return a->other_writers;
+}
+
+static bool may_be_revoked(const struct lease *lease, struct span from, struct span to)
+{
+    for (size_t i = 0; i < lease->revokes.count; i++) {
+        struct span revoke = lease->revokes.items[i].span;
+        if (!precedes(revoke, from) && !precedes(to, revoke)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Returns a grant that is certainly in force during the span, or NULL. */
+static const struct grant *grant_in_force(struct audit *a, int64_t id, struct span span)
+{
+    const struct lease *lease = lease_of(a, id);
+    for (size_t i = 0; i < lease->grants.count && !a->other_writers; i++) {
+        const struct grant *grant = &lease->grants.items[i];
+        if (precedes(grant->fact.span, span) && grant->expires_ns > time_of(a, span.to) &&
+            !may_be_revoked(lease, grant->fact.span, span)) {
+            return grant;
+        }
+    }
+    return NULL;
+}
+
+bool lease_may_be_absent(struct audit *a, int64_t id, struct span span)
+{
+    return grant_in_force(a, id, span) == NULL;
+}
+
+bool lease_may_delete(struct audit *a, int64_t id, int64_t after, int64_t until)
+{
+    const struct lease *lease = lease_of(a, id);
+    after = lease->grants.count == 1 && lease->with_key > after ? lease->with_key : after;
+    if (after >= until) {
+        return false;
+    }
+    struct span from = audit_span_of_revision(a, after + 1);
+    struct span to = audit_span_of_revision(a, until);
+    for (size_t i = 0; i < lease->grants.count; i++) {
+        const struct grant *grant = &lease->grants.items[i];
+        if (overlaps(grant, from, to) && grant->expires_ns <= time_of(a, to.to)) {
+            return true;
+        }
+    }
+    return may_be_revoked(lease, from, to);
+}
+
+/* Returns the last grant that may precede the span, or NULL. */
+static const struct grant *last_grant(const struct lease *lease, struct span span)
+{
+    for (size_t i = lease->grants.count; i-- > 0;) {
+        if (!precedes(span, lease->grants.items[i].fact.span)) {
+            return &lease->grants.items[i];
+        }
+    }
+    return NULL;
+}
+
+void lease_exists(struct audit *a, const struct exchange *x, int64_t id, struct span span)
+{
+    if (lease_may_exist(a, id, span)) {
+        return;
+    }
+    const struct grant *grant = last_grant(lease_of(a, id), span);
+    unsigned long long hex = (unsigned long long)id;
+    if (grant == NULL) {
+        audit_fail(a, PHANTOM, x, NULL, "an answer needs the lease %llx, which was not granted",
+                   hex);
+    } else if (overlaps(grant, span, span)) {
+        audit_fail(a, LEASE_LATE, x, grant->renewer,
+                   "the lease %llx or its key exists after the lease must have expired", hex);
+    } else {
+        audit_fail(a, LEASE_ENDED, x, grant->over.by,
+                   "the lease %llx or its key exists after the lease has ended", hex);
+    }
+}
+
+static void fail_early(struct audit *a, const struct exchange *x, const struct grant *grant,
+                       const char *what, uint32_t order)
+{
+    if (grant->expires_ns == INT64_MAX) {
+        audit_fail(a, LEASE_EARLY, x, grant->renewer, "%s was gone before the lease was revoked",
+                   what);
+        return;
+    }
+    audit_fail(a, LEASE_EARLY, x, grant->renewer,
+               "%s was gone %lld ms before the lease could expire", what,
+               (long long)((grant->expires_ns - time_of(a, order) + MS_NS - 1) / MS_NS));
+}
+
+void lease_is_absent(struct audit *a, const struct exchange *x, int64_t id, struct span span)
+{
+    const struct grant *grant = grant_in_force(a, id, span);
+    if (grant != NULL) {
+        fail_early(a, x, grant, "a lease", span.to);
+    }
+}
+
+void lease_has_key(struct audit *a, const struct exchange *x, int64_t id, int64_t revision,
+                   struct span span)
+{
+    if (id != 0) {
+        struct lease *lease = lease_of(a, id);
+        lease->with_key = revision > lease->with_key ? revision : lease->with_key;
+        lease_exists(a, x, id, span);
+    }
+}
+
+void lease_deleted_key(struct audit *a, const struct exchange *x, int64_t id, int64_t first,
+                       int64_t last)
+{
+    struct span span = {0, revision_at(a, last)->seen, 2 * first, 2 * last};
+    end_grants(lease_of(a, id), &(struct lease_fact){.by = x, .span = span});
+}
+
+void lease_fail_key_gone(struct audit *a, const struct exchange *x, const struct model_version *v,
+                         int64_t gap)
+{
+    const char *name = fields_quoted(a->scratch, v->key->name);
+    struct span span = audit_span_of_revision(a, gap);
+    const struct grant *grant = grant_in_force(a, v->lease, span);
+    if (grant != NULL) {
+        fail_early(a, x, grant, name, span.to);
+    } else {
+        audit_fail(a, LEASE_KEYS, x, writer_of(a, v->revision),
+                   "%s was deleted while its lease %llx still had keys", name,
+                   (unsigned long long)v->lease);
+    }
+}
+
+void lease_book_add_causes(struct audit *a)
+{
+    for (size_t i = 0; i < a->leases->anonymous.count; i++) {
+        const struct exchange *x = a->leases->anonymous.items[i].by;
+        if (is_claim(x)) {
+            *ARRAY_PUSH(a->mem, a->pendings->causes_ns) = x->call->sent_ns;
+        }
+    }
+    for (size_t i = 0; i < a->model.leases.count; i++) {
+        const struct lease *lease = lease_of(a, a->model.leases.items[i]->id);
+        int64_t revoked_ns = INT64_MAX;
+        for (size_t k = 0; k < lease->revokes.count; k++) {
+            const struct lease_fact *revoke = &lease->revokes.items[k];
+            if (!is_answered(revoke) && revoke->by->call->sent_ns < revoked_ns) {
+                revoked_ns = revoke->by->call->sent_ns;
+            }
+        }
+        for (size_t k = 0; lease->base.keys.count > 0 && k < lease->grants.count; k++) {
+            int64_t expires_ns = lease->grants.items[k].expires_ns;
+            if (expires_ns != INT64_MAX) {
+                *ARRAY_PUSH(a->mem, a->pendings->causes_ns) =
+                    revoked_ns < expires_ns ? revoked_ns : expires_ns;
+            }
+        }
+    }
+}

@@ -1,0 +1,73 @@
+/* When leases can have existed. Grants, renewals and ends make no revision, and the time of an
+ * expiry is not known. So the judge asks for each answer whether the state of the lease that it
+ * needs is possible during the call. */
+#ifndef ANSWERS_LEASES_H
+#define ANSWERS_LEASES_H
+
+#include "audit.h"
+
+struct lease_fact {
+    const struct exchange *by;
+    struct span span;
+    int64_t ttl; /* seconds */
+};
+
+struct lease_facts {
+    struct lease_fact *items;
+    size_t count;
+    size_t cap;
+};
+
+/* One life of a lease. Clients may use an ID again. */
+struct grant {
+    struct lease_fact fact;
+    int64_t expires_ns;             /* it cannot expire earlier */
+    const struct exchange *renewer; /* the call that proves this */
+    struct lease_fact over;         /* it has ended by the end of this span */
+};
+
+struct lease {
+    struct model_lease base;
+    ARRAY(struct grant) grants;
+    struct lease_facts revokes; /* answered or not */
+    struct lease_facts renewals;
+    struct lease_facts absences; /* answers that say that it does not exist */
+    int64_t touched_ns;          /* no request can have renewed it later */
+    int64_t with_key;            /* the newest revision at which it certainly had a key */
+    bool anonymous;              /* it can only come from a call whose answer was lost */
+    bool prepared;
+};
+
+struct lease_book {
+    struct lease_facts anonymous; /* unanswered grants in which the server chooses the ID */
+};
+
+/* leases.c */
+struct lease *lease_of(struct audit *a, int64_t id);
+/* True if the ID was granted once. */
+bool lease_is_unique(struct audit *a, int64_t id);
+bool lease_may_exist(struct audit *a, int64_t id, struct span span);
+bool lease_may_be_absent(struct audit *a, int64_t id, struct span span);
+/* True if the lease may have ended after the revision `after`, up to `until`. */
+bool lease_may_delete(struct audit *a, int64_t id, int64_t after, int64_t until);
+
+/* These take the answer of `x` as a fact, and fail if it is impossible. */
+void lease_exists(struct audit *a, const struct exchange *x, int64_t id, struct span span);
+void lease_is_absent(struct audit *a, const struct exchange *x, int64_t id, struct span span);
+/* Does nothing for the ID 0. */
+void lease_has_key(struct audit *a, const struct exchange *x, int64_t id, int64_t revision,
+                   struct span span);
+/* The end of the lease has made one of these revisions. */
+void lease_deleted_key(struct audit *a, const struct exchange *x, int64_t id, int64_t first,
+                       int64_t last);
+/* Fails because a key is gone at this gap, where its lease cannot have ended. */
+void lease_fail_key_gone(struct audit *a, const struct exchange *x, const struct model_version *v,
+                         int64_t gap);
+/* Adds the ends of leases to the possible causes of revisions. */
+void lease_book_add_causes(struct audit *a);
+
+/* lease_calls.c */
+void lease_book_fill(struct audit *a);
+void audit_lease_calls(struct audit *a);
+
+#endif

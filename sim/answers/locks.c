@@ -1,0 +1,245 @@
+/* A client holds a lock, or leads an election, while its key is the oldest one of the name. Each
+ * answer that says so needs a revision at which that was possible. */
+#include "base/sort.h"
+#include "fields.h"
+#include "keys.h"
+#include "leases.h"
+#include "pb/election.pb-c.h"
+#include "pb/lock.pb-c.h"
+
+/* An answer which says that a key was the oldest one, at `revision` or earlier. */
+struct victory {
+    const struct exchange *by;
+    struct model_range rivals;
+    struct model_key *key;
+    int64_t revision;
+    int64_t created; /* the key was not created before this revision */
+    bool ended;      /* the key was gone before the answer */
+};
+
+struct victories {
+    struct victory *items;
+    size_t count;
+    size_t cap;
+};
+
+static void campaign_won(struct audit *a, const struct exchange *x, const struct unpacked *u)
+{
+    const V3electionpb__CampaignRequest *request = u->request;
+    const V3electionpb__LeaderKey *got = ((V3electionpb__CampaignResponse *)u->response)->leader;
+    if (got == NULL || got->rev < 2 || got->rev > x->revision) {
+        audit_fail(a, WRONG_FIELD, x, NULL, "the leader's key has no possible create revision");
+        return;
+    }
+    V3electionpb__LeaderKey expected = *got;
+    expected.name = request->name;
+    expected.key = u->op->request_put->key;
+    expected.lease = request->lease;
+    const char *difference = fields_difference(a->scratch, &expected, got);
+    if (difference != NULL) {
+        audit_fail(a, WRONG_FIELD, x, NULL, "leader.%s", difference);
+        return;
+    }
+    Mvccpb__KeyValue *kv = model_message(a->scratch, &mvccpb__key_value__descriptor);
+    kv->key = got->key;
+    kv->create_revision = kv->mod_revision = got->rev;
+    kv->version = 1;
+    key_shown(a, x, kv, OPEN_VALUE | OPEN_LEASE, got->rev);
+}
+
+void audit_lock_granted(struct audit *a, const struct exchange *x, const struct unpacked *u)
+{
+    const Etcdserverpb__PutRequest *put = u->op->request_put;
+    struct model_key *key = model_key(&a->model, pb_slice(put->key));
+    if (x->call->method == METHOD_CAMPAIGN) {
+        campaign_won(a, x, u);
+    } else if (put->lease == 0 ||
+               !slice_eq(pb_slice(((V3lockpb__LockResponse *)u->response)->key), key->name)) {
+        audit_fail(a, WRONG_FIELD, x, NULL, "the key of a lock is not its name and its lease");
+    } else if (version_at(key, x->revision) == NULL && key_doubt(a, key, x->revision) != 0) {
+        const struct pending_list *puts = &key_of(key)->pending->puts;
+        struct version *v =
+            version_of(model_insert(&a->model, key, revision_at(a, x->revision)->last_gap));
+        v->base.version = 1;
+        v->base.lease = put->lease;
+        v->open = OPEN_ORIGIN | OPEN_VALUE | OPEN_REVISION;
+        for (size_t i = 0; i < puts->count; i++) {
+            v->open |= puts->items[i].lease != put->lease || a->other_writers ? OPEN_LEASE : 0;
+        }
+    }
+}
+
+static bool may_exist(struct audit *a, const struct victory *won, int64_t revision)
+{
+    const struct version *v = version_at(won->key, revision);
+    if (key_doubt(a, won->key, revision) & MAY_BE_PUT) {
+        return true;
+    }
+    return v != NULL && (v->base.lease == 0 || v->open & OPEN_LEASE ||
+                         lease_may_exist(a, v->base.lease, audit_span_of_revision(a, revision)));
+}
+
+/* Adds a victory at the last revision from `first` on at which its key may exist. Older keys only
+ * become fewer, so the key was the oldest one then if it ever was. */
+static void add(struct audit *a, struct victories *all, struct victory won, int64_t first)
+{
+    /* All these requests begin with the name. */
+    const V3electionpb__LeaderRequest *request = call_request(won.by->call, a->scratch);
+    won.rivals = model_rivals(a->mem, pb_slice(request->name));
+    for (; won.revision >= first && !may_exist(a, &won, won.revision); won.revision--) {
+        won.ended = true;
+    }
+    if (won.revision < first || !model_covers(won.rivals, won.key->name)) {
+        audit_fail(a, LOCK_WITHOUT_KEY, won.by, NULL,
+                   "%s has won, but at revision %lld it was deleted or its lease had ended",
+                   fields_quoted(a->scratch, won.key->name), (long long)first);
+    }
+    *ARRAY_PUSH(a->mem, *all) = won;
+}
+
+static void add_claim(struct audit *a, struct victories *all, const struct exchange *x)
+{
+    struct unpacked u;
+    audit_unpack(a, x, &u);
+    struct victory won = {
+        .by = x, .key = model_key(&a->model, model_op_range(u.op).key), .revision = x->revision};
+    const struct version *v = version_at(won.key, x->revision);
+    if (x->call->method == METHOD_CAMPAIGN) {
+        /* The header is that of the put, before the wait. */
+        won.created = ((V3electionpb__CampaignResponse *)u.response)->leader->rev;
+        won.revision = audit_ceiling(a, x->call->end_order);
+    } else if (v != NULL && !(v->open & OPEN_ORIGIN)) {
+        won.created = v->base.create;
+    } else if (v != NULL && v->open & OPEN_REVISION && !a->other_writers) {
+        const struct exchange *first = key_of(won.key)->pending->puts.items[0].call->by;
+        won.created = audit_floor(a, first->call->sent_order) + 1;
+    }
+    add(a, all, won, x->revision);
+}
+
+/* Returns the create revision of the key that the response shows. */
+static int64_t add_leader(struct audit *a, struct victories *all, const struct exchange *x,
+                          const V3electionpb__LeaderResponse *response)
+{
+    const Mvccpb__KeyValue *kv = response->kv;
+    int64_t last = response->header->revision;
+    if (kv == NULL || kv->mod_revision < 2 || kv->mod_revision > last) {
+        audit_fail(a, WRONG_FIELD, x, NULL, "the leader's key has no possible revision");
+        return 0;
+    }
+    /* An observer may get a value that was replaced before the response was sent. */
+    int64_t first = x->call->method == METHOD_OBSERVE ? kv->mod_revision : last;
+    struct model_key *key = model_key(&a->model, pb_slice(kv->key));
+    key_shown(a, x, kv, 0, first);
+    add(a, all,
+        (struct victory){.by = x, .key = key, .revision = last, .created = kv->create_revision},
+        first);
+    return kv->create_revision;
+}
+
+static void add_observations(struct audit *a, struct victories *all, const struct exchange *x)
+{
+    int64_t newest = 0;
+    for (const struct call_message *m = NULL; (m = audit_message(a, x, m)) != NULL;) {
+        arena_empty(&a->arena);
+        int64_t created = add_leader(a, all, x, call_message_unpack(a->log, m, a->scratch));
+        if (created < newest) {
+            audit_fail(a, WATCH_ORDER, x, NULL, "an observer saw a leader after its successor");
+        }
+        newest = created;
+    }
+}
+
+static int by_name_and_revision(const void *a, const void *b, void *ctx)
+{
+    const struct victory *x = a;
+    const struct victory *y = b;
+    int order = slice_cmp(x->rivals.key, y->rivals.key);
+    (void)ctx;
+    return order != 0 ? order : (x->revision > y->revision) - (x->revision < y->revision);
+}
+
+/* A put of a key of the name, and the call to which that key gave the lock. */
+struct rival {
+    const struct version *version;
+    const struct exchange *holder;
+};
+
+static int by_revision(const void *a, const void *b, void *ctx)
+{
+    int64_t x = ((const struct rival *)a)->version->base.revision;
+    int64_t y = ((const struct rival *)b)->version->base.revision;
+    (void)ctx;
+    return (x > y) - (x < y);
+}
+
+/* Returns false if the rival may be gone, and so concerns no later victory either. */
+static bool check_rival(struct audit *a, const struct victory *won, struct rival *rival)
+{
+    const struct version *v = rival->version;
+    if (version_at(v->base.key, won->revision) != v ||
+        key_doubt(a, v->base.key, won->revision) & MAY_BE_GONE) {
+        return false;
+    }
+    bool locks = won->by->call->method == METHOD_LOCK;
+    int64_t created = v->open & OPEN_ORIGIN ? v->base.revision : v->base.create;
+    if (v->base.key == won->key) {
+        rival->holder = locks ? won->by : rival->holder;
+    } else if (created < won->created || (locks && rival->holder != NULL)) {
+        audit_fail(a, won->ended ? LOCK_WITHOUT_KEY : TWO_HOLDERS, won->by,
+                   rival->holder != NULL ? rival->holder : writer_of(a, created),
+                   "%s has won, though the older key %s existed at revision %lld%s",
+                   fields_quoted(a->scratch, won->key->name),
+                   fields_quoted(a->scratch, v->base.key->name), (long long)won->revision,
+                   won->ended ? ", after which the winner's key was gone" : "");
+    }
+    return true;
+}
+
+/* Checks the victories of one name, and returns their number. */
+static size_t check_name(struct audit *a, const struct victory *won, size_t most)
+{
+    ARRAY(struct rival) puts = {0};
+    MODEL_EACH(key, &a->model, won->rivals)
+    {
+        for (size_t i = 0; i < key->versions.count; i++) {
+            ARRAY_PUSH(a->mem, puts)->version = version_of(key->versions.items[i]);
+        }
+    }
+    sort_stable(puts.items, puts.count, sizeof(*puts.items), by_revision, NULL, a->mem);
+    size_t present = 0; /* the first puts are those that certainly still exist */
+    size_t next = 0;
+    size_t i = 0;
+    for (; i < most && slice_eq(won[i].rivals.key, won->rivals.key); i++) {
+        while (next < puts.count && puts.items[next].version->base.revision <= won[i].revision) {
+            puts.items[present++] = puts.items[next++];
+        }
+        for (size_t k = present; k-- > 0;) {
+            if (!check_rival(a, &won[i], &puts.items[k])) {
+                puts.items[k] = puts.items[--present];
+            }
+        }
+    }
+    mem_free(a->mem, puts.items);
+    return i;
+}
+
+void audit_locks(struct audit *a)
+{
+    struct victories all = {0};
+    AUDIT_EACH(x, a)
+    {
+        if (x->outcome == OUTCOME_OK && is_claim(x) && !x->inherited) {
+            add_claim(a, &all, x);
+        } else if (x->outcome == OUTCOME_OK && x->call->method == METHOD_LEADER) {
+            arena_empty(&a->arena);
+            (void)add_leader(a, &all, x, call_response(x->call, a->scratch));
+        } else if (x->outcome == OUTCOME_STREAM && x->call->method == METHOD_OBSERVE) {
+            add_observations(a, &all, x);
+        }
+    }
+    sort_stable(all.items, all.count, sizeof(*all.items), by_name_and_revision, NULL, a->mem);
+    for (size_t i = 0; i < all.count && !a->stopped;) {
+        i += check_name(a, &all.items[i], all.count - i);
+    }
+}

@@ -1,0 +1,276 @@
+/* Orders the calls by the revisions in their headers, and checks that order against real time. */
+#include "audit.h"
+
+/* A Lock can make three revisions: it puts its key, deletes it, and its lease ends. */
+#define REVISIONS_PER_CALL 3
+/* Limits the memory for the revisions of calls that the log lacks. */
+#define OTHER_REVISIONS_MAX 30000000
+
+static void add_revisions(struct audit *a, int64_t last)
+{
+    while ((int64_t)a->revisions.count <= last) {
+        *ARRAY_PUSH(a->mem, a->revisions) =
+            (struct revision){.seen = CALL_NONE, .writer = CALL_NONE, .readers = CALL_NONE};
+    }
+}
+
+static const char *header_mistake(struct audit *a, const struct exchange *x,
+                                  const Etcdserverpb__ResponseHeader *header)
+{
+    enum call_method method = x->call->method;
+    bool membership = method >= METHOD_MEMBER_ADD && method <= METHOD_MEMBER_PROMOTE;
+    if (header == NULL) {
+        return "is missing";
+    }
+    a->cluster = a->cluster != 0 || x->inherited ? a->cluster : header->cluster_id;
+    if (header->cluster_id == 0 || (header->cluster_id != a->cluster && !x->inherited)) {
+        return "has another cluster ID than other answers";
+    }
+    if (header->member_id == 0 || (x->member != 0 && header->member_id != x->member)) {
+        return "does not name the member that has the call";
+    }
+    if (membership ? header->revision != 0 : header->revision < (method == METHOD_WATCH ? 0 : 1)) {
+        return "has an impossible revision";
+    }
+    return NULL;
+}
+
+void audit_header(struct audit *a, struct exchange *x, const Etcdserverpb__ResponseHeader *header,
+                  uint32_t order)
+{
+    const char *mistake = header_mistake(a, x, header);
+    if (mistake != NULL) {
+        audit_fail(a, WRONG_HEADER, x, NULL, "the header of an answer %s", mistake);
+        return;
+    }
+    int64_t beyond = header->revision - 1 - REVISIONS_PER_CALL * (int64_t)a->log->calls.count;
+    if (beyond > 0 && !a->other_writers) {
+        audit_fail(a, PHANTOM, x, NULL, "all requests together cannot have made revision %lld",
+                   (long long)header->revision);
+        return;
+    }
+    if (beyond > OTHER_REVISIONS_MAX) {
+        a->verdict->skipped[ANSWERS_REVISIONS] = "other clients made over 30 million revisions";
+        a->stopped = true;
+        return;
+    }
+    if (x->member == 0) {
+        x->member = header->member_id;
+        x->revision = (uint32_t)header->revision;
+        x->term = (uint32_t)header->raft_term;
+    }
+    add_revisions(a, header->revision);
+    struct revision *r = revision_at(a, header->revision);
+    r->seen = order < r->seen ? order : r->seen;
+}
+
+/* Returns the last revision whose time `seen` or `not_before` is before `order`. */
+static int64_t last_before(const struct audit *a, uint32_t order, bool seen)
+{
+    int64_t low = 1;
+    int64_t high = a->newest + 1;
+    while (low < high) {
+        int64_t middle = high - (high - low) / 2;
+        const struct revision *r = revision_at(a, middle);
+        if ((seen ? r->seen : r->not_before) < order) {
+            low = middle;
+        } else {
+            high = middle - 1;
+        }
+    }
+    return low;
+}
+
+int64_t audit_floor(const struct audit *a, uint32_t order)
+{
+    return last_before(a, order, true);
+}
+
+int64_t audit_ceiling(const struct audit *a, uint32_t order)
+{
+    return last_before(a, order, false);
+}
+
+/* Narrows the times of a span by its places. */
+static struct span narrowed(const struct audit *a, struct span span)
+{
+    uint32_t from = revision_at(a, span.low / 2)->not_before;
+    uint32_t to = revision_at(a, (span.high + 1) / 2)->seen;
+    span.from = from > span.from ? from : span.from;
+    span.to = to < span.to ? to : span.to;
+    return span;
+}
+
+struct span audit_span_of_revision(const struct audit *a, int64_t revision)
+{
+    return narrowed(a, (struct span){0, CALL_NONE, 2 * revision, 2 * revision});
+}
+
+struct span audit_span_between(const struct audit *a, uint32_t from, uint32_t to)
+{
+    return (struct span){from, to, 2 * audit_floor(a, from) + 1, 2 * audit_ceiling(a, to) + 1};
+}
+
+struct span audit_span(const struct audit *a, const struct exchange *x)
+{
+    int64_t place = 2 * (int64_t)x->revision;
+    struct span span = {x->call->sent_order, x->call->end_order, place + 1, place + 1};
+    if (x->outcome != OUTCOME_OK || x->revision == 0) {
+        span =
+            audit_span_between(a, span.from, x->outcome == OUTCOME_UNKNOWN ? CALL_NONE : span.to);
+    } else if (x->role == ROLE_WRITER) {
+        span.low = span.high = place;
+    } else if (x->role == ROLE_REMOVER) {
+        span.low = place;
+    } else if (x->role == ROLE_BOUNDED) {
+        span.low = 2 * audit_floor(a, span.from) + 1;
+    }
+    if (x->role == ROLE_LOCAL) {
+        span.from = 0;
+        span.low = 2 * (int64_t)x->member_floor;
+    }
+    return narrowed(a, span);
+}
+
+static void check_real_time(struct audit *a, const struct exchange *x)
+{
+    int64_t next = (int64_t)x->revision + (x->role != ROLE_WRITER);
+    if (revision_at(a, next)->seen > x->call->sent_order) {
+        return;
+    }
+    int64_t told = audit_floor(a, x->call->sent_order);
+    const struct exchange *witness = witness_of(a, told);
+    if (x->role != ROLE_WRITER) {
+        audit_fail(a, STALE_READ, x, witness,
+                   "a read saw revision %u, though %lld had been answered before it was called",
+                   x->revision, (long long)told);
+    } else if (witness != NULL && is_kv(witness) && witness->role == ROLE_LOCAL) {
+        audit_fail(a, FUTURE_READ, witness, x,
+                   "a serializable read saw revision %lld, but the write of %u was called only "
+                   "after its answer",
+                   (long long)told, x->revision);
+    } else {
+        audit_fail(a, REAL_TIME, x, witness,
+                   "a write took revision %u, though %lld had been answered before it was called",
+                   x->revision, (long long)told);
+    }
+}
+
+/* What the present process of a member has answered. */
+struct process {
+    int64_t started_ns;
+    size_t next_start; /* index in the facts' `starts` */
+    const struct exchange *by_revision;
+    const struct exchange *by_term;
+};
+
+/* Returns the process that has answered the call; NULL if the member started during the call. */
+static struct process *process_of(struct audit *a, struct map *members, const struct exchange *x,
+                                  int64_t now_ns)
+{
+    const struct answers_facts *facts = a->facts;
+    struct process *p = map_get(members, x->member);
+    if (p == NULL) {
+        p = mem_zalloc(a->mem, 1, sizeof(*p));
+        p->started_ns = INT64_MIN;
+        (void)map_put(members, x->member, p);
+    }
+    for (; p->next_start < facts->start_count; p->next_start++) {
+        const struct answers_start *start = &facts->starts[p->next_start];
+        if (start->member == x->member && start->time_ns > now_ns) {
+            return start->time_ns > x->call->end_ns && p->started_ns < x->call->sent_ns ? p : NULL;
+        }
+        if (start->member == x->member) {
+            *p = (struct process){.started_ns = start->time_ns, .next_start = p->next_start};
+        }
+    }
+    if (facts->start_count > 0 && p->started_ns == INT64_MIN) {
+        audit_fail(a, WRONG_HEADER, x, NULL, "no member with the ID %llx was started",
+                   (unsigned long long)x->member);
+    }
+    return p->started_ns < x->call->sent_ns ? p : NULL;
+}
+
+static void check_members(struct audit *a)
+{
+    struct map members;
+    map_init(&members, a->mem);
+    for (uint32_t order = 1; order < a->orders && !a->stopped; order++) {
+        struct exchange *x = exchange_at(a, a->call_at[order]);
+        struct process *p =
+            x->member != 0 && !x->inherited ? process_of(a, &members, x, time_of(a, order)) : NULL;
+        /* The header of an observation has the revision of the leader's key. */
+        if (p == NULL || x->call->method == METHOD_OBSERVE) {
+            continue;
+        }
+        uint32_t revision = p->by_revision != NULL ? p->by_revision->revision : 0;
+        uint32_t term = p->by_term != NULL ? p->by_term->term : 0;
+        if (order == x->call->end_order) {
+            p->by_revision = x->revision > revision ? x : p->by_revision;
+            p->by_term = x->term > term ? x : p->by_term;
+        } else if (order != x->call->sent_order) {
+            continue;
+        } else if (x->revision != 0 && x->revision < revision) {
+            audit_fail(a, BACKWARDS, x, p->by_revision,
+                       "a member answered revision %u, and to a later request revision %u",
+                       revision, x->revision);
+        } else if (x->term < term) {
+            audit_fail(a, WRONG_HEADER, x, p->by_term,
+                       "a member answered in term %u, and to a later request in term %u", term,
+                       x->term);
+        } else {
+            x->member_floor = revision;
+        }
+    }
+}
+
+static void place(struct audit *a, struct exchange *x)
+{
+    struct revision *r = revision_at(a, x->revision);
+    uint32_t index = (uint32_t)(x - a->exchanges);
+    if (x->role != ROLE_WRITER) {
+        x->next = r->readers;
+        r->readers = index;
+    } else if (r->writer != CALL_NONE) {
+        audit_fail(a, SAME_REVISION, x, exchange_at(a, r->writer), "two writes have revision %u",
+                   x->revision);
+    } else {
+        r->writer = index;
+    }
+    /* A linearizable call that saw a revision precedes the next one. */
+    r += x->role != ROLE_WRITER;
+    if (x->role != ROLE_LOCAL && x->call->sent_order > r->not_before) {
+        r->not_before = x->call->sent_order;
+    }
+}
+
+void audit_order(struct audit *a)
+{
+    add_revisions(a, 1);
+    a->newest = (int64_t)a->revisions.count - 1;
+    add_revisions(a, a->newest + 2);
+    struct revision *r = a->revisions.items;
+    r[1].seen = 0;
+    r[a->newest + 1].seen = a->orders;
+    for (int64_t i = a->newest; i >= 0; i--) {
+        r[i].seen = r[i + 1].seen < r[i].seen ? r[i + 1].seen : r[i].seen;
+    }
+    AUDIT_EACH(x, a)
+    {
+        if (x->outcome == OUTCOME_OK) {
+            place(a, x);
+        }
+    }
+    for (int64_t i = 1; i <= a->newest + 2; i++) {
+        if (r[i].not_before < r[i - 1].not_before) {
+            r[i].not_before = r[i - 1].not_before;
+        }
+    }
+    AUDIT_EACH(x, a)
+    {
+        if (x->outcome == OUTCOME_OK && x->role != ROLE_LOCAL) {
+            check_real_time(a, x);
+        }
+    }
+    check_members(a);
+}

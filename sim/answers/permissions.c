@@ -1,0 +1,271 @@
+/* Users, roles and permissions. Their changes make no revisions, but they are rare. So the judge
+ * keeps for each period of time all states that the changes so far can have led to. An answer must
+ * agree with one of the states during its call. */
+#include "question.h"
+
+#define CHANGES_MAX 64 /* that are running or have no answer, at one time */
+#define STATES_MAX  512
+
+struct state {
+    struct model_auth auth;
+    uint64_t applied; /* the running changes that it contains */
+    int64_t low;      /* places between which it can have existed, as in struct span */
+    int64_t high;
+};
+
+struct period {
+    uint32_t from;
+    int64_t high; /* a change that was sent later had taken effect by this place */
+    ARRAY(struct state) states;
+};
+
+struct change {
+    const struct exchange *by; /* NULL: the slot is free */
+    const void *request;
+    struct span span;
+    uint64_t after; /* the changes that certainly precede it */
+};
+
+struct permissions {
+    ARRAY(struct period) periods;
+    struct change changes[CHANGES_MAX];
+    uint32_t known_until; /* from this time on, the states are not known */
+    bool ever_enabled;
+};
+
+static bool is_change(const struct exchange *x)
+{
+    switch (x->call->method) {
+    case METHOD_AUTH_STATUS:
+    case METHOD_AUTHENTICATE:
+    case METHOD_USER_GET:
+    case METHOD_USER_LIST:
+    case METHOD_ROLE_GET:
+    case METHOD_ROLE_LIST: return false;
+    default: return is_auth(x) && may_have_effect(x);
+    }
+}
+
+static struct period *last_period(const struct permissions *p)
+{
+    return &p->periods.items[p->periods.count - 1];
+}
+
+static void give_up(struct audit *a, uint32_t order)
+{
+    a->permissions->known_until = order;
+    a->verdict->skipped[ANSWERS_PERMISSIONS] =
+        "too many changes of users and roles ran at once or got no answer";
+}
+
+static void add_state(struct audit *a, struct state state)
+{
+    struct permissions *p = a->permissions;
+    struct period *period = last_period(p);
+    uint64_t answered = 0;
+    state.high = INT64_MAX;
+    for (size_t i = 0; i < CHANGES_MAX; i++) {
+        const struct change *c = &p->changes[i];
+        answered |= (uint64_t)(c->by != NULL && c->by->call->end == CALL_END_OK) << i;
+        if (c->by != NULL && !(state.applied >> i & 1) && c->span.high < state.high) {
+            state.high = c->span.high;
+        }
+    }
+    /* A state is not needed if an equal one has used fewer changes without an answer. */
+    for (size_t i = 0; i < period->states.count; i++) {
+        const struct state *old = &period->states.items[i];
+        if ((old->applied & ~state.applied) == 0 &&
+            ((old->applied ^ state.applied) & answered) == 0 && old->low <= state.low &&
+            model_auth_equal(&old->auth, &state.auth)) {
+            return;
+        }
+    }
+    if (period->states.count == STATES_MAX) {
+        give_up(a, period->from);
+    } else if (state.low <= state.high) {
+        *ARRAY_PUSH(a->mem, period->states) = state;
+        p->ever_enabled |= state.auth.enabled;
+    }
+}
+
+/* Adds the states that running changes lead to. */
+static void expand(struct audit *a)
+{
+    struct permissions *p = a->permissions;
+    for (size_t k = 0; k < last_period(p)->states.count && p->known_until == CALL_NONE; k++) {
+        for (size_t i = 0; i < CHANGES_MAX; i++) {
+            const struct change *c = &p->changes[i];
+            struct state next = last_period(p)->states.items[k];
+            if (c->by != NULL && !(next.applied >> i & 1) && (c->after & ~next.applied) == 0 &&
+                model_auth_apply(&next.auth, a->mem, c->by->call->route->user, c->request, NULL) ==
+                    0) {
+                next.applied |= UINT64_C(1) << i;
+                next.low = c->span.low > next.low ? c->span.low : next.low;
+                add_state(a, next);
+            }
+        }
+    }
+}
+
+/* Begins a period without states, and returns the one before it. */
+static struct period next_period(struct audit *a, uint32_t order)
+{
+    struct period before = *last_period(a->permissions);
+    *ARRAY_PUSH(a->mem, a->permissions->periods) =
+        (struct period){.from = order, .high = INT64_MAX};
+    return before;
+}
+
+static void change_sent(struct audit *a, const struct exchange *x)
+{
+    struct permissions *p = a->permissions;
+    struct change change = {x, call_request(x->call, a->mem), audit_span(a, x), 0};
+    struct change *slot = NULL;
+    for (size_t i = 0; i < CHANGES_MAX; i++) {
+        const struct exchange *other = p->changes[i].by;
+        slot = other == NULL ? &p->changes[i] : slot;
+        /* A new epoch has a beginning of its parent's log. */
+        if (other != NULL && other->inherited && x->inherited && a->facts->epoch_count == 2 &&
+            other->call->end_order < x->call->sent_order) {
+            change.after |= UINT64_C(1) << i;
+        }
+    }
+    if (slot == NULL) {
+        give_up(a, x->call->sent_order);
+        return;
+    }
+    *slot = change;
+    for (size_t i = p->periods.count; i-- > 0 && p->periods.items[i].high > change.span.high;) {
+        p->periods.items[i].high = change.span.high;
+    }
+    struct period before = next_period(a, x->call->sent_order);
+    for (size_t i = 0; i < before.states.count; i++) {
+        add_state(a, before.states.items[i]);
+    }
+    expand(a);
+}
+
+static void change_answered(struct audit *a, const struct exchange *x)
+{
+    struct permissions *p = a->permissions;
+    size_t slot = 0;
+    while (p->changes[slot].by != x) {
+        slot++;
+    }
+    p->changes[slot].by = NULL;
+    struct period before = next_period(a, x->call->end_order);
+    for (size_t i = 0; i < before.states.count; i++) {
+        struct state state = before.states.items[i];
+        if (state.applied >> slot & 1) {
+            state.applied &= ~(UINT64_C(1) << slot);
+            add_state(a, state);
+        }
+    }
+    if (last_period(p)->states.count == 0) {
+        struct model_auth auth =
+            before.states.count > 0 ? before.states.items[0].auth : (struct model_auth){0};
+        int err =
+            model_auth_apply(&auth, a->mem, x->call->route->user, p->changes[slot].request, NULL);
+        audit_fail(a, AUTH_PERMITTED, x, NULL, "a change has succeeded, and the model expects %s",
+                   err != 0 ? err_text(err) : "another revision");
+    }
+}
+
+/* True if a state during the call gives its answer. */
+static bool is_possible(struct audit *a, struct question *q)
+{
+    const struct permissions *p = a->permissions;
+    size_t end = p->periods.count;
+    while (p->periods.items[end - 1].from > q->span.to) {
+        end--;
+    }
+    for (size_t i = end; i-- > 0 && p->periods.items[i].high >= q->span.low;) {
+        const struct period *period = &p->periods.items[i];
+        for (size_t k = 0; k < period->states.count; k++) {
+            const struct state *s = &period->states.items[k];
+            if (s->low <= q->span.high && s->high >= q->span.low &&
+                question_agrees(a, q, &s->auth)) {
+                return true;
+            }
+        }
+        if (period->from <= q->span.from) {
+            break;
+        }
+    }
+    return false;
+}
+
+/* Drops the states that the answer rules out, so that a change without an answer is decided. */
+static void narrow(struct audit *a, struct question *q)
+{
+    const struct period *period = last_period(a->permissions);
+    if (period->states.count == 1 || period->from >= q->span.from ||
+        question_agrees(a, q, &period->states.items[0].auth)) {
+        return;
+    }
+    struct period before = next_period(a, q->x->call->end_order);
+    for (size_t i = 1; i < before.states.count; i++) {
+        if (question_agrees(a, q, &before.states.items[i].auth)) {
+            add_state(a, before.states.items[i]);
+        }
+    }
+    expand(a);
+}
+
+static void check_answer(struct audit *a, const struct exchange *x, const struct exchange *change)
+{
+    struct question q = {.x = x, .span = audit_span(a, x), .error = x->error};
+    /* Tokens expire and are lost in restarts, and a member that is behind ignores them. */
+    if (x->call->route->user != NULL &&
+        (x->error == ERR_ETCD_AUTH_TOKEN || x->error == ERR_ETCD_USER_EMPTY)) {
+        return;
+    }
+    /* A member refuses these calls when they arrive, by its own state, which may be old. */
+    if (x->error != 0 && (is_lease_call(x) || x->call->method == METHOD_COMPACT)) {
+        q.span.from = 0;
+        q.span.low = 0;
+    }
+    audit_unpack(a, x, &q.u);
+    if (is_possible(a, &q)) {
+        narrow(a, &q);
+    } else if (q.difference != NULL) {
+        audit_fail(a, AUTH_DIFFER, x, change, "%s", q.difference);
+    } else {
+        audit_fail(a, x->error != 0 ? AUTH_REFUSED : AUTH_PERMITTED, x, change,
+                   "the model expects %s", q.expected != 0 ? err_text(q.expected) : "no error");
+    }
+}
+
+void audit_permissions(struct audit *a)
+{
+    struct permissions *p = a->permissions = mem_zalloc(a->mem, 1, sizeof(*p));
+    const struct exchange *change = NULL;
+    p->known_until = a->other_writers ? 0 : CALL_NONE;
+    ARRAY_PUSH(a->mem, p->periods)->high = INT64_MAX;
+    add_state(a, (struct state){0});
+    for (uint32_t order = 1; order < a->orders && order < p->known_until && !a->stopped; order++) {
+        const struct exchange *x = exchange_at(a, a->call_at[order]);
+        bool answered = order == x->call->end_order && x->outcome == OUTCOME_OK;
+        if (is_change(x) && order == x->call->sent_order) {
+            change_sent(a, change = x);
+        } else if (is_change(x) && answered) {
+            change_answered(a, x);
+        } else if (answered ? !x->inherited && (p->ever_enabled || is_auth(x))
+                            : order == x->call->end_order && x->outcome == OUTCOME_FAILED &&
+                                  audit_is_auth_error(x->error)) {
+            check_answer(a, x, change);
+        }
+    }
+}
+
+bool audit_may_watch(struct audit *a, const struct exchange *x, struct model_range range,
+                     uint32_t order, bool refused)
+{
+    struct question q = {.x = x, .span = audit_span(a, x), .watched = range};
+    const char *user = x->call->route->user;
+    q.span.to = order;
+    q.error = !refused ? 0 : user != NULL ? ERR_ETCD_DENIED : ERR_ETCD_USER_EMPTY;
+    /* etcd 3.4 gives the same reason for a token that it does not know. */
+    return order >= a->permissions->known_until || (refused && user != NULL && a->facts->etcd) ||
+           is_possible(a, &q);
+}

@@ -1,0 +1,192 @@
+#include "question.h"
+
+#include "base/sort.h"
+#include "fields.h"
+#include "keys.h"
+#include "pb/election.pb-c.h"
+
+static int by_range(const void *a, const void *b, void *ctx)
+{
+    const Authpb__Permission *x = *(Authpb__Permission *const *)a;
+    const Authpb__Permission *y = *(Authpb__Permission *const *)b;
+    int order = slice_cmp(pb_slice(x->key), pb_slice(y->key));
+    (void)ctx;
+    return order != 0 ? order : slice_cmp(pb_slice(x->range_end), pb_slice(y->range_end));
+}
+
+/* True if the password of the user may have been set during its login. A member then refuses the
+ * login, even if the password is the same as before. */
+static bool met_new_password(struct audit *a, const struct question *q)
+{
+    const Etcdserverpb__AuthenticateRequest *login = q->u.request;
+    AUDIT_EACH(x, a)
+    {
+        if (x->call->method != METHOD_USER_CHANGE_PASSWORD || !may_have_effect(x) ||
+            precedes(audit_span(a, x), q->span) || precedes(q->span, audit_span(a, x))) {
+            continue;
+        }
+        const Etcdserverpb__AuthUserChangePasswordRequest *change =
+            call_request(x->call, a->scratch);
+        if (strcmp(change->name, login->name) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* True for a permission without any key, which releases after 3.4.23 refuse. */
+static bool grants_nothing(const struct question *q)
+{
+    const Etcdserverpb__AuthRoleGrantPermissionRequest *grant = q->u.request;
+    if (q->x->call->method != METHOD_ROLE_GRANT_PERMISSION || grant->perm == NULL) {
+        return false;
+    }
+    struct model_range range = MODEL_RANGE(grant->perm);
+    return range.key.len + range.end.len == 0 || !model_covers(range, range.key);
+}
+
+static void ask_auth(struct audit *a, struct question *q, struct model_auth auth)
+{
+    const struct call *call = q->x->call;
+    void *expected = model_message(a->scratch, call_methods[call->method]->response);
+    q->expected = model_auth_apply(&auth, a->scratch, call->route->user, q->u.request, expected);
+    if ((q->error == ERR_ETCD_AUTH_MANAGEMENT && grants_nothing(q)) ||
+        (q->error == ERR_ETCD_AUTH_FAILED && call->method == METHOD_AUTHENTICATE &&
+         q->expected == 0 && met_new_password(a, q))) {
+        q->expected = q->error;
+    }
+    if (q->expected != 0 || q->u.response == NULL) {
+        return;
+    }
+    *header_of(expected) = *header_of(q->u.response);
+    if (call->method == METHOD_AUTHENTICATE) {
+        const Etcdserverpb__AuthenticateResponse *login = q->u.response;
+        q->difference = *login->token == '\0' ? "the token is empty" : NULL;
+        return;
+    }
+    if (call->method == METHOD_ROLE_GET) {
+        Etcdserverpb__AuthRoleGetResponse *role = q->u.response;
+        sort_stable(role->perm, role->n_perm, sizeof(void *), by_range, NULL, a->scratch);
+        /* etcd 3.5 shows a permission for all keys instead of those of the role root. */
+        if (a->facts->etcd &&
+            strcmp(((Etcdserverpb__AuthRoleGetRequest *)q->u.request)->role, "root") == 0) {
+            return;
+        }
+    }
+    q->difference = fields_difference(a->scratch, expected, q->u.response);
+}
+
+/* Checks the keys of a lease: to explain a refusal, those that may be attached during the call, and
+ * otherwise those that are attached all the time. */
+static int permit_lease(struct audit *a, const struct question *q, const struct model_auth *auth,
+                        int64_t id, enum model_access access)
+{
+    const struct model_lease *lease = model_lease(&a->model, id);
+    struct span span = q->span;
+    int err = 0;
+    span.low -= span.low > 0; /* includes the state before its own write */
+    span.high = 2 * audit_ceiling(a, q->x->call->end_order) + 1;
+    for (size_t i = 0; err == 0 && i < lease->keys.count; i++) {
+        struct model_key *key = lease->keys.items[i];
+        if (key_may_have_lease(a, key, id, q->error != 0, span) == (q->error != 0)) {
+            err = model_permit(auth, a->scratch, q->x->call->route->user, access,
+                               (struct model_range){.key = key->name});
+        }
+    }
+    return err;
+}
+
+/* etcd up to 3.5 checks in a transaction only that its own operations may read or write. */
+static int permit_txn_of_etcd(struct audit *a, const struct model_auth *auth, const char *user,
+                              const Etcdserverpb__RequestOp *op)
+{
+    const Etcdserverpb__TxnRequest *txn = op->request_txn;
+    int err = model_permit_step(auth, a->scratch, user, op);
+    for (size_t i = 0; err == 0 && i < txn->n_success + txn->n_failure; i++) {
+        op = i < txn->n_success ? txn->success[i] : txn->failure[i - txn->n_success];
+        if (op->request_case != OP_TXN) {
+            err = model_permit(auth, a->scratch, user,
+                               op->request_case == OP_RANGE ? ACCESS_READ : ACCESS_WRITE,
+                               model_op_range(op));
+        }
+    }
+    return err;
+}
+
+/* True if a step has a range that ends before it begins, which etcd permits to some users. */
+static bool has_empty_range(const struct model_steps *steps)
+{
+    bool empty = false;
+    for (size_t i = 0; i < steps->count; i++) {
+        const Etcdserverpb__RequestOp *op = steps->items[i];
+        empty |= !model_covers(model_op_range(op), model_op_range(op).key);
+        for (size_t k = 0; op->request_case == OP_TXN && k < op->request_txn->n_compare; k++) {
+            struct model_range range = MODEL_RANGE(op->request_txn->compare[k]);
+            empty |= !model_covers(range, range.key);
+        }
+    }
+    return empty;
+}
+
+static int permit_op(struct audit *a, const struct question *q, const struct model_auth *auth)
+{
+    const char *user = q->x->call->route->user;
+    bool lax = a->facts->etcd && q->error == 0;
+    struct model_steps all = {0};
+    int err = 0;
+    model_steps(a->scratch, q->u.op, NULL, NULL, &all);
+    if (lax && user != NULL && has_empty_range(&all)) {
+        return 0;
+    }
+    if (lax && q->u.op->request_case == OP_TXN) {
+        return permit_txn_of_etcd(a, auth, user, q->u.op);
+    }
+    for (size_t i = 0; err == 0 && i < all.count; i++) {
+        err = model_permit_step(auth, a->scratch, user, all.items[i]);
+        if (err == 0 && all.items[i]->request_case == OP_PUT && !(lax && is_claim(q->x))) {
+            err = permit_lease(a, q, auth, all.items[i]->request_put->lease, ACCESS_WRITE);
+        }
+    }
+    return err;
+}
+
+static int permit(struct audit *a, const struct question *q, const struct model_auth *auth)
+{
+    const char *user = q->x->call->route->user;
+    const Etcdserverpb__LeaseRevokeRequest *revoke = q->u.request;
+    const V3electionpb__LeaderRequest *leader = q->u.request;
+    int not_root = model_permit_root(auth, user);
+    if (not_root == 0 || q->u.op != NULL) {
+        return not_root == 0 ? 0 : permit_op(a, q, auth);
+    }
+    switch (q->x->call->method) {
+    case METHOD_WATCH: return model_permit(auth, a->scratch, user, ACCESS_READ, q->watched);
+    case METHOD_LEADER:
+        return model_permit(auth, a->scratch, user, ACCESS_READ,
+                            model_rivals(a->scratch, pb_slice(leader->name)));
+    case METHOD_MEMBER_ADD:
+    case METHOD_MEMBER_REMOVE:
+    case METHOD_MEMBER_UPDATE:
+    case METHOD_MEMBER_PROMOTE:
+    case METHOD_HASH:
+    case METHOD_HASH_KV: return not_root;
+    case METHOD_LEASE_REVOKE:
+        if (user != NULL || q->error == 0) {
+            return permit_lease(a, q, auth, revoke->id, ACCESS_WRITE);
+        }
+        return not_root;
+    /* Releases of etcd differ in whom they permit the other methods. */
+    default: return q->error == not_root || q->error == ERR_ETCD_DENIED ? q->error : 0;
+    }
+}
+
+bool question_agrees(struct audit *a, struct question *q, const struct model_auth *auth)
+{
+    q->difference = NULL;
+    if (is_auth(q->x)) {
+        ask_auth(a, q, *auth);
+    } else {
+        q->expected = permit(a, q, auth);
+    }
+    return q->expected == q->error && q->difference == NULL;
+}

@@ -1,0 +1,1 @@
+quorate_module(model DEPS pb base)

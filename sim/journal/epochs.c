@@ -61,12 +61,6 @@ void epoch_words_lost(const struct journal *journal, size_t epoch, struct buf *o
     buf_printf(out, " %lld)", (long long)last);
 }
 
-revision_t auth_revision(const struct journal *journal)
-{
-    const struct check *check = journal->epochs.items[0].check;
-    return check_revision(check, check_committed(check));
-}
-
 uint64_t checks_count(const struct journal *journal)
 {
     return journal->member_events;

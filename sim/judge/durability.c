@@ -49,12 +49,6 @@ struct ledger {
     size_t deletion_count;
 };
 
-/* True if the request is a quoratectl command that may have deleted any key. */
-static bool is_command(const struct op *op)
-{
-    return op->key == NULL && strncmp(op->arg, "del", 3) == 0;
-}
-
 static void find_deletions(struct ledger *ledger)
 {
     const struct journal *journal = ledger->journal;
@@ -63,7 +57,7 @@ static void find_deletions(struct ledger *ledger)
         const struct op *op = &journal->ops.items[i];
         bool of_keys =
             op->key != NULL && (strcmp(op->kind, "delete") == 0 || strcmp(op->kind, "clear") == 0);
-        if ((of_keys || is_command(op)) && op->outcome != LOAD_REFUSED) {
+        if (of_keys && op->outcome != LOAD_REFUSED) {
             ledger->deletions[ledger->deletion_count++] = op;
         }
     }
@@ -76,10 +70,9 @@ static int64_t last_deletion(const struct ledger *ledger, const char *key)
     int64_t last = 0;
     for (size_t i = 0; i < ledger->deletion_count; i++) {
         const struct op *op = ledger->deletions[i];
-        bool command = is_command(op);
-        if (command || strcmp(op->key, key) == 0 ||
+        if (strcmp(op->key, key) == 0 ||
             (strcmp(op->kind, "clear") == 0 && slice_starts_with(slice_str(key), op->key))) {
-            int64_t revision = op->outcome != LOAD_OK || command ? INT64_MAX : op->revision;
+            int64_t revision = op->outcome != LOAD_OK ? INT64_MAX : op->revision;
             last = revision > last ? revision : last;
         }
     }
@@ -156,6 +149,9 @@ static void judge_leases(struct ledger *ledger)
 void durability_judge(struct journal *journal, struct slice read)
 {
     struct ledger ledger = {.journal = journal};
+    if (traffic_in(journal) == TRAFFIC_OTHER_WRITES) {
+        return; /* the model judges the same read */
+    }
     map_init(&ledger.entries, journal->mem);
     read_entries(journal, journal_copy(journal, read), &ledger.entries);
     find_deletions(&ledger);

@@ -227,8 +227,7 @@ static void judge_all(struct checks *checks)
     for (size_t i = 0; i < journal->ops.count; i++) {
         checks->probed = checks->probed || journal->ops.items[i].revision != 0;
     }
-    for (size_t e = 0;
-         checks->probed && journal->options.application == NULL && e < journal->epochs.count; e++) {
+    for (size_t e = 0; checks->probed && e < journal->epochs.count; e++) {
         judge_epoch(checks, e);
         if (checks->verdict.result == HISTORY_VIOLATED) {
             return;
@@ -237,15 +236,11 @@ static void judge_all(struct checks *checks)
     watches_judge(journal);
     locks_judge(journal);
     leases_judge(journal);
-    auth_judge(journal);
 }
 
 static const char *verdict_text(const struct checks *checks)
 {
     const struct clients_verdict *v = &checks->verdict;
-    if (checks->journal->options.application != NULL) {
-        return "not judged: the requests of the application are not known";
-    }
     if (!checks->probed) {
         return "none to judge: `probe` and `load` make requests";
     }
@@ -267,6 +262,15 @@ static const char *verdict_text(const struct checks *checks)
 void judge_histories(struct journal *journal)
 {
     struct checks checks = {.journal = journal};
-    judge_all(&checks);
-    journal->histories = verdict_text(&checks);
+    struct answers_verdict answers = {0};
+    enum traffic traffic = traffic_in(journal);
+    if (traffic != TRAFFIC_PLAIN) {
+        answers_check(journal, &answers);
+    }
+    if (traffic != TRAFFIC_OTHER_WRITES && answers.checker == NULL) {
+        judge_all(&checks);
+    }
+    bool by_model = traffic != TRAFFIC_PLAIN &&
+                    (!checks.probed || checks.verdict.result == HISTORY_LINEARIZABLE);
+    journal->histories = by_model ? answers_summary(journal, &answers) : verdict_text(&checks);
 }

@@ -2,6 +2,7 @@
 #ifndef JUDGE_IMPL_H
 #define JUDGE_IMPL_H
 
+#include "answers/answers.h"
 #include "judge/judge.h"
 
 #define NOT_YET_NS     INT64_MAX
@@ -86,9 +87,22 @@ void leases_judge(struct journal *journal);
 /* Fails the run because this key of the lease still exists. */
 void leases_judge_key(struct journal *journal, const struct op *op, const char *key);
 
-/* auth.c */
-/* Judges the requests of `load` clients while authentication is enabled and disabled. */
-void auth_judge(struct journal *journal);
+/* answers.c */
+/* What a run has beside the plain kinds of `load` and `probe`. The checks that read `struct op`
+ * know only those kinds, so they do not apply if anything else writes. */
+enum traffic {
+    TRAFFIC_PLAIN,
+    TRAFFIC_OTHER_READS,  /* commands read keys or manage users */
+    TRAFFIC_OTHER_WRITES, /* commands or random clients write, or use leases or watches */
+};
+
+enum traffic traffic_in(const struct journal *journal);
+/* Returns what the output says about the history. */
+const char *answers_summary(struct journal *journal, const struct answers_verdict *verdict);
+/* Judges all calls by the model, and fails the run if an answer is impossible. */
+void answers_check(struct journal *journal, struct answers_verdict *verdict);
+/* leases.c: `data` is the journal. */
+int64_t leases_early_ns(const void *data, int64_t from_ns, int64_t to_ns);
 
 /* oracle_input.c */
 /* To be called after each answer of the oracle. Several states, in each of which nothing can be

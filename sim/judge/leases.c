@@ -26,8 +26,9 @@ void leases_judge_key(struct journal *journal, const struct op *op, const char *
 
 /* Returns how much too early a lease may end, because the clock of one member has made several
  * jumps in this time that were too short to be noticed. */
-static int64_t early_ns(const struct journal *journal, int64_t from_ns, int64_t to_ns)
+int64_t leases_early_ns(const void *data, int64_t from_ns, int64_t to_ns)
 {
+    const struct journal *journal = data;
     int64_t most = UNNOTICED_NS;
     for (size_t m = 0; m < journal->member_count; m++) {
         int64_t sum = 0;
@@ -55,7 +56,7 @@ void leases_judge(struct journal *journal)
         }
         int64_t renewed_ns = op->return_ns - op->mod * MS_NS;
         if (op->mod < op->create &&
-            op->mod + early_ns(journal, renewed_ns, op->return_ns) / MS_NS < op->create) {
+            op->mod + leases_early_ns(journal, renewed_ns, op->return_ns) / MS_NS < op->create) {
             fail(journal, op, "early",
                  journal_text(journal,
                               "the keys were gone %lld ms after the last renewal, of %lld ms",

@@ -139,8 +139,9 @@ void judge_vacuous(struct journal *journal)
         return;
     }
     if (asked.called > 0) {
+        /* Nothing says that these requests had to succeed, so the run has only shown too little. */
         journal_fail(
-            journal, VERDICT_STALLED, "run", "idle", "",
+            journal, VERDICT_UNDECIDED, "run", "idle", "",
             journal_text(journal,
                          "not one of %zu requests was acknowledged, and no expectation says that "
                          "this is right",

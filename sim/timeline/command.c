@@ -140,9 +140,6 @@ static void on_ended(struct task *node, void *data)
     }
     command_ended(t, st, journal_copy(t->journal, code == 0 ? out : error));
     t->events->command_changed(t->listener, &t->journal->ops.items[st->record->op]);
-    if (strcmp(t->journal->ops.items[st->record->op].kind, "auth") == 0) {
-        t->journal->ops.items[st->record->op].mod = auth_revision(t->journal);
-    }
     step_finish(t, st->index);
     step_conclude(t, st->index);
 }
@@ -180,7 +177,6 @@ void ctl_do(struct timeline *t, size_t index)
     buf_fini(&refusal);
     op.kind = runs ? st->line.name : ctl->script != NULL ? "calls" : "help";
     op.usual = op.usual && ctl->script == NULL && !st->line.has_endpoints;
-    op.create = strcmp(op.kind, "auth") == 0 ? auth_revision(t->journal) : 0;
     st->record->op = journal_add_op(t->journal, op);
     row->op = st->record->op;
     t->events->command_changed(t->listener, &t->journal->ops.items[st->record->op]);

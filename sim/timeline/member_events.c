@@ -199,8 +199,8 @@ void checks_observe(struct timeline *t, struct member *m, const struct obs_event
 {
     t->journal->member_events++;
     if (event->kind == OBS_BOOT) {
-        *PUSH(t, t->journal->boots) =
-            (struct boot_seen){event->member, journal_time(t->journal, journal_now(t->journal))};
+        *PUSH(t, t->journal->boots) = (struct boot_seen){
+            m->spec->name, event->member, journal_time(t->journal, journal_now(t->journal))};
     }
     const struct check_violation *v = cluster_observe(m, event);
     if (v != NULL) {

@@ -74,29 +74,42 @@ static void read_after_leases(struct timeline *t)
     engine_set(t->engine, &t->ledger_due, journal_now(t->journal) + left_ns);
 }
 
-static bool has_quota(const struct timeline *t)
+/* True if a write of the settle phase was refused because of the alarm NOSPACE. */
+static bool lacks_space(struct journal *journal)
 {
-    const char *quota = member_flag(&t->s->members[0], &t->s->flags, "quota-backend-bytes");
-    return quota != NULL && strcmp(quota, "0") != 0;
+    struct buf text = {.mem = journal->mem};
+    bool found = false;
+    for (size_t i = journal->calls.calls.count;
+         i > 0 && journal->calls.calls.items[i - 1].queued_ns >= journal->end_ns; i--) {
+        const struct call *call = &journal->calls.calls.items[i - 1];
+        found = found ||
+                (call->route->client->source == SOURCE_SETTLE &&
+                 slice_eq_str(call_bytes_read(call->answer, &text), err_text(ERR_ETCD_NO_SPACE)));
+    }
+    buf_fini(&text);
+    return found;
 }
 
+/* Sends a put; a deletion if the cluster is out of space, because only those pass then. */
 static void put(struct timeline *t)
 {
-    static const char *const disarm[] = {"alarm", "disarm"};
-    const char *words[] = {"put", "settle", journal_text(t->journal, "%zu", ++t->settle_tries)};
-    journal_add_op(t->journal,
-                   (struct op){.client = "settle",
-                               .kind = "put",
-                               .arg = journal_text(t->journal, "put settle %zu", t->settle_tries),
-                               .service = SERVICE_WRITES,
-                               .settling = true,
-                               .call_ns = journal_now(t->journal),
-                               .return_ns = NEVER_NS,
-                               .outcome = LOAD_UNKNOWN,
-                               .result = ""});
-    /* If the quota is reached, puts are refused. `alarm disarm` needs an entry of the log, too. */
-    command(t, journal_text(t->journal, "settle-%zu", t->settle_tries),
-            has_quota(t) ? disarm : words, has_quota(t) ? 2 : 3, on_put);
+    struct journal *journal = t->journal;
+    bool deletes = lacks_space(journal);
+    const char *words[] = {deletes ? "del" : "put", "settle",
+                           journal_text(journal, "%zu", ++t->settle_tries)};
+    journal_add_op(journal, (struct op){.client = "settle",
+                                        .kind = words[0],
+                                        .arg = deletes ? "del settle"
+                                                       : journal_text(journal, "put settle %zu",
+                                                                      t->settle_tries),
+                                        .service = SERVICE_WRITES,
+                                        .settling = true,
+                                        .call_ns = journal_now(journal),
+                                        .return_ns = NEVER_NS,
+                                        .outcome = LOAD_UNKNOWN,
+                                        .result = ""});
+    command(t, journal_text(journal, "settle-%zu", t->settle_tries), words, deletes ? 2 : 3,
+            on_put);
 }
 
 static void call(struct settle *settle, enum settle_stage stage)

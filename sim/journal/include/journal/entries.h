@@ -92,6 +92,7 @@ struct row {
 };
 
 struct boot_seen {
+    const char *name;
     uint64_t member;
     int64_t time_ns; /* of the timeline */
 };

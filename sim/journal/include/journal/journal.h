@@ -132,9 +132,6 @@ struct slice last_lines_of(struct slice text, size_t lines);
 const char *logged_last(struct mem *mem, const struct member_view *m, size_t lines);
 
 /* epochs.c */
-/* Returns the newest revision that is known to be committed. For an `auth` command, op.create is
- * this revision when the command began, and op.mod when it ended. */
-revision_t auth_revision(const struct journal *journal);
 /* Return how many events were checked, and how many comparisons this took. */
 uint64_t checks_count(const struct journal *journal);
 uint64_t checks_performed(const struct journal *journal);

@@ -1,33 +1,26 @@
-/* The rules for authentication. Each is broken by changing the time of a recorded command. */
+/* The rules for authentication. Each is broken by hiding a recorded call from the judge. */
 #include "told.h"
 
 #include "base/duration.h"
 
-static struct op *command(struct engine_event *event, const char *text)
+static void hide(struct engine_event *event, enum call_method method)
 {
-    struct run *run = container_of(event, struct fixture, event)->run;
-    for (size_t i = 0; i < run->journal->ops.count; i++) {
-        if (run->journal->ops.items[i].key == NULL &&
-            strstr(run->journal->ops.items[i].arg, text) != NULL) {
-            return &run->journal->ops.items[i];
+    struct call_log *log = &container_of(event, struct fixture, event)->run->journal->calls;
+    for (size_t i = 0; i < log->calls.count; i++) {
+        if (log->calls.items[i].method == method) {
+            log->calls.items[i].end = CALL_END_UNPROCESSED;
         }
     }
-    fail_msg("no command %s", text);
-    return NULL;
 }
 
-static void enable_before_all_writes(struct engine_event *event)
+static void hide_disable(struct engine_event *event)
 {
-    struct op *op = command(event, "auth enable");
-    op->create = 0;
-    op->mod = 0;
+    hide(event, METHOD_AUTH_DISABLE);
 }
 
-static void enable_after_all_requests(struct engine_event *event)
+static void hide_enable(struct engine_event *event)
 {
-    struct op *op = command(event, "auth enable");
-    op->call_ns = INT64_MAX;
-    op->return_ns = INT64_MAX;
+    hide(event, METHOD_AUTH_ENABLE);
 }
 
 static void play(struct fixture *f, void (*change)(struct engine_event *event))
@@ -62,7 +55,7 @@ static void test_a_write_without_a_user_fails_the_run(void **state)
 {
     struct fixture f;
     (void)state;
-    play(&f, enable_before_all_writes);
+    play(&f, hide_disable);
     assert_int_equal(run_summary(f.run).verdict, VERDICT_UNSAFE);
     assert_string_equal(run_summary(f.run).fingerprint, "auth/permitted");
     teardown(&f);
@@ -72,7 +65,7 @@ static void test_a_refusal_without_authentication_fails_the_run(void **state)
 {
     struct fixture f;
     (void)state;
-    play(&f, enable_after_all_requests);
+    play(&f, hide_enable);
     assert_int_equal(run_summary(f.run).verdict, VERDICT_UNSAFE);
     assert_string_equal(run_summary(f.run).fingerprint, "auth/refused");
     teardown(&f);

@@ -33,11 +33,11 @@ static void test_cluster_expectation_does_not_excuse_idle_clients(void **state)
            VERDICT_STALLED, "oracle/idle");
 }
 
-static void test_run_whose_commands_all_fail_unexpectedly_is_stalled(void **state)
+static void test_run_whose_commands_all_fail_unexpectedly_is_undecided(void **state)
 {
     (void)state;
     expect(HEAD "timeline: [{at: 1s, ctl: member promote 1}, {at: 2s, ctl: compaction 9}]\n",
-           VERDICT_STALLED, "run/idle");
+           VERDICT_UNDECIDED, "run/idle");
     expect(HEAD "timeline: [{at: 1s, ctl: put, expect: {exit: \">= 1\"}}]\n", VERDICT_PASS, "");
 }
 
@@ -59,7 +59,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_settle_phase_write_does_not_count_for_idle_clients),
         cmocka_unit_test(test_cluster_expectation_does_not_excuse_idle_clients),
-        cmocka_unit_test(test_run_whose_commands_all_fail_unexpectedly_is_stalled),
+        cmocka_unit_test(test_run_whose_commands_all_fail_unexpectedly_is_undecided),
         cmocka_unit_test(test_recurring_step_after_the_end_of_the_run_is_undecided),
         cmocka_unit_test(test_run_without_clients_passes_by_its_settle_phase),
     };

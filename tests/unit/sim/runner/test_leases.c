@@ -89,7 +89,7 @@ static void test_a_lease_that_leaves_a_key_fails_the_run(void **state)
 }
 
 /* The key has the name of one that belongs to a lease, but is put without the lease. */
-static void test_a_key_that_outlives_its_lease_fails_the_run(void **state)
+static void test_a_key_that_a_command_puts_again_outlives_its_lease(void **state)
 {
     struct fixture f;
     (void)state;
@@ -99,8 +99,7 @@ static void test_a_key_that_outlives_its_lease_fails_the_run(void **state)
           "timeline: [{at: 9s, ctl: put load-1-lease/load-1.1-1/a 1, expect: ok}]\n",
           true);
     go(&f);
-    assert_int_equal(run_summary(f.run).verdict, VERDICT_UNSAFE);
-    assert_string_equal(run_summary(f.run).fingerprint, "lease/late");
+    assert_int_equal(run_summary(f.run).verdict, VERDICT_PASS);
     teardown(&f);
 }
 
@@ -111,7 +110,7 @@ int main(void)
         cmocka_unit_test(test_a_lease_that_ends_early_fails_the_run),
         cmocka_unit_test(test_a_lease_may_end_early_after_several_short_jumps_of_a_clock),
         cmocka_unit_test(test_a_lease_that_leaves_a_key_fails_the_run),
-        cmocka_unit_test(test_a_key_that_outlives_its_lease_fails_the_run),
+        cmocka_unit_test(test_a_key_that_a_command_puts_again_outlives_its_lease),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,7 +1,7 @@
 -- New since the build before
 -- Failures of the newest build that no earlier build in this file had, the most frequent first.
 -- Without earlier runs the scenario itself is new, and not necessarily the fault. A fingerprint may
--- name a line of the scenario, so an edit above that line makes a failure new as well.
+-- name a step of the scenario, so an edit of that step makes a failure new as well.
 WITH age AS (SELECT build, min(run) AS since FROM run GROUP BY build),
      newest AS (SELECT build FROM age ORDER BY since DESC LIMIT 1),
      earlier AS (SELECT * FROM run WHERE build NOT IN (SELECT build FROM newest)),

@@ -1,6 +1,7 @@
 #include "impl.h"
 
 #include "base/probe.h"
+#include "scenario/place.h"
 
 bool verdict_fails(enum verdict verdict)
 {
@@ -8,10 +9,10 @@ bool verdict_fails(enum verdict verdict)
 }
 
 /* True if a failure of this scenario can have the same cause as those of `k`, which have the same
- * fingerprint. A line of one file says nothing about the same line of another one. */
+ * fingerprint. A step of one file says nothing about an equal step of another one. */
 static bool same_place(const struct campaign *c, const struct kind *k, const struct scenario *s)
 {
-    return strstr(k->fingerprint, "/line-") == NULL ||
+    return strstr(k->fingerprint, SCENARIO_PLACE_MARK) == NULL ||
            strcmp(c->parts.items[k->runs.items[0].part].s->path, s->path) == 0;
 }
 

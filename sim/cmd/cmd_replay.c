@@ -227,11 +227,13 @@ static const struct option options[] = {
      .text = "print every event with its cause"},
     {.name = "--only",
      .value = "NAME,...",
+     .list = true,
      .at = offsetof(struct replay, only),
      .text =
          "print the events of these members or clients; \"world\" is the simulated world itself"},
     {.name = "--kinds",
      .value = "KIND,...",
+     .list = true,
      .at = offsetof(struct replay, kinds),
      .text = "print events of these kinds, for instance role,commit"},
     {.name = "--from",

@@ -96,6 +96,9 @@ static int run_with_db(struct running *c, const char *path, struct run **out)
     struct run_options options = options_of(c);
     struct buf why;
     buf_init(&why, c->mem);
+    struct buf scratch = {.mem = c->mem};
+    struct line_printer print = {.sink = {line_print}, .scratch = &scratch};
+    options.sink = c->trace && !c->keeping ? &print.sink : NULL;
     int err = run_into(c->s, &options, BUILD_ID, path, NULL, out, &why);
     run_meter_end(&c->meter);
     if (err != 0) {

@@ -123,7 +123,7 @@ struct node *world_first_fault(struct world *world)
 
 int host_new(struct world *world, const char *name, const char *address, struct host **result)
 {
-    if (net_resolve(world->net, address) != 0 || host_find(world, name) != NULL) {
+    if (net_resolve(world->net, address) != 0) {
         return ERR_EXISTS;
     }
     struct host *host = mem_zalloc(world->mem, 1, sizeof(*host));

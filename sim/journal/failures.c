@@ -1,4 +1,6 @@
 #include "journal/journal.h"
+#include "journal/place.h"
+#include "scenario/place.h"
 
 /* Records a failure and ends the run: later events may be consequences of this failure. */
 void journal_fail(struct journal *journal, enum verdict verdict, const char *checker,
@@ -41,10 +43,17 @@ const struct failure *journal_worst_failure(const struct journal *journal)
     return worst;
 }
 
+const char *journal_place(struct journal *journal, struct position at)
+{
+    struct buf place = {.mem = journal->mem};
+    scenario_place(journal->s, at, &place);
+    return buf_cstr(&place);
+}
+
 bool run_fails_alike(const char *fingerprint, const char *other)
 {
-    const char *line = strstr(fingerprint, "/line-");
-    size_t len = line != NULL ? (size_t)(line - fingerprint) + strlen("/line-") : 0;
+    const char *place = strstr(fingerprint, SCENARIO_PLACE_MARK);
+    size_t len = place != NULL ? (size_t)(place - fingerprint) + strlen(SCENARIO_PLACE_MARK) : 0;
     return strcmp(fingerprint, other) == 0 || (len > 0 && strncmp(fingerprint, other, len) == 0);
 }
 

@@ -2,6 +2,7 @@
 #include "base/assert.h"
 #include "base/duration.h"
 #include "impl.h"
+#include "journal/place.h"
 
 void failure_add_line(struct buf *out, const char *name, const char *text)
 {
@@ -53,5 +54,5 @@ void failure_add_why(struct journal *journal, int64_t time_ns, struct buf *out)
 
 const char *failure_place(struct journal *journal, struct position at)
 {
-    return journal_text(journal, "line-%d", at.line);
+    return journal_place(journal, at);
 }

@@ -1,6 +1,7 @@
 /* Cluster epochs in the judgement of a run: which requests belong to the history of an epoch, and
  * whether the writes that a new epoch lacks are as many as `expect: {lost: …}` allows. */
 #include "impl.h"
+#include "journal/place.h"
 
 bool epoch_holds(const struct journal *journal, const struct op *op, size_t epoch)
 {
@@ -49,7 +50,7 @@ static void fail(struct journal *journal, size_t epoch, struct position at, cons
         epoch_words_lost(journal, epoch, &text);
     }
     journal_fail(journal, VERDICT_UNMET, "epoch", "lost",
-                 at.line != 0 ? journal_text(journal, "line-%d", at.line) : "", buf_cstr(&text));
+                 at.line != 0 ? journal_place(journal, at) : "", buf_cstr(&text));
 }
 
 void epochs_judge(struct journal *journal)

@@ -2,6 +2,7 @@
  * of clients and steps count, because the settle phase always writes a key itself. */
 #include "base/duration.h"
 #include "impl.h"
+#include "journal/place.h"
 
 struct asked {
     size_t called;
@@ -74,8 +75,7 @@ static void judge_never_fired(struct journal *journal)
             continue;
         }
         journal_fail(
-            journal, VERDICT_UNDECIDED, "run", "never-fired",
-            journal_text(journal, "line-%d", step->at.line),
+            journal, VERDICT_UNDECIDED, "run", "never-fired", journal_place(journal, step->at),
             journal_text(journal,
                          "%s:%d:%d: the run ended before this step fired once: `every` is longer "
                          "than the run",

@@ -368,8 +368,9 @@ static void page_commands(const struct journal *journal, const struct failure *f
                 (unsigned long long)journal->options.keep_bytes);
         }
     }
-    buf_printf(out, "again:   quorate run %s --seed %llu%s%s%s%s", journal->s->path, seed,
-               journal->s->case_name != NULL ? " --case " : "",
+    buf_add_str(out, "again:   quorate run ");
+    text_shell_path(out, journal->s->path);
+    buf_printf(out, " --seed %llu%s%s%s%s", seed, journal->s->case_name != NULL ? " --case " : "",
                journal->s->case_name != NULL ? journal->s->case_name : "",
                *until != '\0' ? " --until " : "", until);
     if (journal->options.events_limit != 0 && journal->options.events_limit != UINT64_MAX) {
@@ -382,12 +383,17 @@ static void page_commands(const struct journal *journal, const struct failure *f
         text_shell_word(out, *word);
     }
     buf_add_u8(out, '\n');
-    if (journal->saved != NULL && journal_is_real(journal)) {
-        buf_printf(out, "logs:    quorate replay --db %s %s --kinds log\n", journal->saved,
-                   journal->saved_id);
-    } else if (journal->saved != NULL) {
-        buf_printf(out, "stop at: quorate replay --db %s %s --break %llu\n", journal->saved,
-                   journal->saved_id, (unsigned long long)f->event);
+    if (journal->saved == NULL) {
+        return;
+    }
+    buf_printf(out, "%s quorate replay --db ", journal_is_real(journal) ? "logs:   " : "stop at:");
+    text_shell_word(out, journal->saved);
+    buf_add_u8(out, ' ');
+    text_shell_word(out, journal->saved_id);
+    if (journal_is_real(journal)) {
+        buf_add_str(out, " --kinds log\n");
+    } else {
+        buf_printf(out, " --break %llu\n", (unsigned long long)f->event);
     }
 }
 

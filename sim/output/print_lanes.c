@@ -8,7 +8,7 @@
 #define HOUR_NS   (60 * MINUTE_NS)
 #define LANE_MAX  72
 #define NAME_MIN  9
-#define NAME_MAX  24 /* columns for the name of a member; a longer name is cut */
+#define NAME_MAX  24 /* columns for the name of a member; a longer one has a line of its own */
 
 struct lanes {
     int64_t step_ns;
@@ -72,14 +72,10 @@ static char role_letter(const struct role_change *r)
 static void print_lane(struct printing *t, const struct lanes *lanes, const char *name,
                        const char *lane)
 {
-    size_t bytes = 0;
-    bool cut = print_cut(name, (size_t)lanes->name, &bytes) != NULL;
-    if (cut) {
-        (void)print_cut(name, (size_t)lanes->name - 2, &bytes);
-    }
-    int columns = (int)print_columns(slice_of(name, bytes)) + (cut ? 2 : 0);
-    buf_printf(t->out, "  %.*s%s%*s %s\n", (int)bytes, name, cut ? ".." : "", lanes->name - columns,
-               "", lane);
+    int columns = (int)print_columns(slice_str(name));
+    bool alone = columns > lanes->name;
+    buf_printf(t->out, "  %s%s%*s %s\n", name, alone ? "\n  " : "",
+               lanes->name - (alone ? 0 : columns), "", lane);
 }
 
 /* Writes the line of a member: its role in the middle of the interval of each column. */

@@ -65,6 +65,9 @@ bool play_has_data(struct play *play);
  * (key_of) are played only once. */
 struct plan_result judge(struct plan *plan, const struct plan_step *steps, size_t count, bool lax);
 
+/* The text of functions.sh.in, embedded by the build. */
+extern const char plan_functions[];
+
 /* cure.c: cures of a stalled cluster */
 void cures_find(struct plan *plan);
 

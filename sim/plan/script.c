@@ -2,8 +2,6 @@
 #include "base/text.h"
 #include "impl.h"
 
-extern const char plan_functions[]; /* the text of functions.sh.in */
-
 /* Returns the word by which the script finds a member in the member list. jq and JavaScript round
  * large IDs to 17 digits, so an ID that ends in zeros is not trusted. */
 static const char *key_of(const struct plan *plan, const struct plan_member *m)

@@ -11,6 +11,7 @@
 struct into {
     /* must be the first field, because on_line casts the sink to this struct */
     struct run_sink sink;
+    struct run_sink *next; /* also gets every line; may be NULL */
     struct store *store;
     uint64_t part_bytes; /* maximum size of a part; 0: no limit */
     /* number of the first event in each part; the newest part comes last */
@@ -43,6 +44,9 @@ static void on_line(struct run_sink *sink, const struct run_line *line)
     const struct store_line kept = {line->time_ns, line->event, line->cause,
                                     line->node,    line->kind,  line->text};
     store_line(into->store, &kept);
+    if (into->next != NULL) {
+        into->next->line(into->next, line);
+    }
 }
 
 /* Runs on real processes cannot be repeated, so each keeps its trace in memory. -----------------*/
@@ -140,7 +144,9 @@ int run_into(const struct scenario *s, const struct run_options *options, const 
 {
     struct run_options recorded = *options;
     /* The requests of the run get the last quarter of the limit (first_op in store_rows.c). */
-    struct into into = {.sink = {on_line}, .part_bytes = options->keep_bytes / 4 * 3 / PARTS};
+    struct into into = {.sink = {on_line},
+                        .next = options->sink,
+                        .part_bytes = options->keep_bytes / 4 * 3 / PARTS};
     struct buf id;
     *out = NULL;
     if (store_open(path, why->mem, &into.store, why) != 0) {

@@ -9,6 +9,7 @@
 
 #include "base/assert.h"
 #include "impl.h"
+#include "journal/place.h"
 
 /* Choosing the place of a corruption ------------------------------------------------------------*/
 
@@ -141,8 +142,7 @@ static void found_no_place(struct timeline *t, size_t index, const struct member
         return;
     }
     journal_fail(
-        t->journal, VERDICT_UNMET, "step", "disk",
-        journal_text(t->journal, "line-%d", spec->at.line),
+        t->journal, VERDICT_UNMET, "step", "disk", journal_place(t->journal, spec->at),
         journal_text(t->journal,
                      "%s:%d:%d: step %zu found no bytes to corrupt: %s has no %llu durable bytes "
                      "%s%s",

@@ -90,7 +90,7 @@ void run_tell_json(const struct run *run, const char *build, struct buf *out);
 void run_save(const struct run *run, const char *build, struct store *store, int64_t number);
 /* Runs the scenario and stores the run with its trace in the database at `path`. If the trace is
  * longer than options->keep_bytes allows, only its newest events are stored. The sink in `options`
- * is not used. `differs` says how the result of the same run in another process was different, or
+ * gets them all. `differs` says how the result of the same run in another process was different, or
  * is NULL. If *out is not NULL, it is the finished run, which the caller frees, also after an
  * error. Returns ERR_IO and writes `why` if the run could not be stored. */
 int run_into(const struct scenario *s, const struct run_options *options, const char *build,

@@ -35,6 +35,8 @@ static void test_options_without_effect_are_named(void **state)
     assert_says("warning: --story is ignored with --json\n");
     assert_int_equal(shell("(%s run a.yaml --json >/dev/full)", QUORATE_BIN), 2);
     assert_says("standard output could not be written");
+    assert_int_equal(quorate("run a.yaml --trace --db a.db"), 0);
+    assert_says("  n1  role ");
 }
 
 static void test_known_lists_add_up_in_any_encoding(void **state)
@@ -83,9 +85,29 @@ static void test_killed_campaign_leaves_unfinished_reports(void **state)
     assert_int_equal(quorate("campaign a.yaml --seeds 1 --time 1ns"), 8);
 }
 
+static void test_fingerprints_survive_edits_and_entries_with_lines_still_match(void **state)
+{
+    char fingerprint[100];
+    (void)state;
+    write_file("b.yaml", HEAD "scenario: b\n" FAILING);
+    write_file("known", "b step/ctl/line-6\n");
+    assert_int_equal(quorate("campaign b.yaml --seeds 1 --known known"), 7);
+    write_file("known", "b step/ctl/line-7\n");
+    assert_int_equal(quorate("campaign b.yaml --seeds 1 --known known"), 0);
+    take_after("breaks when lines move; write \"", fingerprint, sizeof(fingerprint));
+    write_file("known", fingerprint);
+    write_file("b.yaml", "# a comment\n" HEAD "scenario: b\n" PASSING "  - {at: 1.5s, ctl: get a}\n"
+                         "  - ctl: 'get a'\n    expect:\n      contains: \"\\e[2J\"\n    at: 2s\n");
+    assert_int_equal(quorate("campaign b.yaml --seeds 1 --known known"), 0);
+    write_file("b.yaml",
+               HEAD "scenario: b\n" PASSING "  - {at: 2s, ctl: get a, expect: {contains: x}}\n");
+    assert_int_equal(quorate("campaign b.yaml --seeds 1 --known known"), 7);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_fingerprints_survive_edits_and_entries_with_lines_still_match),
         cmocka_unit_test(test_each_scenario_of_a_folder_is_run_or_named),
         cmocka_unit_test(test_options_without_effect_are_named),
         cmocka_unit_test(test_known_lists_add_up_in_any_encoding),

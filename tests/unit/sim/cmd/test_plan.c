@@ -132,7 +132,7 @@ static void test_mistakes_exit_2(void **state)
 static void test_names_of_real_machines_stay_whole(void **state)
 {
     const char *plan =
-        "plan --seeds 1 --members " HOST "1," HOST "2,10.9.0.1,leader,etcd@b 'replace " HOST "2'";
+        "plan --seeds 1 --members " HOST "1," HOST "2,10.0.0.1,leader,etcd@b 'replace " HOST "2'";
     (void)state;
     assert_int_equal(quorate(plan), 0);
     assert_says("\nA  remove " HOST "2\n");

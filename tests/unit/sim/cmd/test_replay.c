@@ -48,8 +48,8 @@ static void test_page_of_a_failure_shows_its_causes_and_next_commands(void **sta
     assert_says("ctl-3  end      exited 1  < #");
     assert_says("\n  state at 8.");
     assert_says("  node01 infra2\n    infra2                    0  never started ");
-    assert_says(
-        "\nfingerprint: step/ctl/line-7\nsaved:   quorate-failures/false-hope-1.db   (run ");
+    assert_says("\nfingerprint: step/ctl/@");
+    assert_says("\nsaved:   quorate-failures/false-hope-1.db   (run ");
     assert_says("again:   quorate run hope.yaml --seed 1\n");
     assert_says("stop at: quorate replay --db quorate-failures/false-hope-1.db false-hope/1@");
 }

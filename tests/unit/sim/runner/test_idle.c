@@ -44,8 +44,8 @@ static void test_run_whose_commands_all_fail_unexpectedly_is_undecided(void **st
 static void test_recurring_step_after_the_end_of_the_run_is_undecided(void **state)
 {
     (void)state;
-    expect(HEAD "probe: {put: 1s}\ntimeline: [{every: 20s, ctl: get x, expect: ok}]\n",
-           VERDICT_UNDECIDED, "run/never-fired/line-7");
+    expect(HEAD "probe: {put: 1s}\ntimeline: [{every: 20s, ctl: get x, expect: ok, as: late}]\n",
+           VERDICT_UNDECIDED, "run/never-fired/@late");
 }
 
 static void test_run_without_clients_passes_by_its_settle_phase(void **state)

@@ -61,7 +61,7 @@ static int draw(struct drawing *c, const char *name)
     return err;
 }
 
-static int write_page(struct drawing *c, const struct report *report)
+static int write_page(struct drawing *c, const struct report *report, bool drawn)
 {
     struct buf path;
     struct buf svg;
@@ -69,10 +69,11 @@ static int write_page(struct drawing *c, const struct report *report)
     buf_init(&path, c->mem);
     buf_init(&svg, c->mem);
     buf_init(&page, c->mem);
-    buf_printf(&path, "%s/%s.svg", c->dir, report_name(report));
-    int err = cmd_read_file(buf_cstr(&path), SVG_BYTES_MAX, &svg);
-    if (err != 0) {
-        return err;
+    if (drawn) {
+        buf_printf(&path, "%s/%s.svg", c->dir, report_name(report));
+        if (cmd_read_file(buf_cstr(&path), SVG_BYTES_MAX, &svg) != 0) {
+            return ERR_IO;
+        }
     }
     report_page(report, buf_slice(&svg), &page);
     return write_file(c, "index", ".html", &page);
@@ -87,6 +88,38 @@ static int make_folder(const struct drawing *c)
     return 0;
 }
 
+/* Writes the page of a run to which the campaign page links. It has no figure if the run is only a
+ * summary, or if gnuplot is missing. */
+static int make_linked(const struct drawing *overview, int64_t run)
+{
+    struct mem_pool *pool = mem_pool_new(UINT64_C(2) << 30, -1);
+    struct mem *mem = mem_pool_mem(pool);
+    struct buf dir = {.mem = mem};
+    struct buf script = {.mem = mem};
+    struct report_file *file = NULL;
+    struct report *report = NULL;
+    buf_printf(&dir, "%s/run-%lld", overview->dir, (long long)run);
+    struct drawing c = {.dir = buf_cstr(&dir), .mem = mem, .why = {.mem = mem}};
+    int err = report_open(overview->db, mem, &file, &c.why);
+    err = err == 0 ? report_load(file, run, &report, &c.why) : err;
+    if (err == 0) {
+        report_script(report, &script);
+    } else if (err == ERR_NOT_FOUND && file != NULL) {
+        err = report_load_summary(file, run, &report, &c.why);
+    }
+    if (err != 0) {
+        cmd_say(stderr, "quorate: %s\n", buf_cstr(&c.why));
+    }
+    err = err == 0 ? make_folder(&c) : err;
+    bool drawn = err == 0 && script.len > 0 &&
+                 write_file(&c, report_name(report), ".gp", &script) == 0 &&
+                 draw(&c, report_name(report)) == 0;
+    err = err == 0 ? write_page(&c, report, drawn) : err;
+    report_close(file);
+    mem_pool_free(pool);
+    return err;
+}
+
 static int make_overview(struct drawing *c, struct report_file *file)
 {
     struct buf page;
@@ -95,7 +128,12 @@ static int make_overview(struct drawing *c, struct report_file *file)
         cmd_say(stderr, "quorate: %s\n", buf_cstr(&c->why));
         return EXIT_INVALID;
     }
+    int64_t runs[REPORT_FAILURES_MAX];
+    size_t count = report_linked_runs(file, runs);
     bool written = make_folder(c) == 0 && write_file(c, "index", ".html", &page) == 0;
+    for (size_t i = 0; i < count && written; i++) {
+        written = make_linked(c, runs[i]) == 0;
+    }
     return written ? EXIT_PASS : EXIT_INVALID;
 }
 
@@ -116,7 +154,7 @@ static int make_report(struct drawing *c, struct report_file *file)
     cmd_say(stdout, "run %s\n", report_id(report));
     report_script(report, &script);
     if (write_file(c, report_name(report), ".gp", &script) != 0 ||
-        draw(c, report_name(report)) != 0 || write_page(c, report) != 0) {
+        draw(c, report_name(report)) != 0 || write_page(c, report, true) != 0) {
         return EXIT_INVALID;
     }
     return EXIT_PASS;
@@ -162,7 +200,8 @@ static const struct option options[] = {
      .text = "the folder for the report; it is made if it does not exist"},
     {.name = "--campaign",
      .at = offsetof(struct drawing, campaign),
-     .text = "write a page about all runs: builds, new failures, slower scenarios, and how "
+     .text = "write a page about all runs: failures with a page each, builds, slower scenarios, "
+             "and how "
              "likely a fault is fixed"},
     {.name = NULL}};
 

@@ -120,11 +120,11 @@ static int write_rows(sqlite3_stmt *query, struct mem *mem, struct buf *out)
 
 int report_campaign(struct report_file *file, struct buf *out, struct buf *why)
 {
-    int err = 0;
     page_begin(out, "Campaigns");
     buf_add_str(out, "<h1>Campaigns</h1>\n<p class=\"quiet\">Results file <code>");
     say(out, file->path);
     buf_add_str(out, "</code></p>\n");
+    int err = failures_write(file, out, why);
     for (size_t i = 0; i < sizeof(queries) / sizeof(queries[0]) && err == 0; i++) {
         sqlite3_stmt *query = NULL;
         write_comment(queries[i].sql, file->mem, out);

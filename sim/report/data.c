@@ -2,7 +2,8 @@
  * additional columns can be read. */
 #include "impl.h"
 
-#include "store/store.h"
+#include "base/text.h"
+#include "store/read.h"
 
 /* Maximum number of rows read by one query; a figure or page could not show more. */
 #define ROWS_MAX    1000000
@@ -154,6 +155,36 @@ static bool read_summary(struct reading *g)
     return found;
 }
 
+static void read_command(struct reading *g)
+{
+    struct summary *s = &g->r->sum;
+    struct buf out = {.mem = g->r->mem};
+    store_run_command(s->path, s->scenario, (uint64_t)s->seed, &out);
+    begin(g, "SELECT knobs ->> 'platform', knobs ->> 'flags', knobs ->> 'until_ns' FROM run "
+             "WHERE run = ? AND json_valid(knobs)");
+    while (next(g)) {
+        if (*text(g, 0) != '\0') {
+            buf_add_str(&out, " --on ");
+            text_shell_word(&out, text(g, 0));
+        }
+        for (struct slice flags = slice_str(text(g, 1)); flags.len > 0;) {
+            struct slice flag = slice_cut(&flags, ',');
+            buf_add_str(&out, " --flag ");
+            text_shell_word(&out, mem_strdup(out.mem, (const char *)flag.ptr, flag.len));
+        }
+        if (number(g, 2) > 0) {
+            char until[40];
+            duration_format(until, sizeof(until), number(g, 2));
+            buf_printf(&out, " --until %s", until);
+        }
+    }
+    if (strcmp(s->fingerprint, "engine/events") == 0) {
+        buf_printf(&out, " --max-events %lld", (long long)s->events);
+    }
+    buf_add_str(&out, strcmp(s->verdict, "nondeterministic") == 0 ? " --twice" : "");
+    s->command = buf_cstr(&out);
+}
+
 static void read_steps(struct reading *g)
 {
     begin(g, "SELECT n, line, label, title, fired_ns, finished_ns, expected, got, "
@@ -174,11 +205,13 @@ static void read_ops(struct reading *g)
             text(g, 0), text(g, 1), text(g, 2), text(g, 3), text(g, 4), when(g, 5), when(g, 6)};
     }
     begin(g, "SELECT client, kind, sum(outcome = 'ok'), sum(outcome = 'refused'), "
-             "sum(outcome = 'unknown'), coalesce(max(return_ns - call_ns), -1) FROM op "
+             "sum(outcome = 'unknown' AND return_ns IS NOT NULL), "
+             "coalesce(max(return_ns - call_ns), -1), sum(return_ns IS NULL) FROM op "
              "WHERE run = ? GROUP BY client, kind ORDER BY min(n)");
     while (next(g)) {
-        *ARRAY_PUSH(g->r->mem, g->r->op_counts) = (struct op_count){
-            text(g, 0), text(g, 1), number(g, 2), number(g, 3), number(g, 4), number(g, 5)};
+        *ARRAY_PUSH(g->r->mem, g->r->op_counts) =
+            (struct op_count){text(g, 0),   text(g, 1),   number(g, 2), number(g, 3),
+                              number(g, 4), number(g, 5), number(g, 6)};
     }
 }
 
@@ -377,7 +410,7 @@ static const char *file_name(struct mem *mem, const char *id)
     return out.len > 0 ? buf_cstr(&out) : "run";
 }
 
-int report_load(struct report_file *file, int64_t run, struct report **out, struct buf *why)
+int report_load_summary(struct report_file *file, int64_t run, struct report **out, struct buf *why)
 {
     struct report *r = mem_zalloc(file->mem, 1, sizeof(*r));
     struct reading g = {.r = r, .file = file};
@@ -387,6 +420,26 @@ int report_load(struct report_file *file, int64_t run, struct report **out, stru
     if (!read_summary(&g) && g.err == 0) {
         buf_printf(why, "%s: there is no run %lld", file->path, (long long)run);
         return ERR_NOT_FOUND;
+    }
+    if (g.err == 0) {
+        read_command(&g);
+    }
+    if (g.err != 0) {
+        buf_printf(why, "%s: %s", file->path, sqlite3_errmsg(file->db));
+        return g.err;
+    }
+    *out = r;
+    return 0;
+}
+
+int report_load(struct report_file *file, int64_t run, struct report **out, struct buf *why)
+{
+    struct report *r = NULL;
+    int err = report_load_summary(file, run, &r, why);
+    struct reading g = {.r = r, .file = file};
+    *out = NULL;
+    if (err != 0) {
+        return err;
     }
     read_steps(&g);
     read_ops(&g);
@@ -399,18 +452,17 @@ int report_load(struct report_file *file, int64_t run, struct report **out, stru
         return g.err;
     }
     if (r->changes.count == 0) {
-        buf_printf(why,
-                   "%s: only the summary of this run is kept; run it again with --db: quorate run ",
-                   file->path);
-        text_field(why, r->sum.path);
-        buf_printf(why, " --seed %llu; kept whole are", (unsigned long long)r->sum.seed);
+        buf_printf(
+            why,
+            "%s: only the summary of this run is kept; run it again with --db: %s; kept whole are",
+            file->path, r->sum.command);
         pick_list(file, NULL, true, why);
         return ERR_NOT_FOUND;
     }
     r->name = file_name(r->mem, r->sum.id);
     find_window(r);
     lanes_make(r);
-    if (clients_read(file, r) != 0) {
+    if (clients_read(file, r) != 0 || latency_draw(file, r) != 0) {
         buf_printf(why, "%s: %s", file->path, sqlite3_errmsg(file->db));
         return ERR_FORMAT;
     }

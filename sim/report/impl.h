@@ -11,6 +11,8 @@
  *   gnuplot.c    runs gnuplot
  *   text.c       escaping and widths of texts
  *   page.c       the page about a run
+ *   latency.c    the latency of requests over time, on that page
+ *   failures.c   the failures of all runs, with links to their pages
  *   campaign.c   the page about all runs
  *
  * Memory comes from the file's pool and is freed with it, not piece by piece. */
@@ -48,6 +50,7 @@ struct summary {
     const char *fingerprint;
     const char *reason;
     const char *trace_hash;
+    const char *command; /* the shell command that repeats the run */
     int64_t events;
     int64_t ops;
     int64_t ops_ok;
@@ -92,6 +95,7 @@ struct op_count {
     int64_t refused;
     int64_t unknown;
     int64_t longest_ns;
+    int64_t open; /* requests that had not ended when the run did */
 };
 
 struct fault_row {
@@ -209,7 +213,8 @@ struct report {
     ARRAY(struct count_span) counts;
     ARRAY(struct band) bands;
     ARRAY(struct client_group) clients;
-    int64_t bin_ns; /* length of the interval of a client_bin */
+    struct buf latency; /* a section of the page */
+    int64_t bin_ns;     /* length of the interval of a client_bin */
 };
 
 /* pick.c: appends the runs whose IDs begin with `wanted` (NULL: all), newest first, one per line.
@@ -220,9 +225,18 @@ void pick_list(struct report_file *file, const char *wanted, bool whole, struct 
  * ERR_FORMAT if the rows cannot be read. */
 int clients_read(struct report_file *file, struct report *r) MUST_CHECK;
 
+/* latency.c: draws r->latency. bin_ns must be set. Returns ERR_FORMAT if the rows cannot be read.
+ */
+int latency_draw(struct report_file *file, struct report *r) MUST_CHECK;
+
+/* failures.c: writes the section about failures, and about shards that are missing. */
+int failures_write(struct report_file *file, struct buf *out, struct buf *why) MUST_CHECK;
+
 /* script.c: returns the interval between the ticks of the time axis: a round number that gives at
  * most 11 ticks. */
 int64_t tick_step(int64_t span_ns);
+/* Appends a time without zero parts: "1m" for "1m0s", "2h" for "2h0m0s". */
+void tick_words(struct buf *out, int64_t at_ns);
 
 /* lanes.c: computes lanes and counts from changes. from_ns and to_ns must be set. */
 void lanes_make(struct report *r);
@@ -236,6 +250,8 @@ void text_field(struct buf *out, const char *text);
 int64_t text_width(const char *text, int64_t size);
 /* Returns the text. If it is wider than `width` pixels, it is cut and gets an ellipsis. */
 const char *text_fit(struct mem *mem, const char *text, int64_t size, int64_t width);
+/* Like text_fit, but keeps the last characters, in which the names of machines often differ. */
+const char *text_fit_name(struct mem *mem, const char *name, int64_t size, int64_t width);
 /* Returns the first line of a text. */
 const char *text_first_line(struct mem *mem, const char *text);
 /* Appends a time as seconds with six decimals, such as "-3.004081". */

@@ -104,7 +104,7 @@ static void lay_lanes(struct figure *f)
     for (size_t i = 0; i < f->r->lanes.count; i++) {
         const struct lane *lane = &f->r->lanes.items[i];
         figure_put(&f->names, FIGURE_LEFT - 10, f->y + LANE_HEIGHT / 2,
-                   text_fit(f->r->mem, lane->name, FONT_SIZE, FIGURE_LEFT - 30));
+                   text_fit_name(f->r->mem, lane->name, FONT_SIZE, FIGURE_LEFT - 30));
         lane_boxes(f, lane, true);
         lane_boxes(f, lane, false);
         f->y += LANE_PITCH;

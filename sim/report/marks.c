@@ -110,6 +110,45 @@ static bool lasts(const char *kind)
     return true;
 }
 
+/* Returns the step that has made a fault of a link, or NULL. Steps that fire at one instant do so
+ * in their order. */
+static const struct step_row *link_step(const struct report *r, size_t fault)
+{
+    const struct fault_row *f = &r->faults.items[fault];
+    size_t earlier = 0;
+    for (size_t i = fault; i-- > 0 && r->faults.items[i].from_ns == f->from_ns;) {
+        earlier += strcmp(r->faults.items[i].kind, "link") == 0;
+    }
+    for (size_t i = 0; i < r->steps.count; i++) {
+        const struct step_row *s = &r->steps.items[i];
+        if (s->fired_ns == f->from_ns && strncmp(s->title, "link ", 5) == 0 && earlier-- == 0) {
+            return s;
+        }
+    }
+    return NULL;
+}
+
+/* Returns what a fault does to its link, such as "delay 80ms..90ms", from the title of its step. */
+static const char *link_effect(const struct report *r, size_t fault)
+{
+    static const char *const effects[] = {", loss ",  ", duplicate ", ", reorder ",
+                                          ", reset ", ", clients",    ", reset",
+                                          ", hang",   ", delay ",     ", rate "};
+    const struct step_row *step = NULL;
+    /* A recurring step records the time of only one of its faults, which have the same label. */
+    for (size_t i = 0; i < r->faults.count && step == NULL; i++) {
+        step = strcmp(r->faults.items[i].label, r->faults.items[fault].label) == 0 ? link_step(r, i)
+                                                                                   : NULL;
+    }
+    for (size_t i = 0; step != NULL && i < sizeof(effects) / sizeof(effects[0]); i++) {
+        const char *effect = strstr(step->title, effects[i]);
+        if (effect != NULL) {
+            return effect + strlen(", ");
+        }
+    }
+    return "link";
+}
+
 void marks_faults(const struct report *r, struct marks *out)
 {
     struct placing p = {.r = r, .out = out};
@@ -125,6 +164,9 @@ void marks_faults(const struct report *r, struct marks *out)
         }
         m.style = strcmp(f->kind, "start") == 0 ? "start" : "fault";
         m.text = join(r->mem, cut ? "isolate" : f->kind, " ", f->target);
+        if (strcmp(f->kind, "link") == 0 && i < MARKS_MAX) {
+            m.text = join(r->mem, link_effect(r, i), ": ", f->target);
+        }
         place(&p, m);
     }
 }

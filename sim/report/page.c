@@ -16,6 +16,8 @@ static const char style[] =
     "max-width:1232px;padding:24px 16px 64px}\n"
     "h1{font-size:24px;margin:0 0 4px;overflow-wrap:anywhere}h2{font-size:17px;margin:36px 0 "
     "10px}\n"
+    "h3{font-size:15px;margin:24px 0 4px}h3,p{overflow-wrap:anywhere}a{color:#005a8f}\n"
+    "rect.median{fill:#0072b2}rect.slowest{fill:#8ccbf0}rect.failed{fill:#d55e00}\n"
     "p{margin:6px 0}.quiet{color:#565656}\n"
     ".badge{display:inline-block;padding:2px 12px;border-radius:4px;color:#fff;font-weight:600}\n"
     ".good{background:#00795a}.bad{background:#b34e00}\n"
@@ -24,7 +26,8 @@ static const char style[] =
     "figure{margin:20px 0 0;overflow-x:auto}figure svg{display:block;max-width:100%;min-width:"
     "860px;height:auto}\n"
     "figcaption{color:#565656;font-size:13px;margin-top:8px}\n"
-    ".wide{overflow-x:auto}table{border-collapse:collapse;font-size:14px;width:100%}\n"
+    ".wide{overflow-x:auto}table{border-collapse:collapse;font-size:14px;width:100%;min-width:"
+    "760px}\n"
     "th,td{text-align:left;vertical-align:top;padding:6px 16px 6px 0;border-bottom:1px solid "
     "#e2e2e2}\n"
     "th{font-weight:600;color:#565656;border-bottom:1px solid #9a9a9a;white-space:nowrap}\n"
@@ -128,6 +131,9 @@ static void write_head(struct page *p)
         say(p, s->fingerprint);
         raw(p, "</span></div>\n");
     }
+    raw(p, "<pre>");
+    say(p, s->command);
+    raw(p, "</pre>\n");
 }
 
 /* Writes the figure's SVG without gnuplot's prologue, which refers to a DTD on another server. */
@@ -284,9 +290,10 @@ static void write_steps(struct page *p)
 static void write_ops(struct page *p)
 {
     const struct report *r = p->r;
+    int64_t stored = 0;
     raw(p, "<h2>Requests</h2>\n<div class=\"wide\"><table>\n<tr><th>client</th><th>kind</th>"
            "<th class=\"n\">ok</th><th class=\"n\">refused</th><th class=\"n\">unknown</th>"
-           "<th class=\"n\">longest</th></tr>\n");
+           "<th class=\"n\">open</th><th class=\"n\">longest</th></tr>\n");
     for (size_t i = 0; i < r->op_counts.count; i++) {
         const struct op_count *c = &r->op_counts.items[i];
         raw(p, "<tr><td>");
@@ -297,6 +304,8 @@ static void write_ops(struct page *p)
         count_cell(p, c->ok);
         count_cell(p, c->refused);
         count_cell(p, c->unknown);
+        count_cell(p, c->open);
+        stored += c->ok + c->refused + c->unknown;
         raw(p, "<td class=\"n\">");
         if (c->longest_ns >= 0) {
             duration(p, c->longest_ns);
@@ -304,7 +313,12 @@ static void write_ops(struct page *p)
         raw(p, "</td></tr>\n");
     }
     raw(p, "</table></div>\n<p class=\"quiet\">Unknown: nobody can tell from outside whether it "
-           "took effect, as after a timeout.</p>\n");
+           "took effect, as after a timeout. Open: not ended when the run did, and counted only "
+           "here.</p>\n");
+    if (stored < r->sum.ops) {
+        buf_printf(p->out, "<p>The oldest %lld requests are not stored (--keep-bytes).</p>\n",
+                   (long long)(r->sum.ops - stored));
+    }
 }
 
 static void fact(struct page *p, const char *name, const char *text)
@@ -319,11 +333,7 @@ static void fact(struct page *p, const char *name, const char *text)
 static void write_facts(struct page *p)
 {
     const struct summary *s = &p->r->sum;
-    struct buf text;
-    buf_init(&text, p->r->mem);
     raw(p, "<h2>The run</h2>\n<dl>\n");
-    buf_printf(&text, "quorate run %s --seed %llu", s->path, (unsigned long long)s->seed);
-    fact(p, "again", buf_cstr(&text));
     fact(p, "verdict", s->verdict);
     if (*s->fingerprint != '\0') {
         fact(p, "fingerprint", s->fingerprint);
@@ -349,10 +359,18 @@ void report_page(const struct report *report, struct slice svg, struct buf *out)
 {
     struct page p = {report, out};
     write_head(&p);
-    write_figure(&p, svg);
-    write_violations(&p);
-    write_shares(&p);
-    write_steps(&p);
-    write_ops(&p);
+    if (svg.len > 0) {
+        write_figure(&p, svg);
+    }
+    if (report->changes.count > 0) {
+        buf_add_slice(out, buf_slice(&report->latency));
+        write_violations(&p);
+        write_shares(&p);
+        write_steps(&p);
+        write_ops(&p);
+    } else {
+        raw(&p, "<p>Only the summary of this run is stored. With <code>--db FILE</code>, the "
+                "command above stores all of it.</p>\n");
+    }
     write_facts(&p);
 }

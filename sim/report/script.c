@@ -33,8 +33,7 @@ int64_t tick_step(int64_t span_ns)
     return span_ns / TICKS_MAX + 1;
 }
 
-/* Appends a time without zero parts: "1m" for "1m0s", "2h" for "2h0m0s". */
-static void tick_words(struct buf *out, int64_t at_ns)
+void tick_words(struct buf *out, int64_t at_ns)
 {
     char text[40];
     size_t len = duration_format(text, sizeof(text), at_ns);

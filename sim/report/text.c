@@ -93,6 +93,20 @@ const char *text_fit(struct mem *mem, const char *text, int64_t size, int64_t wi
     return buf_cstr(&out);
 }
 
+const char *text_fit_name(struct mem *mem, const char *name, int64_t size, int64_t width)
+{
+    struct buf out = {.mem = mem};
+    const char *end = name + strlen(name);
+    if (text_width(name, size) <= width) {
+        return name;
+    }
+    for (int i = 0; i < 4 && end > name && (uint8_t)end[-1] < 0x80; i++) {
+        end--;
+    }
+    buf_printf(&out, "%s%s", text_fit(mem, name, size, width - text_width(end, size)), end);
+    return buf_cstr(&out);
+}
+
 const char *text_first_line(struct mem *mem, const char *text)
 {
     return mem_strdup(mem, text, strcspn(text, "\n"));

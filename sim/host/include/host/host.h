@@ -90,7 +90,7 @@ struct node *world_first_fault(struct world *world);
 /* Hosts: machines with a clock, a disk and power ------------------------------------------------*/
 
 /* Adds a machine, switched on. Its address is numeric or a host name. ERR_EXISTS if another machine
- * has the name or the address. */
+ * has the address. */
 int host_new(struct world *world, const char *name, const char *address,
              struct host **host) MUST_CHECK;
 /* Gives the machine another host name or address. Returns ERR_EXISTS if another machine has it. */

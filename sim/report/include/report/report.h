@@ -41,6 +41,10 @@ struct report;
 int report_load(struct report_file *file, int64_t run, struct report **out,
                 struct buf *why) MUST_CHECK;
 
+/* Reads only the summary of a run, which is enough for a page without a figure. */
+int report_load_summary(struct report_file *file, int64_t run, struct report **out,
+                        struct buf *why) MUST_CHECK;
+
 /* Returns the run's ID without characters that could control a terminal; valid as long as the
  * report. */
 const char *report_id(const struct report *report);
@@ -51,12 +55,17 @@ const char *report_name(const struct report *report);
 /* Writes a gnuplot script that draws the figure. gnuplot writes NAME.svg and NAME.png into its
  * working directory. */
 void report_script(const struct report *report, struct buf *out);
-/* Writes the page about the run, with the figure's SVG in it. */
+/* Writes the page about the run, with the figure's SVG in it unless that is empty. */
 void report_page(const struct report *report, struct slice svg, struct buf *out);
 
 /* Writes the page about all runs of the file, with the results of reports/queries. Returns ERR_IO
  * or ERR_FORMAT, with a message in `why`. */
 int report_campaign(struct report_file *file, struct buf *out, struct buf *why) MUST_CHECK;
+
+#define REPORT_FAILURES_MAX 100
+/* Finds the runs to which that page links as run-NUMBER/index.html, one for each of the newest
+ * failures. Returns their number. */
+size_t report_linked_runs(struct report_file *file, int64_t runs[REPORT_FAILURES_MAX]);
 
 /* Runs `gnuplot` on a script in a folder and waits for it. Returns ERR_NOT_FOUND if gnuplot is not
  * installed, ERR_IO if it fails; `why` then has its error messages. */

@@ -22,9 +22,23 @@ static void test_results_of_the_first_version_are_read_and_continued(void **stat
     check("shrink --db first.db small/1@8fd9bb5 -o least.yaml", 0, "fails with expect/voters");
 }
 
+static void test_results_of_both_earlier_releases_are_merged_and_reported(void **state)
+{
+    (void)state;
+    assert_int_equal(shell("gunzip -c %s/first-version.db.gz > 1.db", DATA), 0);
+    assert_int_equal(shell("gunzip -c %s/second-version.db.gz > 2.db", DATA), 0);
+    check("report --db 2.db -o second", 0, "run other/1@");
+    check("replay --db 2.db", 7, "recorded with build ");
+    check("merge -o 1.db 2.db", 0, "2.db: 1 runs, 1 new, 0 replaced\n");
+    check("merge --verdict -o 3.db 2.db", 6, "2.db has no verdict of a campaign");
+    check("report --campaign --db 1.db -o both", 0, "both/run-1/index.html\n");
+    assert_says("both/run-2/index.html\n");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_results_of_both_earlier_releases_are_merged_and_reported),
         cmocka_unit_test(test_results_of_the_first_version_are_read_and_continued),
     };
     return cmocka_run_group_tests(tests, enter_folder, leave_folder);

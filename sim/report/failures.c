@@ -1,0 +1,108 @@
+/* The first section of the campaign page: each failure with its reason, the commands that repeat
+ * it, and a link to the page of one of its runs. */
+#include "base/text.h"
+#include "base/xml.h"
+#include "impl.h"
+
+#define SEEDS_SHOWN "12"
+
+/* One row for each scenario and fingerprint, of the newest build that has it, the newest first: the
+ * shortest run, a whole one if there is any; the number of runs; some seeds. */
+static const char sql[] =
+    "WITH age AS (SELECT build, min(run) AS since FROM run GROUP BY build), "
+    "failed AS (SELECT run, scenario, fingerprint, seed, since, "
+    "max(since) OVER (PARTITION BY scenario, fingerprint) AS newest, "
+    "row_number() OVER (PARTITION BY scenario, fingerprint ORDER BY since DESC, "
+    "EXISTS (SELECT 1 FROM event e WHERE e.run = r.run) DESC, sim_ns, seed) AS place "
+    "FROM run r JOIN age USING (build) WHERE fingerprint <> '') "
+    "SELECT max(run) FILTER (WHERE place = 1), count(*), "
+    "group_concat(printf('%u', seed), ', ') FILTER (WHERE place <= " SEEDS_SHOWN ") || "
+    "iif(count(*) > " SEEDS_SHOWN ", ', ...', ''), since = (SELECT max(since) FROM age) "
+    "FROM failed WHERE since = newest GROUP BY scenario, fingerprint "
+    "ORDER BY since DESC, max(run) DESC";
+
+static void say(struct buf *out, const char *html, const void *text)
+{
+    buf_add_str(out, html);
+    xml_escape(out, slice_str(text != NULL ? text : ""));
+}
+
+size_t report_linked_runs(struct report_file *file, int64_t runs[REPORT_FAILURES_MAX])
+{
+    sqlite3_stmt *query = NULL;
+    size_t count = 0;
+    bool good = sqlite3_prepare_v2(file->db, sql, -1, &query, NULL) == SQLITE_OK;
+    while (good && count < REPORT_FAILURES_MAX && sqlite3_step(query) == SQLITE_ROW) {
+        runs[count++] = sqlite3_column_int64(query, 0);
+    }
+    sqlite3_finalize(query);
+    return count;
+}
+
+/* Files of earlier releases have no table of shards. */
+static void write_incomplete(struct report_file *file, struct buf *out)
+{
+    sqlite3_stmt *query = NULL;
+    bool good = sqlite3_prepare_v2(file->db,
+                                   "SELECT seeds, sum(finished), shards FROM shard "
+                                   "GROUP BY campaign HAVING sum(finished) < shards",
+                                   -1, &query, NULL) == SQLITE_OK;
+    while (good && sqlite3_step(query) == SQLITE_ROW) {
+        say(out, "<p class=\"why\">Runs are missing: in the campaign with seeds ",
+            sqlite3_column_text(query, 0));
+        say(out, ", ", sqlite3_column_text(query, 1));
+        say(out, " of ", sqlite3_column_text(query, 2));
+        buf_add_str(out, " shards have finished.</p>\n");
+    }
+    sqlite3_finalize(query);
+}
+
+static void write_failure(const struct report_file *file, const struct report *r,
+                          sqlite3_stmt *query, struct buf *out)
+{
+    struct buf replay = {.mem = file->mem};
+    text_shell_word(&replay, file->path);
+    buf_add_str(&replay, " ");
+    text_shell_word(&replay, r->sum.id);
+    buf_printf(out, "<h3><a href=\"run-%lld/index.html\">", (long long)r->number);
+    say(out, "", r->sum.id);
+    say(out, "</a> <span class=\"badge bad\">", r->sum.verdict);
+    say(out, "</span></h3>\n<p class=\"quiet\"><code>", r->sum.fingerprint);
+    say(out, "</code> in ", sqlite3_column_text(query, 1));
+    say(out, sqlite3_column_int64(query, 1) == 1 ? " run: seed " : " runs: seeds ",
+        sqlite3_column_text(query, 2));
+    buf_add_str(out, sqlite3_column_int(query, 3) != 0 ? "" : "; not seen in the newest build");
+    say(out, "</p>\n<div class=\"why\">", r->sum.reason);
+    say(out, "</div>\n<pre>", r->sum.command);
+    say(out, "\nquorate replay --db ", buf_cstr(&replay));
+    buf_add_str(out, "</pre>\n");
+}
+
+int failures_write(struct report_file *file, struct buf *out, struct buf *why)
+{
+    sqlite3_stmt *query = NULL;
+    size_t count = 0;
+    int err = 0;
+    write_incomplete(file, out);
+    buf_add_str(out, "<h2>Failures</h2>\n");
+    int result = sqlite3_prepare_v2(file->db, sql, -1, &query, NULL);
+    while (err == 0 && query != NULL && (result = sqlite3_step(query)) == SQLITE_ROW) {
+        struct report *r = NULL;
+        if (count++ < REPORT_FAILURES_MAX) {
+            err = report_load_summary(file, sqlite3_column_int64(query, 0), &r, why);
+        }
+        if (r != NULL) {
+            write_failure(file, r, query, out);
+        }
+    }
+    if (err == 0 && result != SQLITE_DONE) {
+        buf_printf(why, "%s: %s", file->path, sqlite3_errmsg(file->db));
+        err = ERR_FORMAT;
+    }
+    sqlite3_finalize(query);
+    buf_add_str(out, count == 0 ? "<p>None.</p>\n" : "");
+    if (count > REPORT_FAILURES_MAX) {
+        buf_printf(out, "<p>%zu older failures are not shown.</p>\n", count - REPORT_FAILURES_MAX);
+    }
+    return err;
+}

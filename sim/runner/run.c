@@ -364,6 +364,7 @@ void run_go(struct run *run)
     finish_platform(run);
     /* The rules about histories explain more than the oracle, so they are the first to fail. */
     judge_histories(run->journal);
+    judge_repeats(run->journal);
     judge_oracle(run->judge);
     judge_vacuous(run->journal);
     real_judge(run);

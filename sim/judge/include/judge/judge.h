@@ -27,6 +27,9 @@ void step_down_judge(struct judge *judge);
 /* steps.c */
 void judge_step(struct journal *journal, size_t index);
 
+/* repeats.c */
+void judge_repeats(struct journal *journal);
+
 /* end_state.c */
 void judge_end(struct judge *judge);
 void judge_key(struct journal *journal, const struct key_expect *e, const char *got);

@@ -121,6 +121,8 @@ bool predicate_holds(struct timeline *t, const struct predicate *p, int64_t sinc
 bool predicates_ask_disks(const struct timeline *t);
 
 /* probe.c */
+/* Returns the flag with which clients wait at least as long as the longest limit of a `must`. */
+const char *client_timeout_flag(struct timeline *t);
 void probes_make(struct timeline *t);
 void probes_begin(struct timeline *t);
 void probes_output(struct task *node, struct slice text, void *data);

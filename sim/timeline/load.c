@@ -90,6 +90,7 @@ static void client_begin(struct timeline *t, struct probe *client)
         "load",
         journal_text(t->journal, "--name=%s", client->name),
         mix_of(t, load),
+        client_timeout_flag(t),
         journal_text(t->journal, "--key=load-%zu", client->group + 1),
         journal_text(t->journal, "--keys=%llu", (unsigned long long)load->keys),
         journal_text(t->journal, "--zipf-tenths=%u", load->zipf_tenths),

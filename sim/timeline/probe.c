@@ -2,6 +2,7 @@
 #include "impl.h"
 
 #include "base/assert.h"
+#include "base/duration.h"
 #include "base/fmt.h"
 #include "base/hash.h"
 
@@ -30,6 +31,18 @@ void probes_make(struct timeline *t)
     probe_make(t, "get-serializable", SERVICE_SERIALIZABLE, spec->serializable_ns);
 }
 
+const char *client_timeout_flag(struct timeline *t)
+{
+    int64_t timeout_ns = OP_TIMEOUT_NS;
+    for (size_t i = 0; i < t->s->interval_count; i++) {
+        for (size_t service = 0; service < SERVICE_COUNT; service++) {
+            int64_t limit_ns = t->s->intervals[i].limit_ns[service];
+            timeout_ns = limit_ns > timeout_ns ? limit_ns : timeout_ns;
+        }
+    }
+    return journal_text(t->journal, "--timeout-ns=%lld", (long long)timeout_ns);
+}
+
 void probes_begin(struct timeline *t)
 {
     struct buf endpoints;
@@ -47,6 +60,7 @@ void probes_begin(struct timeline *t)
             journal_text(t->journal, "--kind=%s", probe->kind),
             journal_text(t->journal, "--name=%s", probe->name),
             "--key=probe",
+            client_timeout_flag(t),
             journal_text(t->journal, "--interval-ns=%lld", (long long)probe->interval_ns),
             journal_text(t->journal, "--endpoints=%s", buf_cstr(&endpoints)),
         };

@@ -218,7 +218,9 @@ const char *network_link(struct timeline *t, size_t index, const char *label)
     }
     fault_links(t, label, from, to, &fault);
     if (link->both) {
-        fault_links(t, label, to, from, &fault);
+        /* The links between members that are on both sides already have the fault. */
+        fault_links(t, label, to & ~from, from, &fault);
+        fault_links(t, label, to & from, from & ~to, &fault);
     }
     if (link->reset_now) {
         reset_links(t, from, to);

@@ -3,6 +3,7 @@ quorate_tests(LIBS runner timeline nemesis judge simulated host)
 foreach(test commands auth leases reasons reset budget ledger unsafe histories force restore idle memory nemesis served write present reworded)
     target_include_directories(unit.sim.runner.${test} PRIVATE ${CMAKE_SOURCE_DIR}/sim/runner ${CMAKE_SOURCE_DIR}/sim)
 endforeach()
+target_include_directories(unit.sim.runner.fault_sizes PRIVATE ${CMAKE_SOURCE_DIR}/sim/runner)
 # The texts of today's messages are searched in the programs.
 target_compile_definitions(unit.sim.runner.reworded PRIVATE
     QUORATED_BIN="$<TARGET_FILE:quorated>" QUORATECTL_BIN="$<TARGET_FILE:quoratectl>")

@@ -23,7 +23,7 @@ nemesis:
   pause: {mean-every: 4s, for: 100ms..5s, aim: [election, write, commit]}
   partition: {mean-every: 4s, for: 100ms..6s, aim: [election, vote, write, commit, change]}
   link: {mean-every: 6s, for: 1s..8s, loss: 20%, delay: 0ms..80ms, duplicate: 30%, reorder: 20%, reset: 0.1%, hang: true, clients: true}
-  disk: {mean-every: 8s, for: 200ms..4s}
+  disk: {mean-every: 8s, for: 200ms..4s, aim: [election, vote, write, commit, change, snapshot]}
   clock: {mean-every: 8s, for: 1s..8s, offset: 10m, drift: 500ppm, jump: 10s, forward: 3s}
   cpu: {mean-every: 8s, for: 1s..8s, slow: 20ms}
   membership: {mean-every: 3s}

@@ -50,33 +50,3 @@ bool cluster_command(const struct cluster *cluster, struct task *node, uint64_t 
         .args = words, .arg_count = count, .input = input, .ended = ended, .data = data};
     return cluster_start_command(cluster, node, via, start);
 }
-
-bool cluster_change(const struct cluster *cluster, struct task *node, uint64_t via,
-                    enum change change, const struct listed *target,
-                    void (*ended)(struct task *node, void *data), void *data)
-{
-    static const char *const commands[CHANGE_COUNT][5] = {
-        [CHANGE_ADD] = {"member", "add", "NAME", "URL"},
-        [CHANGE_ADD_LEARNER] = {"member", "add", "NAME", "URL", "--learner"},
-        [CHANGE_PROMOTE] = {"member", "promote", "ID"},
-        [CHANGE_REMOVE] = {"member", "remove", "ID"},
-        [CHANGE_UPDATE] = {"member", "update", "ID", "URL"},
-        [CHANGE_MOVE_LEADER] = {"move-leader", "ID"},
-    };
-    const char *words[6] = {"--command-timeout=3s"};
-    size_t count = 1;
-    char id[24];
-    struct buf url;
-    buf_init(&url, cluster->mem);
-    buf_printf(&url, "--peer-urls=%s", target->peer_url);
-    (void)snprintf(id, sizeof(id), "%llx", (unsigned long long)target->id);
-    for (size_t i = 0; i < 5 && commands[change][i] != NULL; i++) {
-        const char *word = commands[change][i];
-        word = strcmp(word, "NAME") == 0 ? cluster->members[target->member].spec->name : word;
-        word = strcmp(word, "URL") == 0 ? buf_cstr(&url) : word;
-        words[count++] = strcmp(word, "ID") == 0 ? id : word;
-    }
-    bool started = cluster_command(cluster, node, via, words, count, slice_str(""), ended, data);
-    buf_fini(&url);
-    return started;
-}

@@ -117,10 +117,7 @@ static bool make_quorum(struct settle *s)
     return true;
 }
 
-/* True if the healed members have applied everything committed and have the same state. With `all`,
- * removed members have to have ended, too. A removed member that crashed before it received any
- * entry cannot learn of its removal: it knows no other member, and no member contacts it any more
- * (as in etcd). It may run on. */
+/* True if the healed members have applied everything committed and have the same state. */
 static bool agrees(const struct settle *s)
 {
     const struct cluster *cluster = s->cluster;
@@ -134,10 +131,6 @@ static bool agrees(const struct settle *s)
             continue;
         }
         if (!config_has(&cluster->journal->newest, m->view->id)) {
-            if (s->all && m->view->running &&
-                (m->view->config.voter_count > 0 || m->view->last > 0)) {
-                return false;
-            }
             continue;
         }
         if (!m->view->running || !m->view->published || m->view->applied < needed ||
@@ -154,15 +147,16 @@ static bool agrees(const struct settle *s)
     return first != NULL && journal_leader(cluster->journal) != SIZE_MAX;
 }
 
-/* Chooses the members to heal. Unless all have to agree, a member that was chosen before and has
+/* Chooses the members to heal. A member that was chosen before and has
  * refused its log since then is left out. */
 static bool choose(struct settle *s)
 {
+    if (s->rest == REST_HEALED) {
+        s->set |= able(s->cluster, &s->cluster->journal->newest);
+    }
     for (size_t i = 0; i < s->cluster->member_count; i++) {
         const struct member *m = &s->cluster->members[i];
-        if (s->all) {
-            s->set |= m->host != NULL && m->view->id != 0 && !m->view->wiped ? bit(i) : 0;
-        } else if (m->rejects_log) {
+        if (m->rejects_log) {
             s->set &= ~bit(i);
         }
     }
@@ -173,10 +167,42 @@ static bool choose(struct settle *s)
     return s->set != 0;
 }
 
+/* Cuts off the members of the newest configuration that are not healed. Removed members stay
+ * connected, because their votes may be needed. */
+static void cut_rest(struct settle *s)
+{
+    const struct net_fault blocked = {.blocked = true};
+    struct cluster *cluster = s->cluster;
+    platform_heal_links(cluster->platform, "settle");
+    for (size_t i = 0; i < cluster->member_count; i++) {
+        const struct member *m = &cluster->members[i];
+        if ((s->set & bit(i)) != 0 || m->host == NULL ||
+            !config_has(&cluster->journal->newest, m->view->id)) {
+            continue;
+        }
+        for (size_t k = 0; k < cluster->member_count; k++) {
+            struct machine *other = cluster->members[k].host;
+            if (k == i || other == NULL) {
+                continue;
+            }
+            machine_link_fault(other, m->host, "settle", &blocked);
+            if (s->rest == REST_CUT_OFF) {
+                machine_link_fault(m->host, other, "settle", &blocked);
+            }
+        }
+    }
+    cluster->changed = true;
+}
+
 /* Heals the members of the set that are not in `before`, and starts those members of the set that
  * are down. */
 static void heal(struct settle *s, uint64_t before)
 {
+    if (s->rest >= REST_CUT_OFF &&
+        (s->set != before || s->cut_config != s->cluster->journal->newest.index)) {
+        s->cut_config = s->cluster->journal->newest.index;
+        cut_rest(s);
+    }
     for (size_t i = 0; i < s->cluster->member_count; i++) {
         struct member *m = &s->cluster->members[i];
         bool added = (before & bit(i)) == 0;

@@ -1,4 +1,5 @@
-/* Starts members at their planned times, and frees the machines of removed members. */
+/* Starts members at their planned times, and knows when the data of removed members is still
+ * needed. */
 #include <string.h>
 
 #include "impl.h"
@@ -38,14 +39,4 @@ bool cluster_counts_on(const struct cluster *cluster, member_id_t id)
         }
     }
     return false;
-}
-
-void member_vacate(struct member *m)
-{
-    member_heal(m);
-    m->added_id = 0;
-    member_renew(m);
-    m->view->added = false;
-    m->view->ever_started = false;
-    m->start_ns = NOT_PLANNED_NS;
 }

@@ -164,7 +164,7 @@ static struct disk_fault draw_disk_fault(struct rng *rng, enum disk_fault_kind k
     return fault;
 }
 
-static void attack_disk(struct nemesis *nemesis)
+static void attack_disk(struct nemesis *nemesis, const struct attack *attack)
 {
     const struct nemesis_spec *spec = &nemesis->scenario->nemesis[NEMESIS_DISK];
     enum disk_fault_kind kind = (enum disk_fault_kind)nemesis_pick(nemesis, spec->variants);
@@ -172,6 +172,9 @@ static void attack_disk(struct nemesis *nemesis)
     size_t index;
     if (set == 0) {
         return;
+    }
+    if (attack->victim != SIZE_MAX && (set & bit(attack->victim)) != 0) {
+        set = bit(attack->victim);
     }
     struct step *step = nemesis_step(nemesis, NEMESIS_DISK, ACTION_DISK, &index);
     step->duration = spec->duration;
@@ -201,7 +204,7 @@ static void begin(struct nemesis *nemesis, struct attack *attack)
     case NEMESIS_PAUSE: attack_members(nemesis, attack); break;
     case NEMESIS_PARTITION: attack_connections(nemesis, attack); break;
     case NEMESIS_LINK: attack_links(nemesis); break;
-    case NEMESIS_DISK: attack_disk(nemesis); break;
+    case NEMESIS_DISK: attack_disk(nemesis, attack); break;
     case NEMESIS_MEMBERSHIP: change_draw(nemesis); break;
     case NEMESIS_CLOCK: attack_clock(nemesis, attack); break;
     case NEMESIS_CPU: attack_cpu(nemesis, attack); break;

@@ -135,7 +135,7 @@ static const struct kind kinds[NEMESIS_KINDS] = {
     {"pause", attack_keys, 3, NULL, 0},
     {"partition", attack_keys, 4, partitions, COUNT(partitions)},
     {"link", NULL, 0, NULL, 0}, /* add_worst_keys returns the keys of this kind */
-    {"disk", timed_keys, COUNT(timed_keys), disks, COUNT(disks)},
+    {"disk", attack_keys, COUNT(attack_keys), disks, COUNT(disks)},
     {"membership", change_keys, COUNT(change_keys), changes, COUNT(changes)},
     {"clock", NULL, 0, NULL, 0},
     {"cpu", NULL, 0, NULL, 0},

@@ -1,8 +1,8 @@
 /* The settle phase, after the timeline. All network faults end, and a random quorum of the voters
- * is healed; other members stay as they are. Then the cluster must make progress: a write is
- * acknowledged, the members of the quorum agree on their state, and all keys can be read, for the
- * check that no acknowledged write is missing. Progress is not demanded if too few voters for a
- * quorum can be started. */
+ * is healed; other members stay as they are, except after random faults. Then the cluster must make
+ * progress: a write is acknowledged, the members of the quorum agree on their state, and all keys
+ * can be read, for the check that no acknowledged write is missing. Progress is not demanded if too
+ * few voters for a quorum can be started. */
 #include "base/duration.h"
 #include "impl.h"
 
@@ -112,18 +112,50 @@ static void put(struct timeline *t)
             on_put);
 }
 
+static void on_changed(struct task *node, void *data)
+{
+    struct timeline *t = data;
+    if (t->journal->phase != RUN_OVER) {
+        settle_answered(&t->settle, node->exit_code == 0);
+    }
+}
+
+/* Gives the leader its peer URL once more: a membership change that every cluster accepts. */
+static void change_membership(struct timeline *t)
+{
+    const struct member_view *m = &t->journal->members[journal_leader(t->journal)];
+    const char *words[] = {"member", "update",
+                           journal_text(t->journal, "%llx", (unsigned long long)m->id),
+                           "--peer-urls", m->spec->peer_url};
+    command(t, journal_text(t->journal, "settle-change-%zu", ++t->change_tries), words, 5,
+            on_changed);
+}
+
 static void call(struct settle *settle, enum settle_stage stage)
 {
     struct timeline *t = container_of(settle, struct timeline, settle);
     if (stage == SETTLE_WRITE) {
         put(t);
+    } else if (stage == SETTLE_CHANGE) {
+        change_membership(t);
     } else if (stage == SETTLE_READ) {
         read_after_leases(t);
     } else {
-        t->journal->settled =
-            true; /* no quorum can be started, so the cluster need not make progress */
+        /* No quorum can be started, so the cluster need not make progress. */
+        t->journal->settled = true;
         t->journal->stopping = true;
     }
+}
+
+/* True if the timeline has steps, and the nemesis has drawn all of them. */
+static bool is_random(const struct timeline *t)
+{
+    for (size_t i = 0; i < t->s->step_count; i++) {
+        if (!t->s->steps[i].drawn) {
+            return false;
+        }
+    }
+    return t->s->step_count > 0;
 }
 
 void settle_begin(struct timeline *t)
@@ -134,6 +166,12 @@ void settle_begin(struct timeline *t)
      * killed before the others knew of its removal. */
     t->settle =
         (struct settle){.cluster = &t->cluster, .rng = &t->rng, .call = call, .every_config = true};
+    if (is_random(t) && !journal_is_real(t->journal)) {
+        struct rng rng = engine_rng(t->engine, "settle", 0);
+        t->settle.rest =
+            (enum settle_rest)rng_below(&rng, t->journal->pre_vote ? REST_COUNT : REST_DEAF);
+        t->settle.change = true;
+    }
     if (settle_start(&t->settle)) {
         journal_add_fault(t->journal, "settle", "settle", "");
     } else {

@@ -56,21 +56,15 @@ foreach(name ${PLANTED})
                 -DTO=${CMAKE_CURRENT_BINARY_DIR}/planted/${name}
                 -P ${CMAKE_CURRENT_SOURCE_DIR}/planted.cmake
         DEPENDS ${originals} ${CMAKE_CURRENT_SOURCE_DIR}/planted.cmake VERBATIM)
-    if(module STREQUAL raft)
-        add_executable(planted_${name} ${copies})
-        target_include_directories(planted_${name} PRIVATE ${from})
-        target_link_libraries(planted_${name} PRIVATE story_churn)
-        set_target_properties(planted_${name} PROPERTIES
-            RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests)
-        add_test(NAME broken.planted.${name} COMMAND ${LOW_PRIORITY} $<TARGET_FILE:planted_${name}> --finds
-                 ${PLANTED_${name}_RULES} ${PLANTED_${name}_SEEDS})
-    else()
-        quorate_with(${name} ${module} "${copies}")
-        add_test(NAME broken.planted.${name} COMMAND ${LOW_PRIORITY} $<TARGET_FILE:quorate_${name}> campaign
-                 ${CMAKE_SOURCE_DIR}/scenarios/nightly.yaml --seeds 1..${PLANTED_${name}_SEEDS} --jobs 1
-                 --max-failures 1 --db ${CMAKE_CURRENT_BINARY_DIR}/planted/${name}/runs.db)
-        string(REPLACE "," "|" rules "${PLANTED_${name}_RULES}")
-        set_tests_properties(broken.planted.${name} PROPERTIES PASS_REGULAR_EXPRESSION "  1  unsafe  (${rules})")
+    quorate_with(${name} ${module} "${copies}")
+    set(scenario nightly)
+    if(name IN_LIST PLANTED_IN_STORM)
+        set(scenario membership-storm)
     endif()
+    add_test(NAME broken.planted.${name} COMMAND ${LOW_PRIORITY} $<TARGET_FILE:quorate_${name}> campaign
+             ${CMAKE_SOURCE_DIR}/scenarios/${scenario}.yaml --seeds 1..${PLANTED_${name}_SEEDS} --jobs 1
+             --max-failures 1 --db ${CMAKE_CURRENT_BINARY_DIR}/planted/${name}/runs.db)
+    string(REPLACE "," "|" rules "${PLANTED_${name}_RULES}")
+    set_tests_properties(broken.planted.${name} PROPERTIES PASS_REGULAR_EXPRESSION "  1  (unsafe|stalled|aborted)  (${rules})")
     set_tests_properties(broken.planted.${name} PROPERTIES LABELS "release-only;slow" TIMEOUT 300 ${COMPUTES})
 endforeach()

@@ -1,8 +1,7 @@
-# Bugs, each planted into a copy of some files in core/MODULE. First, known bugs of other Raft implementations:
-# the random membership test (tests/story/churn) must find each of them, by one of the given rules and within
-# the given number of seeds. The number before a bug is its number in the list of known bugs. Then careless
-# mistakes in other modules, which a campaign of scenarios/nightly.yaml must find. The seeds leave room for
-# changes of the workload.
+# Bugs, each planted into a copy of some files in core/MODULE. A campaign of scenarios/nightly.yaml must find
+# each of them, by one of the given rules and within the given number of seeds, which leaves room for changes of
+# the workload. First come known bugs of other Raft implementations, each with its number in the list of known
+# bugs, then careless mistakes in other modules.
 #
 # plant(NAME RULES SEEDS [FILE FIND REPLACE]...): FIND must occur exactly once in FILE.
 # If this file is included, it sets PLANTED and PLANTED_<NAME>_{MODULE,RULES,SEEDS,FILES}. With `cmake -DNAME=…
@@ -43,6 +42,9 @@ function(plant name rules seeds)
     set(PLANTED_${name}_FILES "${files}" PARENT_SCOPE)
 endfunction()
 
+# nightly rarely shows these, so they are searched with scenarios/membership-storm.yaml.
+set(PLANTED_IN_STORM stale_leader_unanswered two_changes)
+
 set(MODULE raft)
 # 1: a member answers a vote request before its vote is durable.
 plant(vote_not_durable "election/votes,election/one-vote,election/one-leader,durable/kept" 20
@@ -59,38 +61,38 @@ plant(vote_counted_twice "election/votes,election/one-leader" 200
     election.c "    if (peer->vote != PEER_VOTE_NONE) {" "    if (peer->vote == PEER_VOTE_GRANTED && granted_by) {\n        peer->commit_sent = r->term;\n    } else if (peer->vote != PEER_VOTE_NONE) {"
     election.c "*granted += r->peers[i].vote == PEER_VOTE_GRANTED;" "*granted += r->peers[i].vote == PEER_VOTE_GRANTED ? 1 + (r->peers[i].commit_sent == r->term) : 0;")
 # 5: the candidate with the longer log wins, whatever the term of its last entry is.
-plant(vote_by_index "election/leader-completeness,commit/state-machine-safety,settle/write,log/acknowledged" 600
+plant(vote_by_index "election/leader-completeness,commit/state-machine-safety,settle/no-progress,log/acknowledged" 600
     recv_vote.c "m->log_term > term || (m->log_term == term && m->index >= last)" "m->index >= last || term == UINT64_MAX")
 # 7: a leader of an earlier term gets no answer.
-plant(stale_leader_unanswered "settle/convergence,settle/write,settle/agreement" 1000
+plant(stale_leader_unanswered "settle/no-progress" 1000
     recv.c "        PROBE(\"raft.stale_leader\");" "        return;")
 # 8: an entry of an earlier term is committed as soon as a quorum has it.
 plant(commit_prior_term "commit/current-term" 20
     replicate.c "    if (entries_term(&r->log, index) != r->term) {" "    if (entries_term(&r->log, index) == 0) {")
 # 10: an append that arrives late truncates the entries after it.
-plant(stale_append_cuts "log/acknowledged,election/leader-completeness,durable/kept" 40
+plant(stale_append_cuts "log/acknowledged,log/committed-kept,election/leader-completeness,durable/kept" 40
     recv_append.c "    for (; i < m->entry_count; i++) {" "    if (i == m->entry_count && m->index + i >= r->commit && m->index + i < entries_last(&r->log)) {\n        entries_cut(r, m->index + i + 1);\n    }\n    for (; i < m->entry_count; i++) {")
 # 13: a leader that steps down removes its uncommitted entries.
-plant(step_down_rolls_back "log/acknowledged,log/append-only,durable/kept" 20
+plant(step_down_rolls_back "log/acknowledged,log/committed-kept,log/append-only,durable/kept" 20
     role.c "    r->role = RAFT_FOLLOWER;" "    if (r->role == RAFT_LEADER && entries_last(&r->log) > r->commit && r->out.appended_first == 0) {\n        entries_cut(r, r->commit + 1);\n    }\n    r->role = RAFT_FOLLOWER;")
 # 17: a leader answers reads without confirming that it still leads.
-plant(local_reads "linearizability/stale-read,serializable-reads/backwards" 1600
+plant(local_reads "oracle/cannot/linearizable-reads,linearizability/,serializable-reads/backwards" 100
     reads.c "ready && (is_alone(r) || has_lease(r))" "ready && r->term > 0")
 # 18: a new leader answers reads before it has committed an entry of its term.
-plant(read_index_early "linearizability/stale-read" 1200
+plant(read_index_early "oracle/cannot/linearizable-reads,linearizability/" 100
     reads.c "bool ready = has_committed_in_term(r);" "bool ready = true;"
     replicate.c "    if (first_of_term) {" "    if (first_of_term && r->term == 0) {")
 # 23: a second membership change is accepted before the first one is applied.
 plant(two_changes "config/one-change-away,config/one-at-a-time" 1000
     propose.c "return entries_last_conf(&r->log) != 0;" "return r->term == 0;")
 # 24: a membership change that was truncated still counts as pending.
-plant(change_not_rolled_back "node/assertion" 30
+plant(change_not_rolled_back "node/assertion" 200
     log.c "    marks_cut(&log->confs, from);" "")
 # 26: a restart that replays a configuration with one voter commits the whole log.
-plant(replay_commits "commit/by-leader,commit/state-machine-safety" 40
+plant(replay_commits "commit/by-leader,commit/state-machine-safety" 200
     applied.c "    sync_peers(r);" "    sync_peers(r);\n    if (r->conf.voter_count == 1 && r->role != RAFT_LEADER) {\n        set_commit(r, entries_last(&r->log));\n    }")
 # 28: a learner refuses to vote, although it may have been promoted already.
-plant(learner_refuses "settle/write,settle/convergence" 100
+plant(learner_refuses "settle/no-progress" 200
     recv_vote.c "    bool granted = may_grant(r, m) && is_up_to_date(r, m);" "    bool granted = is_voter(r) && may_grant(r, m) && is_up_to_date(r, m);")
 # 29: a learner campaigns.
 plant(learner_campaigns "election/leader-is-voter,election/votes" 200

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Random membership changes on a cluster of processes: the counterpart of tests/story/churn, which does the same in
+"""Random membership changes on a cluster of processes: the counterpart of scenarios/nightly.yaml, which does the same in
 the simulator.
 
     churn.py SERVER CLIENT [OPERATIONS]

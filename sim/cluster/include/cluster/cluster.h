@@ -3,14 +3,14 @@
  *
  * A user of this module describes the members (struct member_spec), reads their state from the
  * structs below, and decides what happens to them. The functions here carry it out. sim/timeline
- * uses the module for the steps of a scenario, tests/story/churn for random operations. Every event
+ * uses the module for the steps of a scenario, sim/plan for membership changes. Every event
  * of a member is compared with the rules of sim/check before it changes the state.
  *
  * `struct member` is also a name in core's membership.h, so no file can include both.
  *
  *   cluster.c  creation, state of disks and links    start.c    command line and start of a member
  *   end.c      stops, crashes, replaced disks        observe.c  events that members report
- *   epochs.c   cluster epochs                        command.c  quoratectl, membership changes
+ *   epochs.c   cluster epochs                        command.c  quoratectl
  *   join.c     settings of members that join         tend.c     planned starts
  *   lose.c     which members can be lost             settle.c   healing, quorums, agreement
  *   listed.c   IDs of bootstrap members */
@@ -236,9 +236,6 @@ void cluster_tend(struct cluster *cluster, uint64_t set);
  * other member can commit entries that this member has acknowledged, so the data of this member
  * must stay. */
 bool cluster_counts_on(const struct cluster *cluster, member_id_t id);
-/* Deletes the data of a removed member, its ID and its settings, so that a new member can use the
- * machine. */
-void member_vacate(struct member *m);
 
 /* lose.c: which members can be lost -------------------------------------------------------------*/
 
@@ -269,22 +266,6 @@ bool cluster_command(const struct cluster *cluster, struct task *node, uint64_t 
 bool cluster_start_command(const struct cluster *cluster, struct task *node, uint64_t via,
                            struct task_start start);
 
-enum change {
-    CHANGE_ADD,
-    CHANGE_ADD_LEARNER,
-    CHANGE_PROMOTE,
-    CHANGE_REMOVE,
-    CHANGE_UPDATE,
-    CHANGE_MOVE_LEADER,
-    CHANGE_COUNT
-};
-
-/* Starts quoratectl with a membership change. `target` names the member: by its ID, or a new one by
- * its name and peer_url. CHANGE_UPDATE changes the member's URL to peer_url. */
-bool cluster_change(const struct cluster *cluster, struct task *node, uint64_t via,
-                    enum change change, const struct listed *target,
-                    void (*ended)(struct task *node, void *data), void *data);
-
 /* settle.c: heals members and waits until the cluster works again -------------------------------*/
 
 enum settle_stage {
@@ -297,12 +278,19 @@ enum settle_stage {
     SETTLE_EXCUSED /* no quorum is able to run, so the cluster need not make progress */
 };
 
+/* What happens to the members outside of the healed quorum. */
+enum settle_rest {
+    REST_UNCHANGED,
+    REST_HEALED, /* they have to agree too, if they are able to run */
+    REST_CUT_OFF,
+    REST_DEAF, /* they send but receive nothing, which with pre-vote must not disturb the quorum */
+    REST_COUNT
+};
+
 struct settle {
     struct cluster *cluster;
     struct rng *rng;
-    /* True: heals every member, and waits until removed members have ended. False: heals a random
-     * quorum; all other members stay as they are. */
-    bool all;
+    enum settle_rest rest;
     /* Heals enough members for a quorum of each configuration that a healed member may still use. A
      * member that has not learned of a removal still needs the vote of the removed member, which
      * may have been killed. */
@@ -313,8 +301,9 @@ struct settle {
     void (*call)(struct settle *settle, enum settle_stage stage);
     /* The following fields are set by this module. */
     enum settle_stage stage;
-    uint64_t set; /* the healed members; bit i is member i */
-    size_t looks; /* how often they did not agree yet */
+    uint64_t set;       /* the healed members; bit i is member i */
+    size_t looks;       /* how often they did not agree yet */
+    index_t cut_config; /* index of the newest configuration when the rest was cut off */
     int64_t agreed_ns;
     index_t written; /* the commit index after the last request that succeeded */
     struct engine_event event;

@@ -126,6 +126,7 @@ struct timeline {
     /* State of the settle phase, for settle.c. */
     struct settle settle;
     size_t settle_tries;
+    size_t change_tries;
     size_t ledger_tries;
     struct engine_event
         ledger_due;            /* when all leases of clients have ended and the keys are read */

@@ -104,9 +104,11 @@ static void put(struct fixture *f)
 
 static void add(struct fixture *f, size_t member)
 {
-    const struct listed target = {.member = member, .peer_url = specs[member].peer_url};
+    const char *const words[] = {"member", "add", specs[member].name, "--peer-urls",
+                                 specs[member].peer_url};
     f->busy = true;
-    assert_true(cluster_change(&f->cluster, f->client, ALL, CHANGE_ADD, &target, client_ended, f));
+    assert_true(
+        cluster_command(&f->cluster, f->client, ALL, words, 5, slice_str(""), client_ended, f));
     wait_for_client(f);
     member_added(&f->cluster.members[member], node_output(simulated_node(f->client), ENV_STDOUT));
     assert_true(f->cluster.members[member].view->added);
@@ -185,9 +187,11 @@ static void test_removed_member_is_added_again_on_its_machine(void **state)
     struct fixture *f = *state;
     struct member *m = &f->cluster.members[2];
     const member_id_t old = m->view->id;
-    const struct listed target = {.member = 2, .id = old, .peer_url = specs[2].peer_url};
+    const char *const words[] = {"member", "remove",
+                                 journal_text(f->cluster.journal, "%llx", (unsigned long long)old)};
     f->busy = true;
-    assert_true(cluster_change(&f->cluster, f->client, 3, CHANGE_REMOVE, &target, client_ended, f));
+    assert_true(
+        cluster_command(&f->cluster, f->client, 3, words, 3, slice_str(""), client_ended, f));
     wait_for_client(f);
     add(f, 2);
     assert_true(m->view->running && m->view->id == old); /* the removed member has not ended yet */

@@ -24,11 +24,16 @@ size_t joiner_add(struct nemesis *nemesis, size_t member, bool learner, size_t a
                   int64_t delay_ns)
 {
     struct member_spec *spec = &nemesis->scenario->members[member];
+    /* The learners with which a run begins wait for an operator. */
+    bool later = journal_now(nemesis->journal) > nemesis->journal->zero_ns;
+    const char *option =
+        learner && later && rng_chance(&nemesis->rng, 250000) ? "--auto-promote" : "--learner";
     const char *const words[] = {"member", "add", spec->name,
                                  journal_text(nemesis->journal, "--peer-urls=%s", spec->peer_url),
-                                 "--learner"};
-    const char *text = journal_text(nemesis->journal, "member add %s --peer-urls=${%s.peer}%s",
-                                    spec->name, spec->name, learner ? " --learner" : "");
+                                 option};
+    const char *text =
+        journal_text(nemesis->journal, "member add %s --peer-urls=${%s.peer}%s%s", spec->name,
+                     spec->name, learner ? " " : "", learner ? option : "");
     size_t add;
     struct step *step = nemesis_step(nemesis, NEMESIS_MEMBERSHIP, ACTION_CTL, &add);
     change_command(nemesis, &step->action.ctl, text, words, learner ? 5 : 4, PART_TEXT, 0);

@@ -6,6 +6,7 @@
 
 #include "base/hash.h"
 #include "base/json.h"
+#include "base/json_read.h"
 #include "base/map.h"
 
 /* A key after the settle phase, in base64. */
@@ -17,27 +18,25 @@ struct entry {
     int64_t deleted;
 };
 
-static int64_t number_at(const char *text, const char *name)
-{
-    int64_t value = 0;
-    const char *at = strstr(text, name);
-    for (at = at != NULL ? at + strlen(name) : ""; *at >= '0' && *at <= '9'; at++) {
-        value = value * 10 + (*at - '0');
-    }
-    return value;
-}
-
-/* Parses the JSON output of `quoratectl get`: each key begins with
- * `{"key":"…","create_revision":…,"mod_revision":…`, and base64 contains no quotes. */
+/* Reads the JSON output of `quoratectl get`, in which each "mod_revision" follows its "key". */
 static void read_entries(struct journal *journal, const char *text, struct map *map)
 {
-    static const char name[] = "\"key\":\"";
-    while ((text = strstr(text, name)) != NULL) {
-        text += sizeof(name) - 1;
-        struct entry *entry = mem_zalloc(journal->mem, 1, sizeof(*entry));
-        entry->key = slice_of(text, strcspn(text, "\""));
-        entry->mod = number_at(text, "\"mod_revision\":");
-        (void)map_put(map, hash64(entry->key.ptr, entry->key.len, 0), entry);
+    struct json_reader r;
+    struct entry *entry = NULL;
+    uint64_t mod = 0;
+    json_reader_init(&r, slice_str(text));
+    while (json_next(&r) != JSON_END && r.token != JSON_BAD) {
+        if (r.token != JSON_KEY) {
+            continue;
+        }
+        if (json_text_is(&r, "key") && json_next(&r) == JSON_STRING) {
+            entry = mem_zalloc(journal->mem, 1, sizeof(*entry));
+            entry->key = r.text;
+            (void)map_put(map, hash64(entry->key.ptr, entry->key.len, 0), entry);
+        } else if (entry != NULL && json_text_is(&r, "mod_revision") &&
+                   json_next(&r) == JSON_NUMBER && json_to_u64(&r, &mod) == 0) {
+            entry->mod = (int64_t)mod;
+        }
     }
 }
 

@@ -123,3 +123,34 @@ void text_shell_path(struct buf *out, const char *path)
     buf_add_str(out, path[0] == '-' ? "./" : "");
     text_shell_word(out, path);
 }
+
+const char *text_break(const char *text, size_t columns, size_t *bytes)
+{
+    size_t used = 0;
+    size_t at = 0;
+    size_t blank = 0;
+    while (text[at] != '\0' && text[at] != '\n') {
+        if (((uint8_t)text[at] & 0xC0) != 0x80) {
+            if (used == columns) {
+                *bytes = blank > 0 ? blank : at;
+                return text + *bytes + (blank > 0 ? 1 : 0);
+            }
+            used++;
+        }
+        blank = text[at] == ' ' ? at : blank;
+        at++;
+    }
+    *bytes = at;
+    return text[at] == '\n' ? text + at + 1 : NULL;
+}
+
+void text_wrap(struct buf *out, const char *text, size_t indent, size_t columns)
+{
+    const char *rest = text;
+    do {
+        size_t bytes = 0;
+        const char *next = text_break(rest, columns, &bytes);
+        buf_printf(out, "%*s%.*s\n", rest == text ? 0 : (int)indent, "", (int)bytes, rest);
+        rest = next;
+    } while (rest != NULL && *rest != '\0');
+}

@@ -1,5 +1,6 @@
 /* Usage texts, in etcdctl's layout. */
 #include "base/fmt.h"
+#include "base/text.h"
 #include "private.h"
 
 #define TEXT_MAX  256
@@ -44,26 +45,6 @@ static void flag_column(const struct flag_spec *spec, char *out)
     out[n] = '\0';
 }
 
-/* Appends text after a column of `indent` characters, wrapped at spaces. */
-static void add_wrapped(struct buf *out, const char *text, size_t indent)
-{
-    size_t room = WIDTH_MAX - indent;
-    while (strlen(text) > room) {
-        size_t len = room;
-        while (len > 0 && text[len] != ' ') {
-            len--;
-        }
-        if (len == 0) {
-            break; /* a word that is longer than the line is not wrapped */
-        }
-        buf_add(out, text, len);
-        buf_add_u8(out, '\n');
-        add_padded(out, "", indent);
-        text += len + 1;
-    }
-    buf_printf(out, "%s\n", text);
-}
-
 static void add_flags(struct buf *out, size_t from, size_t to, uint64_t mask)
 {
     char column[TEXT_MAX];
@@ -79,7 +60,7 @@ static void add_flags(struct buf *out, size_t from, size_t to, uint64_t mask)
                 width = len > width ? len : width;
             } else {
                 add_padded(out, column, width + 2);
-                add_wrapped(out, flag_specs[i].usage, width + 2);
+                text_wrap(out, flag_specs[i].usage, width + 2, WIDTH_MAX - (width + 2));
             }
         }
     }

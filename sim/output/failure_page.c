@@ -11,11 +11,9 @@
 
 void page_text(const char *text, size_t indent, struct buf *out)
 {
-    for (const char *at = text; at != NULL && *at != '\0';) {
-        size_t bytes = 0;
-        const char *rest = print_cut(at, PRINT_WIDTH - indent, &bytes);
-        buf_printf(out, "%*s%.*s\n", (int)indent, "", (int)bytes, at);
-        at = rest;
+    if (*text != '\0') {
+        buf_printf(out, "%*s", (int)indent, "");
+        text_wrap(out, text, indent, PRINT_WIDTH - indent);
     }
 }
 

@@ -2,6 +2,7 @@
 #ifndef OUTPUT_IMPL_H
 #define OUTPUT_IMPL_H
 
+#include "base/text.h"
 #include "journal/journal.h"
 #include "output/output.h"
 
@@ -33,12 +34,7 @@ void page_config(const struct journal *journal, const struct oracle_config *c, s
 void print_failure_reasons(const struct journal *journal, struct buf *out);
 
 /* print_text.c */
-/* Finds how many bytes at the beginning of a text fit into `columns` columns of a terminal; each
- * UTF-8 character counts as one. Returns the rest of the text, or NULL if all of it fits. */
-const char *print_cut(const char *text, size_t columns, size_t *bytes);
-/* Writes a paragraph of at most `columns` columns, each line indented by `indent` spaces. The
- * caller has already indented the first line. */
-void print_wrapped(struct printing *t, const char *text, size_t indent, size_t columns);
+
 /* Writes a duration, such as "3ms" or "5.000s". */
 void print_took(int64_t ns, struct buf *out);
 size_t print_columns(struct slice text);

@@ -32,7 +32,7 @@ static void print_header(struct printing *t, const char *build)
     }
     const char *about = buf_cstr(&t->scratch);
     if (*about != '\0') {
-        print_wrapped(t, about, 0, PRINT_WIDTH);
+        text_wrap(t->out, about, 0, PRINT_WIDTH);
     }
 }
 
@@ -45,7 +45,7 @@ static void print_list(struct printing *t, const char *title, const char *text)
 {
     if (*text != '\0') {
         buf_printf(t->out, "%-11s", title);
-        print_wrapped(t, text, 11, PRINT_WIDTH - 11);
+        text_wrap(t->out, text, 11, PRINT_WIDTH - 11);
     }
 }
 

@@ -28,10 +28,10 @@ static void begin_line(struct printing *t, const struct row *row, struct buf *li
     buf_clear(line);
     format_time(t->journal, row->time_ns, &time);
     size_t bytes = 0;
-    if (print_cut(row->who, WHO_WIDTH, &bytes) == NULL) {
+    if (text_break(row->who, WHO_WIDTH, &bytes) == NULL) {
         buf_printf(line, "%8s  %-8s ", buf_cstr(&time), row->who);
     } else {
-        (void)print_cut(row->who, WHO_WIDTH - 2, &bytes);
+        (void)text_break(row->who, WHO_WIDTH - 2, &bytes);
         buf_printf(line, "%8s  %.*s.. ", buf_cstr(&time), (int)bytes, row->who);
     }
     buf_fini(&time);
@@ -40,7 +40,7 @@ static void begin_line(struct printing *t, const struct row *row, struct buf *li
 static void print_detail(struct printing *t, const char *detail)
 {
     buf_printf(t->out, "%19s", "");
-    print_wrapped(t, detail, 19, PRINT_WIDTH - 19);
+    text_wrap(t->out, detail, 19, PRINT_WIDTH - 19);
 }
 
 /* Writes a row of the table: time, name, text and numbers. Text that does not fit continues on the
@@ -55,7 +55,7 @@ static void print_row(struct printing *t, const struct row *row, const char *tex
     /* A long name leaves less space for the text of the row. */
     size_t used = print_columns(buf_slice(&line));
     size_t room = used > ROW_INDENT ? TEXT_WIDTH + ROW_INDENT - used : TEXT_WIDTH;
-    const char *rest = print_cut(text, room, &bytes);
+    const char *rest = text_break(text, room, &bytes);
     buf_add(&line, text, bytes);
     print_numbers(t, row, &line);
     if (rest != NULL) {
@@ -103,7 +103,7 @@ static void print_op(struct printing *t, const struct row *row)
     size_t bytes = 0;
     buf_init(&text, t->journal->mem);
     buf_init(&detail, t->journal->mem);
-    const char *rest = print_cut(op->arg, TEXT_WIDTH - 20, &bytes);
+    const char *rest = text_break(op->arg, TEXT_WIDTH - 20, &bytes);
     buf_add(&text, op->arg, bytes);
     while (print_columns(buf_slice(&text)) < TEXT_WIDTH - 18) {
         buf_add_u8(&text, ' ');

@@ -1,42 +1,7 @@
-/* Text for terminals: lines that fit a number of columns, paragraphs, durations and numbers. */
+/* Text for terminals: widths, durations and numbers. */
 #include "impl.h"
 
 #include "base/duration.h"
-
-const char *print_cut(const char *text, size_t columns, size_t *bytes)
-{
-    size_t used = 0;
-    size_t at = 0;
-    size_t blank = 0;
-    while (text[at] != '\0' && text[at] != '\n') {
-        if (((uint8_t)text[at] & 0xC0) != 0x80) {
-            if (used == columns) {
-                *bytes = blank > 0 ? blank : at;
-                return text + *bytes + (blank > 0 ? 1 : 0);
-            }
-            used++;
-        }
-        blank = text[at] == ' ' ? at : blank;
-        at++;
-    }
-    *bytes = at;
-    return text[at] == '\n' ? text + at + 1 : NULL;
-}
-
-void print_wrapped(struct printing *t, const char *text, size_t indent, size_t columns)
-{
-    bool first = true;
-    for (const char *rest = text; rest != NULL && *rest != '\0';) {
-        size_t bytes = 0;
-        const char *next = print_cut(rest, columns, &bytes);
-        buf_printf(t->out, "%*s%.*s\n", first ? 0 : (int)indent, "", (int)bytes, rest);
-        first = false;
-        rest = next;
-    }
-    if (first) {
-        buf_add_str(t->out, "\n");
-    }
-}
 
 /* Writes a duration, such as "3ms" or "5.000s". */
 void print_took(int64_t ns, struct buf *out)

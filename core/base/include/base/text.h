@@ -21,4 +21,11 @@ void text_shell_word(struct buf *out, const char *word);
 /* Like text_shell_word, with `./` before a path that a program would take for an option. */
 void text_shell_path(struct buf *out, const char *path);
 
+/* Sets *bytes to the length of the first line if the text is wrapped at `columns` UTF-8 characters,
+ * at a space if there is one. Returns the rest of the text, or NULL if all of it fits. */
+const char *text_break(const char *text, size_t columns, size_t *bytes);
+/* Appends the text in lines of `indent` spaces and at most `columns` characters. The caller has
+ * already indented the first line. */
+void text_wrap(struct buf *out, const char *text, size_t indent, size_t columns);
+
 #endif

@@ -8,7 +8,12 @@ struct command_calls command_calls(const struct call_client *client)
     struct command_calls found = {0};
     for (size_t i = client->calls_before; i < log->calls.count; i++) {
         const struct call *call = &log->calls.items[i];
-        if (call->route->client == client && call->method != METHOD_AUTHENTICATE) {
+        if (call->route->client != client) {
+            continue;
+        }
+        if (call->method == METHOD_AUTHENTICATE) {
+            found.logs_in = true;
+        } else {
             found.requests += call->previous == CALL_NONE;
             found.last = call;
         }

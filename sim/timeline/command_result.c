@@ -13,6 +13,9 @@ static enum service service_of(struct timeline *t, struct command_calls calls)
         Etcdserverpb__RangeRequest *range = call_request(calls.last, t->mem);
         bool serializable = range->serializable;
         pb_free(t->mem, &range->base);
+        if (serializable && calls.logs_in) {
+            return SERVICE_COUNT; /* the login needs a leader, and the read does not */
+        }
         return serializable ? SERVICE_SERIALIZABLE : SERVICE_LINEARIZABLE;
     }
     case METHOD_MEMBER_ADD:

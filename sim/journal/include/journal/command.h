@@ -9,6 +9,7 @@
 struct command_calls {
     size_t requests;         /* without logins and repeated attempts */
     const struct call *last; /* the last attempt of the last request; NULL: there is no request */
+    bool logs_in;
 };
 
 struct command_calls command_calls(const struct call_client *client);

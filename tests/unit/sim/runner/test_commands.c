@@ -25,7 +25,8 @@ static void test_help_and_local_reads_need_no_quorum(void **state)
                 "  - {ctl: put --help, expect: ok}\n"
                 "  - {ctl: help member add, expect: ok}\n"
                 "  - {ctl: member li, expect: ok}\n"
-                "  - {ctl: get --consistency s k, expect: ok}\n",
+                "  - {ctl: get --consistency s k, expect: ok}\n"
+                "  - {every: 5s, ctl: get --consistency s k --user a:b --dial-timeout 20s}\n",
            VERDICT_PASS);
 }
 

@@ -132,7 +132,9 @@ static bool gives(const struct model_auth *auth, const struct model_auth_row *ro
 {
     Authpb__Permission__Type type =
         access == ACCESS_READ ? AUTHPB__PERMISSION__TYPE__READ : AUTHPB__PERMISSION__TYPE__WRITE;
-    return row->kind == ROW_PERMISSION && is_granted(auth, user, row->role) &&
+    /* A permission with an empty key covers nothing, whatever its end is. */
+    return row->kind == ROW_PERMISSION && row->range.key.len > 0 &&
+           is_granted(auth, user, row->role) &&
            (row->permission->permtype == type ||
             row->permission->permtype == AUTHPB__PERMISSION__TYPE__READWRITE);
 }

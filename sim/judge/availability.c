@@ -86,6 +86,24 @@ static int64_t end_of(const struct op *op)
     return op->return_ns != NEVER_NS ? op->return_ns : INT64_MAX;
 }
 
+/* True if the write may have reached a leader that was handing over, which takes at most an
+ * election timeout. As in etcd, such a leader drops forwarded proposals, whose clients wait until
+ * their timeout. */
+static bool met_transfer(const struct journal *journal, const struct op *op)
+{
+    bool proposes = op->service == SERVICE_WRITES || op->service == SERVICE_MEMBERS;
+    int64_t way_ns = 3 * journal->timeouts.round_trip_ns; /* to connect, send and forward */
+    for (size_t i = 0; i < journal->calls.calls.count && proposes; i++) {
+        const struct call *call = &journal->calls.calls.items[i];
+        if (call->method == METHOD_MOVE_LEADER && call->status != GRPC_FAILED_PRECONDITION &&
+            call->sent_ns <= op->call_ns + way_ns &&
+            op->call_ns <= call->sent_ns + journal->timeouts.election_ns) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* True if another membership change was in progress at the same time. As in etcd, the leader then
  * ignores the later one, whose client waits until its timeout. */
 static bool met_other_change(const struct journal *journal, const struct op *op)
@@ -118,7 +136,8 @@ static void judge_prediction(struct judge *judge, const struct op *op)
     }
     int64_t failed = returned && op->return_ns < limit ? op->return_ns : limit;
     if (failed <= judge->journal->end_ns && !met_other_change(judge->journal, op) &&
-        oracle_track_during(track, op->call_ns, failed + judge->journal->slack_ns) == ORACLE_MUST) {
+        oracle_track_during(track, op->call_ns, failed + judge->journal->slack_ns) == ORACLE_MUST &&
+        !met_transfer(judge->journal, op)) {
         contradict(judge->journal, op, "must", VERDICT_STALLED, bound);
     }
 }

@@ -78,8 +78,7 @@ void clues_collect(struct audit *a, struct map *clues)
     struct collector c = {.audit = a, .by_revision = clues};
     struct unpacked u;
     map_init(&c.by_change, a->mem);
-    AUDIT_EACH(x, a)
-    {
+    AUDIT_EACH (x, a) {
         c.by = x;
         for (const struct call_message *m = NULL;
              x->outcome == OUTCOME_STREAM && (m = audit_message(a, x, m)) != NULL;) {

@@ -74,8 +74,14 @@ void audit_classify(struct audit *a, struct exchange *x)
     struct slice text = call_bytes_read(call->answer, &(struct buf){.mem = a->scratch});
     int error = find(model_errors, text) + find(auth_errors, text);
     int refusal = find(refusals, text);
-    if (is_claim(x) && error != ERR_ETCD_LEASE_NOT_FOUND) {
-        return; /* it may have failed after it put its key */
+    /* These errors can end a stream, or a Lock or Campaign that has put its key and waits. */
+    bool interrupts = error == 0 || audit_is_auth_error(error) || error == ERR_ETCD_COMPACTED ||
+                      error == ELECTION_NOT_LEADER;
+    if (x->outcome == OUTCOME_STREAM && !interrupts) {
+        audit_wrong_error(a, x, 0);
+    }
+    if (x->outcome == OUTCOME_STREAM || (is_claim(x) && interrupts)) {
+        return;
     }
     if (error == 0) {
         /* etcd carries out the write that exceeds its quota, and then returns the error. */
@@ -200,8 +206,7 @@ static int op_error(struct audit *a, const struct exchange *x, const Etcdserverp
 static int leader_error(struct audit *a, const V3electionpb__LeaderRequest *request)
 {
     struct model_range rivals = model_rivals(a->scratch, pb_slice(request->name));
-    MODEL_EACH(key, &a->model, rivals)
-    {
+    MODEL_EACH (key, &a->model, rivals) {
         if (version_at(key, a->model.revision) != NULL &&
             !(key_doubt(a, key, a->model.revision) & MAY_BE_GONE)) {
             return 0;
@@ -268,8 +273,7 @@ static void check_error(struct audit *a, const struct exchange *x)
 
 void audit_errors(struct audit *a)
 {
-    AUDIT_EACH(x, a)
-    {
+    AUDIT_EACH (x, a) {
         if (x->outcome == OUTCOME_FAILED
                 ? !audit_is_auth_error(x->error) && !is_lease_call(x)
                 : x->outcome == OUTCOME_OK && x->call->method == METHOD_COMPACT) {

@@ -73,8 +73,7 @@ static void fail_clue(struct audit *a, const struct clue *clue)
 {
     long long revision = a->model.revision + 1;
     const struct exchange *source = NULL;
-    AUDIT_EACH(x, a)
-    {
+    AUDIT_EACH (x, a) {
         if (x->outcome != OUTCOME_IGNORED && x->call->sent_order < revision_at(a, revision)->seen &&
             puts_value(a, x, clue)) {
             source = x;

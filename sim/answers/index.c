@@ -206,7 +206,8 @@ static void index_call(struct audit *a, struct exchange *x)
         index_stream(a, x);
     } else if (x->outcome == OUTCOME_OK) {
         index_answer(a, x, &u);
-    } else if (x->outcome == OUTCOME_UNKNOWN && x->call->end == CALL_END_ERROR) {
+    }
+    if (x->outcome != OUTCOME_IGNORED && x->call->end == CALL_END_ERROR) {
         audit_classify(a, x);
     }
     if (x->outcome == OUTCOME_FAILED) {
@@ -250,8 +251,7 @@ void audit_index(struct audit *a)
     }
     set_order(a, 0, CALL_NONE, INT64_MIN);
     set_order(a, a->orders, CALL_NONE, a->time_at[a->orders - 1]);
-    AUDIT_EACH(x, a)
-    {
+    AUDIT_EACH (x, a) {
         if (x->call->sent_order != CALL_NONE) {
             index_call(a, x);
         }

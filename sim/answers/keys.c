@@ -207,8 +207,7 @@ static bool is_decided(struct audit *a, const Etcdserverpb__Compare *compare)
     static const unsigned fields[] = {OPEN_ORIGIN, OPEN_ORIGIN, OPEN_REVISION, OPEN_VALUE,
                                       OPEN_LEASE};
     unsigned field = (unsigned)compare->target < 5 ? fields[compare->target] : 0;
-    MODEL_EACH(key, &a->model, MODEL_RANGE(compare))
-    {
+    MODEL_EACH (key, &a->model, MODEL_RANGE(compare)) {
         const struct version *v = version_at(key, a->model.revision);
         if (key_doubt(a, key, a->model.revision) != 0 || (v != NULL && v->open & field)) {
             return false;

@@ -130,8 +130,7 @@ static void note_call(struct audit *a, const struct exchange *x)
 
 void lease_book_fill(struct audit *a)
 {
-    AUDIT_EACH(x, a)
-    {
+    AUDIT_EACH (x, a) {
         if (is_lease_call(x) && x->outcome == OUTCOME_STREAM) {
             each_renewal(a, x, note_renewal);
         } else if (x->outcome != OUTCOME_IGNORED &&
@@ -322,8 +321,7 @@ static void check_call(struct audit *a, const struct exchange *x)
 
 void audit_lease_calls(struct audit *a)
 {
-    AUDIT_EACH(x, a)
-    {
+    AUDIT_EACH (x, a) {
         if (!is_lease_call(x) || audit_is_auth_error(x->error)) {
             continue;
         }

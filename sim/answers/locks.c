@@ -200,8 +200,7 @@ static bool check_rival(struct audit *a, const struct victory *won, struct rival
 static size_t check_name(struct audit *a, const struct victory *won, size_t most)
 {
     ARRAY(struct rival) puts = {0};
-    MODEL_EACH(key, &a->model, won->rivals)
-    {
+    MODEL_EACH (key, &a->model, won->rivals) {
         for (size_t i = 0; i < key->versions.count; i++) {
             ARRAY_PUSH(a->mem, puts)->version = version_of(key->versions.items[i]);
         }
@@ -227,8 +226,7 @@ static size_t check_name(struct audit *a, const struct victory *won, size_t most
 void audit_locks(struct audit *a)
 {
     struct victories all = {0};
-    AUDIT_EACH(x, a)
-    {
+    AUDIT_EACH (x, a) {
         if (x->outcome == OUTCOME_OK && is_claim(x) && !x->inherited) {
             add_claim(a, &all, x);
         } else if (x->outcome == OUTCOME_OK && x->call->method == METHOD_LEADER) {

@@ -75,8 +75,7 @@ void audit_maintenance(struct audit *a)
     struct map hashes;
     struct unpacked u;
     map_init(&hashes, a->mem);
-    AUDIT_EACH(x, a)
-    {
+    AUDIT_EACH (x, a) {
         enum call_method method = x->call->method;
         if (x->outcome != OUTCOME_OK || method < METHOD_MEMBER_ADD || method > METHOD_MOVE_LEADER) {
             continue;

@@ -255,8 +255,7 @@ void audit_order(struct audit *a)
     for (int64_t i = a->newest; i >= 0; i--) {
         r[i].seen = r[i + 1].seen < r[i].seen ? r[i + 1].seen : r[i].seen;
     }
-    AUDIT_EACH(x, a)
-    {
+    AUDIT_EACH (x, a) {
         if (x->outcome == OUTCOME_OK) {
             place(a, x);
         }
@@ -266,8 +265,7 @@ void audit_order(struct audit *a)
             r[i].not_before = r[i - 1].not_before;
         }
     }
-    AUDIT_EACH(x, a)
-    {
+    AUDIT_EACH (x, a) {
         if (x->outcome == OUTCOME_OK && x->role != ROLE_LOCAL) {
             check_real_time(a, x);
         }

@@ -19,8 +19,7 @@ static int by_range(const void *a, const void *b, void *ctx)
 static bool met_new_password(struct audit *a, const struct question *q)
 {
     const Etcdserverpb__AuthenticateRequest *login = q->u.request;
-    AUDIT_EACH(x, a)
-    {
+    AUDIT_EACH (x, a) {
         if (x->call->method != METHOD_USER_CHANGE_PASSWORD || !may_have_effect(x) ||
             precedes(audit_span(a, x), q->span) || precedes(q->span, audit_span(a, x))) {
             continue;

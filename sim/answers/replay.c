@@ -26,8 +26,7 @@ static void *put(struct audit *a, const Etcdserverpb__RequestOp *op)
 static void *delete_in_doubt(struct audit *a, const Etcdserverpb__RequestOp *op)
 {
     struct model *m = &a->model;
-    MODEL_EACH(key, m, model_op_range(op))
-    {
+    MODEL_EACH (key, m, model_op_range(op)) {
         bool doubt = key_doubt(a, key, model_now(m)) != 0;
         if (doubt || version_at(key, model_now(m)) != NULL) {
             version_of(model_change(m, key))->open = doubt ? OPEN_EVENT : 0;

@@ -28,8 +28,7 @@ static struct slice digest(struct audit *a, ProtobufCBinaryData value)
 
 static bool is_left_out(struct audit *a, struct model_range range)
 {
-    MODEL_EACH(key, &a->model, range)
-    {
+    MODEL_EACH (key, &a->model, range) {
         if (key_of(key)->implicit) {
             return true;
         }
@@ -108,12 +107,9 @@ static void add_step(struct values *v, const struct exchange *x, const struct un
         }
     } else if (op->request_case == OP_DELETE) {
         h.kind = HISTORY_DELETE;
-        h.count = (size_t)view.count;
-        /* A deletion whose count cannot be used is only known to have been possible. */
-        if (!view.counted || (view.count > 0 && is_left_out(a, range)) ||
-            x->call->method == METHOD_RESIGN) {
-            h.outcome = HISTORY_UNKNOWN;
-        }
+        bool counted = view.counted && (view.count == 0 || !is_left_out(a, range));
+        h.count = counted ? (size_t)view.count : HISTORY_ANY_COUNT;
+        h.outcome = x->call->method == METHOD_RESIGN ? HISTORY_UNKNOWN : h.outcome;
     } else if (view.counted && (view.count == 0 || (view.open == 0 && view.kv_count > 0))) {
         h.serializable = x->role == ROLE_LOCAL || op->request_range->revision > 0;
         set_read(a, &h, &view);
@@ -139,8 +135,7 @@ void audit_values(struct audit *a)
     }
     v.history = history_borrowing(a->mem);
     a->stopped = false;
-    AUDIT_EACH(x, a)
-    {
+    AUDIT_EACH (x, a) {
         if (may_have_effect(x) && !is_claim(x)) {
             audit_unpack(a, x, &u);
             for (size_t i = 0; i < u.steps.count; i++) {

@@ -41,8 +41,7 @@ static bool is_doubtful(const struct version *v, unsigned doubt)
 
 static void count_keys(struct audit *a, struct census *c)
 {
-    MODEL_EACH(key, &a->model, c->range)
-    {
+    MODEL_EACH (key, &a->model, c->range) {
         const struct version *v = version_at(key, c->revision);
         unsigned doubt = key_doubt(a, key, c->revision);
         if (is_doubtful(v, doubt)) {
@@ -112,8 +111,7 @@ bool view_learn(struct audit *a, const struct exchange *x, const Etcdserverpb__R
     bool none = view->count == c.certain;
     bool all = view->count == c.certain + c.doubtful && !unbounded;
     bool exact = none || all;
-    MODEL_EACH(key, &a->model, c.range)
-    {
+    MODEL_EACH (key, &a->model, c.range) {
         struct version *v = version_at(key, c.revision);
         unsigned doubt = key_doubt(a, key, c.revision);
         if (none && is_doubtful(v, doubt)) {

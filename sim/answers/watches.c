@@ -120,8 +120,7 @@ static const char *take_cancellation(struct audit *a, struct stream *s, struct w
 /* A client resumes after the revision of a notification, so that must not go back. */
 static void take_progress(struct audit *a, struct watcher *w, int64_t revision)
 {
-    /* etcd up to 3.4.23 also notifies a watch whose start revision is still to come. */
-    if (revision < w->through && !(a->facts->etcd && w->through < w->request->start_revision)) {
+    if (revision < w->through) {
         audit_fail(a, WATCH_PROGRESS, w->stream, NULL,
                    "the watch %s got a progress notification for revision %lld, and waits for %lld",
                    fields_text(a->scratch, w->request), (long long)revision,
@@ -206,8 +205,7 @@ static void check_stream(struct audit *a, const struct exchange *x)
 
 void audit_watches(struct audit *a)
 {
-    AUDIT_EACH(x, a)
-    {
+    AUDIT_EACH (x, a) {
         if (x->outcome == OUTCOME_STREAM && x->call->method == METHOD_WATCH) {
             check_stream(a, x);
         }

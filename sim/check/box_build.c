@@ -159,6 +159,7 @@ static bool plan_op(struct box *box, size_t number, size_t *reach)
     }
     if (first == last) {
         return op->kind != HISTORY_DELETE || !answered || op->count == 0 ||
+               op->count == HISTORY_ANY_COUNT ||
                reject(box, op, "a delete counts keys that no request wrote");
     }
     box->plan[box->plan_count++] = (struct box_item){(uint32_t)first, (uint32_t)number};

@@ -123,7 +123,7 @@ bool box_fits(struct box *box, const struct box_op *op)
             return false;
         }
     }
-    return op->kind == HISTORY_RANGE || present == op->count;
+    return op->kind == HISTORY_RANGE || op->count == HISTORY_ANY_COUNT || present == op->count;
 }
 
 static void mark_state(struct box *box, uint32_t from, uint32_t to)

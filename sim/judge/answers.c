@@ -1,6 +1,30 @@
 /* Gives the calls of a run to the judge of answers, with what is known of members and flags. */
 #include "answers/answers.h"
+#include "base/duration.h"
 #include "impl.h"
+
+/* A leader does not notice a jump of its clock by less than this, and leases outlive one such jump
+ * (core/server/lease/leases.c). */
+#define UNNOTICED_NS (300 * MS_NS)
+
+/* Returns how much too early a lease may end, because the clock of one member has made several
+ * jumps in this time that were too short to be noticed. */
+static int64_t leases_early_ns(const void *data, int64_t from_ns, int64_t to_ns)
+{
+    const struct journal *journal = data;
+    int64_t most = UNNOTICED_NS;
+    for (size_t m = 0; m < journal->member_count; m++) {
+        int64_t sum = 0;
+        for (size_t i = 0; i < journal->jumps.count; i++) {
+            const struct clock_jump *jump = &journal->jumps.items[i];
+            bool counts = (jump->victims & bit(m)) != 0 && jump->time_ns >= from_ns &&
+                          jump->time_ns <= to_ns && jump->forward_ns < UNNOTICED_NS;
+            sum += counts ? jump->forward_ns : 0;
+        }
+        most = sum > most ? sum : most;
+    }
+    return most - UNNOTICED_NS;
+}
 
 /* Returns the value of a flag of member i; after the members, that of a step that starts one. */
 static const char *flag_of(const struct journal *journal, size_t i, const char *name)
@@ -110,7 +134,7 @@ static bool has_other_clients(const struct journal *journal)
     return journal->options.application != NULL || journal->options.console;
 }
 
-void answers_check(struct journal *journal, struct answers_verdict *verdict)
+static void check(struct journal *journal, struct answers_verdict *verdict)
 {
     size_t leader = journal_leader(journal);
     struct answers_calm calm = settled_time(journal);
@@ -142,15 +166,23 @@ void answers_check(struct journal *journal, struct answers_verdict *verdict)
     if (op != NULL) {
         journal_blame_op(journal, op);
     }
+    op = verdict->witness != CALL_NONE ? op_of(journal, verdict->witness) : NULL;
+    if (op != NULL) {
+        journal->failures.items[journal->failures.count - 1].witness =
+            (size_t)(op - journal->ops.items);
+    }
 }
 
-const char *answers_summary(struct journal *journal, const struct answers_verdict *verdict)
+static const char *summary(struct journal *journal, const struct answers_verdict *verdict)
 {
     static const char *const names[ANSWERS_CHECKS] = {"revisions", "values", "permissions",
                                                       "errors", "times of leases"};
     if (verdict->checker != NULL) {
         return strcmp(verdict->checker, "linearizability") == 0 ? "NOT linearizable"
                                                                 : "clients got impossible answers";
+    }
+    if (verdict->judged == 0) {
+        return "none to judge: `probe` and `load` make requests";
     }
     const char *text = verdict->skipped[ANSWERS_REVISIONS] != NULL ? "linearizability not decided"
                        : verdict->skipped[ANSWERS_VALUES] != NULL
@@ -165,41 +197,14 @@ const char *answers_summary(struct journal *journal, const struct answers_verdic
     return text;
 }
 
-static bool has_random_kinds(const struct load_spec *load)
+void judge_histories(struct journal *journal)
 {
-    bool found = false;
-    for (size_t i = LOAD_OP_SEEDED; i < LOAD_OPS; i++) {
-        found = found || load->mix[i] > 0;
+    struct answers_verdict verdict;
+    check(journal, &verdict);
+    journal->histories = summary(journal, &verdict);
+    if (verdict.skipped[ANSWERS_REVISIONS] != NULL) {
+        journal_fail(journal, VERDICT_UNDECIDED, "linearizability", "undecided", "",
+                     journal_text(journal, "the answers could not be judged: %s",
+                                  verdict.skipped[ANSWERS_REVISIONS]));
     }
-    for (size_t i = 0; i < load->request_count; i++) {
-        found = found || load->requests[i].op >= LOAD_OP_SEEDED;
-    }
-    return found;
-}
-
-static enum traffic traffic_of(enum call_method method)
-{
-    if (method >= METHOD_COMPACT && method <= METHOD_MOVE_LEADER) {
-        return TRAFFIC_PLAIN;
-    }
-    bool reads =
-        method == METHOD_RANGE || method == METHOD_SNAPSHOT || method >= METHOD_AUTH_ENABLE;
-    return reads ? TRAFFIC_OTHER_READS : TRAFFIC_OTHER_WRITES;
-}
-
-enum traffic traffic_in(const struct journal *journal)
-{
-    enum traffic traffic = has_other_clients(journal) ? TRAFFIC_OTHER_WRITES : TRAFFIC_PLAIN;
-    for (size_t i = 0; i < journal->s->load_count; i++) {
-        if (has_random_kinds(&journal->s->loads[i])) {
-            return TRAFFIC_OTHER_WRITES;
-        }
-    }
-    for (size_t i = 0; i < journal->calls.calls.count; i++) {
-        const struct call *call = &journal->calls.calls.items[i];
-        if (call->route->client->source == SOURCE_COMMAND && traffic_of(call->method) > traffic) {
-            traffic = traffic_of(call->method);
-        }
-    }
-    return traffic;
 }

@@ -2,7 +2,6 @@
 #ifndef JUDGE_IMPL_H
 #define JUDGE_IMPL_H
 
-#include "answers/answers.h"
 #include "judge/judge.h"
 
 #define NOT_YET_NS     INT64_MAX
@@ -68,42 +67,6 @@ struct judge {
     struct leader_deadline deadline;
 };
 
-/* True if the request is a compare-and-swap that has put its value. See load.h. */
-static inline bool op_swapped(const struct op *op)
-{
-    return op->expected != NULL && op->outcome == LOAD_OK && op->mod != 0 && op->create == 0;
-}
-
-/* watches.c */
-/* Judges the watches of `load` clients. */
-void watches_judge(struct journal *journal);
-
-/* locks.c */
-void locks_judge(struct journal *journal);
-
-/* leases.c */
-/* Judges the leases of `load` clients. */
-void leases_judge(struct journal *journal);
-/* Fails the run because this key of the lease still exists. */
-void leases_judge_key(struct journal *journal, const struct op *op, const char *key);
-
-/* answers.c */
-/* What a run has beside the plain kinds of `load` and `probe`. The checks that read `struct op`
- * know only those kinds, so they do not apply if anything else writes. */
-enum traffic {
-    TRAFFIC_PLAIN,
-    TRAFFIC_OTHER_READS,  /* commands read keys or manage users */
-    TRAFFIC_OTHER_WRITES, /* commands or random clients write, or use leases or watches */
-};
-
-enum traffic traffic_in(const struct journal *journal);
-/* Returns what the output says about the history. */
-const char *answers_summary(struct journal *journal, const struct answers_verdict *verdict);
-/* Judges all calls by the model, and fails the run if an answer is impossible. */
-void answers_check(struct journal *journal, struct answers_verdict *verdict);
-/* leases.c: `data` is the journal. */
-int64_t leases_early_ns(const void *data, int64_t from_ns, int64_t to_ns);
-
 /* oracle_input.c */
 /* To be called after each answer of the oracle. Several states, in each of which nothing can be
  * committed, may together allow it, because a leader keeps the answers that it has received. `sum`
@@ -132,9 +95,6 @@ extern const struct rewording rewordings[];
 bool has_expected_text(const char *output, const char *expected);
 
 /* lost_writes.c */
-/* True if the request belongs to the history of this cluster epoch. A request answered in an
- * earlier epoch belongs to it if it wrote something that this epoch has kept. */
-bool epoch_holds(const struct journal *journal, const struct op *op, size_t epoch);
 /* Compares the writes that each new epoch lacks with `expect: {lost: …}`. Without this expectation
  * no write may be lost. */
 void epochs_judge(struct journal *journal);

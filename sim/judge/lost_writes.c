@@ -1,20 +1,7 @@
-/* Cluster epochs in the judgement of a run: which requests belong to the history of an epoch, and
- * whether the writes that a new epoch lacks are as many as `expect: {lost: …}` allows. */
+/* Checks that the writes that a new cluster epoch lacks are as many as `expect: {lost: …}` allows.
+ */
 #include "impl.h"
 #include "journal/place.h"
-
-bool epoch_holds(const struct journal *journal, const struct op *op, size_t epoch)
-{
-    if (journal->epochs.count == 1 || op->outcome != LOAD_OK || op->member == 0) {
-        return true;
-    }
-    size_t own = epoch_of_answer(journal, op->member, op->return_ns);
-    bool wrote =
-        op->service == SERVICE_WRITES &&
-        (op->expected != NULL ? op_swapped(op)
-                              : strcmp(op->kind, "put") == 0 || op->key == NULL || op->version > 0);
-    return own == epoch || (wrote && op->revision <= epoch_shares(journal, epoch, own));
-}
 
 /* Returns the cluster epoch that the member began or joined when this step started it; SIZE_MAX:
  * none. Members that restore the same backup start together, and the first of them begins the epoch

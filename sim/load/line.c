@@ -41,28 +41,6 @@ int load_line_read(struct slice text, struct load_line *line)
     return ERR_PROTO;
 }
 
-bool load_entry_take(struct slice *text, struct load_entry *entry)
-{
-    *entry = (struct load_entry){.key = slice_cut(text, ' ')};
-    return entry->key.len > 0 && slice_to_i64(slice_cut(text, ' '), &entry->create) == 0 &&
-           slice_to_i64(slice_cut(text, ' '), &entry->mod) == 0 &&
-           slice_to_i64(slice_cut(text, ' '), &entry->version) == 0 &&
-           (entry->value = slice_cut(text, ' ')).len > 0;
-}
-
-bool load_event_take(struct slice *text, struct load_event *event)
-{
-    struct slice revision = slice_cut(text, ' ');
-    *event = (struct load_event){.begins = slice_starts_with(revision, "|")};
-    revision = slice_from(revision, event->begins);
-    if (slice_to_i64(revision, &event->revision) != 0) {
-        return false;
-    }
-    event->key = slice_cut(text, ' ');
-    return slice_to_i64(slice_cut(text, ' '), &event->version) == 0 &&
-           (event->value = slice_cut(text, ' ')).len > 0;
-}
-
 bool load_wanted_take(struct slice *text, struct load_wanted *wanted)
 {
     return slice_to_i64(slice_cut(text, ' '), &wanted->at_ns) == 0 &&

@@ -46,8 +46,7 @@ bool model_holds(struct model *m, const Etcdserverpb__Compare *compare)
 {
     static const struct model_version none = {0};
     bool found = false;
-    MODEL_EACH(key, m, MODEL_RANGE(compare))
-    {
+    MODEL_EACH (key, m, MODEL_RANGE(compare)) {
         const struct model_version *version = model_get(key, m->revision);
         if (version != NULL && !holds_for(m, compare, version)) {
             return false;
@@ -154,8 +153,7 @@ static void *range(struct model *m, const Etcdserverpb__RangeRequest *r)
     bool all = r->limit <= 0 || r->sort_order != ORDER(NONE) || r->min_mod_revision != 0 ||
                r->max_mod_revision != 0 || r->min_create_revision != 0 ||
                r->max_create_revision != 0;
-    MODEL_EACH(key, m, MODEL_RANGE(r))
-    {
+    MODEL_EACH (key, m, MODEL_RANGE(r)) {
         const struct model_version *v =
             model_get(key, r->revision > 0 ? r->revision : model_now(m));
         out->count += v != NULL;
@@ -200,8 +198,7 @@ static void *delete_range(struct model *m, const Etcdserverpb__DeleteRangeReques
     Etcdserverpb__DeleteRangeResponse *out =
         model_message(m->scratch, &etcdserverpb__delete_range_response__descriptor);
     ARRAY(Mvccpb__KeyValue *) kvs = {0};
-    MODEL_EACH(key, m, MODEL_RANGE(r))
-    {
+    MODEL_EACH (key, m, MODEL_RANGE(r)) {
         const struct model_version *old = model_get(key, model_now(m));
         if (old == NULL) {
             continue;

@@ -55,12 +55,6 @@ static void on_key_differs(void *listener, const struct key_expect *e, const cha
     judge_key(run->journal, e, got);
 }
 
-static void on_keys_read(void *listener, struct slice read)
-{
-    struct run *run = listener;
-    durability_judge(run->journal, read);
-}
-
 static void on_clock_jumped(void *listener, uint64_t victims)
 {
     struct run *run = listener;
@@ -83,7 +77,6 @@ const struct timeline_events run_listener = {
     .role_changed = on_role_changed,
     .step_ended = on_step_ended,
     .key_differs = on_key_differs,
-    .keys_read = on_keys_read,
     .clock_jumped = on_clock_jumped,
     .member_exited = on_member_exited,
 };

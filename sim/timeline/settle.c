@@ -17,7 +17,6 @@ static void on_read(struct task *node, void *data)
     if (ok) {
         t->journal->settled = true;
         t->journal->stopping = true;
-        t->events->keys_read(t->listener, task_output(node, ENV_STDOUT));
     }
 }
 
@@ -28,7 +27,7 @@ static void command(struct timeline *t, const char *name, const char *const *wor
     ctl_launch(t, name, t->settle.set, words, count, t->settle_tries - 1, ended, t);
 }
 
-/* Reads all keys with their revisions, for durability_judge. */
+/* Reads all keys with their revisions, so that the judge of answers finds lost writes. */
 static void read_all(struct timeline *t)
 {
     const char *words[] = {"get", "", "--prefix", "--keys-only", "--write-out=json"};
@@ -54,7 +53,6 @@ static void on_put(struct task *node, void *data)
 static void on_ledger_due(struct engine_event *event)
 {
     struct timeline *t = container_of(event, struct timeline, ledger_due);
-    t->journal->leases_ended = leases_left_ns(t) == 0;
     read_all(t);
 }
 
@@ -64,8 +62,7 @@ static void read_after_leases(struct timeline *t)
     int64_t left_ns = leases_left_ns(t);
     int64_t limit_ns =
         t->journal->end_ns + t->s->settle_ns - journal_now(t->journal) - OP_TIMEOUT_NS;
-    t->journal->leases_ended = left_ns == 0;
-    if (t->journal->leases_ended || left_ns > limit_ns) {
+    if (left_ns == 0 || left_ns > limit_ns) {
         read_all(t);
         return;
     }

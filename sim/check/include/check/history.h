@@ -42,6 +42,9 @@ struct history_kv {
     int64_t version;
 };
 
+/* The `count` of a deletion whose answer does not tell it. Only check/box.h takes this. */
+#define HISTORY_ANY_COUNT SIZE_MAX
+
 struct history_op {
     const char *client; /* name of the client in messages; copied */
     enum history_kind kind;

@@ -43,7 +43,6 @@ struct journal {
     struct oracle_timeouts timeouts;
     int64_t bound_ns;
     int64_t bound_local_ns;
-    bool leases_ended;     /* true: none of them may exist any more */
     int64_t keys_asked_ns; /* when the settle phase began to read all keys; 0: it has not */
     bool settled;
 

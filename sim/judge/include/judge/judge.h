@@ -41,11 +41,6 @@ void judge_oracle(struct judge *judge);
 void judge_vacuous(struct journal *journal);
 bool judge_is_idle(const struct journal *journal);
 
-/* durability.c */
-/* Fails the run if an acknowledged write is missing in `read`, quoratectl's JSON output
- * with all keys. */
-void durability_judge(struct journal *journal, struct slice read);
-
 /* judge.c */
 struct judge *judge_new(struct journal *journal);
 /* True if deadline_update has to be called although no fault has begun or ended. */
@@ -55,7 +50,7 @@ void judge_clock_jump(struct judge *judge, uint64_t victims);
 /* exits.c */
 void judge_exit(struct journal *journal, const struct member_view *m, bool expected);
 
-/* histories.c */
+/* answers.c */
 /* Judges the histories of all clients for linearizability, and records a failure if they violate
  * it. */
 void judge_histories(struct journal *journal);

@@ -116,30 +116,6 @@ bool load_wanted_take(struct slice *text, struct load_wanted *wanted);
  * ERR_PROTO if the line is malformed. */
 int load_line_read(struct slice text, struct load_line *line) MUST_CHECK;
 
-/* One key of the answer to a `list` request, from its TEXT. */
-struct load_entry {
-    struct slice key;
-    struct slice value;
-    int64_t create;
-    int64_t mod;
-    int64_t version;
-};
-
-/* Removes the first key from the TEXT of a `list` answer and returns it in *entry. Returns false if
- * the text has no further key. */
-bool load_entry_take(struct slice *text, struct load_entry *entry);
-/* An event in the TEXT of a `watch`. */
-struct load_event {
-    int64_t revision;
-    int64_t version;
-    struct slice key;
-    struct slice value;
-    bool begins; /* true if the event is the first one of a response */
-};
-
-/* Removes the first event from the text and returns it in *event. Returns false if there is none.
- */
-bool load_event_take(struct slice *text, struct load_event *event);
 /* Appends the range_end of a request for all keys that begin with `beginning`. The last byte of
  * `beginning` must not be 0xFF. */
 void load_end_of(struct slice beginning, struct buf *end);

@@ -80,8 +80,6 @@ struct timeline_events {
     void (*step_ended)(void *listener, size_t index);
     /* A key has another value at the end than the scenario expects. */
     void (*key_differs)(void *listener, const struct key_expect *e, const char *got);
-    /* The settle phase has read all keys; `read` is quoratectl's JSON output. */
-    void (*keys_read)(void *listener, struct slice read);
     void (*clock_jumped)(void *listener, uint64_t victims);
     /* A member has ended by itself. `expected`: a step waits for that. */
     void (*member_exited)(void *listener, const struct member *m, bool expected);

@@ -1,7 +1,9 @@
 /* Clients' histories are judged at the end of a run: an impossible answer makes it unsafe. */
 #include "told.h"
 
+#include "base/assert.h"
 #include "base/duration.h"
+#include "pb/rpc.pb-c.h"
 
 static const char text[] = "version: 1\nscenario: t\nmembers: [n1]\nuntil: 10s\n"
                            "probe: {put: 200ms, get: 200ms, get-serializable: 200ms}\n";
@@ -10,18 +12,22 @@ static const char text[] = "version: 1\nscenario: t\nmembers: [n1]\nuntil: 10s\n
 static void answer_again(struct engine_event *event)
 {
     struct fixture *f = container_of(event, struct fixture, event);
-    for (size_t i = 0; i < f->run->journal->ops.count; i++) {
-        struct op op = f->run->journal->ops.items[i];
-        if (op.service == f->service && op.mod != 0) {
-            assert_true(op.member != 0);
-            op.client = "old";
-            op.call_ns = journal_now(f->run->journal) - 1;
-            op.return_ns = journal_now(f->run->journal);
-            journal_add_op(f->run->journal, op);
-            return;
+    struct call_log *log = &f->run->journal->calls;
+    struct call *first = NULL;
+    struct call *last = NULL;
+    for (size_t i = 0; i < log->calls.count; i++) {
+        struct call *call = &log->calls.items[i];
+        if (call->method == METHOD_RANGE && call->end == CALL_END_OK) {
+            const Etcdserverpb__RangeRequest *request = call_request(call, mem_pool_mem(f->pool));
+            last = request->revision == 0 &&
+                           request->serializable == (f->service == SERVICE_SERIALIZABLE)
+                       ? call
+                       : last;
+            first = first != NULL ? first : last;
         }
     }
-    fail_msg("no such answer");
+    ASSERT(first != NULL && last != first);
+    last->answer = first->answer;
 }
 
 static void run_with_old_answer(struct fixture *f, enum service service)

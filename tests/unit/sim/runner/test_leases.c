@@ -1,4 +1,4 @@
-/* The rules for leases. Each is broken by changing a recorded answer. */
+/* Leases in whole runs. tests/unit/sim/answers has the rules. */
 #include "told.h"
 
 #include "base/duration.h"
@@ -15,18 +15,14 @@ static struct op *ended_lease(struct run *run)
     return NULL;
 }
 
+/* Makes the first renewal seem to have been sent 2 s later. */
 static void lengthen(struct engine_event *event)
 {
-    struct op *op = ended_lease(container_of(event, struct fixture, event)->run);
-    assert_non_null(op);
-    op->create = op->mod + 1;
-}
-
-static void keep_a_key(struct engine_event *event)
-{
-    struct op *op = ended_lease(container_of(event, struct fixture, event)->run);
-    assert_non_null(op);
-    op->version = 1;
+    struct call *call = container_of(event, struct fixture, event)->run->journal->calls.calls.items;
+    while (call->method != METHOD_LEASE_KEEP_ALIVE) {
+        call++;
+    }
+    call->sent_ns += 2 * SEC_NS;
 }
 
 static void play(struct fixture *f, void (*change)(struct engine_event *event))
@@ -78,16 +74,6 @@ static void test_a_lease_may_end_early_after_several_short_jumps_of_a_clock(void
     teardown(&f);
 }
 
-static void test_a_lease_that_leaves_a_key_fails_the_run(void **state)
-{
-    struct fixture f;
-    (void)state;
-    play(&f, keep_a_key);
-    assert_int_equal(run_summary(f.run).verdict, VERDICT_UNSAFE);
-    assert_string_equal(run_summary(f.run).fingerprint, "lease/keys");
-    teardown(&f);
-}
-
 /* The key has the name of one that belongs to a lease, but is put without the lease. */
 static void test_a_key_that_a_command_puts_again_outlives_its_lease(void **state)
 {
@@ -109,7 +95,6 @@ int main(void)
         cmocka_unit_test(test_leases_that_last_long_enough_pass),
         cmocka_unit_test(test_a_lease_that_ends_early_fails_the_run),
         cmocka_unit_test(test_a_lease_may_end_early_after_several_short_jumps_of_a_clock),
-        cmocka_unit_test(test_a_lease_that_leaves_a_key_fails_the_run),
         cmocka_unit_test(test_a_key_that_a_command_puts_again_outlives_its_lease),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

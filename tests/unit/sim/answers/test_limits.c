@@ -1,0 +1,349 @@
+/* What the judge tolerates has a limit. Each test has a history just inside of it, and one just
+ * outside. Messages are JSON with single quotes; keys and values are base64. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include <cmocka.h>
+
+#include "answers/answers.h"
+#include "base/duration.h"
+#include "pb/json.h"
+
+#define A   "'key':'aaaa'"
+#define B   "'key':'bbbb'"
+#define ALL "'key':'aaaa','range_end':'AA=='"
+#define KV(key, create, mod, version) \
+    "{" key ",'create_revision':" #create ",'mod_revision':" #mod ",'version':" #version "}"
+#define ONLY(kv) "'count':1,'kvs':[" kv "]"
+#define LOCK_1   "'key':'bC8x'" /* l/1 */
+#define LOCK_2   "'key':'bC8y'"
+
+static struct mem_pool *pool;
+static struct mem *mem;
+static struct call_log calls;
+static struct call_client *client;
+static struct answers_facts facts;
+static struct answers_verdict verdict;
+static int64_t now;
+static bool wrong; /* the history is the one outside of the limit */
+
+static int64_t now_ns(void *data)
+{
+    (void)data;
+    return ++now;
+}
+
+static struct slice encode(const ProtobufCMessageDescriptor *type, int revision, const char *fields)
+{
+    struct buf text = {.mem = mem};
+    struct buf bytes = {.mem = mem};
+    buf_printf(&text, "{'header':{'cluster_id':1,'member_id':1,'revision':%d}%s%s}", revision,
+               *fields != '\0' ? "," : "", fields);
+    for (size_t i = 0; i < text.len; i++) {
+        text.ptr[i] = text.ptr[i] == '\'' ? '"' : text.ptr[i];
+    }
+    assert_int_equal(pb_json_read(buf_slice(&text), type, &bytes, &(struct buf){.mem = mem}), 0);
+    return buf_slice(&bytes);
+}
+
+/* Reports an event of the latest call of the method. */
+static void report(enum call_method method, enum client_event_kind kind, struct slice bytes,
+                   int err)
+{
+    struct client_event event = {.kind = kind,
+                                 .call = call_methods[method],
+                                 .method = call_methods[method],
+                                 .bytes = bytes,
+                                 .endpoint = "n1",
+                                 .status = err != 0 ? err_grpc(err) : GRPC_OK};
+    client->observer.call(&client->observer, &event);
+}
+
+static void ask(enum call_method method, const char *request)
+{
+    report(method, CLIENT_QUEUED, encode(call_methods[method]->request, 0, request), 0);
+    report(method, CLIENT_SENT, slice_str(""), 0);
+}
+
+static void answer(enum call_method method, int revision, const char *response)
+{
+    bool streams = method == METHOD_WATCH || method == METHOD_LEASE_KEEP_ALIVE;
+    report(method, streams ? CLIENT_MESSAGE_IN : CLIENT_FINISHED,
+           encode(call_methods[method]->response, revision, response), 0);
+}
+
+static void ok(enum call_method method, const char *request, int revision, const char *response)
+{
+    ask(method, request);
+    answer(method, revision, response);
+}
+
+static void refuse(enum call_method method, const char *request, int err)
+{
+    ask(method, request);
+    report(method, CLIENT_FINISHED, slice_str(err_text(err)), err);
+}
+
+static void check(void (*history)(void), const char *fingerprint)
+{
+    for (int i = 0; i < 2; i++) {
+        pool = mem_pool_new(1 << 24, -1);
+        mem = mem_pool_mem(pool);
+        facts = (struct answers_facts){0};
+        now = 0;
+        wrong = i == 1;
+        call_log_init(&calls, mem, now_ns, NULL);
+        client = call_log_client(&calls, "c", SOURCE_COMMAND);
+        history();
+        answers_judge(&calls, &facts, &verdict);
+        mem_pool_free(pool);
+        if (wrong) {
+            verdict.text[strcspn(verdict.text, "\n")] = '\0';
+        }
+        assert_string_equal(verdict.text, wrong ? fingerprint : "");
+    }
+}
+
+#define LIMIT(name, fingerprint)          \
+    static void name(void);               \
+    static void test_##name(void **state) \
+    {                                     \
+        (void)state;                      \
+        check(name, fingerprint);         \
+    }                                     \
+    static void name(void)
+
+LIMIT(a_deletion_excuses_only_its_own_keys, "durability: acknowledged")
+{
+    client->source = SOURCE_SETTLE;
+    ok(METHOD_PUT, A, 2, "");
+    ok(METHOD_PUT, B, 3, "");
+    ask(METHOD_DELETE_RANGE, A);
+    ok(METHOD_RANGE, ALL, 4, wrong ? "" : ONLY(KV(B, 3, 3, 1)));
+}
+
+LIMIT(an_unanswered_deletion_needs_a_revision, "linearizability: lost-write")
+{
+    ok(METHOD_PUT, A, 2, "");
+    ask(METHOD_DELETE_RANGE, A);
+    ok(METHOD_RANGE, A, wrong ? 2 : 3, "");
+}
+
+LIMIT(an_unanswered_deletion_deletes_once, "linearizability: lost-write")
+{
+    ok(METHOD_PUT, A, 2, "");
+    ask(METHOD_DELETE_RANGE, A);
+    ask(METHOD_PUT, B);
+    ok(METHOD_RANGE, A, 3, "");
+    ok(METHOD_PUT, A, 4, "");
+    ok(METHOD_RANGE, A, 5, wrong ? "" : ONLY(KV(A, 4, 4, 1)));
+}
+
+LIMIT(an_unanswered_put_takes_effect_once, "client: twice")
+{
+    ask(METHOD_PUT, A);
+    ask(METHOD_PUT, B);
+    ok(METHOD_RANGE, A, 2, ONLY(KV(A, 2, 2, 1)));
+    ok(METHOD_RANGE, A, 3, wrong ? ONLY(KV(A, 2, 3, 2)) : ONLY(KV(A, 2, 2, 1)));
+}
+
+LIMIT(an_unseen_put_adds_one_version, "linearizability: wrong-value")
+{
+    ok(METHOD_PUT, A, 2, "");
+    ask(METHOD_PUT, A);
+    ok(METHOD_PUT, A, 4, "");
+    ok(METHOD_RANGE, A, 4, wrong ? ONLY(KV(A, 2, 4, 4)) : ONLY(KV(A, 2, 4, 3)));
+}
+
+LIMIT(each_revision_needs_a_cause, "linearizability: phantom")
+{
+    ask(METHOD_PUT, A);
+    ok(METHOD_PUT, B, wrong ? 4 : 3, "");
+}
+
+LIMIT(only_etcd_writes_beyond_its_quota, "linearizability: refused-took-effect")
+{
+    facts.etcd = !wrong;
+    refuse(METHOD_PUT, A, ERR_ETCD_NO_SPACE);
+    ok(METHOD_RANGE, A, 2, ONLY(KV(A, 2, 2, 1)));
+}
+
+LIMIT(an_application_changes_keys_only_at_its_own_revisions, "linearizability: lost-write")
+{
+    facts.other_clients = true;
+    ok(METHOD_PUT, A, 90, "");
+    ok(METHOD_RANGE, ALL, wrong ? 90 : 91, ONLY(KV(B, 5, 70, 9)));
+}
+
+LIMIT(a_member_goes_back_only_after_a_start, "serializable-reads: backwards")
+{
+    static const struct answers_start starts[] = {{1, "n1", 0}, {1, "n1", SEC_NS}};
+    facts.starts = starts;
+    facts.start_count = 2;
+    ok(METHOD_PUT, A, 2, "");
+    now = wrong ? SEC_NS - 10 : SEC_NS;
+    ok(METHOD_RANGE, A ",'serializable':true", 1, "");
+}
+
+LIMIT(a_compaction_excuses_only_older_revisions, "linearizability: wrong-error")
+{
+    ok(METHOD_PUT, A, 2, "");
+    ask(METHOD_COMPACT, "'revision':2");
+    refuse(METHOD_RANGE, wrong ? A ",'revision':2" : A ",'revision':1", ERR_ETCD_COMPACTED);
+}
+
+static void grant(void)
+{
+    ok(METHOD_LEASE_GRANT, "'TTL':5", 1, "'ID':1,'TTL':5");
+}
+
+static int64_t one_second(const void *data, int64_t from_ns, int64_t to_ns)
+{
+    (void)data;
+    return from_ns < to_ns ? SEC_NS : 0;
+}
+
+LIMIT(a_lease_ends_early_only_by_the_faults_of_clocks, "lease: early")
+{
+    facts.early_ns = one_second;
+    grant();
+    ok(METHOD_PUT, A ",'lease':1", 2, "");
+    now = 3 * SEC_NS;
+    ok(METHOD_LEASE_KEEP_ALIVE, "'ID':1", 2, "'ID':1,'TTL':5");
+    now = 7 * SEC_NS - (wrong ? MS_NS : 0);
+    ok(METHOD_RANGE, A, 3, "");
+}
+
+LIMIT(a_lease_deletes_all_its_keys, "lease: keys")
+{
+    grant();
+    ok(METHOD_PUT, A ",'lease':1", 2, "");
+    ok(METHOD_PUT, B ",'lease':1", 3, "");
+    now = 6 * SEC_NS;
+    ok(METHOD_RANGE, ALL ",'count_only':true", 4, wrong ? "'count':1" : "");
+}
+
+LIMIT(a_lease_must_expire_under_a_stable_leader, "lease: late")
+{
+    static const struct answers_calm calm = {SEC_NS, 20 * SEC_NS};
+    facts.calms = &calm;
+    facts.calm_count = 1;
+    grant();
+    ok(METHOD_PUT, A ",'lease':1", 2, "");
+    now = 9 * SEC_NS - (wrong ? 0 : MS_NS);
+    ok(METHOD_RANGE, A ",'count_only':true", 2, "'count':1");
+}
+
+LIMIT(a_revoked_lease_is_not_renewed, "lease: ended")
+{
+    grant();
+    ask(METHOD_LEASE_REVOKE, "'ID':1");
+    if (wrong) {
+        answer(METHOD_LEASE_REVOKE, 1, "");
+    }
+    ok(METHOD_LEASE_KEEP_ALIVE, "'ID':1", 1, "'ID':1,'TTL':5");
+}
+
+static size_t by_time(const void *data, uint64_t member, const char *endpoint, int64_t time_ns)
+{
+    (void)data;
+    (void)member;
+    (void)endpoint;
+    return time_ns >= SEC_NS;
+}
+
+static void begin_epoch(int64_t kept)
+{
+    static struct answers_epoch epochs[2];
+    epochs[1] = (struct answers_epoch){.kept = kept, .began_ns = now = SEC_NS};
+    facts = (struct answers_facts){.epochs = epochs, .epoch_count = 2, .epoch_of = by_time};
+}
+
+LIMIT(an_epoch_loses_only_later_writes, "linearizability: lost-write")
+{
+    ok(METHOD_PUT, A, 2, "");
+    ok(METHOD_PUT, B, 3, "");
+    begin_epoch(2);
+    ok(METHOD_RANGE, wrong ? A : B, 2, "");
+}
+
+LIMIT(locks_are_judged_in_a_later_epoch, "lock: two holders")
+{
+    grant();
+    ok(METHOD_LOCK, "'name':'bA==','lease':1", 2, LOCK_1);
+    ok(METHOD_PUT, A, 3, "");
+    begin_epoch(wrong ? 3 : 1);
+    ok(METHOD_LEASE_GRANT, "'TTL':5", wrong ? 3 : 1, "'ID':2,'TTL':5");
+    ok(METHOD_LOCK, "'name':'bA==','lease':2", wrong ? 4 : 2, LOCK_2);
+}
+
+LIMIT(watches_are_judged_in_a_later_epoch, "watch: missing")
+{
+    ok(METHOD_PUT, A, 2, "");
+    begin_epoch(2);
+    ok(METHOD_PUT, A, 3, "");
+    ok(METHOD_WATCH,
+       wrong ? "'create_request':{" A ",'start_revision':2}"
+             : "'create_request':{" A ",'start_revision':3}",
+       3, "'created':true");
+    answer(METHOD_WATCH, 3, "'events':[{'kv':" KV(A, 2, 3, 2) "}]");
+}
+
+LIMIT(progress_is_not_below_the_start_of_a_watch, "watch: progress")
+{
+    facts.etcd = true;
+    ask(METHOD_PUT, B);
+    ok(METHOD_WATCH, "'create_request':{" A ",'start_revision':3,'progress_notify':true}", 1,
+       "'created':true");
+    answer(METHOD_WATCH, wrong ? 1 : 2, "");
+}
+
+LIMIT(only_fragments_divide_a_revision, "watch: whole")
+{
+    ok(METHOD_PUT, A, 2, "");
+    ok(METHOD_PUT, B, 3, "");
+    ok(METHOD_WATCH, "'create_request':{" ALL ",'fragment':true}", 3, "'created':true");
+    ok(METHOD_DELETE_RANGE, ALL, 4, "'deleted':2");
+#define DELETION "'events':[{'type':'DELETE','kv':" KV(A, 0, 4, 0) "}]"
+    answer(METHOD_WATCH, 4, wrong ? DELETION : DELETION ",'fragment':true");
+}
+
+LIMIT(an_unanswered_auth_enable_stays_in_force_once_seen, "auth: permitted")
+{
+    begin_epoch(1);
+    ok(METHOD_USER_ADD, "'name':'root'", 1, "");
+    ok(METHOD_USER_GRANT_ROLE, "'user':'root','role':'root'", 1, "");
+    ask(METHOD_AUTH_ENABLE, "");
+    ok(METHOD_PUT, A, 2, "");
+    refuse(METHOD_PUT, A, ERR_ETCD_USER_EMPTY);
+    ok(METHOD_RANGE, wrong ? B : B ",'serializable':true", 2, "");
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_a_deletion_excuses_only_its_own_keys),
+        cmocka_unit_test(test_an_unanswered_deletion_needs_a_revision),
+        cmocka_unit_test(test_an_unanswered_deletion_deletes_once),
+        cmocka_unit_test(test_an_unanswered_put_takes_effect_once),
+        cmocka_unit_test(test_an_unseen_put_adds_one_version),
+        cmocka_unit_test(test_each_revision_needs_a_cause),
+        cmocka_unit_test(test_only_etcd_writes_beyond_its_quota),
+        cmocka_unit_test(test_an_application_changes_keys_only_at_its_own_revisions),
+        cmocka_unit_test(test_a_member_goes_back_only_after_a_start),
+        cmocka_unit_test(test_a_compaction_excuses_only_older_revisions),
+        cmocka_unit_test(test_a_lease_ends_early_only_by_the_faults_of_clocks),
+        cmocka_unit_test(test_a_lease_deletes_all_its_keys),
+        cmocka_unit_test(test_a_lease_must_expire_under_a_stable_leader),
+        cmocka_unit_test(test_a_revoked_lease_is_not_renewed),
+        cmocka_unit_test(test_an_epoch_loses_only_later_writes),
+        cmocka_unit_test(test_locks_are_judged_in_a_later_epoch),
+        cmocka_unit_test(test_watches_are_judged_in_a_later_epoch),
+        cmocka_unit_test(test_progress_is_not_below_the_start_of_a_watch),
+        cmocka_unit_test(test_only_fragments_divide_a_revision),
+        cmocka_unit_test(test_an_unanswered_auth_enable_stays_in_force_once_seen),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -24,10 +24,12 @@ static bool has_unknown_origin(const struct answers_facts *facts, size_t epoch)
 static void judge_epoch(struct audit *a)
 {
     struct mem_pool *pool = mem_pool_new(UINT64_MAX, -1);
+    struct mem_pool *history = mem_pool_new(UINT64_MAX, -1);
     a->mem = mem_pool_mem(pool);
     arena_init(&a->arena, a->mem);
     a->scratch = &a->arena.mem;
     a->model = (struct model){.mem = a->mem,
+                              .history = mem_pool_mem(history),
                               .scratch = a->scratch,
                               .key_size = sizeof(struct key),
                               .version_size = sizeof(struct version),
@@ -39,6 +41,7 @@ static void judge_epoch(struct audit *a)
     for (size_t i = 0; i < sizeof(checks) / sizeof(checks[0]) && !a->stopped; i++) {
         checks[i](a);
     }
+    mem_pool_free(history); /* the check by values needs no versions, revisions or times */
     if (a->other_writers) {
         const char **skipped = a->verdict->skipped;
         skipped[ANSWERS_VALUES] = skipped[ANSWERS_PERMISSIONS] = skipped[ANSWERS_LEASE_TIMES] =

@@ -238,8 +238,8 @@ void audit_index(struct audit *a)
     const struct call_log *log = a->log;
     a->orders = log->order + 1;
     a->exchanges = mem_zalloc(a->mem, log->calls.count, sizeof(*a->exchanges));
-    a->call_at = mem_zalloc(a->mem, (size_t)a->orders + 1, sizeof(*a->call_at));
-    a->time_at = mem_zalloc(a->mem, (size_t)a->orders + 1, sizeof(*a->time_at));
+    a->call_at = mem_zalloc(a->model.history, (size_t)a->orders + 1, sizeof(*a->call_at));
+    a->time_at = mem_zalloc(a->model.history, (size_t)a->orders + 1, sizeof(*a->time_at));
     for (size_t i = 0; i < log->calls.count; i++) {
         const struct call *call = a->exchanges[i].call = &log->calls.items[i];
         set_order(a, call->sent_order, i, call->sent_ns);

@@ -9,7 +9,7 @@
 static void add_revisions(struct audit *a, int64_t last)
 {
     while ((int64_t)a->revisions.count <= last) {
-        *ARRAY_PUSH(a->mem, a->revisions) =
+        *ARRAY_PUSH(a->model.history, a->revisions) =
             (struct revision){.seen = CALL_NONE, .writer = CALL_NONE, .readers = CALL_NONE};
     }
 }

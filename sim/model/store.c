@@ -43,9 +43,9 @@ static struct model_key *seek(struct model *m, struct slice name, struct model_k
     return next[0];
 }
 
-static const uint8_t *keep(struct model *m, struct slice bytes)
+static const uint8_t *keep(struct mem *mem, struct slice bytes)
 {
-    return bytes.len == 0 ? NULL : memcpy(mem_alloc(m->mem, bytes.len), bytes.ptr, bytes.len);
+    return bytes.len == 0 ? NULL : memcpy(mem_alloc(mem, bytes.len), bytes.ptr, bytes.len);
 }
 
 struct model_key *model_key(struct model *m, struct slice name)
@@ -60,7 +60,7 @@ struct model_key *model_key(struct model *m, struct slice name)
         levels++;
     }
     key = mem_zalloc(m->mem, 1, m->key_size);
-    key->name = slice_of(keep(m, name), name.len);
+    key->name = slice_of(keep(m->mem, name), name.len);
     key->next = mem_alloc(m->mem, levels * sizeof(struct model_key *));
     for (size_t level = 0; level < levels; level++) {
         key->next[level] = *links[level];
@@ -107,10 +107,10 @@ struct model_version *model_get(const struct model_key *key, int64_t revision)
 struct model_version *model_insert(struct model *m, struct model_key *key, int64_t revision)
 {
     size_t at = model_versions_until(key, revision);
-    struct model_version *version = mem_zalloc(m->mem, 1, m->version_size);
+    struct model_version *version = mem_zalloc(m->history, 1, m->version_size);
     version->key = key;
     version->revision = revision;
-    (void)ARRAY_PUSH(m->mem, key->versions);
+    (void)ARRAY_PUSH(m->history, key->versions);
     memmove(&key->versions.items[at + 1], &key->versions.items[at],
             (key->versions.count - 1 - at) * sizeof(struct model_version *));
     key->versions.items[at] = version;
@@ -120,7 +120,7 @@ struct model_version *model_insert(struct model *m, struct model_key *key, int64
 struct model_version *model_change(struct model *m, struct model_key *key)
 {
     struct model_version *version = model_insert(m, key, m->revision + 1);
-    *ARRAY_PUSH(m->mem, m->changes) = version;
+    *ARRAY_PUSH(m->history, m->changes) = version;
     m->wrote = true;
     return version;
 }
@@ -137,7 +137,7 @@ void model_set_value(struct model *m, struct model_version *version, struct slic
     while (len > 1 && value.ptr[len - 1] == value.ptr[len - 2]) {
         len--;
     }
-    version->value = keep(m, slice_of(value.ptr, len));
+    version->value = keep(m->history, slice_of(value.ptr, len));
     version->value_len = (uint32_t)len;
     version->repetitions = (uint32_t)(value.len - len);
 }

@@ -50,8 +50,9 @@ struct model_lease {
 };
 
 struct model {
-    /* The model frees nothing: its owner frees both allocators as a whole. */
+    /* The model frees nothing: its owner frees each allocator as a whole. */
     struct mem *mem;
+    struct mem *history; /* for versions */
     struct mem *scratch; /* for results */
     /* Sizes of these structs, which the owner may extend with fields of its own. */
     size_t key_size;

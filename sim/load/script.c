@@ -33,7 +33,9 @@ struct script {
     struct env_input input;
     struct env_timer timer;
     struct client *client;
-    struct client_call call;
+    struct client_call calls[SCRIPT_AT_ONCE_MAX];
+    uint64_t open; /* how many of them */
+    uint64_t at_once;
     struct client_call streams[SCRIPT_STREAMS];
     struct buf text;
     struct slice rest; /* the lines that have not been begun */
@@ -84,7 +86,8 @@ static void on_done(struct client_call *call)
     } else if (call->response != NULL && s->printed < PRINTED_MAX) {
         print_answer(s, call->response);
     }
-    if (call == &s->call) {
+    if (call->message == NULL) {
+        s->open--;
         env_timer_set(s->env, &s->timer, 0);
     }
 }
@@ -100,6 +103,7 @@ static int64_t read_line(struct script *s)
     if (slice_eq_str(name, "wait")) {
         return (int64_t)number;
     }
+    err = err != 0 ? err : slice_to_u64(slice_cut(&line, ' '), &s->at_once);
     for (s->method = 0; !slice_eq_str(name, script_method_name(s->method)); s->method++) {
         ASSERT(s->method + 1 < SCRIPT_METHODS);
     }
@@ -116,6 +120,19 @@ static int64_t read_line(struct script *s)
     s->times_left = number;
     s->deadline_ns = env_now_ns(s->env) + TIMEOUT_NS;
     return 0;
+}
+
+static void start_call(struct script *s)
+{
+    struct client_call *call = s->calls;
+    while (call->state != CALL_IDLE) {
+        call++;
+    }
+    call->done = on_done;
+    call->data = s;
+    s->open++;
+    client_start(s->client, call, script_methods[s->method], s->request,
+                 env_now_ns(s->env) + TIMEOUT_NS);
 }
 
 /* Returns false if the stream still waits for a connection. */
@@ -147,6 +164,9 @@ static void advance(struct env_timer *timer)
     int64_t now_ns = env_now_ns(s->env);
     int64_t wait_ns = 0;
     while (wait_ns == 0) {
+        if (s->open > 0 && (s->times_left == 0 || s->open == s->at_once)) {
+            return;
+        }
         if (s->times_left == 0 && s->rest.len == 0) {
             finish(s);
             return;
@@ -155,9 +175,7 @@ static void advance(struct env_timer *timer)
             wait_ns = read_line(s);
         } else if (s->method >= SCRIPT_STREAMS) {
             s->times_left--;
-            client_start(s->client, &s->call, script_methods[s->method], s->request,
-                         now_ns + TIMEOUT_NS);
-            return;
+            start_call(s);
         } else if (send_on_stream(s) || now_ns > s->deadline_ns) {
             s->times_left--;
         } else {
@@ -185,7 +203,7 @@ static void start(struct env *env)
     *s = (struct script){.env = env,
                          .input = {.read = on_input},
                          .timer = {.fire = advance, .data = s},
-                         .call = {.done = on_done, .data = s},
+
                          .text = {.mem = env->mem}};
     for (size_t i = 0; i < SCRIPT_STREAMS; i++) {
         s->streams[i] = (struct client_call){.done = on_done,

@@ -85,10 +85,12 @@ static void pack_message(struct parser *p, const struct tree *t,
 static void read_call(struct parser *p, const struct tree *t, struct buf *script, struct buf *title)
 {
     const struct tree *repeats = t->kind == TREE_MAP ? tree_get(t, "times") : NULL;
+    const struct tree *width = t->kind == TREE_MAP ? tree_get(t, "at-once") : NULL;
+    uint64_t at_once = 1;
     const char *names[SCRIPT_METHODS];
     struct buf packed = {.mem = p->mem};
     uint64_t times = 1;
-    if (t->kind != TREE_MAP || t->count != (repeats != NULL ? 2 : 1)) {
+    if (t->kind != TREE_MAP || t->count != 1U + (repeats != NULL) + (width != NULL)) {
         mistake_add(p->m, t->at,
                     "an item of `calls` is a pause, such as 1s, or one method with its request, "
                     "such as {Put: {key: a, value: b}, times: 3}");
@@ -97,14 +99,21 @@ static void read_call(struct parser *p, const struct tree *t, struct buf *script
     for (size_t i = 0; i < SCRIPT_METHODS; i++) {
         names[i] = script_method_name(i);
     }
-    size_t at = strcmp(t->keys[0]->text, "times") == 0 ? 1 : 0;
+    size_t at = 0;
+    while (strcmp(t->keys[at]->text, "times") == 0 || strcmp(t->keys[at]->text, "at-once") == 0) {
+        if (++at == t->count) {
+            return; /* a key is there twice, which tree.c has reported */
+        }
+    }
     int method = value_choice(p, t->keys[at], "a method", names, SCRIPT_METHODS);
     if (method < 0 ||
+        (width != NULL && !value_number(p, width, "`at-once`", 1, SCRIPT_AT_ONCE_MAX, &at_once)) ||
         (repeats != NULL && !value_number(p, repeats, "`times`", 1, TIMES_MAX, &times))) {
         return;
     }
     pack_message(p, t->items[at], script_methods[method]->request, &packed);
-    buf_printf(script, "%s %llu ", names[method], (unsigned long long)times);
+    buf_printf(script, "%s %llu %llu ", names[method], (unsigned long long)times,
+               (unsigned long long)at_once);
     for (size_t i = 0; i < packed.len; i++) {
         buf_printf(script, "%02x", packed.ptr[i]);
     }

@@ -2,15 +2,16 @@
  * each answer as a line of JSON.
  *
  * Its argument is --endpoints=LIST. Each line of its input is "wait NANOSECONDS" or "METHOD TIMES
- * REQUEST", with the packed request in hexadecimal. A unary call is awaited for up to 10 s. The
- * requests of a streaming method go to one stream, which is read until the script ends. The script
- * goes on after an error, and then ends with code 1. */
+ * AT-ONCE REQUEST", with the packed request in hexadecimal. A unary call is awaited for up to 10 s.
+ * The requests of a streaming method go to one stream, which is read until the script ends. The
+ * script goes on after an error, and then ends with code 1. */
 #ifndef LOAD_SCRIPT_H
 #define LOAD_SCRIPT_H
 
 #include "client/client.h"
 
-#define SCRIPT_METHODS 18
+#define SCRIPT_AT_ONCE_MAX 100
+#define SCRIPT_METHODS     18
 
 extern const struct env_program script_program;
 /* The first SCRIPT_STREAMS of them stream their answers. */

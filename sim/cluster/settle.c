@@ -295,7 +295,9 @@ void settle_answered(struct settle *s, bool ok)
     }
     if (ok) {
         s->stage++;
-        s->written = s->cluster->journal->commit_max;
+        /* Not commit_max: a cluster that has lost entries must get to the read that shows it. */
+        size_t leader = journal_leader(s->cluster->journal);
+        s->written = leader != SIZE_MAX ? s->cluster->members[leader].view->commit : 0;
     } else {
         stop_emptied(s->cluster);
         /* After a failed request the members have to agree again before the request is repeated,

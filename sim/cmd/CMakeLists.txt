@@ -13,4 +13,4 @@ add_executable(quorate quorate.c cmd_scenario.c cmd_run.c cmd_campaign.c cmd_mer
                platforms.c compare.c)
 add_dependencies(quorate build_id)
 target_include_directories(quorate PRIVATE ${CMAKE_CURRENT_BINARY_DIR})
-target_link_libraries(quorate PRIVATE campaign plan recorded shrink runner report scenario store check cmd_wal base)
+target_link_libraries(quorate PRIVATE answers campaign plan recorded shrink runner report scenario store check cmd_wal base)

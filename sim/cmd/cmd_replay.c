@@ -8,6 +8,7 @@
 #include <signal.h>
 #include <stdio.h>
 
+#include "answers/stored.h"
 #include "base/duration.h"
 #include "base/fmt.h"
 #include "build.h"
@@ -138,6 +139,28 @@ static int print_stored_lines(const struct replay *r, struct line_printer *print
     return err;
 }
 
+/* Judges the stored answers of a run on real processes. The verdicts of the other judges stay. */
+static enum verdict judge_again(const struct replay *r, enum verdict stored, struct buf *out)
+{
+    struct slice text = store_read_artifact(r->db, &r->kept.run, "journal", r->mem);
+    struct answers_verdict now;
+    if (answers_judge_stored(text, r->mem, &now) != 0) {
+        buf_printf(out, "         not judged again: its calls are %s\n",
+                   text.len > 0 ? "damaged, or of a later version"
+                                : "not stored; see --keep-bytes");
+        return stored;
+    }
+    if (now.checker == NULL) {
+        buf_printf(out, "         judged again: no contradiction in %zu answers\n", now.judged);
+        return stored;
+    }
+    buf_printf(out, "         judged again: unsafe, %s/%s\n", now.checker, now.rule);
+    if (stored != VERDICT_UNSAFE) {
+        buf_printf(out, "%s\n", now.text);
+    }
+    return stored > VERDICT_UNSAFE ? stored : VERDICT_UNSAFE;
+}
+
 /* Shows a run on real processes as it was stored, because it cannot be repeated. */
 static int show_stored(const struct replay *r, struct line_printer *print)
 {
@@ -157,6 +180,7 @@ static int show_stored(const struct replay *r, struct line_printer *print)
         buf_add_slice(&out, store_read_artifact(r->db, run, "story", r->mem));
     }
     buf_printf(&out, "replay:  the stored run on %s; no process was started\n", run->server);
+    verdict = judge_again(r, verdict, &out);
     cmd_show(stdout, &out);
     return verdict_exit(verdict);
 }
@@ -261,7 +285,9 @@ const struct command command_replay = {
             "the file keeps, and prints its story or what the options ask for. RUN is a\n"
             "run's id, scenario/seed@build, the beginning of one, or its number in the file;\n"
             "it may be left out if the file has a single run. A program of another commit, or\n"
-            "with other libraries, may come to another run, and says so.",
+            "with other libraries, may come to another run, and says so. A run on real processes "
+            "is shown as it was\n"
+            "stored, and the answers of its clients are judged again.",
     .options = options,
     .exits = exits_of_verdicts,
     .examples = "quorate replay --db night.db two-member-stall/7 --trace --only n2 --from 5.9s\n"

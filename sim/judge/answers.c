@@ -1,5 +1,6 @@
 /* Gives the calls of a run to the judge of answers, with what is known of members and flags. */
 #include "answers/answers.h"
+#include "answers/stored.h"
 #include "base/duration.h"
 #include "impl.h"
 
@@ -156,6 +157,11 @@ static void check(struct journal *journal, struct answers_verdict *verdict)
         .early_ns = leases_early_ns,
         .data = journal,
     };
+    if (journal_is_real(journal)) {
+        struct buf text = {.mem = journal->mem};
+        answers_store(&journal->calls, &facts, &text);
+        journal->stored_calls = buf_slice(&text);
+    }
     answers_judge(&journal->calls, &facts, verdict);
     if (verdict->checker == NULL) {
         return;

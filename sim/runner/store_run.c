@@ -97,6 +97,12 @@ static void save_artifacts(const struct run *run, const char *build, struct stor
                            int64_t number)
 {
     struct buf text = {.mem = run->mem};
+    struct slice calls = run->journal->stored_calls;
+    uint64_t most = run->journal->options.keep_bytes;
+    if (calls.len > 0 && (most == 0 || calls.len <= most)) {
+        STORE_ROW(store, STORE_ARTIFACT, store_int(number), store_text("journal"),
+                  store_slice(calls));
+    }
     run_tell(run, build, true, &text);
     STORE_ROW(store, STORE_ARTIFACT, store_int(number), store_text("story"),
               store_slice(buf_slice(&text)));

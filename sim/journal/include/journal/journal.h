@@ -72,7 +72,8 @@ struct journal {
     ARRAY(struct journal_counter) counters; /* of the platform */
     size_t step_limit;     /* with `draws`: the number of steps that the scenario has room for */
     const char *not_drawn; /* the random faults that the platform cannot do */
-    int64_t slack_ns;      /* how late the platform may report a change */
+    struct slice stored_calls;  /* on real processes: the text of answers_store */
+    int64_t slack_ns;           /* how late the platform may report a change */
     const char *flags_left_out; /* the flags that the server of real processes lacks, in words */
     int64_t wall_ns;
     int64_t cpu_ns;

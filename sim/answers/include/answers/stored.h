@@ -1,0 +1,13 @@
+/* The input of answers_judge as text, so that a run which cannot be repeated can be judged again,
+ * also by a later version. It has one cluster epoch and no faults of clocks. */
+#ifndef ANSWERS_STORED_H
+#define ANSWERS_STORED_H
+
+#include "answers/answers.h"
+
+void answers_store(const struct call_log *log, const struct answers_facts *facts, struct buf *out);
+/* Returns ERR_FORMAT if the text is not a complete one of answers_store. `mem` is a pool. */
+int answers_judge_stored(struct slice text, struct mem *mem,
+                         struct answers_verdict *verdict) MUST_CHECK;
+
+#endif

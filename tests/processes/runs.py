@@ -1,0 +1,137 @@
+"""`quorate … --on` as a user runs it: runs.py QUORATE [TEST].
+
+No assertion depends on the speed of the machine: steps wait for each other, and a run that the
+testbed itself finds starved may be undecided instead of passed.
+"""
+import json
+import os
+import shutil
+import signal
+import socket
+import sqlite3
+import subprocess
+import sys
+import tempfile
+import unittest
+
+ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
+QUORATE = os.path.abspath(sys.argv.pop(1))
+PATIENT = "--command-timeout=60s"
+
+
+class Case(unittest.TestCase):
+    def setUp(self):
+        self.dir = tempfile.mkdtemp()
+        self.addCleanup(shutil.rmtree, self.dir)
+        self.env = dict(os.environ, TMPDIR=self.dir)
+
+    def tearDown(self):
+        self.assertEqual([name for name in os.listdir(self.dir) if "quorate-run" in name], [])
+
+    def scenario(self, *steps, members="[n1]", head="", name="own"):
+        with open(os.path.join(self.dir, name + ".yaml"), "w") as file:
+            file.write(f"version: 1\nscenario: {name}\nmembers: {members}\nsettle: 2m\n{head}\ntimeline:\n")
+            file.writelines(f"  - {{{step}}}\n" for step in ("at: 0s",) + steps)
+        return name + ".yaml"
+
+    def quorate(self, *words, code=0, typed=""):
+        done = subprocess.run([QUORATE, *words], cwd=self.dir, env=self.env, input=typed, text=True,
+                              stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
+        self.starved = done.returncode == 6 and "machine/starved" in done.stdout
+        self.assertTrue(done.returncode == code or self.starved, done.stdout)
+        return done.stdout
+
+
+class Commands(Case):
+    def test_mistakes_are_named_before_the_run(self):
+        file = self.scenario("clock: {member: n1, jump: 1s}")
+        said = self.quorate("run", file, "--on", "quorated", code=2)
+        self.assertRegex(said, r"own.yaml:8:\d+: `clock`")
+        for words, text in ((["--on", "etcd=./none"], "cannot run ./none"),
+                            (["--on", "etcd=/bin/true"], "is not etcd"),
+                            (["--on", "consul"], "is no platform"),
+                            (["--on", "etcd", "--flag", "colour=red"], "not defined: -colour"),
+                            (["--on", "etcd", "--flag", "wal-dir=wal"], "the run itself chooses"),
+                            (["--", "true"], "needs real processes")):
+            self.assertIn(text, self.quorate("run", file, *words, code=2))
+
+    def test_platforms_are_compared_by_outcomes(self):
+        file = self.scenario(f"ctl: put a 1 {PATIENT}", f"ctl: put b {'x' * 2000} {PATIENT}")
+        said = self.quorate("run", file, "--on", "sim,quorated,etcd", "--flag", "max-request-bytes=1000", "--json")
+        *runs, compared = map(json.loads, said.splitlines())
+        self.assertEqual([run.get("platform") for run in runs], [None, "quorated", "etcd"])
+        if not self.starved:
+            refused = "refused: etcdserver: request is too large"
+            self.assertEqual([d["outcomes"] for d in compared["disagreements"]], [["ok", refused, refused]])
+
+    def test_an_address_that_a_scenario_names_is_never_dialled(self):
+        with socket.create_server(("127.0.0.1", 0)) as other:
+            address = f"127.0.0.1:{other.getsockname()[1]}"
+            file = self.scenario(f'ctl: "member add n2 --learner --peer-urls http://{address} {PATIENT}"',
+                                 f'ctl: "get a --endpoints={address} --command-timeout=500ms", expect: {{exit: 1}}',
+                                 f'ctl: member list, expect: {{contains: "{address}"}}')
+            self.quorate("run", file, "--on", "quorated,etcd")
+            other.setblocking(False)
+            self.assertRaises(BlockingIOError, other.accept)
+
+    def test_a_campaign_lists_what_it_cannot_run(self):
+        self.scenario(f"ctl: put a 1 {PATIENT}")
+        self.scenario("cpu: {member: n1, slow: 1ms}", name="slow")
+        said = self.quorate("campaign", ".", "--on", "quorated", "--seeds", "1..2", "--db", "r.db")
+        self.assertRegex(said, r"NOT run on quorated.*\n.*slow.yaml:8:\d+: `cpu`")
+        rows = sqlite3.connect(os.path.join(self.dir, "r.db")).execute("SELECT knobs FROM run").fetchall()
+        self.assertEqual([json.loads(knobs)["platform"] for knobs, in rows], ["quorated"] * 2)
+
+    def test_an_application_writes_beside_the_clients_and_decides_the_verdict(self):
+        file = self.scenario("after: 500ms", head="load: {rate: 50/s}")
+        put = f"{QUORATE}ctl put mine 1 {PATIENT}"
+        self.quorate("run", file, "--on", "etcd", "--", "sh", "-c", f"{put} && sleep 0.2 && {put}")
+        file = self.scenario("after: 10m")
+        self.quorate("run", file, "--on", "quorated", "--db", "r.db", "--", "sh", "-c", "echo wrong; exit 3", code=7)
+        self.assertIn("wrong", self.quorate("replay", "--db", "r.db", "--only", "app", code=7))
+
+    def test_typed_steps_are_saved_as_a_scenario(self):
+        typed = "ctl put a 1\ncrash n9\npause n1, for: 100ms\nheal\nsave saved.yaml\n"
+        said = self.quorate("run", self.scenario(), "--on", "quorated", "--interactive", typed=typed)
+        self.assertIn('unknown member "n9"', said)
+        self.assertRegex(self.quorate("run", "saved.yaml"), r"(?s)put a 1 +ok.*pause")
+
+    def test_a_late_answer_is_undecided_if_the_runner_was_starved(self):
+        command = [QUORATE, "run", self.scenario(), "--on", "quorated", "--interactive"]
+        with subprocess.Popen(command, cwd=self.dir, env=self.env, text=True, stdin=subprocess.PIPE,
+                              stdout=subprocess.PIPE, stderr=subprocess.STDOUT) as runner:
+            runner.stdout.readline()
+            runner.send_signal(signal.SIGSTOP)
+            os.waitpid(runner.pid, os.WUNTRACED)
+            self.assertRaises(subprocess.TimeoutExpired, runner.wait, 0.6)
+            runner.send_signal(signal.SIGCONT)
+            said, _ = runner.communicate("pause n1\nctl put a 1 --command-timeout=50ms, expect: ok\nsleep 1m\n")
+        self.assertEqual(runner.returncode, 6, said)
+        self.assertIn("machine/starved", said)
+
+
+class Faults(Case):
+    def test_a_power_failure_loses_exactly_the_unsynced_writes(self):
+        file = self.scenario(f"ctl: put a 1 {PATIENT}, expect: ok", "power-off: all, for: 100ms", members="[n1, n2, n3]")
+        self.quorate("run", file, "--on", "quorated,etcd")
+        self.quorate("run", file, "--on", "etcd", "--flag", "unsafe-no-fsync=true", "--db", "r.db", code=1)
+        if self.starved:
+            return
+        self.assertIn("judged again: unsafe", self.quorate("replay", "--db", "r.db", code=1))
+        self.assertIn("10.0.0.2:2380", self.quorate("replay", "--db", "r.db", "--kinds", "log", code=1))
+
+    def test_an_isolated_leader_is_replaced(self):
+        file = self.scenario("partition: {isolate: n2}, keep: clients",
+                             "ctl: put a 1 --command-timeout=1s, via: n2, expect: {exit: 1}",
+                             "when: leader != n2 and leader != none, within: 1m",
+                             f"ctl: put a 2 {PATIENT}, via: leader, expect: ok",
+                             members="[n1, n2, n3]", head="leader: n2")
+        self.quorate("run", file, "--on", "quorated,etcd")
+
+    def test_a_member_crashes_at_a_sync(self):
+        file = self.scenario("crash: {member: n1, sync: 1, file: wal}", "ctl: put a 1, expect: {exit: 1}",
+                             "when: not running(n1), within: 1m")
+        self.quorate("run", file, "--on", "sim,quorated,etcd")
+
+
+unittest.main()

@@ -23,6 +23,7 @@
  * A line {"started": MEMBER, "at": TIME} says that a member was started at this time. */
 #include "base/array.h"
 #include "base/json_read.h"
+#include "base/text.h"
 #include "history.h"
 
 enum text_field {
@@ -161,6 +162,7 @@ static void read_field(struct line *l)
                                           "deleted", "started", "at"};
     for (size_t i = 0; i < TEXT_COUNT; i++) {
         if (json_text_is(&l->json, texts[i])) {
+            l->wrong = l->has_text[i] ? "a name is there twice" : NULL;
             l->has_text[i] = true;
             buf_clear(&l->texts[i]);
             read_text(l, &l->texts[i]);
@@ -169,6 +171,7 @@ static void read_field(struct line *l)
     }
     for (size_t i = 0; i < NUMBER_COUNT; i++) {
         if (json_text_is(&l->json, numbers[i])) {
+            l->wrong = l->has_number[i] ? "a name is there twice" : NULL;
             l->has_number[i] = true;
             read_number(l, &l->numbers[i]);
             return;
@@ -296,6 +299,8 @@ static void read_line(struct line *l, struct history *h, struct slice text)
     }
     if (!object || l->json.token != JSON_OBJECT_END || json_next(&l->json) != JSON_END) {
         l->wrong = "a line is one JSON object";
+    } else if (l->has_number[NUMBER_STARTED] && l->has_text[TEXT_OP]) {
+        l->wrong = "a line has either op or started";
     } else if (l->has_number[NUMBER_STARTED]) {
         history_started(h, l->numbers[NUMBER_STARTED], (int64_t)l->numbers[NUMBER_AT]);
     } else {
@@ -323,7 +328,7 @@ int history_read(struct history *h, struct slice text, struct buf *mistake)
     }
     size_t number = 0;
     while (text.len > 0 && l.wrong == NULL) {
-        struct slice line = slice_cut(&text, '\n');
+        struct slice line = text_line(&text);
         number++;
         if (!is_blank(line)) {
             read_line(&l, h, line);

@@ -44,7 +44,7 @@ static void on_progress(const struct blame *blame)
 static void tell_row(const struct blaming *b, const char *without, const struct blame_row *row)
 {
     bool needed = row->fails == 0 && b->blame.whole.fails > 0;
-    cmd_say(stdout, "%5llu of %-5llu %s%.56s", (unsigned long long)row->fails,
+    cmd_say(stdout, "%5llu of %-5llu %s%s", (unsigned long long)row->fails,
             (unsigned long long)b->seeds, without, row->what);
     cmd_say(stdout, "%s", needed ? "   <- needed" : "");
     if (row->others > 0) {

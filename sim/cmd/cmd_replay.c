@@ -212,6 +212,7 @@ static int replay(struct replay *r)
     }
     struct run *run = run_new(r->kept.s, &options);
     run_go(run);
+    line_warn_unseen(&print);
     if (print.seen > 0 && print.printed == 0) {
         cmd_say(stderr, "quorate: none of the %llu lines is of these members, kinds and times\n",
                 (unsigned long long)print.seen);

@@ -16,10 +16,40 @@ bool line_listed(const char *list, const char *word)
     return false;
 }
 
+/* Returns the places of the word among the first 64 of a list, as bits. The list may be NULL. */
+static uint64_t places_of(const char *list, const char *word)
+{
+    struct slice rest = slice_str(list != NULL ? list : "");
+    uint64_t places = 0;
+    for (int i = 0; i < 64 && rest.len > 0; i++) {
+        places |= (uint64_t)slice_eq_str(slice_cut(&rest, ','), word) << i;
+    }
+    return places;
+}
+
+static void warn_unseen(const char *option, const char *list, uint64_t seen)
+{
+    struct slice rest = slice_str(list != NULL ? list : "");
+    for (int i = 0; i < 64 && rest.len > 0; i++) {
+        struct slice word = slice_cut(&rest, ',');
+        if ((seen >> i & 1) == 0) {
+            cmd_warn("%s: no line has \"%.*s\"", option, (int)word.len, (const char *)word.ptr);
+        }
+    }
+}
+
+void line_warn_unseen(const struct line_printer *p)
+{
+    warn_unseen("--only", p->only, p->only_seen);
+    warn_unseen("--kinds", p->kinds, p->kinds_seen);
+}
+
 void line_print(struct run_sink *sink, const struct run_line *line)
 {
     struct line_printer *p = (struct line_printer *)sink;
     p->seen++;
+    p->only_seen |= places_of(p->only, *line->node != '\0' ? line->node : "world");
+    p->kinds_seen |= places_of(p->kinds, line->kind);
     if ((p->only != NULL && !line_listed(p->only, *line->node != '\0' ? line->node : "world")) ||
         (p->kinds != NULL && !line_listed(p->kinds, line->kind)) ||
         (p->timed && line->time_ns < p->from_ns)) {

@@ -15,9 +15,13 @@ struct line_printer {
     bool timed;
     uint64_t seen;
     uint64_t printed;
+    uint64_t only_seen; /* bit i is set if a line had word i of `only` */
+    uint64_t kinds_seen;
 };
 
 void line_print(struct run_sink *sink, const struct run_line *line);
+/* Warns of each word of `only` and `kinds` that no line had. */
+void line_warn_unseen(const struct line_printer *p);
 /* True if the word is in the list, which is separated by commas. */
 bool line_listed(const char *list, const char *word);
 

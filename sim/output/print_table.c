@@ -31,8 +31,9 @@ static void begin_line(struct printing *t, const struct row *row, struct buf *li
     if (text_break(row->who, WHO_WIDTH, &bytes) == NULL) {
         buf_printf(line, "%8s  %-8s ", buf_cstr(&time), row->who);
     } else {
-        (void)text_break(row->who, WHO_WIDTH - 2, &bytes);
-        buf_printf(line, "%8s  %.*s.. ", buf_cstr(&time), (int)bytes, row->who);
+        /* A long name has a line of its own, because names often differ only at their ends. */
+        buf_printf(t->out, "%8s  %s\n", buf_cstr(&time), row->who);
+        buf_printf(line, "%*s", ROW_INDENT, "");
     }
     buf_fini(&time);
 }

@@ -128,8 +128,8 @@ static const struct step_row *link_step(const struct report *r, size_t fault)
     return NULL;
 }
 
-/* Returns what a fault does to its link, such as "delay 80ms..90ms", from the title of its step. */
-static const char *link_effect(const struct report *r, size_t fault)
+/* Returns the label of a fault of a link, such as "loss 10%: n1 -> n2", from its step's title. */
+static const char *link_label(const struct report *r, size_t fault)
 {
     static const char *const effects[] = {", loss ",  ", duplicate ", ", reorder ",
                                           ", reset ", ", clients",    ", reset",
@@ -143,10 +143,17 @@ static const char *link_effect(const struct report *r, size_t fault)
     for (size_t i = 0; step != NULL && i < sizeof(effects) / sizeof(effects[0]); i++) {
         const char *effect = strstr(step->title, effects[i]);
         if (effect != NULL) {
-            return effect + strlen(", ");
+            const char *target = r->faults.items[fault].target;
+            const char *bar = strstr(target, " | ");
+            const char *arrow = strstr(step->title, "<->") != NULL ? " <-> " : " -> ";
+            if (bar != NULL) {
+                target = join(r->mem, mem_strdup(r->mem, target, (size_t)(bar - target)), arrow,
+                              bar + 3);
+            }
+            return join(r->mem, effect + strlen(", "), ": ", target);
         }
     }
-    return "link";
+    return join(r->mem, "link", " ", r->faults.items[fault].target);
 }
 
 void marks_faults(const struct report *r, struct marks *out)
@@ -165,7 +172,7 @@ void marks_faults(const struct report *r, struct marks *out)
         m.style = strcmp(f->kind, "start") == 0 ? "start" : "fault";
         m.text = join(r->mem, cut ? "isolate" : f->kind, " ", f->target);
         if (strcmp(f->kind, "link") == 0 && i < MARKS_MAX) {
-            m.text = join(r->mem, link_effect(r, i), ": ", f->target);
+            m.text = link_label(r, i);
         }
         place(&p, m);
     }

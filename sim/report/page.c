@@ -18,6 +18,7 @@ static const char style[] =
     "10px}\n"
     "h3{font-size:15px;margin:24px 0 4px}h3,p{overflow-wrap:anywhere}a{color:#005a8f}\n"
     "rect.median{fill:#0072b2}rect.slowest{fill:#8ccbf0}rect.failed{fill:#d55e00}\n"
+    "div.why{font:13px/1.5 ui-monospace,monospace}\n"
     "p{margin:6px 0}.quiet{color:#565656}\n"
     ".badge{display:inline-block;padding:2px 12px;border-radius:4px;color:#fff;font-weight:600}\n"
     ".good{background:#00795a}.bad{background:#b34e00}\n"
@@ -178,7 +179,7 @@ static void write_violations(struct page *p)
         seconds(p, v->time_ns);
         raw(p, "</td>");
         cell(p, "", v->checker);
-        cell(p, "", v->rule);
+        cell(p, " class=\"w\"", v->rule);
         cell(p, "", v->place);
         cell(p, "", v->text);
         raw(p, "</tr>\n");

@@ -135,9 +135,8 @@ struct run_past {
     size_t leader;   /* index of the newest leader; SIZE_MAX: none led then */
 };
 
-/* True if both fingerprints are of the same kind of failure. Some fingerprints end with the line of
- * an expectation in the scenario file. This line is not compared, because run_write may move the
- * expectation. */
+/* True if both fingerprints are of the same kind of failure. Some fingerprints end with the name of
+ * a step or an expectation. It is not compared, because run_write and shrink change those. */
 bool run_fails_alike(const char *fingerprint, const char *other);
 
 #endif

@@ -43,6 +43,9 @@ static void test_mistakes_exit_2(void **state)
     write_file("broken", PUT_1 "{\"op\":\n");
     assert_int_equal(quorate("history check broken"), 2);
     assert_says("quorate: broken: line 2: ");
+    write_file("twice", PUT_1 "\r{\"op\":\"put\",\"op\":\"get\"}");
+    assert_int_equal(quorate("history check twice"), 2);
+    assert_says("line 3: a name is there twice");
     write_file("legacy", PUT_1 "{\"op\":\"put\",\"key\":\"gr\xF6\"}\n");
     assert_int_equal(quorate("history check legacy"), 2);
     assert_says("quorate: legacy:2:22: byte 0xF6 is not UTF-8; save the file as UTF-8\n");

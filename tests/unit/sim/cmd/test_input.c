@@ -37,6 +37,9 @@ static void test_options_without_effect_are_named(void **state)
     assert_says("standard output could not be written");
     assert_int_equal(quorate("run a.yaml --trace --db a.db"), 0);
     assert_says("  n1  role ");
+    assert_int_equal(quorate("replay --db a.db --only n1 --only n9 --kinds role"), 0);
+    assert_says("  n1  role ");
+    assert_says("--only: no line has \"n9\"");
 }
 
 static void test_known_lists_add_up_in_any_encoding(void **state)

@@ -139,6 +139,7 @@ static void test_names_of_real_machines_stay_whole(void **state)
     assert_narrow();
     assert_int_equal(shell("%s %s --scenario >names.yaml", QUORATE_BIN, plan), 0);
     assert_int_equal(quorate("run names.yaml"), 0);
+    assert_says("  " HOST "2\n                   exits by itself");
 }
 
 int main(void)

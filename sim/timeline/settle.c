@@ -31,7 +31,6 @@ static void command(struct timeline *t, const char *name, const char *const *wor
 static void read_all(struct timeline *t)
 {
     const char *words[] = {"get", "", "--prefix", "--keys-only", "--write-out=json"};
-    t->journal->keys_asked_ns = journal_now(t->journal);
     command(t, journal_text(t->journal, "ledger-%zu", ++t->ledger_tries), words, 5, on_read);
 }
 

@@ -43,7 +43,6 @@ struct journal {
     struct oracle_timeouts timeouts;
     int64_t bound_ns;
     int64_t bound_local_ns;
-    int64_t keys_asked_ns; /* when the settle phase began to read all keys; 0: it has not */
     bool settled;
 
     struct record *record; /* the recorded events; NULL: the run is not recorded */

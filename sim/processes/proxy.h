@@ -1,6 +1,6 @@
 /* The TCP proxy through which all members and clients connect to members.
  *
- * Faults apply by the direction of the bytes, whoever has dialled: etcd sends on connections that
+ * Faults apply by the direction of the bytes, not of the dial: etcd sends on connections that
  * the receiver has opened. A cut holds bytes, and also the end of a stream, and never drops a part
  * of them. A new connection reaches the server only when both directions are open. No payload is
  * read.

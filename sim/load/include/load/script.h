@@ -4,7 +4,7 @@
  * Its argument is --endpoints=LIST. Each line of its input is "wait NANOSECONDS" or "METHOD TIMES
  * AT-ONCE REQUEST", with the packed request in hexadecimal. A unary call is awaited for up to 10 s.
  * The requests of a streaming method go to one stream, which is read until the script ends. The
- * script goes on after an error, and then ends with code 1. */
+ * script continues after an error, and then ends with code 1. */
 #ifndef LOAD_SCRIPT_H
 #define LOAD_SCRIPT_H
 

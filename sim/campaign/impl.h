@@ -127,6 +127,7 @@ struct campaign {
     int64_t may_ns;
     uint64_t disagreements;
     uint64_t idle;
+    uint64_t partly_judged;
     uint64_t settles[3];
     uint64_t twice;
     uint64_t differing;

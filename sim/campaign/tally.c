@@ -93,6 +93,7 @@ void tally_add(struct campaign *c, uint64_t number, const struct run_result *o, 
     c->must_ns += sum->must_ns;
     c->cannot_ns += sum->cannot_ns;
     c->may_ns += sum->may_ns;
+    c->partly_judged += sum->partly_judged;
     c->settles[sum->settle]++;
     for (size_t i = 0; o->hits != NULL && i < probe_count(); i++) {
         c->hits[i] += o->hits[i];

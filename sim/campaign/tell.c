@@ -353,6 +353,12 @@ static void tell_worth(const struct campaign *c, struct buf *out)
     campaign_number(c->settles[RUN_SETTLE_NONE], out);
     buf_printf(out, " without\n  idle runs  %llu (counted as failed)\n",
                (unsigned long long)c->idle);
+    if (c->partly_judged > 0) {
+        buf_printf(
+            out,
+            "  histories  in %llu of the runs a check did not decide; `quorate run` names it\n",
+            (unsigned long long)c->partly_judged);
+    }
     if (c->options.target != NULL) {
         return;
     }

@@ -38,6 +38,7 @@ struct run_summary journal_summary(const struct journal *journal)
                               .must_ns = share(journal, ORACLE_MUST),
                               .cannot_ns = share(journal, ORACLE_CANNOT),
                               .may_ns = share(journal, ORACLE_MAY),
+                              .partly_judged = journal->partly_judged,
                               .until_ns = journal->options.until_ns};
     if (journal->settled) {
         sum.settle = journal->healed != 0 ? RUN_SETTLE_PROGRESS : RUN_SETTLE_EXCUSED;

@@ -196,6 +196,7 @@ static const char *summary(struct journal *journal, const struct answers_verdict
                            : "linearizable; two methods agree: by revisions, and by values alone";
     for (size_t i = 0; i < ANSWERS_CHECKS; i++) {
         if (verdict->skipped[i] != NULL) {
+            journal->partly_judged = true;
             text = journal_text(journal, "%s\n           %s not decided: %s", text, names[i],
                                 verdict->skipped[i]);
         }

@@ -211,6 +211,10 @@ void output_json(const struct journal *journal, const char *build, struct buf *o
         json_str(&j, buf_slice(&text));
         buf_clear(&text);
     }
+    if (sum.partly_judged) {
+        json_key(&j, "partly_judged");
+        json_cstr(&j, journal->histories);
+    }
     json_key(&j, "verdict");
     json_cstr(&j, verdict_name(sum.verdict));
     json_key(&j, "fingerprint");

@@ -66,6 +66,7 @@ struct journal {
     uint64_t member_events; /* number of events that members have reported */
     ARRAY(struct boot_seen) boots;
     const char *histories;          /* the verdict on the histories of clients, in words */
+    bool partly_judged;             /* `histories` names a check that did not run or decide */
     ARRAY(const char *) node_names; /* by the number of the node in trace lines, minus 1 */
     const uint64_t *probe_hits;
     ARRAY(struct journal_counter) counters; /* of the platform */

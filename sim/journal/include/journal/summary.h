@@ -125,6 +125,7 @@ struct run_summary {
     /* time of the timeline at which an option ended the run; 0 or INT64_MAX: no option did */
     int64_t until_ns;
     enum run_settle settle;
+    bool partly_judged;   /* a check of the answers did not run or decide */
     uint64_t steps_fired; /* bit i is set if step i has fired; only for the first 64 steps */
 };
 

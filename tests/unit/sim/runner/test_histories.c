@@ -72,9 +72,36 @@ static void test_old_answer_to_a_serializable_read_is_backwards(void **state)
     teardown(&f);
 }
 
+static void lose_answers(struct engine_event *event)
+{
+    struct call_log *log = &container_of(event, struct fixture, event)->run->journal->calls;
+    for (size_t i = 0; i < log->calls.count; i++) {
+        if (log->calls.items[i].method == METHOD_ROLE_ADD) {
+            log->calls.items[i].end = CALL_END_ABANDONED;
+        }
+    }
+}
+
+static void test_a_check_that_gives_up_is_named(void **state)
+{
+    struct fixture f;
+    (void)state;
+    setup(&f,
+          "version: 1\nscenario: t\nmembers: [n1]\nuntil: 10s\nprobe: {put: 1s}\n"
+          "timeline: [{every: 100ms, ctl: role add r}]\n",
+          false);
+    f.event.run = lose_answers;
+    engine_set(f.run->engine, &f.event, f.run->journal->zero_ns + 9 * SEC_NS - 50 * MS_NS);
+    go(&f);
+    assert_true(run_summary(f.run).partly_judged);
+    assert_told(&f, "permissions not decided: too many changes");
+    teardown(&f);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_a_check_that_gives_up_is_named),
         cmocka_unit_test(test_correct_run_is_linearizable_by_both_methods),
         cmocka_unit_test(test_an_old_answer_to_a_linearizable_read_is_stale),
         cmocka_unit_test(test_old_answer_to_a_serializable_read_is_backwards),

@@ -90,6 +90,12 @@ void member_note_disk(struct member *m)
 
 static void reset(struct member *m)
 {
+    struct journal *journal = m->cluster->journal;
+    if (!m->cluster->platform->reports_all_events && m->view->id != 0) {
+        /* The process may answer clients before a poll shows that it has booted. */
+        *PUSH(journal, journal->boots) = (struct boot_seen){
+            m->spec->name, m->view->id, journal_time(journal, journal_now(journal))};
+    }
     m->view->running = true;
     m->booting = true;
     m->view->ever_started = true;

@@ -126,7 +126,9 @@ static void draw_timeouts(struct nemesis *nemesis, struct rng *rng, struct scena
  * oracle allows. */
 static void draw_upkeep(struct nemesis *nemesis, struct rng *rng, struct scenario *s)
 {
-    static const char *const kept[] = {"0", "0", "200ms", "2s"};
+    /* etcd panics if its start takes longer than the retention. */
+    bool etcd = journal_is_real(nemesis->journal) && nemesis->journal->options.target->etcd;
+    const char *const kept[] = {"0", "0", etcd ? "2s" : "200ms", "2s"};
     static const char *const compared[] = {"0s", "0s", "500ms"};
     int64_t keys = ONE_OF(rng, 1, 4, 4000, 4000);
     set_number(nemesis, s, "max-turn-keys", s->nemesis[NEMESIS_CPU].mean_ns != 0 ? 4000 : keys);

@@ -17,6 +17,15 @@ load:
     mix: {lock: 2, lease: 1}
     keys: {count: 2}
     rate: 20/s
+  - clients: 3
+    mix: {random-range: 25, random-put: 15, random-delete: 4, random-txn: 25, random-compact: 1, random-watch: 4, random-lease: 4,
+          random-lock: 2, random-election: 2, random-users: 1, random-maintenance: 2, kubernetes: 10}
+    keys: {count: 6}
+    values: 10B..100B
+    rate: 40/s open
+  - mix: {random-auth: 2, random-alarm: 1, random-txn: 8}
+    keys: {count: 4}
+    rate: 1/s
 nemesis:
   crash: {mean-every: 3s, for: 10ms..4s, aim: [election, vote, write, commit, change, snapshot]}
   power-off: {mean-every: 4s, for: 10ms..4s, aim: [election, vote, write, commit, change, snapshot]}

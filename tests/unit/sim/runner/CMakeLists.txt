@@ -1,6 +1,6 @@
 quorate_tests(LIBS runner timeline nemesis judge simulated host)
 # These tests need the private headers of the module, to read and change a running scenario.
-foreach(test commands auth leases reasons reset budget unsafe histories force restore idle memory nemesis served write present reworded)
+foreach(test fields commands auth leases reasons reset budget unsafe histories force restore idle memory nemesis served write present reworded)
     target_include_directories(unit.sim.runner.${test} PRIVATE ${CMAKE_SOURCE_DIR}/sim/runner ${CMAKE_SOURCE_DIR}/sim)
 endforeach()
 target_include_directories(unit.sim.runner.fault_sizes PRIVATE ${CMAKE_SOURCE_DIR}/sim/runner)
@@ -8,3 +8,4 @@ target_include_directories(unit.sim.runner.fault_sizes PRIVATE ${CMAKE_SOURCE_DI
 target_compile_definitions(unit.sim.runner.reworded PRIVATE
     QUORATED_BIN="$<TARGET_FILE:quorated>" QUORATECTL_BIN="$<TARGET_FILE:quoratectl>")
 add_dependencies(unit.sim.runner.reworded quorated quoratectl)
+set_property(TEST unit.sim.runner.fields APPEND PROPERTY LABELS release-only slow)

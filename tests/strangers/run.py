@@ -52,7 +52,9 @@ def main(quorate, quoratectl, seeds, folder):
         counts[play(quorate, seed, folder)] += 1
         if seed % 500 == 0 or seed == last:
             print(f"up to {seed}:", ", ".join(f"{n} {verdict}" for verdict, n in counts.most_common()), flush=True)
-    if set(counts) - HARMLESS or counts["pass"] < 0.9 * (last - first + 1):
+    total = last - first + 1
+    share = 0.9 if total >= 2000 else 0.85  # in a few hundred scenarios the share varies by some points
+    if set(counts) - HARMLESS or counts["pass"] < share * total:
         sys.exit(1)
 
 

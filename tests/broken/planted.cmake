@@ -43,7 +43,7 @@ function(plant name rules seeds)
 endfunction()
 
 # nightly rarely shows these, so they are searched with scenarios/membership-storm.yaml.
-set(PLANTED_IN_STORM stale_leader_unanswered two_changes)
+set(PLANTED_IN_STORM vote_by_index stale_leader_unanswered two_changes)
 
 set(MODULE raft)
 # 1: a member answers a vote request before its vote is durable.

@@ -135,9 +135,17 @@ static void judge_prediction(struct judge *judge, const struct op *op)
         return;
     }
     int64_t failed = returned && op->return_ns < limit ? op->return_ns : limit;
-    if (failed <= judge->journal->end_ns && !met_other_change(judge->journal, op) &&
-        oracle_track_during(track, op->call_ns, failed + judge->journal->slack_ns) == ORACLE_MUST &&
-        !met_transfer(judge->journal, op)) {
+    if (failed > judge->journal->end_ns ||
+        oracle_track_during(track, op->call_ns, failed + judge->journal->slack_ns) != ORACLE_MUST) {
+        return;
+    }
+    if (gave_up_early(op, bound)) {
+        judge->journal->excused[EXCUSE_TIMEOUT]++;
+    } else if (met_transfer(judge->journal, op)) {
+        judge->journal->excused[EXCUSE_TRANSFER]++;
+    } else if (met_other_change(judge->journal, op)) {
+        judge->journal->excused[EXCUSE_OTHER_CHANGE]++;
+    } else {
         contradict(judge->journal, op, "must", VERDICT_STALLED, bound);
     }
 }

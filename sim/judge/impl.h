@@ -67,6 +67,12 @@ struct judge {
     struct leader_deadline deadline;
 };
 
+/* True if a command ended at its own timeout before an answer was due. */
+static inline bool gave_up_early(const struct op *op, int64_t limit_ns)
+{
+    return op->gave_up && op->return_ns - op->call_ns < limit_ns - limit_ns / 100;
+}
+
 /* oracle_input.c */
 /* To be called after each answer of the oracle. Several states, in each of which nothing can be
  * committed, may together allow it, because a leader keeps the answers that it has received. `sum`

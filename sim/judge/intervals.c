@@ -29,7 +29,7 @@ static void judge_op(struct interval_judging *j, const struct op *op)
     }
     /* A request that was answered late or never counts only if its time limit ended within the
      * interval. */
-    if (op->call_ns + j->bound < j->to) {
+    if (op->call_ns + j->bound < j->to && !gave_up_early(op, j->bound)) {
         j->attempts++;
         j->wrong = j->wrong == NULL ? op : j->wrong;
     }

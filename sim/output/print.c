@@ -60,6 +60,21 @@ static void print_left_out(struct printing *t)
     print_list(t, "left out", journal->flags_left_out);
 }
 
+static void print_excused(struct printing *t)
+{
+    static const char *const reasons[EXCUSE_COUNT] = {
+        [EXCUSE_TIMEOUT] = "the command's timeout is below the oracle's bound",
+        [EXCUSE_TRANSFER] = "the leadership was being transferred",
+        [EXCUSE_OTHER_CHANGE] = "another membership change was in progress"};
+    for (size_t i = 0; i < EXCUSE_COUNT; i++) {
+        size_t count = t->journal->excused[i];
+        if (count > 0) {
+            buf_printf(t->out, "excused    %zu request%s failed under MUST: %s\n", count,
+                       count == 1 ? "" : "s", reasons[i]);
+        }
+    }
+}
+
 static void print_sums(struct printing *t)
 {
     const struct journal *journal = t->journal;
@@ -94,6 +109,7 @@ static void print_sums(struct printing *t)
                    (unsigned long long)checks_violations(journal));
     }
     buf_printf(t->out, "histories  %s\n", journal->histories);
+    print_excused(t);
     for (size_t i = 1; i < journal->epochs.count; i++) {
         buf_printf(t->out, "epoch      begun by %s after entry %llu; lost: ",
                    journal->members[journal->epochs.items[i].member].spec->name,

@@ -85,13 +85,10 @@ void command_ended(struct timeline *t, const struct step_state *st, const char *
     op->service = service_of(t, calls);
     journal_end_op(t->journal, st->record->op, code == 0 ? LOAD_OK : failed_outcome(t, calls, code),
                    result);
-    /* The oracle promises no answer before its bound to a command that waits less long. A member
-     * may end the call a little before the client's deadline. */
+    /* A member may end the call a little before the client's deadline. */
     int64_t patience_ns = st->line.timeout_ns;
-    if (op->outcome == LOAD_UNKNOWN && patience_ns < t->journal->bound_ns &&
-        op->return_ns - op->call_ns >= patience_ns - patience_ns / 100) {
-        op->usual = false;
-    }
+    op->gave_up = op->outcome == LOAD_UNKNOWN &&
+                  op->return_ns - op->call_ns >= patience_ns - patience_ns / 100;
     if (calls.last == NULL) {
         return;
     }

@@ -54,6 +54,7 @@ struct op {
     /* true if the oracle's prediction applies: a request from the default host that may use every
      * member */
     bool usual;
+    bool gave_up;  /* true if a command ended at its own timeout */
     bool load;     /* true if a client of `load` sent the request; it may know only some members */
     bool fresh;    /* true if a new `load` client sent the request, so that no back-off delays it */
     bool settling; /* true if the settle phase sent the request */

@@ -10,6 +10,14 @@
 #include "journal/causes.h"
 #include "journal/entries.h"
 
+/* Reasons why a request may fail although the oracle says *must*. */
+enum excuse {
+    EXCUSE_TIMEOUT,
+    EXCUSE_TRANSFER,
+    EXCUSE_OTHER_CHANGE,
+    EXCUSE_COUNT
+};
+
 struct journal {
     const struct scenario *s;
     struct mem *mem;
@@ -39,6 +47,7 @@ struct journal {
     struct oracle_track serializable;
     /* the prediction for writes: `writes` and `led.track` together; valid after the timeline */
     struct oracle_track predicted;
+    size_t excused[EXCUSE_COUNT]; /* number of such requests for each reason */
     bool pre_vote;
     struct oracle_timeouts timeouts;
     int64_t bound_ns;

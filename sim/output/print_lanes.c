@@ -115,12 +115,14 @@ static void print_predicted(struct printing *t, const struct lanes *lanes)
 }
 
 /* Writes the line of observed availability: for the writes sent in each column's interval, whether
- * most of them were served within the length of one interval. */
+ * most of them were served within the length of one interval, later, or not at all. */
 static void print_observed(struct printing *t, const struct lanes *lanes)
 {
     char lane[LANE_MAX + 1];
     size_t served[LANE_MAX] = {0};
+    size_t late[LANE_MAX] = {0};
     size_t failed[LANE_MAX] = {0};
+    bool waiting[LANE_MAX] = {false};
     for (size_t i = 0; i < t->journal->ops.count; i++) {
         const struct op *op = &t->journal->ops.items[i];
         int64_t column = journal_time(t->journal, op->call_ns) / lanes->step_ns;
@@ -128,14 +130,23 @@ static void print_observed(struct printing *t, const struct lanes *lanes)
             column >= (int64_t)lanes->count) {
             continue;
         }
-        bool ok = op->return_ns != NEVER_NS && op->outcome == LOAD_OK &&
-                  op->return_ns - op->call_ns <= lanes->step_ns;
-        served[column] += ok ? 1 : 0;
-        failed[column] += ok ? 0 : 1;
+        if (op->return_ns == NEVER_NS) {
+            waiting[column] = true;
+        } else if (op->outcome != LOAD_OK) {
+            failed[column]++;
+        } else if (op->return_ns - op->call_ns > lanes->step_ns) {
+            late[column]++;
+        } else {
+            served[column]++;
+        }
     }
     bool any = false;
     for (size_t i = 0; i < lanes->count; i++) {
-        lane[i] = served[i] > failed[i] ? '=' : failed[i] > 0 ? 'x' : ' ';
+        lane[i] = served[i] > late[i] + failed[i]   ? '='
+                  : served[i] + late[i] > failed[i] ? 's'
+                  : failed[i] > 0                   ? 'x'
+                  : waiting[i]                      ? '?'
+                                                    : ' ';
         any = any || lane[i] != ' ';
     }
     lane[lanes->count] = '\0';
@@ -164,6 +175,7 @@ void print_lanes(struct printing *t)
     char within[32];
     duration_format(within, sizeof(within), lanes.step_ns);
     buf_printf(t->out,
-               "  %*s writes: = must (most served within %s), x cannot (not served), ~ may\n",
-               NAME_MIN, "", within);
+               "  %*s predicted writes: = must, x cannot, ~ may\n"
+               "  %*s most writes: = served within %s, s slower, x not served, ? still waiting\n",
+               NAME_MIN, "", NAME_MIN, "", within);
 }

@@ -1,6 +1,6 @@
 quorate_tests(LIBS runner timeline nemesis judge simulated host)
 # These tests need the private headers of the module, to read and change a running scenario.
-foreach(test excuses fields commands auth leases reasons reset budget unsafe histories force restore idle memory nemesis served write present reworded)
+foreach(test excuses lanes fields commands auth leases reasons reset budget unsafe histories force restore idle memory nemesis served write present reworded)
     target_include_directories(unit.sim.runner.${test} PRIVATE ${CMAKE_SOURCE_DIR}/sim/runner ${CMAKE_SOURCE_DIR}/sim)
 endforeach()
 target_include_directories(unit.sim.runner.fault_sizes PRIVATE ${CMAKE_SOURCE_DIR}/sim/runner)

@@ -1,0 +1,30 @@
+/* The row `observed` in the diagram of a run. */
+#include "told.h"
+
+#define HEAD "version: 1\nscenario: t\nmembers: [n1, n2, n3]\nprobe: {put: 100ms}\nuntil: 8s\n"
+
+static void expect(const char *text, const char *row)
+{
+    struct fixture f;
+    setup(&f, text, false);
+    go(&f);
+    assert_told(&f, row);
+    teardown(&f);
+}
+
+static void test_slow_failed_and_waiting_writes_are_drawn_apart(void **state)
+{
+    (void)state;
+    expect(HEAD "timeline: [{at: 1s, link: all -> all, delay: 150ms}]\n",
+           "observed  =====ssssssssss");
+    expect(HEAD "settle: none\ntimeline: [{at: 1s, crash: all}]\n", "observed  =====xxxxxxxxxx");
+    expect(HEAD "settle: none\ntimeline: [{at: 7s, crash: all}]\n", "=====?????\n");
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_slow_failed_and_waiting_writes_are_drawn_apart),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

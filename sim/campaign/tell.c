@@ -5,10 +5,9 @@
 #include "base/text.h"
 #include "impl.h"
 
-#define ROWS_MAX      12 /* with more scenarios than this, the table omits those that passed */
-#define SEEDS_MAX     8
-#define REASON_MAX    90
-#define MAY_LIMIT_PCT 15
+#define ROWS_MAX   12 /* with more scenarios than this, the table omits those that passed */
+#define SEEDS_MAX  8
+#define REASON_MAX 90
 
 void campaign_number(uint64_t n, struct buf *out)
 {
@@ -342,9 +341,7 @@ static void tell_worth(const struct campaign *c, struct buf *out)
     add_share(out, c->cannot_ns, whole);
     buf_add_str(out, "  may ");
     add_share(out, c->may_ns, whole);
-    buf_printf(out, " of the time (limit %d%%%s)  disagreements %llu\n", MAY_LIMIT_PCT,
-               c->may_ns / MAY_LIMIT_PCT > whole / 100 ? ", over" : "",
-               (unsigned long long)c->disagreements);
+    buf_printf(out, " of the time  disagreements %llu\n", (unsigned long long)c->disagreements);
     buf_add_str(out, "  settle     ");
     campaign_number(c->settles[RUN_SETTLE_PROGRESS], out);
     buf_add_str(out, " settled by progress, ");

@@ -286,9 +286,8 @@ const struct command command_replay = {
             "the file keeps, and prints its story or what the options ask for. RUN is a\n"
             "run's id, scenario/seed@build, the beginning of one, or its number in the file;\n"
             "it may be left out if the file has a single run. A program of another commit, or\n"
-            "with other libraries, may come to another run, and says so. A run on real processes "
-            "is shown as it was\n"
-            "stored, and the answers of its clients are judged again.",
+            "with other libraries, may come to another run, and says so. A run on real\n"
+            "processes is shown as it was stored, and its answers are judged again.",
     .options = options,
     .exits = exits_of_verdicts,
     .examples = "quorate replay --db night.db two-member-stall/7 --trace --only n2 --from 5.9s\n"

@@ -111,6 +111,7 @@ static int check_own(struct checking *c, struct slice text)
     struct box_limits limits = box_limits_default();
     struct clients_verdict v;
     if (history_read(h, text, &c->r.reason) != 0) {
+        history_free(h);
         return ERR_INVALID;
     }
     limits.steps = c->steps_max > 0 ? c->steps_max : limits.steps;
@@ -129,6 +130,7 @@ static int check_own(struct checking *c, struct slice text)
         buf_printf(&c->r.reason, "%s: %s\n", v.checker, v.rule);
     }
     buf_add_str(&c->r.reason, v.text);
+    history_free(h);
     return 0;
 }
 

@@ -37,11 +37,6 @@ struct node *node_find(struct world *world, const char *name)
     return node;
 }
 
-struct node *node_by_number(struct world *world, uint32_t number)
-{
-    return number > 0 && number <= world->node_count ? world->nodes[number - 1] : NULL;
-}
-
 /* Starting a node. */
 
 static void relay_event(struct observer *observer, const struct obs_event *event)

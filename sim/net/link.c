@@ -331,18 +331,6 @@ bool net_heal(struct net *net, const char *label)
     return found;
 }
 
-void net_partition(struct net *net, const char *label, const uint32_t *group, size_t count)
-{
-    const struct net_fault blocked = {.blocked = true};
-    for (uint32_t a = 1; a <= count; a++) {
-        for (uint32_t b = 1; b <= count; b++) {
-            if (group[a - 1] != 0 && group[b - 1] != 0 && group[a - 1] != group[b - 1]) {
-                net_fault_add(net, label, a, b, &blocked);
-            }
-        }
-    }
-}
-
 void links_free(struct net *net)
 {
     while (!list_empty(&net->faults)) {

@@ -183,8 +183,6 @@ struct node_start {
 struct node *node_new(struct host *host, const char *name);
 /* Returns the node with this name; NULL if there is none. */
 struct node *node_find(struct world *world, const char *name);
-/* Returns the node with this number; NULL if there is none. The first node has number 1. */
-struct node *node_by_number(struct world *world, uint32_t number);
 const char *node_name(const struct node *node);
 uint32_t node_number(const struct node *node);
 struct host *node_host(const struct node *node);

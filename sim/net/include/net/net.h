@@ -96,9 +96,6 @@ void net_fault_add(struct net *net, const char *label, uint32_t from, uint32_t t
                    const struct net_fault *fault);
 /* Removes all faults with this label; NULL: all faults. Returns false if there was none. */
 bool net_heal(struct net *net, const char *label);
-/* Blocks both directions between machines of different groups. group[i] is the group of machine i +
- * 1; machines of group 0 are not affected. */
-void net_partition(struct net *net, const char *label, const uint32_t *group, size_t count);
 /* Breaks every connection between the two machines. Both sides get ERR_CONN_RESET. */
 void net_reset(struct net *net, uint32_t a, uint32_t b);
 

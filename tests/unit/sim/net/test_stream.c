@@ -187,9 +187,10 @@ static void test_loss_is_only_a_delay(void **state)
 static void test_partition_delays_bytes_without_losing_them(void **state)
 {
     struct fixture *f = *state;
-    const uint32_t groups[] = {1, 2, 0};
+    const struct net_fault cut = {.blocked = true};
     net_pair(f, false);
-    net_partition(f->net, "cut", groups, 3);
+    net_fault_add(f->net, "cut", f->machine[0], f->machine[1], &cut);
+    net_fault_add(f->net, "cut", f->machine[1], f->machine[0], &cut);
     assert_false(net_is_open(f->net, f->machine[0], f->machine[1]));
     assert_true(net_is_open(f->net, f->machine[0], f->machine[2]));
     net_say(f, &f->client, "waits");

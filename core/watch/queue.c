@@ -1,6 +1,7 @@
 /* Sends deliveries. Each stream has a queue of the watches that have one. The queue waits while the
  * client does not read or the turn has no time left, so no event has to be found twice. */
 #include "base/array.h"
+#include "base/assert.h"
 #include "base/probe.h"
 
 #include "hub.h"
@@ -105,6 +106,7 @@ static void send_first(struct sending *s, struct watch_stream *stream)
     struct watch_hub *hub = s->hub;
     struct watch *watch = queue_first(stream);
     const struct delivery *delivery = watch->delivery;
+    ASSERT(delivery != NULL);
     bool large = delivery_ends_large(delivery);
     hub->credit -= SEND_COST;
     if (watch->unsent < hub_oldest(hub, s->m)) {

@@ -1,3 +1,4 @@
+#include "base/assert.h"
 #include "fields.h"
 #include "keys.h"
 #include "watches.h"
@@ -44,6 +45,7 @@ void watcher_advance(struct audit *a, struct watcher *w, int64_t revision, enum 
 static struct model_version *find_change(struct audit *a, struct watcher *w,
                                          const Mvccpb__Event *event)
 {
+    ASSERT(event->kv != NULL);
     const struct revision *r = revision_at(a, event->kv->mod_revision);
     size_t count = r->changes - r[-1].changes;
     size_t last = w->partial.count > 0 ? w->partial.items[w->partial.count - 1] : r->changes - 1;

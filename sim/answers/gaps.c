@@ -2,6 +2,7 @@
  * gap, and the model gets only the changes that answers show. */
 #include "gaps.h"
 
+#include "base/assert.h"
 #include "base/hash.h"
 #include "base/sort.h"
 #include "fields.h"
@@ -206,6 +207,7 @@ static bool place_removal(struct audit *a, const struct exchange *x)
     struct unpacked u;
     audit_unpack(a, x, &u);
     struct removal removal = removal_of(a, x, &u);
+    ASSERT(removal.vague || removal.keys.count > 0);
     if (removal.vague || key_doubt(a, removal.keys.items[0], x->revision) &
                              ~(removal.lease != NULL ? MAY_BE_EXPIRED : 0U)) {
         return false;

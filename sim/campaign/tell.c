@@ -1,4 +1,5 @@
 /* Writes the summary at the end of a campaign. */
+#include "base/assert.h"
 #include "base/duration.h"
 #include "base/fmt.h"
 #include "base/sort.h"
@@ -411,6 +412,7 @@ void tell_not_run(const struct campaign *c, struct buf *out)
 {
     struct slice before = {NULL, 0};
     if (c->not_run.len > 0) {
+        ASSERT(c->options.target != NULL);
         buf_printf(out, "\nNOT run on %s\n", c->options.target->version);
     }
     for (struct slice rest = buf_slice(&c->not_run); rest.len > 0;) {

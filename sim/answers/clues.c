@@ -18,8 +18,8 @@ static void add(struct collector *c, const Mvccpb__KeyValue *kv, int64_t revisio
     if (revision < 2 || revision > a->newest || writer_of(a, revision) != NULL) {
         return;
     }
-    uint64_t id =
-        hash64_mix(hash64(kv->key.data, kv->key.len, 0), 2 * (uint64_t)revision + deletion);
+    uint64_t name = hash64(kv->key.data, kv->key.len, 0);
+    uint64_t id = hash64_mix(name, 2 * (uint64_t)revision + deletion);
     struct clue *clue = map_get(&c->by_change, id);
     if (clue == NULL) {
         clue = mem_zalloc(a->mem, 1, sizeof(*clue));
@@ -27,6 +27,12 @@ static void add(struct collector *c, const Mvccpb__KeyValue *kv, int64_t revisio
         clue->deletion = deletion;
         clue->next = map_put(c->by_revision, (uint64_t)revision, clue);
         (void)map_put(&c->by_change, id, clue);
+        struct clue *opposite =
+            map_get(&c->by_change, hash64_mix(name, 2 * (uint64_t)revision + !deletion));
+        if (opposite != NULL) {
+            clue->opposite = opposite;
+            opposite->opposite = clue;
+        }
     } else if (clue->open <= open) {
         return;
     }

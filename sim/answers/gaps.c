@@ -30,9 +30,27 @@ static void carry_out(struct audit *a, const struct exchange *x, const struct mo
 struct match {
     const struct pending_write *write;
     size_t count;
-    bool plain; /* none of their calls changes another key */
-    bool named; /* all of them know their key */
+    bool plain;  /* none of their calls changes another key */
+    bool named;  /* all of them know their key */
+    bool undone; /* a later step of one of their calls deletes the key */
 };
+
+/* etcd accepts a transaction in which one nested transaction deletes what an earlier one has put.
+ */
+static bool is_deleted_later(struct audit *a, struct model_key *key,
+                             const struct pending_write *put)
+{
+    const struct pending_set *set;
+    for (size_t cursor = 0; !put->call->plain && (set = pendings_of(a, key, &cursor)) != NULL;) {
+        for (size_t i = 0; i < set->deletions.count; i++) {
+            const struct pending_write *deletion = &set->deletions.items[i];
+            if (deletion->call == put->call && deletion->step > put->step) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
 
 static struct match match_of(struct audit *a, const struct clue *clue)
 {
@@ -49,6 +67,7 @@ static struct match match_of(struct audit *a, const struct clue *clue)
                 match.count++;
                 match.plain &= put->call->plain;
                 match.named &= set->range.end.len == 0;
+                match.undone |= is_deleted_later(a, clue->key, put);
             }
         }
     }
@@ -273,7 +292,7 @@ void gaps_fill(struct audit *a, const struct clue *clues)
         complete = match.plain && clues->next == NULL;
     }
     for (const struct clue *clue = clues; clue != NULL; clue = clue->next) {
-        if (clue->deletion) {
+        if (clue->deletion && (clue->opposite == NULL || !match_of(a, clue->opposite).undone)) {
             key_deleted(a, clue->by, clue->key);
         }
     }
@@ -284,6 +303,12 @@ void gaps_fill(struct audit *a, const struct clue *clues)
             v->base.lease = clue->lease;
             v->open = (uint8_t)(OPEN_ORIGIN | OPEN_VALUE | clue->open);
             model_attach(&a->model, clue->key, clue->lease);
+            bool undone = match_of(a, clue).undone;
+            if (undone && clue->opposite != NULL) {
+                (void)model_change(&a->model, clue->key);
+            } else if (undone) {
+                v->open |= OPEN_KEPT;
+            }
         }
     }
     set_gap(a, !complete);

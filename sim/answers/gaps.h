@@ -12,7 +12,8 @@ struct clue {
     int64_t lease;
     unsigned open; /* fields that no answer shows */
     bool deletion;
-    struct clue *next; /* of the same revision */
+    const struct clue *opposite; /* the put or deletion of the same key and revision, or NULL */
+    struct clue *next;           /* of the same revision */
 };
 
 /* Fills the map with lists of clues, by revision. */

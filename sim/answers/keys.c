@@ -23,15 +23,16 @@ static unsigned doubt_of(struct audit *a, struct model_key *key, int64_t revisio
     const struct version *v = last_change(key, revision);
     int64_t gap = revision_at(a, revision)->last_gap;
     *deleter = NULL;
+    bool undone = v != NULL && v->open & OPEN_KEPT;
     if (gap <= sure_until(v)) {
-        return 0;
+        return undone ? MAY_BE_DELETED : 0;
     }
     unsigned doubt = a->other_writers ? MAY_BE_PUT | MAY_BE_DELETED
                                       : pendings_doubt(a, key, sure_until(v), gap, deleter);
     if (v == NULL || v->base.version == 0) {
         return doubt & MAY_BE_PUT ? doubt : 0;
     }
-    if (v->open & OPEN_LEASE && key_of(key)->leased) {
+    if (undone || (v->open & OPEN_LEASE && key_of(key)->leased)) {
         *deleter = NULL;
         return doubt | MAY_BE_DELETED;
     }

@@ -26,6 +26,7 @@ enum open_field {
     OPEN_LEASE = 4,
     OPEN_REVISION = 8, /* the change was made at this gap or an earlier one */
     OPEN_EVENT = 16,   /* a deletion of a key that may not have existed */
+    OPEN_KEPT = 32,    /* a put that its own transaction may have deleted again */
 };
 
 struct version {

@@ -24,7 +24,8 @@ static void renew(const struct audit *a, struct grant *grant, const struct lease
     const struct answers_facts *facts = a->facts;
     int64_t from_ns = fact == &grant->fact ? fact->by->call->sent_ns : time_of(a, fact->span.from);
     int64_t to_ns = from_ns + ttl_ns(fact->ttl);
-    to_ns -= facts->early_ns != NULL ? facts->early_ns(facts->data, from_ns, to_ns) : 0;
+    int64_t lost_ns = facts->early_ns != NULL ? facts->early_ns(facts->data, from_ns, to_ns) : 0;
+    to_ns -= lost_ns > facts->grace_ns ? lost_ns - facts->grace_ns : 0;
     if (grant->renewer == NULL || to_ns > grant->expires_ns) {
         grant->expires_ns = to_ns;
         grant->renewer = fact->by;

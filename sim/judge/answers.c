@@ -8,12 +8,12 @@
  * (core/server/lease/leases.c). */
 #define UNNOTICED_NS (300 * MS_NS)
 
-/* Returns how much too early a lease may end, because the clock of one member has made several
- * jumps in this time that were too short to be noticed. */
+/* Returns the largest sum of the jumps of one clock in this time that were too short to be noticed.
+ */
 static int64_t leases_early_ns(const void *data, int64_t from_ns, int64_t to_ns)
 {
     const struct journal *journal = data;
-    int64_t most = UNNOTICED_NS;
+    int64_t most = 0;
     for (size_t m = 0; m < journal->member_count; m++) {
         int64_t sum = 0;
         for (size_t i = 0; i < journal->jumps.count; i++) {
@@ -24,7 +24,7 @@ static int64_t leases_early_ns(const void *data, int64_t from_ns, int64_t to_ns)
         }
         most = sum > most ? sum : most;
     }
-    return most - UNNOTICED_NS;
+    return most;
 }
 
 /* Returns the value of a flag of member i; after the members, that of a step that starts one. */
@@ -155,6 +155,7 @@ static void check(struct journal *journal, struct answers_verdict *verdict)
         .epoch_count = journal->epochs.count,
         .epoch_of = epoch_of,
         .early_ns = leases_early_ns,
+        .grace_ns = UNNOTICED_NS,
         .data = journal,
     };
     if (journal_is_real(journal)) {

@@ -53,8 +53,9 @@ struct answers_facts {
     /* Returns the epoch of the server that answered at this time; SIZE_MAX if it is not known.
      * `member` is 0 if the answer has no header. Needed if there are several epochs. */
     size_t (*epoch_of)(const void *data, uint64_t member, const char *endpoint, int64_t time_ns);
-    /* Returns how much too early faults of clocks may end a lease in this time. NULL: 0. */
+    /* Returns how much of its remaining time a lease may lose by faults of clocks. NULL: 0. */
     int64_t (*early_ns)(const void *data, int64_t from_ns, int64_t to_ns);
+    int64_t grace_ns; /* a loss of up to this time does not end the lease early */
     const void *data;
 };
 

@@ -216,6 +216,42 @@ LIMIT(a_lease_ends_early_only_by_the_faults_of_clocks, "lease: early")
     ok(METHOD_RANGE, A, 3, "");
 }
 
+LIMIT(remaining_time_shrinks_only_by_the_faults_of_clocks, "answer: field")
+{
+    facts.early_ns = one_second;
+    facts.grace_ns = SEC_NS;
+    grant();
+    now = 2 * SEC_NS + (wrong ? -MS_NS : MS_NS);
+    ok(METHOD_LEASE_TIME_TO_LIVE, "'ID':1", 1, "'ID':1,'TTL':1,'grantedTTL':5");
+}
+
+/* An unanswered transaction puts A at revision 3, and then deletes a key under a condition whose
+ * result the judge cannot know. */
+#define PUT_AND_DELETE(key)                                             \
+    "'success':[{'request_txn':{'success':[{'request_put':{" A "}}]}}," \
+    "{'request_txn':{'compare':[{" B "}],'failure':[{'request_delete_range':{" key "}}]}}]"
+#define PUT_EVENT "{'kv':" KV(A, 3, 3, 1) "}"
+
+LIMIT(an_unanswered_transaction_may_delete_only_the_puts_that_it_names,
+      "linearizability: lost-write")
+{
+    ok(METHOD_WATCH, "'create_request':{" A ",'filters':['NODELETE']}", 1, "'created':true");
+    ask(METHOD_PUT, B);
+    ask(METHOD_TXN, wrong ? PUT_AND_DELETE(B) : PUT_AND_DELETE(A));
+    answer(METHOD_WATCH, 3, "'events':[" PUT_EVENT "]");
+    ok(METHOD_RANGE, A, 3, "");
+}
+
+LIMIT(a_put_is_gone_once_its_transaction_was_seen_to_delete_it, "linearizability: stale-read")
+{
+    ok(METHOD_WATCH, "'create_request':{" A "}", 1, "'created':true");
+    ask(METHOD_PUT, B);
+    ask(METHOD_TXN, PUT_AND_DELETE(A));
+    answer(METHOD_WATCH, 3,
+           "'events':[" PUT_EVENT ",{'type':'DELETE','kv':{" A ",'mod_revision':3}}]");
+    ok(METHOD_RANGE, A, 3, wrong ? ONLY(KV(A, 3, 3, 1)) : "");
+}
+
 LIMIT(a_lease_deletes_all_its_keys, "lease: keys")
 {
     grant();
@@ -335,6 +371,9 @@ int main(void)
         cmocka_unit_test(test_a_member_goes_back_only_after_a_start),
         cmocka_unit_test(test_a_compaction_excuses_only_older_revisions),
         cmocka_unit_test(test_a_lease_ends_early_only_by_the_faults_of_clocks),
+        cmocka_unit_test(test_remaining_time_shrinks_only_by_the_faults_of_clocks),
+        cmocka_unit_test(test_an_unanswered_transaction_may_delete_only_the_puts_that_it_names),
+        cmocka_unit_test(test_a_put_is_gone_once_its_transaction_was_seen_to_delete_it),
         cmocka_unit_test(test_a_lease_deletes_all_its_keys),
         cmocka_unit_test(test_a_lease_must_expire_under_a_stable_leader),
         cmocka_unit_test(test_a_revoked_lease_is_not_renewed),

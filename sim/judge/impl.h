@@ -19,6 +19,15 @@ struct accepted {
     uint64_t set;
 };
 
+/* The links between two members. */
+struct link_pair {
+    int64_t plain_ns; /* since when no fault has affected them; NOT_YET_NS: one does */
+    /* The rest is only used with `tcp-backoff`. */
+    bool cut;
+    int64_t cut_ns;    /* when the back-off began */
+    int64_t silent_ns; /* until then connections may wait for their next retransmission */
+};
+
 /* The present leader, and the writes that its quorum must answer. */
 struct leader_deadline {
     struct oracle_track track;
@@ -30,9 +39,7 @@ struct leader_deadline {
     bool short_memory;   /* true if a member keeps only a few entries of its log in memory */
     int64_t transfer_ns; /* until then a leader may wait for a transfer to another member */
     int64_t due_ns;      /* when a member has been without faults for long enough to be prompt */
-    /* since when no fault has affected the links between two members, for each pair (see
-     * links_since); NOT_YET_NS: one does */
-    int64_t *plain_since;
+    struct link_pair *pairs;         /* see pair_of */
     ARRAY(struct accepted) accepted; /* in the order of time */
 };
 

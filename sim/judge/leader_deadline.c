@@ -14,10 +14,29 @@
 
 /* The members that can answer at once -----------------------------------------------------------*/
 
-static int64_t *links_since(const struct judge *judge, size_t a, size_t b)
+static struct link_pair *pair_of(const struct judge *judge, size_t a, size_t b)
 {
-    return &judge->deadline.plain_since[a > b ? a * judge->journal->member_count + b
-                                              : b * judge->journal->member_count + a];
+    return &judge->deadline.pairs[a > b ? a * judge->journal->member_count + b
+                                        : b * judge->journal->member_count + a];
+}
+
+/* Waits between retransmissions double, so the silence after a cut lasts at most as long as the cut
+ * and the first wait. */
+static void look_at_backoff(struct judge *judge, size_t a, size_t b)
+{
+    const struct member_view *members = judge->journal->members;
+    struct link_pair *pair = pair_of(judge, a, b);
+    int64_t now_ns = journal_now(judge->journal);
+    bool cut = (members[a].open_to & bit(b)) == 0 || (members[b].open_to & bit(a)) == 0;
+    if (cut && !pair->cut && now_ns > pair->silent_ns) {
+        pair->cut_ns = now_ns;
+    } else if (!cut && pair->cut) {
+        /* Members replace a link that is silent for two election timeouts. */
+        int64_t most_ns = 2 * judge->journal->timeouts.election_ns;
+        int64_t wait_ns = now_ns - pair->cut_ns + TCP_BACKOFF_FIRST_NS;
+        pair->silent_ns = now_ns + (wait_ns < most_ns ? wait_ns : most_ns);
+    }
+    pair->cut = cut;
 }
 
 /* Notes since when the links between members have been without faults. */
@@ -27,10 +46,13 @@ static void look_at_links(struct judge *judge)
         for (size_t b = 0; b < a; b++) {
             bool plain = (judge->journal->members[a].plain_to & bit(b)) != 0 &&
                          (judge->journal->members[b].plain_to & bit(a)) != 0;
-            int64_t *since = links_since(judge, a, b);
+            int64_t *since = &pair_of(judge, a, b)->plain_ns;
             *since = !plain                 ? NOT_YET_NS
                      : *since == NOT_YET_NS ? journal_now(judge->journal)
                                             : *since;
+            if (judge->journal->s->tcp_backoff) {
+                look_at_backoff(judge, a, b);
+            }
         }
     }
 }
@@ -39,7 +61,7 @@ void deadline_clock_jumped(struct judge *judge, size_t member)
 {
     judge->notes[member].well_since_ns = NOT_YET_NS;
     for (size_t i = 0; i < judge->journal->member_count; i++) {
-        int64_t *since = links_since(judge, member, i);
+        int64_t *since = &pair_of(judge, member, i)->plain_ns;
         *since = i == member || *since == NOT_YET_NS ? *since : journal_now(judge->journal);
     }
 }
@@ -48,7 +70,10 @@ void deadline_clock_jumped(struct judge *judge, size_t member)
  * may still break because of messages that a fault has lost. */
 static int64_t links_ready_ns(const struct judge *judge, size_t a, size_t b)
 {
-    int64_t since = a == b ? 0 : *links_since(judge, a, b);
+    const struct link_pair *pair = pair_of(judge, a, b);
+    int64_t since = a == b                             ? 0
+                    : pair->plain_ns > pair->silent_ns ? pair->plain_ns
+                                                       : pair->silent_ns;
     return since == 0 || since == NOT_YET_NS ? since
                                              : since + judge->journal->timeouts.election_ns / 3;
 }

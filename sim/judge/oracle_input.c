@@ -225,9 +225,9 @@ void oracle_input_begin(struct judge *judge)
     oracle_track_init(&judge->journal->serializable, judge->journal->mem,
                       judge->journal->bound_local_ns, 0);
     oracle_track_init(&judge->deadline.track, judge->journal->mem, 0, 0);
-    judge->deadline.plain_since =
+    judge->deadline.pairs =
         mem_zalloc(judge->journal->mem, judge->journal->member_count * judge->journal->member_count,
-                   sizeof(judge->deadline.plain_since[0]));
+                   sizeof(judge->deadline.pairs[0]));
     judge->deadline.track.least_ns = oracle_delay_ns(&judge->journal->timeouts);
     judge->deadline.leader = ORACLE_NOBODY;
 }

@@ -6,8 +6,7 @@
 #include "base/duration.h"
 #include "impl.h"
 
-#define BACKOFF_FIRST_NS (200 * MS_NS)
-#define BACKOFF_MAX_NS   (120 * SEC_NS)
+#define BACKOFF_MAX_NS (120 * SEC_NS)
 
 /* Faults of a single link: how each one affects a chunk or record. */
 
@@ -149,7 +148,7 @@ void pipe_note_loss(struct pipe *pipe)
 int64_t pipe_silent_until(const struct pipe *pipe)
 {
     int64_t at_ns = pipe->lost_ns;
-    for (int64_t wait_ns = BACKOFF_FIRST_NS; at_ns != 0 && at_ns <= pipe->link->cut_until_ns;) {
+    for (int64_t wait_ns = TCP_BACKOFF_FIRST_NS; at_ns != 0 && at_ns <= pipe->link->cut_until_ns;) {
         at_ns += wait_ns;
         wait_ns = 2 * wait_ns < BACKOFF_MAX_NS ? 2 * wait_ns : BACKOFF_MAX_NS;
     }

@@ -7,6 +7,11 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "base/duration.h"
+
+/* Time from a lost packet to its first retransmission, as on Linux. */
+#define TCP_BACKOFF_FIRST_NS (200 * MS_NS)
+
 /* Faults of disks -------------------------------------------------------------------------------*/
 
 /* The kinds of requests to a disk. */

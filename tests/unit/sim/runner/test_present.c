@@ -111,6 +111,22 @@ static void test_fault_of_a_minority_does_not_excuse_the_others(void **state)
     teardown(&f);
 }
 
+static void test_backoff_excuses_a_link_only_until_its_next_retransmission(void **state)
+{
+    struct fixture f;
+    (void)state;
+#define CUT(at) "timeline: [{at: " at ", partition: [[n1], [n2]], for: 300ms}]\n"
+    run_with(&f, SCENARIO "machines: {tcp-backoff: true}\n" CUT("1800ms"), accept_write);
+    assert_int_equal(run_summary(f.run).verdict, VERDICT_PASS);
+    teardown(&f);
+    run_with(&f, SCENARIO "machines: {tcp-backoff: true}\n" CUT("1600ms"), accept_write);
+    assert_string_equal(run_summary(f.run).fingerprint, "oracle/must/answer");
+    teardown(&f);
+    run_with(&f, SCENARIO CUT("1800ms"), accept_write);
+    assert_string_equal(run_summary(f.run).fingerprint, "oracle/must/answer");
+    teardown(&f);
+}
+
 static void test_prediction_follows_the_leader(void **state)
 {
     struct fixture f;
@@ -137,6 +153,7 @@ int main(void)
         cmocka_unit_test(test_write_may_be_refused_at_its_deadline),
         cmocka_unit_test(test_write_needs_no_answer_if_its_member_or_the_leader_fails),
         cmocka_unit_test(test_fault_of_a_minority_does_not_excuse_the_others),
+        cmocka_unit_test(test_backoff_excuses_a_link_only_until_its_next_retransmission),
         cmocka_unit_test(test_prediction_follows_the_leader),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -98,13 +98,17 @@ static void ask(struct snapshot_receive *receive)
     env_timer_set(server->env, &receive->timer, receive->asked_ns + server->config.election_ns);
 }
 
+static bool awaits_pieces(const struct snapshot_receive *receive)
+{
+    return receive->state == RECEIVE_OFFERED || receive->state == RECEIVE_SUSPENDED;
+}
+
 static void on_timer(struct env_timer *timer)
 {
     struct snapshot_receive *receive = timer->data;
     struct server *server = receive->server;
     int64_t patience = PATIENCE * server->config.election_ns;
-    bool waits = receive->state == RECEIVE_OFFERED || receive->state == RECEIVE_SUSPENDED;
-    if (waits && env_now_ns(server->env) - receive->heard_ns > patience) {
+    if (awaits_pieces(receive) && env_now_ns(server->env) - receive->heard_ns > patience) {
         PROBE("server.snapshot_sender_silent");
         LOG_REPEATED(server->env, WARN, 1, 0, "no member sends the rest of a snapshot",
                      log_u64("index", receive->index),
@@ -325,7 +329,7 @@ static bool is_wanted(const struct server *server, const struct raft_message *me
 static void offered_another(struct snapshot_receive *receive, const struct raft_message *message,
                             struct slice record)
 {
-    if (receive->state == RECEIVE_OFFERED || receive->state == RECEIVE_SUSPENDED) {
+    if (awaits_pieces(receive)) {
         keep_offer(receive, message, record);
         if (!receive->again) {
             restart(receive);
@@ -424,6 +428,21 @@ void snapshot_end_came(struct server *server, member_id_t from, struct slice bod
         PROBE("server.snapshot_suspended");
         receive->state = RECEIVE_SUSPENDED;
     }
+}
+
+void snapshot_receive_outrun(struct server *server)
+{
+    struct snapshot_receive *receive = server->snapshots.receive;
+    if (receive == NULL || !awaits_pieces(receive) || raft_commit(server->raft) < receive->index) {
+        return;
+    }
+    PROBE("server.snapshot_overtaken_by_log");
+    if (receive->state == RECEIVE_OFFERED) {
+        say_end(receive, SNAPSHOT_RECEIVED);
+    }
+    receive->state = RECEIVE_SUSPENDED;
+    receive->again = false;
+    storage_sink_abort(receive->sink);
 }
 
 void snapshot_receive_end(struct server *server)

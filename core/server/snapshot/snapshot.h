@@ -104,6 +104,9 @@ bool snapshot_offered(struct server *server, const struct raft_message *message,
                       struct slice record);
 void snapshot_piece_came(struct server *server, member_id_t from, struct slice body);
 void snapshot_end_came(struct server *server, member_id_t from, struct slice body);
+/* Gives up a transfer whose index the log has reached. The member takes no snapshot of its own
+ * while it receives one. */
+void snapshot_receive_outrun(struct server *server);
 /* Cancels the transfer, because the member stops. */
 void snapshot_receive_end(struct server *server);
 /* Replaces the state by that of the received snapshot, which raft has just installed. */

@@ -298,6 +298,7 @@ static bool is_due(const struct server *server)
 void snapshot_consider(struct server *server)
 {
     struct snapshots *snapshots = &server->snapshots;
+    snapshot_receive_outrun(server);
     if (server->phase != SERVER_RUNNING || snapshots->take != NULL || snapshots->receive != NULL ||
         !is_due(server) || mvcc_unfinished(server->mvcc)) {
         return;

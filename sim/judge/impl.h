@@ -20,6 +20,7 @@ struct accepted {
     int64_t delay_ns; /* time limit for the answer */
     int64_t end_ns;   /* deadline of the client or the member, after which the write is refused */
     uint64_t set;
+    bool extended; /* delay_ns includes the time for a large deletion */
 };
 
 /* The links between two members. */
@@ -147,6 +148,12 @@ void oracle_input_sum(struct judge *judge, struct oracle_track *track, struct or
 /* leader_deadline.c */
 /* The links of the member are dialled again. */
 void deadline_disturbed(struct judge *judge, size_t member);
+
+/* long_deletions.c */
+/* Returns how long a write that was accepted at this time may wait behind the deletion or
+ * comparison of a range, which is assumed to have all keys that clients had put; 0: there is no
+ * such request. */
+int64_t long_deletion_ns(struct journal *journal, int64_t accepted_ns);
 
 /* prompt_times.c */
 /* To be called with each answer of oracle_present, and with each event of a member. */

@@ -238,7 +238,14 @@ static void judge_waiting(struct judge *judge)
 {
     struct leader_deadline *deadline = &judge->deadline;
     for (size_t i = 0; i < deadline->accepted.count; i++) {
-        const struct accepted *a = &deadline->accepted.items[i];
+        struct accepted *a = &deadline->accepted.items[i];
+        if (journal_now(judge->journal) - a->call_ns > a->delay_ns && !a->extended) {
+            a->delay_ns += long_deletion_ns(judge->journal, a->call_ns);
+            a->extended = true;
+            if (journal_now(judge->journal) - a->call_ns <= a->delay_ns) {
+                journal_caveat(judge->journal, CAVEAT_LATE_CALL, NULL, 1);
+            }
+        }
         if (journal_now(judge->journal) - a->call_ns > a->delay_ns) {
             fail_write(judge, a, "has not answered");
             deadline->accepted.count = 0;
@@ -388,7 +395,8 @@ void deadline_observed(struct judge *judge, const struct member_view *m, const s
                                   journal_now(judge->journal),
                                   deadline->delay_ns,
                                   journal_now(judge->journal) + e->request.left_ns,
-                                  deadline->track.set};
+                                  deadline->track.set,
+                                  false};
         }
         break;
     case OBS_ANSWER:

@@ -2,6 +2,7 @@
 #include "told.h"
 
 #include "base/duration.h"
+#include "base/fmt.h"
 
 #define SCENARIO                                                                               \
     "version: 1\nscenario: t\nmembers: [n1, n2, n3]\nleader: n1\nprobe: {put: 100ms}\nuntil: " \
@@ -258,6 +259,52 @@ static void test_a_write_waits_for_at_most_twenty_slow_turns(void **state)
     expect_with(SLOW_UNTIL("4100ms"), accept_write, "oracle/must/answer");
 }
 
+static void answer(struct engine_event *event)
+{
+    struct obs_event forged;
+    memset(&forged, 0, sizeof(forged));
+    forged.kind = OBS_ANSWER;
+    forged.answer.id = 1000000;
+    report(container_of(event, struct fixture, event), 1, forged);
+}
+
+static int64_t answer_after_ns;
+
+static void answer_late(struct engine_event *event)
+{
+    struct fixture *f = container_of(event, struct fixture, event);
+    accept_write(event);
+    event->run = answer;
+    engine_set(f->run->engine, event, journal_now(f->run->journal) + answer_after_ns);
+}
+
+/* 1,500 keys are put before the write, and their deletion may take 150 ms. */
+static void expect_behind(const char *command, int64_t after_ms, const char *fingerprint)
+{
+    struct fixture f;
+    char text[512];
+    fmt(text, sizeof(text),
+        "version: 1\nscenario: t\nmembers: [n1, n2, n3]\nleader: n1\nflags: {max-turn-keys: 1}\n"
+        "load: {mix: {put: 1}, rate: 500/s open}\ntimeline: [%s]\nuntil: 3500ms\n",
+        command);
+    answer_after_ns = after_ms * MS_NS;
+    run_with(&f, text, answer_late);
+    assert_string_equal(run_summary(f.run).fingerprint, fingerprint);
+    if (fingerprint[0] == '\0') {
+        assert_told(&f, caveat_words(CAVEAT_LATE_CALL));
+    }
+    teardown(&f);
+}
+
+static void test_deletion_of_a_range_excuses_a_write_only_for_its_turns(void **state)
+{
+    (void)state;
+    expect_behind("{at: 2950ms, ctl: del a --prefix}", 150, "");
+    expect_behind("{at: 2950ms, ctl: del a --prefix}", 250, "oracle/must/answer");
+    expect_behind("{at: 2750ms, ctl: del a --prefix}", 150, "oracle/must/answer");
+    expect_behind("{at: 2950ms, ctl: del a}", 150, "oracle/must/answer");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -274,6 +321,7 @@ int main(void)
         cmocka_unit_test(test_transfer_excuses_writes_only_for_an_election_timeout),
         cmocka_unit_test(test_writes_are_not_predicted_while_the_leader_hands_over),
         cmocka_unit_test(test_wrong_peer_urls_excuse_only_the_link_between_two_such_members),
+        cmocka_unit_test(test_deletion_of_a_range_excuses_a_write_only_for_its_turns),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,21 +1,7 @@
 /* Answers of Maintenance.Alarm. All of its actions go through the log. */
-#include "audit.h"
+#include "alarms.h"
+
 #include "base/hash.h"
-
-#define ACTIVATE   ETCDSERVERPB__ALARM_REQUEST__ALARM_ACTION__ACTIVATE
-#define DEACTIVATE ETCDSERVERPB__ALARM_REQUEST__ALARM_ACTION__DEACTIVATE
-
-/* A request that raises or clears an alarm, and may have had an effect. */
-struct alarm_change {
-    const struct exchange *by;
-    Etcdserverpb__AlarmRequest *request;
-};
-
-struct alarm_changes {
-    struct alarm_change *items;
-    size_t count;
-    size_t cap;
-};
 
 /* True if a request of this kind may have taken effect after the call `after`, which may be NULL,
  * and before the call `before`. */
@@ -125,4 +111,5 @@ void audit_alarms(struct audit *a)
             }
         }
     }
+    audit_alarmed_writes(a, &changes);
 }

@@ -4,7 +4,8 @@
  *   order.c        revisions against real time, and the headers of each member
  *   replay.c       the answered requests on the model; gaps.c has the revisions without an answer
  *   watches.c, locks.c, waiters.c, lease_calls.c, errors.c, permissions.c, members.c, alarms.c,
- *   maintenance.c  all other answers
+ *   alarmed_writes.c, maintenance.c
+ *                  all other answers
  *   values.c       the check by values */
 #ifndef ANSWERS_AUDIT_H
 #define ANSWERS_AUDIT_H

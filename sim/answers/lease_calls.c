@@ -310,6 +310,18 @@ static void check_remaining(struct audit *a, const struct exchange *x,
         to_ns += facts->early_ns != NULL ? facts->early_ns(facts->data, from_ns, to_ns) : 0;
         least = response->grantedttl - (to_ns - from_ns) / SEC_NS - 1;
     }
+    const struct answers_calm *calm = audit_calm_at(a, x->call->sent_ns);
+    if (calm != NULL && calm->to_ns > x->call->end_ns && !lease->anonymous && !a->other_writers) {
+        /* The time runs since the last request that may have renewed the lease, and since the last
+         * election. */
+        int64_t from_ns = lease->touched_ns > calm->from_ns ? lease->touched_ns : calm->from_ns;
+        /* The leader's clock may be slow by a hundredth. */
+        int64_t passed_ns = (x->call->sent_ns - from_ns) / 100 * 99 - 2 * audit_patience_ns(a);
+        if (passed_ns > 0) {
+            int64_t left = response->grantedttl - passed_ns / SEC_NS - 1;
+            most = left > 0 ? left : 0;
+        }
+    }
     /* While etcd changes its leader, it reports the longest time that it can represent. */
     if (!facts->etcd || response->ttl < INT64_MAX / SEC_NS - 1) {
         expect(a, x, "TTL", response->ttl, least, most);

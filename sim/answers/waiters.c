@@ -85,6 +85,14 @@ static const struct model_key *lasting_key(struct audit *a, struct model_range r
     return NULL;
 }
 
+/* True if no other call can have created this version of the call's key. */
+static bool is_put_only_by(struct audit *a, const struct exchange *x, struct model_key *own,
+                           const struct version *v)
+{
+    const struct exchange *writer = writer_of(a, v->base.create);
+    return (writer == NULL || writer == x) && key_of(own)->pending->puts.count <= 1;
+}
+
 /* A client that gave up behind an older key has not won. If no other call can have put its key, the
  * member has to delete it, unless it lacks the permission by now. */
 static void check_withdrawal(struct audit *a, const struct exchange *x)
@@ -105,9 +113,8 @@ static void check_withdrawal(struct audit *a, const struct exchange *x)
     }
     struct model_key *own = model_key(&a->model, model_op_range(u.op).key);
     const struct version *v = version_at(own, revision);
-    if (v == NULL || v->open & OPEN_ORIGIN ||
-        (writer_of(a, v->base.create) != NULL && writer_of(a, v->base.create) != x) ||
-        key_of(own)->pending->puts.count > 1 || key_doubt(a, own, revision) & MAY_BE_GONE ||
+    if (v == NULL || v->open & OPEN_ORIGIN || !is_put_only_by(a, x, own, v) ||
+        key_doubt(a, own, revision) & MAY_BE_GONE ||
         pendings_hide_keys(a, rivals_of(a, x), revision) ||
         audit_may_permit(a, x, model_op_range(u.op), due, true)) {
         return;
@@ -117,6 +124,33 @@ static void check_withdrawal(struct audit *a, const struct exchange *x)
         audit_fail(a, LOCK_NOT_WITHDRAWN, x, witness_of(a, revision),
                    "%s still existed an election timeout after its client had given up waiting, "
                    "without any fault",
+                   fields_quoted(a->scratch, own->name));
+    }
+}
+
+/* A client is told that it has lost its place only if its key was deleted during the call. */
+static void check_loss(struct audit *a, const struct exchange *x)
+{
+    const struct call *call = x->call;
+    const char *lost =
+        call->method == METHOD_LOCK ? "mutex: session is expired" : "election: not leader";
+    if (call->end != CALL_END_ERROR ||
+        !slice_eq_str(call_bytes_read(call->answer, &(struct buf){.mem = a->scratch}), lost)) {
+        return;
+    }
+    struct unpacked u;
+    audit_unpack(a, x, &u);
+    if (u.op->request_put->lease == 0) {
+        return;
+    }
+    int64_t last = audit_ceiling(a, call->end_order);
+    struct model_key *own = model_key(&a->model, model_op_range(u.op).key);
+    const struct version *v = version_at(own, last);
+    if (v == NULL || v->open & OPEN_ORIGIN || key_doubt(a, own, last) & MAY_BE_GONE) {
+        return;
+    }
+    if (v->base.create <= audit_floor(a, call->sent_order) || is_put_only_by(a, x, own, v)) {
+        audit_fail(a, WRONG_ERROR, x, NULL, "%s was not deleted during the call",
                    fields_quoted(a->scratch, own->name));
     }
 }
@@ -180,6 +214,7 @@ void audit_waiters(struct audit *a)
         if (is_claim(x)) {
             check_claim(a, x);
             check_withdrawal(a, x);
+            check_loss(a, x);
         } else if (x->outcome == OUTCOME_STREAM && x->call->method == METHOD_OBSERVE) {
             check_observer(a, x);
         }

@@ -4,6 +4,7 @@
 #include "base/assert.h"
 #include "base/hash.h"
 #include "call_memory.h"
+#include "pb/rpc.pb-c.h"
 
 #define KEEP(log, value) call_log_copy(log, &(value), sizeof(value), sizeof(void *))
 
@@ -217,4 +218,27 @@ void call_log_fini(struct call_log *log)
     map_fini(&log->attempts);
     map_fini(&log->routes);
     buf_fini(&log->scratch);
+}
+
+bool call_raises_corrupt(const struct call *call, struct mem *mem)
+{
+    if (call->method != METHOD_ALARM || call->sent_order == CALL_NONE) {
+        return false;
+    }
+    Etcdserverpb__AlarmRequest *request = call_request(call, mem);
+    bool raises = request->action == ETCDSERVERPB__ALARM_REQUEST__ALARM_ACTION__ACTIVATE &&
+                  request->alarm == ETCDSERVERPB__ALARM_TYPE__CORRUPT;
+    pb_free(mem, &request->base);
+    return raises;
+}
+
+bool call_is_serializable_range(const struct call *call, struct mem *mem)
+{
+    if (call->method != METHOD_RANGE) {
+        return false;
+    }
+    Etcdserverpb__RangeRequest *range = call_request(call, mem);
+    bool serializable = range->serializable;
+    pb_free(mem, &range->base);
+    return serializable;
 }

@@ -306,6 +306,8 @@ void judge_histories(struct journal *journal)
     add_caveats(journal, &verdict);
     if (verdict.checker == NULL) {
         judge_member_answers(journal);
+        judge_admission(journal);
+        judge_broken_calls(journal);
         judge_backups(journal);
     }
     if (verdict.skipped[ANSWERS_REVISIONS] != NULL) {

@@ -3,7 +3,6 @@
 #include "answers/answers.h"
 #include "base/sort.h"
 #include "impl.h"
-#include "pb/rpc.pb-c.h"
 
 struct interval {
     int64_t from_ns;
@@ -65,20 +64,8 @@ static void add_events(struct finding *f)
     }
 }
 
-static bool raises_corrupt(struct journal *journal, const struct call *call)
-{
-    if (call->method != METHOD_ALARM || call->sent_order == CALL_NONE) {
-        return false;
-    }
-    Etcdserverpb__AlarmRequest *request = call_request(call, journal->mem);
-    bool raises = request->action == ETCDSERVERPB__ALARM_REQUEST__ALARM_ACTION__ACTIVATE &&
-                  request->alarm == ETCDSERVERPB__ALARM_TYPE__CORRUPT;
-    pb_free(journal->mem, &request->base);
-    return raises;
-}
-
 /* No lease ends during the alarm CORRUPT. It may last from a request that raises it, or from the
- * last successful put before a refusal for it, until a later put succeeds. */
+ * last successful write before a refusal for it, until a later write succeeds. */
 static void add_corruption(struct finding *f)
 {
     const struct call_log *log = &f->journal->calls;
@@ -86,14 +73,14 @@ static void add_corruption(struct finding *f)
     struct interval alarm = {INT64_MAX, 0};
     for (size_t i = 0; i < log->calls.count; i++) {
         const struct call *call = &log->calls.items[i];
-        bool raises = raises_corrupt(f->journal, call);
+        bool raises = call_raises_corrupt(call, f->journal->mem);
+        bool writes = call->method == METHOD_PUT || call->method == METHOD_DELETE_RANGE ||
+                      call->method == METHOD_LEASE_GRANT;
         if (raises || call->status == GRPC_DATA_LOSS) {
             int64_t from_ns = raises ? call->sent_ns : healthy_ns;
-            int64_t to_ns = raises && call->end != CALL_END_OK ? INT64_MAX : call->end_ns;
             alarm.from_ns = from_ns < alarm.from_ns ? from_ns : alarm.from_ns;
-            alarm.to_ns = to_ns > alarm.to_ns ? to_ns : alarm.to_ns;
-        } else if (call->method == METHOD_PUT && call->end == CALL_END_OK &&
-                   call->queued_ns > alarm.to_ns) {
+            alarm.to_ns = call->end_ns > alarm.to_ns ? call->end_ns : alarm.to_ns;
+        } else if (writes && call->end == CALL_END_OK && call->queued_ns > alarm.to_ns) {
             if (alarm.from_ns != INT64_MAX) {
                 add(f, alarm.from_ns, call->end_ns);
             }
@@ -112,9 +99,8 @@ static int by_beginning(const void *a, const void *b, void *ctx)
     return (x->from_ns > y->from_ns) - (x->from_ns < y->from_ns);
 }
 
-/* Returns the part of the settle phase after the last election. Members that it has not healed may
- * still have faults.
- */
+/* Returns the part of the settle phase after the last election, and after the end of the alarm
+ * CORRUPT. Members that it has not healed may still have faults. */
 static struct answers_calm settled_time(const struct journal *journal)
 {
     struct answers_calm calm = {.from_ns = journal->end_ns, .to_ns = journal_now(journal)};
@@ -122,6 +108,13 @@ static struct answers_calm settled_time(const struct journal *journal)
         const struct role_change *change = &journal->roles.items[i];
         if (change->role == OBS_LEADER && change->time_ns > calm.from_ns) {
             calm.from_ns = change->time_ns;
+        }
+    }
+    for (size_t i = 0; i < journal->calls.calls.count; i++) {
+        const struct call *call = &journal->calls.calls.items[i];
+        if (call->route->client->source == SOURCE_SETTLE && call->method == METHOD_ALARM &&
+            call->end != CALL_END_NONE && call->end_ns > calm.from_ns) {
+            calm.from_ns = call->end_ns;
         }
     }
     return calm;

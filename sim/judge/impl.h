@@ -49,6 +49,16 @@ struct leader_deadline {
     int64_t slow_until_ns;           /* when the last turn of an ended fault is over */
 };
 
+/* The keys that clients have put, as sets of their hashes. Only filled when a write is late. */
+struct long_deletions {
+    size_t calls_seen;
+    struct map keys;
+    struct map leased;
+    uint64_t key_count;
+    uint64_t leased_count;
+    ARRAY(size_t) ranges; /* the calls that delete or compare a range */
+};
+
 struct rewording {
     const char *before;
     const char *today;
@@ -105,6 +115,7 @@ struct judge {
     struct oracle_view *view;
     struct oracle_sum writes_sum; /* see oracle_input_sum */
     struct leader_deadline deadline;
+    struct long_deletions deletions;
     struct times changes; /* when leaders have applied or refused a membership change */
     struct times marks;   /* when the log of the leader had grown by a sixteenth */
     index_t marked;       /* its last index at the newest mark */
@@ -150,10 +161,10 @@ void oracle_input_sum(struct judge *judge, struct oracle_track *track, struct or
 void deadline_disturbed(struct judge *judge, size_t member);
 
 /* long_deletions.c */
-/* Returns how long a write that was accepted at this time may wait behind the deletion or
- * comparison of a range, which is assumed to have all keys that clients had put; 0: there is no
- * such request. */
-int64_t long_deletion_ns(struct journal *journal, int64_t accepted_ns);
+/* Returns how long a write that was accepted at this time may wait behind a deletion or comparison
+ * of a range, or behind the end of a lease. These are assumed to have every key that they can have.
+ */
+int64_t long_deletion_ns(struct judge *judge, int64_t accepted_ns);
 
 /* prompt_times.c */
 /* To be called with each answer of oracle_present, and with each event of a member. */
@@ -177,6 +188,16 @@ void stable_leader_observed(struct judge *judge, const struct member_view *m,
 
 /* unanswered.c */
 void judge_unanswered(struct judge *judge);
+/* True if a fault may have delayed the bytes between a client and the member in this time. */
+bool met_client_fault(const struct journal *journal, size_t member, int64_t from_ns, int64_t to_ns);
+/* True if the member served clients all this time, and no processor was slow. */
+bool ran_unhindered(const struct journal *journal, size_t member, int64_t from_ns, int64_t to_ns);
+
+/* admission.c */
+void judge_admission(struct journal *journal);
+
+/* broken_calls.c */
+void judge_broken_calls(struct journal *journal);
 
 /* strict_check.c */
 void judge_strict_check(const struct judge *judge);
@@ -196,6 +217,8 @@ void peer_urls_update(struct judge *judge);
 bool peer_urls_may_collide(const struct journal *journal, const struct call *call, member_id_t id);
 /* True if the call names only the peer URL of a member that the scenario can start. */
 bool peer_urls_are_valid(const struct journal *journal, const struct call *call);
+/* True if the call is an addition or update that every member has to refuse for its URLs. */
+bool peer_urls_are_malformed(const struct journal *journal, const struct call *call);
 
 /* removed.c */
 /* Finds removed members that go on running although they reach the leader. */

@@ -240,7 +240,7 @@ static void judge_waiting(struct judge *judge)
     for (size_t i = 0; i < deadline->accepted.count; i++) {
         struct accepted *a = &deadline->accepted.items[i];
         if (journal_now(judge->journal) - a->call_ns > a->delay_ns && !a->extended) {
-            a->delay_ns += long_deletion_ns(judge->journal, a->call_ns);
+            a->delay_ns += long_deletion_ns(judge, a->call_ns);
             a->extended = true;
             if (journal_now(judge->journal) - a->call_ns <= a->delay_ns) {
                 journal_caveat(judge->journal, CAVEAT_LATE_CALL, NULL, 1);

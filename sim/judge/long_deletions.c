@@ -1,6 +1,6 @@
-/* A member deletes or compares a large range in many turns, and the entries behind it wait. */
+/* A member deletes or compares many keys in many turns, and the entries behind them wait. */
+#include "base/hash.h"
 #include "impl.h"
-
 #include "pb/rpc.pb-c.h"
 
 /* The mean of many turns is shorter than this, although a processor without a fault is busy at
@@ -9,58 +9,76 @@
 /* The default of --max-turn-keys. */
 #define TURN_KEYS 4000
 
-struct work {
-    uint64_t puts;
-    bool has_range; /* true if a range of keys is deleted or compared */
-};
-
-static void add_txn(struct work *work, const Etcdserverpb__TxnRequest *txn)
+static void add_put(struct long_deletions *d, const Etcdserverpb__PutRequest *put)
 {
+    uint64_t key = hash64(put->key.data, put->key.len, 0);
+    d->key_count += map_put(&d->keys, key, d) == NULL;
+    d->leased_count += put->lease != 0 && map_put(&d->leased, key, d) == NULL;
+}
+
+/* These return true if the request deletes or compares a range of keys. */
+static bool add_txn(struct long_deletions *d, const Etcdserverpb__TxnRequest *txn)
+{
+    bool has_range = false;
     for (size_t i = 0; i < txn->n_compare; i++) {
-        work->has_range = work->has_range || txn->compare[i]->range_end.len > 0;
+        has_range = has_range || txn->compare[i]->range_end.len > 0;
     }
     for (size_t i = 0; i < txn->n_success + txn->n_failure; i++) {
         const Etcdserverpb__RequestOp *op =
             i < txn->n_success ? txn->success[i] : txn->failure[i - txn->n_success];
         if (op->request_case == ETCDSERVERPB__REQUEST_OP__REQUEST_REQUEST_PUT) {
-            work->puts++;
+            add_put(d, op->request_put);
         } else if (op->request_case == ETCDSERVERPB__REQUEST_OP__REQUEST_REQUEST_DELETE_RANGE) {
-            work->has_range = work->has_range || op->request_delete_range->range_end.len > 0;
+            has_range = has_range || op->request_delete_range->range_end.len > 0;
         } else if (op->request_case == ETCDSERVERPB__REQUEST_OP__REQUEST_REQUEST_TXN) {
-            add_txn(work, op->request_txn);
+            has_range = add_txn(d, op->request_txn) || has_range;
         }
     }
+    return has_range;
 }
 
-static struct work work_of(struct journal *journal, const struct call *call)
+static bool add_call(struct long_deletions *d, const struct call *call, struct mem *mem)
 {
-    struct work work = {.puts = call->method == METHOD_PUT};
-    if (call->method == METHOD_TXN) {
-        Etcdserverpb__TxnRequest *txn = call_request(call, journal->mem);
-        add_txn(&work, txn);
-        pb_free(journal->mem, &txn->base);
+    bool writes = call->method == METHOD_PUT || call->method == METHOD_DELETE_RANGE ||
+                  call->method == METHOD_TXN;
+    void *request = writes ? call_request(call, mem) : NULL;
+    bool has_range = false;
+    if (call->method == METHOD_PUT) {
+        add_put(d, request);
     } else if (call->method == METHOD_DELETE_RANGE) {
-        Etcdserverpb__DeleteRangeRequest *request = call_request(call, journal->mem);
-        work.has_range = request->range_end.len > 0;
-        pb_free(journal->mem, &request->base);
+        has_range = ((Etcdserverpb__DeleteRangeRequest *)request)->range_end.len > 0;
+    } else if (call->method == METHOD_TXN) {
+        has_range = add_txn(d, request);
     }
-    return work;
+    pb_free(mem, request);
+    return has_range;
 }
 
-int64_t long_deletion_ns(struct journal *journal, int64_t accepted_ns)
+static int64_t turns_ns(uint64_t keys, uint64_t at_once)
 {
+    return (int64_t)(keys / (at_once > 0 ? at_once : 1)) * TURN_NS;
+}
+
+int64_t long_deletion_ns(struct judge *judge, int64_t accepted_ns)
+{
+    struct journal *journal = judge->journal;
+    struct long_deletions *d = &judge->deletions;
     uint64_t at_once = flag_lowest(journal, "max-turn-keys", TURN_KEYS);
-    uint64_t keys = 0;
-    int64_t longest_ns = 0;
-    for (size_t i = 0; i < journal->calls.calls.count; i++) {
-        const struct call *call = &journal->calls.calls.items[i];
-        struct work work = work_of(journal, call);
-        keys += work.puts;
-        int64_t takes_ns = (int64_t)(keys / (at_once > 0 ? at_once : 1)) * TURN_NS;
-        if (work.has_range && call->sent_order != CALL_NONE &&
-            call->end_ns >= accepted_ns - takes_ns) {
-            longest_ns = takes_ns;
+    if (d->calls_seen == 0) {
+        map_init(&d->keys, journal->mem);
+        map_init(&d->leased, journal->mem);
+    }
+    for (; d->calls_seen < journal->calls.calls.count; d->calls_seen++) {
+        if (add_call(d, &journal->calls.calls.items[d->calls_seen], journal->mem)) {
+            *PUSH(journal, d->ranges) = d->calls_seen;
         }
     }
-    return longest_ns;
+    int64_t all_ns = turns_ns(d->key_count, at_once);
+    for (size_t i = d->ranges.count; i-- > 0;) {
+        const struct call *call = &journal->calls.calls.items[d->ranges.items[i]];
+        if (call->sent_order != CALL_NONE && call->end_ns >= accepted_ns - all_ns) {
+            return all_ns;
+        }
+    }
+    return turns_ns(d->leased_count, at_once); /* a lease may end at any time */
 }

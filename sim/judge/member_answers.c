@@ -12,6 +12,7 @@ struct claim {
     Etcdserverpb__Member *const *listed;
     size_t listed_count;
     member_id_t about;
+    member_id_t added; /* the new member in the answer to an addition */
     const Etcdserverpb__StatusResponse *status;
     uint64_t learners_max; /* the lowest limit that a member has */
 };
@@ -137,13 +138,23 @@ static uint64_t learners_allowed(const struct journal *journal)
 static const char *mistake_of_success(const struct journal *journal, struct claim claim)
 {
     enum call_method method = claim.call->method;
+    if (peer_urls_are_malformed(journal, claim.call)) {
+        return "the request has no peer URL, or a malformed one";
+    }
     if (method == METHOD_MEMBER_ADD) {
         Etcdserverpb__MemberAddRequest *add = call_request(claim.call, journal->mem);
         size_t learners = 0;
+        bool differs = false;
         for (size_t i = 0; i < claim.listed_count && add->islearner; i++) {
-            learners += claim.listed[i]->islearner != 0;
+            const Etcdserverpb__Member *m = claim.listed[i];
+            learners += m->islearner != 0;
+            differs = differs ||
+                      (m->id == claim.added && m->islearner && m->autopromote != add->autopromote);
         }
         pb_free(journal->mem, &add->base);
+        if (differs) {
+            return "autoPromote of the new learner is not as requested";
+        }
         return learners > learners_allowed(journal) ? "there are more learners than allowed" : NULL;
     }
     /* The requests for one member begin with its ID. */
@@ -177,6 +188,7 @@ static const char *mistake_of_response(const struct journal *journal, struct cla
         claim->member = SIZE_MAX; /* the list is the leader's */
     }
     bool adds = claim->call->method == METHOD_MEMBER_ADD;
+    claim->added = adds && added->member != NULL ? added->member->id : 0;
     claim->listed = adds ? added->members : list->members;
     claim->listed_count = adds ? added->n_members : list->n_members;
     if (!in_some_config(journal, claim, is_listed_config)) {
@@ -256,6 +268,12 @@ static const char *mistake_of_error(struct journal *journal, struct claim *claim
     if (method == METHOD_MEMBER_ADD && slice_eq_str(error, err_text(ERR_ETCD_MEMBER_NOT_FOUND)) &&
         may_repeat_id(journal, claim->call)) {
         return NULL;
+    }
+    bool weighed = slice_eq_str(error, err_text(ERR_ETCD_TOO_MANY_LEARNERS)) ||
+                   slice_eq_str(error, err_text(ERR_ETCD_UNHEALTHY)) ||
+                   slice_eq_str(error, err_text(ERR_ETCD_PEER_URL_EXISTS));
+    if (weighed && peer_urls_are_malformed(journal, claim->call)) {
+        return "the request had to be refused for its peer URLs first";
     }
     if (slice_eq_str(error, err_text(ERR_ETCD_PEER_URL_EXISTS))) {
         return mistake_of_collision(journal, claim);

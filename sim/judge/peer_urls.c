@@ -79,6 +79,39 @@ bool peer_urls_are_valid(const struct journal *journal, const struct call *call)
     return valid;
 }
 
+/* True unless the URL may be SCHEME://HOST:PORT with a scheme that etcd knows. */
+static bool is_malformed(struct slice url)
+{
+    bool controls = false;
+    for (size_t i = 0; i < url.len; i++) {
+        controls = controls || url.ptr[i] < ' ' || url.ptr[i] == 0x7F;
+    }
+    static const char *const schemes[] = {"http://", "https://", "unix://", "unixs://"};
+    for (size_t i = 0; i < sizeof(schemes) / sizeof(schemes[0]); i++) {
+        size_t len = strlen(schemes[i]);
+        if (url.len >= len && strncasecmp((const char *)url.ptr, schemes[i], len) == 0) {
+            struct slice host = slice_from(url, len);
+            return controls || slice_find(host, '/') >= 0 || slice_find(host, ':') < 0;
+        }
+    }
+    return true;
+}
+
+bool peer_urls_are_malformed(const struct journal *journal, const struct call *call)
+{
+    if (call->method != METHOD_MEMBER_ADD && call->method != METHOD_MEMBER_UPDATE) {
+        return false;
+    }
+    ProtobufCMessage *request = call_request(call, journal->mem);
+    struct urls urls = urls_of(call, request);
+    bool malformed = urls.count == 0;
+    for (size_t i = 0; i < urls.count; i++) {
+        malformed = malformed || is_malformed(url_trim(slice_str(urls.items[i])));
+    }
+    pb_free(journal->mem, request);
+    return malformed;
+}
+
 /* Returns the member in the list of an answer, or NULL. */
 static const Etcdserverpb__Member *find_listed(const struct call *call, const void *response,
                                                member_id_t id)

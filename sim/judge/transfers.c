@@ -30,7 +30,8 @@ static bool met_other_request(const struct journal *journal, const struct call *
     for (size_t i = 0; i < journal->calls.calls.count; i++) {
         const struct call *other = &journal->calls.calls.items[i];
         if (other != call && (is_change(other->method) || other->method == METHOD_MOVE_LEADER) &&
-            other->sent_ns <= call->end_ns && other->sent_ns >= from_ns) {
+            other->sent_ns <= call->end_ns && other->sent_ns >= from_ns &&
+            !peer_urls_are_malformed(journal, other)) {
             return true;
         }
     }

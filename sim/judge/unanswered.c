@@ -63,15 +63,14 @@ static bool may_wait(const struct waiting *w, const struct call *call)
             (w->compacts_slowly || method == METHOD_COMPACT));
 }
 
-/* True if a fault may have delayed the bytes between a client and the member in this time. */
-static bool met_client_fault(const struct waiting *w, size_t member, int64_t from_ns, int64_t to_ns)
+bool met_client_fault(const struct journal *journal, size_t member, int64_t from_ns, int64_t to_ns)
 {
-    for (size_t i = 0; i < w->journal->faults.count; i++) {
-        const struct fault *fault = &w->journal->faults.items[i];
+    for (size_t i = 0; i < journal->faults.count; i++) {
+        const struct fault *fault = &journal->faults.items[i];
         bool hits = (fault->client_links & bit(member)) != 0 ||
-                    (w->journal->s->tcp_backoff && strcmp(fault->kind, "power-off") == 0);
+                    (journal->s->tcp_backoff && strcmp(fault->kind, "power-off") == 0);
         if (hits && fault->from_ns <= to_ns &&
-            from_ns - fault_silence_end_ns(w->journal, fault) <= RETRANSMIT_NS + w->aftermath_ns) {
+            from_ns - fault_silence_end_ns(journal, fault) <= RETRANSMIT_NS) {
             return true;
         }
     }
@@ -88,7 +87,8 @@ static bool met_other_change(struct waiting *w, const struct call *call, int64_t
     bool possible = false;
     for (const struct call *other = log->calls.items;
          other < log->calls.items + log->calls.count && !possible; other++) {
-        if (other == call || !is_change(other->method) || other->sent_ns > due_ns) {
+        if (other == call || !is_change(other->method) || other->sent_ns > due_ns ||
+            peer_urls_are_malformed(w->journal, other)) {
             continue;
         }
         bool refused = other->end == CALL_END_ERROR &&
@@ -182,8 +182,7 @@ static int64_t missed_when_prompt(struct waiting *w, const struct call *call, si
     return kept ? due_ns : NOT_YET_NS;
 }
 
-static bool ran_unhindered(const struct journal *journal, size_t member, int64_t from_ns,
-                           int64_t to_ns)
+bool ran_unhindered(const struct journal *journal, size_t member, int64_t from_ns, int64_t to_ns)
 {
     for (size_t i = 0; i < journal->faults.count; i++) {
         if (fault_meets(&journal->faults.items[i], "cpu", from_ns, to_ns)) {
@@ -200,29 +199,56 @@ static bool ran_unhindered(const struct journal *journal, size_t member, int64_t
     return false;
 }
 
+/* True if the call was still open at this time, although its member had run since it was sent. */
+static bool is_overdue(const struct waiting *w, const struct call *call, size_t member,
+                       int64_t due_ns)
+{
+    return call->end_ns > due_ns && due_ns < w->journal->end_ns &&
+           ran_unhindered(w->journal, member, call->sent_ns - w->aftermath_ns, due_ns);
+}
+
 /* Returns when the member's request timeout had to end the call, if it did not; otherwise
  * NOT_YET_NS. A read may first wait for the timeout of the round before its own. */
 static int64_t missed_at_timeout(struct waiting *w, const struct call *call, size_t member)
 {
     const struct oracle_timeouts *t = &w->journal->oracle.timeouts;
     enum call_method method = call->method;
-    bool writes = method == METHOD_PUT || method == METHOD_DELETE_RANGE ||
-                  method == METHOD_COMPACT || method == METHOD_ALARM ||
-                  method == METHOD_LEASE_GRANT || method == METHOD_LEASE_REVOKE ||
-                  method == METHOD_ROLE_ADD || method == METHOD_ROLE_DELETE;
-    int64_t timeout_ns = (5 * SEC_NS + 2 * t->election_ns) * (writes ? 1 : 2);
+    bool once = method == METHOD_LEASE_TIME_TO_LIVE || method == METHOD_PUT ||
+                method == METHOD_DELETE_RANGE || method == METHOD_COMPACT ||
+                method == METHOD_ALARM || method == METHOD_LEASE_GRANT ||
+                method == METHOD_LEASE_REVOKE || method == METHOD_ROLE_ADD ||
+                method == METHOD_ROLE_DELETE;
+    int64_t timeout_ns = (5 * SEC_NS + 2 * t->election_ns) * (once ? 1 : 2);
     /* The member's clock may be slow by a hundredth. */
     int64_t due_ns =
         call->sent_ns + timeout_ns + timeout_ns / 50 + RETRANSMIT_NS / 2 + oracle_delay_ns(t);
-    if (call->end_ns <= due_ns || (!writes && method != METHOD_RANGE) ||
-        call->route->user != NULL || waits_for_compaction(w->journal, call)) {
+    if (call->end_ns <= due_ns || (!once && method != METHOD_RANGE) || call->route->user != NULL ||
+        waits_for_compaction(w->journal, call)) {
         return NOT_YET_NS;
     }
     due_ns += transfer_ns(w, call);
-    return call->end_ns > due_ns && due_ns < w->journal->end_ns &&
-                   ran_unhindered(w->journal, member, call->sent_ns - w->aftermath_ns, due_ns)
-               ? due_ns
-               : NOT_YET_NS;
+    return is_overdue(w, call, member, due_ns) ? due_ns : NOT_YET_NS;
+}
+
+/* True if a member answers the call from its own state, without a leader. */
+static bool is_local(struct journal *journal, const struct call *call)
+{
+    if (call->route->user != NULL) {
+        return false; /* the member may not have applied the login yet */
+    }
+    return call->method == METHOD_STATUS || call->method == METHOD_MEMBER_LIST ||
+           call->method == METHOD_LEASE_LEASES || call_is_serializable_range(call, journal->mem);
+}
+
+/* Returns when the member had to answer such a call, if it did not; otherwise NOT_YET_NS. */
+static int64_t missed_locally(struct waiting *w, const struct call *call, size_t member)
+{
+    int64_t due_ns = call->sent_ns + ASK_AGAIN_NS + oracle_delay_ns(&w->journal->oracle.timeouts);
+    if (call->end_ns <= due_ns || !is_local(w->journal, call)) {
+        return NOT_YET_NS;
+    }
+    due_ns += transfer_ns(w, call);
+    return is_overdue(w, call, member, due_ns) ? due_ns : NOT_YET_NS;
 }
 
 /* The judgement ---------------------------------------------------------------------------------*/
@@ -273,16 +299,24 @@ static bool judge_call(struct waiting *w, const struct call *call)
              call->end_ns);
         return false;
     }
+    int64_t since_ns = call->sent_ns - w->aftermath_ns;
     int64_t due_ns = missed_when_prompt(w, call, member);
-    if (due_ns != NOT_YET_NS && !met_client_fault(w, member, call->sent_ns, due_ns)) {
+    if (due_ns != NOT_YET_NS && !met_client_fault(journal, member, since_ns, due_ns)) {
         if (!is_change(call->method) || !met_other_change(w, call, due_ns)) {
             fail(journal, call, member, "has not answered a call that MUST pass", prompt_rule,
                  due_ns);
             return false;
         }
     }
+    due_ns = missed_locally(w, call, member);
+    if (due_ns != NOT_YET_NS && !met_client_fault(journal, member, since_ns, due_ns)) {
+        fail(journal, call, member, "has not answered a call that needs no other member",
+             "a member that runs answers serializable reads, its status and its lists at once",
+             due_ns);
+        return false;
+    }
     due_ns = missed_at_timeout(w, call, member);
-    if (due_ns != NOT_YET_NS && !met_client_fault(w, member, call->sent_ns, due_ns)) {
+    if (due_ns != NOT_YET_NS && !met_client_fault(journal, member, since_ns, due_ns)) {
         fail(journal, call, member, "has not ended a call at its request timeout",
              "a member that runs answers within 5s and two election timeouts, as etcd does",
              due_ns);

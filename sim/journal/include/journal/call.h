@@ -190,5 +190,8 @@ void *call_message_unpack(const struct call_log *log, const struct call_message 
 
 /* Returns the name of the method without its service, such as "DeleteRange". */
 const char *call_method_name(enum call_method method);
+bool call_is_serializable_range(const struct call *call, struct mem *mem);
+/* True if the call was sent, and asks for the alarm CORRUPT. */
+bool call_raises_corrupt(const struct call *call, struct mem *mem);
 
 #endif

@@ -111,6 +111,14 @@ LIMIT(remaining_time_shrinks_only_by_the_faults_of_clocks, "answer: field")
     ok(METHOD_LEASE_TIME_TO_LIVE, "'ID':1", 1, "'ID':1,'TTL':1,'grantedTTL':5");
 }
 
+LIMIT(remaining_time_stands_still_only_for_two_election_timeouts, "answer: field")
+{
+    begin_calm();
+    ok(METHOD_LEASE_GRANT, "'TTL':60", 1, "'ID':1,'TTL':60");
+    now += wrong ? 2100 * MS_NS : 1900 * MS_NS;
+    ok(METHOD_LEASE_TIME_TO_LIVE, "'ID':1", 1, "'ID':1,'TTL':60,'grantedTTL':60");
+}
+
 /* An unanswered transaction puts A at revision 3, and then deletes a key under a condition whose
  * result the judge cannot know. */
 #define PUT_AND_DELETE(key)                                             \
@@ -317,6 +325,7 @@ int main(void)
         cmocka_unit_test(test_only_etcd_refuses_a_permission_from_the_empty_key),
         cmocka_unit_test(test_a_lock_at_the_end_of_an_epoch_keeps_the_lease_that_the_server_chose),
         cmocka_unit_test(test_a_refused_lock_leaves_a_lease_only_if_it_had_none),
+        cmocka_unit_test(test_remaining_time_stands_still_only_for_two_election_timeouts),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -214,6 +214,35 @@ LIMIT(an_alarm_is_missing_only_after_a_request_to_clear_it, "answer: field")
     ok(METHOD_ALARM, "", 1, "");
 }
 
+LIMIT(a_put_passes_an_alarm_only_beside_a_request_to_clear_it, "linearizability: wrong-error")
+{
+    ok(METHOD_ALARM, "'action':'ACTIVATE'," ALARM, 1, "'alarms':[{" ALARM "}]");
+    ask(METHOD_PUT, A);
+    ask(METHOD_ALARM, wrong ? "'action':'DEACTIVATE','memberID':8,'alarm':'NOSPACE'"
+                            : "'action':'DEACTIVATE'," ALARM);
+    answer(METHOD_PUT, 2, "");
+}
+
+LIMIT(a_put_passes_a_listed_alarm_only_if_it_was_sent_before, "linearizability: wrong-error")
+{
+    if (!wrong) {
+        ask(METHOD_PUT, A);
+    }
+    ok(METHOD_ALARM, "", 1, "'alarms':[{" ALARM "}]");
+    if (wrong) {
+        ask(METHOD_PUT, A);
+    }
+    answer(METHOD_PUT, 2, "");
+}
+
+LIMIT(a_deletion_passes_only_the_alarm_nospace, "linearizability: wrong-error")
+{
+    ok(METHOD_LEASE_GRANT, "'TTL':60,'ID':1", 1, "'TTL':60,'ID':1");
+    ok(METHOD_ALARM, "", 1,
+       wrong ? "'alarms':[{'memberID':7,'alarm':'CORRUPT'}]" : "'alarms':[{" ALARM "}]");
+    ok(METHOD_DELETE_RANGE, A, 1, "");
+}
+
 LIMIT(peer_urls_change_only_by_an_update_of_their_member, "answer: field")
 {
     ok(METHOD_MEMBER_LIST, "", 0, "'members':[{'ID':2,'peerURLs':['a']}]");
@@ -242,6 +271,9 @@ int main(void)
         cmocka_unit_test(test_automatic_compaction_keeps_its_number_of_revisions),
         cmocka_unit_test(test_a_lease_ends_late_only_behind_a_thousand_others),
         cmocka_unit_test(test_an_alarm_is_missing_only_after_a_request_to_clear_it),
+        cmocka_unit_test(test_a_put_passes_an_alarm_only_beside_a_request_to_clear_it),
+        cmocka_unit_test(test_a_put_passes_a_listed_alarm_only_if_it_was_sent_before),
+        cmocka_unit_test(test_a_deletion_passes_only_the_alarm_nospace),
         cmocka_unit_test(test_peer_urls_change_only_by_an_update_of_their_member),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -223,6 +223,17 @@ LIMIT(the_key_of_a_client_that_gave_up_stays_only_if_it_may_have_won, "lock: not
     ok(METHOD_RANGE, LOCK_2, 7, WAITING_KEY);
 }
 
+LIMIT(a_session_expires_only_if_its_key_was_deleted, "linearizability: wrong-error")
+{
+    wait_for_a_lock();
+    ok(METHOD_RANGE, LOCK_2, 3, WAITING_KEY);
+    ok(METHOD_DELETE_RANGE, wrong ? LOCK_1 : LOCK_2, 4, "'deleted':1");
+    report(METHOD_LOCK, CLIENT_FINISHED, slice_str("mutex: session is expired"),
+           ERR_ETCD_NO_PASSWORD);
+    ok(METHOD_PUT, A, 5, "");
+    ok(METHOD_RANGE, LOCK_2, 5, wrong ? WAITING_KEY : "");
+}
+
 static void observe_a_leader(void)
 {
     ok(METHOD_PUT, LOCK_1, 2, "");
@@ -311,6 +322,7 @@ int main(void)
             test_an_observer_gets_no_leader_only_if_its_cluster_epoch_has_lost_the_key),
         cmocka_unit_test(test_an_observer_misses_a_value_only_after_a_compaction),
         cmocka_unit_test(test_an_observer_gets_each_value_once),
+        cmocka_unit_test(test_a_session_expires_only_if_its_key_was_deleted),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -4,6 +4,7 @@
 
 #include "base/duration.h"
 #include "base/fmt.h"
+#include "pb/rpc.pb-c.h"
 
 #define WRONG         "answer/member"
 #define STRICT        "strict-reconfig-check: true"
@@ -14,7 +15,17 @@
 
 static int forged_error;
 static const char *forged_flag;
+static const char *forged_url; /* of an addition, because quoratectl sends no malformed one */
 
+static void keep_request(struct journal *journal, struct call *call,
+                         const ProtobufCMessage *request)
+{
+    struct buf bytes = {.mem = journal->mem};
+    pb_pack(request, &bytes);
+    call->request = call_bytes_keep(&journal->calls, buf_slice(&bytes));
+}
+
+/* Without a flag and an error, the addition seems to have asked for automatic promotion. */
 static void forge(struct engine_event *event)
 {
     struct fixture *f = container_of(event, struct fixture, event);
@@ -23,12 +34,23 @@ static void forge(struct engine_event *event)
     while (call->route->client->source != SOURCE_COMMAND) {
         call--;
     }
+    if (forged_flag == NULL && forged_error == 0) {
+        Etcdserverpb__MemberAddRequest *add = call_request(call, f->run->journal->mem);
+        add->autopromote = true;
+        keep_request(f->run->journal, call, &add->base);
+        return;
+    }
     if (forged_flag != NULL) {
         assert_int_equal(call->end, CALL_END_OK);
         f->s->flags.items[0].value = forged_flag;
         return;
     }
     assert_int_equal(call->end, CALL_END_ERROR);
+    if (forged_url != NULL) {
+        Etcdserverpb__MemberAddRequest *add = call_request(call, f->run->journal->mem);
+        add->peerurls[0] = pb_string(forged_url);
+        keep_request(f->run->journal, call, &add->base);
+    }
     call->status = (uint8_t)err_grpc(forged_error);
     call->answer = call_bytes_keep(log, slice_str(err_text(forged_error)));
 }
@@ -143,6 +165,26 @@ static void test_the_peer_url_of_a_machine_is_valid(void **state)
             ERR_ETCD_BAD_URLS, "");
 }
 
+static void test_a_malformed_peer_url_is_refused_before_the_learners_are_counted(void **state)
+{
+    (void)state;
+    const char *one = ADDED("1s", LEARNER("n4"));
+    forged_url = "http://elsewhere";
+    refused(STRICT, one, LEARNER("n5"), ERR_ETCD_TOO_MANY_LEARNERS, WRONG);
+    forged_url = "http://elsewhere:2380";
+    refused(STRICT, one, LEARNER("n5"), ERR_ETCD_TOO_MANY_LEARNERS, "");
+    forged_url = NULL;
+}
+
+static void test_a_learner_is_promoted_automatically_if_that_was_requested(void **state)
+{
+    (void)state;
+    forged_flag = NULL;
+    forged_error = 0;
+    expect(STRICT, "", LEARNER("n4"), WRONG);
+    expect(STRICT, "", ADD("n4") " --auto-promote", "");
+}
+
 static void test_a_member_that_has_caught_up_is_ready(void **state)
 {
     (void)state;
@@ -161,7 +203,9 @@ int main(void)
         cmocka_unit_test(test_the_number_of_learners_is_limited_exactly),
         cmocka_unit_test(test_a_peer_url_exists_only_if_another_member_has_it),
         cmocka_unit_test(test_the_peer_url_of_a_machine_is_valid),
+        cmocka_unit_test(test_a_malformed_peer_url_is_refused_before_the_learners_are_counted),
         cmocka_unit_test(test_a_member_that_has_caught_up_is_ready),
+        cmocka_unit_test(test_a_learner_is_promoted_automatically_if_that_was_requested),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -278,14 +278,15 @@ static void answer_late(struct engine_event *event)
     engine_set(f->run->engine, event, journal_now(f->run->journal) + answer_after_ns);
 }
 
-/* 1,500 keys are put before the write, and their deletion may take 150 ms. */
+/* About 1,500 keys are put before the write, and their deletion may take 150 ms. */
 static void expect_behind(const char *command, int64_t after_ms, const char *fingerprint)
 {
     struct fixture f;
     char text[512];
     fmt(text, sizeof(text),
         "version: 1\nscenario: t\nmembers: [n1, n2, n3]\nleader: n1\nflags: {max-turn-keys: 1}\n"
-        "load: {mix: {put: 1}, rate: 500/s open}\ntimeline: [%s]\nuntil: 3500ms\n",
+        "load: {mix: {put: 1}, keys: {count: 100000}, rate: 500/s open}\ntimeline: [%s]\nuntil: "
+        "3500ms\n",
         command);
     answer_after_ns = after_ms * MS_NS;
     run_with(&f, text, answer_late);

@@ -88,7 +88,7 @@ static void test_only_the_last_voter_may_not_be_removed_from_a_whole_cluster(voi
 static void test_a_voter_of_an_idle_cluster_has_no_other_reason(void **state)
 {
     (void)state;
-    expect("", "", "get a", ERR_ETCD_LEARNER_RPC, WRONG);
+    expect("", "", "get a", ERR_ETCD_LEARNER_RPC, "answer/member");
     expect("", "", "get a", ERR_ETCD_TOO_MANY, WRONG);
     expect("", "", "get a", ERR_ETCD_NOT_LEADER, WRONG);
 }

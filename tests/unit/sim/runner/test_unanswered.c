@@ -133,6 +133,16 @@ static void test_a_member_without_a_quorum_answers_by_its_request_timeout(void *
     expect(ALONE ", {at: 11s, pause: n2, for: 1s}", PUT, WAITS(PUT, 9000), "");
 }
 
+static void test_a_member_without_a_quorum_answers_from_its_own_state_at_once(void **state)
+{
+    (void)state;
+    expect(ALONE, "get a --consistency=s", WAITS(RANGE, 700), WRONG);
+    expect(ALONE, "get a --consistency=s", WAITS(RANGE, 400), "");
+    expect(ALONE, "member list", WAITS(MEMBER_LIST, 700), WRONG);
+    expect(ALONE, "get a", WAITS(RANGE, 700), "");
+    expect(ALONE ", {at: 5200ms, pause: n2, for: 1s}", "member list", WAITS(MEMBER_LIST, 700), "");
+}
+
 static void test_a_new_leader_answers_what_it_got_without_a_leader(void **state)
 {
     (void)state;
@@ -156,6 +166,7 @@ int main(void)
         cmocka_unit_test(test_a_prompt_member_does_not_miss_its_leader),
         cmocka_unit_test(test_a_member_without_a_quorum_answers_by_its_request_timeout),
         cmocka_unit_test(test_a_new_leader_answers_what_it_got_without_a_leader),
+        cmocka_unit_test(test_a_member_without_a_quorum_answers_from_its_own_state_at_once),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

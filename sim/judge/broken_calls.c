@@ -1,0 +1,118 @@
+/* Calls that end without an answer of the API. Clients take them for an unknown outcome, which no
+ * model contradicts, so each needs a cause in the run. Only for the simulator, where all faults are
+ * known. */
+#include "impl.h"
+
+/* True for a fault after which members keep running, and keep their connections to clients. */
+static bool spares_connections(const struct fault *fault)
+{
+    return fault->client_links == 0 &&
+           (strcmp(fault->kind, "link") == 0 || strcmp(fault->kind, "partition") == 0);
+}
+
+/* Returns the first moment from which on a member may stop, or lose a connection to a client. */
+static int64_t intact_until_ns(const struct journal *journal)
+{
+    size_t cursor = 0;
+    /* With a short timeout for its pings, a member closes the connections of distant clients. */
+    int64_t until_ns =
+        flag_next(journal, "grpc-keepalive-timeout", &cursor) == NULL ? journal->end_ns : 0;
+    for (size_t i = 0; i < journal->faults.count; i++) {
+        const struct fault *fault = &journal->faults.items[i];
+        until_ns =
+            !spares_connections(fault) && fault->from_ns < until_ns ? fault->from_ns : until_ns;
+    }
+    for (size_t i = 0; i < journal->calls.calls.count; i++) {
+        const struct call *call = &journal->calls.calls.items[i];
+        until_ns = call->method == METHOD_MEMBER_REMOVE && call->sent_ns < until_ns ? call->sent_ns
+                                                                                    : until_ns;
+    }
+    return until_ns;
+}
+
+/* True for an error of etcd's API, or of the connection. */
+static bool is_defined(struct slice error)
+{
+    static const char *const beginnings[] = {"etcdserver: ", "auth: ",      "election: ",
+                                             "mutex: ",      "\"leader\" ", "context ",
+                                             "grpc: ",       "transport "};
+    for (size_t i = 0; i < sizeof(beginnings) / sizeof(beginnings[0]); i++) {
+        if (slice_starts_with(error, beginnings[i])) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* True if the member has given up an answer that it wrote in pieces, because a snapshot replaced
+ * its keys or the client did not read. */
+static bool is_given_up(const struct call *call, struct slice error)
+{
+    bool in_pieces = (call->method <= METHOD_TXN && call->method != METHOD_PUT) ||
+                     call->method == METHOD_WATCH || call->method == METHOD_SNAPSHOT ||
+                     call->method == METHOD_LEASE_TIME_TO_LIVE;
+    return in_pieces && (slice_eq_str(error, err_text(ERR_AGAIN)) ||
+                         slice_eq_str(error, err_text(ERR_CANCELED)) ||
+                         slice_eq_str(error, err_text(ERR_TIMEOUT)));
+}
+
+/* Returns the rule that the end of the call breaks in any run, or NULL. Steps may send requests
+ * that a member cannot read, and may close their streams. A defragmentation passes on errors of the
+ * disk. */
+static const char *broken_rule(const struct call *call, struct slice error)
+{
+    bool valid = call->route->client->source == SOURCE_LOAD;
+    if (call->end == CALL_END_OK) {
+        bool endless = call->method == METHOD_WATCH || call->method == METHOD_OBSERVE;
+        return valid && endless ? "a member ends a watch or an observation only with an error"
+                                : NULL;
+    }
+    bool excused =
+        slice_eq_str(error, err_text(ERR_IO)) || slice_eq_str(error, err_text(ERR_PROTO));
+    if (call->status == GRPC_UNIMPLEMENTED || (call->status == GRPC_INTERNAL && !excused)) {
+        return "a member follows the protocol of gRPC";
+    }
+    return valid && call->method != METHOD_DEFRAGMENT && !is_defined(error) &&
+                   !is_given_up(call, error)
+               ? "a member answers with the errors of etcd's API"
+               : NULL;
+}
+
+/* True if the member has closed the connection, or has said that it stops. It may do the first to a
+ * client that does not read, and a command may be on a host that has a fault. */
+static bool is_cut_off(const struct call *call, struct slice error)
+{
+    return call->route->client->source == SOURCE_LOAD && call->resumed_ns == 0 &&
+           (slice_eq_str(error, "transport is closing") ||
+            slice_eq_str(error, err_text(ERR_ETCD_STOPPED)));
+}
+
+void judge_broken_calls(struct journal *journal)
+{
+    struct buf scratch = {.mem = journal->mem};
+    int64_t intact_ns = intact_until_ns(journal);
+    for (size_t i = 0; i < journal->calls.calls.count && !journal_is_real(journal); i++) {
+        const struct call *call = &journal->calls.calls.items[i];
+        if (call->sent_order == CALL_NONE ||
+            (call->end != CALL_END_ERROR && call->end != CALL_END_OK)) {
+            continue;
+        }
+        struct slice error =
+            call->end == CALL_END_ERROR ? call_bytes_read(call->answer, &scratch) : slice_str("OK");
+        const char *rule = broken_rule(call, error);
+        bool early = rule == NULL && call->end_ns < intact_ns && is_cut_off(call, error);
+        size_t member = rule != NULL || early
+                            ? journal_find_endpoint(journal, call->route->endpoint)
+                            : SIZE_MAX;
+        if (member != SIZE_MAX &&
+            (!early || ran_unhindered(journal, member, call->sent_ns, call->end_ns))) {
+            fail_member_answer(
+                journal, call,
+                early ? "a member without faults keeps the connections of its clients" : rule,
+                journal_text(journal, "the call has ended with: %.*s", (int)error.len,
+                             (const char *)error.ptr));
+            break;
+        }
+    }
+    buf_fini(&scratch);
+}

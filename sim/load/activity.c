@@ -137,6 +137,7 @@ void activity_begin(struct activity *a, activity_step *first)
     a->stream = (struct client_call){.done = on_stream_end, .message = on_message, .data = a};
     a->timer = (struct env_timer){.fire = on_timer, .data = a};
     a->call.needs_leader = a->stream.needs_leader = one_in(a, 8);
+    a->eager = one_in(a, 6);
     first(a);
 }
 
@@ -150,8 +151,9 @@ void activity_call_within(struct activity *a, const struct client_method *method
 void activity_call(struct activity *a, const struct client_method *method, const void *request,
                    activity_step *next)
 {
-    int64_t timeout_ns =
-        one_in(a, 100) ? rng_range(&a->rng, 1, IMPATIENT_NS) : a->actor->timeout_ns;
+    int64_t timeout_ns = one_in(a, 100)  ? rng_range(&a->rng, 1, IMPATIENT_NS)
+                         : one_in(a, 10) ? 3 * a->actor->timeout_ns
+                                         : a->actor->timeout_ns;
     activity_call_within(a, method, request, timeout_ns, next);
 }
 

@@ -67,6 +67,7 @@ struct activity {
     activity_step *next;
     struct env_timer timer;
     bool acknowledged;
+    bool eager;           /* see `rarely` */
     bool awaits_progress; /* `next` runs as soon as the stream reports its progress */
     struct client *own[OWN_CLIENTS];
     size_t own_count;
@@ -78,7 +79,8 @@ struct activity {
 /* Runs the first step. The caller has set the fields up to `data`, and the others to zero. */
 void activity_begin(struct activity *a, activity_step *first);
 /* Sends a request, then runs `next` with its result in a->call. A few calls get a deadline so short
- * that the client gives up while a member is working on them. */
+ * that the client gives up while a member is working on them, and others one so long that the
+ * member has to end them. */
 void activity_call(struct activity *a, const struct client_method *method, const void *request,
                    activity_step *next);
 void activity_call_within(struct activity *a, const struct client_method *method,
@@ -111,6 +113,13 @@ ProtobufCBinaryData activity_text(struct activity *a, const char *format, ...)
 static inline bool one_in(struct activity *a, uint64_t n)
 {
     return rng_below(&a->rng, n) == 0;
+}
+
+/* Like one_in, for an option that few requests have. Some activities set all such options often, so
+ * that they also meet each other. */
+static inline bool rarely(struct activity *a, uint64_t n)
+{
+    return one_in(a, a->eager ? 3 : n);
 }
 
 /* Returns one of the numbers, whose expressions must not draw. */

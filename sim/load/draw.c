@@ -43,6 +43,17 @@ ProtobufCBinaryData prefix_end(struct activity *a, ProtobufCBinaryData prefix)
     return end;
 }
 
+/* Returns the end of a range that resembles the single NUL, which stands for no end. */
+static ProtobufCBinaryData draw_odd_end(struct activity *a)
+{
+    static const struct {
+        const char *text;
+        size_t len;
+    } ends[] = {{"\0", 2}, {"\0~", 2}, {"\1", 1}, {LAST_KEYS, 1}, {"\xFF", 1}, {"\xFF", 2}};
+    size_t i = rng_below(&a->rng, sizeof(ends) / sizeof(ends[0]));
+    return pb_bytes(slice_of(ends[i].text, ends[i].len));
+}
+
 void draw_range(struct activity *a, bool writing, ProtobufCBinaryData *key,
                 ProtobufCBinaryData *end)
 {
@@ -70,7 +81,7 @@ void draw_range(struct activity *a, bool writing, ProtobufCBinaryData *key,
         break;
     case 7:
         *key = writing ? pb_bytes(slice_str(LAST_KEYS)) : one_in(a, 3) ? zero_byte() : draw_key(a);
-        *end = zero_byte();
+        *end = rarely(a, 4) ? draw_odd_end(a) : zero_byte();
         break;
     default: *key = draw_key(a); break;
     }

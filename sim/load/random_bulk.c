@@ -19,6 +19,7 @@ struct bulk {
     int64_t at_once;
     size_t value_bytes;
     bool leased;
+    int64_t edges[2]; /* the numbers of the first key of the last part, and of its end */
 };
 
 static ProtobufCBinaryData key_at(struct activity *a, int64_t number)
@@ -27,13 +28,26 @@ static ProtobufCBinaryData key_at(struct activity *a, int64_t number)
     return activity_text(a, "%s%04lld", (const char *)b->prefix.data, (long long)number);
 }
 
+/* Draws the number of a key from `least` on, often at an edge of the last part. */
+static int64_t draw_number(struct activity *a, int64_t least)
+{
+    const struct bulk *b = a->state;
+    int64_t beside = ANY_OF(a, -1, 0, 0, 1);
+    int64_t edge = b->edges[rng_below(&a->rng, 2)] + beside;
+    return edge >= least && edge <= b->keys && one_in(a, 2) ? edge
+                                                            : rng_range(&a->rng, least, b->keys);
+}
+
 /* Draws all keys, or a part of them. */
 static void draw_part(struct activity *a, ProtobufCBinaryData *key, ProtobufCBinaryData *end)
 {
-    const struct bulk *b = a->state;
-    int64_t from = one_in(a, 2) ? 0 : rng_range(&a->rng, 0, b->keys);
+    struct bulk *b = a->state;
+    int64_t from = one_in(a, 3) ? 0 : draw_number(a, 0);
+    int64_t to = one_in(a, 3) ? b->keys : draw_number(a, from);
     *key = key_at(a, from);
-    *end = one_in(a, 2) ? b->end : key_at(a, rng_range(&a->rng, from, b->keys));
+    *end = to == b->keys ? b->end : key_at(a, to);
+    b->edges[0] = from;
+    b->edges[1] = to;
 }
 
 static void compact(struct activity *a)
@@ -71,6 +85,7 @@ static void read_part(struct activity *a)
 {
     Etcdserverpb__RangeRequest *range = draw_read(a);
     draw_part(a, &range->key, &range->range_end);
+    range->range_end.len = one_in(a, 4) ? 0 : range->range_end.len;
     range->limit *= ANY_OF(a, 1, 11);
     activity_call(a, &client_range, range, use_keys);
 }
@@ -79,7 +94,8 @@ static void delete_part(struct activity *a)
 {
     Etcdserverpb__DeleteRangeRequest *deletion = MESSAGE(a, delete_range_request);
     draw_part(a, &deletion->key, &deletion->range_end);
-    activity_call(a, &client_delete_range, deletion, use_keys);
+    /* The member may still be removing the keys when the read arrives. */
+    activity_call(a, &client_delete_range, deletion, read_part);
 }
 
 static void use_keys(struct activity *a)

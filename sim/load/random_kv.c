@@ -15,11 +15,11 @@ Etcdserverpb__RangeRequest *draw_read(struct activity *a)
     }
     range->serializable = one_in(a, 4);
     range->keys_only = one_in(a, 6);
-    range->count_only = one_in(a, 10);
-    range->min_mod_revision = one_in(a, 12) ? draw_revision(a) : 0;
-    range->max_mod_revision = one_in(a, 12) ? draw_revision(a) : 0;
-    range->min_create_revision = one_in(a, 12) ? draw_revision(a) : 0;
-    range->max_create_revision = one_in(a, 12) ? draw_revision(a) : 0;
+    range->count_only = rarely(a, 10);
+    range->min_mod_revision = rarely(a, 12) ? draw_revision(a) : 0;
+    range->max_mod_revision = rarely(a, 12) ? draw_revision(a) : 0;
+    range->min_create_revision = rarely(a, 12) ? draw_revision(a) : 0;
+    range->max_create_revision = rarely(a, 12) ? draw_revision(a) : 0;
     return range;
 }
 
@@ -28,8 +28,8 @@ static Etcdserverpb__PutRequest *draw_put(struct activity *a)
     Etcdserverpb__PutRequest *put = MESSAGE(a, put_request);
     put->key = draw_key(a);
     put->prev_kv = one_in(a, 3);
-    put->ignore_value = one_in(a, 12);
-    put->ignore_lease = one_in(a, 12);
+    put->ignore_value = rarely(a, 12);
+    put->ignore_lease = rarely(a, 12);
     /* A value with ignore_value and a lease with ignore_lease are invalid. */
     if (put->ignore_value ? one_in(a, 10) : !one_in(a, 40)) {
         put->value = draw_value(a);
@@ -61,7 +61,7 @@ static Etcdserverpb__Compare *draw_compare(struct activity *a)
     compare->result = (Etcdserverpb__Compare__CompareResult)rng_below(&a->rng, 4);
     compare->target = (Etcdserverpb__Compare__CompareTarget)rng_below(&a->rng, 5);
     /* The operands are in the order of the targets. An operand of another target counts as 0. */
-    uint64_t operand = one_in(a, 30) ? rng_below(&a->rng, 5) : compare->target;
+    uint64_t operand = rarely(a, 30) ? rng_below(&a->rng, 5) : compare->target;
     compare->target_union_case =
         (Etcdserverpb__Compare__TargetUnionCase)(ETCDSERVERPB__COMPARE__TARGET_UNION_VERSION +
                                                  operand);
@@ -100,7 +100,7 @@ static Etcdserverpb__TxnRequest *draw_txn(struct activity *a, int depth, bool wr
 
 static void *draw_operation(struct activity *a, int depth, bool writes)
 {
-    if (one_in(a, 7) && depth < TXN_DEPTH_MAX) {
+    if (rarely(a, 7) && depth < TXN_DEPTH_MAX) {
         return draw_txn(a, depth + 1, writes);
     }
     if (!writes || one_in(a, 2)) {

@@ -1,5 +1,6 @@
-/* Requests of the service Maintenance, and the member list. Changes of the membership and of the
- * leader are left to the nemesis, which knows what the cluster can survive. */
+/* Requests of the service Maintenance, the member list, and additions that have to be refused.
+ * Other changes of the membership and of the leader are left to the nemesis, which knows what the
+ * cluster can survive. */
 #include "activity.h"
 
 #define DISARM_TRIES 50
@@ -24,17 +25,44 @@ static void compare_hashes(struct activity *a)
     activity_call(a, &client_hash_kv, a->state, --a->rounds > 0 ? compare_hashes : activity_end);
 }
 
+/* Asks for a learner without a peer URL, or with a malformed one among them. */
+static void add_malformed(struct activity *a)
+{
+    static const char *const urls[] = {"",
+                                       "127.0.0.1:1",
+                                       "://127.0.0.1:1",
+                                       "ftp://127.0.0.1:1",
+                                       "http+x://127.0.0.1:1",
+                                       "http:127.0.0.1:1",
+                                       "http://",
+                                       "http://127.0.0.1",
+                                       "http://127.0.0.1:1/",
+                                       "http://127.0.0.1:1/x",
+                                       "http://127.0.0.\0011:1",
+                                       "http://127.0.0.\1771:1"};
+    Etcdserverpb__MemberAddRequest *add = MESSAGE(a, member_add_request);
+    add->islearner = true;
+    add->n_peerurls = (size_t)ANY_OF(a, 0, 1, 1, 1, 1, 2, 2);
+    add->peerurls = activity_alloc(a, 2 * sizeof(char *));
+    add->peerurls[0] = add->peerurls[1] = pb_string("http://127.0.0.1:1");
+    size_t at = add->n_peerurls == 2 && one_in(a, 2);
+    add->peerurls[at] = pb_string(urls[rng_below(&a->rng, sizeof(urls) / sizeof(urls[0]))]);
+    activity_call(a, &client_member_add, add, activity_end);
+}
+
 void random_maintenance(struct activity *a)
 {
     static const struct client_method *const methods[] = {
-        &client_status,  &client_member_list, &client_alarm,      &client_hash,
-        &client_hash_kv, &client_hash_kv,     &client_defragment, &client_snapshot};
+        &client_status,  &client_member_list, &client_alarm,    &client_hash,      &client_hash_kv,
+        &client_hash_kv, &client_defragment,  &client_snapshot, &client_member_add};
     const struct client_method *method =
         methods[rng_below(&a->rng, sizeof(methods) / sizeof(methods[0]))];
     if (method == &client_snapshot) {
         /* quoratectl gets a format of its own, other clients a database of etcd. */
         a->client = one_in(a, 2) ? activity_connect(a, NULL, NULL) : activity_connect_as_other(a);
         activity_call(a, &client_status, MESSAGE(a, status_request), take_backup);
+    } else if (method == &client_member_add) {
+        add_malformed(a);
     } else if (method == &client_hash_kv) {
         Etcdserverpb__HashKVRequest *request = activity_message(a, method->request);
         request->revision = one_in(a, 4) ? 0 : draw_revision(a);
@@ -46,7 +74,7 @@ void random_maintenance(struct activity *a)
     }
 }
 
-/* The life cycle of the alarm NOSPACE: it is raised, requests are tried, and it is disarmed. */
+/* The life cycle of an alarm: it is raised, requests are tried, and it is disarmed. */
 
 static void call_alarm(struct activity *a, Etcdserverpb__AlarmRequest__AlarmAction action,
                        activity_step *next)
@@ -72,6 +100,13 @@ static void disarm(struct activity *a)
     call_alarm(a, ETCDSERVERPB__ALARM_REQUEST__ALARM_ACTION__DEACTIVATE, disarmed);
 }
 
+static void call_compact(struct activity *a, activity_step *next)
+{
+    Etcdserverpb__CompactionRequest *compaction = MESSAGE(a, compaction_request);
+    compaction->revision = a->actor->newest - 1;
+    activity_call(a, &client_compact, compaction, next);
+}
+
 static void use_alarm(struct activity *a)
 {
     if (a->rounds-- == 0) {
@@ -79,9 +114,11 @@ static void use_alarm(struct activity *a)
         disarm(a);
         return;
     }
-    switch (rng_below(&a->rng, 4)) {
+    switch (rng_below(&a->rng, 7)) {
     case 0: call_alarm(a, ETCDSERVERPB__ALARM_REQUEST__ALARM_ACTION__GET, use_alarm); break;
     case 1: call_random_lease(a, use_alarm); break;
+    case 2: call_lease_revoke(a, use_alarm); break;
+    case 3: call_compact(a, use_alarm); break;
     default: call_random_kv(a, use_alarm); break;
     }
 }
@@ -94,13 +131,19 @@ static void raise_alarm(struct activity *a)
     }
     Etcdserverpb__AlarmRequest *request = MESSAGE(a, alarm_request);
     request->memberid = a->actor->member;
-    request->alarm = ETCDSERVERPB__ALARM_TYPE__NOSPACE;
+    request->alarm =
+        one_in(a, 3) ? ETCDSERVERPB__ALARM_TYPE__CORRUPT : ETCDSERVERPB__ALARM_TYPE__NOSPACE;
     a->state = request;
     a->rounds = rng_range(&a->rng, 0, 5);
     call_alarm(a, ETCDSERVERPB__ALARM_REQUEST__ALARM_ACTION__ACTIVATE, use_alarm);
 }
 
+/* The answer to the grant also names the member for which the alarm is raised. */
 void random_alarm(struct activity *a)
 {
-    activity_call(a, &client_status, MESSAGE(a, status_request), raise_alarm);
+    if (one_in(a, 2)) {
+        call_lease_grant(a, raise_alarm);
+    } else {
+        activity_call(a, &client_status, MESSAGE(a, status_request), raise_alarm);
+    }
 }

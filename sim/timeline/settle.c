@@ -86,6 +86,39 @@ static bool lacks_space(struct journal *journal)
     return found;
 }
 
+/* True if the last write was refused because of the alarm CORRUPT, which a client of `load` has
+ * raised. The client would have disarmed it, but has ended with the timeline. */
+static bool is_alarm_left(struct journal *journal)
+{
+    const struct call_log *log = &journal->calls;
+    bool raised = false;
+    bool refused = false;
+    for (size_t i = 0; i < log->calls.count; i++) {
+        const struct call *call = &log->calls.items[i];
+        enum call_source source = call->route->client->source;
+        raised = raised || (source == SOURCE_LOAD && call_raises_corrupt(call, journal->mem));
+        if (source == SOURCE_SETTLE && call->method != METHOD_AUTHENTICATE) {
+            refused = call->status == GRPC_DATA_LOSS;
+        }
+    }
+    return raised && refused;
+}
+
+static void on_disarmed(struct task *node, void *data)
+{
+    struct timeline *t = data;
+    (void)node;
+    if (t->journal->phase != RUN_OVER) {
+        settle_answered(&t->settle, false); /* the write is tried again */
+    }
+}
+
+static void disarm(struct timeline *t)
+{
+    static const char *const words[] = {"alarm", "disarm"};
+    command(t, journal_text(t->journal, "settle-%zu", ++t->settle_tries), words, 2, on_disarmed);
+}
+
 /* Sends a put; a deletion if the cluster is out of space, because only those pass then. */
 static void put(struct timeline *t)
 {
@@ -131,7 +164,7 @@ static void call(struct settle *settle, enum settle_stage stage)
 {
     struct timeline *t = container_of(settle, struct timeline, settle);
     if (stage == SETTLE_WRITE) {
-        put(t);
+        (is_alarm_left(t->journal) ? disarm : put)(t);
     } else if (stage == SETTLE_CHANGE) {
         change_membership(t);
     } else if (stage == SETTLE_READ) {

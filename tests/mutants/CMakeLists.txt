@@ -1,2 +1,4 @@
-add_test(NAME mutants.sites COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/test_sites.py)
-set_tests_properties(mutants.sites PROPERTIES ENVIRONMENT PYTHONDONTWRITEBYTECODE=1)
+foreach(name sites exclusions)
+    add_test(NAME mutants.${name} COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/test_${name}.py)
+    set_tests_properties(mutants.${name} PROPERTIES ENVIRONMENT PYTHONDONTWRITEBYTECODE=1)
+endforeach()

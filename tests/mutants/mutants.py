@@ -3,7 +3,8 @@
 
 Makes small mechanical changes at random places of the server, one at a time: a condition negated or dropped, a bound off by
 one, a statement removed. Runs a campaign on each until a run fails. A change on a line that none of the seeds of the
-coverage executes is not run. Many changes that are not found do no harm that a client could notice; read them.
+coverage executes is not run. Many changes that are not found do no harm that a client could notice. Read them, and enter
+those into tests/mutants/unnoticeable with the reason: the second share leaves them out, unless they are found after all.
 """
 
 import argparse
@@ -19,8 +20,10 @@ import re
 import subprocess
 import sys
 import tempfile
+import textwrap
 from typing import Iterator
 
+import exclusions
 import programs
 import sites
 
@@ -50,6 +53,7 @@ class Row:
     cpu_seconds: float = 0
     runs: int = 0
     failure: str = ""
+    unnoticeable: str = ""  # why, if it is not found and is listed as such
 
 
 def progress(text: str) -> None:
@@ -94,6 +98,7 @@ class Measurement:
         self.files = {str(file.relative_to(SOURCE)): file.read_text(encoding="utf-8")
                       for module in MODULES for file in sorted((SOURCE / module).glob("*.c"))}
         self.seeds = range(options.first_seed, options.first_seed + options.seeds)
+        self.reasons = exclusions.read()
         self.coverage, self.failing = self.read_coverage()
 
     def read_coverage(self) -> tuple[Coverage, list[int]]:
@@ -116,7 +121,8 @@ class Measurement:
             return self.builder.compile(mutant.path, file, file.with_suffix(".o"), ["-fsyntax-only"])
 
     def judge(self, mutant: Mutant) -> Row:
-        row = Row(mutant.name, f"{mutant.path}:{mutant.line}", mutant.change, UNREACHED)
+        row = Row(mutant.name, f"{mutant.path}:{mutant.line}", mutant.change, UNREACHED,
+                  unnoticeable=self.reasons.get((mutant.path, mutant.change), ""))
         if not is_reached(self.coverage, mutant):
             return row
         progress(f"running {row.name} at {row.place}")
@@ -126,7 +132,8 @@ class Measurement:
                 raise SystemExit(f"mutants: {mutant.name} at {row.place} does not compile")
             result = programs.campaign_without(program, self.scenario, self.seeds, self.failing, self.options.seconds)
         return dataclasses.replace(row, outcome=FOUND if result.failure else MISSED, cpu_seconds=round(result.cpu_seconds, 1),
-                                   runs=result.runs, failure=result.failure)
+                                   runs=result.runs, failure=result.failure,
+                                   unnoticeable="" if result.failure else row.unnoticeable)
 
     def judge_all(self, title: str, mutants: list[Mutant]) -> None:
         rows = []
@@ -134,17 +141,20 @@ class Measurement:
         with concurrent.futures.ThreadPoolExecutor(self.options.jobs) as pool:
             for row in pool.map(self.judge, mutants):
                 rows.append(row)
+                reason = textwrap.wrap(f"unnoticeable: {row.unnoticeable}", 94) if row.unnoticeable else []
                 self.say(dataclasses.asdict(row),
                          f"{row.name:>4}  {row.outcome:<21} {row.cpu_seconds:5.1f} s {row.runs:4} runs  {row.place}\n"
-                         + "\n".join(f"      {text[:94]}" for text in (row.change, row.failure) if text))
+                         + "\n".join(f"      {text[:94]}" for text in (row.change, row.failure, *reason) if text))
         counts = {outcome: sum(row.outcome == outcome for row in rows) for outcome in (FOUND, MISSED, UNREACHED)}
         limits = sorted({min(seconds, self.options.seconds) for seconds in CURVE_SECONDS})
         curve = {seconds: sum(row.outcome == FOUND and row.cpu_seconds <= seconds for row in rows) for seconds in limits}
+        excluded = sum(bool(row.unnoticeable) for row in rows)
+        share = f"\nwithout {excluded} unnoticeable ones: {curve[limits[-1]]} of {len(rows) - excluded} found in time" if excluded else ""
         if rows:
-            self.say({"group": title, **counts, "found_within_seconds": curve},
+            self.say({"group": title, **counts, "unnoticeable": excluded, "found_within_seconds": curve},
                      f"\n{len(rows)} {title}: " + ", ".join(f"{count} {outcome}" for outcome, count in counts.items())
                      + f"; {sum(row.cpu_seconds for row in rows):.0f} CPU seconds\nfound within "
-                     + ", ".join(f"{seconds:g} s: {count}" for seconds, count in curve.items()) + "\n")
+                     + ", ".join(f"{seconds:g} s: {count}" for seconds, count in curve.items()) + share + "\n")
 
     def tell_coverage(self) -> None:
         self.say(None, f"lines that the seeds {self.seeds[0]} to {self.seeds[-1]} execute")

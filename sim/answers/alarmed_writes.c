@@ -1,6 +1,6 @@
 /* Writes that an alarm had to refuse. NOSPACE refuses puts and new leases; CORRUPT also deletions,
- * compactions and revocations. etcd is not held to that: it forgets one alarm when it raises or
- * clears another. */
+ * compactions and revocations. Runs on etcd are not checked, because etcd stops refusing for one
+ * alarm when another is raised or disarmed. */
 #include "alarms.h"
 #include "base/sort.h"
 
@@ -133,5 +133,8 @@ void audit_alarmed_writes(struct audit *a, const struct alarm_changes *changes)
     if (!a->facts->etcd && !a->other_writers && a->facts->epoch_count == 1) {
         check_type(a, changes, ETCDSERVERPB__ALARM_TYPE__NOSPACE, "NOSPACE", 0);
         check_type(a, changes, ETCDSERVERPB__ALARM_TYPE__CORRUPT, "CORRUPT", level_shown(a));
+    } else if (changes->count > 0 && a->verdict->skipped[ANSWERS_ERRORS] == NULL) {
+        a->verdict->skipped[ANSWERS_ERRORS] = "writes are not compared with alarms on etcd, beside "
+                                              "other clients, or after a new cluster epoch";
     }
 }

@@ -148,7 +148,7 @@ static const char *mistake_of_refusal(const struct roles *roles, const struct ca
     if (slice_eq_str(error, err_text(ERR_ETCD_LEARNER_RPC))) {
         return meets(&roles->learner, call->sent_ns, call->end_ns)
                    ? NULL
-                   : "the call was refused as by a learner, but the member was none";
+                   : "the member refused the call as unsupported for a learner, but was no learner";
     }
     if (!slice_eq_str(error, err_text(ERR_ETCD_NO_LEADER))) {
         return NULL;
@@ -203,7 +203,7 @@ static const char *mistake_of(struct journal *journal, const struct roles *roles
     if (mistake == NULL && call->end == CALL_END_ERROR) {
         mistake = mistake_of_refusal(&roles[member], call, call_bytes_read(call->answer, scratch));
     }
-    /* The end of a command, and faults of its host, are not in its calls. */
+    /* Watches of commands are left out: the journal does not show when their process ended. */
     if (mistake == NULL && call->method == METHOD_WATCH && call->needs_leader &&
         call->route->client->source == SOURCE_LOAD &&
         was_left_waiting(journal, &roles[member], call, member)) {

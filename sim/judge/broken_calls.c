@@ -87,6 +87,20 @@ static bool is_cut_off(const struct call *call, struct slice error)
             slice_eq_str(error, err_text(ERR_ETCD_STOPPED)));
 }
 
+/* True if the call broke no rule only because of an exemption: for its error, or for a fault that
+ * did not hit its member. */
+static bool is_excused(const struct journal *journal, const struct call *call, struct slice error)
+{
+    if (call->end != CALL_END_ERROR || (is_defined(error) && !is_cut_off(call, error))) {
+        return false;
+    }
+    size_t member = journal_find_endpoint(journal, call->route->endpoint);
+    return member != SIZE_MAX &&
+           (!is_defined(error) ||
+            (ran_unhindered(journal, member, call->sent_ns, call->end_ns) &&
+             !met_client_fault(journal, member, call->sent_ns, call->end_ns)));
+}
+
 void judge_broken_calls(struct journal *journal)
 {
     struct buf scratch = {.mem = journal->mem};
@@ -112,6 +126,9 @@ void judge_broken_calls(struct journal *journal)
                 journal_text(journal, "the call has ended with: %.*s", (int)error.len,
                              (const char *)error.ptr));
             break;
+        }
+        if (is_excused(journal, call, error)) {
+            journal_caveat(journal, CAVEAT_BROKEN_CALL, NULL, 1);
         }
     }
     buf_fini(&scratch);

@@ -162,7 +162,8 @@ void deadline_disturbed(struct judge *judge, size_t member);
 
 /* long_deletions.c */
 /* Returns how long a write that was accepted at this time may wait behind a deletion or comparison
- * of a range, or behind the end of a lease. These are assumed to have every key that they can have.
+ * of a range, or behind the end of a lease. A range counts as all keys that clients have put, a
+ * lease as all that were put with any lease.
  */
 int64_t long_deletion_ns(struct judge *judge, int64_t accepted_ns);
 

@@ -213,17 +213,17 @@ static int64_t missed_at_timeout(struct waiting *w, const struct call *call, siz
 {
     const struct oracle_timeouts *t = &w->journal->oracle.timeouts;
     enum call_method method = call->method;
-    bool once = method == METHOD_LEASE_TIME_TO_LIVE || method == METHOD_PUT ||
-                method == METHOD_DELETE_RANGE || method == METHOD_COMPACT ||
-                method == METHOD_ALARM || method == METHOD_LEASE_GRANT ||
-                method == METHOD_LEASE_REVOKE || method == METHOD_ROLE_ADD ||
-                method == METHOD_ROLE_DELETE;
-    int64_t timeout_ns = (5 * SEC_NS + 2 * t->election_ns) * (once ? 1 : 2);
+    bool one_timeout = method == METHOD_LEASE_TIME_TO_LIVE || method == METHOD_PUT ||
+                       method == METHOD_DELETE_RANGE || method == METHOD_COMPACT ||
+                       method == METHOD_ALARM || method == METHOD_LEASE_GRANT ||
+                       method == METHOD_LEASE_REVOKE || method == METHOD_ROLE_ADD ||
+                       method == METHOD_ROLE_DELETE;
+    int64_t timeout_ns = (5 * SEC_NS + 2 * t->election_ns) * (one_timeout ? 1 : 2);
     /* The member's clock may be slow by a hundredth. */
     int64_t due_ns =
         call->sent_ns + timeout_ns + timeout_ns / 50 + RETRANSMIT_NS / 2 + oracle_delay_ns(t);
-    if (call->end_ns <= due_ns || (!once && method != METHOD_RANGE) || call->route->user != NULL ||
-        waits_for_compaction(w->journal, call)) {
+    if (call->end_ns <= due_ns || (!one_timeout && method != METHOD_RANGE) ||
+        call->route->user != NULL || waits_for_compaction(w->journal, call)) {
         return NOT_YET_NS;
     }
     due_ns += transfer_ns(w, call);

@@ -116,6 +116,8 @@ static void on_disarmed(struct task *node, void *data)
 static void disarm(struct timeline *t)
 {
     static const char *const words[] = {"alarm", "disarm"};
+    journal_caveat(t->journal, CAVEAT_REFUSAL,
+                   "the settle phase disarmed all alarms, because a client had raised CORRUPT", 1);
     command(t, journal_text(t->journal, "settle-%zu", ++t->settle_tries), words, 2, on_disarmed);
 }
 

@@ -23,6 +23,8 @@
     X(REFUSAL, "refusal", "requests under MUST were refused for a possible reason")             \
     X(LATE_CALL, "late-call",                                                                   \
       "a member without faults answered a call late, for a possible reason")                    \
+    X(BROKEN_CALL, "broken-call",                                                               \
+      "a call ended without an answer of the API, for a possible reason")                       \
     X(BACKUP, "backup", "a backup was not compared with all answers")                           \
     X(STEP_DOWN, "step-down", "a slow leader without a quorum was not held to its time")        \
     X(EXIT, "exit", "a member ended with an error that a fault can explain")                    \

@@ -228,6 +228,7 @@ LIMIT(a_session_expires_only_if_its_key_was_deleted, "linearizability: wrong-err
     wait_for_a_lock();
     ok(METHOD_RANGE, LOCK_2, 3, WAITING_KEY);
     ok(METHOD_DELETE_RANGE, wrong ? LOCK_1 : LOCK_2, 4, "'deleted':1");
+    /* The last argument only supplies the gRPC status Unknown. */
     report(METHOD_LOCK, CLIENT_FINISHED, slice_str("mutex: session is expired"),
            ERR_ETCD_NO_PASSWORD);
     ok(METHOD_PUT, A, 5, "");

@@ -82,7 +82,7 @@ static void test_only_a_learner_refuses_as_one(void **state)
 {
     (void)state;
     struct forgery refusal = {.method = METHOD_RANGE, .error = ERR_ETCD_LEARNER_RPC};
-    assert_true(fails(AT_6S(LEARNER ALONE("5s"), OLD_READ), refusal, "but the member was none"));
+    assert_true(fails(AT_6S(LEARNER ALONE("5s"), OLD_READ), refusal, "but was no learner"));
     refusal.to_learner = true;
     assert_false(fails(AT_6S(LEARNER ALONE("5s"), OLD_READ), refusal, ""));
 }

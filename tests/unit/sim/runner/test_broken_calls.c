@@ -12,6 +12,8 @@ struct forgery {
 };
 
 static struct forgery forgery;
+static const char *flags = "";
+static bool has_caveat; /* true if the last run has named an excused call */
 
 static void forge(struct engine_event *event)
 {
@@ -33,8 +35,8 @@ static void expect(const char *steps, struct forgery how, const char *rule)
     fmt(text, sizeof(text),
         "version: 1\nscenario: t\nmembers: [n1, n2, n3]\nleader: n1\nuntil: 8s\ntimeline: [%s]\n"
         "load: {endpoints: [n2], requests: [{at: 0s, put: 1}, {at: 3s, get-serializable: 1}, "
-        "{at: 3100ms, watch: 1}]}\n",
-        steps);
+        "{at: 3100ms, watch: 1}]}\nflags: {%s}\n",
+        steps, flags);
     setup(&f, text, false);
     forgery = how;
     f.event.run = forge;
@@ -44,6 +46,7 @@ static void expect(const char *steps, struct forgery how, const char *rule)
     if (rule != NULL) {
         assert_told(&f, rule);
     }
+    has_caveat = strstr(buf_cstr(&f.told), "a call ended without an answer") != NULL;
     teardown(&f);
 }
 
@@ -68,6 +71,7 @@ static void test_only_an_answer_in_pieces_is_given_up(void **state)
 {
     (void)state;
     expect(CRASH, (struct forgery){METHOD_WATCH, GRPC_UNAVAILABLE, err_text(ERR_AGAIN)}, NULL);
+    assert_true(has_caveat);
     expect(CRASH, (struct forgery){METHOD_PUT, GRPC_UNAVAILABLE, err_text(ERR_AGAIN)},
            "the errors of etcd's API");
 }
@@ -87,6 +91,13 @@ static void test_a_connection_is_lost_only_after_a_fault_that_can_cause_it(void 
     expect("{at: 6s, crash: n2, for: 500ms}", closed, "keeps the connections");
     expect("{at: 1s, link: n2 <-> n2, clients: true, delay: 1ms, for: 1s}", closed, NULL);
     expect("{at: 1s, crash: n2, for: 500ms}", closed, NULL);
+    assert_true(has_caveat);
+    flags = "grpc-keepalive-min-time: 1s";
+    expect("", closed, "keeps the connections");
+    flags = "grpc-keepalive-timeout: 50ms";
+    expect("", closed, NULL);
+    assert_true(has_caveat);
+    flags = "";
 }
 
 int main(void)

@@ -176,7 +176,7 @@ static void test_a_malformed_peer_url_is_refused_before_the_learners_are_counted
     forged_url = NULL;
 }
 
-static void test_a_learner_is_promoted_automatically_if_that_was_requested(void **state)
+static void test_a_new_learner_is_listed_with_the_requested_auto_promotion(void **state)
 {
     (void)state;
     forged_flag = NULL;
@@ -205,7 +205,7 @@ int main(void)
         cmocka_unit_test(test_the_peer_url_of_a_machine_is_valid),
         cmocka_unit_test(test_a_malformed_peer_url_is_refused_before_the_learners_are_counted),
         cmocka_unit_test(test_a_member_that_has_caught_up_is_ready),
-        cmocka_unit_test(test_a_learner_is_promoted_automatically_if_that_was_requested),
+        cmocka_unit_test(test_a_new_learner_is_listed_with_the_requested_auto_promotion),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -72,7 +72,7 @@ set(LOW_PRIORITY nice -n 15)
 # too.
 add_custom_target(parsers)
 function(label_parser test program)
-    if(test MATCHES "^(fuzz|unit\\.core|unit\\.sim\\.(scenario|store))\\.")
+    if(test MATCHES "^(fuzz|unit\\.core|unit\\.sim\\.(scenario|output\\.store))\\.")
         set_property(TEST ${test} APPEND PROPERTY LABELS parser)
         add_dependencies(parsers ${program})
     endif()

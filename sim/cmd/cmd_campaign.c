@@ -1,5 +1,5 @@
-/* The command `quorate campaign SCENARIO|DIR...`: options, progress and output files. sim/campaign
- * does the runs. */
+/* The command `quorate campaign SCENARIO|DIR...`: options, progress and output files.
+ * sim/tools/campaign does the runs. */
 #define _DEFAULT_SOURCE
 #include "cmd.h"
 #include "command.h"

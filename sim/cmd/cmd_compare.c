@@ -1,5 +1,5 @@
 /* The command `quorate compare SCENARIO...`: one campaign for each platform, whose figures
- * sim/comparison puts side by side. */
+ * sim/tools/comparison puts side by side. */
 #include "campaign_line.h"
 #include "cmd.h"
 #include "command.h"

@@ -1,4 +1,4 @@
-/* Reads `nemesis`: random faults, which sim/nemesis draws during a run. Each
+/* Reads `nemesis`: random faults, which sim/run/nemesis draws during a run. Each
  * key is a kind of fault, with the mean time between two faults, their length and their variants.
  */
 #include "schema.h"

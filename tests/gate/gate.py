@@ -161,7 +161,7 @@ def check_uncalled(build, allowed):
     uncalled = {}
     for line in run("nm", "-A", "--defined-only", *objects).splitlines():
         file, _, kind, name = re.fullmatch(r"(.*?):(\S*) (\S) (\S+)", line).groups()
-        # sim/host/tripwire.c defines functions of the C library, to report a node that calls them. So they need no
+        # sim/platform/simulated/host/tripwire.c defines functions of the C library, to report a node that calls them. So they need no
         # caller.
         if kind == "T" and name not in called and name != "main" and not re.search("/generated/|/tripwire.c", file):
             uncalled[name] = file

@@ -1,4 +1,5 @@
-/* Runs the random clients of sim/load against real servers, and judges their answers by the model.
+/* Runs the random clients of sim/run/load against real servers, and judges their answers by the
+ * model.
  *
  *   model_clients etcd|quorated ENDPOINTS SEED CLIENTS SECONDS KIND=PER_SECOND...
  *

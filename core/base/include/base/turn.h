@@ -11,7 +11,7 @@
 enum turn_fault {
     TURN_ASSERT,    /* an invariant of the program is broken */
     TURN_MEMORY,    /* the node's memory limit is reached */
-    TURN_FORBIDDEN, /* a library made a system call (sim/host/tripwire.c) */
+    TURN_FORBIDDEN, /* a library made a system call (sim/platform/simulated/host/tripwire.c) */
 };
 
 struct turn {

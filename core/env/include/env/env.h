@@ -2,8 +2,8 @@
  *
  * Everything that is not a pure function goes through `struct env`: clocks, timers, random streams,
  * network, disk, memory, log, console, exit and the observer. There are two worlds, `core/uv` (real
- * sockets and disks) and `sim/host` (the simulator). A node cannot find out in which one it runs,
- * and neither world knows what a node does.
+ * sockets and disks) and `sim/platform/simulated/host` (the simulator). A node cannot find out in
+ * which one it runs, and neither world knows what a node does.
  *
  * Rules in both worlds:
  *  - A node runs in turns. A turn is one callback from its world (in `core/uv`: all callbacks of

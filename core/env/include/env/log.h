@@ -119,8 +119,8 @@ const char *log_level_name(enum log_level level);
 /* Parses "debug", "info", "warn" or "error"; "panic" and "fatal" mean error. Returns 0 or
  * ERR_INVALID. */
 int log_level_parse(struct slice name, enum log_level *level);
-/* Formats a line as core/uv and sim/host print it: `{"level":"info","ts":"…","msg":"…",fields}` and
- * a newline. */
+/* Formats a line as core/uv and sim/platform/simulated/host print it:
+ * `{"level":"info","ts":"…","msg":"…",fields}` and a newline. */
 void log_render(const struct log_line *line, int64_t wall_ns, struct buf *out);
 
 #endif

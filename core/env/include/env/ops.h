@@ -1,5 +1,5 @@
-/* The functions that a world implements. Only `core/uv`, `sim/host` and `core/env` may include this
- * file.
+/* The functions that a world implements. Only `core/uv`, `sim/platform/simulated/host` and
+ * `core/env` may include this file.
  *
  * Each function corresponds to the one of the same name in env.h, which has already checked the
  * arguments. */

@@ -1,0 +1,122 @@
+/* Judges the answers that clients got: could one copy of sim/judge/answers/model have given all of
+ * them?
+ *
+ * The judge reads the calls of the journal and a few facts that can be seen from outside, so it
+ * judges stock etcd too. It orders the calls by the revisions in their answers, checks that this
+ * order agrees with real time, replays it on the model, and compares every field. A second method,
+ * check/box.h, judges the values without their revisions.
+ *
+ * A call without an answer may take effect at any later time, or never. sim/judge/answers/keys.h
+ * says what the judge then still knows about a key. It reports only answers that are impossible
+ * whatever such calls did. */
+#ifndef ANSWERS_ANSWERS_H
+#define ANSWERS_ANSWERS_H
+
+#include "journal/call.h"
+
+/* A connection carries at least this much in a round trip: half of the window of HTTP/2. */
+#define ROUND_TRIP_BYTES 32768
+
+/* A start of a member's process. Afterwards the member may show older states than before. */
+struct answers_start {
+    uint64_t member;
+    const char *name;
+    int64_t time_ns;
+};
+
+/* A cluster epoch. Each has a history of its own, which begins with a part of its parent's. */
+struct answers_epoch {
+    size_t parent;
+    int64_t kept; /* last revision that it shares with its parent; negative: not known */
+    int64_t began_ns;
+};
+
+/* A time in which the newest epoch had one leader and no faults, so that leases had to expire. */
+struct answers_calm {
+    int64_t from_ns;
+    int64_t to_ns;
+    /* True if that holds for all running members and all clients. Then no member lags, and no watch
+     * waits for an event, for longer than an election timeout and delay_ns. */
+    bool everywhere;
+};
+
+/* What is known beside the calls. Zeros describe one new cluster of quorated with default flags. */
+struct answers_facts {
+    bool etcd; /* the servers are stock etcd: allows the harmless differences of docs/etcd.md */
+    bool other_clients;     /* an application whose calls are not in the log uses the cluster */
+    bool every_rule;        /* fill in the verdict's `further` */
+    bool auto_compaction;   /* a member may compact by itself */
+    int64_t kept_revisions; /* it then keeps at least so many revisions, */
+    int64_t kept_ns;        /* and those of this time */
+    int64_t token_ttl_ns;   /* an unused token lives at least this long */
+    int64_t notify_ns;      /* longest interval of progress notifications; 0: not known */
+    int64_t election_ns;    /* longest election timeout of any member */
+    int64_t delay_ns;      /* longest time for the messages and syncs of a request without faults */
+    int64_t round_trip_ns; /* of a connection, see ROUND_TRIP_BYTES */
+    size_t txn_ops_max;    /* lowest --max-txn-ops of any member */
+    size_t request_bytes_max; /* lowest --max-request-bytes of any member */
+    int64_t zero_ns;          /* the time that messages print as 0 */
+
+    const struct answers_start *starts; /* by time */
+    size_t start_count;
+    const struct answers_calm *calms; /* by time */
+    size_t calm_count;
+    const struct answers_epoch *epochs; /* the fields of the first one are not used */
+    size_t epoch_count;
+
+    /* Returns the epoch of the server that answered at this time; SIZE_MAX if it is not known.
+     * `member` is 0 if the answer has no header. Needed if there are several epochs. */
+    size_t (*epoch_of)(const void *data, uint64_t member, const char *endpoint, int64_t time_ns);
+    /* Returns how much of its remaining time a lease may lose by faults of clocks. NULL: 0. */
+    int64_t (*early_ns)(const void *data, int64_t from_ns, int64_t to_ns);
+    /* True if a member runs behind the endpoint. NULL: always. */
+    bool (*runs)(const void *data, const char *endpoint, int64_t time_ns);
+    int64_t grace_ns; /* a loss of up to this time does not end the lease early */
+    const void *data;
+};
+
+enum answers_check {
+    ANSWERS_REVISIONS,
+    ANSWERS_VALUES,
+    ANSWERS_PERMISSIONS,
+    ANSWERS_ERRORS,
+    ANSWERS_LEASE_TIMES,
+    ANSWERS_CHECKS
+};
+
+#define ANSWERS_TEXT_BYTES  2560
+#define ANSWERS_FURTHER_MAX 7
+
+struct answers_further {
+    const char *checker;
+    const char *rule;
+    char text[ANSWERS_TEXT_BYTES];
+};
+
+struct answers_verdict {
+    /* The first broken rule, such as "linearizability" and "stale-read"; NULL: none is broken. */
+    const char *checker;
+    const char *rule;
+    char text[ANSWERS_TEXT_BYTES]; /* the rule, what the model expected, and the calls */
+    uint32_t call;                 /* index of the call with the impossible answer */
+    uint32_t witness;              /* index of the call that contradicts it, or CALL_NONE */
+    /* Other rules that are broken, each once. If the keys agree with the model, each watch stream,
+     * the locks and the leases are judged apart, so that a frequent bug does not hide a rare one.
+     */
+    struct answers_further further[ANSWERS_FURTHER_MAX];
+    size_t further_count;
+    /* for each check: why it did not run or did not decide; NULL: it decided */
+    const char *skipped[ANSWERS_CHECKS];
+    bool late_lease; /* a lease lived too long, which only faults or many other leases explain */
+    size_t judged;   /* number of answers */
+    /* number of results of which a part depends on what calls without an answer did */
+    size_t inexact;
+};
+
+/* True if the model decides whether an answer may have this error. */
+bool answers_judges_error(struct slice text);
+
+void answers_judge(const struct call_log *log, const struct answers_facts *facts,
+                   struct answers_verdict *verdict);
+
+#endif

@@ -1,0 +1,63 @@
+/* What the files of sim/output/figures share. Times are engine times. */
+#ifndef FIGURES_IMPL_H
+#define FIGURES_IMPL_H
+
+#include "figures/figures.h"
+#include "journal/journal.h"
+
+/* The figures of an interval while they are computed. The interval lies within the timeline. */
+struct measuring {
+    const struct journal *journal;
+    int64_t from_ns;
+    int64_t to_ns;
+    struct figures figures;
+};
+
+/* figures.c */
+void figure_add(struct measuring *m, enum figure_kind kind, size_t group, int64_t value);
+/* Returns how much of the time from `from_ns` to `to_ns` lies within the interval. */
+int64_t figure_overlap_ns(const struct measuring *m, int64_t from_ns, int64_t to_ns);
+
+/* requests.c */
+struct times {
+    int64_t *items;
+    size_t count;
+    size_t cap;
+};
+
+void times_sort(struct times *times, struct mem *mem);
+/* Returns the group of a request's client; GROUP_CLUSTER for a command. */
+size_t request_group(const struct journal *journal, const struct op *op);
+/* True if the request has ended before the timeline did. */
+bool request_ended(const struct journal *journal, const struct op *op);
+/* Returns when the request has ended, at the latest the end of the timeline. */
+int64_t request_end_ns(const struct journal *journal, const struct op *op);
+void measure_requests(struct measuring *m, size_t group);
+void measure_write_outage(struct measuring *m, size_t group);
+
+/* watch_delay.c */
+void measure_watch_delay(struct measuring *m, size_t group);
+
+/* holding.c */
+void measure_holding(struct measuring *m, size_t group);
+
+/* leadership.c */
+/* From `time_ns` on, this member leads a quorum; SIZE_MAX: none does. */
+struct reign {
+    int64_t time_ns;
+    size_t leader;
+};
+
+struct reigns {
+    struct reign *items; /* in the order of time; the first begins before the run */
+    size_t count;
+    size_t cap;
+};
+
+/* The caller frees `items` with the journal's `mem`. */
+struct reigns reigns_of(const struct journal *journal);
+/* True if both members have links to each other in this sample. */
+bool sample_connects(const struct oracle_sample *sample, size_t a, size_t b);
+void measure_leadership(struct measuring *m);
+
+#endif

@@ -1,0 +1,12 @@
+# The queries are part of the program: a report needs nothing from the source tree.
+foreach(name builds new-failures slower clean-since)
+    string(REPLACE "-" "_" symbol query_${name})
+    set(source ${CMAKE_CURRENT_BINARY_DIR}/${name}.c)
+    set(query ${CMAKE_SOURCE_DIR}/reports/queries/${name}.sql)
+    set(embed ${CMAKE_SOURCE_DIR}/sim/output/store/embed.cmake)
+    add_custom_command(OUTPUT ${source}
+        COMMAND ${CMAKE_COMMAND} -DIN=${query} -DOUT=${source} -DNAME=${symbol} -P ${embed}
+        DEPENDS ${query} ${embed})
+    list(APPEND queries ${source})
+endforeach()
+quorate_module(report DEPS base store LIBS figures PkgConfig::SQLITE SOURCES ${queries})

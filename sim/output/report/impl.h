@@ -1,0 +1,317 @@
+/* A run as read from a results file, and the functions that the files of this module share. Private
+ * to sim/output/report.
+ *
+ *   data.c       reads the rows of a results file
+ *   pick.c       finds the requested run
+ *   lanes.c      states of members and numbers of voters over time
+ *   clients.c    how the requests of the clients of `load` ended, over time
+ *   marks.c      faults, commands and violations, with places for their labels
+ *   layout.c     positions of everything on the figure
+ *   script.c     the figure as a gnuplot script
+ *   gnuplot.c    runs gnuplot
+ *   text.c       escaping and widths of texts
+ *   page.c       the page about a run
+ *   latency.c    the latency of requests over time, on that page
+ *   figure_list.c  outages, elections, share served and latency in numbers, on that page
+ *   failures.c   the failures of all runs, with links to their pages
+ *   campaign.c   the page about all runs
+ *   strips.c     a picture of distributions, for comparisons
+ *
+ * Memory comes from the file's pool and is freed with it, not piece by piece. */
+#ifndef REPORT_IMPL_H
+#define REPORT_IMPL_H
+
+#include <sqlite3.h>
+#include <stdbool.h>
+#include <stddef.h>
+
+#include "base/array.h"
+#include "base/duration.h"
+#include "report/report.h"
+
+#define NEVER_NS       INT64_MIN
+#define CLIENT_BINS    128
+#define CLIENT_LATE_NS SEC_NS
+
+struct report_file {
+    struct mem *mem;
+    sqlite3 *db;
+    const char *path;
+};
+
+/* One row of the table `run`; the fields are named like its columns. */
+struct summary {
+    const char *id;
+    const char *scenario;
+    int64_t seed;
+    const char *build;
+    const char *path;
+    const char *text;
+    const char *knobs;
+    const char *verdict;
+    const char *fingerprint;
+    const char *reason;
+    const char *trace_hash;
+    const char *command; /* the shell command that repeats the run */
+    int64_t events;
+    int64_t ops;
+    int64_t ops_ok;
+    int64_t ops_refused;
+    int64_t ops_unknown;
+    int64_t sim_ns;
+    int64_t wall_ns;
+    int64_t cpu_ns;
+    int64_t bound_ns;
+    int64_t must_ns;
+    int64_t cannot_ns;
+    int64_t may_ns;
+};
+
+struct step_row {
+    int64_t n;
+    int64_t line;
+    const char *label; /* label of the step in the scenario; "" if it has none */
+    const char *title;
+    int64_t fired_ns; /* when the step fired; NEVER_NS: never */
+    int64_t finished_ns;
+    const char *expected;
+    const char *got;
+    int64_t met; /* 1: the step's expectation was met; 0: it was not met; -1: it was not judged */
+};
+
+struct op_row {
+    const char *client;
+    const char *kind;
+    const char *arg;
+    const char *outcome;
+    const char *result;
+    int64_t call_ns;
+    int64_t return_ns; /* when the answer came; NEVER_NS: the request got no answer */
+};
+
+/* How many requests of one kind a client sent, by their outcome. */
+struct op_count {
+    const char *client;
+    const char *kind;
+    int64_t ok;
+    int64_t refused;
+    int64_t unknown;
+    int64_t longest_ns;
+    int64_t open; /* requests that had not ended when the run did */
+};
+
+struct fault_row {
+    const char *label;
+    const char *kind;
+    const char *target;
+    int64_t from_ns;
+    int64_t to_ns; /* when the fault ended; NEVER_NS: it did not end */
+};
+
+struct violation_row {
+    int64_t time_ns;
+    const char *checker;
+    const char *rule;
+    const char *place;
+    const char *text;
+};
+
+/* Changes of members' states: rows of the tables role and config, starts and pauses, in the order
+ * of time. */
+enum change_kind {
+    CHANGE_ROLE,
+    CHANGE_CONFIG,
+    CHANGE_START,
+    CHANGE_PAUSE,
+    CHANGE_RESUME
+};
+
+struct change {
+    int64_t time_ns;
+    enum change_kind kind;
+    const char *member; /* name of the member; for starts and pauses, names separated by commas */
+    const char *role;
+    int64_t term;
+    int64_t log_index;
+    const char *voters; /* names of the voters, separated by spaces */
+    const char *learners;
+    int64_t quorum;
+};
+
+enum lane_state {
+    LANE_ABSENT,
+    LANE_NEVER,
+    LANE_DOWN,
+    LANE_PAUSED,
+    LANE_STARTING,
+    LANE_FOLLOWER,
+    LANE_CANDIDATE,
+    LANE_LEADER,
+    LANE_LEARNER
+};
+
+struct lane_span {
+    int64_t from_ns;
+    int64_t to_ns;
+    enum lane_state state;
+    int64_t term;
+};
+
+struct lane {
+    const char *name;
+    int64_t first_ns; /* when the member was first mentioned */
+    ARRAY(struct lane_span) spans;
+};
+
+struct count_span {
+    int64_t from_ns;
+    int64_t to_ns;
+    int64_t voters;
+    int64_t quorum;
+    int64_t up; /* number of voters that run and are not paused */
+};
+
+struct band_span {
+    int64_t from_ns;
+    int64_t to_ns;
+    const char *state;
+    const char *words; /* a label that says more than the state; NULL: none */
+};
+
+/* The availability of one service over time; `source` is "predicted" or "observed". */
+struct band {
+    const char *service;
+    const char *source;
+    ARRAY(struct band_span) spans;
+};
+
+/* How many requests that a group of clients sent within an interval were answered within
+ * CLIENT_LATE_NS (`served`), later (`late`), or with an error. */
+struct client_bin {
+    int64_t served;
+    int64_t late;
+    int64_t failed;
+};
+
+struct client_group {
+    const char *name;
+    struct client_bin sum;
+    struct client_bin bins[CLIENT_BINS];
+};
+
+struct report {
+    struct mem *mem;
+    int64_t number;
+    struct summary sum;
+    const char *name;
+    int64_t from_ns; /* the figure shows the time from from_ns to to_ns */
+    int64_t to_ns;
+    ARRAY(struct step_row) steps;
+    ARRAY(struct op_row) commands; /* commands that steps of the scenario executed */
+    ARRAY(struct op_count) op_counts;
+    ARRAY(struct fault_row) faults;
+    ARRAY(struct violation_row) violations;
+    ARRAY(struct change) changes;
+    ARRAY(struct lane) lanes;
+    ARRAY(struct count_span) counts;
+    ARRAY(struct band) bands;
+    ARRAY(struct client_group) clients;
+    struct buf latency;       /* a section of the page */
+    struct buf figure_list;   /* another one */
+    struct buf contradiction; /* another one; empty if no answer is wrong */
+    int64_t bin_ns;           /* length of the interval of a client_bin */
+};
+
+/* pick.c: appends the runs whose IDs begin with `wanted` (NULL: all), newest first, one per line.
+ * With `whole`, only runs whose events are all in the file. */
+void pick_list(struct report_file *file, const char *wanted, bool whole, struct buf *why);
+
+/* clients.c: reads the requests of the clients of `load`. from_ns and to_ns must be set. Returns
+ * ERR_FORMAT if the rows cannot be read. */
+int clients_read(struct report_file *file, struct report *r) MUST_CHECK;
+
+/* contradiction.c: draws r->contradiction. */
+void contradiction_draw(struct report_file *file, struct report *r);
+
+/* electing.c: marks the elections in r->bands. */
+void electing_read(struct report_file *file, struct report *r);
+
+/* latency.c: draws r->latency. bin_ns must be set. Returns ERR_FORMAT if the rows cannot be read.
+ */
+int latency_draw(struct report_file *file, struct report *r) MUST_CHECK;
+
+/* figure_list.c: writes r->figure_list. */
+void figure_list_write(struct report_file *file, struct report *r);
+
+/* failures.c: writes the section about failures, and about shards that are missing. */
+int failures_write(struct report_file *file, struct buf *out, struct buf *why) MUST_CHECK;
+
+/* script.c: returns the interval between the ticks of the time axis: a round number that gives at
+ * most 11 ticks. */
+int64_t tick_step(int64_t span_ns);
+/* Appends a time without zero parts: "1m" for "1m0s", "2h" for "2h0m0s". */
+void tick_words(struct buf *out, int64_t at_ns);
+
+/* lanes.c: computes lanes and counts from changes. from_ns and to_ns must be set. */
+void lanes_make(struct report *r);
+const char *lane_state_name(enum lane_state state);
+
+/* text.c: texts for gnuplot and for the page. */
+/* Appends text for a tab-separated field of a gnuplot data block. Replaces control characters,
+ * tabs, quotes, backquotes, backslashes, invalid UTF-8 and characters that few fonts have. */
+void text_field(struct buf *out, const char *text);
+/* Returns the largest width in pixels that a text can have in a sans-serif font of this size. */
+int64_t text_width(const char *text, int64_t size);
+/* Returns the text. If it is wider than `width` pixels, it is cut and gets an ellipsis. */
+const char *text_fit(struct mem *mem, const char *text, int64_t size, int64_t width);
+/* Like text_fit, but keeps the last characters, in which the names of machines often differ. */
+const char *text_fit_name(struct mem *mem, const char *name, int64_t size, int64_t width);
+/* Returns the first line of a text. */
+const char *text_first_line(struct mem *mem, const char *text);
+/* Appends a time as seconds with six decimals, such as "-3.004081". */
+void text_seconds(struct buf *out, int64_t ns);
+
+/* The queries of reports/queries, embedded by the build. */
+extern const char query_builds[];
+extern const char query_new_failures[];
+extern const char query_slower[];
+extern const char query_clean_since[];
+
+/* page.c: writes the beginning of a page up to its first heading, the same for all pages. */
+void page_begin(struct buf *out, const char *title);
+
+/* marks.c: a fault, command or violation on the figure, with its label, in a row where neither
+ * covers another mark. */
+struct mark {
+    int64_t from_ns;
+    int64_t to_ns;     /* end of the event; equal to from_ns if the event has no duration */
+    const char *style; /* a name in the colour table of the gnuplot script */
+    const char *text;
+    size_t row;
+    bool left;   /* true if the label is to the left of the mark */
+    bool inside; /* true if the label is on the mark itself, because that is long enough */
+    bool bare;   /* true if the mark has no label, because no row has space for one */
+};
+
+struct marks {
+    ARRAY(struct mark) items;
+    size_t rows;
+    size_t bare;
+};
+
+void marks_faults(const struct report *r, struct marks *out);
+void marks_commands(const struct report *r, struct marks *out);
+void marks_violations(const struct report *r, struct marks *out);
+
+/* The figure's geometry, in pixels. */
+#define FIGURE_WIDTH 1200
+#define FIGURE_LEFT  200
+#define FIGURE_RIGHT 1176
+#define FONT_SIZE    12
+#define FONT_SMALL   11
+#define MARK_GAP     7
+
+/* Returns the x position of a time on the figure. */
+int64_t figure_x(const struct report *r, int64_t time_ns);
+
+#endif

@@ -1,0 +1,117 @@
+/* The state of the platform of real processes. Private to sim/platform/processes. */
+#ifndef PROCESSES_IMPL_H
+#define PROCESSES_IMPL_H
+
+#include "child.h"
+#include "platform/driver.h"
+#include "processes/processes.h"
+#include "procfs.h"
+#include "proxy.h"
+#include "syncs.h"
+#include "views.h"
+#include "workdir.h"
+
+/* Clients connect from this address plus the number of their machine: 127.1.0.1 and so on. */
+#define CLIENT_SOURCES UINT32_C(0x7F010000)
+
+struct real_machine {
+    struct machine machine;
+    const char *dir;
+    bool off;
+    bool paused;
+    uint16_t client_port; /* the outer one of its server; 0: none */
+    struct durable durable;
+    struct syncs syncs;
+    struct real_task *server; /* the server that was last started here; NULL: none */
+};
+
+struct real_task {
+    struct task task;
+    struct list link;     /* in processes.children or processes.finishing */
+    struct buf output[2]; /* standard output and standard error */
+    struct uv_node *node; /* a client, or the poller of a member; NULL: none */
+    /* A child process. */
+    struct child *child;
+    struct buf line; /* the output after the last newline */
+    bool external;
+    bool killed;
+    struct procfs_waits *waits; /* at the last look */
+    struct poller *poller;
+    struct view view;
+    /* A client that has exited. Its end is reported when the members have been polled again. */
+    struct engine_event end;
+    int64_t exited_ns;
+    int code;
+};
+
+struct processes {
+    struct platform platform;
+    struct processes_options options;
+    struct mem_pool *pool;
+    struct engine engine;
+    struct engine_event news; /* makes the engine's watch look at what a callback has changed */
+    int64_t origin_ns;        /* the time of uv_hrtime that is time 0 of the engine */
+    struct uv_world *world;   /* NULL: the platform has finished */
+    uv_loop_t *loop;
+    uv_timer_t alarm;
+    bool finished;
+    struct workdir workdir;
+    struct addresses addresses;
+    struct proxy proxy;
+    struct newest_config newest;
+    struct list children;
+    struct list finishing;
+    ARRAY(struct uv_node *) retired; /* nodes to be freed when their sockets are closed */
+    size_t images;
+    int64_t servers_cpu_ns;
+    void (*sigpipe)(int);
+    /* starvation.c */
+    uv_timer_t sampler;
+    int64_t sampled_ns;
+    struct procfs_waits waits;
+};
+
+static inline struct processes *processes_of(const struct machine *machine)
+{
+    return (struct processes *)machine->platform;
+}
+static inline struct real_machine *machine_of(const struct real_task *t)
+{
+    return (struct real_machine *)t->task.machine;
+}
+static inline uint32_t machine_number(const struct machine *machine)
+{
+    return (uint32_t)machine->index + 1;
+}
+static inline int64_t processes_now(const struct processes *p)
+{
+    return (int64_t)uv_hrtime() - p->origin_ns;
+}
+
+/* loop.c */
+void loop_init(struct processes *p);
+enum engine_end loop_advance(struct platform *platform, int64_t until_ns, uint64_t count);
+/* To be called before each callback into the run: sets the engine's clock. */
+void loop_enter(struct processes *p);
+/* Ends the run if `err` is a negative errno, as an error of this machine. Returns err == 0. */
+bool loop_check(struct processes *p, int err, const char *action);
+/* Ends the node of the task, if it has one. */
+void loop_retire(struct real_task *t);
+
+/* program.c: servers and external programs */
+bool program_start(struct real_task *t, const struct task_start *start);
+void program_signal(struct real_task *t, enum task_signal signal);
+uint32_t program_dialler(struct proxy *proxy, const struct sockaddr_in *from,
+                         const struct sockaddr_in *to);
+
+/* guest.c: clients inside of the runner */
+void guest_start(struct real_task *t, const struct task_start *start);
+void guest_signal(struct real_task *t, enum task_signal signal);
+/* To be called after each answer to a poll. */
+void guests_polled(struct processes *p);
+
+/* starvation.c */
+void starvation_init(struct processes *p);
+void starvation_sample(struct processes *p);
+
+#endif

@@ -1,0 +1,30 @@
+/* The simulator as a platform. No other module of a run sees sim/platform/simulated/host,
+ * sim/platform/simulated/net or sim/platform/simulated/disk. */
+#ifndef SIMULATED_SIMULATED_H
+#define SIMULATED_SIMULATED_H
+
+#include "platform/platform.h"
+
+struct world;
+struct world_options;
+
+struct simulated_options {
+    uint64_t seed;
+    int memory_fill;        /* value of each byte in new memory of processes; -1: not set */
+    int64_t latency_max_ns; /* 0: the default */
+    int64_t sync_max_ns;    /* 0: the default */
+    bool tcp_backoff;
+};
+
+/* `mem` is a pool, which the caller frees after platform_free. */
+struct platform *simulated_new(struct mem *mem, const struct simulated_options *options);
+/* Likewise with all options of sim/platform/simulated/host. If `mem` is NULL, the memory of the
+ * world is used. */
+struct platform *simulated_with(struct mem *mem, const struct world_options *world);
+
+/* What stands behind the platform in sim/platform/simulated/host. */
+struct world *simulated_world(const struct platform *platform);
+struct host *simulated_host(const struct machine *machine);
+struct node *simulated_node(const struct task *task);
+
+#endif

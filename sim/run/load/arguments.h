@@ -1,0 +1,14 @@
+/* The arguments of the programs in sim/run/load, each `--name=value`. */
+#ifndef LOAD_ARGUMENTS_H
+#define LOAD_ARGUMENTS_H
+
+#include "client/client.h"
+
+/* Returns the value of the argument; NULL: it is not given. */
+const char *argument(const struct env *env, const char *name);
+uint64_t argument_number(const struct env *env, const char *name, uint64_t otherwise);
+/* Makes the settings of a client from --endpoints and --balancer. Returns ERR_USAGE if there is no
+ * endpoint or the balancer is unknown. */
+int arguments_client(const struct env *env, struct client_config *config) MUST_CHECK;
+
+#endif

@@ -1,0 +1,119 @@
+/* What the files of sim/run/nemesis share. */
+#ifndef NEMESIS_IMPL_H
+#define NEMESIS_IMPL_H
+
+#include "nemesis/nemesis.h"
+
+/* User and password of the operator who enables authentication. */
+#define OPERATOR "root:" LOAD_ROOT_PASSWORD
+
+/* The set of membership changes in which no member joins. */
+#define CHANGES_WITHOUT_JOIN                                                                       \
+    (1U << DRAW_PROMOTE | 1U << DRAW_REMOVE | 1U << DRAW_REMOVE_LEADER |                           \
+     1U << DRAW_REMOVE_UNHEARD | 1U << DRAW_REMOVE_CUT | 1U << DRAW_TRANSFER | 1U << DRAW_UPDATE | \
+     1U << DRAW_RACE | 1U << DRAW_OTHER_URL)
+
+/* Decides when the next fault of one kind begins. */
+struct attack {
+    struct nemesis *nemesis;
+    enum nemesis_kind kind;
+    struct engine_event due; /* the event at which the next fault is drawn */
+    struct engine_event hit; /* the event at which a fault with an aim begins */
+    int aim;                 /* enum nemesis_aim for which the fault waits; -1: none */
+    size_t victim;           /* index of the member whose event fits the aim; SIZE_MAX: none */
+    struct cue cue;          /* that event */
+};
+
+struct method_count {
+    const char *name;
+    uint64_t requests;
+};
+
+struct nemesis {
+    struct mem *mem;
+    struct journal *journal;
+    struct timeline *timeline;
+    struct scenario *scenario; /* the run's own copy of the scenario, to which journal.s points */
+
+    struct rng rng;
+    struct attack attacks[NEMESIS_KINDS];
+    size_t learners; /* number of learners that are added when the timeline begins */
+    size_t change;   /* the last step of the newest membership change; SIZE_MAX: none so far */
+    size_t disable;  /* the newest step that disables authentication; SIZE_MAX: none so far */
+    int64_t event_ns[AIMS]; /* when any member last had each of these events; 0: never */
+    ARRAY(struct method_count) methods;
+};
+
+/* True with `swarm` in the simulator, where a run may also draw what real processes cannot do. */
+static inline bool nemesis_explores(const struct nemesis *nemesis)
+{
+    return nemesis->scenario->swarm && !journal_is_real(nemesis->journal);
+}
+
+/* nemesis.c */
+/* Adds a step that does not fire yet, and sets *index to its number. The pointer stays valid. */
+struct step *nemesis_step(struct nemesis *nemesis, enum nemesis_kind kind, enum action_kind action,
+                          size_t *index);
+/* Has the step fire this long after another step of the run has finished (SIZE_MAX: from now). */
+void nemesis_after(struct nemesis *nemesis, size_t index, size_t after, int64_t delay_ns);
+/* Adds a member to a list of members that belongs to a step. */
+void nemesis_name(struct nemesis *nemesis, struct who_list *list, size_t member);
+void nemesis_name_all(struct nemesis *nemesis, struct who_list *list, uint64_t set);
+/* Returns a random member of the set, which must not be empty. */
+size_t nemesis_pick(struct nemesis *nemesis, uint64_t set);
+/* Returns the member at which the fault is aimed; without an aim a random member, often the
+ * leader. */
+size_t nemesis_victim(struct nemesis *nemesis, const struct attack *attack);
+/* Returns a time that suits an election timeout of 1 s; with `swarm`, as much shorter as that is.
+ */
+int64_t nemesis_paced(const struct nemesis *nemesis, int64_t time_ns);
+
+/* aim.c */
+/* To be called when a command was drawn that begins now. */
+void aim_at_command(struct nemesis *nemesis);
+
+/* process.c */
+/* Draws a crash, a power failure or a pause: mostly of one member, sometimes of several or all. */
+void attack_members(struct nemesis *nemesis, struct attack *attack);
+void attack_connections(struct nemesis *nemesis, struct attack *attack);
+void attack_clock(struct nemesis *nemesis, struct attack *attack);
+void attack_cpu(struct nemesis *nemesis, struct attack *attack);
+
+/* commands.c */
+/* Draws a command of quoratectl. Its words are separated by single spaces. Returns its step. */
+size_t command_line(struct nemesis *nemesis, enum nemesis_kind kind, const char *text, size_t after,
+                    int64_t delay_ns);
+/* Draws a command of an operator that does not change the membership. */
+void command_draw(struct nemesis *nemesis);
+
+/* membership.c */
+/* Draws a membership change from the variants in `spec` that are possible now. */
+void change_draw(struct nemesis *nemesis);
+/* Sets the command of a step. The last word is text or, with PART_ID, the ID of a member. */
+void change_command(struct nemesis *nemesis, struct ctl_action *ctl, const char *text,
+                    const char *const *words, size_t count, enum part_kind last, size_t member);
+/* Sends some commands to a single member, often the leader. So a leader that is cut off from the
+ * other members receives membership changes, too. */
+void change_endpoint(struct nemesis *nemesis, struct ctl_action *ctl);
+
+/* join.c */
+/* Returns a machine that no member has used yet; SIZE_MAX: there is none. */
+size_t joiner_machine(const struct nemesis *nemesis);
+/* Draws `member add` of this machine's URL. Returns the step. */
+size_t joiner_add(struct nemesis *nemesis, size_t member, bool learner, size_t after,
+                  int64_t delay_ns);
+/* Draws the start of a new member with this directory. Returns the step. */
+size_t joiner_start(struct nemesis *nemesis, size_t member, size_t after, int64_t delay_ns,
+                    enum start_dir dir);
+/* Draws `member add` for a free machine, and the start of the new member. Returns the last step;
+ * SIZE_MAX: that is not possible now. */
+size_t joiner_draw(struct nemesis *nemesis, enum nemesis_change how, size_t after);
+/* Adds a URL that the cluster has or has had, and starts the member there. Likewise. */
+size_t joiner_again(struct nemesis *nemesis);
+/* Has a member restart with an empty directory, as after the loss of its disk, or with an older
+ * copy of its directory. Likewise. */
+size_t restart_without_data(struct nemesis *nemesis, bool older);
+/* Draws the learners that are added when the timeline begins, one after the other. */
+void learners_draw(struct nemesis *nemesis);
+
+#endif

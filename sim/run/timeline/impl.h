@@ -1,0 +1,192 @@
+/* Functions that the files of sim/run/timeline call in each other. */
+#ifndef TIMELINE_IMPL_H
+#define TIMELINE_IMPL_H
+
+#include "timeline/timeline.h"
+
+/* warm_up.c */
+/* True if all listed members have published themselves and agree on a leader. */
+bool boot_ready(const struct timeline *t);
+/* Starts the command that gives the leadership to the member that the scenario names. */
+void boot_transfer(struct timeline *t);
+/* Begins the timeline, or fails the run if the cluster has not formed. */
+void boot_end(struct timeline *t);
+
+/* learners.c */
+void learners_begin(struct timeline *t);
+bool learners_have_joined(const struct timeline *t);
+/* True if the member is a learner for the whole run. Clients leave it out by default, because it
+ * refuses writes. */
+bool learner_stays(const struct timeline *t, size_t member);
+
+/* real_warm_up.c */
+void real_warm_up(struct engine_event *event);
+
+/* application.c */
+void application_begin(struct timeline *t);
+
+/* member.c */
+void members_make(struct timeline *t);
+
+/* member_events.c */
+void timeline_observed(struct cluster *cluster, struct member *m, const struct obs_event *e);
+void role_record(struct timeline *t, struct member *m, bool down);
+/* Passes an event that a member reported to the cluster, and records a failure if the event breaks
+ * a safety rule. */
+void checks_observe(struct timeline *t, struct member *m, const struct obs_event *event);
+
+/* member_trace.c */
+void trace_observed(struct timeline *t, const struct member *m, const struct obs_event *e);
+
+/* drawn_start.c */
+/* True if the `start` step still makes sense: the member was added and does not run, and may lose
+ * its data if the step replaces it. */
+bool drawn_start_prepare(struct timeline *t, size_t index);
+
+/* step.c */
+void steps_make(struct timeline *t, size_t room);
+void steps_begin(struct timeline *t);
+/* Return the name of a step, and the number by which it selects its random draws. Both stay the
+ * same if another step is removed from the file, unless the step has no label. */
+const char *step_name(struct timeline *t, size_t index);
+uint64_t step_key(struct timeline *t, size_t index);
+void step_finish(struct timeline *t, size_t index);
+/* To be called when a fault that the step began for a limited time has ended. */
+void step_undone(struct timeline *t, size_t index);
+/* Leaves out a step of a recorded run that makes no sense any more, and says so in the output. */
+void step_skip(struct timeline *t, size_t index);
+/* Records the final result of the command, process or condition of a step, to be judged. */
+void step_conclude(struct timeline *t, size_t index);
+
+/* action.c */
+void action_do(struct timeline *t, size_t index);
+void action_undo(struct timeline *t, size_t index);
+/* Stops, crashes or pauses these members for the step. action_members_ended follows when their
+ * processes have ended. */
+void action_end_members(struct timeline *t, size_t index, uint64_t set);
+void action_members_ended(struct timeline *t, size_t index);
+/* Returns the members that run or belong to the cluster. One that was added counts once it has run;
+ * with `unstarted`, at once. */
+uint64_t members_present(const struct timeline *t, bool unstarted);
+/* Return the members that a scenario means by words such as `leader` or `majority`; bit i is member
+ * i. */
+uint64_t who_resolve(const struct timeline *t, const struct who *who);
+uint64_t whos_resolve(const struct timeline *t, const struct who_list *list);
+/* Like whos_resolve, but a site also has its members that are not added yet. */
+uint64_t whos_placed(const struct timeline *t, const struct who_list *list);
+/* Returns the names of the members in a set, such as "n1, n2". */
+const char *members_named(struct timeline *t, uint64_t set);
+
+/* restart.c */
+void restart_begin(struct timeline *t, size_t index);
+/* To be called when the members that the step has taken down have ended. */
+void restart_ended(struct timeline *t, size_t index);
+/* Goes on with a rolling restart whose member has joined. */
+void restart_look(struct timeline *t, size_t index);
+
+/* results.c */
+/* Replaces the step's placeholders for results of other steps in the texts. Returns false, with the
+ * reason in the step's record, if a value is not known. */
+bool results_fill(struct timeline *t, size_t index, const char **texts, size_t count);
+
+/* sites.c */
+/* Sets the distances. To be called when all machines exist. */
+void sites_make(struct timeline *t);
+/* Returns the members of a site, also those that are not added yet or were removed. */
+uint64_t site_members(const struct timeline *t, size_t site);
+
+/* dns.c */
+void dns_apply(struct timeline *t, const struct dns_list *list);
+
+/* network.c */
+/* The first two functions begin the network fault of a step and return the names of the
+ * affected members, for output. */
+const char *network_partition(struct timeline *t, size_t index, const char *label);
+const char *network_link(struct timeline *t, size_t index, const char *label);
+/* Returns the members whose links to clients may have the fault that this action has just begun. */
+uint64_t network_client_links(struct timeline *t, const struct action *a);
+void network_heal(struct timeline *t, size_t index, const char *label);
+
+/* disk.c */
+void action_disk_begin(struct timeline *t, size_t index);
+void action_disk_end(struct timeline *t, size_t index);
+/* To be called right before the member's process starts. If the process would read damaged data
+ * that the other members cannot replace, ends the recurring faults of its disk. */
+void disk_starts(struct timeline *t, struct member *m);
+/* To be called right before the power of the member's machine fails. The disk keeps the data of
+ * false syncs if the other members could not replace it. */
+void disk_power_fails(struct timeline *t, struct member *m);
+
+/* machine.c */
+void machine_begin(struct timeline *t, size_t index);
+void machine_end(struct timeline *t, size_t index);
+
+/* command.c */
+void ctl_do(struct timeline *t, size_t index);
+/* Starts a command of the testbed itself, as root if authentication may be enabled. Each further
+ * `attempt` tries another password that root has had. */
+void ctl_launch(struct timeline *t, const char *name, uint64_t via, const char *const *words,
+                size_t count, size_t attempt, void (*ended)(struct task *node, void *data),
+                void *data);
+void ctl_hosts_make(struct timeline *t);
+
+/* command_result.c */
+/* Records what the command of a step has done. `result` is what it printed. */
+void command_ended(struct timeline *t, const struct step_state *st, const char *result);
+
+/* foreign_cluster.c */
+/* Adds its machine if a step needs the directory, or if `nemesis` may draw such a step. */
+void foreign_make(struct timeline *t);
+void foreign_begin(struct timeline *t);
+/* Ends the member at the first call, and returns its disk. */
+const struct image *foreign_dir(struct timeline *t);
+
+/* discovery.c */
+/* Adds the machine of the discovery service if the scenario has one. To be called before any member
+ * starts. */
+void discovery_service_make(struct timeline *t);
+/* Starts the discovery service, and creates the token with which the members find each other. Then
+ * calls `ready`. */
+void discovery_service_begin(struct timeline *t, void (*ready)(struct timeline *t));
+void discovery_service_crash(struct timeline *t);
+void discovery_service_start(struct timeline *t);
+
+/* condition.c */
+bool predicate_holds(struct timeline *t, const struct predicate *p, int64_t since_ns);
+/* True if each member follows the present leader, has applied what was committed when it started,
+ * and serves clients. */
+bool members_have_joined(const struct timeline *t, uint64_t set);
+/* True if the condition of some step depends on the number of disk requests. */
+bool predicates_ask_disks(const struct timeline *t);
+
+/* probe.c */
+/* Returns the flag with which clients wait `given_ns`; with 0, at least as long as the longest
+ * limit of a `must`. */
+const char *client_timeout_flag(struct timeline *t, int64_t given_ns);
+void probes_make(struct timeline *t);
+void probes_begin(struct timeline *t);
+void probes_end(struct timeline *t);
+void probes_output(struct task *node, struct slice text, void *data);
+
+/* settle.c */
+/* Returns in how many ns all these leases must have ended after the timeline, if the leader stays.
+ * 0: they have; INT64_MAX: there is no leader. */
+int64_t leases_left_ns(const struct timeline *t);
+
+/* holder.c */
+struct arguments {
+    const char **items;
+    size_t count;
+    size_t cap;
+};
+void holder_add_arguments(struct timeline *t, const struct probe *client, struct arguments *args);
+/* Records a line of the client that is about no request. */
+void holder_printed(struct timeline *t, const struct probe *client, struct slice line);
+
+/* load.c */
+void loads_make(struct timeline *t);
+void loads_begin(struct timeline *t);
+/* Ends the clients of `load`. To be called at the end of the timeline. */
+void loads_end(struct timeline *t);
+
+#endif

@@ -1,0 +1,240 @@
+/* The settle phase, after the timeline. All network faults end, and a random quorum of the voters
+ * is healed; other members stay as they are, except after random faults. Then the cluster must make
+ * progress: a write is acknowledged, the members of the quorum agree on their state, and all keys
+ * can be read, for the check that no acknowledged write is missing. Progress is not demanded if too
+ * few voters for a quorum can be started. */
+#include "base/duration.h"
+#include "impl.h"
+
+static void on_read(struct task *node, void *data)
+{
+    struct timeline *t = data;
+    if (t->journal->phase == RUN_OVER) {
+        return;
+    }
+    bool ok = node->exit_code == 0;
+    settle_answered(&t->settle, ok);
+    if (ok) {
+        t->journal->settle.done = true;
+        t->journal->stopping = true;
+    }
+}
+
+/* Runs quoratectl on the healed members, as a user if authentication may still be enabled. */
+static void command(struct timeline *t, const char *name, const char *const *words, size_t count,
+                    void (*ended)(struct task *node, void *data))
+{
+    ctl_launch(t, name, t->settle.set, words, count, t->settle_tries - 1, ended, t);
+}
+
+/* Reads all keys with their revisions, so that the judge of answers finds lost writes. */
+static void read_all(struct timeline *t)
+{
+    const char *words[] = {"get", "", "--prefix", "--keys-only", "--write-out=json"};
+    command(t, journal_text(t->journal, "ledger-%zu", ++t->ledger_tries), words, 5, on_read);
+}
+
+static void on_put(struct task *node, void *data)
+{
+    struct timeline *t = data;
+    size_t op = t->journal->ops.count - 1;
+    if (t->journal->phase == RUN_OVER) {
+        return;
+    }
+    while (strcmp(t->journal->ops.items[op].client, "settle") != 0) {
+        op--;
+    }
+    bool ok = node->exit_code == 0;
+    journal_end_op(t->journal, op, ok ? LOAD_OK : LOAD_UNKNOWN, "");
+    settle_answered(&t->settle, ok);
+}
+
+static void on_ledger_due(struct engine_event *event)
+{
+    struct timeline *t = container_of(event, struct timeline, ledger_due);
+    read_all(t);
+}
+
+/* Reads all keys when the leases of clients must have ended, unless there is no time to wait. */
+static void read_after_leases(struct timeline *t)
+{
+    int64_t left_ns = leases_left_ns(t);
+    int64_t limit_ns =
+        t->journal->end_ns + t->s->settle_ns - journal_now(t->journal) - OP_TIMEOUT_NS;
+    if (left_ns == 0 || left_ns > limit_ns) {
+        read_all(t);
+        return;
+    }
+    t->ledger_due.run = on_ledger_due;
+    t->ledger_due.kind = ENGINE_STEP;
+    engine_set(t->engine, &t->ledger_due, journal_now(t->journal) + left_ns);
+}
+
+/* True if a write of the settle phase was refused because of the alarm NOSPACE. */
+static bool lacks_space(struct journal *journal)
+{
+    struct buf text = {.mem = journal->mem};
+    bool found = false;
+    for (size_t i = journal->calls.calls.count;
+         i > 0 && journal->calls.calls.items[i - 1].queued_ns >= journal->end_ns; i--) {
+        const struct call *call = &journal->calls.calls.items[i - 1];
+        found = found ||
+                (call->route->client->source == SOURCE_SETTLE &&
+                 slice_eq_str(call_bytes_read(call->answer, &text), err_text(ERR_ETCD_NO_SPACE)));
+    }
+    buf_fini(&text);
+    return found;
+}
+
+/* True if the last write was refused because of the alarm CORRUPT, which a client of `load` has
+ * raised. The client would have disarmed it, but has ended with the timeline. */
+static bool is_alarm_left(struct journal *journal)
+{
+    const struct call_log *log = &journal->calls;
+    bool raised = false;
+    bool refused = false;
+    for (size_t i = 0; i < log->calls.count; i++) {
+        const struct call *call = &log->calls.items[i];
+        enum call_source source = call->route->client->source;
+        raised = raised || (source == SOURCE_LOAD && call_raises_corrupt(call, journal->mem));
+        if (source == SOURCE_SETTLE && call->method != METHOD_AUTHENTICATE) {
+            refused = call->status == GRPC_DATA_LOSS;
+        }
+    }
+    return raised && refused;
+}
+
+static void on_disarmed(struct task *node, void *data)
+{
+    struct timeline *t = data;
+    (void)node;
+    if (t->journal->phase != RUN_OVER) {
+        settle_answered(&t->settle, false); /* the write is tried again */
+    }
+}
+
+static void disarm(struct timeline *t)
+{
+    static const char *const words[] = {"alarm", "disarm"};
+    journal_caveat(t->journal, CAVEAT_REFUSAL,
+                   "the settle phase disarmed all alarms, because a client had raised CORRUPT", 1);
+    command(t, journal_text(t->journal, "settle-%zu", ++t->settle_tries), words, 2, on_disarmed);
+}
+
+/* Sends a put; a deletion if the cluster is out of space, because only those pass then. */
+static void put(struct timeline *t)
+{
+    struct journal *journal = t->journal;
+    bool deletes = lacks_space(journal);
+    const char *words[] = {deletes ? "del" : "put", "settle",
+                           journal_text(journal, "%zu", ++t->settle_tries)};
+    journal_add_op(journal, (struct op){.client = "settle",
+                                        .kind = words[0],
+                                        .arg = deletes ? "del settle"
+                                                       : journal_text(journal, "put settle %zu",
+                                                                      t->settle_tries),
+                                        .service = SERVICE_WRITES,
+                                        .settling = true,
+                                        .call_ns = journal_now(journal),
+                                        .return_ns = NEVER_NS,
+                                        .outcome = LOAD_UNKNOWN,
+                                        .result = ""});
+    command(t, journal_text(journal, "settle-%zu", t->settle_tries), words, deletes ? 2 : 3,
+            on_put);
+}
+
+static void on_changed(struct task *node, void *data)
+{
+    struct timeline *t = data;
+    if (t->journal->phase != RUN_OVER) {
+        settle_answered(&t->settle, node->exit_code == 0);
+    }
+}
+
+/* Gives the leader its peer URL once more: a membership change that every cluster accepts. */
+static void change_membership(struct timeline *t)
+{
+    const struct member_view *m = &t->journal->members[journal_leader(t->journal)];
+    const char *words[] = {"member", "update",
+                           journal_text(t->journal, "%llx", (unsigned long long)m->id),
+                           "--peer-urls", m->spec->peer_url};
+    command(t, journal_text(t->journal, "settle-change-%zu", ++t->change_tries), words, 5,
+            on_changed);
+}
+
+static void call(struct settle *settle, enum settle_stage stage)
+{
+    struct timeline *t = container_of(settle, struct timeline, settle);
+    if (stage == SETTLE_WRITE) {
+        (is_alarm_left(t->journal) ? disarm : put)(t);
+    } else if (stage == SETTLE_CHANGE) {
+        change_membership(t);
+    } else if (stage == SETTLE_READ) {
+        read_after_leases(t);
+    } else {
+        /* No quorum can be started, so the cluster need not make progress. */
+        t->journal->settle.done = true;
+        t->journal->stopping = true;
+    }
+}
+
+/* True if the timeline has steps, and the nemesis has drawn all of them. */
+static bool is_random(const struct timeline *t)
+{
+    for (size_t i = 0; i < t->s->step_count; i++) {
+        if (!t->s->steps[i].drawn) {
+            return false;
+        }
+    }
+    return t->s->step_count > 0;
+}
+
+void settle_begin(struct timeline *t)
+{
+    t->journal->phase = RUN_SETTLING;
+    loads_end(t);
+    if (t->s->site_count > 0) {
+        probes_end(t); /* while they write, a distant member is always behind */
+    }
+    /* `every_config` is set because a voter may still need the vote of a removed member that was
+     * killed before the others knew of its removal. */
+    t->settle =
+        (struct settle){.cluster = &t->cluster, .rng = &t->rng, .call = call, .every_config = true};
+    if (is_random(t) && !journal_is_real(t->journal)) {
+        struct rng rng = engine_rng(t->engine, "settle", 0);
+        t->settle.rest =
+            (enum settle_rest)rng_below(&rng, t->journal->oracle.pre_vote ? REST_COUNT : REST_DEAF);
+        t->settle.change = true;
+    }
+    if (settle_start(&t->settle)) {
+        journal_add_fault(t->journal, "settle", "settle", "");
+    } else {
+        t->journal->settle.done = true;
+        t->journal->stopping = true;
+    }
+}
+
+/* The lowest time to live that a client asks for (sim/run/load/lease.c). Members raise it to 1.5
+ * election timeouts, and a new leader lets each lease live an election timeout longer. */
+#define TTL_NS (2 * SEC_NS)
+/* Time in which the end of a lease is certainly committed and applied. */
+#define SLACK_NS (2 * SEC_NS)
+
+int64_t leases_left_ns(const struct timeline *t)
+{
+    size_t leader = journal_leader(t->journal);
+    int64_t election_ns = t->journal->oracle.timeouts.election_ns;
+    int64_t ttl_ns = 2 * election_ns > TTL_NS ? 2 * election_ns : TTL_NS;
+    int64_t from_ns = t->journal->end_ns;
+    if (leader != SIZE_MAX && t->notes[leader].event_ns[AIM_ELECTION] > from_ns) {
+        from_ns = t->notes[leader].event_ns[AIM_ELECTION];
+    }
+    int64_t left_ns = from_ns + ttl_ns + election_ns + SLACK_NS - journal_now(t->journal);
+    for (size_t i = 0; i < t->journal->ops.count; i++) {
+        const struct op *op = &t->journal->ops.items[i];
+        if (strcmp(op->kind, "lease") == 0 && op->outcome != LOAD_OK) {
+            return leader == SIZE_MAX ? INT64_MAX : left_ns > 0 ? left_ns : 0;
+        }
+    }
+    return 0;
+}

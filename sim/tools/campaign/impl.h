@@ -1,0 +1,206 @@
+/* A campaign's state, and the functions that its files share. Private to sim/tools/campaign.
+ *
+ *   campaign.c   the loop: gives runs to workers and counts them in order
+ *   pool.c       worker processes
+ *   job.c        the work of a worker, and the format of its answer
+ *   files.c      scenario files and folders
+ *   tally.c      sums by scenario and by fingerprint
+ *   known.c      lists of known failures and unreached probes
+ *   probes.c     how often rare branches were reached
+ *   shards.c     which shards of a campaign have ended, and how
+ *   tell.c       the summary on the terminal
+ *   junit.c      JUnit's XML for CI
+ *   annotate.c   failures beside the scenario's line, for CI
+ */
+#ifndef CAMPAIGN_IMPL_H
+#define CAMPAIGN_IMPL_H
+
+#include "base/array.h"
+#include "campaign/campaign.h"
+#include "pool.h"
+#include "runner/runner.h"
+
+/* The result of one run. Free it with result_drop. */
+struct run_result {
+    struct run_summary
+        sum; /* its texts are `fingerprint` and `reason`; it owns those of `further` */
+    char *fingerprint;
+    char *reason;
+    char *stored_id; /* under which the worker has stored the run; NULL or "": it has not */
+    /* how often each of the probe_count() probes was reached; NULL: unknown, because the run
+     * crashed */
+    uint64_t *hits;
+    struct figures figures;
+    struct figures part; /* those of the part of the timeline that the options ask for, if any */
+};
+
+static inline bool result_is_stored(const struct run_result *o)
+{
+    return o->stored_id != NULL && o->stored_id[0] != '\0';
+}
+
+enum job_what {
+    JOB_RUN,
+    JOB_AGAIN,        /* repeats a run, with other bytes in fresh memory */
+    JOB_WHOLE,        /* repeats a run and stores it with all events in a database */
+    JOB_WHOLE_DIFFERS /* like JOB_WHOLE, for a run whose repetition had another result */
+};
+
+/* The answer to JOB_WHOLE is this mark and the ID of the stored run, or an error message. */
+#define JOB_STORED "\x01"
+
+/* A run that was begun but not counted yet. */
+struct pending {
+    uint64_t number;
+    bool done;
+    bool twice; /* true if the run is done a second time, to compare the results */
+    bool again_given;
+    bool again_done;
+    struct run_result outcome;
+};
+
+/* Sums over the runs of one scenario, or of one of its cases. */
+struct part {
+    struct scenario *s;
+    uint64_t runs;
+    uint64_t verdicts[VERDICT_COUNT];
+    uint64_t unknown_failures; /* number of failures whose fingerprints are not in --known */
+    int64_t wall_ns;
+    int64_t slowest_ns;
+    uint64_t steps_fired; /* bit i is set if some run reached step i */
+};
+
+struct failed_run {
+    uint64_t number;
+    size_t part;
+    uint64_t seed;
+    int64_t sim_ns;
+    uint64_t events;
+    uint64_t ops;
+    bool crashed;    /* the run crashed its process, so it cannot be stored with all events */
+    char *stored_id; /* ID under which the run was stored with all events; NULL: it was not */
+    /* reason of the failure; only set for the first run of each scenario that failed with this
+     * verdict and fingerprint, otherwise NULL */
+    char *reason;
+};
+
+/* All failures with the same verdict and fingerprint. If the fingerprint names a place in the
+ * scenario, they are also of the same file. Known failures are apart from others. */
+struct kind {
+    char *fingerprint;
+    size_t shortest; /* index in `runs`, see run_is_shorter */
+    char *reason;    /* of that run */
+    enum verdict verdict;
+    bool known;
+    ARRAY(struct failed_run) runs;
+};
+
+struct campaign {
+    struct mem *mem;
+    struct campaign_options options;
+    ARRAY(struct part) parts;
+    ARRAY(struct kind) kinds;
+    /* a line "NAME\tREASON" for each scenario that cannot run on the platform */
+    struct buf not_run;
+    uint64_t total; /* number of runs that this shard of the campaign does */
+    uint64_t seeds;
+    /* The following fields describe the runs that are in progress, and what ended the campaign. */
+    struct pool *pool;
+    struct store *store;   /* the results file; NULL: none is wanted, or writing to it has failed */
+    struct buf not_stored; /* why results are no longer stored; empty: storing has not failed */
+    /* runs that were begun, sorted by number; the first `settled` ones are counted */
+    ARRAY(struct pending) pending;
+    size_t settled;
+    uint64_t next; /* number of the next run to begin */
+    uint64_t begun;
+    int64_t started_ns;
+    int64_t told_ns;
+    bool by_time;
+    bool by_failures;
+    bool by_signal;
+    bool ended; /* true once no further run will be counted */
+    /* The following fields are sums over all runs that are counted. */
+    uint64_t done;
+    uint64_t first_missing; /* number of the first run that was not done when the campaign ended */
+    uint64_t failing;
+    uint64_t events;
+    uint64_t ops;
+    int64_t sim_ns;
+    int64_t must_ns;
+    int64_t cannot_ns;
+    int64_t electing_ns;
+    int64_t may_ns;
+    uint64_t disagreements;
+    uint64_t idle;
+    uint64_t caveats[CAVEAT_COUNT]; /* number of runs with each kind */
+    uint64_t settles[3];
+    uint64_t twice;
+    uint64_t differing;
+    uint64_t whole;
+    int64_t wall_ns;
+    uint64_t *hits;
+    enum verdict worst;
+};
+
+/* The scenario and the seed of a run follow from its number. All runs of a campaign are numbered,
+ * also those of other shards: by seed, and within a seed by scenario. */
+static inline size_t number_part(const struct campaign *c, uint64_t number)
+{
+    return (size_t)(number % c->parts.count);
+}
+static inline uint64_t number_seed(const struct campaign *c, uint64_t number)
+{
+    return c->options.seed_first + number / c->parts.count;
+}
+
+/* shards.c: writes the present state of this shard to the open results file. */
+int shard_record(const struct campaign *c);
+
+/* job.c: the work of a worker process */
+void job_work(void *ctx, const struct pool_job *job, struct buf *out);
+/* Reads the result of a run from a worker's answer. Returns ERR_PROTO if the answer is invalid. */
+int job_read(struct mem *mem, struct slice answer, struct run_result *out) MUST_CHECK;
+/* Makes the result of a run that crashed its process, from the exit status of the process and what
+ * it printed. */
+void job_crashed(struct mem *mem, const struct scenario *s, const struct pool_result *result,
+                 struct run_result *out);
+void job_differs(struct mem *mem, struct run_result *out, const struct run_result *again);
+void result_drop(struct mem *mem, struct run_result *o);
+/* Appends the path of the database in which this failed run is stored with all events. */
+void job_whole_path(const struct campaign *c, uint64_t number, struct buf *out);
+
+/* tally.c: sums over runs */
+void tally_add(struct campaign *c, uint64_t number, const struct run_result *o, bool crashed);
+bool verdict_fails(enum verdict verdict);
+/* True if `a` has less simulated time than `b`, or else fewer events. Such a run is easier to
+ * understand. */
+bool run_is_shorter(const struct failed_run *a, const struct failed_run *b);
+
+/* tell.c: the summary */
+/* Appends the command that repeats a run, for a shell. */
+void tell_command(const struct campaign *c, const struct failed_run *run, struct buf *out);
+/* Appends a line that says what has ended the campaign early, and how many runs were not done. */
+void tell_stopped(const struct campaign *c, struct buf *out);
+
+/* known.c: lists of names */
+/* Takes the next line of `text`, without spaces around it. Skips empty lines and remarks, which
+ * begin with `#`. Returns false if there is no more line. */
+bool list_line(struct slice *text, struct slice *line);
+/* True if the pattern matches the name; `*` at its end matches any rest. */
+bool list_names(struct slice pattern, struct slice name);
+/* True if a line of the list is the fingerprint, or the scenario's name and the fingerprint. */
+bool known_has(struct slice known, const struct scenario *s, const char *fingerprint);
+/* Appends the entries of --known that matched no failure, or that name a line of a scenario. */
+void known_tell(const struct campaign *c, struct buf *out);
+
+/* probes.c: counts of reached probes */
+/* True if a completed campaign never reached a probe that is not on the list of unreached
+ * probes. */
+bool probes_fail(const struct campaign *c);
+/* False for a shard or a campaign that ended early: the missing runs might reach the probes. */
+bool probes_judged(const struct campaign *c);
+void probes_tell(const struct campaign *c, struct buf *out);
+/* Appends the names of the probes that should have been reached, each after a space. */
+void probes_add_missing(const struct campaign *c, struct buf *out);
+
+#endif

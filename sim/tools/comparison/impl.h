@@ -1,0 +1,53 @@
+/* What the files of sim/tools/comparison share. */
+#ifndef COMPARISON_IMPL_H
+#define COMPARISON_IMPL_H
+
+#include "comparison/comparison.h"
+#include "figures/figures.h"
+#include "journal/summary.h"
+
+struct sample {
+    int64_t value;
+    uint64_t seed;
+};
+
+/* One figure of one side, in all runs that have it. */
+struct series {
+    enum figure_kind kind;
+    const char *group;            /* "" for the cluster */
+    ARRAY(struct sample) samples; /* after comparison_finish: from the best to the worst */
+};
+
+struct side {
+    const struct scenario *s;
+    const struct target *target;
+    const char *label; /* what tells it from the other sides */
+    uint64_t runs;
+    uint64_t verdicts[VERDICT_COUNT];
+    uint64_t first_seed[VERDICT_COUNT]; /* the lowest seed with each verdict */
+    ARRAY(struct series) series;
+};
+
+/* A figure that at least one side has. */
+struct subject {
+    enum figure_kind kind;
+    const char *group;
+    const char *title;
+};
+
+struct comparison {
+    struct mem *mem;
+    const char *title;
+    ARRAY(struct side) sides;
+    ARRAY(struct subject) subjects; /* those of the cluster first, then by group */
+};
+
+/* Returns NULL if no run of the side has the figure. */
+const struct series *side_series(const struct side *side, const struct subject *subject);
+const char *side_platform(const struct side *side);
+/* Percentile 100 is the worst run; of several equally bad ones that with the lowest seed. */
+struct sample series_percentile(const struct series *series, size_t percent);
+/* False for figures that table and picture leave out, because they say little beside the others. */
+bool subject_is_shown(const struct comparison *c, const struct subject *subject);
+
+#endif

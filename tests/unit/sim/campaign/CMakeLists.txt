@@ -1,5 +1,0 @@
-quorate_tests(LIBS campaign runner scenario store base)
-# These tests need the private headers of the module.
-foreach(test pool known)
-    target_include_directories(unit.sim.campaign.${test} PRIVATE ${CMAKE_SOURCE_DIR}/sim/campaign)
-endforeach()

@@ -1,0 +1,2 @@
+quorate_tests(LIBS answers runner timeline nemesis judge simulated host)
+target_include_directories(unit.sim.judge.answers.mutations PRIVATE ${CMAKE_SOURCE_DIR}/sim/run/runner ${CMAKE_SOURCE_DIR}/sim)

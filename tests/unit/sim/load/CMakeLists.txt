@@ -1,1 +1,0 @@
-quorate_tests(LIBS load)

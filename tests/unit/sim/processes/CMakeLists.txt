@@ -1,5 +1,0 @@
-quorate_tests(LIBS processes uv_world PkgConfig::UV)
-foreach(test addresses child proxy syncs views)
-    target_include_directories(unit.sim.processes.${test} PRIVATE ${CMAKE_SOURCE_DIR}/sim/processes)
-    target_compile_definitions(unit.sim.processes.${test} PRIVATE _GNU_SOURCE)
-endforeach()

@@ -1,0 +1,180 @@
+/* Leases in whole runs. tests/unit/sim/judge/answers has the rules. */
+#include "told.h"
+
+#include "answers/answers.h"
+#include "base/duration.h"
+#include "base/fmt.h"
+#include "judge/impl.h"
+
+/* Returns the first lease whose end a client has seen. */
+static struct op *ended_lease(struct run *run)
+{
+    for (size_t i = 0; i < run->journal->ops.count; i++) {
+        struct op *op = &run->journal->ops.items[i];
+        if (strcmp(op->kind, "lease") == 0 && op->outcome == LOAD_OK) {
+            return op;
+        }
+    }
+    return NULL;
+}
+
+/* Makes the first renewal seem to have been sent 2 s later. */
+static void lengthen(struct engine_event *event)
+{
+    struct call *call = container_of(event, struct fixture, event)->run->journal->calls.calls.items;
+    while (call->method != METHOD_LEASE_KEEP_ALIVE) {
+        call++;
+    }
+    call->sent_ns += 2 * SEC_NS;
+}
+
+static void play(struct fixture *f, void (*change)(struct engine_event *event))
+{
+    setup(f,
+          "version: 1\nscenario: t\nmembers: [n1]\nuntil: 10s\n"
+          "load: [{mix: {put: 0, lease: 1}}]\n",
+          true);
+    if (change != NULL) {
+        f->event.run = change;
+        engine_set(f->run->engine, &f->event, f->run->journal->zero_ns + 9 * SEC_NS);
+    }
+    go(f);
+}
+
+static void test_leases_that_last_long_enough_pass(void **state)
+{
+    struct fixture f;
+    (void)state;
+    play(&f, NULL);
+    assert_int_equal(run_summary(f.run).verdict, VERDICT_PASS);
+    assert_non_null(ended_lease(f.run));
+    teardown(&f);
+}
+
+static void test_a_lease_that_ends_early_fails_the_run(void **state)
+{
+    struct fixture f;
+    (void)state;
+    play(&f, lengthen);
+    assert_int_equal(run_summary(f.run).verdict, VERDICT_UNSAFE);
+    assert_string_equal(run_summary(f.run).fingerprint, "lease/early");
+    teardown(&f);
+}
+
+/* A member cannot tell such jumps from the time that passes. */
+static void test_a_lease_may_end_early_after_several_short_jumps_of_a_clock(void **state)
+{
+    struct fixture f;
+    (void)state;
+    setup(&f,
+          "version: 1\nscenario: t\nmembers: [n1]\nuntil: 10s\n"
+          "load: [{mix: {put: 0, lease: 1}}]\n"
+          "timeline: [{every: 500ms, clock: {member: n1, forward: 150ms}}]\n",
+          true);
+    go(&f);
+    assert_int_equal(run_summary(f.run).verdict, VERDICT_PASS);
+    assert_true(ended_lease(f.run)->mod < ended_lease(f.run)->create);
+    teardown(&f);
+}
+
+/* The key has the name of one that belongs to a lease, but is put without the lease. */
+static void test_a_key_that_a_command_puts_again_outlives_its_lease(void **state)
+{
+    struct fixture f;
+    (void)state;
+    setup(&f,
+          "version: 1\nscenario: t\nmembers: [n1]\nuntil: 10s\n"
+          "load: [{mix: {put: 0, lease: 1}}]\n"
+          "timeline: [{at: 9s, ctl: put load-1-lease/load-1.1-1/a 1, expect: ok}]\n",
+          true);
+    go(&f);
+    assert_int_equal(run_summary(f.run).verdict, VERDICT_PASS);
+    teardown(&f);
+}
+
+static bool has_late_lease(const char *timeline)
+{
+    struct fixture f;
+    char text[512];
+    fmt(text, sizeof(text),
+        "version: 1\nscenario: t\nmembers: [n1]\nuntil: 20s\ntimeline:\n"
+        "  - {at: 0s, ctl: lease grant 5}\n  - {at: 12s, ctl: lease list}\n%s",
+        timeline);
+    setup(&f, text, false);
+    go(&f);
+    assert_int_equal(run_summary(f.run).verdict, VERDICT_PASS);
+    bool late = strstr(buf_cstr(&f.told), caveat_words(CAVEAT_LATE_LEASE)) != NULL;
+    teardown(&f);
+    return late;
+}
+
+static void test_a_lease_that_a_restart_has_lengthened_is_a_caveat(void **state)
+{
+    (void)state;
+    assert_true(has_late_lease("  - {at: 1s, crash: n1, for: 8s}\n"));
+    assert_false(has_late_lease("  - {at: 1s, crash: n1, for: 1s}\n"));
+}
+
+static void
+test_late_leases_are_judged_again_once_a_put_succeeds_after_the_alarm_corrupt(void **state)
+{
+    struct fixture f;
+    const struct answers_calm *calms;
+    (void)state;
+    setup(&f, "version: 1\nscenario: t\nmembers: [n1]\nuntil: 10s\nprobe: {put: 1s}\n", false);
+    go(&f);
+    struct journal *journal = f.run->journal;
+    struct call *put = journal->calls.calls.items;
+    while (put->sent_ns < journal->zero_ns + 5 * SEC_NS) {
+        put++;
+    }
+    put->end = CALL_END_ERROR;
+    put->status = GRPC_DATA_LOSS;
+    assert_true(calms_find(journal, &calms) >= 2);
+    assert_int_equal(calms[0].to_ns, put[-1].queued_ns);
+    assert_int_equal(calms[1].from_ns, put[1].end_ns);
+    assert_int_equal(calms[1].to_ns, journal->end_ns);
+    teardown(&f);
+}
+
+/* Returns when the limits of time apply again after a partition from 1 s to 4 s. */
+static int64_t calm_after_cut_ns(const char *backoff)
+{
+    struct fixture f;
+    const struct answers_calm *calms;
+    char text[256];
+    fmt(text, sizeof(text),
+        "version: 1\nscenario: t\nmembers: 3\nleader: n1\nuntil: 20s\nmachines: {tcp-backoff: %s}\n"
+        "timeline: [{at: 0s, ctl: put a 1}, {at: 1s, partition: {isolate: n3}, for: 3s}]\n",
+        backoff);
+    setup(&f, text, false);
+    go(&f);
+    struct journal *journal = f.run->journal;
+    size_t last = calms_find(journal, &calms) - 1;
+    last -= !calms[last].everywhere; /* the settle phase */
+    int64_t after_ns = calms[last].from_ns - journal->zero_ns - journal->oracle.bound_ns;
+    teardown(&f);
+    return after_ns;
+}
+
+static void test_backoff_excuses_late_streams_only_for_the_length_of_the_cut(void **state)
+{
+    (void)state;
+    assert_int_equal(calm_after_cut_ns("false"), 4 * SEC_NS);
+    assert_int_equal(calm_after_cut_ns("true"), 7 * SEC_NS + TCP_BACKOFF_FIRST_NS);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_leases_that_last_long_enough_pass),
+        cmocka_unit_test(test_a_lease_that_ends_early_fails_the_run),
+        cmocka_unit_test(test_a_lease_may_end_early_after_several_short_jumps_of_a_clock),
+        cmocka_unit_test(test_a_key_that_a_command_puts_again_outlives_its_lease),
+        cmocka_unit_test(test_a_lease_that_a_restart_has_lengthened_is_a_caveat),
+        cmocka_unit_test(
+            test_late_leases_are_judged_again_once_a_put_succeeds_after_the_alarm_corrupt),
+        cmocka_unit_test(test_backoff_excuses_late_streams_only_for_the_length_of_the_cut),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,3 +1,0 @@
-quorate_tests(LIBS store PkgConfig::SQLITE)
-# This test needs the private headers of the module, to make SQLite fail.
-target_include_directories(unit.sim.store.store PRIVATE ${CMAKE_SOURCE_DIR}/sim/store)

@@ -1,0 +1,5 @@
+quorate_tests(LIBS campaign runner scenario store base)
+# These tests need the private headers of the module.
+foreach(test pool known)
+    target_include_directories(unit.sim.tools.campaign.${test} PRIVATE ${CMAKE_SOURCE_DIR}/sim/tools/campaign)
+endforeach()

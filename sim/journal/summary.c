@@ -67,7 +67,7 @@ struct run_summary journal_summary(const struct journal *journal)
         sum.reason = worst->text;
         sum.fingerprint = worst->checker;
     }
-    if (journal_is_real(journal)) {
+    if (journal_is_unmodified(journal)) {
         add_further(journal, &sum);
     }
     for (size_t i = 0; i < journal->ops.count; i++) {

@@ -215,7 +215,7 @@ static const char *mistake_of(struct journal *journal, const struct roles *roles
 
 void judge_admission(struct journal *journal)
 {
-    if (journal_is_real(journal)) {
+    if (journal_is_polled(journal)) {
         return;
     }
     struct roles *roles = mem_zalloc(journal->mem, journal->member_count, sizeof(*roles));

@@ -65,7 +65,7 @@ static void read_retention(const struct journal *journal, struct answers_facts *
             kept_ns = time_ns < kept_ns ? time_ns : kept_ns;
         }
     }
-    if (!facts->auto_compaction || journal_is_real(journal) || journal->epochs.count > 1) {
+    if (!facts->auto_compaction || journal_is_polled(journal) || journal->epochs.count > 1) {
         return;
     }
     if (by_revision == 0 && !has_clock_faults(journal)) {
@@ -81,7 +81,7 @@ static int64_t signed_ttl_ns(const struct journal *journal, const char *first)
 {
     size_t cursor = 0;
     bool known = slice_starts_with(slice_str(first), "jwt") && strstr(first, "ttl=") == NULL &&
-                 !journal_is_real(journal) && !has_clock_faults(journal);
+                 !journal_is_polled(journal) && !has_clock_faults(journal);
     size_t count = 0;
     for (const char *text; (text = flag_next(journal, "auth-token", &cursor)) != NULL;) {
         known = known && strcmp(text, first) == 0;
@@ -204,15 +204,15 @@ static void check(struct journal *journal, struct answers_verdict *verdict)
 {
     struct answers_facts facts = {
         .token_ttl_ns = token_ttl_ns(journal),
-        .round_trip_ns = journal_is_real(journal) ? 0 : journal->oracle.timeouts.round_trip_ns,
+        .round_trip_ns = journal_is_polled(journal) ? 0 : journal->oracle.timeouts.round_trip_ns,
         .notify_ns = notify_ns(journal),
         .delay_ns = oracle_delay_ns(&journal->oracle.timeouts),
         .election_ns = journal->oracle.timeouts.election_ns,
         .txn_ops_max = flag_lowest(journal, "max-txn-ops", 128),
         .request_bytes_max = flag_lowest(journal, "max-request-bytes", UINT64_C(1536) * 1024),
         .zero_ns = journal->zero_ns,
-        .etcd = journal_is_real(journal) && journal->options.target->etcd,
-        .every_rule = journal_is_real(journal), /* its server may have bugs that are known */
+        .etcd = journal_is_etcd(journal),
+        .every_rule = journal_is_unmodified(journal), /* it may have bugs that are known */
         .other_clients = has_other_clients(journal),
         .starts = starts_of(journal),
         .start_count = journal->boots.count,

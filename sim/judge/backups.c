@@ -145,7 +145,7 @@ void judge_backups(struct journal *journal)
         if (bytes.len <= HASH_BYTES || !bolt_is_database(buf_slice(&bytes))) {
             continue;
         }
-        bool compared = !journal_is_real(journal) && journal->epochs.count <= 1;
+        bool compared = !journal_is_unmodified(journal) && journal->epochs.count <= 1;
         if (!compared || i > NEAR_CALLS || i + NEAR_CALLS < journal->calls.calls.count) {
             journal_caveat(journal, CAVEAT_BACKUP, NULL, 1);
         }

@@ -105,7 +105,7 @@ void judge_broken_calls(struct journal *journal)
 {
     struct buf scratch = {.mem = journal->mem};
     int64_t intact_ns = intact_until_ns(journal);
-    for (size_t i = 0; i < journal->calls.calls.count && !journal_is_real(journal); i++) {
+    for (size_t i = 0; i < journal->calls.calls.count && !journal_is_unmodified(journal); i++) {
         const struct call *call = &journal->calls.calls.items[i];
         if (call->sent_order == CALL_NONE ||
             (call->end != CALL_END_ERROR && call->end != CALL_END_OK)) {

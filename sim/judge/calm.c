@@ -124,8 +124,8 @@ size_t calms_find(struct journal *journal, const struct answers_calm **found)
 {
     struct finding f = {.journal = journal};
     ARRAY(struct answers_calm) calms = {0};
-    /* Polling does not show that no real member lags. */
-    if (!journal_is_real(journal) && journal->end_ns > journal->zero_ns) {
+    /* Polling does not show that no member lags. */
+    if (!journal_is_polled(journal) && journal->end_ns > journal->zero_ns) {
         add_track(&f, &journal->oracle.writes);
         add_track(&f, &journal->oracle.predicted);
         add_events(&f);

@@ -76,7 +76,7 @@ static void judge_ends(struct journal *journal)
                      (int64_t)oracle_quorum(journal->newest.voter_count));
         judge_number(journal, &e->ops_ok, "ops-ok", ok);
         /* The percentage is rounded up, so that 15.1 % is not accepted as 15 %. */
-        if (!journal_is_real(journal)) {
+        if (!journal_is_polled(journal)) {
             judge_number(journal, &e->oracle_may, "oracle-may",
                          whole > 0 ? (may * 100 + whole - 1) / whole : 0);
         }

@@ -282,7 +282,7 @@ void deadline_update(struct judge *judge, bool faults)
 {
     struct leader_deadline *deadline = &judge->deadline;
     if ((judge->journal->phase != RUN_BOOTING && judge->journal->phase != RUN_TIMELINE) ||
-        journal_is_real(judge->journal)) {
+        journal_is_polled(judge->journal)) {
         return;
     }
     judge_waiting(judge);
@@ -350,7 +350,7 @@ void deadline_observed(struct judge *judge, const struct member_view *m, const s
     struct leader_deadline *deadline = &judge->deadline;
     struct judged_member *note = &judge->notes[m->index];
     if ((judge->journal->phase != RUN_BOOTING && judge->journal->phase != RUN_TIMELINE) ||
-        journal_is_real(judge->journal)) {
+        journal_is_polled(judge->journal)) {
         return;
     }
     prompt_observed(judge, m, e);

@@ -342,7 +342,7 @@ void fail_member_answer(struct journal *journal, const struct call *call, const 
 
 void judge_member_answers(struct journal *journal)
 {
-    for (size_t i = 0; i < journal->calls.calls.count && !journal_is_real(journal); i++) {
+    for (size_t i = 0; i < journal->calls.calls.count && !journal_is_polled(journal); i++) {
         const struct call *call = &journal->calls.calls.items[i];
         bool counts = (call->method >= METHOD_MEMBER_ADD && call->method <= METHOD_STATUS) ||
                       call->method == METHOD_MOVE_LEADER;

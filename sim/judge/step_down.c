@@ -89,7 +89,8 @@ void step_down_end(struct judge *judge, struct member_view *m)
 
 void step_down_update(struct judge *judge)
 {
-    for (size_t i = 0; i < judge->journal->member_count && !journal_is_real(judge->journal); i++) {
+    for (size_t i = 0; i < judge->journal->member_count && !journal_is_polled(judge->journal);
+         i++) {
         struct judged_member *note = &judge->notes[i];
         if (!leads_unheard(judge, i)) {
             step_down_end(judge, &judge->journal->members[i]);

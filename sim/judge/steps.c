@@ -121,8 +121,7 @@ static bool start_is_met(struct journal *journal, size_t index)
     st->got = m->running ? journal_text(journal, "still running; log \"%s\"", last)
                          : journal_text(journal, "exit %d, log \"%s\"", m->exit_code, last);
     return (!must_exit || scenario_compare(&e->exit, m->exit_code)) &&
-           ((journal_is_real(journal) && journal->options.target->etcd) ||
-            all_contained(&e->logs, log));
+           (journal_is_etcd(journal) || all_contained(&e->logs, log));
 }
 
 /* Judges the expectations of a step. To be called when the step's command, process or condition has

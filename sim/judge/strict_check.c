@@ -366,7 +366,7 @@ static const char *mistake_of_call(const struct judge *judge, const struct call 
 void judge_strict_check(const struct judge *judge)
 {
     struct journal *journal = judge->journal;
-    if (journal_is_real(journal) || journal->epochs.count > 1) {
+    if (journal_is_polled(journal) || journal->epochs.count > 1) {
         return;
     }
     for (size_t i = 0; i < journal->calls.calls.count && journal->failures.count == 0; i++) {

@@ -64,7 +64,7 @@ static bool has_failed_needlessly(struct journal *journal, const struct call *ca
 
 void judge_transfers(struct journal *journal)
 {
-    for (size_t i = 0; i < journal->calls.calls.count && !journal_is_real(journal); i++) {
+    for (size_t i = 0; i < journal->calls.calls.count && !journal_is_polled(journal); i++) {
         const struct call *call = &journal->calls.calls.items[i];
         if (call->method == METHOD_MOVE_LEADER && call->sent_order != CALL_NONE &&
             has_failed_needlessly(journal, call)) {

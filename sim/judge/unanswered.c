@@ -346,7 +346,7 @@ void judge_unanswered(struct judge *judge)
 {
     struct journal *journal = judge->journal;
     struct waiting w = {.judge = judge, .journal = journal, .scratch.mem = journal->mem};
-    if (journal_is_real(journal) || journal->failures.count > 0) {
+    if (journal_is_polled(journal) || journal->failures.count > 0) {
         return;
     }
     read_scenario(&w);

@@ -47,7 +47,7 @@ struct nemesis {
 /* True with `swarm` in the simulator, where a run may also draw what real processes cannot do. */
 static inline bool nemesis_explores(const struct nemesis *nemesis)
 {
-    return nemesis->scenario->swarm && !journal_is_real(nemesis->journal);
+    return nemesis->scenario->swarm && !journal_is_unmodified(nemesis->journal);
 }
 
 /* nemesis.c */

@@ -27,7 +27,7 @@ size_t joiner_add(struct nemesis *nemesis, size_t member, bool learner, size_t a
     /* The learners with which a run begins wait for an operator. */
     bool later = journal_now(nemesis->journal) > nemesis->journal->zero_ns;
     bool promotes = learner && later && rng_chance(&nemesis->rng, 250000);
-    bool etcd = journal_is_real(nemesis->journal) && nemesis->journal->options.target->etcd;
+    bool etcd = journal_is_etcd(nemesis->journal);
     const char *option = promotes && !etcd ? "--auto-promote" : "--learner";
     const char *const words[] = {"member", "add", spec->name,
                                  journal_text(nemesis->journal, "--peer-urls=%s", spec->peer_url),

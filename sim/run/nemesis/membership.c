@@ -98,7 +98,7 @@ static bool can_change_urls(const struct nemesis *nemesis)
 {
     uint32_t variants = nemesis->scenario->nemesis[NEMESIS_MEMBERSHIP].variants;
     return (variants & ~CHANGES_WITHOUT_JOIN) == 0 && nemesis->learners == 0 &&
-           !journal_is_real(nemesis->journal);
+           !journal_is_unmodified(nemesis->journal);
 }
 
 /* Returns the members of the newest configuration: voters, learners or both. */

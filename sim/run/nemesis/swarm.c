@@ -183,7 +183,7 @@ static void draw_timeouts(struct nemesis *nemesis, struct rng *rng, struct scena
 static void draw_upkeep(struct nemesis *nemesis, struct rng *rng, struct scenario *s)
 {
     /* etcd panics if its start takes longer than the retention. */
-    bool etcd = journal_is_real(nemesis->journal) && nemesis->journal->options.target->etcd;
+    bool etcd = journal_is_etcd(nemesis->journal);
     const char *const kept[] = {"0", "0", etcd ? "2s" : "200ms", "2s"};
     static const char *const compared[] = {"0s", "0s", "500ms"};
     int64_t keys = ONE_OF(rng, 1, 4, 4000, 4000);
@@ -342,11 +342,11 @@ static void draw_swarm(struct nemesis *nemesis, struct rng *rng, struct scenario
 {
     bool operated = s->nemesis[NEMESIS_COMMANDS].mean_ns != 0;
     /* Real processes on a busy machine cannot keep up with a storm. */
-    bool storm = rng_below(rng, STORM_ONE_IN) == 0 && !journal_is_real(nemesis->journal);
+    bool storm = rng_below(rng, STORM_ONE_IN) == 0 && !journal_is_unmodified(nemesis->journal);
     draw_requests(nemesis, rng, s);
     if (storm) {
         draw_storm(rng, s);
-    } else if (journal_is_real(nemesis->journal) || !draw_quiet(rng, s)) {
+    } else if (journal_is_unmodified(nemesis->journal) || !draw_quiet(rng, s)) {
         draw_faults(rng, s);
     }
     draw_joins(nemesis, rng, &s->nemesis[NEMESIS_MEMBERSHIP]);
@@ -359,10 +359,10 @@ static void draw_swarm(struct nemesis *nemesis, struct rng *rng, struct scenario
     if (operated) {
         draw_upkeep(nemesis, rng, s);
     }
-    if (!journal_is_real(nemesis->journal)) {
+    if (!journal_is_unmodified(nemesis->journal)) {
         set_flag(nemesis, s, "self-check", "true");
     }
-    if (operated && !journal_is_real(nemesis->journal)) {
+    if (operated && !journal_is_unmodified(nemesis->journal)) {
         draw_limits(nemesis, rng, s);
         draw_features(nemesis, rng, s);
     }

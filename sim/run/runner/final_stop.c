@@ -30,7 +30,7 @@ void final_stop(struct run *run)
 {
     struct cluster *cluster = &run->timeline->cluster;
     struct journal *journal = run->journal;
-    if (journal_is_real(journal) || first_running(cluster) == NULL) {
+    if (journal_is_unmodified(journal) || first_running(cluster) == NULL) {
         return;
     }
     run->engine->watch = NULL;

@@ -13,7 +13,7 @@ static bool log_is_read(const struct timeline *t, const struct member *m,
         read = step->expect.logs.count > 0 && step->action.who.items[0].member == m->index &&
                (step->action.kind == ACTION_EXIT || &step->action == action);
     }
-    return read && !(journal_is_real(t->journal) && t->journal->options.target->etcd);
+    return read && !journal_is_etcd(t->journal);
 }
 
 static void add_flag(struct timeline *t, struct flag_list *flags, const char *name,

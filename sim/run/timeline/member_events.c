@@ -20,7 +20,7 @@ static void tell_role(struct timeline *t, struct member *m, enum obs_role before
                    (unsigned long long)m->view->term);
         /* Polling does not show a new term before one of its entries is applied. */
         if (m->view->term == term_before && m->view->leader == 0 &&
-            config_votes(&m->view->config, m->view->id) && !journal_is_real(t->journal)) {
+            config_votes(&m->view->config, m->view->id) && !journal_is_polled(t->journal)) {
             buf_add_str(&text, " (no majority heard for an election timeout)");
         }
     } else if (m->view->leader != 0 &&

@@ -112,9 +112,29 @@ static inline int64_t journal_time(const struct journal *journal, int64_t engine
     return engine_ns - journal->zero_ns;
 }
 
-static inline bool journal_is_real(const struct journal *journal)
+/* True if the members are an unmodified program, and not the server that is built into the
+ * simulator. It has no probes or self-checks, and may have known bugs. */
+static inline bool journal_is_unmodified(const struct journal *journal)
 {
     return journal->options.target != NULL;
+}
+
+static inline bool journal_is_etcd(const struct journal *journal)
+{
+    return journal_is_unmodified(journal) && journal->options.target->etcd;
+}
+
+/* True if the views of members come from polling: they are up to platform.slack_ns late, and do not
+ * show logs, syncs and snapshots. */
+static inline bool journal_is_polled(const struct journal *journal)
+{
+    return journal_is_unmodified(journal);
+}
+
+/* True if the run takes real time, so that its seed does not repeat it. */
+static inline bool journal_is_real(const struct journal *journal)
+{
+    return target_is_real(journal->options.target);
 }
 
 /* journal.c */

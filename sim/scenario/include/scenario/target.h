@@ -1,18 +1,26 @@
-/* The server program on whose real processes a scenario runs. */
+/* An unmodified server program on which a scenario runs, in the simulator or on real processes. A
+ * NULL target stands for the server that is built into the simulator. */
 #ifndef SCENARIO_TARGET_H
 #define SCENARIO_TARGET_H
 
 #include "scenario/scenario.h"
 
 struct target {
-    const char *name;    /* as the user gave it: "etcd", "quorated", "etcd=PATH" */
+    const char *name;    /* as the user gave it: "etcd", "sim:quorated", "etcd=PATH" */
     const char *path;    /* absolute */
     const char *version; /* such as "etcd 3.4.23" */
     bool etcd;
+    bool simulated;         /* its processes run on simulated hosts, in virtual time */
     struct flag_list flags; /* for all members, after those of the scenario; the caller sets them */
     uint32_t ignored;       /* the tuning flags that the program does not have */
     int seccomp_err;        /* negative errno if the system does not let syncs be intercepted */
 };
+
+/* True if runs take real time, so that a seed does not repeat them. */
+static inline bool target_is_real(const struct target *target)
+{
+    return target != NULL && !target->simulated;
+}
 
 /* Appends the options that choose this target, " --on etcd --flag …", for a shell; NULL: nothing.
  */

@@ -14,8 +14,8 @@
 #include "base/encoding.h"
 #include "base/json.h"
 #include "base/text.h"
-#include "check/clients.h"
-#include "recorded/recorded.h"
+#include "history/clients.h"
+#include "history/recorded.h"
 #include "subject.h"
 
 #define HISTORY_BYTES_MAX ((size_t)1 << 28) /* of all files together */

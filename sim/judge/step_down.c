@@ -1,5 +1,5 @@
 /* Checks that a leader steps down when it receives nothing from a quorum (thesis 6.2, check-quorum;
- * always on). This needs the true state of the links, which sim/judge/check does not have. A leader
+ * always on). This needs the true state of the links, which sim/judge/raft does not have. A leader
  * checks once in each election timeout, so it may take two of them to step down. The limit adds a
  * third one, a second and a round trip, for messages in flight. Faults of links, clocks and
  * processors can need more time, so a leader that met one is not judged. */

@@ -130,7 +130,7 @@ def check_lint(root):
                                 not EXTERN_ALLOWED.search(line)):
                             yield f"{place}: a bare extern; include the header"
                         if floor == "core" and re.match(r'\s*#\s*include\s+[<"](engine|net|disk|host|'
-                                                        r"scenario|check|store)/", line):
+                                                        r"scenario|check|history|store)/", line):
                             yield f"{place}: core includes sim"
 
 

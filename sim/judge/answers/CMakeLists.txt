@@ -1,1 +1,1 @@
-quorate_module(answers DEPS journal base LIBS model check PkgConfig::NETTLE)
+quorate_module(answers DEPS journal base LIBS model history PkgConfig::NETTLE)

@@ -4,7 +4,7 @@
  * The judge reads the calls of the journal and a few facts that can be seen from outside, so it
  * judges stock etcd too. It orders the calls by the revisions in their answers, checks that this
  * order agrees with real time, replays it on the model, and compares every field. A second method,
- * check/box.h, judges the values without their revisions.
+ * history/box.h, judges the values without their revisions.
  *
  * A call without an answer may take effect at any later time, or never. sim/judge/answers/keys.h
  * says what the judge then still knows about a key. It reports only answers that are impossible

@@ -1,1 +1,0 @@
-quorate_module(check DEPS env base)

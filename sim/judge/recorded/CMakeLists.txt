@@ -1,1 +1,0 @@
-quorate_module(recorded DEPS base)

@@ -1,1 +1,0 @@
-quorate_fuzz(history fuzz_history.c LIBS check base)

@@ -1,1 +1,0 @@
-quorate_fuzz(recorded fuzz_recorded.c LIBS recorded base)

@@ -1,0 +1,389 @@
+/* The judgement of clients' histories: two methods for linearizability, serializable reads, and
+ * writes that take effect twice. The histories are read from text, as `quorate history check`
+ * does. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <stdio.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+#include "history/clients.h"
+
+static struct mem_pool *pool;
+static struct history *h;
+static struct clients_verdict verdict;
+
+static int setup(void **state)
+{
+    (void)state;
+    pool = mem_pool_new(UINT64_C(1) << 28, -1);
+    h = history_new(mem_pool_mem(pool));
+    return 0;
+}
+
+static int teardown(void **state)
+{
+    (void)state;
+    history_free(h);
+    assert_int_equal(mem_pool_mem(pool)->bytes, 0);
+    mem_pool_free(pool);
+    return 0;
+}
+
+#define unit(test) cmocka_unit_test_setup_teardown(test, setup, teardown)
+
+static int try_read(const char *text, struct buf *mistake)
+{
+    char json[4096];
+    size_t len = strlen(text);
+    assert_true(len < sizeof(json));
+    for (size_t i = 0; i <= len; i++) {
+        json[i] = (char)(text[i] == '\'' ? '"' : text[i]);
+    }
+    return history_read(h, slice_str(json), mistake);
+}
+
+/* Adds lines of JSON to the history. In `text`, ' stands for ". */
+static void add(const char *text)
+{
+    struct buf mistake;
+    buf_init(&mistake, mem_pool_mem(pool));
+    if (try_read(text, &mistake) != 0) {
+        fail_msg("%s", buf_cstr(&mistake));
+    }
+    buf_fini(&mistake);
+}
+
+static void judge(void)
+{
+    const struct box_limits limits = box_limits_default();
+    clients_check(h, &limits, &verdict);
+}
+
+static void expect_good(void)
+{
+    judge();
+    if (verdict.result != HISTORY_LINEARIZABLE) {
+        print_error("%s\n", verdict.text);
+    }
+    assert_int_equal(verdict.result, HISTORY_LINEARIZABLE);
+    assert_string_equal(verdict.checker, "");
+    assert_string_equal(verdict.rule, "");
+    assert_string_equal(verdict.text, "");
+}
+
+static void expect_bad(const char *checker, const char *rule, const char *words)
+{
+    judge();
+    assert_int_equal(verdict.result, HISTORY_VIOLATED);
+    assert_string_equal(verdict.checker, checker);
+    assert_string_equal(verdict.rule, rule);
+    if (strstr(verdict.text, words) == NULL) {
+        print_error("missing: %s\nin: %s\n", words, verdict.text);
+    }
+    assert_non_null(strstr(verdict.text, words));
+    assert_true(verdict.shown_count > 0 && verdict.shown[0] < history_count(h));
+}
+
+#define PUT_1 "{'op':'put','key':'x','value':'1','call':10,'return':20,'revision':2,'member':7}\n"
+#define PUT_2 "{'op':'put','key':'x','value':'2','call':30,'return':40,'revision':3,'member':7}\n"
+
+static void test_both_methods_agree_on_a_good_history(void **state)
+{
+    (void)state;
+    add(PUT_1 PUT_2
+        "\n{'client':'c','op':'get','key':'x','call':50,'return':60,'revision':3,"
+        "'kvs':[{'key':'x','value':'2','create':2,'mod':3,'version':2}]}\n"
+        "{'op':'delete','key':'a','end':'z','call':70,'return':80,'deleted':1,'revision':4}\n"
+        "{'op':'put','key':'y','value':'3','call':90}");
+    expect_good();
+    assert_true(verdict.witnessed);
+    assert_string_equal(verdict.methods, "by revisions linearizable, by values possible");
+    assert_int_equal(verdict.witness.ok, 4);
+    assert_int_equal(verdict.witness.unknown, 1);
+}
+
+static void test_transactions_with_right_compares_are_accepted(void **state)
+{
+    (void)state;
+    add("{'op':'put','key':'x','expected':'','value':'1','call':10,'return':20,'revision':2}\n"
+        "{'op':'put','key':'x','expected':'1','value':'2','call':30,'return':90,'revision':3}\n"
+        "{'op':'put','key':'x','expected':'1','value':'9','call':30}\n"
+        "{'op':'get','key':'x','expected':'1','call':30,'return':90,'revision':3,"
+        "'kvs':[{'key':'x','value':'2','create':2,'mod':3,'version':2}]}\n"
+        "{'op':'put','key':'x','expected':'3','value':'4','call':50,'return':90,'revision':5}\n"
+        "{'op':'put','key':'x','expected':'2','value':'3','call':50,'return':90,'revision':4}\n");
+    expect_good();
+    assert_string_equal(verdict.methods, "by revisions linearizable, by values possible");
+}
+
+/* The first value of the key is unknown, because no client read it. The unanswered transaction was
+ * called first, but expected another value, so it cannot have created the key. */
+static void test_a_transaction_that_expected_a_value_did_not_create_the_key(void **state)
+{
+    (void)state;
+    add("{'op':'put','key':'x','expected':'8','value':'9','call':1}\n"
+        "{'op':'put','key':'x','value':'1','call':2}\n"
+        "{'op':'put','key':'x','value':'2','call':30,'return':40,'revision':3}\n"
+        "{'op':'get','key':'x','call':50,'return':60,'revision':3,"
+        "'kvs':[{'key':'x','value':'2','create':2,'mod':3,'version':2}]}\n");
+    expect_good();
+}
+
+static void test_an_unanswered_delete_may_let_an_unanswered_transaction_create_the_key(void **state)
+{
+    (void)state;
+    add("{'op':'put','key':'x','value':'1','call':10,'return':20}\n"
+        "{'op':'delete','key':'x','call':30}\n"
+        "{'op':'put','key':'x','expected':'','value':'2','call':30}\n"
+        "{'op':'get','key':'x','call':50,'return':60,'kvs':[{'key':'x','value':'2'}]}\n");
+    expect_good();
+}
+
+static void test_a_transaction_against_its_compare_is_reported(void **state)
+{
+    (void)state;
+    add(PUT_1 PUT_2
+        "{'op':'put','key':'x','expected':'1','value':'3','call':50,'return':60,'revision':4}\n");
+    expect_bad("linearizability", "wrong-compare", "though its compare does not hold");
+    assert_string_equal(verdict.methods, "by revisions NOT linearizable, by values impossible");
+}
+
+static void test_a_transaction_that_ignores_a_true_compare_is_reported(void **state)
+{
+    (void)state;
+    add(PUT_1 "{'op':'get','key':'x','expected':'1','call':30,'return':40,'revision':2,"
+              "'kvs':[{'key':'x','value':'1','create':2,'mod':2,'version':1}]}\n");
+    expect_bad("linearizability", "wrong-compare", "though its compare holds");
+    assert_string_equal(verdict.methods, "by revisions NOT linearizable, by values impossible");
+}
+
+/* Two clients replace the same value, as if the compares had been made before either write. */
+static void test_two_swaps_from_one_value_are_reported_by_values_alone(void **state)
+{
+    (void)state;
+    add("{'op':'put','key':'x','value':'1','call':10,'return':20}\n"
+        "{'op':'put','key':'x','expected':'1','value':'2','call':30,'return':60}\n"
+        "{'op':'put','key':'x','expected':'1','value':'3','call':30,'return':60}\n");
+    expect_bad("linearizability", "no-order", "");
+}
+
+static void test_values_alone_show_a_stale_read(void **state)
+{
+    (void)state;
+    add(PUT_1 PUT_2 "{'op':'get','key':'x','call':50,'return':60,'revision':2,"
+                    "'kvs':[{'key':'x','value':'1','create':2,'mod':2,'version':1}]}");
+    expect_bad("linearizability", "stale-read", "the values alone show it too");
+    assert_string_equal(verdict.methods, "by revisions NOT linearizable, by values impossible");
+}
+
+static void test_only_revisions_show_a_wrong_version(void **state)
+{
+    (void)state;
+    add(PUT_1 "{'op':'get','key':'x','call':50,'return':60,'revision':2,"
+              "'kvs':[{'key':'x','value':'1','create':2,'mod':2,'version':5}]}");
+    expect_bad("linearizability", "wrong-value", "the values alone do not show it");
+}
+
+static void test_without_revisions_values_decide(void **state)
+{
+    (void)state;
+    add("{'op':'put','key':'x','value':'1','call':10,'return':20}\n"
+        "{'op':'get','key':'x','call':30,'return':40,'kvs':[{'key':'x','value':'1'}]}\n");
+    expect_good();
+    assert_false(verdict.witnessed);
+    assert_string_equal(verdict.methods, "by revisions not told, by values possible");
+    add("{'op':'get','key':'x','call':50,'return':60}\n");
+    expect_bad(
+        "linearizability", "no-order",
+        "then x is absent, and the first request below cannot follow: the second must still read "
+        "that\n");
+}
+
+static void test_a_history_without_answers_is_undecided(void **state)
+{
+    (void)state;
+    add("{'op':'put','key':'x','value':'1','call':10}\n");
+    judge();
+    assert_int_equal(verdict.result, HISTORY_UNDECIDED);
+    assert_string_equal(verdict.text, "no request was answered");
+}
+
+static void test_a_search_at_its_limit_is_undecided_only_without_a_witness(void **state)
+{
+    (void)state;
+    const struct box_limits none = {.steps = 0, .states = 0, .wants = 0};
+    add(PUT_1);
+    clients_check(h, &none, &verdict);
+    assert_int_equal(verdict.result, HISTORY_LINEARIZABLE);
+    add("{'op':'put','key':'x','value':'3','call':10,'return':20}\n"
+        "{'op':'get','key':'x','call':30,'return':40,'kvs':[{'key':'x','value':'1'}]}\n");
+    clients_check(h, &none, &verdict);
+    assert_int_equal(verdict.result, HISTORY_UNDECIDED);
+    assert_true(strlen(verdict.text) > 0);
+}
+
+/* Tests of the rule that a write takes effect at most once. */
+
+static void test_a_write_that_took_effect_twice_is_reported(void **state)
+{
+    (void)state;
+    add("{'op':'put','key':'x','value':'1','call':10}\n"
+        "{'op':'get','key':'x','call':30,'return':40,'revision':2,"
+        "'kvs':[{'key':'x','value':'1','create':2,'mod':2,'version':1}]}");
+    expect_good();
+    add("{'op':'get','key':'x','call':50,'return':60,'revision':3,"
+        "'kvs':[{'key':'x','value':'1','create':2,'mod':3,'version':2}]}");
+    expect_bad("client", "twice", "1 request to put this value of x took effect 2 times");
+}
+
+static void test_an_acknowledged_write_that_takes_effect_again_is_reported(void **state)
+{
+    (void)state;
+    add(PUT_1 "{'op':'get','key':'x','call':50,'return':60,'revision':3,"
+              "'kvs':[{'key':'x','value':'1','create':2,'mod':3,'version':2}]}");
+    expect_bad("client", "twice", "at revisions 2 to 3");
+}
+
+static void test_two_puts_of_the_same_value_may_both_take_effect(void **state)
+{
+    (void)state;
+    add(PUT_1 "{'op':'put','key':'x','value':'1','call':21}\n"
+              "{'op':'get','key':'x','call':50,'return':60,'revision':3,"
+              "'kvs':[{'key':'x','value':'1','create':2,'mod':3,'version':2}]}");
+    expect_good();
+}
+
+/* Histories with serializable reads. */
+
+#define READ_OLD(MEMBER, CALL, RETURN)                                           \
+    "{'op':'get','serializable':true,'key':'x','call':" CALL ",'return':" RETURN \
+    ",'revision':2,'member':" MEMBER                                             \
+    ",'kvs':[{'key':'x','value':'1','create':2,'mod':2,'version':1}]}\n"
+#define READ_NEW(MEMBER, CALL, RETURN)                                           \
+    "{'op':'get','serializable':true,'key':'x','call':" CALL ",'return':" RETURN \
+    ",'revision':3,'member':" MEMBER                                             \
+    ",'kvs':[{'key':'x','value':'2','create':2,'mod':3,'version':2}]}\n"
+
+static void test_members_may_return_different_old_revisions(void **state)
+{
+    (void)state;
+    add(PUT_1 PUT_2 READ_OLD("8", "50", "60") READ_NEW("7", "50", "60") READ_OLD("8", "70", "80")
+            READ_NEW("8", "90", "95"));
+    expect_good();
+}
+
+static void test_a_member_that_returns_an_older_revision_is_reported(void **state)
+{
+    (void)state;
+    add(PUT_1 PUT_2 READ_NEW("8", "50", "60") READ_OLD("8", "55", "65"));
+    expect_good();
+    add(READ_OLD("8", "70", "80"));
+    expect_bad("serializable-reads", "backwards", "a member answered revision 3");
+}
+
+static void test_a_member_that_answered_a_write_must_show_it(void **state)
+{
+    (void)state;
+    add(PUT_1 PUT_2 READ_OLD("7", "50", "60"));
+    expect_bad("serializable-reads", "backwards", "put x 2");
+}
+
+static void test_a_restarted_member_may_return_an_older_revision(void **state)
+{
+    (void)state;
+    add(PUT_1 PUT_2 READ_NEW("8", "50", "60") "{'started':8,'at':65}\n" READ_OLD("8", "70", "80"));
+    expect_good();
+}
+
+static void test_a_read_of_a_write_not_yet_called_is_reported(void **state)
+{
+    (void)state;
+    add(PUT_1 READ_NEW("8", "21", "35") PUT_2);
+    expect_good();
+    add(READ_NEW("9", "21", "29"));
+    expect_bad("serializable-reads", "future-read", "was called only after its answer");
+}
+
+static void test_a_serializable_read_of_a_state_that_never_existed_is_reported(void **state)
+{
+    (void)state;
+    add("{'op':'put','key':'a','value':'1','call':10,'return':20,'revision':2}\n"
+        "{'op':'put','key':'b','value':'1','call':30,'return':40,'revision':3}\n"
+        "{'op':'get','serializable':true,'key':'a','end':'c','call':50,'return':60,'revision':3,"
+        "'kvs':[{'key':'b','value':'1','create':3,'mod':3,'version':1}]}\n");
+    expect_bad("linearizability", "lost-write", "the values alone show it too");
+}
+
+/* Tests of the text form of histories. */
+
+static void test_malformed_lines_are_reported_with_their_number(void **state)
+{
+    static const char *const bad[][2] = {
+        {"{'op':'put','key':'x','value':'1','call':10}\n\n{'op':'pot','key':'x','call':1}",
+         "line 3: op is put, delete or get"},
+        {"{'op':'get','key':'x'}", "line 1: call is missing"},
+        {"{'op':'get','call':1}", "line 1: a key is missing"},
+        {"{'op':'get','key':'x','call':5,'return':4}", "line 1: its return is before its call"},
+        {"{'op':'get','key':'x','call':5,'outcome':'ok'}",
+         "line 1: a request with outcome ok needs a return time"},
+        {"{'op':'get','key':'x','call':5,'outcome':'fine'}",
+         "line 1: outcome is ok, refused or unknown"},
+        {"{'op':'get','key':'x','call':-5}",
+         "line 1: a whole number from 0 to below 2^62 is expected"},
+        {"{'op':'get','key':7,'call':5}", "line 1: a string is expected"},
+        {"{'op':'get','key':'x','call':5,'colour':1}", "line 1: this name is not known: colour"},
+        {"{'op':'get','key':'x','call':5,'kvs':[{'value':'1'}]}",
+         "line 1: kvs are objects with a key"},
+        {"{'op':'get','key':'x','call':5,'kvs':[{'key':'x','lease':1}]}",
+         "line 1: kvs have key, value, create, mod and version, and nothing else"},
+        {"{'op':'get','key':'x','call':5,'kvs':{}}", "line 1: an array is expected"},
+        {"{'op':'get','key':'x','call':5,'serializable':1}", "line 1: true or false is expected"},
+        {"{'op':'delete','key':'x','call':5,'return':6}",
+         "line 1: an answered delete tells how many keys it deleted"},
+        {"{'op':'put','key':'x','end':'y','value':'1','call':5}", "line 1: a put has no end"},
+        {"{'op':'put','key':'x','call':5} and", "line 1: a line is one JSON object"},
+        {"[]", "line 1: a line is one JSON object"},
+        {"put x 1", "line 1: a line is one JSON object"},
+    };
+    (void)state;
+    for (size_t i = 0; i < sizeof(bad) / sizeof(bad[0]); i++) {
+        struct buf mistake;
+        buf_init(&mistake, mem_pool_mem(pool));
+        assert_int_equal(try_read(bad[i][0], &mistake), ERR_INVALID);
+        assert_string_equal(buf_cstr(&mistake), bad[i][1]);
+        buf_fini(&mistake);
+    }
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        unit(test_both_methods_agree_on_a_good_history),
+        unit(test_values_alone_show_a_stale_read),
+        unit(test_only_revisions_show_a_wrong_version),
+        unit(test_without_revisions_values_decide),
+        unit(test_transactions_with_right_compares_are_accepted),
+        unit(test_a_transaction_that_expected_a_value_did_not_create_the_key),
+        unit(test_an_unanswered_delete_may_let_an_unanswered_transaction_create_the_key),
+        unit(test_a_transaction_against_its_compare_is_reported),
+        unit(test_a_transaction_that_ignores_a_true_compare_is_reported),
+        unit(test_two_swaps_from_one_value_are_reported_by_values_alone),
+        unit(test_a_history_without_answers_is_undecided),
+        unit(test_a_search_at_its_limit_is_undecided_only_without_a_witness),
+        unit(test_a_write_that_took_effect_twice_is_reported),
+        unit(test_an_acknowledged_write_that_takes_effect_again_is_reported),
+        unit(test_two_puts_of_the_same_value_may_both_take_effect),
+        unit(test_members_may_return_different_old_revisions),
+        unit(test_a_member_that_returns_an_older_revision_is_reported),
+        unit(test_a_member_that_answered_a_write_must_show_it),
+        unit(test_a_restarted_member_may_return_an_older_revision),
+        unit(test_a_read_of_a_write_not_yet_called_is_reported),
+        unit(test_a_serializable_read_of_a_state_that_never_existed_is_reported),
+        unit(test_malformed_lines_are_reported_with_their_number),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,3 +1,0 @@
-quorate_tests(LIBS recorded base)
-add_test(NAME history.etcd_reports COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/etcd_reports.py $<TARGET_FILE:quorate>)
-set_tests_properties(history.etcd_reports PROPERTIES LABELS release-only)

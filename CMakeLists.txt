@@ -1,12 +1,15 @@
 # Defines how modules, programs and tests are declared. The CMakeLists.txt of each folder declares its own;
 # `core/README.md` and `sim/README.md` show the levels of the modules.
 cmake_minimum_required(VERSION 3.25)
-project(quorate VERSION 0.1.0 LANGUAGES C)
+project(quorate VERSION 0.1.0 LANGUAGES C ASM)
 
 option(QUORATE_WERROR "warnings are errors" OFF)
 option(QUORATE_SANITIZE "AddressSanitizer and UndefinedBehaviorSanitizer" OFF)
 option(QUORATE_COVERAGE "gcov counters" OFF)
 option(QUORATE_FUZZ "build the libFuzzer targets (clang only)" OFF)
+include(CMakeDependentOption)
+cmake_dependent_option(QUORATE_NATIVE "unmodified programs in the simulator (x86-64 only)" ON
+                       "CMAKE_SYSTEM_PROCESSOR STREQUAL x86_64;CMAKE_SIZEOF_VOID_P EQUAL 8" OFF)
 
 set(CMAKE_C_STANDARD 11)
 set(CMAKE_C_EXTENSIONS OFF)

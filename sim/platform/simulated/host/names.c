@@ -8,7 +8,7 @@ const char *node_state_name(enum node_state state)
 
 const char *node_fault_name(enum node_fault fault)
 {
-    static const char *const names[] = {"sound",     "assertion", "memory",
-                                        "forbidden", "looped",    "leaked"};
+    static const char *const names[] = {"sound",  "assertion", "memory", "forbidden",
+                                        "looped", "leaked",    "stuck",  "unsupported"};
     return names[fault];
 }

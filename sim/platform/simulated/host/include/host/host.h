@@ -142,7 +142,10 @@ enum node_fault {
     NODE_MEMORY,    /* the program needed more memory than its limit */
     NODE_FORBIDDEN, /* the program called the real machine for a clock, a file or a random number */
     NODE_LOOPED,    /* a turn of the program used more CPU time than allowed */
-    NODE_LEAKED     /* the program reported a clean exit with memory still in use */
+    NODE_LEAKED,    /* the program reported a clean exit with memory still in use */
+    /* Limits of the simulation of an unmodified program, which say nothing about the program. */
+    NODE_STUCK,      /* a thread computed for too long without a system call or a clock */
+    NODE_UNSUPPORTED /* the program needs a system call that is missing, or cannot be started */
 };
 
 const char *node_state_name(enum node_state state);

@@ -1,0 +1,1 @@
+quorate_module(native DEPS host LIBS stub PkgConfig::SECCOMP)

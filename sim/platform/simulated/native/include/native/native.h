@@ -1,0 +1,73 @@
+/* Unmodified x86-64 programs as processes of simulated hosts.
+ *
+ * Each is a real process in which the stub takes the place of the kernel. Its supervisor, this
+ * module, is an ordinary program of the node: it gives the stub turns, and carries out its requests
+ * through env. So everything in host/host.h applies: node_stop sends a signal; node_crash,
+ * node_crash_at_sync, node_pause, clocks and power work as for other nodes; stdout and stderr are
+ * the node's output, and lines of the kind "log" in a trace; node_exit_code is the program's.
+ *
+ * A program that computes without end, or needs what the stub does not have, ends as NODE_ABORTED
+ * with the fault NODE_STUCK or NODE_UNSUPPORTED, and node_fault_text names the function or call.
+ * Neither says that the program is wrong. */
+#ifndef NATIVE_NATIVE_H
+#define NATIVE_NATIVE_H
+
+#include "base/slice.h"
+#include "host/host.h"
+
+/* Returns NULL if unmodified programs can run on this machine; otherwise the reason. */
+const char *native_unavailable(void);
+
+/* One end of a TCP connection of a process. */
+struct native_connection {
+    struct node *node;
+    uint64_t id;   /* unique among the processes of one native_program */
+    bool accepted; /* false: this process has connected */
+    uint16_t local_port;
+    uint16_t remote_port;
+    char remote_address[16];
+    void *data; /* for the tap; NULL at first */
+};
+
+/* Sees the bytes of all connections when the program writes or reads them. It is called outside of
+ * turns, and must not change the world. Each function may be NULL. */
+struct native_tap {
+    void (*wrote)(struct native_tap *tap, struct native_connection *connection, struct slice bytes);
+    void (*read)(struct native_tap *tap, struct native_connection *connection, struct slice bytes);
+    /* The last call for a connection: the program has closed it, or its process has ended. */
+    void (*ended)(struct native_tap *tap, struct native_connection *connection);
+};
+
+struct native_options {
+    struct native_tap *tap; /* has to live longer than the processes; NULL: none */
+    /* CPU time that a thread may compute without a call or a read of the clock; 0: 10 s */
+    int64_t stuck_ns;
+    bool real_cpuid; /* true: acts as on a processor that cannot trap `cpuid` */
+};
+
+/* A program file, for any number of processes in one world. */
+struct native_program;
+
+/* Opens the program at a path of the real machine. Returns NULL and says why if it is no x86-64
+ * ELF program. */
+struct native_program *native_program_open(struct mem *mem, const char *path,
+                                           const struct native_options *options, char *why,
+                                           size_t why_size);
+/* Call this after world_forget or world_free. */
+void native_program_free(struct native_program *program);
+/* Sets *paths to the files of the real machine that its processes have opened so far, and returns
+ * their number. The program is the first, and its libraries follow. */
+size_t native_program_inputs(const struct native_program *program, const char *const **paths);
+
+/* Starts the program like node_start; start->program is not used. The program sees start->args[0]
+ * and never its real path. Its environment is start->vars, and variables that hide the processor.
+ */
+int native_start(struct node *node, struct native_program *program,
+                 const struct node_start *start) MUST_CHECK;
+
+/* Appends the stacks of all goroutines of a running or paused Go program to `out`, as it prints
+ * them on SIGQUIT. No time passes. This kills the process, so the run should end here. Returns
+ * false if the node has no such process, or that printed nothing. Call it outside of turns. */
+bool native_stacks(struct node *node, struct buf *out);
+
+#endif

@@ -1,0 +1,25 @@
+# The protocol, for the supervisor.
+add_library(stub INTERFACE)
+target_include_directories(stub INTERFACE ${CMAKE_CURRENT_SOURCE_DIR}/include)
+if(NOT QUORATE_NATIVE)
+    return()
+endif()
+
+# The program, which `native` embeds. It has no C library, so no sanitizers, counters or stack
+# protectors either, and it leaves the vector registers to the program that it loads.
+file(GLOB sources CONFIGURE_DEPENDS *.c *.S)
+add_executable(quorate-stub ${sources})
+target_link_libraries(quorate-stub PRIVATE stub)
+target_include_directories(quorate-stub PRIVATE ${CMAKE_SOURCE_DIR}/core/base/include)
+get_target_property(options quorate-stub COMPILE_OPTIONS)
+list(FILTER options EXCLUDE REGEX "sanitize|coverage")
+set_target_properties(quorate-stub PROPERTIES
+    COMPILE_OPTIONS "${options}"
+    LINK_OPTIONS ""
+    POSITION_INDEPENDENT_CODE OFF
+    RUNTIME_OUTPUT_DIRECTORY ${CMAKE_CURRENT_BINARY_DIR})
+target_compile_definitions(quorate-stub PRIVATE _GNU_SOURCE)
+target_compile_options(quorate-stub PRIVATE -O2 -ffreestanding -fno-pie -fno-lto -fno-stack-protector
+                       -U_FORTIFY_SOURCE -fcf-protection=none -mgeneral-regs-only)
+target_link_options(quorate-stub PRIVATE -nostdlib -static -fuse-ld=bfd -Wl,-z,noexecstack
+                    -Wl,-Ttext-segment=0x70000000)

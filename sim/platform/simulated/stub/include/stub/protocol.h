@@ -1,0 +1,119 @@
+/* The memory that the supervisor (native) shares with the stub of one process, and their messages.
+ *
+ * Only one side runs at a time, so nothing needs a lock. In a turn the supervisor fills the inbox
+ * and sets the time; the stub reads the inbox, runs the program's threads, and leaves messages in
+ * the outbox. Its clock may then be ahead of the host's, and the supervisor carries out the outbox
+ * when the host's clock has caught up. The two sides map this memory at different addresses, so it
+ * holds no pointers. */
+#ifndef STUB_PROTOCOL_H
+#define STUB_PROTOCOL_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#define STUB_SHARED_FD   3 /* the descriptor of the shared memory when the stub starts */
+#define STUB_NEVER       (INT64_MAX / 2)
+#define STUB_PAYLOAD_MAX (4 << 20)  /* bytes that one system call may send, or get in one answer */
+#define STUB_MAIL_BYTES  (16 << 20) /* size of the inbox and of the outbox */
+#define STUB_FILES_MAX   4096       /* descriptors of a process */
+#define STUB_POINTS_MAX  16
+#define STUB_PATH_MAX    4096
+#define STUB_TEXT_MAX    (128 << 10) /* bytes of all arguments and environment variables */
+/* Bytes of a connection that the stub holds unread, and that it may write ahead of STUB_CREDIT. */
+#define STUB_SOCKET_BYTES (256 << 10)
+/* 127.0.0.53. The supervisor answers TCP connections to its port 53 from the simulated DNS. */
+#define STUB_NAME_SERVER 0x7f000035
+
+/* A socket's ID modulo STUB_FILES_MAX is unique among the open sockets of a process. Addresses are
+ * IPv4, as numbers. Errors are negative values of errno. */
+enum stub_kind {
+    /* From the stub. The comments list `args`. */
+    STUB_PRINT,    /* 1 for stdout or 2 for stderr; the payload is the text */
+    STUB_INPUT,    /* the payload is the path of a file of the real machine that was opened */
+    STUB_LISTEN,   /* socket, address, port; is answered with 0 or an error */
+    STUB_CONNECT,  /* socket, address, port, own port */
+    STUB_ACCEPT,   /* new socket, listening socket; takes the oldest STUB_INCOMING */
+    STUB_WRITE,    /* socket; the payload is the bytes */
+    STUB_READ,     /* socket, number of bytes that the program has read */
+    STUB_SHUTDOWN, /* socket; it sends no more bytes */
+    STUB_CLOSE,    /* socket */
+    /* From the supervisor. */
+    STUB_ANSWER,   /* for `thread`: the result, and whatever else the request defines */
+    STUB_SIGNAL,   /* number of the signal */
+    STUB_INCOMING, /* listening socket, address and port of the peer */
+    STUB_OPENED,   /* socket */
+    STUB_DATA,     /* socket; the payload is the bytes */
+    STUB_CREDIT,   /* socket, number of written bytes that have left its buffer */
+    STUB_EOF,      /* socket */
+    STUB_FAILED,   /* socket, error */
+    /* This and all higher numbers are about files, in both directions. */
+    STUB_FILES = 64
+};
+
+struct stub_message {
+    uint32_t kind;
+    uint32_t thread; /* ID of the thread that waits for the answer; 0: none does */
+    uint64_t len;    /* of the payload */
+    int64_t args[6];
+    uint8_t payload[];
+};
+
+/* Returns the bytes that a message takes in a mailbox. */
+static inline size_t stub_message_size(size_t len)
+{
+    return sizeof(struct stub_message) + ((len + 7) & ~(size_t)7);
+}
+
+enum stub_state {
+    STUB_RUNS,
+    STUB_EXITED,  /* `code` is the exit status, or minus the signal that ended the program */
+    STUB_MISSING, /* the program needs the system call `code`, or its variant `why` */
+    STUB_BROKEN   /* the stub cannot go on: see `why`, and `code` if that is an error */
+};
+
+/* What the supervisor sets before the stub starts. */
+struct stub_start {
+    char path[STUB_PATH_MAX]; /* of the program on the real machine; the program never sees it */
+    uint32_t arg_count;
+    uint32_t var_count;
+    char
+        text[STUB_TEXT_MAX]; /* the arguments, then NAME=VALUE of each variable; each ends in NUL */
+    /* Entries of Go functions at which a thread can lose its turn, as addresses of the ELF file. */
+    uint64_t points[STUB_POINTS_MAX];
+    uint32_t point_count;
+    uint32_t address; /* of the host */
+    char host_name[64];
+    uint64_t schedule_key; /* keys of the stub's two random streams */
+    uint64_t bytes_key;
+    bool real_cpuid; /* true: `cpuid` is not trapped, as on a processor that cannot do that */
+};
+
+struct stub_shared {
+    /* The host's monotonic clock as the program sees it. Calls and reads of the clock move it. */
+    int64_t clock_ns;
+    int64_t slice_end_ns; /* a read of the clock at or after this time enters the scheduler */
+    /* Set by the supervisor for each turn. */
+    int64_t wall_offset_ns;
+    int64_t horizon_ns; /* the turn ends when the clock would pass this time */
+    uint64_t salt;      /* of the random streams, see engine_diverge */
+    uint64_t inbox_len;
+    /* A futex: 1 while the stub runs, 0 while the supervisor does. */
+    uint32_t turn;
+    /* Set by the stub. */
+    enum stub_state state;
+    int64_t code;
+    int64_t wake_ns; /* when the process needs its next turn without a message; or STUB_NEVER */
+    int64_t sent_ns; /* the clock at the last message in the outbox */
+    uint64_t outbox_len;
+    uint64_t hash; /* of all calls of the program so far, with their results and bytes */
+    uint64_t base; /* what was added to the addresses of the ELF file */
+    /* Where the running thread was last seen: at a missing call, or computing without any call. */
+    uint64_t place;
+    char why[128];
+    struct stub_start start;
+    _Alignas(4096) uint8_t inbox[STUB_MAIL_BYTES];
+    uint8_t outbox[STUB_MAIL_BYTES];
+};
+
+#endif

@@ -1,0 +1,133 @@
+/* The stub: a freestanding program that loads an unmodified program into its own process, and is
+ * then that program's kernel. This header has what its parts share.
+ *
+ * All threads of the program run on one real thread, and a system call runs to its end before
+ * anything else happens. The stub and the program share one address space, so arguments of calls
+ * are plain pointers; a bad one ends the call with EFAULT at the access. Results follow Linux:
+ * errors are negative values of errno. Nothing that the program can see may depend on the real
+ * machine or on the compiler of the stub, so no address inside the stub reaches it. */
+#ifndef STUB_STUB_H
+#define STUB_STUB_H
+
+#include <errno.h>
+#include <sys/syscall.h>
+#include <sys/uio.h>
+
+#include "stub/protocol.h"
+
+#define SHARED_AT 0x60000000
+#define SHARED    ((struct stub_shared *)SHARED_AT)
+#define PAGE      4096
+#define PID       100  /* of every process */
+#define USER      1000 /* the ID of its user and of its group */
+
+#define MIN(a, b) ((a) < (b) ? (a) : (b))
+#define MAX(a, b) ((a) > (b) ? (a) : (b))
+
+static inline uint64_t page_up(uint64_t n)
+{
+    return (n + PAGE - 1) & ~(uint64_t)(PAGE - 1);
+}
+
+/* text.c: what a C library would provide ------------------------------------------------------- */
+
+void *memcpy(void *restrict to, const void *restrict from, size_t len);
+void *memmove(void *to, const void *from, size_t len);
+void *memset(void *to, int byte, size_t len);
+int memcmp(const void *a, const void *b, size_t len);
+size_t strlen(const char *text);
+int strcmp(const char *a, const char *b);
+bool text_begins(const char *text, const char *prefix);
+
+/* The real kernel ------------------------------------------------------------------------------ */
+
+/* The only way to the real kernel. filter.c lists the calls that pass; any other ends the process.
+ * REAL(openat, dir, path, flags) fills in the number and the missing arguments. */
+long gate(long number, long a, long b, long c, long d, long e, long f);
+#define REAL_CALL(number, a, b, c, d, e, f, ...) \
+    gate(number, (long)(a), (long)(b), (long)(c), (long)(d), (long)(e), (long)(f))
+#define REAL(name, ...) REAL_CALL(SYS_##name, __VA_ARGS__, 0, 0, 0, 0, 0, 0)
+
+/* System calls of the program ------------------------------------------------------------------ */
+
+/* Results that the program never sees. */
+#define CALL_BLOCKS  (-100000L) /* the thread waits */
+#define CALL_UNKNOWN (-100001L) /* the number is not one of this part's calls */
+
+/* Ends the process because it needs a variant of the present call that does not exist here. */
+_Noreturn void call_missing(const char *variant);
+/* Ends the process because the stub cannot go on. `error` is negative, or 0 if there is none. */
+_Noreturn void stub_fail(const char *why, long error);
+
+/* Add to the hash of the process. The number, time and result of each call are added anyway. */
+void hash_add(uint64_t value);
+void hash_add_bytes(const void *bytes, size_t len);
+/* Fills the memory from the seed. */
+void random_fill(void *bytes, size_t len);
+
+/* mail.c: messages to the supervisor ----------------------------------------------------------- */
+
+/* Appends a message with zeroed `args` to the outbox. The caller fills in these and the payload. */
+struct stub_message *mail_post(uint32_t kind, size_t len);
+/* Makes the present thread wait for the answer to a message that it has just posted, and returns
+ * CALL_BLOCKS, which the call has to return. Signals do not interrupt the wait. `finish` gets the
+ * arguments of the system call and the answer, which is valid until it returns. It returns the
+ * result of the call, or posts and waits again. With NULL the result is args[0] of the answer. */
+long mail_await(struct stub_message *request,
+                long (*finish)(const long *args, const struct stub_message *answer));
+
+/* memory.c ------------------------------------------------------------------------------------- */
+
+/* Returns zeroed pages for the stub's own use. They cost memory only when they are touched. */
+void *memory_own(size_t len);
+
+/* descriptors.c -------------------------------------------------------------------------------- */
+
+struct file;
+
+/* What can be done with one kind of open file. Each function may be NULL. */
+struct file_ops {
+    uint32_t mode; /* the type, as in st_mode: S_IFREG, S_IFSOCK, ... */
+    /* For read, readv, write and writev. The vector is valid until the function returns. */
+    long (*read)(struct file *file, const struct iovec *parts, int count);
+    long (*write)(struct file *file, const struct iovec *parts, int count);
+    /* Returns the events of poll that hold now. NULL: the file is always ready, and epoll refuses
+     * it. */
+    uint32_t (*ready)(struct file *file);
+    /* Maps the file at the address, which is chosen and replaces what is there. Returns the
+     * address. */
+    long (*map)(struct file *file, uint64_t at, uint64_t len, int prot, int flags, int64_t offset);
+    /* For the commands of fcntl that descriptors.c does not know, such as locks. */
+    long (*control)(struct file *file, int command, long arg);
+    /* Called when the last descriptor of the file is closed. It cannot wait. */
+    void (*close)(struct file *file);
+};
+
+/* An open file, which several descriptors can share. */
+struct file {
+    const struct file_ops *ops; /* NULL: this entry is free */
+    int flags;                  /* as F_GETFL returns them */
+    uint32_t index;             /* below STUB_FILES_MAX, and unique among the open files */
+    uint32_t references;
+    uint32_t watchers; /* number of epoll instances that watch it */
+    uint64_t changes;  /* counts what makes an edge for EPOLLET */
+    void *data;        /* for the owner of `ops` */
+};
+
+/* Opens a file with the lowest free descriptor, and returns that or -EMFILE. `flags` are those of
+ * open. */
+long file_open(const struct file_ops *ops, int flags, void *data);
+/* Returns the file of a descriptor; NULL if it is not open. */
+struct file *file_of(long fd);
+
+/* The file system ------------------------------------------------------------------------------ */
+
+/* Carries out a call about paths or files, or returns CALL_UNKNOWN. It gets all calls that no other
+ * part knows. */
+long files_call(long number, const long *args);
+/* Receives a message of a kind from STUB_FILES on. */
+void files_receive(const struct stub_message *message);
+/* Called before the program unmaps or replaces a range of its memory. */
+void files_unmap(uint64_t at, uint64_t len);
+
+#endif

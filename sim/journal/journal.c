@@ -54,7 +54,11 @@ struct fault *journal_add_fault(struct journal *journal, const char *label, cons
                                 const char *target)
 {
     struct fault *fault = PUSH(journal, journal->faults);
-    *fault = (struct fault){label, kind, target, journal_now(journal), NEVER_NS, 0};
+    *fault = (struct fault){.label = label,
+                            .kind = kind,
+                            .target = target,
+                            .from_ns = journal_now(journal),
+                            .to_ns = NEVER_NS};
     return fault;
 }
 

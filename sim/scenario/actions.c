@@ -321,14 +321,6 @@ void action_dns(struct parser *p, void *into, const struct tree *t)
     }
 }
 
-static bool can_be_healed(const struct action *a)
-{
-    return a->kind == ACTION_PARTITION || a->kind == ACTION_LINK ||
-           (a->kind == ACTION_DISK && disk_action_lasts(&a->disk)) ||
-           (a->kind == ACTION_CLOCK && clock_action_lasts(&a->clock)) || a->kind == ACTION_CPU ||
-           a->kind == ACTION_TRAP;
-}
-
 void action_heal(struct parser *p, void *into, const struct tree *t)
 {
     struct step_reading *r = into;
@@ -357,7 +349,7 @@ void action_heal(struct parser *p, void *into, const struct tree *t)
     }
     if (point.kind != POINT_STEP || point.offset_ns != 0) {
         mistake_add(p->m, t->at, "`heal` takes a label, or nothing to heal every network fault");
-    } else if (!can_be_healed(&p->s->steps[point.step].action)) {
+    } else if (action_end_of(&p->s->steps[point.step].action) != ENDS_BY_HEAL) {
         mistake_add(p->m, t->at,
                     "the step \"%s\" began no fault that `heal` could end; a member returns with "
                     "`start`, or after the step's `for`",

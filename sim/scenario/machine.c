@@ -194,10 +194,7 @@ void scenario_step_source(const struct scenario *s, struct step *step, struct me
     struct buf text;
     struct mistakes none = {.mem = mem};
     buf_init(&text, mem);
-    buf_printf(&text, "%s: {member: [",
-               a->kind == ACTION_CLOCK ? "clock"
-               : a->kind == ACTION_CPU ? "cpu"
-                                       : "crash");
+    buf_printf(&text, "%s: {member: [", action_rows[a->kind].key);
     for (size_t i = 0; i < a->who.count; i++) {
         buf_printf(&text, "%s%s", i > 0 ? ", " : "", s->members[a->who.items[i].member].name);
     }

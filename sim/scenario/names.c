@@ -152,9 +152,9 @@ static void add_restart(const struct scenario *s, const struct action *a, struct
 {
     buf_add_str(buf, a->restart.kind == RESTART_ROLLING ? "rolling restart of " : "restart ");
     add_whos(s, &a->who, buf);
-    buf_add_str(buf, a->kind == ACTION_CRASH       ? " by crash"
-                     : a->kind == ACTION_POWER_OFF ? " by power-off"
-                                                   : "");
+    if (a->kind != ACTION_STOP) {
+        buf_printf(buf, " by %s", action_rows[a->kind].key);
+    }
     add_flags(&a->flags, buf);
 }
 
@@ -177,8 +177,6 @@ static void add_disk(const struct scenario *s, const struct action *a, struct bu
 
 const char *scenario_step_title(const struct scenario *s, size_t index, struct buf *buf)
 {
-    static const char *const verbs[] = {"wait",   "", "start ", "stop ", "crash ",   "power-off ",
-                                        "pause ", "", "",       "",      "exit of ", "save-dir "};
     const struct step *step = &s->steps[index];
     const struct action *a = &step->action;
     buf_clear(buf);
@@ -204,7 +202,7 @@ const char *scenario_step_title(const struct scenario *s, size_t index, struct b
     case ACTION_DISCOVERY: buf_add_str(buf, "crash of the discovery service"); break;
     case ACTION_CLOCK:
     case ACTION_CPU:
-        buf_add_str(buf, a->kind == ACTION_CLOCK ? "clock of " : "cpu of ");
+        buf_printf(buf, "%s of ", action_rows[a->kind].key);
         add_whos(s, &a->who, buf);
         machine_title(a, buf);
         break;
@@ -214,7 +212,7 @@ const char *scenario_step_title(const struct scenario *s, size_t index, struct b
         machine_title(a, buf);
         break;
     default:
-        buf_add_str(buf, verbs[a->kind]);
+        buf_printf(buf, a->kind == ACTION_EXIT ? "%s of " : "%s ", action_rows[a->kind].key);
         add_whos(s, &a->who, buf);
         break;
     }

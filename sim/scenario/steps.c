@@ -245,11 +245,7 @@ static void judge_companions(struct parser *p, struct step_reading *r)
     if (a->kind == ACTION_SAVE_DIR && r->step->label == NULL) {
         mistake_add(p->m, a->at, "`save-dir` needs `as`: the name by which a start finds it");
     }
-    if (r->step->duration.present &&
-        (a->kind == ACTION_WAIT || a->kind == ACTION_CTL || a->kind == ACTION_HEAL ||
-         a->kind == ACTION_EXIT || a->kind == ACTION_SAVE_DIR || a->kind == ACTION_DNS ||
-         (a->kind == ACTION_DISK && !disk_action_lasts(&a->disk)) ||
-         (a->kind == ACTION_CLOCK && !clock_action_lasts(&a->clock)))) {
+    if (r->step->duration.present && action_end_of(a) == ENDS_AT_ONCE) {
         mistake_add(p->m, r->step->duration.at,
                     "`for` needs something that can be undone: a start, stop, crash, power-off, "
                     "pause, partition, link, or a fault of a disk, clock or processor");

@@ -231,11 +231,6 @@ static void add_ctl(const struct writer *w, const struct action *a)
  * action has to be copied from the file. */
 static bool add_action(const struct writer *w, const struct step *step)
 {
-    static const char *const ends[] = {[ACTION_STOP] = "stop",
-                                       [ACTION_CRASH] = "crash",
-                                       [ACTION_POWER_OFF] = "power-off",
-                                       [ACTION_PAUSE] = "pause",
-                                       [ACTION_SAVE_DIR] = "save-dir"};
     const struct action *a = &step->action;
     const struct tree *source = step->source;
     if (a->restart.kind != RESTART_NONE) {
@@ -247,7 +242,7 @@ static bool add_action(const struct writer *w, const struct step *step)
     case ACTION_POWER_OFF:
     case ACTION_PAUSE:
     case ACTION_SAVE_DIR:
-        buf_printf(w->out, "%s: ", ends[a->kind]);
+        buf_printf(w->out, "%s: ", action_rows[a->kind].key);
         write_whos(w->s, &a->who, w->out);
         return true;
     case ACTION_PARTITION: add_partition(w, a); return true;
@@ -322,11 +317,9 @@ static void rename_results(const struct writer *w, const struct ctl_action *ctl,
 static void add_step(const struct writer *w, size_t index)
 {
     const struct step *step = &w->s->steps[index];
-    enum action_kind kind = step->action.kind;
     /* A step with a fault or command keeps its name, because its random draws depend on the name,
      * such as which messages are lost, and a fault of the network ends by its name. */
-    bool draws = kind == ACTION_LINK || kind == ACTION_PARTITION || kind == ACTION_DISK ||
-                 kind == ACTION_CTL;
+    bool draws = action_rows[step->action.kind].draws;
     buf_add_str(w->out, "  - {");
     add_trigger(w, index);
     size_t before = w->out->len;

@@ -94,12 +94,22 @@ const char *members_named(struct timeline *t, uint64_t set)
     return buf_cstr(&text);
 }
 
-static void note_fault(struct timeline *t, size_t index, const char *kind, const char *target)
+static struct fault *note_fault(struct timeline *t, size_t index, const char *target)
 {
+    const struct action *a = &t->s->steps[index].action;
     struct step_state *st = &t->steps[index];
-    journal_add_fault(t->journal, step_name(t, index), kind, target);
+    struct fault *fault =
+        journal_add_fault(t->journal, step_name(t, index), action_rows[a->kind].key, target);
+    fault->effects = action_effects(a);
+    fault->lag_ns = action_lag_ns(a);
     st->fault = t->journal->faults.count - 1;
     st->fault_count = 1;
+    return fault;
+}
+
+static void note_victims(struct timeline *t, size_t index, uint64_t set)
+{
+    note_fault(t, index, members_named(t, set))->victims = set;
 }
 
 /* If the step starts the member with another data directory than its own, replaces the contents of
@@ -200,7 +210,7 @@ static void do_start(struct timeline *t, size_t index)
 {
     struct step_record *record = t->steps[index].record;
     record->victims = starters(t, &t->s->steps[index].action.who);
-    note_fault(t, index, "start", members_named(t, record->victims));
+    note_victims(t, index, record->victims);
     if (record->victims == 0 || (record->victims & journal_running(t->journal)) != 0) {
         record->got = "it runs already";
         record->finished_ns = journal_now(t->journal);
@@ -260,14 +270,9 @@ void action_members_ended(struct timeline *t, size_t index)
 
 void action_end_members(struct timeline *t, size_t index, uint64_t set)
 {
-    static const char *const kinds[] = {[ACTION_STOP] = "stop",
-                                        [ACTION_CRASH] = "crash",
-                                        [ACTION_POWER_OFF] = "power-off",
-                                        [ACTION_PAUSE] = "pause",
-                                        [ACTION_TRAP] = "crash"};
     const struct action *a = &t->s->steps[index].action;
     struct step_state *st = &t->steps[index];
-    note_fault(t, index, kinds[a->kind], members_named(t, set));
+    note_victims(t, index, set);
     /* The loop counts its members from 1, so that the step cannot finish before the loop has ended.
      */
     st->pending = 1;
@@ -303,8 +308,7 @@ static void do_network(struct timeline *t, size_t index)
     const char *label = step_name(t, index);
     const char *target =
         partition ? network_partition(t, index, label) : network_link(t, index, label);
-    note_fault(t, index, partition ? "partition" : "link", target);
-    t->journal->faults.items[t->steps[index].fault].client_links = network_client_links(t, a);
+    note_fault(t, index, target)->client_links = network_client_links(t, a);
     step_finish(t, index);
 }
 
@@ -312,7 +316,7 @@ static void do_disk(struct timeline *t, size_t index)
 {
     struct step_state *st = &t->steps[index];
     st->record->victims = whos_resolve(t, &t->s->steps[index].action.who);
-    note_fault(t, index, "disk", members_named(t, st->record->victims));
+    note_victims(t, index, st->record->victims);
     action_disk_begin(t, index);
     step_finish(t, index);
 }
@@ -321,43 +325,177 @@ static void do_machine(struct timeline *t, size_t index)
 {
     const struct action *a = &t->s->steps[index].action;
     t->journal->steps[index].victims = whos_resolve(t, &a->who);
-    note_fault(t, index, a->kind == ACTION_CLOCK ? "clock" : "cpu",
-               members_named(t, t->journal->steps[index].victims));
+    note_victims(t, index, t->journal->steps[index].victims);
     machine_begin(t, index);
     step_finish(t, index);
 }
 
-static void end_fault(struct timeline *t, size_t index)
+static void do_dns(struct timeline *t, size_t index)
 {
+    dns_apply(t, &t->s->steps[index].action.dns);
+    step_finish(t, index);
+}
+
+static void do_discovery(struct timeline *t, size_t index)
+{
+    discovery_service_crash(t);
+    note_fault(t, index, "discovery service");
+    step_finish(t, index);
+}
+
+/* Shows when the condition of a step without an action came true, or its label was reached. */
+static void do_wait(struct timeline *t, size_t index)
+{
+    const struct step *step = &t->s->steps[index];
+    if (step->trigger.kind == TRIGGER_WHEN) {
+        journal_add_row(t->journal, ROW_STORY, "step",
+                        journal_text(t->journal, "now %s", step->trigger.when_text));
+    } else if (step->label != NULL) {
+        journal_add_row(t->journal, ROW_STORY, "step",
+                        journal_text(t->journal, "reached %s", step_name(t, index)));
+    }
+    step_finish(t, index);
+    step_conclude(t, index);
+}
+
+/* How actions end -------------------------------------------------------------------------------*/
+
+static void tell_member(struct timeline *t, const char *verb, const struct member *m)
+{
+    journal_add_row(t->journal, ROW_PLAIN, "step",
+                    journal_text(t->journal, "%s %s", verb, m->spec->name));
+}
+
+static void undo_start(struct timeline *t, const struct action *a, struct member *m)
+{
+    (void)a;
+    if (m->view->running) {
+        tell_member(t, "stop", m);
+        member_stop(m);
+    }
+}
+
+static void undo_end(struct timeline *t, const struct action *a, struct member *m)
+{
+    (void)a;
+    if (!m->view->running && m->host != NULL) {
+        tell_member(t, "start", m);
+        (void)timeline_start_member(t, m, NULL);
+    }
+}
+
+static void undo_pause(struct timeline *t, const struct action *a, struct member *m)
+{
+    (void)a;
+    if (m->view->paused) {
+        tell_member(t, "resume", m);
+        member_resume(m);
+    }
+}
+
+static void end_trap(struct timeline *t, size_t index)
+{
+    for (size_t i = 0; i < t->member_count; i++) {
+        if ((t->steps[index].record->victims & bit(i)) != 0) {
+            set_trap(&t->members[i], &t->s->steps[index].action, false);
+        }
+    }
+}
+
+static void end_network(struct timeline *t, size_t index)
+{
+    network_heal(t, index, step_name(t, index));
+}
+
+static void end_discovery(struct timeline *t, size_t index)
+{
+    (void)index;
+    journal_add_row(t->journal, ROW_PLAIN, "step", "start the discovery service");
+    discovery_service_start(t);
+    t->cluster.changed = true;
+    t->changed = true;
+}
+
+/* Whom faults hit -------------------------------------------------------------------------------*/
+
+static bool hits_process(const struct timeline *t, const struct action *a)
+{
+    return (whos_resolve(t, &a->who) & journal_running(t->journal)) != 0;
+}
+
+static bool hits_machine(const struct timeline *t, const struct action *a)
+{
+    return whos_resolve(t, &a->who) != 0;
+}
+
+static bool hits_links(const struct timeline *t, const struct action *a)
+{
+    size_t groups = 0;
+    for (size_t i = 0; i < a->group_count; i++) {
+        groups += whos_resolve(t, &a->groups[i]) != 0;
+    }
+    return groups >= (a->group_count > 1 && !a->link.clients ? 2 : 1);
+}
+
+/* The table -------------------------------------------------------------------------------------*/
+
+/* How an action is played. sim/scenario/action_table.c has the matching rows that say what it is.
+ */
+struct play {
+    void (*begin)(struct timeline *t, size_t index);
+    void (*end)(struct timeline *t, size_t index); /* by `heal`, or after `for` */
+    /* Only after `for`, for each member of the step. */
+    void (*undo)(struct timeline *t, const struct action *a, struct member *m);
+    /* False if a fault finds no member to act on, as `crash: leader` does while nobody leads. */
+    bool (*hits)(const struct timeline *t, const struct action *a);
+};
+
+static void do_heal(struct timeline *t, size_t index);
+
+static const struct play plays[] = {
+    [ACTION_WAIT] = {.begin = do_wait},
+    [ACTION_CTL] = {.begin = ctl_do},
+    [ACTION_START] = {.begin = do_start, .undo = undo_start},
+    [ACTION_STOP] = {.begin = do_end, .undo = undo_end, .hits = hits_process},
+    [ACTION_CRASH] = {.begin = do_end, .undo = undo_end, .hits = hits_process},
+    [ACTION_POWER_OFF] = {.begin = do_end, .undo = undo_end, .hits = hits_process},
+    [ACTION_PAUSE] = {.begin = do_end, .undo = undo_pause, .hits = hits_process},
+    [ACTION_PARTITION] = {.begin = do_network, .end = end_network, .hits = hits_links},
+    [ACTION_HEAL] = {.begin = do_heal},
+    [ACTION_LINK] = {.begin = do_network, .end = end_network, .hits = hits_links},
+    [ACTION_EXIT] = {.begin = do_exit},
+    [ACTION_SAVE_DIR] = {.begin = do_save},
+    [ACTION_DISK] = {.begin = do_disk, .end = action_disk_end, .hits = hits_machine},
+    [ACTION_DNS] = {.begin = do_dns},
+    [ACTION_DISCOVERY] = {.begin = do_discovery, .end = end_discovery},
+    [ACTION_CLOCK] = {.begin = do_machine, .end = machine_end, .hits = hits_machine},
+    [ACTION_CPU] = {.begin = do_machine, .end = machine_end, .hits = hits_machine},
+    [ACTION_TRAP] = {.begin = do_end, .end = end_trap, .undo = undo_end, .hits = hits_process},
+};
+_Static_assert(sizeof(plays) / sizeof(plays[0]) == ACTION_KINDS, "each kind of action needs a row");
+
+/* Ends what the step has begun. */
+static void end_action(struct timeline *t, size_t index)
+{
+    const struct play *play = &plays[t->s->steps[index].action.kind];
     const struct step_state *st = &t->steps[index];
     for (size_t i = 0; i < st->fault_count; i++) {
         struct fault *fault = &t->journal->faults.items[st->fault + i];
         fault->to_ns = fault->to_ns == NEVER_NS ? journal_now(t->journal) : fault->to_ns;
     }
-}
-
-static void heal(struct timeline *t, size_t index)
-{
-    enum action_kind kind = t->s->steps[index].action.kind;
-    if (kind == ACTION_DISK) {
-        action_disk_end(t, index);
-    } else if (kind == ACTION_CLOCK || kind == ACTION_CPU) {
-        machine_end(t, index);
-    } else {
-        network_heal(t, index, step_name(t, index));
+    if (play->end != NULL) {
+        play->end(t, index);
     }
-    end_fault(t, index);
 }
 
 static void do_heal(struct timeline *t, size_t index)
 {
     const struct action *a = &t->s->steps[index].action;
     for (size_t i = 0; i < t->s->step_count; i++) {
-        enum action_kind kind = t->s->steps[i].action.kind;
-        bool cut = kind == ACTION_PARTITION || kind == ACTION_LINK;
-        bool meant = a->heal_all ? cut : a->heal_step == i;
+        bool of_links = plays[t->s->steps[i].action.kind].end == end_network;
+        bool meant = a->heal_all ? of_links : a->heal_step == i;
         if (meant && t->journal->steps[i].fired_ns != NEVER_NS) {
-            heal(t, i);
+            end_action(t, i);
         }
     }
     step_finish(t, index);
@@ -379,30 +517,6 @@ static bool makes_sense(struct timeline *t, size_t index)
             a->groups[0].items[0].kind == WHO_SITE);
 }
 
-/* True if the step is a fault that finds no member to act on, as `crash: leader` does while nobody
- * leads. */
-static bool hits_no_member(const struct timeline *t, const struct action *a)
-{
-    uint64_t who = whos_resolve(t, &a->who);
-    size_t groups = 0;
-    for (size_t i = 0; i < a->group_count; i++) {
-        groups += whos_resolve(t, &a->groups[i]) != 0;
-    }
-    switch (a->kind) {
-    case ACTION_STOP:
-    case ACTION_CRASH:
-    case ACTION_POWER_OFF:
-    case ACTION_PAUSE:
-    case ACTION_TRAP: return (who & journal_running(t->journal)) == 0;
-    case ACTION_DISK:
-    case ACTION_CLOCK:
-    case ACTION_CPU: return who == 0;
-    case ACTION_PARTITION:
-    case ACTION_LINK: return groups < (a->group_count > 1 && !a->link.clients ? 2 : 1);
-    default: return false;
-    }
-}
-
 /* Returns the title of a step for the output. If the step names members by their role, as in "crash
  * leader", the title also tells which ones have it now. */
 static const char *title_now(struct timeline *t, size_t index, struct buf *title)
@@ -420,105 +534,40 @@ static const char *title_now(struct timeline *t, size_t index, struct buf *title
     return journal_text(t->journal, "%s (%s)", text, set != 0 ? members_named(t, set) : "nobody");
 }
 
-/* Shows when the condition of a step without an action came true, or its label was reached. */
-static void tell_wait(struct timeline *t, size_t index)
-{
-    const struct step *step = &t->s->steps[index];
-    if (step->trigger.kind == TRIGGER_WHEN) {
-        journal_add_row(t->journal, ROW_STORY, "step",
-                        journal_text(t->journal, "now %s", step->trigger.when_text));
-    } else if (step->label != NULL) {
-        journal_add_row(t->journal, ROW_STORY, "step",
-                        journal_text(t->journal, "reached %s", step_name(t, index)));
-    }
-}
-
 void action_do(struct timeline *t, size_t index)
 {
     const struct action *a = &t->s->steps[index].action;
+    const struct play *play = &plays[a->kind];
     struct buf title;
     buf_init(&title, t->mem);
     if (t->s->steps[index].drawn && !makes_sense(t, index)) {
         step_skip(t, index);
         return;
     }
-    t->journal->steps[index].misses += hits_no_member(t, a);
+    t->journal->steps[index].misses += play->hits != NULL && !play->hits(t, a);
     if (a->kind != ACTION_WAIT && a->kind != ACTION_CTL) {
         journal_add_row(t->journal, ROW_PLAIN, "step", title_now(t, index, &title));
     }
-    switch (a->kind) {
-    case ACTION_WAIT:
-        tell_wait(t, index);
-        step_finish(t, index);
-        step_conclude(t, index);
-        break;
-    case ACTION_CTL: ctl_do(t, index); break;
-    case ACTION_START: do_start(t, index); break;
-    case ACTION_STOP:
-    case ACTION_CRASH:
-    case ACTION_POWER_OFF:
-    case ACTION_PAUSE:
-    case ACTION_TRAP: do_end(t, index); break;
-    case ACTION_PARTITION:
-    case ACTION_LINK: do_network(t, index); break;
-    case ACTION_EXIT: do_exit(t, index); break;
-    case ACTION_SAVE_DIR: do_save(t, index); break;
-    case ACTION_HEAL: do_heal(t, index); break;
-    case ACTION_DISK: do_disk(t, index); break;
-    case ACTION_DNS:
-        dns_apply(t, &a->dns);
-        step_finish(t, index);
-        break;
-    case ACTION_DISCOVERY:
-        discovery_service_crash(t);
-        note_fault(t, index, "crash", "discovery service");
-        step_finish(t, index);
-        break;
-    case ACTION_CLOCK:
-    case ACTION_CPU: do_machine(t, index); break;
-    }
+    play->begin(t, index);
 }
 
 void action_undo(struct timeline *t, size_t index)
 {
     const struct action *a = &t->s->steps[index].action;
-    const struct step_state *st = &t->steps[index];
-    if (a->kind == ACTION_PARTITION || a->kind == ACTION_LINK || a->kind == ACTION_DISK ||
-        a->kind == ACTION_CLOCK || a->kind == ACTION_CPU) {
+    const struct play *play = &plays[a->kind];
+    if (action_rows[a->kind].end == ENDS_BY_HEAL && play->undo == NULL) {
         journal_add_row(t->journal, ROW_PLAIN, "step",
                         journal_text(t->journal, "heal %s", step_name(t, index)));
-        heal(t, index);
-        step_undone(t, index);
-        return;
     }
-    end_fault(t, index);
-    if (a->kind == ACTION_DISCOVERY) {
-        journal_add_row(t->journal, ROW_PLAIN, "step", "start the discovery service");
-        discovery_service_start(t);
-    }
-    for (size_t i = 0; i < t->member_count; i++) {
-        struct member *m = &t->members[i];
-        if ((st->record->victims & bit(i)) == 0) {
-            continue;
+    end_action(t, index);
+    if (play->undo != NULL) {
+        for (size_t i = 0; i < t->member_count; i++) {
+            if ((t->steps[index].record->victims & bit(i)) != 0) {
+                play->undo(t, a, &t->members[i]);
+            }
         }
-        if (a->kind == ACTION_PAUSE && m->view->paused) {
-            journal_add_row(t->journal, ROW_PLAIN, "step",
-                            journal_text(t->journal, "resume %s", m->spec->name));
-            member_resume(m);
-        } else if (a->kind == ACTION_TRAP && m->view->running) {
-            set_trap(m, a, false);
-        } else if (a->kind == ACTION_START && m->view->running) {
-            journal_add_row(t->journal, ROW_PLAIN, "step",
-                            journal_text(t->journal, "stop %s", m->spec->name));
-            member_stop(m);
-        } else if (a->kind != ACTION_PAUSE && a->kind != ACTION_START && !m->view->running &&
-                   m->host != NULL) {
-            journal_add_row(t->journal, ROW_PLAIN, "step",
-                            journal_text(t->journal, "start %s", m->spec->name));
-            (void)timeline_start_member(t, m, NULL);
-        }
+        t->cluster.changed = true;
+        t->changed = true;
     }
-    t->cluster.changed = true;
-    t->changed = true;
     step_undone(t, index);
 }

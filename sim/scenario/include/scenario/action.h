@@ -7,6 +7,7 @@
 #include <stdint.h>
 
 #include "fault/fault.h"
+#include "scenario/effect.h"
 #include "scenario/value.h"
 
 /* A server of a service in DNS. */
@@ -31,6 +32,7 @@ struct dns_list {
     size_t count;
 };
 
+/* A new kind goes to the end, where the build fails until it has its rows. */
 enum action_kind {
     ACTION_WAIT, /* the step does nothing but wait for its trigger */
     ACTION_CTL,
@@ -51,6 +53,7 @@ enum action_kind {
     ACTION_CPU,
     ACTION_TRAP /* a member crashes at a place in the code */
 };
+#define ACTION_KINDS (ACTION_TRAP + 1)
 
 enum partition_kind {
     PARTITION_GROUPS,
@@ -209,5 +212,35 @@ struct action {
     bool heal_all;
     size_t heal_step;
 };
+
+enum action_end {
+    ENDS_AT_ONCE,   /* there is nothing to undo */
+    ENDS_AFTER_FOR, /* a step's `for` undoes it */
+    ENDS_BY_HEAL    /* so does `heal` */
+};
+
+/* What waits for a narrow link may need any time. */
+#define ACTION_ENDLESS_LAG_NS (INT64_MAX / 4)
+
+/* What holds for all actions of a kind (action_table.c). */
+struct action_row {
+    const char *key;     /* in scenarios, and the kind of its faults in results */
+    const char *failure; /* its name in the fingerprint step/NAME; NULL: the key */
+    enum action_end end;
+    bool draws;       /* true if its random draws depend on the name of its step */
+    unsigned effects; /* a set of enum effect */
+    /* For kinds in which the details of an action matter; otherwise NULL. */
+    bool (*lasts)(const struct action *a); /* false: this one ends at once */
+    unsigned (*further_effects)(const struct action *a);
+    int64_t (*lag_ns)(const struct action *a);
+};
+
+extern const struct action_row action_rows[];
+
+enum action_end action_end_of(const struct action *a);
+unsigned action_effects(const struct action *a);
+/* Returns for how long after its end the action can still delay a message. */
+int64_t action_lag_ns(const struct action *a);
+const char *action_failure_name(const struct action *a);
 
 #endif

@@ -76,6 +76,16 @@ static void test_bound_of_the_oracle_covers_the_timeouts_of_restarts(void **stat
                   "expect: [{at: end, time-without-leader: \"> 10s\"}]\n");
 }
 
+static void test_heal_cancels_a_crash_that_waits_for_its_place(void **state)
+{
+    (void)state;
+#define TRAP                                             \
+    CLUSTER "probe: {put: 50ms}\nuntil: 5s\ntimeline:\n" \
+            "  - {at: 1s, crash: {member: n1, call: 1000}, as: trap}\n"
+    assert_passes(TRAP "  - {when: not running(n1), within: 3s}\n");
+    assert_passes(TRAP "  - {at: 1001ms, heal: trap}\nexpect: [{at: end, leader: n1}]\n");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -85,6 +95,7 @@ int main(void)
         cmocka_unit_test(test_restart_applies_its_flags),
         cmocka_unit_test(test_leadership_goes_to_a_follower),
         cmocka_unit_test(test_bound_of_the_oracle_covers_the_timeouts_of_restarts),
+        cmocka_unit_test(test_heal_cancels_a_crash_that_waits_for_its_place),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

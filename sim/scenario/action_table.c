@@ -1,0 +1,114 @@
+/* One row for each kind of action. sim/run/timeline/action.c has the matching rows that say how an
+ * action is played. */
+#include "parser.h"
+
+static bool disk_lasts(const struct action *a)
+{
+    return disk_action_lasts(&a->disk);
+}
+
+static bool clock_lasts(const struct action *a)
+{
+    return clock_action_lasts(&a->clock);
+}
+
+static unsigned start_effects(const struct action *a)
+{
+    return a->dir != DIR_OWN ? DAMAGES_DATA : 0;
+}
+
+static unsigned disk_effects(const struct action *a)
+{
+    const struct disk_fault_spec *faults = a->disk.faults;
+    bool damages = a->disk.wipe || a->disk.clone;
+    for (int kind = 0; kind < DISK_FAULT_COUNT; kind++) {
+        damages = damages || (faults[kind].present && disk_fault_is_silent(kind));
+    }
+    bool fills = faults[DISK_FAULT_FULL].present || faults[DISK_FAULT_FAIL].present;
+    return (damages ? DAMAGES_DATA : 0) | (fills ? TAKES_DISK_SPACE : 0);
+}
+
+static int64_t link_lag_ns(const struct action *a)
+{
+    const struct net_fault *f = &a->link.fault;
+    return f->bytes_per_second != 0 ? ACTION_ENDLESS_LAG_NS : f->delay_max_ns + f->reorder_ns;
+}
+
+static int64_t cpu_lag_ns(const struct action *a)
+{
+    return a->cpu_slow_ns;
+}
+
+const struct action_row action_rows[] = {
+    [ACTION_WAIT] = {.key = "wait", .failure = "when"},
+    [ACTION_CTL] = {.key = "ctl", .draws = true},
+    [ACTION_START] = {.key = "start",
+                      .end = ENDS_AFTER_FOR,
+                      .effects = STARTS_MEMBER,
+                      .further_effects = start_effects},
+    [ACTION_STOP] = {.key = "stop", .end = ENDS_AFTER_FOR, .effects = ENDS_PROCESS},
+    [ACTION_CRASH] = {.key = "crash", .end = ENDS_AFTER_FOR, .effects = ENDS_PROCESS},
+    [ACTION_POWER_OFF] = {.key = "power-off",
+                          .failure = "power",
+                          .end = ENDS_AFTER_FOR,
+                          .effects = ENDS_PROCESS | SILENCES_HOST},
+    [ACTION_PAUSE] = {.key = "pause", .end = ENDS_AFTER_FOR, .effects = PAUSES_MEMBER},
+    [ACTION_PARTITION] = {.key = "partition",
+                          .end = ENDS_BY_HEAL,
+                          .draws = true,
+                          .effects = CUTS_LINKS},
+    [ACTION_HEAL] = {.key = "heal"},
+    [ACTION_LINK] = {.key = "link",
+                     .end = ENDS_BY_HEAL,
+                     .draws = true,
+                     .effects = DELAYS_MESSAGES,
+                     .lag_ns = link_lag_ns},
+    [ACTION_EXIT] = {.key = "exit"},
+    [ACTION_SAVE_DIR] = {.key = "save-dir"},
+    [ACTION_DISK] = {.key = "disk",
+                     .end = ENDS_BY_HEAL,
+                     .lasts = disk_lasts,
+                     .draws = true,
+                     .effects = STRAINS_DISK,
+                     .further_effects = disk_effects},
+    [ACTION_DNS] = {.key = "dns"},
+    [ACTION_DISCOVERY] = {.key = "crash",
+                          .failure = "discovery",
+                          .end = ENDS_AFTER_FOR,
+                          .effects = ENDS_PROCESS},
+    [ACTION_CLOCK] = {.key = "clock",
+                      .end = ENDS_BY_HEAL,
+                      .lasts = clock_lasts,
+                      .effects = SHIFTS_CLOCK},
+    [ACTION_CPU] = {.key = "cpu",
+                    .end = ENDS_BY_HEAL,
+                    .effects = SLOWS_MEMBER,
+                    .lag_ns = cpu_lag_ns},
+    [ACTION_TRAP] = {.key = "crash", .end = ENDS_BY_HEAL, .effects = ENDS_PROCESS},
+};
+_Static_assert(sizeof(action_rows) / sizeof(action_rows[0]) == ACTION_KINDS,
+               "each kind of action needs a row");
+
+enum action_end action_end_of(const struct action *a)
+{
+    const struct action_row *row = &action_rows[a->kind];
+    return row->lasts == NULL || row->lasts(a) ? row->end : ENDS_AT_ONCE;
+}
+
+unsigned action_effects(const struct action *a)
+{
+    const struct action_row *row = &action_rows[a->kind];
+    return row->effects | (row->further_effects != NULL ? row->further_effects(a) : 0);
+}
+
+int64_t action_lag_ns(const struct action *a)
+{
+    const struct action_row *row = &action_rows[a->kind];
+    return row->lag_ns != NULL ? row->lag_ns(a) : 0;
+}
+
+const char *action_failure_name(const struct action *a)
+{
+    const struct action_row *row = &action_rows[a->kind];
+    return row->failure != NULL ? row->failure : row->key;
+}

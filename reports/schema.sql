@@ -5,7 +5,7 @@
 
 CREATE TABLE IF NOT EXISTS run ( -- one run of one scenario with one seed
     run          INTEGER PRIMARY KEY, -- number within this file; what the other tables refer to
-    id           TEXT NOT NULL UNIQUE, -- scenario/seed@build; a repeated run replaces the one before; #2 and so on for a different scenario of that name
+    id           TEXT NOT NULL UNIQUE, -- scenario/seed@build; a repeated run replaces the one before; #2 and so on for a different scenario of that name, and beside a failure that went otherwise
     scenario     TEXT NOT NULL, -- name of the scenario
     seed         INTEGER NOT NULL, -- the seed, as a signed 64-bit number
     build        TEXT NOT NULL, -- commit of the program, "-dirty" behind it if files were changed
@@ -155,16 +155,16 @@ CREATE TABLE IF NOT EXISTS artifact ( -- what a run on real processes leaves, be
 );
 
 CREATE TABLE IF NOT EXISTS shard ( -- a campaign, or the part of it that --shard chose
-    campaign     TEXT NOT NULL,    -- hash of its scenarios, seeds, build and number of shards
+    campaign     TEXT NOT NULL,    -- hash of its scenarios, seeds, build, platform and number of shards
     seeds        TEXT NOT NULL,    -- as in --seeds
     build        TEXT NOT NULL,    -- as in run
     shard        INTEGER NOT NULL, -- from 1
     shards       INTEGER NOT NULL, -- of the campaign
     finished     INTEGER NOT NULL, -- 0: it still runs, was killed, or could not store all its runs
     verdict      TEXT NOT NULL,    -- the worst of its runs, without known failures
-    UNIQUE (campaign, shard)       -- a repeated shard replaces the one before
+    UNIQUE (campaign, shard)       -- a repeated shard replaces the one before; a failure stays unless the simulator has repeated all its runs
 );
 
 CREATE INDEX IF NOT EXISTS event_of_run ON event (run, n);
 CREATE INDEX IF NOT EXISTS op_of_run ON op (run, n);
-CREATE INDEX IF NOT EXISTS figure_of_run ON figure (run);
+-- The program adds an index TABLE_of_run on (run) to each other table that has this column.

@@ -100,7 +100,8 @@ const struct command command_merge = {
     .operands_max = SIZE_MAX,
     .text = "Adds the runs of other results files, for instance those of a campaign's shards.\n"
             "Of a run that several files have, a whole one is kept rather than a summary.\n"
-            "Runs of different scenarios with one ID are all kept, as ID#2 and so on.\n"
+            "Runs of different scenarios with one ID are all kept, as ID#2 and so on, and so\n"
+            "is each failure beside a run that went otherwise.\n"
             "Then it prints which shards of each campaign are missing or have failed.",
     .options = options,
     .exits = exits,

@@ -274,6 +274,12 @@ static void write_knobs(const struct run_summary *sum, struct buf *out)
     json_object_end(&j);
 }
 
+struct store_source run_source(const struct scenario *sc, const struct run_summary *sum, bool whole)
+{
+    return (struct store_source){sc->path, whole ? sc->text : slice_str(""),
+                                 verdict_name(sum->verdict), sum->fingerprint, sum->trace_hash};
+}
+
 void run_save_summary(const struct scenario *sc, uint64_t seed, const char *build,
                       const struct run_summary *sum, bool whole, struct store *store,
                       int64_t number)

@@ -53,6 +53,11 @@ void store_drop_lines(struct store *store, uint64_t event)
     }
 }
 
+int store_first_line(struct store *store, int64_t *event)
+{
+    return store_ask(store, "SELECT coalesce(min(n), 0x7fffffffffffffff) FROM temp.line", event);
+}
+
 int store_take_lines(struct store *store, int64_t run)
 {
     char sql[200];

@@ -12,7 +12,9 @@ struct store {
     sqlite3_stmt *insert[STORE_TABLE_COUNT];
     /* prepared statement that adds a line to the collected trace; NULL: no trace is collected */
     sqlite3_stmt *collect;
+    sqlite3_stmt *rivals; /* prepared statement of store_place; NULL: not yet */
     bool begun;
+    bool present;  /* true if the file has the run that was begun, so that its rows are dropped */
     struct buf id; /* ID of the run that was begun or copied last */
     int err; /* ERR_IO after the first failure since store_collect or store_begin; 0: no failure */
     char error[200]; /* text of the last failure recorded in `err`; "": none */
@@ -31,17 +33,38 @@ int store_connect(const char *path, int flags, sqlite3 **db) MUST_CHECK;
 /* Records the first failure with its text, because a rollback may change SQLite's text. Returns
  * ERR_IO. */
 int store_fail(struct store *store);
-/* Chooses the ID of a run and stores it in store->id: `id`, or the first of ID#2, ID#3, … that no
- * different scenario has. *old is the number of the run of the same scenario that has this ID now;
- * 0: none. Returns 0 or ERR_IO. */
-int store_choose_id(struct store *store, const char *id, const struct store_source *source,
-                    int64_t *old);
+/* Runs a query and returns the first column of its first row in *value. Returns 0 or ERR_IO. */
+int store_ask(struct store *store, const char *sql, int64_t *value);
+
+#define STORE_NO_EVENT INT64_MAX
+
+/* A run that is about to be stored or copied. */
+struct store_newcomer {
+    const char *id; /* without a number after "#" */
+    struct store_source source;
+    int64_t first_event; /* of its trace; STORE_NO_EVENT in a summary */
+    /* These two tell a copy of a run from its repetition; -1: it has just ended. */
+    int64_t wall_ns;
+    int64_t cpu_ns;
+    int64_t last_rival; /* no run with a higher number is replaced */
+};
+
+struct store_place {
+    int64_t old;  /* number of the run that has the chosen ID now; 0: none */
+    bool present; /* true if that run stays, because the new one would add nothing to it */
+};
+
+/* place.c: chooses the ID of a run and puts it into store->id. Returns 0 or ERR_IO. */
+int store_place(struct store *store, const struct store_newcomer *newcomer,
+                struct store_place *place);
 /* collect.c: store_take_lines copies the collected trace to the run, store_collect_end deletes the
  * collected lines. */
 int store_take_lines(struct store *store, int64_t run);
+/* Returns the number of the first collected event in *event, or STORE_NO_EVENT. */
+int store_first_line(struct store *store, int64_t *event);
 void store_collect_end(struct store *store);
 /* shard.c: copies the shards of the file that is attached as `other`. An unfinished shard does not
- * replace a finished one. */
+ * replace a finished one, and the worse of two failures stays. */
 int store_shards_copy(struct store *store);
 /* libraries.c: writes a run's row of table `library`; returns store_run.changed_libraries. */
 void store_libraries_write(struct store *store, int64_t run);

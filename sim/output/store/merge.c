@@ -2,6 +2,7 @@
  * of table `run` are copied one by one, each with its new ID and a new number after the last one of
  * this file; then the rows of each other table, with the new numbers. */
 #define _DEFAULT_SOURCE
+#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -9,31 +10,14 @@
 #include "base/mem.h"
 #include "impl.h"
 
-/* SQL condition that is true if a run is complete. Only a complete run has events; a summary has
- * none. */
-#define WHOLE(file, run) "EXISTS (SELECT 1 FROM " file ".event e WHERE e.run = " run ".run)"
-
 struct merging {
     struct store *store;
     struct store_merged *merged;
     /* list of the columns of table `run` after its number and its ID, for a SELECT */
     struct buf columns;
+    int64_t last; /* number of the last run that this file had before */
     int64_t next; /* number that the next copied run gets */
 };
-
-/* Runs a query and returns the first column of its first row in *value. */
-static int ask(struct store *store, const char *sql, uint64_t *value)
-{
-    sqlite3_stmt *query = NULL;
-    int err = ERR_IO;
-    if (sqlite3_prepare_v2(store->db, sql, -1, &query, NULL) == SQLITE_OK &&
-        sqlite3_step(query) == SQLITE_ROW) {
-        *value = (uint64_t)sqlite3_column_int64(query, 0);
-        err = 0;
-    }
-    sqlite3_finalize(query);
-    return err;
-}
 
 static int attach(struct store *store, const char *path)
 {
@@ -104,47 +88,25 @@ static int drop_replaced(struct store *store, const char *table)
     return err;
 }
 
-/* Sets *yes if run `other` of the other file should replace run `own` of this file. It should not
- * if both are the same execution, or if `other` is a summary and `own` is complete. */
-static int replaces(struct store *store, int64_t other, int64_t own, uint64_t *yes)
-{
-    char sql[512];
-    sqlite3_snprintf(
-        sizeof(sql), sql,
-        "SELECT CASE WHEN " WHOLE("main", "m") " = " WHOLE(
-            "other",
-            "o") " THEN "
-                 "m.trace_hash <> o.trace_hash OR m.verdict <> o.verdict OR "
-                 "m.wall_ns <> o.wall_ns OR m.cpu_ns <> o.cpu_ns "
-                 "ELSE " WHOLE(
-                     "other",
-                     "o") " END "
-                          "FROM main.run m, other.run o WHERE m.run = %lld AND o.run = %lld",
-        (long long)own, (long long)other);
-    return ask(store, sql, yes);
-}
-
 /* Copies the row of a run and notes its new number, unless this file has that run already. */
-static int copy_run(struct merging *m, int64_t other, const char *id,
-                    const struct store_source *source)
+static int copy_run(struct merging *m, int64_t other, struct store_newcomer *run)
 {
     struct store *store = m->store;
     struct buf base;
     struct buf sql;
-    int64_t own = 0;
-    uint64_t wanted = 1;
+    struct store_place place;
+    const char *id = run->id;
     const char *build = strrchr(id, '@');
-    /* The number after "#" is chosen again, because the other file may have numbered the scenarios
+    /* The number after "#" is chosen again, because the other file may have numbered the runs
      * with this ID differently. */
     const char *number = build != NULL ? strchr(build, '#') : NULL;
     buf_init(&base, store->mem);
     buf_init(&sql, store->mem);
     buf_add(&base, id, number != NULL ? (size_t)(number - id) : strlen(id));
-    int err = store_choose_id(store, buf_cstr(&base), source, &own);
-    if (err == 0 && own != 0) {
-        err = replaces(store, other, own, &wanted);
-    }
-    if (err == 0 && wanted != 0) {
+    run->id = buf_cstr(&base);
+    int err = store_place(store, run, &place);
+    if (err == 0 && !place.present) {
+        int64_t own = place.old;
         buf_printf(&sql,
                    "DELETE FROM main.run WHERE run = %lld; INSERT INTO moved VALUES (%lld, %lld, "
                    "%lld); INSERT INTO main.run SELECT %lld, '",
@@ -166,21 +128,37 @@ static int copy_run(struct merging *m, int64_t other, const char *id,
     return err;
 }
 
+static const char *text_at(sqlite3_stmt *query, int column)
+{
+    const char *text = (const char *)sqlite3_column_text(query, column);
+    return text != NULL ? text : "";
+}
+
 static int copy_runs(struct merging *m)
 {
+    static const char sql[] =
+        "SELECT run, id, path, text, verdict, fingerprint, trace_hash, "
+        "(SELECT coalesce(min(n), 0x7fffffffffffffff) FROM other.event e WHERE e.run = r.run), "
+        "wall_ns, cpu_ns FROM other.run r ORDER BY run";
     sqlite3_stmt *query = NULL;
     int err = ERR_IO;
-    if (sqlite3_prepare_v2(m->store->db, "SELECT run, id, path, text FROM other.run ORDER BY run",
-                           -1, &query, NULL) == SQLITE_OK) {
+    if (sqlite3_prepare_v2(m->store->db, sql, -1, &query, NULL) == SQLITE_OK) {
         int step = SQLITE_ROW;
         err = 0;
         while (err == 0 && (step = sqlite3_step(query)) == SQLITE_ROW) {
-            const struct store_source source = {
-                (const char *)sqlite3_column_text(query, 2),
-                slice_of(sqlite3_column_text(query, 3), (size_t)sqlite3_column_bytes(query, 3))};
+            const char *text = text_at(query, 3);
+            struct store_newcomer run = {
+                .id = text_at(query, 1),
+                .source = {text_at(query, 2),
+                           slice_of(text, (size_t)sqlite3_column_bytes(query, 3)),
+                           text_at(query, 4), text_at(query, 5),
+                           strtoull(text_at(query, 6), NULL, 16)},
+                .first_event = sqlite3_column_int64(query, 7),
+                .wall_ns = sqlite3_column_int64(query, 8),
+                .cpu_ns = sqlite3_column_int64(query, 9),
+                .last_rival = m->last};
             m->merged->runs++;
-            err = copy_run(m, sqlite3_column_int64(query, 0),
-                           (const char *)sqlite3_column_text(query, 1), &source);
+            err = copy_run(m, sqlite3_column_int64(query, 0), &run);
         }
         err = err == 0 && step != SQLITE_DONE ? ERR_IO : err;
     }
@@ -191,13 +169,13 @@ static int copy_runs(struct merging *m)
 static int copy_all(struct store *store, struct store_merged *merged)
 {
     struct merging m = {.store = store, .merged = merged};
-    uint64_t last = 0;
+    int64_t shards = 0;
     buf_init(&m.columns, store->mem);
     int err = store_sql(store, "CREATE TEMP TABLE moved (old INTEGER PRIMARY KEY, fresh INTEGER, "
                                "gone INTEGER)");
     err = err == 0 ? add_columns(store, "run", 2, &m.columns) : err;
-    err = err == 0 ? ask(store, "SELECT coalesce(max(run), 0) FROM main.run", &last) : err;
-    m.next = (int64_t)last + 1;
+    err = err == 0 ? store_ask(store, "SELECT coalesce(max(run), 0) FROM main.run", &m.last) : err;
+    m.next = m.last + 1;
     err = err == 0 ? copy_runs(&m) : err;
     for (size_t i = 0; i < STORE_TABLE_COUNT && err == 0; i++) {
         if (i != STORE_RUN) {
@@ -206,7 +184,8 @@ static int copy_all(struct store *store, struct store_merged *merged)
         }
     }
     if (err == 0 && other_has(store, "shard")) {
-        err = ask(store, "SELECT count(*) FROM other.shard", &merged->shards);
+        err = store_ask(store, "SELECT count(*) FROM other.shard", &shards);
+        merged->shards = (uint64_t)shards;
         err = err == 0 ? store_shards_copy(store) : err;
     }
     buf_fini(&m.columns);
@@ -216,7 +195,7 @@ static int copy_all(struct store *store, struct store_merged *merged)
 int store_merge(struct store *store, const char *path, struct store_merged *merged, struct buf *why)
 {
     ASSERT(!store->begun);
-    uint64_t version = 0;
+    int64_t version = 0;
     *merged = (struct store_merged){0};
     /* Checked before ATTACH, which would create a missing file. */
     if (access(path, R_OK) != 0) {
@@ -224,7 +203,7 @@ int store_merge(struct store *store, const char *path, struct store_merged *merg
         return ERR_IO;
     }
     int err = attach(store, path);
-    err = err == 0 ? ask(store, "PRAGMA other.user_version", &version) : err;
+    err = err == 0 ? store_ask(store, "PRAGMA other.user_version", &version) : err;
     if (err == 0 && version != STORE_VERSION) {
         err = ERR_FORMAT;
     }

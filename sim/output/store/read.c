@@ -5,7 +5,9 @@
 #include "impl.h"
 
 #define LISTED_MAX 20
-#define KNOB(name) "CASE WHEN json_valid(knobs) THEN json_extract(knobs, '$." name "') END"
+/* A condition that the index of IDs can answer. 1114111 is the last character of Unicode. */
+#define ID_BEGINS(start) "id BETWEEN " start " AND " start " || char(1114111)"
+#define KNOB(name)       "CASE WHEN json_valid(knobs) THEN json_extract(knobs, '$." name "') END"
 
 static struct slice column_slice(sqlite3_stmt *query, int at)
 {
@@ -106,9 +108,10 @@ static int ask(sqlite3 *db, const char *sql, const char *wanted, int64_t *number
 int store_pick(sqlite3 *db, const char *wanted, int64_t *number)
 {
     static const char *const ways[] = {
-        "SELECT run FROM run WHERE id = ?1", "SELECT run FROM run WHERE CAST(run AS TEXT) = ?1",
-        "SELECT run FROM run WHERE substr(id, 1, length(?1) + 1) IN (?1 || '/', ?1 || '@')",
-        "SELECT run FROM run WHERE substr(id, 1, length(?1)) = ?1"};
+        "SELECT run FROM run WHERE id = ?1",
+        "SELECT run FROM run WHERE run = CAST(?1 AS INTEGER) AND CAST(run AS TEXT) = ?1",
+        "SELECT run FROM run WHERE " ID_BEGINS("?1 || '/'") " OR " ID_BEGINS("?1 || '@'"),
+        "SELECT run FROM run WHERE " ID_BEGINS("?1")};
     int err = ERR_NOT_FOUND;
     for (size_t i = 0; i < sizeof(ways) / sizeof(ways[0]) && err == ERR_NOT_FOUND; i++) {
         err = ask(db, ways[i], wanted, number);

@@ -3,13 +3,19 @@
 #include "impl.h"
 
 #define MERGED_TABLE "CREATE TEMP TABLE IF NOT EXISTS merged (campaign TEXT);"
+/* Orders verdicts by their severity; 0 for those that show no fault of the cluster. */
+#define SEVERITY(verdict) \
+    "instr('-undecided unmet stalled unsafe nondeterministic aborted', " verdict ")"
+#define WAS_WORSE SEVERITY("verdict") " > " SEVERITY("excluded.verdict")
 
-int store_shard_write(struct store *store, const struct store_shard *shard)
+int store_shard_write(struct store *store, const struct store_shard *shard, bool overrules)
 {
-    char *sql =
-        sqlite3_mprintf("INSERT OR REPLACE INTO shard VALUES (%Q, %Q, %Q, %lld, %lld, %d, %Q)",
-                        shard->campaign, shard->seeds, shard->build, (long long)shard->shard,
-                        (long long)shard->shards, shard->finished, shard->verdict);
+    char *sql = sqlite3_mprintf(
+        "INSERT INTO shard VALUES (%Q, %Q, %Q, %lld, %lld, %d, %Q) ON CONFLICT DO UPDATE SET "
+        "finished = excluded.finished, verdict = iif(" WAS_WORSE
+        " AND (NOT %d OR verdict = 'nondeterministic'), verdict, excluded.verdict)",
+        shard->campaign, shard->seeds, shard->build, (long long)shard->shard,
+        (long long)shard->shards, shard->finished, shard->verdict, overrules);
     int err = sql != NULL && store_sql(store, sql) == 0 ? 0 : store_fail(store);
     sqlite3_free(sql);
     return err;
@@ -19,9 +25,11 @@ int store_shards_copy(struct store *store)
 {
     return store_sql(store, MERGED_TABLE
                      "INSERT INTO merged SELECT campaign FROM other.shard;"
-                     "INSERT OR REPLACE INTO main.shard SELECT * FROM other.shard o "
-                     "WHERE o.finished OR NOT EXISTS (SELECT 1 FROM main.shard m "
-                     "WHERE m.campaign = o.campaign AND m.shard = o.shard AND m.finished)");
+                     "INSERT INTO main.shard SELECT * FROM other.shard WHERE true "
+                     "ON CONFLICT DO UPDATE SET finished = finished OR excluded.finished, "
+                     "verdict = iif(" WAS_WORSE
+                     " OR (finished AND NOT excluded.finished AND " SEVERITY(
+                         "excluded.verdict") " = 0), verdict, excluded.verdict)");
 }
 
 static const char *column_text(sqlite3_stmt *query, int column, struct mem *mem)

@@ -28,13 +28,13 @@ int store_sql(struct store *store, const char *sql)
     return sqlite3_exec(store->db, sql, NULL, NULL, NULL) == SQLITE_OK ? 0 : ERR_IO;
 }
 
-static int read_version(struct store *store, int *version)
+int store_ask(struct store *store, const char *sql, int64_t *value)
 {
     sqlite3_stmt *query = NULL;
     int err = ERR_IO;
-    if (sqlite3_prepare_v2(store->db, "PRAGMA user_version", -1, &query, NULL) == SQLITE_OK &&
+    if (sqlite3_prepare_v2(store->db, sql, -1, &query, NULL) == SQLITE_OK &&
         sqlite3_step(query) == SQLITE_ROW) {
-        *version = sqlite3_column_int(query, 0);
+        *value = sqlite3_column_int64(query, 0);
         err = 0;
     }
     sqlite3_finalize(query);
@@ -43,15 +43,22 @@ static int read_version(struct store *store, int *version)
 
 static int is_empty(struct store *store, bool *empty)
 {
-    sqlite3_stmt *query = NULL;
-    int err = ERR_IO;
-    if (sqlite3_prepare_v2(store->db, "SELECT count(*) FROM sqlite_schema", -1, &query, NULL) ==
-            SQLITE_OK &&
-        sqlite3_step(query) == SQLITE_ROW) {
-        *empty = sqlite3_column_int(query, 0) == 0;
-        err = 0;
+    int64_t count = 0;
+    int err = store_ask(store, "SELECT count(*) FROM sqlite_schema", &count);
+    *empty = count == 0;
+    return err;
+}
+
+/* Without an index, replacing or showing one run would read the rows of all runs. */
+static int add_indexes(struct store *store)
+{
+    char sql[128];
+    int err = 0;
+    for (size_t i = STORE_RUN + 1; i < STORE_TABLE_COUNT && err == 0; i++) {
+        sqlite3_snprintf(sizeof(sql), sql, "CREATE INDEX IF NOT EXISTS %s_of_run ON %s (run)",
+                         store_tables[i].name, store_tables[i].name);
+        err = store_sql(store, sql);
     }
-    sqlite3_finalize(query);
     return err;
 }
 
@@ -59,7 +66,7 @@ static int is_empty(struct store *store, bool *empty)
  * created in one transaction, because several processes may create the same file at once. */
 static int prepare_file(struct store *store)
 {
-    int version = 0;
+    int64_t version = 0;
     bool empty = false;
     int err = is_empty(store, &empty);
     if (err == 0 && empty) {
@@ -71,10 +78,11 @@ static int prepare_file(struct store *store)
         }
         err = err == 0 ? store_sql(store, "COMMIT") : err;
     }
-    err = err == 0 ? read_version(store, &version) : err;
+    err = err == 0 ? store_ask(store, "PRAGMA user_version", &version) : err;
     err = err == 0 && version != STORE_VERSION ? ERR_FORMAT : err;
-    /* Adds the tables that a file of an earlier release lacks. */
-    return err == 0 ? store_sql(store, store_schema) : err;
+    /* Adds the tables and indexes that a file of an earlier release lacks. */
+    err = err == 0 ? store_sql(store, store_schema) : err;
+    return err == 0 ? add_indexes(store) : err;
 }
 
 static int prepare_inserts(struct store *store)
@@ -130,56 +138,13 @@ void store_close(struct store *store)
         sqlite3_finalize(store->insert[i]);
     }
     sqlite3_finalize(store->collect);
+    sqlite3_finalize(store->rivals);
     if (sqlite3_get_autocommit(store->db) == 0) {
         (void)store_sql(store, "ROLLBACK");
     }
     sqlite3_close(store->db);
     buf_fini(&store->id);
     mem_free(store->mem, store);
-}
-
-/* Finds the run with this ID. *old is its number, or 0 if there is none; *same is true if it is a
- * run of the same scenario. If the text of its scenario was not stored, the paths of the scenarios
- * are compared instead. */
-static int find_run(struct store *store, const char *id, const struct store_source *source,
-                    int64_t *old, bool *same)
-{
-    sqlite3_stmt *query = NULL;
-    *old = 0;
-    *same = true;
-    if (sqlite3_prepare_v2(store->db,
-                           "SELECT run, CASE WHEN text = '' OR ?2 = '' THEN path = ?3 "
-                           "ELSE text = ?2 END FROM run WHERE id = ?1",
-                           -1, &query, NULL) != SQLITE_OK) {
-        return ERR_IO;
-    }
-    sqlite3_bind_text(query, 1, id, -1, SQLITE_TRANSIENT);
-    sqlite3_bind_text(query, 2, source->text.len > 0 ? (const char *)source->text.ptr : "",
-                      (int)source->text.len, SQLITE_TRANSIENT);
-    sqlite3_bind_text(query, 3, source->path, -1, SQLITE_TRANSIENT);
-    int step = sqlite3_step(query);
-    if (step == SQLITE_ROW) {
-        *old = sqlite3_column_int64(query, 0);
-        *same = sqlite3_column_int(query, 1) != 0;
-    }
-    sqlite3_finalize(query);
-    return step == SQLITE_ROW || step == SQLITE_DONE ? 0 : ERR_IO;
-}
-
-int store_choose_id(struct store *store, const char *id, const struct store_source *source,
-                    int64_t *old)
-{
-    bool same = false;
-    int err = 0;
-    for (unsigned n = 1; err == 0 && !same; n++) {
-        buf_clear(&store->id);
-        buf_add_str(&store->id, id);
-        if (n > 1) {
-            buf_printf(&store->id, "#%u", n);
-        }
-        err = find_run(store, buf_cstr(&store->id), source, old, &same);
-    }
-    return err;
 }
 
 static int drop_run(struct store *store, int64_t run)
@@ -204,25 +169,12 @@ int store_fail(struct store *store)
     return store->err;
 }
 
-static int next_number(struct store *store, int64_t *run)
-{
-    sqlite3_stmt *query = NULL;
-    int err = ERR_IO;
-    if (sqlite3_prepare_v2(store->db, "SELECT coalesce(max(run), 0) + 1 FROM run", -1, &query,
-                           NULL) == SQLITE_OK &&
-        sqlite3_step(query) == SQLITE_ROW) {
-        *run = sqlite3_column_int64(query, 0);
-        err = 0;
-    }
-    sqlite3_finalize(query);
-    return err;
-}
-
 int store_begin(struct store *store, const char *id, const struct store_source *source,
                 int64_t *run)
 {
     ASSERT(!store->begun);
-    int64_t old = 0;
+    struct store_newcomer newcomer = {id, *source, STORE_NO_EVENT, -1, -1, INT64_MAX};
+    struct store_place place;
     bool collected = store->collect != NULL;
     if (collected && store->err == 0 && store_sql(store, "COMMIT") != 0) {
         return store_fail(store);
@@ -235,8 +187,18 @@ int store_begin(struct store *store, const char *id, const struct store_source *
         return store_fail(store);
     }
     store->begun = true;
-    if (store_choose_id(store, id, source, &old) != 0 || drop_run(store, old) != 0 ||
-        next_number(store, run) != 0 || (collected && store_take_lines(store, *run) != 0)) {
+    if ((collected && store_first_line(store, &newcomer.first_event) != 0) ||
+        store_place(store, &newcomer, &place) != 0) {
+        return store_fail(store);
+    }
+    if (place.present) {
+        store->present = true;
+        *run = place.old;
+        return 0;
+    }
+    if (drop_run(store, place.old) != 0 ||
+        store_ask(store, "SELECT coalesce(max(run), 0) + 1 FROM run", run) != 0 ||
+        (collected && store_take_lines(store, *run) != 0)) {
         return store_fail(store);
     }
     store_libraries_write(store, *run);
@@ -256,6 +218,7 @@ int store_end(struct store *store)
         (void)store_sql(store, "ROLLBACK");
     }
     store->begun = false;
+    store->present = false;
     store_collect_end(store);
     return store->err;
 }
@@ -281,7 +244,7 @@ void store_row(struct store *store, enum store_table table, const struct store_v
     ASSERT(count == store_tables[table].columns);
     sqlite3_stmt *insert = store->insert[table];
     int result = SQLITE_OK;
-    if (store->err != 0) {
+    if (store->err != 0 || store->present) {
         return;
     }
     for (size_t i = 0; i < count && result == SQLITE_OK; i++) {

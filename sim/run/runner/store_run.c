@@ -49,6 +49,13 @@ static void on_line(struct run_sink *sink, const struct run_line *line)
     }
 }
 
+static int begin(const struct run *run, struct store *store, const char *id, int64_t *number)
+{
+    const struct run_summary sum = run_summary(run);
+    const struct store_source source = run_source(run->s, &sum, true);
+    return store_begin(store, id, &source, number);
+}
+
 /* Runs on real processes cannot be repeated, so each keeps its trace in memory. -----------------*/
 
 static void drop_oldest_lines(struct run *run)
@@ -122,7 +129,6 @@ static void save_artifacts(const struct run *run, const char *build, struct stor
 
 int run_store(struct run *run, const char *build, const char *path, struct buf *why)
 {
-    const struct store_source source = {run->s->path, run->s->text};
     struct store *store = NULL;
     struct buf id = {.mem = run->mem};
     int64_t number = 0;
@@ -137,7 +143,7 @@ int run_store(struct run *run, const char *build, const char *path, struct buf *
         line.time_ns = journal_time(run->journal, line.time_ns);
         store_line(store, &line);
     }
-    err = err != 0 ? err : store_begin(store, buf_cstr(&id), &source, &number);
+    err = err != 0 ? err : begin(run, store, buf_cstr(&id), &number);
     if (err == 0) {
         run_save(run, build, store, number);
         save_artifacts(run, build, store, number);
@@ -173,7 +179,6 @@ int run_into(const struct scenario *s, const struct run_options *options, const 
     }
     buf_init(&id, why->mem);
     run_id(s, options->seed, build, &id);
-    const struct store_source source = {s->path, s->text};
     int64_t number = 0;
     int err = store_collect(into.store);
     if (err == 0) {
@@ -188,7 +193,7 @@ int run_into(const struct scenario *s, const struct run_options *options, const 
             run_differs(*out, differs);
         }
         (*out)->journal->stored.kept_from = into.kept_from;
-        err = store_begin(into.store, buf_cstr(&id), &source, &number);
+        err = begin(*out, into.store, buf_cstr(&id), &number);
     }
     if (err == 0) {
         run_save(*out, build, into.store, number);

@@ -116,7 +116,7 @@ static void store_outcome(struct campaign *c, const struct pending *p)
     run_id(s, seed, c->options.build, &id);
     target_add_id(c->options.target, &id);
     bool whole = verdict_fails(p->outcome.sum.verdict);
-    const struct store_source source = {s->path, whole ? s->text : slice_str("")};
+    const struct store_source source = run_source(s, &p->outcome.sum, whole);
     int err = store_begin(c->store, buf_cstr(&id), &source, &row);
     if (err == 0) {
         run_save_summary(s, seed, c->options.build, &p->outcome.sum, whole, c->store, row);

@@ -12,6 +12,16 @@ static uint64_t identity(const struct campaign *c)
     for (size_t i = 0; i < c->parts.count; i++) {
         hash = hash64(c->parts.items[i].s->text.ptr, c->parts.items[i].s->text.len, hash);
     }
+    const struct target *target = c->options.target;
+    if (target != NULL) {
+        /* The path in the platform's name may differ between the machines of a campaign. */
+        hash = hash64(target->version, strlen(target->version), hash + target_is_real(target));
+        for (size_t i = 0; i < target->flags.count; i++) {
+            const struct flag *flag = &target->flags.items[i];
+            hash = hash64(flag->name, strlen(flag->name), hash);
+            hash = hash64(flag->value, strlen(flag->value), hash);
+        }
+    }
     return hash;
 }
 
@@ -29,7 +39,11 @@ int shard_record(const struct campaign *c)
                                     .shards = c->options.shards,
                                     .finished = !campaign_unfinished(c),
                                     .verdict = verdict_name(campaign_worst(c))};
-    return store_shard_write(c->store, &row);
+    /* If the simulator has repeated every run, a better verdict is due to --known, --unreached or
+     * more memory. */
+    bool repeated = !target_is_real(c->options.target) && c->done == c->total &&
+                    campaign_worst(c) != VERDICT_UNFINISHED;
+    return store_shard_write(c->store, &row, repeated);
 }
 
 static enum verdict worse(enum verdict a, enum verdict b)

@@ -28,6 +28,8 @@ void output_json(const struct journal *journal, const char *build, struct buf *o
 /* store_rows.c */
 void output_save(const struct journal *journal, const char *build, struct store *store,
                  int64_t number);
+/* Returns what store_begin has to know of the row that run_save_summary will write. */
+struct store_source run_source(const struct scenario *s, const struct run_summary *sum, bool whole);
 /* Stores only the row of table `run`, from a summary that may come from another process. With
  * `whole`, the row has the text of the scenario. */
 void run_save_summary(const struct scenario *s, uint64_t seed, const char *build,

@@ -163,6 +163,24 @@ static void test_shards_partition_the_campaign(void **state)
     assert_string_equal(rows("merged.db", ids), other);
 }
 
+static void test_later_runs_leave_a_stored_failure_whole(void **state)
+{
+    static const char sql[] =
+        "SELECT verdict, (SELECT min(n) < 9 FROM event e WHERE e.run = r.run) "
+        "FROM run r WHERE seed = 6 ORDER BY id";
+    (void)state;
+    write_file("edited.yaml", "scenario: edited\n" HEAD FAILING);
+    assert_exit(7, "run edited.yaml --seed 6 --db later.db");
+    assert_exit(7, "campaign edited.yaml --seeds 1..6 --db later.db");
+    assert_exit(7, "run edited.yaml --seed 6 --db later.db --keep-bytes 1KiB");
+    assert_string_equal(rows("later.db", sql), "unmet|1|\n");
+    assert_exit(0, "run edited.yaml --seed 6 --db later.db --until 500ms");
+    assert_says("#2");
+    write_file("edited.yaml", "scenario: edited\n" HEAD PASSING);
+    assert_exit(0, "campaign edited.yaml --seeds 1..6 --db later.db");
+    assert_string_equal(rows("later.db", sql), "unmet|1|\nstopped|1|\npass||\n");
+}
+
 static void test_merge_prefers_runs_with_all_events(void **state)
 {
     (void)state;
@@ -418,6 +436,7 @@ int main(void)
         cmocka_unit_test(test_five_failures_of_a_kind_are_stored_with_all_events),
         cmocka_unit_test(test_failure_is_stored_without_db_option),
         cmocka_unit_test(test_shards_partition_the_campaign),
+        cmocka_unit_test(test_later_runs_leave_a_stored_failure_whole),
         cmocka_unit_test(test_merge_prefers_runs_with_all_events),
         cmocka_unit_test(test_limit_of_events_holds_for_each_run_and_its_replay),
         cmocka_unit_test(test_known_failures_do_not_fail),

@@ -16,8 +16,11 @@ struct store_shard {
     const char *verdict;
 };
 
-/* Writes the row of a shard, or replaces it. Returns 0 or ERR_IO. */
-int store_shard_write(struct store *store, const struct store_shard *shard) MUST_CHECK;
+/* Writes the row of a shard, or replaces it. A failure that the row records stays until a worse
+ * one, unless the new verdict `overrules` it: it comes from the very same runs. Returns 0 or
+ * ERR_IO. */
+int store_shard_write(struct store *store, const struct store_shard *shard,
+                      bool overrules) MUST_CHECK;
 /* Reads all shards of the campaigns of which store_merge has copied one since the file was opened,
  * sorted by campaign and number. They are allocated from `mem`. Returns 0 or ERR_IO. */
 int store_shards_merged(struct store *store, struct mem *mem, struct store_shard **shards,

@@ -4,8 +4,13 @@
  * This module knows the schema, but not where the rows come from. A file can have any number of
  * runs. All rows of a run are written in one transaction after its end, so the file has only
  * complete runs, even if the writer crashes, and several processes can add runs at the same time.
- * Until then the lines of its trace are in a temporary file. A run replaces an earlier one with the
- * same ID.
+ * Until then the lines of its trace are in a temporary file.
+ *
+ * A run replaces a stored one with the same ID and scenario only if no evidence is lost:
+ *   - It is the same run again: verdict, fingerprint and trace hash are equal, and it was not on
+ *     real processes. If the stored one has more of the trace, that one stays instead.
+ *   - Or the stored run has not failed. But the summary of a pass does not replace a whole run.
+ * Otherwise both are kept, and the new one has "#2" or more at the end of its ID.
  *
  * Invariants: a row has exactly the columns of its table, in the order of the schema; rows are only
  * written between store_begin and store_end. */
@@ -96,16 +101,18 @@ void store_line(struct store *store, const struct store_line *line);
 /* Drops the collected trace lines of events before this one. */
 void store_drop_lines(struct store *store, uint64_t event);
 
-/* The scenario file of a run; `text` may be empty if only a summary of the run is stored. */
+/* What distinguishes runs with the same ID, as in their rows of table `run`. */
 struct store_source {
     const char *path;
-    struct slice text;
+    struct slice text; /* may be empty if only a summary of the run is stored */
+    const char *verdict;
+    const char *fingerprint;
+    uint64_t trace_hash;
 };
 
 /* Begins to write a run that has ended, and its collected trace. *run is the number for all rows of
- * the run. The caller uses store_id() as the ID in its row of table `run`. An earlier run of the
- * same scenario with this ID is replaced. If a different scenario has the ID, both are kept, and
- * store_id() has "#2" or more at its end. Other processes cannot write until store_end. */
+ * the run. The caller uses store_id() as the ID in its row of table `run`. Other processes cannot
+ * write until store_end. */
 int store_begin(struct store *store, const char *id, const struct store_source *source,
                 int64_t *run) MUST_CHECK;
 /* Returns the ID of the run that was begun last. */
@@ -127,8 +134,8 @@ struct store_merged {
 };
 
 /* Copies all runs of another file, in their order, with the same rules for IDs as store_begin. A
- * run does not replace itself, and a summary does not replace a complete run. After an error
- * nothing is copied. Returns ERR_IO, or ERR_FORMAT if the other file is not a results file of this
+ * run replaces neither itself nor another run of that file. After an error nothing is
+ * copied. Returns ERR_IO, or ERR_FORMAT if the other file is not a results file of this
  * version; `why` has the reason. */
 int store_merge(struct store *store, const char *path, struct store_merged *merged,
                 struct buf *why) MUST_CHECK;

@@ -16,7 +16,7 @@
 
 #define FILE_NAME "build-test-campaign.db"
 
-static const struct store_source source = {"7", {(const uint8_t *)"7", 1}};
+static const struct store_source source = {"7", {(const uint8_t *)"7", 1}, "7", "7", 7};
 
 struct fixture {
     struct mem_pool *pool;

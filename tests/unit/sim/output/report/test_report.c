@@ -18,7 +18,7 @@
 
 #define FILE_NAME "build-test-report.db"
 
-static const struct store_source scenario_file = {"7", {(const uint8_t *)"7", 1}};
+static const struct store_source scenario_file = {"7", {(const uint8_t *)"7", 1}, "7", "7", 7};
 
 struct fixture {
     struct mem_pool *pool;

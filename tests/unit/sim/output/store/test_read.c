@@ -15,7 +15,7 @@
 #define FILE_NAME "build-test-read.db"
 
 /* The path and text of the scenario, as add_run writes them. */
-static const struct store_source source = {"7", {(const uint8_t *)"7", 1}};
+static const struct store_source source = {"7", {(const uint8_t *)"7", 1}, "7", "7", 7};
 
 struct fixture {
     struct mem_pool *pool;

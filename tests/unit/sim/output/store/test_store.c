@@ -14,7 +14,7 @@
 #define FILE_NAME "build-test-store.db"
 
 /* The path and text of the scenario, as add_run writes them. */
-static const struct store_source source = {"7", {(const uint8_t *)"7", 1}};
+static const struct store_source source = {"7", {(const uint8_t *)"7", 1}, "7", "7", 7};
 
 struct fixture {
     struct mem_pool *pool;
@@ -60,6 +60,7 @@ static void add_run_of(struct store *store, int64_t run, const char *id, const c
     row[0] = store_int(run);
     row[1] = store_text(id);
     row[6] = store_text(text);
+    row[11] = store_text("0000000000000007");
     store_row(store, STORE_RUN, row, 25);
 }
 
@@ -107,7 +108,7 @@ static void test_runs_of_different_scenarios_with_one_id_are_both_kept(void **st
     (void)state;
     struct fixture f = open_new();
     for (int i = 0; i < 4; i++) {
-        const struct store_source from = {"file.yaml", slice_str(texts[i])};
+        const struct store_source from = {"file.yaml", slice_str(texts[i]), "7", "7", 7};
         int64_t run = 0;
         assert_int_equal(store_begin(f.store, "a/1@x", &from, &run), 0);
         assert_string_equal(store_id(f.store), ids[i]);
@@ -174,7 +175,7 @@ static void add_to(const char *file, const char *id, const char *text, int64_t h
     int64_t run = 0;
     buf_init(&why, mem_pool_mem(pool));
     assert_int_equal(store_open(file, mem_pool_mem(pool), &store, &why), 0);
-    const struct store_source from = {"file.yaml", slice_str(text)};
+    const struct store_source from = {"file.yaml", slice_str(text), "7", "7", 7};
     assert_int_equal(store_begin(store, id, &from, &run), 0);
     STORE_ROW(store, STORE_METRIC, store_int(run), store_text(text), store_int(hash));
     add_run_of(store, run, store_id(store), text);

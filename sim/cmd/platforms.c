@@ -1,6 +1,7 @@
 #include "platforms.h"
 
 #include "cmd.h"
+#include "runner/runner.h"
 
 static const char *copy(struct mem *mem, struct slice text)
 {
@@ -37,7 +38,7 @@ int platforms_open(struct platforms *platforms, size_t max, struct mem *mem)
                     max == 1 ? "" : "s");
             return ERR_USAGE;
         }
-        if (target != NULL && (target_find(name, target, &why) != 0 ||
+        if (target != NULL && (run_find_target(name, target, &why) != 0 ||
                                read_flags(target, platforms->flags, &why) != 0)) {
             cmd_say(stderr, "quorate: %s\n", buf_cstr(&why));
             return ERR_USAGE;

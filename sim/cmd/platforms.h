@@ -2,7 +2,7 @@
 #ifndef CMD_PLATFORMS_H
 #define CMD_PLATFORMS_H
 
-#include "processes/target.h"
+#include "target/target.h"
 
 #define PLATFORMS_MAX 8
 

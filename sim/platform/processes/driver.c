@@ -296,6 +296,16 @@ static void raise_descriptor_limit(void)
     }
 }
 
+static void enter_from_poller(struct polling *polling)
+{
+    loop_enter(container_of(polling, struct processes, polling));
+}
+
+int processes_check(void)
+{
+    return syncs_available();
+}
+
 struct platform *processes_new(const struct processes_options *options)
 {
     struct mem_pool *pool = mem_pool_new(UINT64_MAX, -1);
@@ -311,7 +321,8 @@ struct platform *processes_new(const struct processes_options *options)
     p->addresses.mem = mem;
     p->sigpipe = signal(SIGPIPE, SIG_IGN);
     list_init(&p->children);
-    list_init(&p->finishing);
+    polling_init(&p->polling, &p->engine, options->target->etcd);
+    p->polling.enter = enter_from_poller;
     raise_descriptor_limit();
     loop_check(p, workdir_init(&p->workdir), "create a directory in TMPDIR");
     loop_init(p);

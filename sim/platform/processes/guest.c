@@ -5,15 +5,10 @@
  * its random streams follow from the seed. */
 #include <arpa/inet.h>
 
-#include "base/duration.h"
 #include "base/hash.h"
 #include "base/url.h"
-#include "client/event.h"
 #include "env/ops.h"
 #include "impl.h"
-#include "pb/rpc.pb-c.h"
-
-#define POLL_WAIT_NS (100 * MS_NS) /* how long the end of a command waits for fresh views */
 
 struct guest {
     struct env_ops ops;
@@ -52,21 +47,12 @@ static void exit_and_report(struct env *env, int code, bool clean)
     struct guest *g = guest_of(env);
     struct real_task *t = g->task;
     g->real->exit(env, code, clean);
-    if (engine_is_set(&t->end)) {
+    if (engine_is_set(&t->end.over)) {
         return;
     }
     loop_enter(g->p);
     t->code = code;
-    t->exited_ns = env_now_ns(env);
-    list_push_back(&g->p->finishing, &t->link);
-    engine_set(&g->p->engine, &t->end, g->p->engine.now_ns + POLL_WAIT_NS);
-    list_each (it, &g->p->children) {
-        struct real_task *member = container_of(it, struct real_task, link);
-        if (member->poller != NULL) {
-            poller_hurry(member->poller);
-        }
-    }
-    guests_polled(g->p);
+    polling_wait(&g->p->polling, &t->end);
 }
 
 static void refuse_services(struct env *env, struct env_services *services, const char *name)
@@ -117,29 +103,10 @@ static void on_event(struct observer *observer, const struct obs_event *event)
     (void)event;
 }
 
-static void announce_removal(struct processes *p, struct slice bytes)
-{
-    ProtobufCMessage *request = NULL;
-    if (pb_unpack(p->platform.mem, client_member_remove.request, bytes, &pb_limits_request,
-                  &request) != 0) {
-        return;
-    }
-    list_each (it, &p->children) {
-        struct poller *poller = container_of(it, struct real_task, link)->poller;
-        if (poller != NULL) {
-            poller_expect_removal(poller, ((Etcdserverpb__MemberRemoveRequest *)request)->id);
-        }
-    }
-    pb_free(p->platform.mem, request);
-}
-
 static void on_call(struct observer *observer, const struct client_event *event)
 {
     struct guest *g = container_of(observer, struct guest, relay);
-    if (event->kind == CLIENT_QUEUED && event->method == &client_member_remove &&
-        g->p->options.target->etcd) {
-        announce_removal(g->p, event->bytes);
-    }
+    polling_note_call(&g->p->polling, event);
     if (g->observer != NULL && g->observer->call != NULL) {
         loop_enter(g->p);
         g->observer->call(g->observer, event);
@@ -160,36 +127,15 @@ static void on_output(void *data, enum env_output to, struct slice text)
 
 static void end(struct real_task *t, enum task_state state, int code)
 {
-    engine_cancel(t->task.machine->platform->engine, &t->end);
-    list_remove(&t->link);
+    polling_wait_cancel(&processes_of(t->task.machine)->polling, &t->end);
     loop_retire(t);
     task_ended(&t->task, state, code);
 }
 
 static void on_end(struct engine_event *event)
 {
-    struct real_task *t = container_of(event, struct real_task, end);
+    struct real_task *t = container_of(event, struct real_task, end.over);
     end(t, TASK_EXITED, t->code);
-}
-
-/* The next step may depend on what a command has done, such as a new member or leader. So the end
- * of a command is reported when all members that can answer have been asked since. */
-void guests_polled(struct processes *p)
-{
-    int64_t oldest_ns = INT64_MAX;
-    list_each (it, &p->children) {
-        const struct real_task *t = container_of(it, struct real_task, link);
-        if (t->view.last.id != 0 && !machine_of(t)->paused && t->view.last.asked_ns < oldest_ns) {
-            oldest_ns = t->view.last.asked_ns;
-        }
-    }
-    list_each_safe (it, &p->finishing) {
-        struct real_task *t = container_of(it, struct real_task, link);
-        if (t->exited_ns < oldest_ns) {
-            list_remove(it);
-            engine_set(&p->engine, &t->end, p->engine.now_ns);
-        }
-    }
 }
 
 /* Copies the arguments. Servers dial the URLs of --peer-urls, so these become real ones. */
@@ -223,7 +169,7 @@ void guest_start(struct real_task *t, const struct task_start *start)
                         .p = p};
     inet_ntop(AF_INET, &source, g->source, sizeof(g->source));
     buf_add_slice(&input, start->input);
-    t->end.run = on_end;
+    t->end.over.run = on_end;
     t->node = uv_world_start(p->world, &(struct uv_node_options){.program = &program,
                                                                  .args = copy_args(p, start),
                                                                  .arg_count = start->arg_count,

@@ -2,13 +2,14 @@
 #ifndef PROCESSES_IMPL_H
 #define PROCESSES_IMPL_H
 
-#include "child.h"
+#include "child/child.h"
+#include "child/procfs.h"
 #include "platform/driver.h"
+#include "polling/polling.h"
 #include "processes/processes.h"
-#include "procfs.h"
 #include "proxy.h"
 #include "syncs.h"
-#include "views.h"
+#include "uv_world/uv_world.h"
 #include "workdir.h"
 
 /* Clients connect from this address plus the number of their machine: 127.1.0.1 and so on. */
@@ -27,7 +28,7 @@ struct real_machine {
 
 struct real_task {
     struct task task;
-    struct list link;     /* in processes.children or processes.finishing */
+    struct list link;     /* in processes.children */
     struct buf output[2]; /* standard output and standard error */
     struct uv_node *node; /* a client, or the poller of a member; NULL: none */
     /* A child process. */
@@ -36,11 +37,12 @@ struct real_task {
     bool external;
     bool killed;
     struct procfs_waits *waits; /* at the last look */
-    struct poller *poller;
-    struct view view;
+    struct polled_process polled;
+    struct env *poller; /* the env of `node`; NULL: it has not started yet */
+    bool poller_woken;
+    struct observer poller_handle;
     /* A client that has exited. Its end is reported when the members have been polled again. */
-    struct engine_event end;
-    int64_t exited_ns;
+    struct polling_wait end;
     int code;
 };
 
@@ -58,9 +60,8 @@ struct processes {
     struct workdir workdir;
     struct addresses addresses;
     struct proxy proxy;
-    struct newest_config newest;
+    struct polling polling;
     struct list children;
-    struct list finishing;
     ARRAY(struct uv_node *) retired; /* nodes to be freed when their sockets are closed */
     size_t images;
     int64_t servers_cpu_ns;
@@ -107,8 +108,6 @@ uint32_t program_dialler(struct proxy *proxy, const struct sockaddr_in *from,
 /* guest.c: clients inside of the runner */
 void guest_start(struct real_task *t, const struct task_start *start);
 void guest_signal(struct real_task *t, enum task_signal signal);
-/* To be called after each answer to a poll. */
-void guests_polled(struct processes *p);
 
 /* starvation.c */
 void starvation_init(struct processes *p);

@@ -51,21 +51,14 @@ static const char *translate(struct command_line *c, struct slice name, struct s
 static void add_server_args(struct command_line *c, const struct task_start *start)
 {
     const struct target *target = c->p->options.target;
+    size_t count = 0;
+    const char **args = target_arguments(target, start->args, start->arg_count, c->mem, &count);
     *ARRAY_PUSH(c->mem, c->args) = target->path;
-    if (target->etcd) {
-        /* Scenarios assume the defaults of quorated and etcd 3.5. A later flag overrides these. */
-        *ARRAY_PUSH(c->mem, c->args) = "--pre-vote=true";
-        *ARRAY_PUSH(c->mem, c->args) = "--logger=zap";
-    }
-    for (size_t i = 1; i < start->arg_count; i++) {
-        struct slice value = slice_str(start->args[i]);
+    for (size_t i = 1; i < count; i++) {
+        struct slice value = slice_str(args[i]);
         struct slice name = slice_cut(&value, '=');
-        /* A run cannot be repeated to learn more, so members log as much as by default. */
-        bool quiet = strcmp(start->args[i], "--log-level=error") == 0;
-        if (!quiet && !target_ignores(target, slice_from(name, 2))) {
-            const char *arg = translate(c, name, value);
-            *ARRAY_PUSH(c->mem, c->args) = arg;
-        }
+        const char *arg = translate(c, name, value);
+        *ARRAY_PUSH(c->mem, c->args) = arg;
     }
 }
 
@@ -118,15 +111,6 @@ static void on_output(void *data, struct slice text)
     }
 }
 
-/* True if a poll has made a removed etcd panic, shortly before it would have ended with code 0.
- * poller_expect_removal cannot prevent that for a member that learns of its removal late. */
-static bool ended_by_poll(struct real_task *t)
-{
-    const char *panic =
-        strstr(buf_cstr(&t->output[1]), "panic: failed to find local ID in cluster");
-    return panic != NULL && strstr(panic, "maintenanceServer).Status(") != NULL;
-}
-
 static void on_ended(void *data, int code, int64_t cpu_ns)
 {
     struct real_task *t = data;
@@ -136,7 +120,7 @@ static void on_ended(void *data, int code, int64_t cpu_ns)
         end_line(t);
     }
     t->child = NULL;
-    t->poller = NULL;
+    polling_remove(&t->polled);
     list_remove(&t->link);
     loop_retire(t);
     if (!t->external) {
@@ -151,17 +135,51 @@ static void on_ended(void *data, int code, int64_t cpu_ns)
     if (!p->finished) {
         loop_enter(p);
         task_ended(&t->task, t->killed ? TASK_KILLED : TASK_EXITED,
-                   code == 2 && ended_by_poll(t) ? 0 : code);
+                   polling_exit_code(code, buf_cstr(&t->output[1])));
     }
 }
 
-static void on_polled(void *data, const struct polled *state)
+static void wake_poller(struct polled_process *polled)
 {
-    struct real_task *t = data;
-    struct processes *p = processes_of(t->task.machine);
-    loop_enter(p);
-    view_update(&t->view, &p->newest, state);
-    guests_polled(p);
+    struct real_task *t = container_of(polled, struct real_task, polled);
+    t->poller_woken = true;
+    if (t->poller != NULL) {
+        polling_turn(polled, t->poller);
+    }
+}
+
+static void begin_poller(struct env *env)
+{
+    struct real_task *t = container_of(env->observer, struct real_task, poller_handle);
+    env->observer = NULL;
+    t->poller = env;
+    if (t->poller_woken) {
+        polling_turn(&t->polled, env);
+    }
+}
+
+static void ignore_output(void *data, enum env_output to, struct slice text)
+{
+    (void)data;
+    (void)to;
+    (void)text;
+}
+
+/* Polls a member at its inner ports, which no link fault affects. */
+static void start_poller(struct real_task *t, const struct command_line *c,
+                         struct observer *observer)
+{
+    static const struct env_program program = {"poller", begin_poller};
+    const struct polled_ports ports = {LOOPBACK, LOOPBACK, c->client->ports[SIDE_INNER],
+                                       c->peer->ports[SIDE_INNER]};
+    t->node = uv_world_start(c->p->world, &(struct uv_node_options){.program = &program,
+                                                                    .output = ignore_output,
+                                                                    .observer = &t->poller_handle,
+                                                                    .log_level = LOG_ERROR});
+    t->poller = NULL;
+    t->poller_woken = false;
+    t->polled.wake = wake_poller;
+    polling_add(&c->p->polling, &t->polled, &ports, observer);
 }
 
 /* Connects a started server to the proxy, its disk and its poller. */
@@ -181,11 +199,8 @@ static void attach(struct real_task *t, const struct command_line *c, struct obs
     loop_check(p, proxy_listen(&p->proxy, number, c->peer), "listen on " LOOPBACK);
     loop_check(p, proxy_listen(&p->proxy, number, c->client), "listen on " LOOPBACK);
     m->client_port = c->client->ports[SIDE_OUTER];
-    t->view = (struct view){.observer = observer};
     if (observer != NULL) {
-        const struct poller_options options = {c->client->ports[SIDE_INNER],
-                                               c->peer->ports[SIDE_INNER], on_polled, t};
-        t->node = poller_start(p->world, p->platform.mem, &options, &t->poller);
+        start_poller(t, c, observer);
     }
 }
 
@@ -235,6 +250,7 @@ void program_signal(struct real_task *t, enum task_signal signal)
     case SIGNAL_RESUME:
         /* Threads stop a moment after the signal, so the proxy holds their bytes, too. */
         machine_of(t)->paused = signal == SIGNAL_PAUSE;
+        t->polled.paused = signal == SIGNAL_PAUSE;
         proxy_resume(&processes_of(t->task.machine)->proxy);
         child_signal(t->child, signal == SIGNAL_PAUSE ? SIGSTOP : SIGCONT);
         break;

@@ -13,7 +13,7 @@
 #include <unistd.h>
 
 #include "base/fmt.h"
-#include "child.h"
+#include "child/child.h"
 
 #define PREFIX "quorate-run-"
 /* Created when the directory is locked. Directories without this file are never removed. */

@@ -4,6 +4,13 @@
 #include "processes/processes.h"
 #include "run.h"
 
+int run_find_target(const char *name, struct target *target, struct buf *why)
+{
+    int err = target_find(name, target, why);
+    target->seccomp_err = processes_check();
+    return err;
+}
+
 const struct scenario *real_scenario(struct run *run, const struct scenario *s)
 {
     const struct target *target = run->journal->options.target;

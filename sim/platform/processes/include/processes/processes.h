@@ -4,18 +4,15 @@
  * but not its timing. Clients run inside of the runner, on the same event loop as the proxy.
  *
  *   driver.c      links, disks and power             program.c     servers and external programs
- *   guest.c       clients inside of the runner       poller.c      what a member says of itself
- *   views.c       polled states as events            starvation.c  waits for a processor
- *   child.c       supervision of processes           workdir.c     directories and their removal
+ *   guest.c       clients inside of the runner       starvation.c  waits for a processor
+ *   loop.c        the engine in real time            workdir.c     directories and their removal
  *   addresses.c   scenario addresses and ports       proxy.c, links.c   connections and faults
- *   syncs.c       intercepted syncs                  durable.c     what a power failure leaves
- *   target.c      the server program                 refusals.c    what cannot be done
- *   loop.c        the engine in real time            procfs.c      what Linux tells */
+ *   syncs.c       intercepted syncs                  durable.c     what a power failure leaves */
 #ifndef PROCESSES_PROCESSES_H
 #define PROCESSES_PROCESSES_H
 
 #include "platform/platform.h"
-#include "processes/target.h"
+#include "target/target.h"
 
 struct processes_options {
     const struct target *target; /* must live longer than the platform */
@@ -26,6 +23,8 @@ struct processes_options {
     int64_t sync_max_ns; /* longest time of a sync without faults */
 };
 
+/* Returns a negative errno if the system does not let syncs be intercepted. */
+int processes_check(void);
 /* An error of this machine, now or later, is reported in platform.trouble. */
 struct platform *processes_new(const struct processes_options *options);
 

@@ -25,14 +25,17 @@
 #include "base/slice.h"
 #include "journal/summary.h"
 #include "output/output.h"
-#include "processes/target.h"
 #include "scenario/scenario.h"
 #include "store/store.h"
+#include "target/target.h"
 
 struct run_options run_options_default(uint64_t seed);
 /* The default limit: 50 million events, and one million more for each minute of `until`. A healthy
  * cluster of 30 members stays below it; an endless storm of messages reaches it within minutes. */
 uint64_t run_events_limit(const struct scenario *s);
+
+/* Like target_find, and learns what this machine lets the target's platform do. */
+int run_find_target(const char *name, struct target *target, struct buf *why) MUST_CHECK;
 
 /* Appends a line `PATH:LINE:COLUMN: text` to `mistakes` for each flag of the scenario that quorated
  * refuses. Returns their number. */

@@ -1,5 +1,5 @@
-quorate_tests(LIBS processes uv_world PkgConfig::UV)
-foreach(test addresses child proxy syncs views)
+quorate_tests(LIBS processes child uv_world PkgConfig::UV)
+foreach(test addresses child proxy syncs)
     target_include_directories(unit.sim.platform.processes.${test} PRIVATE ${CMAKE_SOURCE_DIR}/sim/platform/processes)
     target_compile_definitions(unit.sim.platform.processes.${test} PRIVATE _GNU_SOURCE)
 endforeach()

@@ -14,7 +14,7 @@
 
 #include "base/duration.h"
 #include "base/fmt.h"
-#include "child.h"
+#include "child/child.h"
 #include "workdir.h"
 
 static struct mem_pool *pool;

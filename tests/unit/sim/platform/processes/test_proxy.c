@@ -11,7 +11,7 @@
 #include <unistd.h>
 
 #include "base/duration.h"
-#include "procfs.h"
+#include "child/procfs.h"
 #include "proxy.h"
 
 #define CLIENT 1

@@ -8,7 +8,7 @@
 
 #include "base/duration.h"
 #include "base/fmt.h"
-#include "child.h"
+#include "child/child.h"
 #include "syncs.h"
 #include "workdir.h"
 

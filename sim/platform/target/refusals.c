@@ -1,5 +1,5 @@
 /* The parts of the scenario language that need the simulator, with the reasons. */
-#include "processes/target.h"
+#include "target/target.h"
 
 #define BIT(n)     (UINT32_C(1) << (n))
 

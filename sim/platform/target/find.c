@@ -1,4 +1,4 @@
-#include "processes/target.h"
+#include "target/target.h"
 
 #include <errno.h>
 #include <stdlib.h>
@@ -6,8 +6,7 @@
 
 #include "base/duration.h"
 #include "base/text.h"
-#include "child.h"
-#include "syncs.h"
+#include "child/child.h"
 
 #define ANSWER_NS (30 * SEC_NS) /* time limit for --version */
 
@@ -119,7 +118,6 @@ int target_find(const char *name, struct target *target, struct buf *why)
             target->ignored |= known ? 0 : UINT32_C(1) << i;
         }
     }
-    target->seccomp_err = syncs_available();
     return 0;
 }
 
@@ -131,6 +129,27 @@ bool target_ignores(const struct target *target, struct slice flag)
         }
     }
     return false;
+}
+
+const char **target_arguments(const struct target *target, const char *const *args,
+                              size_t arg_count, struct mem *mem, size_t *count)
+{
+    const char **own = mem_zalloc(mem, arg_count + 3, sizeof(own[0]));
+    *count = 0;
+    own[(*count)++] = target->etcd ? "etcd" : "quorated";
+    if (target->etcd) {
+        /* Scenarios assume the defaults of quorated and etcd 3.5. A later flag overrides these. */
+        own[(*count)++] = "--pre-vote=true";
+        own[(*count)++] = "--logger=zap";
+    }
+    for (size_t i = 1; i < arg_count; i++) {
+        /* The log is all that such a member tells of its reasons, so it logs as by default. */
+        if (strcmp(args[i], "--log-level=error") != 0 &&
+            !target_ignores(target, slice_of(args[i] + 2, strcspn(args[i] + 2, "=")))) {
+            own[(*count)++] = args[i];
+        }
+    }
+    return own;
 }
 
 /* True if the flag could lead a server to an address or a file outside of the run. */

@@ -1,9 +1,29 @@
-/* Turns the polled states of members into the events that a simulated member reports. */
-#ifndef PROCESSES_VIEWS_H
-#define PROCESSES_VIEWS_H
+/* Turns the polled states of members into the events that the built-in server reports. */
+#ifndef POLLING_VIEWS_H
+#define POLLING_VIEWS_H
 
+#include "base/limits.h"
+#include "base/types.h"
 #include "env/observer.h"
-#include "poller.h"
+
+/* IDs in ascending order; the rest of the arrays is 0. */
+struct polled_config {
+    member_id_t voters[MEMBERS_MAX];
+    member_id_t learners[MEMBERS_MAX];
+    size_t voter_count;
+    size_t learner_count;
+};
+
+struct polled {
+    member_id_t id;
+    member_id_t leader;
+    bool learner;
+    term_t term;
+    index_t commit;
+    index_t applied;
+    revision_t revision;
+    struct polled_config config; /* as it was at `applied` */
+};
 
 /* The newest configuration that any member has shown. A server does not say which entry has made
  * it, so `index` is the applied index at which it was first seen. Zeros at first. */

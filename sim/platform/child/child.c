@@ -1,4 +1,4 @@
-#include "child.h"
+#include "child/child.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -13,7 +13,7 @@
 
 #include "base/assert.h"
 #include "base/duration.h"
-#include "procfs.h"
+#include "child/procfs.h"
 
 #define PIPE_BYTES (1 << 20) /* so that a child does not wait for a busy runner */
 

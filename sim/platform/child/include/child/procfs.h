@@ -1,6 +1,6 @@
 /* What Linux tells about processes and their sockets. */
-#ifndef PROCESSES_PROCFS_H
-#define PROCESSES_PROCFS_H
+#ifndef CHILD_PROCFS_H
+#define CHILD_PROCFS_H
 
 #include <netinet/in.h>
 #include <stdbool.h>

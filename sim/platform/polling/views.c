@@ -1,4 +1,4 @@
-#include "views.h"
+#include "polling/views.h"
 
 static bool same_config(const struct polled_config *a, const struct polled_config *b)
 {

@@ -1,6 +1,6 @@
-/* The server program that a run on real processes tests, and what can be done to it. */
-#ifndef PROCESSES_TARGET_H
-#define PROCESSES_TARGET_H
+/* Finds the unmodified server program that a run tests, and says what can be done to it. */
+#ifndef TARGET_TARGET_H
+#define TARGET_TARGET_H
 
 #include "scenario/target.h"
 
@@ -9,6 +9,10 @@
 int target_find(const char *name, struct target *target, struct buf *why) MUST_CHECK;
 /* True if the flag only tunes sizes inside of quorated, and is not passed to this program. */
 bool target_ignores(const struct target *target, struct slice flag);
+/* Returns the command line for this program, given that for the built-in server. It ends with NULL,
+ * and borrows the texts of `args`. */
+const char **target_arguments(const struct target *target, const char *const *args,
+                              size_t arg_count, struct mem *mem, size_t *count);
 /* Returns false and appends the reason if members cannot be started with this flag. */
 bool target_accepts(const struct target *target, const struct flag *flag, struct buf *why);
 

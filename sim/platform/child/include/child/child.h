@@ -4,8 +4,8 @@
  * adopts every descendant of the child. It reports the child's end over a socket. When that socket
  * closes, as it also does after SIGKILL of the runner, it kills all descendants. If the supervisor
  * itself is killed, the kernel kills the child. The runner needs no signal handler. */
-#ifndef PROCESSES_CHILD_H
-#define PROCESSES_CHILD_H
+#ifndef CHILD_CHILD_H
+#define CHILD_CHILD_H
 
 #include <sys/types.h>
 #include <uv.h>

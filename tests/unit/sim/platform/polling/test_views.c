@@ -6,7 +6,7 @@
 #include <cmocka.h>
 /* clang-format on */
 
-#include "views.h"
+#include "polling/views.h"
 
 struct member {
     struct observer observer;

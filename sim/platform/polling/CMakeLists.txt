@@ -1,0 +1,1 @@
+quorate_module(polling DEPS engine env base LIBS client peer membership)

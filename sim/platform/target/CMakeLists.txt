@@ -1,0 +1,2 @@
+quorate_module(target DEPS scenario base LIBS child)
+target_compile_definitions(target PRIVATE _GNU_SOURCE)

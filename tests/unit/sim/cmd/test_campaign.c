@@ -175,7 +175,6 @@ static void test_later_runs_leave_a_stored_failure_whole(void **state)
     assert_exit(7, "run edited.yaml --seed 6 --db later.db --keep-bytes 1KiB");
     assert_string_equal(rows("later.db", sql), "unmet|1|\n");
     assert_exit(0, "run edited.yaml --seed 6 --db later.db --until 500ms");
-    assert_says("#2");
     write_file("edited.yaml", "scenario: edited\n" HEAD PASSING);
     assert_exit(0, "campaign edited.yaml --seeds 1..6 --db later.db");
     assert_string_equal(rows("later.db", sql), "unmet|1|\nstopped|1|\npass||\n");

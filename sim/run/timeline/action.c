@@ -428,15 +428,6 @@ static bool hits_machine(const struct timeline *t, const struct action *a)
     return whos_resolve(t, &a->who) != 0;
 }
 
-static bool hits_links(const struct timeline *t, const struct action *a)
-{
-    size_t groups = 0;
-    for (size_t i = 0; i < a->group_count; i++) {
-        groups += whos_resolve(t, &a->groups[i]) != 0;
-    }
-    return groups >= (a->group_count > 1 && !a->link.clients ? 2 : 1);
-}
-
 /* The table -------------------------------------------------------------------------------------*/
 
 /* How an action is played. sim/scenario/action_table.c has the matching rows that say what it is.
@@ -446,7 +437,8 @@ struct play {
     void (*end)(struct timeline *t, size_t index); /* by `heal`, or after `for` */
     /* Only after `for`, for each member of the step. */
     void (*undo)(struct timeline *t, const struct action *a, struct member *m);
-    /* False if a fault finds no member to act on, as `crash: leader` does while nobody leads. */
+    /* False if a fault finds no member to act on, as `crash: leader` does while nobody leads.
+     * Faults of the network count the links that they hit instead (network.c). */
     bool (*hits)(const struct timeline *t, const struct action *a);
 };
 
@@ -460,9 +452,9 @@ static const struct play plays[] = {
     [ACTION_CRASH] = {.begin = do_end, .undo = undo_end, .hits = hits_process},
     [ACTION_POWER_OFF] = {.begin = do_end, .undo = undo_end, .hits = hits_process},
     [ACTION_PAUSE] = {.begin = do_end, .undo = undo_pause, .hits = hits_process},
-    [ACTION_PARTITION] = {.begin = do_network, .end = end_network, .hits = hits_links},
+    [ACTION_PARTITION] = {.begin = do_network, .end = end_network},
     [ACTION_HEAL] = {.begin = do_heal},
-    [ACTION_LINK] = {.begin = do_network, .end = end_network, .hits = hits_links},
+    [ACTION_LINK] = {.begin = do_network, .end = end_network},
     [ACTION_EXIT] = {.begin = do_exit},
     [ACTION_SAVE_DIR] = {.begin = do_save},
     [ACTION_DISK] = {.begin = do_disk, .end = action_disk_end, .hits = hits_machine},

@@ -1,6 +1,23 @@
 /* Network faults of a scenario: partitions and bad links. */
 #include "impl.h"
 
+static bool is_member(const struct timeline *t, const struct machine *machine)
+{
+    for (size_t i = 0; i < t->member_count; i++) {
+        if (t->members[i].host == machine) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void add_fault(struct timeline *t, struct machine *from, struct machine *to,
+                      const char *label, const struct net_fault *fault)
+{
+    machine_link_fault(from, to, label, fault);
+    t->links_hit += is_member(t, from) || is_member(t, to);
+}
+
 static void set_group(struct timeline *t, uint32_t *group, uint64_t set, uint32_t number)
 {
     for (size_t i = 0; i < t->member_count; i++) {
@@ -15,24 +32,17 @@ static void set_group(struct timeline *t, uint32_t *group, uint64_t set, uint32_
 static void set_clients(struct timeline *t, uint32_t *group, size_t machines, uint32_t number)
 {
     for (size_t i = 0; i < machines; i++) {
-        bool member = false;
-        for (size_t k = 0; k < t->member_count; k++) {
-            const struct machine *host = t->members[k].host;
-            member = member || (host != NULL && host->index == i);
-        }
-        if (!member) {
+        if (!is_member(t, t->platform->machines.items[i])) {
             group[i] = number;
         }
     }
 }
 
-/* True if the list names the site that the client of `load` was given. */
-static bool has_client(const struct timeline *t, const struct who_list *list,
-                       const struct probe *client)
+/* True if the list names the site of a client's machine. */
+static bool has_client(const struct who_list *list, const struct site_client *client)
 {
-    const struct load_spec *load = &t->s->loads[client->group];
-    for (size_t i = 0; i < list->count && load->site_given; i++) {
-        if (list->items[i].kind == WHO_SITE && list->items[i].member == load->site) {
+    for (size_t i = 0; i < list->count; i++) {
+        if (list->items[i].kind == WHO_SITE && list->items[i].member == client->site) {
             return true;
         }
     }
@@ -43,9 +53,9 @@ static bool has_client(const struct timeline *t, const struct who_list *list,
 static void set_site_clients(struct timeline *t, uint32_t *group, const struct who_list *list,
                              uint32_t number)
 {
-    for (size_t i = 0; i < t->clients.count; i++) {
-        if (has_client(t, list, &t->clients.items[i])) {
-            group[t->clients.items[i].node->machine->index] = number;
+    for (size_t i = 0; i < t->site_clients.count; i++) {
+        if (has_client(list, &t->site_clients.items[i])) {
+            group[t->site_clients.items[i].machine->index] = number;
         }
     }
 }
@@ -58,7 +68,7 @@ static void separate(struct timeline *t, const char *label, const uint32_t *grou
     for (size_t a = 0; a < t->platform->machines.count; a++) {
         for (size_t b = 0; b < t->platform->machines.count; b++) {
             if (group[a] != 0 && group[b] != 0 && group[a] != group[b]) {
-                machine_link_fault(machines[a], machines[b], label, &blocked);
+                add_fault(t, machines[a], machines[b], label, &blocked);
             }
         }
     }
@@ -125,7 +135,7 @@ static void fault_links(struct timeline *t, const char *label, uint64_t from, ui
         for (size_t k = 0; k < t->member_count; k++) {
             if ((from & bit(i)) != 0 && (to & bit(k)) != 0 && i != k &&
                 t->members[i].host != NULL && t->members[k].host != NULL) {
-                machine_link_fault(t->members[i].host, t->members[k].host, label, fault);
+                add_fault(t, t->members[i].host, t->members[k].host, label, fault);
             }
         }
     }
@@ -137,10 +147,10 @@ static void fault_site_clients(struct timeline *t, const char *label, const stru
                                const struct net_fault *fault)
 {
     const uint64_t sides[] = {whos_placed(t, &a->groups[0]), whos_placed(t, &a->groups[1])};
-    for (size_t k = 0; k < t->clients.count; k++) {
-        struct machine *client = t->clients.items[k].node->machine;
-        uint64_t to = has_client(t, &a->groups[0], &t->clients.items[k]) ? sides[1] : 0;
-        uint64_t from = has_client(t, &a->groups[1], &t->clients.items[k]) ? sides[0] : 0;
+    for (size_t k = 0; k < t->site_clients.count; k++) {
+        struct machine *client = t->site_clients.items[k].machine;
+        uint64_t to = has_client(&a->groups[0], &t->site_clients.items[k]) ? sides[1] : 0;
+        uint64_t from = has_client(&a->groups[1], &t->site_clients.items[k]) ? sides[0] : 0;
         uint64_t any = to | from;
         for (size_t i = 0; i < t->member_count; i++) {
             struct machine *member = t->members[i].host;
@@ -148,10 +158,10 @@ static void fault_site_clients(struct timeline *t, const char *label, const stru
                 continue;
             }
             if (a->link.both || (to & bit(i)) != 0) {
-                machine_link_fault(client, member, label, fault);
+                add_fault(t, client, member, label, fault);
             }
             if (a->link.both || (from & bit(i)) != 0) {
-                machine_link_fault(member, client, label, fault);
+                add_fault(t, member, client, label, fault);
             }
             if (a->link.reset_now) {
                 machine_link_reset(member, client);
@@ -233,6 +243,7 @@ const char *network_partition(struct timeline *t, size_t index, const char *labe
 {
     const struct action *a = &t->s->steps[index].action;
     const char *target = targets(t, a);
+    t->links_hit = 0;
     switch (a->partition) {
     case PARTITION_GROUPS: cut_groups(t, index, label); break;
     case PARTITION_ISOLATE: cut_isolated(t, index, label); break;
@@ -240,6 +251,7 @@ const char *network_partition(struct timeline *t, size_t index, const char *labe
     case PARTITION_BRIDGE: cut_bridged(t, index, label); break;
     case PARTITION_RING: cut_ring(t, index, label); break;
     }
+    t->journal->steps[index].misses += t->links_hit == 0;
     t->cluster.changed = true;
     return target;
 }
@@ -268,8 +280,8 @@ static void fault_clients(struct timeline *t, const char *label, uint64_t set,
             if ((set & bit(i)) == 0) {
                 continue;
             }
-            machine_link_fault(member, client, label, fault);
-            machine_link_fault(client, member, label, fault);
+            add_fault(t, member, client, label, fault);
+            add_fault(t, client, member, label, fault);
             if (link->reset_now) {
                 machine_link_reset(member, client);
             }
@@ -316,8 +328,10 @@ const char *network_link(struct timeline *t, size_t index, const char *label)
     struct net_fault fault = link->fault;
     fault.key = engine_rng(t->engine, "scenario-link", step_key(t, index)).key;
     const char *target = targets(t, a);
+    t->links_hit = 0;
     if (link->clients) {
         fault_clients(t, label, from | to, link, &fault);
+        t->journal->steps[index].misses += t->links_hit == 0;
         return target;
     }
     /* A step that fires again and again without `for` adds its delay to the last one. */
@@ -326,6 +340,7 @@ const char *network_link(struct timeline *t, size_t index, const char *label)
     t->steps[index].delayed[0] |= fault.known ? from : 0;
     t->steps[index].delayed[1] |= fault.known ? to : 0;
     fault_arrow(t, label, a, &fault);
+    t->journal->steps[index].misses += t->links_hit == 0;
     if (link->reset_now) {
         reset_links(t, from, to);
     }

@@ -10,7 +10,7 @@ uint64_t site_members(const struct timeline *t, size_t site)
     return set;
 }
 
-/* Returns the site of each machine, by its index. */
+/* Returns the site of each machine, by its index, and fills `site_clients`. */
 static size_t *sites_of_machines(struct timeline *t)
 {
     size_t *sites = mem_zalloc(t->mem, t->platform->machines.count, sizeof(sites[0]));
@@ -21,12 +21,17 @@ static size_t *sites_of_machines(struct timeline *t)
     }
     for (size_t i = 0; i < t->clients.count; i++) {
         const struct probe *client = &t->clients.items[i];
-        sites[client->node->machine->index] = t->s->loads[client->group].site;
+        const struct load_spec *load = &t->s->loads[client->group];
+        sites[client->node->machine->index] = load->site;
+        if (load->site_given) {
+            *PUSH(t, t->site_clients) = (struct site_client){client->node->machine, load->site};
+        }
     }
     for (size_t i = 0; i < t->s->site_count; i++) {
-        const struct machine *host = machine_find(t->platform, t->s->sites[i].name);
+        struct machine *host = machine_find(t->platform, t->s->sites[i].name);
         if (host != NULL && host != t->client_host) {
             sites[host->index] = i; /* of commands with `host: SITE` */
+            *PUSH(t, t->site_clients) = (struct site_client){host, i};
         }
     }
     return sites;

@@ -94,6 +94,12 @@ struct timeline_events {
     void (*member_exited)(void *listener, const struct member *m, bool expected);
 };
 
+/* The machine of a client of `load` or of commands that the scenario has placed in a site. */
+struct site_client {
+    struct machine *machine;
+    size_t site;
+};
+
 struct timeline {
     const struct scenario *s;
     struct mem *mem;
@@ -120,6 +126,8 @@ struct timeline {
     struct probe probes[PROBE_COUNT];
     size_t probe_count;
     ARRAY(struct probe) clients; /* the clients of `load` */
+    ARRAY(struct site_client) site_clients;
+    size_t links_hit; /* how many links of members the newest fault of the network has */
     struct engine_event boot_event;
     struct engine_event learner_event;
     size_t learner_tries;

@@ -3,6 +3,8 @@
 
 #include "base/fmt.h"
 
+#include "base/fmt.h"
+
 #define SITES                                                              \
     HEAD "members: 3\nsites: {east: [n1, n2], west: [n3]}\nleader: east\n" \
          "round-trip: {east <-> west: 80ms}\n"
@@ -80,6 +82,44 @@ static void test_a_member_that_was_never_added_does_not_start_with_its_site(void
                   "  - {after: away.end, when: running(n3) and not running(n4), within: 1ms}\n");
 }
 
+#define OFFICE                                                                 \
+    HEAD "members: [n1, n2, n3]\nuntil: 4s\nload: {site: office, rate: 5/s}\n" \
+         "sites: {centre: [n1, n2, n3], office: [], desk: [], empty: []}\n"    \
+         "round-trip: 2ms\ntimeline:\n  - {at: 0s, ctl: put a 1, host: desk}\n"
+
+static void test_fault_has_no_effect_only_if_it_hits_no_link_of_a_member(void **state)
+{
+    (void)state;
+    static const struct {
+        const char *fault;
+        bool hits;
+    } rows[] = {{"partition: {isolate: office}", true},
+                {"partition: [[office], [centre]]", true},
+                {"partition: office -> centre", true},
+                {"link: office <-> n1, delay: 10ms", true},
+                {"partition: {isolate: desk}", true},
+                {"partition: {isolate: office}, keep: clients", false},
+                {"partition: {isolate: empty}", false},
+                {"partition: [[office], [desk]]", false},
+                {"partition: {ring: all}", false}};
+    for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
+        struct fixture f;
+        char text[512];
+        fmt(text, sizeof(text), OFFICE "  - {at: 2s, %s}\n", rows[i].fault);
+        play_to(&f, text, VERDICT_PASS);
+        assert_int_equal(strstr(buf_cstr(&f.told), "hit no member") == NULL, rows[i].hits);
+        teardown(&f);
+    }
+}
+
+static void test_command_is_cut_off_with_its_site(void **state)
+{
+    (void)state;
+    assert_passes(OFFICE
+                  "  - {at: 1s, partition: {isolate: desk}}\n"
+                  "  - {ctl: put a 2 --command-timeout=1s, host: desk, expect: {exit: 1}}\n");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -89,6 +129,8 @@ int main(void)
         cmocka_unit_test(test_clients_stay_with_their_site_in_a_partition),
         cmocka_unit_test(test_a_site_stands_for_its_members),
         cmocka_unit_test(test_a_member_that_was_never_added_does_not_start_with_its_site),
+        cmocka_unit_test(test_fault_has_no_effect_only_if_it_hits_no_link_of_a_member),
+        cmocka_unit_test(test_command_is_cut_off_with_its_site),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -186,6 +186,11 @@ void output_scenario(const struct journal *journal, const char *build, struct bu
         s.loads[i] = journal->s->loads[i];
         add_requests(journal, mem, i, &s.loads[i]);
     }
+    s.members = mem_zalloc(mem, SCENARIO_MEMBERS_MAX, sizeof(s.members[0]));
+    for (size_t i = 0; i < s.member_count; i++) {
+        s.members[i] = journal->s->members[i];
+        s.members[i].stayed_learner = journal->members[i].left_out;
+    }
     if (!s.from.given) {
         s.from.scenario = s.name;
     }

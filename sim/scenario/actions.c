@@ -246,6 +246,15 @@ void action_power_off(struct parser *p, void *into, const struct tree *t)
 
 void action_pause(struct parser *p, void *into, const struct tree *t)
 {
+    const struct tree *rolling =
+        tree_get(((struct step_reading *)into)->step->source, "rolling-restart");
+    if (rolling != NULL) {
+        mistake_add(p->m, t->at,
+                    "the time between two members is written rolling-restart: {member: %s, pause: "
+                    "%s}",
+                    rolling->kind == TREE_SCALAR ? rolling->text : "all", t->text);
+        return;
+    }
     read_victims(p, into, t, ACTION_PAUSE, "pause");
 }
 

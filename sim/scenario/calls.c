@@ -70,6 +70,13 @@ static void pack_field(struct parser *p, const struct tree *t,
         return;
     } else if (value_any_text(p, t, field->name, &text)) {
         size_t uses = p->s->steps[p->step].action.ctl.use_count;
+        uint64_t ids[SCENARIO_MEMBERS_MAX];
+        memset(ids, 1, sizeof(ids));
+        text = scenario_fill_members(p->s, NULL, text, p->mem);
+        if (scenario_fill_members(p->s, ids, text, p->mem) != text) {
+            mistake_add(p->m, t->at,
+                        "`calls` takes ${MEMBER.peer} and ${MEMBER.client}, but no ID");
+        }
         buf_add_str(&inner, text);
         results_read(p, t);
         if (p->s->steps[p->step].action.ctl.use_count > uses) {

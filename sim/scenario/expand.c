@@ -121,9 +121,16 @@ const struct tree *expand(struct expansion *e, const struct tree *t)
     struct tree *out = mem_zalloc(e->p->mem, 1, sizeof(*out));
     *out = *t;
     out->items = mem_zalloc(e->p->mem, t->count + 1, sizeof(out->items[0]));
+    if (t->kind == TREE_MAP) {
+        out->keys = mem_zalloc(e->p->mem, t->count + 1, sizeof(out->keys[0]));
+    }
     for (size_t i = 0; i < t->count; i++) {
-        /* The cast is safe: no code writes to a tree after it was read. */
+        /* The casts are safe: no code writes to a tree after it was read. */
         out->items[i] = (struct tree *)(uintptr_t)expand(e, t->items[i]);
+        if (t->kind == TREE_MAP) {
+            const struct tree *key = expand(e, t->keys[i]);
+            out->keys[i] = key->kind == TREE_SCALAR ? (struct tree *)(uintptr_t)key : t->keys[i];
+        }
     }
     return out;
 }

@@ -306,6 +306,7 @@ static void read_keys(struct parser *p, void *into, const struct tree *t)
     for (size_t i = 0; i < t->count; i++) {
         struct key_expect *k = &r->end.keys[r->end.key_count++];
         *k = (struct key_expect){.key = t->keys[i]->text, .at = t->keys[i]->at};
+        (void)placeholders_fill(p, k->key, k->at, "a key of `keys`", true);
         if (t->items[i]->kind != TREE_NULL) {
             value_any_text(p, t->items[i], "a key's value", &k->value);
         }

@@ -41,10 +41,63 @@ static const struct {
     {"an expectation", " p50 p99 ", "latency: {p99: \"<= 100ms\"}"},
 };
 
-const char *key_hint(struct parser *p, const char *map, const char *key)
+/* The actions whose value can be a map, and the keys of that map beside `member`. */
+static const struct {
+    const char *action;
+    const char *words;
+} options[] = {
+    {"restart", " by down flags "},
+    {"rolling-restart", " by down flags "},
+    {"start", " dir data address peer flags "},
+    {"crash", " call probe sync file "},
+    {"clock", " offset drift jump forward "},
+    {"cpu", " slow "},
+    {"disk", " slow stall short-reads flip stale misdirect rot lie tear drop trash names full "
+             "copy-on-write fail clone wipe "},
+};
+
+static const char *value_shown(const struct tree *t)
 {
+    return t->kind == TREE_SCALAR ? t->text : t->kind == TREE_LIST ? "[...]" : "{...}";
+}
+
+/* Returns the right form for an option of an action that stands beside it, or for a key of the step
+ * that stands inside of its action. `word` is the key between blanks. */
+static const char *place_hint(struct parser *p, const char *map, const struct tree *t, size_t index,
+                              const char *word)
+{
+    const char *key = t->keys[index]->text;
+    const char *value = value_shown(t->items[index]);
+    struct buf text = {.mem = p->mem};
+    for (size_t i = 0; i < sizeof(options) / sizeof(options[0]); i++) {
+        const char *action = options[i].action;
+        const struct tree *who = strcmp(map, "a step") == 0 ? tree_get(t, action) : NULL;
+        const char *name = map + (*map == '`');
+        bool inside = strncmp(name, action, strlen(action)) == 0;
+        if (who != NULL && strstr(options[i].words, word) != NULL) {
+            who = tree_get(who, "member") != NULL ? tree_get(who, "member") : who;
+            buf_printf(&text, "%s: {member: %s, %s: %s}", action, value_shown(who), key, value);
+        } else if (inside && strcmp(key, "for") == 0 && strstr(action, "restart") != NULL) {
+            buf_printf(&text, "down: %s", value);
+        } else if (inside && strstr(" at after when every as for expect if ", word) != NULL) {
+            buf_printf(&text, "it beside the action: {%s: {...}, %s: %s}", action, key, value);
+        }
+    }
+    if (text.len == 0 && strcmp(map, "a step") == 0 && strcmp(key, "down") == 0) {
+        buf_printf(&text, "for: %s", value);
+    }
+    return text.len > 0 ? buf_cstr(&text) : NULL;
+}
+
+const char *key_hint(struct parser *p, const char *map, const struct tree *t, size_t index)
+{
+    const char *key = t->keys[index]->text;
     struct buf text = {.mem = p->mem};
     buf_printf(&text, " %s ", key);
+    const char *placed = place_hint(p, map, t, index, buf_cstr(&text));
+    if (placed != NULL) {
+        return placed;
+    }
     for (size_t i = 0; i < sizeof(hints) / sizeof(hints[0]); i++) {
         if (strcmp(hints[i].map, map) == 0 && strstr(hints[i].words, buf_cstr(&text)) != NULL) {
             return hints[i].form;

@@ -37,12 +37,20 @@ static void read_delay(struct parser *p, void *into, const struct tree *t)
     value_duration(p, t, "`delay`", &p->s->known_delay_ns);
 }
 
+static void read_later(struct parser *p, void *into, const struct tree *t)
+{
+    (void)p;
+    (void)into;
+    (void)t;
+}
+
 static const struct key_rule origin_keys[] = {
     {"scenario", read_scenario, "text", "Name of the recorded scenario"},
     {"seed", read_seed, "0..18446744073709551615", "Seed of the recorded run"},
     {"build", read_build, "text", "Build that has played it"},
     {"fails", read_fails, "text", "Fingerprint of its failure"},
     {"delay", read_delay, "duration", "Delay of links for which its oracle allowed"},
+    {"learners", read_later, "texts", "The learners that its clients left out"},
 };
 
 void origin_read(struct parser *p, void *into, const struct tree *t)
@@ -51,6 +59,20 @@ void origin_read(struct parser *p, void *into, const struct tree *t)
     p->s->from.given = MAP_READ(p, t, "`from`", origin_keys, &p->s->from);
     if (p->s->from.given && tree_get(t, "seed") == NULL) {
         mistake_add(p->m, t->at, "`from` needs `seed`, the seed of the recorded run");
+    }
+}
+
+void origin_read_learners(struct parser *p, const struct tree *from)
+{
+    const struct tree *t = from != NULL ? tree_get(from, "learners") : NULL;
+    struct who_list list = {0};
+    if (t != NULL) {
+        value_whos(p, t, &list);
+    }
+    for (size_t i = 0; i < list.count; i++) {
+        if (list.items[i].kind == WHO_MEMBER) {
+            p->s->members[list.items[i].member].stayed_learner = true;
+        }
     }
 }
 

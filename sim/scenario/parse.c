@@ -283,6 +283,8 @@ static void read_root(struct parser *p, struct expansion *e, const struct tree *
         sites_check(p, sites);
     }
     known_delay_find(p->s);
+    placeholders_fill_flags(p);
+    origin_read_learners(p, tree_get(root, "from"));
     if (nemesis != NULL) {
         nemesis_read(p, nemesis);
     }

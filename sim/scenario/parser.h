@@ -34,8 +34,9 @@ bool map_read(struct parser *p, const struct tree *t, const char *what,
 #define MAP_READ(p, t, what, rules, into) \
     map_read((p), (t), (what), (rules), sizeof(rules) / sizeof((rules)[0]), (into))
 
-/* hints.c: returns the right form for a key that the map does not have; NULL: none is known. */
-const char *key_hint(struct parser *p, const char *map, const char *key);
+/* hints.c: returns the right form for the key `index` of the map `t`, which does not belong there;
+ * NULL: none is known. `map` is its name in messages. */
+const char *key_hint(struct parser *p, const char *map, const struct tree *t, size_t index);
 
 /* Returns a list of the keys' names for messages, such as "loss, delay or rate", with the word
  * `last` before the last one. Lives as long as the parser's memory. */
@@ -129,6 +130,14 @@ struct result_use *result_read(struct parser *p, const char *inside, struct posi
 /* Adds all of them in a scalar. */
 void results_read(struct parser *p, const struct tree *t);
 
+/* placeholders.c */
+/* Returns the text with the URLs of members filled in, and reports every other placeholder. With
+ * `ids`, ${MEMBER.id} is accepted too, and the result only serves this check. */
+const char *placeholders_fill(struct parser *p, const char *text, struct position at,
+                              const char *what, bool ids);
+/* Does so for all flags. To be called when all members are known. */
+void placeholders_fill_flags(struct parser *p);
+
 /* predicate.c: conditions of steps */
 const struct predicate *predicate_read(struct parser *p, const struct tree *t);
 
@@ -153,6 +162,8 @@ void learners_check(struct parser *p);
 
 /* origin.c: keys that recorded runs have */
 void origin_read(struct parser *p, void *into, const struct tree *t);
+/* Reads `learners` of `from` (NULL: the file has none), when all members are known. */
+void origin_read_learners(struct parser *p, const struct tree *from);
 void machines_read(struct parser *p, void *into, const struct tree *t);
 void requests_read(struct parser *p, void *into, const struct tree *t);
 

@@ -47,7 +47,7 @@ bool map_read(struct parser *p, const struct tree *t, const char *what,
                 rule = &rules[j];
             }
         }
-        const char *hint = rule == NULL ? key_hint(p, what, key->text) : NULL;
+        const char *hint = rule == NULL ? key_hint(p, what, t, i) : NULL;
         if (hint != NULL) {
             mistake_add(p->m, key->at, "unknown key \"%s\"; write %s", key->text, hint);
         } else if (rule == NULL) {

@@ -145,6 +145,14 @@ static void add_origin(const struct scenario *s, struct buf *out)
         buf_add_str(out, ", delay: ");
         write_duration(out, s->known_delay_ns);
     }
+    bool any = false;
+    for (size_t i = 0; i < s->member_count; i++) {
+        if (s->members[i].stayed_learner) {
+            buf_printf(out, "%s%s", any ? ", " : ", learners: [", s->members[i].name);
+            any = true;
+        }
+    }
+    buf_add_str(out, any ? "]" : "");
     buf_add_str(out, "}\n");
 }
 

@@ -24,23 +24,35 @@ void ctl_hosts_make(struct timeline *t)
     }
 }
 
-/* Returns the members to which a quoratectl command connects: those of `via`; by default all
- * running members but the scenario's `learners`; if none runs, those that are listed or were
- * started before. */
-static uint64_t via_of(const struct timeline *t, const struct ctl_action *ctl)
+/* True if the member refuses writes, or will once it has joined. After its promotion it does so
+ * until it has applied that. */
+static bool is_learner(const struct journal *journal, const struct member_view *m)
+{
+    bool votes = config_votes(&journal->newest, m->id);
+    return m->role == OBS_LEARNER ||
+           (!votes && (m->spec->learner || config_has(&journal->newest, m->id)));
+}
+
+uint64_t ctl_default_members(const struct timeline *t)
 {
     uint64_t ever = 0;
     uint64_t now = 0;
-    if (ctl->via.count > 0) {
-        return whos_resolve(t, &ctl->via);
-    }
     for (size_t i = 0; i < t->member_count; i++) {
         const struct member_view *m = &t->journal->members[i];
-        bool learns = m->spec->learner && !config_votes(&t->journal->newest, m->id);
+        bool learns = is_learner(t->journal, m);
         now |= m->running && !learns ? bit(i) : 0;
-        ever |= t->journal->members[i].ever_started || t->members[i].spec->listed ? bit(i) : 0;
+        ever |= m->ever_started || m->spec->listed ? bit(i) : 0;
     }
     return now != 0 ? now : ever;
+}
+
+const char *members_fill(struct timeline *t, const char *text)
+{
+    uint64_t ids[SCENARIO_MEMBERS_MAX];
+    for (size_t i = 0; i < t->member_count; i++) {
+        ids[i] = t->journal->members[i].id;
+    }
+    return scenario_fill_members(t->s, ids, text, t->mem);
 }
 
 /* Puts the flag that logs in as root before the words, if authentication may be enabled. Returns
@@ -177,6 +189,7 @@ void ctl_do(struct timeline *t, size_t index)
         words[i] = "";
     }
     const char *input = ctl->script != NULL ? ctl->script : ctl->input != NULL ? ctl->input : "";
+    input = members_fill(t, input);
     if (!fill_words(t, index, words) || !results_fill(t, index, words, count) ||
         !results_fill(t, index, &input, 1)) {
         if (t->s->steps[index].drawn) {
@@ -208,7 +221,8 @@ void ctl_do(struct timeline *t, size_t index)
                                      .data = st};
     st->client = client;
     st->node = task_new(host, name);
-    if (!cluster_start_command(&t->cluster, st->node, via_of(t, ctl), start)) {
+    uint64_t via = ctl->via.count > 0 ? whos_resolve(t, &ctl->via) : ctl_default_members(t);
+    if (!cluster_start_command(&t->cluster, st->node, via, start)) {
         st->node = NULL;
         st->record->got = "its host has no power";
         step_conclude(t, index);

@@ -20,7 +20,8 @@ static void on_read(struct task *node, void *data)
     int code = node->exit_code;
     const char *got =
         journal_copy(t->journal, task_output(node, code == 0 ? ENV_STDOUT : ENV_STDERR));
-    const char *wanted = e->value != NULL ? journal_text(t->journal, "%s\n", e->value) : "";
+    const char *wanted =
+        e->value != NULL ? journal_text(t->journal, "%s\n", members_fill(t, e->value)) : "";
     if (code != 0 || strcmp(got, wanted) != 0) {
         t->events->key_differs(t->listener, e,
                                code == 0 && *got == '\0' ? "the key does not exist" : got);
@@ -32,12 +33,11 @@ static void on_read(struct task *node, void *data)
 
 static void read_key(struct timeline *t, const struct key_expect *e, size_t number)
 {
-    const char *words[] = {"get", "--print-value-only", "--", e->key};
+    const char *words[] = {"get", "--print-value-only", "--", members_fill(t, e->key)};
     struct reading *reading = mem_zalloc(t->mem, 1, sizeof(*reading));
     *reading = (struct reading){t, e};
-    uint64_t via = journal_running(t->journal);
     t->keys_left++;
-    ctl_launch(t, journal_text(t->journal, "key-%zu", number), via != 0 ? via : 1, words, 4, 0,
+    ctl_launch(t, journal_text(t->journal, "key-%zu", number), ctl_default_members(t), words, 4, 0,
                on_read, reading);
 }
 

@@ -15,9 +15,8 @@ void boot_end(struct timeline *t);
 /* learners.c */
 void learners_begin(struct timeline *t);
 bool learners_have_joined(const struct timeline *t);
-/* True if the member is a learner for the whole run. Clients leave it out by default, because it
- * refuses writes. */
-bool learner_stays(const struct timeline *t, size_t member);
+/* Sets `left_out` in the views of the members. */
+void learners_find_staying(struct timeline *t);
 
 /* real_warm_up.c */
 void real_warm_up(struct engine_event *event);
@@ -129,6 +128,11 @@ void ctl_launch(struct timeline *t, const char *name, uint64_t via, const char *
                 size_t count, size_t attempt, void (*ended)(struct task *node, void *data),
                 void *data);
 void ctl_hosts_make(struct timeline *t);
+/* Returns the members that a command asks without `via`: all that run, except learners; if there is
+ * none, those that are listed or were started before. */
+uint64_t ctl_default_members(const struct timeline *t);
+/* Returns the text with the present values of placeholders such as ${n1.id}. */
+const char *members_fill(struct timeline *t, const char *text);
 
 /* command_result.c */
 /* Records what the command of a step has done. `result` is what it printed. */

@@ -77,21 +77,12 @@ int64_t learners_warm_up_ns(const struct scenario *s)
                : LINKS_OLD_NS + count * (3 * SEC_NS + 20 * scenario_round_trip_max_ns(s, false));
 }
 
-/* True if a step of the run may make a voter of a learner. */
-static bool may_promote(const struct timeline *t)
+void learners_find_staying(struct timeline *t)
 {
-    bool may = t->journal->options.console != NULL || t->journal->options.application != NULL ||
-               t->s->nemesis[NEMESIS_MEMBERSHIP].mean_ns != 0;
-    for (size_t i = 0; i < t->s->step_count; i++) {
-        const char *command = t->s->steps[i].action.ctl.text;
-        may = may || (command != NULL && strstr(command, "member") != NULL &&
-                      strstr(command, "list") == NULL);
+    const struct run_options *options = &t->journal->options;
+    for (size_t i = 0; i < t->member_count; i++) {
+        t->journal->members[i].left_out = options->console == NULL &&
+                                          options->application == NULL &&
+                                          scenario_stays_learner(t->s, i);
     }
-    return may;
-}
-
-bool learner_stays(const struct timeline *t, size_t member)
-{
-    const struct member_spec *spec = t->members[member].spec;
-    return spec->learner && !spec->listed && !may_promote(t);
 }

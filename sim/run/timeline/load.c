@@ -45,7 +45,7 @@ static const char *endpoints_of(struct timeline *t, const struct load_spec *load
     /* A site without voters has nothing else to offer. */
     uint64_t voters = 0;
     for (size_t i = 0; i < t->member_count; i++) {
-        voters |= t->members[i].spec->startable && !learner_stays(t, i) ? bit(i) : 0;
+        voters |= t->members[i].spec->startable && !t->members[i].view->left_out ? bit(i) : 0;
     }
     set = load->endpoints.count == 0 ? voters : (set & voters) != 0 ? named | (set & voters) : set;
     buf_init(&text, t->mem);

@@ -139,4 +139,5 @@ void members_make(struct timeline *t)
         t->notes[i].waiting_stop = SIZE_MAX;
         t->notes[i].waiting_exit = SIZE_MAX;
     }
+    learners_find_staying(t);
 }

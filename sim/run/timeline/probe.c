@@ -50,7 +50,7 @@ static const char *endpoints_flag(struct timeline *t, enum service service)
     buf_init(&endpoints, t->mem);
     for (size_t i = 0; i < t->member_count; i++) {
         if (t->members[i].spec->startable &&
-            (service == SERVICE_SERIALIZABLE || !learner_stays(t, i))) {
+            (service == SERVICE_SERIALIZABLE || !t->members[i].view->left_out)) {
             buf_printf(&endpoints, "%s%s",
                        endpoints.len > 0 ? "," : "--endpoints=", t->members[i].spec->client_url);
         }

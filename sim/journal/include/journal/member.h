@@ -23,6 +23,7 @@ struct member_view {
     bool running;
     /* true if the disk has the data of another cluster's member, whose events are not observed */
     bool foreign;
+    bool left_out; /* it stays a learner, so `load` and `probe` do not use it by default */
     bool paused;
     bool ever_started;
     bool ever_booted; /* true if a process of the member has read its log and reported its boot */

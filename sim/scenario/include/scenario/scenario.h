@@ -42,9 +42,10 @@ struct member_spec {
     const char *name;
     struct position at;
     bool listed;
-    bool learner;    /* not listed: the warm-up adds it as a learner */
-    size_t added_by; /* members that are not listed: index of the step that adds the member */
-    bool startable;  /* false: the member has no valid address of its own, so it cannot start */
+    bool learner;        /* not listed: the warm-up adds it as a learner */
+    bool stayed_learner; /* `from` says that the clients of the recorded run left it out */
+    size_t added_by;     /* members that are not listed: index of the step that adds the member */
+    bool startable;      /* false: the member has no valid address of its own, so it cannot start */
     const char *host;
     const char *dns_name; /* host name in the peer URL; NULL: the URL has the address */
     uint16_t peer_port;
@@ -140,6 +141,13 @@ void scenario_free(struct scenario *s);
 /* Returns the case with this name, or the first case if none has the name, and frees the other
  * cases. */
 struct scenario *scenario_take(struct scenario *first, struct slice name);
+
+/* Returns the text with ${MEMBER.peer}, ${MEMBER.client} and ${MEMBER.id} replaced; `text` itself
+ * if it has none. `ids` has the ID of each member; NULL or 0 leaves that placeholder. */
+const char *scenario_fill_members(const struct scenario *s, const uint64_t *ids, const char *text,
+                                  struct mem *mem);
+/* True if the member joins as a learner, and nothing in the scenario can make it a voter. */
+bool scenario_stays_learner(const struct scenario *s, size_t member);
 
 /* Appends a JSON Schema (draft 7) of the language, for editors. */
 void scenario_schema(struct buf *out);

@@ -222,14 +222,14 @@ static void fail_write(struct judge *judge, const struct accepted *a, const char
     char within[32];
     buf_init(&text, judge->journal->mem);
     duration_format(within, sizeof(within), a->delay_ns);
-    buf_printf(
-        &text,
-        "%s %s a write that MUST pass\n"
-        "rule: a leader with a quorum that is free of faults answers within %s (thesis 3.5)\n"
-        "accepted ",
-        judge->journal->members[a->member].spec->name, what, within);
+    buf_printf(&text,
+               "%s %s a write that MUST pass\n"
+               "rule: a leader with a quorum that is free of faults answers in time (thesis 3.5)\n"
+               "accepted ",
+               judge->journal->members[a->member].spec->name, what);
     format_time(judge->journal, a->call_ns, &text);
-    buf_printf(&text, ", leader %s", judge->journal->members[judge->deadline.leader].spec->name);
+    buf_printf(&text, ", due within %s, leader %s", within,
+               judge->journal->members[judge->deadline.leader].spec->name);
     journal_fail(judge->journal, VERDICT_STALLED, "oracle", "must", "answer", buf_cstr(&text));
 }
 

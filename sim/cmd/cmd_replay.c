@@ -163,12 +163,14 @@ static enum verdict other_verdicts(const struct replay *r, enum verdict stored, 
 }
 
 /* Prints a broken rule, with its details if the stored story does not have them. */
-static void add_broken(const char *checker, const char *rule, const char *text, struct buf *out)
+static void add_broken(const struct rule *rule, const char *text, struct buf *out)
 {
     char title[96];
-    fmt(title, sizeof(title), "  %s: %s", checker, rule);
+    const struct rule_parts parts = rule_parts(rule);
+    fmt(title, sizeof(title), "  %.*s: %.*s", (int)parts.group.len, (const char *)parts.group.ptr,
+        (int)parts.name.len, (const char *)parts.name.ptr);
     bool told = strstr(buf_cstr(out), title) != NULL;
-    buf_printf(out, "         judged again: unsafe, %s/%s\n", checker, rule);
+    buf_printf(out, "         judged again: unsafe, %s\n", rule->id);
     if (!told) {
         buf_printf(out, "%s\n", text);
     }
@@ -182,7 +184,7 @@ static bool is_excused(const struct replay *r, const struct answers_verdict *now
     buf_add_slice(&lines, store_read_artifact(r->db, &r->kept.run, "verdicts", r->mem));
     return strstr(buf_cstr(&lines), " machine/error") != NULL ||
            (strstr(buf_cstr(&lines), " machine/starved") != NULL && now->further_count == 0 &&
-            strcmp(now->checker, "lease") == 0 && strcmp(now->rule, "late") == 0);
+            now->rule->timing == TIMING_MATTERS);
 }
 
 /* Judges the stored answers of a run on real processes, and returns the verdict of the run. */
@@ -197,12 +199,11 @@ static enum verdict judge_again(const struct replay *r, enum verdict stored, str
                                 : "not stored; see --keep-bytes");
         return stored;
     }
-    if (now.checker != NULL && is_excused(r, &now)) {
-        buf_printf(out, "         judged again: %s/%s, which the machine can explain\n",
-                   now.checker, now.rule);
-    } else if (now.checker != NULL) {
+    if (now.rule != NULL && is_excused(r, &now)) {
+        buf_printf(out, "         judged again: %s, which the machine can explain\n", now.rule->id);
+    } else if (now.rule != NULL) {
         verdict = VERDICT_UNSAFE;
-        add_broken(now.checker, now.rule, now.text, out);
+        add_broken(now.rule, now.text, out);
     } else if (now.skipped[ANSWERS_REVISIONS] != NULL) {
         verdict = VERDICT_UNDECIDED;
         buf_printf(out, "         judged again: undecided, %s\n", now.skipped[ANSWERS_REVISIONS]);
@@ -210,7 +211,7 @@ static enum verdict judge_again(const struct replay *r, enum verdict stored, str
         buf_printf(out, "         judged again: no contradiction in %zu answers\n", now.judged);
     }
     for (size_t i = 0; i < now.further_count; i++) {
-        add_broken(now.further[i].checker, now.further[i].rule, now.further[i].text, out);
+        add_broken(now.further[i].rule, now.further[i].text, out);
     }
     enum verdict others = other_verdicts(r, stored, out);
     verdict = others > verdict ? others : verdict;

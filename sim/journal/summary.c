@@ -1,20 +1,6 @@
 /* The verdict of a run, and its result in numbers. */
 #include "journal/journal.h"
 
-const char *verdict_name(enum verdict verdict)
-{
-    static const char *const names[VERDICT_COUNT] = {
-        "pass",    "stopped", "unfinished",       "undecided", "unmet",
-        "stalled", "unsafe",  "nondeterministic", "aborted"};
-    return names[verdict];
-}
-
-int verdict_exit(enum verdict verdict)
-{
-    static const int exits[VERDICT_COUNT] = {0, 0, 8, 6, 7, 3, 1, 4, 5};
-    return exits[verdict];
-}
-
 static int64_t share(const struct journal *journal, enum oracle_state state)
 {
     return oracle_track_share(&journal->oracle.predicted, state, journal->zero_ns, journal->end_ns);

@@ -213,22 +213,25 @@ static const char *mistake_of(struct journal *journal, const struct roles *roles
     return mistake;
 }
 
-void judge_admission(struct journal *journal)
+void judge_admission(struct judge *judge)
 {
-    if (journal_is_polled(journal)) {
-        return;
-    }
+    struct journal *journal = judge->journal;
+
     struct roles *roles = mem_zalloc(journal->mem, journal->member_count, sizeof(*roles));
     struct buf scratch = {.mem = journal->mem};
     find_roles(journal, roles);
     for (size_t i = 0; i < journal->calls.calls.count; i++) {
         const struct call *call = &journal->calls.calls.items[i];
-        const char *mistake =
-            call->sent_order != CALL_NONE ? mistake_of(journal, roles, call, &scratch) : NULL;
+        if (call->sent_order == CALL_NONE) {
+            continue;
+        }
+        const char *mistake = mistake_of(journal, roles, call, &scratch);
         if (mistake != NULL) {
-            fail_member_answer(journal, call, "a member serves what its role allows, as etcd does",
-                               mistake);
+            fail_member_answer(journal, call, RULE_ROLE_SERVES, mistake);
             break;
+        }
+        if (call->end == CALL_END_OK || call->end == CALL_END_ERROR) {
+            rule_held(journal, RULE_ROLE_SERVES);
         }
     }
     buf_fini(&scratch);

@@ -182,10 +182,9 @@ static const struct answers_start *starts_of(struct journal *journal)
 
 /* Moves the last failure to the moment of its wrong answer. A message of a stream, or a call within
  * a life cycle, comes long before the end of its request. */
-static void date_by_wrong_answer(struct journal *journal)
+static void date_by_wrong_answer(const struct journal *journal, struct failure *failure)
 {
     const struct record *record = journal->record;
-    struct failure *failure = &journal->failures.items[journal->failures.count - 1];
     int64_t time_ns = INT64_MAX;
     for (size_t i = 0; i < record->contradiction.calls.count; i++) {
         const struct contradicting_call *call = &record->contradiction.calls.items[i];
@@ -198,6 +197,13 @@ static void date_by_wrong_answer(struct journal *journal)
             failure->line = 0;
         }
     }
+}
+
+static struct failure *fail(struct journal *journal, const struct rule *rule, const char *text,
+                            const struct op *op)
+{
+    return rule_broken(journal, (enum rule_name)rule_number(rule),
+                       (struct breach){.text = journal_copy(journal, slice_str(text)), .op = op});
 }
 
 static void check(struct journal *journal, struct answers_verdict *verdict)
@@ -232,42 +238,36 @@ static void check(struct journal *journal, struct answers_verdict *verdict)
         journal->stored.calls = buf_slice(&text);
     }
     answers_judge(&journal->calls, &facts, verdict);
-    if (verdict->checker == NULL) {
+    if (verdict->rule == NULL) {
         return;
     }
-    journal_fail(journal, VERDICT_UNSAFE, verdict->checker, verdict->rule, "",
-                 journal_copy(journal, slice_str(verdict->text)));
     const struct op *op = verdict->call != CALL_NONE
                               ? op_of_call(journal, &journal->calls.calls.items[verdict->call])
                               : NULL;
-    if (op != NULL) {
-        journal_blame_op(journal, op);
-    }
+    struct failure *failure = fail(journal, verdict->rule, verdict->text, op);
     if (journal->record != NULL && verdict->call != CALL_NONE) {
         answers_fewest(&journal->calls, &facts, verdict, journal->mem,
                        &journal->record->contradiction);
         journal->record->contradiction.failure = journal->failures.count - 1;
-        date_by_wrong_answer(journal);
+        date_by_wrong_answer(journal, failure);
     }
     op = verdict->witness != CALL_NONE
              ? op_of_call(journal, &journal->calls.calls.items[verdict->witness])
              : NULL;
     if (op != NULL) {
-        journal->failures.items[journal->failures.count - 1].witness =
-            (size_t)(op - journal->ops.items);
+        failure->witness = (size_t)(op - journal->ops.items);
     }
     for (size_t i = 0; i < verdict->further_count; i++) {
-        const struct answers_further *further = &verdict->further[i];
-        journal_fail(journal, VERDICT_UNSAFE, further->checker, further->rule, "",
-                     journal_copy(journal, slice_str(further->text)));
+        fail(journal, verdict->further[i].rule, verdict->further[i].text, NULL);
     }
 }
 
 static const char *summary(const struct answers_verdict *verdict)
 {
-    if (verdict->checker != NULL) {
-        return strcmp(verdict->checker, "linearizability") == 0 ? "NOT linearizable"
-                                                                : "clients got impossible answers";
+    if (verdict->rule != NULL) {
+        return slice_eq_str(rule_parts(verdict->rule).group, "linearizability")
+                   ? "NOT linearizable"
+                   : "clients got impossible answers";
     }
     if (verdict->judged == 0) {
         return "none to judge: `probe` and `load` make requests";
@@ -278,41 +278,47 @@ static const char *summary(const struct answers_verdict *verdict)
                : "linearizable; two methods agree: by revisions, and by values alone";
 }
 
-static void add_caveats(struct journal *journal, const struct answers_verdict *verdict)
+static void add_excuses(struct journal *journal, const struct answers_verdict *verdict)
 {
-    static const enum caveat_kind kinds[ANSWERS_CHECKS] = {
-        [ANSWERS_REVISIONS] = CAVEAT_ORDER,
-        [ANSWERS_VALUES] = CAVEAT_VALUES,
-        [ANSWERS_PERMISSIONS] = CAVEAT_PERMISSIONS,
-        [ANSWERS_ERRORS] = CAVEAT_ERRORS,
-        [ANSWERS_LEASE_TIMES] = CAVEAT_LEASE_TIMES};
+    static const struct {
+        enum rule_name rule;
+        enum excuse_name excuse;
+    } rows[ANSWERS_CHECKS] = {
+        [ANSWERS_REVISIONS] = {RULE_DECIDED, EXCUSE_ORDER_UNDECIDED},
+        [ANSWERS_VALUES] = {RULE_NO_ORDER, EXCUSE_VALUES_UNDECIDED},
+        [ANSWERS_PERMISSIONS] = {RULE_AUTH_PERMITTED, EXCUSE_PERMISSIONS_UNDECIDED},
+        [ANSWERS_ERRORS] = {RULE_WRONG_ERROR, EXCUSE_ERROR_UNDECIDED},
+        [ANSWERS_LEASE_TIMES] = {RULE_LEASE_LATE, EXCUSE_LEASE_TIMES_UNKNOWN}};
     for (size_t i = 0; i < ANSWERS_CHECKS; i++) {
         if (verdict->skipped[i] != NULL) {
-            journal_caveat(
-                journal, kinds[i],
-                journal_text(journal, "%s: %s", caveat_words(kinds[i]), verdict->skipped[i]), 1);
+            const char *words = caveat_words(excuse_at(rows[i].excuse)->caveat);
+            rule_excused_as(journal, rows[i].rule, rows[i].excuse,
+                            journal_text(journal, "%s: %s", words, verdict->skipped[i]), 1);
         }
     }
     if (verdict->late_lease) {
-        journal_caveat(journal, CAVEAT_LATE_LEASE, NULL, 1);
+        rule_excused(journal, RULE_LEASE_LATE, EXCUSE_LATE_LEASE);
     }
 }
 
-void judge_histories(struct journal *journal)
+void judge_histories(struct judge *judge)
 {
+    struct journal *journal = judge->journal;
     struct answers_verdict verdict;
     check(journal, &verdict);
     journal->histories = summary(&verdict);
-    add_caveats(journal, &verdict);
-    if (verdict.checker == NULL) {
-        judge_member_answers(journal);
-        judge_admission(journal);
-        judge_broken_calls(journal);
-        judge_backups(journal);
+    add_excuses(journal, &verdict);
+    judge->undecided = verdict.skipped[ANSWERS_REVISIONS];
+}
+
+void judge_undecided(struct judge *judge)
+{
+    struct journal *journal = judge->journal;
+    if (judge->undecided == NULL) {
+        rule_held(journal, RULE_DECIDED);
+        return;
     }
-    if (verdict.skipped[ANSWERS_REVISIONS] != NULL) {
-        journal_fail(journal, VERDICT_UNDECIDED, "linearizability", "undecided", "",
-                     journal_text(journal, "the answers could not be judged: %s",
-                                  verdict.skipped[ANSWERS_REVISIONS]));
-    }
+    const char *text =
+        journal_text(journal, "the answers could not be judged: %s", judge->undecided);
+    rule_broken(journal, RULE_DECIDED, (struct breach){.text = text});
 }

@@ -3,8 +3,8 @@
 #include "base/duration.h"
 #include "impl.h"
 
-static void contradict(struct journal *journal, const struct op *op, const char *rule,
-                       enum verdict verdict, int64_t bound)
+static void contradict(struct journal *journal, const struct op *op, enum rule_name rule,
+                       int64_t bound)
 {
     struct buf text;
     struct buf why;
@@ -12,19 +12,11 @@ static void contradict(struct journal *journal, const struct op *op, const char 
     buf_init(&text, journal->mem);
     buf_init(&why, journal->mem);
     duration_format(within, sizeof(within), bound);
-    if (verdict == VERDICT_UNSAFE) {
-        buf_printf(&text,
-                   "%s acknowledged though it CANNOT pass\n"
-                   "rule: nothing is decided without a leader and a quorum that run and are "
-                   "connected (thesis 3.5)\n",
-                   scenario_service_name(op->service));
-    } else {
-        buf_printf(&text,
-                   "%s not served within %s though they MUST pass\n"
-                   "rule: a quorum that runs and is connected elects a leader and serves (thesis "
-                   "3.4, 3.9)\n",
-                   scenario_service_name(op->service), within);
-    }
+    const char *service = scenario_service_name(op->service);
+    const char *what = rule == RULE_CANNOT
+                           ? journal_text(journal, "%s acknowledged though it CANNOT pass", service)
+                           : journal_text(journal, "%s not served within %s though they MUST pass",
+                                          service, within);
     buf_printf(&text, "%s: %s, called ", op->client, op->arg);
     format_time(journal, op->call_ns, &text);
     if (op->return_ns == NEVER_NS) {
@@ -41,9 +33,9 @@ static void contradict(struct journal *journal, const struct op *op, const char 
         format_quorum(journal, sample, &why);
         buf_printf(&text, "\n%s", buf_cstr(&why));
     }
-    journal_fail(journal, verdict, "oracle", rule, scenario_service_name(op->service),
-                 buf_cstr(&text));
-    journal_blame_op(journal, op);
+    rule_broken(
+        journal, rule,
+        (struct breach){.what = what, .details = buf_cstr(&text), .place = service, .op = op});
 }
 
 /* True if the disks of all running members worked between these times. A failed disk stops only
@@ -124,34 +116,39 @@ static void judge_prediction(struct judge *judge, const struct op *op)
     int64_t limit = op->call_ns + bound;
     bool returned = op->return_ns != NEVER_NS && op->return_ns <= judge->journal->end_ns;
     if (was_impossible(judge, op)) {
-        contradict(judge->journal, op, "cannot", VERDICT_UNSAFE, bound);
+        contradict(judge->journal, op, RULE_CANNOT, bound);
         return;
+    }
+    if (returned && op->outcome != LOAD_OK && op->usual &&
+        oracle_track_during(track, op->call_ns, op->return_ns) == ORACLE_CANNOT) {
+        rule_held(judge->journal, RULE_CANNOT);
     }
     /* refusals.c judges refusals. */
-    if (op->load || (returned && op->outcome == LOAD_OK && op->return_ns <= limit) ||
-        (returned && op->outcome == LOAD_REFUSED)) {
+    if (op->load || (returned && op->outcome == LOAD_REFUSED)) {
         return;
     }
-    int64_t failed = returned && op->return_ns < limit ? op->return_ns : limit;
-    if (failed > judge->journal->end_ns ||
-        oracle_track_during(track, op->call_ns, failed + judge->journal->platform.slack_ns) !=
+    int64_t ended = returned && op->return_ns < limit ? op->return_ns : limit;
+    if (ended > judge->journal->end_ns ||
+        oracle_track_during(track, op->call_ns, ended + judge->journal->platform.slack_ns) !=
             ORACLE_MUST) {
         return;
     }
-    if (!op->usual) {
-        journal_caveat(judge->journal, CAVEAT_ENDPOINTS, NULL, 1);
+    if (returned && op->outcome == LOAD_OK && op->return_ns <= limit) {
+        rule_held(judge->journal, RULE_SERVED);
+    } else if (!op->usual) {
+        rule_excused(judge->journal, RULE_SERVED, EXCUSE_OWN_ENDPOINTS);
     } else if (gave_up_early(op, bound)) {
-        journal_caveat(judge->journal, CAVEAT_TIMEOUT, NULL, 1);
+        rule_excused(judge->journal, RULE_SERVED, EXCUSE_SHORT_TIMEOUT);
     } else if (met_transfer(judge->journal, op)) {
-        journal_caveat(judge->journal, CAVEAT_TRANSFER, NULL, 1);
+        rule_excused(judge->journal, RULE_SERVED, EXCUSE_TRANSFER);
     } else if (met_other_change(judge->journal, op)) {
-        journal_caveat(judge->journal, CAVEAT_OTHER_CHANGE, NULL, 1);
+        rule_excused(judge->journal, RULE_SERVED, EXCUSE_OTHER_CHANGE);
     } else {
-        contradict(judge->journal, op, "must", VERDICT_STALLED, bound);
+        contradict(judge->journal, op, RULE_SERVED, bound);
     }
 }
 
-void judge_oracle(struct judge *judge)
+void judge_predictions(struct judge *judge)
 {
     for (size_t i = 0;
          i < judge->journal->ops.count && judge->journal->end_ns > judge->journal->zero_ns; i++) {
@@ -164,8 +161,4 @@ void judge_oracle(struct judge *judge)
             return; /* stop here: further contradictions would repeat the same failure */
         }
     }
-    judge_refusals(judge->journal);
-    judge_transfers(judge->journal);
-    judge_strict_check(judge);
-    judge_unanswered(judge);
 }

@@ -132,8 +132,9 @@ static void read_stream(const struct journal *journal, const struct call *call, 
     }
 }
 
-void judge_backups(struct journal *journal)
+void judge_backups(struct judge *judge)
 {
+    struct journal *journal = judge->journal;
     struct buf bytes = {.mem = journal->mem};
     for (size_t i = 0; i < journal->calls.calls.count && journal->failures.count == 0; i++) {
         const struct call *call = &journal->calls.calls.items[i];
@@ -146,18 +147,22 @@ void judge_backups(struct journal *journal)
             continue;
         }
         bool compared = !journal_is_unmodified(journal) && journal->epochs.count <= 1;
-        if (!compared || i > NEAR_CALLS || i + NEAR_CALLS < journal->calls.calls.count) {
-            journal_caveat(journal, CAVEAT_BACKUP, NULL, 1);
+        if (!compared) {
+            rule_excused(journal, RULE_BACKUP, EXCUSE_BACKUP_UNCOMPARED);
+            continue;
         }
-        const char *mistake = compared ? mistake_of(journal, i, buf_slice(&bytes)) : NULL;
+        if (i > NEAR_CALLS || i + NEAR_CALLS < journal->calls.calls.count) {
+            rule_excused(journal, RULE_BACKUP, EXCUSE_FAR_ANSWERS);
+        }
+        const char *mistake = mistake_of(journal, i, buf_slice(&bytes));
         if (mistake != NULL) {
             struct buf text = {.mem = journal->mem};
-            buf_printf(&text,
-                       "answer: backup\nrule: a backup has the keys of the cluster at its revision"
-                       "\n%s\n%s: Snapshot to %s at ",
-                       mistake, call->route->client->name, call->route->endpoint);
+            buf_printf(&text, "%s\n%s: Snapshot to %s at ", mistake, call->route->client->name,
+                       call->route->endpoint);
             format_time(journal, call->sent_ns, &text);
-            journal_fail(journal, VERDICT_UNSAFE, "answer", "backup", "", buf_cstr(&text));
+            rule_broken(journal, RULE_BACKUP, (struct breach){.details = buf_cstr(&text)});
+        } else {
+            rule_held(journal, RULE_BACKUP);
         }
     }
     buf_fini(&bytes);

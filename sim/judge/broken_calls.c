@@ -56,26 +56,25 @@ static bool is_given_up(const struct call *call, struct slice error)
                          slice_eq_str(error, err_text(ERR_TIMEOUT)));
 }
 
-/* Returns the rule that the end of the call breaks in any run, or NULL. Steps may send requests
- * that a member cannot read, and may close their streams. A defragmentation passes on errors of the
- * disk. */
-static const char *broken_rule(const struct call *call, struct slice error)
+/* Returns the rule that the end of the call breaks in any run, or RULE_COUNT. Steps may send
+ * requests that a member cannot read, and may close their streams. A defragmentation passes on
+ * errors of the disk. */
+static enum rule_name broken_rule(const struct call *call, struct slice error)
 {
     bool valid = call->route->client->source == SOURCE_LOAD;
     if (call->end == CALL_END_OK) {
         bool endless = call->method == METHOD_WATCH || call->method == METHOD_OBSERVE;
-        return valid && endless ? "a member ends a watch or an observation only with an error"
-                                : NULL;
+        return valid && endless ? RULE_STREAM_END : RULE_COUNT;
     }
     bool excused =
         slice_eq_str(error, err_text(ERR_IO)) || slice_eq_str(error, err_text(ERR_PROTO));
     if (call->status == GRPC_UNIMPLEMENTED || (call->status == GRPC_INTERNAL && !excused)) {
-        return "a member follows the protocol of gRPC";
+        return RULE_GRPC;
     }
     return valid && call->method != METHOD_DEFRAGMENT && !is_defined(error) &&
                    !is_given_up(call, error)
-               ? "a member answers with the errors of etcd's API"
-               : NULL;
+               ? RULE_API_ERROR
+               : RULE_COUNT;
 }
 
 /* True if the member has closed the connection, or has said that it stops. It may do the first to a
@@ -101,11 +100,36 @@ static bool is_excused(const struct journal *journal, const struct call *call, s
              !met_client_fault(journal, member, call->sent_ns, call->end_ns)));
 }
 
-void judge_broken_calls(struct journal *journal)
+/* Counts a call that has broken no rule. */
+static void count_call(struct journal *journal, const struct call *call, struct slice error,
+                       int64_t intact_ns)
 {
+    bool of_load = call->route->client->source == SOURCE_LOAD;
+    bool failed = call->end == CALL_END_ERROR;
+    rule_held(journal, RULE_GRPC);
+    if (failed && of_load && (call->method == METHOD_WATCH || call->method == METHOD_OBSERVE)) {
+        rule_held(journal, RULE_STREAM_END);
+    }
+    if (failed && is_defined(error)) {
+        rule_held(journal, RULE_API_ERROR);
+    }
+    if (!is_excused(journal, call, error)) {
+        if (of_load && call->end_ns < intact_ns) {
+            rule_held(journal, RULE_CONNECTION);
+        }
+    } else if (is_defined(error)) {
+        rule_excused(journal, RULE_CONNECTION, EXCUSE_EARLIER_FAULT);
+    } else {
+        rule_excused(journal, RULE_API_ERROR, EXCUSE_OTHER_ERROR);
+    }
+}
+
+void judge_broken_calls(struct judge *judge)
+{
+    struct journal *journal = judge->journal;
     struct buf scratch = {.mem = journal->mem};
     int64_t intact_ns = intact_until_ns(journal);
-    for (size_t i = 0; i < journal->calls.calls.count && !journal_is_unmodified(journal); i++) {
+    for (size_t i = 0; i < journal->calls.calls.count; i++) {
         const struct call *call = &journal->calls.calls.items[i];
         if (call->sent_order == CALL_NONE ||
             (call->end != CALL_END_ERROR && call->end != CALL_END_OK)) {
@@ -113,23 +137,19 @@ void judge_broken_calls(struct journal *journal)
         }
         struct slice error =
             call->end == CALL_END_ERROR ? call_bytes_read(call->answer, &scratch) : slice_str("OK");
-        const char *rule = broken_rule(call, error);
-        bool early = rule == NULL && call->end_ns < intact_ns && is_cut_off(call, error);
-        size_t member = rule != NULL || early
+        enum rule_name rule = broken_rule(call, error);
+        bool early = rule == RULE_COUNT && call->end_ns < intact_ns && is_cut_off(call, error);
+        size_t member = rule != RULE_COUNT || early
                             ? journal_find_endpoint(journal, call->route->endpoint)
                             : SIZE_MAX;
         if (member != SIZE_MAX &&
             (!early || ran_unhindered(journal, member, call->sent_ns, call->end_ns))) {
-            fail_member_answer(
-                journal, call,
-                early ? "a member without faults keeps the connections of its clients" : rule,
-                journal_text(journal, "the call has ended with: %.*s", (int)error.len,
-                             (const char *)error.ptr));
+            fail_member_answer(journal, call, early ? RULE_CONNECTION : rule,
+                               journal_text(journal, "the call has ended with: %.*s",
+                                            (int)error.len, (const char *)error.ptr));
             break;
         }
-        if (is_excused(journal, call, error)) {
-            journal_caveat(journal, CAVEAT_BROKEN_CALL, NULL, 1);
-        }
+        count_call(journal, call, error, intact_ns);
     }
     buf_fini(&scratch);
 }

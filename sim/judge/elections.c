@@ -5,15 +5,14 @@
 static void fail(struct journal *journal, const struct election *election)
 {
     struct buf text = {.mem = journal->mem};
-    buf_add_str(&text,
-                "no leader although a quorum MUST elect one\n"
-                "rule: a quorum that runs and is connected elects a leader (thesis 3.4, 3.9)\n"
-                "electing since ");
+    buf_add_str(&text, "electing since ");
     format_time(journal, election->from_ns, &text);
     buf_add_str(&text, ", which had to end by ");
     format_time(journal, election->limit_ns, &text);
     failure_add_why(journal, election->limit_ns, &text);
-    journal_fail(journal, VERDICT_STALLED, "oracle", "must", "election", buf_cstr(&text));
+    rule_broken(journal, RULE_ELECTION_ENDS,
+                (struct breach){.what = "no leader although a quorum MUST elect one",
+                                .details = buf_cstr(&text)});
 }
 
 void elections_update(struct judge *judge, enum oracle_now present)
@@ -36,6 +35,9 @@ void elections_update(struct judge *judge, enum oracle_now present)
                 (!limited || oracle->writes.since_ns <= last->from_ns);
     if (open && !(electing && same)) {
         last->to_ns = now_ns;
+        if (present != ORACLE_NEVER && last->limit_ns != INT64_MAX) {
+            rule_held(journal, RULE_ELECTION_ENDS);
+        }
     }
     if (electing && !same) {
         last = PUSH(journal, oracle->elections);

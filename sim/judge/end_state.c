@@ -3,8 +3,8 @@
 #include "base/duration.h"
 #include "impl.h"
 
-static void fail_end(struct journal *journal, struct position at, const char *what,
-                     const char *expected, const char *got)
+static void fail_end(struct journal *journal, enum rule_name rule, struct position at,
+                     const char *what, const char *expected, const char *got)
 {
     struct buf text;
     buf_init(&text, journal->mem);
@@ -13,16 +13,23 @@ static void fail_end(struct journal *journal, struct position at, const char *wh
     failure_add_line(&text, "expected", expected);
     failure_add_line(&text, "got", got);
     failure_add_why(journal, journal->end_ns, &text);
-    journal_fail(journal, VERDICT_UNMET, "expect", what, failure_place(journal, at),
-                 buf_cstr(&text));
+    rule_broken(journal, rule,
+                (struct breach){.text = buf_cstr(&text),
+                                .name = rule != RULE_EXPECT_MAY ? what : NULL,
+                                .place = failure_place(journal, at)});
 }
 
-static void judge_number(struct journal *journal, const struct compare *c, const char *what,
-                         int64_t got)
+static void judge_number(struct journal *journal, enum rule_name rule, const struct compare *c,
+                         const char *what, int64_t got)
 {
-    if (!scenario_compare(c, got)) {
+    if (c->op == COMPARE_NONE || !rule_applies(journal, rule)) {
+        return;
+    }
+    if (scenario_compare(c, got)) {
+        rule_held(journal, rule);
+    } else {
         fail_end(
-            journal, c->at, what,
+            journal, rule, c->at, what,
             journal_text(journal, "%s %lld", scenario_compare_name(c->op), (long long)c->value),
             journal_text(journal, "%lld", (long long)got));
     }
@@ -33,12 +40,15 @@ static void judge_leader(struct journal *journal, const struct end_expect *e)
     size_t leader = journal_leader(journal);
     size_t wanted = e->leader == END_LEADER_MEMBER ? e->leader_member : SIZE_MAX;
     bool by_site = e->leader == END_LEADER_SITE;
-    if (e->leader == END_LEADER_UNASKED ||
-        (by_site ? leader != SIZE_MAX && journal->members[leader].spec->site == e->leader_member
-                 : leader == wanted)) {
+    if (e->leader == END_LEADER_UNASKED) {
         return;
     }
-    fail_end(journal, e->leader_at, "leader",
+    if (by_site ? leader != SIZE_MAX && journal->members[leader].spec->site == e->leader_member
+                : leader == wanted) {
+        rule_held(journal, RULE_EXPECT_END);
+        return;
+    }
+    fail_end(journal, RULE_EXPECT_END, e->leader_at, "leader",
              by_site              ? journal->s->sites[e->leader_member].name
              : wanted == SIZE_MAX ? "none"
                                   : journal->members[wanted].spec->name,
@@ -51,15 +61,19 @@ static void judge_roles(struct journal *journal, const struct end_expect *e)
         const struct role_expect *r = &e->roles[i];
         const struct member_view *m = &journal->members[r->member];
         const char *got = m->running ? obs_role_name(m->role) : "down";
-        if (strcmp(got, scenario_role_name(r->role)) != 0) {
-            fail_end(journal, r->at, journal_text(journal, "role of %s", m->spec->name),
+        if (strcmp(got, scenario_role_name(r->role)) == 0) {
+            rule_held(journal, RULE_EXPECT_END);
+        } else {
+            fail_end(journal, RULE_EXPECT_END, r->at,
+                     journal_text(journal, "role of %s", m->spec->name),
                      scenario_role_name(r->role), got);
         }
     }
 }
 
-static void judge_ends(struct journal *journal)
+void judge_ends(struct judge *judge)
 {
+    struct journal *journal = judge->journal;
     int64_t ok = 0;
     for (size_t i = 0; i < journal->ops.count; i++) {
         ok +=
@@ -71,22 +85,25 @@ static void judge_ends(struct journal *journal)
     for (size_t i = 0; i < journal->s->end_count; i++) {
         const struct end_expect *e = &journal->s->ends[i];
         judge_leader(journal, e);
-        judge_number(journal, &e->voters, "voters", (int64_t)journal->newest.voter_count);
-        judge_number(journal, &e->quorum, "quorum",
+        judge_number(journal, RULE_EXPECT_END, &e->voters, "voters",
+                     (int64_t)journal->newest.voter_count);
+        judge_number(journal, RULE_EXPECT_END, &e->quorum, "quorum",
                      (int64_t)oracle_quorum(journal->newest.voter_count));
-        judge_number(journal, &e->ops_ok, "ops-ok", ok);
+        judge_number(journal, RULE_EXPECT_END, &e->ops_ok, "ops-ok", ok);
         /* The percentage is rounded up, so that 15.1 % is not accepted as 15 %. */
-        if (!journal_is_polled(journal)) {
-            judge_number(journal, &e->oracle_may, "oracle-may",
-                         whole > 0 ? (may * 100 + whole - 1) / whole : 0);
-        }
+        judge_number(journal, RULE_EXPECT_MAY, &e->oracle_may, "oracle-may",
+                     whole > 0 ? (may * 100 + whole - 1) / whole : 0);
         judge_roles(journal, e);
     }
 }
 
 void judge_key(struct journal *journal, const struct key_expect *e, const char *got)
 {
-    fail_end(journal, e->at, journal_text(journal, "key %s", e->key),
+    if (got == NULL) {
+        rule_held(journal, RULE_EXPECT_KEY);
+        return;
+    }
+    fail_end(journal, RULE_EXPECT_KEY, e->at, journal_text(journal, "key %s", e->key),
              e->value != NULL ? e->value : "the key does not exist", got);
 }
 
@@ -107,7 +124,7 @@ static void doubt_unreached(struct journal *journal)
     }
 }
 
-void judge_end(struct judge *judge)
+void predictions_end(struct judge *judge)
 {
     oracle_track_end(&judge->journal->oracle.writes, judge->journal->end_ns);
     oracle_track_end(&judge->journal->oracle.serializable, judge->journal->end_ns);
@@ -119,15 +136,5 @@ void judge_end(struct judge *judge)
     struct transfer transfer;
     for (size_t i = 0; transfer_next(judge->journal, &i, &transfer);) {
         oracle_track_doubt(&judge->journal->oracle.predicted, transfer.from_ns, transfer.to_ns);
-    }
-    if (judge->journal->failures.count > 0 || judge->journal->cut_short) {
-        return;
-    }
-    judge_leftovers(judge->journal);
-    epochs_judge(judge->journal);
-    if (judge->journal->failures.count == 0) {
-        judge_ends(judge->journal);
-        judge_intervals(judge->journal);
-        judge_figures(judge->journal);
     }
 }

@@ -14,20 +14,18 @@ void judge_exit(struct journal *journal, const struct member_view *m, bool expec
     bool refused = journal->draws && (m->wiped || journal->members[m->index].copied);
     bool explained = refused || (*why != '\0' && m->disk_explains_end);
     if (code == 0 || expected) {
-        return;
-    }
-    if (!m->ever_booted || explained) {
-        journal_caveat(journal, CAVEAT_EXIT,
-                       journal_text(journal,
-                                    "%s ended with an error, which was accepted because %s",
-                                    m->spec->name,
-                                    !m->ever_booted ? "it had never joined"
-                                    : refused       ? "its data was replaced or copied"
-                                                    : "its disk had a fault"),
-                       1);
+        rule_held(journal, RULE_NODE_EXIT);
+    } else if (!m->ever_booted || explained) {
+        enum excuse_name excuse = !m->ever_booted ? EXCUSE_NEVER_JOINED
+                                  : refused       ? EXCUSE_DATA_REPLACED
+                                                  : EXCUSE_DISK_FAULT;
+        const char *text =
+            journal_text(journal, "%s ended with an error, which was accepted because %s",
+                         m->spec->name, excuse_at(excuse)->reason);
+        rule_excused_as(journal, RULE_NODE_EXIT, excuse, text, 1);
     } else {
-        journal_fail(
-            journal, VERDICT_ABORTED, "node", "exit", "",
-            journal_text(journal, "%s ended by itself with code %d\n%s", m->spec->name, code, why));
+        const char *text =
+            journal_text(journal, "%s ended by itself with code %d\n%s", m->spec->name, code, why);
+        rule_broken(journal, RULE_NODE_EXIT, (struct breach){.text = text});
     }
 }

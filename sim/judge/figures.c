@@ -31,6 +31,7 @@ static void judge_value(struct figure_judging *j, const struct figure_expect *e,
     struct buf text = {.mem = j->journal->mem};
     struct buf got = {.mem = j->journal->mem};
     if (scenario_compare(&e->compare, value / e->step * e->step)) {
+        rule_held(j->journal, RULE_EXPECT_FIGURE);
         return;
     }
     const char *subject = subject_of(j->journal, e->kind, group);
@@ -45,8 +46,10 @@ static void judge_value(struct figure_judging *j, const struct figure_expect *e,
         figure_write(e->kind, value, &got);
     }
     failure_add_line(&text, "got", buf_cstr(&got));
-    journal_fail(j->journal, VERDICT_UNMET, "expect", subject,
-                 failure_place(j->journal, e->compare.at), buf_cstr(&text));
+    rule_broken(j->journal, RULE_EXPECT_FIGURE,
+                (struct breach){.text = buf_cstr(&text),
+                                .name = subject,
+                                .place = failure_place(j->journal, e->compare.at)});
 }
 
 static void judge_missing(struct figure_judging *j, const struct figure_expect *e)
@@ -60,8 +63,9 @@ static void judge_missing(struct figure_judging *j, const struct figure_expect *
     begin_text(j, e, subject_of(j->journal, e->kind, e->group), &text);
     buf_add_str(&text, " cannot be judged: no request in this time counts for it (`load` or "
                        "`probe` sends them)");
-    journal_fail(j->journal, VERDICT_UNDECIDED, "expect", "attempts",
-                 failure_place(j->journal, e->compare.at), buf_cstr(&text));
+    rule_broken(j->journal, RULE_EXPECT_ATTEMPTS,
+                (struct breach){.text = buf_cstr(&text),
+                                .place = failure_place(j->journal, e->compare.at)});
 }
 
 static void judge_one(struct figure_judging *j, const struct figure_expect *e)
@@ -74,7 +78,9 @@ static void judge_one(struct figure_judging *j, const struct figure_expect *e)
             found = true;
         }
     }
-    if (!found) {
+    if (found) {
+        rule_held(j->journal, RULE_EXPECT_ATTEMPTS);
+    } else {
         judge_missing(j, e);
     }
 }
@@ -92,8 +98,9 @@ static void judge_list(struct journal *journal, const struct figure_expects *lis
     figures_fini(&j.figures);
 }
 
-void judge_figures(struct journal *journal)
+void judge_figures(struct judge *judge)
 {
+    struct journal *journal = judge->journal;
     for (size_t i = 0; i < journal->s->end_count; i++) {
         judge_list(journal, &journal->s->ends[i].figures, NULL, journal->zero_ns, journal->end_ns);
     }

@@ -3,6 +3,7 @@
 #define JUDGE_IMPL_H
 
 #include "base/duration.h"
+#include "journal/judging.h"
 #include "judge/judge.h"
 
 #define NOT_YET_NS     INT64_MAX
@@ -107,6 +108,8 @@ struct judged_member {
 
 struct judge {
     struct journal *journal;
+    bool follows;          /* true if the judges that follow the events of members can run */
+    const char *undecided; /* why the answers could not be judged; NULL: they could */
     struct judged_member notes[SCENARIO_MEMBERS_MAX];
     bool disturbed;        /* true during judge_disturbance */
     uint64_t misaddressed; /* the members that were given a peer URL other than their own */
@@ -157,6 +160,7 @@ void oracle_input_sum(struct judge *judge, struct oracle_track *track, struct or
                       enum oracle_now (*ask)(const struct oracle_view *view));
 
 /* leader_deadline.c */
+void deadline_observed(struct judge *judge, const struct member_view *m, const struct obs_event *e);
 /* The links of the member are dialled again. */
 void deadline_disturbed(struct judge *judge, size_t member);
 
@@ -186,6 +190,8 @@ bool times_meet(const struct times *times, int64_t from_ns, int64_t to_ns);
 void stable_leader_update(struct judge *judge);
 void stable_leader_observed(struct judge *judge, const struct member_view *m,
                             const struct obs_event *e);
+/* Counts the times in which a leader has stayed. */
+void stable_leader_end(struct judge *judge);
 
 /* unanswered.c */
 void judge_unanswered(struct judge *judge);
@@ -195,16 +201,17 @@ bool met_client_fault(const struct journal *journal, size_t member, int64_t from
 bool ran_unhindered(const struct journal *journal, size_t member, int64_t from_ns, int64_t to_ns);
 
 /* admission.c */
-void judge_admission(struct journal *journal);
+void judge_admission(struct judge *judge);
 
 /* broken_calls.c */
-void judge_broken_calls(struct journal *journal);
+void judge_broken_calls(struct judge *judge);
 
 /* strict_check.c */
-void judge_strict_check(const struct judge *judge);
+void judge_strict_check(struct judge *judge);
 
 /* member_answers.c */
-void fail_member_answer(struct journal *journal, const struct call *call, const char *rule,
+void judge_member_answers(struct judge *judge);
+void fail_member_answer(struct journal *journal, const struct call *call, enum rule_name rule,
                         const char *mistake);
 
 /* elections.c */
@@ -235,7 +242,7 @@ struct transfer {
 /* Returns the next transfer that a client has asked for. *cursor begins at 0. */
 bool transfer_next(const struct journal *journal, size_t *cursor, struct transfer *transfer);
 /* Finds transfers to a voter without faults that have not succeeded in time. */
-void judge_transfers(struct journal *journal);
+void judge_transfers(struct judge *judge);
 
 /* flags.c */
 /* Returns the lowest number that a member may have for a flag. */
@@ -245,6 +252,9 @@ uint64_t flag_lowest(const struct journal *journal, const char *name, uint64_t o
 const char *flag_next(const struct journal *journal, const char *name, size_t *cursor);
 
 /* answers.c */
+void judge_histories(struct judge *judge);
+/* Fails the run if judge_histories could not order the answers. */
+void judge_undecided(struct judge *judge);
 bool has_clock_faults(const struct journal *journal);
 /* Returns the request or command to which a call belongs, or NULL. */
 const struct op *op_of_call(const struct journal *journal, const struct call *call);
@@ -258,18 +268,19 @@ int64_t fault_silence_end_ns(const struct journal *journal, const struct fault *
 
 /* refusals.c */
 /* Finds requests that a member has refused without a reason. */
-void judge_refusals(struct journal *journal);
+void judge_refusals(struct judge *judge);
 
 /* step_down.c */
 /* Finds leaders that do not step down although no quorum can reach them. */
 void step_down_update(struct judge *judge);
+void judge_step_downs(struct judge *judge);
 
 /* intervals.c */
-void judge_intervals(struct journal *journal);
+void judge_intervals(struct judge *judge);
 void fail_open_interval(struct journal *journal, const struct interval_expect *e);
 
 /* figures.c */
-void judge_figures(struct journal *journal);
+void judge_figures(struct judge *judge);
 
 /* reworded.c */
 /* Ends with a row of NULL. */
@@ -281,7 +292,7 @@ bool has_expected_text(const char *output, const char *expected);
 /* lost_writes.c */
 /* Compares the writes that each new epoch lacks with `expect: {lost: …}`. Without this expectation
  * no write may be lost. */
-void epochs_judge(struct journal *journal);
+void judge_lost_writes(struct judge *judge);
 
 /* failure_text.c */
 void failure_add_line(struct buf *out, const char *name, const char *text);
@@ -290,7 +301,25 @@ void failure_add_place(struct journal *journal, struct position at, struct buf *
 void failure_add_why(struct journal *journal, int64_t time_ns, struct buf *out);
 const char *failure_place(struct journal *journal, struct position at);
 
+/* availability.c */
+void judge_predictions(struct judge *judge);
+
+/* backups.c */
+void judge_backups(struct judge *judge);
+
+/* repeats.c */
+void judge_repeats(struct judge *judge);
+
+/* end_state.c */
+/* Ends the oracle's tracks, and joins them into the prediction that the output shows. */
+void predictions_end(struct judge *judge);
+void judge_ends(struct judge *judge);
+
+/* vacuous.c */
+void judge_missed_faults(struct judge *judge);
+void judge_vacuous(struct judge *judge);
+
 /* steps.c */
-void judge_leftovers(struct journal *journal);
+void judge_leftovers(struct judge *judge);
 
 #endif

@@ -94,9 +94,11 @@ static void fail_interval(struct interval_judging *j)
     failure_add_line(&text, "got", buf_cstr(&got));
     bool served = j->e->demand[j->service] == DEMAND_CANNOT;
     failure_add_why(journal, served ? op->call_ns : time_to_explain(journal, op), &text);
-    journal_fail(journal, VERDICT_UNMET, "expect", scenario_service_name(j->service),
-                 failure_place(journal, j->e->demand_at[j->service]), buf_cstr(&text));
-    journal_blame_op(journal, op);
+    rule_broken(journal, RULE_EXPECT_DURING,
+                (struct breach){.text = buf_cstr(&text),
+                                .name = scenario_service_name(j->service),
+                                .place = failure_place(journal, j->e->demand_at[j->service]),
+                                .op = op});
 }
 
 void fail_open_interval(struct journal *journal, const struct interval_expect *e)
@@ -107,8 +109,8 @@ void fail_open_interval(struct journal *journal, const struct interval_expect *e
     buf_printf(&text,
                "the interval %s has no beginning or no end: a step that it names did not finish",
                e->text);
-    journal_fail(journal, VERDICT_UNMET, "expect", "interval", failure_place(journal, e->at),
-                 buf_cstr(&text));
+    rule_broken(journal, RULE_EXPECT_INTERVAL,
+                (struct breach){.text = buf_cstr(&text), .place = failure_place(journal, e->at)});
 }
 
 static void judge_interval(struct journal *journal, const struct interval_expect *e,
@@ -131,6 +133,7 @@ static void judge_interval(struct journal *journal, const struct interval_expect
         fail_open_interval(journal, e);
         return;
     }
+    rule_held(journal, RULE_EXPECT_INTERVAL);
     /* A client of `load` with a lasting connection may take longer, because it has to reconnect. So
      * it only counts for *must* if the other requests are too few. */
     judge_ops(&j, demand == DEMAND_CANNOT);
@@ -150,13 +153,18 @@ static void judge_interval(struct journal *journal, const struct interval_expect
                    "them)",
                    scenario_service_name(service), e->text, j.attempts, j.attempts == 1 ? "" : "s",
                    ATTEMPTS_MIN);
-        journal_fail(journal, VERDICT_UNDECIDED, "expect", "attempts",
-                     failure_place(journal, e->demand_at[service]), buf_cstr(&text));
+        rule_broken(journal, RULE_EXPECT_ATTEMPTS,
+                    (struct breach){.text = buf_cstr(&text),
+                                    .place = failure_place(journal, e->demand_at[service])});
+    } else {
+        rule_held(journal, RULE_EXPECT_ATTEMPTS);
+        rule_held(journal, RULE_EXPECT_DURING);
     }
 }
 
-void judge_intervals(struct journal *journal)
+void judge_intervals(struct judge *judge)
 {
+    struct journal *journal = judge->journal;
     for (size_t i = 0; i < journal->s->interval_count; i++) {
         for (int service = 0; service < SERVICE_COUNT; service++) {
             judge_interval(journal, &journal->s->intervals[i], (enum service)service);

@@ -1,10 +1,99 @@
-/* The state of the judges that follow a run while it goes on. */
+/* The list of judges: when each is called, and in which order. */
 #include "impl.h"
+
+/* When a judge runs. After a failure, most would only find its consequences. */
+enum turn {
+    ALWAYS,
+    UNLESS_FAILED,      /* no rule is broken so far */
+    IF_PREVIOUS_PASSED, /* the judge before it has broken no rule */
+    WITH_PREVIOUS       /* whenever the judge before it had its turn */
+};
+
+struct listed {
+    void (*judge)(struct judge *judge);
+    enum turn turn;
+    /* A rule without whose preconditions the judge does not run; RULE_COUNT: it needs none. If its
+     * rules differ in them, the judge asks rule_applies for the others. */
+    enum rule_name rule;
+};
+
+static const struct listed after_timeline[] = {
+    {judge_step_downs, ALWAYS, RULE_CHECK_QUORUM},
+    {predictions_end, ALWAYS, RULE_COUNT},
+    {stable_leader_end, UNLESS_FAILED, RULE_STABLE_LEADER},
+    {judge_leftovers, UNLESS_FAILED, RULE_EXPECT_END},
+    {judge_lost_writes, WITH_PREVIOUS, RULE_EPOCH_LOST},
+    {judge_ends, UNLESS_FAILED, RULE_EXPECT_END},
+    {judge_intervals, WITH_PREVIOUS, RULE_EXPECT_DURING},
+    {judge_figures, WITH_PREVIOUS, RULE_EXPECT_FIGURE},
+};
+
+/* The rules about answers explain more than the oracle, so they are the first to fail. */
+static const struct listed after_run[] = {
+    {judge_histories, ALWAYS, RULE_COUNT},
+    {judge_member_answers, IF_PREVIOUS_PASSED, RULE_MEMBER_STATE},
+    {judge_admission, WITH_PREVIOUS, RULE_ROLE_SERVES},
+    {judge_broken_calls, WITH_PREVIOUS, RULE_CONNECTION},
+    {judge_backups, UNLESS_FAILED, RULE_BACKUP},
+    {judge_undecided, ALWAYS, RULE_DECIDED},
+    {judge_repeats, ALWAYS, RULE_TWICE},
+    {judge_predictions, ALWAYS, RULE_SERVED},
+    {judge_refusals, IF_PREVIOUS_PASSED, RULE_REFUSAL},
+    {judge_transfers, WITH_PREVIOUS, RULE_TRANSFER},
+    {judge_strict_check, UNLESS_FAILED, RULE_STRICT_CHECK},
+    {judge_unanswered, UNLESS_FAILED, RULE_CALL_PROMPT},
+    {judge_missed_faults, ALWAYS, RULE_STEP},
+    {judge_vacuous, UNLESS_FAILED, RULE_SOME_SUCCESS},
+};
+
+static void call_listed(struct judge *judge, const struct listed *list, size_t count)
+{
+    struct journal *journal = judge->journal;
+    size_t failures = journal->failures.count;
+    bool has_turn = true;
+    for (const struct listed *entry = list; entry < list + count; entry++) {
+        switch (entry->turn) {
+        case ALWAYS: has_turn = true; break;
+        case UNLESS_FAILED: has_turn = journal->failures.count == 0; break;
+        case IF_PREVIOUS_PASSED: has_turn = journal->failures.count == failures; break;
+        case WITH_PREVIOUS: break;
+        }
+        failures = journal->failures.count;
+        if (has_turn && (entry->rule == RULE_COUNT || rule_applies(journal, entry->rule))) {
+            entry->judge(judge);
+        }
+    }
+}
+
+void judge_observed(struct judge *judge, const struct member_view *m, const struct obs_event *e)
+{
+    if (judge->follows && judge->journal->phase <= RUN_TIMELINE) {
+        prompt_observed(judge, m, e);
+        stable_leader_observed(judge, m, e);
+        deadline_observed(judge, m, e);
+    }
+}
+
+void judge_timeline(struct judge *judge)
+{
+    call_listed(judge, after_timeline, sizeof(after_timeline) / sizeof(after_timeline[0]));
+}
+
+void judge_run(struct judge *judge)
+{
+    call_listed(judge, after_run, sizeof(after_run) / sizeof(after_run[0]));
+    for (enum rule_name rule = 0; rule < RULE_COUNT; rule++) {
+        if (!rule_at(rule)->when_asked) {
+            (void)rule_applies(judge->journal, rule);
+        }
+    }
+}
 
 struct judge *judge_new(struct journal *journal)
 {
     struct judge *judge = mem_zalloc(journal->mem, 1, sizeof(*judge));
     judge->journal = journal;
+    judge->follows = rule_applies(journal, RULE_WRITE_DEADLINE);
     judge->view = mem_zalloc(journal->mem, 1, sizeof(*judge->view));
     for (size_t i = 0; i < SCENARIO_MEMBERS_MAX; i++) {
         judge->notes[i].removed_ns = NOT_YET_NS;

@@ -222,15 +222,14 @@ static void fail_write(struct judge *judge, const struct accepted *a, const char
     char within[32];
     buf_init(&text, judge->journal->mem);
     duration_format(within, sizeof(within), a->delay_ns);
-    buf_printf(&text,
-               "%s %s a write that MUST pass\n"
-               "rule: a leader with a quorum that is free of faults answers in time (thesis 3.5)\n"
-               "accepted ",
-               judge->journal->members[a->member].spec->name, what);
+    const char *first = journal_text(judge->journal, "%s %s a write that MUST pass",
+                                     judge->journal->members[a->member].spec->name, what);
+    buf_add_str(&text, "accepted ");
     format_time(judge->journal, a->call_ns, &text);
     buf_printf(&text, ", due within %s, leader %s", within,
                judge->journal->members[judge->deadline.leader].spec->name);
-    journal_fail(judge->journal, VERDICT_STALLED, "oracle", "must", "answer", buf_cstr(&text));
+    rule_broken(judge->journal, RULE_WRITE_DEADLINE,
+                (struct breach){.what = first, .details = buf_cstr(&text)});
 }
 
 /* Fails the run if an accepted write has waited too long. */
@@ -243,7 +242,7 @@ static void judge_waiting(struct judge *judge)
             a->delay_ns += long_deletion_ns(judge, a->call_ns);
             a->extended = true;
             if (journal_now(judge->journal) - a->call_ns <= a->delay_ns) {
-                journal_caveat(judge->journal, CAVEAT_LATE_CALL, NULL, 1);
+                rule_excused(judge->journal, RULE_WRITE_DEADLINE, EXCUSE_LARGE_DELETION);
             }
         }
         if (journal_now(judge->journal) - a->call_ns > a->delay_ns) {
@@ -281,8 +280,7 @@ static enum oracle_now present_writes(const struct oracle_view *view)
 void deadline_update(struct judge *judge, bool faults)
 {
     struct leader_deadline *deadline = &judge->deadline;
-    if ((judge->journal->phase != RUN_BOOTING && judge->journal->phase != RUN_TIMELINE) ||
-        journal_is_polled(judge->journal)) {
+    if (!judge->follows || judge->journal->phase > RUN_TIMELINE) {
         return;
     }
     judge_waiting(judge);
@@ -332,6 +330,8 @@ static void answered(struct judge *judge, const struct member_view *m, const str
                      a->end_ns - oracle_delay_ns(&judge->journal->oracle.timeouts);
         if (e->answer.status == GRPC_UNAVAILABLE && !deadline->changed && !ended) {
             fail_write(judge, a, "has refused");
+        } else if (!a->extended) {
+            rule_held(judge->journal, RULE_WRITE_DEADLINE);
         }
         deadline->accepted.count--;
         memmove(a, a + 1, (deadline->accepted.count - i) * sizeof(*a));
@@ -349,12 +349,7 @@ void deadline_observed(struct judge *judge, const struct member_view *m, const s
 {
     struct leader_deadline *deadline = &judge->deadline;
     struct judged_member *note = &judge->notes[m->index];
-    if ((judge->journal->phase != RUN_BOOTING && judge->journal->phase != RUN_TIMELINE) ||
-        journal_is_polled(judge->journal)) {
-        return;
-    }
-    prompt_observed(judge, m, e);
-    stable_leader_observed(judge, m, e);
+
     switch (e->kind) {
     case OBS_BOOT:
     case OBS_ROLE: deadline->changed = true; break;

@@ -36,12 +36,14 @@ static void fail(struct journal *journal, size_t epoch, struct position at, cons
     } else {
         epoch_words_lost(journal, epoch, &text);
     }
-    journal_fail(journal, VERDICT_UNMET, "epoch", "lost",
-                 at.line != 0 ? journal_place(journal, at) : "", buf_cstr(&text));
+    rule_broken(journal, RULE_EPOCH_LOST,
+                (struct breach){.text = buf_cstr(&text),
+                                .place = at.line != 0 ? journal_place(journal, at) : NULL});
 }
 
-void epochs_judge(struct journal *journal)
+void judge_lost_writes(struct judge *judge)
 {
+    struct journal *journal = judge->journal;
     /* bit i is set if the lost writes of epoch i were compared; the first epoch has lost nothing */
     uint64_t judged = 1;
     for (size_t i = 0; i < journal->s->step_count; i++) {
@@ -55,6 +57,8 @@ void epochs_judge(struct journal *journal)
             fail(journal, epoch, lost->at,
                  journal_text(journal, "%s %lld writes", scenario_compare_name(lost->op),
                               (long long)lost->value));
+        } else {
+            rule_held(journal, RULE_EPOCH_LOST);
         }
     }
     for (size_t i = 1; i < journal->epochs.count; i++) {
@@ -62,6 +66,8 @@ void epochs_judge(struct journal *journal)
         if (!expected && epoch_lost(journal, i) > 0) {
             fail(journal, i, (struct position){0},
                  "nothing: no start has `expect: {lost: ...}` for it");
+        } else if (!expected) {
+            rule_held(journal, RULE_EPOCH_LOST);
         }
     }
 }

@@ -326,33 +326,32 @@ static const char *mistake_of(struct journal *journal, const struct call *call)
     return mistake;
 }
 
-void fail_member_answer(struct journal *journal, const struct call *call, const char *rule,
+void fail_member_answer(struct journal *journal, const struct call *call, enum rule_name rule,
                         const char *mistake)
 {
     struct buf text = {.mem = journal->mem};
-    buf_printf(&text, "answer: member\nrule: %s\n%s\n%s: %s to %s at ", rule, mistake,
-               call->route->client->name, call_method_name(call->method), call->route->endpoint);
+    buf_printf(&text, "%s\n%s: %s to %s at ", mistake, call->route->client->name,
+               call_method_name(call->method), call->route->endpoint);
     format_time(journal, call->sent_ns, &text);
-    journal_fail(journal, VERDICT_UNSAFE, "answer", "member", "", buf_cstr(&text));
-    const struct op *op = op_of_call(journal, call);
-    if (op != NULL) {
-        journal_blame_op(journal, op);
-    }
+    rule_broken(journal, rule,
+                (struct breach){.details = buf_cstr(&text), .op = op_of_call(journal, call)});
 }
 
-void judge_member_answers(struct journal *journal)
+void judge_member_answers(struct judge *judge)
 {
-    for (size_t i = 0; i < journal->calls.calls.count && !journal_is_polled(journal); i++) {
+    struct journal *journal = judge->journal;
+    for (size_t i = 0; i < journal->calls.calls.count; i++) {
         const struct call *call = &journal->calls.calls.items[i];
         bool counts = (call->method >= METHOD_MEMBER_ADD && call->method <= METHOD_STATUS) ||
                       call->method == METHOD_MOVE_LEADER;
         const char *mistake =
             counts && call->sent_order != CALL_NONE ? mistake_of(journal, call) : NULL;
         if (mistake != NULL) {
-            fail_member_answer(journal, call,
-                               "a member tells clients the state that Raft has on it (thesis 4.1)",
-                               mistake);
+            fail_member_answer(journal, call, RULE_MEMBER_STATE, mistake);
             return;
+        }
+        if (counts && call->end == CALL_END_OK) {
+            rule_held(journal, RULE_MEMBER_STATE);
         }
     }
 }

@@ -276,17 +276,14 @@ static void fail(struct refusing *r, const struct call *call, const char *mistak
     struct journal *journal = r->journal;
     struct slice error = call_bytes_read(call->answer, &r->scratch);
     struct buf text = {.mem = journal->mem};
-    buf_printf(&text,
-               "a request was refused without a reason: %.*s\n"
-               "rule: a member that can serve a request does so (thesis 3.5)\n%s\n%s: %s to %s at ",
-               (int)error.len, (const char *)error.ptr, mistake, call->route->client->name,
+    const char *what = journal_text(journal, "a request was refused without a reason: %.*s",
+                                    (int)error.len, (const char *)error.ptr);
+    buf_printf(&text, "%s\n%s: %s to %s at ", mistake, call->route->client->name,
                call_method_name(call->method), call->route->endpoint);
     format_time(journal, call->sent_ns, &text);
-    journal_fail(journal, VERDICT_STALLED, "oracle", "must", "refusal", buf_cstr(&text));
-    const struct op *op = op_of_call(journal, call);
-    if (op != NULL) {
-        journal_blame_op(journal, op);
-    }
+    rule_broken(
+        journal, RULE_REFUSAL,
+        (struct breach){.what = what, .details = buf_cstr(&text), .op = op_of_call(journal, call)});
 }
 
 static const char *refusal_words(struct refusing *r, int err)
@@ -296,8 +293,9 @@ static const char *refusal_words(struct refusing *r, int err)
     return journal_shared(r->journal, buf_slice(&r->scratch));
 }
 
-void judge_refusals(struct journal *journal)
+void judge_refusals(struct judge *judge)
 {
+    struct journal *journal = judge->journal;
     struct refusing r = {.journal = journal, .scratch.mem = journal->mem, .full_ns = NEVER_NS};
     const struct call *calls = journal->calls.calls.items;
     for (size_t i = 0; i < journal->calls.calls.count; i++) {
@@ -308,6 +306,9 @@ void judge_refusals(struct journal *journal)
     bool overloaded = false;
     for (size_t i = 0; i < journal->calls.calls.count; i++) {
         const struct call *call = &calls[i];
+        if (call->end == CALL_END_OK) {
+            rule_held(journal, RULE_REFUSAL);
+        }
         if (call->end != CALL_END_ERROR || call->sent_order == CALL_NONE) {
             continue;
         }
@@ -330,7 +331,7 @@ void judge_refusals(struct journal *journal)
         }
         if (must) {
             overloaded = overloaded || err == ERR_ETCD_TOO_MANY;
-            journal_caveat(journal, CAVEAT_REFUSAL, refusal_words(&r, err), 1);
+            rule_excused_as(journal, RULE_REFUSAL, EXCUSE_REFUSAL_CAUSE, refusal_words(&r, err), 1);
         }
     }
 }

@@ -23,6 +23,9 @@ void removed_update(struct judge *judge)
         const struct member_view *m = &journal->members[i];
         struct judged_member *note = &judge->notes[i];
         if (leader == SIZE_MAX || !can_learn_removal(journal, m, &journal->members[leader])) {
+            if (note->removed_ns != NOT_YET_NS && !m->running) {
+                rule_held(journal, RULE_REMOVED_ENDS);
+            }
             note->removed_ns = NOT_YET_NS;
             continue;
         }
@@ -34,13 +37,12 @@ void removed_update(struct judge *judge)
             continue;
         }
         struct buf text = {.mem = journal->mem};
-        buf_printf(&text,
-                   "%s still runs although it was removed\n"
-                   "rule: a removed member that reaches the leader ends (thesis 4.2.2)\n"
-                   "it has reached %s since ",
-                   m->spec->name, journal->members[leader].spec->name);
+        const char *what =
+            journal_text(journal, "%s still runs although it was removed", m->spec->name);
+        buf_printf(&text, "it has reached %s since ", journal->members[leader].spec->name);
         format_time(journal, note->removed_ns, &text);
-        journal_fail(journal, VERDICT_STALLED, "config", "removed-ends", "", buf_cstr(&text));
+        rule_broken(journal, RULE_REMOVED_ENDS,
+                    (struct breach){.what = what, .details = buf_cstr(&text)});
         note->removed_ns = NOT_YET_NS;
     }
 }

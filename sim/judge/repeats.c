@@ -14,24 +14,26 @@ static bool had_no_effect(struct journal *journal, const struct call *call)
     return call->end == CALL_END_UNPROCESSED || refused;
 }
 
-void judge_repeats(struct journal *journal)
+void judge_repeats(struct judge *judge)
 {
+    struct journal *journal = judge->journal;
     const struct call *calls = journal->calls.calls.items;
     for (size_t i = 0; i < journal->calls.calls.count; i++) {
         const struct call *call = &calls[i];
         bool writes = call->method == METHOD_PUT || call->method == METHOD_DELETE_RANGE ||
                       call->method == METHOD_TXN;
-        if (!writes || call->previous == CALL_NONE || call->sent_order == CALL_NONE ||
-            had_no_effect(journal, &calls[call->previous])) {
+        if (!writes || call->previous == CALL_NONE || call->sent_order == CALL_NONE) {
+            continue;
+        }
+        if (had_no_effect(journal, &calls[call->previous])) {
+            rule_held(journal, RULE_TWICE);
             continue;
         }
         struct buf text = {.mem = journal->mem};
-        buf_printf(&text,
-                   "client: twice\nrule: a request takes effect at most once (thesis 6.3)\n"
-                   "%s repeated a %s that may have taken effect, at ",
+        buf_printf(&text, "%s repeated a %s that may have taken effect, at ",
                    call->route->client->name, call_method_name(call->method));
         format_time(journal, call->sent_ns, &text);
-        journal_fail(journal, VERDICT_UNSAFE, "client", "twice", "", buf_cstr(&text));
+        rule_broken(journal, RULE_TWICE, (struct breach){.details = buf_cstr(&text)});
         return;
     }
 }

@@ -8,31 +8,32 @@ static void fail(struct judge *judge, const struct member_view *m, const struct 
 {
     struct journal *journal = judge->journal;
     struct buf text = {.mem = journal->mem};
-    buf_printf(&text,
-               "election: stable-leader\n%s %s\n"
-               "rule: a leader whose quorum is free of faults stays in office (thesis 3.4, 4.2.3, "
-               "6.2)\n%s has led such a quorum in term %llu since ",
-               m->spec->name, what, journal->members[time->leader].spec->name,
-               (unsigned long long)time->term);
+    const char *first =
+        journal_text(journal, "election: stable-leader\n%s %s", m->spec->name, what);
+    buf_printf(&text, "%s has led such a quorum in term %llu since ",
+               journal->members[time->leader].spec->name, (unsigned long long)time->term);
     format_time(journal, time->from_ns, &text);
-    journal_fail(journal, VERDICT_STALLED, "election", "stable-leader", place, buf_cstr(&text));
+    rule_broken(journal, RULE_STABLE_LEADER,
+                (struct breach){.what = first, .details = buf_cstr(&text), .place = place});
 }
 
-/* Returns the member's present prompt time if it has lasted for the longest election timeout, and
- * heartbeats arrive much faster than that; otherwise NULL. */
-static const struct prompt_time *steady_time(struct judge *judge, size_t member)
+/* True if the prompt time had lasted for the longest election timeout at `until_ns`, and heartbeats
+ * arrive much faster than that. */
+static bool is_steady(const struct journal *journal, const struct prompt_time *time,
+                      int64_t until_ns)
 {
-    const struct oracle_timeouts *t = &judge->journal->oracle.timeouts;
-    const struct prompt_time *time = prompt_now(judge, member);
-    if (time == NULL || t->election_least_ns != t->election_ns) {
-        return NULL;
-    }
+    const struct oracle_timeouts *t = &journal->oracle.timeouts;
     int64_t way_ns = t->round_trip_ns + time->delay_ns - oracle_delay_ns(t);
     return 2 * way_ns < t->election_ns &&
-                   journal_now(judge->journal) - time->from_ns >
-                       2 * t->election_ns + aftermath_ns(judge->journal, INT64_MAX)
-               ? time
-               : NULL;
+           until_ns - time->from_ns > 2 * t->election_ns + aftermath_ns(journal, until_ns);
+}
+
+/* Returns the member's present prompt time if it is steady; otherwise NULL. */
+static const struct prompt_time *steady_time(struct judge *judge, size_t member)
+{
+    const struct prompt_time *time = prompt_now(judge, member);
+    return time != NULL && is_steady(judge->journal, time, journal_now(judge->journal)) ? time
+                                                                                        : NULL;
 }
 
 static bool has_steady_quorum(struct judge *judge, const struct member_view *leader)
@@ -73,12 +74,17 @@ void stable_leader_update(struct judge *judge)
 static void judge_follower(struct judge *judge, const struct member_view *m,
                            const struct prompt_time *time)
 {
-    bool may_be_called = may_have_handed_over(judge, time);
-    if (m->role == OBS_PRE_CANDIDATE || (m->role == OBS_CANDIDATE && !may_be_called)) {
+    bool campaigns = m->role == OBS_PRE_CANDIDATE || m->role == OBS_CANDIDATE;
+    if (!campaigns && (m->term <= time->term || m->leader != 0)) {
+        return;
+    }
+    if (m->role != OBS_PRE_CANDIDATE && may_have_handed_over(judge, time)) {
+        rule_excused(judge->journal, RULE_STABLE_LEADER, EXCUSE_HAND_OVER);
+    } else if (campaigns) {
         fail(judge, m, time, "campaign", "campaigns although no fault delays its heartbeats");
-    } else if (m->term > time->term && m->leader == 0 && !may_be_called &&
-               !judge->notes[m->index].has_campaigned) {
-        /* A former candidate or leader may also learn the term from a late answer. */
+    } else if (judge->notes[m->index].has_campaigned) {
+        rule_excused(judge->journal, RULE_STABLE_LEADER, EXCUSE_FORMER_CANDIDATE);
+    } else {
         fail(judge, m, time, "term", "takes the term of a candidate although it hears its leader");
     }
 }
@@ -94,7 +100,7 @@ void stable_leader_observed(struct judge *judge, const struct member_view *m,
         return;
     }
     const struct prompt_time *time =
-        judge->journal->epochs.count == 1 ? steady_time(judge, m->index) : NULL;
+        rule_applies(judge->journal, RULE_STABLE_LEADER) ? steady_time(judge, m->index) : NULL;
     if (time != NULL && m->index != time->leader) {
         judge_follower(judge, m, time);
     } else if (time != NULL && m->role != OBS_LEADER && m->term == time->term &&
@@ -103,4 +109,18 @@ void stable_leader_observed(struct judge *judge, const struct member_view *m,
     }
     note->has_campaigned =
         note->has_campaigned || m->role == OBS_PRE_CANDIDATE || m->role == OBS_CANDIDATE;
+}
+
+void stable_leader_end(struct judge *judge)
+{
+    struct journal *journal = judge->journal;
+    for (size_t i = 0; i < journal->member_count; i++) {
+        for (size_t k = 0; k < judge->notes[i].prompt.count; k++) {
+            const struct prompt_time *time = &judge->notes[i].prompt.items[k];
+            int64_t to_ns = time->to_ns < journal->end_ns ? time->to_ns : journal->end_ns;
+            if (time->leader == i && is_steady(journal, time, to_ns)) {
+                rule_held(journal, RULE_STABLE_LEADER);
+            }
+        }
+    }
 }

@@ -65,10 +65,13 @@ void step_down_end(struct judge *judge, struct member_view *m)
     }
     note->unheard = false;
     if (journal_now(judge->journal) - note->unheard_ns <= bound) {
+        if (m->running && m->role != OBS_LEADER) {
+            rule_held(judge->journal, RULE_CHECK_QUORUM);
+        }
         return;
     }
     if (met_slowness(judge->journal, note->unheard_ns)) {
-        journal_caveat(judge->journal, CAVEAT_STEP_DOWN, NULL, 1);
+        rule_excused(judge->journal, RULE_CHECK_QUORUM, EXCUSE_SLOW_LEADER);
         return;
     }
     struct buf since;
@@ -77,20 +80,17 @@ void step_down_end(struct judge *judge, struct member_view *m)
     buf_init(&now, judge->journal->mem);
     format_time(judge->journal, note->unheard_ns, &since);
     format_time(judge->journal, journal_now(judge->journal), &now);
-    journal_fail(
-        judge->journal, VERDICT_STALLED, "election", "check-quorum", "",
-        journal_text(judge->journal,
-                     "election: check-quorum\n%s leads in term %llu, though from %s to %s nothing "
-                     "reached it from a quorum of its voters\nrule: a leader that hears no quorum "
-                     "for two election timeouts steps down (thesis 6.2)",
-                     m->spec->name, (unsigned long long)note->unheard_term, buf_cstr(&since),
-                     buf_cstr(&now)));
+    const char *what = journal_text(
+        judge->journal,
+        "election: check-quorum\n%s leads in term %llu, though from %s to %s nothing "
+        "reached it from a quorum of its voters",
+        m->spec->name, (unsigned long long)note->unheard_term, buf_cstr(&since), buf_cstr(&now));
+    rule_broken(judge->journal, RULE_CHECK_QUORUM, (struct breach){.what = what});
 }
 
 void step_down_update(struct judge *judge)
 {
-    for (size_t i = 0; i < judge->journal->member_count && !journal_is_polled(judge->journal);
-         i++) {
+    for (size_t i = 0; i < judge->journal->member_count && judge->follows; i++) {
         struct judged_member *note = &judge->notes[i];
         if (!leads_unheard(judge, i)) {
             step_down_end(judge, &judge->journal->members[i]);
@@ -102,7 +102,7 @@ void step_down_update(struct judge *judge)
     }
 }
 
-void step_down_judge(struct judge *judge)
+void judge_step_downs(struct judge *judge)
 {
     for (size_t i = 0; i < judge->journal->member_count; i++) {
         step_down_end(judge, &judge->journal->members[i]);

@@ -6,7 +6,7 @@
 
 /* Expectations of steps -------------------------------------------------------------------------*/
 
-static void fail_step(struct journal *journal, size_t index)
+static void fail_step(struct journal *journal, size_t index, enum rule_name rule)
 {
     static const char *const kinds[] = {
         "when", "ctl",  "start",    "stop", "crash", "power",     "pause", "partition", "heal",
@@ -41,8 +41,10 @@ static void fail_step(struct journal *journal, size_t index)
     }
     failure_add_quoted(&text, "got", st->got);
     failure_add_why(journal, at, &text);
-    journal_fail(journal, VERDICT_UNMET, "step", kinds[step->action.kind],
-                 failure_place(journal, step->at), buf_cstr(&text));
+    rule_broken(journal, rule,
+                (struct breach){.text = buf_cstr(&text),
+                                .name = kinds[step->action.kind],
+                                .place = failure_place(journal, step->at)});
 }
 
 static void got_ctl(struct journal *journal, struct step_record *st, int code)
@@ -120,8 +122,36 @@ static bool start_is_met(struct journal *journal, size_t index)
     const char *last = logged_last(journal->mem, &ended, PRINTED_LINES);
     st->got = m->running ? journal_text(journal, "still running; log \"%s\"", last)
                          : journal_text(journal, "exit %d, log \"%s\"", m->exit_code, last);
-    return (!must_exit || scenario_compare(&e->exit, m->exit_code)) &&
-           (journal_is_etcd(journal) || all_contained(&e->logs, log));
+    return !must_exit || scenario_compare(&e->exit, m->exit_code);
+}
+
+/* Judges the log of a `start` or `exit` step whose other expectations are met. */
+static void judge_log(struct journal *journal, size_t index)
+{
+    const struct step_expect *e = &journal->s->steps[index].expect;
+    struct step_record *st = &journal->steps[index];
+    if (e->logs.count == 0 || !rule_applies(journal, RULE_STEP_LOG)) {
+        return;
+    }
+    st->met = all_contained(&e->logs, st->output);
+    if (st->met) {
+        rule_held(journal, RULE_STEP_LOG);
+    } else {
+        fail_step(journal, index, RULE_STEP_LOG);
+    }
+}
+
+static void end_step(struct journal *journal, size_t index)
+{
+    enum action_kind kind = journal->s->steps[index].action.kind;
+    if (!journal->steps[index].met) {
+        fail_step(journal, index, RULE_STEP);
+        return;
+    }
+    rule_held(journal, RULE_STEP);
+    if (kind == ACTION_START || kind == ACTION_EXIT) {
+        judge_log(journal, index);
+    }
 }
 
 /* Judges the expectations of a step. To be called when the step's command, process or condition has
@@ -148,9 +178,7 @@ void judge_step(struct journal *journal, size_t index)
     } else if (step->action.kind == ACTION_START) {
         st->met = step->expect.present ? start_is_met(journal, index) : *st->got == '\0';
     }
-    if (!st->met) {
-        fail_step(journal, index);
-    }
+    end_step(journal, index);
 }
 
 /* Judges a command that runs until it is interrupted, such as `watch`, by what it has printed. */
@@ -165,14 +193,13 @@ static void judge_endless(struct journal *journal, size_t index)
     st->judged = true;
     st->met = !must_end && all_contained(&e->contains, out) &&
               (e->stdout_text == NULL || strcmp(e->stdout_text, out) == 0);
-    if (!st->met) {
-        fail_step(journal, index);
-    }
+    end_step(journal, index);
 }
 
 /* Judges the steps that have not fired or not finished by the end of the timeline. */
-void judge_leftovers(struct journal *journal)
+void judge_leftovers(struct judge *judge)
 {
+    struct journal *journal = judge->journal;
     for (size_t i = 0; i < journal->s->step_count && journal->failures.count == 0; i++) {
         struct step_record *st = &journal->steps[i];
         const struct trigger *trigger = &journal->s->steps[i].trigger;
@@ -193,6 +220,6 @@ void judge_leftovers(struct journal *journal)
                           : "it had not finished when the run ended";
         }
         st->judged = true;
-        fail_step(journal, i);
+        fail_step(journal, i, RULE_STEP);
     }
 }

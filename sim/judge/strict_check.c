@@ -360,15 +360,17 @@ static const char *mistake_of_call(const struct judge *judge, const struct call 
     if (call->method == METHOD_MEMBER_REMOVE && err == 0) {
         c.until_ns = before_removal_ns(&c);
     }
-    return mistake_of(&c, err);
+    const char *mistake = mistake_of(&c, err);
+    if (mistake == NULL) {
+        rule_held(journal, RULE_STRICT_CHECK);
+    }
+    return mistake;
 }
 
-void judge_strict_check(const struct judge *judge)
+void judge_strict_check(struct judge *judge)
 {
     struct journal *journal = judge->journal;
-    if (journal_is_polled(journal) || journal->epochs.count > 1) {
-        return;
-    }
+
     for (size_t i = 0; i < journal->calls.calls.count && journal->failures.count == 0; i++) {
         const struct call *call = &journal->calls.calls.items[i];
         /* The oracle has no samples of the settle phase. */
@@ -376,10 +378,7 @@ void judge_strict_check(const struct judge *judge)
                                   ? mistake_of_call(judge, call)
                                   : NULL;
         if (mistake != NULL) {
-            fail_member_answer(
-                journal, call,
-                "a member refuses exactly the changes that endanger the quorum, as etcd does",
-                mistake);
+            fail_member_answer(journal, call, RULE_STRICT_CHECK, mistake);
         }
     }
 }

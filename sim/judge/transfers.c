@@ -38,16 +38,13 @@ static bool met_other_request(const struct journal *journal, const struct call *
     return false;
 }
 
-/* True if the call has waited for half an election timeout although its target was in the quorum of
- * *must*, and the few messages and syncs of a transfer need much less. */
-static bool has_failed_needlessly(struct journal *journal, const struct call *call)
+/* True if the target was in the quorum of *must* until this time, and the few messages and syncs of
+ * a transfer need much less than half an election timeout. */
+static bool had_to_succeed(struct journal *journal, const struct call *call, int64_t due_ns)
 {
     const struct oracle_timeouts *timeouts = &journal->oracle.timeouts;
-    int64_t due_ns = call->sent_ns + timeouts->election_ns / 2;
-    if (call->end_ns <= due_ns || due_ns > journal->end_ns ||
-        oracle_delay_ns(timeouts) > timeouts->election_ns / 4 ||
-        oracle_track_during(&journal->oracle.writes, call->sent_ns, due_ns) != ORACLE_MUST ||
-        met_other_request(journal, call)) {
+    if (due_ns > journal->end_ns || oracle_delay_ns(timeouts) > timeouts->election_ns / 4 ||
+        oracle_track_during(&journal->oracle.writes, call->sent_ns, due_ns) != ORACLE_MUST) {
         return false;
     }
     Etcdserverpb__MoveLeaderRequest *request = call_request(call, journal->mem);
@@ -62,20 +59,30 @@ static bool has_failed_needlessly(struct journal *journal, const struct call *ca
     return well && asked != SIZE_MAX && (sample->answer.set & bit(asked)) != 0;
 }
 
-void judge_transfers(struct journal *journal)
+void judge_transfers(struct judge *judge)
 {
-    for (size_t i = 0; i < journal->calls.calls.count && !journal_is_polled(journal); i++) {
+    struct journal *journal = judge->journal;
+    for (size_t i = 0; i < journal->calls.calls.count; i++) {
         const struct call *call = &journal->calls.calls.items[i];
-        if (call->method == METHOD_MOVE_LEADER && call->sent_order != CALL_NONE &&
-            has_failed_needlessly(journal, call)) {
+        if (call->method != METHOD_MOVE_LEADER || call->sent_order == CALL_NONE) {
+            continue;
+        }
+        int64_t due_ns = call->sent_ns + journal->oracle.timeouts.election_ns / 2;
+        if (call->end_ns <= due_ns) {
+            if (call->end == CALL_END_OK) {
+                rule_held(journal, RULE_TRANSFER);
+            }
+        } else if (!had_to_succeed(journal, call, due_ns)) {
+            continue;
+        } else if (met_other_request(journal, call)) {
+            rule_excused(journal, RULE_TRANSFER, EXCUSE_RIVAL_REQUEST);
+        } else {
             struct buf text = {.mem = journal->mem};
-            buf_printf(
-                &text,
-                "the leader did not hand over though it MUST\n"
-                "rule: a voter without faults takes over at once (thesis 3.10)\n%s: MoveLeader at ",
-                call->route->client->name);
+            buf_printf(&text, "%s: MoveLeader at ", call->route->client->name);
             format_time(journal, call->sent_ns, &text);
-            journal_fail(journal, VERDICT_STALLED, "oracle", "must", "transfer", buf_cstr(&text));
+            rule_broken(journal, RULE_TRANSFER,
+                        (struct breach){.what = "the leader did not hand over though it MUST",
+                                        .details = buf_cstr(&text)});
             return;
         }
     }

@@ -254,19 +254,17 @@ static int64_t missed_locally(struct waiting *w, const struct call *call, size_t
 /* The judgement ---------------------------------------------------------------------------------*/
 
 static void fail(struct journal *journal, const struct call *call, size_t member, const char *what,
-                 const char *rule, int64_t time_ns)
+                 enum rule_name rule, int64_t time_ns)
 {
     struct buf text = {.mem = journal->mem};
-    buf_printf(&text, "%s %s\nrule: %s\n%s: %s sent at ", journal->members[member].spec->name, what,
-               rule, call->route->client->name, call_method_name(call->method));
+    const char *first = journal_text(journal, "%s %s", journal->members[member].spec->name, what);
+    buf_printf(&text, "%s: %s sent at ", call->route->client->name, call_method_name(call->method));
     format_time(journal, call->sent_ns, &text);
     buf_add_str(&text, time_ns < call->end_ns ? ", due at " : ", refused at ");
     format_time(journal, time_ns, &text);
-    journal_fail(journal, VERDICT_STALLED, "oracle", "must", "call", buf_cstr(&text));
-    const struct op *op = op_of_call(journal, call);
-    if (op != NULL) {
-        journal_blame_op(journal, op);
-    }
+    rule_broken(journal, rule,
+                (struct breach){
+                    .what = first, .details = buf_cstr(&text), .op = op_of_call(journal, call)});
 }
 
 static bool was_refused_for_leader(struct waiting *w, const struct call *call, size_t member)
@@ -281,11 +279,25 @@ static bool was_refused_for_leader(struct waiting *w, const struct call *call, s
            slice_eq_str(text, err_text(ERR_ETCD_STOPPED));
 }
 
+/* Judges a call that any running member had to end by `due_ns`; NOT_YET_NS: it did, or did not have
+ * to. Returns false if the call fails the run. */
+static bool judge_running(struct waiting *w, const struct call *call, size_t member,
+                          enum rule_name rule, int64_t due_ns, const char *what)
+{
+    if (due_ns == NOT_YET_NS) {
+        return true;
+    }
+    if (met_client_fault(w->journal, member, call->sent_ns - w->aftermath_ns, due_ns)) {
+        rule_excused(w->journal, rule, EXCUSE_CLIENT_LINK);
+        return true;
+    }
+    fail(w->journal, call, member, what, rule, due_ns);
+    return false;
+}
+
 /* Returns false if the call fails the run. */
 static bool judge_call(struct waiting *w, const struct call *call)
 {
-    static const char *const prompt_rule = "a member without faults, whose leader has such a "
-                                           "quorum, serves every call (thesis 3.5, 6.4)";
     struct journal *journal = w->journal;
     size_t member = journal_find_endpoint(journal, call->route->endpoint);
     if (member == SIZE_MAX) {
@@ -295,34 +307,43 @@ static bool judge_call(struct waiting *w, const struct call *call)
     if (was_refused_for_leader(w, call, member)) {
         const char *error = journal_copy(journal, call_bytes_read(call->answer, &w->scratch));
         fail(journal, call, member,
-             journal_text(journal, "has refused a call that MUST pass: %s", error), prompt_rule,
-             call->end_ns);
+             journal_text(journal, "has refused a call that MUST pass: %s", error),
+             RULE_CALL_PROMPT, call->end_ns);
         return false;
     }
     int64_t since_ns = call->sent_ns - w->aftermath_ns;
     int64_t due_ns = missed_when_prompt(w, call, member);
     if (due_ns != NOT_YET_NS && !met_client_fault(journal, member, since_ns, due_ns)) {
         if (!is_change(call->method) || !met_other_change(w, call, due_ns)) {
-            fail(journal, call, member, "has not answered a call that MUST pass", prompt_rule,
+            fail(journal, call, member, "has not answered a call that MUST pass", RULE_CALL_PROMPT,
                  due_ns);
             return false;
         }
     }
-    due_ns = missed_locally(w, call, member);
-    if (due_ns != NOT_YET_NS && !met_client_fault(journal, member, since_ns, due_ns)) {
-        fail(journal, call, member, "has not answered a call that needs no other member",
-             "a member that runs answers serializable reads, its status and its lists at once",
-             due_ns);
-        return false;
+    return judge_running(w, call, member, RULE_CALL_LOCAL, missed_locally(w, call, member),
+                         "has not answered a call that needs no other member") &&
+           judge_running(w, call, member, RULE_CALL_TIMEOUT, missed_at_timeout(w, call, member),
+                         "has not ended a call at its request timeout");
+}
+
+/* Returns why a call that was late at a prompt member has not failed the run. */
+static enum excuse_name excuse_of(struct waiting *w, const struct call *call)
+{
+    return may_wait(w, call) ? EXCUSE_CALL_WAITS
+           : is_change(call->method) && met_other_change(w, call, call->end_ns)
+               ? EXCUSE_CHANGE_IN_LOG
+               : EXCUSE_SLOW_PATH;
+}
+
+/* Counts a call that was answered sooner than any of these rules demands. */
+static void count_quick(struct journal *journal, const struct call *call)
+{
+    rule_held(journal, RULE_CALL_PROMPT);
+    rule_held(journal, RULE_CALL_TIMEOUT);
+    /* Ranges are left out, because each would have to be unpacked. */
+    if (call->method != METHOD_RANGE && is_local(journal, call)) {
+        rule_held(journal, RULE_CALL_LOCAL);
     }
-    due_ns = missed_at_timeout(w, call, member);
-    if (due_ns != NOT_YET_NS && !met_client_fault(journal, member, since_ns, due_ns)) {
-        fail(journal, call, member, "has not ended a call at its request timeout",
-             "a member that runs answers within 5s and two election timeouts, as etcd does",
-             due_ns);
-        return false;
-    }
-    return true;
 }
 
 static void read_scenario(struct waiting *w)
@@ -346,23 +367,26 @@ void judge_unanswered(struct judge *judge)
 {
     struct journal *journal = judge->journal;
     struct waiting w = {.judge = judge, .journal = journal, .scratch.mem = journal->mem};
-    if (journal_is_polled(journal) || journal->failures.count > 0) {
-        return;
-    }
+
     read_scenario(&w);
     for (size_t i = 0; i < journal->calls.calls.count; i++) {
         const struct call *call = &journal->calls.calls.items[i];
         bool doubtful = call->route->client->source == SOURCE_COMMAND &&
                         (w.has_hosts || call->end == CALL_END_NONE);
         bool quick = call->end == CALL_END_OK && call->end_ns - call->sent_ns < ASK_AGAIN_NS;
-        if (call->sent_order == CALL_NONE || !is_unary(call->method) || quick) {
+        if (call->sent_order == CALL_NONE || !is_unary(call->method)) {
+            continue;
+        }
+        if (quick) {
+            count_quick(journal, call);
             continue;
         }
         if (!doubtful && !judge_call(&w, call)) {
             break;
         }
         if (is_late(&w, call)) {
-            journal_caveat(journal, CAVEAT_LATE_CALL, NULL, 1);
+            rule_excused(journal, RULE_CALL_PROMPT,
+                         doubtful ? EXCUSE_COMMAND_HOST : excuse_of(&w, call));
         }
     }
     buf_fini(&w.scratch);

@@ -72,15 +72,20 @@ static void judge_never_fired(struct journal *journal)
 {
     for (size_t i = 0; i < journal->s->step_count; i++) {
         const struct step *step = &journal->s->steps[i];
-        if (step->trigger.kind != TRIGGER_EVERY || journal->steps[i].firings > 0) {
+        if (step->trigger.kind != TRIGGER_EVERY) {
             continue;
         }
-        journal_fail(
-            journal, VERDICT_UNDECIDED, "run", "never-fired", journal_place(journal, step->at),
+        if (journal->steps[i].firings > 0) {
+            rule_held(journal, RULE_EVERY_FIRES);
+            continue;
+        }
+        const char *text =
             journal_text(journal,
                          "%s:%d:%d: the run ended before this step fired once: `every` is longer "
                          "than the run",
-                         journal->s->path, step->at.line, step->at.column));
+                         journal->s->path, step->at.line, step->at.column);
+        rule_broken(journal, RULE_EVERY_FIRES,
+                    (struct breach){.text = text, .place = journal_place(journal, step->at)});
         return;
     }
 }
@@ -128,8 +133,9 @@ static bool has_drawn_faults(const struct journal *journal)
     return false;
 }
 
-static void note_missed_faults(struct journal *journal)
+void judge_missed_faults(struct judge *judge)
 {
+    struct journal *journal = judge->journal;
     struct buf title = {.mem = journal->mem};
     for (size_t i = 0; i < journal->s->step_count; i++) {
         const struct step *step = &journal->s->steps[i];
@@ -139,7 +145,7 @@ static void note_missed_faults(struct journal *journal)
                 step->drawn ? "a random fault hit no member"
                             : journal_text(journal, "line %d: \"%s\" hit no member", step->at.line,
                                            scenario_step_title(journal->s, i, &title));
-            journal_caveat(journal, CAVEAT_NO_MEMBER, text, misses);
+            rule_excused_as(journal, RULE_STEP, EXCUSE_NO_MEMBER, text, misses);
         }
     }
 }
@@ -147,59 +153,62 @@ static void note_missed_faults(struct journal *journal)
 /* To be called for a run without a failure. */
 static void note_settle(struct journal *journal)
 {
-    const char *why = !journal->s->settle     ? "the scenario has `settle: none`"
-                      : !journal->settle.done ? "the damage is beyond the budget"
-                      : journal->settle.healed == 0
-                          ? "fewer than a quorum of the voters can be started"
-                          : NULL;
-    if (why != NULL) {
-        journal_caveat(
-            journal, CAVEAT_SETTLE,
-            journal_text(journal,
-                         "no progress was demanded and no key was read after the timeline: %s",
-                         why),
-            1);
-    }
-}
-
-void judge_vacuous(struct journal *journal)
-{
-    note_missed_faults(journal);
-    struct asked asked = count_requests(journal);
-    bool settled = journal->settle.done && journal->settle.healed != 0;
-    if (journal->failures.count > 0 || journal->cut_short) {
+    enum excuse_name excuse = !journal->s->settle           ? EXCUSE_NO_SETTLE
+                              : !journal->settle.done       ? EXCUSE_BEYOND_BUDGET
+                              : journal->settle.healed == 0 ? EXCUSE_NO_QUORUM_LEFT
+                                                            : EXCUSE_NONE;
+    if (excuse == EXCUSE_NONE) {
+        rule_held(journal, RULE_SETTLE);
         return;
     }
+    const char *text =
+        journal_text(journal, "no progress was demanded and no key was read after the timeline: %s",
+                     excuse_at(excuse)->reason);
+    rule_excused_as(journal, RULE_SETTLE, excuse, text, 1);
+}
+
+void judge_vacuous(struct judge *judge)
+{
+    struct journal *journal = judge->journal;
+    struct asked asked = count_requests(journal);
+    bool settled = journal->settle.done && journal->settle.healed != 0;
     note_settle(journal);
     judge_never_fired(journal);
-    if (journal->failures.count > 0 || asked.acknowledged > 0) {
+    if (journal->failures.count > 0) {
+        return;
+    }
+    if (asked.acknowledged > 0) {
+        rule_held(journal, RULE_ACKNOWLEDGED_SOME);
+        rule_held(journal, RULE_SOME_SUCCESS);
+        rule_held(journal, RULE_SOME_CHECK);
         return;
     }
     /* True if the scenario has clients but none of them sent a request. A client may never begin if
      * no member answers it. */
     bool silent = asked.by_clients == 0 && journal->client_count > 0;
     if ((silent || asked.by_clients >= ATTEMPTS_MIN) && clients_must_succeed(journal)) {
-        journal_fail(journal, VERDICT_STALLED, "oracle", "idle", "",
-                     "not one request was acknowledged, though writes had to pass for long enough");
+        const char *text =
+            "not one request was acknowledged, though writes had to pass for long enough";
+        rule_broken(journal, RULE_ACKNOWLEDGED_SOME, (struct breach){.text = text});
         return;
     }
     if (judged_requests(journal)) {
         return;
     }
     if (has_drawn_faults(journal)) {
-        journal_caveat(journal, CAVEAT_NO_SUCCESS, NULL, 1);
+        rule_excused(journal, RULE_SOME_SUCCESS, EXCUSE_RANDOM_FAULTS);
         return;
     }
     if (asked.called > 0) {
         /* Nothing says that these requests had to succeed, so the run has only shown too little. */
-        journal_fail(
-            journal, VERDICT_UNDECIDED, "run", "idle", "",
+        const char *text =
             journal_text(journal,
                          "not one of %zu requests was acknowledged, and no expectation says that "
                          "this is right",
-                         asked.called));
+                         asked.called);
+        rule_broken(journal, RULE_SOME_SUCCESS, (struct breach){.text = text});
     } else if (!settled && !judged_members(journal)) {
-        journal_fail(journal, VERDICT_STALLED, "run", "idle", "",
-                     "nothing was expected, and not one request was acknowledged");
+        const char *text = "nothing was expected, and not one request was acknowledged";
+        rule_broken(journal, RULE_SOME_CHECK, (struct breach){.text = text});
     }
 }

@@ -62,7 +62,7 @@ void ledger_sound(struct sim_cluster *cluster, uint64_t seed)
 {
     if (check_violation_count(cluster->check) > 0) {
         const struct check_violation *v = check_violation(cluster->check, 0);
-        ledger_fail(seed, v->law, slice_str(v->text));
+        ledger_fail(seed, v->rule->law, slice_str(v->text));
     }
     struct node *broken = world_first_fault(cluster->world);
     if (broken != NULL) {

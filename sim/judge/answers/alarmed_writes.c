@@ -123,7 +123,8 @@ static void check_type(struct audit *a, const struct alarm_changes *changes, int
     struct certainties times = find_times(a, changes, type, since);
     AUDIT_EACH (x, a) {
         if (x->outcome == OUTCOME_OK && is_within(&times, x->call) && is_forbidden(a, x, type)) {
-            audit_fail(a, WRONG_ERROR, x, NULL, "the request succeeded during the alarm %s", name);
+            audit_fail(a, RULE_WRONG_ERROR, x, NULL, "the request succeeded during the alarm %s",
+                       name);
         }
     }
 }

@@ -107,7 +107,7 @@ void audit_alarms(struct audit *a)
             arena_empty(&a->arena);
             const char *mistake = mistake_of_alarms(a, x, &changes);
             if (mistake != NULL) {
-                audit_fail(a, WRONG_FIELD, x, NULL, "%s", mistake);
+                audit_fail(a, RULE_WRONG_FIELD, x, NULL, "%s", mistake);
             }
         }
     }

@@ -49,7 +49,7 @@ static void judge_epoch(struct audit *a)
         }
     }
     /* This is last, because the others say more precisely what is wrong. */
-    if (!a->stopped && a->verdict->checker == NULL) {
+    if (!a->stopped && a->verdict->rule == NULL) {
         gaps_count(a);
     }
     mem_pool_free(history); /* the check by values needs no versions, revisions or times */
@@ -91,7 +91,7 @@ void answers_judge(const struct call_log *log, const struct answers_facts *facts
     all.delay_ns += all.calm_count > 0 ? transfer_time_ns(&all, 4 * largest_message(log)) : 0;
     all.epoch_count = all.epoch_count > 0 ? all.epoch_count : 1;
     *verdict = (struct answers_verdict){.call = CALL_NONE, .witness = CALL_NONE};
-    for (size_t epoch = 0; epoch < all.epoch_count && verdict->checker == NULL; epoch++) {
+    for (size_t epoch = 0; epoch < all.epoch_count && verdict->rule == NULL; epoch++) {
         judge_epoch(&(struct audit){.log = log, .facts = &all, .verdict = verdict, .epoch = epoch});
     }
 }

@@ -13,7 +13,7 @@
 #include "answers/answers.h"
 #include "arena.h"
 #include "model/kv.h"
-#include "rules.h"
+#include "rules/table.h"
 
 enum outcome {
     OUTCOME_IGNORED, /* the call was not sent, or belongs to another epoch */
@@ -94,7 +94,6 @@ struct audit {
     size_t epoch;
     bool other_writers; /* the log lacks some of the calls */
     bool resumed;       /* audit_resume has cleared `stopped` */
-    uint64_t broken;    /* the rules in the verdict, by their number */
     bool stopped;       /* a rule is broken, or the history cannot be judged */
 
     struct exchange *exchanges; /* one for each call of the log */
@@ -263,7 +262,7 @@ size_t audit_starts(const struct audit *a, uint64_t member);
 /* failure.c */
 /* Records the first violation since the start or audit_resume, and stops the audit. `witness` may
  * be NULL. */
-void audit_fail(struct audit *a, enum answer_rule rule, const struct exchange *x,
+void audit_fail(struct audit *a, enum rule_name rule, const struct exchange *x,
                 const struct exchange *witness, const char *format, ...)
     __attribute__((format(printf, 5, 6)));
 /* Lets the audit go on after a violation, if the facts ask for every rule. */

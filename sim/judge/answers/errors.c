@@ -101,14 +101,14 @@ void audit_classify(struct audit *a, struct exchange *x)
     enum grpc_status status = error < 0 ? err_grpc(error) : GRPC_UNKNOWN;
     bool passed_on = call->method >= METHOD_LOCK && call->method <= METHOD_RESIGN;
     if (call->status != status && !(passed_on && call->status == GRPC_UNKNOWN)) {
-        audit_fail(a, WRONG_ERROR, x, NULL, "an error has the gRPC status %d instead of %d",
+        audit_fail(a, RULE_WRONG_ERROR, x, NULL, "an error has the gRPC status %d instead of %d",
                    call->status, status);
     }
 }
 
 void audit_wrong_error(struct audit *a, const struct exchange *x, int expected)
 {
-    audit_fail(a, WRONG_ERROR, x, NULL, "the model expects %s", text_of(expected));
+    audit_fail(a, RULE_WRONG_ERROR, x, NULL, "the model expects %s", text_of(expected));
 }
 
 /* Returns the highest revision at which a member may have compacted without a request. */

@@ -3,13 +3,13 @@
 #include "keys.h"
 #include "watches.h"
 
-static void fail_missing(struct audit *a, const struct watcher *w, enum answer_rule rule,
+static void fail_missing(struct audit *a, const struct watcher *w, enum rule_name rule,
                          const struct model_version *change, const struct exchange *witness)
 {
     audit_fail(a, rule, w->stream, witness, "the watch %s %s the %s of %s at revision %lld%s",
                fields_text(a->scratch, w->request),
-               rule == WATCH_WHOLE ? "got only a part of a revision in one response, without"
-               : rule == WATCH_SILENT
+               rule == RULE_WATCH_WHOLE ? "got only a part of a revision in one response, without"
+               : rule == RULE_WATCH_SILENT
                    ? "waited for over an election timeout without any fault, and did not get"
                : w->notified ? "got a later progress notification, but not"
                              : "got a later event, but not",
@@ -18,7 +18,7 @@ static void fail_missing(struct audit *a, const struct watcher *w, enum answer_r
                ((const struct version *)change)->open & OPEN_REVISION ? " or before" : "");
 }
 
-void watcher_advance(struct audit *a, struct watcher *w, int64_t revision, enum answer_rule rule)
+void watcher_advance(struct audit *a, struct watcher *w, int64_t revision, enum rule_name rule)
 {
     for (; w->through < revision && !a->stopped; w->through++) {
         const struct revision *r = revision_at(a, w->through + 1);
@@ -51,7 +51,7 @@ void watcher_expect(struct audit *a, struct watcher *w, int64_t revision)
         copy.through = w->expected;
         copy.partial.count = 0;
     }
-    watcher_advance(a, &copy, revision, WATCH_SILENT);
+    watcher_advance(a, &copy, revision, RULE_WATCH_SILENT);
     w->expected = copy.through;
 }
 
@@ -76,7 +76,7 @@ static struct model_version *find_change(struct audit *a, struct watcher *w,
         for (; at > w->partial.items && at[-1] >= i; at--) {
             /* The order of the changes of a gap is not known. */
             if (at[-1] == i || r->last_gap != change->revision) {
-                audit_fail(a, WATCH_ORDER, w->stream, exchange_at(a, r->writer),
+                audit_fail(a, RULE_WATCH_ORDER, w->stream, exchange_at(a, r->writer),
                            "the event %s comes twice, or after a later one of its revision",
                            fields_text(a->scratch, event));
             }
@@ -85,7 +85,7 @@ static struct model_version *find_change(struct audit *a, struct watcher *w,
         *at = i;
         return change;
     }
-    audit_fail(a, WATCH_DIFFER, w->stream, exchange_at(a, r->writer),
+    audit_fail(a, RULE_WATCH_DIFFER, w->stream, exchange_at(a, r->writer),
                "the model has no event %s for the watch %s", fields_text(a->scratch, event),
                fields_text(a->scratch, w->request));
     return NULL;
@@ -114,7 +114,7 @@ static void compare_event(struct audit *a, const struct watcher *w, const Mvccpb
     const char *difference =
         fields_difference(a->scratch, model_event(&a->model, w->request, change), event);
     if (difference != NULL) {
-        audit_fail(a, WATCH_DIFFER, w->stream, writer_of(a, revision),
+        audit_fail(a, RULE_WATCH_DIFFER, w->stream, writer_of(a, revision),
                    "in the event for %s at revision %lld, %s",
                    fields_quoted(a->scratch, change->key->name), (long long)revision, difference);
     }
@@ -122,9 +122,9 @@ static void compare_event(struct audit *a, const struct watcher *w, const Mvccpb
     const struct version *old = version_at(change->key, revision - 1);
     if (change->version > 1 && old != NULL && old->base.revision >= w->first &&
         !(old->open & OPEN_ORIGIN) && old->base.version + 1 != change->version) {
-        audit_fail(a, WATCH_MISSING, w->stream, NULL, "a watch got version %lld of %s after %lld",
-                   (long long)change->version, fields_quoted(a->scratch, change->key->name),
-                   (long long)old->base.version);
+        audit_fail(a, RULE_WATCH_MISSING, w->stream, NULL,
+                   "a watch got version %lld of %s after %lld", (long long)change->version,
+                   fields_quoted(a->scratch, change->key->name), (long long)old->base.version);
     }
 }
 
@@ -135,19 +135,19 @@ void watcher_take_events(struct audit *a, struct watcher *w,
         const Mvccpb__Event *event = response->events[i];
         long long revision = event->kv != NULL ? event->kv->mod_revision : 0;
         if (revision < w->first) {
-            audit_fail(a, WATCH_EARLY, w->stream, NULL,
+            audit_fail(a, RULE_WATCH_EARLY, w->stream, NULL,
                        "a watch from revision %lld got an event of revision %lld",
                        (long long)w->first, revision);
         } else if (revision <= w->through) {
-            audit_fail(a, WATCH_ORDER, w->stream, NULL,
+            audit_fail(a, RULE_WATCH_ORDER, w->stream, NULL,
                        "a watch got an event of revision %lld after all of revision %lld", revision,
                        (long long)w->through);
         } else if (revision > response->header->revision) {
-            audit_fail(a, WRONG_HEADER, w->stream, NULL,
+            audit_fail(a, RULE_WRONG_HEADER, w->stream, NULL,
                        "a response for revision %lld has an event of revision %lld",
                        (long long)response->header->revision, revision);
         } else {
-            watcher_advance(a, w, revision - 1, WATCH_MISSING);
+            watcher_advance(a, w, revision - 1, RULE_WATCH_MISSING);
             struct model_version *change = a->stopped ? NULL : find_change(a, w, event);
             if (change != NULL) {
                 compare_event(a, w, event, change, order);
@@ -155,6 +155,6 @@ void watcher_take_events(struct audit *a, struct watcher *w,
         }
     }
     if (!response->fragment) {
-        watcher_advance(a, w, w->through + 1, WATCH_WHOLE);
+        watcher_advance(a, w, w->through + 1, RULE_WATCH_WHOLE);
     }
 }

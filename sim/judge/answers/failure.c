@@ -5,46 +5,25 @@
 #include "base/fmt.h"
 #include "fields.h"
 
-static const char *const rules[][2] = {
-#define X(NAME, checker, name) {checker, name},
-    ANSWER_RULES(X)
-#undef X
-};
-
-_Static_assert(sizeof(rules) / sizeof(rules[0]) <= 64, "audit.broken has a bit for each rule");
-
-/* The first row whose name begins the fingerprint applies. */
-static const char *const laws[][2] = {
-    {"lease/silent", "a member without faults answers each renewal"},
-    {"lock/not", "a member without faults grants a free lock, and deletes the key of a client that "
-                 "gives up (etcd, concurrency API)"},
-    {"linearizability", "requests take effect in one order, each between its call and its answer "
-                        "(thesis 6.3, linearizability)"},
-    {"serializable-reads", "a serializable read returns a state that existed, and the answers "
-                           "of one member do not go back while it runs (etcd, API guarantees)"},
-    {"client", "a request takes effect at most once (thesis 6.3)"},
-    {"durability", "an acknowledged write exists after any failure that the cluster can survive"},
-    {"answer", "each field of an answer agrees with the request and the cluster (etcd, API)"},
-    {"watch", "a watch receives every event of its range once, in the order of revisions, all "
-              "events of a revision together (etcd, API guarantees)"},
-    {"lock", "at each moment, a lock or election has one holder, whose key exists (etcd, "
-             "concurrency API)"},
-    {"lease", "a lease lives at least for its time to live after each renewal, and all its keys "
-              "are deleted together when it ends (etcd, API: Lease)"},
-    {"auth", "changes of users, roles and authentication take effect in the order of the log "
-             "(etcd, API: Auth)"},
-};
-
 bool answers_own(const char *fingerprint)
 {
-    struct slice rest = slice_str(fingerprint);
-    struct slice checker = slice_cut(&rest, '/');
-    for (size_t i = 0; i < sizeof(rules) / sizeof(rules[0]); i++) {
-        if (slice_eq_str(checker, rules[i][0]) && slice_eq_str(rest, rules[i][1])) {
+    const char *subject = rule_at(RULE_DECIDED)->subject;
+    for (size_t i = 0; i < RULE_COUNT; i++) {
+        if (strcmp(rule_at(i)->subject, subject) == 0 && strcmp(rule_at(i)->id, fingerprint) == 0) {
             return true;
         }
     }
-    return strcmp(fingerprint, "linearizability/undecided") == 0;
+    return false;
+}
+
+static bool is_reported(const struct answers_verdict *v, const struct rule *rule)
+{
+    for (size_t i = 0; i < v->further_count; i++) {
+        if (v->further[i].rule == rule) {
+            return true;
+        }
+    }
+    return v->rule == rule;
 }
 
 static void add_time(const struct audit *a, struct buf *out, int64_t time_ns)
@@ -97,24 +76,22 @@ static void add_call(struct audit *a, struct buf *out, const struct exchange *x)
 }
 
 /* Returns where the text of this violation belongs, or NULL if it is not reported. */
-static char *add_violation(struct audit *a, enum answer_rule rule, const struct exchange *x,
+static char *add_violation(struct audit *a, enum rule_name rule, const struct exchange *x,
                            const struct exchange *witness)
 {
     struct answers_verdict *v = a->verdict;
-    if (v->checker == NULL) {
-        v->checker = rules[rule][0];
-        v->rule = rules[rule][1];
+    if (v->rule == NULL) {
+        v->rule = rule_at(rule);
         v->call = (uint32_t)(x - a->exchanges);
         v->witness =
             witness != NULL && witness != x ? (uint32_t)(witness - a->exchanges) : CALL_NONE;
         return v->text;
     }
-    if (!a->resumed || a->broken & UINT64_C(1) << rule || v->further_count == ANSWERS_FURTHER_MAX) {
+    if (!a->resumed || is_reported(v, rule_at(rule)) || v->further_count == ANSWERS_FURTHER_MAX) {
         return NULL;
     }
     struct answers_further *further = &v->further[v->further_count++];
-    further->checker = rules[rule][0];
-    further->rule = rules[rule][1];
+    further->rule = rule_at(rule);
     return further->text;
 }
 
@@ -126,15 +103,14 @@ void audit_resume(struct audit *a)
     }
 }
 
-void audit_fail(struct audit *a, enum answer_rule rule, const struct exchange *x,
+void audit_fail(struct audit *a, enum rule_name rule, const struct exchange *x,
                 const struct exchange *witness, const char *format, ...)
 {
     struct buf text = {.mem = a->scratch};
-    size_t law = 0;
     va_list args;
-    if ((rule == LOST_WRITE || rule == STALE_READ) && witness != NULL &&
+    if ((rule == RULE_LOST_WRITE || rule == RULE_STALE_READ) && witness != NULL &&
         witness->role == ROLE_WRITER && x->call->route->client->source == SOURCE_SETTLE) {
-        rule = NOT_DURABLE;
+        rule = RULE_NOT_DURABLE;
     }
     char *place = add_violation(a, rule, x, witness);
     a->stopped = true;
@@ -142,13 +118,9 @@ void audit_fail(struct audit *a, enum answer_rule rule, const struct exchange *x
     if (place == NULL) {
         return;
     }
-    a->broken |= UINT64_C(1) << rule;
-    char fingerprint[64];
-    fmt(fingerprint, sizeof(fingerprint), "%s/%s", rules[rule][0], rules[rule][1]);
-    while (!slice_starts_with(slice_str(fingerprint), laws[law][0])) {
-        law++;
-    }
-    buf_printf(&text, "%s: %s\nrule: %s\n", rules[rule][0], rules[rule][1], laws[law][1]);
+    const struct rule_parts parts = rule_parts(rule_at(rule));
+    buf_printf(&text, "%.*s: %.*s\nrule: %s\n", (int)parts.group.len, (const char *)parts.group.ptr,
+               (int)parts.name.len, (const char *)parts.name.ptr, rule_at(rule)->law);
     va_start(args, format);
     buf_vprintf(&text, format, args);
     va_end(args);

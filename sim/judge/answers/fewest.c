@@ -103,9 +103,7 @@ static bool still_objects(struct search *s)
     }
     renumber(&log, mem);
     answers_judge(&log, &s->facts, verdict);
-    bool same = verdict->checker != NULL && verdict->call == s->first->call &&
-                strcmp(verdict->checker, s->first->checker) == 0 &&
-                strcmp(verdict->rule, s->first->rule) == 0;
+    bool same = verdict->rule == s->first->rule && verdict->call == s->first->call;
     if (same) {
         s->last = *verdict;
     }

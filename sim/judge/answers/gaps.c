@@ -101,9 +101,9 @@ static void fail_clue(struct audit *a, const struct clue *clue)
     }
     bool twice = source != NULL && may_have_effect(source);
     audit_fail(a,
-               source == NULL ? PHANTOM
-               : twice        ? TWICE
-                              : REFUSED_TOOK_EFFECT,
+               source == NULL ? RULE_PHANTOM
+               : twice        ? RULE_TWICE
+                              : RULE_REFUSED_TOOK_EFFECT,
                clue->by, source, "an answer shows %s of revision %lld, %s",
                fields_quoted(a->scratch, clue->key->name), revision,
                source == NULL ? "which no request wrote"
@@ -155,7 +155,7 @@ static bool place(struct audit *a, const struct clue *clue, const struct pending
     call->first = call->last = a->model.revision + 1;
     model_steps(a->scratch, u.op, follow, &way, &steps);
     if (way.blocked) {
-        audit_fail(a, WRONG_COMPARE, clue->by, call->by,
+        audit_fail(a, RULE_WRONG_COMPARE, clue->by, call->by,
                    "a transaction put %s at revision %lld, though its compares choose the other "
                    "branch",
                    fields_quoted(a->scratch, clue->key->name), (long long)call->first);
@@ -211,7 +211,7 @@ void gaps_check_removal(struct audit *a, const struct exchange *x, const struct 
     for (size_t i = 0; i < removal.keys.count; i++) {
         struct model_key *key = removal.keys.items[i];
         if (key_doubt(a, key, x->revision) == 0) {
-            audit_fail(a, removal.lease != NULL ? LEASE_KEYS : WRONG_COUNT, x,
+            audit_fail(a, removal.lease != NULL ? RULE_LEASE_KEYS : RULE_WRONG_COUNT, x,
                        writer_of(a, x->revision),
                        "a request had to delete %s, but made no revision",
                        fields_quoted(a->scratch, key->name));
@@ -332,7 +332,7 @@ void gaps_count(struct audit *a)
             p->causes_ns.items[i] <= time_of(a, revision_at(a, revision)->seen)) {
             continue;
         }
-        audit_fail(a, PHANTOM, witness_of(a, revision), NULL,
+        audit_fail(a, RULE_PHANTOM, witness_of(a, revision), NULL,
                    "no request wrote revision %u: up to it, answers leave %zu of the revisions "
                    "unexplained, and unanswered writes and ending leases can explain %zu",
                    revision, i + 1, i);

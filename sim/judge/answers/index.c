@@ -175,7 +175,7 @@ static void index_answer(struct audit *a, struct exchange *x, const struct unpac
     }
     audit_header(a, x, header, x->call->end_order);
     if (u->misshapen) {
-        audit_fail(a, WRONG_FIELD, x, NULL,
+        audit_fail(a, RULE_WRONG_FIELD, x, NULL,
                    "the responses of a transaction are not those of the branch that it names");
     }
 }

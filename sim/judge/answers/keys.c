@@ -67,7 +67,7 @@ static void explain_deletion(struct audit *a, const struct exchange *x, const st
     } else if (v->base.lease != 0 && gap > v->base.revision) {
         lease_fail_key_gone(a, x, &v->base, gap);
     } else {
-        audit_fail(a, LOST_WRITE, x, writer_of(a, v->base.revision),
+        audit_fail(a, RULE_LOST_WRITE, x, writer_of(a, v->base.revision),
                    "%s of revision %lld is missing at revision %lld, and no request can have "
                    "deleted it",
                    NAME(v->base.key), (long long)v->base.revision, (long long)last);
@@ -100,7 +100,7 @@ void key_deleted(struct audit *a, const struct exchange *x, struct model_key *ke
     if (old != NULL) {
         explain_deletion(a, x, old, gap, gap);
     } else if (key_doubt(a, key, gap - 1) == 0 || !(key_doubt(a, key, gap) & MAY_BE_GONE)) {
-        audit_fail(a, WATCH_DIFFER, x, NULL, "no request can have deleted %s at revision %lld",
+        audit_fail(a, RULE_WATCH_DIFFER, x, NULL, "no request can have deleted %s at revision %lld",
                    NAME(key), (long long)gap);
     }
     (void)model_change(&a->model, key);
@@ -128,7 +128,7 @@ static void fix_origin(struct audit *a, const struct exchange *x, struct version
     int64_t least = known + (creates ? 1 : first->base.version);
     if (first->base.version == 0 || kv->version < least || kv->version > least + unseen ||
         kv->create_revision != (creates ? first->base.revision : first->base.create)) {
-        audit_fail(a, WRONG_VALUE, x, writer_of(a, v->base.revision),
+        audit_fail(a, RULE_WRONG_VALUE, x, writer_of(a, v->base.revision),
                    "no order of the requests gives %s of revision %lld the create revision %lld "
                    "and the version %lld",
                    NAME(key), (long long)kv->mod_revision, (long long)kv->create_revision,
@@ -155,14 +155,15 @@ static void fail_version(struct audit *a, const struct exchange *x, const Mvccpb
     const char *name = fields_quoted(a->scratch, pb_slice(kv->key));
     long long mod = kv->mod_revision;
     if (mod > revision || mod < 2) {
-        audit_fail(a, WRONG_VALUE, x, NULL, "an answer for revision %lld shows %s of revision %lld",
-                   (long long)revision, name, mod);
+        audit_fail(a, RULE_WRONG_VALUE, x, NULL,
+                   "an answer for revision %lld shows %s of revision %lld", (long long)revision,
+                   name, mod);
     } else if (v == NULL || v->base.revision < mod) {
-        audit_fail(a, PHANTOM, x, writer_of(a, mod),
+        audit_fail(a, RULE_PHANTOM, x, writer_of(a, mod),
                    "an answer shows %s of revision %lld, which has not changed that key", name,
                    mod);
     } else {
-        audit_fail(a, STALE_READ, x, writer_of(a, v->base.revision),
+        audit_fail(a, RULE_STALE_READ, x, writer_of(a, v->base.revision),
                    "an answer for revision %lld shows %s of revision %lld, which was %s at %lld",
                    (long long)revision, name, mod, v->base.version > 0 ? "replaced" : "deleted",
                    (long long)v->base.revision);
@@ -195,8 +196,9 @@ void key_shown(struct audit *a, const struct exchange *x, const Mvccpb__KeyValue
     expected->lease = open & OPEN_LEASE ? 0 : expected->lease;
     const char *difference = fields_difference(a->scratch, expected, kv);
     if (difference != NULL) {
-        enum answer_rule rule = x->call->method == METHOD_WATCH ? WATCH_DIFFER : WRONG_VALUE;
-        audit_fail(a, expected->lease != kv->lease ? LEASE_KEYS : rule, x,
+        enum rule_name rule =
+            x->call->method == METHOD_WATCH ? RULE_WATCH_DIFFER : RULE_WRONG_VALUE;
+        audit_fail(a, expected->lease != kv->lease ? RULE_LEASE_KEYS : rule, x,
                    writer_of(a, v->base.revision), "in %s of revision %lld, %s", NAME(v->base.key),
                    (long long)v->base.revision, difference);
     }

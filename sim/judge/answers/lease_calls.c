@@ -54,7 +54,7 @@ static void each_renewal(struct audit *a, const struct exchange *x,
         visit(a, &renewal);
     } while ((out = next_message(a, x, out, false)) != NULL);
     if (in != NULL) {
-        audit_fail(a, WRONG_FIELD, x, NULL, "a stream has more responses than requests");
+        audit_fail(a, RULE_WRONG_FIELD, x, NULL, "a stream has more responses than requests");
     }
 }
 
@@ -183,7 +183,7 @@ static void expect(struct audit *a, const struct exchange *x, const char *field,
                    int64_t least, int64_t most)
 {
     if (got < least || got > most) {
-        audit_fail(a, WRONG_FIELD, x, NULL, "%s is %lld, and the model expects %s%lld", field,
+        audit_fail(a, RULE_WRONG_FIELD, x, NULL, "%s is %lld, and the model expects %s%lld", field,
                    (long long)got,
                    least == most ? ""
                    : got < least ? "at least "
@@ -203,7 +203,7 @@ static void expect_granted(struct audit *a, const struct exchange *x, int64_t id
         possible |= ttl == granted || (ttl > 0 && ttl <= longest && granted <= longest);
     }
     if (!possible) {
-        audit_fail(a, WRONG_FIELD, x,
+        audit_fail(a, RULE_WRONG_FIELD, x,
                    lease->grants.count > 0 ? lease->grants.items[0].fact.by : NULL,
                    "the lease was not granted for %lld s", (long long)ttl);
     }
@@ -227,7 +227,7 @@ static void check_renewal_time(struct audit *a, const struct renewal *renewal)
     int64_t due_ns = sent_ns + wait_ns + a->facts->delay_ns;
     const struct answers_calm *calm = end_ns > due_ns ? audit_calm_of(a, x, sent_ns) : NULL;
     if (calm != NULL && calm->to_ns > due_ns) {
-        audit_fail(a, LEASE_SILENT, x, NULL,
+        audit_fail(a, RULE_LEASE_SILENT, x, NULL,
                    "a renewal of the lease %llx got no answer for over an election timeout without "
                    "any fault",
                    (unsigned long long)renewal->id);
@@ -243,7 +243,7 @@ static void check_renewal(struct audit *a, const struct renewal *renewal)
     }
     if (x->call->route->user == NULL &&
         !audit_may_permit(a, x, (struct model_range){0}, renewal->fact.span.to, false)) {
-        audit_fail(a, AUTH_PERMITTED, x, NULL, "a client without a user has renewed a lease");
+        audit_fail(a, RULE_AUTH_PERMITTED, x, NULL, "a client without a user has renewed a lease");
     }
     expect(a, x, "ID", renewal->response->id, renewal->id, renewal->id);
     if (renewal->fact.ttl != 0) {
@@ -282,7 +282,7 @@ static void check_keys(struct audit *a, const struct exchange *x,
     for (size_t i = 0; i < response->n_keys; i++) {
         struct model_key *key = model_key(&a->model, pb_slice(response->keys[i]));
         if (key->rank == listed || !key_may_have_lease(a, key, lease->id, true, span)) {
-            audit_fail(a, LEASE_KEYS, x, NULL, "%s is listed twice, or is no key of the lease",
+            audit_fail(a, RULE_LEASE_KEYS, x, NULL, "%s is listed twice, or is no key of the lease",
                        fields_quoted(a->scratch, key->name));
         }
         key->rank = listed;
@@ -290,7 +290,7 @@ static void check_keys(struct audit *a, const struct exchange *x,
     for (size_t i = 0; i < lease->keys.count; i++) {
         struct model_key *key = lease->keys.items[i];
         if (key->rank != listed && !key_may_have_lease(a, key, lease->id, false, span)) {
-            audit_fail(a, LEASE_KEYS, x, writer_of(a, model_get(key, span.high / 2)->revision),
+            audit_fail(a, RULE_LEASE_KEYS, x, writer_of(a, model_get(key, span.high / 2)->revision),
                        "the keys of the lease lack %s", fields_quoted(a->scratch, key->name));
         }
     }
@@ -368,7 +368,7 @@ static void check_list(struct audit *a, const struct exchange *x,
     for (size_t i = 0; i < response->n_leases; i++) {
         lease_exists(a, x, response->leases[i]->id, span);
         if (map_put(&listed, (uint64_t)response->leases[i]->id, a) != NULL) {
-            audit_fail(a, WRONG_FIELD, x, NULL, "a lease is listed twice");
+            audit_fail(a, RULE_WRONG_FIELD, x, NULL, "a lease is listed twice");
         }
     }
     for (size_t i = 0; i < a->model.leases.count; i++) {

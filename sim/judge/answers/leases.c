@@ -96,7 +96,8 @@ static void prepare(struct audit *a, struct lease *lease)
         const struct lease_fact *revoke = &lease->revokes.items[i];
         struct grant *grant = is_answered(revoke) ? only_grant(lease, revoke->span) : NULL;
         if (grant != NULL && grant->expires_ns == INT64_MAX) {
-            audit_fail(a, LEASE_ENDED, revoke->by, grant->renewer, "a lease was revoked twice");
+            audit_fail(a, RULE_LEASE_ENDED, revoke->by, grant->renewer,
+                       "a lease was revoked twice");
         } else if (grant != NULL) {
             grant->expires_ns = INT64_MAX;
             grant->renewer = revoke->by;
@@ -229,13 +230,13 @@ void lease_exists(struct audit *a, const struct exchange *x, int64_t id, struct 
     }
     unsigned long long hex = (unsigned long long)id;
     if (grant == NULL) {
-        audit_fail(a, PHANTOM, x, NULL, "an answer needs the lease %llx, which was not granted",
-                   hex);
+        audit_fail(a, RULE_PHANTOM, x, NULL,
+                   "an answer needs the lease %llx, which was not granted", hex);
     } else if (overlaps(grant, span, span)) {
-        audit_fail(a, LEASE_LATE, x, grant->renewer,
+        audit_fail(a, RULE_LEASE_LATE, x, grant->renewer,
                    "the lease %llx or its key exists after the lease must have expired", hex);
     } else {
-        audit_fail(a, LEASE_ENDED, x, grant->over.by,
+        audit_fail(a, RULE_LEASE_ENDED, x, grant->over.by,
                    "the lease %llx or its key exists after the lease has ended", hex);
     }
 }
@@ -244,11 +245,11 @@ static void fail_early(struct audit *a, const struct exchange *x, const struct g
                        const char *what, uint32_t order)
 {
     if (grant->expires_ns == INT64_MAX) {
-        audit_fail(a, LEASE_EARLY, x, grant->renewer, "%s was gone before the lease was revoked",
-                   what);
+        audit_fail(a, RULE_LEASE_EARLY, x, grant->renewer,
+                   "%s was gone before the lease was revoked", what);
         return;
     }
-    audit_fail(a, LEASE_EARLY, x, grant->renewer,
+    audit_fail(a, RULE_LEASE_EARLY, x, grant->renewer,
                "%s was gone %lld ms before the lease could expire", what,
                (long long)((grant->expires_ns - time_of(a, order) + MS_NS - 1) / MS_NS));
 }
@@ -287,7 +288,7 @@ void lease_fail_key_gone(struct audit *a, const struct exchange *x, const struct
     if (grant != NULL) {
         fail_early(a, x, grant, name, span.to);
     } else {
-        audit_fail(a, LEASE_KEYS, x, writer_of(a, v->revision),
+        audit_fail(a, RULE_LEASE_KEYS, x, writer_of(a, v->revision),
                    "%s was deleted while its lease %llx still had keys", name,
                    (unsigned long long)v->lease);
     }

@@ -28,7 +28,8 @@ static void campaign_won(struct audit *a, const struct exchange *x, const struct
     const V3electionpb__CampaignRequest *request = u->request;
     const V3electionpb__LeaderKey *got = ((V3electionpb__CampaignResponse *)u->response)->leader;
     if (got == NULL || got->rev < 2 || got->rev > x->revision) {
-        audit_fail(a, WRONG_FIELD, x, NULL, "the leader's key has no possible create revision");
+        audit_fail(a, RULE_WRONG_FIELD, x, NULL,
+                   "the leader's key has no possible create revision");
         return;
     }
     V3electionpb__LeaderKey expected = *got;
@@ -37,7 +38,7 @@ static void campaign_won(struct audit *a, const struct exchange *x, const struct
     expected.lease = request->lease;
     const char *difference = fields_difference(a->scratch, &expected, got);
     if (difference != NULL) {
-        audit_fail(a, WRONG_FIELD, x, NULL, "leader.%s", difference);
+        audit_fail(a, RULE_WRONG_FIELD, x, NULL, "leader.%s", difference);
         return;
     }
     Mvccpb__KeyValue *kv = model_message(a->scratch, &mvccpb__key_value__descriptor);
@@ -55,7 +56,7 @@ void audit_lock_granted(struct audit *a, const struct exchange *x, const struct 
         campaign_won(a, x, u);
     } else if (put->lease == 0 ||
                !slice_eq(pb_slice(((V3lockpb__LockResponse *)u->response)->key), key->name)) {
-        audit_fail(a, WRONG_FIELD, x, NULL, "the key of a lock is not its name and its lease");
+        audit_fail(a, RULE_WRONG_FIELD, x, NULL, "the key of a lock is not its name and its lease");
     } else if (version_at(key, x->revision) == NULL && key_doubt(a, key, x->revision) != 0) {
         const struct pending_list *puts = &key_of(key)->pending->puts;
         struct version *v =
@@ -90,7 +91,7 @@ static void add(struct audit *a, struct victories *all, struct victory won, int6
         won.ended = true;
     }
     if (won.revision < first || !model_covers(won.rivals, won.key->name)) {
-        audit_fail(a, LOCK_WITHOUT_KEY, won.by, NULL,
+        audit_fail(a, RULE_LOCK_WITHOUT_KEY, won.by, NULL,
                    "%s has won, but at revision %lld it was deleted or its lease had ended",
                    fields_quoted(a->scratch, won.key->name), (long long)first);
     }
@@ -123,7 +124,7 @@ static void add_leader(struct audit *a, struct victories *all, const struct exch
     const Mvccpb__KeyValue *kv = response->kv;
     int64_t last = response->header->revision;
     if (kv == NULL || kv->mod_revision < 2 || kv->mod_revision > last) {
-        audit_fail(a, WRONG_FIELD, x, NULL, "the leader's key has no possible revision");
+        audit_fail(a, RULE_WRONG_FIELD, x, NULL, "the leader's key has no possible revision");
         return;
     }
     /* An observer may get a value that was replaced before the response was sent. */
@@ -142,12 +143,12 @@ static void check_succession(struct audit *a, const struct exchange *x,
                              uint32_t order)
 {
     if (kv->create_revision < last->create_revision) {
-        audit_fail(a, WATCH_ORDER, x, NULL, "an observer saw a leader after its successor");
+        audit_fail(a, RULE_WATCH_ORDER, x, NULL, "an observer saw a leader after its successor");
     } else if (kv->create_revision == last->create_revision && kv->version != last->version + 1 &&
                slice_eq(pb_slice(kv->key), pb_slice(last->key)) &&
                (kv->version < last->version ||
                 audit_compacted(a, audit_span_between(a, 0, order), true) <= last->mod_revision)) {
-        audit_fail(a, kv->version > last->version ? WATCH_MISSING : WATCH_ORDER, x, NULL,
+        audit_fail(a, kv->version > last->version ? RULE_WATCH_MISSING : RULE_WATCH_ORDER, x, NULL,
                    "an observer got version %lld of %s after %lld", (long long)kv->version,
                    fields_quoted(a->scratch, pb_slice(kv->key)), (long long)last->version);
     }
@@ -204,7 +205,7 @@ static bool check_rival(struct audit *a, const struct victory *won, struct rival
     if (v->base.key == won->key) {
         rival->holder = locks ? won->by : rival->holder;
     } else if (created < won->created || (locks && rival->holder != NULL)) {
-        audit_fail(a, won->ended ? LOCK_WITHOUT_KEY : TWO_HOLDERS, won->by,
+        audit_fail(a, won->ended ? RULE_LOCK_WITHOUT_KEY : RULE_TWO_HOLDERS, won->by,
                    rival->holder != NULL ? rival->holder : writer_of(a, created),
                    "%s has won, though the older key %s existed at revision %lld%s",
                    fields_quoted(a->scratch, won->key->name),

@@ -23,7 +23,7 @@ static void check_hash(struct audit *a, const struct exchange *x, const struct u
                       audit_may_be_compacted_at(a, revision, x->call->end_order);
     if ((compacted < audit_compacted(a, audit_span(a, x), false) && !remembered) ||
         revision > x->revision || compacted > audit_compacted(a, audit_span(a, x), true)) {
-        audit_fail(a, WRONG_FIELD, x, NULL, "the member cannot have had these revisions");
+        audit_fail(a, RULE_WRONG_FIELD, x, NULL, "the member cannot have had these revisions");
     }
     struct hash_seen *seen = mem_alloc(a->mem, sizeof(*seen));
     *seen = (struct hash_seen){x, response->hash};
@@ -31,7 +31,7 @@ static void check_hash(struct audit *a, const struct exchange *x, const struct u
         map_put(hashes, hash64_mix(hash64_mix(0, (uint64_t)revision), (uint64_t)compacted), seen);
     /* The hash of etcd changes while it removes compacted revisions. */
     if (seen != NULL && seen->hash != response->hash && !(a->facts->etcd && compacted > 0)) {
-        audit_fail(a, WRONG_HASH, x, seen->by, "two hashes of revision %lld differ",
+        audit_fail(a, RULE_WRONG_HASH, x, seen->by, "two hashes of revision %lld differ",
                    (long long)revision);
     }
 }
@@ -43,7 +43,7 @@ static void check_status(struct audit *a, const struct exchange *x,
     for (size_t i = 0; i < status->n_errors; i++) {
         says_no_leader |= strcmp(status->errors[i], err_text(ERR_ETCD_NO_LEADER)) == 0;
         if (strstr(status->errors[i], "alarm:") == NULL && (i > 0 || !says_no_leader)) {
-            audit_fail(a, WRONG_FIELD, x, NULL, "an error of the status is no alarm");
+            audit_fail(a, RULE_WRONG_FIELD, x, NULL, "an error of the status is no alarm");
         }
     }
     /* etcd reads the fields at different moments. */
@@ -51,7 +51,7 @@ static void check_status(struct audit *a, const struct exchange *x,
                                   status->raftappliedindex <= status->raftindex &&
                                   status->raftterm == status->header->raft_term);
     if (!fit || status->dbsize <= 0 || says_no_leader != (status->leader == 0)) {
-        audit_fail(a, WRONG_FIELD, x, NULL, "the fields of the status contradict each other");
+        audit_fail(a, RULE_WRONG_FIELD, x, NULL, "the fields of the status contradict each other");
     }
     audit_variant(a, variants, x, x->member, "version", status->version,
                   audit_starts(a, x->member));
@@ -84,10 +84,11 @@ static void check_snapshot(struct audit *a, const struct exchange *x)
     }
     sha256_digest(&sha, sizeof(digest), digest);
     if (!slice_eq(buf_slice(&tail), slice_of(digest, sizeof(digest)))) {
-        audit_fail(a, WRONG_HASH, x, NULL,
+        audit_fail(a, RULE_WRONG_HASH, x, NULL,
                    "the backup does not end with the checksum of its bytes");
     } else if (!agree || (announced != 0 && announced + sizeof(digest) != size)) {
-        audit_fail(a, WRONG_FIELD, x, NULL, "remaining_bytes does not fit the size of the backup");
+        audit_fail(a, RULE_WRONG_FIELD, x, NULL,
+                   "remaining_bytes does not fit the size of the backup");
     }
     buf_fini(&tail);
 }

@@ -69,7 +69,7 @@ static void check_member(struct lists *l, const struct exchange *x, const Etcdse
             updated || (update->id == m->id && has_urls(m, update->peerurls, update->n_peerurls));
     }
     if (m->id == 0 || m->n_peerurls == 0 || (m->autopromote && !m->islearner)) {
-        audit_fail(a, WRONG_FIELD, x, NULL,
+        audit_fail(a, RULE_WRONG_FIELD, x, NULL,
                    "a member has no ID or no peer URL, or is a voter with autoPromote");
     }
     if (!updated) {
@@ -163,7 +163,7 @@ void audit_members(struct audit *a)
         struct member_list list = list_of(x, u.response);
         const char *mistake = mistake_of(x, &u, list);
         if (mistake != NULL) {
-            audit_fail(a, WRONG_FIELD, x, NULL, "%s", mistake);
+            audit_fail(a, RULE_WRONG_FIELD, x, NULL, "%s", mistake);
         } else if (method == METHOD_MEMBER_ADD) {
             const Etcdserverpb__Member *m = ((Etcdserverpb__MemberAddResponse *)u.response)->member;
             audit_variant(a, &l.variants, x, m->id, "peer URLs",

@@ -40,12 +40,12 @@ void audit_header(struct audit *a, struct exchange *x, const Etcdserverpb__Respo
 {
     const char *mistake = header_mistake(a, x, header);
     if (mistake != NULL) {
-        audit_fail(a, WRONG_HEADER, x, NULL, "the header of an answer %s", mistake);
+        audit_fail(a, RULE_WRONG_HEADER, x, NULL, "the header of an answer %s", mistake);
         return;
     }
     int64_t beyond = header->revision - 1 - REVISIONS_PER_CALL * (int64_t)a->log->calls.count;
     if (beyond > 0 && !a->other_writers) {
-        audit_fail(a, PHANTOM, x, NULL, "all requests together cannot have made revision %lld",
+        audit_fail(a, RULE_PHANTOM, x, NULL, "all requests together cannot have made revision %lld",
                    (long long)header->revision);
         return;
     }
@@ -197,16 +197,16 @@ static void check_real_time(struct audit *a, const struct exchange *x)
     int64_t told = audit_floor(a, x->call->sent_order);
     const struct exchange *witness = witness_of(a, told);
     if (x->role != ROLE_WRITER) {
-        audit_fail(a, STALE_READ, x, witness,
+        audit_fail(a, RULE_STALE_READ, x, witness,
                    "a read saw revision %u, though %lld had been answered before it was called",
                    x->revision, (long long)told);
     } else if (witness != NULL && is_kv(witness) && witness->role == ROLE_LOCAL) {
-        audit_fail(a, FUTURE_READ, witness, x,
+        audit_fail(a, RULE_FUTURE_READ, witness, x,
                    "a serializable read saw revision %lld, but the write of %u was called only "
                    "after its answer",
                    (long long)told, x->revision);
     } else {
-        audit_fail(a, REAL_TIME, x, witness,
+        audit_fail(a, RULE_REAL_TIME, x, witness,
                    "a write took revision %u, though %lld had been answered before it was called",
                    x->revision, (long long)told);
     }
@@ -241,7 +241,7 @@ static struct process *process_of(struct audit *a, struct map *members, const st
         }
     }
     if (facts->start_count > 0 && p->started_ns == INT64_MIN) {
-        audit_fail(a, WRONG_HEADER, x, NULL, "no member with the ID %llx was started",
+        audit_fail(a, RULE_WRONG_HEADER, x, NULL, "no member with the ID %llx was started",
                    (unsigned long long)x->member);
     }
     return p->started_ns < x->call->sent_ns ? p : NULL;
@@ -267,11 +267,11 @@ static void check_members(struct audit *a)
         } else if (order != x->call->sent_order) {
             continue;
         } else if (x->revision != 0 && x->revision < revision) {
-            audit_fail(a, BACKWARDS, x, p->by_revision,
+            audit_fail(a, RULE_BACKWARDS, x, p->by_revision,
                        "a member answered revision %u, and to a later request revision %u",
                        revision, x->revision);
         } else if (x->term < term) {
-            audit_fail(a, WRONG_HEADER, x, p->by_term,
+            audit_fail(a, RULE_WRONG_HEADER, x, p->by_term,
                        "a member answered in term %u, and to a later request in term %u", term,
                        x->term);
         } else {
@@ -288,8 +288,8 @@ static void place(struct audit *a, struct exchange *x)
         x->next = r->readers;
         r->readers = index;
     } else if (r->writer != CALL_NONE) {
-        audit_fail(a, SAME_REVISION, x, exchange_at(a, r->writer), "two writes have revision %u",
-                   x->revision);
+        audit_fail(a, RULE_SAME_REVISION, x, exchange_at(a, r->writer),
+                   "two writes have revision %u", x->revision);
     } else {
         r->writer = index;
     }

@@ -167,7 +167,8 @@ static void change_answered(struct audit *a, const struct exchange *x)
             before.states.count > 0 ? before.states.items[0].auth : (struct model_auth){0};
         int err =
             model_auth_apply(&auth, a->mem, x->call->route->user, p->changes[slot].request, NULL);
-        audit_fail(a, AUTH_PERMITTED, x, NULL, "a change has succeeded, and the model expects %s",
+        audit_fail(a, RULE_AUTH_PERMITTED, x, NULL,
+                   "a change has succeeded, and the model expects %s",
                    err != 0 ? err_text(err) : "another revision");
     }
 }
@@ -242,7 +243,7 @@ static void check_answer(struct audit *a, const struct exchange *x, const struct
         return;
     }
     if (x->error == ERR_ETCD_AUTH_TOKEN && x->call->route->user != NULL) {
-        audit_fail(a, AUTH_REFUSED, x, exchange_at(a, x->call->route->login),
+        audit_fail(a, RULE_AUTH_REFUSED, x, exchange_at(a, x->call->route->login),
                    "a token was rejected although no fault, change or time can have ended it");
         return;
     }
@@ -253,9 +254,9 @@ static void check_answer(struct audit *a, const struct exchange *x, const struct
     if (is_possible(a, &q)) {
         narrow(a, &q);
     } else if (q.difference != NULL) {
-        audit_fail(a, AUTH_DIFFER, x, change, "%s", q.difference);
+        audit_fail(a, RULE_AUTH_DIFFER, x, change, "%s", q.difference);
     } else {
-        audit_fail(a, x->error != 0 ? AUTH_REFUSED : AUTH_PERMITTED, x, change,
+        audit_fail(a, x->error != 0 ? RULE_AUTH_REFUSED : RULE_AUTH_PERMITTED, x, change,
                    "the model expects %s", q.expected != 0 ? err_text(q.expected) : "no error");
     }
 }

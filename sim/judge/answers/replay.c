@@ -85,7 +85,7 @@ void audit_step(struct audit *a, const struct exchange *x, const Etcdserverpb__R
     }
     const char *difference = fields_difference(a->scratch, expected, result);
     if (difference != NULL) {
-        audit_fail(a, WRONG_VALUE, x, NULL, "in the response for %s, %s",
+        audit_fail(a, RULE_WRONG_VALUE, x, NULL, "in the response for %s, %s",
                    fields_quoted(a->scratch, model_op_range(op).key), difference);
     }
 }
@@ -102,14 +102,14 @@ static void check_branch(struct audit *a, const struct exchange *x, const struct
         const struct model_key *key =
             txn->n_compare > 0 ? model_first(&a->model, MODEL_RANGE(txn->compare[0])) : NULL;
         const struct model_version *v = key != NULL ? model_get(key, a->model.revision) : NULL;
-        audit_fail(a, WRONG_COMPARE, x, v != NULL ? writer_of(a, v->revision) : NULL,
+        audit_fail(a, RULE_WRONG_COMPARE, x, v != NULL ? writer_of(a, v->revision) : NULL,
                    "a transaction %s, though its compares %s at revision %lld",
                    succeeded ? "succeeded" : "failed", succeeded ? "do not hold" : "hold",
                    (long long)a->model.revision);
     }
     if (step > 0 && result != NULL &&
         (result->header == NULL || pb_packed_size(&result->header->base) > 0)) {
-        audit_fail(a, WRONG_HEADER, x, NULL, "a nested transaction must have an empty header");
+        audit_fail(a, RULE_WRONG_HEADER, x, NULL, "a nested transaction must have an empty header");
     }
 }
 

@@ -20,7 +20,7 @@ static void check_notification(struct audit *a, const struct stream *s, const st
     if (w->request->progress_notify && a->facts->notify_ns > 0 && from_ns > s->calm_from_ns &&
         from_ns > time_of(a, w->heard) &&
         w->request->start_revision <= audit_floor(a, audit_order_at(a, from_ns))) {
-        audit_fail(a, WATCH_SILENT, s->exchange, NULL,
+        audit_fail(a, RULE_WATCH_SILENT, s->exchange, NULL,
                    "the watch %s got neither an event nor a progress notification in two intervals",
                    fields_text(a->scratch, w->request));
     }
@@ -44,16 +44,16 @@ static void check_requests(struct audit *a, struct stream *s, uint32_t due)
 {
     const struct cancellation *open = stream_open_cancellation(s);
     if (s->answered < s->watchers.count && s->watchers.items[s->answered]->created <= due) {
-        audit_fail(a, WATCH_SILENT, s->exchange, NULL,
+        audit_fail(a, RULE_WATCH_SILENT, s->exchange, NULL,
                    "the watch %s was neither created nor refused in time",
                    fields_text(a->scratch, s->watchers.items[s->answered]->request));
     } else if (open != NULL && open->asked <= due) {
-        audit_fail(a, WATCH_SILENT, s->exchange, NULL,
+        audit_fail(a, RULE_WATCH_SILENT, s->exchange, NULL,
                    "the cancellation of the watch %s was not answered in time",
                    fields_text(a->scratch, open->target->request));
     } else if (s->progress_answered < s->progress.count &&
                s->progress.items[s->progress_answered] <= due && !starts_later(a, s, due)) {
-        audit_fail(a, WATCH_SILENT, s->exchange, NULL,
+        audit_fail(a, RULE_WATCH_SILENT, s->exchange, NULL,
                    "a request for progress was not answered in time");
     }
 }

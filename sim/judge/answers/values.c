@@ -130,7 +130,8 @@ void audit_values(struct audit *a)
     struct box_limits limits = box_limits_default();
     struct box_verdict box;
     struct unpacked u;
-    if (verdict->checker != NULL && strcmp(verdict->checker, "linearizability") != 0) {
+    if (verdict->rule != NULL &&
+        !slice_eq_str(rule_parts(verdict->rule).group, "linearizability")) {
         return;
     }
     v.history = history_borrowing(a->mem);
@@ -145,13 +146,13 @@ void audit_values(struct audit *a)
     }
     limits.steps = STEPS_EACH * v.calls.count > STEPS ? STEPS_EACH * v.calls.count : STEPS;
     box_check(v.history, &limits, &box);
-    if (verdict->checker != NULL) {
+    if (verdict->rule != NULL) {
         size_t len = strlen(verdict->text);
         fmt(verdict->text + len, sizeof(verdict->text) - len, "\n%s", alone[box.result]);
     } else if (box.result == BOX_UNDECIDED) {
         verdict->skipped[ANSWERS_VALUES] = "the search for an order reached its limit";
     } else if (box.result == BOX_REJECTS && v.calls.count > 0) {
-        audit_fail(a, NO_ORDER, exchange_at(a, v.calls.items[box.shown[0]]),
+        audit_fail(a, RULE_NO_ORDER, exchange_at(a, v.calls.items[box.shown[0]]),
                    box.shown_count > 1 ? exchange_at(a, v.calls.items[box.shown[1]]) : NULL,
                    "no order of the requests gives the values of this answer");
     }

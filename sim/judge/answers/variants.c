@@ -26,7 +26,7 @@ void audit_variant(struct audit *a, struct map *seen, const struct exchange *x, 
     }
     *ARRAY_PUSH(a->mem, v->values) = hash;
     if (v->values.count > most) {
-        audit_fail(a, WRONG_FIELD, x, v->first,
+        audit_fail(a, RULE_WRONG_FIELD, x, v->first,
                    "the member %llx has the %s \"%s\", and no start or request explains the change",
                    (unsigned long long)member, property, value);
     }

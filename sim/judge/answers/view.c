@@ -63,7 +63,8 @@ static void show_keys(struct audit *a, const struct exchange *x, const struct vi
     for (size_t i = 0; i < view->kv_count && !a->stopped; i++) {
         struct model_key *key = model_key(&a->model, pb_slice(view->kvs[i]->key));
         if (key->rank > c->rank || !model_covers(c->range, key->name)) {
-            audit_fail(a, WRONG_VALUE, x, NULL, "an answer shows %s twice, or outside of its range",
+            audit_fail(a, RULE_WRONG_VALUE, x, NULL,
+                       "an answer shows %s twice, or outside of its range",
                        fields_quoted(a->scratch, key->name));
         }
         key->rank = a->pendings->ranks - i;
@@ -80,7 +81,7 @@ static void check_count(struct audit *a, const struct exchange *x, const struct 
     }
     if (view->count < c->certain || (view->count > most && !unbounded)) {
         const struct version *v = c->hidden != NULL ? version_at(c->hidden, c->revision) : NULL;
-        audit_fail(a, WRONG_COUNT, x, v != NULL ? writer_of(a, v->base.revision) : NULL,
+        audit_fail(a, RULE_WRONG_COUNT, x, v != NULL ? writer_of(a, v->base.revision) : NULL,
                    "an answer counts %lld keys at revision %lld, and the model expects %s%lld",
                    (long long)view->count, (long long)c->revision,
                    c->doubtful == 0     ? ""
@@ -89,7 +90,8 @@ static void check_count(struct audit *a, const struct exchange *x, const struct 
                    (long long)(view->count > most ? most : c->certain));
     } else if (view->count > c->certain && view->count < most && !unbounded && c->lease != 0 &&
                lease_is_unique(a, c->lease)) {
-        audit_fail(a, LEASE_KEYS, x, NULL, "one key of the lease %llx was deleted before another",
+        audit_fail(a, RULE_LEASE_KEYS, x, NULL,
+                   "one key of the lease %llx was deleted before another",
                    (unsigned long long)c->lease);
     }
 }

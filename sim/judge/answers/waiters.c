@@ -65,7 +65,7 @@ static void check_claim(struct audit *a, const struct exchange *x)
     }
     struct model_key *own = model_key(&a->model, model_op_range(u.op).key);
     if (!may_be_blocked(a, rivals_of(a, x), own, joined, revision)) {
-        audit_fail(a, LOCK_NOT_GRANTED, x, witness_of(a, revision),
+        audit_fail(a, RULE_LOCK_NOT_GRANTED, x, witness_of(a, revision),
                    "no key was older than %s at revision %lld, and its client waited for over an "
                    "election timeout after that without any fault",
                    fields_quoted(a->scratch, own->name), (long long)revision);
@@ -121,7 +121,7 @@ static void check_withdrawal(struct audit *a, const struct exchange *x)
     }
     int64_t noticed = audit_ceiling(a, audit_order_at(a, call->end_ns + a->facts->delay_ns) + 1);
     if (lasting_key(a, rivals_of(a, x), v->base.create - 1, noticed) != NULL) {
-        audit_fail(a, LOCK_NOT_WITHDRAWN, x, witness_of(a, revision),
+        audit_fail(a, RULE_LOCK_NOT_WITHDRAWN, x, witness_of(a, revision),
                    "%s still existed an election timeout after its client had given up waiting, "
                    "without any fault",
                    fields_quoted(a->scratch, own->name));
@@ -150,7 +150,7 @@ static void check_loss(struct audit *a, const struct exchange *x)
         return;
     }
     if (v->base.create <= audit_floor(a, call->sent_order) || is_put_only_by(a, x, own, v)) {
-        audit_fail(a, WRONG_ERROR, x, NULL, "%s was not deleted during the call",
+        audit_fail(a, RULE_WRONG_ERROR, x, NULL, "%s was not deleted during the call",
                    fields_quoted(a->scratch, own->name));
     }
 }
@@ -189,7 +189,7 @@ static void check_pause(struct audit *a, const struct exchange *x, const struct 
     const struct model_key *key =
         lasting_key(a, rivals_of(a, x), first, audit_ceiling(a, audit_order_at(a, end_ns) + 1));
     if (key != NULL) {
-        audit_fail(a, WATCH_SILENT, x, witness_of(a, first),
+        audit_fail(a, RULE_WATCH_SILENT, x, witness_of(a, first),
                    "an observer waited for over an election timeout without any fault, and was not "
                    "told the leader of revision %lld, at which %s existed",
                    (long long)first, fields_quoted(a->scratch, key->name));

@@ -102,8 +102,8 @@ static const char *take_creation(struct audit *a, struct stream *s,
         return "gives the watch another ID than the model";
     }
     if (!audit_may_permit(a, w->stream, model_watch_range(request), order, false)) {
-        audit_fail(a, AUTH_PERMITTED, w->stream, NULL, "the user may not read what it watches: %s",
-                   fields_text(a->scratch, request));
+        audit_fail(a, RULE_AUTH_PERMITTED, w->stream, NULL,
+                   "the user may not read what it watches: %s", fields_text(a->scratch, request));
     }
     w->first =
         request->start_revision != 0 ? request->start_revision : response->header->revision + 1;
@@ -134,13 +134,13 @@ static const char *take_cancellation(struct audit *a, struct stream *s, struct w
 static void take_progress(struct audit *a, struct watcher *w, int64_t revision)
 {
     if (revision < w->through) {
-        audit_fail(a, WATCH_PROGRESS, w->stream, NULL,
+        audit_fail(a, RULE_WATCH_PROGRESS, w->stream, NULL,
                    "the watch %s got a progress notification for revision %lld, and waits for %lld",
                    fields_text(a->scratch, w->request), (long long)revision,
                    (long long)w->through + 1);
     }
     w->notified = true;
-    watcher_advance(a, w, revision, WATCH_MISSING);
+    watcher_advance(a, w, revision, RULE_WATCH_MISSING);
     w->notified = false;
 }
 
@@ -227,7 +227,7 @@ static void check_stream(struct audit *a, const struct exchange *x)
         const void *response = call_message_unpack(a->log, m, a->scratch);
         const char *mistake = take_response(a, &s, response, m->order);
         if (mistake != NULL) {
-            audit_fail(a, WATCH_RESPONSE, x, NULL, "the response %s %s",
+            audit_fail(a, RULE_WATCH_RESPONSE, x, NULL, "the response %s %s",
                        fields_text(a->scratch, response), mistake);
         }
         aim_cancellations(&s);

@@ -57,7 +57,7 @@ void silence_check(struct audit *a, struct stream *s, int64_t now_ns);
 void watcher_take_events(struct audit *a, struct watcher *w,
                          const Etcdserverpb__WatchResponse *response, uint32_t order);
 /* Checks that the watch has received everything up to the revision, or else breaks `rule`. */
-void watcher_advance(struct audit *a, struct watcher *w, int64_t revision, enum answer_rule rule);
+void watcher_advance(struct audit *a, struct watcher *w, int64_t revision, enum rule_name rule);
 /* Checks that the watch waits for no event up to a revision that was made long ago. */
 void watcher_expect(struct audit *a, struct watcher *w, int64_t revision);
 

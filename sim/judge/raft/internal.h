@@ -7,6 +7,7 @@
 #include "base/array.h"
 #include "base/list.h"
 #include "check/check.h"
+#include "rules/table.h"
 
 /* What a check knows of a log entry: its term, and a hash chained over it and all entries before
  * it. Both are 0 if unknown. */
@@ -157,7 +158,7 @@ static inline index_t member_last(const struct member *m)
 }
 
 /* words.c: records a violation. The text is formatted as by printf. */
-void violate(struct check *c, enum check_rule rule, const char *format, ...)
+void violate(struct check *c, enum rule_name rule, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
 /* Appends a configuration as text, such as "n1 n2 n3, quorum 2". */
 void write_config(const struct check *c, const struct config *config, struct buf *out);

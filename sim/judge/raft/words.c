@@ -1,16 +1,6 @@
 /* Writes violations and the states of the members as text. */
 #include "internal.h"
 
-static const struct {
-    const char *checker;
-    const char *rule;
-    const char *law;
-} rules[CHECK_RULE_COUNT] = {
-#define CHECK_RULE_ROW(name, checker, rule, law) {(checker), (rule), (law)},
-    CHECK_RULES(CHECK_RULE_ROW)
-#undef CHECK_RULE_ROW
-};
-
 void write_config(const struct check *c, const struct config *config, struct buf *out)
 {
     for (size_t i = 0; i < config->voter_count; i++) {
@@ -42,7 +32,7 @@ void check_write_state(const struct check *c, struct buf *out)
     }
 }
 
-void violate(struct check *c, enum check_rule rule, const char *format, ...)
+void violate(struct check *c, enum rule_name rule, const char *format, ...)
 {
     uint64_t n = c->violation_count++;
     if (n >= CHECK_VIOLATIONS_MAX) {
@@ -57,10 +47,7 @@ void violate(struct check *c, enum check_rule rule, const char *format, ...)
     struct check_violation *v = &c->violations[n];
     v->time_ns = c->now_ns;
     v->event = c->event;
-    v->number = rule;
-    v->checker = rules[rule].checker;
-    v->rule = rules[rule].rule;
-    v->law = rules[rule].law;
+    v->rule = rule_at(rule);
     v->place = obs_kind_name(c->kind);
     v->text = mem_strdup(c->mem, (const char *)text.ptr, text.len);
     buf_clear(&text);

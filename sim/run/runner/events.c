@@ -28,7 +28,7 @@ static void on_member_down(void *listener, struct member *m)
 static void on_member_reported(void *listener, const struct member *m, const struct obs_event *e)
 {
     struct run *run = listener;
-    deadline_observed(run->judge, m->view, e);
+    judge_observed(run->judge, m->view, e);
     if (run->nemesis != NULL) {
         nemesis_reported(run->nemesis, m, e);
     }
@@ -46,7 +46,7 @@ static void on_step_ended(void *listener, size_t index)
     judge_step(run->journal, index);
 }
 
-static void on_key_differs(void *listener, const struct key_expect *e, const char *got)
+static void on_key_read(void *listener, const struct key_expect *e, const char *got)
 {
     struct run *run = listener;
     judge_key(run->journal, e, got);
@@ -72,7 +72,7 @@ const struct timeline_events run_listener = {
     .member_reported = on_member_reported,
     .role_changed = on_role_changed,
     .step_ended = on_step_ended,
-    .key_differs = on_key_differs,
+    .key_read = on_key_read,
     .clock_jumped = on_clock_jumped,
     .member_exited = on_member_exited,
 };

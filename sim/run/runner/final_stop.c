@@ -4,6 +4,7 @@
 #include "run.h"
 
 #include "base/duration.h"
+#include "journal/judging.h"
 
 /* Time for the stop of a member, beside the transfer of its leadership. */
 #define STOP_NS (30 * SEC_NS)
@@ -30,7 +31,7 @@ void final_stop(struct run *run)
 {
     struct cluster *cluster = &run->timeline->cluster;
     struct journal *journal = run->journal;
-    if (journal_is_unmodified(journal) || first_running(cluster) == NULL) {
+    if (first_running(cluster) == NULL || !rule_applies(journal, RULE_NODE_STOPS)) {
         return;
     }
     run->engine->watch = NULL;
@@ -52,10 +53,10 @@ void final_stop(struct run *run)
     for (int64_t waited_ns = 0; first_running(cluster) != NULL && run->platform->aborted == NULL;
          waited_ns += LOOK_NS) {
         if (waited_ns >= limit_ns) {
-            journal_fail(journal, VERDICT_STALLED, "node", "stop", "",
-                         journal_text(journal, "%s did not end within %llds after SIGTERM",
-                                      first_running(cluster)->spec->name,
-                                      (long long)(limit_ns / SEC_NS)));
+            const char *text =
+                journal_text(journal, "%s did not end within %llds after SIGTERM",
+                             first_running(cluster)->spec->name, (long long)(limit_ns / SEC_NS));
+            rule_broken(journal, RULE_NODE_STOPS, (struct breach){.text = text});
             return;
         }
         run_loop(run, journal_now(journal) + LOOK_NS);
@@ -63,4 +64,5 @@ void final_stop(struct run *run)
             return;
         }
     }
+    rule_held(journal, RULE_NODE_STOPS);
 }

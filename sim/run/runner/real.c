@@ -1,6 +1,7 @@
 /* What a run on real processes needs beside its platform: a scenario without impossible faults, and
  * a verdict that does not blame the server for a busy machine. */
 #include "base/duration.h"
+#include "journal/judging.h"
 #include "processes/processes.h"
 #include "run.h"
 
@@ -84,19 +85,23 @@ static const struct starvation *starved_before(const struct run *run, const stru
  * other, and the exit code of an application counts whatever the cause. */
 static bool depends_on_time(const struct failure *f)
 {
-    struct slice name = slice_str(f->checker);
-    return !slice_starts_with(name, "application/") &&
-           (f->verdict == VERDICT_UNMET || f->verdict == VERDICT_STALLED ||
-            slice_starts_with(name, "oracle/") || slice_starts_with(name, "lease/late"));
+    return f->row->timing == TIMING_MATTERS ||
+           (f->row->timing == TIMING_BY_VERDICT &&
+            (f->verdict == VERDICT_UNMET || f->verdict == VERDICT_STALLED));
 }
 
 void real_judge(struct run *run)
 {
     if (run->platform->trouble != NULL) {
-        run->journal->failures.count = 0; /* they may all be its consequences */
-        journal_fail(run->journal, VERDICT_UNDECIDED, "machine", "error", "",
-                     journal_text(run->journal, "this machine failed, not the cluster: %s",
-                                  run->platform->trouble));
+        /* All failures may be its consequences. */
+        for (; run->journal->failures.count > 0; run->journal->failures.count--) {
+            const struct failure *f =
+                &run->journal->failures.items[run->journal->failures.count - 1];
+            run->journal->tally.rules[rule_number(f->row)].broken--;
+        }
+        const char *text = journal_text(run->journal, "this machine failed, not the cluster: %s",
+                                        run->platform->trouble);
+        rule_broken(run->journal, RULE_MACHINE_WORKS, (struct breach){.text = text});
     }
     for (size_t i = 0; i < run->journal->failures.count; i++) {
         struct failure *f = &run->journal->failures.items[i];
@@ -106,14 +111,14 @@ void real_judge(struct run *run)
             continue;
         }
         format_time(run->journal, s->from_ns, &at);
-        f->text =
+        const char *text =
             journal_text(run->journal,
                          "the machine was too busy: %s waited %lldms for a processor at %ss\n"
                          "that may explain the following; use fewer --jobs or an idle machine\n%s",
                          s->who, (long long)(s->waited_ns / MS_NS), buf_cstr(&at), f->text);
-        f->verdict = VERDICT_UNDECIDED;
-        f->checker = "machine/starved";
-        f->rule = "starved";
-        f->place = "";
+        rule_broken_instead(run->journal, f, RULE_MACHINE_PROMPT, text);
+    }
+    if (journal_is_real(run->journal) && run->platform->starved.count == 0) {
+        rule_held(run->journal, RULE_MACHINE_PROMPT);
     }
 }

@@ -8,6 +8,7 @@
 #include "base/duration.h"
 #include "base/hash.h"
 #include "base/probe.h"
+#include "journal/judging.h"
 #include "simulated/simulated.h"
 
 #define RUN_MEMORY_MAX    (UINT64_C(8) << 30)
@@ -261,8 +262,7 @@ static void end_timeline(struct run *run)
     }
     run->journal->end_ns = journal_now(run->journal);
     commands_end(run->timeline);
-    step_down_judge(run->judge);
-    judge_end(run->judge);
+    judge_timeline(run->judge);
 }
 
 void run_loop(struct run *run, int64_t until_ns)
@@ -282,22 +282,24 @@ void run_loop(struct run *run, int64_t until_ns)
         char reached[32];
         duration_format(reached, sizeof(reached),
                         journal_time(run->journal, journal_now(run->journal)) / SEC_NS * SEC_NS);
-        journal_fail(
-            run->journal, VERDICT_UNFINISHED, "engine", "events", "",
+        const char *text =
             journal_text(run->journal,
                          "the limit of %llu events was reached %s into the timeline\n"
                          "--max-events N allows more, if no message is repeated without end",
-                         (unsigned long long)limit, reached));
+                         (unsigned long long)limit, reached);
+        rule_broken(run->journal, RULE_EVENT_LIMIT, (struct breach){.text = text});
     }
     run->journal->cut_short = run->journal->cut_short || (end == ENGINE_COUNTED && asked);
     if (faulty != NULL) {
-        journal_fail(run->journal, VERDICT_ABORTED, "node", faulty->fault, faulty->fault_text,
-                     journal_text(run->journal, "%s was aborted: %s\n%s", faulty->name,
-                                  faulty->fault, faulty->fault_text));
+        const char *text = journal_text(run->journal, "%s was aborted: %s\n%s", faulty->name,
+                                        faulty->fault, faulty->fault_text);
+        rule_broken(
+            run->journal, RULE_NODE_SOUND,
+            (struct breach){.text = text, .name = faulty->fault, .place = faulty->fault_text});
     }
     if (end == ENGINE_CROWDED) {
-        journal_fail(run->journal, VERDICT_STALLED, "engine", "crowded", "",
-                     "too many events at one instant: something is in a loop");
+        const char *text = "too many events at one instant: something is in a loop";
+        rule_broken(run->journal, RULE_TIME_ADVANCES, (struct breach){.text = text});
     }
 }
 
@@ -325,6 +327,18 @@ static int64_t settle_ns(const struct run *run)
     const struct oracle_timeouts *timeouts = &run->journal->oracle.timeouts;
     bool grows = run->s->settle_ns == SCENARIO_SETTLE_NS && timeouts->distance_ns > 0;
     return run->s->settle_ns + (grows ? oracle_election_limit_ns(timeouts) : 0);
+}
+
+/* Counts the rules about the run itself, of which a run is one case. */
+static void count_soundness(struct run *run)
+{
+    static const enum rule_name rules[] = {RULE_NODE_SOUND, RULE_EVENT_LIMIT, RULE_TIME_ADVANCES,
+                                           RULE_MACHINE_WORKS};
+    for (size_t i = 0; i < sizeof(rules) / sizeof(rules[0]); i++) {
+        if (run->journal->tally.rules[rules[i]].broken == 0) {
+            rule_held(run->journal, rules[i]);
+        }
+    }
 }
 
 void run_go(struct run *run)
@@ -364,10 +378,10 @@ void run_go(struct run *run)
         bool excused = run->s->unbounded && run->timeline->beyond_budget;
         if (!run->journal->settle.done && run->journal->failures.count == 0 &&
             !run->journal->cut_short && !excused) {
-            journal_fail(run->journal, VERDICT_STALLED, "settle", "no-progress", "",
-                         journal_text(run->journal,
-                                      "no progress within %llds after everything was healed",
-                                      (long long)(settle_ns(run) / SEC_NS)));
+            const char *text =
+                journal_text(run->journal, "no progress within %llds after everything was healed",
+                             (long long)(settle_ns(run) / SEC_NS));
+            rule_broken(run->journal, RULE_SETTLE, (struct breach){.text = text});
         }
     }
     if (run->journal->failures.count == 0 && !run->journal->cut_short &&
@@ -378,12 +392,9 @@ void run_go(struct run *run)
     }
     run->journal->phase = RUN_OVER;
     finish_platform(run);
-    /* The rules about histories explain more than the oracle, so they are the first to fail. */
-    judge_histories(run->journal);
-    judge_repeats(run->journal);
-    judge_oracle(run->judge);
-    judge_vacuous(run->journal);
+    judge_run(run->judge);
     real_judge(run);
+    count_soundness(run);
     run->journal->platform.wall_ns = clock_ns(CLOCK_MONOTONIC) - wall;
     run->journal->platform.cpu_ns = clock_ns(CLOCK_PROCESS_CPUTIME_ID) - cpu;
 }

@@ -2,6 +2,7 @@
  */
 #include "base/duration.h"
 #include "impl.h"
+#include "journal/judging.h"
 
 #define SHOWN_LINES 20
 
@@ -18,11 +19,13 @@ static void on_ended(struct task *task, void *data)
         t->journal, ROW_PLAIN, task->name,
         journal_text(t->journal, "ends %s%s", how, early ? ", before the last step" : ""));
     if (task->exit_code != 0) {
-        journal_fail(t->journal, VERDICT_UNMET, "application", "exit", "",
-                     journal_text(t->journal, "the application ended %s\n%s", how, output));
-    } else if (*output != '\0') {
-        row->detail = output;
+        const char *text = journal_text(t->journal, "the application ended %s\n%s", how, output);
+        rule_broken(t->journal, RULE_APPLICATION_EXIT, (struct breach){.text = text});
+    } else {
+        rule_held(t->journal, RULE_APPLICATION_EXIT);
+        row->detail = *output != '\0' ? output : row->detail;
     }
+    rule_held(t->journal, RULE_APPLICATION_ENDS);
     t->journal->stopping = t->journal->stopping || t->awaits_application;
 }
 
@@ -77,10 +80,9 @@ void application_judge(struct timeline *t)
     char limit[32];
     if (t->application->state == TASK_RUNNING && t->journal->failures.count == 0) {
         duration_format(limit, sizeof(limit), t->journal->options.application_wait_ns);
-        journal_fail(
-            t->journal, VERDICT_UNFINISHED, "application", "running", "",
-            journal_text(t->journal,
-                         "the application still ran %s after the timeline; --wait allows more",
-                         limit));
+        const char *text = journal_text(
+            t->journal, "the application still ran %s after the timeline; --wait allows more",
+            limit);
+        rule_broken(t->journal, RULE_APPLICATION_ENDS, (struct breach){.text = text});
     }
 }

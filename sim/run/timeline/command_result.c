@@ -2,6 +2,7 @@
 #include "base/duration.h"
 #include "impl.h"
 #include "journal/command.h"
+#include "journal/judging.h"
 
 /* Returns the service whose availability a command depends on; SERVICE_COUNT: none or several. */
 static enum service service_of(struct timeline *t, struct command_calls calls)
@@ -58,11 +59,11 @@ static void add_member(struct timeline *t, const struct step_state *st, const st
     }
     const char *url = added_url_twice(answer);
     if (url != NULL) {
-        journal_fail(t->journal, VERDICT_UNSAFE, "config", "one-url", "",
-                     journal_text(t->journal,
-                                  "config: one-url\ntwo members have the peer URL %s\nrule: the "
-                                  "cluster refuses a URL that a member has",
-                                  url));
+        const char *what =
+            journal_text(t->journal, "config: one-url\ntwo members have the peer URL %s", url);
+        rule_broken(t->journal, RULE_ONE_URL, (struct breach){.what = what});
+    } else {
+        rule_held(t->journal, RULE_ONE_URL);
     }
     for (size_t i = 0; i < t->member_count && answer->member != NULL; i++) {
         struct member *m = &t->members[i];

@@ -9,6 +9,7 @@
 
 #include "base/assert.h"
 #include "impl.h"
+#include "journal/judging.h"
 #include "journal/place.h"
 
 /* Choosing the place of a corruption ------------------------------------------------------------*/
@@ -141,15 +142,16 @@ static void found_no_place(struct timeline *t, size_t index, const struct member
     if (t->s->steps[index].drawn) {
         return;
     }
-    journal_fail(
-        t->journal, VERDICT_UNMET, "step", "disk", journal_place(t->journal, spec->at),
-        journal_text(t->journal,
-                     "%s:%d:%d: step %zu found no bytes to corrupt: %s has no %llu durable bytes "
-                     "%s%s",
-                     t->s->path, spec->at.line, spec->at.column, index + 1, m->spec->name,
-                     (unsigned long long)rot->bytes,
-                     rot->offset != DISK_ANYWHERE ? "at that offset in " : "in ",
-                     rot->file != NULL ? rot->file : "its log"));
+    const char *text = journal_text(
+        t->journal,
+        "%s:%d:%d: step %zu found no bytes to corrupt: %s has no %llu durable bytes "
+        "%s%s",
+        t->s->path, spec->at.line, spec->at.column, index + 1, m->spec->name,
+        (unsigned long long)rot->bytes, rot->offset != DISK_ANYWHERE ? "at that offset in " : "in ",
+        rot->file != NULL ? rot->file : "its log");
+    rule_broken(t->journal, RULE_STEP,
+                (struct breach){
+                    .text = text, .name = "disk", .place = journal_place(t->journal, spec->at)});
 }
 
 static void begin_one(struct timeline *t, size_t index, struct member *m,

@@ -22,10 +22,9 @@ static void on_read(struct task *node, void *data)
         journal_copy(t->journal, task_output(node, code == 0 ? ENV_STDOUT : ENV_STDERR));
     const char *wanted =
         e->value != NULL ? journal_text(t->journal, "%s\n", members_fill(t, e->value)) : "";
-    if (code != 0 || strcmp(got, wanted) != 0) {
-        t->events->key_differs(t->listener, e,
-                               code == 0 && *got == '\0' ? "the key does not exist" : got);
-    }
+    bool met = code == 0 && strcmp(got, wanted) == 0;
+    got = code == 0 && *got == '\0' ? "the key does not exist" : got;
+    t->events->key_read(t->listener, e, met ? NULL : got);
     if (--t->keys_left == 0) {
         t->journal->stopping = true;
     }

@@ -1,6 +1,7 @@
 /* Turns the events that members report into rows of the output, and has predicates of steps checked
  * again. */
 #include "impl.h"
+#include "journal/judging.h"
 
 /* Adds an output row for a member's change of role. A new term without a known leader is only shown
  * with --story. */
@@ -190,11 +191,8 @@ void timeline_observed(struct cluster *cluster, struct member *m, const struct o
 
 static void tell_violation(struct timeline *t, const struct check_violation *v)
 {
-    struct buf text;
-    buf_init(&text, t->mem);
-    buf_printf(&text, "%s: %s\nrule: %s\n%s", v->checker, v->rule, v->law, v->text);
-    journal_fail(t->journal, VERDICT_UNSAFE, v->checker, v->rule, v->place, buf_cstr(&text));
-    t->journal->failures.items[t->journal->failures.count - 1].state = v->state;
+    const struct breach breach = {.details = v->text, .place = v->place};
+    rule_broken(t->journal, (enum rule_name)rule_number(v->rule), breach)->state = v->state;
 }
 
 void checks_observe(struct timeline *t, struct member *m, const struct obs_event *event)

@@ -5,6 +5,7 @@
  * few voters for a quorum can be started. */
 #include "base/duration.h"
 #include "impl.h"
+#include "journal/judging.h"
 
 static void on_read(struct task *node, void *data)
 {
@@ -116,8 +117,8 @@ static void on_disarmed(struct task *node, void *data)
 static void disarm(struct timeline *t)
 {
     static const char *const words[] = {"alarm", "disarm"};
-    journal_caveat(t->journal, CAVEAT_REFUSAL,
-                   "the settle phase disarmed all alarms, because a client had raised CORRUPT", 1);
+    rule_excused_as(t->journal, RULE_SETTLE, EXCUSE_DISARMED, excuse_at(EXCUSE_DISARMED)->reason,
+                    1);
     command(t, journal_text(t->journal, "settle-%zu", ++t->settle_tries), words, 2, on_disarmed);
 }
 

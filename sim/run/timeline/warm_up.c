@@ -1,6 +1,7 @@
 /* The warm-up; see runner.h. If the scenario names a leader, leadership is transferred to that
  * member during the warm-up, by `quoratectl move-leader`. */
 #include "impl.h"
+#include "journal/judging.h"
 
 #include "base/duration.h"
 
@@ -59,13 +60,12 @@ static void begin_timeline(struct timeline *t)
 
 static void not_formed(struct timeline *t, const char *why)
 {
-    journal_fail(
-        t->journal, VERDICT_STALLED, "boot", "not-formed", "",
-        journal_text(t->journal, "the cluster had not formed when the timeline was to begin: %s%s",
-                     why,
-                     oracle_elections_are_sure(&t->journal->oracle.timeouts)
-                         ? ""
-                         : "\nthe election timeout is short for the round trip between the sites"));
+    const char *text = journal_text(
+        t->journal, "the cluster had not formed when the timeline was to begin: %s%s", why,
+        oracle_elections_are_sure(&t->journal->oracle.timeouts)
+            ? ""
+            : "\nthe election timeout is short for the round trip between the sites");
+    rule_broken(t->journal, RULE_FORMED, (struct breach){.text = text});
 }
 
 void boot_end(struct timeline *t)
@@ -77,6 +77,9 @@ void boot_end(struct timeline *t)
     if (t->s->leader_given && journal_leader(t->journal) != t->s->leader) {
         not_formed(t, "leadership could not be handed to the member that was to have it");
         return;
+    }
+    if (!t->s->cold) {
+        rule_held(t->journal, RULE_FORMED);
     }
     begin_timeline(t);
 }

@@ -126,10 +126,10 @@ static int run(struct session *s, bool etcd)
             printf("not checked: %s\n", verdict.skipped[i]);
         }
     }
-    if (verdict.checker != NULL) {
+    if (verdict.rule != NULL) {
         puts(verdict.text);
     }
-    return verdict.checker != NULL;
+    return verdict.rule != NULL;
 }
 
 int main(int argc, char **argv)

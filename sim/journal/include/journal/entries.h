@@ -135,6 +135,7 @@ struct fault {
 };
 
 struct failure {
+    const struct rule *row; /* in the table of rules */
     enum verdict verdict;
     int64_t time_ns;
     /* number of the engine event in which the rule was broken; the chain of causes begins there */
@@ -145,11 +146,11 @@ struct failure {
     uint64_t since;
     /* index in journal.ops of a second request that contradicts the failed one; SIZE_MAX: none */
     size_t witness;
-    const char *checker;
-    const char *rule;
-    const char *place;
-    const char *text;  /* the first line says what failed, further lines give details */
-    const char *state; /* the state of all members, as the checks knew it; NULL: unknown */
+    const char *checker; /* the fingerprint */
+    const char *rule;    /* its second part, */
+    const char *place;   /* and the rest */
+    const char *text;    /* the first line says what failed, further lines give details */
+    const char *state;   /* the state of all members, as the checks knew it; NULL: unknown */
 };
 
 enum run_phase {

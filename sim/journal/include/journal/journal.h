@@ -8,9 +8,9 @@
 #include "base/bits.h"
 #include "base/map.h"
 #include "journal/causes.h"
-#include "journal/caveat.h"
 #include "journal/entries.h"
 #include "journal/prediction.h"
+#include "rules/rule.h"
 
 /* The result of the settle phase. */
 struct settle_record {
@@ -90,6 +90,7 @@ struct journal {
     ARRAY(struct failure) failures;
     const char *histories; /* the verdict on the histories of clients, in words */
     ARRAY(struct caveat) caveats;
+    struct rule_tally tally;
 
     struct record *record; /* the recorded events; NULL: the run is not recorded */
     struct platform_record platform;
@@ -162,11 +163,6 @@ void journal_end_op(struct journal *journal, size_t index, enum load_outcome out
 /* Returns an empty journal. It is freed with the pool of `mem`. */
 struct journal *journal_new(struct mem *mem);
 
-/* caveat.c */
-/* Adds a caveat, or counts an equal one. `text` must live as long as the run; NULL: the words of
- * its kind. */
-void journal_caveat(struct journal *journal, enum caveat_kind kind, const char *text, size_t count);
-
 /* member_log.c */
 /* Returns the end of what a process printed: at most `lines` lines, without the last newline. */
 struct slice last_lines_of(struct slice text, size_t lines);
@@ -180,11 +176,6 @@ uint64_t checks_performed(const struct journal *journal);
 uint64_t checks_violations(const struct journal *journal);
 
 /* failures.c */
-void journal_fail(struct journal *journal, enum verdict verdict, const char *checker,
-                  const char *rule, const char *place, const char *text);
-/* Links the last failure to the request that failed. If the request was answered, the chain of
- * causes begins at the answer. */
-void journal_blame_op(struct journal *journal, const struct op *op);
 const struct failure *journal_worst_failure(const struct journal *journal);
 void journal_differs(struct journal *journal, const char *how);
 

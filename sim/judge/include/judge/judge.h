@@ -15,32 +15,28 @@ void oracle_input_update(struct judge *judge);
 /* leader_deadline.c */
 /* Asks the oracle again. `faults` is true if a fault may have begun or ended. */
 void deadline_update(struct judge *judge, bool faults);
-void deadline_observed(struct judge *judge, const struct member_view *m, const struct obs_event *e);
 
 /* step_down.c */
-/* To be called when the member stops being leader, and for every member when the run ends. */
+/* To be called when the member stops being leader. */
 void step_down_end(struct judge *judge, struct member_view *m);
-void step_down_judge(struct judge *judge);
 
 /* steps.c */
 void judge_step(struct journal *journal, size_t index);
 
-/* repeats.c */
-void judge_repeats(struct journal *journal);
-
 /* end_state.c */
-void judge_end(struct judge *judge);
+/* `got` is NULL if the key has the expected value. */
 void judge_key(struct journal *journal, const struct key_expect *e, const char *got);
 
-/* availability.c */
-void judge_oracle(struct judge *judge);
-
 /* vacuous.c */
-void judge_vacuous(struct journal *journal);
 bool judge_is_idle(const struct journal *journal);
 
 /* judge.c */
 struct judge *judge_new(struct journal *journal);
+/* These call the judges in their order: with each event of a member, when the timeline has ended,
+ * and when the run has. */
+void judge_observed(struct judge *judge, const struct member_view *m, const struct obs_event *e);
+void judge_timeline(struct judge *judge);
+void judge_run(struct judge *judge);
 /* True if deadline_update has to be called although no fault has begun or ended. */
 bool deadline_is_due(const struct judge *judge);
 /* To be called when members lose their links for a moment, as by a jump of their monotonic clock.
@@ -49,16 +45,5 @@ void judge_disturbance(struct judge *judge, uint64_t victims);
 
 /* exits.c */
 void judge_exit(struct journal *journal, const struct member_view *m, bool expected);
-
-/* member_answers.c */
-void judge_member_answers(struct journal *journal);
-
-/* backups.c */
-void judge_backups(struct journal *journal);
-
-/* answers.c */
-/* Judges the histories of all clients for linearizability, and records a failure if they violate
- * it. */
-void judge_histories(struct journal *journal);
 
 #endif

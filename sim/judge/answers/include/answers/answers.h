@@ -13,6 +13,7 @@
 #define ANSWERS_ANSWERS_H
 
 #include "journal/call.h"
+#include "rules/rule.h"
 
 /* A connection carries at least this much in a round trip: half of the window of HTTP/2. */
 #define ROUND_TRIP_BYTES 32768
@@ -88,15 +89,12 @@ enum answers_check {
 #define ANSWERS_FURTHER_MAX 7
 
 struct answers_further {
-    const char *checker;
-    const char *rule;
+    const struct rule *rule;
     char text[ANSWERS_TEXT_BYTES];
 };
 
 struct answers_verdict {
-    /* The first broken rule, such as "linearizability" and "stale-read"; NULL: none is broken. */
-    const char *checker;
-    const char *rule;
+    const struct rule *rule;       /* the first broken rule; NULL: none is broken */
     char text[ANSWERS_TEXT_BYTES]; /* the rule, what the model expected, and the calls */
     uint32_t call;                 /* index of the call with the impossible answer */
     uint32_t witness;              /* index of the call that contradicts it, or CALL_NONE */

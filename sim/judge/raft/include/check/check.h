@@ -19,82 +19,13 @@
 #include "base/mem.h"
 #include "base/slice.h"
 #include "env/observer.h"
-
-/* The rules, as X(NAME, checker, rule, law); `struct check_violation` explains the columns. */
-#define CHECK_RULES(X)                                                                           \
-    X(RULE_ONE_LEADER, "election", "one-leader",                                                 \
-      "at most one leader is elected in a term (thesis 3.4, election safety)")                   \
-    X(RULE_LEADER_VOTES, "election", "votes",                                                    \
-      "a leader holds durable votes of a quorum of its active configuration (thesis 3.4)")       \
-    X(RULE_ONE_VOTE, "election", "one-vote",                                                     \
-      "a member votes for at most one candidate in a term, also across restarts (thesis 3.4)")   \
-    X(RULE_LEADER_COMPLETE, "election", "leader-completeness",                                   \
-      "a new leader holds every entry that was committed (thesis 3.6.3, leader completeness)")   \
-    X(RULE_LEADER_VOTER, "election", "leader-is-voter",                                          \
-      "a leader is a voter, or has applied nothing after its own removal (thesis 4.2.2)")        \
-    X(RULE_KNOWN_LEADER, "election", "known-leader",                                             \
-      "a member names only the elected leader of its term, and none while it campaigns (thesis " \
-      "3.4)")                                                                                    \
-    X(RULE_VOTE_UP_TO_DATE, "election", "up-to-date",                                            \
-      "a member votes only for a candidate whose log is at least as new as its own (thesis "     \
-      "3.6.1)")                                                                                  \
-    X(RULE_LOG_MATCHING, "log", "matching",                                                      \
-      "entries with the same index and term are the same, and so is all before them (thesis "    \
-      "3.5, log matching)")                                                                      \
-    X(RULE_LOG_SHAPE, "log", "shape",                                                            \
-      "a log has no gaps and its terms never fall nor pass the member's term (thesis 3.5)")      \
-    X(RULE_APPEND_ONLY, "log", "append-only",                                                    \
-      "a leader only appends to its log, and only in its own term (thesis 3.5, leader "          \
-      "append-only)")                                                                            \
-    X(RULE_ACKNOWLEDGED, "log", "acknowledged",                                                  \
-      "what a member took from the leader of a term is not lost while that term lasts")          \
-    X(RULE_COMMITTED_KEPT, "log", "committed-kept",                                              \
-      "no member removes an entry that is committed, even if it does not know that yet (thesis " \
-      "3.6.3, leader completeness)")                                                             \
-    X(RULE_COMMIT_QUORUM, "commit", "quorum",                                                    \
-      "a committed entry is durable on a quorum of the leader's active configuration (thesis "   \
-      "3.5)")                                                                                    \
-    X(RULE_COMMIT_TERM, "commit", "current-term",                                                \
-      "only entries of the leader's own term are committed by counting (thesis 3.6.2)")          \
-    X(RULE_COMMIT_SAME, "commit", "state-machine-safety",                                        \
-      "no two members commit or apply different entries at an index (thesis 3.6.3)")             \
-    X(RULE_COMMIT_LEADER, "commit", "by-leader",                                                 \
-      "a follower learns a commit from a leader that has made it (thesis 3.5)")                  \
-    X(RULE_CONF_STALE, "config", "one-change-away",                                              \
-      "who leads or commits is at most one change behind the newest configuration (thesis 4.1)") \
-    X(RULE_CONF_STEP, "config", "one-at-a-time",                                                 \
-      "a configuration differs from the one before it by one member (thesis 4.1)")               \
-    X(RULE_CONF_SAME, "config", "same",                                                          \
-      "the configuration is implied by the applied entries: the same index, the same members")   \
-    X(RULE_MONOTONIC, "monotonic", "never-back",                                                 \
-      "term, vote, commit, applied and revision never go back")                                  \
-    X(RULE_DURABLE_TRUE, "durable", "true",                                                      \
-      "what a member calls durable would survive a power failure (thesis 3.8)")                  \
-    X(RULE_DURABLE_KEPT, "durable", "kept",                                                      \
-      "what was durable is there after a restart (thesis 3.8)")                                  \
-    X(RULE_SNAPSHOT_COVERED, "durable", "snapshot-covered",                                      \
-      "a snapshot covers only what is applied and durable in the log (thesis 5.1)")              \
-    X(RULE_STATE_HASH, "state", "hash",                                                          \
-      "members that have applied the same entries are in the same state (thesis 3.6.3)")         \
-    X(RULE_READ_APPLIED, "state", "read-applied",                                                \
-      "a linearizable read is served when its read index is applied (thesis 6.4)")
-
-enum check_rule {
-#define CHECK_RULE_ENUM(name, checker, rule, law) name,
-    CHECK_RULES(CHECK_RULE_ENUM)
-#undef CHECK_RULE_ENUM
-    CHECK_RULE_COUNT
-};
+#include "rules/rule.h"
 
 struct check_violation {
     int64_t time_ns;
     uint64_t event; /* number of the engine's event in which the rule was broken */
-    enum check_rule number;
-    /* group of the rule; checker, rule and place together are the fingerprint of the violation */
-    const char *checker;
-    const char *rule;
+    const struct rule *rule;
     const char *place; /* kind of the event that broke the rule: "role", "commit", … */
-    const char *law;   /* the rule in a sentence, with its source */
     const char *text;  /* what happened, with the members, terms and indexes */
     const char *state; /* a table of all members at that moment, one line each */
 };

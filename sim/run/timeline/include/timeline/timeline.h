@@ -87,8 +87,8 @@ struct timeline_events {
     void (*role_changed)(void *listener, struct member *m);
     /* The result of the step is in its record. */
     void (*step_ended)(void *listener, size_t index);
-    /* A key has another value at the end than the scenario expects. */
-    void (*key_differs)(void *listener, const struct key_expect *e, const char *got);
+    /* An expected key was read at the end. `got` is NULL if it has the expected value. */
+    void (*key_read)(void *listener, const struct key_expect *e, const char *got);
     void (*clock_jumped)(void *listener, uint64_t victims);
     /* A member has ended by itself. `expected`: a step waits for that. */
     void (*member_exited)(void *listener, const struct member *m, bool expected);

@@ -7,6 +7,7 @@
 #include "answers/answers.h"
 #include "base/fmt.h"
 #include "base/hash.h"
+#include "judge/impl.h"
 
 /* Number of answers in which each field is changed. */
 #define TRIES 2
@@ -42,6 +43,7 @@ static const struct {
     {"Alarm.alarms-", "a request at the same time may have cleared the alarm"},
 };
 
+static struct judge *judge;
 static struct journal *journal;
 static struct call_log *calls;
 static struct mem *mem;
@@ -89,9 +91,9 @@ static void judge_with(struct slice bytes, const char *path)
     struct answers_verdict verdict;
     *stored = call_bytes_keep(calls, bytes);
     answers_judge(calls, &facts, &verdict);
-    judge_member_answers(journal);
+    judge_member_answers(judge);
     *stored = original;
-    if (verdict.checker != NULL || journal->failures.count > 0) {
+    if (verdict.rule != NULL || journal->failures.count > 0) {
         journal->failures.count = 0;
         objections++;
         return;
@@ -208,6 +210,7 @@ static void change_run(int rate, const char *mix, const char *steps)
         const struct boot_seen *boot = &f.run->journal->boots.items[i];
         starts[i] = (struct answers_start){boot->member, boot->name, 0};
     }
+    judge = f.run->judge;
     journal = f.run->journal;
     calls = &journal->calls;
     answers_judge(calls, &facts, &verdict);

@@ -59,7 +59,7 @@ static void test_another_log_after_many_committed_entries_is_reported(void **sta
     entries[MANY - 1].hash++;
     tell_boot(t, 2, 2, 2, 1, MANY + 1, MANY);
     tell(t, 2, log);
-    assert_int_equal(check_violation(t->check, 0)->number, RULE_LOG_MATCHING);
+    assert_int_equal(rule_number(check_violation(t->check, 0)->rule), RULE_LOG_MATCHING);
 }
 
 static void test_two_payloads_with_one_index_and_term_are_reported(void **state)
@@ -126,7 +126,7 @@ static void test_a_leader_that_truncates_its_log_is_reported(void **state)
     expect_none(t);
     tell_truncate(t, 1, 4);
     assert_true(check_violation_count(t->check) > 0);
-    assert_int_equal(check_violation(t->check, 0)->number, RULE_APPEND_ONLY);
+    assert_int_equal(rule_number(check_violation(t->check, 0)->rule), RULE_APPEND_ONLY);
 }
 
 static void test_a_deposed_leader_that_appends_is_reported(void **state)
@@ -238,7 +238,7 @@ static void test_a_durable_entry_of_another_term_does_not_count(void **state)
     /* n2 commits its entry 5 of term 3, but only n2 has it: n3 has entry 5 of term 2 */
     tell_commit(t, 2, 5);
     assert_true(check_violation_count(t->check) > 0);
-    assert_int_equal(check_violation(t->check, 0)->number, RULE_COMMIT_QUORUM);
+    assert_int_equal(rule_number(check_violation(t->check, 0)->rule), RULE_COMMIT_QUORUM);
 }
 
 static void test_a_late_sync_does_not_cover_entries_that_replaced_its_own(void **state)
@@ -364,8 +364,9 @@ static void test_a_restart_with_different_entries_is_reported(void **state)
     tell_boot(t, 2, 2, 2, 1, 4, 4);
     tell_log(t, 2, log, 4);
     assert_true(check_violation_count(t->check) > 0);
-    assert_int_equal(check_violation(t->check, check_violation_count(t->check) - 1)->number,
-                     RULE_DURABLE_KEPT);
+    assert_int_equal(
+        rule_number(check_violation(t->check, check_violation_count(t->check) - 1)->rule),
+        RULE_DURABLE_KEPT);
 }
 
 static void test_a_restart_may_lose_or_keep_unsynced_entries(void **state)

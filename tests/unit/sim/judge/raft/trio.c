@@ -216,7 +216,7 @@ void expect_none(struct trio *t)
     assert_true(check_performed(t->check) > 0);
 }
 
-void expect_rule(struct trio *t, enum check_rule rule)
+void expect_rule(struct trio *t, enum rule_name rule)
 {
     if (check_violation_count(t->check) != 1) {
         for (size_t i = 0; i < check_violation_count(t->check); i++) {
@@ -225,7 +225,7 @@ void expect_rule(struct trio *t, enum check_rule rule)
     }
     assert_int_equal(check_violation_count(t->check), 1);
     const struct check_violation *v = check_violation(t->check, 0);
-    assert_int_equal(v->number, rule);
+    assert_int_equal(rule_number(v->rule), rule);
     assert_int_equal(v->event, t->events);
-    assert_true(strlen(v->text) > 0 && strlen(v->law) > 0 && strlen(v->state) > 0);
+    assert_true(strlen(v->text) > 0 && strlen(v->state) > 0);
 }

@@ -11,6 +11,7 @@
 #include <cmocka.h>
 
 #include "check/check.h"
+#include "rules/table.h"
 
 struct trio {
     struct mem_pool *pool;
@@ -60,7 +61,7 @@ void trio_replicate(struct trio *t, int leader, const char *members, index_t ind
 /* expect_none asserts that the last event broke no rule, expect_rule that it broke this rule and no
  * other. */
 void expect_none(struct trio *t);
-void expect_rule(struct trio *t, enum check_rule rule);
+void expect_rule(struct trio *t, enum rule_name rule);
 
 #define unit(test) cmocka_unit_test_setup_teardown(test, trio_setup, trio_teardown)
 

@@ -1,8 +1,8 @@
 /* What a verdict does not cover: checks that did not run or did not decide, failures that a judge
  * has excused, and faults that had no effect. Every run prints its caveats, and campaigns count the
  * runs for each kind. */
-#ifndef JOURNAL_CAVEAT_H
-#define JOURNAL_CAVEAT_H
+#ifndef RULES_CAVEAT_H
+#define RULES_CAVEAT_H
 
 #include <stddef.h>
 

@@ -1,0 +1,43 @@
+/* How a judge ends each case of a rule: it has held, is excused, or is broken. */
+#ifndef JOURNAL_JUDGING_H
+#define JOURNAL_JUDGING_H
+
+#include "journal/journal.h"
+#include "rules/table.h"
+
+/* A case that breaks a rule. The strings must live as long as the run, and may be NULL. */
+struct breach {
+    /* The failure's text is `what`, a line with the rule's law, and `details`. Without `what`, it
+     * begins with the group and name of the fingerprint. */
+    const char *what;
+    const char *details;
+    const char *text; /* the whole text instead, for one that needs no law beside it */
+    /* The parts of the fingerprint that the row leaves open. */
+    const char *name;
+    const char *place;
+    const struct op *op; /* the request that failed; the chain of causes begins at its answer */
+};
+
+/* True if the run has the preconditions of the rule. Otherwise it lists the rule as not judged. */
+bool rule_applies(struct journal *journal, enum rule_name rule);
+
+/* Counts a case in which the rule could have been broken. */
+static inline void rule_held(struct journal *journal, enum rule_name rule)
+{
+    journal->tally.rules[rule].held++;
+}
+
+/* Counts the case, and adds the excuse's caveat. The rule's row must list the excuse. */
+void rule_excused(struct journal *journal, enum rule_name rule, enum excuse_name excuse);
+/* The same for `count` cases, with a text for the caveat that lives as long as the run. */
+void rule_excused_as(struct journal *journal, enum rule_name rule, enum excuse_name excuse,
+                     const char *text, size_t count);
+
+/* Records a failure and ends the run, because later events may be its consequences. The rule must
+ * apply. The result is valid until the next failure. */
+struct failure *rule_broken(struct journal *journal, enum rule_name rule, struct breach breach);
+/* Makes a failure one of another rule, with another text. */
+void rule_broken_instead(struct journal *journal, struct failure *failure, enum rule_name rule,
+                         const char *text);
+
+#endif

@@ -1,0 +1,108 @@
+/* Records how the cases of rules have ended, and decides which rules a run can judge. */
+#include "journal/judging.h"
+
+#include "base/assert.h"
+
+static unsigned needs_lacking(const struct journal *journal)
+{
+    const struct oracle_timeouts *timeouts = &journal->oracle.timeouts;
+    return (journal_is_polled(journal) ? NEEDS_ELECTIONS | NEEDS_EVENTS : 0) |
+           (journal_is_real(journal) ? NEEDS_SIMULATED_TIME : 0) |
+           (journal_is_unmodified(journal) ? NEEDS_BUILT_IN : 0) |
+           (journal_is_etcd(journal) ? NEEDS_QUORATED : 0) |
+           (journal->epochs.count > 1 ? NEEDS_ONE_EPOCH : 0) |
+           (timeouts->election_least_ns != timeouts->election_ns ? NEEDS_EQUAL_TIMEOUTS : 0) |
+           (journal->cut_short ? NEEDS_WHOLE_RUN : 0);
+}
+
+bool rule_applies(struct journal *journal, enum rule_name rule)
+{
+    unsigned lacks = rule_at(rule)->needs & needs_lacking(journal);
+    journal->tally.rules[rule].lacks |= lacks;
+    return lacks == 0;
+}
+
+static void add_caveat(struct journal *journal, enum caveat_kind kind, const char *text,
+                       size_t count)
+{
+    for (size_t i = 0; i < journal->caveats.count; i++) {
+        struct caveat *known = &journal->caveats.items[i];
+        if (known->kind == kind && strcmp(known->text, text) == 0) {
+            known->count += count;
+            return;
+        }
+    }
+    *PUSH(journal, journal->caveats) = (struct caveat){kind, text, count};
+}
+
+void rule_excused_as(struct journal *journal, enum rule_name rule, enum excuse_name excuse,
+                     const char *text, size_t count)
+{
+    const struct excuse *row = excuse_at(excuse);
+    tally_excused(&journal->tally, rule, excuse, count);
+    if (row->has_caveat) {
+        add_caveat(journal, row->caveat, text != NULL ? text : caveat_words(row->caveat), count);
+    }
+}
+
+void rule_excused(struct journal *journal, enum rule_name rule, enum excuse_name excuse)
+{
+    rule_excused_as(journal, rule, excuse, NULL, 1);
+}
+
+static const char *part_of(struct journal *journal, struct slice of_row, const char *of_judge)
+{
+    ASSERT(of_row.len == 0 || of_judge == NULL);
+    return of_judge != NULL ? of_judge : journal_copy(journal, of_row);
+}
+
+static void describe(struct journal *journal, struct failure *failure, enum rule_name rule,
+                     const struct breach *breach)
+{
+    const struct rule *row = rule_at(rule);
+    const struct rule_parts parts = rule_parts(row);
+    const char *group = journal_copy(journal, parts.group);
+    ASSERT(rule_applies(journal, rule));
+    journal->tally.rules[rule].broken++;
+    failure->row = row;
+    failure->verdict = row->verdict;
+    failure->rule = part_of(journal, parts.name, breach->name);
+    failure->place = part_of(journal, parts.place, breach->place);
+    failure->checker = journal_text(journal, "%s/%s%s%s", group, failure->rule,
+                                    *failure->place != '\0' ? "/" : "", failure->place);
+    failure->text = breach->text;
+    if (breach->text == NULL) {
+        const char *what = breach->what != NULL
+                               ? breach->what
+                               : journal_text(journal, "%s: %s", group, failure->rule);
+        failure->text = journal_text(journal, "%s\nrule: %s%s%s", what, row->law,
+                                     breach->details != NULL ? "\n" : "",
+                                     breach->details != NULL ? breach->details : "");
+    }
+}
+
+struct failure *rule_broken(struct journal *journal, enum rule_name rule, struct breach breach)
+{
+    struct failure *failure = PUSH(journal, journal->failures);
+    describe(journal, failure, rule, &breach);
+    failure->witness = SIZE_MAX;
+    if (breach.op != NULL && breach.op->return_ns != NEVER_NS) {
+        failure->time_ns = breach.op->return_ns;
+        failure->event = breach.op->return_event;
+        failure->line = 0;
+        failure->since = breach.op->call_event;
+    } else {
+        failure->time_ns = journal_now(journal);
+        failure->event = journal->engine->event;
+        failure->line = journal->record != NULL ? journal->record->lines.count : 0;
+    }
+    journal->stopping = true;
+    return failure;
+}
+
+void rule_broken_instead(struct journal *journal, struct failure *failure, enum rule_name rule,
+                         const char *text)
+{
+    journal->tally.rules[rule_number(failure->row)].broken--;
+    describe(journal, failure, rule, &(struct breach){.text = text});
+}

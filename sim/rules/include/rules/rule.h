@@ -1,0 +1,109 @@
+/* The form of the rows in the table of rules. A run fails, a failure is excused, and a rule is left
+ * unjudged only through a row. This header does not depend on the rows; rules/table.h has them. */
+#ifndef RULES_RULE_H
+#define RULES_RULE_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "base/slice.h"
+#include "rules/caveat.h"
+#include "rules/verdict.h"
+
+#define RULES_MAX        192
+#define EXCUSES_MAX      128
+#define RULE_EXCUSES_MAX 16
+
+/* The preconditions of rules: X(NAME, name for programs, the condition, why a run lacks it). */
+#define NEEDS(X)                                                                      \
+    X(ELECTIONS, "elections", "terms, votes and leaders are seen",                    \
+      "polling does not show every term, vote and leader")                            \
+    X(EVENTS, "member-events", "members report all their events",                     \
+      "polling does not show the logs, disks and states of members")                  \
+    X(SIMULATED_TIME, "simulated-time", "time is simulated", "time is real")          \
+    X(BUILT_IN, "built-in-server", "the server is the one built into the simulator",  \
+      "the server is an unmodified program")                                          \
+    X(QUORATED, "quorated", "the server is quorated", "the server is etcd")           \
+    X(ONE_EPOCH, "one-epoch", "no cluster is forced or restored",                     \
+      "a cluster was forced or restored")                                             \
+    X(EQUAL_TIMEOUTS, "equal-timeouts", "all members have the same election timeout", \
+      "members have different election timeouts")                                     \
+    X(WHOLE_RUN, "whole-run", "the run is played to its end", "an option ended the run early")
+
+enum need {
+#define X(NAME, ...) NEED_##NAME,
+    NEEDS(X)
+#undef X
+    NEED_COUNT
+};
+
+/* The same as bits, for sets of preconditions. */
+enum {
+#define X(NAME, ...) NEEDS_##NAME = 1 << NEED_##NAME,
+    NEEDS(X)
+#undef X
+};
+
+/* Whether a machine that is too busy can break a rule on real processes. */
+enum rule_timing {
+    TIMING_BY_VERDICT, /* it can if the verdict is unmet or stalled */
+    TIMING_MATTERS,
+    TIMING_IGNORED
+};
+
+struct rule {
+    const char *id; /* GROUP/NAME; no other rule has it */
+    /* How the fingerprints of its failures begin: GROUP, GROUP/NAME or GROUP/NAME/PLACE. The judge
+     * adds the other parts. NULL: with the ID. */
+    const char *fingerprint;
+    /* If the judge gives the NAME: how its names begin, separated by "|". NULL: the rule has all
+     * names that no other rule of the group has. */
+    const char *names;
+    const char *subject; /* the heading of its file in the table */
+    const char *law;     /* what has to hold, in one sentence, with its source */
+    const char *limit;   /* which cases are judged, and with what margin; may be NULL */
+    enum verdict verdict;
+    enum rule_timing timing;
+    unsigned needs; /* NEEDS_… */
+    /* True if only a scenario that asks for the rule has a case of it, as with expectations. Other
+     * runs do not list it as not judged. */
+    bool when_asked;
+    uint8_t excuses[RULE_EXCUSES_MAX]; /* EXCUSE_…, followed by zeros */
+};
+
+/* A reason for which a case that looks like a failure is accepted, or is not decided. */
+struct excuse {
+    const char *id;
+    const char *reason;
+    bool has_caveat; /* true if the run prints a caveat for it; otherwise it is only counted */
+    enum caveat_kind caveat;
+};
+
+/* How the cases of one run have ended, by the numbers of rules and excuses. */
+struct rule_tally {
+    struct rule_count {
+        uint32_t held;
+        uint32_t excused;
+        uint32_t broken;
+        unsigned lacks; /* the preconditions for whose lack it was not judged */
+    } rules[RULES_MAX];
+    uint32_t excuses[EXCUSES_MAX];
+};
+
+/* The rows are numbered from 0, in the order of the table. */
+size_t rule_count(void);
+const struct rule *rule_at(size_t number);
+size_t rule_number(const struct rule *rule);
+
+const char *rule_fingerprint(const struct rule *rule);
+
+/* The parts of a rule's fingerprint. Those that the judge gives are empty. */
+struct rule_parts {
+    struct slice group;
+    struct slice name;
+    struct slice place;
+};
+
+struct rule_parts rule_parts(const struct rule *rule);
+
+#endif

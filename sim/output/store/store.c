@@ -70,7 +70,8 @@ static int prepare_file(struct store *store)
     bool empty = false;
     int err = is_empty(store, &empty);
     if (err == 0 && empty) {
-        err = store_sql(store, "BEGIN IMMEDIATE");
+        /* Each table and index takes a page, even in a file with one summary. */
+        err = store_sql(store, "PRAGMA page_size = 2048; BEGIN IMMEDIATE");
         err = err == 0 ? is_empty(store, &empty) : err;
         if (err == 0 && empty) {
             err = store_sql(store, store_schema);

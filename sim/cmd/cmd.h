@@ -23,13 +23,15 @@ enum cmd_exit {
     EXIT_UNFINISHED = 8
 };
 
-/* Prints a message for the user to the stream `to`. Write errors are ignored, because they could
- * not be reported. */
+/* Prints a message for the user to the stream `to`. Control characters other than tabs and line
+ * feeds are shown as \xNN. Write errors are ignored, because they could not be reported. */
 void cmd_say(FILE *to, const char *format, ...) __attribute__((format(printf, 2, 3)));
 /* Prints one line to stderr: "quorate: warning: " and the message. */
 void cmd_warn(const char *format, ...) __attribute__((format(printf, 1, 2)));
 /* Prints each line as a warning, with control characters made visible. */
 void cmd_warn_lines(const struct buf *lines);
+/* Prints JSON to stdout. */
+void cmd_json(const struct buf *json);
 /* Prints text that contains users' input, with control characters made visible. */
 void cmd_show(FILE *to, const struct buf *text);
 

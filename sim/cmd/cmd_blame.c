@@ -28,9 +28,9 @@ struct blaming {
 static void on_progress(const struct blame *blame)
 {
     if (blame->steps == 0) {
-        cmd_say(stderr, "\r%zu moments ... ", blame->moments.count);
+        (void)fprintf(stderr, "\r%zu moments ... ", blame->moments.count);
     } else {
-        cmd_say(stderr, "\r%zu of %zu steps ... ", blame->rows.count, blame->steps);
+        (void)fprintf(stderr, "\r%zu of %zu steps ... ", blame->rows.count, blame->steps);
     }
 }
 
@@ -194,7 +194,7 @@ static int blame(struct blaming *b)
     b->blame.progress = isatty(STDERR_FILENO) != 0 ? on_progress : NULL;
     int err = blame_run(&b->blame, b->subject.s, &options, &why);
     if (b->blame.progress != NULL) {
-        cmd_say(stderr, "\r\x1b[K");
+        (void)fprintf(stderr, "\r\x1b[K");
     }
     if (err != 0) {
         cmd_say(stderr, "quorate: %s\n", buf_cstr(&why));

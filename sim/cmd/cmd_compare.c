@@ -159,8 +159,11 @@ static int go(struct comparing *c, int count, char **paths)
         return EXIT_INVALID;
     }
     comparison_finish(c->comparison);
-    if (c->json || c->csv) {
-        (c->json ? comparison_json : comparison_csv)(c->comparison, &out);
+    if (c->json) {
+        comparison_json(c->comparison, &out);
+        cmd_json(&out);
+    } else if (c->csv) {
+        comparison_csv(c->comparison, &out);
         (void)fwrite(out.ptr, 1, out.len, stdout);
     } else {
         comparison_table(c->comparison, &out);

@@ -193,7 +193,8 @@ static int tell(struct checking *c)
     cmd_warn_lines(&c->r.warnings);
     if (c->json) {
         tell_json(c, &out);
-        cmd_say(stdout, "%s\n", buf_cstr(&out));
+        buf_add_str(&out, "\n");
+        cmd_json(&out);
         return code;
     }
     buf_printf(&out, "%s: %zu requests, %zu answered, %zu unknown; %s\n", c->path, c->r.requests,

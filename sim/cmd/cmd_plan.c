@@ -38,7 +38,7 @@ static int take_from(void *into, const char *value)
 static void on_progress(const struct plan *plan)
 {
     if (plan->runs % PROGRESS_RUNS == 0) {
-        cmd_say(stderr, "\r%llu simulated runs ... ", (unsigned long long)plan->runs);
+        (void)fprintf(stderr, "\r%llu simulated runs ... ", (unsigned long long)plan->runs);
     }
 }
 
@@ -123,7 +123,11 @@ static int answer(const struct planning *p, struct plan *plan, struct buf *why)
     if (err != 0) {
         return err == ERR_USAGE ? EXIT_INVALID : EXIT_UNSAFE;
     }
-    (void)fwrite(out.ptr, 1, out.len, stdout);
+    if (p->json) {
+        cmd_json(&out);
+    } else {
+        cmd_say(stdout, "%s", buf_cstr(&out));
+    }
     bool safe =
         plan->orders.count > 0 ? plan_is_safe(&plan->orders.items[0]) : plan->before.result.writes;
     return safe ? EXIT_PASS : EXIT_UNSAFE;
@@ -147,7 +151,7 @@ static int run(const struct command *command, int count, char **words)
     if (wishes >= 0 && read_all(&p, &plan, wishes, words, &why) == 0 &&
         plan_make(&plan, &why) == 0) {
         if (plan.progress != NULL && plan.runs >= PROGRESS_RUNS) {
-            cmd_say(stderr, "\r%40s\r", "");
+            (void)fprintf(stderr, "\r%40s\r", "");
         }
         code = answer(&p, &plan, &why);
     }

@@ -171,16 +171,14 @@ static void tell(struct running *c, const struct run *run, struct buf *kept)
     buf_init(&out, c->mem);
     if (c->json) {
         run_tell_json(run, BUILD_ID, &out);
-        (void)fwrite(out.ptr, 1, out.len, stdout);
+        cmd_json(&out);
         return;
     }
     run_tell(run, BUILD_ID, c->story, &out);
     const char *text = buf_cstr(&out);
     const char *verdict = strstr(text, "\nverdict: ");
     size_t before = verdict != NULL ? (size_t)(verdict - text) + 1 : out.len;
-    (void)fwrite(text, 1, before, stdout);
-    (void)fputs(buf_cstr(kept), stdout);
-    (void)fwrite(text + before, 1, out.len - before, stdout);
+    cmd_say(stdout, "%.*s%s%s", (int)before, text, buf_cstr(kept), text + before);
 }
 
 /* Counts a case. If it failed, adds a line about it to the summary: "  unmet each-operation.7
@@ -365,7 +363,11 @@ static int run_platforms(struct running *c)
     }
     if (c->disagreements.count > 1) {
         disagreements_write(&c->disagreements, c->json, &out);
-        cmd_show(stdout, &out);
+        if (c->json) {
+            cmd_json(&out);
+        } else {
+            cmd_show(stdout, &out);
+        }
     }
     return worst;
 }

@@ -52,8 +52,8 @@ static void on_progress(const struct shrink *shrink)
     } else {
         add_size(&line, &shrink->now);
     }
-    cmd_say(stderr, "\r  %-9s %s; %llu runs \x1b[K", shrink_stage_name(shrink->stage),
-            buf_cstr(&line), (unsigned long long)shrink->runs);
+    (void)fprintf(stderr, "\r  %-9s %s; %llu runs \x1b[K", shrink_stage_name(shrink->stage),
+                  buf_cstr(&line), (unsigned long long)shrink->runs);
     buf_fini(&line);
 }
 
@@ -204,7 +204,7 @@ static int shrink(struct shrinker *s)
     s->shrink.progress = isatty(STDERR_FILENO) != 0 ? on_progress : NULL;
     int err = shrink_run(&s->shrink, s->subject.s, &options, &why);
     if (s->shrink.progress != NULL) {
-        cmd_say(stderr, "\r\x1b[K");
+        (void)fprintf(stderr, "\r\x1b[K");
     }
     if (err != 0) {
         cmd_say(stderr, "quorate: %s\n", buf_cstr(&why));

@@ -58,7 +58,12 @@ static bool is_id(const char *name)
 
 static void flush(struct wal_out *out)
 {
-    cmd_say(stdout, "%.*s\n", (int)out->text.len, (const char *)out->text.ptr);
+    buf_add_str(&out->text, "\n");
+    if (out->json) {
+        cmd_json(&out->text);
+    } else {
+        cmd_say(stdout, "%s", buf_cstr(&out->text));
+    }
     buf_clear(&out->text);
 }
 

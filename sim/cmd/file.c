@@ -1,10 +1,13 @@
+#define _GNU_SOURCE /* for vasprintf */
 #include "cmd.h"
 
 #include <errno.h>
 #include <stdarg.h>
+#include <stdlib.h>
 
 #include "base/encoding.h"
 #include "base/text.h"
+#include "base/xml.h"
 
 int cmd_read_file(const char *path, size_t max, struct buf *into)
 {
@@ -53,12 +56,65 @@ int cmd_read_text(const char *path, size_t max, struct buf *into)
     return err;
 }
 
+/* True if GitHub would take a line that begins like this for a command, such as ::error::TEXT. */
+static bool is_workflow_command(struct slice line)
+{
+    return slice_starts_with(line, "::") && line.len > 2 && (line.ptr[2] | 0x20) >= 'a' &&
+           (line.ptr[2] | 0x20) <= 'z';
+}
+
+/* Prints text in which a terminal or a CI system finds nothing to obey. */
+static void print_inert(FILE *to, struct slice text)
+{
+    bool indent = true;
+    size_t done = 0;
+    for (size_t at = 0, len = 0; at < text.len; at += len) {
+        struct slice rest = slice_from(text, at);
+        len = indent && is_workflow_command(rest) ? 0 : xml_character_length(rest);
+        indent = rest.ptr[0] == '\n' || (indent && (rest.ptr[0] == ' ' || rest.ptr[0] == '\t'));
+        if (len == 0) {
+            (void)fwrite(text.ptr + done, 1, at - done, to);
+            (void)fprintf(to, "\\x%02x", rest.ptr[0]);
+            len = 1;
+            done = at + 1;
+        }
+    }
+    if (done < text.len) {
+        (void)fwrite(text.ptr + done, 1, text.len - done, to);
+    }
+}
+
+__attribute__((format(printf, 2, 0))) static void print_formatted(FILE *to, const char *format,
+                                                                  va_list args)
+{
+    char *text = NULL;
+    int len = vasprintf(&text, format, args);
+    if (len >= 0) {
+        print_inert(to, slice_of(text, (size_t)len));
+        free(text);
+    }
+}
+
+void cmd_json(const struct buf *json)
+{
+    /* These control characters may stand in JSON's strings as they are, and nowhere else. */
+    for (size_t i = 0; i < json->len; i++) {
+        uint8_t c = json->ptr[i];
+        bool wide = c == 0xC2 && i + 1 < json->len && json->ptr[i + 1] < 0xA0;
+        if (wide || c == 0x7F) {
+            (void)printf("\\u%04x", json->ptr[i += wide]);
+        } else {
+            (void)putchar(c);
+        }
+    }
+}
+
 void cmd_show(FILE *to, const struct buf *text)
 {
     struct buf shown;
     buf_init(&shown, text->mem);
     text_printable(&shown, buf_slice(text));
-    (void)fputs(buf_cstr(&shown), to);
+    print_inert(to, buf_slice(&shown));
     buf_fini(&shown);
 }
 
@@ -67,7 +123,7 @@ void cmd_warn(const char *format, ...)
     va_list args;
     va_start(args, format);
     (void)fputs("quorate: warning: ", stderr);
-    (void)vfprintf(stderr, format, args);
+    print_formatted(stderr, format, args);
     (void)fputs("\n", stderr);
     va_end(args);
 }
@@ -88,6 +144,6 @@ void cmd_say(FILE *to, const char *format, ...)
 {
     va_list args;
     va_start(args, format);
-    (void)vfprintf(to, format, args);
+    print_formatted(to, format, args);
     va_end(args);
 }

@@ -118,7 +118,7 @@ static int list_one(const char *path, const char *name, struct json *j, struct m
     int err = cmd_read_file(path, SCENARIO_BYTES_MAX, &text);
     if (err == 0) {
         err = scenario_parse(buf_slice(&text), path, &s, &mistakes, &count);
-        (void)fputs(buf_cstr(&mistakes), stderr);
+        cmd_show(stderr, &mistakes);
     }
     if (err == 0) {
         add_first_sentence(&about, s->about);

@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/text.h"
 #include "build.h"
 #include "cmd.h"
 
@@ -22,7 +23,14 @@ int kept_open(const char *path, const char *id, struct mem *mem, struct kept *ke
     if (kept->run.text.len == 0) {
         buf_clear(&why);
         store_run_command(kept->run.path, kept->run.scenario, kept->run.seed, &why);
-        buf_printf(&why, "%s%s", *kept->run.platform != '\0' ? " --on " : "", kept->run.platform);
+        if (*kept->run.platform != '\0') {
+            buf_add_str(&why, " --on ");
+            text_shell_word(&why, kept->run.platform);
+        }
+        if (*kept->run.flags != '\0') {
+            buf_add_str(&why, " --flag ");
+            text_shell_word(&why, kept->run.flags);
+        }
         cmd_say(stderr, "quorate: %s: only its summary was kept; run it again: %s\n", kept->run.id,
                 buf_cstr(&why));
         return ERR_NOT_FOUND;

@@ -40,7 +40,7 @@ void progress_add_left(uint64_t done, uint64_t total, int64_t wall_ns, struct bu
 
 void progress_write(const char *line)
 {
-    cmd_say(stderr, "\r%s\x1b[K", line);
+    (void)fprintf(stderr, "\r%s\x1b[K", line);
     (void)fflush(stderr);
 }
 

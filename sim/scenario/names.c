@@ -175,6 +175,14 @@ static void add_disk(const struct scenario *s, const struct action *a, struct bu
     }
 }
 
+/* A title stands in lines of traces and tables, which a line feed in a value must not break. */
+static void add_one_line(const char *text, struct buf *buf)
+{
+    for (; *text != '\0'; text++) {
+        buf_add(buf, *text == '\n' ? "\\n" : text, *text == '\n' ? 2 : 1);
+    }
+}
+
 const char *scenario_step_title(const struct scenario *s, size_t index, struct buf *buf)
 {
     const struct step *step = &s->steps[index];
@@ -192,7 +200,7 @@ const char *scenario_step_title(const struct scenario *s, size_t index, struct b
             buf_add_str(buf, "wait");
         }
         break;
-    case ACTION_CTL: buf_add_str(buf, a->ctl.text); break;
+    case ACTION_CTL: add_one_line(a->ctl.text, buf); break;
     case ACTION_PARTITION: add_partition(s, a, buf); break;
     case ACTION_HEAL: add_heal(s, a, buf); break;
     case ACTION_LINK: add_link(s, a, buf); break;

@@ -34,6 +34,19 @@ static bool is_plain(const char *text)
            strchr(" -<>=%+.", text[0]) == NULL && text[len - 1] != ' ';
 }
 
+/* True for the characters of three bytes that YAML forbids, or takes for the end of a line. */
+static bool is_special(const uint8_t *p)
+{
+    static const char *const specials[] = {"\u2028", "\u2029", "\uFEFF", "\xEF\xBF\xBE",
+                                           "\xEF\xBF\xBF"};
+    for (size_t i = 0; i < sizeof(specials) / sizeof(specials[0]) && p[0] >= 0xE2; i++) {
+        if (strncmp((const char *)p, specials[i], 3) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
 void write_text(struct buf *out, const char *text)
 {
     if (is_plain(text)) {
@@ -42,9 +55,16 @@ void write_text(struct buf *out, const char *text)
     }
     buf_add_u8(out, '"');
     for (const char *c = text; *c != '\0'; c++) {
-        if (*c == '"' || *c == '\\') {
+        const uint8_t *p = (const uint8_t *)c;
+        if (p[0] == 0xC2 && p[1] >= 0x80 && p[1] < 0xA0) {
+            buf_printf(out, "\\x%02x", p[1]);
+            c++;
+        } else if (is_special(p)) {
+            buf_printf(out, "\\u%04x", (p[0] & 0xF) << 12 | (p[1] & 0x3F) << 6 | (p[2] & 0x3F));
+            c += 2;
+        } else if (*c == '"' || *c == '\\') {
             buf_printf(out, "\\%c", *c);
-        } else if ((unsigned char)*c < ' ') {
+        } else if (p[0] < ' ' || p[0] == 0x7F) {
             buf_printf(out, "\\x%02x", (unsigned)*c);
         } else {
             buf_add_u8(out, (uint8_t)*c);

@@ -4,5 +4,7 @@ add_test(NAME report.pages COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/pages.py $<TARGET
 set_tests_properties(report.pages PROPERTIES LABELS release-only)
 add_test(NAME report.compare COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/compare.py $<TARGET_FILE:quorate>)
 set_tests_properties(report.compare PROPERTIES LABELS release-only)
+add_test(NAME report.texts COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/texts.py $<TARGET_FILE:quorate>)
+set_tests_properties(report.texts PROPERTIES LABELS release-only)
 add_test(NAME report.browser COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/browser.py $<TARGET_FILE:quorate>)
 set_tests_properties(report.browser PROPERTIES LABELS "release-only;slow" TIMEOUT 600)

@@ -260,6 +260,13 @@ const char *lane_state_name(enum lane_state state);
 /* Appends text for a tab-separated field of a gnuplot data block. Replaces control characters,
  * tabs, quotes, backquotes, backslashes, invalid UTF-8 and characters that few fonts have. */
 void text_field(struct buf *out, const char *text);
+/* Defines text(COLUMN) in a script whose variable `kind` is the type of the picture. gnuplot copies
+ * `&#x` and `]]>` into an SVG as they are, where the first is markup and the second forbidden. */
+#define TEXT_FUNCTIONS                                                          \
+    "swap(s, a, b) = strstrt(s, a) == 0 ? s : \\\n"                             \
+    "    s[1:strstrt(s, a) - 1].b.swap(s[strstrt(s, a) + strlen(a):*], a, b)\n" \
+    "text(n) = kind ne 'svg' ? strcol(n) : \\\n"                                \
+    "    swap(swap(strcol(n), '&#x', '&#x26;#x'), ']]>', ']]&#x3E;')\n"
 /* Returns the largest width in pixels that a text can have in a sans-serif font of this size. */
 int64_t text_width(const char *text, int64_t size);
 /* Returns the text. If it is wider than `width` pixels, it is cut and gets an ellipsis. */

@@ -20,6 +20,7 @@ static void test_different_states_at_an_index_are_reported(void **state)
     expect_none(t);
     tell_apply(t, 3, 5, 2, 98);
     expect_rule(t, RULE_STATE_HASH);
+    BROKEN(RULE_STATE_HASH);
 }
 
 static void test_an_entry_applied_twice_is_reported(void **state)
@@ -28,6 +29,7 @@ static void test_an_entry_applied_twice_is_reported(void **state)
     trio_ready(t);
     tell_apply(t, 2, 4, 2, 4);
     expect_rule(t, RULE_MONOTONIC);
+    BROKEN(RULE_MONOTONIC);
 }
 
 static void test_an_entry_applied_before_its_commit_is_reported(void **state)
@@ -37,6 +39,7 @@ static void test_an_entry_applied_before_its_commit_is_reported(void **state)
     trio_replicate(t, 1, "123", 5, 2);
     tell_apply(t, 2, 5, 2, 5);
     expect_rule(t, RULE_COMMIT_SAME);
+    BROKEN(RULE_COMMIT_SAME);
 }
 
 static void test_applying_a_different_entry_than_committed_is_reported(void **state)
@@ -77,6 +80,7 @@ static void test_two_configurations_at_an_index_are_reported(void **state)
     expect_none(t);
     tell_config(t, 2, 5, "1234", "");
     expect_rule(t, RULE_CONF_SAME);
+    BROKEN(RULE_CONF_SAME);
 }
 
 static void test_an_uncommitted_configuration_is_reported(void **state)
@@ -95,6 +99,7 @@ static void test_changing_two_voters_at_once_is_reported(void **state)
     commit_everywhere(t, 5);
     tell_config(t, 1, 5, "14", "");
     expect_rule(t, RULE_CONF_STEP);
+    BROKEN(RULE_CONF_STEP);
 }
 
 static void test_promoting_a_learner_is_one_change(void **state)
@@ -118,6 +123,7 @@ static void test_a_leader_two_configurations_behind_is_reported(void **state)
     tell_config(t, 1, 6, "1234", "");
     trio_elect(t, 2, 3, "23", 6, 2); /* n2 has applied neither configuration */
     expect_rule(t, RULE_CONF_STALE);
+    BROKEN(RULE_CONF_STALE);
 }
 
 static void test_a_leader_may_apply_its_own_removal_but_not_stay(void **state)
@@ -130,6 +136,7 @@ static void test_a_leader_may_apply_its_own_removal_but_not_stay(void **state)
     commit_everywhere(t, 6);
     tell_config(t, 1, 6, "2", "");
     expect_rule(t, RULE_LEADER_VOTER);
+    BROKEN(RULE_LEADER_VOTER);
 }
 
 static void test_a_read_before_its_index_is_applied_is_reported(void **state)
@@ -141,6 +148,7 @@ static void test_a_read_before_its_index_is_applied_is_reported(void **state)
     expect_none(t);
     tell(t, 2, (struct obs_event){.kind = OBS_READ, .read = {false, 5, 4}});
     expect_rule(t, RULE_READ_APPLIED);
+    BROKEN(RULE_READ_APPLIED);
 }
 
 int main(void)

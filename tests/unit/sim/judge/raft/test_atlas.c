@@ -106,6 +106,7 @@ static void test_undetected_damage_does_not_invalidate_a_commit(void **state)
     tell_propose(t, 1, 6, 2, 6);
     tell_commit(t, 1, 6);
     expect_rule(t, RULE_COMMIT_QUORUM);
+    BROKEN(RULE_COMMIT_QUORUM);
 }
 
 int main(void)

@@ -71,6 +71,7 @@ static void test_two_payloads_with_one_index_and_term_are_reported(void **state)
     expect_none(t);
     tell_append(t, 3, 5, 2, 78);
     expect_rule(t, RULE_LOG_MATCHING);
+    BROKEN(RULE_LOG_MATCHING);
 }
 
 static void test_equal_entries_after_different_ones_are_reported(void **state)
@@ -106,6 +107,7 @@ static void test_a_gap_in_a_log_is_reported(void **state)
     trio_ready(t);
     tell_append(t, 2, 6, 2, 6);
     expect_rule(t, RULE_LOG_SHAPE);
+    BROKEN(RULE_LOG_SHAPE);
 }
 
 static void test_an_entry_of_a_later_term_than_the_member_is_reported(void **state)
@@ -136,6 +138,7 @@ static void test_a_deposed_leader_that_appends_is_reported(void **state)
     tell_role(t, 1, OBS_FOLLOWER, 3, 0);
     tell_propose(t, 1, 5, 3, 5);
     expect_rule(t, RULE_APPEND_ONLY);
+    BROKEN(RULE_APPEND_ONLY);
 }
 
 static void test_truncating_acknowledged_entries_is_reported(void **state)
@@ -148,6 +151,7 @@ static void test_truncating_acknowledged_entries_is_reported(void **state)
     expect_none(t);
     tell_truncate(t, 3, 5);
     expect_rule(t, RULE_ACKNOWLEDGED);
+    BROKEN(RULE_ACKNOWLEDGED);
 }
 
 static void test_entries_that_conflict_with_a_new_leader_may_be_truncated(void **state)
@@ -191,6 +195,7 @@ static void test_truncating_an_entry_that_others_know_as_committed_is_reported(v
     expect_none(t);
     tell_truncate(t, 3, 5);
     expect_rule(t, RULE_COMMITTED_KEPT);
+    BROKEN(RULE_COMMITTED_KEPT);
 }
 
 static void test_truncating_from_the_entry_after_the_last_committed_one_passes(void **state)
@@ -270,6 +275,7 @@ static void test_committing_an_entry_of_an_older_term_by_counting_is_reported(vo
     expect_none(t);
     tell_commit(t, 2, 5);
     expect_rule(t, RULE_COMMIT_TERM);
+    BROKEN(RULE_COMMIT_TERM);
 }
 
 static void test_a_follower_that_commits_before_its_leader_is_reported(void **state)
@@ -309,6 +315,7 @@ static void test_a_commit_that_a_later_leader_lacks_is_reported(void **state)
      * term 3 */
     tell_commit(t, 1, 5);
     expect_rule(t, RULE_LEADER_COMPLETE);
+    BROKEN(RULE_LEADER_COMPLETE);
 }
 
 static void test_a_decreasing_commit_index_is_reported(void **state)
@@ -327,6 +334,7 @@ static void test_entries_reported_durable_that_the_disk_would_lose_are_reported(
     t->lies[1] = true;
     tell_persisted(t, 1, 5, 2, 2, 0);
     expect_rule(t, RULE_DURABLE_TRUE);
+    BROKEN(RULE_DURABLE_TRUE);
 }
 
 /* A process on the new node n4 reads a copy of n3's disk, and refuses to boot. The copy is then

@@ -114,6 +114,7 @@ static void test_a_snapshot_beyond_the_durable_log_is_reported(void **state)
     expect_none(t);
     tell_snapshot(t, 3, OBS_SNAPSHOT_TAKEN, 5, 2, 5);
     expect_rule(t, RULE_SNAPSHOT_COVERED);
+    BROKEN(RULE_SNAPSHOT_COVERED);
 }
 
 static void test_a_snapshot_older_than_the_applied_state_is_reported(void **state)

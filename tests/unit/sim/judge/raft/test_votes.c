@@ -22,6 +22,7 @@ static void test_two_leaders_in_a_term_are_reported(void **state)
     /* The same member reports its election again with the same votes. */
     tell_role(t, 1, OBS_LEADER, 2, 1);
     expect_rule(t, RULE_ONE_LEADER);
+    BROKEN(RULE_ONE_LEADER);
 }
 
 static void test_a_leader_without_a_quorum_of_durable_votes_is_reported(void **state)
@@ -35,6 +36,7 @@ static void test_a_leader_without_a_quorum_of_durable_votes_is_reported(void **s
     tell_vote(t, 3, 3, 2); /* n2 leads before the vote for it is durable */
     tell_role(t, 2, OBS_LEADER, 3, 2);
     expect_rule(t, RULE_LEADER_VOTES);
+    BROKEN(RULE_LEADER_VOTES);
     assert_string_equal(check_violation(t->check, 0)->text,
                         "n2 leads in term 3 with 1 durable votes of a quorum of 2 (n1: none, n2: "
                         "n2, n3: none)");
@@ -105,6 +107,7 @@ static void test_two_votes_in_a_term_are_reported(void **state)
     expect_none(t);
     tell_vote(t, 3, 3, 1);
     expect_rule(t, RULE_ONE_VOTE);
+    BROKEN(RULE_ONE_VOTE);
 }
 
 static void test_two_votes_in_a_term_across_a_restart_are_reported(void **state)
@@ -252,6 +255,7 @@ static void test_a_member_names_only_the_leader_of_its_term(void **state)
     expect_none(t);
     tell_role(t, 2, OBS_PRE_CANDIDATE, 2, 1);
     expect_rule(t, RULE_KNOWN_LEADER);
+    BROKEN(RULE_KNOWN_LEADER);
 }
 
 static void test_a_follower_of_another_member_is_reported(void **state)
@@ -274,6 +278,7 @@ static void test_a_vote_for_a_shorter_log_is_reported(void **state)
     expect_none(t);
     tell_vote(t, 1, 3, 2);
     expect_rule(t, RULE_VOTE_UP_TO_DATE);
+    BROKEN(RULE_VOTE_UP_TO_DATE);
 }
 
 int main(void)

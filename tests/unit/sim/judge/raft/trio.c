@@ -226,6 +226,9 @@ void expect_rule(struct trio *t, enum rule_name rule)
     assert_int_equal(check_violation_count(t->check), 1);
     const struct check_violation *v = check_violation(t->check, 0);
     assert_int_equal(rule_number(v->rule), rule);
+    struct rule_tally tally = {0};
+    tally.rules[rule_number(v->rule)].broken = 1;
+    evidence_note(&tally);
     assert_int_equal(v->event, t->events);
     assert_true(strlen(v->text) > 0 && strlen(v->state) > 0);
 }

@@ -11,7 +11,7 @@
 #include <cmocka.h>
 
 #include "check/check.h"
-#include "rules/table.h"
+#include "support/evidence.h"
 
 struct trio {
     struct mem_pool *pool;

@@ -73,6 +73,7 @@ static void test_an_election_must_end_by_its_limit_without_any_client(void **sta
     expect(ELECTION("10200ms"), bit(1) | bit(2), "", "electing, must end by 10.242");
     expect(ELECTION("10300ms") "probe: {get-serializable: 100ms}\n", bit(1) | bit(2),
            "oracle/must/election", "had to end by 10.242");
+    BROKEN(RULE_ELECTION_ENDS);
 }
 
 static void test_a_leader_without_a_quorum_is_excused_only_by_faults_of_that_time(void **state)
@@ -83,8 +84,11 @@ static void test_a_leader_without_a_quorum_is_excused_only_by_faults_of_that_tim
          "-> n1}, " fault "]\n"
     expect(CUT_OFF("{at: 0s, link: n2 -> n1, delay: 100ms, for: 1s}"), bit(0),
            "election/check-quorum", "n1 leads");
+    BROKEN(RULE_CHECK_QUORUM);
+    BEYOND(EXCUSE_SLOW_LEADER);
     expect(CUT_OFF("{at: 0s, link: n2 -> n1, delay: 100ms, for: 1950ms}"), bit(0), "",
            "caveat     a slow leader");
+    EXCUSED(EXCUSE_SLOW_LEADER);
     expect(CUT_OFF("{at: 3s, cpu: {member: n1, slow: 1s}}"), bit(0), "",
            "caveat     a slow leader");
 }
@@ -96,6 +100,7 @@ static void test_a_removed_member_must_end_once_it_reaches_the_leader(void **sta
     HEAD "settle: none\nuntil: 9s\ntimeline: [{at: 2s, ctl: 'member remove ${n3.id}', via: " \
          "n1}" more "]\n"
     expect(REMOVAL(""), bit(2), "config/removed-ends", "n3 still runs although it was removed");
+    BROKEN(RULE_REMOVED_ENDS);
     expect(REMOVAL(", {at: 5s, partition: n1 -> n3}"), bit(2), "", "verdict: pass");
 }
 
@@ -106,6 +111,10 @@ static void test_a_transfer_must_succeed_only_if_its_target_has_no_fault(void **
     HEAD "settle: none\nuntil: 4s\ntimeline: [{at: 0s, ctl: put a 1}, {at: 2s, transfer: n3}" more \
          "]\n"
     expect(TRANSFER(""), bit(2), "oracle/must/transfer", "the leader did not hand over");
+    BROKEN(RULE_TRANSFER);
+    BEYOND(EXCUSE_RIVAL_REQUEST);
+    expect(TRANSFER(", {at: 1500ms, ctl: member remove 1234}"), bit(2), "", "verdict: pass");
+    EXCUSED(EXCUSE_RIVAL_REQUEST);
     expect(TRANSFER(", {at: 2400ms, crash: n3}"), bit(2), "", "verdict: pass");
     expect(TRANSFER(", {at: 2600ms, crash: n3}"), bit(2), "oracle/must/transfer",
            "verdict: stalled");

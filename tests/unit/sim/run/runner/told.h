@@ -14,6 +14,7 @@
 #include "host/host.h"
 #include "run.h"
 #include "simulated/simulated.h"
+#include "support/evidence.h"
 
 struct fixture {
     struct mem_pool *pool;
@@ -38,6 +39,7 @@ static inline void setup(struct fixture *f, const char *text, bool record)
 static inline void go(struct fixture *f)
 {
     run_go(f->run);
+    evidence_note(&f->run->journal->tally);
     run_tell(f->run, "test", false, &f->told);
 }
 

@@ -1,0 +1,3 @@
+quorate_module(symbols DEPS base)
+# This module calls Linux.
+target_compile_definitions(symbols PRIVATE _GNU_SOURCE)

@@ -1,0 +1,27 @@
+/* The functions of a 64-bit ELF program, by name and by address.
+ *
+ * They come from Go's function table, which stripped programs have too (Go 1.2 and later), and from
+ * the ELF symbols. Addresses are those in the file: the caller adds the address at which a
+ * position-independent program was loaded. A malformed file has fewer functions, or none. The
+ * module knows nothing of the simulator. */
+#ifndef SYMBOLS_SYMBOLS_H
+#define SYMBOLS_SYMBOLS_H
+
+#include <stdint.h>
+
+struct symbols;
+
+/* Returns the functions of the file; NULL if it cannot be read or is not a 64-bit ELF file. Each
+ * file is read once, unless it changes, and the result is valid until this process ends. */
+const struct symbols *symbols_of(const char *path);
+
+/* Returns the address of a function such as "runtime.selectgo"; 0 if there is none. This compares
+ * the names of all functions. */
+uint64_t symbols_address(const struct symbols *symbols, const char *name);
+/* Returns the name of the function that contains the address; NULL if there is none. */
+const char *symbols_name(const struct symbols *symbols, uint64_t address);
+/* Returns the first minor version of Go that writes the program's function table: 2, 16, 18 or 20.
+ * Returns 0 if there is no such table. */
+int symbols_go_format(const struct symbols *symbols);
+
+#endif

@@ -229,7 +229,5 @@ void platform_real_url(struct platform *platform, const char *url, struct buf *o
 
 void machine_disk_flush(struct machine *machine)
 {
-    if (machine->platform->driver->disk_flush != NULL) {
-        machine->platform->driver->disk_flush(machine);
-    }
+    machine->platform->driver->disk_flush(machine);
 }

@@ -302,6 +302,11 @@ static void sim_disk_spare(struct machine *machine)
     disk_keep_false_syncs(disk_of(machine));
 }
 
+static void sim_disk_flush(struct machine *machine)
+{
+    disk_flush(disk_of(machine));
+}
+
 static struct image *sim_disk_save(struct machine *machine)
 {
     return (struct image *)disk_save(disk_of(machine));
@@ -350,6 +355,7 @@ static const struct platform_driver driver = {
     .disk_totals = sim_disk_totals,
     .disk_keeps = sim_disk_keeps,
     .disk_spare = sim_disk_spare,
+    .disk_flush = sim_disk_flush,
     .disk_save = sim_disk_save,
     .disk_load = sim_disk_load,
     .free_image = sim_free_image,

@@ -35,6 +35,7 @@ struct platform_driver {
     void (*disk_heal)(struct machine *machine, uint32_t number);
     bool (*disk_is)(const struct machine *machine, enum disk_quality quality);
     struct disk_totals (*disk_totals)(const struct machine *machine);
+    void (*disk_flush)(struct machine *machine);
     struct image *(*disk_save)(struct machine *machine);
     void (*disk_load)(struct machine *machine, const struct image *image);
     void (*free_image)(struct platform *platform, struct image *image);
@@ -48,9 +49,8 @@ struct platform_driver {
     bool (*disk_keeps)(const struct machine *machine, const char *path, uint64_t offset,
                        uint64_t len);
     void (*disk_spare)(struct machine *machine);
-    /* These are NULL in the simulator. */
+    /* This is NULL in the simulator. */
     void (*real_url)(struct platform *platform, const char *url, struct buf *out);
-    void (*disk_flush)(struct machine *machine);
 };
 
 /* Sets the common fields. The platform itself sets reports_all_events and the latencies. */

@@ -161,6 +161,9 @@ void damage_reveal(struct disk *disk)
                 damage_free(file, damage);
             }
         }
+        if (!list_empty(&file->damages)) {
+            mirrors_fill(file);
+        }
     }
 }
 

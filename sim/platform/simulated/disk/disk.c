@@ -29,15 +29,6 @@ struct disk *disk_new(struct engine *engine, uint32_t machine, const struct disk
     return disk;
 }
 
-void handle_free(struct disk_handle *handle)
-{
-    struct disk *disk = handle->inode->disk;
-    list_remove(&handle->link);
-    inode_release(handle->inode);
-    mem_free(disk->mem, handle->path);
-    mem_free(disk->mem, handle);
-}
-
 void req_free(struct disk_req *req)
 {
     struct disk *disk = req->disk;
@@ -57,7 +48,7 @@ void disk_free(struct disk *disk)
         req_free(container_of(disk->outstanding.next, struct disk_req, link));
     }
     while (!list_empty(&disk->handles)) {
-        handle_free(container_of(disk->handles.next, struct disk_handle, link));
+        disk_handle_close(container_of(disk->handles.next, struct disk_handle, link));
     }
     names_forget(disk);
     inode_release(disk->root);
@@ -82,6 +73,11 @@ void disk_forget(struct disk *disk)
     }
     mem_pool_free(disk->platter);
     disk->platter = NULL;
+}
+
+struct engine *disk_engine(const struct disk *disk)
+{
+    return disk->engine;
 }
 
 struct disk_options *disk_options(struct disk *disk)

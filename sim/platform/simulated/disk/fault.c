@@ -14,9 +14,10 @@ static void keep_copies(struct disk *disk, struct fault *fault)
         if (inode->is_directory || inode->size == 0) {
             continue;
         }
-        struct old_copy *copy = mem_alloc(disk->mem, sizeof(*copy) + (size_t)inode->size);
+        size_t len = (size_t)inode_data_end(inode);
+        struct old_copy *copy = mem_alloc(disk->mem, sizeof(*copy) + len);
         copy->inode = inode;
-        copy->size = inode_read(inode, 0, copy->bytes, (size_t)inode->size);
+        copy->size = inode_read(inode, 0, copy->bytes, len);
         inode_hold(inode);
         list_push_back(&fault->copies, &copy->link);
     }
@@ -173,7 +174,7 @@ int64_t fault_latency(struct disk *disk, const struct disk_req *req, int64_t ns)
         if (f->file != NULL && strstr(disk_request_path(req), f->file) == NULL) {
             continue;
         }
-        if (f->kind == DISK_FAULT_SLOW) {
+        if (f->kind == DISK_FAULT_SLOW && !req->is_cached) {
             struct rng draw = draw_from(req->key, DRAW_FAULT, f->key);
             int64_t more = rng_range(&draw, f->low_ns, f->high_ns);
             ns = ns * (f->factor > 0 ? (int64_t)f->factor : 1) + more;

@@ -180,6 +180,7 @@ bool inode_change(struct inode *file, enum change change, uint64_t offset, uint6
     ASSERT(at == len);
     list_push_back(&file->pending, &p->link);
     inode_set_size(file, size);
+    mirrors_write(file, offset, slice_of(p->bytes, (size_t)len));
     return true;
 }
 
@@ -220,6 +221,24 @@ size_t inode_read(const struct inode *file, uint64_t offset, uint8_t *into, size
     return len;
 }
 
+uint64_t inode_data_end(const struct inode *file)
+{
+    size_t pages = file->page_count;
+    while (pages > 0 && file->pages[pages - 1] == NULL) {
+        pages--;
+    }
+    uint64_t end = (uint64_t)pages * PAGE_BYTES;
+    list_each (it, &file->pending) {
+        const struct pending *p = container_of(it, struct pending, link);
+        end = p->change == CHANGE_WRITE && p->offset + p->len > end ? p->offset + p->len : end;
+    }
+    list_each (it, &file->damages) {
+        const struct damage *damage = container_of(it, struct damage, link);
+        end = damage->offset + damage->len > end ? damage->offset + damage->len : end;
+    }
+    return end < file->size ? end : file->size;
+}
+
 void inode_sync(struct inode *file, uint64_t serial)
 {
     list_each_safe (it, &file->pending) {
@@ -246,6 +265,7 @@ void inode_lose(struct inode *file, uint64_t serial)
         }
     }
     inode_set_size(file, size);
+    mirrors_fill(file);
 }
 
 void inode_sync_falsely(struct inode *file, uint64_t serial, uint32_t fault)

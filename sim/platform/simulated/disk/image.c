@@ -9,7 +9,8 @@ struct image_node {
     char *name;
     bool is_directory;
     uint64_t size;
-    uint8_t *bytes; /* the content of a file, `size` bytes long */
+    size_t len;
+    uint8_t *bytes; /* the first `len` bytes of a file; the others are zeros */
     struct image_node **below;
     size_t count;
 };
@@ -26,9 +27,10 @@ static struct image_node *save_node(struct mem *mem, const char *name, const str
     node->is_directory = inode->is_directory;
     if (!inode->is_directory) {
         node->size = inode->size;
-        node->bytes = mem_alloc(mem, (size_t)inode->size);
-        size_t got = inode_read(inode, 0, node->bytes, (size_t)inode->size);
-        ASSERT(got == inode->size);
+        node->len = (size_t)inode_data_end(inode);
+        node->bytes = mem_alloc(mem, node->len);
+        size_t got = inode_read(inode, 0, node->bytes, node->len);
+        ASSERT(got == node->len);
         return node;
     }
     node->below = mem_alloc(mem, (inode->entry_count + 1) * sizeof(struct image_node *));
@@ -81,7 +83,8 @@ static void load_node(struct disk *disk, struct inode *dir, const struct image_n
         if (from->is_directory) {
             load_node(disk, inode, from);
         } else if (from->size > 0) {
-            platter_write(inode, 0, from->bytes, (size_t)from->size);
+            platter_write(inode, 0, from->bytes, from->len);
+            inode->durable_size = from->size;
             inode_set_size(inode, from->size);
         }
     }

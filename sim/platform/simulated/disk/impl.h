@@ -12,12 +12,14 @@
  *   file.c    bytes and pending changes         strike.c  what a fault does to one request
  *   names.c   the directory tree                power.c   end of a process, power failure
  *   truth.c   questions of the checkers         image.c   saves and loads whole disks
+ *   kernel.c  status, locks and mirrors of open files
  */
 #ifndef DISK_IMPL_H
 #define DISK_IMPL_H
 
 #include "base/map.h"
 #include "disk/fault.h"
+#include "disk/kernel.h"
 
 #define PAGE_BYTES     4096
 #define NAME_BYTES_MAX 255
@@ -71,12 +73,14 @@ struct entry {
 struct inode {
     struct list link; /* link in the disk's list of all inodes, which is ordered by creation */
     struct disk *disk;
+    uint64_t number;
     uint32_t refs;
     bool is_directory;
     uint32_t locked_by; /* number of the node that holds the lock of this file; 0: not locked */
     /* The following fields belong to files. */
     uint64_t size; /* size of the file as readers see it, with changes that are not durable */
     uint64_t durable_size;
+    uint32_t mirrors; /* how many of its handles have a mirror */
     uint8_t **pages;
     size_t page_count;
     struct list pending;
@@ -115,6 +119,8 @@ struct disk_handle {
     uint32_t node;
     unsigned flags;
     char *path;
+    enum disk_lock lock;
+    struct disk_mirror *mirror; /* NULL: none */
 };
 
 /* The content that a file had when a DISK_FAULT_STALE began. Reads return it until that fault ends,
@@ -167,6 +173,7 @@ struct disk {
     struct list tallies;
     struct map tally_by_path;
     uint64_t used;
+    uint64_t inode_last; /* number of the newest file or directory */
     uint64_t serial;
     uint64_t key; /* key from which all random draws of this disk are derived */
     /* key of the request that is being carried out; the keys of its changes are derived from it */
@@ -188,7 +195,6 @@ struct disk {
  * are derived from it. */
 uint64_t change_key(struct disk *disk);
 struct rng draw_from(uint64_t key, enum draw purpose, uint64_t more);
-void handle_free(struct disk_handle *handle);
 void req_free(struct disk_req *req);
 /* Completes the requests that were held back by a stall, after its end. */
 void requests_resume(struct disk *disk);
@@ -253,6 +259,8 @@ bool inode_change(struct inode *file, enum change change, uint64_t offset, uint6
 size_t inode_read(const struct inode *file, uint64_t offset, uint8_t *into, size_t len);
 /* Reads durable bytes as they were written, without damage. Returns their number. */
 size_t inode_read_durable(const struct inode *file, uint64_t offset, uint8_t *into, size_t len);
+/* Returns an offset from which reads return only zeros, at most the size. */
+uint64_t inode_data_end(const struct inode *file);
 /* Writes a pending change to the platter. */
 void inode_apply(struct inode *file, const struct pending *p);
 void inode_drop(struct inode *file, struct pending *p);
@@ -294,6 +302,10 @@ struct entry *names_entry(struct inode *dir, const char *name, bool create);
 void names_bind(struct inode *dir, const char *name, struct inode *to);
 void names_rename(struct inode *from_dir, const char *from, struct inode *to_dir, const char *to);
 int names_make_dirs(struct disk *disk, const char *path);
+/* Returns the serial up to which a sync of this file or directory makes all changes of names
+ * durable, for a sync that began at `serial`; 0 on a disk without a journal. */
+uint64_t names_journal_end(const struct disk *disk, const struct inode *synced, uint64_t serial);
+/* names_sync and names_sync_falsely take NULL for all directories. */
 void names_sync(struct disk *disk, struct inode *dir, uint64_t serial);
 void names_lose(struct disk *disk, struct inode *dir, uint64_t serial);
 void names_sync_falsely(struct disk *disk, struct inode *dir, uint64_t serial, uint32_t fault);
@@ -304,6 +316,13 @@ void names_forget(struct disk *disk);
 bool names_empty(const struct inode *dir);
 /* Removes all entries of the directory with everything below them. */
 void names_clear(struct inode *dir);
+
+/* kernel.c: locks and mirrors */
+bool inode_is_locked(const struct inode *file);
+/* Gives the file's mirrors its size and the bytes of a write. */
+void mirrors_write(struct inode *file, uint64_t offset, struct slice bytes);
+/* Copies the whole file to its mirrors, after a fault has changed what reads return. */
+void mirrors_fill(struct inode *file);
 
 /* perform.c: what a request does when its time has come. */
 int disk_perform(struct disk_req *req);

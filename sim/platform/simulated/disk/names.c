@@ -12,6 +12,7 @@ struct inode *inode_new(struct disk *disk, bool is_directory)
 {
     struct inode *inode = mem_zalloc(disk->mem, 1, sizeof(*inode));
     inode->disk = disk;
+    inode->number = ++disk->inode_last;
     inode->is_directory = is_directory;
     list_init(&inode->pending);
     list_init(&inode->damages);
@@ -322,7 +323,7 @@ static void change_end(struct disk *disk, struct name_change *change, bool durab
 static bool change_touches(const struct name_change *change, const struct inode *dir)
 {
     for (size_t i = 0; i < change->count; i++) {
-        if (change->binding[i].dir == dir) {
+        if (dir == NULL || change->binding[i].dir == dir) {
             return true;
         }
     }
@@ -360,9 +361,28 @@ static void sync_one(struct disk *disk, const struct inode *dir, uint64_t serial
     }
 }
 
+uint64_t names_journal_end(const struct disk *disk, const struct inode *synced, uint64_t serial)
+{
+    uint64_t end = 0;
+    if (!disk->options.journal) {
+        return 0;
+    }
+    list_each (it, &disk->names) {
+        const struct name_change *change = container_of(it, struct name_change, link);
+        if (change->serial <= serial && (synced->is_directory || change->binding[0].to == synced)) {
+            end = change->serial;
+        }
+    }
+    return end;
+}
+
 void names_sync(struct disk *disk, struct inode *dir, uint64_t serial)
 {
-    if (list_empty(&disk->names)) {
+    if (list_empty(&disk->names) || serial == 0) {
+        return;
+    }
+    if (dir == NULL) {
+        sync_one(disk, NULL, serial);
         return;
     }
     inode_hold(dir);
@@ -440,12 +460,14 @@ static void revert(struct inode *dir)
 void names_power_off(struct disk *disk)
 {
     struct disk_options shares = fault_power(disk);
+    bool journal_ended = false;
     while (!list_empty(&disk->names)) {
         struct name_change *change = container_of(disk->names.next, struct name_change, link);
         struct rng draw = draw_from(change->key, DRAW_POWER, disk->counts.power_failures);
-        bool kept = !rng_chance(&draw, shares.name_drop_ppm) ||
+        bool kept = (!rng_chance(&draw, shares.name_drop_ppm) && !journal_ended) ||
                     (change->false_sync != 0 && disk->keep_false_syncs);
         if (!kept) {
+            journal_ended = disk->options.journal;
             disk->counts.names_dropped++;
             disk->counts.false_syncs_lost += change->false_sync != 0;
         }

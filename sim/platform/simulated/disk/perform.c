@@ -45,6 +45,9 @@ static int write_file(struct disk_req *req)
     if ((req->handle->flags & ENV_OPEN_WRITE) == 0) {
         return ERR_PERMISSION;
     }
+    if (req->appends) {
+        req->offset = req->handle->inode->size;
+    }
     damage_accept(req->handle->inode);
     if (!inode_change(req->handle->inode, CHANGE_WRITE, req->offset, req->len, req->slices,
                       req->slice_count)) {
@@ -66,7 +69,9 @@ static int read_file(struct disk_req *req)
 static int sync_file(struct disk_req *req)
 {
     if (!strike_sync(req)) {
-        inode_sync(req->handle->inode, req->mark);
+        struct inode *file = req->handle->inode;
+        inode_sync(file, req->mark);
+        names_sync(req->disk, NULL, names_journal_end(req->disk, file, req->mark));
     }
     return 0;
 }
@@ -160,6 +165,7 @@ static int sync_dir(struct disk_req *req)
         return ERR_NOT_FOUND;
     }
     if (!strike_sync(req)) {
+        names_sync(req->disk, NULL, names_journal_end(req->disk, dir, req->mark));
         names_sync(req->disk, dir, req->mark);
     }
     return 0;
@@ -180,7 +186,7 @@ static int lock_file(struct disk_req *req)
 {
     req->flags = ENV_OPEN_READ | ENV_OPEN_WRITE | ENV_OPEN_CREATE;
     struct inode *inode = names_find(req->disk, req->path);
-    if (inode != NULL && inode->locked_by != 0) {
+    if (inode != NULL && inode_is_locked(inode)) {
         return ERR_LOCKED;
     }
     /* Opens the lock file. The request returns no handle: the file stays open and locked until the
@@ -191,15 +197,6 @@ static int lock_file(struct disk_req *req)
         req->opened = NULL;
     }
     return rc;
-}
-
-static void close_handle(struct disk_req *req)
-{
-    struct disk_handle *handle = req->handle;
-    list_remove(&handle->link);
-    inode_release(handle->inode);
-    mem_free(req->disk->mem, handle->path);
-    mem_free(req->disk->mem, handle);
 }
 
 static int space(struct disk_req *req)
@@ -225,7 +222,7 @@ int disk_perform(struct disk_req *req)
     case DISK_SYNC: return sync_file(req);
     case DISK_ALLOCATE:
     case DISK_TRUNCATE: return resize_file(req);
-    case DISK_CLOSE: close_handle(req); return 0;
+    case DISK_CLOSE: disk_handle_close(req->handle); return 0;
     case DISK_RENAME: return rename_file(req);
     case DISK_REMOVE: return remove_name(req);
     case DISK_MAKE_DIR: return names_make_dirs(req->disk, req->path);

@@ -46,7 +46,7 @@ static void settle(struct disk_req *req, bool power)
     }
     int status = disk_perform(req);
     if (status == 0 && req->op == DISK_OPEN) {
-        handle_free(req->opened);
+        disk_handle_close(req->opened);
     }
 }
 
@@ -68,7 +68,7 @@ void disk_process_end(struct disk *disk, uint32_t node, bool power)
     list_each_safe (it, &disk->handles) {
         struct disk_handle *handle = container_of(it, struct disk_handle, link);
         if (handle->node == node) {
-            handle_free(handle);
+            disk_handle_close(handle);
         }
     }
     list_each (it, &disk->inodes) {
@@ -131,6 +131,14 @@ static void decide(struct inode *file, const struct pending *p, const struct dis
         disk->counts.writes_trashed++;
         tear(file, p, &draw, true);
     }
+}
+
+void disk_flush(struct disk *disk)
+{
+    list_each (it, &disk->inodes) {
+        inode_sync(container_of(it, struct inode, link), disk->serial);
+    }
+    names_sync(disk, NULL, disk->serial);
 }
 
 void disk_power_off(struct disk *disk)

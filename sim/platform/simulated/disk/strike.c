@@ -51,10 +51,12 @@ bool strike_sync(struct disk_req *req)
         return false;
     }
     disk->counts.false_syncs++;
+    struct inode *synced = req->op == DISK_SYNC ? req->handle->inode : names_find(disk, req->path);
+    names_sync_falsely(disk, NULL, names_journal_end(disk, synced, req->mark), fault->number);
     if (req->op == DISK_SYNC) {
-        inode_sync_falsely(req->handle->inode, req->mark, fault->number);
+        inode_sync_falsely(synced, req->mark, fault->number);
     } else {
-        names_sync_falsely(disk, names_find(disk, req->path), req->mark, fault->number);
+        names_sync_falsely(disk, synced, req->mark, fault->number);
     }
     fault_met(disk, fault);
     return true;
@@ -197,6 +199,7 @@ bool strike_corrupt(struct disk *disk, struct fault *fault)
             bytes[i] ^= (uint8_t)(1 + rng_below(&draw, 255));
         }
         damage_add(s.file, fault->number, false, s.offset, bytes, len);
+        mirrors_fill(s.file);
         mem_free(disk->mem, bytes);
     }
     buf_fini(&path);

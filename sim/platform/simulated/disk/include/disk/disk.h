@@ -60,6 +60,9 @@ struct disk_options {
     /* chance that a power failure replaces some sectors of an unsynced write by random bytes */
     uint32_t trash_ppm;
     uint32_t name_drop_ppm; /* chance that a power failure drops an unsynced change of a name */
+    /* The file system has a journal, like ext4 and XFS: changes of names become durable in their
+     * order, and also by the sync of a file to which they refer, or of any directory. */
+    bool journal;
 };
 
 extern const struct disk_options disk_options_default;
@@ -78,6 +81,8 @@ struct disk_req {
     /* number of the node that made the request; the end of its process drops the request */
     uint32_t node;
     unsigned flags; /* open: flags of enum env_open */
+    bool appends;   /* write: `offset` becomes the size of the file when the write is carried out */
+    bool is_cached; /* the kernel's cache serves the request, so DISK_FAULT_SLOW does not apply */
     struct disk_handle *handle;
     char *path;
     char *path_to;
@@ -111,6 +116,7 @@ struct disk *disk_new(struct engine *engine, uint32_t machine, const struct disk
 void disk_free(struct disk *disk);
 /* Frees the durable bytes of all files, which then read as zeros; sizes, names and faults stay. */
 void disk_forget(struct disk *disk);
+struct engine *disk_engine(const struct disk *disk);
 struct disk_options *disk_options(struct disk *disk);
 
 /* Creates a request; the caller fills in what the operation needs (disk_path copies a path) and
@@ -127,6 +133,8 @@ void disk_submit(struct disk_req *req);
  * with `power`, all are carried out, and disk_power_off then decides what remains. The memory of
  * the process must still be readable, because writes borrow their bytes from it. */
 void disk_process_end(struct disk *disk, uint32_t node, bool power);
+/* Makes all completed changes durable, as a kernel does some time after them. */
+void disk_flush(struct disk *disk);
 /* Cuts the power: keeps, drops or tears each unsynced change. Every process must have ended. */
 void disk_power_off(struct disk *disk);
 

@@ -29,14 +29,42 @@ static void copy_names(struct process *process, struct env_disk_req *handle,
     }
 }
 
+static void count_sync(struct process *process, const char *path)
+{
+    if (process->syncs_left > 0 && strstr(path, process->sync_file) != NULL &&
+        --process->syncs_left == 0) {
+        process_abandon(process, ABANDON_CRASH);
+    }
+}
+
+struct own_completion {
+    const char *synced;
+    void (*call)(void *data);
+    void *data;
+};
+
+static void own_done_call(struct process *process, void *ctx)
+{
+    const struct own_completion *completion = ctx;
+    if (completion->synced != NULL) {
+        count_sync(process, completion->synced);
+    }
+    completion->call(completion->data);
+}
+
+void node_disk_done(struct node *node, const char *synced, void (*call)(void *data), void *data)
+{
+    struct own_completion completion = {synced, call, data};
+    process_turn(node->process, own_done_call, &completion);
+}
+
 static void done_call(struct process *process, void *ctx)
 {
     const struct completion *completion = ctx;
     struct disk_req *req = completion->req;
     struct env_disk_req *handle = req->owner;
-    if (process->syncs_left > 0 && (req->op == DISK_SYNC || req->op == DISK_SYNC_DIR) &&
-        strstr(disk_request_path(req), process->sync_file) != NULL && --process->syncs_left == 0) {
-        process_abandon(process, ABANDON_CRASH);
+    if (req->op == DISK_SYNC || req->op == DISK_SYNC_DIR) {
+        count_sync(process, disk_request_path(req));
     }
     handle->impl = NULL;
     handle->count = req->count;

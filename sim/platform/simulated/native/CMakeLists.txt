@@ -1,1 +1,1 @@
-quorate_module(native DEPS host LIBS stub PkgConfig::SECCOMP)
+quorate_module(native DEPS host LIBS filesystem stub PkgConfig::SECCOMP)

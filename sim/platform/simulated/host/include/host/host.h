@@ -206,6 +206,10 @@ void node_crash_at_probe(struct node *node, const char *name, uint64_t n);
 /* Kills the process before it learns the result of its n-th sync from now of a file whose path
  * contains `file` (borrowed; NULL: any); 0 cancels this. */
 void node_crash_at_sync(struct node *node, const char *file, uint64_t n);
+/* For a program that makes requests to the disk of its host without env: runs `call` as a turn of
+ * the running node, when such a request is done. `synced` is the path of a sync, for
+ * node_crash_at_sync; else NULL. */
+void node_disk_done(struct node *node, const char *synced, void (*call)(void *data), void *data);
 /* Pauses the process: it gets no turns, while its machine's network and disk continue. */
 void node_pause(struct node *node);
 void node_resume(struct node *node);

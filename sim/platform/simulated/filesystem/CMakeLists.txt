@@ -1,0 +1,3 @@
+quorate_module(filesystem DEPS disk stub)
+# This module calls Linux.
+target_compile_definitions(filesystem PRIVATE _GNU_SOURCE)

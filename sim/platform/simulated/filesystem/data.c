@@ -1,0 +1,206 @@
+/* Calls on the content of an open file: reads, writes, syncs, sizes and locks. */
+#include <fcntl.h>
+#include <unistd.h>
+
+#include "impl.h"
+
+static bool may_write(const struct open_file *file)
+{
+    return (file->flags & O_ACCMODE) != O_RDONLY;
+}
+
+static int64_t size_of(const struct open_file *file)
+{
+    return (int64_t)(file->handle != NULL ? disk_handle_status(file->handle).size
+                                          : file->object.size);
+}
+
+/* Returns the offset of a read or write. Calls that use the position of one file take turns. */
+static int64_t offset_of(struct call *call)
+{
+    if (call->message->args[1] != STUB_AT_POSITION) {
+        return call->message->args[1] < 0 ? -EINVAL : call->message->args[1];
+    }
+    if (call->file->is_moving) {
+        return CALL_AGAIN;
+    }
+    call->moves = call->file->is_moving = true;
+    return call->file->position;
+}
+
+static int64_t transferred(struct call *call, uint64_t offset, uint64_t count)
+{
+    if (call->moves) {
+        call->file->position = (int64_t)(offset + count);
+    }
+    return (int64_t)count;
+}
+
+static int64_t was_read(struct call *call, struct disk_req *req)
+{
+    call->payload.len = req->count;
+    return transferred(call, req->offset, req->count);
+}
+
+int64_t call_read(struct call *call)
+{
+    struct open_file *file = call->file;
+    uint64_t len = (uint64_t)call->message->args[2];
+    if ((file->flags & O_ACCMODE) == O_WRONLY || file->object.type == S_IFDIR) {
+        return file->object.type == S_IFDIR ? -EISDIR : -EBADF;
+    }
+    int64_t offset = offset_of(call);
+    if (offset < 0 || len == 0) {
+        return offset < 0 ? offset : 0;
+    }
+    len = len < STUB_PAYLOAD_MAX ? len : STUB_PAYLOAD_MAX;
+    uint8_t *into = buf_reserve(&call->payload, (size_t)len);
+    if (file->handle == NULL) {
+        int64_t count = input_read(file, offset, into, (size_t)len);
+        call->payload.len = count > 0 ? (size_t)count : 0;
+        return count < 0 ? count : transferred(call, (uint64_t)offset, (uint64_t)count);
+    }
+    struct disk_req *req = call_request(call, DISK_READ);
+    req->offset = (uint64_t)offset;
+    req->len = len;
+    req->into = into;
+    return call_submit(call, req, was_read);
+}
+
+static int64_t was_written_and_synced(struct call *call, struct disk_req *req)
+{
+    (void)req;
+    return (int64_t)call->message->len;
+}
+
+static int64_t was_written(struct call *call, struct disk_req *req)
+{
+    int64_t count = transferred(call, req->offset, req->len);
+    if ((call->file->flags & O_DSYNC) != 0) {
+        return call_submit(call, call_request(call, DISK_SYNC), was_written_and_synced);
+    }
+    return count;
+}
+
+int64_t call_write(struct call *call)
+{
+    struct open_file *file = call->file;
+    struct slice bytes = slice_of(call->message->payload, (size_t)call->message->len);
+    if (!may_write(file)) {
+        return -EBADF;
+    }
+    if (file->handle == NULL || bytes.len == 0) {
+        return (int64_t)bytes.len; /* a device takes everything */
+    }
+    int64_t offset = offset_of(call);
+    if (offset < 0) {
+        return offset;
+    }
+    bool appends = (file->flags & O_APPEND) != 0;
+    if ((appends ? size_of(file) : offset) > FILE_BYTES_MAX - (int64_t)bytes.len) {
+        return -EFBIG;
+    }
+    struct disk_req *req = call_request(call, DISK_WRITE);
+    req->offset = (uint64_t)offset;
+    req->appends = appends;
+    disk_slices(req, &bytes, 1);
+    return call_submit(call, req, was_written);
+}
+
+int64_t call_seek(struct call *call)
+{
+    struct open_file *file = call->file;
+    int64_t offset = call->message->args[1];
+    int64_t whence = call->message->args[2];
+    if (file->is_moving) {
+        return CALL_AGAIN;
+    }
+    if (whence == SEEK_CUR || whence == SEEK_END) {
+        offset += whence == SEEK_CUR ? file->position : size_of(file);
+    } else if (whence == SEEK_DATA || whence == SEEK_HOLE) { /* files have no holes */
+        if (offset < 0 || offset >= size_of(file)) {
+            return -ENXIO;
+        }
+        offset = whence == SEEK_DATA ? offset : size_of(file);
+    } else if (whence != SEEK_SET) {
+        return -EINVAL;
+    }
+    if (offset < 0) {
+        return -EINVAL;
+    }
+    file->position = offset;
+    return offset;
+}
+
+int64_t call_sync(struct call *call)
+{
+    const struct open_file *file = call->file;
+    struct disk_status status;
+    if (file->handle != NULL) {
+        return call_submit(call, call_request(call, DISK_SYNC), NULL);
+    }
+    if (file->object.source == SOURCE_DISK && disk_status(call->fs->disk, file->path, &status)) {
+        return call_submit(call, call_request(call, DISK_SYNC_DIR), NULL);
+    }
+    return file->object.type == S_IFCHR ? -EINVAL : 0;
+}
+
+int64_t call_allocate(struct call *call)
+{
+    int64_t mode = call->message->args[1];
+    int64_t offset = call->message->args[2];
+    int64_t len = call->message->args[3];
+    if (offset < 0 || len <= 0) {
+        return -EINVAL;
+    }
+    if (!may_write(call->file) || call->file->handle == NULL) {
+        return may_write(call->file) ? -ENODEV : -EBADF;
+    }
+    if (mode != 0) {
+        return -EOPNOTSUPP;
+    }
+    if (offset > FILE_BYTES_MAX - len) {
+        return -EFBIG;
+    }
+    struct disk_req *req = call_request(call, DISK_ALLOCATE);
+    req->offset = (uint64_t)offset;
+    req->len = (uint64_t)len;
+    return call_submit(call, req, NULL);
+}
+
+int64_t call_truncate(struct call *call)
+{
+    int64_t size = call->message->args[1];
+    if (size < 0 || !may_write(call->file) || call->file->handle == NULL) {
+        return -EINVAL;
+    }
+    if (size > FILE_BYTES_MAX) {
+        return -EFBIG;
+    }
+    struct disk_req *req = call_request(call, DISK_TRUNCATE);
+    req->offset = (uint64_t)size;
+    return call_submit(call, req, NULL);
+}
+
+int64_t call_lock(struct call *call)
+{
+    struct disk_handle *handle = call->file->handle;
+    int64_t type = call->message->args[1];
+    int64_t flags = call->message->args[2];
+    enum disk_lock wanted = type == F_WRLCK   ? DISK_EXCLUSIVE
+                            : type == F_RDLCK ? DISK_SHARED
+                                              : DISK_UNLOCKED;
+    enum disk_lock held =
+        handle != NULL ? disk_handle_conflict(handle, wanted, (flags & STUB_LOCK_BY_PROCESS) != 0)
+                       : DISK_UNLOCKED;
+    if ((flags & STUB_LOCK_TEST) != 0) {
+        return held == DISK_EXCLUSIVE ? F_WRLCK : held == DISK_SHARED ? F_RDLCK : F_UNLCK;
+    }
+    if (held != DISK_UNLOCKED) {
+        return (flags & STUB_LOCK_WAIT) != 0 ? CALL_AGAIN : -EAGAIN;
+    }
+    if (handle != NULL) {
+        disk_handle_lock(handle, wanted);
+    }
+    return 0;
+}

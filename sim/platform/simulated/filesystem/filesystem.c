@@ -1,0 +1,276 @@
+/* The life of a call, and the table of open files. */
+#include <unistd.h>
+
+#include "base/duration.h"
+#include "base/fmt.h"
+#include "impl.h"
+
+/* A call that waits for another one is tried again after times that double between these. */
+#define AGAIN_MIN_NS (20 * US_NS)
+#define AGAIN_MAX_NS (10 * MS_NS)
+
+static const struct {
+    int64_t (*run)(struct call *call);
+    int paths; /* in the payload; -1: none, and no file either */
+} kinds[] = {
+#define KIND(name) [STUB_FILE_##name - STUB_FILES]
+    KIND(OPEN) = {call_open, 1},
+    KIND(READ) = {call_read, 0},
+    KIND(WRITE) = {call_write, 0},
+    KIND(SEEK) = {call_seek, 0},
+    KIND(SYNC) = {call_sync, 0},
+    KIND(ALLOCATE) = {call_allocate, 0},
+    KIND(TRUNCATE) = {call_truncate, 0},
+    KIND(LOCK) = {call_lock, 0},
+    KIND(MAP) = {call_map, 0},
+    KIND(LIST) = {call_list, 0},
+    KIND(STAT) = {call_stat, 1},
+    KIND(SPACE) = {call_space, 1},
+    KIND(ACCESS) = {call_access, 1},
+    KIND(READ_LINK) = {call_read_link, 1},
+    KIND(MAKE_DIR) = {call_make_dir, 1},
+    KIND(REMOVE) = {call_remove, 1},
+    KIND(RENAME) = {call_rename, 2},
+    KIND(CHANGE_DIR) = {call_change_dir, 1},
+    KIND(WORKING_DIR) = {call_working_dir, -1},
+#undef KIND
+};
+
+struct filesystem *filesystem_new(const struct filesystem_options *options)
+{
+    struct filesystem *fs = mem_zalloc(options->mem, 1, sizeof(*fs));
+    char text[STUB_PATH_MAX];
+    fs->options = *options;
+    fs->mem = options->mem;
+    fs->disk = options->disk;
+    fs->working_dir = mem_strdup(fs->mem, "/", 1);
+    fmt(text, sizeof(text), "/usr/bin/%s", options->program);
+    fs->program = mem_strdup(fs->mem, text, strlen(text));
+    list_init(&fs->calls);
+    buf_init(&fs->payload, fs->mem);
+    buf_init(&fs->synced, fs->mem);
+    disk_options(fs->disk)->journal = true;
+    return fs;
+}
+
+static void close_real(struct open_file *file)
+{
+    if (file != NULL && file->fd >= 0) {
+        (void)close(file->fd);
+        file->fd = -1;
+    }
+}
+
+void filesystem_drop(struct filesystem *fs)
+{
+    for (size_t i = 0; i < fs->files.count; i++) {
+        close_real(fs->files.items[i]);
+    }
+    list_each (it, &fs->calls) {
+        engine_cancel(disk_engine(fs->disk), &container_of(it, struct call, link)->again);
+    }
+}
+
+int filesystem_refused(struct filesystem *fs, const char *what)
+{
+    fmt(fs->trouble, sizeof(fs->trouble), "this machine cannot %s: %s", what, strerror(errno));
+    return -EIO;
+}
+
+const char *filesystem_trouble(const struct filesystem *fs)
+{
+    return fs->trouble[0] != '\0' ? fs->trouble : NULL;
+}
+
+/* Open files ------------------------------------------------------------------------------------*/
+
+struct open_file *open_file_new(struct filesystem *fs, const char *path, int flags,
+                                const struct object *object)
+{
+    size_t at = 0;
+    while (at < fs->files.count && fs->files.items[at] != NULL) {
+        at++;
+    }
+    if (at == fs->files.count) {
+        (void)ARRAY_PUSH(fs->mem, fs->files);
+    }
+    struct open_file *file = mem_alloc(fs->mem, sizeof(*file));
+    *file = (struct open_file){.number = (uint32_t)at + 1,
+                               .references = 1,
+                               .flags = flags,
+                               .path = mem_strdup(fs->mem, path, strlen(path)),
+                               .object = *object,
+                               .listing = {.mem = fs->mem},
+                               .fd = -1,
+                               .fs = fs};
+    fs->files.items[at] = file;
+    return file;
+}
+
+static struct open_file *file_numbered(const struct filesystem *fs, int64_t number)
+{
+    return number > 0 && (uint64_t)number <= fs->files.count ? fs->files.items[number - 1] : NULL;
+}
+
+static void release(struct open_file *file)
+{
+    if (file == NULL || --file->references > 0) {
+        return;
+    }
+    struct filesystem *fs = file->fs;
+    if (file->handle != NULL) {
+        disk_handle_close(file->handle);
+    }
+    close_real(file);
+    fs->files.items[file->number - 1] = NULL;
+    buf_fini(&file->listing);
+    mem_free(fs->mem, file->path);
+    mem_free(fs->mem, file);
+}
+
+/* Calls -----------------------------------------------------------------------------------------*/
+
+/* Frees the call and returns its answer; NULL if the call goes on. */
+static struct filesystem_answer *settle(struct call *call, int64_t result)
+{
+    struct filesystem *fs = call->fs;
+    if (result == CALL_AGAIN) {
+        engine_set(disk_engine(fs->disk), &call->again,
+                   disk_engine(fs->disk)->now_ns + call->again_ns);
+        call->again_ns = call->again_ns < AGAIN_MAX_NS / 2 ? 2 * call->again_ns : AGAIN_MAX_NS;
+    }
+    if (result == CALL_AGAIN || result == CALL_LATER) {
+        return NULL;
+    }
+    buf_fini(&fs->payload);
+    fs->payload = call->payload;
+    fs->answer = (struct filesystem_answer){.thread = call->message->thread,
+                                            .result = result,
+                                            .echo = call->message->args[STUB_ECHO],
+                                            .payload = buf_slice(&fs->payload)};
+    if (call->moves) {
+        call->file->is_moving = false;
+    }
+    release(call->file);
+    list_remove(&call->link);
+    mem_free(fs->mem, call->path);
+    mem_free(fs->mem, call->path_to);
+    mem_free(fs->mem, call->message);
+    mem_free(fs->mem, call);
+    return &fs->answer;
+}
+
+static int errno_of(enum disk_op op, int status)
+{
+    switch (status) {
+    case ERR_NOT_FOUND: return ENOENT;
+    case ERR_EXISTS: return op == DISK_REMOVE || op == DISK_RENAME ? ENOTEMPTY : EEXIST;
+    case ERR_NO_SPACE: return ENOSPC;
+    case ERR_PERMISSION: return EACCES;
+    case ERR_INVALID: return EINVAL;
+    default: return EIO;
+    }
+}
+
+static void request_done(struct disk_req *req, int status)
+{
+    struct call *call = req->owner;
+    struct filesystem *fs = call->fs;
+    bool is_sync = req->op == DISK_SYNC || req->op == DISK_SYNC_DIR;
+    if (is_sync) {
+        buf_clear(&fs->synced);
+        buf_add_str(&fs->synced, disk_request_path(req));
+    }
+    int64_t result = status != 0          ? -errno_of(req->op, status)
+                     : call->then != NULL ? call->then(call, req)
+                                          : 0;
+    struct filesystem_answer *answer = settle(call, result);
+    if (answer != NULL) {
+        answer->synced = is_sync ? buf_cstr(&fs->synced) : NULL;
+        fs->options.answered(fs->options.data, answer);
+    }
+}
+
+struct disk_req *call_request(struct call *call, enum disk_op op)
+{
+    struct disk_req *req = disk_request(call->fs->disk, op, call->fs->options.node);
+    req->owner = call;
+    req->done = request_done;
+    req->is_cached = op != DISK_SYNC && op != DISK_SYNC_DIR && op != DISK_READ;
+    if (call->path == NULL && call->file->handle != NULL) {
+        req->handle = call->file->handle;
+    } else {
+        const char *path = call->path != NULL ? call->path : call->file->path;
+        disk_path(req, path + 1, call->path_to != NULL ? call->path_to + 1 : NULL);
+    }
+    return req;
+}
+
+int64_t call_submit(struct call *call, struct disk_req *req,
+                    int64_t (*then)(struct call *call, struct disk_req *req))
+{
+    call->then = then;
+    disk_submit(req);
+    return CALL_LATER;
+}
+
+static void try_again(struct engine_event *event)
+{
+    struct call *call = container_of(event, struct call, again);
+    struct filesystem *fs = call->fs;
+    const struct filesystem_answer *answer =
+        settle(call, kinds[call->message->kind - STUB_FILES].run(call));
+    if (answer != NULL) {
+        fs->options.answered(fs->options.data, answer);
+    }
+}
+
+static int64_t begin(struct call *call)
+{
+    struct filesystem *fs = call->fs;
+    const struct stub_message *message = call->message;
+    size_t kind = message->kind - STUB_FILES;
+    if (kind >= sizeof(kinds) / sizeof(kinds[0])) {
+        return -ENOSYS;
+    }
+    if (kinds[kind].paths == 0 && call->file == NULL) {
+        return -EBADF;
+    }
+    struct slice rest = slice_of(message->payload, (size_t)message->len);
+    int err = 0;
+    if (kinds[kind].paths > 0) {
+        err = path_resolve(fs, call->file, slice_cut(&rest, '\0'), &call->path);
+    }
+    if (kinds[kind].paths > 1 && err == 0) {
+        err = path_resolve(fs, file_numbered(fs, message->args[1]), slice_cut(&rest, '\0'),
+                           &call->path_to);
+    }
+    return err != 0 ? err : kinds[kind].run(call);
+}
+
+const struct filesystem_answer *filesystem_call(struct filesystem *fs,
+                                                const struct stub_message *message)
+{
+    struct open_file *file = file_numbered(fs, message->args[0]);
+    if (message->kind == STUB_FILE_CLOSE) {
+        release(file);
+        return NULL;
+    }
+    if (message->thread == 0 || message->len > STUB_PAYLOAD_MAX) {
+        return NULL; /* a bad pointer has ended the system call while it wrote the message */
+    }
+    struct call *call = mem_alloc(fs->mem, sizeof(*call));
+    size_t size = sizeof(*message) + (size_t)message->len;
+    *call =
+        (struct call){.fs = fs,
+                      .message = memcpy(mem_alloc(fs->mem, size), message, size),
+                      .file = file,
+                      .payload = {.mem = fs->mem},
+                      .again = {.run = try_again, .node = fs->options.node, .kind = ENGINE_DISK},
+                      .again_ns = AGAIN_MIN_NS};
+    list_push_back(&fs->calls, &call->link);
+    if (file != NULL) {
+        file->references++;
+    }
+    return settle(call, begin(call));
+}

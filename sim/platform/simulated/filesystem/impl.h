@@ -1,0 +1,141 @@
+/* Private to the file system.
+ *
+ *   filesystem.c  calls and open files          data.c     reads, writes, syncs, sizes and locks
+ *   paths.c       what a path refers to         names.c    open, create, remove, rename
+ *   inputs.c      what is not on the disk       status.c   stat, statfs, listings
+ *   window.c      mappings
+ */
+#ifndef FILESYSTEM_IMPL_H
+#define FILESYSTEM_IMPL_H
+
+#include <errno.h>
+#include <sys/stat.h>
+
+#include "base/array.h"
+#include "disk/kernel.h"
+#include "filesystem/filesystem.h"
+
+#define FILE_BYTES_MAX (INT64_C(1) << 36)
+#define PROGRAM_LINK   "/proc/self/exe"
+
+/* Results of a call's function that the program never sees. */
+#define CALL_LATER INT64_MIN       /* a request to the disk is outstanding */
+#define CALL_AGAIN (INT64_MIN + 1) /* the call waits for another one, and is tried again */
+
+enum source {
+    SOURCE_DISK,
+    SOURCE_REAL,
+    SOURCE_TEXT,
+    SOURCE_ZERO,
+    SOURCE_RANDOM
+};
+
+/* A file or directory. */
+struct object {
+    enum source source;
+    uint32_t type; /* S_IFREG, S_IFDIR or S_IFCHR */
+    uint64_t inode;
+    uint64_t size;
+    const char *text; /* the content; for SOURCE_REAL the real path */
+};
+
+struct open_file {
+    uint32_t number;
+    uint32_t references; /* of the stub, its mappings, and calls in progress */
+    int flags;
+    char *path;
+    struct object object;       /* as it was when it was opened */
+    struct disk_handle *handle; /* of a regular file on the disk; else NULL */
+    int64_t position;
+    bool is_moving;     /* an outstanding read or write will change the position */
+    struct buf listing; /* of a directory: its records, from the first read on */
+    struct disk_mirror mirror;
+    /* The real file: an input, or the memory that the stub maps for a file on the disk; or -1. */
+    int fd;
+    uint64_t mirror_size;
+    struct filesystem *fs;
+};
+
+struct call {
+    struct list link;
+    struct filesystem *fs;
+    struct stub_message *message;
+    struct open_file *file; /* that of args[0]; NULL: the working directory */
+    char *path;             /* absolute, without ".", ".." and repeated slashes */
+    char *path_to;
+    struct buf payload; /* of the answer */
+    bool moves;         /* it has set `is_moving` of its file */
+    /* Returns the result after a request has succeeded. NULL: the result is 0. */
+    int64_t (*then)(struct call *call, struct disk_req *req);
+    struct engine_event again;
+    int64_t again_ns;
+};
+
+struct filesystem {
+    struct filesystem_options options;
+    struct mem *mem;
+    struct disk *disk;
+    char *program; /* the target of PROGRAM_LINK */
+    char *working_dir;
+    ARRAY(struct open_file *) files; /* the file with number n is at n - 1; NULL: closed */
+    ARRAY(char *) real_paths;        /* of the real files that were seen, to number them */
+    struct list calls;
+    struct filesystem_answer answer;
+    struct buf payload; /* of `answer` */
+    struct buf synced;
+    char trouble[160];
+};
+
+/* filesystem.c */
+/* Returns a request to the disk for the call's path, or else for its file. */
+struct disk_req *call_request(struct call *call, enum disk_op op);
+/* Submits the request and returns CALL_LATER. */
+int64_t call_submit(struct call *call, struct disk_req *req,
+                    int64_t (*then)(struct call *call, struct disk_req *req));
+struct open_file *open_file_new(struct filesystem *fs, const char *path, int flags,
+                                const struct object *object);
+/* Notes that a real system call has failed, with errno. Returns -EIO. */
+int filesystem_refused(struct filesystem *fs, const char *what);
+
+/* paths.c */
+/* Sets *path to the absolute form of `name`, which starts from `dir` or the working directory. */
+int path_resolve(struct filesystem *fs, const struct open_file *dir, struct slice name,
+                 char **path);
+/* True if `path` is `dir`, or lies below it. */
+bool path_is_within(const char *path, const char *dir);
+int path_find(struct filesystem *fs, const char *path, struct object *object);
+/* Returns 0 if a file with this path could be created. */
+int path_check_parent(struct filesystem *fs, const char *path);
+/* Updates the paths of the open files and of the working directory after a rename. */
+void paths_move(struct filesystem *fs, const char *from, const char *to);
+
+/* inputs.c */
+/* True if the path lies in a read-only directory that is not on the disk. */
+bool is_input(const char *path);
+int input_find(struct filesystem *fs, const char *path, struct object *object);
+int64_t input_read(struct open_file *file, int64_t offset, uint8_t *into, size_t len);
+/* Calls `each` for the names in a directory, in byte order. */
+void input_list(struct open_file *dir, void (*each)(struct open_file *dir, const char *name));
+
+/* The calls of stub/files.h. */
+int64_t call_open(struct call *call);
+int64_t call_make_dir(struct call *call);
+int64_t call_remove(struct call *call);
+int64_t call_rename(struct call *call);
+int64_t call_change_dir(struct call *call);
+int64_t call_working_dir(struct call *call);
+int64_t call_read(struct call *call);
+int64_t call_write(struct call *call);
+int64_t call_seek(struct call *call);
+int64_t call_sync(struct call *call);
+int64_t call_allocate(struct call *call);
+int64_t call_truncate(struct call *call);
+int64_t call_lock(struct call *call);
+int64_t call_map(struct call *call);
+int64_t call_list(struct call *call);
+int64_t call_stat(struct call *call);
+int64_t call_space(struct call *call);
+int64_t call_access(struct call *call);
+int64_t call_read_link(struct call *call);
+
+#endif

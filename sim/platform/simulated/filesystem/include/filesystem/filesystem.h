@@ -1,0 +1,57 @@
+/* The file system of an unmodified program: Linux's calls on files, carried out on a simulated
+ * disk.
+ *
+ * The disk is the root directory, and the first working directory. It holds the only copy of each
+ * file, so its latencies, faults and power failures apply. Some directories are read-only and not
+ * on the disk:
+ *
+ *   /lib, /lib64, /usr/lib, /usr/lib64  those of the real machine, for the dynamic linker
+ *   /etc                                fixed texts: hosts, nsswitch.conf, resolv.conf, passwd,
+ * group /dev                                null, zero, and random and urandom from the seed /proc,
+ * /sys, the rest of /usr       empty, except for the link /proc/self/exe
+ *
+ * Nothing else of the real machine can be seen, and nothing is written to it. Times, owners and
+ * modes are constants, inodes are numbered by the run, and directories are sorted.
+ *
+ * Not modelled: links, modes and times of files, locks of byte ranges, and shared mappings that can
+ * be written. The module knows the disk and the engine, not nodes. It makes real system calls. */
+#ifndef FILESYSTEM_FILESYSTEM_H
+#define FILESYSTEM_FILESYSTEM_H
+
+#include "disk/disk.h"
+#include "stub/files.h"
+
+struct filesystem;
+
+/* It is valid until the next call of this module or event of the engine. */
+struct filesystem_answer {
+    uint32_t thread;
+    int64_t result;
+    int64_t echo; /* args[STUB_ECHO] of the call */
+    struct slice payload;
+    const char *synced; /* the path of the file that the call has synced or failed to; or NULL */
+};
+
+struct filesystem_options {
+    struct mem *mem;   /* has to be freed as a whole, after disk_process_end */
+    struct disk *disk; /* it gets the option `journal` */
+    uint32_t node;
+    struct rng random;   /* for /dev/urandom */
+    const char *program; /* the name of the program; it is copied */
+    /* Receives the answers that filesystem_call does not return. It may end the process. */
+    void (*answered)(void *data, const struct filesystem_answer *answer);
+    void *data;
+};
+
+struct filesystem *filesystem_new(const struct filesystem_options *options);
+/* Closes the real files and cancels the events, when the process has ended. */
+void filesystem_drop(struct filesystem *fs);
+
+/* Begins a call of stub/files.h, and copies what it needs of the message. Returns the answer; NULL
+ * if that comes later, or if the call has none. */
+const struct filesystem_answer *filesystem_call(struct filesystem *fs,
+                                                const struct stub_message *message);
+/* Returns what the real machine has refused, so that the process cannot go on; NULL: nothing. */
+const char *filesystem_trouble(const struct filesystem *fs);
+
+#endif

@@ -1,0 +1,147 @@
+/* The read-only files that are not on the disk: libraries of the real machine, fixed texts and
+ * devices. */
+#include <dirent.h>
+#include <limits.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+#include "impl.h"
+
+#define COUNT(array) (sizeof(array) / sizeof((array)[0]))
+
+static const char *const real_dirs[] = {"/lib", "/lib64", "/usr/lib", "/usr/lib64"};
+
+/* Sorted by path. Everything else below these directories does not exist. */
+static const struct {
+    const char *path;
+    enum source source;
+    uint32_t type;
+    const char *text;
+} fixed[] = {
+    {"/dev", SOURCE_TEXT, S_IFDIR, ""},
+    {"/dev/null", SOURCE_TEXT, S_IFCHR, ""},
+    {"/dev/random", SOURCE_RANDOM, S_IFCHR, ""},
+    {"/dev/urandom", SOURCE_RANDOM, S_IFCHR, ""},
+    {"/dev/zero", SOURCE_ZERO, S_IFCHR, ""},
+    {"/etc", SOURCE_TEXT, S_IFDIR, ""},
+    {"/etc/group", SOURCE_TEXT, S_IFREG, "user:x:1000:\n"},
+    {"/etc/hosts", SOURCE_TEXT, S_IFREG, "127.0.0.1 localhost\n"},
+    {"/etc/nsswitch.conf", SOURCE_TEXT, S_IFREG, "hosts: files dns\n"},
+    {"/etc/passwd", SOURCE_TEXT, S_IFREG, "user:x:1000:1000::/:/bin/false\n"},
+    {"/etc/resolv.conf", SOURCE_TEXT, S_IFREG, "nameserver 127.0.0.53\noptions use-vc\n"},
+    {"/proc", SOURCE_TEXT, S_IFDIR, ""},
+    {"/sys", SOURCE_TEXT, S_IFDIR, ""},
+    {"/usr", SOURCE_TEXT, S_IFDIR, ""},
+};
+
+static bool is_real(const char *path)
+{
+    for (size_t i = 0; i < COUNT(real_dirs); i++) {
+        if (path_is_within(path, real_dirs[i])) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool is_input(const char *path)
+{
+    for (size_t i = 0; i < COUNT(fixed); i++) {
+        if (path_is_within(path, fixed[i].path)) {
+            return true;
+        }
+    }
+    return is_real(path);
+}
+
+/* Finds a file of the real machine. A link stands for its target, and does not exist if that lies
+ * outside of the real directories. */
+static int find_real(struct filesystem *fs, const char *path, struct object *object)
+{
+    char real[PATH_MAX];
+    struct stat status;
+    if (realpath(path, real) == NULL || !is_real(real) || stat(real, &status) != 0 ||
+        !(S_ISREG(status.st_mode) || S_ISDIR(status.st_mode)) || (status.st_mode & S_IROTH) == 0) {
+        return -ENOENT;
+    }
+    size_t n = 0;
+    while (n < fs->real_paths.count && strcmp(fs->real_paths.items[n], real) != 0) {
+        n++;
+    }
+    if (n == fs->real_paths.count) {
+        *ARRAY_PUSH(fs->mem, fs->real_paths) = mem_strdup(fs->mem, real, strlen(real));
+    }
+    *object = (struct object){.source = SOURCE_REAL,
+                              .type = status.st_mode & S_IFMT,
+                              .inode = 1 + COUNT(fixed) + n,
+                              .size = S_ISREG(status.st_mode) ? (uint64_t)status.st_size : 0,
+                              .text = fs->real_paths.items[n]};
+    return 0;
+}
+
+int input_find(struct filesystem *fs, const char *path, struct object *object)
+{
+    for (size_t i = 0; i < COUNT(fixed); i++) {
+        if (strcmp(path, fixed[i].path) == 0) {
+            *object = (struct object){fixed[i].source, fixed[i].type, 1 + i, strlen(fixed[i].text),
+                                      fixed[i].text};
+            return 0;
+        }
+    }
+    return is_real(path) ? find_real(fs, path, object) : -ENOENT;
+}
+
+int64_t input_read(struct open_file *file, int64_t offset, uint8_t *into, size_t len)
+{
+    if (file->object.source == SOURCE_REAL) {
+        ssize_t got = pread(file->fd, into, len, offset);
+        return got >= 0 ? got : filesystem_refused(file->fs, "read a library");
+    }
+    if (file->object.source == SOURCE_TEXT) {
+        struct slice rest = slice_from(slice_str(file->object.text), (size_t)offset);
+        len = len < rest.len ? len : rest.len;
+        if (len > 0) {
+            memcpy(into, rest.ptr, len);
+        }
+        return (int64_t)len;
+    }
+    for (size_t i = 0; i < len; i++) {
+        into[i] =
+            file->object.source == SOURCE_ZERO ? 0 : (uint8_t)rng_u64(&file->fs->options.random);
+    }
+    return (int64_t)len;
+}
+
+static int by_name(const struct dirent **a, const struct dirent **b)
+{
+    return strcmp((*a)->d_name, (*b)->d_name);
+}
+
+static void list_real(struct open_file *dir, void (*each)(struct open_file *dir, const char *name))
+{
+    struct dirent **entries = NULL;
+    int count = scandir(dir->object.text, &entries, NULL, by_name);
+    if (count < 0) {
+        (void)filesystem_refused(dir->fs, "list a directory of libraries");
+    }
+    for (int i = 0; i < count; i++) {
+        if (strcmp(entries[i]->d_name, ".") != 0 && strcmp(entries[i]->d_name, "..") != 0) {
+            each(dir, entries[i]->d_name);
+        }
+        free(entries[i]);
+    }
+    free(entries);
+}
+
+void input_list(struct open_file *dir, void (*each)(struct open_file *dir, const char *name))
+{
+    if (dir->object.source == SOURCE_REAL) {
+        list_real(dir, each);
+        return;
+    }
+    for (size_t i = 0; i < COUNT(fixed); i++) {
+        if (path_is_within(fixed[i].path, dir->path) && strcmp(fixed[i].path, dir->path) != 0) {
+            each(dir, fixed[i].path + strlen(dir->path) + 1);
+        }
+    }
+}

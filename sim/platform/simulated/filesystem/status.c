@@ -1,0 +1,185 @@
+/* Calls that describe files and directories, without anything that depends on the real machine. */
+#include <dirent.h>
+#include <linux/magic.h>
+#include <sys/statfs.h>
+#include <unistd.h>
+
+#include "base/fmt.h"
+#include "impl.h"
+
+#define BLOCK_BYTES  4096
+#define OWNER        1000
+#define FILE_SECONDS 1700000000 /* the time of every file */
+
+/* Finds the file of a call with a path. An open file may have lost its name. */
+static int find(struct call *call, struct object *object)
+{
+    const struct open_file *file = call->file;
+    if (file == NULL || call->message->len > 1) {
+        return path_find(call->fs, call->path, object);
+    }
+    *object = file->object;
+    if (file->handle != NULL) {
+        object->inode = disk_handle_status(file->handle).number;
+        object->size = disk_handle_status(file->handle).size;
+    }
+    return 0;
+}
+
+static uint32_t permissions(const struct object *object)
+{
+    if (object->source == SOURCE_DISK) {
+        return object->type == S_IFDIR ? 0700 : 0600;
+    }
+    return object->type == S_IFCHR ? 0666 : 0555;
+}
+
+static int64_t describe(struct call *call, struct disk_req *req)
+{
+    struct object object;
+    struct stat status;
+    int err = find(call, &object);
+    (void)req;
+    if (err != 0) {
+        return err;
+    }
+    memset(&status, 0, sizeof(status));
+    status.st_dev = object.source == SOURCE_DISK ? 1 : 2;
+    status.st_ino = object.inode;
+    status.st_nlink = 1;
+    status.st_mode = object.type | permissions(&object);
+    status.st_uid = status.st_gid = object.source == SOURCE_DISK ? OWNER : 0;
+    status.st_size = object.type == S_IFDIR ? BLOCK_BYTES : (off_t)object.size;
+    status.st_blksize = BLOCK_BYTES;
+    status.st_blocks = (status.st_size + DISK_SECTOR - 1) / DISK_SECTOR;
+    status.st_atime = status.st_mtime = status.st_ctime = FILE_SECONDS;
+    buf_add(&call->payload, &status, sizeof(status));
+    return 0;
+}
+
+int64_t call_stat(struct call *call)
+{
+    struct object object;
+    if (call->message->len > 1 && find(call, &object) == 0 && object.source == SOURCE_DISK) {
+        return call_submit(call, call_request(call, DISK_STAT), describe);
+    }
+    return describe(call, NULL);
+}
+
+/* `req` is NULL for what is not on the disk, which has no free space. */
+static int64_t describe_space(struct call *call, struct disk_req *req)
+{
+    struct statfs space;
+    memset(&space, 0, sizeof(space));
+    space.f_type = req != NULL && req->copies ? BTRFS_SUPER_MAGIC : EXT4_SUPER_MAGIC;
+    space.f_bsize = space.f_frsize = BLOCK_BYTES;
+    space.f_blocks = disk_options(call->fs->disk)->capacity / BLOCK_BYTES;
+    space.f_bfree = space.f_bavail = req != NULL ? req->size / BLOCK_BYTES : 0;
+    space.f_namelen = NAME_MAX;
+    buf_add(&call->payload, &space, sizeof(space));
+    return 0;
+}
+
+int64_t call_space(struct call *call)
+{
+    struct object object;
+    int err = find(call, &object);
+    if (err != 0 || object.source != SOURCE_DISK) {
+        return err != 0 ? err : describe_space(call, NULL);
+    }
+    call->path[1] = '\0'; /* the root, which exists even if an open file has lost its name */
+    return call_submit(call, call_request(call, DISK_SPACE), describe_space);
+}
+
+int64_t call_access(struct call *call)
+{
+    uint32_t wanted = (uint32_t)call->message->args[1] & (R_OK | W_OK | X_OK);
+    struct object object;
+    int err = find(call, &object);
+    if (err != 0 || (wanted & ~(permissions(&object) >> 6)) == 0) {
+        return err;
+    }
+    return (wanted & W_OK) != 0 && object.source != SOURCE_DISK ? -EROFS : -EACCES;
+}
+
+int64_t call_read_link(struct call *call)
+{
+    struct object object;
+    if (strcmp(call->path, PROGRAM_LINK) == 0) {
+        buf_add_str(&call->payload, call->fs->program);
+        return (int64_t)call->payload.len;
+    }
+    int err = find(call, &object);
+    return err != 0 ? err : -EINVAL;
+}
+
+/* Listings. The position of a directory is an offset into its records. */
+
+static void add_record(struct open_file *dir, const char *name)
+{
+    char *path;
+    struct object object;
+    if (path_resolve(dir->fs, dir, slice_str(name), &path) == 0 &&
+        path_find(dir->fs, path, &object) == 0) {
+        size_t len = (offsetof(struct dirent64, d_name) + strlen(name) + 8) & ~(size_t)7;
+        struct dirent64 record;
+        memset(&record, 0, sizeof(record));
+        record.d_ino = object.inode;
+        record.d_off = (off64_t)(dir->listing.len + len);
+        record.d_reclen = (unsigned short)len;
+        record.d_type = (unsigned char)IFTODT(object.type);
+        fmt(record.d_name, sizeof(record.d_name), "%s", name);
+        buf_add(&dir->listing, &record, len);
+    }
+    mem_free(dir->fs->mem, path);
+}
+
+static int64_t give_records(struct call *call)
+{
+    struct open_file *dir = call->file;
+    uint64_t room = (uint64_t)call->message->args[1];
+    room = room < STUB_PAYLOAD_MAX ? room : STUB_PAYLOAD_MAX;
+    for (size_t at = 0; at < dir->listing.len;) {
+        unsigned short len;
+        memcpy(&len, dir->listing.ptr + at + offsetof(struct dirent64, d_reclen), sizeof(len));
+        if (at >= (uint64_t)dir->position) {
+            if (call->payload.len + len > room) {
+                return call->payload.len > 0 ? (int64_t)call->payload.len : -EINVAL;
+            }
+            buf_add(&call->payload, dir->listing.ptr + at, len);
+            dir->position = (int64_t)(at + len);
+        }
+        at += len;
+    }
+    return (int64_t)call->payload.len;
+}
+
+/* `req` is NULL for a directory that is not on the disk. */
+static int64_t listed(struct call *call, struct disk_req *req)
+{
+    struct open_file *dir = call->file;
+    buf_clear(&dir->listing);
+    add_record(dir, ".");
+    add_record(dir, "..");
+    if (req == NULL) {
+        input_list(dir, add_record);
+    }
+    for (size_t i = 0; req != NULL && i < req->count; i++) {
+        add_record(dir, req->names[i]);
+    }
+    return give_records(call);
+}
+
+int64_t call_list(struct call *call)
+{
+    const struct open_file *dir = call->file;
+    if (dir->object.type != S_IFDIR) {
+        return -ENOTDIR;
+    }
+    if (dir->position > 0) {
+        return give_records(call);
+    }
+    return dir->object.source == SOURCE_DISK
+               ? call_submit(call, call_request(call, DISK_LIST), listed)
+               : listed(call, NULL);
+}

@@ -1,0 +1,68 @@
+/* Passes the stub's calls on files to the file system of the process, and its answers back. */
+#include "filesystem/filesystem.h"
+#include "impl.h"
+
+struct files {
+    struct filesystem *fs;
+    const struct filesystem_answer *answer;
+};
+
+static void post_answer(void *data)
+{
+    struct native *native = data;
+    const struct filesystem_answer *answer = native->files->answer;
+    const char *trouble = filesystem_trouble(native->files->fs);
+    if (trouble != NULL) {
+        size_t size = strlen(trouble) + 1;
+        memcpy(native_post(native, STUB_FILE_TROUBLE, size)->payload, trouble, size);
+        return;
+    }
+    struct stub_message *message =
+        native_answer(native, answer->thread, answer->result, answer->payload.len);
+    message->args[STUB_ECHO] = answer->echo;
+    if (answer->payload.len > 0) {
+        memcpy(message->payload, answer->payload.ptr, answer->payload.len);
+    }
+}
+
+static void answered(void *data, const struct filesystem_answer *answer)
+{
+    struct native *native = data;
+    native->files->answer = answer;
+    node_disk_done(native->node, answer->synced, post_answer, native);
+}
+
+void native_files_start(struct native *native)
+{
+    struct host *host = node_host(native->node);
+    struct engine *engine = disk_engine(host_disk(host));
+    uint32_t node = node_number(native->node);
+    const struct filesystem_options options = {
+        .mem = native->env->mem,
+        .disk = host_disk(host),
+        .node = node,
+        .random =
+            engine_rng(engine, "urandom", (uint64_t)node << 32 | node_incarnation(native->node)),
+        .program = native->env->arg_count > 0 ? native->env->args[0] : "program",
+        .answered = answered,
+        .data = native};
+    native->files = mem_zalloc(native->env->mem, 1, sizeof(*native->files));
+    native->files->fs = filesystem_new(&options);
+}
+
+void native_files_receive(struct native *native, const struct stub_message *message)
+{
+    struct turn *turn = turn_enter(NULL);
+    native->files->answer = filesystem_call(native->files->fs, message);
+    turn_leave(turn);
+    if (native->files->answer != NULL) {
+        post_answer(native);
+    }
+}
+
+void native_files_drop(struct native *native)
+{
+    if (native->files != NULL) {
+        filesystem_drop(native->files->fs);
+    }
+}

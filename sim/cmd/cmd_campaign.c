@@ -206,14 +206,14 @@ static int choose_platform(const struct command *command, struct running *r, str
     }
     if (r->line.options.target != NULL &&
         (r->line.options.unreached_path != NULL || r->line.options.probes)) {
-        cmd_say(stderr, "quorate: --unreached and --probes need the simulator\n");
+        cmd_say(stderr, "quorate: --unreached and --probes need the built-in server, --on sim\n");
         return ERR_USAGE;
     }
     if (!r->line.seeds_given) {
         r->line.options.seed_first = 1;
         r->line.options.seed_last = r->line.options.time_ns > 0 ? TIMED_SEEDS : 1;
     }
-    if (r->line.options.target != NULL && !r->line.jobs_given) {
+    if (target_is_real(r->line.options.target) && !r->line.jobs_given) {
         r->line.options.jobs = 2 * cmd_processors(CLUSTERS_MAX / 2);
     }
     return 0;

@@ -11,11 +11,14 @@
 #include "build.h"
 #include "comparison/comparison.h"
 #include "installed.h"
+#include "output/output.h"
 #include "platforms.h"
+#include "scenario/etcd_differs.h"
 
-#define SIMULATED_SEEDS 100
-#define REAL_SEEDS      5
-#define FILE_NAME       "compare"
+#define SIMULATED_SEEDS  100
+#define UNMODIFIED_SEEDS 10
+#define REAL_SEEDS       5
+#define FILE_NAME        "compare"
 
 struct comparing {
     struct campaign_line line; /* must be the first field, see campaign_line.h */
@@ -54,12 +57,16 @@ static void on_counted(struct campaign_sink *sink, const struct campaign_run *ru
 static void choose_seeds(struct comparing *c)
 {
     bool real = false;
+    bool unmodified = false;
     for (size_t i = 0; i < c->platforms.count; i++) {
-        real = real || c->platforms.targets[i] != NULL;
+        real = real || target_is_real(c->platforms.targets[i]);
+        unmodified = unmodified || c->platforms.targets[i] != NULL;
     }
     if (!c->line.seeds_given) {
         c->line.options.seed_first = 1;
-        c->line.options.seed_last = real ? REAL_SEEDS : SIMULATED_SEEDS;
+        c->line.options.seed_last = real         ? REAL_SEEDS
+                                    : unmodified ? UNMODIFIED_SEEDS
+                                                 : SIMULATED_SEEDS;
     }
 }
 
@@ -113,7 +120,7 @@ static enum verdict run_campaigns(struct comparing *c)
     for (size_t i = 0; i < c->platforms.count; i++) {
         const struct target *target = c->platforms.targets[i];
         struct buf why = {.mem = c->mem};
-        campaign_meter_begin(&c->meter, c->mem, target != NULL ? target->version : NULL);
+        campaign_meter_begin(&c->meter, c->mem, target != NULL ? target->title : NULL);
         c->meter.sink.counted = on_counted;
         int err = campaign_go(c->campaigns[i], &why);
         campaign_meter_end(&c->meter);
@@ -138,6 +145,41 @@ static int write_files(struct comparing *c)
     comparison_script(c->comparison, FILE_NAME, &script);
     int err = drawing_write(&d, FILE_NAME, ".csv", &csv);
     return err == 0 ? drawing_draw(&d, FILE_NAME, &script) : err;
+}
+
+/* Says which figures are not those of etcd, or mean nothing. */
+static void add_notes(const struct comparing *c, int count, char **paths, struct buf *out)
+{
+    unsigned differences = 0;
+    bool etcd = false;
+    bool built_in = false;
+    bool simulated = false;
+    for (size_t i = 0; i < c->platforms.count; i++) {
+        const struct target *target = c->platforms.targets[i];
+        etcd = etcd || (target != NULL && target->etcd);
+        built_in = built_in || target == NULL;
+        simulated = simulated || (target != NULL && target->simulated);
+    }
+    for (size_t i = 0; campaign_scenario(c->campaigns[0], i) != NULL && built_in && !etcd; i++) {
+        differences |= etcd_differences(campaign_scenario(c->campaigns[0], i));
+    }
+    if (simulated) {
+        output_computing_note(out);
+    }
+    if (differences != 0) {
+        output_etcd_note(differences, out);
+        buf_add_str(out, "quorate compare ");
+        for (int i = 0; i < count; i++) {
+            text_shell_word(out, paths[i]);
+            buf_add_str(out, " ");
+        }
+        if (c->during != NULL) {
+            buf_add_str(out, "--during ");
+            text_shell_word(out, c->during);
+            buf_add_str(out, " ");
+        }
+        buf_add_str(out, "--on sim:etcd\n");
+    }
 }
 
 static int go(struct comparing *c, int count, char **paths)
@@ -167,6 +209,7 @@ static int go(struct comparing *c, int count, char **paths)
         (void)fwrite(out.ptr, 1, out.len, stdout);
     } else {
         comparison_table(c->comparison, &out);
+        add_notes(c, count, paths, &out);
         cmd_show(stdout, &out);
     }
     (void)fflush(stdout);

@@ -76,7 +76,7 @@ static int side_read(struct side *side, const char *db, const char *id, struct m
     if (err != 0) {
         return err;
     }
-    if (*side->kept.run.platform != '\0') {
+    if (kept_is_real(&side->kept)) {
         cmd_say(stderr,
                 "quorate: %s was on real processes, whose events differ each time; `quorate run "
                 "--on A,B` compares outcomes\n",
@@ -102,6 +102,10 @@ static int side_read(struct side *side, const char *db, const char *id, struct m
         }
         side->lines = NULL;
         side->count = 0;
+    }
+    err = kept_choose_platform(&side->kept, &(struct platforms){.on = NULL}, mem);
+    if (err != 0) {
+        return err;
     }
     struct run_options options = kept_options(&side->kept);
     side->sink.line = on_line;

@@ -29,6 +29,7 @@ struct replay {
     uint64_t break_event;
     struct mem *mem;
     struct kept kept;
+    struct platforms platforms;
 };
 
 static void at_break(const struct run *run)
@@ -92,10 +93,16 @@ static int compare(const struct replay *r, const struct run *run)
     char hash[17];
     fmt(hash, sizeof(hash), "%016llx", (unsigned long long)sum.trace_hash);
     if (r->until_ns != INT64_MAX && r->until_ns != r->kept.run.until_ns) {
+        if (r->kept.target != NULL) {
+            kept_tell_libraries(&r->kept);
+        }
         return verdict_exit(sum.verdict);
     }
     if (strcmp(hash, r->kept.run.trace_hash) == 0) {
         cmd_say(stdout, "replay:  the same run as recorded, %s\n", r->kept.run.id);
+        if (r->kept.target != NULL && r->kept.run.changed_libraries != NULL) {
+            cmd_say(stdout, "although these differ:\n%s\n", r->kept.run.changed_libraries);
+        }
         return verdict_exit(sum.verdict);
     }
     cmd_say(stdout, "replay:  NOT the run that was recorded: %s, trace-hash %s then, %s now\n",
@@ -255,11 +262,22 @@ static int replay(struct replay *r)
                                  .kinds = r->kinds,
                                  .timed = r->from_given,
                                  .from_ns = r->from_ns};
-    struct run_options options = kept_options(&r->kept);
     buf_init(&scratch, r->mem);
-    if (*r->kept.run.platform != '\0') {
+    if (r->platforms.on != NULL && (*r->kept.run.checksums == '\0' ||
+                                    !slice_starts_with(slice_str(r->platforms.on), "sim:"))) {
+        cmd_say(stderr,
+                "quorate: --on only names the program of a run on sim:etcd or sim:quorated; "
+                "`quorate run` plays a scenario elsewhere\n");
+        return EXIT_INVALID;
+    }
+    if (kept_is_real(&r->kept)) {
         return show_stored(r, &print);
     }
+    if (kept_choose_platform(&r->kept, &r->platforms, r->mem) != 0) {
+        return EXIT_INVALID;
+    }
+    struct run_options options = kept_options(&r->kept);
+    options.stacks_of = r->state;
     options.record = true;
     options.break_event = r->break_event;
     options.at_break = at_break;
@@ -308,6 +326,10 @@ static const struct option options[] = {
      .needed = true,
      .at = offsetof(struct replay, db),
      .text = "the results file"},
+    {.name = "--on",
+     .value = "sim:etcd=PATH",
+     .at = offsetof(struct replay, platforms.on),
+     .text = "where the program of a run on sim:etcd or sim:quorated is now"},
     {.name = "--trace",
      .at = offsetof(struct replay, trace),
      .text = "print every event with its cause"},
@@ -330,7 +352,8 @@ static const struct option options[] = {
     {.name = "--state",
      .value = "MEMBER",
      .at = offsetof(struct replay, state),
-     .text = "print the whole state of this member at the end, or at the time of --until"},
+     .text = "print the whole state of this member at the end, or at the time of --until;\n"
+             "on sim:etcd with the stacks of its goroutines"},
     {.name = "--break",
      .value = "EVENT",
      .take = take_break,

@@ -48,7 +48,7 @@ struct running {
     bool keeping; /* true while a failed run is repeated to store it */
     struct run_meter meter;
     struct platforms platforms;
-    const struct target *target; /* of the present run; NULL: the simulator */
+    const struct target *target; /* of the present run; NULL: the built-in server */
     struct disagreements disagreements;
     const char *const *application; /* the words after `--`; NULL: none */
     int64_t wait_ns;
@@ -87,7 +87,7 @@ static struct run_options options_of(struct running *c)
     o.application = c->application;
     o.application_wait_ns = c->wait_ns;
     o.console = c->interactive ? &console : NULL;
-    c->meter.real = c->target != NULL;
+    c->meter.real = target_is_real(c->target);
     return o;
 }
 
@@ -133,7 +133,7 @@ static void keep_failure(struct running *c, struct run **run, struct buf *told)
         cmd_say(stderr, "quorate: " FAILURES ": %s\n", strerror(errno));
         return;
     }
-    if (c->target != NULL) {
+    if (target_is_real(c->target)) {
         struct buf why = {.mem = c->mem};
         if (run_store(*run, BUILD_ID, buf_cstr(&path), &why) != 0) {
             cmd_say(stderr, "quorate: %s\n", buf_cstr(&why));
@@ -240,8 +240,10 @@ static int run_scenario(struct running *c)
         if (c->meter.shown) {
             progress_write("repeating the run in another process");
         }
-        err = twice_compare(c->path, c->s->case_name, c->seed, c->until_ns, c->events_limit,
-                            sum.trace_hash, sum.events, &twice);
+        err = twice_compare(
+            &(struct twice_run){c->path, c->s->case_name, c->seed, c->until_ns, c->events_limit,
+                                c->target != NULL ? c->target->name : NULL, c->platforms.flags},
+            sum.trace_hash, sum.events, &twice);
         run_meter_end(&c->meter);
         if (err == ERR_CORRUPT) {
             run_differs(run, buf_cstr(&twice));
@@ -253,13 +255,13 @@ static int run_scenario(struct running *c)
     }
     /* A run that reached its limit of events is not stored: a recording would not explain why the
      * run takes so many events. */
-    if (has_failed(sum.verdict) && (sum.verdict != VERDICT_UNFINISHED || c->target != NULL) &&
-        c->db == NULL) {
+    if (has_failed(sum.verdict) &&
+        (sum.verdict != VERDICT_UNFINISHED || target_is_real(c->target)) && c->db == NULL) {
         keep_failure(c, &run, &kept);
     }
     count_case(c, run);
     if (c->platforms.count > 1) {
-        disagreements_add(&c->disagreements, c->target != NULL ? c->target->version : "sim", run);
+        disagreements_add(&c->disagreements, c->target != NULL ? c->target->title : "sim", run);
     }
     if (c->brief && !has_failed(sum.verdict)) {
         tell_brief(c, &sum);
@@ -354,7 +356,8 @@ static int run_platforms(struct running *c)
 {
     struct buf out = {.mem = c->mem};
     int worst = EXIT_PASS;
-    c->disagreements = (struct disagreements){.mem = c->mem};
+    c->disagreements =
+        (struct disagreements){.mem = c->mem, .s = scenario_draws_faults(c->s) ? NULL : c->s};
     for (size_t i = 0; i < c->platforms.count; i++) {
         c->target = c->platforms.targets[i];
         worst = worse(worst, run_scenario(c));
@@ -433,7 +436,7 @@ static int open_platforms(struct running *c)
 {
     int err = platforms_open(&c->platforms, c->interactive ? 1 : PLATFORMS_MAX, c->mem);
     for (size_t i = 0; i < c->platforms.count && err == 0; i++) {
-        bool real = c->platforms.targets[i] != NULL;
+        bool real = target_is_real(c->platforms.targets[i]);
         if (!real && (c->application != NULL || c->interactive)) {
             cmd_say(stderr, "quorate: %s needs real processes: --on quorated or --on etcd\n",
                     c->interactive ? "--interactive" : "a command after `--`");
@@ -558,14 +561,16 @@ const struct command command_run = {
             "the same program, scenario and seed give the same hash. SCENARIO is a file, or\n"
             "the name of a scenario that came with the program (quorate scenario list). A run\n"
             "that fails is saved in " FAILURES "/ unless --db names a file.\n\n"
-            "With --on the members are real processes; a seed then repeats the faults, not\n"
-            "the timing. With several platforms, separated by commas, their outcomes are\n"
-            "compared. A command after `--` runs beside the timeline, with the endpoints in\n"
-            "ETCDCTL_ENDPOINTS; the run passes only if it ends with code 0.",
+            "With --on sim:etcd the members are an unmodified etcd, and the seed still repeats\n"
+            "the run. With --on etcd they are real processes; a seed then repeats the faults,\n"
+            "not the timing. With several platforms, separated by commas, their outcomes and\n"
+            "figures are compared. On real processes a command after `--` runs beside the\n"
+            "timeline, with the endpoints in ETCDCTL_ENDPOINTS; it has to end with code 0.",
     .options = options,
     .exits = exits_of_verdicts,
     .examples = "quorate run scenarios/two-member-stall.yaml --seed 7\n"
                 "quorate run scenarios/two-member-stall.yaml --db results.db\n"
+                "quorate run two-member-stall --on sim:etcd --seed 7\n"
                 "quorate run two-member-stall --on sim,quorated,etcd\n"
                 "quorate run leader-crash --on etcd -- pytest",
     .run = run};

@@ -112,11 +112,12 @@ static void tell(const struct shrinker *s)
     buf_add_slice(&out, buf_slice(&shrink->why_not));
     buf_printf(&out, "%llu runs, ", (unsigned long long)shrink->runs);
     add_seconds(&out, shrink->cpu_ns);
-    if (shrink->target != NULL) {
+    if (target_is_real(shrink->target)) {
         buf_printf(&out, "; %llu of %d further runs on %s fail\n",
                    (unsigned long long)shrink->failing, SHRINK_REAL_RUNS, shrink->target->version);
     } else {
-        buf_printf(&out, " of CPU time; %llu of %llu fresh seeds fail, too\n",
+        buf_printf(&out, "%s; %llu of %llu fresh seeds fail, too\n",
+                   shrink->target == NULL ? " of CPU time" : "",
                    (unsigned long long)shrink->failing, (unsigned long long)shrink->fresh);
         buf_printf(&out, "verified twice, trace-hash %016llx\n",
                    (unsigned long long)shrink->trace_hash);

@@ -15,6 +15,7 @@ int kept_open(const char *path, const char *id, struct mem *mem, struct kept *ke
     buf_init(&why, mem);
     buf_init(&mistakes, mem);
     kept->s = NULL;
+    kept->target = NULL;
     int err = store_read_run(path, id, mem, &kept->run, &why);
     if (err != 0) {
         cmd_say(stderr, "quorate: %s\n", buf_cstr(&why));
@@ -48,6 +49,40 @@ int kept_open(const char *path, const char *id, struct mem *mem, struct kept *ke
     return err;
 }
 
+bool kept_is_real(const struct kept *kept)
+{
+    return *kept->run.platform != '\0' && !target_names_simulator(kept->run.platform);
+}
+
+int kept_choose_platform(struct kept *kept, struct platforms *platforms, struct mem *mem)
+{
+    struct store_run *run = &kept->run;
+    struct buf changed = {.mem = mem};
+    /* A results file never chooses a program that is to run outside of the simulator. */
+    if (platforms->on == NULL && kept_is_real(kept) && strchr(run->platform, '=') != NULL) {
+        cmd_say(stderr, "quorate: the run was on %s; name the program: --on %s\n", run->server,
+                run->platform);
+        return ERR_USAGE;
+    }
+    bool own = platforms->on == NULL && *run->platform != '\0';
+    platforms->on = own ? run->platform : platforms->on;
+    if (platforms->flags == NULL && *run->flags != '\0' && strcmp(platforms->on, "sim") != 0) {
+        platforms->flags = run->flags;
+    }
+    int err = platforms_open(platforms, 1, mem);
+    if (err != 0 && own && !kept_is_real(kept)) {
+        cmd_say(stderr, "the run was on simulated %s; name that program: --on %.*s=PATH\n",
+                run->server, (int)strcspn(run->platform, "="), run->platform);
+    }
+    kept->target = err == 0 ? platforms->targets[0] : NULL;
+    if (kept->target != NULL && kept->target->simulated) {
+        buf_add_str(&changed, run->changed_libraries != NULL ? run->changed_libraries : "");
+        target_changed_files(kept->target, run->server, run->checksums, &changed);
+        run->changed_libraries = changed.len > 0 ? buf_cstr(&changed) : NULL;
+    }
+    return err;
+}
+
 void kept_close(struct kept *kept)
 {
     scenario_free(kept->s);
@@ -57,14 +92,16 @@ void kept_close(struct kept *kept)
 void kept_tell_libraries(const struct kept *kept)
 {
     if (kept->run.changed_libraries != NULL) {
-        cmd_say(stdout, "recorded with other libraries; repeat it on a system that has them:\n%s\n",
-                kept->run.changed_libraries);
+        cmd_say(stdout,
+                "recorded with other %slibraries; repeat it on a system that has them:\n%s\n",
+                kept->target != NULL ? "programs or " : "", kept->run.changed_libraries);
     }
 }
 
 struct run_options kept_options(const struct kept *kept)
 {
     struct run_options options = run_options_default(kept->run.seed);
+    options.target = kept->target;
     options.until_ns = kept->run.until_ns;
     /* The recorded run may have had a higher limit of events than the default, so a run that had
      * finished is repeated without a limit. A run that had reached its limit is repeated up to the

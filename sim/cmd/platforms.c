@@ -28,7 +28,7 @@ static int read_flags(struct target *target, const char *given, struct buf *why)
 int platforms_open(struct platforms *platforms, size_t max, struct mem *mem)
 {
     struct buf why = {.mem = mem};
-    bool real = false;
+    bool unmodified = false;
     for (struct slice rest = slice_str(platforms->on != NULL ? platforms->on : "sim");
          rest.len > 0;) {
         const char *name = copy(mem, slice_cut(&rest, ','));
@@ -44,10 +44,10 @@ int platforms_open(struct platforms *platforms, size_t max, struct mem *mem)
             return ERR_USAGE;
         }
         platforms->targets[platforms->count++] = target;
-        real = real || target != NULL;
+        unmodified = unmodified || target != NULL;
     }
-    if (platforms->flags != NULL && !real) {
-        cmd_say(stderr, "quorate: --flag needs --on quorated or --on etcd; the simulator takes "
+    if (platforms->flags != NULL && !unmodified) {
+        cmd_say(stderr, "quorate: --flag needs a platform such as sim:etcd or etcd; sim takes "
                         "`flags` of the scenario\n");
         return ERR_USAGE;
     }
@@ -60,7 +60,7 @@ bool platforms_accept(const struct platforms *platforms, const struct scenario *
         const struct target *target = platforms->targets[i];
         struct buf lines = {.mem = mem};
         if (target != NULL && target_refusals(target, s, &lines) > 0) {
-            buf_printf(&lines, "%s cannot run on %s; nothing was run\n", s->name, target->version);
+            buf_printf(&lines, "%s cannot run on %s; nothing was run\n", s->name, target->title);
             cmd_show(stderr, &lines);
             return false;
         }

@@ -9,7 +9,7 @@
 struct platforms {
     const char *on;    /* the value of --on; NULL: the simulator */
     const char *flags; /* the values of --flag, joined by commas; NULL: none */
-    const struct target *targets[PLATFORMS_MAX]; /* NULL stands for the simulator */
+    const struct target *targets[PLATFORMS_MAX]; /* NULL stands for the built-in server */
     size_t count;
 };
 
@@ -24,11 +24,12 @@ bool platforms_accept(const struct platforms *platforms, const struct scenario *
      .value = "PLATFORM",                                                                         \
      .list = true,                                                                                \
      .at = offsetof(type, field.on),                                                              \
-     .text = "where the members run: sim (the default), or as real processes of quorated,\n"      \
-             "etcd, quorated=PATH or etcd=PATH"},                                                 \
+     .text = "where the members run: sim (the default); sim:etcd or sim:quorated, the\n"          \
+             "unmodified program in the simulator; etcd or quorated, as real processes.\n"        \
+             "=PATH names the program, as in sim:etcd=/opt/etcd/etcd"},                           \
     {                                                                                             \
         .name = "--flag", .value = "NAME=VALUE", .list = true, .at = offsetof(type, field.flags), \
-        .text = "a further flag for all real members, for instance unsafe-no-fsync=true"          \
+        .text = "not on sim: a further flag for all members, such as unsafe-no-fsync=true"        \
     }
 
 #endif

@@ -8,24 +8,13 @@
 #include "installed.h"
 #include "scenario/name.h"
 
-/* A seed does not repeat a run on real processes, so its recording takes the scenario's place. A
- * results file never chooses the program: one that is not in PATH has to be named again. */
+/* A seed does not repeat a run on real processes, so its recording takes the scenario's place. */
 static int take_recording(struct subject *subject, struct mem *mem)
 {
     const struct store_run *run = &subject->kept.run;
     struct slice text = store_read_artifact(subject->db, run, "recording", mem);
     struct buf mistakes = {.mem = mem};
     size_t wrong = 0;
-    if (subject->platforms.on == NULL && strchr(run->platform, '=') != NULL) {
-        cmd_say(stderr, "quorate: the run was on %s; name the program: --on %s\n", run->server,
-                run->platform);
-        return ERR_USAGE;
-    }
-    subject->platforms.on = subject->platforms.on != NULL ? subject->platforms.on : run->platform;
-    if (subject->platforms.flags == NULL && *run->flags != '\0' &&
-        strcmp(subject->platforms.on, "sim") != 0) {
-        subject->platforms.flags = run->flags;
-    }
     scenario_free(subject->s);
     subject->stored = true;
     int err = scenario_parse(text, "recording", &subject->s, &mistakes, &wrong);
@@ -42,7 +31,7 @@ static int open_kept(struct subject *subject, const char *id, struct mem *mem)
     int err = kept_open(subject->db, id, mem, &subject->kept);
     subject->s = subject->kept.s;
     subject->seed = err == 0 ? subject->kept.run.seed : 0;
-    return err == 0 && *subject->kept.run.platform != '\0' ? take_recording(subject, mem) : err;
+    return err == 0 && kept_is_real(&subject->kept) ? take_recording(subject, mem) : err;
 }
 
 bool subject_is_case(const struct scenario *s, const char *name)
@@ -116,7 +105,13 @@ static int open_scenario(struct subject *subject, const char *word, struct mem *
 int subject_open(struct subject *subject, const char *word, struct mem *mem)
 {
     int err = open_scenario(subject, word, mem);
-    err = err != 0 ? err : platforms_open(&subject->platforms, 1, mem);
+    if (err == 0) {
+        err = subject->db != NULL ? kept_choose_platform(&subject->kept, &subject->platforms, mem)
+                                  : platforms_open(&subject->platforms, 1, mem);
+    }
+    if (err == 0 && subject->db != NULL && subject->kept.target != NULL && !subject->stored) {
+        kept_tell_libraries(&subject->kept);
+    }
     return err == 0 && !platforms_accept(&subject->platforms, subject->s, mem) ? ERR_USAGE : err;
 }
 

@@ -41,25 +41,17 @@ void twice_answer(uint64_t hash, uint64_t events)
     cmd_say(stdout, "%016llx %llu\n", (unsigned long long)hash, (unsigned long long)events);
 }
 
-struct asking {
-    const char *path;
-    const char *only; /* name of the case to run; NULL: the scenario has no cases */
-    uint64_t seed;
-    int64_t until_ns;
-    uint64_t events_limit; /* maximum number of events; 0: the default */
-};
-
 /* Starts this program again with these options, and returns its output. With `other`, the process
  * has other heap addresses and other bytes in fresh memory; that is its only difference from a
  * process without `other`. */
-static FILE *spawn(const struct asking *a, bool other, uint64_t events, bool trace, pid_t *pid)
+static FILE *spawn(const struct twice_run *a, bool other, uint64_t events, bool trace, pid_t *pid)
 {
     char seed[32];
     char until[48];
     char answer[64];
     int ends[2];
     char limit[48];
-    char *argv[11];
+    char *argv[15];
     char only[128];
     int n = 0;
     fmt(seed, sizeof(seed), "--seed=%llu", (unsigned long long)a->seed);
@@ -81,6 +73,14 @@ static FILE *spawn(const struct asking *a, bool other, uint64_t events, bool tra
     (void)snprintf(only, sizeof(only), "--case=%s", a->only != NULL ? a->only : "");
     if (a->only != NULL) {
         argv[n++] = only;
+    }
+    char *on = strdup(a->on != NULL ? a->on : "sim");
+    char *flags = a->on != NULL && a->flags != NULL ? strdup(a->flags) : NULL;
+    argv[n++] = "--on";
+    argv[n++] = on;
+    if (flags != NULL) {
+        argv[n++] = "--flag";
+        argv[n++] = flags;
     }
     char trace_word[] = "--trace";
     if (trace) {
@@ -104,13 +104,15 @@ static FILE *spawn(const struct asking *a, bool other, uint64_t events, bool tra
         close(ends[1]);
         out = *pid > 0 ? fdopen(ends[0], "r") : NULL;
     }
+    free(flags);
+    free(on);
     free(path);
     return out;
 }
 
 /* Runs the scenario in another process, and reads the trace hash and the number of events from the
  * last line of its output. With `trace`, copies the line before it to `line`. */
-static int ask(const struct asking *a, bool other, uint64_t events, bool trace, uint64_t *hash,
+static int ask(const struct twice_run *a, bool other, uint64_t events, bool trace, uint64_t *hash,
                uint64_t *ran, char *line, size_t line_size)
 {
     char text[2][1024] = {"", ""};
@@ -137,7 +139,7 @@ static int ask(const struct asking *a, bool other, uint64_t events, bool trace, 
     return 0;
 }
 
-static bool agree_after(const struct asking *a, uint64_t events)
+static bool agree_after(const struct twice_run *a, uint64_t events)
 {
     uint64_t hash[2] = {0, 1};
     uint64_t ran[2] = {0, 0};
@@ -150,7 +152,7 @@ static bool agree_after(const struct asking *a, uint64_t events)
     return hash[0] == hash[1] && ran[0] == ran[1];
 }
 
-static void tell_difference(const struct asking *a, uint64_t events, struct buf *out)
+static void tell_difference(const struct twice_run *a, uint64_t events, struct buf *out)
 {
     /* Binary search: the two runs agree after `low` events and differ after `high`. */
     uint64_t low = 0;
@@ -175,14 +177,12 @@ static void tell_difference(const struct asking *a, uint64_t events, struct buf 
     }
 }
 
-int twice_compare(const char *path, const char *only, uint64_t seed, int64_t until_ns,
-                  uint64_t events_limit, uint64_t hash, uint64_t events, struct buf *out)
+int twice_compare(const struct twice_run *a, uint64_t hash, uint64_t events, struct buf *out)
 {
-    struct asking a = {path, only, seed, until_ns, events_limit};
     uint64_t other = 0;
     uint64_t ran = 0;
     char line[8];
-    if (ask(&a, true, 0, false, &other, &ran, line, sizeof(line)) != 0) {
+    if (ask(a, true, 0, false, &other, &ran, line, sizeof(line)) != 0) {
         buf_add_str(out, "the second run could not be made\n");
         return ERR_IO;
     }
@@ -193,6 +193,6 @@ int twice_compare(const char *path, const char *only, uint64_t seed, int64_t unt
     }
     buf_printf(out, "trace-hash %016llx in this process, %016llx in another\n",
                (unsigned long long)hash, (unsigned long long)other);
-    tell_difference(&a, events > ran ? events : ran, out);
+    tell_difference(a, events > ran ? events : ran, out);
     return ERR_CORRUPT;
 }

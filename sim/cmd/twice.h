@@ -26,11 +26,20 @@ void twice_unshift(void *shift);
 /* Prints the trace hash and the number of events, for the process that started this one. */
 void twice_answer(uint64_t hash, uint64_t events);
 
+struct twice_run {
+    const char *path;
+    const char *only; /* name of the case to run; NULL: the scenario has no cases */
+    uint64_t seed;
+    int64_t until_ns;
+    uint64_t events_limit; /* maximum number of events; 0: the default */
+    const char *on;        /* the values of --on and --flag; NULL: none */
+    const char *flags;
+};
+
 /* Repeats the run in another process and appends the result to `out`. Returns 0 if both runs are
  * the same; ERR_CORRUPT if they differ, with the first event that differs in `out`; ERR_IO if the
  * process failed. */
-int twice_compare(const char *path, const char *only, uint64_t seed, int64_t until_ns,
-                  uint64_t events_limit, uint64_t hash, uint64_t events,
+int twice_compare(const struct twice_run *a, uint64_t hash, uint64_t events,
                   struct buf *out) MUST_CHECK;
 
 #endif

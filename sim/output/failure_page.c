@@ -402,11 +402,12 @@ static void page_commands(const struct journal *journal, const struct failure *f
     if (journal->stored.path == NULL) {
         return;
     }
-    buf_printf(out, "%s quorate replay --db ", journal_is_real(journal) ? "logs:   " : "stop at:");
+    buf_printf(out, "%s quorate replay --db ",
+               journal_is_unmodified(journal) ? "logs:   " : "stop at:");
     text_shell_word(out, journal->stored.path);
     buf_add_u8(out, ' ');
     text_shell_word(out, journal->stored.id);
-    if (journal_is_real(journal)) {
+    if (journal_is_unmodified(journal)) {
         buf_add_str(out, " --kinds log\n");
     } else {
         buf_printf(out, " --break %llu\n", (unsigned long long)f->event);
@@ -433,7 +434,8 @@ void print_failure_page(const struct journal *journal, struct buf *out)
         page_events(journal, f, out);
         page_states(journal, f, out);
         print_failure_reasons(journal, f->event < journal->engine->event, out);
-    } else if (journal_is_real(journal)) {
+        page_further(journal, out);
+    } else if (journal_is_unmodified(journal)) {
         page_ops(journal, f, out);
         page_further(journal, out);
     } else if (f->state != NULL) {

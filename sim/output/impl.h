@@ -60,4 +60,7 @@ void print_rows(struct printing *t);
 /* print_lanes.c */
 void print_lanes(struct printing *t);
 
+/* platform_notes.c */
+void print_platform_notes(const struct journal *journal, struct buf *out);
+
 #endif

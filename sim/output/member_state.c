@@ -144,5 +144,8 @@ bool output_member_state(const struct journal *journal, const char *member, stru
         state_requests(journal, m, out);
         state_lines(journal, m, out);
     }
+    if (journal->platform.stacks != NULL) {
+        buf_printf(out, "  goroutines\n%s", journal->platform.stacks);
+    }
     return true;
 }

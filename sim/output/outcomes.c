@@ -23,13 +23,9 @@ void output_outcomes(const struct journal *journal, struct buf *out)
 {
     struct run_summary sum = journal_summary(journal);
     struct buf title = {.mem = journal->mem};
-    bool drawn = false;
     buf_printf(out, "the verdict\t%s%s%s\n", verdict_name(sum.verdict),
                *sum.fingerprint != '\0' ? " " : "", sum.fingerprint);
-    for (size_t i = 0; i < NEMESIS_KINDS; i++) {
-        drawn = drawn || journal->given->nemesis[i].mean_ns != 0;
-    }
-    if (drawn || journal->given->swarm) {
+    if (scenario_draws_faults(journal->given)) {
         return; /* each platform has drawn other faults */
     }
     for (size_t i = 0; i < journal->given->step_count; i++) {

@@ -4,6 +4,7 @@
 
 #include "base/duration.h"
 #include "base/json.h"
+#include "scenario/etcd_differs.h"
 
 static void print_header(struct printing *t, const char *build)
 {
@@ -16,6 +17,9 @@ static void print_header(struct printing *t, const char *build)
     if (journal_is_real(journal)) {
         buf_printf(t->out, "on %s (%s): the seed repeats the faults, not the timing\n",
                    journal->options.target->version, journal->options.target->path);
+    } else if (journal_is_unmodified(journal)) {
+        buf_printf(t->out, "on %s (%s), in virtual time\n", journal->options.target->title,
+                   journal->options.target->path);
     }
     duration_format(bound, sizeof(bound), journal->oracle.bound_ns);
     duration_format(part, sizeof(part), journal->oracle.timeouts.election_ns);
@@ -49,7 +53,7 @@ static void print_list(struct printing *t, const char *title, const char *text)
     }
 }
 
-/* Names what a run on real processes has not done. */
+/* Names what a run on an unmodified server has not done. */
 static void print_left_out(struct printing *t)
 {
     const struct journal *journal = t->journal;
@@ -101,7 +105,7 @@ static void print_sums(struct printing *t)
     }
     buf_printf(t->out, "\nsteps      %zu of %zu as expected", met, expected);
     print_shares(t, &sum);
-    if (journal_is_real(journal)) {
+    if (journal_is_unmodified(journal)) {
         print_left_out(t);
     } else {
         buf_add_str(t->out, "checks     ");
@@ -203,6 +207,7 @@ void output_print(const struct journal *journal, const char *build, bool story, 
     print_sums(&t);
     print_settle(&t);
     print_figures(journal, out);
+    print_platform_notes(journal, out);
     print_caveats(&t);
     if (sum.verdict == VERDICT_PASS) {
         print_lesson(&t);
@@ -268,13 +273,19 @@ void output_json(const struct journal *journal, const char *build, struct buf *o
     json_u64(&j, journal->options.seed);
     json_key(&j, "build");
     json_cstr(&j, build);
-    if (journal_is_real(journal)) {
+    if (journal_is_unmodified(journal)) {
         json_key(&j, "platform");
         json_cstr(&j, sum.target->name);
         json_key(&j, "server");
         json_cstr(&j, sum.target->version);
         json_key(&j, "unchecked");
         real_not_checked(journal, &text);
+        json_str(&j, buf_slice(&text));
+        buf_clear(&text);
+    }
+    if (!journal_is_etcd(journal) && etcd_differences(journal->given) != 0) {
+        json_key(&j, "etcd_differs");
+        etcd_differences_write(etcd_differences(journal->given), &text);
         json_str(&j, buf_slice(&text));
         buf_clear(&text);
     }

@@ -271,6 +271,10 @@ static void write_knobs(const struct run_summary *sum, struct buf *out)
         json_key(&j, "flags");
         json_cstr(&j, buf_cstr(&flags));
     }
+    if (sum->target != NULL && sum->target->simulated) {
+        json_key(&j, "checksums");
+        json_cstr(&j, sum->target->checksums);
+    }
     json_object_end(&j);
 }
 

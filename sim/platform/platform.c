@@ -125,6 +125,12 @@ void task_signal(struct task *task, enum task_signal signal)
     }
 }
 
+bool task_stacks(struct task *task, struct buf *out)
+{
+    const struct platform_driver *driver = task->machine->platform->driver;
+    return task->state == TASK_RUNNING && driver->stacks != NULL && driver->stacks(task, out);
+}
+
 void task_trap(struct task *task, const char *probe, uint64_t n)
 {
     if (task->machine->platform->driver->trap != NULL) {

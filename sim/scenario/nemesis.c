@@ -288,3 +288,12 @@ void nemesis_schema(struct json *j)
     define_variants(j, "aim", aims, COUNT(aims));
     SCHEMA_TABLE(j, "nemesis", "", all);
 }
+
+bool scenario_draws_faults(const struct scenario *s)
+{
+    bool draws = s->swarm || s->listed_least != 0;
+    for (size_t i = 0; i < NEMESIS_KINDS; i++) {
+        draws = draws || s->nemesis[i].mean_ns != 0;
+    }
+    return draws;
+}

@@ -20,7 +20,7 @@ void target_add_options(const struct target *target, struct buf *out)
 void target_add_id(const struct target *target, struct buf *out)
 {
     if (target != NULL) {
-        buf_printf(out, "+%s-%s", target->etcd ? "etcd" : "quorated",
-                   strchr(target->version, ' ') + 1);
+        buf_printf(out, "+%s%s-%s", target->simulated ? "sim-" : "",
+                   target->etcd ? "etcd" : "quorated", strchr(target->version, ' ') + 1);
     }
 }

@@ -82,6 +82,7 @@ static void read_run(sqlite3_stmt *query, struct mem *mem, struct store_run *run
     run->platform = column_copy(query, 12, mem);
     run->flags = column_copy(query, 13, mem);
     run->server = column_copy(query, 14, mem);
+    run->checksums = column_copy(query, 15, mem);
 }
 
 /* Executes a query with one parameter. Sets *number to the first run. Returns ERR_NOT_FOUND if
@@ -123,12 +124,12 @@ int store_pick(sqlite3 *db, const char *wanted, int64_t *number)
 static int find_run(sqlite3 *db, const char *id, struct mem *mem, struct store_run *run,
                     struct buf *why)
 {
+    /* clang-format off */
     static const char sql[] =
-        "SELECT run, id, scenario, seed, build, path, text, verdict, trace_hash, " KNOB(
-            "until_ns") ", "
-                        "(SELECT count(*) FROM event WHERE event.run = run.run), events, " KNOB(
-                            "platform") ", " KNOB("flags") ", " KNOB("server") " FROM run WHERE "
-                                                                               "run = ?1";
+        "SELECT run, id, scenario, seed, build, path, text, verdict, trace_hash, " KNOB("until_ns")
+        ", (SELECT count(*) FROM event WHERE event.run = run.run), events, " KNOB("platform")
+        ", " KNOB("flags") ", " KNOB("server") ", " KNOB("checksums") " FROM run WHERE run = ?1";
+    /* clang-format on */
     const char *wanted = id != NULL ? id : "";
     sqlite3_stmt *query = NULL;
     int64_t number = 0;

@@ -1,6 +1,7 @@
 #include "polling/polling.h"
 
 #include "base/duration.h"
+#include "base/text.h"
 #include "client/event.h"
 #include "pb/rpc.pb-c.h"
 #include "poller.h"
@@ -149,11 +150,17 @@ void polling_note_call(struct polling *polling, const struct client_event *event
 
 /* A call of Status can still make a removed etcd panic, shortly before it would have ended with
  * code 0: if an application has removed it, or if the call has waited in a paused process. */
-int polling_exit_code(int code, const char *log)
+int polling_exit_code(int code, struct slice log)
 {
-    const char *panic = strstr(log, "panic: failed to find local ID in cluster");
-    return code == 2 && panic != NULL && strstr(panic, "maintenanceServer).Status(") != NULL ? 0
-                                                                                             : code;
+    bool panicked = false;
+    while (code == 2 && log.len > 0) {
+        struct slice line = slice_cut(&log, '\n');
+        panicked = panicked || slice_starts_with(line, "panic: failed to find local ID in cluster");
+        if (panicked && text_find(line, "maintenanceServer).Status(") >= 0) {
+            return 0;
+        }
+    }
+    return code;
 }
 
 void polling_wait(struct polling *polling, struct polling_wait *wait)

@@ -135,7 +135,7 @@ static void on_ended(void *data, int code, int64_t cpu_ns)
     if (!p->finished) {
         loop_enter(p);
         task_ended(&t->task, t->killed ? TASK_KILLED : TASK_EXITED,
-                   polling_exit_code(code, buf_cstr(&t->output[1])));
+                   polling_exit_code(code, buf_slice(&t->output[1])));
     }
 }
 

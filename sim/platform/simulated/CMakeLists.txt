@@ -1,1 +1,1 @@
-quorate_module(simulated DEPS platform LIBS host scenario server)
+quorate_module(simulated DEPS platform target LIBS host native polling scenario server)

@@ -1,29 +1,11 @@
-#include "simulated/simulated.h"
+#include "impl.h"
 
 #include "base/assert.h"
 #include "base/fmt.h"
 #include "base/probe.h"
 #include "disk/fault.h"
-#include "host/host.h"
-#include "platform/driver.h"
 #include "scenario/scenario.h"
 #include "server/server.h"
-
-struct simulated {
-    struct platform platform;
-    struct world *world;
-    struct world_sink sink;
-};
-
-struct simulated_machine {
-    struct machine machine;
-    struct host *host;
-};
-
-struct simulated_task {
-    struct task task;
-    struct node *node;
-};
 
 struct world *simulated_world(const struct platform *platform)
 {
@@ -70,18 +52,24 @@ static void sim_add_task(struct task *task)
     ((struct simulated_task *)task)->node = node;
 }
 
-static void on_ended(struct node *node, void *data)
+void simulated_report_end(struct simulated_task *t, int exit_code)
 {
     static const enum task_state states[] = {
         [NODE_EXITED] = TASK_EXITED, [NODE_CRASHED] = TASK_KILLED, [NODE_ABORTED] = TASK_ABORTED};
-    struct task *task = data;
+    const struct node *node = t->node;
+    struct task *task = &t->task;
     task->fault = node_fault_name(node_fault(node));
     task->fault_text = node_fault_text(node);
     if (node_fault(node) == NODE_LEAKED && task->machine->platform->aborted == NULL) {
         task->machine->platform->aborted = task;
         engine_stop(task->machine->platform->engine); /* before a restart replaces the fault */
     }
-    task_ended(task, states[node_state(node)], node_exit_code(node));
+    task_ended(task, states[node_state(node)], exit_code);
+}
+
+static void on_ended(struct node *node, void *data)
+{
+    simulated_report_end(data, node_exit_code(node));
 }
 
 static void on_output(struct world_sink *sink, struct node *node, enum env_output to,
@@ -102,24 +90,29 @@ static void on_probe(struct world_sink *sink, struct node *node, const struct pr
 
 static bool sim_start(struct task *task, const struct task_start *start)
 {
-    const struct node_start node = {
-        .program = start->program != NULL ? start->program : &server_program,
-        .args = start->args,
-        .arg_count = start->arg_count,
-        .vars = start->vars,
-        .var_count = start->var_count,
-        .input = start->input,
-        .log_to_stderr = start->program == NULL && start->observer != NULL,
-        .output_to_sink = start->printed != NULL,
-        .log_level = LOG_ERROR,
-        .observer = start->observer,
-        .ended = on_ended,
-        .data = task};
+    struct node_start node = {.program = start->program != NULL ? start->program : &server_program,
+                              .args = start->args,
+                              .arg_count = start->arg_count,
+                              .vars = start->vars,
+                              .var_count = start->var_count,
+                              .input = start->input,
+                              .log_to_stderr = start->program == NULL && start->observer != NULL,
+                              .output_to_sink = start->printed != NULL,
+                              .log_level = LOG_ERROR,
+                              .observer = start->observer,
+                              .ended = on_ended,
+                              .data = task};
+    if (simulated_of(task)->target != NULL) {
+        return unmodified_start((struct simulated_task *)task, start, &node);
+    }
     return node_start(simulated_node(task), &node) == 0;
 }
 
 static enum engine_end sim_advance(struct platform *platform, int64_t until_ns, uint64_t count)
 {
+    if (platform->trouble != NULL) {
+        return ENGINE_STOPPED;
+    }
     return world_run(simulated_world(platform), until_ns, count);
 }
 
@@ -142,7 +135,9 @@ static void sim_finish(struct platform *platform)
 
 static void sim_free(struct platform *platform)
 {
-    world_free(simulated_world(platform));
+    struct simulated sim = *(struct simulated *)platform; /* it may lie in the world's memory */
+    world_free(sim.world);
+    unmodified_free(&sim);
 }
 
 static void sim_set_dns(struct platform *platform, const struct dns_record *record)
@@ -201,6 +196,7 @@ static void sim_slow_cpu(struct machine *machine, int64_t busy_ns)
 
 static void sim_signal(struct task *task, enum task_signal signal)
 {
+    unmodified_signal((struct simulated_task *)task, signal);
     switch (signal) {
     case SIGNAL_STOP: node_stop(simulated_node(task), 15); break;
     case SIGNAL_KILL: node_crash(simulated_node(task)); break;
@@ -359,6 +355,7 @@ static const struct platform_driver driver = {
     .disk_save = sim_disk_save,
     .disk_load = sim_disk_load,
     .free_image = sim_free_image,
+    .stacks = unmodified_stacks,
 };
 
 struct platform *simulated_new(struct mem *mem, const struct simulated_options *options)
@@ -372,7 +369,11 @@ struct platform *simulated_new(struct mem *mem, const struct simulated_options *
     if (options->sync_max_ns != 0) {
         world.disk.sync_max_ns = options->sync_max_ns;
     }
-    return simulated_with(mem, &world);
+    struct platform *platform = simulated_with(mem, &world);
+    if (options->target != NULL) {
+        unmodified_open((struct simulated *)platform, options->target);
+    }
+    return platform;
 }
 
 struct platform *simulated_with(struct mem *mem, const struct world_options *world)

@@ -1,5 +1,3 @@
-#include "target/target.h"
-
 #include <errno.h>
 #include <stdlib.h>
 #include <unistd.h>
@@ -7,7 +5,9 @@
 #include "base/duration.h"
 #include "base/text.h"
 #include "child/child.h"
+#include "impl.h"
 
+#define SIMULATED "sim:"
 #define ANSWER_NS (30 * SEC_NS) /* time limit for --version */
 
 /* Flags that scenarios set to reach rare code of quorated sooner. A scenario keeps its meaning
@@ -53,13 +53,26 @@ static const char *search(struct mem *mem, const char *name)
     return found;
 }
 
-/* Runs the program with one or two arguments. Returns its exit code, and its output in *text. */
-static int ask(const struct target *target, const char *first, const char *second, struct mem *mem,
-               const char **text)
+static int ask_real(const char *path, const char *const *args, struct buf *output,
+                    struct buf *files)
 {
-    const char *const args[] = {target->path, first, second, NULL};
+    const char *const words[] = {path, args[1], args[2], NULL};
+    (void)files;
+    return child_run(words, "ETCD_", ANSWER_NS, output);
+}
+
+static const char *kind_of(const struct target *target)
+{
+    return target->etcd ? "etcd" : "quorated";
+}
+
+/* Runs the program with one or two arguments. Returns its exit code, and its output in *text. */
+static int ask(const struct target *target, const char *first, const char *second,
+               struct buf *files, struct mem *mem, const char **text)
+{
+    const char *const args[] = {kind_of(target), first, second, NULL};
     struct buf output = {.mem = mem};
-    int code = child_run(args, "ETCD_", ANSWER_NS, &output);
+    int code = target->ask(target->path, args, &output, files);
     *text = buf_cstr(&output);
     return code;
 }
@@ -69,16 +82,24 @@ static int read_version(struct target *target, const char *kind, struct buf *why
     const char *mark = target->etcd ? "etcd Version: " : "quorated (Quorate) ";
     struct buf version = {.mem = why->mem};
     const char *text = NULL;
-    int code = ask(target, "--version", NULL, why->mem, &text);
+    struct buf files = {.mem = why->mem};
+    int code = ask(target, "--version", NULL, &files, why->mem, &text);
     const char *number = strstr(text, mark);
+    if (code == TARGET_CANNOT_RUN) {
+        buf_printf(why, "%s cannot run in the simulator: %s\n--on %s runs it on real processes",
+                   target->path, text, target->name + strlen(SIMULATED));
+        return ERR_NOT_FOUND;
+    }
     if (code != 0 || number == NULL) {
         buf_printf(why, "%s is not %s: --version ends with code %d and prints \"%.*s\"",
                    target->path, kind, code, (int)strcspn(text, "\n"), text);
         return ERR_NOT_FOUND;
     }
     number += strlen(mark);
-    buf_printf(&version, "%s %.*s", kind, (int)strcspn(number, "\n"), number);
-    target->version = buf_cstr(&version);
+    buf_printf(&version, "simulated %s %.*s", kind, (int)strcspn(number, "\n"), number);
+    target->version = strchr(buf_cstr(&version), ' ') + 1;
+    target->title = target->simulated ? buf_cstr(&version) : target->version;
+    target->checksums = checksums_of(buf_slice(&files), why->mem);
     if (target->etcd && strverscmp(target->version, "etcd 3.4") < 0) {
         buf_printf(why, "%s is %s, which does not report its applied index; use 3.4 or later",
                    target->path, target->version);
@@ -87,14 +108,28 @@ static int read_version(struct target *target, const char *kind, struct buf *why
     return 0;
 }
 
-int target_find(const char *name, struct target *target, struct buf *why)
+bool target_names_simulator(const char *name)
 {
+    return strcmp(name, "sim") == 0 || slice_starts_with(slice_str(name), SIMULATED);
+}
+
+int target_find(const char *name, target_ask_fn *ask_simulated, struct target *target,
+                struct buf *why)
+{
+    bool simulated = slice_starts_with(slice_str(name), SIMULATED);
+    const char *program = simulated ? name + strlen(SIMULATED) : name;
     const char *given = strchr(name, '=');
-    const char *kind = mem_strdup(why->mem, name, strcspn(name, "="));
-    *target = (struct target){.name = name, .etcd = strcmp(kind, "etcd") == 0};
+    const char *kind = mem_strdup(why->mem, program, strcspn(program, "="));
+    *target = (struct target){.name = name,
+                              .etcd = strcmp(kind, "etcd") == 0,
+                              .simulated = simulated,
+                              .ask = simulated ? ask_simulated : ask_real,
+                              .accepted = mem_alloc(why->mem, sizeof(struct buf))};
+    buf_init(target->accepted, why->mem);
     if (!target->etcd && strcmp(kind, "quorated") != 0) {
         buf_printf(why,
-                   "\"%s\" is no platform; use sim, quorated, etcd, quorated=PATH or etcd=PATH",
+                   "\"%s\" is no platform; use sim, sim:etcd, sim:quorated, etcd or quorated\n"
+                   "all but sim can name the program, as in sim:etcd=PATH",
                    name);
         return ERR_NOT_FOUND;
     }
@@ -104,14 +139,14 @@ int target_find(const char *name, struct target *target, struct buf *why)
         buf_printf(why, "cannot run %s: %s", given + 1, strerror(errno));
     } else if (target->path == NULL) {
         buf_printf(why, "there is no %s in PATH; install it, or name the program: --on %s=PATH",
-                   kind, kind);
+                   kind, name);
     }
     if (target->path == NULL || read_version(target, kind, why) != 0) {
         return ERR_NOT_FOUND;
     }
     if (target->etcd) {
         const char *help = NULL;
-        (void)ask(target, "--help", NULL, why->mem, &help);
+        (void)ask(target, "--help", NULL, NULL, why->mem, &help);
         for (size_t i = 0; i < TUNING_COUNT; i++) {
             const char *at = strstr(help, tuning[i]);
             bool known = at != NULL && at >= help + 2 && at[-2] == '-';
@@ -136,7 +171,7 @@ const char **target_arguments(const struct target *target, const char *const *ar
 {
     const char **own = mem_zalloc(mem, arg_count + 3, sizeof(own[0]));
     *count = 0;
-    own[(*count)++] = target->etcd ? "etcd" : "quorated";
+    own[(*count)++] = kind_of(target);
     if (target->etcd) {
         /* Scenarios assume the defaults of quorated and etcd 3.5. A later flag overrides these. */
         own[(*count)++] = "--pre-vote=true";
@@ -169,7 +204,7 @@ bool target_accepts(const struct target *target, const struct flag *flag, struct
 {
     struct buf arg = {.mem = why->mem};
     const char *text = NULL;
-    if (leads_outside(flag->name)) {
+    if (!target->simulated && leads_outside(flag->name)) {
         buf_printf(why, "--%s: the run itself chooses the addresses and files of members",
                    flag->name);
         return false;
@@ -178,9 +213,14 @@ bool target_accepts(const struct target *target, const struct flag *flag, struct
         buf_add_str(why, "--force-new-cluster: polling does not show which writes it keeps");
         return false;
     }
-    buf_printf(&arg, "--%s=%s", flag->name, flag->value);
+    buf_printf(&arg, "\n--%s=%s\n", flag->name, flag->value);
     if (target_ignores(target, slice_str(flag->name)) ||
-        ask(target, "--version", buf_cstr(&arg), why->mem, &text) == 0) {
+        strstr(buf_cstr(target->accepted), buf_cstr(&arg)) != NULL) {
+        return true;
+    }
+    const char *word = mem_strdup(why->mem, buf_cstr(&arg) + 1, arg.len - 2);
+    if (ask(target, "--version", word, NULL, why->mem, &text) == 0) {
+        buf_add_slice(target->accepted, buf_slice(&arg));
         return true;
     }
     buf_printf(why, "%s refuses the flag: %.*s", target->version, (int)strcspn(text, "\n"), text);

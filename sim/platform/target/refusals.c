@@ -1,4 +1,5 @@
-/* The parts of the scenario language that need the simulator, with the reasons. */
+/* The parts of the scenario language that cannot be done to an unmodified program, with the
+ * reasons. Some need the program's insides; more need the simulator. */
 #include "target/target.h"
 
 #define BIT(n)     (UINT32_C(1) << (n))
@@ -55,7 +56,7 @@ static void check_predicate(struct checking *c, const struct predicate *p)
     if (p == NULL) {
         return;
     }
-    if (p->op == PRED_DISK_OPS) {
+    if (p->op == PRED_DISK_OPS && !c->target->simulated) {
         refuse(c, p->at, "`disk-ops`: only the syncs of a real process can be counted");
     } else if (p->op == PRED_TERM) {
         refuse(c, p->at, "`term`: polling shows only the term of the last applied entry");
@@ -76,6 +77,15 @@ static void check_disk(struct checking *c, const struct disk_action *disk)
         if (!spec->present) {
             continue;
         }
+        if (c->target->simulated) {
+            enum disk_op op = spec->fault.op;
+            if (kind == DISK_FAULT_FAIL && (op == DISK_CLOSE || op == DISK_LOCK)) {
+                refuse(c, spec->at,
+                       "`%s` of an unmodified program does not reach the disk, so it cannot fail",
+                       disk_op_name(op));
+            }
+            continue;
+        }
         if (kind == DISK_FAULT_POWER) {
             refuse(c, spec->at, "a power failure of a real process drops all unsynced writes");
         } else if ((BIT(kind) & DISK_KINDS) == 0 ||
@@ -90,7 +100,8 @@ static void check_disk(struct checking *c, const struct disk_action *disk)
 
 static void check_path(struct checking *c, struct position at, const char *path)
 {
-    if (path[0] == '/' || strstr(path, "=/") != NULL || strstr(path, "..") != NULL) {
+    bool outside = path[0] == '/' || strstr(path, "=/") != NULL || strstr(path, "..") != NULL;
+    if (outside && !c->target->simulated) {
         refuse(c, at, "\"%s\" may lie outside of the run's directory; use a relative path", path);
     }
 }
@@ -129,7 +140,7 @@ static void check_start(struct checking *c, const struct action *a)
     if (a->data != NULL) {
         check_path(c, a->at, a->data);
     }
-    if (a->address != NULL) {
+    if (a->address != NULL && !c->target->simulated) {
         refuse(c, a->at, "`address`: a real member keeps its ports");
     }
     if (a->dir == DIR_FOREIGN) {
@@ -137,15 +148,11 @@ static void check_start(struct checking *c, const struct action *a)
     }
 }
 
-static void check_action(struct checking *c, const struct action *a)
+static void check_real_action(struct checking *c, const struct action *a)
 {
     const struct net_fault *link = &a->link.fault;
-    check_flags(c, &a->flags);
     switch (a->kind) {
-    case ACTION_CTL: check_command(c, a); break;
-    case ACTION_START: check_start(c, a); break;
     case ACTION_POWER_OFF: need_seccomp(c, a->at); break;
-    case ACTION_DISK: check_disk(c, &a->disk); break;
     case ACTION_DNS: refuse(c, a->at, NO_DNS); break;
     case ACTION_CLOCK:
         refuse(c, a->at, "`clock`: real processes share this machine's clocks");
@@ -167,19 +174,37 @@ static void check_action(struct checking *c, const struct action *a)
     }
 }
 
+static void check_action(struct checking *c, const struct action *a)
+{
+    check_flags(c, &a->flags);
+    if (a->kind == ACTION_CTL) {
+        check_command(c, a);
+    } else if (a->kind == ACTION_START) {
+        check_start(c, a);
+    } else if (a->kind == ACTION_DISK) {
+        check_disk(c, &a->disk);
+    } else if (!c->target->simulated) {
+        check_real_action(c, a);
+    } else if (a->kind == ACTION_TRAP && a->crash_probe != NULL) {
+        refuse(c, a->at,
+               "`probe`: only the built-in server has probes; crash at a `sync` or `call`");
+    }
+}
+
 size_t target_refusals(const struct target *target, const struct scenario *s, struct buf *out)
 {
     struct checking c = {target, s, out, 0};
-    if (s->discovery > 0) {
+    bool real = !target->simulated;
+    if (real && s->discovery > 0) {
         refuse(&c, s->members[0].at, "`discovery`: no discovery service runs beside real members");
     }
-    if (s->dns.count > 0) {
+    if (real && s->dns.count > 0) {
         refuse(&c, s->dns.items[0].at, NO_DNS);
     }
     check_flags(&c, &s->flags);
     for (size_t i = 0; i < s->member_count; i++) {
         check_flags(&c, &s->members[i].flags);
-        if (s->members[i].dns_name != NULL && s->dns.count == 0) {
+        if (real && s->members[i].dns_name != NULL && s->dns.count == 0) {
             refuse(&c, s->members[i].at, NO_DNS);
         }
     }
@@ -206,11 +231,8 @@ static void keep(struct nemesis_spec *spec, uint32_t variants, const char *other
     }
 }
 
-void target_limit_nemesis(const struct target *target, struct scenario *s, struct buf *removed)
+static void limit_to_real(const struct target *target, struct scenario *s, struct buf *removed)
 {
-    /* These need the disk budget, which needs to know the entries of each log. */
-    const uint32_t replaced = BIT(DRAW_STALE_START) | BIT(DRAW_FOREIGN_START) |
-                              BIT(DRAW_EMPTY_START) | BIT(DRAW_OLD_START);
     struct nemesis_spec *n = s->nemesis;
     struct net_fault *worst = &n[NEMESIS_LINK].worst;
     if (target->seccomp_err != 0) {
@@ -221,13 +243,31 @@ void target_limit_nemesis(const struct target *target, struct scenario *s, struc
     keep(&n[NEMESIS_CPU], 0, "cpu", removed);
     keep(&n[NEMESIS_CRASH], BIT(CRASH_ONCE) | BIT(CRASH_LOOP), "crashes in the code", removed);
     keep(&n[NEMESIS_DISK], DISK_KINDS, "damaged data", removed);
-    keep(&n[NEMESIS_MEMBERSHIP], ~replaced, "replaced directories", removed);
     if (worst->loss_ppm != 0 || worst->duplicate_ppm != 0 || worst->reorder_ppm != 0) {
         add_name(removed, "faults of packets");
     }
     worst->loss_ppm = 0;
     worst->duplicate_ppm = 0;
     worst->reorder_ppm = 0;
+}
+
+void target_limit_nemesis(const struct target *target, struct scenario *s, struct buf *removed)
+{
+    /* Replaced directories and silent faults of disks need the disk budget, which needs to know the
+     * entries of each log. */
+    const uint32_t replaced = BIT(DRAW_STALE_START) | BIT(DRAW_FOREIGN_START) |
+                              BIT(DRAW_EMPTY_START) | BIT(DRAW_OLD_START);
+    struct nemesis_spec *n = s->nemesis;
+    uint32_t noticed = 0;
+    for (enum disk_fault_kind kind = 0; kind < DISK_FAULT_COUNT; kind++) {
+        noticed |= disk_fault_is_silent(kind) ? 0 : BIT(kind);
+    }
+    if (!target->simulated) {
+        limit_to_real(target, s, removed);
+    }
+    keep(&n[NEMESIS_CRASH], ~BIT(CRASH_PROBE), "crashes at probes", removed);
+    keep(&n[NEMESIS_DISK], noticed, "damaged data", removed);
+    keep(&n[NEMESIS_MEMBERSHIP], ~replaced, "replaced directories", removed);
     for (size_t i = 0; i < NEMESIS_KINDS; i++) {
         n[i].aims &= AIMS_SEEN;
     }

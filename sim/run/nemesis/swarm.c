@@ -19,11 +19,7 @@
 
 bool scenario_draws(const struct scenario *s)
 {
-    bool draws = s->swarm || s->listed_least != 0 || s->from.given;
-    for (size_t i = 0; i < NEMESIS_KINDS; i++) {
-        draws = draws || s->nemesis[i].mean_ns != 0;
-    }
-    return draws;
+    return scenario_draws_faults(s) || s->from.given;
 }
 
 /* Removes elements from the set, each with a chance of a third, but keeps at least one. */

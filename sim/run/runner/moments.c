@@ -4,6 +4,8 @@
 
 void run_diverge(struct run *run, int64_t from_ns, uint64_t variant)
 {
+    run->diverge_ns = from_ns;
+    run->diverge_variant = variant;
     engine_diverge(run->engine, run->journal->zero_ns + from_ns, variant);
 }
 

@@ -1,57 +1,12 @@
-/* What a run on real processes needs beside its platform: a scenario without impossible faults, and
- * a verdict that does not blame the server for a busy machine. */
+/* What only a run on real processes needs: its platform, and a verdict that does not blame the
+ * server for a busy machine. */
 #include "base/duration.h"
 #include "journal/judging.h"
 #include "processes/processes.h"
 #include "run.h"
 
-int run_find_target(const char *name, struct target *target, struct buf *why)
-{
-    int err = target_find(name, target, why);
-    target->seccomp_err = processes_check();
-    return err;
-}
-
-const struct scenario *real_scenario(struct run *run, const struct scenario *s)
-{
-    const struct target *target = run->journal->options.target;
-    struct scenario *own = mem_alloc(run->mem, sizeof(*own));
-    struct buf removed = {.mem = run->mem};
-    *own = *s;
-    own->flags.count += target->flags.count;
-    own->flags.items = mem_zalloc(run->mem, own->flags.count + 1, sizeof(struct flag));
-    own->flags.count = 0;
-    for (size_t i = 0; i < s->flags.count + target->flags.count; i++) {
-        const struct flag *flag =
-            i < s->flags.count ? &s->flags.items[i] : &target->flags.items[i - s->flags.count];
-        size_t k = 0;
-        while (k < own->flags.count && strcmp(own->flags.items[k].name, flag->name) != 0) {
-            k++;
-        }
-        own->flags.items[k] = *flag;
-        own->flags.count += k == own->flags.count;
-    }
-    target_limit_nemesis(target, own, &removed);
-    run->journal->platform.not_drawn = buf_cstr(&removed);
-    return own;
-}
-
-static const char *flags_left_out(const struct run *run)
-{
-    struct buf text = {.mem = run->mem};
-    for (size_t i = 0; i < run->s->flags.count; i++) {
-        const char *name = run->s->flags.items[i].name;
-        if (target_ignores(run->journal->options.target, slice_str(name))) {
-            buf_printf(&text, "%s --%s", text.len == 0 ? "flags that this server lacks:" : "",
-                       name);
-        }
-    }
-    return buf_cstr(&text);
-}
-
 struct platform *real_platform(const struct run *run)
 {
-    run->journal->platform.flags_left_out = flags_left_out(run);
     struct processes_options options = {.target = run->journal->options.target,
                                         .seed = run->journal->options.seed,
                                         .outside = CLIENT_HOST,
@@ -92,17 +47,6 @@ static bool depends_on_time(const struct failure *f)
 
 void real_judge(struct run *run)
 {
-    if (run->platform->trouble != NULL) {
-        /* All failures may be its consequences. */
-        for (; run->journal->failures.count > 0; run->journal->failures.count--) {
-            const struct failure *f =
-                &run->journal->failures.items[run->journal->failures.count - 1];
-            run->journal->tally.rules[rule_number(f->row)].broken--;
-        }
-        const char *text = journal_text(run->journal, "this machine failed, not the cluster: %s",
-                                        run->platform->trouble);
-        rule_broken(run->journal, RULE_MACHINE_WORKS, (struct breach){.text = text});
-    }
     for (size_t i = 0; i < run->journal->failures.count; i++) {
         struct failure *f = &run->journal->failures.items[i];
         const struct starvation *s = depends_on_time(f) ? starved_before(run, f) : NULL;

@@ -2,6 +2,7 @@
 #define _DEFAULT_SOURCE
 #include "run.h"
 
+#include <sys/resource.h>
 #include <time.h>
 
 #include "base/assert.h"
@@ -9,14 +10,14 @@
 #include "base/hash.h"
 #include "base/probe.h"
 #include "journal/judging.h"
+#include "runner/moments.h"
 #include "simulated/simulated.h"
 
 #define RUN_MEMORY_MAX    (UINT64_C(8) << 30)
 #define EVENTS_BASE       UINT64_C(50000000)
 #define EVENTS_PER_MINUTE UINT64_C(1000000)
-#define REAL_WARM_UP_NS   MIN_NS /* how much longer than simulated ones real members may need */
+#define POLLED_WARM_UP_NS MIN_NS /* how much longer than built-in ones other members may need */
 #define REAL_PROGRESS_NS  (250 * MS_NS)
-#define CAUSE_COLUMNS     40
 #define PROGRESS_EVENTS   50000 /* number of events between two calls of run_progress.show */
 
 struct run_options run_options_default(uint64_t seed)
@@ -32,41 +33,6 @@ uint64_t run_events_limit(const struct scenario *s)
 }
 
 /* What the world and the engine report to the run -----------------------------------------------*/
-
-static void on_line(struct engine_sink *sink, const struct engine_line *line)
-{
-    struct run *run = container_of(sink, struct run, engine_sink);
-    struct task *node = line->node != 0 ? run->platform->tasks.items[line->node - 1] : NULL;
-    struct buf cause;
-    if (journal_is_real(run->journal)) {
-        real_keep_line(run, line);
-        return;
-    }
-    if (run->journal->record != NULL) {
-        for (size_t i = run->journal->platform.node_names.count; i < line->node; i++) {
-            *PUSH(run, run->journal->platform.node_names) = run->platform->tasks.items[i]->name;
-        }
-        record_line(run->journal, line);
-    }
-    if (run->journal->options.sink == NULL) {
-        return;
-    }
-    struct buf text;
-    buf_init(&cause, run->mem);
-    buf_init(&text, run->mem);
-    format_names(run->journal, line->text, &text);
-    record_words(run->journal, line->cause, line->node, CAUSE_COLUMNS, &cause);
-    struct run_line out = {.time_ns = journal_time(run->journal, line->time_ns),
-                           .event = line->event,
-                           .cause = line->cause,
-                           .node = node != NULL ? node->name : "",
-                           .kind = line->kind,
-                           .text = buf_cstr(&text),
-                           .cause_text = buf_cstr(&cause)};
-    run->journal->options.sink->line(run->journal->options.sink, &out);
-    buf_fini(&cause);
-    buf_fini(&text);
-}
 
 /* Called after each event. Updates the oracle, and checks the predicates of steps if the event has
  * changed something. */
@@ -143,13 +109,14 @@ struct run *run_new(const struct scenario *s, const struct run_options *options)
 
     run->pool = pool;
     run->mem = mem;
-    s = journal_is_real(run->journal) ? real_scenario(run, s) : s;
+    s = journal_is_unmodified(run->journal) ? unmodified_scenario(run, s) : s;
     run->journal->s = s;
     if (scenario_draws(s) || options->console != NULL) {
         run->nemesis = nemesis_new(run->journal, s);
     }
     run->s = run->journal->s;
-    const struct simulated_options simulated = {.seed = options->seed,
+    const struct simulated_options simulated = {.target = options->target,
+                                                .seed = options->seed,
                                                 .memory_fill = options->memory_fill,
                                                 .latency_max_ns = run->s->latency_max_ns,
                                                 .sync_max_ns = run->s->sync_max_ns,
@@ -166,14 +133,15 @@ struct run *run_new(const struct scenario *s, const struct run_options *options)
                                 : 10 * run->journal->oracle.timeouts.election_ns + 10 * SEC_NS;
     run->journal->zero_ns += learners_warm_up_ns(run->s);
     run->journal->zero_ns += s->site_count > 0 && !s->cold ? run->journal->oracle.bound_ns : 0;
-    run->journal->zero_ns += journal_is_real(run->journal) && !s->cold ? REAL_WARM_UP_NS : 0;
+    run->journal->zero_ns += journal_is_polled(run->journal) && !s->cold ? POLLED_WARM_UP_NS : 0;
     run->journal->until_ns = s->until_given ? run->journal->zero_ns + s->until_ns : INT64_MAX;
-    run->engine_sink.line = on_line;
+    run->engine_sink.line = trace_line;
     run->journal->record =
         options->record && !journal_is_real(run->journal) ? record_new(run->journal) : NULL;
     run->engine->sink = options->sink != NULL || options->record || journal_is_real(run->journal)
                             ? &run->engine_sink
                             : NULL;
+    run->holds_lines = journal_is_polled(run->journal);
     run->watch.after = after_event;
     run->engine->watch = &run->watch;
     run->timeline = timeline_new(run->journal, run->platform, &run_listener, run);
@@ -204,6 +172,16 @@ static int64_t clock_ns(clockid_t id)
     return now.tv_sec * SEC_NS + now.tv_nsec;
 }
 
+/* Returns the CPU time of this process, and of the unmodified members that have ended. */
+static int64_t cpu_ns(void)
+{
+    struct rusage usage;
+    getrusage(RUSAGE_CHILDREN, &usage);
+    return clock_ns(CLOCK_PROCESS_CPUTIME_ID) +
+           (usage.ru_utime.tv_sec + usage.ru_stime.tv_sec) * SEC_NS +
+           (usage.ru_utime.tv_usec + usage.ru_stime.tv_usec) * 1000;
+}
+
 /* Runs the world until this time, for at most `most` events. Shows the progress in between, which
  * does not influence the run. */
 static enum engine_end run_events(struct run *run, int64_t until_ns, uint64_t most)
@@ -223,8 +201,9 @@ static enum engine_end run_events(struct run *run, int64_t until_ns, uint64_t mo
         most -= run->engine->event - before;
         progress->show(progress, journal_time(run->journal, journal_now(run->journal)), total_ns);
     }
-    for (; progress != NULL && most > PROGRESS_EVENTS; most -= PROGRESS_EVENTS) {
-        enum engine_end end = platform_advance(run->platform, until_ns, PROGRESS_EVENTS);
+    uint64_t batch = journal_is_unmodified(run->journal) ? PROGRESS_EVENTS / 10 : PROGRESS_EVENTS;
+    for (; progress != NULL && most > batch; most -= batch) {
+        enum engine_end end = platform_advance(run->platform, until_ns, batch);
         if (end != ENGINE_COUNTED) {
             return end;
         }
@@ -313,6 +292,7 @@ static void finish_platform(struct run *run)
         final_stop(run);
     }
     run->engine->sink = NULL;
+    unmodified_keep_stacks(run);
     platform_finish(run->platform);
     for (size_t i = 0; i < run->platform->counters.count; i++) {
         const struct platform_counter *counter = &run->platform->counters.items[i];
@@ -333,7 +313,7 @@ static int64_t settle_ns(const struct run *run)
 static void count_soundness(struct run *run)
 {
     static const enum rule_name rules[] = {RULE_NODE_SOUND, RULE_EVENT_LIMIT, RULE_TIME_ADVANCES,
-                                           RULE_MACHINE_WORKS};
+                                           RULE_MACHINE_WORKS, RULE_SIMULATOR_ABLE};
     for (size_t i = 0; i < sizeof(rules) / sizeof(rules[0]); i++) {
         if (run->journal->tally.rules[rules[i]].broken == 0) {
             rule_held(run->journal, rules[i]);
@@ -341,18 +321,26 @@ static void count_soundness(struct run *run)
     }
 }
 
+/* The warm-up of polled members has no fixed length. Times of the timeline are known after it. */
+static void warm_up_until_ready(struct run *run)
+{
+    struct journal *journal = run->journal;
+    run_loop(run, INT64_MAX);
+    journal->stopping =
+        journal->failures.count > 0 || journal->phase == RUN_BOOTING || journal->cut_short;
+    journal->zero_ns = journal->phase == RUN_BOOTING ? journal_now(journal) : journal->zero_ns;
+    trace_release(run);
+    run_diverge(run, run->diverge_ns, run->diverge_variant);
+}
+
 void run_go(struct run *run)
 {
     int64_t wall = clock_ns(CLOCK_MONOTONIC);
-    int64_t cpu = clock_ns(CLOCK_PROCESS_CPUTIME_ID);
+    int64_t cpu = cpu_ns();
     oracle_input_begin(run->judge);
     boot_begin(run->timeline);
-    if (journal_is_real(run->journal)) {
-        run_loop(run, INT64_MAX); /* the warm-up, which sets the times of the timeline */
-        run->journal->stopping =
-            run->journal->failures.count > 0 || run->journal->phase == RUN_BOOTING;
-        run->journal->zero_ns =
-            run->journal->phase == RUN_BOOTING ? journal_now(run->journal) : run->journal->zero_ns;
+    if (journal_is_polled(run->journal)) {
+        warm_up_until_ready(run);
     }
     int64_t until = run->journal->until_ns;
     if (run->journal->options.until_ns != INT64_MAX &&
@@ -360,7 +348,7 @@ void run_go(struct run *run)
         until = run->journal->zero_ns + run->journal->options.until_ns;
         run->journal->cut_short = true;
     }
-    if (!run->journal->stopping || !journal_is_real(run->journal)) {
+    if (!run->journal->stopping || !journal_is_polled(run->journal)) {
         run_loop(run, until);
     }
     bool failed = run->journal->failures.count > 0;
@@ -393,10 +381,11 @@ void run_go(struct run *run)
     run->journal->phase = RUN_OVER;
     finish_platform(run);
     judge_run(run->judge);
+    unmodified_judge(run);
     real_judge(run);
     count_soundness(run);
     run->journal->platform.wall_ns = clock_ns(CLOCK_MONOTONIC) - wall;
-    run->journal->platform.cpu_ns = clock_ns(CLOCK_PROCESS_CPUTIME_ID) - cpu;
+    run->journal->platform.cpu_ns = cpu_ns() - cpu;
 }
 
 const uint64_t *run_probe_hits(const struct run *run)

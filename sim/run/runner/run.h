@@ -30,6 +30,12 @@ struct run {
     struct mem_pool *pool;
     struct engine_sink engine_sink;
     struct engine_watch watch;
+    /* Until time 0 of the timeline is known: the lines for the sink, with engine times. */
+    bool holds_lines;
+    ARRAY(struct run_line) held;
+    /* The arguments of run_diverge, which is called again when time 0 is known. */
+    int64_t diverge_ns;
+    uint64_t diverge_variant;
 };
 
 /* run.c */
@@ -39,9 +45,20 @@ void run_loop(struct run *run, int64_t until_ns);
 /* final_stop.c */
 void final_stop(struct run *run);
 
-/* real.c */
+/* trace.c */
+void trace_line(struct engine_sink *sink, const struct engine_line *line);
+/* Passes on the lines that were held back. */
+void trace_release(struct run *run);
+
+/* unmodified.c */
 /* Returns a copy with the target's flags, and without random faults that cannot be done. */
-const struct scenario *real_scenario(struct run *run, const struct scenario *s);
+const struct scenario *unmodified_scenario(struct run *run, const struct scenario *s);
+/* Writes the stacks of options.stacks_of into the journal. Only platform_finish may follow. */
+void unmodified_keep_stacks(struct run *run);
+/* Replaces all failures if the platform could not go on. To be called after all judges. */
+void unmodified_judge(struct run *run);
+
+/* real.c */
 struct platform *real_platform(const struct run *run);
 /* Makes failures undecided that this machine may have caused. To be called after all judges. */
 void real_judge(struct run *run);

@@ -171,7 +171,7 @@ int run_into(const struct scenario *s, const struct run_options *options, const 
     if (store_open(path, why->mem, &into.store, why) != 0) {
         return ERR_IO;
     }
-    if (options->target != NULL) {
+    if (target_is_real(options->target)) {
         store_close(into.store);
         *out = run_new(s, options);
         run_go(*out);
@@ -179,6 +179,7 @@ int run_into(const struct scenario *s, const struct run_options *options, const 
     }
     buf_init(&id, why->mem);
     run_id(s, options->seed, build, &id);
+    target_add_id(options->target, &id);
     int64_t number = 0;
     int err = store_collect(into.store);
     if (err == 0) {

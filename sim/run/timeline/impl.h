@@ -18,8 +18,8 @@ bool learners_have_joined(const struct timeline *t);
 /* Sets `left_out` in the views of the members. */
 void learners_find_staying(struct timeline *t);
 
-/* real_warm_up.c */
-void real_warm_up(struct engine_event *event);
+/* polled_warm_up.c */
+void polled_warm_up(struct engine_event *event);
 
 /* application.c */
 void application_begin(struct timeline *t);

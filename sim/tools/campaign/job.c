@@ -103,7 +103,7 @@ void job_work(void *ctx, const struct pool_job *job, struct buf *out)
     run_go(run);
     struct run_summary sum = run_summary(run);
     run_reason(run, &reason);
-    bool stores = options.target != NULL && verdict_fails(sum.verdict);
+    bool stores = target_is_real(options.target) && verdict_fails(sum.verdict);
     const char *stored_id = stores ? store_real(c, job->tag, run, &reason) : "";
     buf_add(out, &sum, sizeof(sum));
     add_text(out, sum.fingerprint);

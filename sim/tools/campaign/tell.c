@@ -364,10 +364,12 @@ static void tell_worth(const struct campaign *c, struct buf *out)
             buf_printf(out, ": %s\n", caveat_words(kind));
         }
     }
-    if (c->options.target != NULL) {
+    if (target_is_real(c->options.target)) {
         return;
     }
-    probes_tell(c, out);
+    if (c->options.target == NULL) {
+        probes_tell(c, out);
+    }
     buf_add_str(out, "  rechecked  ");
     add_plural(out, c->twice, "run");
     buf_printf(out, " done twice (1 in %d), %llu differing hash%s\n", CAMPAIGN_TWICE_IN,
@@ -420,7 +422,7 @@ void campaign_tell_not_run(const struct campaign *c, struct buf *out)
     struct slice before = {NULL, 0};
     if (c->not_run.len > 0) {
         ASSERT(c->options.target != NULL);
-        buf_printf(out, "\nNOT run on %s\n", c->options.target->version);
+        buf_printf(out, "\nNOT run on %s\n", c->options.target->title);
     }
     for (struct slice rest = buf_slice(&c->not_run); rest.len > 0;) {
         struct slice reason = slice_cut(&rest, '\n');
@@ -438,7 +440,7 @@ static void tell_results(const struct campaign *c, struct buf *out)
         buf_printf(out, "results: %s (", c->options.db);
         campaign_number(c->done - c->whole, out);
         buf_printf(out, " summaries, %llu whole", (unsigned long long)c->whole);
-        if (c->options.target == NULL) {
+        if (!target_is_real(c->options.target)) {
             buf_printf(out, "; at most %d whole per fingerprint", CAMPAIGN_WHOLE_MAX);
         }
         buf_add_str(out, ")\n");
@@ -454,7 +456,7 @@ void campaign_tell(struct campaign *c, bool verbose, struct buf *out)
     add_tenths(out, c->wall_ns, SEC_NS);
     buf_add_str(out, "s wall, ");
     if (c->options.target != NULL) {
-        buf_printf(out, "on %s", c->options.target->version);
+        buf_printf(out, "on %s", c->options.target->title);
     } else {
         add_sim_time(out, c->sim_ns);
     }

@@ -18,15 +18,6 @@ struct blaming {
     struct draft whole;
 };
 
-static bool draws_faults(const struct scenario *s)
-{
-    bool draws = s->swarm || s->listed_least != 0;
-    for (size_t i = 0; i < NEMESIS_KINDS; i++) {
-        draws = draws || s->nemesis[i].mean_ns != 0;
-    }
-    return draws;
-}
-
 /* Takes the scenario as it is. Its recording would lack the rounds and requests after the failure,
  * and so fail with fewer seeds. */
 static void take_as_given(struct blaming *b, const struct scenario *s,
@@ -211,7 +202,7 @@ int blame_run(struct blame *blame, const struct scenario *s, const struct run_op
         shrinking_end(&b.sh);
         return err;
     }
-    if (draws_faults(s) || shrink.target != NULL) {
+    if (scenario_draws_faults(s) || target_is_real(shrink.target)) {
         draft_init(&b.whole, &b.sh.best);
     } else {
         take_as_given(&b, s, options);
@@ -225,8 +216,8 @@ int blame_run(struct blame *blame, const struct scenario *s, const struct run_op
     blame->rise = blame->continued = SIZE_MAX;
     count(&b, whole, NULL, &blame->whole);
     b.sh.end_ns = blame->limit_ns;
-    blame->rare =
-        blame->whole.fails < FEW_FAIL && blame->whole.fails < blame->seeds && shrink.target == NULL;
+    blame->rare = blame->whole.fails < FEW_FAIL && blame->whole.fails < blame->seeds &&
+                  !target_is_real(shrink.target);
     if (blame->rare) {
         blame_rare(&b, s, whole);
     } else {

@@ -290,20 +290,21 @@ int shrinking_begin(struct shrinking *sh, const struct scenario *s,
 {
     struct shrink *shrink = sh->shrink;
     shrink->target = options->target;
-    shrink->jobs = shrink->jobs == 0 || shrink->target != NULL ? 1 : shrink->jobs;
+    shrink->jobs = shrink->jobs == 0 || target_is_real(shrink->target) ? 1 : shrink->jobs;
     sh->clock_offset_ns = -workers_clock_ns(sh);
     sh->end_ns = shrink->limit_ns;
     sh->first_seed = options->seed;
     buf_init(&shrink->text, shrink->mem);
     struct run *run = play(s, options);
-    for (int i = 1; i < SHRINK_REAL_RUNS && options->target != NULL && !fails_as_recorded(run, s);
+    for (int i = 1;
+         i < SHRINK_REAL_RUNS && target_is_real(options->target) && !fails_as_recorded(run, s);
          i++) {
         run_free(run);
         run = play(s, options);
     }
     struct run_summary sum = run_summary(run);
     shrink->verdict = sum.verdict;
-    /* Of several rules that a run on real processes breaks, its file chooses one. */
+    /* Of several rules that a run on an unmodified server breaks, its file chooses one. */
     const char *fails =
         sum.further_count > 0 && s->from.fails != NULL && breaks(&sum, s->from.fails)
             ? s->from.fails
@@ -380,11 +381,11 @@ static int verify(struct shrinking *sh, struct buf *why)
     uint64_t hashes[2];
     for (int i = 0; i < 2; i++) {
         struct run_options options = run_options_default(shrink->seed);
+        options.target = shrink->target;
         options.record = i == 1;
         struct run *run = play(sh->best.s, &options);
         struct run_summary sum = run_summary(run);
-        bool same =
-            sum.verdict == shrink->verdict && run_fails_alike(shrink->fails, sum.fingerprint);
+        bool same = sum.verdict == shrink->verdict && breaks(&sum, shrink->fails);
         hashes[i] = sum.trace_hash;
         if (i == 1 && same) {
             run_story(run, STORY_LINES, &shrink->story);
@@ -444,7 +445,7 @@ int shrink_run(struct shrink *shrink, const struct scenario *s, const struct run
     if (err == 0) {
         err = check_file(&sh, why);
     }
-    if (err == 0 && shrink->target != NULL) {
+    if (err == 0 && target_is_real(shrink->target)) {
         reduce_by_rate(&sh);
         explain(&sh);
     } else if (err == 0) {

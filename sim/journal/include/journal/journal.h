@@ -26,7 +26,8 @@ struct platform_record {
     const uint64_t *probe_hits;
     ARRAY(struct journal_counter) counters;
     const char *not_drawn;      /* the random faults that the platform cannot do */
-    const char *flags_left_out; /* the flags that the server of real processes lacks, in words */
+    const char *flags_left_out; /* the flags that an unmodified server lacks, in words */
+    const char *stacks;         /* of the member options.stacks_of; NULL: there are none */
     int64_t wall_ns;
     int64_t cpu_ns;
 };

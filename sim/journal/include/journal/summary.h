@@ -47,10 +47,10 @@ struct run_console {
 };
 
 struct run_options {
-    /* the server of real processes, which has accepted the scenario; NULL: the simulator */
+    /* the unmodified server, which has accepted the scenario; NULL: the built-in one */
     const struct target *target;
-    /* With a target: a command that runs beside the timeline (it ends with NULL), how long it may
-     * go on afterwards, and the console. They may be NULL. */
+    /* On real processes: a command that runs beside the timeline (it ends with NULL), how long it
+     * may go on afterwards, and the console. They may be NULL. */
     const char *const *application;
     int64_t application_wait_ns;
     const struct run_console *console;
@@ -68,6 +68,7 @@ struct run_options {
     bool record;          /* true: record causes and states, for the failure page and for replay */
     uint64_t break_event; /* number of the event before which at_break is called; 0: none */
     void (*at_break)(const struct run *run);
+    const char *stacks_of; /* the member whose stacks are taken at the end; NULL: none */
     struct run_sink *sink;
     struct run_progress *progress; /* NULL: none */
 };

@@ -46,4 +46,10 @@ void output_outcomes(const struct journal *journal, struct buf *out);
 /* Stores the calls that prove an answer of a recorded run wrong, if there are any. */
 void output_save_contradiction(const struct journal *journal, struct store *store, int64_t number);
 
+/* Appends which figures of an unmodified program in the simulator mean nothing. */
+void output_computing_note(struct buf *out);
+/* Appends where etcd differs (see etcd_differences), and the beginning of a line, to which the
+ * caller adds the command for sim:etcd. */
+void output_etcd_note(unsigned differences, struct buf *out);
+
 #endif

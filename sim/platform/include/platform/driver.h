@@ -49,6 +49,7 @@ struct platform_driver {
     bool (*disk_keeps)(const struct machine *machine, const char *path, uint64_t offset,
                        uint64_t len);
     void (*disk_spare)(struct machine *machine);
+    bool (*stacks)(struct task *task, struct buf *out);
     /* This is NULL in the simulator. */
     void (*real_url)(struct platform *platform, const char *url, struct buf *out);
 };

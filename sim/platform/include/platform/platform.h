@@ -39,6 +39,7 @@ struct task {
     struct machine *machine;
     const char *name;
     uint32_t number; /* from 1; the `node` of its trace lines */
+    bool hidden;     /* the platform runs it for itself; its trace lines would be noise */
     enum task_state state;
     int exit_code;          /* of the last process; minus the signal's number if one ended it */
     const char *fault;      /* TASK_ABORTED: the kind of fault in a word */
@@ -89,10 +90,14 @@ struct platform {
     bool reports_all_events;
     int64_t latency_max_ns; /* of a message without faults */
     int64_t sync_max_ns;
-    /* how late an answer or a polled change may be seen without starvation; 0 in the simulator */
+    /* how late an answer or a polled change may be seen without starvation; 0: exactly */
     int64_t slack_ns;
     ARRAY(struct starvation) starved;
-    const char *trouble; /* the error of the real machine that has ended the run; NULL: none */
+    /* What has ended the run without being a fault of the server; NULL: nothing. It is an error of
+     * the real machine, or with a trouble_kind ("stuck", "unsupported") a limit of the simulator.
+     */
+    const char *trouble;
+    const char *trouble_kind;
     ARRAY(struct machine *) machines;
     ARRAY(struct task *) tasks;
     const struct task *aborted; /* the first task that was aborted; NULL: none */
@@ -152,6 +157,8 @@ void task_trap(struct task *task, const char *probe, uint64_t n);
 void task_trap_sync(struct task *task, const char *file, uint64_t n);
 /* Returns what the newest process has printed. Valid until the platform advances. */
 struct slice task_output(const struct task *task, enum env_output from);
+/* Appends the stacks of the process; false: they cannot be had. Only platform_finish may follow. */
+bool task_stacks(struct task *task, struct buf *out);
 
 /* Links, each in one direction ------------------------------------------------------------------*/
 

@@ -60,7 +60,7 @@ int64_t call_read(struct call *call)
         call->payload.len = count > 0 ? (size_t)count : 0;
         return count < 0 ? count : transferred(call, (uint64_t)offset, (uint64_t)count);
     }
-    struct disk_req *req = call_request(call, DISK_READ);
+    struct disk_req *req = file_call_request(call, DISK_READ);
     req->offset = (uint64_t)offset;
     req->len = len;
     req->into = into;
@@ -77,7 +77,7 @@ static int64_t was_written(struct call *call, struct disk_req *req)
 {
     int64_t count = transferred(call, req->offset, req->len);
     if ((call->file->flags & O_DSYNC) != 0) {
-        return call_submit(call, call_request(call, DISK_SYNC), was_written_and_synced);
+        return call_submit(call, file_call_request(call, DISK_SYNC), was_written_and_synced);
     }
     return count;
 }
@@ -100,7 +100,7 @@ int64_t call_write(struct call *call)
     if ((appends ? size_of(file) : offset) > FILE_BYTES_MAX - (int64_t)bytes.len) {
         return -EFBIG;
     }
-    struct disk_req *req = call_request(call, DISK_WRITE);
+    struct disk_req *req = file_call_request(call, DISK_WRITE);
     req->offset = (uint64_t)offset;
     req->appends = appends;
     disk_slices(req, &bytes, 1);
@@ -137,10 +137,10 @@ int64_t call_sync(struct call *call)
     const struct open_file *file = call->file;
     struct disk_status status;
     if (file->handle != NULL) {
-        return call_submit(call, call_request(call, DISK_SYNC), NULL);
+        return call_submit(call, file_call_request(call, DISK_SYNC), NULL);
     }
     if (file->object.source == SOURCE_DISK && disk_status(call->fs->disk, file->path, &status)) {
-        return call_submit(call, call_request(call, DISK_SYNC_DIR), NULL);
+        return call_submit(call, file_call_request(call, DISK_SYNC_DIR), NULL);
     }
     return file->object.type == S_IFCHR ? -EINVAL : 0;
 }
@@ -162,7 +162,7 @@ int64_t call_allocate(struct call *call)
     if (offset > FILE_BYTES_MAX - len) {
         return -EFBIG;
     }
-    struct disk_req *req = call_request(call, DISK_ALLOCATE);
+    struct disk_req *req = file_call_request(call, DISK_ALLOCATE);
     req->offset = (uint64_t)offset;
     req->len = (uint64_t)len;
     return call_submit(call, req, NULL);
@@ -177,7 +177,7 @@ int64_t call_truncate(struct call *call)
     if (size > FILE_BYTES_MAX) {
         return -EFBIG;
     }
-    struct disk_req *req = call_request(call, DISK_TRUNCATE);
+    struct disk_req *req = file_call_request(call, DISK_TRUNCATE);
     req->offset = (uint64_t)size;
     return call_submit(call, req, NULL);
 }

@@ -84,7 +84,7 @@ const char *filesystem_trouble(const struct filesystem *fs)
 
 /* Open files ------------------------------------------------------------------------------------*/
 
-struct open_file *open_file_new(struct filesystem *fs, const char *path, int flags,
+struct open_file *open_file_add(struct filesystem *fs, const char *path, int flags,
                                 const struct object *object)
 {
     size_t at = 0;
@@ -191,7 +191,7 @@ static void request_done(struct disk_req *req, int status)
     }
 }
 
-struct disk_req *call_request(struct call *call, enum disk_op op)
+struct disk_req *file_call_request(struct call *call, enum disk_op op)
 {
     struct disk_req *req = disk_request(call->fs->disk, op, call->fs->options.node);
     req->owner = call;

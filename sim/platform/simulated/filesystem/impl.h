@@ -88,11 +88,11 @@ struct filesystem {
 
 /* filesystem.c */
 /* Returns a request to the disk for the call's path, or else for its file. */
-struct disk_req *call_request(struct call *call, enum disk_op op);
+struct disk_req *file_call_request(struct call *call, enum disk_op op);
 /* Submits the request and returns CALL_LATER. */
 int64_t call_submit(struct call *call, struct disk_req *req,
                     int64_t (*then)(struct call *call, struct disk_req *req));
-struct open_file *open_file_new(struct filesystem *fs, const char *path, int flags,
+struct open_file *open_file_add(struct filesystem *fs, const char *path, int flags,
                                 const struct object *object);
 /* Notes that a real system call has failed, with errno. Returns -EIO. */
 int filesystem_refused(struct filesystem *fs, const char *what);

@@ -10,14 +10,14 @@ static int64_t opened(struct call *call, struct disk_req *req)
 {
     const struct object object = {.source = SOURCE_DISK, .type = S_IFREG};
     struct open_file *file =
-        open_file_new(call->fs, call->path, (int)call->message->args[1], &object);
+        open_file_add(call->fs, call->path, (int)call->message->args[1], &object);
     file->handle = req->opened;
     return file->number;
 }
 
 static int64_t open_on_disk(struct call *call, int flags)
 {
-    struct disk_req *req = call_request(call, DISK_OPEN);
+    struct disk_req *req = file_call_request(call, DISK_OPEN);
     req->flags = ENV_OPEN_READ | ((flags & O_ACCMODE) != O_RDONLY ? ENV_OPEN_WRITE : 0) |
                  ((flags & O_CREAT) != 0 ? ENV_OPEN_CREATE : 0) |
                  ((flags & O_EXCL) != 0 ? ENV_OPEN_EXCLUSIVE : 0) |
@@ -60,7 +60,7 @@ int64_t call_open(struct call *call)
     if (object.source == SOURCE_DISK && object.type == S_IFREG) {
         return open_on_disk(call, flags);
     }
-    struct open_file *file = open_file_new(call->fs, call->path, flags, &object);
+    struct open_file *file = open_file_add(call->fs, call->path, flags, &object);
     if (object.source == SOURCE_REAL && (file->fd = open(object.text, O_RDONLY | O_CLOEXEC)) < 0) {
         return filesystem_refused(call->fs, "open a library");
     }
@@ -73,7 +73,7 @@ int64_t call_make_dir(struct call *call)
     int err = path_find(call->fs, call->path, &object) == 0
                   ? -EEXIST
                   : path_check_parent(call->fs, call->path);
-    return err != 0 ? err : call_submit(call, call_request(call, DISK_MAKE_DIR), NULL);
+    return err != 0 ? err : call_submit(call, file_call_request(call, DISK_MAKE_DIR), NULL);
 }
 
 /* Finds a file that is to lose its name. */
@@ -91,7 +91,7 @@ int64_t call_remove(struct call *call)
     if (err == 0 && is_directory != (object.type == S_IFDIR)) {
         err = is_directory ? -ENOTDIR : -EISDIR;
     }
-    return err != 0 ? err : call_submit(call, call_request(call, DISK_REMOVE), NULL);
+    return err != 0 ? err : call_submit(call, file_call_request(call, DISK_REMOVE), NULL);
 }
 
 static int64_t renamed(struct call *call, struct disk_req *req)
@@ -123,7 +123,7 @@ int64_t call_rename(struct call *call)
     if (path_is_within(call->path_to, call->path)) {
         return strcmp(call->path, call->path_to) == 0 ? 0 : -EINVAL;
     }
-    return call_submit(call, call_request(call, DISK_RENAME), renamed);
+    return call_submit(call, file_call_request(call, DISK_RENAME), renamed);
 }
 
 int64_t call_change_dir(struct call *call)

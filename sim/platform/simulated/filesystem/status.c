@@ -61,7 +61,7 @@ int64_t call_stat(struct call *call)
 {
     struct object object;
     if (call->message->len > 1 && find(call, &object) == 0 && object.source == SOURCE_DISK) {
-        return call_submit(call, call_request(call, DISK_STAT), describe);
+        return call_submit(call, file_call_request(call, DISK_STAT), describe);
     }
     return describe(call, NULL);
 }
@@ -88,7 +88,7 @@ int64_t call_space(struct call *call)
         return err != 0 ? err : describe_space(call, NULL);
     }
     call->path[1] = '\0'; /* the root, which exists even if an open file has lost its name */
-    return call_submit(call, call_request(call, DISK_SPACE), describe_space);
+    return call_submit(call, file_call_request(call, DISK_SPACE), describe_space);
 }
 
 int64_t call_access(struct call *call)
@@ -180,6 +180,6 @@ int64_t call_list(struct call *call)
         return give_records(call);
     }
     return dir->object.source == SOURCE_DISK
-               ? call_submit(call, call_request(call, DISK_LIST), listed)
+               ? call_submit(call, file_call_request(call, DISK_LIST), listed)
                : listed(call, NULL);
 }

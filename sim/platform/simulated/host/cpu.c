@@ -93,7 +93,8 @@ void cpu_turn_done(struct process *process)
 {
     struct engine *engine = &process->world->engine;
     int64_t busy_max_ns = process->host->cpu.busy_max_ns;
-    if (process->turn_open || process->is_busy || --process->turns_to_busy > 0) {
+    if (process->never_busy || process->turn_open || process->is_busy ||
+        --process->turns_to_busy > 0) {
         return;
     }
     draw_next(process);

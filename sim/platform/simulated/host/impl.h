@@ -133,7 +133,8 @@ struct process {
     /* The following fields describe when the process is busy, and turns with several callbacks. */
     struct rng cpu_rng;
     uint64_t turns_to_busy; /* the process is busy after this many more turns */
-    bool is_busy;           /* events for the process wait until `busy` runs */
+    bool never_busy;
+    bool is_busy; /* events for the process wait until `busy` runs */
     struct engine_event busy;
     bool turn_open; /* further callbacks belong to the same turn, until `turn_over` runs */
     struct engine_event turn_over;

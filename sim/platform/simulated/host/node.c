@@ -130,6 +130,7 @@ static struct process *process_new(struct node *node, const struct node_start *s
     process->env.observer = start->observer != NULL ? &process->relay : NULL;
     process->env.log_level = start->log_level;
     copy_console(process, start);
+    process->never_busy = start->never_busy;
     process->terminal = start->terminal;
     process->open_max = start->open_max != 0 ? start->open_max : SIZE_MAX;
     process->log_to_stderr = start->log_to_stderr;
@@ -260,6 +261,23 @@ void node_crash_at_sync(struct node *node, const char *file, uint64_t n)
         node->process->sync_file = file != NULL ? file : "";
         node->process->syncs_left = n;
     }
+}
+
+struct outside_call {
+    void (*call)(struct env *env, void *data);
+    void *data;
+};
+
+static void outside_turn(struct process *process, void *ctx)
+{
+    const struct outside_call *outside = ctx;
+    outside->call(&process->env, outside->data);
+}
+
+void node_call(struct node *node, void (*call)(struct env *env, void *data), void *data)
+{
+    ASSERT(node->process != NULL && node->process->never_busy && !node->paused);
+    process_turn(node->process, outside_turn, &(struct outside_call){call, data});
 }
 
 void node_pause(struct node *node)

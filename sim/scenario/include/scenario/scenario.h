@@ -197,4 +197,7 @@ const char *scenario_outcome_name(enum outcome outcome);
 const char *scenario_compare_name(enum compare_op op);
 bool scenario_compare(const struct compare *c, int64_t value);
 
+/* True if the seed chooses faults, flags or the number of members. */
+bool scenario_draws_faults(const struct scenario *s);
+
 #endif

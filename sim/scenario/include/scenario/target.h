@@ -5,10 +5,22 @@
 
 #include "scenario/scenario.h"
 
+/* Runs the program at `path` with these arguments, which end with NULL, and appends what it prints.
+ * Returns its exit code; or TARGET_CANNOT_RUN, with the reason as the output. Appends the paths of
+ * the program and its libraries to `files`, if that is not NULL and the platform knows them. */
+typedef int target_ask_fn(const char *path, const char *const *args, struct buf *output,
+                          struct buf *files);
+#define TARGET_CANNOT_RUN INT32_MIN
+
 struct target {
     const char *name;    /* as the user gave it: "etcd", "sim:quorated", "etcd=PATH" */
     const char *path;    /* absolute */
     const char *version; /* such as "etcd 3.4.23" */
+    const char *title;   /* the version; in the simulator "simulated etcd 3.4.23" */
+    /* In the simulator: "program=CHECKSUM,LIBRARY=CHECKSUM,…". Otherwise "". */
+    const char *checksums;
+    target_ask_fn *ask;
+    struct buf *accepted; /* the flags that the program is known to accept, each in a line */
     bool etcd;
     bool simulated;         /* its processes run on simulated hosts, in virtual time */
     struct flag_list flags; /* for all members, after those of the scenario; the caller sets them */
@@ -25,7 +37,8 @@ static inline bool target_is_real(const struct target *target)
 /* Appends the options that choose this target, " --on etcd --flag …", for a shell; NULL: nothing.
  */
 void target_add_options(const struct target *target, struct buf *out);
-/* Appends what tells runs on this target from others in their IDs: "+etcd-3.4.23"; NULL: nothing.
+/* Appends what tells runs on this target from others in their IDs, such as "+etcd-3.4.23" or
+ * "+sim-etcd-3.4.23"; NULL: nothing.
  */
 void target_add_id(const struct target *target, struct buf *out);
 

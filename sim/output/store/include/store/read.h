@@ -20,10 +20,11 @@ struct store_run {
     struct slice text;
     const char *verdict;
     const char *trace_hash;
-    /* A run on real processes: the values of --on and --flag, and the server's version. Else "". */
+    /* On an unmodified server: the values of --on and --flag, and its version. Else "". */
     const char *platform;
     const char *flags;
     const char *server;
+    const char *checksums; /* of that server's files, if it ran in the simulator; else "" */
     /* time of the timeline at which an option ended the run; INT64_MAX: none did */
     int64_t until_ns;
     uint64_t events; /* number of the run's rows in table `event` */

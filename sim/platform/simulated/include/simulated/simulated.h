@@ -4,11 +4,14 @@
 #define SIMULATED_SIMULATED_H
 
 #include "platform/platform.h"
+#include "target/target.h"
 
 struct world;
 struct world_options;
 
 struct simulated_options {
+    /* what members run; it must live longer than the platform. NULL: the built-in server */
+    const struct target *target;
     uint64_t seed;
     int memory_fill;        /* value of each byte in new memory of processes; -1: not set */
     int64_t latency_max_ns; /* 0: the default */
@@ -21,6 +24,9 @@ struct platform *simulated_new(struct mem *mem, const struct simulated_options *
 /* Likewise with all options of sim/platform/simulated/host. If `mem` is NULL, the memory of the
  * world is used. */
 struct platform *simulated_with(struct mem *mem, const struct world_options *world);
+
+/* Runs a program on a simulated host; see target_ask_fn. */
+target_ask_fn simulated_ask;
 
 /* What stands behind the platform in sim/platform/simulated/host. */
 struct world *simulated_world(const struct platform *platform);

@@ -4,9 +4,17 @@
 
 #include "scenario/target.h"
 
-/* Finds the program and asks it for its version. Returns ERR_NOT_FOUND and appends a sentence to
- * `why` if it cannot be used. The texts are allocated from why->mem. */
-int target_find(const char *name, struct target *target, struct buf *why) MUST_CHECK;
+/* True if runs with this value of --on are simulated. */
+bool target_names_simulator(const char *name);
+/* Finds the program and asks it for its version; a program for the simulator is only run by
+ * `ask_simulated`. Returns ERR_NOT_FOUND and appends a sentence to `why` if it cannot be used. The
+ * texts are allocated from why->mem. */
+int target_find(const char *name, target_ask_fn *ask_simulated, struct target *target,
+                struct buf *why) MUST_CHECK;
+/* Appends a line for each file that differs from those with which a run was stored. The last line
+ * has no newline. */
+void target_changed_files(const struct target *target, const char *version, const char *checksums,
+                          struct buf *out);
 /* True if the flag only tunes sizes inside of quorated, and is not passed to this program. */
 bool target_ignores(const struct target *target, struct slice flag);
 /* Returns the command line for this program, given that for the built-in server. It ends with NULL,
@@ -16,8 +24,8 @@ const char **target_arguments(const struct target *target, const char *const *ar
 /* Returns false and appends the reason if members cannot be started with this flag. */
 bool target_accepts(const struct target *target, const struct flag *flag, struct buf *why);
 
-/* Appends a line `PATH:LINE:COLUMN: reason` for each part of the scenario that cannot be done on
- * real processes, and returns their number. */
+/* Appends a line `PATH:LINE:COLUMN: reason` for each part of the scenario that cannot be done to
+ * this target, and returns their number. */
 size_t target_refusals(const struct target *target, const struct scenario *s, struct buf *out);
 /* Removes the kinds of random faults that cannot be done. Appends their names to `removed`. */
 void target_limit_nemesis(const struct target *target, struct scenario *s, struct buf *removed);

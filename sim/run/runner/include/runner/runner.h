@@ -9,8 +9,8 @@
  * A run is a pure function of (scenario, seed, code). Options may only add output, end the run
  * early, or change things that must not influence it.
  *
- * With a `target`, the members are real processes instead. The warm-up then ends when the cluster
- * is ready, and the seed decides the faults but not the timing.
+ * With a `target`, the members are an unmodified program, and the warm-up ends when the cluster is
+ * ready. On real processes the seed decides the faults but not the timing.
  *
  * This module knows the world, its programs and the checkers. It knows nothing about terminals or
  * databases, except for the rows that it passes to store. */

@@ -166,6 +166,7 @@ struct node_start {
     size_t open_max;
     /* true: what the process prints goes only to the sink, and node_output is empty */
     bool output_to_sink;
+    bool never_busy; /* the process is not delayed by its host's processor, however slow */
     enum log_level log_level;
     /* receives the events that the program reports; it has to live longer than the process; NULL:
      * none */
@@ -210,6 +211,8 @@ void node_crash_at_sync(struct node *node, const char *file, uint64_t n);
  * the running node, when such a request is done. `synced` is the path of a sync, for
  * node_crash_at_sync; else NULL. */
 void node_disk_done(struct node *node, const char *synced, void (*call)(void *data), void *data);
+/* Gives a process that is never busy or paused a turn, at once. Call it outside of turns. */
+void node_call(struct node *node, void (*call)(struct env *env, void *data), void *data);
 /* Pauses the process: it gets no turns, while its machine's network and disk continue. */
 void node_pause(struct node *node);
 void node_resume(struct node *node);

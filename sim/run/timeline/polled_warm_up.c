@@ -1,4 +1,4 @@
-/* The warm-up of real processes, which has no fixed length. */
+/* The warm-up of unmodified members, which has no fixed length. */
 #include "impl.h"
 
 #define LOOK_NS (50 * MS_NS)
@@ -8,8 +8,9 @@
 /* True if the run may change the membership, which needs links that are older than 5 s. */
 static bool changes_members(const struct timeline *t)
 {
-    bool changes =
-        t->s->member_count > t->s->listed_count || t->s->nemesis[NEMESIS_MEMBERSHIP].mean_ns != 0;
+    /* A simulated run and its recording have the same warm-up, whatever steps were drawn. */
+    bool changes = !journal_is_real(t->journal) || t->s->member_count > t->s->listed_count ||
+                   t->s->nemesis[NEMESIS_MEMBERSHIP].mean_ns != 0;
     for (size_t i = 0; i < t->s->step_count; i++) {
         const char *command = t->s->steps[i].action.ctl.text;
         changes = changes || (command != NULL && strstr(command, "member") != NULL);
@@ -18,7 +19,7 @@ static bool changes_members(const struct timeline *t)
 }
 
 /* Ends the warm-up as soon as the cluster is ready. Until then, zero_ns is its deadline. */
-void real_warm_up(struct engine_event *event)
+void polled_warm_up(struct engine_event *event)
 {
     struct timeline *t = container_of(event, struct timeline, boot_event);
 

@@ -1,0 +1,47 @@
+/* What a user must know about the platform to read the figures of a run. */
+#include "impl.h"
+
+#include "scenario/etcd_differs.h"
+
+#define TITLE_COLUMNS 11
+
+void output_computing_note(struct buf *out)
+{
+    buf_printf(out, "%-*s", TITLE_COLUMNS, "note");
+    text_wrap(out,
+              "computing takes no virtual time: times that come from timeouts, links and syncs "
+              "hold, but throughput, latency under load, and the length of starts, snapshots and "
+              "compactions mean nothing",
+              TITLE_COLUMNS, PRINT_WIDTH - TITLE_COLUMNS);
+}
+
+void output_etcd_note(unsigned differences, struct buf *out)
+{
+    struct buf text = {.mem = out->mem};
+    etcd_differences_write(differences, &text);
+    buf_printf(out, "%-*s", TITLE_COLUMNS, "note");
+    text_wrap(out, buf_cstr(&text), TITLE_COLUMNS, PRINT_WIDTH - TITLE_COLUMNS);
+    buf_printf(out, "%-*s", TITLE_COLUMNS, "on etcd:");
+    buf_fini(&text);
+}
+
+void print_platform_notes(const struct journal *journal, struct buf *out)
+{
+    const struct scenario *s = journal->given;
+    unsigned differences = journal_is_etcd(journal) ? 0 : etcd_differences(s);
+    if (journal_is_unmodified(journal) && !journal_is_real(journal)) {
+        output_computing_note(out);
+    }
+    if (differences == 0 || journal_is_real(journal)) {
+        return;
+    }
+    output_etcd_note(differences, out);
+    buf_add_str(out, "quorate run ");
+    text_shell_path(out, s->path);
+    buf_printf(out, " --seed %llu", (unsigned long long)journal->options.seed);
+    if (s->case_name != NULL) {
+        buf_add_str(out, " --case ");
+        text_shell_word(out, s->case_name);
+    }
+    buf_add_str(out, " --on sim:etcd\n");
+}

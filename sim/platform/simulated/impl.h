@@ -1,0 +1,57 @@
+/* The state of the simulated platform. Private to sim/platform/simulated. */
+#ifndef SIMULATED_IMPL_H
+#define SIMULATED_IMPL_H
+
+#include "host/host.h"
+#include "platform/driver.h"
+#include "polling/polling.h"
+#include "simulated/simulated.h"
+
+struct simulated {
+    struct platform platform;
+    struct world *world;
+    struct world_sink sink;
+    /* With an unmodified program as the server. */
+    const struct target *target; /* NULL: members are the built-in server */
+    struct native_program *program;
+    struct polling polling;
+    bool detached; /* the run is over: ends of processes are not reported */
+};
+
+struct simulated_machine {
+    struct machine machine;
+    struct host *host;
+};
+
+struct simulated_task {
+    struct task task;
+    struct node *node;
+    /* A member that is an unmodified program. */
+    struct polled_process polled;
+    struct task *poller; /* NULL: the task was never such a member */
+    /* A client of such members. */
+    struct observer relay;
+    struct observer *observer;
+    struct polling_wait end;
+};
+
+static inline struct simulated *simulated_of(const struct task *task)
+{
+    return (struct simulated *)task->machine->platform;
+}
+
+/* simulated.c */
+/* Reports how the process of the task has ended, with this exit code. */
+void simulated_report_end(struct simulated_task *t, int exit_code);
+
+/* unmodified.c */
+void unmodified_open(struct simulated *sim, const struct target *target);
+void unmodified_free(struct simulated *sim);
+/* `node` is how the task would start beside built-in members. */
+bool unmodified_start(struct simulated_task *t, const struct task_start *start,
+                      struct node_start *node);
+/* To be called before the node gets the signal. */
+void unmodified_signal(struct simulated_task *t, enum task_signal signal);
+bool unmodified_stacks(struct task *task, struct buf *out);
+
+#endif

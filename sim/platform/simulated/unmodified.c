@@ -1,0 +1,212 @@
+/* Members that are an unmodified program, their pollers, and the clients beside them. */
+#include "base/assert.h"
+#include "base/fmt.h"
+#include "base/url.h"
+#include "impl.h"
+#include "native/native.h"
+#include "target/target.h"
+
+/* How late a poll may show a change: its interval, the requests, and some turns of a busy host. */
+#define SLACK_NS (100 * MS_NS)
+#define WHY_MAX  512
+
+static void end_in_trouble(struct simulated *sim, const char *kind, const char *text)
+{
+    if (sim->platform.trouble == NULL) {
+        sim->platform.trouble = mem_strdup(sim->platform.mem, text, strlen(text));
+        sim->platform.trouble_kind = kind;
+        engine_stop(sim->platform.engine);
+    }
+}
+
+void unmodified_open(struct simulated *sim, const struct target *target)
+{
+    const struct native_options options = {.tap = NULL};
+    char why[WHY_MAX];
+    sim->target = target;
+    sim->platform.reports_all_events = false;
+    sim->platform.slack_ns = SLACK_NS;
+    polling_init(&sim->polling, sim->platform.engine, target->etcd);
+    sim->program = native_program_open(sim->platform.mem, target->path, &options, why, sizeof(why));
+    if (sim->program == NULL) {
+        end_in_trouble(sim, node_fault_name(NODE_UNSUPPORTED), why);
+    }
+}
+
+void unmodified_free(struct simulated *sim)
+{
+    if (sim->program != NULL) {
+        native_program_free(sim->program);
+    }
+}
+
+/* Pollers ---------------------------------------------------------------------------------------*/
+
+static void poller_turn(struct env *env, void *data)
+{
+    polling_turn(data, env);
+}
+
+static void wake_poller(struct polled_process *polled)
+{
+    const struct simulated_task *t = container_of(polled, struct simulated_task, polled);
+    node_call(simulated_node(t->poller), poller_turn, polled);
+}
+
+static void begin_poller(struct env *env)
+{
+    (void)env;
+}
+
+/* Reads the first URL of the last flag that begins with `prefix`. */
+static bool listen_url(const struct task *task, const struct node_start *start, const char *prefix,
+                       struct url *url)
+{
+    for (size_t i = start->arg_count; i-- > 0;) {
+        struct slice arg = slice_str(start->args[i]);
+        if (slice_starts_with(arg, prefix)) {
+            struct slice urls = slice_from(arg, strlen(prefix));
+            bool valid = url_parse(slice_cut(&urls, ','), url) == 0;
+            if (valid && strcmp(url->host, "0.0.0.0") == 0) {
+                fmt(url->host, sizeof(url->host), "%s", task->machine->address);
+            }
+            return valid;
+        }
+    }
+    return false;
+}
+
+/* The poller runs on the member's machine, so that no fault of a link lies between them. */
+static void start_poller(struct simulated_task *t, const struct node_start *member)
+{
+    static const struct env_program program = {"poller", begin_poller};
+    struct simulated *sim = simulated_of(&t->task);
+    struct url client;
+    struct url peer;
+    if (!listen_url(&t->task, member, "--listen-client-urls=", &client) ||
+        !listen_url(&t->task, member, "--listen-peer-urls=", &peer)) {
+        return; /* the member refuses to start */
+    }
+    if (t->poller == NULL) {
+        struct buf name = {.mem = sim->platform.mem};
+        buf_printf(&name, "%s poller", t->task.name);
+        t->poller = task_new(t->task.machine, buf_cstr(&name));
+        t->poller->hidden = true;
+    }
+    const struct node_start start = {.program = &program,
+                                     .args = &program.name,
+                                     .arg_count = 1,
+                                     .log_level = LOG_ERROR,
+                                     .never_busy = true};
+    int err = node_start(simulated_node(t->poller), &start);
+    ASSERT(err == 0);
+    t->polled.wake = wake_poller;
+    polling_add(&sim->polling, &t->polled,
+                &(struct polled_ports){client.host, peer.host, client.port, peer.port},
+                member->observer);
+}
+
+/* Members ---------------------------------------------------------------------------------------*/
+
+static void on_member_ended(struct node *node, void *data)
+{
+    struct simulated_task *t = data;
+    struct simulated *sim = simulated_of(&t->task);
+    struct buf text = {.mem = sim->platform.mem};
+    polling_remove(&t->polled);
+    if (sim->detached) {
+        return;
+    }
+    if (t->poller != NULL) {
+        node_crash(simulated_node(t->poller));
+    }
+    if (node_fault(node) == NODE_STUCK || node_fault(node) == NODE_UNSUPPORTED) {
+        buf_printf(&text, "%s: %s", t->task.name, node_fault_text(node));
+        end_in_trouble(sim, node_fault_name(node_fault(node)), buf_cstr(&text));
+    } else {
+        simulated_report_end(
+            t, polling_exit_code(node_exit_code(node), node_output(node, ENV_STDERR)));
+    }
+    buf_fini(&text);
+}
+
+static bool start_member(struct simulated_task *t, const struct node_start *built_in)
+{
+    struct simulated *sim = simulated_of(&t->task);
+    struct node_start start = *built_in;
+    const char **args = target_arguments(sim->target, built_in->args, built_in->arg_count,
+                                         sim->platform.mem, &start.arg_count);
+    start.args = args;
+    start.observer = NULL;
+    start.ended = on_member_ended;
+    bool started = sim->program != NULL && native_start(t->node, sim->program, &start) == 0;
+    if (started) {
+        start_poller(t, built_in);
+    }
+    mem_free(sim->platform.mem, args);
+    return started;
+}
+
+bool unmodified_stacks(struct task *task, struct buf *out)
+{
+    simulated_of(task)->detached = true;
+    return simulated_of(task)->target != NULL && native_stacks(simulated_node(task), out);
+}
+
+/* Clients ---------------------------------------------------------------------------------------*/
+
+static void relay_event(struct observer *observer, const struct obs_event *event)
+{
+    struct simulated_task *t = container_of(observer, struct simulated_task, relay);
+    t->observer->event(t->observer, event);
+}
+
+static void relay_call(struct observer *observer, const struct client_event *event)
+{
+    struct simulated_task *t = container_of(observer, struct simulated_task, relay);
+    polling_note_call(&simulated_of(&t->task)->polling, event);
+    if (t->observer->call != NULL) {
+        t->observer->call(t->observer, event);
+    }
+}
+
+static void report_client_end(struct engine_event *event)
+{
+    struct simulated_task *t = container_of(event, struct simulated_task, end.over);
+    polling_wait_cancel(&simulated_of(&t->task)->polling, &t->end);
+    simulated_report_end(t, node_exit_code(t->node));
+}
+
+static void on_client_ended(struct node *node, void *data)
+{
+    struct simulated_task *t = data;
+    t->end.over.run = report_client_end;
+    if (node_state(node) == NODE_EXITED) {
+        polling_wait(&simulated_of(&t->task)->polling, &t->end);
+    } else {
+        report_client_end(&t->end.over);
+    }
+}
+
+bool unmodified_start(struct simulated_task *t, const struct task_start *start,
+                      struct node_start *node)
+{
+    /* A server without an observer is no member, but a service such as discovery. */
+    if (start->program == NULL && start->observer != NULL) {
+        return start_member(t, node);
+    }
+    t->observer = start->observer;
+    t->relay = (struct observer){.event = relay_event, .call = relay_call};
+    node->observer = start->observer != NULL ? &t->relay : NULL;
+    node->ended = start->program != NULL ? on_client_ended : node->ended;
+    return node_start(t->node, node) == 0;
+}
+
+void unmodified_signal(struct simulated_task *t, enum task_signal signal)
+{
+    if (signal == SIGNAL_PAUSE || signal == SIGNAL_RESUME) {
+        t->polled.paused = signal == SIGNAL_PAUSE;
+    } else if (signal == SIGNAL_KILL && engine_is_set(&t->end.over)) {
+        report_client_end(&t->end.over);
+    }
+}

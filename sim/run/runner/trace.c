@@ -1,0 +1,59 @@
+/* Passes the lines of the engine's trace to the record and to the sink of the run's options. */
+#include "run.h"
+
+#define CAUSE_COLUMNS 40
+
+static void pass_on(struct run *run, struct run_line line)
+{
+    line.time_ns = journal_time(run->journal, line.time_ns);
+    run->journal->options.sink->line(run->journal->options.sink, &line);
+}
+
+void trace_release(struct run *run)
+{
+    run->holds_lines = false;
+    for (size_t i = 0; i < run->held.count; i++) {
+        pass_on(run, run->held.items[i]);
+    }
+    run->held.count = 0;
+}
+
+void trace_line(struct engine_sink *sink, const struct engine_line *line)
+{
+    struct run *run = container_of(sink, struct run, engine_sink);
+    const struct task *node = line->node != 0 ? run->platform->tasks.items[line->node - 1] : NULL;
+    struct buf text = {.mem = run->mem};
+    struct buf cause = {.mem = run->mem};
+    if (journal_is_real(run->journal)) {
+        real_keep_line(run, line);
+        return;
+    }
+    if (node != NULL && node->hidden) {
+        return;
+    }
+    if (run->journal->record != NULL) {
+        for (size_t i = run->journal->platform.node_names.count; i < line->node; i++) {
+            *PUSH(run, run->journal->platform.node_names) = run->platform->tasks.items[i]->name;
+        }
+        record_line(run->journal, line);
+    }
+    if (run->journal->options.sink == NULL) {
+        return;
+    }
+    format_names(run->journal, line->text, &text);
+    record_words(run->journal, line->cause, line->node, CAUSE_COLUMNS, &cause);
+    const struct run_line out = {.time_ns = line->time_ns,
+                                 .event = line->event,
+                                 .cause = line->cause,
+                                 .node = node != NULL ? node->name : "",
+                                 .kind = line->kind,
+                                 .text = buf_cstr(&text),
+                                 .cause_text = buf_cstr(&cause)};
+    if (run->holds_lines) {
+        *PUSH(run, run->held) = out;
+        return;
+    }
+    pass_on(run, out);
+    buf_fini(&cause);
+    buf_fini(&text);
+}

@@ -5,43 +5,41 @@
 #include "base/duration.h"
 #include "impl.h"
 
-/* A leader does not notice a jump of its clock by less than this, and leases outlive one such jump
- * (core/server/lease/leases.c). */
-#define UNNOTICED_NS (300 * MS_NS)
-
 /* Returns the largest sum of the jumps of one clock in this time that were too short to be noticed.
  */
 static int64_t leases_early_ns(const void *data, int64_t from_ns, int64_t to_ns)
 {
-    const struct journal *journal = data;
+    const struct facts *known = data;
     int64_t most = 0;
-    for (size_t m = 0; m < journal->member_count; m++) {
-        int64_t sum = 0;
-        for (size_t i = 0; i < journal->jumps.count; i++) {
-            const struct clock_jump *jump = &journal->jumps.items[i];
-            bool counts = (jump->victims & bit(m)) != 0 && jump->time_ns >= from_ns &&
-                          jump->time_ns <= to_ns && jump->forward_ns < UNNOTICED_NS;
-            sum += counts ? jump->forward_ns : 0;
-        }
+    for (size_t m = 0; m < known->journal->member_count; m++) {
+        int64_t sum = facts_jumps_ns(known, m, from_ns, to_ns, known->limits.unnoticed_jump_ns);
         most = sum > most ? sum : most;
     }
     return most;
 }
 
-bool has_clock_faults(const struct journal *journal)
+static void read_calms(const struct facts *known, struct answers_facts *facts)
 {
-    for (size_t i = 0; i < journal->faults.count; i++) {
-        if (fault_meets(&journal->faults.items[i], "clock", 0, INT64_MAX)) {
-            return true;
-        }
+    struct journal *journal = known->journal;
+    const struct periods calm = facts_calm(known);
+    struct answers_calm *calms = mem_zalloc(journal->mem, calm.count + 1, sizeof(*calms));
+    struct period settled;
+    for (size_t i = 0; i < calm.count; i++) {
+        calms[i] = (struct answers_calm){calm.items[i].from_ns, calm.items[i].to_ns, true};
     }
-    return false;
+    facts->calms = calms;
+    facts->calm_count = calm.count;
+    if (facts_settled(known, &settled)) {
+        /* Members that the settle phase has not healed may still have faults. */
+        calms[facts->calm_count++] = (struct answers_calm){settled.from_ns, settled.to_ns, false};
+    }
 }
 
 /* Sets what automatic compaction keeps at least. A member notes the revision ten times in a
  * retention, so the one at which it compacts may be a little younger. */
-static void read_retention(const struct journal *journal, struct answers_facts *facts)
+static void read_retention(const struct facts *known, struct answers_facts *facts)
 {
+    const struct journal *journal = known->journal;
     int64_t revisions = INT64_MAX;
     int64_t kept_ns = INT64_MAX;
     size_t by_revision = 0;
@@ -68,7 +66,7 @@ static void read_retention(const struct journal *journal, struct answers_facts *
     if (!facts->auto_compaction || journal_is_polled(journal) || journal->epochs.count > 1) {
         return;
     }
-    if (by_revision == 0 && !has_clock_faults(journal)) {
+    if (by_revision == 0 && !facts_had(known, SHIFTS_CLOCK, NOT_YET_NS)) {
         facts->kept_ns = kept_ns / 10 * 8;
     } else if (by_revision == modes && modes >= journal->member_count && revisions != INT64_MAX) {
         facts->kept_revisions = revisions;
@@ -77,25 +75,27 @@ static void read_retention(const struct journal *journal, struct answers_facts *
 
 /* Returns the least time to live of signed tokens. It is known if all members have the same key,
  * the default of 5 minutes, and clocks that agree. An expiry is rounded down to seconds. */
-static int64_t signed_ttl_ns(const struct journal *journal, const char *first)
+static int64_t signed_ttl_ns(const struct facts *known, const char *first)
 {
+    const struct journal *journal = known->journal;
     size_t cursor = 0;
-    bool known = slice_starts_with(slice_str(first), "jwt") && strstr(first, "ttl=") == NULL &&
-                 !journal_is_polled(journal) && !has_clock_faults(journal);
+    bool same = slice_starts_with(slice_str(first), "jwt") && strstr(first, "ttl=") == NULL &&
+                !journal_is_polled(journal) && !facts_had(known, SHIFTS_CLOCK, NOT_YET_NS);
     size_t count = 0;
     for (const char *text; (text = flag_next(journal, "auth-token", &cursor)) != NULL;) {
-        known = known && strcmp(text, first) == 0;
+        same = same && strcmp(text, first) == 0;
         count += cursor <= journal->member_count;
     }
-    return known && count == journal->member_count ? 290 * SEC_NS : 1;
+    return same && count == journal->member_count ? 290 * SEC_NS : 1;
 }
 
-static int64_t token_ttl_ns(const struct journal *journal)
+static int64_t token_ttl_ns(const struct facts *known)
 {
+    const struct journal *journal = known->journal;
     size_t cursor = 0;
     uint64_t seconds = flag_lowest(journal, "auth-token-ttl", 300);
     const char *kind = flag_next(journal, "auth-token", &cursor);
-    return kind != NULL    ? signed_ttl_ns(journal, kind)
+    return kind != NULL    ? signed_ttl_ns(known, kind)
            : seconds < 300 ? (int64_t)seconds * SEC_NS
                            : 300 * SEC_NS;
 }
@@ -123,7 +123,7 @@ static int64_t notify_ns(const struct journal *journal)
 
 static size_t epoch_of(const void *data, uint64_t member, const char *endpoint, int64_t time_ns)
 {
-    const struct journal *journal = data;
+    const struct journal *journal = ((const struct facts *)data)->journal;
     if (member != 0) {
         return epoch_of_answer(journal, member, time_ns);
     }
@@ -138,9 +138,9 @@ static size_t epoch_of(const void *data, uint64_t member, const char *endpoint, 
 
 static bool runs(const void *data, const char *endpoint, int64_t time_ns)
 {
-    const struct oracle_sample *sample = journal_sample_at(data, time_ns);
-    size_t member = journal_find_endpoint(data, endpoint);
-    return sample != NULL && member != SIZE_MAX && (sample->running & bit(member)) != 0;
+    const struct facts *known = data;
+    size_t member = journal_find_endpoint(known->journal, endpoint);
+    return member != SIZE_MAX && (facts_at(known, time_ns).running & bit(member)) != 0;
 }
 
 static const struct answers_epoch *epochs_of(struct journal *journal)
@@ -152,20 +152,6 @@ static const struct answers_epoch *epochs_of(struct journal *journal)
         epochs[i] = (struct answers_epoch){epoch->parent, kept > 0 ? kept : -1, epoch->time_ns};
     }
     return epochs;
-}
-
-const struct op *op_of_call(const struct journal *journal, const struct call *call)
-{
-    const struct call_client *client = call->route->client;
-    const char *name = client->source == SOURCE_COMMAND ? "ctl" : client->name;
-    for (size_t i = journal->ops.count; i > 0; i--) {
-        const struct op *op = &journal->ops.items[i - 1];
-        if (op->call_ns <= call->queued_ns && op->return_ns >= call->end_ns &&
-            strcmp(op->client, name) == 0) {
-            return op;
-        }
-    }
-    return NULL;
 }
 
 static const struct answers_start *starts_of(struct journal *journal)
@@ -206,13 +192,14 @@ static struct failure *fail(struct journal *journal, const struct rule *rule, co
                        (struct breach){.text = journal_copy(journal, slice_str(text)), .op = op});
 }
 
-static void check(struct journal *journal, struct answers_verdict *verdict)
+static void check(const struct facts *known, struct answers_verdict *verdict)
 {
+    struct journal *journal = known->journal;
     struct answers_facts facts = {
-        .token_ttl_ns = token_ttl_ns(journal),
+        .token_ttl_ns = token_ttl_ns(known),
         .round_trip_ns = journal_is_polled(journal) ? 0 : journal->oracle.timeouts.round_trip_ns,
         .notify_ns = notify_ns(journal),
-        .delay_ns = oracle_delay_ns(&journal->oracle.timeouts),
+        .delay_ns = known->limits.write_ns,
         .election_ns = journal->oracle.timeouts.election_ns,
         .txn_ops_max = flag_lowest(journal, "max-txn-ops", 128),
         .request_bytes_max = flag_lowest(journal, "max-request-bytes", UINT64_C(1536) * 1024),
@@ -227,11 +214,11 @@ static void check(struct journal *journal, struct answers_verdict *verdict)
         .epoch_of = epoch_of,
         .runs = runs,
         .early_ns = leases_early_ns,
-        .grace_ns = UNNOTICED_NS,
-        .data = journal,
+        .grace_ns = known->limits.unnoticed_jump_ns,
+        .data = known,
     };
-    facts.calm_count = calms_find(journal, &facts.calms);
-    read_retention(journal, &facts);
+    read_calms(known, &facts);
+    read_retention(known, &facts);
     if (journal_is_real(journal)) {
         struct buf text = {.mem = journal->mem};
         answers_store(&journal->calls, &facts, &text);
@@ -301,24 +288,24 @@ static void add_excuses(struct journal *journal, const struct answers_verdict *v
     }
 }
 
-void judge_histories(struct judge *judge)
+void judge_histories(const struct facts *known)
 {
-    struct journal *journal = judge->journal;
+    struct journal *journal = known->journal;
     struct answers_verdict verdict;
-    check(journal, &verdict);
+    check(known, &verdict);
     journal->histories = summary(&verdict);
     add_excuses(journal, &verdict);
-    judge->undecided = verdict.skipped[ANSWERS_REVISIONS];
+    journal->undecided = verdict.skipped[ANSWERS_REVISIONS];
 }
 
-void judge_undecided(struct judge *judge)
+void judge_undecided(const struct facts *known)
 {
-    struct journal *journal = judge->journal;
-    if (judge->undecided == NULL) {
+    struct journal *journal = known->journal;
+    if (journal->undecided == NULL) {
         rule_held(journal, RULE_DECIDED);
         return;
     }
     const char *text =
-        journal_text(journal, "the answers could not be judged: %s", judge->undecided);
+        journal_text(journal, "the answers could not be judged: %s", journal->undecided);
     rule_broken(journal, RULE_DECIDED, (struct breach){.text = text});
 }

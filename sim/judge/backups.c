@@ -132,9 +132,9 @@ static void read_stream(const struct journal *journal, const struct call *call, 
     }
 }
 
-void judge_backups(struct judge *judge)
+void judge_backups(const struct facts *facts)
 {
-    struct journal *journal = judge->journal;
+    struct journal *journal = facts->journal;
     struct buf bytes = {.mem = journal->mem};
     for (size_t i = 0; i < journal->calls.calls.count && journal->failures.count == 0; i++) {
         const struct call *call = &journal->calls.calls.items[i];

@@ -1,4 +1,6 @@
 /* The list of judges: when each is called, and in which order. */
+#include "judge/judge.h"
+
 #include "impl.h"
 
 /* When a judge runs. After a failure, most would only find its consequences. */
@@ -10,7 +12,7 @@ enum turn {
 };
 
 struct listed {
-    void (*judge)(struct judge *judge);
+    void (*judge)(const struct facts *facts);
     enum turn turn;
     /* A rule without whose preconditions the judge does not run; RULE_COUNT: it needs none. If its
      * rules differ in them, the judge asks rule_applies for the others. */
@@ -18,9 +20,7 @@ struct listed {
 };
 
 static const struct listed after_timeline[] = {
-    {judge_step_downs, ALWAYS, RULE_CHECK_QUORUM},
-    {predictions_end, ALWAYS, RULE_COUNT},
-    {stable_leader_end, UNLESS_FAILED, RULE_STABLE_LEADER},
+    {judge_stable_leaders, UNLESS_FAILED, RULE_STABLE_LEADER},
     {judge_leftovers, UNLESS_FAILED, RULE_EXPECT_END},
     {judge_lost_writes, WITH_PREVIOUS, RULE_EPOCH_LOST},
     {judge_ends, UNLESS_FAILED, RULE_EXPECT_END},
@@ -46,9 +46,9 @@ static const struct listed after_run[] = {
     {judge_vacuous, UNLESS_FAILED, RULE_SOME_SUCCESS},
 };
 
-static void call_listed(struct judge *judge, const struct listed *list, size_t count)
+static void call_listed(const struct facts *facts, const struct listed *list, size_t count)
 {
-    struct journal *journal = judge->journal;
+    struct journal *journal = facts->journal;
     size_t failures = journal->failures.count;
     bool has_turn = true;
     for (const struct listed *entry = list; entry < list + count; entry++) {
@@ -60,31 +60,7 @@ static void call_listed(struct judge *judge, const struct listed *list, size_t c
         }
         failures = journal->failures.count;
         if (has_turn && (entry->rule == RULE_COUNT || rule_applies(journal, entry->rule))) {
-            entry->judge(judge);
-        }
-    }
-}
-
-void judge_observed(struct judge *judge, const struct member_view *m, const struct obs_event *e)
-{
-    if (judge->follows && judge->journal->phase <= RUN_TIMELINE) {
-        prompt_observed(judge, m, e);
-        stable_leader_observed(judge, m, e);
-        deadline_observed(judge, m, e);
-    }
-}
-
-void judge_timeline(struct judge *judge)
-{
-    call_listed(judge, after_timeline, sizeof(after_timeline) / sizeof(after_timeline[0]));
-}
-
-void judge_run(struct judge *judge)
-{
-    call_listed(judge, after_run, sizeof(after_run) / sizeof(after_run[0]));
-    for (enum rule_name rule = 0; rule < RULE_COUNT; rule++) {
-        if (!rule_at(rule)->when_asked) {
-            (void)rule_applies(judge->journal, rule);
+            entry->judge(facts);
         }
     }
 }
@@ -92,28 +68,60 @@ void judge_run(struct judge *judge)
 struct judge *judge_new(struct journal *journal)
 {
     struct judge *judge = mem_zalloc(journal->mem, 1, sizeof(*judge));
-    judge->journal = journal;
-    judge->follows = rule_applies(journal, RULE_WRITE_DEADLINE);
-    judge->view = mem_zalloc(journal->mem, 1, sizeof(*judge->view));
-    for (size_t i = 0; i < SCENARIO_MEMBERS_MAX; i++) {
-        judge->notes[i].removed_ns = NOT_YET_NS;
-    }
+    judge->facts = facts_new(journal);
+    judge->service = service_new(judge->facts);
     return judge;
 }
 
-bool deadline_is_due(const struct judge *judge)
+void judge_observed(struct judge *judge, const struct member_view *m, const struct obs_event *e)
 {
-    return judge->deadline.changed || journal_now(judge->journal) >= judge->deadline.due_ns;
+    if (facts_follow_leader(judge->facts)) {
+        facts_observed(judge->facts, m, e);
+        service_observed(judge->service, m, e);
+    }
+}
+
+static void look(struct judge *judge, bool faults)
+{
+    if (facts_follow_leader(judge->facts)) {
+        service_before_look(judge->service);
+        facts_look(judge->facts, faults);
+        service_after_look(judge->service);
+    }
+}
+
+void judge_changed(struct judge *judge)
+{
+    step_down_update(judge->service);
+    facts_survey(judge->facts);
+    look(judge, true);
+}
+
+void judge_due(struct judge *judge)
+{
+    look(judge, false);
 }
 
 void judge_disturbance(struct judge *judge, uint64_t victims)
 {
-    judge->disturbed = true;
-    oracle_input_update(judge);
-    judge->disturbed = false;
-    for (size_t i = 0; i < judge->journal->member_count; i++) {
-        if ((victims & bit(i)) != 0 && judge->journal->members[i].spec->startable) {
-            deadline_disturbed(judge, i);
+    step_down_update(judge->service);
+    facts_disturbed(judge->facts, victims);
+}
+
+void judge_timeline(struct judge *judge)
+{
+    judge_step_downs(judge->service);
+    facts_end_timeline(judge->facts);
+    call_listed(judge->facts, after_timeline, sizeof(after_timeline) / sizeof(after_timeline[0]));
+}
+
+void judge_run(struct judge *judge)
+{
+    facts_finish(judge->facts);
+    call_listed(judge->facts, after_run, sizeof(after_run) / sizeof(after_run[0]));
+    for (enum rule_name rule = 0; rule < RULE_COUNT; rule++) {
+        if (!rule_at(rule)->when_asked) {
+            (void)rule_applies(judge->facts->journal, rule);
         }
     }
 }

@@ -14,9 +14,9 @@ static bool had_no_effect(struct journal *journal, const struct call *call)
     return call->end == CALL_END_UNPROCESSED || refused;
 }
 
-void judge_repeats(struct judge *judge)
+void judge_repeats(const struct facts *facts)
 {
-    struct journal *journal = judge->journal;
+    struct journal *journal = facts->journal;
     const struct call *calls = journal->calls.calls.items;
     for (size_t i = 0; i < journal->calls.calls.count; i++) {
         const struct call *call = &calls[i];

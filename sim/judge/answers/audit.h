@@ -200,7 +200,7 @@ const struct answers_calm *audit_calm_of(const struct audit *a, const struct exc
 /* Returns the time in which a connection carries so many bytes. */
 static inline int64_t transfer_time_ns(const struct answers_facts *facts, size_t bytes)
 {
-    return (int64_t)(bytes / ROUND_TRIP_BYTES) * facts->round_trip_ns;
+    return call_carry_ns(bytes, facts->round_trip_ns);
 }
 /* Returns how long a member may lag, or delay a response, without any fault. */
 static inline int64_t audit_patience_ns(const struct audit *a)

@@ -37,7 +37,7 @@ static void on_member_reported(void *listener, const struct member *m, const str
 static void on_role_changed(void *listener, struct member *m)
 {
     struct run *run = listener;
-    step_down_end(run->judge, m->view);
+    step_down_end(run->judge->service, m->view);
 }
 
 static void on_step_ended(void *listener, size_t index)

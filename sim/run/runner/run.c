@@ -45,11 +45,10 @@ static void after_event(struct engine_watch *watch)
     if (run->timeline->cluster.changed) {
         run->timeline->cluster.changed = false;
         cluster_survey(&run->timeline->cluster, run->timeline->client_host);
-        oracle_input_update(run->judge);
-        deadline_update(run->judge, true);
-    } else if (deadline_is_due(run->judge)) {
+        judge_changed(run->judge);
+    } else if (facts_are_due(run->judge->facts)) {
         cluster_survey(&run->timeline->cluster, NULL);
-        deadline_update(run->judge, false);
+        judge_due(run->judge);
     }
     if (run->timeline->changed || (run->timeline->asks_disks && run->timeline->watched > 0)) {
         run->timeline->changed = false;
@@ -337,7 +336,6 @@ void run_go(struct run *run)
 {
     int64_t wall = clock_ns(CLOCK_MONOTONIC);
     int64_t cpu = cpu_ns();
-    oracle_input_begin(run->judge);
     boot_begin(run->timeline);
     if (journal_is_polled(run->journal)) {
         warm_up_until_ready(run);

@@ -90,6 +90,7 @@ struct journal {
     struct prediction oracle;
     ARRAY(struct failure) failures;
     const char *histories; /* the verdict on the histories of clients, in words */
+    const char *undecided; /* why they could not be judged; NULL: they could */
     ARRAY(struct caveat) caveats;
     struct rule_tally tally;
 

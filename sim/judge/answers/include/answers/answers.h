@@ -15,9 +15,6 @@
 #include "journal/call.h"
 #include "rules/rule.h"
 
-/* A connection carries at least this much in a round trip: half of the window of HTTP/2. */
-#define ROUND_TRIP_BYTES 32768
-
 /* A start of a member's process. Afterwards the member may show older states than before. */
 struct answers_start {
     uint64_t member;
@@ -53,7 +50,7 @@ struct answers_facts {
     int64_t notify_ns;      /* longest interval of progress notifications; 0: not known */
     int64_t election_ns;    /* longest election timeout of any member */
     int64_t delay_ns;      /* longest time for the messages and syncs of a request without faults */
-    int64_t round_trip_ns; /* of a connection, see ROUND_TRIP_BYTES */
+    int64_t round_trip_ns; /* of a connection, see call_carry_ns */
     size_t txn_ops_max;    /* lowest --max-txn-ops of any member */
     size_t request_bytes_max; /* lowest --max-request-bytes of any member */
     int64_t zero_ns;          /* the time that messages print as 0 */

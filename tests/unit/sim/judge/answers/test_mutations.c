@@ -7,7 +7,7 @@
 #include "answers/answers.h"
 #include "base/fmt.h"
 #include "base/hash.h"
-#include "judge/impl.h"
+#include "judge/judge.h"
 
 /* Number of answers in which each field is changed. */
 #define TRIES 2
@@ -91,7 +91,7 @@ static void judge_with(struct slice bytes, const char *path)
     struct answers_verdict verdict;
     *stored = call_bytes_keep(calls, bytes);
     answers_judge(calls, &facts, &verdict);
-    judge_member_answers(judge);
+    judge_member_answers(judge->facts);
     *stored = original;
     if (verdict.rule != NULL || journal->failures.count > 0) {
         journal->failures.count = 0;

@@ -2,7 +2,6 @@
 #include "played.h"
 
 #include "base/fmt.h"
-#include "judge/impl.h"
 
 #define CLUSTER HEAD "members: 3\nleader: n1\nprobe: {put: 100ms}\nuntil: 10s\n"
 #define FAR     CLUSTER "sites: {a: n1, b: n2, c: n3}\nround-trip: 100ms\n"
@@ -65,7 +64,7 @@ static enum verdict verdict_of_request(const char *text, int64_t late_ns)
     struct journal *journal = f.run->journal;
     struct op *op = &journal->ops.items[5];
     op->return_ns = op->call_ns + journal->oracle.bound_ns + late_ns;
-    judge_predictions(f.run->judge);
+    judge_predictions(f.run->judge->facts);
     enum verdict verdict = run_summary(f.run).verdict;
     teardown(&f);
     return verdict;

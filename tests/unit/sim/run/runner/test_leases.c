@@ -4,7 +4,7 @@
 #include "answers/answers.h"
 #include "base/duration.h"
 #include "base/fmt.h"
-#include "judge/impl.h"
+#include "facts/troubles.h"
 
 /* Returns the first lease whose end a client has seen. */
 static struct op *ended_lease(struct run *run)
@@ -119,7 +119,6 @@ static void
 test_late_leases_are_judged_again_once_a_put_succeeds_after_the_alarm_corrupt(void **state)
 {
     struct fixture f;
-    const struct answers_calm *calms;
     (void)state;
     setup(&f, "version: 1\nscenario: t\nmembers: [n1]\nuntil: 10s\nprobe: {put: 1s}\n", false);
     go(&f);
@@ -130,10 +129,11 @@ test_late_leases_are_judged_again_once_a_put_succeeds_after_the_alarm_corrupt(vo
     }
     put->end = CALL_END_ERROR;
     put->status = GRPC_DATA_LOSS;
-    assert_true(calms_find(journal, &calms) >= 2);
-    assert_int_equal(calms[0].to_ns, put[-1].queued_ns);
-    assert_int_equal(calms[1].from_ns, put[1].end_ns);
-    assert_int_equal(calms[1].to_ns, journal->end_ns);
+    const struct periods calm = facts_calm(f.run->judge->facts);
+    assert_int_equal(calm.count, 2);
+    assert_int_equal(calm.items[0].to_ns, put[-1].queued_ns);
+    assert_int_equal(calm.items[1].from_ns, put[1].end_ns);
+    assert_int_equal(calm.items[1].to_ns, journal->end_ns);
     teardown(&f);
 }
 
@@ -141,7 +141,6 @@ test_late_leases_are_judged_again_once_a_put_succeeds_after_the_alarm_corrupt(vo
 static int64_t calm_after_cut_ns(const char *backoff)
 {
     struct fixture f;
-    const struct answers_calm *calms;
     char text[256];
     fmt(text, sizeof(text),
         "version: 1\nscenario: t\nmembers: 3\nleader: n1\nuntil: 20s\nmachines: {tcp-backoff: %s}\n"
@@ -150,9 +149,9 @@ static int64_t calm_after_cut_ns(const char *backoff)
     setup(&f, text, false);
     go(&f);
     struct journal *journal = f.run->journal;
-    size_t last = calms_find(journal, &calms) - 1;
-    last -= !calms[last].everywhere; /* the settle phase */
-    int64_t after_ns = calms[last].from_ns - journal->zero_ns - journal->oracle.bound_ns;
+    const struct periods calm = facts_calm(f.run->judge->facts);
+    int64_t after_ns =
+        calm.items[calm.count - 1].from_ns - journal->zero_ns - journal->oracle.bound_ns;
     teardown(&f);
     return after_ns;
 }

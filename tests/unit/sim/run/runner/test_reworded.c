@@ -6,7 +6,7 @@
 
 #include "told.h"
 
-#include "judge/impl.h"
+#include "judge/expect/impl.h"
 
 /* Reads a program. Its size is returned in *size; to be freed. */
 static char *read_program(const char *name, size_t *size)

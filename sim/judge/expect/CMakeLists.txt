@@ -1,0 +1,1 @@
+quorate_module(expect DEPS facts figures)

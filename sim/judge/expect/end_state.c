@@ -1,0 +1,108 @@
+/* Judges the expectations for the end of the timeline. */
+#include "base/assert.h"
+#include "base/duration.h"
+#include "impl.h"
+
+static void fail_end(struct journal *journal, enum rule_name rule, struct position at,
+                     const char *what, const char *expected, const char *got)
+{
+    struct buf text;
+    buf_init(&text, journal->mem);
+    failure_add_place(journal, at, &text);
+    buf_printf(&text, "%s at the end was not as expected", what);
+    failure_add_line(&text, "expected", expected);
+    failure_add_line(&text, "got", got);
+    failure_add_why(journal, journal->end_ns, &text);
+    rule_broken(journal, rule,
+                (struct breach){.text = buf_cstr(&text),
+                                .name = rule != RULE_EXPECT_MAY ? what : NULL,
+                                .place = failure_place(journal, at)});
+}
+
+static void judge_number(struct journal *journal, enum rule_name rule, const struct compare *c,
+                         const char *what, int64_t got)
+{
+    if (c->op == COMPARE_NONE || !rule_applies(journal, rule)) {
+        return;
+    }
+    if (scenario_compare(c, got)) {
+        rule_held(journal, rule);
+    } else {
+        fail_end(
+            journal, rule, c->at, what,
+            journal_text(journal, "%s %lld", scenario_compare_name(c->op), (long long)c->value),
+            journal_text(journal, "%lld", (long long)got));
+    }
+}
+
+static void judge_leader(struct journal *journal, const struct end_expect *e)
+{
+    size_t leader = journal_leader(journal);
+    size_t wanted = e->leader == END_LEADER_MEMBER ? e->leader_member : SIZE_MAX;
+    bool by_site = e->leader == END_LEADER_SITE;
+    if (e->leader == END_LEADER_UNASKED) {
+        return;
+    }
+    if (by_site ? leader != SIZE_MAX && journal->members[leader].spec->site == e->leader_member
+                : leader == wanted) {
+        rule_held(journal, RULE_EXPECT_END);
+        return;
+    }
+    fail_end(journal, RULE_EXPECT_END, e->leader_at, "leader",
+             by_site              ? journal->s->sites[e->leader_member].name
+             : wanted == SIZE_MAX ? "none"
+                                  : journal->members[wanted].spec->name,
+             leader == SIZE_MAX ? "none" : journal->members[leader].spec->name);
+}
+
+static void judge_roles(struct journal *journal, const struct end_expect *e)
+{
+    for (size_t i = 0; i < e->role_count; i++) {
+        const struct role_expect *r = &e->roles[i];
+        const struct member_view *m = &journal->members[r->member];
+        const char *got = m->running ? obs_role_name(m->role) : "down";
+        if (strcmp(got, scenario_role_name(r->role)) == 0) {
+            rule_held(journal, RULE_EXPECT_END);
+        } else {
+            fail_end(journal, RULE_EXPECT_END, r->at,
+                     journal_text(journal, "role of %s", m->spec->name),
+                     scenario_role_name(r->role), got);
+        }
+    }
+}
+
+void judge_ends(const struct facts *facts)
+{
+    struct journal *journal = facts->journal;
+    int64_t ok = 0;
+    for (size_t i = 0; i < journal->ops.count; i++) {
+        ok +=
+            journal->ops.items[i].return_ns != NEVER_NS && journal->ops.items[i].outcome == LOAD_OK;
+    }
+    int64_t whole = journal->end_ns - journal->zero_ns;
+    int64_t may = oracle_track_share(&journal->oracle.predicted, ORACLE_MAY, journal->zero_ns,
+                                     journal->end_ns);
+    for (size_t i = 0; i < journal->s->end_count; i++) {
+        const struct end_expect *e = &journal->s->ends[i];
+        judge_leader(journal, e);
+        judge_number(journal, RULE_EXPECT_END, &e->voters, "voters",
+                     (int64_t)journal->newest.voter_count);
+        judge_number(journal, RULE_EXPECT_END, &e->quorum, "quorum",
+                     (int64_t)oracle_quorum(journal->newest.voter_count));
+        judge_number(journal, RULE_EXPECT_END, &e->ops_ok, "ops-ok", ok);
+        /* The percentage is rounded up, so that 15.1 % is not accepted as 15 %. */
+        judge_number(journal, RULE_EXPECT_MAY, &e->oracle_may, "oracle-may",
+                     whole > 0 ? (may * 100 + whole - 1) / whole : 0);
+        judge_roles(journal, e);
+    }
+}
+
+void judge_key(struct journal *journal, const struct key_expect *e, const char *got)
+{
+    if (got == NULL) {
+        rule_held(journal, RULE_EXPECT_KEY);
+        return;
+    }
+    fail_end(journal, RULE_EXPECT_KEY, e->at, journal_text(journal, "key %s", e->key),
+             e->value != NULL ? e->value : "the key does not exist", got);
+}

@@ -1,0 +1,117 @@
+/* Judges the expectations about figures, at the end and during intervals. */
+#include "figures/figures.h"
+#include "impl.h"
+
+struct figure_judging {
+    struct journal *journal;
+    struct figures figures;
+    const char *during; /* the interval as it stands in the file; NULL: the whole timeline */
+};
+
+static const char *subject_of(struct journal *journal, enum figure_kind kind, size_t group)
+{
+    const char *name = kind == FIGURE_SERVED ? "percentage served" : figure_types[kind].name;
+    if (group == GROUP_CLUSTER || group == GROUP_EACH) {
+        return name;
+    }
+    return journal_text(journal, "%s of %s", name, scenario_group_name(journal->s, group));
+}
+
+static void begin_text(struct figure_judging *j, const struct figure_expect *e, const char *subject,
+                       struct buf *text)
+{
+    failure_add_place(j->journal, e->compare.at, text);
+    buf_printf(text, "%s %s%s", subject, j->during != NULL ? "during " : "at the end",
+               j->during != NULL ? j->during : "");
+}
+
+static void judge_value(struct figure_judging *j, const struct figure_expect *e, size_t group,
+                        int64_t value)
+{
+    struct buf text = {.mem = j->journal->mem};
+    struct buf got = {.mem = j->journal->mem};
+    if (scenario_compare(&e->compare, value / e->step * e->step)) {
+        rule_held(j->journal, RULE_EXPECT_FIGURE);
+        return;
+    }
+    const char *subject = subject_of(j->journal, e->kind, group);
+    begin_text(j, e, subject, &text);
+    buf_add_str(&text, " was not as expected");
+    failure_add_line(&text, "expected", e->text);
+    if (figure_types[e->kind].unit == UNIT_DURATION) {
+        char exact[32];
+        duration_format(exact, sizeof(exact), value / US_NS * US_NS);
+        buf_add_str(&got, exact);
+    } else {
+        figure_write(e->kind, value, &got);
+    }
+    failure_add_line(&text, "got", buf_cstr(&got));
+    rule_broken(j->journal, RULE_EXPECT_FIGURE,
+                (struct breach){.text = buf_cstr(&text),
+                                .name = subject,
+                                .place = failure_place(j->journal, e->compare.at)});
+}
+
+static void judge_missing(struct figure_judging *j, const struct figure_expect *e)
+{
+    struct buf text = {.mem = j->journal->mem};
+    if (e->kind == FIGURE_SERVED && j->during == NULL && e->group != GROUP_EACH) {
+        /* A client may never begin if no member answers it. */
+        judge_value(j, e, e->group, 0);
+        return;
+    }
+    begin_text(j, e, subject_of(j->journal, e->kind, e->group), &text);
+    buf_add_str(&text, " cannot be judged: no request in this time counts for it (`load` or "
+                       "`probe` sends them)");
+    rule_broken(j->journal, RULE_EXPECT_ATTEMPTS,
+                (struct breach){.text = buf_cstr(&text),
+                                .place = failure_place(j->journal, e->compare.at)});
+}
+
+static void judge_one(struct figure_judging *j, const struct figure_expect *e)
+{
+    bool found = false;
+    for (size_t i = 0; i < j->figures.list.count; i++) {
+        const struct figure *f = &j->figures.list.items[i];
+        if (f->kind == e->kind && (f->group == e->group || e->group == GROUP_EACH)) {
+            judge_value(j, e, f->group, f->value);
+            found = true;
+        }
+    }
+    if (found) {
+        rule_held(j->journal, RULE_EXPECT_ATTEMPTS);
+    } else {
+        judge_missing(j, e);
+    }
+}
+
+static void judge_list(struct journal *journal, const struct figure_expects *list,
+                       const char *during, int64_t from_ns, int64_t to_ns)
+{
+    if (list->count == 0) {
+        return;
+    }
+    struct figure_judging j = {journal, figures_during(journal, from_ns, to_ns), during};
+    for (size_t i = 0; i < list->count; i++) {
+        judge_one(&j, &list->items[i]);
+    }
+    figures_fini(&j.figures);
+}
+
+void judge_figures(const struct facts *facts)
+{
+    struct journal *journal = facts->journal;
+    for (size_t i = 0; i < journal->s->end_count; i++) {
+        judge_list(journal, &journal->s->ends[i].figures, NULL, journal->zero_ns, journal->end_ns);
+    }
+    for (size_t i = 0; i < journal->s->interval_count; i++) {
+        const struct interval_expect *e = &journal->s->intervals[i];
+        int64_t from_ns = journal_point_ns(journal, &e->from);
+        int64_t to_ns = journal_point_ns(journal, &e->to);
+        if (e->figures.count > 0 && (from_ns == NEVER_NS || to_ns == NEVER_NS)) {
+            fail_open_interval(journal, e);
+        } else {
+            judge_list(journal, &e->figures, e->text, from_ns, to_ns);
+        }
+    }
+}

@@ -1,0 +1,33 @@
+/* What the files of sim/judge/expect share. */
+#ifndef EXPECT_IMPL_H
+#define EXPECT_IMPL_H
+
+#include "expect/expect.h"
+#include "facts/details.h"
+#include "facts/requests.h"
+#include "facts/troubles.h"
+#include "journal/judging.h"
+
+#define ATTEMPTS_MIN 3
+
+struct rewording {
+    const char *before;
+    const char *today;
+};
+
+/* intervals.c */
+void fail_open_interval(struct journal *journal, const struct interval_expect *e);
+
+/* reworded.c */
+/* Ends with a row of NULL. */
+extern const struct rewording rewordings[];
+/* True if the output has the expected text, or a message that had this text before it was
+ * reworded. */
+bool has_expected_text(const char *output, const char *expected);
+
+/* failure_text.c */
+void failure_add_quoted(struct buf *out, const char *name, const char *text);
+void failure_add_place(struct journal *journal, struct position at, struct buf *out);
+const char *failure_place(struct journal *journal, struct position at);
+
+#endif

@@ -1,0 +1,173 @@
+/* Judges `during`: the availability of a service between two points of the timeline. */
+#include "base/assert.h"
+#include "base/duration.h"
+#include "impl.h"
+
+struct interval_judging {
+    struct journal *journal;
+    const struct interval_expect *e;
+    enum service service;
+    int64_t from;
+    int64_t to;
+    int64_t bound;
+    size_t attempts;
+    const struct op *wrong;
+};
+
+static void judge_op(struct interval_judging *j, const struct op *op)
+{
+    bool returned = op->return_ns != NEVER_NS;
+    bool ok = returned && op->outcome == LOAD_OK;
+    if (j->e->demand[j->service] == DEMAND_CANNOT) {
+        j->attempts++;
+        j->wrong = j->wrong == NULL && ok && op->return_ns < j->to ? op : j->wrong;
+        return;
+    }
+    if (ok && op->return_ns <= op->call_ns + j->bound) {
+        j->attempts++;
+        return;
+    }
+    /* A request that was answered late or never counts only if its time limit ended within the
+     * interval. */
+    if (op->call_ns + j->bound < j->to && !gave_up_early(op, j->bound)) {
+        j->attempts++;
+        j->wrong = j->wrong == NULL ? op : j->wrong;
+    }
+}
+
+static void judge_ops(struct interval_judging *j, bool lasting)
+{
+    for (size_t i = 0; i < j->journal->ops.count; i++) {
+        const struct op *op = &j->journal->ops.items[i];
+        bool counts = op->usual || op->fresh || (op->load && lasting);
+        if (op->service == j->service && counts && op->call_ns >= j->from && op->call_ns < j->to) {
+            judge_op(j, op);
+        }
+    }
+}
+
+/* Returns the first time during the request at which writes could not succeed, or else the time of
+ * its call. */
+static int64_t time_to_explain(const struct journal *journal, const struct op *op)
+{
+    int64_t end_ns = op->return_ns != NEVER_NS ? op->return_ns : journal->end_ns;
+    for (size_t i = 0; i < journal->oracle.samples.count; i++) {
+        const struct oracle_sample *sample = &journal->oracle.samples.items[i];
+        if (sample->time_ns > op->call_ns && sample->time_ns < end_ns &&
+            sample->answer.writes == ORACLE_NEVER) {
+            return sample->time_ns;
+        }
+    }
+    return op->call_ns;
+}
+
+static void fail_interval(struct interval_judging *j)
+{
+    struct journal *journal = j->journal;
+    const struct op *op = j->wrong;
+    const char *demand = scenario_demand_name(j->e->demand[j->service]);
+    struct buf text;
+    buf_init(&text, journal->mem);
+    failure_add_place(journal, j->e->demand_at[j->service], &text);
+    buf_printf(&text, "%s %s be served during %s", scenario_service_name(j->service), demand,
+               j->e->text);
+    struct buf got;
+    buf_init(&got, journal->mem);
+    buf_printf(&got, "%s: %s, called at ", op->client, op->arg);
+    format_time(journal, op->call_ns, &got);
+    if (op->return_ns == NEVER_NS) {
+        buf_add_str(&got, ", never answered");
+    } else {
+        buf_printf(&got, ", %s at ", load_outcome_name(op->outcome));
+        format_time(journal, op->return_ns, &got);
+        if (op->outcome != LOAD_OK) {
+            buf_printf(&got, ": %s", op->result);
+        }
+    }
+    char bound[32];
+    duration_format(bound, sizeof(bound), j->bound);
+    failure_add_line(
+        &text, "expected",
+        j->e->demand[j->service] == DEMAND_CANNOT
+            ? "nothing called inside is acknowledged inside"
+            : journal_text(journal, "each request called inside is acknowledged within %s", bound));
+    failure_add_line(&text, "got", buf_cstr(&got));
+    bool served = j->e->demand[j->service] == DEMAND_CANNOT;
+    failure_add_why(journal, served ? op->call_ns : time_to_explain(journal, op), &text);
+    rule_broken(journal, RULE_EXPECT_DURING,
+                (struct breach){.text = buf_cstr(&text),
+                                .name = scenario_service_name(j->service),
+                                .place = failure_place(journal, j->e->demand_at[j->service]),
+                                .op = op});
+}
+
+void fail_open_interval(struct journal *journal, const struct interval_expect *e)
+{
+    struct buf text;
+    buf_init(&text, journal->mem);
+    failure_add_place(journal, e->at, &text);
+    buf_printf(&text,
+               "the interval %s has no beginning or no end: a step that it names did not finish",
+               e->text);
+    rule_broken(journal, RULE_EXPECT_INTERVAL,
+                (struct breach){.text = buf_cstr(&text), .place = failure_place(journal, e->at)});
+}
+
+static void judge_interval(struct journal *journal, const struct interval_expect *e,
+                           enum service service)
+{
+    struct interval_judging j = {.journal = journal,
+                                 .e = e,
+                                 .service = service,
+                                 .from = journal_point_ns(journal, &e->from),
+                                 .to = journal_point_ns(journal, &e->to)};
+    enum demand demand = e->demand[service];
+    if (demand == DEMAND_NONE || demand == DEMAND_MAY) {
+        return;
+    }
+    j.bound =
+        service == SERVICE_SERIALIZABLE ? journal->oracle.bound_local_ns : journal->oracle.bound_ns;
+    j.bound =
+        e->limit_ns[service] > 0 ? e->limit_ns[service] + journal->platform.slack_ns : j.bound;
+    if (j.from == NEVER_NS || j.to == NEVER_NS) {
+        fail_open_interval(journal, e);
+        return;
+    }
+    rule_held(journal, RULE_EXPECT_INTERVAL);
+    /* A client of `load` with a lasting connection may take longer, because it has to reconnect. So
+     * it only counts for *must* if the other requests are too few. */
+    judge_ops(&j, demand == DEMAND_CANNOT);
+    if (j.wrong == NULL && j.attempts < ATTEMPTS_MIN) {
+        j.attempts = 0;
+        judge_ops(&j, true);
+    }
+    if (j.wrong != NULL) {
+        fail_interval(&j);
+    } else if (j.attempts < ATTEMPTS_MIN) {
+        struct buf text;
+        buf_init(&text, journal->mem);
+        failure_add_place(journal, e->demand_at[service], &text);
+        buf_printf(&text,
+                   "%s during %s: %zu attempt%s, too few to judge by (at least %d; `probe` or "
+                   "`load` makes "
+                   "them)",
+                   scenario_service_name(service), e->text, j.attempts, j.attempts == 1 ? "" : "s",
+                   ATTEMPTS_MIN);
+        rule_broken(journal, RULE_EXPECT_ATTEMPTS,
+                    (struct breach){.text = buf_cstr(&text),
+                                    .place = failure_place(journal, e->demand_at[service])});
+    } else {
+        rule_held(journal, RULE_EXPECT_ATTEMPTS);
+        rule_held(journal, RULE_EXPECT_DURING);
+    }
+}
+
+void judge_intervals(const struct facts *facts)
+{
+    struct journal *journal = facts->journal;
+    for (size_t i = 0; i < journal->s->interval_count; i++) {
+        for (int service = 0; service < SERVICE_COUNT; service++) {
+            judge_interval(journal, &journal->s->intervals[i], (enum service)service);
+        }
+    }
+}

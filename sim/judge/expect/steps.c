@@ -1,0 +1,225 @@
+/* Judges the expectations of steps. */
+#include "impl.h"
+
+#include "base/assert.h"
+#include "base/duration.h"
+
+/* Expectations of steps -------------------------------------------------------------------------*/
+
+static void fail_step(struct journal *journal, size_t index, enum rule_name rule)
+{
+    static const char *const kinds[] = {
+        "when", "ctl",  "start",    "stop", "crash", "power",     "pause", "partition", "heal",
+        "link", "exit", "save-dir", "disk", "dns",   "discovery", "clock", "cpu",       "crash"};
+    const struct step *step = &journal->s->steps[index];
+    struct step_record *st = &journal->steps[index];
+    struct buf text;
+    struct buf title;
+    struct buf expected;
+    int64_t at = st->fired_ns != NEVER_NS ? st->fired_ns : journal_now(journal);
+    buf_init(&text, journal->mem);
+    buf_init(&title, journal->mem);
+    buf_init(&expected, journal->mem);
+    failure_add_place(journal, step->at, &text);
+    buf_printf(&text, "step \"%s\" at ",
+               step->label != NULL ? step->label : scenario_step_title(journal->s, index, &title));
+    format_time(journal, at, &text);
+    buf_add_str(&text, "s was not as expected");
+    if (step->label != NULL || step->action.kind == ACTION_CTL) {
+        failure_add_line(&text, kinds[step->action.kind],
+                         scenario_step_title(journal->s, index, &title));
+    }
+    if (step->trigger.kind == TRIGGER_WHEN && st->fired_ns == NEVER_NS) {
+        char within[32];
+        duration_format(within, sizeof(within), step->trigger.within_ns);
+        buf_printf(&expected, "%s within %s", step->trigger.when_text, within);
+    } else {
+        format_expected(&step->expect, &expected);
+    }
+    if (expected.len > 0) {
+        failure_add_quoted(&text, "expected", buf_cstr(&expected));
+    }
+    failure_add_quoted(&text, "got", st->got);
+    failure_add_why(journal, at, &text);
+    rule_broken(journal, rule,
+                (struct breach){.text = buf_cstr(&text),
+                                .name = kinds[step->action.kind],
+                                .place = failure_place(journal, step->at)});
+}
+
+static void got_ctl(struct journal *journal, struct step_record *st, int code)
+{
+    struct op *op = &journal->ops.items[st->op];
+    struct buf got;
+    buf_init(&got, journal->mem);
+    int64_t took = op->return_ns - op->call_ns;
+    buf_printf(&got, "exit %d after ", code);
+    if (took < SEC_NS) {
+        buf_printf(&got, "%lldms", (long long)((took + MS_NS / 2) / MS_NS));
+    } else {
+        int64_t ms = (took + MS_NS / 2) / MS_NS;
+        buf_printf(&got, "%lld.%03llds", (long long)(ms / 1000), (long long)(ms % 1000));
+    }
+    /* The output is shown even if it is empty when the step expects some. */
+    const struct step_expect *e = &journal->s->steps[st - journal->steps].expect;
+    bool asked = code == 0 && (e->stdout_text != NULL || e->contains.count > 0);
+    if (*op->result != '\0' || asked) {
+        buf_printf(&got, code == 0 ? "   stdout \"%s\"" : "   Error: %s", op->result);
+    }
+    st->got = buf_cstr(&got);
+}
+
+static bool any_contained(const struct text_list *list, const char *text)
+{
+    for (size_t i = 0; i < list->count; i++) {
+        if (has_expected_text(text, list->items[i])) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool all_contained(const struct text_list *list, const char *text)
+{
+    for (size_t i = 0; i < list->count; i++) {
+        if (!has_expected_text(text, list->items[i])) {
+            return false;
+        }
+    }
+    return true;
+}
+
+static bool ctl_is_met(struct journal *journal, const struct step_expect *e, const struct op *op,
+                       int code, const char *out)
+{
+    static const enum load_outcome outcomes[] = {LOAD_OK, LOAD_OK, LOAD_REFUSED, LOAD_UNKNOWN};
+    int64_t took = op->return_ns - op->call_ns;
+    return (!e->ok || code == 0) &&
+           (e->errors.count == 0 || (code != 0 && any_contained(&e->errors, op->result))) &&
+           scenario_compare(&e->exit, code) &&
+           (e->stdout_text == NULL || strcmp(e->stdout_text, out) == 0) &&
+           all_contained(&e->contains, out) &&
+           (!e->took.present ||
+            (took >= e->took.low && took - journal->platform.slack_ns <= e->took.high)) &&
+           (e->outcome == OUTCOME_NONE || outcomes[e->outcome] == op->outcome);
+}
+
+/* Returns true if the result of a `start` or `exit` step meets the step's expectations. To be
+ * called when the member's process has ended or the time limit of the step is over. */
+static bool start_is_met(struct journal *journal, size_t index)
+{
+    const struct step_expect *e = &journal->s->steps[index].expect;
+    struct step_record *st = &journal->steps[index];
+    struct member_view *m = &journal->members[journal->s->steps[index].action.who.items[0].member];
+    const char *log = st->output;
+    bool must_exit =
+        e->exit.op != COMPARE_NONE || journal->s->steps[index].action.kind == ACTION_EXIT;
+
+    if (*st->got != '\0' && (must_exit || !m->running)) {
+        return false;
+    }
+    const struct member_view ended = {.last_lines = log};
+    const char *last = logged_last(journal->mem, &ended, PRINTED_LINES);
+    st->got = m->running ? journal_text(journal, "still running; log \"%s\"", last)
+                         : journal_text(journal, "exit %d, log \"%s\"", m->exit_code, last);
+    return !must_exit || scenario_compare(&e->exit, m->exit_code);
+}
+
+/* Judges the log of a `start` or `exit` step whose other expectations are met. */
+static void judge_log(struct journal *journal, size_t index)
+{
+    const struct step_expect *e = &journal->s->steps[index].expect;
+    struct step_record *st = &journal->steps[index];
+    if (e->logs.count == 0 || !rule_applies(journal, RULE_STEP_LOG)) {
+        return;
+    }
+    st->met = all_contained(&e->logs, st->output);
+    if (st->met) {
+        rule_held(journal, RULE_STEP_LOG);
+    } else {
+        fail_step(journal, index, RULE_STEP_LOG);
+    }
+}
+
+static void end_step(struct journal *journal, size_t index)
+{
+    enum action_kind kind = journal->s->steps[index].action.kind;
+    if (!journal->steps[index].met) {
+        fail_step(journal, index, RULE_STEP);
+        return;
+    }
+    rule_held(journal, RULE_STEP);
+    if (kind == ACTION_START || kind == ACTION_EXIT) {
+        judge_log(journal, index);
+    }
+}
+
+/* Judges the expectations of a step. To be called when the step's command, process or condition has
+ * its final result. */
+void judge_step(struct journal *journal, size_t index)
+{
+    const struct step *step = &journal->s->steps[index];
+    struct step_record *st = &journal->steps[index];
+
+    st->judged = true;
+    st->met = true;
+    if (step->trigger.kind == TRIGGER_WHEN && st->fired_ns == NEVER_NS) {
+        st->met = false;
+    } else if (step->action.kind == ACTION_CTL && *st->got != '\0') {
+        st->met = false; /* quoratectl could not be started, so it has no exit code */
+    } else if (step->action.kind == ACTION_CTL) {
+        int code = st->exit_code;
+
+        got_ctl(journal, st, code);
+        st->met = !step->expect.present ||
+                  ctl_is_met(journal, &step->expect, &journal->ops.items[st->op], code, st->output);
+    } else if (step->action.kind == ACTION_EXIT) {
+        st->met = start_is_met(journal, index);
+    } else if (step->action.kind == ACTION_START) {
+        st->met = step->expect.present ? start_is_met(journal, index) : *st->got == '\0';
+    }
+    end_step(journal, index);
+}
+
+/* Judges a command that runs until it is interrupted, such as `watch`, by what it has printed. */
+static void judge_endless(struct journal *journal, size_t index)
+{
+    const struct step_expect *e = &journal->s->steps[index].expect;
+    struct step_record *st = &journal->steps[index];
+    const char *out = st->output;
+    bool must_end = e->ok || e->errors.count > 0 || e->exit.op != COMPARE_NONE || e->took.present ||
+                    e->outcome != OUTCOME_NONE;
+    st->got = journal_text(journal, "it had not finished when the run ended; stdout \"%s\"", out);
+    st->judged = true;
+    st->met = !must_end && all_contained(&e->contains, out) &&
+              (e->stdout_text == NULL || strcmp(e->stdout_text, out) == 0);
+    end_step(journal, index);
+}
+
+/* Judges the steps that have not fired or not finished by the end of the timeline. */
+void judge_leftovers(const struct facts *facts)
+{
+    struct journal *journal = facts->journal;
+    for (size_t i = 0; i < journal->s->step_count && journal->failures.count == 0; i++) {
+        struct step_record *st = &journal->steps[i];
+        const struct trigger *trigger = &journal->s->steps[i].trigger;
+        bool recurs = trigger->kind == TRIGGER_EVERY || trigger->each;
+        if (st->judged || recurs || journal->s->steps[i].drawn ||
+            (st->phase == STEP_FINISHED && !journal->s->steps[i].expect.present)) {
+            continue;
+        }
+        if (st->endless) {
+            judge_endless(journal, i);
+            continue;
+        }
+        if (*st->got == '\0') {
+            st->got = st->phase == STEP_WAITING
+                          ? "it never fired: the step that it waits for did not finish"
+                      : st->phase == STEP_WATCHED
+                          ? "its condition was still false when the run ended"
+                          : "it had not finished when the run ended";
+        }
+        st->judged = true;
+        fail_step(journal, i, RULE_STEP);
+    }
+}

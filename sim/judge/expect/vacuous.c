@@ -1,0 +1,214 @@
+/* Fails runs that prove nothing, such as a run in which no request was acknowledged, and notes the
+ * parts of a run that proved nothing. Only requests
+ * of clients and steps count, because the settle phase always writes a key itself. */
+#include "base/duration.h"
+#include "impl.h"
+#include "journal/place.h"
+
+struct asked {
+    size_t called;
+    size_t by_clients; /* number of requests by clients of `probe` and `load` */
+    size_t acknowledged;
+};
+
+static struct asked count_requests(const struct journal *journal)
+{
+    struct asked asked = {0};
+    for (size_t i = 0; i < journal->ops.count; i++) {
+        const struct op *op = &journal->ops.items[i];
+        if (!op->settling) {
+            asked.called++;
+            asked.by_clients += op->key != NULL ? 1 : 0;
+            asked.acknowledged += op->return_ns != NEVER_NS && op->outcome == LOAD_OK ? 1 : 0;
+        }
+    }
+    return asked;
+}
+
+/* True if the scenario has expectations about requests that were judged. Then it may be right that
+ * no request was acknowledged. */
+static bool judged_requests(const struct journal *journal)
+{
+    for (size_t i = 0; i < journal->s->step_count; i++) {
+        const struct step *step = &journal->s->steps[i];
+        if (step->expect.present && step->action.kind == ACTION_CTL && journal->steps[i].judged) {
+            return true;
+        }
+    }
+    for (size_t i = 0; i < journal->s->interval_count; i++) {
+        for (int service = 0; service < SERVICE_COUNT; service++) {
+            enum demand demand = journal->s->intervals[i].demand[service];
+            if (demand == DEMAND_MUST || demand == DEMAND_CANNOT) {
+                return true;
+            }
+        }
+    }
+    for (size_t i = 0; i < journal->s->end_count; i++) {
+        if (journal->s->ends[i].ops_ok.op != COMPARE_NONE || journal->s->ends[i].key_count > 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool judge_is_idle(const struct journal *journal)
+{
+    struct asked asked = count_requests(journal);
+    return asked.called > 0 && asked.acknowledged == 0 && !judged_requests(journal);
+}
+
+static bool judged_members(const struct journal *journal)
+{
+    for (size_t i = 0; i < journal->s->step_count; i++) {
+        if (journal->s->steps[i].expect.present && journal->steps[i].judged) {
+            return true;
+        }
+    }
+    return journal->s->end_count > 0;
+}
+
+/* Fails the run if it ended before an `every` step has fired once. */
+static void judge_never_fired(struct journal *journal)
+{
+    for (size_t i = 0; i < journal->s->step_count; i++) {
+        const struct step *step = &journal->s->steps[i];
+        if (step->trigger.kind != TRIGGER_EVERY) {
+            continue;
+        }
+        if (journal->steps[i].firings > 0) {
+            rule_held(journal, RULE_EVERY_FIRES);
+            continue;
+        }
+        const char *text =
+            journal_text(journal,
+                         "%s:%d:%d: the run ended before this step fired once: `every` is longer "
+                         "than the run",
+                         journal->s->path, step->at.line, step->at.column);
+        rule_broken(journal, RULE_EVERY_FIRES,
+                    (struct breach){.text = text, .place = journal_place(journal, step->at)});
+        return;
+    }
+}
+
+/* True if writes had to pass for so long that each client must have reached a member. A client that
+ * has failed for some time waits at most about as long again, and a second more, before it tries
+ * the next time. False if the links of clients had faults. */
+static bool clients_must_succeed(const struct journal *journal)
+{
+    /* A client may also give up too soon, or be cut off with its site. */
+    bool able = journal->client_count > 0 && journal->s->load_count == 0;
+    for (size_t i = 0; i < journal->s->load_count; i++) {
+        const struct load_spec *load = &journal->s->loads[i];
+        able = able || (!load->site_given && load->hold == HOLD_NOTHING &&
+                        (load->timeout_ns == 0 || load->timeout_ns >= journal->oracle.bound_ns));
+    }
+    const struct probe_spec *probe = &journal->s->probe;
+    if (!able && probe->put_ns == 0 && probe->get_ns == 0) {
+        return false;
+    }
+    for (size_t i = 0; i < journal->s->step_count; i++) {
+        if (journal->s->steps[i].action.link.clients) {
+            return false;
+        }
+    }
+    for (size_t i = 0; i < journal->oracle.writes.count; i++) {
+        const struct oracle_span *span = &journal->oracle.writes.spans[i];
+        int64_t from = span->from_ns > journal->zero_ns ? span->from_ns : journal->zero_ns;
+        int64_t to = span->to_ns < journal->end_ns ? span->to_ns : journal->end_ns;
+        if (span->state == ORACLE_MUST && to - from > from - journal->zero_ns + SEC_NS) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* True if `nemesis` has drawn faults. They may prevent every request. */
+static bool has_drawn_faults(const struct journal *journal)
+{
+    for (size_t i = 0; i < journal->s->step_count; i++) {
+        if (journal->s->steps[i].drawn) {
+            return true;
+        }
+    }
+    return false;
+}
+
+void judge_missed_faults(const struct facts *facts)
+{
+    struct journal *journal = facts->journal;
+    struct buf title = {.mem = journal->mem};
+    for (size_t i = 0; i < journal->s->step_count; i++) {
+        const struct step *step = &journal->s->steps[i];
+        size_t misses = journal->steps[i].misses;
+        if (misses > 0) {
+            const char *text =
+                step->drawn ? "a random fault hit no member"
+                            : journal_text(journal, "line %d: \"%s\" hit no member", step->at.line,
+                                           scenario_step_title(journal->s, i, &title));
+            rule_excused_as(journal, RULE_STEP, EXCUSE_NO_MEMBER, text, misses);
+        }
+    }
+}
+
+/* To be called for a run without a failure. */
+static void note_settle(struct journal *journal)
+{
+    enum excuse_name excuse = !journal->s->settle           ? EXCUSE_NO_SETTLE
+                              : !journal->settle.done       ? EXCUSE_BEYOND_BUDGET
+                              : journal->settle.healed == 0 ? EXCUSE_NO_QUORUM_LEFT
+                                                            : EXCUSE_NONE;
+    if (excuse == EXCUSE_NONE) {
+        rule_held(journal, RULE_SETTLE);
+        return;
+    }
+    const char *text =
+        journal_text(journal, "no progress was demanded and no key was read after the timeline: %s",
+                     excuse_at(excuse)->reason);
+    rule_excused_as(journal, RULE_SETTLE, excuse, text, 1);
+}
+
+void judge_vacuous(const struct facts *facts)
+{
+    struct journal *journal = facts->journal;
+    struct asked asked = count_requests(journal);
+    bool settled = journal->settle.done && journal->settle.healed != 0;
+    note_settle(journal);
+    judge_never_fired(journal);
+    if (journal->failures.count > 0) {
+        return;
+    }
+    if (asked.acknowledged > 0) {
+        rule_held(journal, RULE_ACKNOWLEDGED_SOME);
+        rule_held(journal, RULE_SOME_SUCCESS);
+        rule_held(journal, RULE_SOME_CHECK);
+        return;
+    }
+    /* True if the scenario has clients but none of them sent a request. A client may never begin if
+     * no member answers it. */
+    bool silent = asked.by_clients == 0 && journal->client_count > 0;
+    if ((silent || asked.by_clients >= ATTEMPTS_MIN) && clients_must_succeed(journal)) {
+        const char *text =
+            "not one request was acknowledged, though writes had to pass for long enough";
+        rule_broken(journal, RULE_ACKNOWLEDGED_SOME, (struct breach){.text = text});
+        return;
+    }
+    if (judged_requests(journal)) {
+        return;
+    }
+    if (has_drawn_faults(journal)) {
+        rule_excused(journal, RULE_SOME_SUCCESS, EXCUSE_RANDOM_FAULTS);
+        return;
+    }
+    if (asked.called > 0) {
+        /* Nothing says that these requests had to succeed, so the run has only shown too little. */
+        const char *text =
+            journal_text(journal,
+                         "not one of %zu requests was acknowledged, and no expectation says that "
+                         "this is right",
+                         asked.called);
+        rule_broken(journal, RULE_SOME_SUCCESS, (struct breach){.text = text});
+    } else if (!settled && !judged_members(journal)) {
+        const char *text = "nothing was expected, and not one request was acknowledged";
+        rule_broken(journal, RULE_SOME_CHECK, (struct breach){.text = text});
+    }
+}

@@ -1,0 +1,97 @@
+/* The times in which the cluster had one leader and no faults. Leases must expire then, watches
+ * must get their events, and no member lags. */
+#include "impl.h"
+
+struct finding {
+    const struct journal *journal;
+    struct periods troubles;
+};
+
+static void add(struct finding *f, int64_t from_ns, int64_t to_ns)
+{
+    periods_add(&f->troubles, f->journal->mem, from_ns, to_ns);
+}
+
+static void add_track(struct finding *f, const struct oracle_track *track)
+{
+    for (size_t i = 0; i < track->count; i++) {
+        if (track->spans[i].state != ORACLE_MUST) {
+            add(f, track->spans[i].from_ns, track->spans[i].to_ns);
+        }
+    }
+}
+
+/* Members need up to the oracle's bound to recover from each of these. */
+static void add_events(struct finding *f)
+{
+    const struct journal *journal = f->journal;
+    const struct prediction *oracle = &journal->oracle;
+    /* The effects that the oracle's samples do not show, or not for all clients. */
+    unsigned lasting =
+        CUTS_LINKS | DELAYS_MESSAGES | SHIFTS_CLOCK | (journal->s->tcp_backoff ? SILENCES_HOST : 0);
+    for (size_t i = 0; i < oracle->samples.count; i++) {
+        const struct oracle_sample *s = &oracle->samples.items[i];
+        if (((s->running | s->paused) & ~(s->answer.set & s->published)) != 0) {
+            add(f, s->time_ns,
+                i + 1 < oracle->samples.count ? s[1].time_ns + oracle->bound_ns : INT64_MAX);
+        }
+    }
+    for (size_t i = 0; i < journal->faults.count; i++) {
+        const struct fault *fault = &journal->faults.items[i];
+        if ((fault->effects & lasting) != 0) {
+            add(f, fault->from_ns, fault_silence_end_ns(journal, fault) + oracle->bound_ns);
+        }
+    }
+    for (size_t i = 0; i < journal->roles.count; i++) {
+        int64_t time_ns = journal->roles.items[i].time_ns;
+        add(f, time_ns, time_ns + oracle->timeouts.election_ns);
+    }
+}
+
+bool facts_settled(const struct facts *facts, struct period *settled)
+{
+    const struct journal *journal = facts->journal;
+    *settled = (struct period){journal->end_ns, journal_now(journal)};
+    for (size_t i = 0; i < journal->roles.count; i++) {
+        const struct role_change *change = &journal->roles.items[i];
+        if (change->role == OBS_LEADER && change->time_ns > settled->from_ns) {
+            settled->from_ns = change->time_ns;
+        }
+    }
+    for (size_t i = 0; i < journal->calls.calls.count; i++) {
+        const struct call *call = &journal->calls.calls.items[i];
+        if (call->route->client->source == SOURCE_SETTLE && call->method == METHOD_ALARM &&
+            call->end != CALL_END_NONE && call->end_ns > settled->from_ns) {
+            settled->from_ns = call->end_ns;
+        }
+    }
+    return journal->settle.done && journal->settle.healed != 0 &&
+           journal_leader(journal) != SIZE_MAX;
+}
+
+struct periods facts_calm(const struct facts *facts)
+{
+    const struct journal *journal = facts->journal;
+    struct finding f = {.journal = journal};
+    struct periods calm = {0};
+    /* Polling does not show that no member lags. */
+    if (journal_is_polled(journal) || journal->end_ns <= journal->zero_ns) {
+        return calm;
+    }
+    add_track(&f, &journal->oracle.writes);
+    add_track(&f, &journal->oracle.predicted);
+    add_events(&f);
+    alarms_add_corrupt_times(journal, &f.troubles);
+    add(&f, journal->end_ns, NOT_YET_NS);
+    periods_order(&f.troubles, journal->mem);
+    int64_t from_ns = journal->zero_ns;
+    for (size_t i = 0; i < f.troubles.count; i++) {
+        const struct period *trouble = &f.troubles.items[i];
+        if (trouble->from_ns > from_ns) {
+            periods_add(&calm, journal->mem, from_ns, trouble->from_ns);
+        }
+        from_ns = trouble->to_ns > from_ns ? trouble->to_ns : from_ns;
+    }
+    mem_free(journal->mem, f.troubles.items);
+    return calm;
+}

@@ -1,0 +1,74 @@
+/* Passes what happens in a run to the files that follow it. */
+#include "impl.h"
+
+/* A member with less memory for its log reads entries from its disk for followers that lag. */
+#define SHORT_MEMORY_BYTES 65536
+
+struct facts *facts_new(struct journal *journal)
+{
+    struct mem *mem = journal->mem;
+    struct prediction *oracle = &journal->oracle;
+    struct facts *facts = mem_zalloc(mem, 1, sizeof(*facts));
+    struct following *f = mem_zalloc(mem, 1, sizeof(*f));
+    facts->journal = journal;
+    facts->limits = limits_of(&oracle->timeouts);
+    facts->following = f;
+    f->short_memory = flag_lowest(journal, "log-memory-bytes", UINT64_MAX) < SHORT_MEMORY_BYTES;
+    f->pairs = mem_zalloc(mem, journal->member_count * journal->member_count, sizeof(f->pairs[0]));
+    oracle_track_init(&oracle->writes, mem, oracle->bound_ns, 0);
+    oracle_track_init(&oracle->serializable, mem, oracle->bound_local_ns, 0);
+    oracle_track_init(&facts->leader.track, mem, 0, 0);
+    facts->leader.track.least_ns = facts->limits.write_ns;
+    facts->leader.now.leader = ORACLE_NOBODY;
+    return facts;
+}
+
+bool facts_follow_leader(const struct facts *facts)
+{
+    const struct journal *journal = facts->journal;
+    return (journal->phase == RUN_BOOTING || journal->phase == RUN_TIMELINE) &&
+           !journal_is_polled(journal);
+}
+
+void facts_observed(struct facts *facts, const struct member_view *m, const struct obs_event *e)
+{
+    prompt_observed(facts, m, e);
+    if (e->kind == OBS_CONFIG) {
+        addresses_update(facts);
+    }
+    present_leader_observed(facts, m, e);
+}
+
+void facts_disturbed(struct facts *facts, uint64_t victims)
+{
+    facts->following->disturbed = true;
+    facts_survey(facts);
+    facts->following->disturbed = false;
+    for (size_t i = 0; i < facts->journal->member_count; i++) {
+        if ((victims & bit(i)) != 0 && facts->journal->members[i].spec->startable) {
+            present_leader_disturbed(facts, i);
+        }
+    }
+}
+
+void facts_end_timeline(struct facts *facts)
+{
+    struct journal *journal = facts->journal;
+    struct prediction *oracle = &journal->oracle;
+    oracle_track_end(&oracle->writes, journal->end_ns);
+    oracle_track_end(&oracle->serializable, journal->end_ns);
+    oracle_track_end(&facts->leader.track, journal->end_ns);
+    oracle->predicted.mem = journal->mem;
+    oracle_track_join(&oracle->predicted, &oracle->writes, &facts->leader.track);
+    samples_doubt_unreached(journal);
+    struct period transfer;
+    for (size_t i = 0; facts_next_transfer(facts, &i, &transfer);) {
+        oracle_track_doubt(&oracle->predicted, transfer.from_ns, transfer.to_ns);
+    }
+}
+
+void facts_finish(struct facts *facts)
+{
+    roles_find(facts);
+    alarms_find(facts);
+}

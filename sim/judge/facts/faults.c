@@ -1,0 +1,95 @@
+/* Which effects of faults were in force when. */
+#include "impl.h"
+
+bool facts_meet(const struct facts *facts, unsigned effects, int64_t from_ns, int64_t to_ns)
+{
+    const struct journal *journal = facts->journal;
+    for (size_t i = 0; i < journal->faults.count; i++) {
+        const struct fault *fault = &journal->faults.items[i];
+        if ((fault->effects & effects) != 0 && fault->from_ns <= to_ns &&
+            (fault->to_ns == NEVER_NS || fault->to_ns >= from_ns)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool facts_had(const struct facts *facts, unsigned effects, int64_t time_ns)
+{
+    return facts_meet(facts, effects, INT64_MIN, time_ns);
+}
+
+int64_t facts_lag_ns(const struct facts *facts, int64_t time_ns)
+{
+    const struct journal *journal = facts->journal;
+    int64_t longest_ns = 0;
+    for (size_t i = 0; i < journal->faults.count; i++) {
+        const struct fault *fault = &journal->faults.items[i];
+        if (fault->from_ns <= time_ns && fault->lag_ns > longest_ns) {
+            longest_ns = fault->lag_ns;
+        }
+    }
+    return longest_ns;
+}
+
+int64_t fault_silence_end_ns(const struct journal *journal, const struct fault *fault)
+{
+    if (fault->to_ns == NEVER_NS) {
+        return INT64_MAX / 2;
+    }
+    /* Waits between retransmissions double, so they last at most as long as the cut. */
+    bool backs_off = journal->s->tcp_backoff &&
+                     (fault->effects & (CUTS_LINKS | DELAYS_MESSAGES | SILENCES_HOST)) != 0;
+    return fault->to_ns + (backs_off ? fault->to_ns - fault->from_ns + TCP_BACKOFF_FIRST_NS : 0);
+}
+
+bool facts_client_fault(const struct facts *facts, size_t member, int64_t from_ns, int64_t to_ns)
+{
+    const struct journal *journal = facts->journal;
+    for (size_t i = 0; i < journal->faults.count; i++) {
+        const struct fault *fault = &journal->faults.items[i];
+        bool hits = (fault->client_links & bit(member)) != 0 ||
+                    (journal->s->tcp_backoff && (fault->effects & SILENCES_HOST) != 0);
+        if (hits && fault->from_ns <= to_ns &&
+            from_ns - fault_silence_end_ns(journal, fault) <= facts->limits.retransmit_ns) {
+            return true;
+        }
+    }
+    return false;
+}
+
+int64_t facts_jumps_ns(const struct facts *facts, size_t member, int64_t from_ns, int64_t to_ns,
+                       int64_t below_ns)
+{
+    int64_t sum_ns = 0;
+    for (size_t i = 0; i < facts->journal->jumps.count; i++) {
+        const struct clock_jump *jump = &facts->journal->jumps.items[i];
+        bool counts = (jump->victims & bit(member)) != 0 && jump->time_ns >= from_ns &&
+                      jump->time_ns <= to_ns && jump->forward_ns < below_ns;
+        sum_ns += counts ? jump->forward_ns : 0;
+    }
+    return sum_ns;
+}
+
+int64_t facts_intact_until_ns(const struct facts *facts)
+{
+    const struct journal *journal = facts->journal;
+    for (size_t i = 0; i < journal->faults.count; i++) {
+        const struct fault *fault = &journal->faults.items[i];
+        if (fault->client_links != 0 || (fault->effects & (CUTS_LINKS | DELAYS_MESSAGES)) == 0) {
+            return fault->from_ns;
+        }
+    }
+    return NOT_YET_NS;
+}
+
+bool facts_commands_have_hosts(const struct facts *facts)
+{
+    const struct scenario *s = facts->journal->s;
+    for (size_t i = 0; i < s->step_count; i++) {
+        if (s->steps[i].action.ctl.host != NULL) {
+            return true;
+        }
+    }
+    return false;
+}

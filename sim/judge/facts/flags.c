@@ -1,0 +1,33 @@
+#include "facts/flags.h"
+
+/* Returns the value of a flag of member i; after the members, that of a step that starts one. */
+static const char *flag_of(const struct journal *journal, size_t i, const char *name)
+{
+    static const struct member_spec nobody;
+    return i < journal->member_count
+               ? member_flag(&journal->s->members[i], &journal->s->flags, name)
+               : member_flag(&nobody, &journal->s->steps[i - journal->member_count].action.flags,
+                             name);
+}
+
+const char *flag_next(const struct journal *journal, const char *name, size_t *cursor)
+{
+    const char *text = NULL;
+    while (text == NULL && *cursor < journal->member_count + journal->s->step_count) {
+        text = flag_of(journal, (*cursor)++, name);
+    }
+    return text;
+}
+
+uint64_t flag_lowest(const struct journal *journal, const char *name, uint64_t otherwise)
+{
+    uint64_t lowest = UINT64_MAX;
+    for (size_t i = 0; i < journal->member_count + journal->s->step_count; i++) {
+        const char *text = flag_of(journal, i, name);
+        uint64_t value = i < journal->member_count ? otherwise : UINT64_MAX;
+        if (text == NULL || slice_to_u64(slice_str(text), &value) == 0) {
+            lowest = value < lowest ? value : lowest;
+        }
+    }
+    return lowest;
+}

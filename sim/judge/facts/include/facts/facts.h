@@ -1,0 +1,112 @@
+/* Who was troubled when. This is the only module of the judges that reads the faults of the
+ * journal, the samples of the oracle and the actions of steps. It follows a run while that goes on,
+ * writes the oracle's predictions into the journal, and fails nothing. facts/troubles.h has the
+ * questions about the past. */
+#ifndef FACTS_FACTS_H
+#define FACTS_FACTS_H
+
+#include "facts/limits.h"
+#include "facts/periods.h"
+#include "journal/journal.h"
+
+/* A time in which a member was prompt under one leader: it served clients, had caught up, and no
+ * fault affected it, its leader, their links or the leader's quorum. */
+struct prompt_time {
+    int64_t from_ns;
+    int64_t to_ns; /* NOT_YET_NS: it has not ended */
+    size_t leader;
+    term_t term;
+    int64_t delay_ns; /* time limit for a write */
+};
+
+struct member_facts {
+    ARRAY(struct prompt_time) prompt;
+    /* Valid after facts_finish. */
+    struct periods down; /* includes the times with the process of another cluster */
+    struct periods learner;
+    struct periods leaderless; /* includes the times in which it was down */
+    /* The last term in which a fault may have made it hand over as leader, or a client has. */
+    term_t transfer_term;
+    bool had_disk_fault; /* since its process started */
+};
+
+/* What the present leader can do, as of the last facts_look. */
+struct present_leader {
+    /* The answer of oracle_present; ORACLE_UNSURE instead of ORACLE_SOUND during a transfer. */
+    struct oracle_present now;
+    term_t term;
+    bool stays; /* true if it is sound, with the leader and term of the answer before */
+    struct oracle_track track;
+    int64_t delay_ns; /* time limit for writes that are accepted now */
+    bool changed;     /* true if an event of a member may have changed the answer */
+    int64_t due_ns;   /* when time alone may change it, or the case of a rule */
+};
+
+/* A request that has raised an alarm, or may have. */
+struct raised_alarm {
+    member_id_t member;
+    int type;
+    const struct call *by;
+    int64_t cleared_ns; /* by when a later request had cleared it; NOT_YET_NS: none has */
+};
+
+struct following;
+
+struct facts {
+    struct journal *journal;
+    struct limits limits;
+    struct member_facts members[SCENARIO_MEMBERS_MAX];
+    struct present_leader leader;
+    struct periods changes; /* when leaders have applied or refused a membership change */
+    struct periods growth;  /* when the log of the leader had grown by a sixteenth */
+    bool readdressed;       /* true if a member was ever given a peer URL other than its own */
+    ARRAY(struct raised_alarm) alarms; /* valid after facts_finish */
+    struct following *following;
+};
+
+/* facts.c */
+struct facts *facts_new(struct journal *journal);
+/* To be called with each event of a member, after the journal has it, while
+ * facts_follow_leader. */
+void facts_observed(struct facts *facts, const struct member_view *m, const struct obs_event *e);
+/* To be called when members lose their links for a moment, as by a jump of their monotonic clock.
+ * That can depose a leader, so the oracle's bound begins again. */
+void facts_disturbed(struct facts *facts, uint64_t victims);
+/* Ends the predictions, at the end of the timeline. */
+void facts_end_timeline(struct facts *facts);
+/* Completes the facts, when nothing more will happen. */
+void facts_finish(struct facts *facts);
+/* True while the present leader is followed: until the end of the timeline, unless it is polled. */
+bool facts_follow_leader(const struct facts *facts);
+
+/* oracle_input.c */
+/* Gives the oracle the state of processes, disks, links and configurations. To be called whenever
+ * one of them has changed. */
+void facts_survey(struct facts *facts);
+
+/* present_leader.c */
+/* Asks the oracle about the present leader, while facts_follow_leader. `faults` is true if one may
+ * have begun or ended. */
+void facts_look(struct facts *facts, bool faults);
+
+/* True if facts_look has to be called although no fault has begun or ended. */
+static inline bool facts_are_due(const struct facts *facts)
+{
+    return facts->leader.changed || journal_now(facts->journal) >= facts->leader.due_ns;
+}
+
+/* Makes facts_are_due true from this time on, until the next facts_look. */
+static inline void facts_due_at(struct facts *facts, int64_t time_ns)
+{
+    facts->leader.due_ns = time_ns < facts->leader.due_ns ? time_ns : facts->leader.due_ns;
+}
+
+/* prompt_times.c */
+/* These return a prompt time of the member, or NULL: the one that has not ended; the first one that
+ * ends after `time_ns`; the one that includes both times, once the timeline has ended. */
+const struct prompt_time *prompt_now(const struct facts *facts, size_t member);
+const struct prompt_time *prompt_after(const struct facts *facts, size_t member, int64_t time_ns);
+const struct prompt_time *prompt_during(const struct facts *facts, size_t member, int64_t from_ns,
+                                        int64_t to_ns);
+
+#endif

@@ -1,0 +1,19 @@
+/* The values that a flag of the members has anywhere in a scenario. */
+#ifndef FACTS_FLAGS_H
+#define FACTS_FLAGS_H
+
+#include "journal/journal.h"
+
+/* Returns the lowest number that a member may have for a flag. */
+uint64_t flag_lowest(const struct journal *journal, const char *name, uint64_t otherwise);
+/* Returns the next value that the scenario gives a flag, for a member or in a start; NULL: there is
+ * no further one. *cursor begins at 0. */
+const char *flag_next(const struct journal *journal, const char *name, size_t *cursor);
+
+static inline bool flag_is_given(const struct journal *journal, const char *name)
+{
+    size_t cursor = 0;
+    return flag_next(journal, name, &cursor) != NULL;
+}
+
+#endif

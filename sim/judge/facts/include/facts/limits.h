@@ -1,0 +1,49 @@
+/* The limits of time that judges apply, each with its reason. They follow from the timeouts of the
+ * members and the latencies of the platform. The oracle's bounds are in oracle/oracle.h. */
+#ifndef FACTS_LIMITS_H
+#define FACTS_LIMITS_H
+
+#include "oracle/oracle.h"
+
+struct limits {
+    /* Requests */
+    int64_t write_ns;           /* the messages and syncs of a write without faults */
+    int64_t ask_again_ns;       /* a member repeats a read or a question about a lease, as etcd */
+    int64_t heartbeat_ns;       /* a member has at least five in an election timeout */
+    int64_t request_timeout_ns; /* a member ends a request, as etcd does */
+    int64_t timeout_late_ns;    /* what a client may wait beyond that, for a slow answer */
+    int64_t state_known_ns;     /* a member without faults has applied what is committed */
+    int64_t leaderless_ns;      /* a watch that needs a leader ends without one */
+    int64_t forward_ns;         /* a client connects and sends, and its member forwards */
+
+    /* Links */
+    int64_t round_trip_ns;
+    int64_t ping_ns;       /* between pings; until the next one, a lost message can break a link */
+    int64_t slow_turn_ns;  /* longer turns delay pings so much that links break, as in a pause */
+    int64_t replace_ns;    /* members replace a link that is silent */
+    int64_t dial_ns;       /* a dial without an answer is given up, and the next one succeeds */
+    int64_t healthy_ns;    /* the age of a link that the strict reconfiguration check needs */
+    int64_t retransmit_ns; /* after a fault, the connections of clients have sent all again */
+
+    /* Leaders */
+    int64_t release_ns;   /* after a pause or a fault of a disk, broken links are noticed, and a
+                             transfer that the leader has begun because of its disk has ended */
+    int64_t steady_ns;    /* every timer that began before the end of a fault has expired */
+    int64_t step_down_ns; /* a leader that hears no quorum steps down */
+    int64_t hand_over_ns; /* a transfer to a voter without faults succeeds */
+    int64_t transfer_ns;  /* a leader gives up a transfer (thesis 3.10) */
+
+    /* Clocks */
+    int64_t unnoticed_jump_ns; /* a leader does not notice a shorter jump, and leases outlive one */
+};
+
+struct limits limits_of(const struct oracle_timeouts *timeouts);
+/* Returns the time in which a connection carries so many bytes. */
+int64_t limits_carry_ns(const struct limits *limits, uint64_t bytes);
+/* Returns the time with the most that the drift of a clock adds: twice a hundredth. */
+static inline int64_t limits_with_drift_ns(int64_t time_ns)
+{
+    return time_ns + time_ns / 50;
+}
+
+#endif

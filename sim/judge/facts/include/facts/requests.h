@@ -1,0 +1,28 @@
+/* What judges need to know about a request. */
+#ifndef FACTS_REQUESTS_H
+#define FACTS_REQUESTS_H
+
+#include "journal/journal.h"
+
+/* Returns the request or command to which a call belongs, or NULL. */
+const struct op *op_of_call(const struct journal *journal, const struct call *call);
+
+/* True if the cluster has clients whose calls are not in the journal. */
+static inline bool has_other_clients(const struct journal *journal)
+{
+    return journal->options.application != NULL || journal->options.console;
+}
+
+static inline bool is_change(enum call_method method)
+{
+    return method >= METHOD_MEMBER_ADD && method <= METHOD_MEMBER_PROMOTE &&
+           method != METHOD_MEMBER_LIST;
+}
+
+/* True if a command ended at its own timeout before an answer was due. */
+static inline bool gave_up_early(const struct op *op, int64_t limit_ns)
+{
+    return op->gave_up && op->return_ns - op->call_ns < limit_ns - limit_ns / 100;
+}
+
+#endif

@@ -1,0 +1,68 @@
+/* Questions about the past of a run. Spans of time include both of their ends. */
+#ifndef FACTS_TROUBLES_H
+#define FACTS_TROUBLES_H
+
+#include "facts/facts.h"
+
+/* faults.c; `effects` is a set of enum effect, of which one suffices. */
+/* True if such a fault was in force at some moment between the times. */
+bool facts_meet(const struct facts *facts, unsigned effects, int64_t from_ns, int64_t to_ns);
+/* True if a step with such an effect has fired by this time. */
+bool facts_had(const struct facts *facts, unsigned effects, int64_t time_ns);
+/* Returns for how long after its end a fault that has begun by this time can delay messages. */
+int64_t facts_lag_ns(const struct facts *facts, int64_t time_ns);
+/* True if a fault may have delayed the bytes between a client and the member in this time. */
+bool facts_client_fault(const struct facts *facts, size_t member, int64_t from_ns, int64_t to_ns);
+/* Returns the sum of the forward jumps of a member's clock that were shorter than `below_ns`. */
+int64_t facts_jumps_ns(const struct facts *facts, size_t member, int64_t from_ns, int64_t to_ns,
+                       int64_t below_ns);
+/* Returns when the first fault began that can end a member or a connection of a client. */
+int64_t facts_intact_until_ns(const struct facts *facts);
+/* True if some command runs on a host of its own, which may have faults. */
+bool facts_commands_have_hosts(const struct facts *facts);
+
+/* What the oracle was told and has answered at one moment. Sets have bit i for member i. */
+struct moment {
+    bool known;    /* false before the first answer; then all is 0 */
+    uint64_t must; /* the quorum that fulfils the conditions of *must*; 0: there is none */
+    uint64_t running;
+    uint64_t published;
+    size_t voters; /* of the newest configuration */
+    size_t learners;
+};
+
+/* samples.c; the oracle is not asked after the timeline. */
+struct moment facts_at(const struct facts *facts, int64_t time_ns);
+/* Returns the ID that a member had at this time; 0: it is not known. */
+member_id_t facts_id_at(const struct facts *facts, size_t member, int64_t time_ns);
+/* True if the member served clients all this time, and no processor was slow. */
+bool facts_unhindered(const struct facts *facts, size_t member, int64_t from_ns, int64_t to_ns);
+/* True if all members of the cluster served clients in the quorum of *must* all this time. */
+bool facts_all_present(const struct facts *facts, int64_t from_ns, int64_t to_ns);
+/* The same for a member and the one with the ID `other`. */
+bool facts_both_present(const struct facts *facts, size_t member, member_id_t other,
+                        int64_t from_ns, int64_t to_ns);
+/* True if the disks of all running members worked all this time. */
+bool facts_disks_worked(const struct facts *facts, int64_t from_ns, int64_t to_ns);
+/* Appends which voters counted for the quorum at this time, and why the others did not. Returns
+ * false if that is not known. */
+bool facts_tell_quorum(const struct facts *facts, int64_t time_ns, struct buf *out);
+
+/* calm.c */
+/* Returns the times of the timeline in which the cluster had one leader, and no member or client a
+ * fault. Then no member lags. They live as long as the run. */
+struct periods facts_calm(const struct facts *facts);
+/* Finds the part of the settle phase in which the healed members had one leader and no alarm
+ * CORRUPT. Returns false if there is none. */
+bool facts_settled(const struct facts *facts, struct period *settled);
+
+/* alarms.c */
+/* True if an alarm that a client has raised can have been in force between the times. */
+bool facts_alarm_raised(const struct facts *facts, int type, int64_t from_ns, int64_t to_ns);
+
+/* transfers.c */
+/* Finds the next time in which a leader may have been handing over because a client has asked for
+ * it. As in etcd, such a leader drops forwarded proposals. *cursor begins at 0. */
+bool facts_next_transfer(const struct facts *facts, size_t *cursor, struct period *transfer);
+
+#endif

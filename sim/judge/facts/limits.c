@@ -1,0 +1,43 @@
+#include "facts/limits.h"
+
+#include "base/duration.h"
+#include "journal/call.h"
+
+struct limits limits_of(const struct oracle_timeouts *t)
+{
+    int64_t election_ns = t->election_ns;
+    int64_t write_ns = oracle_delay_ns(t);
+    return (struct limits){
+        .write_ns = write_ns,
+        .ask_again_ns = 500 * MS_NS,
+        .heartbeat_ns = election_ns / 5,
+        .request_timeout_ns = 5 * SEC_NS + 2 * election_ns,
+        .timeout_late_ns = 500 * MS_NS + write_ns,
+        .state_known_ns = election_ns + write_ns,
+        /* A member ends it after three election timeouts, and looks once in each. */
+        .leaderless_ns = 4 * election_ns + write_ns,
+        .forward_ns = 3 * t->round_trip_ns,
+
+        .round_trip_ns = t->round_trip_ns,
+        .ping_ns = election_ns / 3,
+        .slow_turn_ns = t->election_least_ns / 3,
+        .replace_ns = 2 * election_ns,
+        .dial_ns = SEC_NS + 2 * election_ns,
+        .healthy_ns = 5 * SEC_NS,
+        .retransmit_ns = SEC_NS,
+
+        .release_ns = election_ns * 4 / 3,
+        .steady_ns = 2 * election_ns,
+        /* A leader checks once in each election timeout, so it may take two of them. */
+        .step_down_ns = 3 * election_ns + SEC_NS + t->round_trip_ns,
+        .hand_over_ns = election_ns / 2,
+        .transfer_ns = election_ns,
+
+        .unnoticed_jump_ns = 300 * MS_NS, /* core/server/lease/leases.c */
+    };
+}
+
+int64_t limits_carry_ns(const struct limits *limits, uint64_t bytes)
+{
+    return call_carry_ns(bytes, limits->round_trip_ns);
+}

@@ -1,0 +1,215 @@
+/* Gives the oracle the true state of processes, disks and links, and the configurations that
+ * members report, whenever one of them changes. */
+#include "impl.h"
+
+#define BEHIND_ENTRIES 5000 /* number of log entries that etcd keeps for slow followers */
+
+static void view_member(struct facts *facts, size_t i)
+{
+    const struct member_view *m = &facts->journal->members[i];
+    struct oracle_member *o = &facts->following->view.members[i];
+
+    facts->following->view.open[i] = m->open_to;
+    o->id = m->id;
+    /* A member with the data of another cluster is of no use for this one. */
+    o->running = m->running && !m->paused && !m->foreign;
+    /* The others refuse a member whose disk was replaced, but it may never learn that. */
+    o->leaving = m->stopping || m->wiped ||
+                 (m->config.voter_count > 0 && m->published && !config_has(&m->config, m->id));
+    if (!m->spec->startable) {
+        return;
+    }
+    o->disk_works = m->disk_is_working;
+    o->published = m->published;
+    o->reached = m->reached;
+    o->replaying = m->replaying;
+    o->fetching = m->fetching;
+    o->behind = !m->fetching && facts->journal->commit_max > m->applied + BEHIND_ENTRIES;
+    if (m->epoch == epoch_newest(facts->journal)) {
+        o->config = m->config;
+    } else {
+        o->config = (struct oracle_config){0};
+    }
+}
+
+static struct oracle_sample sample_of(const struct facts *facts, const struct oracle_answer *answer)
+{
+    const struct oracle_view *view = &facts->following->view;
+    struct oracle_sample sample;
+    memset(&sample, 0, sizeof(sample));
+    sample.time_ns = journal_now(facts->journal);
+    sample.answer = *answer;
+    sample.newest = facts->journal->newest;
+    for (size_t i = 0; i < view->count; i++) {
+        uint64_t mask = bit(i);
+        sample.running |= view->members[i].running ? mask : 0;
+        sample.paused |=
+            facts->journal->members[i].running && facts->journal->members[i].paused ? mask : 0;
+        sample.published |= view->members[i].published ? mask : 0;
+        sample.reached |= view->members[i].reached ? mask : 0;
+        sample.disk_works |= view->members[i].disk_works ? mask : 0;
+        sample.ever_started |= facts->journal->members[i].ever_started ? mask : 0;
+        sample.ids[i] = view->members[i].id;
+        sample.open[i] = view->open[i];
+    }
+    return sample;
+}
+
+static uint64_t followers_of(const struct journal *journal, size_t leader)
+{
+    const struct member_view *l = &journal->members[leader];
+    uint64_t set = 0;
+    for (size_t i = 0; i < journal->member_count; i++) {
+        const struct member_view *m = &journal->members[i];
+        if (m->running && m->leader == l->id && m->term == l->term) {
+            set |= bit(i);
+        }
+    }
+    return set;
+}
+
+static uint64_t published(const struct journal *journal)
+{
+    uint64_t set = 0;
+    for (size_t i = 0; i < journal->member_count; i++) {
+        set |= journal->members[i].published ? bit(i) : 0;
+    }
+    return set;
+}
+
+/* True if the set of members that serve requests has changed without the need for an election: the
+ * leader is the same, and a quorum of the earlier set still follows it. Members may leave the set.
+ * A member may also join it before it has published itself through the log: clients do not use it
+ * yet, and pre-vote keeps it from disturbing the leader. */
+static bool goes_on(const struct facts *facts, uint64_t before, uint64_t after)
+{
+    size_t leader = journal_leader(facts->journal);
+    uint64_t common = before & after;
+    if (leader == SIZE_MAX || before == 0 || after == 0 || !facts->journal->oracle.pre_vote) {
+        return false;
+    }
+    return (common & bit(leader)) != 0 &&
+           (common & followers_of(facts->journal, leader)) == common &&
+           (after & ~before & published(facts->journal)) == 0 &&
+           oracle_set_is_quorum(&facts->following->view, common);
+}
+
+/* Updates the predicted availability of serializable reads. Any published member can answer them.
+ * If a member leaves the set of those that can, requests to it may fail. */
+static void track_local(struct facts *facts, enum oracle_now now)
+{
+    uint64_t set = 0;
+    for (size_t i = 0; i < facts->journal->member_count && now == ORACLE_SOUND; i++) {
+        const struct oracle_member *m = &facts->following->view.members[i];
+        set |= m->running && m->reached && m->published ? bit(i) : 0;
+    }
+    if (now == ORACLE_SOUND && facts->journal->oracle.serializable.now == ORACLE_SOUND &&
+        set != facts->journal->oracle.serializable.set) {
+        oracle_track_move(&facts->journal->oracle.serializable, journal_now(facts->journal), set);
+    }
+    oracle_track_set(&facts->journal->oracle.serializable, journal_now(facts->journal), now, set);
+}
+
+/* True if a member of an earlier cluster epoch still runs. It may answer requests from the data of
+ * that epoch. */
+static bool two_histories(const struct journal *journal)
+{
+    for (size_t i = 0; i < journal->member_count; i++) {
+        if (journal->members[i].running && journal->members[i].epoch != epoch_newest(journal)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* True if the disk of a running member has a fault in force or damaged data. */
+static bool some_disk_is_bad(const struct journal *journal)
+{
+    for (size_t i = 0; i < journal->member_count; i++) {
+        const struct member_view *m = &journal->members[i];
+        if (m->running && !m->disk_is_well) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* True if a processor is slow, members are disturbed, or two of them cannot dial each other. */
+static bool is_strained(const struct facts *facts)
+{
+    bool strained =
+        facts->following->disturbed ||
+        __builtin_popcountll(facts->following->misaddressed & journal_running(facts->journal)) > 1;
+    for (size_t i = 0; i < facts->journal->member_count; i++) {
+        strained = strained || facts->journal->members[i].cpu_slow_ns > 0;
+    }
+    return strained;
+}
+
+void oracle_input_sum(struct facts *facts, struct oracle_track *track, struct oracle_sum *sum,
+                      enum oracle_now (*ask)(const struct oracle_view *view))
+{
+    if (track->now != ORACLE_NEVER) {
+        *sum = (struct oracle_sum){0};
+        return;
+    }
+    oracle_sum_add(sum, &facts->following->view);
+    oracle_sum_swap(sum, &facts->following->view);
+    enum oracle_now together = ask(&facts->following->view);
+    oracle_sum_swap(sum, &facts->following->view);
+    if (together != ORACLE_NEVER) {
+        oracle_track_break(track, journal_now(facts->journal));
+        *sum = (struct oracle_sum){0};
+        oracle_sum_add(sum, &facts->following->view);
+    }
+}
+
+static enum oracle_now possible_writes(const struct oracle_view *view)
+{
+    return oracle_judge(view, 0).writes;
+}
+
+void facts_survey(struct facts *facts)
+{
+    struct journal *journal = facts->journal;
+    struct oracle_view *view = &facts->following->view;
+    view->count = journal->member_count;
+    view->newest = journal->newest;
+    view->pre_vote = journal->oracle.pre_vote;
+    for (size_t i = 0; i < journal->member_count; i++) {
+        view_member(facts, i);
+    }
+    enum oracle_now before = journal->oracle.writes.now;
+    struct oracle_answer answer = oracle_judge(view, journal->oracle.writes.set);
+    if (two_histories(journal)) {
+        answer = (struct oracle_answer){ORACLE_UNSURE, ORACLE_UNSURE, 0};
+    }
+    if (journal->bad_link_count > 0 || some_disk_is_bad(journal) || is_strained(facts)) {
+        /* With bad links, disks or processors the oracle no longer predicts that requests must
+         * succeed. It still predicts when they cannot succeed. */
+        answer.writes = answer.writes == ORACLE_SOUND ? ORACLE_UNSURE : answer.writes;
+        answer.serializable =
+            answer.serializable == ORACLE_SOUND ? ORACLE_UNSURE : answer.serializable;
+        answer.set = 0;
+    }
+    if (answer.writes == ORACLE_SOUND && !oracle_elections_are_sure(&journal->oracle.timeouts)) {
+        answer.writes = ORACLE_UNSURE;
+        answer.set = 0;
+    }
+    if (journal->phase == RUN_SETTLING || journal->phase == RUN_OVER) {
+        return;
+    }
+    if (journal->oracle.writes.set != answer.set &&
+        goes_on(facts, journal->oracle.writes.set, answer.set)) {
+        oracle_track_move(&journal->oracle.writes, journal_now(journal), answer.set);
+    }
+    oracle_track_set(&journal->oracle.writes, journal_now(journal), answer.writes, answer.set);
+    oracle_input_sum(facts, &journal->oracle.writes, &facts->following->writes_sum,
+                     possible_writes);
+    track_local(facts, answer.serializable);
+    *PUSH(journal, journal->oracle.samples) = sample_of(facts, &answer);
+    if (answer.writes != before) {
+        struct row *row = journal_add_row(journal, ROW_ORACLE, "oracle", "");
+        row->sample = journal->oracle.samples.count - 1;
+    }
+}

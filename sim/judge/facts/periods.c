@@ -1,0 +1,68 @@
+#include "facts/periods.h"
+
+#include "base/array.h"
+#include "base/sort.h"
+
+void periods_note(struct periods *p, struct mem *mem, int64_t time_ns, bool holds)
+{
+    bool open = p->count > 0 && p->items[p->count - 1].to_ns == NOT_YET_NS;
+    if (holds && !open) {
+        periods_add(p, mem, time_ns, NOT_YET_NS);
+    } else if (!holds && open) {
+        p->items[p->count - 1].to_ns = time_ns;
+    }
+}
+
+void periods_add(struct periods *p, struct mem *mem, int64_t from_ns, int64_t to_ns)
+{
+    *ARRAY_PUSH(mem, *p) = (struct period){from_ns, to_ns};
+}
+
+static int by_beginning(const void *a, const void *b, void *ctx)
+{
+    const struct period *x = a;
+    const struct period *y = b;
+    (void)ctx;
+    return (x->from_ns > y->from_ns) - (x->from_ns < y->from_ns);
+}
+
+void periods_order(struct periods *p, struct mem *mem)
+{
+    size_t kept = 0;
+    sort_stable(p->items, p->count, sizeof(struct period), by_beginning, NULL, mem);
+    for (size_t i = 0; i < p->count; i++) {
+        struct period next = p->items[i];
+        if (kept == 0 || next.from_ns > p->items[kept - 1].to_ns) {
+            p->items[kept++] = next;
+        } else if (next.to_ns > p->items[kept - 1].to_ns) {
+            p->items[kept - 1].to_ns = next.to_ns;
+        }
+    }
+    p->count = kept;
+}
+
+size_t periods_first_until(const struct periods *p, int64_t time_ns)
+{
+    size_t low = 0;
+    for (size_t high = p->count; low < high;) {
+        size_t middle = low + (high - low) / 2;
+        if (p->items[middle].to_ns < time_ns) {
+            low = middle + 1;
+        } else {
+            high = middle;
+        }
+    }
+    return low;
+}
+
+bool periods_meet(const struct periods *p, int64_t from_ns, int64_t to_ns)
+{
+    size_t i = periods_first_until(p, from_ns);
+    return i < p->count && p->items[i].from_ns <= to_ns;
+}
+
+bool periods_cover(const struct periods *p, int64_t from_ns, int64_t to_ns)
+{
+    size_t i = periods_first_until(p, to_ns);
+    return i < p->count && p->items[i].from_ns < from_ns && p->items[i].to_ns > to_ns;
+}

@@ -1,0 +1,87 @@
+/* Records when each member was prompt, and when leaders changed their logs. */
+#include "impl.h"
+
+/* The leader's log is marked whenever it has grown by this part of its length. */
+#define GROWTH_PARTS 16
+
+static bool is_prompt(const struct facts *facts, const struct oracle_present *present, size_t i)
+{
+    const struct member_view *members = facts->journal->members;
+    const struct oracle_member *o = &facts->following->view.members[i];
+    return present->writes == ORACLE_SOUND && o->prompt && o->leader == present->leader &&
+           o->running && o->published && !o->leaving &&
+           config_has(&members[present->leader].config, o->id);
+}
+
+static struct prompt_time *open_time(const struct member_facts *m)
+{
+    struct prompt_time *last = m->prompt.count > 0 ? &m->prompt.items[m->prompt.count - 1] : NULL;
+    return last != NULL && last->to_ns == NOT_YET_NS ? last : NULL;
+}
+
+const struct prompt_time *prompt_now(const struct facts *facts, size_t member)
+{
+    return open_time(&facts->members[member]);
+}
+
+void prompt_update(struct facts *facts)
+{
+    struct journal *journal = facts->journal;
+    const struct oracle_present *present = &facts->leader.now;
+    int64_t delay_ns = facts->leader.delay_ns;
+    for (size_t i = 0; i < journal->member_count; i++) {
+        struct prompt_time *open = open_time(&facts->members[i]);
+        bool prompt = is_prompt(facts, present, i);
+        if (open != NULL && prompt && open->term == journal->members[i].term &&
+            open->delay_ns == delay_ns) {
+            continue;
+        }
+        if (open != NULL) {
+            open->to_ns = journal_now(journal);
+        }
+        if (prompt) {
+            *PUSH(journal, facts->members[i].prompt) =
+                (struct prompt_time){journal_now(journal), NOT_YET_NS, present->leader,
+                                     journal->members[i].term, delay_ns};
+        }
+    }
+}
+
+void prompt_observed(struct facts *facts, const struct member_view *m, const struct obs_event *e)
+{
+    struct journal *journal = facts->journal;
+    index_t *grown = &facts->following->grown;
+    if (m->role != OBS_LEADER) {
+        return;
+    }
+    if (e->kind == OBS_CONFIG) {
+        periods_add(&facts->changes, journal->mem, journal_now(journal), journal_now(journal));
+    } else if (e->kind == OBS_APPEND &&
+               (m->last < *grown || m->last - *grown > *grown / GROWTH_PARTS)) {
+        *grown = m->last;
+        periods_add(&facts->growth, journal->mem, journal_now(journal), journal_now(journal));
+    }
+}
+
+const struct prompt_time *prompt_after(const struct facts *facts, size_t member, int64_t time_ns)
+{
+    const struct member_facts *note = &facts->members[member];
+    size_t low = 0;
+    size_t high = note->prompt.count;
+    while (low < high) {
+        size_t middle = (low + high) / 2;
+        if (note->prompt.items[middle].to_ns <= time_ns) {
+            low = middle + 1;
+        } else {
+            high = middle;
+        }
+    }
+    return low < note->prompt.count ? &note->prompt.items[low] : NULL;
+}
+
+const struct prompt_time *prompt_during(const struct facts *facts, size_t member, int64_t from_ns,
+                                        int64_t to_ns)
+{
+    const struct prompt_time *time = prompt_after(facts, member, to_ns);
+    return time != NULL && time->from_ns <= from_ns && to_ns < facts->journal->end_ns ? time : NULL;
+}

@@ -1,0 +1,1 @@
+quorate_module(service DEPS facts LIBS answers)

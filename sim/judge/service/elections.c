@@ -1,0 +1,53 @@
+/* Follows the times in which a quorum is connected but has no leader that can commit, and demands
+ * that they end. This needs no request of a client. */
+#include "impl.h"
+
+static void fail(struct journal *journal, const struct election *election)
+{
+    struct buf text = {.mem = journal->mem};
+    buf_add_str(&text, "electing since ");
+    format_time(journal, election->from_ns, &text);
+    buf_add_str(&text, ", which had to end by ");
+    format_time(journal, election->limit_ns, &text);
+    failure_add_why(journal, election->limit_ns, &text);
+    rule_broken(journal, RULE_ELECTION_ENDS,
+                (struct breach){.what = "no leader although a quorum MUST elect one",
+                                .details = buf_cstr(&text)});
+}
+
+void elections_update(struct facts *facts)
+{
+    enum oracle_now present = facts->leader.now.writes;
+    struct journal *journal = facts->journal;
+    struct prediction *oracle = &journal->oracle;
+    size_t count = oracle->elections.count;
+    struct election *last = count > 0 ? &oracle->elections.items[count - 1] : NULL;
+    bool open = count > 0 && last->to_ns == INT64_MAX;
+    int64_t now_ns = journal_now(journal);
+    if (open && now_ns > last->limit_ns && journal->phase == RUN_TIMELINE) {
+        last->to_ns = now_ns;
+        fail(journal, last);
+        return;
+    }
+    bool electing = present == ORACLE_NEVER && oracle->writes.now != ORACLE_NEVER;
+    bool limited = oracle->writes.now == ORACLE_SOUND;
+    /* The limit begins again whenever the conditions of *must* do. */
+    bool same = open && limited == (last->limit_ns != INT64_MAX) &&
+                (!limited || oracle->writes.since_ns <= last->from_ns);
+    if (open && !(electing && same)) {
+        last->to_ns = now_ns;
+        if (present != ORACLE_NEVER && last->limit_ns != INT64_MAX) {
+            rule_held(journal, RULE_ELECTION_ENDS);
+        }
+    }
+    if (electing && !same) {
+        last = PUSH(journal, oracle->elections);
+        *last = (struct election){now_ns, INT64_MAX,
+                                  limited ? now_ns + oracle_election_limit_ns(&oracle->timeouts)
+                                          : INT64_MAX};
+        journal_add_row(journal, ROW_ELECTION, "oracle", "")->sample = count;
+    }
+    if (electing && last->limit_ns != INT64_MAX) {
+        facts_due_at(facts, last->limit_ns + 1);
+    }
+}

@@ -1,0 +1,89 @@
+/* What the files of sim/judge/service share. */
+#ifndef SERVICE_IMPL_H
+#define SERVICE_IMPL_H
+
+#include "facts/details.h"
+#include "facts/flags.h"
+#include "facts/requests.h"
+#include "facts/troubles.h"
+#include "journal/judging.h"
+#include "service/service.h"
+
+/* A write that a member has accepted and must answer. `set` contains the members that were prompt
+ * all the time since then. */
+struct accepted {
+    size_t member;
+    uint64_t id;
+    int64_t call_ns;
+    int64_t delay_ns; /* time limit for the answer */
+    int64_t end_ns;   /* deadline of the client or the member, after which the write is refused */
+    uint64_t set;
+    bool extended; /* delay_ns includes the time for a large deletion */
+};
+
+/* The keys that clients have put, as sets of their hashes. Only filled when a write is late. */
+struct long_deletions {
+    size_t calls_seen;
+    struct map keys;
+    struct map leased;
+    uint64_t key_count;
+    uint64_t leased_count;
+    ARRAY(size_t) ranges; /* the calls that delete or compare a range */
+};
+
+/* What the judges remember of a member. */
+struct judged_member {
+    bool unheard; /* true while the member is leader but no quorum can reach it */
+    int64_t unheard_ns;
+    term_t unheard_term;
+    /* since when it is removed and could learn that from the leader; NOT_YET_NS: it is not */
+    int64_t removed_ns;
+    bool has_campaigned; /* since its process started */
+};
+
+struct service_judges {
+    struct journal *journal;
+    struct facts *facts;
+    struct judged_member notes[SCENARIO_MEMBERS_MAX];
+    ARRAY(struct accepted) accepted; /* in the order of time */
+    struct long_deletions deletions;
+};
+
+/* leader_deadline.c */
+/* Fails the run if an accepted write has waited too long. */
+void deadline_check(struct service_judges *judges);
+/* Forgets the writes that need no answer any more, after facts_look. */
+void deadline_update(struct service_judges *judges);
+void deadline_observed(struct service_judges *judges, const struct member_view *m,
+                       const struct obs_event *e);
+
+/* long_deletions.c */
+/* Returns how long a write that was accepted at this time may wait behind a deletion or comparison
+ * of a range, or behind the end of a lease. A range counts as all keys that clients have put, a
+ * lease as all that were put with any lease.
+ */
+int64_t long_deletion_ns(struct service_judges *judges, int64_t accepted_ns);
+
+/* stable_leader.c */
+void stable_leader_observed(struct service_judges *judges, const struct member_view *m,
+                            const struct obs_event *e);
+
+/* elections.c */
+void elections_update(struct facts *facts);
+
+/* removed.c */
+void removed_update(struct service_judges *judges);
+
+/* member_answers.c */
+void fail_member_answer(struct journal *journal, const struct call *call, enum rule_name rule,
+                        const char *mistake);
+
+/* peer_urls.c */
+/* False if the member with this ID certainly had none of the peer URLs of an addition or update. */
+bool peer_urls_may_collide(const struct journal *journal, const struct call *call, member_id_t id);
+/* True if the call names only the peer URL of a member that the scenario can start. */
+bool peer_urls_are_valid(const struct journal *journal, const struct call *call);
+/* True if the call is an addition or update that every member has to refuse for its URLs. */
+bool peer_urls_are_malformed(const struct journal *journal, const struct call *call);
+
+#endif

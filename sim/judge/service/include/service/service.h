@@ -1,0 +1,40 @@
+/* The judges of being served: calls, refusals, elections, leaders and members. They ask `facts` who
+ * was troubled when. */
+#ifndef SERVICE_SERVICE_H
+#define SERVICE_SERVICE_H
+
+#include "facts/facts.h"
+
+/* service.c; the state of the judges that follow a run, and stop it at their first failure */
+struct service_judges;
+
+struct service_judges *service_new(struct facts *facts);
+/* To be called after facts_observed. */
+void service_observed(struct service_judges *judges, const struct member_view *m,
+                      const struct obs_event *e);
+/* To be called before and after facts_look. */
+void service_before_look(struct service_judges *judges);
+void service_after_look(struct service_judges *judges);
+
+/* step_down.c */
+/* To be called when processes, links or configurations have changed; when a member's role has; and
+ * at the end of the timeline. */
+void step_down_update(struct service_judges *judges);
+void step_down_end(struct service_judges *judges, const struct member_view *m);
+void judge_step_downs(struct service_judges *judges);
+
+/* exits.c */
+void judge_exit(struct journal *journal, const struct member_view *m, bool expected);
+
+/* The judges of a whole timeline or run. Each has a file of its own. */
+void judge_admission(const struct facts *facts);
+void judge_broken_calls(const struct facts *facts);
+void judge_member_answers(const struct facts *facts);
+void judge_predictions(const struct facts *facts);
+void judge_refusals(const struct facts *facts);
+void judge_stable_leaders(const struct facts *facts);
+void judge_strict_check(const struct facts *facts);
+void judge_transfers(const struct facts *facts);
+void judge_unanswered(const struct facts *facts);
+
+#endif

@@ -1,0 +1,84 @@
+/* A member deletes or compares many keys in many turns, and the entries behind them wait. */
+#include "base/hash.h"
+#include "impl.h"
+#include "pb/rpc.pb-c.h"
+
+/* The mean of many turns is shorter than this, although a processor without a fault is busy at
+ * times. */
+#define TURN_NS (100 * US_NS)
+/* The default of --max-turn-keys. */
+#define TURN_KEYS 4000
+
+static void add_put(struct long_deletions *d, const Etcdserverpb__PutRequest *put)
+{
+    uint64_t key = hash64(put->key.data, put->key.len, 0);
+    d->key_count += map_put(&d->keys, key, d) == NULL;
+    d->leased_count += put->lease != 0 && map_put(&d->leased, key, d) == NULL;
+}
+
+/* These return true if the request deletes or compares a range of keys. */
+static bool add_txn(struct long_deletions *d, const Etcdserverpb__TxnRequest *txn)
+{
+    bool has_range = false;
+    for (size_t i = 0; i < txn->n_compare; i++) {
+        has_range = has_range || txn->compare[i]->range_end.len > 0;
+    }
+    for (size_t i = 0; i < txn->n_success + txn->n_failure; i++) {
+        const Etcdserverpb__RequestOp *op =
+            i < txn->n_success ? txn->success[i] : txn->failure[i - txn->n_success];
+        if (op->request_case == ETCDSERVERPB__REQUEST_OP__REQUEST_REQUEST_PUT) {
+            add_put(d, op->request_put);
+        } else if (op->request_case == ETCDSERVERPB__REQUEST_OP__REQUEST_REQUEST_DELETE_RANGE) {
+            has_range = has_range || op->request_delete_range->range_end.len > 0;
+        } else if (op->request_case == ETCDSERVERPB__REQUEST_OP__REQUEST_REQUEST_TXN) {
+            has_range = add_txn(d, op->request_txn) || has_range;
+        }
+    }
+    return has_range;
+}
+
+static bool add_call(struct long_deletions *d, const struct call *call, struct mem *mem)
+{
+    bool writes = call->method == METHOD_PUT || call->method == METHOD_DELETE_RANGE ||
+                  call->method == METHOD_TXN;
+    void *request = writes ? call_request(call, mem) : NULL;
+    bool has_range = false;
+    if (call->method == METHOD_PUT) {
+        add_put(d, request);
+    } else if (call->method == METHOD_DELETE_RANGE) {
+        has_range = ((Etcdserverpb__DeleteRangeRequest *)request)->range_end.len > 0;
+    } else if (call->method == METHOD_TXN) {
+        has_range = add_txn(d, request);
+    }
+    pb_free(mem, request);
+    return has_range;
+}
+
+static int64_t turns_ns(uint64_t keys, uint64_t at_once)
+{
+    return (int64_t)(keys / (at_once > 0 ? at_once : 1)) * TURN_NS;
+}
+
+int64_t long_deletion_ns(struct service_judges *judges, int64_t accepted_ns)
+{
+    struct journal *journal = judges->journal;
+    struct long_deletions *d = &judges->deletions;
+    uint64_t at_once = flag_lowest(journal, "max-turn-keys", TURN_KEYS);
+    if (d->calls_seen == 0) {
+        map_init(&d->keys, journal->mem);
+        map_init(&d->leased, journal->mem);
+    }
+    for (; d->calls_seen < journal->calls.calls.count; d->calls_seen++) {
+        if (add_call(d, &journal->calls.calls.items[d->calls_seen], journal->mem)) {
+            *PUSH(journal, d->ranges) = d->calls_seen;
+        }
+    }
+    int64_t all_ns = turns_ns(d->key_count, at_once);
+    for (size_t i = d->ranges.count; i-- > 0;) {
+        const struct call *call = &journal->calls.calls.items[d->ranges.items[i]];
+        if (call->sent_order != CALL_NONE && call->end_ns >= accepted_ns - all_ns) {
+            return all_ns;
+        }
+    }
+    return turns_ns(d->leased_count, at_once); /* a lease may end at any time */
+}

@@ -1,0 +1,361 @@
+/* Compares what members tell clients about the cluster with what they have reported of Raft: lists
+ * of members with configurations, and the status with roles and applied entries. Only for the
+ * simulator, because the reports of real processes are made from these very answers. */
+#include "impl.h"
+#include "pb/rpc.pb-c.h"
+
+/* What an answer says, or what its error means. */
+struct claim {
+    const struct facts *facts;
+    const struct journal *journal;
+    const struct call *call;
+    size_t member; /* that answered; SIZE_MAX: any member may have decided */
+    Etcdserverpb__Member *const *listed;
+    size_t listed_count;
+    member_id_t about;
+    member_id_t added; /* the new member in the answer to an addition */
+    const Etcdserverpb__StatusResponse *status;
+    uint64_t learners_max; /* the lowest limit that a member has */
+};
+
+static bool is_listed_config(const struct claim *claim, const struct oracle_config *config)
+{
+    for (size_t i = 0; i < claim->listed_count; i++) {
+        const Etcdserverpb__Member *m = claim->listed[i];
+        if (!config_has(config, m->id) || config_votes(config, m->id) == (bool)m->islearner) {
+            return false;
+        }
+    }
+    return claim->listed_count == config->voter_count + config->learner_count;
+}
+
+static bool lacks_member(const struct claim *claim, const struct oracle_config *config)
+{
+    return !config_has(config, claim->about);
+}
+
+static bool has_member(const struct claim *claim, const struct oracle_config *config)
+{
+    return config_has(config, claim->about);
+}
+
+static bool has_as_voter(const struct claim *claim, const struct oracle_config *config)
+{
+    return config_votes(config, claim->about);
+}
+
+static bool lacks_as_voter(const struct claim *claim, const struct oracle_config *config)
+{
+    return !config_votes(config, claim->about);
+}
+
+static bool has_as_learner(const struct claim *claim, const struct oracle_config *config)
+{
+    return config_has(config, claim->about) && !config_votes(config, claim->about);
+}
+
+static bool is_no_learner(const struct claim *claim, const struct oracle_config *config)
+{
+    return !has_as_learner(claim, config);
+}
+
+static bool has_learners(const struct claim *claim, const struct oracle_config *config)
+{
+    return config->learner_count >= claim->learners_max;
+}
+
+/* True if the claim holds for a configuration that the member had during the call. */
+static bool in_some_config(const struct journal *journal, const struct claim *claim,
+                           bool (*holds)(const struct claim *claim,
+                                         const struct oracle_config *config))
+{
+    uint64_t done = claim->member != SIZE_MAX ? ~bit(claim->member) : 0;
+    for (size_t i = journal->configs.count; i-- > 0;) {
+        const struct config_change *change = &journal->configs.items[i];
+        if ((done & bit(change->member)) != 0 || change->time_ns > claim->call->end_ns) {
+            continue;
+        }
+        if (holds(claim, &change->config)) {
+            return true;
+        }
+        done |= change->time_ns < claim->call->sent_ns ? bit(change->member) : 0;
+    }
+    return false;
+}
+
+/* True if the member knew this leader during the call, in this term or a later one. With `other`:
+ * if it knew another leader, or none. */
+static bool knew_leader(const struct journal *journal, const struct claim *claim,
+                        member_id_t leader, term_t term, bool other)
+{
+    for (size_t i = journal->roles.count; i-- > 0;) {
+        const struct role_change *change = &journal->roles.items[i];
+        if (change->member != claim->member || change->time_ns > claim->call->end_ns) {
+            continue;
+        }
+        if ((change->leader == leader) != other && change->term >= term) {
+            return true;
+        }
+        if (change->time_ns < claim->call->sent_ns) {
+            break;
+        }
+    }
+    return false;
+}
+
+static const char *mistake_of_status(const struct journal *journal, const struct claim *claim)
+{
+    const Etcdserverpb__StatusResponse *status = claim->status;
+    const struct check *check =
+        journal->epochs.items[epoch_of_answer(journal, claim->about, claim->call->end_ns)].check;
+    if (!knew_leader(journal, claim, status->leader, status->raftterm, false)) {
+        return "the member did not have this leader and term";
+    }
+    if (!in_some_config(journal, claim, status->islearner ? has_as_learner : is_no_learner)) {
+        return "isLearner is not the member's role in its configuration";
+    }
+    if (status->raftindex > check_committed(check)) {
+        return "raftIndex names an entry that was never committed";
+    }
+    return check_revision(check, status->raftappliedindex) != status->header->revision
+               ? "the revision is not that after the entry raftAppliedIndex"
+               : NULL;
+}
+
+/* Returns the highest number of learners that a member may allow. */
+static uint64_t learners_allowed(const struct journal *journal)
+{
+    uint64_t most = 1;
+    const char *text;
+    for (size_t i = 0; (text = flag_next(journal, "max-learners", &i)) != NULL;) {
+        uint64_t value = 0;
+        value = slice_to_u64(slice_str(text), &value) == 0 ? value : UINT64_MAX;
+        most = value > most ? value : most;
+    }
+    return most;
+}
+
+/* Returns why a membership change or a transfer could not succeed, or NULL. */
+static const char *mistake_of_success(const struct journal *journal, struct claim claim)
+{
+    enum call_method method = claim.call->method;
+    if (peer_urls_are_malformed(journal, claim.call)) {
+        return "the request has no peer URL, or a malformed one";
+    }
+    if (method == METHOD_MEMBER_ADD) {
+        Etcdserverpb__MemberAddRequest *add = call_request(claim.call, journal->mem);
+        size_t learners = 0;
+        bool differs = false;
+        for (size_t i = 0; i < claim.listed_count && add->islearner; i++) {
+            const Etcdserverpb__Member *m = claim.listed[i];
+            learners += m->islearner != 0;
+            differs = differs ||
+                      (m->id == claim.added && m->islearner && m->autopromote != add->autopromote);
+        }
+        pb_free(journal->mem, &add->base);
+        if (differs) {
+            return "autoPromote of the new learner is not as requested";
+        }
+        return learners > learners_allowed(journal) ? "there are more learners than allowed" : NULL;
+    }
+    /* The requests for one member begin with its ID. */
+    Etcdserverpb__MemberRemoveRequest *request = call_request(claim.call, journal->mem);
+    claim.about = request->id;
+    pb_free(journal->mem, &request->base);
+    if (method == METHOD_MOVE_LEADER) {
+        return knew_leader(journal, &claim, claim.about, 0, false) ? NULL
+                                                                   : "the target has not led";
+    }
+    return in_some_config(journal, &claim,
+                          method == METHOD_MEMBER_PROMOTE ? has_as_learner : has_member)
+               ? NULL
+               : "no configuration during the call had such a member";
+}
+
+static const char *mistake_of_response(const struct journal *journal, struct claim *claim,
+                                       const void *response)
+{
+    const Etcdserverpb__MemberAddResponse *added = response;
+    const Etcdserverpb__MemberListResponse *list = response; /* all other lists have this form */
+    claim->about = list->header != NULL ? list->header->member_id : 0;
+    if (journal_find_ever(journal, claim->about) != claim->member) {
+        return NULL; /* the judge of answers checks headers */
+    }
+    if (claim->call->method == METHOD_STATUS) {
+        claim->status = response;
+        return mistake_of_status(journal, claim);
+    }
+    if (claim->call->method == METHOD_MEMBER_PROMOTE) {
+        claim->member = SIZE_MAX; /* the list is the leader's */
+    }
+    bool adds = claim->call->method == METHOD_MEMBER_ADD;
+    claim->added = adds && added->member != NULL ? added->member->id : 0;
+    claim->listed = adds ? added->members : list->members;
+    claim->listed_count = adds ? added->n_members : list->n_members;
+    if (!in_some_config(journal, claim, is_listed_config)) {
+        return "the listed voters and learners are no configuration that Raft had on this member";
+    }
+    return is_change(claim->call->method) ? mistake_of_success(journal, *claim) : NULL;
+}
+
+/* True if the new member may have got the ID of a removed one, which is refused as not found. As in
+ * etcd, an ID is made of the peer URLs and the second of the member's wall clock. */
+static bool may_repeat_id(const struct facts *facts, const struct call *call)
+{
+    struct journal *journal = facts->journal;
+    Etcdserverpb__MemberAddRequest *add = call_request(call, journal->mem);
+    int64_t from_ns = facts_had(facts, SHIFTS_CLOCK, NOT_YET_NS) ? 0 : call->sent_ns - SEC_NS;
+    bool added = false;
+    bool removed = false;
+    for (size_t i = 0; i < journal->calls.calls.count; i++) {
+        const struct call *other = &journal->calls.calls.items[i];
+        bool answered = other->end == CALL_END_OK;
+        if (other == call || other->sent_ns > call->end_ns) {
+            continue;
+        }
+        removed = removed || other->method == METHOD_MEMBER_REMOVE;
+        if (other->method == METHOD_MEMBER_ADD && (!answered || other->end_ns >= from_ns)) {
+            Etcdserverpb__MemberAddRequest *earlier = call_request(other, journal->mem);
+            added = added || (earlier->n_peerurls > 0 && add->n_peerurls > 0 &&
+                              strcmp(earlier->peerurls[0], add->peerurls[0]) == 0);
+            pb_free(journal->mem, &earlier->base);
+        }
+    }
+    pb_free(journal->mem, &add->base);
+    return added && removed;
+}
+
+/* True if a member other than claim->about may have one of the requested URLs. */
+static bool may_have_url(const struct claim *claim, const struct oracle_config *config)
+{
+    for (size_t i = 0; i < config->voter_count + config->learner_count; i++) {
+        member_id_t id =
+            i < config->voter_count ? config->voters[i] : config->learners[i - config->voter_count];
+        if (id != claim->about && peer_urls_may_collide(claim->journal, claim->call, id)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static const char *mistake_of_collision(struct journal *journal, struct claim *claim)
+{
+    if (claim->call->method == METHOD_MEMBER_UPDATE) {
+        Etcdserverpb__MemberUpdateRequest *update = call_request(claim->call, journal->mem);
+        claim->about = update->id;
+        pb_free(journal->mem, &update->base);
+    } else if (claim->call->method != METHOD_MEMBER_ADD) {
+        return "the request has no peer URL";
+    }
+    return in_some_config(journal, claim, may_have_url) ? NULL
+                                                        : "no other member had such a peer URL";
+}
+
+static const char *mistake_of_error(struct journal *journal, struct claim *claim,
+                                    struct slice error)
+{
+    static const struct {
+        int err;
+        bool (*holds)(const struct claim *claim, const struct oracle_config *config);
+    } causes[] = {{ERR_ETCD_MEMBER_NOT_FOUND, lacks_member},
+                  {ERR_ETCD_NOT_LEARNER, has_as_voter},
+                  {ERR_ETCD_LEARNER_NOT_READY, has_member},
+                  {ERR_ETCD_TOO_MANY_LEARNERS, has_learners},
+                  {ERR_ETCD_BAD_TRANSFEREE, lacks_as_voter}};
+    enum call_method method = claim->call->method;
+    if (method == METHOD_MOVE_LEADER && slice_eq_str(error, err_text(ERR_ETCD_NOT_LEADER))) {
+        member_id_t self = journal->members[claim->member].id;
+        return knew_leader(journal, claim, self, 0, true) ? NULL : "the member was the leader";
+    }
+    if (method == METHOD_MEMBER_ADD && slice_eq_str(error, err_text(ERR_ETCD_MEMBER_NOT_FOUND)) &&
+        may_repeat_id(claim->facts, claim->call)) {
+        return NULL;
+    }
+    bool weighed = slice_eq_str(error, err_text(ERR_ETCD_TOO_MANY_LEARNERS)) ||
+                   slice_eq_str(error, err_text(ERR_ETCD_UNHEALTHY)) ||
+                   slice_eq_str(error, err_text(ERR_ETCD_PEER_URL_EXISTS));
+    if (weighed && peer_urls_are_malformed(journal, claim->call)) {
+        return "the request had to be refused for its peer URLs first";
+    }
+    if (slice_eq_str(error, err_text(ERR_ETCD_PEER_URL_EXISTS))) {
+        return mistake_of_collision(journal, claim);
+    }
+    if ((method == METHOD_MEMBER_ADD || method == METHOD_MEMBER_UPDATE) &&
+        slice_eq_str(error, err_text(ERR_ETCD_BAD_URLS))) {
+        return peer_urls_are_valid(journal, claim->call) ? "a member can listen at this URL" : NULL;
+    }
+    claim->learners_max = flag_lowest(journal, "max-learners", 1);
+    for (size_t i = 0; i < sizeof(causes) / sizeof(causes[0]); i++) {
+        if (!slice_eq_str(error, err_text(causes[i].err))) {
+            continue;
+        }
+        /* The requests for one member begin with its ID. */
+        Etcdserverpb__MemberRemoveRequest *request = call_request(claim->call, journal->mem);
+        bool for_one =
+            method != METHOD_MEMBER_ADD && method != METHOD_MEMBER_LIST && method != METHOD_STATUS;
+        claim->about = for_one ? request->id : 0;
+        claim->member =
+            method == METHOD_MEMBER_PROMOTE ? SIZE_MAX : claim->member; /* the leader decides */
+        pb_free(journal->mem, &request->base);
+        return for_one != (causes[i].holds == has_learners) &&
+                       in_some_config(journal, claim, causes[i].holds)
+                   ? NULL
+                   : "no configuration during the call explains the error";
+    }
+    return NULL;
+}
+
+static const char *mistake_of(const struct facts *facts, const struct call *call)
+{
+    struct journal *journal = facts->journal;
+    struct claim claim = {.facts = facts,
+                          .journal = journal,
+                          .call = call,
+                          .member = journal_find_endpoint(journal, call->route->endpoint)};
+    struct buf scratch = {.mem = journal->mem};
+    const char *mistake = NULL;
+    if (claim.member == SIZE_MAX) {
+        return NULL;
+    }
+    if (call->end == CALL_END_ERROR) {
+        mistake = mistake_of_error(journal, &claim, call_bytes_read(call->answer, &scratch));
+    } else if (call->end == CALL_END_OK && call->method == METHOD_MOVE_LEADER) {
+        mistake = mistake_of_success(journal, claim);
+    } else if (call->end == CALL_END_OK) {
+        ProtobufCMessage *response = call_response(call, journal->mem);
+        mistake = response != NULL ? mistake_of_response(journal, &claim, response) : NULL;
+        pb_free(journal->mem, response);
+    }
+    buf_fini(&scratch);
+    return mistake;
+}
+
+void fail_member_answer(struct journal *journal, const struct call *call, enum rule_name rule,
+                        const char *mistake)
+{
+    struct buf text = {.mem = journal->mem};
+    buf_printf(&text, "%s\n%s: %s to %s at ", mistake, call->route->client->name,
+               call_method_name(call->method), call->route->endpoint);
+    format_time(journal, call->sent_ns, &text);
+    rule_broken(journal, rule,
+                (struct breach){.details = buf_cstr(&text), .op = op_of_call(journal, call)});
+}
+
+void judge_member_answers(const struct facts *facts)
+{
+    struct journal *journal = facts->journal;
+    for (size_t i = 0; i < journal->calls.calls.count; i++) {
+        const struct call *call = &journal->calls.calls.items[i];
+        bool counts = (call->method >= METHOD_MEMBER_ADD && call->method <= METHOD_STATUS) ||
+                      call->method == METHOD_MOVE_LEADER;
+        const char *mistake =
+            counts && call->sent_order != CALL_NONE ? mistake_of(facts, call) : NULL;
+        if (mistake != NULL) {
+            fail_member_answer(journal, call, RULE_MEMBER_STATE, mistake);
+            return;
+        }
+        if (counts && call->end == CALL_END_OK) {
+            rule_held(journal, RULE_MEMBER_STATE);
+        }
+    }
+}

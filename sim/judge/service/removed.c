@@ -1,0 +1,47 @@
+/* Checks that a removed member exits. It learns of its removal from the log, or when the leader
+ * refuses its connection. If it did not exit, its clients would get no answers. */
+#include "impl.h"
+
+static bool can_learn_removal(const struct journal *journal, const struct member_view *m,
+                              const struct member_view *leader)
+{
+    bool removed = config_has(&m->config, m->id) && !config_has(&leader->config, m->id) &&
+                   leader->config.index > m->config.index && m->epoch == leader->epoch;
+    bool well = m->running && !m->paused && !m->foreign && m->disk_is_well && !leader->paused &&
+                m->cpu_slow_ns == 0 && leader->cpu_slow_ns == 0;
+    return removed && well && config_has(&m->config, leader->id) &&
+           (m->plain_to & bit(leader->index)) != 0 && (leader->plain_to & bit(m->index)) != 0 &&
+           journal->s->dns.count == 0;
+}
+
+void removed_update(struct service_judges *judges)
+{
+    struct journal *journal = judges->journal;
+    size_t leader = journal_leader(journal);
+    int64_t now_ns = journal_now(journal);
+    for (size_t i = 0; i < journal->member_count; i++) {
+        const struct member_view *m = &journal->members[i];
+        struct judged_member *note = &judges->notes[i];
+        if (leader == SIZE_MAX || !can_learn_removal(journal, m, &journal->members[leader])) {
+            if (note->removed_ns != NOT_YET_NS && !m->running) {
+                rule_held(journal, RULE_REMOVED_ENDS);
+            }
+            note->removed_ns = NOT_YET_NS;
+            continue;
+        }
+        note->removed_ns = note->removed_ns == NOT_YET_NS ? now_ns : note->removed_ns;
+        int64_t due_ns = note->removed_ns + journal->oracle.bound_ns;
+        if (now_ns < due_ns) {
+            facts_due_at(judges->facts, due_ns);
+            continue;
+        }
+        struct buf text = {.mem = journal->mem};
+        const char *what =
+            journal_text(journal, "%s still runs although it was removed", m->spec->name);
+        buf_printf(&text, "it has reached %s since ", journal->members[leader].spec->name);
+        format_time(journal, note->removed_ns, &text);
+        rule_broken(journal, RULE_REMOVED_ENDS,
+                    (struct breach){.what = what, .details = buf_cstr(&text)});
+        note->removed_ns = NOT_YET_NS;
+    }
+}

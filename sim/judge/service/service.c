@@ -1,0 +1,32 @@
+/* Passes what happens in a run to the judges that follow it. */
+#include "impl.h"
+
+struct service_judges *service_new(struct facts *facts)
+{
+    struct service_judges *judges = mem_zalloc(facts->journal->mem, 1, sizeof(*judges));
+    judges->journal = facts->journal;
+    judges->facts = facts;
+    for (size_t i = 0; i < SCENARIO_MEMBERS_MAX; i++) {
+        judges->notes[i].removed_ns = NOT_YET_NS;
+    }
+    return judges;
+}
+
+void service_observed(struct service_judges *judges, const struct member_view *m,
+                      const struct obs_event *e)
+{
+    stable_leader_observed(judges, m, e);
+    deadline_observed(judges, m, e);
+}
+
+void service_before_look(struct service_judges *judges)
+{
+    deadline_check(judges);
+}
+
+void service_after_look(struct service_judges *judges)
+{
+    elections_update(judges->facts);
+    removed_update(judges);
+    deadline_update(judges);
+}

@@ -1,0 +1,111 @@
+/* Checks that a leader with a prompt quorum stays in office (thesis 3.4, 4.2.3, 6.2): it does not
+ * step down by itself, and its prompt followers neither time out nor listen to a candidate. A
+ * leader that learns of a later term does step down, so that is not judged. */
+#include "impl.h"
+
+static void fail(struct service_judges *judges, const struct member_view *m,
+                 const struct prompt_time *time, const char *place, const char *what)
+{
+    struct journal *journal = judges->journal;
+    struct buf text = {.mem = journal->mem};
+    const char *first =
+        journal_text(journal, "election: stable-leader\n%s %s", m->spec->name, what);
+    buf_printf(&text, "%s has led such a quorum in term %llu since ",
+               journal->members[time->leader].spec->name, (unsigned long long)time->term);
+    format_time(journal, time->from_ns, &text);
+    rule_broken(journal, RULE_STABLE_LEADER,
+                (struct breach){.what = first, .details = buf_cstr(&text), .place = place});
+}
+
+/* True if the prompt time had lasted for the longest election timeout at `until_ns`, and heartbeats
+ * arrive much faster than that. */
+static bool is_steady(const struct facts *facts, const struct prompt_time *time, int64_t until_ns)
+{
+    const struct oracle_timeouts *t = &facts->journal->oracle.timeouts;
+    int64_t way_ns = t->round_trip_ns + time->delay_ns - facts->limits.write_ns;
+    return 2 * way_ns < t->election_ns &&
+           until_ns - time->from_ns > facts->limits.steady_ns + facts_lag_ns(facts, until_ns);
+}
+
+/* Returns the member's present prompt time if it is steady; otherwise NULL. */
+static const struct prompt_time *steady_time(struct service_judges *judges, size_t member)
+{
+    const struct prompt_time *time = prompt_now(judges->facts, member);
+    return time != NULL && is_steady(judges->facts, time, journal_now(judges->journal)) ? time
+                                                                                        : NULL;
+}
+
+static bool has_steady_quorum(struct service_judges *judges, const struct member_view *leader)
+{
+    size_t count = 0;
+    for (size_t i = 0; i < judges->journal->member_count; i++) {
+        count += config_votes(&leader->config, judges->journal->members[i].id) &&
+                 steady_time(judges, i) != NULL;
+    }
+    return count >= oracle_quorum(leader->config.voter_count);
+}
+
+/* True if the leader may have told a voter to campaign, whose requests for votes pass leader
+ * stickiness. It does so for a client, when it stops or is removed, for a faulty disk, and for a
+ * sync that a pause or its clock makes look slow. */
+static bool may_have_handed_over(const struct service_judges *judges,
+                                 const struct prompt_time *time)
+{
+    const struct journal *journal = judges->journal;
+    const struct member_facts *note = &judges->facts->members[time->leader];
+    return note->transfer_term == time->term || note->had_disk_fault ||
+           !config_votes(&journal->newest, journal->members[time->leader].id) ||
+           journal->oracle.timeouts.sync_ns * 2 > journal->oracle.timeouts.election_ns;
+}
+
+static void judge_follower(struct service_judges *judges, const struct member_view *m,
+                           const struct prompt_time *time)
+{
+    bool campaigns = m->role == OBS_PRE_CANDIDATE || m->role == OBS_CANDIDATE;
+    if (!campaigns && (m->term <= time->term || m->leader != 0)) {
+        return;
+    }
+    if (m->role != OBS_PRE_CANDIDATE && may_have_handed_over(judges, time)) {
+        rule_excused(judges->journal, RULE_STABLE_LEADER, EXCUSE_HAND_OVER);
+    } else if (campaigns) {
+        fail(judges, m, time, "campaign", "campaigns although no fault delays its heartbeats");
+    } else if (judges->notes[m->index].has_campaigned) {
+        rule_excused(judges->journal, RULE_STABLE_LEADER, EXCUSE_FORMER_CANDIDATE);
+    } else {
+        fail(judges, m, time, "term", "takes the term of a candidate although it hears its leader");
+    }
+}
+
+void stable_leader_observed(struct service_judges *judges, const struct member_view *m,
+                            const struct obs_event *e)
+{
+    struct judged_member *note = &judges->notes[m->index];
+    note->has_campaigned = note->has_campaigned && e->kind != OBS_BOOT;
+    if (e->kind != OBS_ROLE) {
+        return;
+    }
+    const struct prompt_time *time =
+        rule_applies(judges->journal, RULE_STABLE_LEADER) ? steady_time(judges, m->index) : NULL;
+    if (time != NULL && m->index != time->leader) {
+        judge_follower(judges, m, time);
+    } else if (time != NULL && m->role != OBS_LEADER && m->term == time->term &&
+               config_votes(&m->config, m->id) && has_steady_quorum(judges, m)) {
+        fail(judges, m, time, "step-down", "steps down although a quorum answers it");
+    }
+    note->has_campaigned =
+        note->has_campaigned || m->role == OBS_PRE_CANDIDATE || m->role == OBS_CANDIDATE;
+}
+
+void judge_stable_leaders(const struct facts *facts)
+{
+    struct journal *journal = facts->journal;
+    for (size_t i = 0; i < journal->member_count; i++) {
+        for (size_t k = 0; k < facts->members[i].prompt.count; k++) {
+            const struct prompt_time *time = &facts->members[i].prompt.items[k];
+            int64_t to_ns = time->to_ns < journal->end_ns ? time->to_ns : journal->end_ns;
+            if (time->leader == i && is_steady(facts, time, to_ns)) {
+                rule_held(journal, RULE_STABLE_LEADER);
+            }
+        }
+    }
+}

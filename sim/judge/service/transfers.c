@@ -1,0 +1,68 @@
+/* Finds transfers to a voter without faults that have not succeeded in time. */
+#include "impl.h"
+#include "pb/rpc.pb-c.h"
+
+/* True if another transfer or a membership change was requested so near that it may interfere. */
+static bool met_other_request(const struct journal *journal, const struct call *call)
+{
+    int64_t from_ns = call->sent_ns - journal->oracle.bound_ns;
+    for (size_t i = 0; i < journal->calls.calls.count; i++) {
+        const struct call *other = &journal->calls.calls.items[i];
+        if (other != call && (is_change(other->method) || other->method == METHOD_MOVE_LEADER) &&
+            other->sent_ns <= call->end_ns && other->sent_ns >= from_ns &&
+            !peer_urls_are_malformed(journal, other)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* True if the target was in the quorum of *must* until this time, and the few messages and syncs of
+ * a transfer need much less than half an election timeout. */
+static bool had_to_succeed(const struct facts *facts, const struct call *call, int64_t due_ns)
+{
+    struct journal *journal = facts->journal;
+    if (due_ns > journal->end_ns || 2 * facts->limits.write_ns > facts->limits.hand_over_ns ||
+        oracle_track_during(&journal->oracle.writes, call->sent_ns, due_ns) != ORACLE_MUST) {
+        return false;
+    }
+    Etcdserverpb__MoveLeaderRequest *request = call_request(call, journal->mem);
+    const struct moment then = facts_at(facts, call->sent_ns);
+    size_t asked = journal_find_endpoint(journal, call->route->endpoint);
+    bool well = false;
+    for (size_t i = 0; i < journal->member_count; i++) {
+        well = well || (facts_id_at(facts, i, call->sent_ns) == request->targetid &&
+                        (then.must & then.published & bit(i)) != 0);
+    }
+    pb_free(journal->mem, &request->base);
+    return well && asked != SIZE_MAX && (then.must & bit(asked)) != 0;
+}
+
+void judge_transfers(const struct facts *facts)
+{
+    struct journal *journal = facts->journal;
+    for (size_t i = 0; i < journal->calls.calls.count; i++) {
+        const struct call *call = &journal->calls.calls.items[i];
+        if (call->method != METHOD_MOVE_LEADER || call->sent_order == CALL_NONE) {
+            continue;
+        }
+        int64_t due_ns = call->sent_ns + facts->limits.hand_over_ns;
+        if (call->end_ns <= due_ns) {
+            if (call->end == CALL_END_OK) {
+                rule_held(journal, RULE_TRANSFER);
+            }
+        } else if (!had_to_succeed(facts, call, due_ns)) {
+            continue;
+        } else if (met_other_request(journal, call)) {
+            rule_excused(journal, RULE_TRANSFER, EXCUSE_RIVAL_REQUEST);
+        } else {
+            struct buf text = {.mem = journal->mem};
+            buf_printf(&text, "%s: MoveLeader at ", call->route->client->name);
+            format_time(journal, call->sent_ns, &text);
+            rule_broken(journal, RULE_TRANSFER,
+                        (struct breach){.what = "the leader did not hand over though it MUST",
+                                        .details = buf_cstr(&text)});
+            return;
+        }
+    }
+}

@@ -22,9 +22,14 @@ bool rule_applies(struct journal *journal, enum rule_name rule)
     return lacks == 0;
 }
 
-static void add_caveat(struct journal *journal, enum caveat_kind kind, const char *text,
+static void add_caveat(struct journal *journal, enum excuse_name excuse, const char *text,
                        size_t count)
 {
+    if (!excuse_at(excuse)->has_caveat) {
+        return;
+    }
+    enum caveat_kind kind = excuse_at(excuse)->caveat;
+    text = text != NULL ? text : caveat_words(kind);
     for (size_t i = 0; i < journal->caveats.count; i++) {
         struct caveat *known = &journal->caveats.items[i];
         if (known->kind == kind && strcmp(known->text, text) == 0) {
@@ -38,10 +43,21 @@ static void add_caveat(struct journal *journal, enum caveat_kind kind, const cha
 void rule_excused_as(struct journal *journal, enum rule_name rule, enum excuse_name excuse,
                      const char *text, size_t count)
 {
-    const struct excuse *row = excuse_at(excuse);
     tally_excused(&journal->tally, rule, excuse, count);
-    if (row->has_caveat) {
-        add_caveat(journal, row->caveat, text != NULL ? text : caveat_words(row->caveat), count);
+    add_caveat(journal, excuse, text, count);
+}
+
+void rules_add(struct journal *journal, const struct rule_tally *tally, const char *const *texts)
+{
+    for (size_t i = 0; i < RULE_COUNT; i++) {
+        journal->tally.rules[i].held += tally->rules[i].held;
+        journal->tally.rules[i].excused += tally->rules[i].excused;
+    }
+    for (enum excuse_name i = EXCUSE_NONE + 1; i < EXCUSE_COUNT; i++) {
+        journal->tally.excuses[i] += tally->excuses[i];
+        if (tally->excuses[i] > 0) {
+            add_caveat(journal, i, texts[i], tally->excuses[i]);
+        }
     }
 }
 

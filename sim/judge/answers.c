@@ -265,27 +265,17 @@ static const char *summary(const struct answers_verdict *verdict)
                : "linearizable; two methods agree: by revisions, and by values alone";
 }
 
-static void add_excuses(struct journal *journal, const struct answers_verdict *verdict)
+static void add_counts(struct journal *journal, const struct answers_verdict *verdict)
 {
-    static const struct {
-        enum rule_name rule;
-        enum excuse_name excuse;
-    } rows[ANSWERS_CHECKS] = {
-        [ANSWERS_REVISIONS] = {RULE_DECIDED, EXCUSE_ORDER_UNDECIDED},
-        [ANSWERS_VALUES] = {RULE_NO_ORDER, EXCUSE_VALUES_UNDECIDED},
-        [ANSWERS_PERMISSIONS] = {RULE_AUTH_PERMITTED, EXCUSE_PERMISSIONS_UNDECIDED},
-        [ANSWERS_ERRORS] = {RULE_WRONG_ERROR, EXCUSE_ERROR_UNDECIDED},
-        [ANSWERS_LEASE_TIMES] = {RULE_LEASE_LATE, EXCUSE_LEASE_TIMES_UNKNOWN}};
-    for (size_t i = 0; i < ANSWERS_CHECKS; i++) {
+    const char *texts[EXCUSE_COUNT] = {NULL};
+    for (enum answers_check i = 0; i < ANSWERS_CHECKS; i++) {
+        const struct excuse *excuse = answers_skipped_excuse(i);
         if (verdict->skipped[i] != NULL) {
-            const char *words = caveat_words(excuse_at(rows[i].excuse)->caveat);
-            rule_excused_as(journal, rows[i].rule, rows[i].excuse,
-                            journal_text(journal, "%s: %s", words, verdict->skipped[i]), 1);
+            texts[excuse_number(excuse)] =
+                journal_text(journal, "%s: %s", caveat_words(excuse->caveat), verdict->skipped[i]);
         }
     }
-    if (verdict->late_lease) {
-        rule_excused(journal, RULE_LEASE_LATE, EXCUSE_LATE_LEASE);
-    }
+    rules_add(journal, &verdict->tally, texts);
 }
 
 void judge_histories(const struct facts *known)
@@ -294,7 +284,7 @@ void judge_histories(const struct facts *known)
     struct answers_verdict verdict;
     check(known, &verdict);
     journal->histories = summary(&verdict);
-    add_excuses(journal, &verdict);
+    add_counts(journal, &verdict);
     journal->undecided = verdict.skipped[ANSWERS_REVISIONS];
 }
 

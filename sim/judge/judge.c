@@ -19,6 +19,14 @@ struct listed {
     enum rule_name rule;
 };
 
+/* Raft's rules are checked at each event, by the check of the cluster epoch. */
+static void count_raft(const struct facts *facts)
+{
+    for (size_t i = 0; i < facts->journal->epochs.count; i++) {
+        check_add_held(facts->journal->epochs.items[i].check, &facts->journal->tally);
+    }
+}
+
 static const struct listed after_timeline[] = {
     {judge_stable_leaders, UNLESS_FAILED, RULE_STABLE_LEADER},
     {judge_leftovers, UNLESS_FAILED, RULE_EXPECT_END},
@@ -30,6 +38,7 @@ static const struct listed after_timeline[] = {
 
 /* The rules about answers explain more than the oracle, so they are the first to fail. */
 static const struct listed after_run[] = {
+    {count_raft, ALWAYS, RULE_COUNT},
     {judge_histories, ALWAYS, RULE_COUNT},
     {judge_member_answers, IF_PREVIOUS_PASSED, RULE_MEMBER_STATE},
     {judge_admission, WITH_PREVIOUS, RULE_ROLE_SERVES},

@@ -36,10 +36,20 @@ size_t rule_number(const struct rule *rule)
     return (size_t)(rule - rules);
 }
 
-const struct excuse *excuse_at(enum excuse_name excuse)
+size_t excuse_end(void)
 {
-    ASSERT(excuse != EXCUSE_NONE && excuse < EXCUSE_COUNT);
-    return &excuses[excuse];
+    return EXCUSE_COUNT;
+}
+
+const struct excuse *excuse_at(size_t number)
+{
+    ASSERT(number != EXCUSE_NONE && number < EXCUSE_COUNT);
+    return &excuses[number];
+}
+
+size_t excuse_number(const struct excuse *excuse)
+{
+    return (size_t)(excuse - excuses);
 }
 
 const char *rule_fingerprint(const struct rule *rule)

@@ -22,7 +22,7 @@ static void test_a_stale_read_is_shown_with_the_write_that_it_missed(void **stat
     }
     assert_int_equal(caught, 1);
     assert_says("\nFAIL  linearizability: stale-read   at ");
-    assert_says("rule: requests take effect in one order, each between its call and its answer");
+    assert_says("rule: a read sees every write that was answered before its call");
     assert_says(": Put {key: \"probe\", value: \"probe-put-");
     assert_says("  probe-get to n");
     assert_says("  commit   "); /* an event of the write that the read missed */

@@ -79,6 +79,30 @@ static size_t largest_message(const struct call_log *log)
     return most;
 }
 
+static const struct {
+    enum rule_name rule;
+    enum excuse_name excuse;
+} skips[ANSWERS_CHECKS] = {
+    [ANSWERS_REVISIONS] = {RULE_PHANTOM, EXCUSE_ORDER_UNDECIDED},
+    [ANSWERS_VALUES] = {RULE_NO_ORDER, EXCUSE_VALUES_UNDECIDED},
+    [ANSWERS_PERMISSIONS] = {RULE_AUTH_PERMITTED, EXCUSE_PERMISSIONS_UNDECIDED},
+    [ANSWERS_ERRORS] = {RULE_WRONG_ERROR, EXCUSE_ERROR_UNDECIDED},
+    [ANSWERS_LEASE_TIMES] = {RULE_LEASE_EARLY, EXCUSE_LEASE_TIMES_UNKNOWN}};
+
+const struct excuse *answers_skipped_excuse(enum answers_check check)
+{
+    return excuse_at(skips[check].excuse);
+}
+
+static void count_excuses(struct answers_verdict *verdict)
+{
+    for (size_t i = 0; i < ANSWERS_CHECKS; i++) {
+        tally_excused(&verdict->tally, skips[i].rule, skips[i].excuse, verdict->skipped[i] != NULL);
+    }
+    tally_excused(&verdict->tally, RULE_WRONG_COUNT, EXCUSE_UNANSWERED_WRITE, verdict->inexact);
+    tally_excused(&verdict->tally, RULE_LEASE_LATE, EXCUSE_LATE_LEASE, verdict->late_lease);
+}
+
 void answers_judge(const struct call_log *log, const struct answers_facts *facts,
                    struct answers_verdict *verdict)
 {
@@ -94,4 +118,5 @@ void answers_judge(const struct call_log *log, const struct answers_facts *facts
     for (size_t epoch = 0; epoch < all.epoch_count && verdict->rule == NULL; epoch++) {
         judge_epoch(&(struct audit){.log = log, .facts = &all, .verdict = verdict, .epoch = epoch});
     }
+    count_excuses(verdict);
 }

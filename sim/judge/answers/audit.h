@@ -265,6 +265,15 @@ size_t audit_starts(const struct audit *a, uint64_t member);
 void audit_fail(struct audit *a, enum rule_name rule, const struct exchange *x,
                 const struct exchange *witness, const char *format, ...)
     __attribute__((format(printf, 5, 6)));
+/* Counts a case of the rule, before it is checked. audit_fail takes it back. */
+static inline void audit_held(struct audit *a, enum rule_name rule)
+{
+    a->verdict->tally.rules[rule].held++;
+}
+static inline void audit_excused(struct audit *a, enum rule_name rule, enum excuse_name excuse)
+{
+    tally_excused(&a->verdict->tally, rule, excuse, 1);
+}
 /* Lets the audit go on after a violation, if the facts ask for every rule. */
 void audit_resume(struct audit *a);
 

@@ -51,6 +51,7 @@ void watcher_expect(struct audit *a, struct watcher *w, int64_t revision)
         copy.through = w->expected;
         copy.partial.count = 0;
     }
+    audit_held(a, RULE_WATCH_SILENT);
     watcher_advance(a, &copy, revision, RULE_WATCH_SILENT);
     w->expected = copy.through;
 }
@@ -134,6 +135,10 @@ void watcher_take_events(struct audit *a, struct watcher *w,
     for (size_t i = 0; i < response->n_events && !a->stopped; i++) {
         const Mvccpb__Event *event = response->events[i];
         long long revision = event->kv != NULL ? event->kv->mod_revision : 0;
+        audit_held(a, RULE_WATCH_EARLY);
+        audit_held(a, RULE_WATCH_ORDER);
+        audit_held(a, RULE_WATCH_MISSING);
+        audit_held(a, RULE_WATCH_DIFFER);
         if (revision < w->first) {
             audit_fail(a, RULE_WATCH_EARLY, w->stream, NULL,
                        "a watch from revision %lld got an event of revision %lld",
@@ -155,6 +160,7 @@ void watcher_take_events(struct audit *a, struct watcher *w,
         }
     }
     if (!response->fragment) {
+        audit_held(a, RULE_WATCH_WHOLE);
         watcher_advance(a, w, w->through + 1, RULE_WATCH_WHOLE);
     }
 }

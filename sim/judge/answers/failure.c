@@ -112,6 +112,7 @@ void audit_fail(struct audit *a, enum rule_name rule, const struct exchange *x,
         witness->role == ROLE_WRITER && x->call->route->client->source == SOURCE_SETTLE) {
         rule = RULE_NOT_DURABLE;
     }
+    a->verdict->tally.rules[rule].held -= a->verdict->tally.rules[rule].held > 0;
     char *place = add_violation(a, rule, x, witness);
     a->stopped = true;
     a->resumed = false; /* what the same check finds next may be a consequence */

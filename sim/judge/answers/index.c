@@ -174,6 +174,7 @@ static void index_answer(struct audit *a, struct exchange *x, const struct unpac
         return;
     }
     audit_header(a, x, header, x->call->end_order);
+    audit_held(a, RULE_WRONG_FIELD);
     if (u->misshapen) {
         audit_fail(a, RULE_WRONG_FIELD, x, NULL,
                    "the responses of a transaction are not those of the branch that it names");

@@ -225,8 +225,12 @@ static void check_renewal_time(struct audit *a, const struct renewal *renewal)
     int64_t ending_ns = GRACE_NS + (1 + (int64_t)a->leases->most_at_once / 100) * PAUSE_NS;
     int64_t wait_ns = ending_ns > a->facts->election_ns ? ending_ns : a->facts->election_ns;
     int64_t due_ns = sent_ns + wait_ns + a->facts->delay_ns;
-    const struct answers_calm *calm = end_ns > due_ns ? audit_calm_of(a, x, sent_ns) : NULL;
-    if (calm != NULL && calm->to_ns > due_ns) {
+    const struct answers_calm *calm = audit_calm_of(a, x, sent_ns);
+    if (calm == NULL || calm->to_ns <= due_ns) {
+        return;
+    }
+    audit_held(a, RULE_LEASE_SILENT);
+    if (end_ns > due_ns) {
         audit_fail(a, RULE_LEASE_SILENT, x, NULL,
                    "a renewal of the lease %llx got no answer for over an election timeout without "
                    "any fault",

@@ -223,6 +223,7 @@ void lease_exists(struct audit *a, const struct exchange *x, int64_t id, struct 
     const struct lease *lease = lease_of(a, id);
     const struct grant *grant = last_grant(lease, span);
     if (lease_may_exist(a, id, span)) {
+        audit_held(a, RULE_LEASE_ENDED);
         a->verdict->late_lease |=
             grant != NULL && !lease->anonymous && !a->other_writers &&
             time_of(a, span.from) - longest_life_ns(a, grant) >= lease->touched_ns;
@@ -259,6 +260,9 @@ void lease_is_absent(struct audit *a, const struct exchange *x, int64_t id, stru
     const struct grant *grant = grant_in_force(a, id, span);
     if (grant != NULL) {
         fail_early(a, x, grant, "a lease", span.to);
+    } else if (lease_of(a, id)->grants.count > 0 && !a->other_writers) {
+        audit_held(a, RULE_LEASE_EARLY);
+        audit_held(a, RULE_LEASE_LATE);
     }
 }
 
@@ -276,6 +280,7 @@ void lease_deleted_key(struct audit *a, const struct exchange *x, int64_t id, in
                        int64_t last)
 {
     struct span span = {0, revision_at(a, last)->seen, 2 * first, 2 * last};
+    audit_held(a, RULE_LEASE_KEYS);
     end_grants(lease_of(a, id), &(struct lease_fact){.by = x, .span = span});
 }
 

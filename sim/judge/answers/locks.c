@@ -90,6 +90,8 @@ static void add(struct audit *a, struct victories *all, struct victory won, int6
     for (; won.revision >= first && !may_exist(a, &won, won.revision); won.revision--) {
         won.ended = true;
     }
+    audit_held(a, RULE_LOCK_WITHOUT_KEY);
+    audit_held(a, RULE_TWO_HOLDERS);
     if (won.revision < first || !model_covers(won.rivals, won.key->name)) {
         audit_fail(a, RULE_LOCK_WITHOUT_KEY, won.by, NULL,
                    "%s has won, but at revision %lld it was deleted or its lease had ended",

@@ -30,7 +30,11 @@ static void check_hash(struct audit *a, const struct exchange *x, const struct u
     seen =
         map_put(hashes, hash64_mix(hash64_mix(0, (uint64_t)revision), (uint64_t)compacted), seen);
     /* The hash of etcd changes while it removes compacted revisions. */
-    if (seen != NULL && seen->hash != response->hash && !(a->facts->etcd && compacted > 0)) {
+    if (seen == NULL || (a->facts->etcd && compacted > 0)) {
+        return;
+    }
+    audit_held(a, RULE_WRONG_HASH);
+    if (seen->hash != response->hash) {
         audit_fail(a, RULE_WRONG_HASH, x, seen->by, "two hashes of revision %lld differ",
                    (long long)revision);
     }

@@ -38,6 +38,7 @@ static const char *header_mistake(struct audit *a, const struct exchange *x,
 void audit_header(struct audit *a, struct exchange *x, const Etcdserverpb__ResponseHeader *header,
                   uint32_t order)
 {
+    audit_held(a, RULE_WRONG_HEADER);
     const char *mistake = header_mistake(a, x, header);
     if (mistake != NULL) {
         audit_fail(a, RULE_WRONG_HEADER, x, NULL, "the header of an answer %s", mistake);
@@ -191,6 +192,7 @@ struct span audit_span_of_member(const struct audit *a, const struct exchange *x
 static void check_real_time(struct audit *a, const struct exchange *x)
 {
     int64_t next = (int64_t)x->revision + (x->role != ROLE_WRITER);
+    audit_held(a, x->role == ROLE_WRITER ? RULE_REAL_TIME : RULE_STALE_READ);
     if (revision_at(a, next)->seen > x->call->sent_order) {
         return;
     }
@@ -275,6 +277,7 @@ static void check_members(struct audit *a)
                        "a member answered in term %u, and to a later request in term %u", term,
                        x->term);
         } else {
+            audit_held(a, RULE_BACKWARDS);
             x->member_floor = revision;
         }
     }
@@ -287,10 +290,14 @@ static void place(struct audit *a, struct exchange *x)
     if (x->role != ROLE_WRITER) {
         x->next = r->readers;
         r->readers = index;
+        if (x->role == ROLE_LOCAL) {
+            audit_held(a, RULE_FUTURE_READ);
+        }
     } else if (r->writer != CALL_NONE) {
         audit_fail(a, RULE_SAME_REVISION, x, exchange_at(a, r->writer),
                    "two writes have revision %u", x->revision);
     } else {
+        audit_held(a, RULE_SAME_REVISION);
         r->writer = index;
     }
     /* A linearizable call that saw a revision precedes the next one. */

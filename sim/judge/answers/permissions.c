@@ -233,6 +233,18 @@ bool audit_may_reject_token(struct audit *a, const struct exchange *x, uint32_t 
     return false;
 }
 
+static void count_answer(struct audit *a, const struct exchange *x)
+{
+    if (audit_is_auth_error(x->error)) {
+        audit_held(a, RULE_AUTH_REFUSED);
+    } else if (x->call->route->user != NULL) {
+        audit_held(a, RULE_AUTH_PERMITTED);
+    }
+    if (x->error == 0 && x->call->method >= METHOD_AUTH_ENABLE) {
+        audit_held(a, RULE_AUTH_DIFFER);
+    }
+}
+
 static void check_answer(struct audit *a, const struct exchange *x, const struct exchange *change)
 {
     struct question q = {.x = x, .span = audit_span(a, x), .error = x->error};
@@ -240,6 +252,7 @@ static void check_answer(struct audit *a, const struct exchange *x, const struct
     bool for_token = x->error == ERR_ETCD_AUTH_TOKEN || x->error == ERR_ETCD_USER_EMPTY;
     if (for_token && x->call->route->user != NULL &&
         audit_may_reject_token(a, x, x->call->end_order)) {
+        audit_excused(a, RULE_AUTH_REFUSED, EXCUSE_TOKEN_LOST);
         return;
     }
     if (x->error == ERR_ETCD_AUTH_TOKEN && x->call->route->user != NULL) {
@@ -252,6 +265,7 @@ static void check_answer(struct audit *a, const struct exchange *x, const struct
         q.span = audit_span_of_member(a, x);
     }
     if (is_possible(a, &q)) {
+        count_answer(a, x);
         narrow(a, &q);
     } else if (q.difference != NULL) {
         audit_fail(a, RULE_AUTH_DIFFER, x, change, "%s", q.difference);

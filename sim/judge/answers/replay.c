@@ -83,6 +83,7 @@ void audit_step(struct audit *a, const struct exchange *x, const Etcdserverpb__R
     if (x->call->method != METHOD_TXN) {
         *header_of(expected) = *header_of(result); /* order.c has checked it */
     }
+    audit_held(a, RULE_WRONG_VALUE);
     const char *difference = fields_difference(a->scratch, expected, result);
     if (difference != NULL) {
         audit_fail(a, RULE_WRONG_VALUE, x, NULL, "in the response for %s, %s",
@@ -98,6 +99,9 @@ static void check_branch(struct audit *a, const struct exchange *x, const struct
     bool succeeded = result == NULL || result->succeeded;
     enum model_branch possible = keys_branch(a, txn);
     a->verdict->inexact += possible == BRANCH_BOTH;
+    if (possible != BRANCH_BOTH) {
+        audit_held(a, RULE_WRONG_COMPARE);
+    }
     if (!(possible & (succeeded ? BRANCH_SUCCESS : BRANCH_FAILURE))) {
         const struct model_key *key =
             txn->n_compare > 0 ? model_first(&a->model, MODEL_RANGE(txn->compare[0])) : NULL;
@@ -120,6 +124,7 @@ static void replay_request(struct audit *a, const struct exchange *x, const stru
     if (err == 0 || (err == ERR_ETCD_INVALID_SORT && a->facts->etcd)) {
         err = audit_check(a, x, &u->steps);
     }
+    audit_held(a, RULE_WRONG_ERROR);
     if (err != 0) {
         audit_wrong_error(a, x, err);
     }

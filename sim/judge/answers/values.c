@@ -155,5 +155,7 @@ void audit_values(struct audit *a)
         audit_fail(a, RULE_NO_ORDER, exchange_at(a, v.calls.items[box.shown[0]]),
                    box.shown_count > 1 ? exchange_at(a, v.calls.items[box.shown[1]]) : NULL,
                    "no order of the requests gives the values of this answer");
+    } else if (v.calls.count > 0) {
+        audit_held(a, RULE_NO_ORDER);
     }
 }

@@ -76,6 +76,11 @@ static void check_count(struct audit *a, const struct exchange *x, const struct 
                         const struct census *c, bool unbounded)
 {
     int64_t most = c->certain + c->doubtful;
+    audit_held(a, RULE_WRONG_COUNT);
+    if (c->certain > 0) {
+        audit_held(a, x->call->route->client->source == SOURCE_SETTLE ? RULE_NOT_DURABLE
+                                                                      : RULE_LOST_WRITE);
+    }
     if (view->count < c->certain && view->count == (int64_t)view->kv_count) {
         key_absent(a, x, c->hidden, c->revision);
     }

@@ -49,6 +49,7 @@ static void check_claim(struct audit *a, const struct exchange *x)
     if (calm == NULL) {
         return;
     }
+    audit_held(a, RULE_LOCK_NOT_GRANTED);
     int64_t joined_ns = x->call->sent_ns + audit_patience_ns(a);
     /* The member gets the deletion of the last older key, and then reads twice. */
     int64_t due_ns =
@@ -104,6 +105,7 @@ static void check_withdrawal(struct audit *a, const struct exchange *x)
         call->end_ns > calm->to_ns - audit_patience_ns(a)) {
         return;
     }
+    audit_held(a, RULE_LOCK_NOT_WITHDRAWN);
     uint32_t due = audit_order_at(a, call->end_ns + audit_patience_ns(a));
     int64_t revision = audit_ceiling(a, due + 1);
     struct unpacked u;

@@ -133,6 +133,7 @@ static const char *take_cancellation(struct audit *a, struct stream *s, struct w
 /* A client resumes after the revision of a notification, so that must not go back. */
 static void take_progress(struct audit *a, struct watcher *w, int64_t revision)
 {
+    audit_held(a, RULE_WATCH_PROGRESS);
     if (revision < w->through) {
         audit_fail(a, RULE_WATCH_PROGRESS, w->stream, NULL,
                    "the watch %s got a progress notification for revision %lld, and waits for %lld",
@@ -225,6 +226,7 @@ static void check_stream(struct audit *a, const struct exchange *x)
         silence_check(a, &s, m->at_ns);
         silence_begin(a, &s, m->at_ns);
         const void *response = call_message_unpack(a->log, m, a->scratch);
+        audit_held(a, RULE_WATCH_RESPONSE);
         const char *mistake = take_response(a, &s, response, m->order);
         if (mistake != NULL) {
             audit_fail(a, RULE_WATCH_RESPONSE, x, NULL, "the response %s %s",

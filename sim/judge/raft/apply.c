@@ -47,6 +47,7 @@ void check_state_at(struct check *c, struct member *m, index_t index, uint64_t s
                     revision_t revision)
 {
     struct outcome *outcome = outcome_at(c, index);
+    c->tested[RULE_STATE_HASH] += outcome->by != NULL;
     if (outcome->by == NULL) {
         *outcome = (struct outcome){state_hash, revision, m};
     } else if (outcome->state_hash != state_hash || outcome->revision != revision) {
@@ -71,6 +72,7 @@ void check_apply(struct check *c, struct member *m, const struct obs_event *obs)
     }
     m->applied = index;
     m->revision = obs->apply.revision;
+    c->tested[RULE_COMMIT_SAME]++;
     if (index > m->commit || index > c->committed_count) {
         violate(c, RULE_COMMIT_SAME, "%s applies entry %llu, being committed only through %llu",
                 m->place->name, (unsigned long long)index, (unsigned long long)m->commit);
@@ -110,6 +112,7 @@ static void check_step(struct check *c, const struct member *m, const struct con
 {
     size_t came = missing(to->voters, to->voter_count, from->voters, from->voter_count);
     size_t went = missing(from->voters, from->voter_count, to->voters, to->voter_count);
+    c->tested[RULE_CONF_STEP]++;
     if (came + went > 1) {
         struct buf text;
         buf_init(&text, c->mem);
@@ -200,6 +203,7 @@ void check_config(struct check *c, struct member *m, const struct obs_event *obs
         m->config = NULL;
         return;
     }
+    c->tested[RULE_CONF_SAME]++;
     if (obs->config.index > m->commit) {
         violate(c, RULE_CONF_SAME,
                 "%s activates the configuration of entry %llu, which is not "
@@ -216,6 +220,7 @@ void check_config(struct check *c, struct member *m, const struct obs_event *obs
 void check_read(struct check *c, struct member *m, const struct obs_event *obs)
 {
     c->performed++;
+    c->tested[RULE_READ_APPLIED] += !obs->read.serializable;
     if (!obs->read.serializable && obs->read.applied < obs->read.read_index) {
         violate(c, RULE_READ_APPLIED, "%s serves a read of index %llu having applied %llu",
                 m->place->name, (unsigned long long)obs->read.read_index,

@@ -218,6 +218,13 @@ const struct check_violation *check_violation(const struct check *c, size_t i)
     return i < c->violation_count && i < CHECK_VIOLATIONS_MAX ? &c->violations[i] : NULL;
 }
 
+void check_add_held(const struct check *c, struct rule_tally *tally)
+{
+    for (size_t i = 0; i < RULE_COUNT; i++) {
+        tally->rules[i].held += c->tested[i];
+    }
+}
+
 uint64_t check_performed(const struct check *c)
 {
     return c->performed;

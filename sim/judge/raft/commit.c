@@ -21,6 +21,7 @@ static void check_quorum(struct check *c, const struct member *m, index_t index)
     struct cell cell = cell_at(m, index);
     size_t count = 0;
     c->performed++;
+    c->tested[RULE_COMMIT_QUORUM]++;
     if (m->config == NULL) {
         violate(c, RULE_COMMIT_QUORUM, "%s commits %llu without a configuration", m->place->name,
                 (unsigned long long)index);
@@ -53,6 +54,7 @@ static void check_quorum(struct check *c, const struct member *m, index_t index)
 void check_config_age(struct check *c, const struct member *m)
 {
     c->performed++;
+    c->tested[RULE_CONF_STALE]++;
     if (m->config == NULL || c->config_count < 2) {
         return;
     }
@@ -107,6 +109,7 @@ static void commit_new(struct check *c, struct member *m, index_t index)
 {
     if (m->role == OBS_LEADER) {
         term_t term = cell_at(m, index).term;
+        c->tested[RULE_COMMIT_TERM]++;
         if (term != m->term && term != 0) {
             violate(c, RULE_COMMIT_TERM,
                     "%s commits entry %llu of term %llu by counting, in term %llu", m->place->name,
@@ -136,6 +139,7 @@ void check_commit(struct check *c, struct member *m, const struct obs_event *obs
 {
     index_t index = obs->commit.index;
     c->performed++;
+    c->tested[RULE_COMMIT_LEADER] += m->role != OBS_LEADER;
     if (index < m->commit) {
         violate(c, RULE_MONOTONIC, "%s goes back from commit %llu to %llu", m->place->name,
                 (unsigned long long)m->commit, (unsigned long long)index);

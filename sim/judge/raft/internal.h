@@ -142,6 +142,7 @@ struct check {
     size_t config_cap;
 
     uint64_t performed;
+    uint32_t tested[RULE_COUNT]; /* the number of cases in which each rule has held */
     uint64_t violation_count;
     struct check_violation violations[CHECK_VIOLATIONS_MAX];
     /* The event that is being checked. */

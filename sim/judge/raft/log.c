@@ -92,6 +92,7 @@ static void match(struct check *c, const struct member *m, struct term_log *log,
         log->first = index;
     }
     index_t end = log->first + log->count;
+    c->tested[RULE_LOG_MATCHING]++;
     if (index < log->first || index > end) {
         violate(c, RULE_LOG_MATCHING,
                 "%s has entry %llu of term %llu, which no leader appended: that term's entries "
@@ -116,6 +117,7 @@ static void append_one(struct check *c, struct member *m, const struct obs_entry
 {
     struct cell before = cell_at(m, member_last(m));
     index_t index = member_last(m) + 1;
+    c->tested[RULE_LOG_SHAPE]++;
     if (entry->term < before.term || entry->term > m->term) {
         violate(c, RULE_LOG_SHAPE,
                 "%s, in term %llu, appends entry %llu of term %llu after one of term %llu",
@@ -190,6 +192,7 @@ void check_append(struct check *c, struct member *m, const struct obs_event *obs
         m->own_term = m->term;
         m->own_last = member_last(m);
     }
+    c->tested[RULE_APPEND_ONLY] += obs->append.by_leader;
     if (obs->append.by_leader && (m->role != OBS_LEADER || newest != m->term)) {
         violate(c, RULE_APPEND_ONLY,
                 "%s appends entry %llu of term %llu by itself, being %s in term %llu",
@@ -205,6 +208,8 @@ void check_truncate(struct check *c, struct member *m, const struct obs_event *o
     if (from > member_last(m)) {
         return;
     }
+    c->tested[RULE_COMMITTED_KEPT]++;
+    c->tested[RULE_ACKNOWLEDGED]++;
     if (m->role == OBS_LEADER) {
         violate(c, RULE_APPEND_ONLY, "%s leads in term %llu and cuts its log from entry %llu on",
                 m->place->name, (unsigned long long)m->term, (unsigned long long)from);
@@ -242,6 +247,7 @@ void check_boot_log(struct check *c, struct member *m, const struct obs_event *o
 {
     index_t last = obs->boot.last;
     c->performed++;
+    c->tested[RULE_DURABLE_KEPT]++;
     if (last < m->durable) {
         violate(c, RULE_DURABLE_KEPT, "%s boots with a log through %llu, though %llu was durable",
                 m->place->name, (unsigned long long)last, (unsigned long long)m->durable);
@@ -277,6 +283,7 @@ void check_persisted(struct check *c, struct member *m, const struct obs_event *
 {
     const struct check_place *place = m->place;
     c->performed++;
+    c->tested[RULE_DURABLE_TRUE] += place->survives != NULL && obs->persisted.file != NULL;
     if (place->survives != NULL && obs->persisted.file != NULL &&
         !place->survives(place->disk, obs->persisted.file, obs->persisted.offset,
                          obs->persisted.length)) {

@@ -34,6 +34,7 @@ void check_snapshot(struct check *c, struct member *m, const struct obs_event *o
                 (unsigned long long)obs->snapshot.term, (unsigned long long)cell.term);
     }
     if (obs->snapshot.what == OBS_SNAPSHOT_TAKEN) {
+        c->tested[RULE_SNAPSHOT_COVERED]++;
         if (index > m->applied || index > m->durable) {
             violate(c, RULE_SNAPSHOT_COVERED,
                     "%s takes a snapshot at %llu, having applied %llu and its log durable through "

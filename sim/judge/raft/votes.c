@@ -96,6 +96,7 @@ static void check_up_to_date(struct check *c, const struct member *m, member_id_
         candidate->campaign_term != term || candidate->campaign_last_term == 0) {
         return;
     }
+    c->tested[RULE_VOTE_UP_TO_DATE]++;
     if (own_term > candidate->campaign_last_term ||
         (own_term == candidate->campaign_last_term && member_last(m) > candidate->campaign_last)) {
         violate(
@@ -118,6 +119,7 @@ void check_vote(struct check *c, struct member *m, const struct obs_event *obs)
         said = ballots_find(&m->durable_votes, term);
     }
     c->performed++;
+    c->tested[RULE_ONE_VOTE]++;
     if (said != 0 && said != candidate) {
         violate(c, RULE_ONE_VOTE, "%s votes for %s in term %llu, and voted for %s before",
                 m->place->name, member_name(c, candidate), (unsigned long long)term,
@@ -158,6 +160,7 @@ static void check_votes(struct check *c, const struct member *m, const struct ob
     for (size_t i = 0; i < m->config->voter_count; i++) {
         granted += durable_vote(c, m->config->voters[i], m->term) == m->id;
     }
+    c->tested[RULE_LEADER_VOTES]++;
     if (granted < config_quorum(m->config)) {
         struct buf votes;
         buf_init(&votes, c->mem);
@@ -192,6 +195,8 @@ static void elected(struct check *c, struct member *m, const struct obs_event *o
 {
     struct term_log *term = term_log_at(c, m->term, true);
     c->performed++;
+    c->tested[RULE_ONE_LEADER]++;
+    c->tested[RULE_LEADER_VOTER]++;
     if (term->leader != NULL) {
         violate(c, RULE_ONE_LEADER, "%s leads in term %llu, which %s was elected in",
                 m->place->name, (unsigned long long)m->term, term->leader->place->name);
@@ -214,6 +219,7 @@ static void elected(struct check *c, struct member *m, const struct obs_event *o
     if (owed > 0) {
         const struct cell *last = &c->committed[owed - 1];
         struct cell own = cell_at(m, owed);
+        c->tested[RULE_LEADER_COMPLETE]++;
         if (member_last(m) < owed ||
             (own.chain != 0 && last->chain != 0 && own.chain != last->chain)) {
             struct buf votes;
@@ -238,6 +244,7 @@ static void check_known_leader(struct check *c, const struct member *m)
     const struct term_log *term = term_log_at(c, m->term, false);
     bool campaigns = m->role == OBS_PRE_CANDIDATE || m->role == OBS_CANDIDATE;
     bool other = term != NULL && term->leader != NULL && term->leader->id != m->leader;
+    c->tested[RULE_KNOWN_LEADER]++;
     if (m->role == OBS_LEADER ? m->leader != m->id
                               : m->leader != 0 && (campaigns || other || m->leader == m->id)) {
         violate(c, RULE_KNOWN_LEADER, "%s is %s in term %llu and names %s as its leader",
@@ -251,6 +258,7 @@ void check_role(struct check *c, struct member *m, const struct obs_event *obs)
     term_t before = m->term;
     bool led = m->role == OBS_LEADER;
     c->performed++;
+    c->tested[RULE_MONOTONIC]++;
     if (obs->role.term < before || obs->role.term < m->durable_term) {
         violate(c, RULE_MONOTONIC, "%s goes from term %llu to term %llu", m->place->name,
                 (unsigned long long)before, (unsigned long long)obs->role.term);

@@ -35,6 +35,7 @@ void check_write_state(const struct check *c, struct buf *out)
 void violate(struct check *c, enum rule_name rule, const char *format, ...)
 {
     uint64_t n = c->violation_count++;
+    c->tested[rule] -= c->tested[rule] > 0;
     if (n >= CHECK_VIOLATIONS_MAX) {
         return;
     }

@@ -33,6 +33,10 @@ void rule_excused(struct journal *journal, enum rule_name rule, enum excuse_name
 void rule_excused_as(struct journal *journal, enum rule_name rule, enum excuse_name excuse,
                      const char *text, size_t count);
 
+/* Adds the held and excused cases that a library has counted, with their caveats. `texts` has the
+ * text for the caveat of each excuse, or NULL. */
+void rules_add(struct journal *journal, const struct rule_tally *tally, const char *const *texts);
+
 /* Records a failure and ends the run, because later events may be its consequences. The rule must
  * apply. The result is valid until the next failure. */
 struct failure *rule_broken(struct journal *journal, enum rule_name rule, struct breach breach);

@@ -94,6 +94,10 @@ struct rule_tally {
 size_t rule_count(void);
 const struct rule *rule_at(size_t number);
 size_t rule_number(const struct rule *rule);
+/* Excuses are numbered from 1 to excuse_end() - 1. */
+size_t excuse_end(void);
+const struct excuse *excuse_at(size_t number);
+size_t excuse_number(const struct excuse *excuse);
 
 const char *rule_fingerprint(const struct rule *rule);
 

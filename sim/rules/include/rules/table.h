@@ -20,7 +20,6 @@ enum excuse_name {
     EXCUSE_COUNT
 };
 
-const struct excuse *excuse_at(enum excuse_name excuse);
 bool rule_has_excuse(const struct rule *rule, enum excuse_name excuse);
 
 /* Counts cases that are excused. Aborts unless the rule's row lists the excuse. */

@@ -106,7 +106,11 @@ struct answers_verdict {
     size_t judged;   /* number of answers */
     /* number of results of which a part depends on what calls without an answer did */
     size_t inexact;
+    struct rule_tally tally; /* the cases that have held or were excused */
 };
+
+/* Returns the excuse that stands for a check that was skipped. */
+const struct excuse *answers_skipped_excuse(enum answers_check check);
 
 /* True if the model decides whether an answer may have this error. */
 bool answers_judges_error(struct slice text);

@@ -91,6 +91,8 @@ revision_t check_revision(const struct check *check, index_t index);
 
 /* Returns the number of comparisons so far. A run with 0 comparisons has checked nothing. */
 uint64_t check_performed(const struct check *check);
+/* Adds the cases in which each rule has held. */
+void check_add_held(const struct check *check, struct rule_tally *tally);
 /* Returns the highest committed index. */
 index_t check_committed(const struct check *check);
 /* Writes a table with the state of all members, as in check_violation.state. */

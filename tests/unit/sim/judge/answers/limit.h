@@ -13,6 +13,7 @@
 #include "answers/answers.h"
 #include "base/duration.h"
 #include "pb/json.h"
+#include "support/evidence.h"
 
 #define A   "'key':'aaaa'"
 #define B   "'key':'bbbb'"
@@ -127,6 +128,10 @@ static inline void check(void (*history)(void), const char *fingerprint)
         history();
         answers_judge(&calls, &facts, &verdict);
         mem_pool_free(pool);
+        if (verdict.rule != NULL) {
+            verdict.tally.rules[rule_number(verdict.rule)].broken = 1;
+        }
+        evidence_note(&verdict.tally);
         if (wrong) {
             verdict.text[strcspn(verdict.text, "\n")] = '\0';
         }
@@ -134,13 +139,17 @@ static inline void check(void (*history)(void), const char *fingerprint)
     }
 }
 
-#define LIMIT(name, fingerprint)          \
+/* Defines the test of a history. `claims` are those of support/evidence.h about its two forms. */
+#define SHOWN(name, fingerprint, claims)  \
     static void name(void);               \
     static void test_##name(void **state) \
     {                                     \
         (void)state;                      \
         check(name, fingerprint);         \
+        claims;                           \
     }                                     \
     static void name(void)
+
+#define LIMIT(name, fingerprint) SHOWN(name, fingerprint, (void)0)
 
 #endif

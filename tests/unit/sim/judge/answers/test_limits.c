@@ -1,7 +1,7 @@
 /* The limits of what the judge tolerates for keys, leases, locks and watches. */
 #include "limit.h"
 
-LIMIT(a_deletion_excuses_only_its_own_keys, "durability: acknowledged")
+SHOWN(a_deletion_excuses_only_its_own_keys, "durability: acknowledged", BROKEN(RULE_NOT_DURABLE))
 {
     client->source = SOURCE_SETTLE;
     ok(METHOD_PUT, A, 2, "");
@@ -10,7 +10,8 @@ LIMIT(a_deletion_excuses_only_its_own_keys, "durability: acknowledged")
     ok(METHOD_RANGE, ALL, 4, wrong ? "" : ONLY(KV(B, 3, 3, 1)));
 }
 
-LIMIT(an_unanswered_deletion_needs_a_revision, "linearizability: lost-write")
+SHOWN(an_unanswered_deletion_needs_a_revision, "linearizability: lost-write",
+      BROKEN(RULE_LOST_WRITE))
 {
     ok(METHOD_PUT, A, 2, "");
     ask(METHOD_DELETE_RANGE, A);
@@ -27,7 +28,7 @@ LIMIT(an_unanswered_deletion_deletes_once, "linearizability: lost-write")
     ok(METHOD_RANGE, A, 5, wrong ? "" : ONLY(KV(A, 4, 4, 1)));
 }
 
-LIMIT(an_unanswered_put_takes_effect_once, "client: twice")
+SHOWN(an_unanswered_put_takes_effect_once, "client: twice", BROKEN(RULE_TWICE))
 {
     ask(METHOD_PUT, A);
     ask(METHOD_PUT, B);
@@ -35,7 +36,7 @@ LIMIT(an_unanswered_put_takes_effect_once, "client: twice")
     ok(METHOD_RANGE, A, 3, wrong ? ONLY(KV(A, 2, 3, 2)) : ONLY(KV(A, 2, 2, 1)));
 }
 
-LIMIT(an_unseen_put_adds_one_version, "linearizability: wrong-value")
+SHOWN(an_unseen_put_adds_one_version, "linearizability: wrong-value", BROKEN(RULE_WRONG_VALUE))
 {
     ok(METHOD_PUT, A, 2, "");
     ask(METHOD_PUT, A);
@@ -43,13 +44,14 @@ LIMIT(an_unseen_put_adds_one_version, "linearizability: wrong-value")
     ok(METHOD_RANGE, A, 4, wrong ? ONLY(KV(A, 2, 4, 4)) : ONLY(KV(A, 2, 4, 3)));
 }
 
-LIMIT(each_revision_needs_a_cause, "linearizability: phantom")
+SHOWN(each_revision_needs_a_cause, "linearizability: phantom", BROKEN(RULE_PHANTOM))
 {
     ask(METHOD_PUT, A);
     ok(METHOD_PUT, B, wrong ? 4 : 3, "");
 }
 
-LIMIT(only_etcd_writes_beyond_its_quota, "linearizability: refused-took-effect")
+SHOWN(only_etcd_writes_beyond_its_quota, "linearizability: refused-took-effect",
+      BROKEN(RULE_REFUSED_TOOK_EFFECT))
 {
     facts.etcd = !wrong;
     refuse(METHOD_PUT, A, ERR_ETCD_NO_SPACE);
@@ -63,7 +65,8 @@ LIMIT(an_application_changes_keys_only_at_its_own_revisions, "linearizability: l
     ok(METHOD_RANGE, ALL, wrong ? 90 : 91, ONLY(KV(B, 5, 70, 9)));
 }
 
-LIMIT(a_member_goes_back_only_after_a_start, "serializable-reads: backwards")
+SHOWN(a_member_goes_back_only_after_a_start, "serializable-reads: backwards",
+      BROKEN(RULE_BACKWARDS))
 {
     static const struct answers_start starts[] = {{1, "n1", 0}, {1, "n1", SEC_NS}};
     facts.starts = starts;
@@ -73,7 +76,8 @@ LIMIT(a_member_goes_back_only_after_a_start, "serializable-reads: backwards")
     ok(METHOD_RANGE, A ",'serializable':true", 1, "");
 }
 
-LIMIT(a_compaction_excuses_only_older_revisions, "linearizability: wrong-error")
+SHOWN(a_compaction_excuses_only_older_revisions, "linearizability: wrong-error",
+      BROKEN(RULE_WRONG_ERROR))
 {
     ok(METHOD_PUT, A, 2, "");
     ask(METHOD_COMPACT, "'revision':2");
@@ -91,7 +95,7 @@ static int64_t one_second(const void *data, int64_t from_ns, int64_t to_ns)
     return from_ns < to_ns ? SEC_NS : 0;
 }
 
-LIMIT(a_lease_ends_early_only_by_the_faults_of_clocks, "lease: early")
+SHOWN(a_lease_ends_early_only_by_the_faults_of_clocks, "lease: early", BROKEN(RULE_LEASE_EARLY))
 {
     facts.early_ns = one_second;
     grant();
@@ -102,7 +106,8 @@ LIMIT(a_lease_ends_early_only_by_the_faults_of_clocks, "lease: early")
     ok(METHOD_RANGE, A, 3, "");
 }
 
-LIMIT(remaining_time_shrinks_only_by_the_faults_of_clocks, "answer: field")
+SHOWN(remaining_time_shrinks_only_by_the_faults_of_clocks, "answer: field",
+      BROKEN(RULE_WRONG_FIELD))
 {
     facts.early_ns = one_second;
     facts.grace_ns = SEC_NS;
@@ -136,7 +141,8 @@ LIMIT(an_unanswered_transaction_may_delete_only_the_puts_that_it_names,
     ok(METHOD_RANGE, A, 3, "");
 }
 
-LIMIT(a_put_is_gone_once_its_transaction_was_seen_to_delete_it, "linearizability: stale-read")
+SHOWN(a_put_is_gone_once_its_transaction_was_seen_to_delete_it, "linearizability: stale-read",
+      BROKEN(RULE_STALE_READ))
 {
     ok(METHOD_WATCH, "'create_request':{" A "}", 1, "'created':true");
     ask(METHOD_PUT, B);
@@ -146,7 +152,7 @@ LIMIT(a_put_is_gone_once_its_transaction_was_seen_to_delete_it, "linearizability
     ok(METHOD_RANGE, A, 3, wrong ? ONLY(KV(A, 3, 3, 1)) : "");
 }
 
-LIMIT(a_lease_deletes_all_its_keys, "lease: keys")
+SHOWN(a_lease_deletes_all_its_keys, "lease: keys", BROKEN(RULE_LEASE_KEYS))
 {
     grant();
     ok(METHOD_PUT, A ",'lease':1", 2, "");
@@ -166,7 +172,7 @@ LIMIT(a_lease_must_expire_under_a_stable_leader, "lease: late")
     ok(METHOD_RANGE, A ",'count_only':true", 2, "'count':1");
 }
 
-LIMIT(a_revoked_lease_is_not_renewed, "lease: ended")
+SHOWN(a_revoked_lease_is_not_renewed, "lease: ended", BROKEN(RULE_LEASE_ENDED))
 {
     grant();
     ask(METHOD_LEASE_REVOKE, "'ID':1");
@@ -199,7 +205,7 @@ LIMIT(an_epoch_loses_only_later_writes, "linearizability: lost-write")
     ok(METHOD_RANGE, wrong ? A : B, 2, "");
 }
 
-LIMIT(locks_are_judged_in_a_later_epoch, "lock: two holders")
+SHOWN(locks_are_judged_in_a_later_epoch, "lock: two holders", BROKEN(RULE_TWO_HOLDERS))
 {
     grant();
     ok(METHOD_LOCK, "'name':'bA==','lease':1", 2, LOCK_1);
@@ -225,7 +231,7 @@ LIMIT(a_refused_lock_leaves_a_lease_only_if_it_had_none, "linearizability: phant
     ok(METHOD_LEASE_LEASES, "", 1, "'leases':[{'ID':7}]");
 }
 
-LIMIT(watches_are_judged_in_a_later_epoch, "watch: missing")
+SHOWN(watches_are_judged_in_a_later_epoch, "watch: missing", BROKEN(RULE_WATCH_MISSING))
 {
     ok(METHOD_PUT, A, 2, "");
     begin_epoch(2);
@@ -237,7 +243,7 @@ LIMIT(watches_are_judged_in_a_later_epoch, "watch: missing")
     answer(METHOD_WATCH, 3, "'events':[{'kv':" KV(A, 2, 3, 2) "}]");
 }
 
-LIMIT(progress_is_not_below_the_start_of_a_watch, "watch: progress")
+SHOWN(progress_is_not_below_the_start_of_a_watch, "watch: progress", BROKEN(RULE_WATCH_PROGRESS))
 {
     facts.etcd = true;
     ask(METHOD_PUT, B);
@@ -265,7 +271,7 @@ LIMIT(etcd_remembers_hashes_only_of_compactions, "answer: field")
     ok(METHOD_HASH_KV, wrong ? "'revision':4" : "'revision':3", 6, "'compact_revision':-1");
 }
 
-LIMIT(only_fragments_divide_a_revision, "watch: whole")
+SHOWN(only_fragments_divide_a_revision, "watch: whole", BROKEN(RULE_WATCH_WHOLE))
 {
     ok(METHOD_PUT, A, 2, "");
     ok(METHOD_PUT, B, 3, "");
@@ -275,7 +281,8 @@ LIMIT(only_fragments_divide_a_revision, "watch: whole")
     answer(METHOD_WATCH, 4, wrong ? DELETION : DELETION ",'fragment':true");
 }
 
-LIMIT(an_unanswered_auth_enable_stays_in_force_once_seen, "auth: permitted")
+SHOWN(an_unanswered_auth_enable_stays_in_force_once_seen, "auth: permitted",
+      BROKEN(RULE_AUTH_PERMITTED))
 {
     begin_epoch(1);
     ok(METHOD_USER_ADD, "'name':'root'", 1, "");
@@ -286,7 +293,7 @@ LIMIT(an_unanswered_auth_enable_stays_in_force_once_seen, "auth: permitted")
     ok(METHOD_RANGE, wrong ? B : B ",'serializable':true", 2, "");
 }
 
-LIMIT(only_etcd_refuses_a_permission_from_the_empty_key, "auth: refused")
+SHOWN(only_etcd_refuses_a_permission_from_the_empty_key, "auth: refused", BROKEN(RULE_AUTH_REFUSED))
 {
     facts.etcd = !wrong;
     ok(METHOD_ROLE_ADD, "'name':'r'", 1, "");

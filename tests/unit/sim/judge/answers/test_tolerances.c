@@ -30,7 +30,8 @@ static void log_in_for_one_key(void)
     log_in("u");
 }
 
-LIMIT(a_token_is_rejected_only_after_its_time_to_live, "auth: refused")
+SHOWN(a_token_is_rejected_only_after_its_time_to_live, "auth: refused", BROKEN(RULE_AUTH_REFUSED);
+      EXCUSED(EXCUSE_TOKEN_LOST); BEYOND(EXCUSE_TOKEN_LOST))
 {
     facts.token_ttl_ns = 5 * SEC_NS;
     enable_auth();
@@ -146,7 +147,7 @@ LIMIT(etcd_exceeds_a_time_to_live_only_with_its_longest_time, "answer: field")
        wrong ? "'ID':1,'TTL':9000000000,'grantedTTL':5" : "'ID':1,'TTL':9223372036,'grantedTTL':5");
 }
 
-LIMIT(hashes_of_etcd_differ_only_after_a_compaction, "answer: hash")
+SHOWN(hashes_of_etcd_differ_only_after_a_compaction, "answer: hash", BROKEN(RULE_WRONG_HASH))
 {
     facts.etcd = true;
     ok(METHOD_PUT, A, 2, "");

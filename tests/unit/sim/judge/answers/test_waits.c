@@ -18,7 +18,8 @@ static void watch_a_put(void)
     ok(METHOD_PUT, A, 2, "");
 }
 
-LIMIT(a_watch_waits_for_an_event_at_most_an_election_timeout, "watch: silent")
+SHOWN(a_watch_waits_for_an_event_at_most_an_election_timeout, "watch: silent",
+      BROKEN(RULE_WATCH_SILENT))
 {
     begin_calm();
     watch_a_put();
@@ -112,7 +113,8 @@ LIMIT(a_cancellation_is_answered_within_an_election_timeout, "watch: silent")
     answer(METHOD_WATCH, 1, "'canceled':true");
 }
 
-LIMIT(only_a_cancellation_without_a_watch_has_no_answer, "watch: response")
+SHOWN(only_a_cancellation_without_a_watch_has_no_answer, "watch: response",
+      BROKEN(RULE_WATCH_RESPONSE))
 {
     ask(METHOD_WATCH, wrong ? WATCH_A : CANCEL);
     send_request(wrong ? CANCEL : WATCH_A);
@@ -151,7 +153,7 @@ LIMIT(an_idle_watch_is_notified_within_two_intervals, "watch: silent")
     report(METHOD_WATCH, CLIENT_FINISHED, slice_str(""), ERR_ETCD_NO_LEADER);
 }
 
-LIMIT(a_renewal_is_answered_within_an_election_timeout, "lease: silent")
+SHOWN(a_renewal_is_answered_within_an_election_timeout, "lease: silent", BROKEN(RULE_LEASE_SILENT))
 {
     begin_calm();
     ok(METHOD_LEASE_GRANT, "'TTL':5", 1, "'ID':1,'TTL':5");
@@ -179,7 +181,8 @@ static void wait_for_a_lock(void)
     now += 20 * SEC_NS;
 }
 
-LIMIT(a_free_lock_is_granted_within_an_election_timeout, "lock: not granted")
+SHOWN(a_free_lock_is_granted_within_an_election_timeout, "lock: not granted",
+      BROKEN(RULE_LOCK_NOT_GRANTED))
 {
     wait_for_a_lock();
     ok(METHOD_DELETE_RANGE, LOCK_1, 4, "'deleted':1");
@@ -201,7 +204,8 @@ static void give_up_waiting(void)
 
 #define WAITING_KEY ONLY("{" LOCK_2 ",'create_revision':3,'mod_revision':3,'version':1,'lease':2}")
 
-LIMIT(the_key_of_a_client_that_gave_up_is_deleted_within_an_election_timeout, "lock: not withdrawn")
+SHOWN(the_key_of_a_client_that_gave_up_is_deleted_within_an_election_timeout, "lock: not withdrawn",
+      BROKEN(RULE_LOCK_NOT_WITHDRAWN))
 {
     wait_for_a_lock();
     give_up_waiting();
@@ -288,7 +292,7 @@ LIMIT(an_observer_misses_a_value_only_after_a_compaction, "watch: missing")
     answer(METHOD_OBSERVE, 4, "'kv':" KV(LOCK_1, 2, 4, 3));
 }
 
-LIMIT(an_observer_gets_each_value_once, "watch: order")
+SHOWN(an_observer_gets_each_value_once, "watch: order", BROKEN(RULE_WATCH_ORDER))
 {
     observe_a_leader();
     ok(METHOD_PUT, LOCK_1, 3, "");

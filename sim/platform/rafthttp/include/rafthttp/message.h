@@ -1,0 +1,48 @@
+/* A Raft message of stock etcd (raftpb.Message), without the contents of its entries. */
+#ifndef RAFTHTTP_MESSAGE_H
+#define RAFTHTTP_MESSAGE_H
+
+#include <stdbool.h>
+
+#include "base/types.h"
+
+/* The numbers are etcd's. Messages of other types are not passed on. */
+enum etcd_message_type {
+    ETCD_APPEND = 3,
+    ETCD_APPEND_RESULT = 4,
+    ETCD_VOTE = 5,
+    ETCD_VOTE_RESULT = 6,
+    ETCD_SNAPSHOT = 7,
+    ETCD_HEARTBEAT = 8,
+    ETCD_HEARTBEAT_RESULT = 9,
+    ETCD_TIMEOUT_NOW = 14,
+    ETCD_PRE_VOTE = 17,
+    ETCD_PRE_VOTE_RESULT = 18
+};
+
+struct etcd_message {
+    enum etcd_message_type type;
+    uint64_t cluster; /* the cluster ID of the connection */
+    member_id_t from;
+    member_id_t to;
+    /* The sender's term. A pre-vote, and its result unless that is a rejection, have the term that
+     * the candidate would begin. */
+    term_t term;
+    /* The sender's last entry in a request for votes; the last entry that an append or a snapshot
+     * brings; in the result of an append, without log_term, the last entry that matches. */
+    index_t index;
+    term_t log_term;
+    index_t commit;
+    bool rejected;
+};
+
+/* True if only the leader of its term sends such a message. */
+bool etcd_message_is_of_leader(const struct etcd_message *m);
+/* Returns the leader that the sender follows, as far as this message shows it; 0: it does not. */
+member_id_t etcd_message_followed(const struct etcd_message *m);
+/* Returns the candidate that has the sender's vote in the message's term; 0: it does not show. */
+member_id_t etcd_message_vote(const struct etcd_message *m);
+/* Returns a term that the sender has reached; 0: the message shows none. */
+term_t etcd_message_own_term(const struct etcd_message *m);
+
+#endif

@@ -6,7 +6,8 @@
 static unsigned needs_lacking(const struct journal *journal)
 {
     const struct oracle_timeouts *timeouts = &journal->oracle.timeouts;
-    return (journal_is_polled(journal) ? NEEDS_ELECTIONS | NEEDS_EVENTS : 0) |
+    return (journal_sees_elections(journal) ? 0 : NEEDS_ELECTIONS) |
+           (journal_is_polled(journal) ? NEEDS_EVENTS : 0) |
            (journal_is_real(journal) ? NEEDS_SIMULATED_TIME : 0) |
            (journal_is_unmodified(journal) ? NEEDS_BUILT_IN : 0) |
            (journal_is_etcd(journal) ? NEEDS_QUORATED : 0) |

@@ -47,6 +47,7 @@ void check_free(struct check *c)
         mem_free(c->mem, (char *)(uintptr_t)c->violations[i].text);
         mem_free(c->mem, (char *)(uintptr_t)c->violations[i].state);
     }
+    messages_free(c->messages);
     map_fini(c->by_id);
     mem_free(c->mem, c->by_id);
     mem_free(c->mem, c->terms);
@@ -193,6 +194,7 @@ void check_event(struct check_place *place, int64_t now_ns, uint64_t event,
 
 void check_ended(struct check_place *place)
 {
+    messages_ended(place, false);
     if (place->member != NULL) {
         end(place->member);
     }
@@ -200,6 +202,7 @@ void check_ended(struct check_place *place)
 
 void check_amnesia(struct check_place *place)
 {
+    messages_ended(place, true);
     list_each (it, &place->check->members) {
         struct member *m = container_of(it, struct member, link);
         if (m->place == place) {

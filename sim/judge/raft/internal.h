@@ -141,6 +141,8 @@ struct check {
     size_t config_count;
     size_t config_cap;
 
+    struct messages *messages; /* what the messages of stock etcd have shown; NULL: nothing */
+
     uint64_t performed;
     uint32_t tested[RULE_COUNT]; /* the number of cases in which each rule has held */
     uint64_t violation_count;
@@ -174,6 +176,11 @@ void votes_durable(struct check *c, struct member *m, term_t term, member_id_t v
 /* Returns the last entry that a leader of this term or an earlier one has committed; without such a
  * leader, the last entry that was committed without one. */
 index_t committed_through(const struct check *c, term_t term);
+
+/* message_rules.c: elections of stock etcd. */
+/* Forgets what is known of the processes on this machine, and with disk_lost_data of its votes. */
+void messages_ended(struct check_place *place, bool disk_lost_data);
+void messages_free(struct messages *all);
 
 /* log.c: the members' logs. */
 struct term_log *term_log_at(struct check *c, term_t term, bool create);

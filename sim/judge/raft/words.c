@@ -1,5 +1,7 @@
 /* Writes violations and the states of the members as text. */
-#include "internal.h"
+#include "messages.h"
+
+#define ELECTIONS_SHOWN 5
 
 void write_config(const struct check *c, const struct config *config, struct buf *out)
 {
@@ -32,6 +34,25 @@ void check_write_state(const struct check *c, struct buf *out)
     }
 }
 
+/* Of stock etcd no logs are known, so its state is the newest elections. */
+static void write_elections(const struct check *c, struct buf *out)
+{
+    size_t count = c->messages->elections.count;
+    buf_printf(out, "%6s  %-10s %8s  %s\n", "term", "leader", "commit", "votes");
+    for (size_t i = count > ELECTIONS_SHOWN ? count - ELECTIONS_SHOWN : 0; i < count; i++) {
+        const struct election *e = c->messages->elections.items[i];
+        buf_printf(out, "%6llu  %-10s %8llu", (unsigned long long)e->term,
+                   e->leader != NULL ? e->leader->place->name : "none",
+                   (unsigned long long)e->commit);
+        for (size_t k = 0; k < e->votes.count; k++) {
+            buf_printf(out, "%s%s for %s", k == 0 ? "  " : ", ",
+                       e->votes.items[k].voter->place->name,
+                       sender_name(c, e->votes.items[k].candidate));
+        }
+        buf_add_u8(out, '\n');
+    }
+}
+
 void violate(struct check *c, enum rule_name rule, const char *format, ...)
 {
     uint64_t n = c->violation_count++;
@@ -52,7 +73,11 @@ void violate(struct check *c, enum rule_name rule, const char *format, ...)
     v->place = obs_kind_name(c->kind);
     v->text = mem_strdup(c->mem, (const char *)text.ptr, text.len);
     buf_clear(&text);
-    check_write_state(c, &text);
+    if (c->messages != NULL) {
+        write_elections(c, &text);
+    } else {
+        check_write_state(c, &text);
+    }
     v->state = mem_strdup(c->mem, (const char *)text.ptr, text.len);
     buf_fini(&text);
 }

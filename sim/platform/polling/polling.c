@@ -13,6 +13,7 @@ static void ask(struct polled_process *process)
 {
     process->asking = true;
     process->hurried = false;
+    process->view.poll_is_outdated = false;
     process->asked_ns = process->polling->engine->now_ns;
     process->wake(process);
 }

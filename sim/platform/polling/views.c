@@ -20,18 +20,121 @@ static index_t config_index(struct newest_config *newest, const struct polled *n
     return newest->index;
 }
 
-static enum obs_role role_of(const struct polled *state)
-{
-    if (state->learner) {
-        return OBS_LEARNER;
-    }
-    return state->leader == state->id ? OBS_LEADER : OBS_FOLLOWER;
-}
-
 static void report(struct view *view, struct obs_event event)
 {
-    event.member = view->last.id;
+    event.member = view->id;
     view->observer->event(view->observer, &event);
+}
+
+/* Reports the boot before the first other event. Returns true if it has done so. */
+static bool report_boot(struct view *view, member_id_t id)
+{
+    if (view->id != 0) {
+        return false;
+    }
+    view->id = id;
+    report(view,
+           (struct obs_event){.kind = OBS_BOOT,
+                              .boot = {.last = view->last.commit, .learner = view->last.learner}});
+    return true;
+}
+
+/* Returns true if the standing is new. */
+static bool report_standing(struct view *view, struct standing now, bool first)
+{
+    const struct standing before = view->standing;
+    if (!first && now.role == before.role && now.term == before.term &&
+        now.leader == before.leader) {
+        return false;
+    }
+    view->standing = now;
+    if (before.role == OBS_LEADER && now.role != OBS_LEADER) {
+        view->resigned_term = before.term;
+    }
+    report(view,
+           (struct obs_event){.kind = OBS_ROLE,
+                              .role = {.role = now.role, .term = now.term, .leader = now.leader}});
+    return true;
+}
+
+static void report_commit(struct view *view, index_t commit)
+{
+    const struct standing *s = &view->standing;
+    if (commit > view->commit) {
+        view->commit = commit;
+        report(view, (struct obs_event){.kind = OBS_COMMIT,
+                                        .commit = {commit, s->term, s->role == OBS_LEADER}});
+    }
+}
+
+static enum obs_role following_role(const struct view *view)
+{
+    return view->last.learner ? OBS_LEARNER : OBS_FOLLOWER;
+}
+
+/* A poll shows no campaign, and on etcd only the term of the last applied entry. */
+static struct standing standing_by_poll(const struct view *view, const struct polled *now)
+{
+    struct standing s = view->standing;
+    bool campaigns = now->leader == 0 && (s.role == OBS_CANDIDATE || s.role == OBS_PRE_CANDIDATE);
+    s.leader = now->leader;
+    s.term = now->term > s.term ? now->term : s.term;
+    if (view->heard.leader == now->leader && view->heard.term > s.term) {
+        s.term = view->heard.term;
+    }
+    if (!campaigns) {
+        s.role = now->leader == now->id && !now->learner ? OBS_LEADER : following_role(view);
+    }
+    return s;
+}
+
+/* A message can leave its sender after newer ones. It then changes nothing, if its term shows that
+ * or if Raft has no way back to such a message within a term. */
+static struct standing standing_by_message(const struct view *view, const struct etcd_message *m)
+{
+    term_t term = etcd_message_own_term(m);
+    struct standing s = view->standing;
+    if (term < s.term) {
+        return s;
+    }
+    if (term > s.term) {
+        s = (struct standing){following_role(view), term, 0};
+    }
+    if (etcd_message_is_of_leader(m) && term != view->resigned_term) {
+        return (struct standing){OBS_LEADER, term, m->from};
+    }
+    if (etcd_message_followed(m) != 0) {
+        return (struct standing){following_role(view), term, m->to};
+    }
+    if (m->type == ETCD_PRE_VOTE) {
+        return (struct standing){OBS_PRE_CANDIDATE, term, 0};
+    }
+    if (m->type == ETCD_VOTE && view->vote_term < term && s.leader == 0) {
+        s.role = OBS_CANDIDATE;
+    }
+    return s;
+}
+
+void view_message(struct view *view, const struct etcd_message *m, bool sent)
+{
+    if (!sent) {
+        if (etcd_message_is_of_leader(m) && m->term >= view->heard.term) {
+            view->heard = (struct standing){OBS_LEADER, m->term, m->from};
+        }
+        return;
+    }
+    if (etcd_message_own_term(m) == 0) {
+        return;
+    }
+    bool first = report_boot(view, m->from);
+    view->poll_is_outdated |= report_standing(view, standing_by_message(view, m), first);
+    if (etcd_message_vote(m) != 0 && m->term > view->vote_term) {
+        view->vote_term = m->term;
+        report(view, (struct obs_event){.kind = OBS_VOTE, .vote = {m->term, etcd_message_vote(m)}});
+    }
+    if (m->type == ETCD_APPEND) {
+        report_commit(view, m->commit);
+    }
 }
 
 void view_update(struct view *view, struct newest_config *newest, const struct polled *now)
@@ -39,23 +142,13 @@ void view_update(struct view *view, struct newest_config *newest, const struct p
     const struct polled before = view->last;
     const struct polled_config *config = &now->config;
     index_t index = config_index(newest, now);
-    enum obs_role role = role_of(now);
     bool first = before.id == 0;
     view->last = *now;
-    if (first) {
-        report(view, (struct obs_event){.kind = OBS_BOOT,
-                                        .boot = {.last = now->commit, .learner = now->learner}});
+    bool boots = report_boot(view, now->id);
+    if (!view->poll_is_outdated) {
+        (void)report_standing(view, standing_by_poll(view, now), boots);
     }
-    if (first || role != role_of(&before) || now->term != before.term ||
-        now->leader != before.leader) {
-        report(view, (struct obs_event){
-                         .kind = OBS_ROLE,
-                         .role = {.role = role, .term = now->term, .leader = now->leader}});
-    }
-    if (now->commit > before.commit) {
-        report(view, (struct obs_event){.kind = OBS_COMMIT,
-                                        .commit = {now->commit, now->term, role == OBS_LEADER}});
-    }
+    report_commit(view, now->commit);
     if (now->applied != before.applied || now->revision != before.revision) {
         report(view,
                (struct obs_event){

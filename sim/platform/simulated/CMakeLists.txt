@@ -1,1 +1,1 @@
-quorate_module(simulated DEPS platform target LIBS host native polling scenario server)
+quorate_module(simulated DEPS platform target LIBS host native polling rafthttp scenario server)

@@ -3,6 +3,7 @@
 #define SIMULATED_IMPL_H
 
 #include "host/host.h"
+#include "native/native.h"
 #include "platform/driver.h"
 #include "polling/polling.h"
 #include "simulated/simulated.h"
@@ -15,6 +16,7 @@ struct simulated {
     const struct target *target; /* NULL: members are the built-in server */
     struct native_program *program;
     struct polling polling;
+    struct native_tap tap;
     bool detached; /* the run is over: ends of processes are not reported */
 };
 
@@ -29,6 +31,9 @@ struct simulated_task {
     /* A member that is an unmodified program. */
     struct polled_process polled;
     struct task *poller; /* NULL: the task was never such a member */
+    uint16_t client_port;
+    uint16_t peer_port;
+    void (*message)(struct observer *observer, const struct etcd_message *message, bool sent);
     /* A client of such members. */
     struct observer relay;
     struct observer *observer;
@@ -43,6 +48,10 @@ static inline struct simulated *simulated_of(const struct task *task)
 /* simulated.c */
 /* Reports how the process of the task has ended, with this exit code. */
 void simulated_report_end(struct simulated_task *t, int exit_code);
+
+/* messages.c */
+/* Returns the tap that passes on the Raft messages of members that are stock etcd. */
+struct native_tap *messages_tap(struct simulated *sim);
 
 /* unmodified.c */
 void unmodified_open(struct simulated *sim, const struct target *target);

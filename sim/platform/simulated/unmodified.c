@@ -21,7 +21,7 @@ static void end_in_trouble(struct simulated *sim, const char *kind, const char *
 
 void unmodified_open(struct simulated *sim, const struct target *target)
 {
-    const struct native_options options = {.tap = NULL};
+    const struct native_options options = {.tap = target->etcd ? messages_tap(sim) : NULL};
     char why[WHY_MAX];
     sim->target = target;
     sim->platform.reports_all_events = false;
@@ -100,6 +100,8 @@ static void start_poller(struct simulated_task *t, const struct node_start *memb
                                      .never_busy = true};
     int err = node_start(simulated_node(t->poller), &start);
     ASSERT(err == 0);
+    t->client_port = client.port;
+    t->peer_port = peer.port;
     t->polled.wake = wake_poller;
     polling_add(&sim->polling, &t->polled,
                 &(struct polled_ports){client.host, peer.host, client.port, peer.port},
@@ -193,6 +195,7 @@ bool unmodified_start(struct simulated_task *t, const struct task_start *start,
 {
     /* A server without an observer is no member, but a service such as discovery. */
     if (start->program == NULL && start->observer != NULL) {
+        t->message = start->message;
         return start_member(t, node);
     }
     t->observer = start->observer;

@@ -5,7 +5,6 @@
 #define BIT(n)     (UINT32_C(1) << (n))
 
 #define DISK_KINDS (BIT(DISK_FAULT_SLOW) | BIT(DISK_FAULT_STALL) | BIT(DISK_FAULT_FAIL))
-#define AIMS_SEEN  (BIT(AIM_ELECTION) | BIT(AIM_COMMIT) | BIT(AIM_CHANGE))
 #define NO_DNS     "names in DNS: real processes have no name server of their own"
 
 struct checking {
@@ -51,6 +50,18 @@ static void need_seccomp(struct checking *c, struct position at)
     }
 }
 
+static bool messages_are_read(const struct target *target)
+{
+    return target->simulated && target->etcd;
+}
+
+/* Returns the events of members that are seen, as bits of enum nemesis_aim. */
+static uint32_t aims_seen(const struct target *target)
+{
+    return BIT(AIM_ELECTION) | BIT(AIM_COMMIT) | BIT(AIM_CHANGE) |
+           (messages_are_read(target) ? BIT(AIM_VOTE) | BIT(AIM_CAMPAIGN) : 0);
+}
+
 static void check_predicate(struct checking *c, const struct predicate *p)
 {
     if (p == NULL) {
@@ -58,11 +69,12 @@ static void check_predicate(struct checking *c, const struct predicate *p)
     }
     if (p->op == PRED_DISK_OPS && !c->target->simulated) {
         refuse(c, p->at, "`disk-ops`: only the syncs of a real process can be counted");
-    } else if (p->op == PRED_TERM) {
+    } else if (p->op == PRED_TERM && !messages_are_read(c->target)) {
         refuse(c, p->at, "`term`: polling shows only the term of the last applied entry");
-    } else if (p->op == PRED_EVENT && (BIT(p->value) & AIMS_SEEN) == 0) {
-        refuse(c, p->at, "polling does not show votes, writes to the log and snapshots");
-    } else if (p->op == PRED_ROLE_NAME &&
+    } else if (p->op == PRED_EVENT && (BIT(p->value) & aims_seen(c->target)) == 0) {
+        refuse(c, p->at, "polling does not show %swrites to the log and snapshots",
+               messages_are_read(c->target) ? "" : "votes, ");
+    } else if (p->op == PRED_ROLE_NAME && !messages_are_read(c->target) &&
                (p->value == ROLE_CANDIDATE || p->value == ROLE_PRE_CANDIDATE)) {
         refuse(c, p->at, "polling does not tell a candidate from a follower");
     }
@@ -269,6 +281,6 @@ void target_limit_nemesis(const struct target *target, struct scenario *s, struc
     keep(&n[NEMESIS_DISK], noticed, "damaged data", removed);
     keep(&n[NEMESIS_MEMBERSHIP], ~replaced, "replaced directories", removed);
     for (size_t i = 0; i < NEMESIS_KINDS; i++) {
-        n[i].aims &= AIMS_SEEN;
+        n[i].aims &= aims_seen(target);
     }
 }

@@ -22,4 +22,7 @@ void epochs_fini(struct cluster *cluster);
  * called with each event of a member before the event is checked. */
 void epoch_route(struct member *m, const struct obs_event *e);
 
+/* observe.c: the `message` of a member's struct task_start. */
+void member_message(struct observer *observer, const struct etcd_message *message, bool sent);
+
 #endif

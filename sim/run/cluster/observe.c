@@ -153,12 +153,9 @@ static void observe_persisted(struct member *m, const struct obs_event *e)
     newest->end = e->persisted.offset + e->persisted.length;
 }
 
-static const struct check_violation *check(struct member *m, const struct obs_event *e)
+static const struct check_violation *new_violation(struct epoch *epoch)
 {
-    const struct engine *engine = m->cluster->platform->engine;
-    struct epoch *epoch = &m->cluster->journal->epochs.items[m->view->epoch];
     const struct check_violation *v = NULL;
-    check_event(epoch->places[m->index], engine->now_ns, engine->event, e);
     if (check_violation_count(epoch->check) > epoch->seen) {
         v = check_violation(epoch->check, epoch->seen);
         epoch->seen = check_violation_count(epoch->check);
@@ -166,12 +163,38 @@ static const struct check_violation *check(struct member *m, const struct obs_ev
     return v;
 }
 
+static const struct check_violation *check(struct member *m, const struct obs_event *e)
+{
+    const struct platform *platform = m->cluster->platform;
+    struct epoch *epoch = &m->cluster->journal->epochs.items[m->view->epoch];
+    if (platform->reports_all_events) {
+        check_event(epoch->places[m->index], platform->engine->now_ns, platform->engine->event, e);
+    } else if (platform->reads_messages) {
+        check_polled(epoch->places[m->index], e);
+    }
+    return new_violation(epoch);
+}
+
+void member_message(struct observer *observer, const struct etcd_message *message, bool sent)
+{
+    struct member *m = container_of(observer, struct member, observer);
+    const struct engine *engine = m->cluster->platform->engine;
+    struct epoch *epoch = &m->cluster->journal->epochs.items[m->view->epoch];
+    if (m->view->foreign || m->cluster->detached) {
+        return;
+    }
+    check_message(epoch->places[m->index], engine->now_ns, engine->event, message, sent);
+    const struct check_violation *v = new_violation(epoch);
+    if (v != NULL) {
+        m->cluster->violated(m->cluster, v);
+    }
+}
+
 const struct check_violation *cluster_observe(struct member *m, const struct obs_event *e)
 {
     struct cluster *cluster = m->cluster;
     epoch_route(m, e);
-    const struct check_violation *violation =
-        cluster->platform->reports_all_events ? check(m, e) : NULL;
+    const struct check_violation *violation = check(m, e);
     switch (e->kind) {
     case OBS_BOOT: observe_boot(m, e); break;
     case OBS_ROLE:

@@ -198,6 +198,7 @@ bool member_start(struct member *m, const struct flag_list *own)
                                      .vars = vars,
                                      .var_count = var_count,
                                      .observer = &m->observer,
+                                     .message = member_message,
                                      .ended = on_ended,
                                      .data = m};
     bool started = task_start(m->node, &start);

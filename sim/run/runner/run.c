@@ -124,6 +124,7 @@ struct run *run_new(const struct scenario *s, const struct run_options *options)
         journal_is_real(run->journal) ? real_platform(run) : simulated_new(mem, &simulated);
     run->engine = run->platform->engine;
     run->journal->platform.slack_ns = run->platform->slack_ns;
+    run->journal->platform.reads_messages = &run->platform->reads_messages;
     run->journal->platform.probe_hits = run->platform->probe_hits;
 
     read_timeouts(run);

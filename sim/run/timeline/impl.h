@@ -28,6 +28,7 @@ void application_begin(struct timeline *t);
 void members_make(struct timeline *t);
 
 /* member_events.c */
+void timeline_violated(struct cluster *cluster, const struct check_violation *v);
 void timeline_observed(struct cluster *cluster, struct member *m, const struct obs_event *e);
 void role_record(struct timeline *t, struct member *m, bool down);
 /* Passes an event that a member reported to the cluster, and records a failure if the event breaks

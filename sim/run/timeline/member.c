@@ -132,6 +132,7 @@ void members_make(struct timeline *t)
     cluster_init(&t->cluster, t->journal, t->platform, t->s->members, t->s->member_count,
                  &t->s->flags);
     t->cluster.observed = timeline_observed;
+    t->cluster.violated = timeline_violated;
     t->cluster.ended = on_ended;
     t->members = t->cluster.members;
     t->member_count = t->cluster.member_count;

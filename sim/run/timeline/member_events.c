@@ -189,10 +189,10 @@ void timeline_observed(struct cluster *cluster, struct member *m, const struct o
     }
 }
 
-static void tell_violation(struct timeline *t, const struct check_violation *v)
+void timeline_violated(struct cluster *cluster, const struct check_violation *v)
 {
     const struct breach breach = {.details = v->text, .place = v->place};
-    rule_broken(t->journal, (enum rule_name)rule_number(v->rule), breach)->state = v->state;
+    rule_broken(cluster->journal, (enum rule_name)rule_number(v->rule), breach)->state = v->state;
 }
 
 void checks_observe(struct timeline *t, struct member *m, const struct obs_event *event)
@@ -204,6 +204,6 @@ void checks_observe(struct timeline *t, struct member *m, const struct obs_event
     }
     const struct check_violation *v = cluster_observe(m, event);
     if (v != NULL) {
-        tell_violation(t, v);
+        timeline_violated(&t->cluster, v);
     }
 }

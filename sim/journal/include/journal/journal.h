@@ -24,6 +24,7 @@ struct platform_record {
     int64_t slack_ns;               /* how late the platform may report a change */
     ARRAY(const char *) node_names; /* by the number of the node in trace lines, minus 1 */
     const uint64_t *probe_hits;
+    const bool *reads_messages; /* between polled members, so far; NULL: no */
     ARRAY(struct journal_counter) counters;
     const char *not_drawn;      /* the random faults that the platform cannot do */
     const char *flags_left_out; /* the flags that an unmodified server lacks, in words */
@@ -132,6 +133,13 @@ static inline bool journal_is_etcd(const struct journal *journal)
 static inline bool journal_is_polled(const struct journal *journal)
 {
     return journal_is_unmodified(journal);
+}
+
+/* True if terms, votes, leaders and their commits are seen at their exact times. */
+static inline bool journal_sees_elections(const struct journal *journal)
+{
+    const bool *reads_messages = journal->platform.reads_messages;
+    return !journal_is_polled(journal) || (reads_messages != NULL && *reads_messages);
 }
 
 /* True if the run takes real time, so that its seed does not repeat it. */

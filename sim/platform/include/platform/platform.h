@@ -16,6 +16,7 @@
 #include "fault/fault.h"
 
 struct dns_record;
+struct etcd_message;
 struct image; /* the saved contents of a disk */
 
 /* A host with an address, a disk, clocks and power. It lives as long as its platform. */
@@ -60,6 +61,9 @@ struct task_start {
     struct slice input;
     /* Makes a server a member: receives its events, and its errors are logged to stderr. */
     struct observer *observer;
+    /* With platform.reads_messages: receives each Raft message that the member sends or receives,
+     * before the events that follow from it. */
+    void (*message)(struct observer *observer, const struct etcd_message *message, bool sent);
     /* Receives each write to stdout, which task_output then does not keep. May be NULL. */
     void (*printed)(struct task *task, struct slice text, void *data);
     void (*ended)(struct task *task, void *data); /* may be NULL */
@@ -88,6 +92,9 @@ struct platform {
      * polls them, and reports changes as OBS_BOOT, OBS_ROLE, OBS_COMMIT, OBS_APPLY, OBS_CONFIG and
      * OBS_PUBLISHED. */
     bool reports_all_events;
+    /* True: the messages between polled members are read, so OBS_ROLE, OBS_VOTE and the OBS_COMMIT
+     * of leaders come at their exact times. It turns false at a connection that cannot be read. */
+    bool reads_messages;
     int64_t latency_max_ns; /* of a message without faults */
     int64_t sync_max_ns;
     /* how late an answer or a polled change may be seen without starvation; 0: exactly */

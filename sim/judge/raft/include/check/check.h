@@ -19,6 +19,7 @@
 #include "base/mem.h"
 #include "base/slice.h"
 #include "env/observer.h"
+#include "rafthttp/message.h"
 #include "rules/rule.h"
 
 struct check_violation {
@@ -53,6 +54,11 @@ struct check_place *check_place_new(struct check *check, const char *name,
  * recorded with violations. */
 void check_event(struct check_place *place, int64_t now_ns, uint64_t event,
                  const struct obs_event *obs);
+/* Stock etcd reports no events. Instead of check_event, the rules about elections get each message
+ * that a member sends or receives, and the events that come from polling it. */
+void check_message(struct check_place *place, int64_t now_ns, uint64_t event,
+                   const struct etcd_message *m, bool sent);
+void check_polled(struct check_place *place, const struct obs_event *obs);
 /* To be called when the process on this machine has ended, cleanly or not. */
 void check_ended(struct check_place *place);
 /* To be called when the disk was emptied, or damaged in a way that its member cannot detect. The

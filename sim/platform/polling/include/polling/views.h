@@ -1,10 +1,12 @@
-/* Turns the polled states of members into the events that the built-in server reports. */
+/* Turns the polled states of members, and the messages of stock etcd where they are read, into the
+ * events that the built-in server reports. */
 #ifndef POLLING_VIEWS_H
 #define POLLING_VIEWS_H
 
 #include "base/limits.h"
 #include "base/types.h"
 #include "env/observer.h"
+#include "rafthttp/message.h"
 
 /* IDs in ascending order; the rest of the arrays is 0. */
 struct polled_config {
@@ -38,9 +40,24 @@ struct view {
     struct observer *observer;
     struct polled last;
     index_t config_index;
+    member_id_t id;
+    struct standing {
+        enum obs_role role;
+        term_t term;
+        member_id_t leader;
+    } standing;
+    index_t commit;
+    term_t vote_term;
+    term_t resigned_term;  /* the last term in which it has ceased to lead */
+    struct standing heard; /* the sender of the newest message that it has got from a leader */
+    /* True if a message has changed `standing` since the running poll began. Whoever begins a poll
+     * clears it. */
+    bool poll_is_outdated;
 };
 
 /* Reports what has changed since the last call. */
 void view_update(struct view *view, struct newest_config *newest, const struct polled *now);
+/* Reports what a message shows that the member has sent, or notes one that it has received. */
+void view_message(struct view *view, const struct etcd_message *m, bool sent);
 
 #endif

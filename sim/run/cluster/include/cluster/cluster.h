@@ -119,6 +119,8 @@ struct cluster {
     /* Called with each event of a member. The function has to pass the event to cluster_observe,
      * and can read the state before and after that call. */
     void (*observed)(struct cluster *cluster, struct member *m, const struct obs_event *e);
+    /* Called when a message of stock etcd breaks a rule. */
+    void (*violated)(struct cluster *cluster, const struct check_violation *violation);
     /* Called when a member's process has ended, for any reason. */
     void (*ended)(struct cluster *cluster, struct member *m);
     /* True after a change of processes, configurations, epochs, links or disks. This module sets it
@@ -131,7 +133,7 @@ struct cluster {
 /* cluster.c: creation, and the state of disks and links
  * -------------------------------------------*/
 
-/* Adds a machine for each member that can start. Sets every field except `observed` and `ended`.
+/* Adds a machine for each member that can start. Sets every field except the callbacks.
  * The cluster keeps the pointers `specs` and `flags`, and writes into the journal; all three have
  * to live longer than the cluster. */
 void cluster_init(struct cluster *cluster, struct journal *journal, struct platform *platform,

@@ -6,6 +6,7 @@
 #include <cmocka.h>
 /* clang-format on */
 
+#include "base/fmt.h"
 #include "polling/views.h"
 
 struct member {
@@ -74,9 +75,89 @@ static void test_a_member_that_skips_an_undone_change_has_the_newest_configurati
     assert_int_equal(b.config_index, 12);
 }
 
+/* A member with the ID 1, and the roles, votes and commits that were reported of it. */
+struct told {
+    struct observer observer;
+    struct view view;
+    struct newest_config newest;
+    char text[512];
+};
+
+static void on_told(struct observer *observer, const struct obs_event *e)
+{
+    struct told *t = (struct told *)observer;
+    char *end = t->text + strlen(t->text);
+    size_t room = sizeof(t->text) - (size_t)(end - t->text);
+    if (e->kind == OBS_ROLE) {
+        fmt(end, room, "%s %d/%d; ", obs_role_name(e->role.role), (int)e->role.term,
+            (int)e->role.leader);
+    } else if (e->kind == OBS_VOTE) {
+        fmt(end, room, "vote %d/%d; ", (int)e->vote.term, (int)e->vote.candidate);
+    } else if (e->kind == OBS_COMMIT) {
+        fmt(end, room, "commit %d; ", (int)e->commit.index);
+    } else if (e->kind == OBS_BOOT) {
+        fmt(end, room, "boot; ");
+    }
+}
+
+static void send_to_2(struct told *t, enum etcd_message_type type, term_t term, index_t commit)
+{
+    const struct etcd_message m = {
+        .type = type, .from = 1, .to = 2, .term = term, .commit = commit};
+    view_message(&t->view, &m, true);
+}
+
+static void answer(struct told *t, term_t applied_term, member_id_t leader)
+{
+    view_update(&t->view, &t->newest,
+                &(struct polled){.id = 1, .leader = leader, .term = applied_term});
+    t->view.poll_is_outdated = false;
+}
+
+static void test_messages_show_an_election_before_any_poll(void **state)
+{
+    struct told t = {.observer.event = on_told, .view.observer = &t.observer};
+    (void)state;
+    send_to_2(&t, ETCD_PRE_VOTE_RESULT, 9, 0); /* has the term of the other member */
+    send_to_2(&t, ETCD_PRE_VOTE, 5, 0);
+    send_to_2(&t, ETCD_VOTE, 5, 0);
+    send_to_2(&t, ETCD_APPEND, 5, 7);
+    send_to_2(&t, ETCD_APPEND, 5, 8);
+    assert_string_equal(t.text, "boot; pre-candidate 4/0; candidate 5/0; vote 5/1; leader 5/1; "
+                                "commit 7; commit 8; ");
+}
+
+static void test_late_messages_and_polls_change_nothing(void **state)
+{
+    struct told t = {.observer.event = on_told, .view.observer = &t.observer};
+    (void)state;
+    send_to_2(&t, ETCD_HEARTBEAT, 5, 0);
+    answer(&t, 4, 0);
+    send_to_2(&t, ETCD_HEARTBEAT_RESULT, 4, 0);
+    answer(&t, 4, 1);
+    assert_string_equal(t.text, "boot; leader 5/1; ");
+    answer(&t, 4, 0); /* it has stepped down, which no message shows */
+    send_to_2(&t, ETCD_HEARTBEAT, 5, 0);
+    assert_string_equal(t.text, "boot; leader 5/1; follower 5/0; ");
+}
+
+static void test_a_follower_that_cannot_send_has_the_term_of_its_leader(void **state)
+{
+    struct told t = {.observer.event = on_told, .view.observer = &t.observer};
+    const struct etcd_message m = {.type = ETCD_HEARTBEAT, .from = 3, .to = 1, .term = 6};
+    (void)state;
+    view_message(&t.view, &m, false);
+    answer(&t, 4, 2);
+    answer(&t, 4, 3);
+    assert_string_equal(t.text, "boot; follower 4/2; follower 6/3; ");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_messages_show_an_election_before_any_poll),
+        cmocka_unit_test(test_late_messages_and_polls_change_nothing),
+        cmocka_unit_test(test_a_follower_that_cannot_send_has_the_term_of_its_leader),
         cmocka_unit_test(test_only_changes_are_reported),
         cmocka_unit_test(test_the_configuration_of_a_lagging_member_is_not_the_newest),
         cmocka_unit_test(test_a_member_that_skips_an_undone_change_has_the_newest_configuration),

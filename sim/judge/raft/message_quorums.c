@@ -1,0 +1,123 @@
+/* Checks that a leader of stock etcd is a voter and has the votes of a quorum.
+ *
+ * Messages do not show configurations, and polling shows them late. So an election is right if any
+ * configuration explains it that is not older than the last one which its winner had shown. It is
+ * wrong only when polling has also shown the winner after the election. */
+#include "messages.h"
+
+static bool has_voter(const struct voter_set *set, member_id_t id)
+{
+    for (size_t i = 0; i < set->count; i++) {
+        if (set->ids[i] == id) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool same_voters(const struct voter_set *a, const struct voter_set *b)
+{
+    return a->count == b->count && memcmp(a->ids, b->ids, a->count * sizeof(a->ids[0])) == 0;
+}
+
+/* Adds a new configuration. If it replaces a voter, there was one in between that polling has
+ * missed: either without the old voter or with both. */
+static void add_config(struct messages *all, const struct voter_set *next)
+{
+    if (all->configs.count > 0) {
+        const struct voter_set last = all->configs.items[all->configs.count - 1];
+        struct voter_set common = {.count = 0};
+        struct voter_set both = *next;
+        for (size_t i = 0; i < last.count; i++) {
+            struct voter_set *to = has_voter(next, last.ids[i]) ? &common : &both;
+            to->ids[to->count++] = last.ids[i];
+        }
+        if (common.count < last.count && common.count < next->count) {
+            *ARRAY_PUSH(all->mem, all->configs) = common;
+            *ARRAY_PUSH(all->mem, all->configs) = both;
+        }
+    }
+    *ARRAY_PUSH(all->mem, all->configs) = *next;
+}
+
+static void polled_config(struct messages *all, struct sender *s, const struct obs_event *obs)
+{
+    struct voter_set set = {.count = 0};
+    for (; set.count < obs->config.voter_count && set.count < MEMBERS_MAX; set.count++) {
+        set.ids[set.count] = obs->config.voters[set.count];
+    }
+    if (all->configs.count == 0 ||
+        !same_voters(&set, &all->configs.items[all->configs.count - 1])) {
+        add_config(all, &set);
+    }
+    while (!same_voters(&set, &all->configs.items[s->process.config])) {
+        s->process.config++;
+    }
+}
+
+void check_polled(struct check_place *place, const struct obs_event *obs)
+{
+    if (obs->member == 0 || (obs->kind != OBS_CONFIG && obs->kind != OBS_APPLY)) {
+        return;
+    }
+    struct sender *s = sender_at(place, obs->member);
+    const struct election *e = s->process.uncounted;
+    if (obs->kind == OBS_CONFIG) {
+        polled_config(place->check->messages, s, obs);
+    } else if (e != NULL) {
+        const struct last_entry *last = election_campaign(e, s->id);
+        s->process.polled_since = last == NULL || obs->apply.index > last->index;
+    }
+}
+
+static size_t votes_in(const struct voter_set *set, const struct election *e, struct buf *names)
+{
+    size_t count = 0;
+    for (size_t i = 0; i < set->count; i++) {
+        bool granted = set->ids[i] == e->leader->id; /* the only voter sends no request */
+        for (size_t k = 0; k < e->votes.count && !granted; k++) {
+            granted = e->votes.items[k].voter->id == set->ids[i] &&
+                      e->votes.items[k].candidate == e->leader->id;
+        }
+        count += granted;
+        if (names != NULL) {
+            buf_printf(names, "%s%s: %s", i == 0 ? "" : ", ",
+                       sender_name(e->leader->place->check, set->ids[i]), granted ? "yes" : "no");
+        }
+    }
+    return count;
+}
+
+void sender_count_votes(struct check *c, struct sender *s)
+{
+    const struct messages *all = c->messages;
+    const struct election *e = s->process.uncounted;
+    const struct voter_set *with_leader = NULL;
+    if (e == NULL) {
+        return;
+    }
+    for (size_t i = s->process.campaign_config; i < all->configs.count; i++) {
+        const struct voter_set *set = &all->configs.items[i];
+        with_leader = has_voter(set, s->id) ? set : with_leader;
+        if (with_leader == set && votes_in(set, e, NULL) > set->count / 2) {
+            c->tested[RULE_LEADER_VOTER]++;
+            c->tested[RULE_LEADER_VOTES]++;
+            s->process.uncounted = NULL;
+            return;
+        }
+    }
+    if (!s->process.polled_since) {
+        return;
+    }
+    s->process.uncounted = NULL;
+    if (with_leader == NULL) {
+        violate(c, RULE_LEADER_VOTER, "%s leads in term %llu without being a voter", s->place->name,
+                (unsigned long long)e->term);
+        return;
+    }
+    struct buf names = {.mem = all->mem};
+    size_t count = votes_in(with_leader, e, &names);
+    violate(c, RULE_LEADER_VOTES, "%s leads in term %llu with %zu votes of a quorum of %zu (%s)",
+            s->place->name, (unsigned long long)e->term, count, with_leader->count / 2 + 1,
+            buf_cstr(&names));
+}

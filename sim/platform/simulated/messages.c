@@ -1,0 +1,80 @@
+/* Reads the Raft messages on the connections of stock etcd, for the views of members and for the
+ * rules about elections. */
+#include "impl.h"
+#include "rafthttp/connection.h"
+
+/* One end of a connection that may have such messages. */
+struct tapped {
+    struct simulated_task *member;
+    enum rafthttp_side side;
+    struct rafthttp_connection *reader;
+};
+
+static void on_message(void *data, enum rafthttp_side sender, const struct etcd_message *m)
+{
+    const struct tapped *end = data;
+    struct simulated_task *t = end->member;
+    bool sent = sender == end->side;
+    if (t->message != NULL) {
+        t->message(t->polled.view.observer, m, sent);
+    }
+    view_message(&t->polled.view, m, sent);
+}
+
+/* Returns NULL for a connection of a client, also of the member's own JSON gateway. */
+static struct tapped *tapped_of(struct simulated *sim, struct native_connection *c)
+{
+    struct simulated_task *t = (void *)sim->platform.tasks.items[node_number(c->node) - 1];
+    bool of_peers = c->accepted ? c->local_port == t->peer_port : c->remote_port != t->client_port;
+    if (c->data == NULL && of_peers && t->polled.poller != NULL) {
+        struct tapped *end = c->data = mem_alloc(sim->platform.mem, sizeof(*end));
+        *end = (struct tapped){t, c->accepted ? RAFTHTTP_LISTENER : RAFTHTTP_DIALLER,
+                               rafthttp_connection_new(sim->platform.mem, on_message, end)};
+    }
+    return c->data;
+}
+
+static void read_bytes_of(struct native_tap *tap, struct native_connection *c, bool written,
+                          struct slice bytes)
+{
+    struct simulated *sim = container_of(tap, struct simulated, tap);
+    struct tapped *end = sim->platform.reads_messages ? tapped_of(sim, c) : NULL;
+    if (end == NULL || sim->detached) {
+        return;
+    }
+    enum rafthttp_side sender = written == c->accepted ? RAFTHTTP_LISTENER : RAFTHTTP_DIALLER;
+    int err = rafthttp_connection_read(end->reader, sender, bytes);
+    /* Anybody may connect to a peer port. If that is a member, its own end has the same error. */
+    if (err != 0 && !c->accepted) {
+        sim->platform.reads_messages = false;
+        engine_trace(sim->platform.engine, node_number(c->node), "messages",
+                     "cannot be read on the connection to %s:%u; roles now come from polling",
+                     c->remote_address, c->remote_port);
+    }
+}
+
+static void on_wrote(struct native_tap *tap, struct native_connection *c, struct slice bytes)
+{
+    read_bytes_of(tap, c, true, bytes);
+}
+
+static void on_read(struct native_tap *tap, struct native_connection *c, struct slice bytes)
+{
+    read_bytes_of(tap, c, false, bytes);
+}
+
+static void on_ended(struct native_tap *tap, struct native_connection *c)
+{
+    struct tapped *end = c->data;
+    if (end != NULL) {
+        rafthttp_connection_free(end->reader);
+        mem_free(container_of(tap, struct simulated, tap)->platform.mem, end);
+    }
+}
+
+struct native_tap *messages_tap(struct simulated *sim)
+{
+    sim->platform.reads_messages = true;
+    sim->tap = (struct native_tap){on_wrote, on_read, on_ended};
+    return &sim->tap;
+}

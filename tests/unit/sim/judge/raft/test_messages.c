@@ -1,0 +1,198 @@
+/* The rules about elections, on the messages of stock etcd. */
+#include "trio.h"
+
+static void pass(struct trio *t, enum etcd_message_type type, int from, int to, term_t term,
+                 struct etcd_message m)
+{
+    m.type = type;
+    m.from = ID(from);
+    m.to = ID(to);
+    m.term = term;
+    check_message(t->places[from], 0, ++t->events, &m, true);
+    check_message(t->places[to], 0, t->events, &m, false);
+}
+
+static void ask(struct trio *t, int from, int to, term_t term, index_t last, term_t last_term)
+{
+    pass(t, ETCD_VOTE, from, to, term, (struct etcd_message){.index = last, .log_term = last_term});
+}
+
+static void grant(struct trio *t, int from, int to, term_t term)
+{
+    pass(t, ETCD_VOTE_RESULT, from, to, term, (struct etcd_message){.rejected = false});
+}
+
+static void beat(struct trio *t, int from, int to, term_t term)
+{
+    pass(t, ETCD_HEARTBEAT, from, to, term, (struct etcd_message){.commit = 0});
+}
+
+static void append(struct trio *t, int from, int to, term_t term, index_t index, index_t commit)
+{
+    pass(t, ETCD_APPEND, from, to, term,
+         (struct etcd_message){.index = index, .log_term = term, .commit = commit});
+}
+
+static void acknowledge(struct trio *t, int from, int to, term_t term, index_t index)
+{
+    pass(t, ETCD_APPEND_RESULT, from, to, term, (struct etcd_message){.index = index});
+}
+
+/* Polling shows member n with these voters, which are digits. */
+static void show(struct trio *t, int n, index_t applied, const char *voters)
+{
+    member_id_t ids[4];
+    struct obs_event config = {.kind = OBS_CONFIG, .member = ID(n), .config.voters = ids};
+    for (; *voters != '\0'; voters++) {
+        ids[config.config.voter_count++] = ID(*voters - '0');
+    }
+    check_polled(t->places[n],
+                 &(struct obs_event){.kind = OBS_APPLY, .member = ID(n), .apply.index = applied});
+    check_polled(t->places[n], &config);
+}
+
+/* Member 1 leads in term 2, and has committed entry 4, which member 2 has and member 3 lacks. */
+static struct trio *ready(void **state)
+{
+    struct trio *t = *state;
+    ask(t, 1, 2, 2, 3, 1);
+    grant(t, 2, 1, 2);
+    append(t, 1, 2, 2, 4, 3);
+    acknowledge(t, 2, 1, 2, 4);
+    append(t, 1, 2, 2, 4, 4);
+    for (int n = 1; n <= 3; n++) {
+        show(t, n, 4, "123");
+    }
+    beat(t, 1, 3, 2);
+    expect_none(t);
+    return t;
+}
+
+static void test_two_leaders_of_a_term_are_reported_unless_their_clusters_differ(void **state)
+{
+    struct trio *t = ready(state);
+    pass(t, ETCD_HEARTBEAT, 3, 2, 2, (struct etcd_message){.cluster = 9});
+    expect_none(t);
+    beat(t, 3, 2, 2);
+    expect_rule(t, RULE_ONE_LEADER);
+}
+
+static void test_a_second_vote_after_a_restart_is_reported(void **state)
+{
+    struct trio *t = ready(state);
+    grant(t, 2, 1, 2);
+    pass(t, ETCD_VOTE_RESULT, 2, 3, 2, (struct etcd_message){.rejected = true});
+    pass(t, ETCD_PRE_VOTE_RESULT, 2, 3, 2, (struct etcd_message){.rejected = false});
+    expect_none(t);
+    check_ended(t->places[2]);
+    grant(t, 2, 3, 2);
+    expect_rule(t, RULE_ONE_VOTE);
+}
+
+static void test_a_member_whose_disk_lost_data_may_vote_again(void **state)
+{
+    struct trio *t = ready(state);
+    check_amnesia(t->places[2]);
+    grant(t, 2, 3, 2);
+    expect_none(t);
+    ask(t, 2, 3, 2, 0, 0);
+    expect_rule(t, RULE_ONE_VOTE);
+}
+
+static void test_a_vote_for_a_shorter_log_is_reported(void **state)
+{
+    struct trio *t = ready(state);
+    ask(t, 3, 2, 3, 3, 1);
+    grant(t, 2, 3, 3);
+    expect_rule(t, RULE_VOTE_UP_TO_DATE);
+}
+
+static void test_a_newer_leader_may_have_shortened_the_log_of_a_voter(void **state)
+{
+    struct trio *t = ready(state);
+    append(t, 1, 2, 2, 9, 4);
+    acknowledge(t, 2, 1, 2, 9);
+    pass(t, ETCD_APPEND, 4, 2, 3, (struct etcd_message){.index = 5, .log_term = 2});
+    acknowledge(t, 2, 1, 2, 9); /* a late copy */
+    ask(t, 3, 2, 4, 5, 2);
+    grant(t, 2, 3, 4);
+    expect_none(t);
+}
+
+static void test_a_leader_without_a_committed_entry_is_reported(void **state)
+{
+    struct trio *t = ready(state);
+    check_ended(t->places[2]);
+    ask(t, 3, 2, 3, 7, 1);
+    grant(t, 2, 3, 3);
+    expect_none(t);
+    beat(t, 3, 2, 3);
+    expect_rule(t, RULE_LEADER_COMPLETE);
+}
+
+static void test_too_few_votes_are_reported_once_the_configuration_is_known(void **state)
+{
+    struct trio *t = ready(state);
+    ask(t, 2, 3, 3, 4, 2);
+    beat(t, 2, 3, 3);
+    show(t, 2, 4, "123");
+    beat(t, 2, 3, 3);
+    expect_none(t);
+    show(t, 2, 5, "123");
+    beat(t, 2, 3, 3);
+    expect_rule(t, RULE_LEADER_VOTES);
+}
+
+static void test_a_configuration_that_polling_missed_explains_an_election(void **state)
+{
+    struct trio *t = *state;
+    show(t, 1, 4, "12");
+    ask(t, 1, 2, 3, 5, 2);
+    beat(t, 1, 3, 3);
+    show(t, 1, 7, "13");
+    beat(t, 1, 3, 3);
+    expect_none(t);
+    ask(t, 1, 3, 4, 7, 3);
+    beat(t, 1, 3, 4);
+    show(t, 1, 8, "13");
+    beat(t, 1, 3, 4);
+    expect_rule(t, RULE_LEADER_VOTES);
+}
+
+static void test_a_learner_that_leads_is_reported(void **state)
+{
+    struct trio *t = ready(state);
+    ask(t, 4, 2, 3, 4, 2);
+    grant(t, 2, 4, 3);
+    grant(t, 3, 4, 3);
+    beat(t, 4, 2, 3);
+    show(t, 4, 5, "123");
+    beat(t, 4, 2, 3);
+    expect_rule(t, RULE_LEADER_VOTER);
+}
+
+static void test_following_another_member_than_the_leader_is_reported(void **state)
+{
+    struct trio *t = ready(state);
+    acknowledge(t, 2, 3, 2, 0); /* tells the leader of an older term to step down */
+    expect_none(t);
+    acknowledge(t, 2, 3, 2, 4);
+    expect_rule(t, RULE_KNOWN_LEADER);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        unit(test_two_leaders_of_a_term_are_reported_unless_their_clusters_differ),
+        unit(test_a_second_vote_after_a_restart_is_reported),
+        unit(test_a_member_whose_disk_lost_data_may_vote_again),
+        unit(test_a_vote_for_a_shorter_log_is_reported),
+        unit(test_a_newer_leader_may_have_shortened_the_log_of_a_voter),
+        unit(test_a_leader_without_a_committed_entry_is_reported),
+        unit(test_too_few_votes_are_reported_once_the_configuration_is_known),
+        unit(test_a_configuration_that_polling_missed_explains_an_election),
+        unit(test_a_learner_that_leads_is_reported),
+        unit(test_following_another_member_than_the_leader_is_reported),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

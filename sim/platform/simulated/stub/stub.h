@@ -13,9 +13,9 @@
 #include <sys/syscall.h>
 #include <sys/uio.h>
 
+#include "layout.h"
 #include "stub/protocol.h"
 
-#define SHARED_AT 0x60000000
 #define SHARED    ((struct stub_shared *)SHARED_AT)
 #define PAGE      4096
 #define PID       100  /* of every process */

@@ -13,10 +13,11 @@
 #include <stdint.h>
 
 #define STUB_SHARED_FD   3 /* the descriptor of the shared memory when the stub starts */
+#define STUB_EXTRA_FD    4 /* the only other descriptor that it keeps */
 #define STUB_NEVER       (INT64_MAX / 2)
 #define STUB_PAYLOAD_MAX (4 << 20)  /* bytes that one system call may send, or get in one answer */
 #define STUB_MAIL_BYTES  (16 << 20) /* size of the inbox and of the outbox */
-#define STUB_FILES_MAX   4096       /* descriptors of a process */
+#define STUB_FILES_MAX   16384      /* descriptors of a process */
 #define STUB_POINTS_MAX  16
 #define STUB_PATH_MAX    4096
 #define STUB_TEXT_MAX    (128 << 10) /* bytes of all arguments and environment variables */
@@ -30,6 +31,7 @@
 enum stub_kind {
     /* From the stub. The comments list `args`. */
     STUB_PRINT,    /* 1 for stdout or 2 for stderr; the payload is the text */
+    STUB_STDIN,    /* the most bytes to read, and their place, which the answer with them repeats */
     STUB_INPUT,    /* the payload is the path of a file of the real machine that was opened */
     STUB_LISTEN,   /* socket, address, port; is answered with 0 or an error */
     STUB_CONNECT,  /* socket, address, port, own port */
@@ -74,9 +76,14 @@ enum stub_state {
 
 /* What the supervisor sets before the stub starts. */
 struct stub_start {
-    char path[STUB_PATH_MAX]; /* of the program on the real machine; the program never sees it */
+    /* The program on the real machine, which never sees this path. Empty: the stub only tests
+     * whether it can run here, and exits. */
+    char path[STUB_PATH_MAX];
+    int32_t supervisor; /* its process ID */
+    int64_t clock_ns;
     uint32_t arg_count;
     uint32_t var_count;
+    uint32_t text_len;
     char
         text[STUB_TEXT_MAX]; /* the arguments, then NAME=VALUE of each variable; each ends in NUL */
     /* Entries of Go functions at which a thread can lose its turn, as addresses of the ELF file. */

@@ -1,0 +1,79 @@
+/* The start of the stub: it cuts its ties to the real machine, loads the program and runs it. */
+#include <elf.h>
+#include <sys/mman.h>
+#include <sys/prctl.h>
+#include <sys/resource.h>
+
+#include "parts.h"
+#include "thread.h"
+
+_Static_assert(SHARED_AT + offsetof(struct stub_shared, clock_ns) == CLOCK_AT, "");
+_Static_assert(SHARED_AT + offsetof(struct stub_shared, slice_end_ns) == SLICE_END_AT, "");
+_Static_assert(SHARED_AT + offsetof(struct stub_shared, wall_offset_ns) == WALL_OFFSET_AT, "");
+_Static_assert(SHARED_AT + sizeof(struct stub_shared) <= STUB_AT, "");
+
+#define HAS_FSGSBASE 2 /* in AT_HWCAP2 */
+
+/* Returns a value of the auxiliary vector, which follows the arguments and the environment. */
+static long auxiliary(const long *stack, long type)
+{
+    const long *at = stack + stack[0] + 2;
+    while (*at++ != 0) {
+    }
+    while (at[0] != AT_NULL && at[0] != type) {
+        at += 2;
+    }
+    return at[0] == type ? at[1] : 0;
+}
+
+/* Closes all descriptors but STUB_EXTRA_FD, so that the process keeps no pipe, socket or lock of
+ * the supervisor open. */
+static void close_inherited(void)
+{
+    for (long fd = 0; fd < STUB_EXTRA_FD; fd++) {
+        REAL(close, fd);
+    }
+    if (REAL(close_range, STUB_EXTRA_FD + 1, ~0U, 0) != 0) { /* before Linux 5.9 */
+        for (long fd = STUB_EXTRA_FD + 1; fd < 1024; fd++) {
+            REAL(close, fd);
+        }
+    }
+}
+
+static void lift_limits(void)
+{
+    static const int lifted[] = {RLIMIT_AS, RLIMIT_DATA, RLIMIT_NOFILE, RLIMIT_FSIZE, RLIMIT_CPU};
+    struct rlimit limit = {0, 0};
+    REAL(setrlimit, RLIMIT_CORE, &limit);
+    for (size_t i = 0; i < sizeof(lifted) / sizeof(lifted[0]); i++) {
+        REAL(getrlimit, lifted[i], &limit);
+        limit.rlim_cur = limit.rlim_max;
+        REAL(setrlimit, lifted[i], &limit);
+    }
+}
+
+_Noreturn void boot(const long *stack)
+{
+    lift_limits();
+    long shared = REAL(mmap, SHARED_AT, sizeof(struct stub_shared), PROT_READ | PROT_WRITE,
+                       MAP_SHARED | MAP_FIXED, STUB_SHARED_FD, 0);
+    /* If the supervisor has ended before the first of these calls, the second notices it. */
+    if (shared != SHARED_AT || REAL(prctl, PR_SET_PDEATHSIG, SIGKILL) != 0 ||
+        REAL(getppid, 0) != SHARED->start.supervisor) {
+        REAL(exit_group, 1);
+    }
+    REAL(prctl, PR_SET_NAME, "quorate-stub");
+    close_inherited();
+    traps_install((auxiliary(stack, AT_HWCAP2) & HAS_FSGSBASE) != 0);
+    processor_hide();
+    filter_install();
+    if (SHARED->start.path[0] == '\0') {
+        stub_end(STUB_EXITED, 0);
+    }
+    uint64_t entry;
+    uint64_t first_stack;
+    loader_load(&entry, &first_stack);
+    console_open();
+    threads_start(entry, first_stack);
+    schedule(false);
+}

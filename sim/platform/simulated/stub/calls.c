@@ -1,0 +1,175 @@
+/* The course of a system call, from its first try to its result, and the hash of all calls. */
+#include "base/hash.h"
+#include "parts.h"
+#include "thread.h"
+
+#define SYSCALL_BYTES 2 /* length of the instruction */
+
+/* The call that is being carried out. */
+static bool is_calling;
+static uint64_t outbox_before;
+
+void hash_add(uint64_t value)
+{
+    SHARED->hash = hash64_mix(SHARED->hash, value);
+}
+
+void hash_add_bytes(const void *bytes, size_t len)
+{
+    const uint8_t *at = bytes;
+    uint64_t hash = len;
+    for (; len >= 8; len -= 8, at += 8) {
+        hash = (hash ^ *(const uint64_t *)at) * UINT64_C(0x9e3779b97f4a7c15);
+        hash ^= hash >> 29;
+    }
+    while (len-- > 0) {
+        hash = hash64_mix(hash, *at++);
+    }
+    hash_add(hash);
+}
+
+static void set_why(const char *why)
+{
+    memcpy(SHARED->why, why, MIN(strlen(why) + 1, sizeof(SHARED->why) - 1));
+}
+
+_Noreturn void call_missing(const char *variant)
+{
+    set_why(variant);
+    SHARED->place = (uint64_t)current->registers[REG_RIP];
+    stub_end(STUB_MISSING, current->registers[REG_RAX]);
+}
+
+_Noreturn void stub_fail(const char *why, long error)
+{
+    set_why(why);
+    stub_end(STUB_BROKEN, error);
+}
+
+/* True for calls that older kernels lack, and that programs are known to do without. */
+static bool is_optional(long number)
+{
+    switch (number) {
+    case SYS_clone3:
+    case SYS_rseq:
+    case SYS_membarrier:
+    case SYS_inotify_init:
+    case SYS_inotify_init1:
+    case SYS_sched_getattr:
+    case SYS_get_mempolicy:
+    case SYS_io_uring_setup:
+    case SYS_epoll_pwait2:
+    case SYS_pidfd_open:
+    case SYS_close_range:
+    case SYS_statx:
+    case SYS_faccessat2:
+    case SYS_copy_file_range:
+    case SYS_sendfile:
+    case SYS_splice: return true;
+    default: return false;
+    }
+}
+
+static long dispatch(long number, const long *args)
+{
+    /* the most frequent calls first */
+    static long (*const parts[])(long number, const long *args) = {
+        futex_call,  polling_call, clocks_call,  descriptors_call, threads_call, signals_call,
+        memory_call, sockets_call, machine_call, pipes_call,       files_call,
+    };
+    for (size_t i = 0; i < sizeof(parts) / sizeof(parts[0]); i++) {
+        long result = parts[i](number, args);
+        if (result != CALL_UNKNOWN) {
+            return result;
+        }
+    }
+    if (!is_optional(number)) {
+        call_missing("");
+    }
+    return -ENOSYS;
+}
+
+static void begin(long *args)
+{
+    static const int order[] = {REG_RDI, REG_RSI, REG_RDX, REG_R10, REG_R8, REG_R9};
+    for (size_t i = 0; i < 6; i++) {
+        args[i] = current->registers[order[i]];
+    }
+    is_calling = true;
+    outbox_before = SHARED->outbox_len;
+}
+
+static void complete(long number, long result)
+{
+    struct thread *thread = current;
+    thread->in_call = thread->again = thread->wants_io = false;
+    thread->futex = NULL;
+    if (number != SYS_rt_sigreturn) { /* which has restored all registers */
+        thread->registers[REG_RAX] = result;
+    }
+    thread->yields = number == SYS_sched_yield ? thread->yields : 0;
+    /* Arguments are left out, because the unused ones hold whatever was computed before. */
+    hash_add((uint64_t)SHARED->clock_ns ^ (uint64_t)thread->id << 52);
+    hash_add((uint64_t)result ^ (uint64_t)number << 52);
+}
+
+/* Ends a waiting call because a signal is pending. As in Linux, a call that has no time limit and
+ * does not poll is repeated after a handler with SA_RESTART. */
+static void interrupt(long number)
+{
+    bool polls = number == SYS_epoll_wait || number == SYS_epoll_pwait || number == SYS_poll ||
+                 number == SYS_ppoll || number == SYS_pause;
+    if (signal_restarts() && current->deadline_ns == STUB_NEVER && !polls) {
+        current->registers[REG_RIP] -= SYSCALL_BYTES;
+        complete(number, number);
+    } else {
+        complete(number, -EINTR);
+    }
+}
+
+static void conclude(long number, long result)
+{
+    is_calling = false;
+    if (result != CALL_BLOCKS) {
+        complete(number, result);
+    } else if (current->state == THREAD_ASKS) {
+        current->again = true;
+    } else if ((current->pending & ~current->blocked) != 0 && number != SYS_sched_yield) {
+        interrupt(number);
+    } else {
+        current->again = true;
+        current->state = THREAD_WAITS;
+    }
+}
+
+void call_try(void)
+{
+    long args[6];
+    long number = current->registers[REG_RAX];
+    begin(args);
+    current->wants_io = false;
+    if (!current->again) {
+        current->deadline_ns = STUB_NEVER;
+    }
+    conclude(number, dispatch(number, args));
+}
+
+void call_answer(const struct stub_message *answer)
+{
+    long args[6];
+    begin(args);
+    current->state = THREAD_READY;
+    conclude(current->registers[REG_RAX],
+             current->finish != NULL ? current->finish(args, answer) : answer->args[0]);
+}
+
+bool call_fault(void)
+{
+    if (!is_calling) {
+        return false;
+    }
+    SHARED->outbox_len = outbox_before;
+    current->state = THREAD_READY;
+    conclude(current->registers[REG_RAX], -EFAULT);
+    return true;
+}

@@ -1,0 +1,46 @@
+/* Standard input, output and error. They are no terminals, and never block. */
+#include <fcntl.h>
+#include <sys/stat.h>
+
+#include "parts.h"
+
+static long finish_read(const long *args, const struct stub_message *answer)
+{
+    memcpy((void *)answer->args[1], answer->payload, answer->len);
+    (void)args;
+    return (long)answer->len;
+}
+
+static long read_input(struct file *file, const struct iovec *parts, int count)
+{
+    (void)file;
+    while (count > 0 && parts->iov_len == 0) {
+        parts++;
+        count--;
+    }
+    if (count == 0) {
+        return 0;
+    }
+    struct stub_message *request = mail_post(STUB_STDIN, 0);
+    request->args[0] = (int64_t)parts_len(parts, 1);
+    request->args[1] = (int64_t)parts->iov_base;
+    return mail_await(request, finish_read);
+}
+
+static long print(struct file *file, const struct iovec *parts, int count)
+{
+    size_t len = parts_len(parts, count);
+    struct stub_message *message = mail_post(STUB_PRINT, len);
+    message->args[0] = (int64_t)file->data;
+    parts_gather(message->payload, parts, len);
+    hash_add_bytes(message->payload, len);
+    return (long)len;
+}
+
+void console_open(void)
+{
+    static const struct file_ops ops = {.mode = S_IFCHR, .read = read_input, .write = print};
+    file_open(&ops, O_RDONLY, NULL);
+    file_open(&ops, O_WRONLY, (void *)1);
+    file_open(&ops, O_WRONLY, (void *)2);
+}

@@ -1,0 +1,171 @@
+/* Finds a thread that waits for another one in a loop without any call, as Go's sweeper does.
+ *
+ * A timer of real CPU time notices that the virtual clock stands still, and the thread is then
+ * single-stepped. If its registers and all memory return to the same values, it would go round for
+ * ever. It is stopped at the least state of the lap, which does not depend on when the timer fired.
+ * Any other thread continues, and cannot notice the steps. */
+#include <fcntl.h>
+
+#include "base/hash.h"
+#include "thread.h"
+
+#define LAP_MAX      600   /* instructions */
+#define STATUS_FLAGS 0xcd5 /* the flags that instructions of a program change */
+
+/* Where a thread is. States are ordered by address first, because registers can hold leftovers that
+ * differ between processors. */
+struct state {
+    uint64_t address;
+    uint64_t registers; /* their hash */
+};
+
+static struct {
+    enum {
+        OFF,
+        SURVEY, /* looks for the least state */
+        SEEK,   /* waits until the thread is there again */
+        LAP     /* waits for it once more, to compare the memory */
+    } phase;
+    uint32_t steps; /* in this phase */
+    struct state least;
+    uint64_t memory;
+    int64_t clock_ns;     /* at the last tick */
+    uint64_t quiet_ticks; /* for which the clock has stood still */
+} search;
+
+static uint64_t hash_words(uint64_t hash, const uint64_t *words, size_t count)
+{
+    uint64_t lanes[4] = {hash, 1, 2, 3};
+    for (size_t i = 0; i < count; i++) {
+        uint64_t lane = (lanes[i % 4] ^ words[i]) * UINT64_C(0x9e3779b97f4a7c15);
+        lanes[i % 4] = lane ^ lane >> 29;
+    }
+    return hash64_mix(hash64_mix(hash64_mix(lanes[0], lanes[1]), lanes[2]), lanes[3]);
+}
+
+/* Adds the resident pages of a range. A page that changes within a lap is resident after it. */
+static uint64_t hash_range(uint64_t hash, uint64_t from, uint64_t to)
+{
+    uint8_t resident[4096] = {0};
+    while (from < to) {
+        size_t pages = MIN((to - from) / PAGE, sizeof(resident));
+        bool known = REAL(mincore, from, pages * PAGE, resident) == 0;
+        for (size_t i = 0; i < pages; i++, from += PAGE) {
+            if (!known || (resident[i] & 1) != 0) {
+                hash = hash_words(hash, (const uint64_t *)from, PAGE / 8);
+            }
+        }
+    }
+    return hash;
+}
+
+static uint64_t read_hex(const char **text)
+{
+    uint64_t value = 0;
+    for (; **text != '-' && **text != ' '; ++*text) {
+        value = value * 16 + (uint64_t)(**text <= '9' ? **text - '0' : **text - 'a' + 10);
+    }
+    ++*text;
+    return value;
+}
+
+/* Adds the range of a line of /proc/self/maps, if the program can write to it. */
+static uint64_t hash_mapping(uint64_t hash, const char *line)
+{
+    uint64_t from = read_hex(&line);
+    uint64_t to = read_hex(&line);
+    bool is_programs = from < SHARED_AT || (from >= STUB_END && from < OWN_AT);
+    return is_programs && text_begins(line, "rw") ? hash_range(hash, from, MIN(to, OWN_AT)) : hash;
+}
+
+static uint64_t hash_memory(uint64_t hash)
+{
+    char chunk[4096] = {0};
+    char line[48] = {0};
+    size_t len = 0;
+    long fd = REAL(openat, AT_FDCWD, "/proc/self/maps", O_RDONLY);
+    if (fd < 0) {
+        stub_fail("the stub cannot read /proc/self/maps", fd);
+    }
+    for (long got; (got = REAL(read, fd, chunk, sizeof(chunk))) > 0;) {
+        for (long i = 0; i < got; i++) {
+            if (chunk[i] == '\n') {
+                hash = hash_mapping(hash, line);
+                len = 0;
+            } else if (len < sizeof(line)) {
+                line[len++] = chunk[i];
+            }
+        }
+    }
+    REAL(close, fd);
+    return hash;
+}
+
+static void enter_phase(int phase)
+{
+    search.phase = phase;
+    search.steps = 0;
+}
+
+void cycle_forget(void)
+{
+    search.phase = OFF;
+}
+
+void cycle_tick(int signal, siginfo_t *info, void *context)
+{
+    greg_t *registers = ((ucontext_t *)context)->uc_mcontext.gregs;
+    (void)signal;
+    (void)info;
+    if (is_in_stub((uint64_t)registers[REG_RIP]) || search.phase != OFF) {
+        return;
+    }
+    SHARED->place = (uint64_t)registers[REG_RIP];
+    if (search.clock_ns != SHARED->clock_ns) {
+        search.clock_ns = SHARED->clock_ns;
+        search.quiet_ticks = 0;
+        return;
+    }
+    /* Steps are slow, so a long computation is looked at less and less often. */
+    uint64_t ticks = ++search.quiet_ticks;
+    if ((ticks & (ticks - 1)) == 0 || ticks % 64 == 0) {
+        enter_phase(SURVEY);
+        search.least = (struct state){UINT64_MAX, 0};
+        registers[REG_EFL] |= TRAP_FLAG;
+    }
+}
+
+static bool is_less(struct state a, struct state b)
+{
+    return a.address != b.address ? a.address < b.address : a.registers < b.registers;
+}
+
+bool cycle_step(ucontext_t *context)
+{
+    greg_t *registers = context->uc_mcontext.gregs;
+    const struct state state = {
+        (uint64_t)registers[REG_RIP],
+        hash_words(registers[REG_EFL] & STATUS_FLAGS, (const uint64_t *)registers, REG_RIP)};
+    if (search.phase == OFF || search.clock_ns != SHARED->clock_ns) {
+        enter_phase(OFF);
+    } else if (search.phase == SURVEY) {
+        search.least = is_less(state, search.least) ? state : search.least;
+        if (++search.steps == LAP_MAX) {
+            enter_phase(SEEK);
+        }
+    } else if (is_less(state, search.least) || ++search.steps > LAP_MAX) {
+        enter_phase(OFF);
+    } else if (!is_less(search.least, state)) {
+        const uint64_t *vectors = (const uint64_t *)context->uc_mcontext.fpregs->_xmm;
+        uint64_t memory = hash_memory(hash_words(0, vectors, 32));
+        if (search.phase == LAP && memory == search.memory) {
+            return true;
+        }
+        search.memory = memory;
+        enter_phase(search.phase == SEEK ? LAP : OFF);
+    }
+    if (search.phase == OFF) {
+        registers[REG_EFL] &= ~TRAP_FLAG;
+    }
+    return false;
+}

@@ -1,0 +1,76 @@
+/* Instructions that run as part of the program, on its stacks. They are written in assembly so that
+ * no compiler decides what they leave in registers and below the stack pointer. */
+#include "layout.h"
+
+/* Lets a read of the clock take its time, and enters the scheduler at the end of the time slice. It
+ * changes only `scratch` and the flags. */
+.macro read_clock scratch
+    addq $CLOCK_READ_NS, CLOCK_AT
+    mov CLOCK_AT, \scratch
+    cmp SLICE_END_AT, \scratch
+    jl 9f
+    push %rax
+    push %rcx
+    push %r11
+    mov $SYS_SLICE, %eax
+    syscall
+    pop %r11
+    pop %rcx
+    pop %rax
+9:
+.endm
+
+    .section .rodata
+    .globl vdso_code, vdso_gettimeofday, vdso_code_end, point_code, point_code_end
+
+/* int clock_gettime(clock, time). Clocks other than these are left to the system call. */
+#define WALL_CLOCKS      0x821 /* REALTIME, REALTIME_COARSE, TAI */
+#define MONOTONIC_CLOCKS 0x0d2 /* MONOTONIC, MONOTONIC_RAW, MONOTONIC_COARSE, BOOTTIME */
+vdso_code:
+    cmp $31, %edi
+    ja 2f
+    mov $(WALL_CLOCKS | MONOTONIC_CLOCKS), %eax
+    bt %edi, %eax
+    jnc 2f
+    read_clock %rax
+    mov CLOCK_AT, %rax
+    mov $WALL_CLOCKS, %ecx
+    bt %edi, %ecx
+    jnc 1f
+    add WALL_OFFSET_AT, %rax
+1:  xor %edx, %edx
+    mov $1000000000, %ecx
+    div %rcx
+    mov %rax, (%rsi)
+    mov %rdx, 8(%rsi)
+    xor %eax, %eax
+    ret
+2:  mov $228, %eax /* clock_gettime */
+    syscall
+    ret
+
+/* int gettimeofday(time, zone) */
+vdso_gettimeofday:
+    read_clock %rax
+    test %rdi, %rdi
+    jz 1f
+    mov CLOCK_AT, %rax
+    add WALL_OFFSET_AT, %rax
+    xor %edx, %edx
+    mov $1000, %ecx
+    div %rcx
+    xor %edx, %edx
+    mov $1000000, %ecx
+    div %rcx
+    mov %rax, (%rdi)
+    mov %rdx, 8(%rdi)
+1:  xor %eax, %eax
+    ret
+vdso_code_end:
+
+/* Precedes the entry of a Go function, where r12 and the flags are free. */
+point_code:
+    read_clock %r12
+point_code_end:
+
+    .section .note.GNU-stack, "", @progbits

@@ -1,0 +1,153 @@
+/* Does what execve would: maps the program and its dynamic linker, and writes the first stack. */
+#include <elf.h>
+#include <fcntl.h>
+#include <sys/mman.h>
+
+#include "parts.h"
+
+#define SEGMENTS_MAX 64
+#define RANDOM_BYTES 16
+
+struct image {
+    uint64_t base; /* is added to the addresses of the file */
+    uint64_t lowest;
+    uint64_t entry;
+    uint64_t segments; /* address of the program headers */
+    uint64_t segment_count;
+    char linker[256]; /* empty: it needs none */
+};
+
+static void read_exactly(long fd, void *into, uint64_t len, uint64_t offset)
+{
+    long got = REAL(pread64, fd, into, len, offset);
+    if (got != (long)len) {
+        stub_fail("the program or its dynamic linker is cut short", MIN(got, 0));
+    }
+}
+
+static void map_segment(long fd, const Elf64_Phdr *segment, uint64_t base)
+{
+    uint64_t at = base + segment->p_vaddr;
+    uint64_t file_end = at + segment->p_filesz;
+    uint64_t end = at + segment->p_memsz;
+    uint64_t skew = at % PAGE;
+    bool writable = (segment->p_flags & PF_W) != 0;
+    int prot = PROT_READ | (writable ? PROT_WRITE : 0) | (segment->p_flags & PF_X ? PROT_EXEC : 0);
+    if (end < file_end || file_end < at || end > OWN_AT || (end > SHARED_AT && at < STUB_END)) {
+        stub_fail("the program needs addresses that the stub uses", 0);
+    }
+    uint64_t mapped_end = at - skew;
+    if (segment->p_filesz > 0) {
+        long result = REAL(mmap, at - skew, segment->p_filesz + skew, prot, MAP_PRIVATE | MAP_FIXED,
+                           fd, segment->p_offset - skew);
+        if (result < 0) {
+            stub_fail("the program cannot be mapped", result);
+        }
+        mapped_end = page_up(file_end);
+        if (writable && end > file_end) {
+            memset((void *)file_end, 0, mapped_end - file_end);
+        }
+    }
+    if (end > mapped_end) {
+        memory_at(mapped_end, end - mapped_end);
+    }
+}
+
+/* `base` is for a position-independent file. */
+static void load(const char *path, uint64_t base, struct image *image)
+{
+    Elf64_Ehdr header = {0};
+    Elf64_Phdr segments[SEGMENTS_MAX] = {0};
+    long fd = REAL(openat, AT_FDCWD, path, O_RDONLY);
+    if (fd < 0) {
+        stub_fail("the program or its dynamic linker cannot be opened", fd);
+    }
+    memcpy(mail_post(STUB_INPUT, strlen(path))->payload, path, strlen(path));
+    read_exactly(fd, &header, sizeof(header), 0);
+    if (memcmp(header.e_ident, ELFMAG, SELFMAG) != 0 || header.e_machine != EM_X86_64 ||
+        header.e_phnum > SEGMENTS_MAX) {
+        stub_fail("the program or its dynamic linker is no x86-64 ELF file", 0);
+    }
+    read_exactly(fd, segments, header.e_phnum * sizeof(segments[0]), header.e_phoff);
+    image->base = header.e_type == ET_EXEC ? 0 : base;
+    image->entry = image->base + header.e_entry;
+    image->segment_count = header.e_phnum;
+    for (const Elf64_Phdr *segment = segments; segment < segments + header.e_phnum; segment++) {
+        if (segment->p_type == PT_INTERP) {
+            read_exactly(fd, image->linker, MIN(segment->p_filesz, sizeof(image->linker) - 1),
+                         segment->p_offset);
+        } else if (segment->p_type == PT_LOAD) {
+            if (image->lowest == 0) {
+                image->lowest = image->base + segment->p_vaddr - segment->p_offset;
+                image->segments = image->lowest + header.e_phoff;
+            }
+            map_segment(fd, segment, image->base);
+        }
+    }
+    REAL(close, fd);
+}
+
+/* Writes the addresses of `count` strings and a 0, and moves *text past the strings. */
+static uint64_t *list_strings(uint64_t *words, const char **text, uint32_t count)
+{
+    for (uint32_t i = 0; i < count; i++) {
+        *words++ = (uint64_t)*text;
+        *text += strlen(*text) + 1;
+    }
+    *words++ = 0;
+    return words;
+}
+
+static uint64_t write_stack(const struct image *program, const struct image *linker)
+{
+    const struct stub_start *start = &SHARED->start;
+    memory_at(STACK_END - STACK_BYTES, STACK_BYTES);
+    const char *text = (const char *)(STACK_END - page_up(start->text_len + 1));
+    memcpy((void *)(uintptr_t)text, start->text, start->text_len);
+    uint64_t random = (uint64_t)text - RANDOM_BYTES;
+    random_fill((void *)random, RANDOM_BYTES);
+    const uint64_t auxiliary[][2] = {
+        {AT_PHDR, program->segments},
+        {AT_PHENT, sizeof(Elf64_Phdr)},
+        {AT_PHNUM, program->segment_count},
+        {AT_ENTRY, program->entry},
+        {AT_BASE, linker->base},
+        {AT_SYSINFO_EHDR, VDSO_AT},
+        {AT_RANDOM, random},
+        {AT_EXECFN, (uint64_t)text},
+        {AT_PAGESZ, PAGE},
+        {AT_CLKTCK, 100},
+        {AT_MINSIGSTKSZ, PAGE},
+        {AT_UID, USER},
+        {AT_EUID, USER},
+        {AT_GID, USER},
+        {AT_EGID, USER},
+        {AT_SECURE, 0},
+        {AT_NULL, 0},
+    };
+    size_t len = (start->arg_count + start->var_count + 3) * sizeof(uint64_t) + sizeof(auxiliary);
+    uint64_t stack = (random - len) & ~UINT64_C(15);
+    uint64_t *words = (uint64_t *)stack;
+    *words++ = start->arg_count;
+    words = list_strings(words, &text, start->arg_count);
+    words = list_strings(words, &text, start->var_count);
+    memcpy(words, auxiliary, sizeof(auxiliary));
+    return stack;
+}
+
+void loader_load(uint64_t *entry, uint64_t *stack)
+{
+    static struct image program;
+    static struct image linker;
+    load(SHARED->start.path, PROGRAM_AT, &program);
+    SHARED->base = program.base;
+    if (program.linker[0] != '\0') {
+        load(program.linker, LINKER_AT, &linker);
+    }
+    if (SHARED->start.point_count > 0) {
+        points_install(program.base, program.lowest - PAGE);
+    }
+    vdso_install();
+    *entry = program.linker[0] != '\0' ? linker.entry : program.entry;
+    *stack = write_stack(&program, &linker);
+}

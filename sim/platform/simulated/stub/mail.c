@@ -1,0 +1,82 @@
+/* The stub's side of turns and mailboxes. */
+#include <linux/futex.h>
+
+#include "parts.h"
+#include "thread.h"
+
+static uint64_t inbox_read;
+
+struct stub_message *mail_post(uint32_t kind, size_t len)
+{
+    if (stub_message_size(len) > STUB_MAIL_BYTES - SHARED->outbox_len) {
+        stub_fail("the outbox is full", 0);
+    }
+    struct stub_message *message = (struct stub_message *)(SHARED->outbox + SHARED->outbox_len);
+    *message = (struct stub_message){.kind = kind, .len = len};
+    SHARED->outbox_len += stub_message_size(len);
+    SHARED->sent_ns = SHARED->clock_ns;
+    return message;
+}
+
+long mail_await(struct stub_message *request,
+                long (*finish)(const long *args, const struct stub_message *answer))
+{
+    request->thread = current->id;
+    current->finish = finish;
+    current->state = THREAD_ASKS;
+    return CALL_BLOCKS;
+}
+
+bool mail_is_full(void)
+{
+    return SHARED->outbox_len > STUB_PAYLOAD_MAX / 4;
+}
+
+void mail_end_turn(int64_t wake_ns)
+{
+    SHARED->wake_ns = wake_ns;
+    __atomic_store_n(&SHARED->turn, 0, __ATOMIC_SEQ_CST);
+    REAL(futex, &SHARED->turn, FUTEX_WAKE, 1);
+    while (__atomic_load_n(&SHARED->turn, __ATOMIC_SEQ_CST) == 0) {
+        REAL(futex, &SHARED->turn, FUTEX_WAIT, 0);
+    }
+    inbox_read = 0;
+}
+
+_Noreturn void stub_end(enum stub_state state, long code)
+{
+    SHARED->state = state;
+    SHARED->code = code;
+    for (;;) {
+        mail_end_turn(SHARED->clock_ns); /* the supervisor kills this process */
+    }
+}
+
+static void answer_thread(const struct stub_message *answer)
+{
+    struct thread *before = current;
+    current = thread_find(answer->thread);
+    if (current == NULL || current->state != THREAD_ASKS) {
+        stub_fail("no thread waits for an answer of the supervisor", 0);
+    }
+    call_answer(answer);
+    current = before;
+}
+
+void mail_receive(void)
+{
+    while (inbox_read < SHARED->inbox_len) {
+        const struct stub_message *message = (const void *)(SHARED->inbox + inbox_read);
+        /* before the message is carried out, which a bad pointer of the program may cut short */
+        inbox_read += stub_message_size(message->len);
+        if (message->kind == STUB_ANSWER) {
+            answer_thread(message);
+        } else if (message->kind == STUB_SIGNAL) {
+            signal_send(NULL, (int)message->args[0]);
+        } else if (message->kind >= STUB_FILES) {
+            files_receive(message);
+        } else {
+            tcp_receive(message);
+        }
+    }
+}

@@ -1,0 +1,172 @@
+/* The program's address space. Mappings are real, but the stub chooses their addresses, and never
+ * uses one twice. */
+#include <sys/mman.h>
+
+#include "parts.h"
+
+#define HUGE_PAGE   (UINT64_C(2) << 20)
+#define MAPPING_MAX (UINT64_C(1) << 40)
+#define LOWEST      0x10000 /* many kernels refuse lower addresses */
+#define ANONYMOUS   (MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE)
+
+static uint64_t heap_end = HEAP_AT;
+
+/* The program must not learn that the real machine lacks memory, or it would act differently. */
+static long require_memory(long result)
+{
+    if (result == -ENOMEM || result == -EAGAIN) {
+        stub_fail("the real machine refuses memory to the program", result);
+    }
+    return result;
+}
+
+void *memory_at(uint64_t at, uint64_t len)
+{
+    long result = REAL(mmap, at, len, PROT_READ | PROT_WRITE, ANONYMOUS | MAP_FIXED, -1, 0);
+    if (result < 0) {
+        stub_fail("the real machine refuses memory to the program", result);
+    }
+    return (void *)result;
+}
+
+void *memory_own(size_t len)
+{
+    static uint64_t next = OWN_AT;
+    next += page_up(len);
+    return memory_at(next - page_up(len), len);
+}
+
+static bool is_programs(uint64_t at, uint64_t len)
+{
+    return at >= LOWEST && at < OWN_AT && len <= OWN_AT - at &&
+           (at + len <= SHARED_AT || at >= STUB_END);
+}
+
+static uint64_t fresh_address(uint64_t len)
+{
+    static uint64_t next = MAPS_AT;
+    uint64_t alignment = len >= HUGE_PAGE ? HUGE_PAGE : PAGE;
+    uint64_t at = (next + alignment - 1) & ~(alignment - 1);
+    next = at + page_up(len);
+    if (next > OWN_AT) {
+        stub_fail("the program has used up its addresses", 0);
+    }
+    return at;
+}
+
+/* Reserves the range unless some of it is mapped. */
+static bool reserve(uint64_t at, uint64_t len)
+{
+    return require_memory(REAL(mmap, at, len, PROT_NONE, ANONYMOUS | MAP_FIXED_NOREPLACE, -1, 0)) ==
+           (long)at;
+}
+
+static long map(uint64_t at, uint64_t len, int prot, int flags, long fd, int64_t offset)
+{
+    struct file *file = (flags & MAP_ANONYMOUS) != 0 ? NULL : file_of(fd);
+    bool is_fixed = (flags & (MAP_FIXED | MAP_FIXED_NOREPLACE)) != 0;
+    if (len == 0 || offset % PAGE != 0 || (is_fixed && at % PAGE != 0)) {
+        return -EINVAL;
+    }
+    if ((flags & MAP_ANONYMOUS) == 0 && (file == NULL || file->ops->map == NULL)) {
+        return file == NULL ? -EBADF : -ENODEV;
+    }
+    if (len > MAPPING_MAX || (is_fixed && !is_programs(at, len))) {
+        return -ENOMEM;
+    }
+    if ((flags & MAP_FIXED_NOREPLACE) != 0 && !reserve(at, len)) {
+        return -EEXIST;
+    }
+    if (is_fixed) {
+        files_unmap(at, page_up(len));
+    } else if (at >= HINTS_END || at % PAGE != 0 || !is_programs(at, len) || !reserve(at, len)) {
+        at = fresh_address(len);
+    }
+    flags = (flags & (MAP_SHARED | MAP_PRIVATE | MAP_ANONYMOUS)) | MAP_FIXED | MAP_NORESERVE;
+    if (file != NULL) {
+        return require_memory(file->ops->map(file, at, len, prot, flags, offset));
+    }
+    return require_memory(REAL(mmap, at, len, prot, flags, -1, 0));
+}
+
+static long unmap(uint64_t at, uint64_t len)
+{
+    if (at % PAGE != 0 || !is_programs(at, len)) {
+        return -EINVAL;
+    }
+    files_unmap(at, page_up(len));
+    return REAL(munmap, at, len);
+}
+
+static long remap(uint64_t at, uint64_t len, uint64_t new_len, int flags)
+{
+    if ((flags & ~MREMAP_MAYMOVE) != 0) {
+        call_missing("to a fixed address");
+    }
+    if (!is_programs(at, len)) {
+        return -EFAULT;
+    }
+    if (page_up(new_len) <= page_up(len)) {
+        return REAL(mremap, at, len, new_len, 0);
+    }
+    if (flags == 0 || new_len > MAPPING_MAX) {
+        return -ENOMEM;
+    }
+    return require_memory(
+        REAL(mremap, at, len, new_len, MREMAP_MAYMOVE | MREMAP_FIXED, fresh_address(new_len)));
+}
+
+static long set_heap_end(uint64_t end)
+{
+    if (end < HEAP_AT || end >= MAPS_AT) {
+        return (long)heap_end;
+    }
+    if (page_up(end) > page_up(heap_end)) {
+        memory_at(page_up(heap_end), page_up(end) - page_up(heap_end));
+    } else if (page_up(end) < page_up(heap_end)) {
+        REAL(munmap, page_up(end), page_up(heap_end) - page_up(end));
+    }
+    heap_end = end;
+    return (long)end;
+}
+
+static long advise(uint64_t at, uint64_t len, int advice)
+{
+    if (!is_programs(at, len)) {
+        return -ENOMEM;
+    }
+    /* After MADV_FREE the real kernel would decide when a page loses its contents. */
+    bool drops = advice == MADV_DONTNEED || advice == MADV_FREE;
+    return drops ? REAL(madvise, at, len, MADV_DONTNEED) : 0;
+}
+
+/* All pages that are mapped count as resident. */
+static long get_residence(uint64_t at, uint64_t len, uint8_t *pages)
+{
+    long result = is_programs(at, len) ? REAL(mincore, at, len, pages) : -ENOMEM;
+    if (result == 0) {
+        memset(pages, 1, page_up(len) / PAGE);
+    }
+    return at % PAGE != 0 ? -EINVAL : result;
+}
+
+long memory_call(long number, const long *args)
+{
+    uint64_t at = (uint64_t)args[0];
+    uint64_t len = (uint64_t)args[1];
+    switch (number) {
+    case SYS_mmap: return map(at, len, (int)args[2], (int)args[3], args[4], args[5]);
+    case SYS_munmap: return unmap(at, len);
+    case SYS_mremap: return remap(at, len, (uint64_t)args[2], (int)args[3]);
+    case SYS_mprotect: return is_programs(at, len) ? REAL(mprotect, at, len, args[2]) : -ENOMEM;
+    case SYS_madvise: return advise(at, len, (int)args[2]);
+    case SYS_mincore: return get_residence(at, len, (uint8_t *)args[2]);
+    case SYS_brk: return set_heap_end(at);
+    case SYS_mlock:
+    case SYS_mlock2:
+    case SYS_munlock:
+    case SYS_mlockall:
+    case SYS_munlockall: return 0;
+    default: return CALL_UNKNOWN;
+    }
+}

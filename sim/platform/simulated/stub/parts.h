@@ -1,0 +1,73 @@
+/* The parts of the stub that know nothing of threads. Each `_call` function carries out a system
+ * call of its part, or returns CALL_UNKNOWN. */
+#ifndef STUB_PARTS_H
+#define STUB_PARTS_H
+
+#include "stub.h"
+
+/* entry.S, whose `_start` calls `boot` with the stack that the kernel has written. */
+_Noreturn void boot(const long *stack);
+_Noreturn void enter_thread(const void *registers, const void *vectors, uint32_t components);
+void gate_return(void); /* the instruction after the `syscall` of `gate` */
+void handler_return(void);
+
+/* guest_code.S: instructions that are copied into the program's memory. */
+extern const uint8_t vdso_code[], vdso_gettimeofday[], vdso_code_end[];
+extern const uint8_t point_code[], point_code_end[];
+
+/* loader.c: loads the program, and sets where its first thread starts. */
+void loader_load(uint64_t *entry, uint64_t *stack);
+/* points.c: `code_at` is a free page within 2 GiB of the program's instructions. */
+void points_install(uint64_t base, uint64_t code_at);
+/* vdso.c */
+void vdso_install(void);
+/* filter.c */
+void filter_install(void);
+
+/* memory.c */
+/* Maps zeroed, writable pages at this address. */
+void *memory_at(uint64_t at, uint64_t len);
+long memory_call(long number, const long *args);
+
+/* machine.c */
+long machine_call(long number, const long *args);
+
+/* console.c */
+void console_open(void);
+
+/* descriptors.c */
+long descriptors_call(long number, const long *args);
+long file_close(long fd);
+/* Returns what a read or write gives that cannot go on now; `flags` are those of recv and send. */
+long file_would_block(const struct file *file, int flags);
+/* Returns the sum of the lengths, at most STUB_PAYLOAD_MAX. */
+size_t parts_len(const struct iovec *parts, int count);
+/* Copies the first `len` bytes of the parts. */
+void parts_gather(void *to, const struct iovec *parts, size_t len);
+void parts_scatter(const struct iovec *parts, const void *from, size_t len);
+
+/* polling.c */
+long polling_call(long number, const long *args);
+/* Removes a file that is closed from all epoll instances. */
+void polling_forget(struct file *file);
+
+/* queue.c: up to STUB_SOCKET_BYTES bytes that wait for their reader. Zeroed, it is empty. */
+struct queue {
+    uint8_t *bytes;
+    size_t start;
+    size_t len;
+};
+/* Returns the place for `len` more bytes, which count as soon as the caller adds to `len`. */
+uint8_t *queue_room(struct queue *queue, size_t len);
+/* Copies the oldest bytes into the parts, removes them unless `peek`, and returns their number. */
+size_t queue_take(struct queue *queue, const struct iovec *parts, int count, bool peek);
+
+/* pipes.c: pipes, pairs of sockets, and eventfd. */
+long pipes_call(long number, const long *args);
+bool is_socket_pair(const struct file *file);
+
+/* tcp.c and socket_calls.c */
+void tcp_receive(const struct stub_message *message);
+long sockets_call(long number, const long *args);
+
+#endif

@@ -1,0 +1,188 @@
+/* Waiting for several descriptors: epoll and poll. */
+#include <fcntl.h>
+#include <poll.h>
+#include <sys/epoll.h>
+
+#include "parts.h"
+#include "thread.h"
+
+#define INSTANCES_MAX 64
+#define ALWAYS        (POLLHUP | POLLERR) /* events that need not be asked for */
+
+struct watch {
+    struct file *file;
+    int fd;
+    uint32_t events; /* 0: EPOLLONESHOT has turned it off */
+    uint64_t data;
+    uint64_t changes_seen;
+};
+
+static struct instance {
+    bool is_open;
+    uint32_t count;
+    struct watch *watches;
+} instances[INSTANCES_MAX];
+
+static void remove_watch(struct instance *instance, uint32_t i)
+{
+    instance->watches[i].file->watchers--;
+    instance->watches[i] = instance->watches[--instance->count];
+}
+
+void polling_forget(struct file *file)
+{
+    for (struct instance *instance = instances; file->watchers > 0; instance++) {
+        for (uint32_t i = instance->count; i-- > 0;) {
+            if (instance->watches[i].file == file) {
+                remove_watch(instance, i);
+            }
+        }
+    }
+}
+
+static void instance_close(struct file *file)
+{
+    struct instance *instance = file->data;
+    while (instance->count > 0) {
+        remove_watch(instance, 0);
+    }
+    instance->is_open = false;
+}
+
+static const struct file_ops instance_ops = {.close = instance_close};
+
+static long open_instance(int flags)
+{
+    struct instance *instance = instances;
+    while (instance->is_open) {
+        if (++instance == instances + INSTANCES_MAX) {
+            return -EMFILE;
+        }
+    }
+    if (instance->watches == NULL) {
+        instance->watches = memory_own(STUB_FILES_MAX * sizeof(struct watch));
+    }
+    long fd = file_open(&instance_ops, O_RDWR | flags, instance);
+    instance->is_open = fd >= 0;
+    return fd;
+}
+
+static long change_watch(struct file *epoll, int op, int fd, const struct epoll_event *event)
+{
+    struct file *file = file_of(fd);
+    if (epoll == NULL || file == NULL) {
+        return -EBADF;
+    }
+    if (file->ops == &instance_ops && file != epoll) {
+        call_missing("for another epoll instance");
+    }
+    if (epoll->ops != &instance_ops || file->ops->ready == NULL) {
+        return epoll->ops != &instance_ops || file == epoll ? -EINVAL : -EPERM;
+    }
+    struct instance *instance = epoll->data;
+    uint32_t i = file->watchers > 0 ? 0 : instance->count;
+    while (i < instance->count &&
+           (instance->watches[i].file != file || instance->watches[i].fd != fd)) {
+        i++;
+    }
+    bool is_new = i == instance->count;
+    if (is_new != (op == EPOLL_CTL_ADD)) {
+        return is_new ? -ENOENT : -EEXIST;
+    }
+    if (op == EPOLL_CTL_DEL) {
+        remove_watch(instance, i);
+        return 0;
+    }
+    if (i == STUB_FILES_MAX) {
+        return -ENOSPC;
+    }
+    instance->watches[i] = (struct watch){file, fd, event->events | ALWAYS, event->data.u64, 0};
+    instance->count += is_new;
+    file->watchers += is_new;
+    file_changed(epoll);
+    return 0;
+}
+
+/* Returns the events that a watch reports now. */
+static uint32_t take_events(struct watch *watch)
+{
+    struct file *file = watch->file;
+    if ((watch->events & EPOLLET) != 0 && watch->changes_seen == file->changes) {
+        return 0;
+    }
+    watch->changes_seen = file->changes;
+    uint32_t events = file->ops->ready(file) & watch->events;
+    if (events != 0 && (watch->events & EPOLLONESHOT) != 0) {
+        watch->events = 0;
+    }
+    return events;
+}
+
+static long await_events(struct file *epoll, struct epoll_event *out, int most, int timeout_ms)
+{
+    if (epoll == NULL || epoll->ops != &instance_ops || most <= 0) {
+        return epoll == NULL ? -EBADF : -EINVAL;
+    }
+    struct instance *instance = epoll->data;
+    int count = 0;
+    /* The seed chooses the order in which descriptors are reported. */
+    uint32_t i = (uint32_t)schedule_draw(instance->count);
+    for (uint32_t left = instance->count; left > 0 && count < most; left--) {
+        struct watch *watch = &instance->watches[i];
+        uint32_t events = take_events(watch);
+        if (events != 0) {
+            out[count++] = (struct epoll_event){events, {.u64 = watch->data}};
+            hash_add((uint64_t)watch->fd << 32 | events);
+        }
+        i = i + 1 < instance->count ? i + 1 : 0;
+    }
+    wait_limit(timeout_ms * MS_NS);
+    return count > 0 ? count : wait_for_files(0);
+}
+
+static long await_descriptors(struct pollfd *polled, uint32_t count, int64_t timeout_ns)
+{
+    long ready = 0;
+    for (struct pollfd *one = polled; one < polled + count; one++) {
+        struct file *file = file_of(one->fd);
+        if (file == NULL) {
+            one->revents = one->fd < 0 ? 0 : POLLNVAL;
+        } else if (file->ops == &instance_ops) {
+            call_missing("for an epoll instance");
+        } else {
+            uint32_t events = file->ops->ready != NULL ? file->ops->ready(file) : POLLIN | POLLOUT;
+            one->revents = (short)(events & ((uint32_t)one->events | ALWAYS));
+        }
+        ready += one->revents != 0;
+    }
+    wait_limit(timeout_ns);
+    return ready > 0 ? ready : wait_for_files(0);
+}
+
+static void refuse_mask(long mask)
+{
+    if (mask != 0) {
+        call_missing("with a signal mask");
+    }
+}
+
+long polling_call(long number, const long *args)
+{
+    switch (number) {
+    case SYS_epoll_create: return open_instance(0);
+    case SYS_epoll_create1: return open_instance((int)args[0]);
+    case SYS_epoll_ctl:
+        return change_watch(file_of(args[0]), (int)args[1], (int)args[2], (void *)args[3]);
+    case SYS_epoll_wait:
+    case SYS_epoll_pwait:
+        refuse_mask(number == SYS_epoll_pwait ? args[4] : 0);
+        return await_events(file_of(args[0]), (void *)args[1], (int)args[2], (int)args[3]);
+    case SYS_poll:
+        return await_descriptors((void *)args[0], (uint32_t)args[1], (int)args[2] * MS_NS);
+    case SYS_ppoll:
+        refuse_mask(args[3]);
+        return await_descriptors((void *)args[0], (uint32_t)args[1],
+                                 args[2] != 0 ? clock_ns_of((void *)args[2]) : -1);
+    default: return CALL_UNKNOWN;
+    }
+}

@@ -1,0 +1,85 @@
+/* Hides the real processor: its time stamp counter always, and its features where the kernel can
+ * trap `cpuid`. The program then sees one model everywhere, without AVX and `rdrand`. The
+ * supervisor also turns these features off by environment variables, for processors without that
+ * trap. */
+#include <asm/prctl.h>
+#include <cpuid.h>
+#include <sys/prctl.h>
+
+#include "thread.h"
+
+#define TICKS_PER_NS 2
+
+#define FEATURES_ECX                                                                             \
+    (bit_SSE3 | bit_PCLMUL | bit_SSSE3 | bit_CMPXCHG16B | bit_SSE4_1 | bit_SSE4_2 | bit_POPCNT | \
+     bit_AES)
+#define FEATURES_EDX 0x078bfbff /* those of every x86-64 processor */
+
+static uint32_t real_features;
+
+void processor_hide(void)
+{
+    uint32_t unused[3];
+    __cpuid(1, unused[0], unused[1], real_features, unused[2]);
+    long result = REAL(prctl, PR_SET_TSC, PR_TSC_SIGSEGV);
+    if (result != 0) {
+        stub_fail("the kernel cannot trap the time stamp counter", result);
+    }
+    if (!SHARED->start.real_cpuid) {
+        REAL(arch_prctl, ARCH_SET_CPUID, 0);
+    }
+}
+
+static void answer_cpuid(greg_t *registers)
+{
+    static const struct {
+        uint32_t leaf, eax, ebx, ecx, edx;
+    } leaves[] = {
+        {0, 1, signature_AMD_ebx, signature_AMD_ecx, signature_AMD_edx},
+        {1, 0x00100f00, 0x00000800, FEATURES_ECX, FEATURES_EDX},
+        {0x80000000, 0x80000008, 0, 0, 0},
+        {0x80000001, 0, 0, bit_LAHF_LM, bit_LM | 0x00100800}, /* and NX and `syscall` */
+        {0x80000005, 0, 0, 0x20080140, 0x20080140},           /* first caches of 32 KiB */
+        {0x80000006, 0, 0, 0x02006140, 0x00808140},           /* 512 KiB, then 16 MiB */
+        {0x80000008, 0x3030, 0, 0, 0},                        /* addresses of 48 bits */
+    };
+    uint32_t leaf = (uint32_t)registers[REG_RAX];
+    registers[REG_RAX] = registers[REG_RBX] = registers[REG_RCX] = registers[REG_RDX] = 0;
+    for (size_t i = 0; i < sizeof(leaves) / sizeof(leaves[0]); i++) {
+        if (leaves[i].leaf == leaf) {
+            registers[REG_RAX] = leaves[i].eax;
+            registers[REG_RBX] = leaves[i].ebx;
+            registers[REG_RCX] = leaf == 1 ? leaves[i].ecx & real_features : leaves[i].ecx;
+            registers[REG_RDX] = leaves[i].edx;
+        }
+    }
+}
+
+bool processor_emulate(void)
+{
+    greg_t *registers = current->registers;
+    const uint8_t *code = (const uint8_t *)registers[REG_RIP];
+    if (code[0] != 0x0f) {
+        return false;
+    }
+    if (code[1] == 0xa2) {
+        /* It takes no time and ends no slice, as on a processor that cannot trap it. */
+        answer_cpuid(registers);
+        registers[REG_RIP] += 2;
+        return true;
+    }
+    bool with_core = code[1] == 0x01 && code[2] == 0xf9; /* rdtscp */
+    if (code[1] != 0x31 && !with_core) {
+        return false;
+    }
+    SHARED->clock_ns += CLOCK_READ_NS;
+    uint64_t ticks = (uint64_t)SHARED->clock_ns * TICKS_PER_NS;
+    registers[REG_RAX] = (uint32_t)ticks;
+    registers[REG_RDX] = (uint32_t)(ticks >> 32);
+    registers[REG_RCX] = with_core ? 0 : registers[REG_RCX];
+    registers[REG_RIP] += with_core ? 3 : 2;
+    if (SHARED->clock_ns >= SHARED->slice_end_ns) {
+        schedule(true);
+    }
+    return true;
+}

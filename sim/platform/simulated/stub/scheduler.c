@@ -1,0 +1,120 @@
+/* Chooses the thread that runs, by the seed, and moves the clock when all threads wait. A thread
+ * can lose the processor at a system call, a read of the clock, a point or in a cycle. */
+#include "base/rng.h"
+#include "thread.h"
+
+#define SWITCH_ONE_IN 5  /* calls, while another thread is ready */
+#define SLICE_READS   64 /* the longest slice, in reads of the clock, while another one is ready */
+
+static bool files_changed;
+
+uint64_t schedule_draw(uint64_t below)
+{
+    static uint64_t draws;
+    return (rng_hash(SHARED->start.schedule_key ^ SHARED->salt, draws++) >> 32) * below >> 32;
+}
+
+void random_fill(void *bytes, size_t len)
+{
+    static uint64_t draws;
+    for (size_t at = 0; at < len; at += 8) {
+        uint64_t word = rng_hash(SHARED->start.bytes_key ^ SHARED->salt, draws++);
+        memcpy((uint8_t *)bytes + at, &word, MIN(len - at, 8));
+    }
+}
+
+void wait_limit(int64_t timeout_ns)
+{
+    if (!current->again && timeout_ns >= 0) {
+        current->deadline_ns = MIN(STUB_NEVER, SHARED->clock_ns + timeout_ns);
+    }
+}
+
+long wait_until_limit(long result)
+{
+    return SHARED->clock_ns >= current->deadline_ns ? result : CALL_BLOCKS;
+}
+
+long wait_for_files(long result)
+{
+    current->wants_io = true;
+    return wait_until_limit(result);
+}
+
+void file_changed(struct file *file)
+{
+    file->changes++;
+    files_changed = true;
+}
+
+/* Wakes the threads whose wait may be over. Returns the number of ready threads, and sets *next_ns
+ * to the first deadline of the others. */
+static uint32_t wake_threads(int64_t *next_ns)
+{
+    uint32_t ready = 0;
+    *next_ns = STUB_NEVER;
+    for (struct thread *thread = threads; thread < threads_end; thread++) {
+        if (thread->state == THREAD_WAITS) {
+            if (thread->deadline_ns <= SHARED->clock_ns || (thread->wants_io && files_changed)) {
+                thread->state = THREAD_READY;
+            } else {
+                *next_ns = MIN(*next_ns, thread->deadline_ns);
+            }
+        }
+        ready += thread->state == THREAD_READY;
+    }
+    files_changed = false;
+    return ready;
+}
+
+/* Returns a random one of the ready threads, other than `current`. There are `count` of them. */
+static struct thread *draw_thread(uint32_t count)
+{
+    uint64_t skipped = count > 1 ? schedule_draw(count) : 0;
+    struct thread *thread = threads;
+    while (thread->state != THREAD_READY || thread == current || skipped-- > 0) {
+        thread++;
+    }
+    return thread;
+}
+
+/* Returns as soon as a thread is ready, like wake_threads. Turns may end meanwhile. */
+static uint32_t await_ready(int64_t *next_ns)
+{
+    for (;;) {
+        mail_receive();
+        uint32_t ready = wake_threads(next_ns);
+        int64_t wake_ns = ready > 0 ? SHARED->clock_ns : *next_ns;
+        if (wake_ns >= SHARED->horizon_ns || mail_is_full()) {
+            mail_end_turn(wake_ns);
+        } else if (ready > 0) {
+            return ready;
+        } else {
+            SHARED->clock_ns = wake_ns;
+        }
+    }
+}
+
+_Noreturn void schedule(bool preempt)
+{
+    for (bool chosen = false;; chosen = true) {
+        int64_t next_ns;
+        uint32_t ready = await_ready(&next_ns);
+        if (current->state != THREAD_READY) {
+            current = draw_thread(ready);
+        } else if (!chosen && ready > 1 && (preempt || schedule_draw(SWITCH_ONE_IN) == 0)) {
+            current = draw_thread(ready - 1);
+        }
+        if (current->in_call) {
+            call_try();
+            continue;
+        }
+        signal_deliver();
+        SHARED->slice_end_ns = MIN(next_ns, SHARED->horizon_ns);
+        if (ready > 1) {
+            int64_t slice_ns = (int64_t)schedule_draw(SLICE_READS * CLOCK_READ_NS);
+            SHARED->slice_end_ns = MIN(SHARED->slice_end_ns, SHARED->clock_ns + slice_ns);
+        }
+        trap_resume(current);
+    }
+}

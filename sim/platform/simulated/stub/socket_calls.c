@@ -1,0 +1,138 @@
+/* The arguments of the system calls for sockets. The machine has only TCP over IPv4. */
+#include <limits.h>
+#include <netinet/in.h>
+#include <netinet/tcp.h>
+
+#include "tcp.h"
+
+static long open_socket(int family, int type, int protocol)
+{
+    if (family != AF_INET) {
+        return -EAFNOSUPPORT;
+    }
+    if ((type & ~(SOCK_NONBLOCK | SOCK_CLOEXEC)) != SOCK_STREAM ||
+        (protocol != 0 && protocol != IPPROTO_TCP)) {
+        return -EPROTONOSUPPORT;
+    }
+    return tcp_open(type);
+}
+
+static long with_address(long (*call)(struct socket *, struct endpoint), struct socket *socket,
+                         const struct sockaddr_in *address, socklen_t len)
+{
+    if (len < sizeof(*address)) {
+        return -EINVAL;
+    }
+    if (address->sin_family != AF_INET) {
+        return -EAFNOSUPPORT;
+    }
+    return call(socket, (struct endpoint){__builtin_bswap32(address->sin_addr.s_addr),
+                                          __builtin_bswap16(address->sin_port)});
+}
+
+static long put_value(void *out, socklen_t *len, const void *value, socklen_t size)
+{
+    if (out != NULL) {
+        memcpy(out, value, MIN(*len, size));
+        *len = size;
+    }
+    return 0;
+}
+
+static long put_address(void *out, socklen_t *len, struct endpoint endpoint)
+{
+    const struct sockaddr_in address = {.sin_family = AF_INET,
+                                        .sin_port = __builtin_bswap16(endpoint.port),
+                                        .sin_addr = {__builtin_bswap32(endpoint.address)}};
+    return put_value(out, len, &address, sizeof(address));
+}
+
+static long accept_connection(struct socket *listener, void *address, socklen_t *len, int flags)
+{
+    long fd = tcp_accept(listener, flags);
+    if (fd >= 0) {
+        put_address(address, len, tcp_socket_of(file_of(fd))->remote);
+    }
+    return fd;
+}
+
+static long get_option(struct socket *socket, int level, int name, void *out, socklen_t *len)
+{
+    int value = 0;
+    if (level == SOL_SOCKET) {
+        switch (name) {
+        case SO_ERROR: value = -tcp_take_error(socket); break;
+        case SO_TYPE: value = SOCK_STREAM; break;
+        case SO_DOMAIN: value = AF_INET; break;
+        case SO_PROTOCOL: value = IPPROTO_TCP; break;
+        case SO_ACCEPTCONN: value = socket->state == SOCKET_LISTENS; break;
+        case SO_SNDBUF:
+        case SO_RCVBUF: value = STUB_SOCKET_BYTES; break;
+        default: break;
+        }
+    }
+    return put_value(out, len, &value, MIN(*len, sizeof(value)));
+}
+
+static long transfer_message(struct socket *socket, bool sends, struct msghdr *message, int flags)
+{
+    if (message->msg_iovlen > IOV_MAX) {
+        return -EMSGSIZE;
+    }
+    if (sends) {
+        return tcp_write(socket, message->msg_iov, (int)message->msg_iovlen, flags);
+    }
+    message->msg_namelen = 0;
+    message->msg_controllen = 0;
+    message->msg_flags = 0;
+    return tcp_read(socket, message->msg_iov, (int)message->msg_iovlen, flags);
+}
+
+static long call_on(struct socket *socket, long number, const long *args)
+{
+    void *pointer = (void *)args[1];
+    const struct iovec bytes = {pointer, (size_t)args[2]};
+    switch (number) {
+    case SYS_bind: return with_address(tcp_bind, socket, pointer, (socklen_t)args[2]);
+    case SYS_connect: return with_address(tcp_connect, socket, pointer, (socklen_t)args[2]);
+    case SYS_listen: return tcp_listen(socket);
+    case SYS_accept: return accept_connection(socket, pointer, (void *)args[2], 0);
+    case SYS_accept4: return accept_connection(socket, pointer, (void *)args[2], (int)args[3]);
+    case SYS_shutdown: return tcp_shut(socket, (int)args[1]);
+    case SYS_getsockname: return put_address(pointer, (void *)args[2], socket->local);
+    case SYS_getpeername:
+        return socket->state == SOCKET_OPEN ? put_address(pointer, (void *)args[2], socket->remote)
+                                            : -ENOTCONN;
+    case SYS_getsockopt:
+        return get_option(socket, (int)args[1], (int)args[2], (void *)args[3], (void *)args[4]);
+    /* Options have no effect. A program that has set TCP_INQ would rely on its messages. */
+    case SYS_setsockopt: return args[1] == IPPROTO_TCP && args[2] == TCP_INQ ? -ENOPROTOOPT : 0;
+    case SYS_sendto: return tcp_write(socket, &bytes, 1, (int)args[3]);
+    case SYS_recvfrom:
+        if (args[4] != 0) {
+            *(socklen_t *)args[5] = 0;
+        }
+        return tcp_read(socket, &bytes, 1, (int)args[3]);
+    default: return transfer_message(socket, number == SYS_sendmsg, pointer, (int)args[2]);
+    }
+}
+
+long sockets_call(long number, const long *args)
+{
+    if (number == SYS_socket) {
+        return open_socket((int)args[0], (int)args[1], (int)args[2]);
+    }
+    bool takes_socket = number >= SYS_connect && number <= SYS_getsockopt;
+    if ((!takes_socket && number != SYS_accept4) || number == SYS_socketpair) {
+        return CALL_UNKNOWN;
+    }
+    const struct file *file = file_of(args[0]);
+    struct socket *socket = tcp_socket_of(file);
+    if (file == NULL) {
+        return -EBADF;
+    }
+    if (socket == NULL && is_socket_pair(file)) {
+        call_missing("on a pair of sockets");
+    }
+    return socket != NULL ? call_on(socket, number, args) : -ENOTSOCK;
+}

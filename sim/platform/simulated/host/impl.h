@@ -162,6 +162,8 @@ struct process {
     bool output_to_sink;
     void (*ended)(struct node *node, void *data);
     void *ended_data;
+    void *attached;
+    void (*drop_attached)(void *data);
     char **args;
     struct env_var *vars;
     /* The following fields belong to the program's connections, listeners, name lookups and long
@@ -199,6 +201,8 @@ void process_turn_init(struct process *process);
 _Noreturn void process_fault(struct process *process, enum node_fault fault);
 /* Ends the process at once. Must not be called within the process's own turn. */
 void process_end(struct process *process, enum node_state state, int code, bool power);
+/* Calls the function of node_attach, unless that was done. */
+void process_detach(struct process *process);
 /* Returns the process whose turn is running on this thread; NULL if there is none. */
 struct process *process_current(void);
 

@@ -156,6 +156,7 @@ void process_end(struct process *process, enum node_state state, int code, bool 
     ASSERT(world->current != process);
     note_end(process, state, code);
     disk_process_end(process->host->disk, node->number, power);
+    process_detach(process);
     channels_drop(process, power);
     lookups_drop(process);
     works_drop(process);

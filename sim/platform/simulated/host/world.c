@@ -74,6 +74,7 @@ void world_forget(struct world *world)
         if (process != NULL) {
             /* The disk requests of the process end first, because they refer to its memory. */
             disk_process_end(process->host->disk, process->node->number, false);
+            process_detach(process);
             mem_pool_free(process->pool);
             process->pool = mem_pool_new(0, -1);
             process->env.mem = mem_pool_mem(process->pool);
@@ -171,6 +172,11 @@ struct host *host_find(struct world *world, const char *name)
         }
     }
     return host_by_address(world, name);
+}
+
+struct world *host_world(const struct host *host)
+{
+    return host->world;
 }
 
 const char *host_name(const struct host *host)

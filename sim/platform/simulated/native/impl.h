@@ -7,6 +7,7 @@
 
 #include "base/array.h"
 #include "base/list.h"
+#include "base/map.h"
 #include "native/native.h"
 #include "stub/protocol.h"
 
@@ -26,7 +27,9 @@ struct native_program {
 struct child {
     pid_t pid; /* 0: there is none */
     struct stub_shared *shared;
-    int core; /* the processor to which it is bound; -1: none */
+    int shared_fd; /* open only between child_prepare and child_spawn; else 0 */
+    int core;      /* the processor to which it is bound; -1: none */
+    int signal;    /* by which it has ended without being killed here */
 };
 
 /* The supervisor of one process. It lies in the node's memory, env->mem, which is freed as a whole
@@ -39,11 +42,61 @@ struct native {
     struct env_timer timer;
     struct buf inbox;   /* messages for the next turn */
     struct buf line[3]; /* for the trace: the unfinished line of each enum env_output */
-    struct sockets *sockets;
+    struct buf input;   /* standard input that the program has not read */
+    struct map sockets; /* the connections, by the IDs of their sockets */
+    struct map listeners;
+    struct list connections;
+    ARRAY(char *) names; /* of hosts, for which addresses.c has made up addresses */
     struct files *files;
 };
 
+/* image.S: the stub's program file. It is empty in a build without QUORATE_NATIVE. */
+extern const uint8_t stub_image[], stub_image_end[];
+
+/* child.c. These functions make real system calls. */
+enum turn_result {
+    TURN_RETURNED,
+    TURN_STUCK, /* the stub's clock has stood still for too much CPU time */
+    TURN_DIED   /* something outside of the simulation has ended the process */
+};
+/* child_prepare creates the shared memory, and child_spawn the process, whose first turn then runs.
+ * Both return 0 or a value of errno. */
+int child_prepare(struct child *child);
+int child_spawn(struct child *child);
+void child_resume(struct child *child);
+/* Waits for the end of the turn. */
+enum turn_result child_await(struct child *child, int64_t stuck_ns);
+/* Kills the process and frees the memory, as far as they exist. */
+void child_end(struct child *child);
+
+/* program.c */
+void program_note_input(struct native_program *program, struct slice path);
+/* Appends why the stub has ended in the state STUB_MISSING or STUB_BROKEN, or not returned. */
+void program_explain(const struct native_program *program, const struct child *child,
+                     enum turn_result result, struct buf *out);
+
+/* sockets.c */
+void sockets_receive(struct native *native, const struct stub_message *message);
+/* Tells the tap that all connections have ended. */
+void sockets_drop(struct native *native);
+
+/* addresses.c. The program sees only IPv4 addresses, while hosts also have names. */
+/* Returns the number for a name or address of the simulated network. */
+uint32_t address_number(struct native *native, const char *name);
+/* Writes the name or address that a number of the program stands for. */
+void address_name(struct native *native, uint32_t number, char name[ENV_ADDRESS_MAX]);
+void address_text(uint32_t number, char *text, size_t size);
+
+/* name_server.c. Queries and answers are messages of DNS without the length that TCP adds. */
+/* Returns how long the answer takes. */
+int64_t name_server_delay_ns(struct native *native, struct slice query);
+void name_server_answer(struct native *native, struct slice query, struct buf *answer);
+
 /* turns.c */
+/* Ends the node with a fault unless `error`, a value of errno, is 0. */
+void native_require_start(struct native *native, int error);
+/* The end of each turn of the node: carries out what is due, and sets the timer. */
+void native_advance(void *data);
 /* Appends a message with zeroed `args` for the stub, which gets a turn soon. The caller fills in
  * these and the payload before it posts another one. */
 struct stub_message *native_post(struct native *native, uint32_t kind, size_t len);

@@ -1,8 +1,185 @@
-/* Program files, and the files of the real machine that their processes have opened. */
+/* Program files: whether they can run, what they have loaded, and why one of them was given up. */
+#include <elf.h>
+#include <errno.h>
+#include <seccomp.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "base/duration.h"
+#include "base/fmt.h"
 #include "impl.h"
+#include "symbols/symbols.h"
+
+#define STUCK_NS (10 * SEC_NS)
+
+static void explain_broken(const struct stub_shared *shared, struct buf *out)
+{
+    buf_printf(out, "%.*s", (int)sizeof(shared->why), shared->why);
+    if (shared->code < 0) {
+        buf_printf(out, ": %s", strerror((int)-shared->code));
+    }
+}
+
+/* Starts a stub without a program, and appends what has gone wrong. */
+static void try_stub(struct buf *why)
+{
+    struct child child;
+    int error = child_prepare(&child);
+    error = error != 0 ? error : child_spawn(&child);
+    if (error != 0) {
+        buf_printf(why, "no process can be started from memory (memfd_create, /proc): %s",
+                   strerror(error));
+    } else if (child_await(&child, STUCK_NS) != TURN_RETURNED) {
+        buf_printf(why, "the process for the program ends at once (signal %d)", child.signal);
+    } else if (child.shared->state != STUB_EXITED) {
+        explain_broken(child.shared, why);
+    }
+    child_end(&child);
+}
+
+const char *native_unavailable(void)
+{
+    static char why[256];
+    static bool is_known;
+    if (&stub_image[0] == &stub_image_end[0]) {
+        return "unmodified programs run in the simulator only on x86-64, in a build with "
+               "QUORATE_NATIVE";
+    }
+    if (!is_known) {
+        struct mem_pool *pool = mem_pool_new(UINT64_MAX, -1);
+        struct buf text = {.mem = mem_pool_mem(pool)};
+        try_stub(&text);
+        fmt(why, sizeof(why), "%s", buf_cstr(&text));
+        mem_pool_free(pool);
+        is_known = true;
+    }
+    return why[0] != '\0' ? why : NULL;
+}
+
+/* Returns NULL if the file is a program that the stub can load; otherwise the reason. */
+static const char *check_file(const char *path)
+{
+    Elf64_Ehdr header;
+    if (strlen(path) >= STUB_PATH_MAX) {
+        return strerror(ENAMETOOLONG);
+    }
+    FILE *file = fopen(path, "rb");
+    if (file == NULL) {
+        return strerror(errno);
+    }
+    bool is_whole = fread(&header, sizeof(header), 1, file) == 1;
+    (void)fclose(file);
+    if (!is_whole || memcmp(header.e_ident, ELFMAG, SELFMAG) != 0) {
+        return "it is no ELF program; scripts cannot run in the simulator";
+    }
+    bool fits = header.e_ident[EI_CLASS] == ELFCLASS64 && header.e_machine == EM_X86_64 &&
+                (header.e_type == ET_EXEC || header.e_type == ET_DYN);
+    return fits ? NULL : "it is no program for x86-64";
+}
+
+static void find_points(struct native_program *program)
+{
+    static const char *const names[] = {"runtime.selectgo", "runtime.chansend", "runtime.chanrecv"};
+    const struct symbols *symbols = symbols_of(program->path);
+    if (symbols == NULL || symbols_go_format(symbols) == 0) {
+        return;
+    }
+    for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
+        uint64_t address = symbols_address(symbols, names[i]);
+        if (address != 0) {
+            program->points[program->point_count++] = address;
+        }
+    }
+}
+
+struct native_program *native_program_open(struct mem *mem, const char *path,
+                                           const struct native_options *options, char *why,
+                                           size_t why_size)
+{
+    const char *reason = native_unavailable() != NULL ? native_unavailable() : check_file(path);
+    if (reason != NULL) {
+        fmt(why, why_size, "cannot run %s: %s", path, reason);
+        return NULL;
+    }
+    struct native_program *program = mem_zalloc(mem, 1, sizeof(*program));
+    program->mem = mem;
+    program->path = mem_strdup(mem, path, strlen(path));
+    program->options = *options;
+    program->options.stuck_ns = options->stuck_ns != 0 ? options->stuck_ns : STUCK_NS;
+    program_note_input(program, slice_str(path));
+    find_points(program);
+    return program;
+}
+
+void native_program_free(struct native_program *program)
+{
+    for (size_t i = 0; i < program->input_count; i++) {
+        mem_free(program->mem, program->inputs[i]);
+    }
+    mem_free(program->mem, program->inputs);
+    mem_free(program->mem, program->path);
+    mem_free(program->mem, program);
+}
+
+void program_note_input(struct native_program *program, struct slice path)
+{
+    for (size_t i = 0; i < program->input_count; i++) {
+        if (slice_eq_str(path, program->inputs[i])) {
+            return;
+        }
+    }
+    ARRAY_ROOM(program->mem, program->inputs, program->input_count, program->input_cap);
+    program->inputs[program->input_count++] =
+        mem_strdup(program->mem, (const char *)path.ptr, path.len);
+}
 
 size_t native_program_inputs(const struct native_program *program, const char *const **paths)
 {
     *paths = (const char *const *)program->inputs;
     return program->input_count;
+}
+
+static void explain_place(const struct native_program *program, const struct stub_shared *shared,
+                          struct buf *out)
+{
+    const struct symbols *symbols = symbols_of(program->path);
+    const char *name = symbols != NULL ? symbols_name(symbols, shared->place - shared->base) : NULL;
+    if (name != NULL) {
+        buf_printf(out, ", in %s", name);
+    } else {
+        buf_printf(out, ", at the address 0x%llx", (unsigned long long)shared->place);
+    }
+}
+
+static void explain_missing(const struct stub_shared *shared, struct buf *out)
+{
+    char *name = seccomp_syscall_resolve_num_arch(SCMP_ARCH_X86_64, (int)shared->code);
+    buf_add_str(out, "the simulator lacks the system call ");
+    if (name != NULL) {
+        buf_add_str(out, name);
+    } else {
+        buf_printf(out, "number %lld", (long long)shared->code);
+    }
+    if (shared->why[0] != '\0') {
+        buf_printf(out, " (%.*s)", (int)sizeof(shared->why), shared->why);
+    }
+    free(name);
+}
+
+void program_explain(const struct native_program *program, const struct child *child,
+                     enum turn_result result, struct buf *out)
+{
+    const struct stub_shared *shared = child->shared;
+    if (result == TURN_DIED) {
+        buf_printf(out, "the real process was ended from outside, by signal %d", child->signal);
+    } else if (result == TURN_STUCK) {
+        buf_printf(out, "a thread has computed for %lld ms without a system call or a clock",
+                   (long long)(program->options.stuck_ns / MS_NS));
+        explain_place(program, shared, out);
+    } else if (shared->state == STUB_MISSING) {
+        explain_missing(shared, out);
+        explain_place(program, shared, out);
+    } else {
+        explain_broken(shared, out);
+    }
 }

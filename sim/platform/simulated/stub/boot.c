@@ -26,15 +26,11 @@ static long auxiliary(const long *stack, long type)
     return at[0] == type ? at[1] : 0;
 }
 
-/* Closes all descriptors but STUB_EXTRA_FD, so that the process keeps no pipe, socket or lock of
- * the supervisor open. */
+/* The process must keep no pipe, socket or lock of the supervisor open. */
 static void close_inherited(void)
 {
-    for (long fd = 0; fd < STUB_EXTRA_FD; fd++) {
-        REAL(close, fd);
-    }
-    if (REAL(close_range, STUB_EXTRA_FD + 1, ~0U, 0) != 0) { /* before Linux 5.9 */
-        for (long fd = STUB_EXTRA_FD + 1; fd < 1024; fd++) {
+    if (REAL(close_range, 0, ~0U, 0) != 0) { /* before Linux 5.9 */
+        for (long fd = 0; fd < 1024; fd++) {
             REAL(close, fd);
         }
     }

@@ -99,6 +99,7 @@ int host_address_add(struct host *host, const char *address) MUST_CHECK;
  * return NULL if there is none. */
 struct host *host_find(struct world *world, const char *name);
 struct host *host_by_address(struct world *world, const char *address);
+struct world *host_world(const struct host *host);
 const char *host_name(const struct host *host);
 /* Returns the address that was given to host_new. */
 const char *host_address(const struct host *host);
@@ -213,6 +214,16 @@ void node_crash_at_sync(struct node *node, const char *file, uint64_t n);
 void node_disk_done(struct node *node, const char *synced, void (*call)(void *data), void *data);
 /* Gives a process that is never busy or paused a turn, at once. Call it outside of turns. */
 void node_call(struct node *node, void (*call)(struct env *env, void *data), void *data);
+/* For a program with state outside of its memory. Attaches `data` to the running process.
+ * `drop` is called once, outside of turns, before that memory is freed. */
+void node_attach(struct node *node, void *data, void (*drop)(void *data));
+/* Returns the data of the running process; NULL if there is none. */
+void *node_attached(const struct node *node);
+/* Return the env of a running node, and the node of an env. */
+struct env *node_env(struct node *node);
+struct node *node_of(struct env *env);
+/* Ends the process with a fault. Call it in its turn. */
+_Noreturn void node_abort(struct node *node, enum node_fault fault, const char *text);
 /* Pauses the process: it gets no turns, while its machine's network and disk continue. */
 void node_pause(struct node *node);
 void node_resume(struct node *node);

@@ -13,7 +13,6 @@
 #include <stdint.h>
 
 #define STUB_SHARED_FD   3 /* the descriptor of the shared memory when the stub starts */
-#define STUB_EXTRA_FD    4 /* the only other descriptor that it keeps */
 #define STUB_NEVER       (INT64_MAX / 2)
 #define STUB_PAYLOAD_MAX (4 << 20)  /* bytes that one system call may send, or get in one answer */
 #define STUB_MAIL_BYTES  (16 << 20) /* size of the inbox and of the outbox */

@@ -1,0 +1,64 @@
+/* Translates between the IPv4 addresses that a program sees and the names and addresses of the
+ * simulated network. A name that is no such address gets one from 198.18.0.0/15, which RFC 2544
+ * keeps for tests. */
+#include "base/assert.h"
+#include "base/fmt.h"
+#include "impl.h"
+
+#define MADE_UP_FIRST 0xc6120001
+#define LOOPBACK      0x7f000001
+/* The simulated network has no loopback address, so a host gets one more name for it. */
+#define LOOPBACK_NAME "localhost of %s"
+
+static bool parse(const char *name, uint32_t *number)
+{
+    struct slice rest = slice_str(name);
+    *number = 0;
+    for (int i = 0; i < 4; i++) {
+        uint64_t part;
+        if (slice_to_u64(slice_cut(&rest, '.'), &part) != 0 || part > UINT8_MAX) {
+            return false;
+        }
+        *number = *number << 8 | (uint32_t)part;
+    }
+    return rest.len == 0;
+}
+
+uint32_t address_number(struct native *native, const char *name)
+{
+    uint32_t number;
+    if (parse(name, &number)) {
+        return number;
+    }
+    size_t i = 0;
+    while (i < native->names.count && strcmp(native->names.items[i], name) != 0) {
+        i++;
+    }
+    if (i == native->names.count) {
+        *ARRAY_PUSH(native->env->mem, native->names) =
+            mem_strdup(native->env->mem, name, strlen(name));
+    }
+    return MADE_UP_FIRST + (uint32_t)i;
+}
+
+void address_text(uint32_t number, char *text, size_t size)
+{
+    fmt(text, size, "%u.%u.%u.%u", number >> 24, number >> 16 & 0xff, number >> 8 & 0xff,
+        number & 0xff);
+}
+
+void address_name(struct native *native, uint32_t number, char name[ENV_ADDRESS_MAX])
+{
+    struct host *host = node_host(native->node);
+    if (number - MADE_UP_FIRST < native->names.count) {
+        fmt(name, ENV_ADDRESS_MAX, "%s", native->names.items[number - MADE_UP_FIRST]);
+    } else if (number >> 24 == LOOPBACK >> 24) {
+        fmt(name, ENV_ADDRESS_MAX, LOOPBACK_NAME, host_name(host));
+        if (host_by_address(host_world(host), name) == NULL) {
+            int rc = host_address_add(host, name);
+            ASSERT(rc == 0);
+        }
+    } else {
+        address_text(number, name, ENV_ADDRESS_MAX);
+    }
+}

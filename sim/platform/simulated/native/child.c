@@ -1,0 +1,165 @@
+/* The real process of a stub: its start, the handing over of turns, and its end. */
+#define _GNU_SOURCE /* for memfd_create and syscall */
+#include <errno.h>
+#include <fcntl.h>
+#include <linux/futex.h>
+#include <signal.h>
+#include <spawn.h>
+#include <sys/mman.h>
+#include <sys/resource.h>
+#include <sys/syscall.h>
+#include <sys/wait.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "base/duration.h"
+#include "impl.h"
+
+#define IMAGE_FD   4 /* in the new process */
+#define IMAGE_PATH "/proc/self/fd/4"
+#define FD_MIN     5            /* descriptors below this are replaced in the new process */
+#define CHECK_NS   (50 * MS_NS) /* between two looks at a process that keeps its turn */
+#ifndef MFD_EXEC
+#define MFD_EXEC 0x10 /* since Linux 6.3 */
+#endif
+
+/* Returns the descriptor of a file in memory, or -1. */
+static int memory_file(const char *name, unsigned flags, size_t size)
+{
+    struct rlimit limit;
+    if (getrlimit(RLIMIT_FSIZE, &limit) == 0 && limit.rlim_cur < size) {
+        errno = EFBIG; /* instead of the signal that ftruncate would send */
+        return -1;
+    }
+    int low = memfd_create(name, MFD_CLOEXEC | flags);
+    if (low < 0 && errno == EINVAL) {
+        low = memfd_create(name, MFD_CLOEXEC);
+    }
+    if (low < 0) {
+        return -1;
+    }
+    int fd = ftruncate(low, (off_t)size) == 0 ? fcntl(low, F_DUPFD_CLOEXEC, FD_MIN) : -1;
+    int error = errno;
+    close(low);
+    errno = error;
+    return fd;
+}
+
+int child_prepare(struct child *child)
+{
+    *child = (struct child){.core = -1};
+    int fd = memory_file("quorate-shared", 0, sizeof(*child->shared));
+    if (fd < 0) {
+        return errno;
+    }
+    child->shared_fd = fd;
+    void *shared = mmap(NULL, sizeof(*child->shared), PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0);
+    if (shared == MAP_FAILED) {
+        return errno;
+    }
+    child->shared = shared;
+    child->shared->start.supervisor = getpid();
+    return 0;
+}
+
+/* The process gets a group of its own, so that signals from the terminal reach only its
+ * supervisor. */
+static int spawn(struct child *child, int image)
+{
+    static char name[] = "quorate-stub";
+    char *const args[] = {name, NULL};
+    posix_spawn_file_actions_t actions;
+    posix_spawnattr_t attributes;
+    posix_spawn_file_actions_init(&actions);
+    posix_spawn_file_actions_adddup2(&actions, child->shared_fd, STUB_SHARED_FD);
+    posix_spawn_file_actions_adddup2(&actions, image, IMAGE_FD);
+    posix_spawnattr_init(&attributes);
+    posix_spawnattr_setflags(&attributes, POSIX_SPAWN_SETPGROUP);
+    int error = posix_spawn(&child->pid, IMAGE_PATH, &actions, &attributes, args, args + 1);
+    posix_spawnattr_destroy(&attributes);
+    posix_spawn_file_actions_destroy(&actions);
+    return error;
+}
+
+int child_spawn(struct child *child)
+{
+    size_t size = (size_t)(stub_image_end - stub_image);
+    int image = memory_file("quorate-stub", MFD_EXEC, size);
+    if (image < 0) {
+        return errno;
+    }
+    child->shared->turn = 1;
+    int error = write(image, stub_image, size) == (ssize_t)size ? spawn(child, image) : ENOMEM;
+    close(image);
+    close(child->shared_fd);
+    child->shared_fd = 0;
+    return error;
+}
+
+void child_resume(struct child *child)
+{
+    __atomic_store_n(&child->shared->turn, 1, __ATOMIC_SEQ_CST);
+    syscall(SYS_futex, &child->shared->turn, FUTEX_WAKE, 1, NULL, NULL, 0);
+}
+
+static int64_t cpu_ns(const struct child *child)
+{
+    clockid_t clock;
+    struct timespec used;
+    if (clock_getcpuclockid(child->pid, &clock) != 0 || clock_gettime(clock, &used) != 0) {
+        return 0;
+    }
+    return used.tv_sec * SEC_NS + used.tv_nsec;
+}
+
+static bool has_died(struct child *child)
+{
+    int status = 0;
+    if (waitpid(child->pid, &status, WNOHANG) == 0) {
+        return false;
+    }
+    child->pid = 0;
+    child->signal = WIFSIGNALED(status) ? WTERMSIG(status) : 0;
+    return true;
+}
+
+enum turn_result child_await(struct child *child, int64_t stuck_ns)
+{
+    struct stub_shared *shared = child->shared;
+    int64_t seen_clock_ns = -1;
+    int64_t seen_cpu_ns = 0;
+    while (__atomic_load_n(&shared->turn, __ATOMIC_SEQ_CST) != 0) {
+        const struct timespec limit = {0, CHECK_NS};
+        if (syscall(SYS_futex, &shared->turn, FUTEX_WAIT, 1, &limit, NULL, 0) == 0 ||
+            errno == EAGAIN) {
+            continue;
+        }
+        if (has_died(child)) {
+            return TURN_DIED;
+        }
+        int64_t clock_ns = __atomic_load_n(&shared->clock_ns, __ATOMIC_RELAXED);
+        if (clock_ns != seen_clock_ns) {
+            seen_clock_ns = clock_ns;
+            seen_cpu_ns = cpu_ns(child);
+        } else if (cpu_ns(child) - seen_cpu_ns > stuck_ns) {
+            return TURN_STUCK;
+        }
+    }
+    return TURN_RETURNED;
+}
+
+void child_end(struct child *child)
+{
+    if (child->pid != 0) {
+        kill(child->pid, SIGKILL);
+        while (waitpid(child->pid, NULL, 0) < 0 && errno == EINTR) {
+        }
+    }
+    if (child->shared != NULL) {
+        munmap(child->shared, sizeof(*child->shared));
+    }
+    if (child->shared_fd != 0) {
+        close(child->shared_fd);
+    }
+    *child = (struct child){.core = -1};
+}

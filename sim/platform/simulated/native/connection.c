@@ -1,0 +1,284 @@
+/* One TCP connection of a program: its bytes in both directions, with the limits of buffers that a
+ * kernel would have. */
+#include <errno.h>
+
+#include "base/duration.h"
+#include "base/turn.h"
+#include "socket.h"
+
+#define DNS_PORT      53
+#define LINGER_MAX_NS (60 * SEC_NS) /* until a closed connection gives up its unsent bytes */
+
+static struct stub_message *post(struct connection *connection, enum stub_kind kind, size_t len)
+{
+    struct stub_message *message = native_post(connection->native, kind, len);
+    message->args[0] = connection->id;
+    return message;
+}
+
+static void tap_bytes(struct connection *connection, bool written, struct slice bytes)
+{
+    struct native_tap *tap = connection->native->program->options.tap;
+    if (tap == NULL || connection->to_name_server || (written ? tap->wrote : tap->read) == NULL) {
+        return;
+    }
+    struct turn *turn = turn_enter(NULL);
+    (written ? tap->wrote : tap->read)(tap, &connection->tapped, bytes);
+    turn_leave(turn);
+}
+
+void connection_tap_end(struct connection *connection)
+{
+    struct native_tap *tap = connection->native->program->options.tap;
+    if (tap != NULL && tap->ended != NULL && !connection->to_name_server) {
+        struct turn *turn = turn_enter(NULL);
+        tap->ended(tap, &connection->tapped);
+        turn_leave(turn);
+    }
+}
+
+/* Receiving ------------------------------------------------------------------------------------ */
+
+/* Gives the stub as many bytes as it has room for, and after the last the end of the stream. */
+static void pass_on(struct connection *connection)
+{
+    size_t unread = connection->received.len - connection->read;
+    bool is_full = unread >= STUB_SOCKET_BYTES;
+    if (is_full != connection->is_paused && connection->error == 0 && !connection->to_name_server) {
+        connection->is_paused = is_full;
+        env_stream_read(connection->native->env, &connection->stream, !is_full);
+    }
+    if (connection->id == 0) {
+        return;
+    }
+    size_t len = (is_full ? STUB_SOCKET_BYTES : unread) - connection->passed;
+    if (len > 0) {
+        memcpy(post(connection, STUB_DATA, len)->payload,
+               connection->received.ptr + connection->read + connection->passed, len);
+        connection->passed += len;
+    }
+    if (connection->has_eof && connection->passed == unread) {
+        connection->has_eof = false;
+        post(connection, STUB_EOF, 0);
+    }
+    if (connection->error != 0 && !connection->told_error) {
+        connection->told_error = true;
+        post(connection, STUB_FAILED, 0)->args[1] = connection->error;
+    }
+}
+
+void connection_read(struct connection *connection, size_t len)
+{
+    if (len == 0 || len > connection->passed) {
+        return;
+    }
+    tap_bytes(connection, false, slice_of(connection->received.ptr + connection->read, len));
+    connection->read += len;
+    connection->passed -= len;
+    if (connection->read >= connection->received.len / 2) {
+        buf_consume(&connection->received, connection->read);
+        connection->read = 0;
+    }
+    if (connection->error == 0) {
+        pass_on(connection);
+    }
+}
+
+static void on_data(struct env_stream *stream, struct slice bytes)
+{
+    struct connection *connection = stream->data;
+    if (connection->linger_ns == 0) {
+        buf_add_slice(&connection->received, bytes);
+        pass_on(connection);
+    }
+}
+
+static void on_eof(struct env_stream *stream)
+{
+    struct connection *connection = stream->data;
+    connection->has_eof = true;
+    pass_on(connection);
+}
+
+static void on_failed(struct env_stream *stream, int err)
+{
+    struct connection *connection = stream->data;
+    switch (err) {
+    case ERR_CONN_REFUSED: connection->error = -ECONNREFUSED; break;
+    case ERR_NOT_FOUND:
+    case ERR_UNREACHABLE: connection->error = -EHOSTUNREACH; break;
+    default: connection->error = -ECONNRESET; break;
+    }
+    pass_on(connection);
+}
+
+/* The name server ------------------------------------------------------------------------------ */
+
+/* Sets *query to the first one, if that is complete. */
+static bool first_query(const struct connection *connection, struct slice *query)
+{
+    const struct buf *queries = &connection->queries;
+    size_t len = queries->len >= 2 ? (size_t)queries->ptr[0] << 8 | queries->ptr[1] : 0;
+    if (queries->len < 2 + len) {
+        return false;
+    }
+    *query = slice_of(queries->ptr + 2, len);
+    return true;
+}
+
+static void await_answer(struct connection *connection)
+{
+    struct env *env = connection->native->env;
+    struct slice query;
+    if (!env_timer_is_set(&connection->timer) && first_query(connection, &query)) {
+        env_timer_set(env, &connection->timer,
+                      env_now_ns(env) + name_server_delay_ns(connection->native, query));
+    }
+}
+
+static void answer_query(struct env_timer *timer)
+{
+    struct connection *connection = timer->data;
+    struct buf answer = {.mem = connection->received.mem};
+    struct slice query = {NULL, 0};
+    first_query(connection, &query);
+    name_server_answer(connection->native, query, &answer);
+    buf_add_u8(&connection->received, (uint8_t)(answer.len >> 8));
+    buf_add_u8(&connection->received, (uint8_t)answer.len);
+    buf_add_slice(&connection->received, buf_slice(&answer));
+    buf_fini(&answer);
+    buf_consume(&connection->queries, 2 + query.len);
+    pass_on(connection);
+    await_answer(connection);
+}
+
+/* Sending -------------------------------------------------------------------------------------- */
+
+/* Credit costs the stub a turn, so it is given rarely. */
+static void give_credit(struct connection *connection)
+{
+    if (connection->uncredited >= STUB_SOCKET_BYTES / 2 && connection->id != 0) {
+        post(connection, STUB_CREDIT, 0)->args[1] = (int64_t)connection->uncredited;
+        connection->uncredited = 0;
+    }
+}
+
+void connection_write(struct connection *connection, struct slice bytes)
+{
+    struct env *env = connection->native->env;
+    if (connection->to_name_server) {
+        buf_add_slice(&connection->queries, bytes);
+        await_answer(connection);
+        return;
+    }
+    tap_bytes(connection, true, bytes);
+    if (connection->error == 0) {
+        env_stream_write(env, &connection->stream, bytes);
+        connection->uncredited += bytes.len;
+        if (env_stream_queued(env, &connection->stream) <= ENV_STREAM_QUEUE_HIGH) {
+            give_credit(connection);
+        }
+    }
+}
+
+static void on_drained(struct env_stream *stream)
+{
+    give_credit(stream->data);
+}
+
+void connection_shut(struct connection *connection)
+{
+    if (connection->error == 0 && !connection->to_name_server) {
+        env_stream_end(connection->native->env, &connection->stream);
+    }
+}
+
+/* Opening and closing -------------------------------------------------------------------------- */
+
+static void on_opened(struct env_stream *stream, int status)
+{
+    if (status != 0) {
+        on_failed(stream, status);
+    } else {
+        post(stream->data, STUB_OPENED, 0);
+    }
+}
+
+static void on_closed(struct env_stream *stream)
+{
+    struct connection *connection = stream->data;
+    buf_fini(&connection->received);
+    buf_fini(&connection->queries);
+    mem_free(connection->native->env->mem, connection);
+}
+
+struct connection *connection_new(struct native *native)
+{
+    static const struct env_stream_events events = {on_opened,  on_data,   on_eof,
+                                                    on_drained, on_failed, on_closed};
+    struct connection *connection = mem_zalloc(native->env->mem, 1, sizeof(*connection));
+    connection->native = native;
+    connection->stream = (struct env_stream){.events = &events, .data = connection};
+    connection->timer.data = connection;
+    connection->tapped.node = native->node;
+    list_init(&connection->link);
+    buf_init(&connection->received, native->env->mem);
+    buf_init(&connection->queries, native->env->mem);
+    return connection;
+}
+
+void connection_adopt(struct connection *connection, int64_t id)
+{
+    struct native *native = connection->native;
+    connection->id = id;
+    connection->tapped.id = ++native->program->connections;
+    list_remove(&connection->link);
+    list_push_back(&native->connections, &connection->link);
+    map_put(&native->sockets, (uint64_t)id, connection);
+    pass_on(connection);
+}
+
+void connection_open(struct connection *connection, uint32_t address, uint16_t port)
+{
+    char name[ENV_ADDRESS_MAX];
+    if (address == STUB_NAME_SERVER && port == DNS_PORT) {
+        connection->to_name_server = true;
+        connection->timer.fire = answer_query;
+        post(connection, STUB_OPENED, 0);
+    } else {
+        address_name(connection->native, address, name);
+        env_stream_connect(connection->native->env, &connection->stream, name, port);
+    }
+}
+
+/* env drops the bytes that a closed stream has not sent, and a kernel does not. */
+static void linger(struct env_timer *timer)
+{
+    struct connection *connection = timer->data;
+    struct env *env = connection->native->env;
+    if (connection->error != 0 || connection->linger_ns > LINGER_MAX_NS ||
+        env_stream_queued(env, &connection->stream) == 0) {
+        env_stream_close(env, &connection->stream);
+        return;
+    }
+    int64_t wait_ns = connection->linger_ns + US_NS;
+    connection->linger_ns += wait_ns;
+    env_timer_set(env, timer, env_now_ns(env) + wait_ns);
+}
+
+void connection_close(struct connection *connection)
+{
+    if (connection->id != 0) {
+        connection_tap_end(connection);
+        map_remove(&connection->native->sockets, (uint64_t)connection->id);
+    }
+    connection->id = 0;
+    list_remove(&connection->link);
+    if (connection->to_name_server) {
+        env_timer_stop(connection->native->env, &connection->timer);
+        on_closed(&connection->stream);
+    } else {
+        connection->timer.fire = linger;
+        linger(&connection->timer);
+    }
+}

@@ -1,0 +1,42 @@
+/* The supervisor's side of the program's TCP sockets. */
+#ifndef NATIVE_SOCKET_H
+#define NATIVE_SOCKET_H
+
+#include "impl.h"
+
+/* A stream of env, or a connection to the name server. */
+struct connection {
+    struct native *native;
+    int64_t id;       /* of the stub's socket; 0: the program has not accepted it, or closed it */
+    struct list link; /* in native->connections, or in the queue of its listener */
+    struct env_stream stream;
+    struct native_connection tapped;
+    bool to_name_server;
+    struct buf queries;     /* that the name server has not answered */
+    struct env_timer timer; /* for its next answer, or for a close that waits */
+    /* Received bytes: the program has read the first `read`, the stub has the next `passed`. */
+    struct buf received;
+    size_t read;
+    size_t passed;
+    bool is_paused;    /* the stream is not read, because `received` is full */
+    bool has_eof;      /* which the stub has yet to learn */
+    int error;         /* a negative errno with which the stream has failed; 0: none */
+    bool told_error;   /* to the stub */
+    size_t uncredited; /* bytes written since the last STUB_CREDIT */
+    int64_t linger_ns; /* how long the close has waited */
+};
+
+struct connection *connection_new(struct native *native);
+/* Makes it the stub's socket with this ID. */
+void connection_adopt(struct connection *connection, int64_t id);
+void connection_open(struct connection *connection, uint32_t address, uint16_t port);
+void connection_write(struct connection *connection, struct slice bytes);
+/* The program has read `len` bytes. */
+void connection_read(struct connection *connection, size_t len);
+/* The program sends no more. */
+void connection_shut(struct connection *connection);
+/* Closes it as soon as the written bytes are sent, and frees it then. */
+void connection_close(struct connection *connection);
+void connection_tap_end(struct connection *connection);
+
+#endif

@@ -1,0 +1,139 @@
+/* Carries out the stub's messages about sockets, and holds the program's listeners. */
+#include <errno.h>
+
+#include "base/fmt.h"
+#include "socket.h"
+
+#define BACKLOG_MAX 4096 /* connections that wait for accept; further ones are reset */
+
+struct listener {
+    struct native *native;
+    int64_t id;
+    uint16_t port;
+    struct env_listener handle;
+    struct list waiting;
+    size_t waiting_count;
+};
+
+static void set_remote(struct connection *connection, uint32_t address, uint16_t port)
+{
+    struct native_connection *tapped = &connection->tapped;
+    address_text(address, tapped->remote_address, sizeof(tapped->remote_address));
+    tapped->remote_port = port;
+}
+
+static void on_incoming(struct env_listener *handle, struct env_incoming *incoming)
+{
+    struct listener *listener = handle->data;
+    struct native *native = listener->native;
+    char *colon = strrchr(incoming->remote, ':');
+    uint64_t port = 0;
+    if (listener->waiting_count == BACKLOG_MAX || slice_to_u64(slice_str(colon + 1), &port) != 0) {
+        return;
+    }
+    *colon = '\0';
+    uint32_t address = address_number(native, incoming->remote);
+    struct connection *connection = connection_new(native);
+    connection->tapped.accepted = true;
+    connection->tapped.local_port = listener->port;
+    set_remote(connection, address, (uint16_t)port);
+    env_stream_accept(native->env, incoming, &connection->stream);
+    list_push_back(&listener->waiting, &connection->link);
+    listener->waiting_count++;
+    struct stub_message *message = native_post(native, STUB_INCOMING, 0);
+    message->args[0] = listener->id;
+    message->args[1] = address;
+    message->args[2] = (int64_t)port;
+}
+
+static void on_listener_closed(struct env_listener *handle)
+{
+    struct listener *listener = handle->data;
+    mem_free(listener->native->env->mem, listener);
+}
+
+/* Returns 0 or a negative errno. */
+static int open_listener(struct native *native, int64_t id, uint32_t address, uint16_t port)
+{
+    char name[ENV_ADDRESS_MAX];
+    struct listener *listener = mem_zalloc(native->env->mem, 1, sizeof(*listener));
+    *listener = (struct listener){
+        .native = native,
+        .id = id,
+        .port = port,
+        .handle = {.incoming = on_incoming, .closed = on_listener_closed, .data = listener}};
+    list_init(&listener->waiting);
+    address_name(native, address, name);
+    int rc = env_listen(native->env, &listener->handle, name, port);
+    if (rc != 0) {
+        on_listener_closed(&listener->handle);
+        return rc == ERR_ADDR_IN_USE ? -EADDRINUSE : -EADDRNOTAVAIL;
+    }
+    map_put(&native->listeners, (uint64_t)id, listener);
+    return 0;
+}
+
+static struct connection *first_waiting(struct listener *listener)
+{
+    listener->waiting_count--;
+    return container_of(listener->waiting.next, struct connection, link);
+}
+
+static void close_listener(struct listener *listener)
+{
+    while (listener->waiting_count > 0) {
+        connection_close(first_waiting(listener));
+    }
+    env_listener_close(listener->native->env, &listener->handle);
+}
+
+static void connect_to(struct native *native, const int64_t *args)
+{
+    struct connection *connection = connection_new(native);
+    connection->tapped.local_port = (uint16_t)args[3];
+    set_remote(connection, (uint32_t)args[1], (uint16_t)args[2]);
+    connection_adopt(connection, args[0]);
+    connection_open(connection, (uint32_t)args[1], (uint16_t)args[2]);
+}
+
+static void use_connection(struct connection *connection, const struct stub_message *message)
+{
+    switch (message->kind) {
+    case STUB_WRITE: connection_write(connection, slice_of(message->payload, message->len)); break;
+    case STUB_READ: connection_read(connection, (size_t)message->args[1]); break;
+    case STUB_SHUTDOWN: connection_shut(connection); break;
+    case STUB_CLOSE: connection_close(connection); break;
+    default: break;
+    }
+}
+
+void sockets_receive(struct native *native, const struct stub_message *message)
+{
+    const int64_t *args = message->args;
+    struct connection *connection = map_get(&native->sockets, (uint64_t)args[0]);
+    if (connection != NULL) {
+        use_connection(connection, message);
+    } else if (message->kind == STUB_CONNECT) {
+        connect_to(native, args);
+    } else if (message->kind == STUB_LISTEN) {
+        native_answer(native, message->thread,
+                      open_listener(native, args[0], (uint32_t)args[1], (uint16_t)args[2]), 0);
+    } else if (message->kind == STUB_ACCEPT) {
+        struct listener *listener = map_get(&native->listeners, (uint64_t)args[1]);
+        if (listener != NULL && listener->waiting_count > 0) {
+            connection_adopt(first_waiting(listener), args[0]);
+        }
+    } else if (message->kind == STUB_CLOSE) {
+        struct listener *listener = map_remove(&native->listeners, (uint64_t)args[0]);
+        if (listener != NULL) {
+            close_listener(listener);
+        }
+    }
+}
+
+void sockets_drop(struct native *native)
+{
+    list_each (it, &native->connections) {
+        connection_tap_end(container_of(it, struct connection, link));
+    }
+}

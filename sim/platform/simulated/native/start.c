@@ -1,0 +1,150 @@
+/* Starts a process: its arguments, environment and random streams. */
+#include "base/fmt.h"
+#include "base/turn.h"
+#include "impl.h"
+
+/* Variables that every program gets. They turn off the features of the processor that the stub's
+ * `cpuid` does not show, so that libraries choose the same code where it cannot be trapped. A value
+ * of the caller is appended after the separator, or replaces the one here if there is none. */
+static const struct fixed_var {
+    const char *name;
+    const char *value;
+    const char *separator;
+} fixed_vars[] = {
+    {"GODEBUG",
+     "cpu.all=off,cpu.aes=on,cpu.pclmulqdq=on,cpu.popcnt=on,cpu.sse3=on,cpu.sse41=on,cpu.sse42=on,"
+     "cpu.ssse3=on,netdns=go",
+     ","},
+    {"GLIBC_TUNABLES",
+     "glibc.cpu.hwcaps=-AVX,-AVX2,-AVX512F,-AVX512CD,-AVX512BW,-AVX512DQ,-AVX512VL,-BMI1,-BMI2,"
+     "-FMA,-FMA4,-LZCNT,-MOVBE,-RTM,-ERMS,-XSAVE,-XSAVEC",
+     ":"},
+    {"OPENSSL_ia32cap", "~0x5000100000000000:0", NULL}, /* without RDRAND, AVX, FMA and leaf 7 */
+};
+
+#define FIXED_VARS (sizeof(fixed_vars) / sizeof(fixed_vars[0]))
+
+static bool is_fixed(const char *name)
+{
+    for (size_t i = 0; i < FIXED_VARS; i++) {
+        if (strcmp(fixed_vars[i].name, name) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Appends the variables, and returns their number. */
+static uint32_t add_vars(const struct env *env, struct buf *text)
+{
+    uint32_t count = FIXED_VARS;
+    for (const struct fixed_var *var = fixed_vars; var < fixed_vars + FIXED_VARS; var++) {
+        const char *own = env_var(env, var->name);
+        if (own != NULL && var->separator != NULL) {
+            buf_printf(text, "%s=%s%s%s", var->name, var->value, var->separator, own);
+        } else {
+            buf_printf(text, "%s=%s", var->name, own != NULL ? own : var->value);
+        }
+        buf_add_u8(text, 0);
+    }
+    for (size_t i = 0; i < env->var_count; i++) {
+        if (!is_fixed(env->vars[i].name)) {
+            buf_printf(text, "%s=%s", env->vars[i].name, env->vars[i].value);
+            buf_add_u8(text, 0);
+            count++;
+        }
+    }
+    return count;
+}
+
+static void set_text(struct native *native, struct stub_start *start)
+{
+    const struct env *env = native->env;
+    struct buf text = {.mem = env->mem};
+    for (size_t i = 0; i < env->arg_count; i++) {
+        buf_add(&text, env->args[i], strlen(env->args[i]) + 1);
+    }
+    start->arg_count = (uint32_t)env->arg_count;
+    start->var_count = add_vars(env, &text);
+    if (text.len > sizeof(start->text)) {
+        node_abort(native->node, NODE_UNSUPPORTED,
+                   "the arguments and the environment have more than 128 KiB");
+    }
+    memcpy(start->text, text.ptr, text.len);
+    start->text_len = (uint32_t)text.len;
+    buf_fini(&text);
+}
+
+static void describe(struct native *native, struct stub_start *start)
+{
+    const struct native_program *program = native->program;
+    const struct host *host = node_host(native->node);
+    fmt(start->path, sizeof(start->path), "%s", program->path);
+    fmt(start->host_name, sizeof(start->host_name), "%s", host_name(host));
+    set_text(native, start);
+    memcpy(start->points, program->points, sizeof(start->points));
+    start->point_count = program->point_count;
+    start->address = address_number(native, host_address(host));
+    start->clock_ns = env_now_ns(native->env);
+    start->schedule_key = env_random(native->env, "native.schedule").key;
+    start->bytes_key = env_random(native->env, "native.bytes").key;
+    start->real_cpuid = program->options.real_cpuid;
+}
+
+static void on_stop(void *data, int signal)
+{
+    native_post(data, STUB_SIGNAL, 0)->args[0] = signal;
+}
+
+static void on_timer(struct env_timer *timer)
+{
+    (void)timer; /* the end of the turn does the work */
+}
+
+static void begin(struct env *env)
+{
+    struct native *native = node_attached(node_of(env));
+    struct turn *turn = turn_enter(NULL);
+    int error = child_prepare(&native->child);
+    turn_leave(turn);
+    native_require_start(native, error);
+    describe(native, &native->child.shared->start);
+    native_files_start(native);
+    native->timer.fire = on_timer;
+    env_at_stop(env, on_stop, native);
+    env_at_turn_end(env, native_advance, native);
+}
+
+static void drop(void *data)
+{
+    struct native *native = data;
+    child_end(&native->child);
+    sockets_drop(native);
+    native_files_drop(native);
+}
+
+int native_start(struct node *node, struct native_program *program, const struct node_start *start)
+{
+    static const struct env_program supervisor = {"an unmodified program", begin};
+    struct node_start own = *start;
+    own.program = &supervisor;
+    int rc = node_start(node, &own);
+    if (rc != 0) {
+        return rc;
+    }
+    struct env *env = node_env(node);
+    struct native *native = mem_zalloc(env->mem, 1, sizeof(*native));
+    native->env = env;
+    native->node = node;
+    native->program = program;
+    buf_init(&native->inbox, env->mem);
+    buf_init(&native->line[ENV_STDOUT], env->mem);
+    buf_init(&native->line[ENV_STDERR], env->mem);
+    buf_init(&native->input, env->mem);
+    buf_add_slice(&native->input, start->input);
+    map_init(&native->sockets, env->mem);
+    map_init(&native->listeners, env->mem);
+    list_init(&native->connections);
+    node_attach(node, native, drop);
+    return 0;
+}

@@ -1,0 +1,240 @@
+/* Gives the stub its turns, and carries out its messages when the host's clock has reached theirs.
+ *
+ * In a turn the stub may run ahead of the host by RUN_AHEAD_NS. What arrives meanwhile waits, as
+ * for a process that is busy, so no effect comes before its cause. */
+#include <signal.h>
+
+#include "base/duration.h"
+#include "base/fmt.h"
+#include "base/turn.h"
+#include "impl.h"
+
+#define RUN_AHEAD_NS (250 * US_NS)
+#define STACKS_NS    (10 * SEC_NS) /* of the stub's clock, in which a program prints its stacks */
+#define LINE_MAX_LEN 4096
+
+static struct engine *engine_of(const struct native *native)
+{
+    return world_engine(host_world(node_host(native->node)));
+}
+
+static int64_t later(int64_t a_ns, int64_t b_ns)
+{
+    return a_ns > b_ns ? a_ns : b_ns;
+}
+
+struct stub_message *native_post(struct native *native, uint32_t kind, size_t len)
+{
+    struct stub_message *message = (void *)buf_reserve(&native->inbox, stub_message_size(len));
+    *message = (struct stub_message){.kind = kind, .len = len};
+    native->inbox.len += stub_message_size(len);
+    return message;
+}
+
+struct stub_message *native_answer(struct native *native, uint32_t thread, int64_t result,
+                                   size_t len)
+{
+    struct stub_message *message = native_post(native, STUB_ANSWER, len);
+    message->thread = thread;
+    message->args[0] = result;
+    return message;
+}
+
+/* Moves as many messages into the shared inbox as fit. */
+static void fill_inbox(struct native *native)
+{
+    struct stub_shared *shared = native->child.shared;
+    size_t len = 0;
+    while (len < native->inbox.len) {
+        size_t size = stub_message_size(((struct stub_message *)(native->inbox.ptr + len))->len);
+        if (len + size > sizeof(shared->inbox)) {
+            break;
+        }
+        len += size;
+    }
+    if (len > 0) {
+        memcpy(shared->inbox, native->inbox.ptr, len);
+        buf_consume(&native->inbox, len);
+    }
+    shared->inbox_len = len;
+}
+
+/* Returns the next message of the outbox; NULL at its end, or if the program has written over it.
+ */
+static const struct stub_message *next_message(const struct stub_shared *shared, size_t *at)
+{
+    const struct stub_message *message = (const void *)(shared->outbox + *at);
+    if (shared->outbox_len > sizeof(shared->outbox) ||
+        *at + sizeof(*message) > shared->outbox_len ||
+        message->len > shared->outbox_len - *at - sizeof(*message)) {
+        return NULL;
+    }
+    *at += stub_message_size(message->len);
+    return message;
+}
+
+static void trace_lines(struct native *native, struct buf *line, struct slice text)
+{
+    for (size_t i = 0; i < text.len; i++) {
+        if (text.ptr[i] == '\n') {
+            engine_trace(engine_of(native), node_number(native->node), "log", "%s", buf_cstr(line));
+            buf_clear(line);
+        } else if (line->len < LINE_MAX_LEN) {
+            buf_add_u8(line, text.ptr[i]);
+        }
+    }
+}
+
+static void print(struct native *native, enum env_output to, struct slice text)
+{
+    env_print(native->env, to, text);
+    if (engine_traced(engine_of(native))) {
+        struct turn *turn = turn_enter(NULL);
+        trace_lines(native, &native->line[to], text);
+        turn_leave(turn);
+    }
+}
+
+static void give_input(struct native *native, const struct stub_message *request)
+{
+    size_t wanted = (size_t)request->args[0];
+    size_t len = wanted < native->input.len ? wanted : native->input.len;
+    struct stub_message *answer = native_answer(native, request->thread, (int64_t)len, len);
+    answer->args[1] = request->args[1];
+    if (len > 0) {
+        memcpy(answer->payload, native->input.ptr, len);
+        buf_consume(&native->input, len);
+    }
+}
+
+static void empty_outbox(struct native *native)
+{
+    struct stub_shared *shared = native->child.shared;
+    size_t at = 0;
+    for (const struct stub_message *message; (message = next_message(shared, &at)) != NULL;) {
+        struct slice payload = slice_of(message->payload, message->len);
+        if (message->kind >= STUB_FILES) {
+            native_files_receive(native, message);
+        } else if (message->kind == STUB_PRINT) {
+            print(native, message->args[0] == 1 ? ENV_STDOUT : ENV_STDERR, payload);
+        } else if (message->kind == STUB_STDIN) {
+            give_input(native, message);
+        } else if (message->kind == STUB_INPUT) {
+            program_note_input(native->program, payload);
+        } else {
+            sockets_receive(native, message);
+        }
+    }
+    shared->outbox_len = 0;
+}
+
+static _Noreturn void give_up(struct native *native, enum turn_result result)
+{
+    struct buf text = {.mem = native->env->mem};
+    struct turn *turn = turn_enter(NULL);
+    program_explain(native->program, &native->child, result, &text);
+    turn_leave(turn);
+    node_abort(native->node, result == TURN_STUCK ? NODE_STUCK : NODE_UNSUPPORTED, buf_cstr(&text));
+}
+
+void native_require_start(struct native *native, int error)
+{
+    char text[128];
+    if (error != 0) {
+        struct turn *turn = turn_enter(NULL);
+        fmt(text, sizeof(text), "the real process cannot be started: %s", strerror(error));
+        turn_leave(turn);
+        node_abort(native->node, NODE_UNSUPPORTED, text);
+    }
+}
+
+/* Runs the stub until it gives the turn back. The first turn starts it. */
+static void run_stub(struct native *native, int64_t now_ns)
+{
+    struct child *child = &native->child;
+    struct stub_shared *shared = child->shared;
+    shared->clock_ns = now_ns;
+    shared->horizon_ns = now_ns + RUN_AHEAD_NS;
+    shared->wall_offset_ns = host_wall_ns(node_host(native->node)) - now_ns;
+    shared->salt = engine_of(native)->salt;
+    fill_inbox(native);
+    struct turn *turn = turn_enter(NULL);
+    int error = 0;
+    if (child->pid == 0) {
+        error = child_spawn(child);
+    } else {
+        child_resume(child);
+    }
+    enum turn_result result =
+        error == 0 ? child_await(child, native->program->options.stuck_ns) : TURN_DIED;
+    turn_leave(turn);
+    native_require_start(native, error);
+    if (result != TURN_RETURNED) {
+        give_up(native, result);
+    }
+    engine_digest(engine_of(native), shared->hash);
+}
+
+/* Returns the time of the next thing to do: to carry out the outbox, a turn, or the end. */
+static int64_t due_ns(const struct native *native)
+{
+    const struct stub_shared *shared = native->child.shared;
+    if (shared->outbox_len > 0) {
+        return shared->sent_ns;
+    }
+    return native->inbox.len > 0 ? shared->clock_ns : later(shared->clock_ns, shared->wake_ns);
+}
+
+void native_advance(void *data)
+{
+    struct native *native = data;
+    const struct stub_shared *shared = native->child.shared;
+    int64_t now_ns = env_now_ns(native->env);
+    while (due_ns(native) <= now_ns) {
+        if (shared->outbox_len > 0) {
+            empty_outbox(native);
+        } else if (shared->state == STUB_RUNS) {
+            run_stub(native, now_ns);
+        } else if (shared->state == STUB_EXITED) {
+            env_exit(native->env, (int)shared->code, false);
+            return;
+        } else {
+            give_up(native, TURN_RETURNED);
+        }
+    }
+    if (due_ns(native) < STUB_NEVER) {
+        env_timer_set(native->env, &native->timer, due_ns(native));
+    } else {
+        env_timer_stop(native->env, &native->timer);
+    }
+}
+
+bool native_stacks(struct node *node, struct buf *out)
+{
+    struct native *native = node_attached(node);
+    if (native == NULL || native->child.pid == 0) {
+        return false;
+    }
+    struct stub_shared *shared = native->child.shared;
+    size_t before = out->len;
+    buf_clear(&native->inbox);
+    native_post(native, STUB_SIGNAL, 0)->args[0] = SIGQUIT;
+    /* Nothing else arrives, and nothing that the process does reaches the world. */
+    shared->horizon_ns = shared->clock_ns + STACKS_NS;
+    for (shared->wake_ns = 0; shared->state == STUB_RUNS && shared->wake_ns < shared->horizon_ns;) {
+        shared->outbox_len = 0;
+        fill_inbox(native);
+        child_resume(&native->child);
+        if (child_await(&native->child, native->program->options.stuck_ns) != TURN_RETURNED) {
+            break;
+        }
+        size_t at = 0;
+        for (const struct stub_message *message; (message = next_message(shared, &at)) != NULL;) {
+            if (message->kind == STUB_PRINT) {
+                buf_add(out, message->payload, message->len);
+            }
+        }
+    }
+    node_crash(node);
+    return out->len > before;
+}

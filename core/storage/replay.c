@@ -484,6 +484,12 @@ static uint64_t find_proof(struct slice file, const struct wal_tail *bad, uint64
     uint64_t proof = 0;
     *end = bad->offset;
     for (; at.offset < file.len; at.offset += 8) {
+        /* Most of the rest is unwritten zeros, and the type in a head is never 0. */
+        uint64_t next = at.offset;
+        while (next + WAL_RECORD_BYTES < file.len && file.ptr[next + 12] == 0) {
+            next += 8;
+        }
+        at.offset = next;
         if (head_is_right(slice_from(file, at.offset), &at)) {
             uint64_t mark = load_u64(file.ptr + at.offset + 16);
             proof = mark > proof ? mark : proof;

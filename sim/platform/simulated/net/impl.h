@@ -207,6 +207,9 @@ struct net {
     struct list conns;
     struct list dirty; /* pipes with bytes that were written in the running turn */
     uint64_t conn_count;
+    /* What the faults do to each link, in the order of `links`: bits of enum link_harm. It is
+     * computed when it is asked for, and forgotten when a fault begins or ends. */
+    uint8_t *harms;
 };
 
 /* link.c: latency and faults of links */

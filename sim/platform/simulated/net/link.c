@@ -83,37 +83,49 @@ bool link_is_open(const struct link *link)
            net->machines[link->to].up;
 }
 
-bool net_is_open(const struct net *net, uint32_t from, uint32_t to)
+enum link_harm {
+    HARM_KNOWN = 1, /* the other bits are valid */
+    HARM_CLOSED = 2,
+    HARM_NOT_PLAIN = 4
+};
+
+static uint8_t harm_of(const struct net *net, uint32_t from, uint32_t to)
 {
-    if (!net->machines[from].up || !net->machines[to].up) {
-        return false;
+    uint8_t *harm = &net->harms[from * net->machine_cap + to];
+    if (*harm != 0) {
+        return *harm;
     }
-    const struct link *link = net->links[from * net->machine_cap + to];
-    if (link != NULL) {
-        return link_is_open(link);
-    }
+    *harm = HARM_KNOWN;
     list_each (it, &net->faults) {
         const struct fault *fault = container_of(it, struct fault, link);
-        bool hits = from == to ? fault->from == from && fault->to == to
-                               : (fault->from == 0 || fault->from == from) &&
-                                     (fault->to == 0 || fault->to == to);
-        if (hits && (fault->what.blocked || fault->what.hang)) {
-            return false;
+        if ((fault->from == 0 || fault->from == from) && (fault->to == 0 || fault->to == to)) {
+            bool hits = from != to || (fault->from == from && fault->to == to);
+            *harm |= hits && (fault->what.blocked || fault->what.hang) ? HARM_CLOSED : 0;
+            *harm |= fault->what.known ? 0 : HARM_NOT_PLAIN;
         }
     }
-    return true;
+    return *harm;
+}
+
+/* Forgets what harm_of knows of the links that this fault can affect. */
+static void forget_harms(struct net *net, const struct fault *fault)
+{
+    if (fault->from != 0 && fault->to != 0) {
+        net->harms[fault->from * net->machine_cap + fault->to] = 0;
+    } else if (net->harms != NULL) {
+        memset(net->harms, 0, net->machine_cap * net->machine_cap);
+    }
+}
+
+bool net_is_open(const struct net *net, uint32_t from, uint32_t to)
+{
+    return net->machines[from].up && net->machines[to].up &&
+           (harm_of(net, from, to) & HARM_CLOSED) == 0;
 }
 
 bool net_is_plain(const struct net *net, uint32_t from, uint32_t to)
 {
-    list_each (it, &net->faults) {
-        const struct fault *fault = container_of(it, struct fault, link);
-        if ((fault->from == 0 || fault->from == from) && (fault->to == 0 || fault->to == to) &&
-            !fault->what.known) {
-            return false;
-        }
-    }
-    return true;
+    return (harm_of(net, from, to) & HARM_NOT_PLAIN) == 0;
 }
 
 /* Latency of a link. Each chunk or record has one random number: its upper half decides the
@@ -294,6 +306,17 @@ void net_machine_up(struct net *net, uint32_t machine, bool up)
 
 /* Adding and removing faults. */
 
+/* The machines that one end of a fault stands for: one, or with 0 all. */
+static uint32_t first_of(uint32_t machine)
+{
+    return machine != 0 ? machine : 1;
+}
+
+static uint32_t last_of(const struct net *net, uint32_t machine)
+{
+    return machine != 0 ? machine : (uint32_t)net->machine_count;
+}
+
 static void add_fault(struct net *net, const char *label, uint32_t from, uint32_t to,
                       const struct net_fault *what)
 {
@@ -303,8 +326,9 @@ static void add_fault(struct net *net, const char *label, uint32_t from, uint32_
     fault->to = to;
     fault->what = *what;
     list_push_back(&net->faults, &fault->link);
-    for (uint32_t a = 1; a <= net->machine_count; a++) {
-        for (uint32_t b = 1; b <= net->machine_count; b++) {
+    forget_harms(net, fault);
+    for (uint32_t a = first_of(fault->from); a <= last_of(net, fault->from); a++) {
+        for (uint32_t b = first_of(fault->to); b <= last_of(net, fault->to); b++) {
             struct link *link = net->links[a * net->machine_cap + b];
             if (link != NULL && applies(fault, link)) {
                 attach(link, fault);
@@ -324,8 +348,9 @@ void net_fault_add(struct net *net, const char *label, uint32_t from, uint32_t t
 
 static void fault_free(struct net *net, struct fault *fault)
 {
-    for (uint32_t a = 1; a <= net->machine_count; a++) {
-        for (uint32_t b = 1; b <= net->machine_count; b++) {
+    forget_harms(net, fault);
+    for (uint32_t a = first_of(fault->from); a <= last_of(net, fault->from); a++) {
+        for (uint32_t b = first_of(fault->to); b <= last_of(net, fault->to); b++) {
             struct link *link = net->links[a * net->machine_cap + b];
             if (link != NULL) {
                 detach(link, fault);
@@ -365,4 +390,5 @@ void links_free(struct net *net)
         }
     }
     mem_free(net->mem, net->links);
+    mem_free(net->mem, net->harms);
 }

@@ -76,6 +76,8 @@ static void grow(struct net *net)
     }
     mem_free(net->mem, net->links);
     net->links = links;
+    mem_free(net->mem, net->harms);
+    net->harms = mem_zalloc(net->mem, cap, cap);
     struct machine *machines = mem_zalloc(net->mem, cap, sizeof(*machines));
     for (size_t i = 1; i <= net->machine_count; i++) {
         machines[i].up = net->machines[i].up;

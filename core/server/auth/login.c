@@ -29,6 +29,7 @@ struct login {
 
 /* Input and result of the worker that hashes a password. */
 struct secret {
+    const struct env_passwords *cheap;
     uint8_t password[PASSWORD_BYTES];
     size_t len;
     uint32_t cost;
@@ -40,15 +41,17 @@ struct secret {
 static void check(void *bytes)
 {
     struct secret *secret = bytes;
-    secret->fits = password_fits(slice_of(secret->password, secret->len),
-                                 slice_of(secret->hash, sizeof(secret->hash)));
+    struct slice password = slice_of(secret->password, secret->len);
+    if (secret->cheap == NULL || !secret->cheap->check(password, secret->hash, &secret->fits)) {
+        secret->fits = password_fits(password, slice_of(secret->hash, sizeof(secret->hash)));
+    }
 }
 
 static void make_hash(void *bytes)
 {
     struct secret *secret = bytes;
-    password_hash(slice_of(secret->password, secret->len), secret->cost, secret->salt,
-                  secret->hash);
+    (secret->cheap != NULL ? secret->cheap->hash : password_hash)(
+        slice_of(secret->password, secret->len), secret->cost, secret->salt, secret->hash);
 }
 
 static void end_login(struct pending *pending, int err)
@@ -174,6 +177,7 @@ static void compute(struct login *login, const char *password, struct secret *se
     bool checks = login->kind == CHANGE_LOGIN;
     secret->len = len < PASSWORD_BYTES ? len : PASSWORD_BYTES;
     memcpy(secret->password, password, secret->len);
+    secret->cheap = env->passwords;
     login->work.done = checks ? checked : hashed;
     login->work.data = login;
     env_work(env, &login->work, checks ? check : make_hash, secret, sizeof(*secret));

@@ -41,10 +41,19 @@ struct env_var {
 
 /* The interface between a started node and its world. Everything it points to belongs to the world
  * and stays valid until the node has ended. */
+/* A cheap replacement of bcrypt. Its hashes are texts of the same form: 60 bytes, without a NUL.
+ * The functions can be called in env_work. */
+struct env_passwords {
+    void (*hash)(struct slice password, unsigned cost, const uint8_t salt[16], uint8_t hash[60]);
+    /* Returns false, and leaves *fits alone, for a hash that `hash` has not made. */
+    bool (*check)(struct slice password, const uint8_t hash[60], bool *fits);
+};
+
 struct env {
     const struct env_ops *ops;
     struct mem *mem;
     struct observer *observer; /* receives events for checkers and metrics; NULL: there is none */
+    const struct env_passwords *passwords; /* only in the simulator; NULL: bcrypt is used */
     /* Arguments and environment of the process. args[0] is the program's name. */
     const char *const *args;
     size_t arg_count;

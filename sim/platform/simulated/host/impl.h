@@ -242,6 +242,9 @@ void sim_work(struct env *env, struct env_work *work, void (*run)(void *bytes), 
 void sim_work_cancel(struct env *env, struct env_work *work);
 void works_drop(struct process *process);
 
+/* passwords.c */
+extern const struct env_passwords sim_passwords;
+
 /* sign.c: signatures */
 int sim_signer_new(struct env *env, const struct env_signer_options *options,
                    struct env_signer **signer, char *why, size_t why_size);

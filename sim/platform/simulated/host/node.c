@@ -126,6 +126,7 @@ static struct process *process_new(struct node *node, const struct node_start *s
     process->relay.call = relay_call;
     process->observer = start->observer;
     process->env.ops = &sim_env_ops;
+    process->env.passwords = &sim_passwords;
     process->env.mem = mem_pool_mem(process->pool);
     process->env.observer = start->observer != NULL ? &process->relay : NULL;
     process->env.log_level = start->log_level;

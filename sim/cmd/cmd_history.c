@@ -29,6 +29,7 @@ struct checking {
     size_t answered;
     const char *broken; /* what the history is not, if it fails */
     struct buf methods;
+    const char *lost; /* a client of a report whose requests are missing; NULL: none */
     ARRAY(struct recorded_file) files;
 };
 
@@ -73,11 +74,20 @@ static int read_client(struct checking *c, const char *entry)
         const char *file = buf_cstr(&path);
         if (access(file, F_OK) == 0 || (errno != ENOENT && errno != ENOTDIR)) {
             err = read_file(c, file, file + strlen(c->path) + 1);
+            /* etcd writes no file for a client that has nothing to report. */
+            if (err == 0 && text_trim(c->files.items[c->files.count - 1].text).len == 0) {
+                buf_printf(&c->r.warnings, "%s/%s is empty; its copy has failed\n", entry,
+                           names[i]);
+                c->lost = i == 0 ? c->files.items[c->files.count - 1].name : c->lost;
+            }
         }
     }
     if (err == 0 && c->files.count == before && entry[0] != '.') {
         buf_printf(&c->r.warnings, "%s is ignored: it has no requests or watches of a client\n",
                    entry);
+        if (strncmp(entry, "client-", 7) == 0) {
+            c->lost = mem_strdup(c->r.mem, entry, strlen(entry));
+        }
     }
     return err;
 }
@@ -99,10 +109,18 @@ static int check_folder(struct checking *c)
     if (err == 0 && c->files.count == 0) {
         buf_add_str(&c->r.reason,
                     "this folder has no client-N/operations.json, as a report of etcd's "
-                    "robustness tests has; for other histories, name a file");
+                    "robustness tests has; for other histories, name a file, such as history.edn");
         return ERR_INVALID;
     }
-    return err == 0 ? recorded_etcd(&c->r, c->files.items, c->files.count) : err;
+    err = err == 0 ? recorded_etcd(&c->r, c->files.items, c->files.count) : err;
+    if (err == 0 && c->lost != NULL && c->r.result != RECORDED_LINEARIZABLE) {
+        c->r.result = RECORDED_UNDECIDED;
+        buf_clear(&c->r.reason);
+        buf_printf(&c->r.reason,
+                   "the requests of %s are missing, and the others do not explain the answers",
+                   c->lost);
+    }
+    return err;
 }
 
 static int check_own(struct checking *c, struct slice text)
@@ -110,7 +128,7 @@ static int check_own(struct checking *c, struct slice text)
     struct history *h = history_new(c->r.mem);
     struct box_limits limits = box_limits_default();
     struct clients_verdict v;
-    if (history_read(h, text, &c->r.reason) != 0) {
+    if (history_read(h, text, &c->r.reason, &c->r.warnings) != 0) {
         history_free(h);
         return ERR_INVALID;
     }
@@ -134,7 +152,6 @@ static int check_own(struct checking *c, struct slice text)
     return 0;
 }
 
-/* Judges a file in the format that its first characters show: JSON has strings as keys. */
 static int check_file(struct checking *c)
 {
     int err = read_file(c, c->path, c->path);
@@ -142,17 +159,13 @@ static int check_file(struct checking *c)
         return err;
     }
     struct slice text = c->files.items[0].text;
-    struct slice start = text_trim(text);
-    start = slice_starts_with(start, "[") ? text_trim(slice_from(start, 1)) : start;
-    struct slice key =
-        slice_starts_with(start, "{") ? text_trim(slice_from(start, 1)) : slice_str("");
-    if (slice_starts_with(key, "\"ClientId\"") || slice_starts_with(key, "\"Request\"")) {
+    enum recorded_notation notation = recorded_notation(c->r.mem, text);
+    if (notation == NOTATION_ETCD_PART) {
         buf_add_str(&c->r.reason,
                     "this is one client's part of a report; name the report's folder");
         return ERR_INVALID;
     }
-    return start.len == 0 || slice_starts_with(key, "\"") ? check_own(c, text)
-                                                          : recorded_jepsen(&c->r, text);
+    return notation == NOTATION_REQUESTS ? check_own(c, text) : recorded_jepsen(&c->r, text);
 }
 
 static void tell_json(const struct checking *c, struct buf *out)
@@ -189,6 +202,9 @@ static int tell(struct checking *c)
     }
     if (c->r.initial != NULL && strstr(c->r.format, "Jepsen") == NULL) {
         cmd_warn("--initial is ignored: it is for Jepsen's registers");
+    }
+    if (c->r.values != NULL && strstr(c->r.format, "Jepsen") == NULL) {
+        cmd_warn("--values is ignored: it is for Jepsen's registers");
     }
     cmd_warn_lines(&c->r.warnings);
     if (c->json) {
@@ -240,6 +256,11 @@ static const struct option options[] = {
      .value = "VALUE",
      .at = offsetof(struct checking, r.initial),
      .text = "the first value of Jepsen's registers, such as nil or 0"},
+    {.name = "--values",
+     .value = "SHAPE",
+     .at = offsetof(struct checking, r.values),
+     .text = "what Jepsen's values are, if the history does not show it: plain, keyed\n"
+             "([KEY V]), versioned ([VERSION V]) or keyed-versioned ([KEY [VERSION V]])"},
     {.name = "--max-steps",
      .value = "N",
      .max = INT64_MAX,
@@ -252,7 +273,8 @@ static const struct exit_code exits[] = {
     {EXIT_PASS, "linearizable"},
     {EXIT_UNSAFE, "not linearizable"},
     {EXIT_INVALID, "a mistake in the command, or a file that cannot be read"},
-    {EXIT_UNDECIDED, "undecided: no request was answered, or there are too many possible orders"},
+    {EXIT_UNDECIDED, "undecided: the history has no answer, is ambiguous or incomplete, or has too "
+                     "many possible orders"},
     {0, NULL}};
 
 const struct command command_history_check = {
@@ -262,14 +284,14 @@ const struct command command_history_check = {
     .operands_min = 1,
     .operands_max = 1,
     .text = "Could one copy of a key-value store, empty at first, have given these answers?\n"
-            "FILE is a log or an EDN history of Jepsen (registers with read, write and cas),\n"
-            "the folder of a report of etcd's robustness tests, or a file with one JSON\n"
-            "object a line, one for each request, in any order:\n"
+            "FILE is a history of Jepsen as a log, EDN or JSON (registers with read, write\n"
+            "and cas), the folder of a report of etcd's robustness tests, or a file with one\n"
+            "JSON object for each request, in any order:\n"
             "\n"
             "  client        who asked, for people\n"
             "  op            put, delete or get\n"
             "  key, end      end as in etcd: none for one key, \"\\u0000\" for all from key on\n"
-            "  value         what a put writes\n"
+            "  value         what a put writes; what a get of one key shows, instead of kvs\n"
             "  expected      makes it a compare-and-swap with this value (\"\": no key): a put\n"
             "                if it succeeded or is unknown, a get of the key if it failed\n"
             "  call, return  whole nanoseconds since any instant\n"

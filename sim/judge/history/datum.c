@@ -1,6 +1,5 @@
 #include "datum.h"
 
-#include "base/hash.h"
 #include "base/json_read.h"
 
 #define KEYS_COMPARED 32 /* only this many keys of a map are searched for a repeated one */
@@ -40,10 +39,9 @@ void datum_free(struct mem *mem, struct datum *d)
 
 struct datum *datum_get(const struct datum *map, const char *key)
 {
-    struct slice wanted = slice_str(key);
     const struct datum *d = map != NULL && map->kind == DATUM_MAP ? map->first : NULL;
     for (; d != NULL && d->next != NULL; d = d->next->next) {
-        if (slice_eq(d->text, wanted)) {
+        if (datum_names(d, key)) {
             return d->next;
         }
     }
@@ -63,43 +61,34 @@ void datum_check_map(struct datum_reader *r, const struct datum *map)
     for (const struct datum *a = map->first; a != NULL && keys++ < KEYS_COMPARED;
          a = a->next->next) {
         for (const struct datum *b = map->first; b != a; b = b->next->next) {
-            r->wrong = slice_eq(a->text, b->text) ? "a key is there twice" : r->wrong;
+            r->wrong = slice_eq(a->source, b->source) ? "a key is there twice" : r->wrong;
         }
     }
-}
-
-uint64_t datum_hash(const struct datum *d)
-{
-    if (d->kind == DATUM_ATOM || d->kind == DATUM_STRING) {
-        return hash64(d->text.ptr, d->text.len, d->kind);
-    }
-    uint64_t hash = d->kind;
-    for (const struct datum *item = d->first; item != NULL; item = item->next) {
-        uint64_t one = hash64_mix(1, datum_hash(item));
-        if (d->kind == DATUM_MAP) {
-            item = item->next;
-            one = hash64_mix(one, datum_hash(item));
-        }
-        hash = d->kind == DATUM_LIST ? hash64_mix(hash, one) : hash + one;
-    }
-    return hash;
 }
 
 /* Reads the value that begins with the last token. */
 static struct datum *read_json(struct datum_reader *r, struct json_reader *json, int depth)
 {
     struct datum *d = datum_new(r, depth);
+    d->json = true;
     switch (json->token) {
     case JSON_KEY:
-    case JSON_STRING: *d = (struct datum){.kind = DATUM_STRING, .text = json->text}; return d;
-    case JSON_NUMBER: d->text = json->text; return d;
-    case JSON_TRUE: d->text = slice_str("true"); return d;
-    case JSON_FALSE: d->text = slice_str("false"); return d;
-    case JSON_NULL: d->text = slice_str("null"); return d;
+    case JSON_STRING:
+        d->kind = DATUM_STRING;
+        d->text = json->text;
+        d->source = slice_of(json->text.ptr - 1, json->text.len + 2);
+        return d;
+    case JSON_NUMBER: d->source = d->text = json->text; return d;
+    case JSON_TRUE: d->source = d->text = slice_str("true"); return d;
+    case JSON_FALSE: d->source = d->text = slice_str("false"); return d;
+    case JSON_NULL: d->source = d->text = slice_str("null"); return d;
     case JSON_OBJECT: d->kind = DATUM_MAP; break;
     case JSON_ARRAY: d->kind = DATUM_LIST; break;
     default: r->wrong = "the JSON is malformed or cut off"; return d;
     }
+    /* The opening bracket is the byte before the rest, which may have ended. */
+    size_t left = json->rest.len + 1;
+    const uint8_t *start = r->rest.ptr + (r->rest.len - left);
     struct datum **last = &d->first;
     while (r->wrong == NULL && json_next(json) != JSON_OBJECT_END &&
            json->token != JSON_ARRAY_END) {
@@ -107,6 +96,7 @@ static struct datum *read_json(struct datum_reader *r, struct json_reader *json,
         last = &(*last)->next;
         d->count++;
     }
+    d->source = slice_of(start, left - json->rest.len);
     datum_check_map(r, d);
     return d;
 }
@@ -119,4 +109,48 @@ struct datum *datum_json(struct datum_reader *r)
     struct datum *d = read_json(r, &json, 0);
     r->rest = json.rest;
     return d;
+}
+
+/* Skips what may stand between entries. Returns the next byte, or -1 at the end. */
+static int list_peek(struct datum_list *list)
+{
+    struct slice *rest = &list->in.rest;
+    if (!list->json) {
+        return datum_edn_peek(&list->in);
+    }
+    while (rest->len > 0 && rest->ptr[0] != '\0' && (rest->ptr[0] <= ' ' || rest->ptr[0] == ',')) {
+        *rest = slice_from(*rest, 1);
+    }
+    return rest->len > 0 ? rest->ptr[0] : -1;
+}
+
+struct datum_list datum_list_of(struct mem *mem, struct slice text, bool json)
+{
+    struct datum_list list = {datum_reader_of(mem, text), json, -1, 1};
+    int open = list_peek(&list);
+    list.close = open == '[' ? ']' : open == '(' && !json ? ')' : -1;
+    list.in.rest = slice_from(list.in.rest, list.close >= 0 ? 1 : 0);
+    return list;
+}
+
+struct datum *datum_list_next(struct datum_list *list)
+{
+    struct datum_reader *in = &list->in;
+    int c = list_peek(list);
+    list->line = datum_line(in);
+    if (c >= 0 && c != list->close) {
+        struct datum *d = list->json ? datum_json(in) : datum_edn(in);
+        if (in->wrong == NULL) {
+            return d;
+        }
+        datum_free(in->mem, d);
+        list->line = list->json ? list->line : datum_line(in);
+    } else if (c >= 0) {
+        in->rest = slice_from(in->rest, 1);
+        in->wrong = list_peek(list) >= 0 ? "text follows the end of the history" : in->wrong;
+        list->line = datum_line(in);
+    } else if (list->close >= 0 && in->wrong == NULL) {
+        in->wrong = "the history is cut off: its bracket is not closed";
+    }
+    return NULL;
 }

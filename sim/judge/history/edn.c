@@ -1,4 +1,4 @@
-/* Reads EDN, the notation of Clojure's data. Tags, such as #jepsen.history.Op, are left out. */
+/* Reads EDN, the notation of Clojure's data. Metadata is left out. */
 #include "base/text.h"
 #include "datum.h"
 
@@ -73,8 +73,16 @@ static struct datum *read_value(struct datum_reader *r, int depth)
 {
     struct datum *d = datum_new(r, depth);
     int c = peek(r, depth);
-    while (c == '#' && r->rest.len > 1 && !is_one_of(r->rest.ptr[1], "{#'")) {
-        skip_atom(r);
+    d->source = r->rest;
+    while (c == '^' || (c == '#' && r->rest.len > 1 && !is_one_of(r->rest.ptr[1], "{#'"))) {
+        if (c == '^') {
+            r->rest = slice_from(r->rest, 1);
+            datum_free(r->mem, read_value(r, depth + 1));
+        } else {
+            d->tag = r->rest;
+            skip_atom(r);
+            d->tag.len -= r->rest.len;
+        }
         c = peek(r, depth);
     }
     d->text = r->rest;
@@ -93,6 +101,10 @@ static struct datum *read_value(struct datum_reader *r, int depth)
         skip_atom(r);
     }
     d->text.len -= r->rest.len;
+    d->source.len -= r->rest.len;
+    if (d->kind == DATUM_STRING && r->wrong == NULL) {
+        d->text = slice_of(d->text.ptr + 1, d->text.len - 2);
+    }
     return d;
 }
 

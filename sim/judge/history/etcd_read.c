@@ -61,9 +61,15 @@ static int64_t number(struct reading *g, struct datum *object, const char *name)
 {
     const struct datum *d = field(g, object, name, DATUM_ATOM);
     int64_t value = 0;
-    if (d != NULL && slice_to_i64(d->text, &value) != 0) {
+    uint64_t natural = 0;
+    if (d == NULL || slice_to_i64(d->text, &value) == 0) {
+        return value;
+    }
+    /* A tool that reads numbers as doubles may write 1e+06. Larger ones have lost digits. */
+    if (!datum_natural(d, &natural) || natural > UINT64_C(1) << 53) {
         refuse(g, name, "is not a whole number");
     }
+    value = (int64_t)natural;
     return value;
 }
 
@@ -374,24 +380,19 @@ static void warn_of_unread(struct reading *g, const struct datum *object)
 int etcd_read(struct etcd_report *report, const struct recorded_file *file)
 {
     struct reading g = {.report = report, .mem = report->r->mem, .file = file->name};
-    struct datum_reader in = datum_reader_of(g.mem, file->text);
+    struct datum_list list = datum_list_of(g.mem, file->text, true);
     buf_init(&g.scratch, g.mem);
-    while (!g.failed && in.rest.len > 0) {
-        if (in.rest.ptr[0] <= ' ' && in.rest.ptr[0] != '\0') {
-            in.rest = slice_from(in.rest, 1);
-            continue;
-        }
-        g.line = datum_line(&in);
-        struct datum *d = datum_json(&in);
-        if (in.wrong != NULL) {
-            refuse(&g, "", in.wrong);
-        } else {
-            (datum_get(d, "Request") != NULL ? read_watch : read_request)(&g, d);
-        }
+    for (struct datum *d; !g.failed && (d = datum_list_next(&list)) != NULL;) {
+        g.line = list.line;
+        (datum_get(d, "Request") != NULL ? read_watch : read_request)(&g, d);
         if (!g.failed) {
             warn_of_unread(&g, d);
         }
         datum_free(g.mem, d);
+    }
+    if (list.in.wrong != NULL) {
+        g.line = list.line;
+        refuse(&g, "", list.in.wrong);
     }
     return g.failed ? ERR_INVALID : 0;
 }

@@ -1,349 +1,327 @@
-/* Histories as text: one JSON object a line, in any order; empty lines are skipped. The members of
- * an object:
- *
- *   client        string: name of the client in messages; "" if left out
- *   op            "put", "delete" or "get"
- *   key, end      strings: the range, as in etcd; no `end`: one key; "\u0000": all keys from key on
- *   value         string: the value that a put writes
- *   expected      string: makes a put or get a compare-and-swap. This is a transaction that puts
- *                 `value` if the key has the value `expected` ("": if the key does not exist), and
- *                 else reads the key. It is a put if it has put the value or if its outcome is
- *                 unknown, and else a get
- *   call, return  integers: times in nanoseconds since any instant
- *   outcome       "ok", "refused" (certainly without effect) or "unknown"; if left out: ok with a
- *                 return time, unknown without
- *   revision      integer: revision in the header of the answer; left out if not known
- *   member        integer: ID of the member that answered; left out if not known
- *   deleted       integer: number of keys that an answered delete has deleted
- *   serializable  true: a serializable get, which may return an old state
- *   limited       true: a get with a limit, which may show only some of the keys
- *   kvs           array: the keys that a get shows, in ascending order, as objects with key, value
- *                 and, if revisions are known, create, mod and version
- *
- * A line {"started": MEMBER, "at": TIME} says that a member was started at this time. */
+/* Histories as text: one JSON object for each request, in any order, alone or in one array.
+ * docs/histories.md describes the fields. A field that is null counts as missing. */
 #include "base/array.h"
 #include "base/json_read.h"
-#include "base/text.h"
+#include "base/sort.h"
+#include "datum.h"
 #include "history.h"
 
-enum text_field {
-    TEXT_CLIENT,
-    TEXT_OP,
-    TEXT_KEY,
-    TEXT_END,
-    TEXT_VALUE,
-    TEXT_OUTCOME,
-    TEXT_EXPECTED,
-    TEXT_COUNT
-};
+#define NUMBER_MAX ((UINT64_C(1) << 62) - 1)
 
-enum number_field {
-    NUMBER_CALL,
-    NUMBER_RETURN,
-    NUMBER_REVISION,
-    NUMBER_MEMBER,
-    NUMBER_DELETED,
-    NUMBER_STARTED,
-    NUMBER_AT,
-    NUMBER_COUNT
-};
-
-/* A key and its value, stored one after the other in line.bytes. */
-struct shown {
-    size_t key;
-    size_t value;
-    size_t end;
-    struct history_kv kv;
-};
-
-struct line {
+struct reading {
+    struct history *h;
     struct mem *mem;
-    struct json_reader json;
-    const char *wrong; /* why the line cannot be read; NULL: it was read without a mistake so far */
-    struct buf name;   /* the name that is not known; empty: `wrong` says it all */
-    struct buf texts[TEXT_COUNT];
-    bool has_text[TEXT_COUNT];
-    uint64_t numbers[NUMBER_COUNT];
-    bool has_number[NUMBER_COUNT];
-    bool serializable;
-    bool limited;
-    struct buf bytes;
-    struct shown *shown;
-    struct history_kv *kvs;
-    size_t shown_count;
-    size_t shown_cap;
+    struct buf *mistake;
+    struct buf *warnings;
+    size_t line;
+    bool failed;
+    ARRAY(struct buf) texts; /* of the present request */
+    ARRAY(struct history_kv) kvs;
+    const char *warned[8]; /* each warning is given once */
+    /* Whether an empty value can be shown is known at the end. */
+    bool puts_empty;
+    size_t line_of_empty_get; /* a get with the value "" and no kvs; 0: none */
+    size_t line_of_no_value;  /* a key in kvs without a value; 0: none */
 };
 
-static void read_text(struct line *l, struct buf *into)
+__attribute__((format(printf, 2, 3))) static void refuse(struct reading *g, const char *format, ...)
 {
-    if (json_next(&l->json) != JSON_STRING || json_text(&l->json, into) != 0) {
-        l->wrong = "a string is expected";
+    va_list args;
+    if (!g->failed) {
+        buf_printf(g->mistake, "line %zu: ", g->line);
+        va_start(args, format);
+        buf_vprintf(g->mistake, format, args);
+        va_end(args);
     }
+    g->failed = true;
 }
 
-static void read_number(struct line *l, uint64_t *into)
+static void refuse_value(struct reading *g, const char *name, const char *kind,
+                         const struct datum *d)
 {
-    if (json_next(&l->json) != JSON_NUMBER || json_to_u64(&l->json, into) != 0 ||
-        *into > INT64_MAX / 2) {
-        l->wrong = "a whole number from 0 to below 2^62 is expected";
-    }
+    refuse(g, "%s is %s, not %.*s", name, kind, (int)(d->source.len < 40 ? d->source.len : 40),
+           (const char *)d->source.ptr);
 }
 
-static void read_bool(struct line *l, bool *into)
+static void warn_if(struct reading *g, bool condition, const char *text)
 {
-    enum json_token token = json_next(&l->json);
-    *into = token == JSON_TRUE;
-    if (token != JSON_TRUE && token != JSON_FALSE) {
-        l->wrong = "true or false is expected";
-    }
-}
-
-static void read_shown(struct line *l, struct shown *shown)
-{
-    struct buf key;
-    struct buf value;
-    bool has_key = false;
-    buf_init(&key, l->mem);
-    buf_init(&value, l->mem);
-    *shown = (struct shown){.key = l->bytes.len};
-    while (l->wrong == NULL && json_next(&l->json) == JSON_KEY) {
-        uint64_t number = 0;
-        if (json_text_is(&l->json, "key")) {
-            has_key = true;
-            buf_clear(&key);
-            read_text(l, &key);
-        } else if (json_text_is(&l->json, "value")) {
-            buf_clear(&value);
-            read_text(l, &value);
-        } else if (json_text_is(&l->json, "create")) {
-            read_number(l, &number);
-            shown->kv.create_revision = (revision_t)number;
-        } else if (json_text_is(&l->json, "mod")) {
-            read_number(l, &number);
-            shown->kv.mod_revision = (revision_t)number;
-        } else if (json_text_is(&l->json, "version")) {
-            read_number(l, &number);
-            shown->kv.version = (int64_t)number;
-        } else {
-            l->wrong = "kvs have key, value, create, mod and version, and nothing else";
-        }
-    }
-    if (l->wrong == NULL && (l->json.token != JSON_OBJECT_END || !has_key)) {
-        l->wrong = "kvs are objects with a key";
-    }
-    buf_add_slice(&l->bytes, buf_slice(&key));
-    shown->value = l->bytes.len;
-    buf_add_slice(&l->bytes, buf_slice(&value));
-    shown->end = l->bytes.len;
-    buf_fini(&key);
-    buf_fini(&value);
-}
-
-static void read_kvs(struct line *l)
-{
-    l->shown_count = 0;
-    if (json_next(&l->json) != JSON_ARRAY) {
-        l->wrong = "an array is expected";
-    }
-    while (l->wrong == NULL && json_next(&l->json) == JSON_OBJECT) {
-        ARRAY_ROOM(l->mem, l->shown, l->shown_count, l->shown_cap);
-        read_shown(l, &l->shown[l->shown_count++]);
-    }
-    if (l->wrong == NULL && l->json.token != JSON_ARRAY_END) {
-        l->wrong = "kvs are objects";
-    }
-}
-
-static void read_field(struct line *l)
-{
-    static const char *const texts[] = {"client", "op",      "key",     "end",
-                                        "value",  "outcome", "expected"};
-    static const char *const numbers[] = {"call",    "return",  "revision", "member",
-                                          "deleted", "started", "at"};
-    for (size_t i = 0; i < TEXT_COUNT; i++) {
-        if (json_text_is(&l->json, texts[i])) {
-            l->wrong = l->has_text[i] ? "a name is there twice" : NULL;
-            l->has_text[i] = true;
-            buf_clear(&l->texts[i]);
-            read_text(l, &l->texts[i]);
+    for (size_t i = 0; condition && !g->failed && g->warned[i] != text; i++) {
+        if (g->warned[i] == NULL) {
+            g->warned[i] = text;
+            buf_printf(g->warnings, "line %zu: %s\n", g->line, text);
             return;
         }
     }
-    for (size_t i = 0; i < NUMBER_COUNT; i++) {
-        if (json_text_is(&l->json, numbers[i])) {
-            l->wrong = l->has_number[i] ? "a name is there twice" : NULL;
-            l->has_number[i] = true;
-            read_number(l, &l->numbers[i]);
-            return;
-        }
-    }
-    if (json_text_is(&l->json, "serializable")) {
-        read_bool(l, &l->serializable);
-    } else if (json_text_is(&l->json, "limited")) {
-        read_bool(l, &l->limited);
-    } else if (json_text_is(&l->json, "kvs")) {
-        read_kvs(l);
-    } else {
-        l->wrong = "this name is not known";
-        if (json_text(&l->json, &l->name) != 0) {
-            buf_clear(&l->name);
-        }
-    }
 }
 
-static void find_kind(struct line *l, struct history_op *op)
+/* Fields ----------------------------------------------------------------------------------------*/
+
+/* Returns a field and marks it as read; NULL if it is missing or null. */
+static struct datum *field(struct datum *object, const char *name)
 {
-    static const char *const names[] = {"put", "delete", "get"};
+    struct datum *d = datum_get(object, name);
+    if (d != NULL) {
+        d->read = true;
+    }
+    return d != NULL && !datum_is_nil(d) ? d : NULL;
+}
+
+/* Returns a string that ends with NUL, and is valid until the next request. */
+static struct slice text_of(struct reading *g, struct datum *object, const char *name)
+{
+    const struct datum *d = field(object, name);
+    if (d == NULL) {
+        return slice_str("");
+    }
+    struct buf *text = ARRAY_PUSH(g->mem, g->texts);
+    buf_init(text, g->mem);
+    if (d->kind == DATUM_ATOM && strcmp(name, "client") == 0) {
+        buf_add_slice(text, d->text);
+    } else if (d->kind != DATUM_STRING) {
+        refuse_value(g, name, "a string in quotes", d);
+    } else if (json_text(&(struct json_reader){.text = d->text, .token = JSON_STRING}, text) != 0) {
+        refuse(g, "%s has half of a surrogate pair", name);
+    }
+    return slice_of(buf_cstr(text), text->len);
+}
+
+static uint64_t number_up_to(struct reading *g, struct datum *object, const char *name,
+                             uint64_t most)
+{
+    const struct datum *d = field(object, name);
+    uint64_t value = 0;
+    if (d != NULL && (!datum_natural(d, &value) || value > most)) {
+        refuse_value(g, name,
+                     most == NUMBER_MAX ? "a whole number from 0 to below 2^62"
+                                        : "a whole number from 0 to below 2^64",
+                     d);
+    }
+    return value;
+}
+
+static int64_t number(struct reading *g, struct datum *object, const char *name)
+{
+    return (int64_t)number_up_to(g, object, name, NUMBER_MAX);
+}
+
+static bool truth(struct reading *g, struct datum *object, const char *name)
+{
+    const struct datum *d = field(object, name);
+    if (d != NULL && (d->kind != DATUM_ATOM || (!datum_is(d, "true") && !datum_is(d, "false")))) {
+        refuse_value(g, name, "true or false", d);
+    }
+    return datum_is(d, "true");
+}
+
+/* Returns which of three words a field has; `missing` without the field, unless that is -1. */
+static int choice(struct reading *g, struct datum *object, const char *name,
+                  const char *const words[3], int missing)
+{
+    const struct datum *d = field(object, name);
     for (int i = 0; i < 3; i++) {
-        if (slice_eq_str(buf_slice(&l->texts[TEXT_OP]), names[i])) {
-            op->kind = (enum history_kind)i;
-            return;
+        if (datum_names(d, words[i])) {
+            return i;
         }
     }
-    l->wrong = "op is put, delete or get";
+    if (d != NULL || missing < 0) {
+        refuse(g, "%s is %s, %s or %s", name, words[0], words[1], words[2]);
+    }
+    return missing < 0 ? 0 : missing;
 }
 
-static void find_outcome(struct line *l, struct history_op *op)
+/* Refuses the first field that is not among these names, which stand between blanks. */
+static void check_names(struct reading *g, struct datum *object, const char *names,
+                        const char *place)
 {
-    static const char *const names[] = {"ok", "refused", "unknown"};
-    op->outcome = l->has_number[NUMBER_RETURN] ? HISTORY_OK : HISTORY_UNKNOWN;
-    if (!l->has_text[TEXT_OUTCOME]) {
+    for (struct slice rest = slice_str(names); rest.len > 0;) {
+        struct slice word = slice_cut(&rest, ' ');
+        char name[16] = "";
+        memcpy(name, word.ptr, word.len);
+        (void)field(object, name);
+    }
+    for (const struct datum *key = object->first; key != NULL; key = key->next->next) {
+        if (!key->next->read) {
+            refuse(g, "this name is not known%s: %.*s", place,
+                   (int)(key->text.len < 40 ? key->text.len : 40), (const char *)key->text.ptr);
+        }
+    }
+}
+
+/* Requests --------------------------------------------------------------------------------------*/
+
+static int compare_keys(const void *a, const void *b, void *ctx)
+{
+    (void)ctx;
+    return slice_cmp(((const struct history_kv *)a)->key, ((const struct history_kv *)b)->key);
+}
+
+static void read_kvs(struct reading *g, const struct datum *list)
+{
+    bool sorted = true;
+    if (list->kind != DATUM_LIST) {
+        refuse_value(g, "kvs", "an array", list);
+    }
+    for (struct datum *d = list->first; d != NULL && !g->failed; d = d->next) {
+        if (field(d, "key") == NULL) {
+            refuse(g, "kvs are objects with a key");
+            return;
+        }
+        check_names(g, d, "value create mod version", " in kvs");
+        struct history_kv *kv = ARRAY_PUSH(g->mem, g->kvs);
+        kv->key = text_of(g, d, "key");
+        kv->value = text_of(g, d, "value");
+        kv->create_revision = number(g, d, "create");
+        kv->mod_revision = number(g, d, "mod");
+        kv->version = number(g, d, "version");
+        sorted = sorted && (g->kvs.count == 1 || slice_cmp(kv[-1].key, kv->key) <= 0);
+        if (field(d, "value") == NULL && g->line_of_no_value == 0) {
+            g->line_of_no_value = g->line;
+        }
+    }
+    warn_if(g, !sorted, "kvs are not sorted by key; their order is not judged");
+    sort_stable(g->kvs.items, g->kvs.count, sizeof(*g->kvs.items), compare_keys, NULL, g->mem);
+}
+
+/* The `value` of an answered get is short for `kvs` with its one key. */
+static void read_value_of_get(struct reading *g, struct datum *d, const struct history_op *op)
+{
+    bool has_kvs = field(d, "kvs") != NULL;
+    if (field(d, "value") == NULL || op->outcome != HISTORY_OK || (has_kvs && op->swap)) {
         return;
     }
-    for (int i = 0; i < 3; i++) {
-        if (slice_eq_str(buf_slice(&l->texts[TEXT_OUTCOME]), names[i])) {
-            op->outcome = (enum history_outcome)i;
-            return;
-        }
+    if (op->value.len == 0) {
+        g->line_of_empty_get = has_kvs || g->line_of_empty_get > 0 ? g->line_of_empty_get : g->line;
+    } else if (op->swap) {
+        refuse(g, "value is ambiguous in a get with expected: what it found, or what it would have "
+                  "put; add kvs with what it found");
+    } else if (has_kvs && (g->kvs.count == 0 || !slice_eq(g->kvs.items[0].value, op->value))) {
+        refuse(g, "value and kvs of this get differ");
+    } else if (!has_kvs && op->end.len > 0) {
+        refuse(g, "a get with an end shows its keys in kvs, not in value");
+    } else if (!has_kvs) {
+        *ARRAY_PUSH(g->mem, g->kvs) = (struct history_kv){.key = op->key, .value = op->value};
     }
-    l->wrong = "outcome is ok, refused or unknown";
 }
 
-static void check_line(struct line *l, const struct history_op *op)
+static void check_request(struct reading *g, struct datum *d, const struct history_op *op)
 {
-    if (l->wrong != NULL) {
-        return;
-    }
+    const struct datum *expected = datum_get(d, "expected");
+    bool answered = op->outcome == HISTORY_OK;
     if (op->key.len == 0) {
-        l->wrong = "a key is missing";
-    } else if (!l->has_number[NUMBER_CALL]) {
-        l->wrong = "call is missing";
-    } else if (op->outcome == HISTORY_OK && !l->has_number[NUMBER_RETURN]) {
-        l->wrong = "a request with outcome ok needs a return time";
-    } else if (op->outcome == HISTORY_OK && op->return_ns < op->call_ns) {
-        l->wrong = "its return is before its call";
+        refuse(g, "a key is missing");
+    } else if (field(d, "call") == NULL) {
+        refuse(g, "call is missing");
+    } else if (answered && field(d, "return") == NULL) {
+        refuse(g, "a request with outcome ok needs a return time");
+    } else if (answered && op->return_ns < op->call_ns) {
+        refuse(g, "its return is before its call");
     } else if (op->kind == HISTORY_PUT && op->end.len > 0) {
-        l->wrong = "a put has no end";
-    } else if (op->kind == HISTORY_DELETE && op->outcome == HISTORY_OK &&
-               !l->has_number[NUMBER_DELETED]) {
-        l->wrong = "an answered delete tells how many keys it deleted";
+        refuse(g, "a put has no end");
+    } else if (op->kind == HISTORY_DELETE && answered && field(d, "deleted") == NULL) {
+        refuse(g, "an answered delete tells in `deleted` how many keys it deleted");
     } else if (op->swap && (op->kind == HISTORY_DELETE || op->end.len > 0)) {
-        l->wrong = "only a put or get of one key has an expected value";
-    } else if (op->kind != HISTORY_RANGE && l->shown_count > 0) {
-        l->wrong = "only a get shows keys";
+        refuse(g, "only a put or get of one key has an expected value");
+    } else if (op->kind != HISTORY_RANGE && g->kvs.count > 0) {
+        refuse(g, "only a get shows keys in kvs");
+    } else if (op->kind == HISTORY_PUT && expected != NULL && datum_is_nil(expected)) {
+        refuse(g, "expected is ambiguous as null: write \"\" if the key must not exist, and leave "
+                  "it out for a plain put");
     }
 }
 
-static void add_line(struct line *l, struct history *h)
+static void read_request(struct reading *g, struct datum *d)
 {
-    struct history_op op = {.client = buf_cstr(&l->texts[TEXT_CLIENT]),
-                            .serializable = l->serializable,
-                            .partial = l->limited,
-                            .key = buf_slice(&l->texts[TEXT_KEY]),
-                            .end = buf_slice(&l->texts[TEXT_END]),
-                            .value = buf_slice(&l->texts[TEXT_VALUE]),
-                            .swap = l->has_text[TEXT_EXPECTED],
-                            .expected = buf_slice(&l->texts[TEXT_EXPECTED]),
-                            .call_ns = (int64_t)l->numbers[NUMBER_CALL],
-                            .return_ns = (int64_t)l->numbers[NUMBER_RETURN],
-                            .revision = (revision_t)l->numbers[NUMBER_REVISION],
-                            .member = l->numbers[NUMBER_MEMBER]};
-    find_kind(l, &op);
-    find_outcome(l, &op);
-    check_line(l, &op);
-    if (l->wrong != NULL) {
-        return;
+    static const char *const kinds[] = {"put", "delete", "get"};
+    static const char *const outcomes[] = {"ok", "refused", "unknown"};
+    struct history_op op = {.client = (const char *)text_of(g, d, "client").ptr};
+    op.kind = (enum history_kind)choice(g, d, "op", kinds, -1);
+    op.outcome = (enum history_outcome)choice(
+        g, d, "outcome", outcomes, field(d, "return") != NULL ? HISTORY_OK : HISTORY_UNKNOWN);
+    op.key = text_of(g, d, "key");
+    op.end = text_of(g, d, "end");
+    op.value = text_of(g, d, "value");
+    op.swap = field(d, "expected") != NULL;
+    op.expected = text_of(g, d, "expected");
+    op.call_ns = number(g, d, "call");
+    op.return_ns = number(g, d, "return");
+    op.revision = number(g, d, "revision");
+    op.member = number_up_to(g, d, "member", UINT64_MAX);
+    op.count = (size_t)number(g, d, "deleted");
+    op.serializable = truth(g, d, "serializable");
+    op.partial = truth(g, d, "limited");
+    if (field(d, "kvs") != NULL) {
+        read_kvs(g, field(d, "kvs"));
     }
-    op.count = op.kind == HISTORY_DELETE ? l->numbers[NUMBER_DELETED] : l->shown_count;
-    l->kvs = mem_resize(l->mem, l->kvs, (l->shown_count + 1) * sizeof(*l->kvs));
-    for (size_t i = 0; i < l->shown_count; i++) {
-        const struct shown *shown = &l->shown[i];
-        const uint8_t *bytes = l->bytes.ptr;
-        l->kvs[i] = shown->kv;
-        l->kvs[i].key = slice_of(bytes + shown->key, shown->value - shown->key);
-        l->kvs[i].value = slice_of(bytes + shown->value, shown->end - shown->value);
+    check_request(g, d, &op);
+    bool get = op.kind == HISTORY_RANGE;
+    warn_if(g, op.kind == HISTORY_DELETE && op.value.len > 0, "value is ignored in a delete");
+    warn_if(g, op.kind != HISTORY_DELETE && op.count > 0, "deleted is ignored, except in a delete");
+    warn_if(g, !get && op.serializable, "serializable is ignored, except in a get");
+    warn_if(g, !get && op.partial, "limited is ignored, except in a get");
+    warn_if(g, number(g, d, "at") > 0, "at is ignored, except with started");
+    warn_if(g,
+            field(d, "outcome") == NULL && op.outcome != HISTORY_OK &&
+                (g->kvs.count > 0 || op.revision > 0 || (get && op.value.len > 0)),
+            "an answer without a return time is ignored");
+    if (get) {
+        read_value_of_get(g, d, &op);
     }
-    op.kvs = l->kvs;
-    history_add(h, &op);
+    op.serializable = op.serializable && get;
+    op.partial = op.partial && get;
+    op.count = op.kind == HISTORY_DELETE ? op.count : g->kvs.count;
+    op.kvs = g->kvs.items;
+    g->puts_empty = g->puts_empty || (op.kind == HISTORY_PUT && op.value.len == 0);
+    if (!g->failed) {
+        (void)history_add(g->h, &op);
+    }
 }
 
-static void read_line(struct line *l, struct history *h, struct slice text)
+static void read_entry(struct reading *g, struct datum *d)
 {
-    json_reader_init(&l->json, text);
-    l->wrong = NULL;
-    for (size_t i = 0; i < TEXT_COUNT; i++) {
-        buf_clear(&l->texts[i]);
-        l->has_text[i] = false;
-    }
-    memset(l->numbers, 0, sizeof(l->numbers));
-    memset(l->has_number, 0, sizeof(l->has_number));
-    l->serializable = l->limited = false;
-    l->shown_count = 0;
-    buf_clear(&l->bytes);
-    bool object = json_next(&l->json) == JSON_OBJECT;
-    while (object && l->wrong == NULL && json_next(&l->json) == JSON_KEY) {
-        read_field(l);
-    }
-    if (l->wrong != NULL && l->json.token != JSON_BAD) {
+    if (d->kind != DATUM_MAP) {
+        refuse_value(g, "a request", "a JSON object", d);
         return;
     }
-    if (!object || l->json.token != JSON_OBJECT_END || json_next(&l->json) != JSON_END) {
-        l->wrong = "a line is one JSON object";
-    } else if (l->has_number[NUMBER_STARTED] && l->has_text[TEXT_OP]) {
-        l->wrong = "a line has either op or started";
-    } else if (l->has_number[NUMBER_STARTED]) {
-        history_started(h, l->numbers[NUMBER_STARTED], (int64_t)l->numbers[NUMBER_AT]);
+    check_names(g, d,
+                "client op key end value outcome expected call return revision member deleted "
+                "serializable limited kvs started at",
+                "");
+    if (field(d, "started") == NULL) {
+        read_request(g, d);
+    } else if (field(d, "op") != NULL) {
+        refuse(g, "a line has either op or started");
     } else {
-        add_line(l, h);
+        uint64_t member = number_up_to(g, d, "started", UINT64_MAX);
+        warn_if(g, field(d, "at") == NULL, "started has no time in `at`; 0 is assumed");
+        history_started(g->h, member, number(g, d, "at"));
     }
 }
 
-static bool is_blank(struct slice text)
+int history_read(struct history *h, struct slice text, struct buf *mistake, struct buf *warnings)
 {
-    for (size_t i = 0; i < text.len; i++) {
-        if (text.ptr[i] != ' ' && text.ptr[i] != '\t' && text.ptr[i] != '\r') {
-            return false;
+    struct reading g = {.h = h, .mem = h->mem, .mistake = mistake, .warnings = warnings};
+    struct datum_list list = datum_list_of(h->mem, text, true);
+    for (struct datum *d; !g.failed && (d = datum_list_next(&list)) != NULL;) {
+        g.line = list.line;
+        read_entry(&g, d);
+        datum_free(g.mem, d);
+        for (g.kvs.count = 0; g.texts.count > 0;) {
+            buf_fini(&g.texts.items[--g.texts.count]);
         }
     }
-    return true;
-}
-
-int history_read(struct history *h, struct slice text, struct buf *mistake)
-{
-    struct line l = {.mem = h->mem};
-    buf_init(&l.bytes, h->mem);
-    buf_init(&l.name, h->mem);
-    for (size_t i = 0; i < TEXT_COUNT; i++) {
-        buf_init(&l.texts[i], h->mem);
+    if (list.in.wrong != NULL) {
+        g.line = list.line;
+        refuse(&g, "%s", list.in.wrong);
+    } else if (g.puts_empty && g.line_of_empty_get > 0) {
+        g.line = g.line_of_empty_get;
+        refuse(&g,
+               "value is ambiguous as \"\" in a get, because a put writes \"\"; show the key in "
+               "kvs, or none");
+    } else if (!g.puts_empty && g.line_of_no_value > 0) {
+        g.line = g.line_of_no_value;
+        refuse(&g, "a key in kvs has no value; gets of keys alone are not judged");
     }
-    size_t number = 0;
-    while (text.len > 0 && l.wrong == NULL) {
-        struct slice line = text_line(&text);
-        number++;
-        if (!is_blank(line)) {
-            read_line(&l, h, line);
-        }
-    }
-    if (l.wrong != NULL) {
-        buf_printf(mistake, "line %zu: %s%s%s", number, l.wrong, l.name.len > 0 ? ": " : "",
-                   buf_cstr(&l.name));
-    }
-    for (size_t i = 0; i < TEXT_COUNT; i++) {
-        buf_fini(&l.texts[i]);
-    }
-    buf_fini(&l.bytes);
-    buf_fini(&l.name);
-    mem_free(h->mem, l.shown);
-    mem_free(h->mem, l.kvs);
-    return l.wrong == NULL ? 0 : ERR_INVALID;
+    mem_free(g.mem, g.texts.items);
+    mem_free(g.mem, g.kvs.items);
+    return g.failed ? ERR_INVALID : 0;
 }

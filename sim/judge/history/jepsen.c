@@ -1,47 +1,32 @@
-/* Reads Jepsen's histories. An event is a line of a log, or a map in EDN:
+/* Pairs the events of a Jepsen history into requests on registers, and judges them.
  *
- *   INFO  jepsen.util - 2  :invoke  :cas  [3 0]
- *   {:process 2, :type :invoke, :f :cas, :value [3 0]}
- *
- * Events are in the order of real time. A process completes its :invoke with :ok, with :fail (no
- * effect) or with :info (outcome unknown). With independent keys, each value is [KEY VALUE]. */
-#include "base/array.h"
-#include "base/hash.h"
-#include "base/map.h"
-#include "base/text.h"
-#include "datum.h"
-#include "register.h"
+ * A history does not say what its values consist of, how its registers began, or why a :cas has
+ * failed. Before it is called wrong, the other readings that its form allows are tried. */
+#include "jepsen.h"
 
-struct event {
-    struct slice process;
-    struct slice type;
-    struct slice function;
-    const struct datum *value;
-    const struct datum *key; /* NULL: the event has no :key */
-    bool has_error;
+#include "base/map.h"
+
+/* What surrounds the value V of a register. Jepsen's test of etcd has [KEY [VERSION V]]. */
+struct shape {
+    bool keyed;     /* [KEY ...]: independent registers */
+    bool versioned; /* [VERSION V]: how many writes the register has had; nil in an invocation */
 };
 
 struct reading {
+    struct events events;
     struct recorded *r;
-    /* The file is read twice. The first pass only finds out whether values are [KEY VALUE]. */
-    bool first_pass;
-    bool keyed;
+    struct register_value initial;
+    struct shape shape;
+    bool by_time;      /* true: :time says when events happened; false: their order does */
+    bool without_nils; /* true: a read of nil says nothing */
     /* true if a :fail without an error can have another reason than a failed comparison */
     bool hides_errors;
-    size_t line;
-    int64_t events;
     struct map open; /* from the hash of a process to its request */
     ARRAY(struct search_op *) ops;
 };
 
-static const struct datum nil = {.text = {(const uint8_t *)"nil", 3}};
-
-static int refuse(const struct reading *g, const char *cause, struct slice word)
-{
-    buf_printf(&g->r->reason, "line %zu: %s", g->line, cause);
-    buf_add(&g->r->reason, word.ptr, word.len < 60 ? word.len : 60);
-    return ERR_INVALID;
-}
+static const struct datum nil = {.text = {(const uint8_t *)"nil", 3},
+                                 .source = {(const uint8_t *)"nil", 3}};
 
 static bool is_pair(const struct datum *d)
 {
@@ -50,295 +35,374 @@ static bool is_pair(const struct datum *d)
 
 static struct register_value value_of(const struct datum *d)
 {
-    return (struct register_value){datum_hash(d), d->text};
+    return (struct register_value){datum_hash(d), d->source};
 }
 
-static bool is_type(struct slice word)
+/* Returns the value of an event, which the caller frees. */
+static struct datum *parse_value(const struct reading *g, const struct event *e)
 {
-    return slice_eq_str(word, ":invoke") || slice_eq_str(word, ":ok") ||
-           slice_eq_str(word, ":fail") || slice_eq_str(word, ":info");
+    bool json = g->events.json && e->value.len > 0;
+    struct datum_reader in = datum_reader_of(g->r->mem, e->value.len > 0 ? e->value : nil.text);
+    return json ? datum_json(&in) : datum_edn(&in);
 }
 
-static int read_operands(const struct reading *g, const struct event *e, struct register_op *op)
+/* The shape of the values -----------------------------------------------------------------------*/
+
+/* Signs of versions in whole values, or in what follows their keys. */
+struct version_signs {
+    bool asked;    /* an invocation is [nil V] */
+    bool told;     /* an answer is [NUMBER V], or a read is invoked with [nil nil] */
+    bool excluded; /* an invocation is something else */
+};
+
+struct signs {
+    struct version_signs versions[2];
+    bool keyed_read; /* a read is invoked with a pair */
+    bool keyed_cas;  /* a :cas is invoked with [KEY [OLD NEW]], and KEY is unlike a pair or nil */
+    bool keyless;    /* a value cannot have a key */
+};
+
+static void note_version(struct version_signs *s, const struct event *e, const struct datum *v)
 {
-    const struct datum *value = e->value;
-    op->written = value->text;
-    op->key = e->key != NULL ? datum_hash(e->key) : op->key;
-    if (g->keyed) {
-        if (!is_pair(value)) {
-            return refuse(g, "other values of this history are [KEY VALUE], but this is ",
-                          value->text);
-        }
-        op->key = datum_hash(value->first);
-        value = value->first->next;
-    }
-    if (op->function != REGISTER_CAS) {
-        *(op->function == REGISTER_READ ? &op->expected : &op->value) = value_of(value);
-    } else if (is_pair(value)) {
-        op->expected = value_of(value->first);
-        op->value = value_of(value->first->next);
+    uint64_t number = 0;
+    bool read = e->function == REGISTER_READ;
+    if (e->type == EVENT_OK) {
+        s->told |= is_pair(v) && datum_natural(v->first, &number);
+    } else if (is_pair(v) && datum_is_nil(v->first) &&
+               (e->function != REGISTER_CAS || is_pair(v->first->next))) {
+        s->asked = true;
+        s->told |= read;
     } else {
-        return refuse(g, "the value of :cas is [OLD NEW], not ", value->text);
+        s->excluded |= !read || !datum_is_nil(v);
     }
-    return 0;
 }
 
-static int invoke(struct reading *g, const struct event *e, enum register_function function)
+static struct signs find_signs(const struct reading *g)
 {
-    if (g->r->requests++ == RECORDED_REQUESTS_MAX) {
-        return refuse(g, "the history has more than 2 million requests", slice_str(""));
-    }
-    struct register_op *op = mem_alloc(g->r->mem, sizeof(*op));
-    *op = (struct register_op){.op = {.call = g->events, .end = NO_RETURN},
-                               .function = function,
-                               .line = g->line,
-                               .process = e->process};
-    *ARRAY_PUSH(g->r->mem, g->ops) = &op->op;
-    g->r->unknown++;
-    if (map_put(&g->open, hash64(e->process.ptr, e->process.len, 0), op) != NULL) {
-        return refuse(g, "a second :invoke before the first is completed, by process ", e->process);
-    }
-    return read_operands(g, e, op);
-}
-
-static int complete(struct reading *g, const struct event *e, enum register_function function)
-{
-    struct register_op *op = map_remove(&g->open, hash64(e->process.ptr, e->process.len, 0));
-    if (op == NULL || op->function != function) {
-        return refuse(g, "this completes a request that was not invoked by process ", e->process);
-    }
-    op->end_line = g->line;
-    if (slice_eq_str(e->type, ":info")) {
-        return 0;
-    }
-    g->r->unknown--;
-    if (slice_eq_str(e->type, ":fail")) {
-        bool explained = e->has_error || !slice_eq(e->value->text, op->written);
-        g->hides_errors = g->hides_errors || (function != REGISTER_CAS && !explained);
-        op->failed = true;
-        op->op.end = function == REGISTER_CAS && !explained ? g->events : NO_RETURN;
-        return 0;
-    }
-    struct register_op invoked = *op;
-    op->op.end = g->events;
-    int err = read_operands(g, e, op);
-    if (err == 0 && (op->key != invoked.key || op->value.hash != invoked.value.hash ||
-                     (function == REGISTER_CAS && op->expected.hash != invoked.expected.hash))) {
-        return refuse(g, "this request was invoked with another value: ", invoked.written);
-    }
-    return err;
-}
-
-static int add_event(struct reading *g, const struct event *e)
-{
-    static const char *const functions[] = {":read", ":write", ":cas"};
-    int function = REGISTER_READ;
-    bool invokes = slice_eq_str(e->type, ":invoke");
-    if (slice_eq_str(e->process, ":nemesis")) {
-        return 0;
-    }
-    if (!is_type(e->type)) {
-        return refuse(g, "the type is :invoke, :ok, :fail or :info, not ", e->type);
-    }
-    while (!slice_eq_str(e->function, functions[function])) {
-        if (++function > REGISTER_CAS) {
-            return refuse(g, "only registers with :read, :write and :cas are judged, not ",
-                          e->function);
+    struct signs s = {.keyless = false};
+    for (size_t i = 0; i < g->events.list.count; i++) {
+        const struct event *e = &g->events.list.items[i];
+        if (e->type != EVENT_INVOKE && e->type != EVENT_OK) {
+            continue;
         }
+        struct datum *v = parse_value(g, e);
+        bool read = e->function == REGISTER_READ;
+        bool cas = e->function == REGISTER_CAS;
+        bool has_key = is_pair(v) && (!cas || is_pair(v->first->next));
+        note_version(&s.versions[0], e, v);
+        note_version(&s.versions[1], e, is_pair(v) ? v->first->next : v);
+        s.keyed_read |= read && has_key && e->type == EVENT_INVOKE;
+        s.keyed_cas |= cas && has_key && v->first->kind != DATUM_LIST && !datum_is_nil(v->first);
+        s.keyless |= !has_key && (!datum_is_nil(v) || (!read && e->type == EVENT_INVOKE));
+        datum_free(g->r->mem, v);
     }
-    if (g->first_pass) {
-        const struct datum *v = e->value;
-        g->keyed = g->keyed || (invokes && is_pair(v) &&
-                                (function == REGISTER_READ ||
-                                 (function == REGISTER_CAS && is_pair(v->first->next) &&
-                                  v->first->kind != DATUM_LIST && !datum_is(v->first, "nil"))));
-        return 0;
-    }
-    g->events++;
-    return (invokes ? invoke : complete)(g, e, (enum register_function)function);
+    return s;
 }
 
-static int add_map(struct reading *g, const struct datum *map)
+static bool has_versions(const struct version_signs *s)
 {
-    const struct datum *process = datum_get(map, ":process");
-    const struct datum *type = datum_get(map, ":type");
-    const struct datum *function = datum_get(map, ":f");
-    const struct datum *value = datum_get(map, ":value");
-    if (process == NULL || type == NULL || function == NULL) {
-        return refuse(g, "an event is a map with :process, :type and :f, not ", map->text);
-    }
-    /* Many EDN files were stripped of their errors, so any :fail may have had one. */
-    const struct event e = {process->text,          type->text,
-                            function->text,         value != NULL ? value : &nil,
-                            datum_get(map, ":key"), true};
-    return add_event(g, &e);
+    return s->asked && s->told && !s->excluded;
 }
 
-/* Reads maps that follow each other, alone or in one vector or list. */
-static int read_edn(struct reading *g, struct slice text)
+static struct shape shape_of(const struct signs *s)
 {
-    struct datum_reader in = datum_reader_of(g->r->mem, text);
-    int open = datum_edn_peek(&in);
-    int close = open == '[' ? ']' : open == '(' ? ')' : -1;
-    int err = 0;
-    in.rest = slice_from(in.rest, close >= 0 ? 1 : 0);
-    for (int c = datum_edn_peek(&in); err == 0 && c >= 0 && c != close; c = datum_edn_peek(&in)) {
-        g->line = datum_line(&in);
-        struct datum *map = datum_edn(&in);
-        err = in.wrong == NULL ? add_map(g, map) : 0;
-        datum_free(in.mem, map);
+    if (has_versions(&s->versions[0])) {
+        return (struct shape){.versioned = true};
     }
-    if (err == 0 && in.wrong == NULL && close >= 0) {
-        in.wrong = in.rest.len == 0 ? "the history is cut off: its bracket is not closed" : NULL;
-        in.rest = slice_from(in.rest, 1);
-        in.wrong = datum_edn_peek(&in) >= 0 ? "text follows the end of the history" : in.wrong;
-    }
-    g->line = datum_line(&in);
-    return err == 0 && in.wrong != NULL ? refuse(g, in.wrong, slice_str("")) : err;
+    bool versioned = has_versions(&s->versions[1]);
+    return (struct shape){versioned || s->keyed_read || (s->keyed_cas && !s->keyless), versioned};
 }
 
-/* Finds process, type and function in a line of a log, and leaves the rest in *line. The process
- * follows the name of the logger, or begins the line as in history.txt. */
-static bool find_event(struct slice *line, struct event *e)
+static bool shape_named(const char *name, struct shape *shape)
 {
-    bool logged = false;
-    bool may_begin = true;
-    while (line->len > 0) {
-        uint64_t number = 0;
-        struct slice word = text_word(line);
-        if (may_begin && (slice_to_u64(word, &number) == 0 || slice_eq_str(word, ":nemesis"))) {
-            struct slice rest = *line;
-            e->process = word;
-            e->type = text_word(&rest);
-            if (logged || slice_starts_with(e->type, ":")) {
-                e->function = text_word(&rest);
-                *line = rest;
-                return true;
-            }
+    static const char *const names[] = {"plain", "keyed", "versioned", "keyed-versioned"};
+    for (unsigned i = 0; i < 4; i++) {
+        if (strcmp(name, names[i]) == 0) {
+            *shape = (struct shape){(i & 1) != 0, (i & 2) != 0};
+            return true;
         }
-        logged = slice_starts_with(word, "jepsen.util") ||
-                 slice_starts_with(word, "jepsen.print") || (logged && slice_eq_str(word, "-"));
-        may_begin = logged || slice_eq_str(word, "-") || slice_starts_with(word, "jepsen.");
     }
     return false;
 }
 
-static int read_log(struct reading *g, struct slice text)
+/* Requests --------------------------------------------------------------------------------------*/
+
+static int read_parts(const struct reading *g, const struct datum *value, struct register_op *op)
 {
-    size_t others = 0;
-    size_t first_other = 0;
-    bool any = false;
+    bool read = op->function == REGISTER_READ;
+    uint64_t version = 0;
+    if (g->shape.keyed && is_pair(value)) {
+        op->key = datum_hash(value->first);
+        value = value->first->next;
+    } else if (g->shape.keyed && !(read && datum_is_nil(value))) {
+        return events_refuse(&g->events, "the values of this history are [KEY VALUE], but this is ",
+                             value->source);
+    }
+    if (g->shape.versioned && is_pair(value) &&
+        (datum_is_nil(value->first) ||
+         (datum_natural(value->first, &version) && version < INT64_MAX / 2))) {
+        op->version = datum_is_nil(value->first) ? NO_VERSION : (int64_t)version;
+        value = value->first->next;
+    } else if (g->shape.versioned && !(read && datum_is_nil(value))) {
+        return events_refuse(&g->events,
+                             "the values of this history are [VERSION VALUE], but this is ",
+                             value->source);
+    }
+    if (op->function != REGISTER_CAS) {
+        *(read ? &op->expected : &op->value) = value_of(value);
+    } else if (is_pair(value)) {
+        op->expected = value_of(value->first);
+        op->value = value_of(value->first->next);
+    } else {
+        return events_refuse(&g->events, "the value of :cas is [OLD NEW], not ", value->source);
+    }
+    return 0;
+}
+
+static int read_operands(const struct reading *g, const struct event *e, struct register_op *op)
+{
+    struct datum *value = parse_value(g, e);
     int err = 0;
-    for (g->line = 1; text.len > 0 && err == 0; g->line++) {
-        struct slice line = text_trim(text_line(&text));
-        struct event e = {.key = NULL};
-        if (line.len == 0) {
-            continue;
-        }
-        if (!find_event(&line, &e)) {
-            first_other = others++ == 0 ? g->line : first_other;
-        } else if (!slice_eq_str(e.process, ":nemesis")) {
-            struct datum_reader in = datum_reader_of(g->r->mem, line);
-            struct datum *value = datum_edn(&in);
-            e.value = value;
-            e.has_error = in.rest.len > 0;
-            err = in.wrong != NULL ? refuse(g, in.wrong, slice_str("")) : add_event(g, &e);
-            datum_free(in.mem, value);
-            any = true;
-        }
+    op->key = e->key != 0 && !g->shape.keyed ? e->key : op->key;
+    /* The completion of a write need not repeat its value. */
+    if (e->type == EVENT_INVOKE || e->function == REGISTER_READ || !datum_is_nil(value)) {
+        op->written = value->source;
+        err = read_parts(g, value, op);
     }
-    if (!any && others > 0) {
-        g->line = first_other;
-        return refuse(g, "this is no history: neither JSON objects, nor a log or EDN of Jepsen",
-                      slice_str(""));
+    datum_free(g->r->mem, value);
+    return err;
+}
+
+static int invoke(struct reading *g, const struct event *e, int64_t now)
+{
+    struct register_op *op = mem_alloc(g->r->mem, sizeof(*op));
+    *op = (struct register_op){.op = {.call = now, .end = NO_RETURN},
+                               .function = e->function,
+                               .line = e->line,
+                               .process = e->process};
+    *ARRAY_PUSH(g->r->mem, g->ops) = &op->op;
+    g->r->requests++;
+    g->r->unknown++;
+    if (map_put(&g->open, e->process_hash, op) != NULL) {
+        return events_refuse(
+            &g->events, "a second :invoke before the first is completed, by process ", e->process);
     }
-    if (others > 0 && !g->first_pass) {
-        buf_printf(&g->r->warnings, "lines without an event are ignored: %zu, from line %zu on\n",
-                   others, first_other);
+    int err = read_operands(g, e, op);
+    op->version = NO_VERSION; /* only an answer tells it */
+    return err;
+}
+
+static int complete(struct reading *g, const struct event *e, int64_t now)
+{
+    struct register_op *op = map_remove(&g->open, e->process_hash);
+    if (op == NULL || op->function != e->function) {
+        return events_refuse(
+            &g->events, "this completes a request that was not invoked by process ", e->process);
+    }
+    op->end_line = e->line;
+    if (e->type == EVENT_INFO) {
+        return 0;
+    }
+    g->r->unknown--;
+    now = now > op->op.call ? now : op->op.call;
+    if (e->type == EVENT_FAIL) {
+        bool explained = e->has_error || !slice_eq(e->value, op->written);
+        g->hides_errors = g->hides_errors || (op->function != REGISTER_CAS && !explained);
+        op->failed = true;
+        op->op.end = op->function == REGISTER_CAS && !explained ? now : NO_RETURN;
+        return 0;
+    }
+    struct register_op invoked = *op;
+    op->op.end = now;
+    int err = read_operands(g, e, op);
+    bool other_key = op->key != invoked.key && invoked.key != 0;
+    if (err == 0 &&
+        (other_key || op->value.hash != invoked.value.hash ||
+         (op->function != REGISTER_READ && op->key != invoked.key) ||
+         (op->function == REGISTER_CAS && op->expected.hash != invoked.expected.hash))) {
+        return events_refuse(&g->events,
+                             "this request was invoked with another value: ", invoked.written);
     }
     return err;
 }
 
-static bool is_edn(struct mem *mem, struct slice text)
+static int pair_events(struct reading *g)
 {
-    struct datum_reader in = datum_reader_of(mem, text);
-    int c = datum_edn_peek(&in);
-    if (c == '[' || c == '(') {
-        in.rest = slice_from(in.rest, 1);
-        c = datum_edn_peek(&in);
+    int err = 0;
+    g->r->requests = g->r->unknown = 0;
+    g->ops.count = 0;
+    map_init(&g->open, g->r->mem);
+    for (size_t i = 0; i < g->events.list.count && err == 0; i++) {
+        const struct event *e = &g->events.list.items[i];
+        g->events.line = e->line;
+        err = (e->type == EVENT_INVOKE ? invoke : complete)(g, e,
+                                                            (int64_t)(g->by_time ? e->time : i));
     }
-    return c < 0 || c == '{' || c == ']' || c == ')' ||
-           (c == '#' && !slice_starts_with(in.rest, "# "));
+    map_fini(&g->open);
+    return err;
 }
 
-/* Drops the requests that say nothing about a register. With `compares`, a compare-and-swap that
- * has failed without an error stays. */
-static void drop_silent(struct reading *g, bool compares)
+/* Drops the requests that say nothing about a register, and returns true if there were any. With
+ * `compares`, a compare-and-swap that has failed without an error stays. */
+static bool drop_silent(struct reading *g, bool compares)
 {
-    size_t kept = 0;
-    for (size_t i = 0; i < g->ops.count; i++) {
+    size_t before = g->ops.count;
+    uint64_t nil_hash = datum_hash(&nil);
+    g->ops.count = 0;
+    for (size_t i = 0; i < before; i++) {
         const struct register_op *op = (const struct register_op *)g->ops.items[i];
         bool answered = op->op.end != NO_RETURN;
-        if (op->failed ? answered && compares : answered || op->function != REGISTER_READ) {
-            g->ops.items[kept++] = g->ops.items[i];
+        bool tells = answered && !(g->without_nils && op->expected.hash == nil_hash);
+        if (op->failed ? answered && compares : tells || op->function != REGISTER_READ) {
+            g->ops.items[g->ops.count++] = g->ops.items[i];
         }
     }
-    g->ops.count = kept;
+    return g->ops.count < before;
 }
 
-/* A history does not say how its register began, or why a :cas has failed. Says so if the violation
- * depends on one of these. Knossos's own tests use a register that begins with 0. */
-static void try_other_conventions(struct reading *g, bool edn, const struct datum *initial)
+/* Readings --------------------------------------------------------------------------------------*/
+
+/* Judges the requests once more. Returns true if they are linearizable now. */
+static bool passes_from(const struct reading *g, struct register_value initial)
 {
-    const struct datum zero = {.text = slice_str("0")};
-    struct recorded *r = g->r;
-    struct recorded other = *r;
-    size_t before = g->ops.count;
-    bool from_zero = edn && r->initial == NULL;
-    buf_init(&other.reason, r->mem);
-    drop_silent(g, false);
-    if (from_zero || g->ops.count < before) {
-        registers_judge(&other, g->ops.items, g->ops.count, value_of(from_zero ? &zero : initial));
+    struct recorded other = *g->r;
+    buf_init(&other.reason, other.mem);
+    registers_judge(&other, g->ops.items, g->ops.count, initial);
+    if (other.result != RECORDED_VIOLATED || initial.hash == g->initial.hash) {
+        g->r->result = other.result;
+        g->r->reason = other.reason;
     }
-    if (other.result == RECORDED_LINEARIZABLE && from_zero) {
-        r->result = other.result;
-        r->reason = other.reason;
+    return other.result == RECORDED_LINEARIZABLE;
+}
+
+static void judge_requests(struct reading *g)
+{
+    const struct datum zero = {.text = slice_str("0"), .source = slice_str("0")};
+    struct recorded *r = g->r;
+    (void)drop_silent(g, !g->hides_errors);
+    registers_judge(r, g->ops.items, g->ops.count, g->initial);
+    if (r->result == RECORDED_VIOLATED && drop_silent(g, false) && passes_from(g, g->initial)) {
+        buf_add_str(&r->warnings, "a :cas fails without an error, although the register has the "
+                                  "expected value; for Jepsen, :fail means only that it had no "
+                                  "effect\n");
+    }
+    /* The registers of Knossos's own tests, and of several tests of Jepsen, begin with 0. */
+    if (r->result == RECORDED_VIOLATED && r->initial == NULL && !g->shape.versioned &&
+        passes_from(g, value_of(&zero))) {
         buf_add_str(&r->warnings,
                     "this holds only if registers begin with 0; if not: --initial nil\n");
-    } else if (other.result == RECORDED_LINEARIZABLE) {
-        buf_add_str(&r->warnings,
-                    "this holds only if a :cas that failed without an error found another value\n");
     }
+}
+
+/* Returns the result of another reading of the same events; "undecided" if they do not fit it. */
+static enum recorded_result result_of(struct reading other)
+{
+    struct recorded r = *other.r;
+    buf_init(&r.reason, r.mem);
+    buf_init(&r.warnings, r.mem);
+    other.r = other.events.r = &r;
+    if (pair_events(&other) != 0) {
+        return RECORDED_UNDECIDED;
+    }
+    judge_requests(&other);
+    return r.result;
+}
+
+static void call_ambiguous(struct recorded *r, const char *why)
+{
+    struct buf reason = {.mem = r->mem};
+    buf_printf(&reason, "the history is ambiguous: %s%s", why, buf_cstr(&r->reason));
+    r->reason = reason;
+    r->result = RECORDED_UNDECIDED;
+}
+
+/* True if every event has a :time, and these are not in the order of the events. */
+static bool has_other_times(const struct events *events)
+{
+    bool other = false;
+    for (size_t i = 0; i < events->list.count; i++) {
+        if (events->list.items[i].time >= NO_RETURN) {
+            return false;
+        }
+        other = other || (i > 0 && events->list.items[i].time < events->list.items[i - 1].time);
+    }
+    return other;
+}
+
+static void try_other_readings(const struct reading *g, bool may_be_keyed)
+{
+    struct recorded *r = g->r;
+    struct reading keyed = *g;
+    struct reading timed = *g;
+    struct reading lenient = *g;
+    keyed.shape.keyed = timed.by_time = lenient.without_nils = true;
+    if (r->result == RECORDED_VIOLATED && may_be_keyed &&
+        result_of(keyed) == RECORDED_LINEARIZABLE) {
+        call_ambiguous(r, "it is linearizable if its values are [KEY VALUE] (--values keyed), but "
+                          "not if one register holds these pairs (--values plain):\n");
+    }
+    enum recorded_result by_time = r->result != RECORDED_UNDECIDED && has_other_times(&g->events)
+                                       ? result_of(timed)
+                                       : RECORDED_UNDECIDED;
+    if (r->result == RECORDED_VIOLATED && by_time == RECORDED_LINEARIZABLE) {
+        call_ambiguous(r, "it is linearizable in the order of :time, but not in the order of its "
+                          "events; sort them by :time, or remove :time:\n");
+    } else if (r->result == RECORDED_LINEARIZABLE && by_time == RECORDED_VIOLATED) {
+        buf_add_str(&r->warnings,
+                    "this holds only in the order of the events, not in that of "
+                    ":time; if one clock gave these times, sort the events by them\n");
+    } else if (r->result == RECORDED_VIOLATED && result_of(lenient) == RECORDED_LINEARIZABLE) {
+        buf_add_str(&r->warnings, "this holds only if a read of nil has found the register empty; "
+                                  "Knossos accepts such a read in any state\n");
+    }
+    if (r->result == RECORDED_VIOLATED && g->events.odd_field.len > 0) {
+        buf_printf(&r->warnings,
+                   "the field %.*s is ignored; if it names a register, call it :key\n",
+                   (int)g->events.odd_field.len, (const char *)g->events.odd_field.ptr);
+    }
+}
+
+static int read_options(struct reading *g)
+{
+    struct recorded *r = g->r;
+    struct slice text = slice_str(r->initial != NULL ? r->initial : "nil");
+    struct datum_reader in = datum_reader_of(r->mem, text);
+    const struct datum *initial = g->events.json ? datum_json(&in) : NULL;
+    if (initial == NULL || in.wrong != NULL || datum_edn_peek(&in) >= 0) {
+        in = datum_reader_of(r->mem, text);
+        initial = datum_edn(&in);
+    }
+    if (datum_edn_peek(&in) >= 0 || in.wrong != NULL) {
+        buf_add_str(&r->reason, "--initial is one value in EDN or JSON, such as 0 or nil");
+        return ERR_INVALID;
+    }
+    g->initial = value_of(initial);
+    if (r->values != NULL && !shape_named(r->values, &g->shape)) {
+        buf_add_str(&r->reason, "--values is plain, keyed, versioned or keyed-versioned");
+        return ERR_INVALID;
+    }
+    return 0;
 }
 
 int recorded_jepsen(struct recorded *r, struct slice text)
 {
-    struct reading g = {.r = r};
-    struct datum_reader in =
-        datum_reader_of(r->mem, slice_str(r->initial != NULL ? r->initial : "nil"));
-    const struct datum *initial = datum_edn(&in);
-    bool edn = is_edn(r->mem, text);
-    if (datum_edn_peek(&in) >= 0 || in.wrong != NULL) {
-        buf_add_str(&r->reason, "--initial is one value in EDN, such as 0 or nil");
+    struct reading g = {.events = {.r = r}, .r = r};
+    if (events_read(&g.events, text) != 0 || read_options(&g) != 0) {
         return ERR_INVALID;
     }
-    r->format = edn ? "Jepsen EDN" : "Jepsen log";
-    map_init(&g.open, r->mem);
-    for (int pass = 0; pass < 2; pass++) {
-        g.first_pass = pass == 0;
-        if ((edn ? read_edn : read_log)(&g, text) != 0) {
-            return ERR_INVALID;
-        }
+    const struct signs signs = find_signs(&g);
+    g.shape = r->values != NULL ? g.shape : shape_of(&signs);
+    if (pair_events(&g) != 0) {
+        return ERR_INVALID;
     }
     if (r->unknown == r->requests) {
         r->result = RECORDED_UNDECIDED;
         buf_add_str(&r->reason, "no request was answered");
         return 0;
     }
-    drop_silent(&g, !g.hides_errors);
-    registers_judge(r, g.ops.items, g.ops.count, value_of(initial));
-    if (r->result == RECORDED_VIOLATED) {
-        try_other_conventions(&g, edn, initial);
-    }
+    judge_requests(&g);
+    memset(&g.ops, 0, sizeof(g.ops)); /* each reading grows an array of its own */
+    try_other_readings(&g,
+                       r->values == NULL && !g.shape.keyed && !g.shape.versioned && !signs.keyless);
     return 0;
 }

@@ -2,15 +2,28 @@
 
 #include "base/array.h"
 #include "base/hash.h"
+#include "base/map.h"
 #include "base/sort.h"
 
 #define SHOWN_MAX 50 /* bytes of a value in a message */
 
+struct state {
+    struct register_value value;
+    int64_t version; /* at most one more than the cell's last version */
+};
+
 struct cell {
     struct search_model model;
     struct mem *mem;
-    ARRAY(struct register_value) values; /* the first value, and the one after each request */
+    ARRAY(struct state) states; /* the first one, and the one after each request */
+    int64_t last_version;       /* the highest that a request tells, or NO_VERSION */
+    struct map claims;          /* from a version to the answered write that has made it */
 };
+
+static uint64_t hash_of(const struct state *state)
+{
+    return state->value.hash + (uint64_t)state->version;
+}
 
 static void add_short(struct buf *out, struct slice text)
 {
@@ -22,20 +35,27 @@ static bool apply(struct search_model *model, const struct search_op *base, stru
 {
     struct cell *cell = (struct cell *)model;
     const struct register_op *op = (const struct register_op *)base;
-    struct register_value now = cell->values.items[cell->values.count - 1];
-    if (op->function != REGISTER_WRITE && (now.hash == op->expected.hash) == op->failed) {
+    struct state now = cell->states.items[cell->states.count - 1];
+    int64_t version = now.version + (!base->read_only && now.version <= cell->last_version);
+    if ((op->function != REGISTER_WRITE && (now.value.hash == op->expected.hash) == op->failed) ||
+        (op->version != NO_VERSION && op->version != version)) {
         if (why != NULL) {
             buf_add_str(why, "the register has the value ");
-            add_short(why, now.text);
+            add_short(why, now.value.text);
+        }
+        if (why != NULL && cell->last_version != NO_VERSION) {
+            buf_printf(why, " and the version %lld", (long long)now.version);
         }
         return false;
     }
-    if (base->end == NO_RETURN && op->value.hash == now.hash) {
+    bool useless = version == now.version ? op->value.hash == now.value.hash
+                                          : map_get(&cell->claims, (uint64_t)version) != NULL;
+    if (base->end == NO_RETURN && useless) {
         return false;
     }
-    now = base->read_only ? now : op->value;
-    *ARRAY_PUSH(cell->mem, cell->values) = now;
-    model->hash = now.hash;
+    now = (struct state){base->read_only ? now.value : op->value, version};
+    *ARRAY_PUSH(cell->mem, cell->states) = now;
+    model->hash = hash_of(&now);
     return true;
 }
 
@@ -43,8 +63,8 @@ static void undo(struct search_model *model, const struct search_op *op)
 {
     struct cell *cell = (struct cell *)model;
     (void)op;
-    cell->values.count--;
-    model->hash = cell->values.items[cell->values.count - 1].hash;
+    cell->states.count--;
+    model->hash = hash_of(&cell->states.items[cell->states.count - 1]);
 }
 
 static void describe(const struct search_op *base, struct buf *out)
@@ -70,19 +90,37 @@ static int compare_keys(const void *a, const void *b, void *ctx)
     return (x->key > y->key) - (x->key < y->key);
 }
 
-void registers_judge(struct recorded *r, struct search_op **ops, size_t count,
-                     struct register_value initial)
+static void judge_register(struct recorded *r, struct search_op **ops, size_t count,
+                           struct register_value initial)
 {
-    struct cell cell = {.model = {apply, undo, describe, initial.hash, 0}, .mem = r->mem};
-    const char *undecided = NULL;
-    *ARRAY_PUSH(r->mem, cell.values) = initial;
+    struct cell cell = {.model = {apply, undo, describe, initial.hash, 0},
+                        .mem = r->mem,
+                        .last_version = NO_VERSION};
+    *ARRAY_PUSH(r->mem, cell.states) = (struct state){initial, 0};
+    map_init(&cell.claims, r->mem);
+    for (size_t i = 0; i < count; i++) {
+        const struct register_op *op = (const struct register_op *)ops[i];
+        cell.last_version = op->version > cell.last_version ? op->version : cell.last_version;
+    }
     for (size_t i = 0; i < count; i++) {
         const struct register_op *op = (const struct register_op *)ops[i];
         ops[i]->read_only = op->function == REGISTER_READ || op->failed;
-        ops[i]->overwrites = op->function == REGISTER_WRITE;
+        ops[i]->overwrites = op->function == REGISTER_WRITE && cell.last_version == NO_VERSION;
         ops[i]->effect = hash64_mix(hash64_mix(op->function, op->expected.hash), op->value.hash);
         ops[i]->rank = ops[i]->end;
+        if (!ops[i]->read_only && op->version != NO_VERSION) {
+            (void)map_put(&cell.claims, (uint64_t)op->version, ops[i]);
+        }
     }
+    search_order(r, &cell.model, ops, count);
+    map_fini(&cell.claims);
+    mem_free(r->mem, cell.states.items);
+}
+
+void registers_judge(struct recorded *r, struct search_op **ops, size_t count,
+                     struct register_value initial)
+{
+    const char *undecided = NULL;
     sort_stable(ops, count, sizeof(void *), compare_keys, NULL, r->mem);
     r->result = RECORDED_LINEARIZABLE;
     buf_clear(&r->reason);
@@ -90,7 +128,7 @@ void registers_judge(struct recorded *r, struct search_op **ops, size_t count,
         while (end < count && compare_keys(&ops[first], &ops[end], NULL) == 0) {
             end++;
         }
-        search_order(r, &cell.model, ops + first, end - first);
+        judge_register(r, ops + first, end - first, initial);
         if (r->result == RECORDED_UNDECIDED) {
             undecided = mem_strdup(r->mem, buf_cstr(&r->reason), r->reason.len);
         }

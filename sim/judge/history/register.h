@@ -10,6 +10,8 @@ enum register_function {
     REGISTER_CAS
 };
 
+#define NO_VERSION (-1)
+
 struct register_value {
     uint64_t hash;
     struct slice text;
@@ -26,6 +28,8 @@ struct register_op {
     uint64_t key;                   /* which register; 0 if there is only one */
     struct register_value expected; /* what a read returns, or a compare-and-swap compares with */
     struct register_value value;    /* what a write or a compare-and-swap stores */
+    /* The number of writes that the register has had afterwards, or NO_VERSION. */
+    int64_t version;
 };
 
 /* Judges each register on its own, and sets r->result. A failed request among `ops` is a

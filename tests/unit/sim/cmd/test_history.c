@@ -45,7 +45,7 @@ static void test_mistakes_exit_2(void **state)
     assert_says("quorate: broken: line 2: ");
     write_file("twice", PUT_1 "\r{\"op\":\"put\",\"op\":\"get\"}");
     assert_int_equal(quorate("history check twice"), 2);
-    assert_says("line 3: a name is there twice");
+    assert_says("line 3: a key is there twice");
     write_file("legacy", PUT_1 "{\"op\":\"put\",\"key\":\"gr\xF6\"}\n");
     assert_int_equal(quorate("history check legacy"), 2);
     assert_says("quorate: legacy:2:22: byte 0xF6 is not UTF-8; save the file as UTF-8\n");
@@ -67,6 +67,12 @@ static void test_the_format_is_recognised_by_its_content(void **state)
                 "EDN\",\"requests\":1,\"answered\":1,\"unknown\":0,\"verdict\":\"violated\",");
     assert_int_equal(quorate("history check edn --initial 5"), 0);
     assert_int_equal(quorate("history check edn --max-steps 1"), 6);
+    write_file("json",
+               "[{\"process\": 0, \"type\": \"invoke\", \"f\": \"read\"},\n"
+               " {\"process\": 0, \"type\": \"ok\", \"f\": \"read\", \"value\": [1, 2.0]}]");
+    assert_int_equal(quorate("history check json --initial '[1, 2.0]'"), 0);
+    assert_says("; Jepsen JSON (");
+    assert_int_equal(quorate("history check json --initial 2 --values keyed"), 0);
     assert_int_equal(quorate("history check ."), 2);
     assert_says("this folder has no client-N/operations.json");
 }

@@ -81,9 +81,10 @@ size_t history_count(const struct history *history);
 /* Records that a member was started. After this start, its answers may show older states than its
  * earlier answers. */
 void history_started(struct history *history, uint64_t member, int64_t time_ns);
-/* Reads requests from text, one JSON object a line; history_read.c describes the format. Returns
- * ERR_INVALID with the line and the reason in `mistake`. */
-int history_read(struct history *history, struct slice text, struct buf *mistake) MUST_CHECK;
+/* Reads requests from JSON, as docs/histories.md describes it. Returns ERR_INVALID with the line
+ * and the reason in `mistake`. Appends a line to `warnings` for what it ignores. */
+int history_read(struct history *history, struct slice text, struct buf *mistake,
+                 struct buf *warnings) MUST_CHECK;
 
 enum history_result {
     HISTORY_LINEARIZABLE,

@@ -1,9 +1,9 @@
-/* Reads and judges histories that other tools have recorded: Jepsen's logs and EDN files of
- * registers, and reports of etcd's robustness tests. It knows neither the simulator nor files.
+/* Reads and judges histories that other tools have recorded: Jepsen's histories of registers, and
+ * reports of etcd's robustness tests. It knows neither the simulator nor files.
  *
- *   datum.c, edn.c   JSON and EDN values as trees
+ *   datum.c, edn.c   JSON and EDN values as trees; spelling.c says which are equal
  *   search.c         looks for an order of requests that a sequential model accepts
- *   jepsen.c         pairs Jepsen's invocations and completions; register.c is their model
+ *   jepsen_read.c    finds Jepsen's events, jepsen.c pairs them; register.c is their model
  *   etcd_read.c      reads a report; etcd_model.c is its model, etcd_judge.c prepares the search
  *
  * Everything is allocated from the caller's memory, which the caller frees as a whole. */
@@ -23,11 +23,12 @@ enum recorded_result {
     RECORDED_UNDECIDED
 };
 
-/* One judgement. The caller sets the first three fields and initialises the buffers. */
+/* One judgement. The caller sets the first four fields and initialises the buffers. */
 struct recorded {
     struct mem *mem;
     uint64_t steps_max;  /* of one search; its memory grows by at most 16 bytes a step */
     const char *initial; /* first value of Jepsen's registers, as EDN; NULL: not given */
+    const char *values;  /* the shape of their values, as in --values; NULL: not given */
     const char *format;  /* in words */
     enum recorded_result result;
     size_t requests;
@@ -37,7 +38,19 @@ struct recorded {
     struct buf warnings; /* one a line */
 };
 
-/* Judges a log or an EDN file of Jepsen. Returns ERR_INVALID with line and cause in `reason`. */
+enum recorded_notation {
+    NOTATION_REQUESTS,  /* JSON for history_read, or nothing */
+    NOTATION_ETCD_PART, /* one file of a report */
+    /* The others are Jepsen's. */
+    NOTATION_LOG,
+    NOTATION_JSON_LOG,
+    NOTATION_EDN,
+    NOTATION_JSON_EVENTS
+};
+
+enum recorded_notation recorded_notation(struct mem *mem, struct slice text);
+
+/* Judges a history of Jepsen. Returns ERR_INVALID with line and cause in `reason`. */
 int recorded_jepsen(struct recorded *r, struct slice text) MUST_CHECK;
 
 /* An operations.json or watch.json of a report. */

@@ -93,7 +93,7 @@ class Store:
                 "Output": answer, "Return": 10 * number + self.random.randrange(40)}
 
 
-def check(code, words, operations, responses=None, indent=None):
+def check(code, words, operations, responses=None, indent=None, edit=None):
     with tempfile.TemporaryDirectory() as name:
         for client in range(2):
             folder = pathlib.Path(name, f"client-{client}")
@@ -102,6 +102,8 @@ def check(code, words, operations, responses=None, indent=None):
         if responses:
             watch = {"Request": {"Key": "k", "WithPrefix": True, "Revision": 1}, "Responses": responses}
             (folder / "watch.json").write_text(json.dumps(watch))
+        if edit:
+            edit(folder / "operations.json")
         done = subprocess.run([sys.argv[1], "history", "check", name], capture_output=True, text=True)
     assert done.returncode == code and words in done.stdout + done.stderr, done
 
@@ -131,6 +133,12 @@ def main():
     check(0, "line 1: the field Novel is ignored", [{**operations[0], "Novel": 1}, *operations[1:]])
     check(2, "client-0/operations.json: line 2: Call has a value of the wrong type",
           [*operations[:2], {**operations[2], "Call": "now"}])
+    check(6, "the requests of client-1/operations.json are missing", operations, edit=lambda f: f.write_text("\n"))
+    check(6, "the requests of client-1 are missing", operations, edit=lambda f: f.rename(f.with_suffix(".gz")))
+    check(0, "client-1/operations.json is empty", operations[:1], edit=lambda f: f.write_text(""))
+    check(2, "client-1/operations.json: line 1: the JSON is malformed", operations, edit=lambda f: f.write_text("{\0"))
+    check(0, "\nlinearizable", operations,
+          edit=lambda f: f.write_text(json.dumps([json.loads(o, parse_int=float) for o in f.read_text().splitlines()])))
     check(6, "the store was not empty", operations[-10:])
 
 

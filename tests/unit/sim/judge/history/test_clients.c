@@ -43,7 +43,7 @@ static int try_read(const char *text, struct buf *mistake)
     for (size_t i = 0; i <= len; i++) {
         json[i] = (char)(text[i] == '\'' ? '"' : text[i]);
     }
-    return history_read(h, slice_str(json), mistake);
+    return history_read(h, slice_str(json), mistake, mistake);
 }
 
 /* Adds lines of JSON to the history. In `text`, ' stands for ". */
@@ -320,6 +320,52 @@ static void test_a_serializable_read_of_a_state_that_never_existed_is_reported(v
 
 /* Tests of the text form of histories. */
 
+#define GET "{'op':'get','key':'x','call':50,'return':60,"
+
+static void test_the_value_of_a_get_is_what_it_shows(void **state)
+{
+    (void)state;
+    add(GET "'value':null}" GET "'value':''}");
+    add("{'op':'put','key':'x','value':'1','call':10,'return':55}" GET "'value':'1'}");
+    add(GET "'value':'','kvs':[{'key':'x','value':'1'}]}");
+    add(GET "'expected':'7','value':'8','kvs':[{'key':'x','value':'1'}]}");
+    expect_good();
+    add(GET "'value':'2'}");
+    expect_bad("linearizability", "no-order", "x=2");
+}
+
+static void test_json_is_read_in_any_layout_and_spelling(void **state)
+{
+    (void)state;
+    add("[\n {\n  'client': 4, '\\u006fp': 'put', 'key': '\\u0078', 'value': '1', 'end': null,\n"
+        "  'call': 1e1, 'return': '20', 'revision': 2.0, 'member': 18446744073709551615},\n"
+        " {'op':'put','key':'x','value':'2','call':30,'return':null,'kvs':null}\n]\n");
+    add(GET "'revision':2,'kvs':[{'key':'x','value':'1','create':2,'mod':2,'version':1}]}");
+    expect_good();
+    assert_string_equal(verdict.methods, "by revisions linearizable, by values possible");
+}
+
+static void test_what_is_ignored_gets_one_warning(void **state)
+{
+    struct buf warnings = {.mem = mem_pool_mem(pool)};
+    (void)state;
+    assert_int_equal(
+        try_read(
+            "{'op':'put','key':'x','value':'1','call':1,'return':2,'deleted':0,'limited':false}\n"
+            "{'op':'put','key':'y','value':'1','call':1,'return':2,'serializable':true}\n"
+            "{'op':'put','key':'y','value':'1','call':1,'return':2,'serializable':true}\n" GET
+            "'end':'z','kvs':[{'key':'y','value':'1'},{'key':'x','value':'1'}]}\n"
+            "{'op':'get','key':'x','call':5,'value':'9'}",
+            &warnings),
+        0);
+    assert_string_equal(buf_cstr(&warnings),
+                        "line 2: serializable is ignored, except in a get\n"
+                        "line 4: kvs are not sorted by key; their order is not judged\n"
+                        "line 5: an answer without a return time is ignored\n");
+    buf_fini(&warnings);
+    expect_good();
+}
+
 static void test_malformed_lines_are_reported_with_their_number(void **state)
 {
     static const char *const bad[][2] = {
@@ -333,21 +379,39 @@ static void test_malformed_lines_are_reported_with_their_number(void **state)
         {"{'op':'get','key':'x','call':5,'outcome':'fine'}",
          "line 1: outcome is ok, refused or unknown"},
         {"{'op':'get','key':'x','call':-5}",
-         "line 1: a whole number from 0 to below 2^62 is expected"},
-        {"{'op':'get','key':7,'call':5}", "line 1: a string is expected"},
+         "line 1: call is a whole number from 0 to below 2^62, not -5"},
+        {"{'op':'get','key':7,'call':5}", "line 1: key is a string in quotes, not 7"},
         {"{'op':'get','key':'x','call':5,'colour':1}", "line 1: this name is not known: colour"},
         {"{'op':'get','key':'x','call':5,'kvs':[{'value':'1'}]}",
          "line 1: kvs are objects with a key"},
         {"{'op':'get','key':'x','call':5,'kvs':[{'key':'x','lease':1}]}",
-         "line 1: kvs have key, value, create, mod and version, and nothing else"},
-        {"{'op':'get','key':'x','call':5,'kvs':{}}", "line 1: an array is expected"},
-        {"{'op':'get','key':'x','call':5,'serializable':1}", "line 1: true or false is expected"},
+         "line 1: this name is not known in kvs: lease"},
+        {"{'op':'get','key':'x','call':5,'kvs':{}}", "line 1: kvs is an array, not {}"},
+        {"{'op':'get','key':'x','call':5,'serializable':1}",
+         "line 1: serializable is true or false, not 1"},
         {"{'op':'delete','key':'x','call':5,'return':6}",
-         "line 1: an answered delete tells how many keys it deleted"},
+         "line 1: an answered delete tells in `deleted` how many keys it deleted"},
         {"{'op':'put','key':'x','end':'y','value':'1','call':5}", "line 1: a put has no end"},
-        {"{'op':'put','key':'x','call':5} and", "line 1: a line is one JSON object"},
-        {"[]", "line 1: a line is one JSON object"},
-        {"put x 1", "line 1: a line is one JSON object"},
+        {"{'op':'put','key':'x','call':5} and", "line 1: the JSON is malformed or cut off"},
+        {"[1]", "line 1: a request is a JSON object, not 1"},
+        {"[{'op':'put','key':'x','call':5}\n",
+         "line 2: the history is cut off: its bracket is not closed"},
+        {"{'op':'get','key':'x','call':0.5}",
+         "line 1: call is a whole number from 0 to below 2^62, not 0.5"},
+        {GET "'value':'1','kvs':[]}", "line 1: value and kvs of this get differ"},
+        {GET "'value':'1','end':'y'}",
+         "line 1: a get with an end shows its keys in kvs, not in value"},
+        {GET "'kvs':[{'key':'x'}]}",
+         "line 1: a key in kvs has no value; gets of keys alone are not judged"},
+        {GET "'value':'2','expected':'1'}",
+         "line 1: value is ambiguous in a get with expected: what it found, or what it would have "
+         "put; add kvs with what it found"},
+        {"{'op':'put','key':'x','call':1}\n" GET "'value':''}",
+         "line 2: value is ambiguous as \"\" in a get, because a put writes \"\"; show the key in "
+         "kvs, or none"},
+        {"{'op':'put','key':'x','call':1,'expected':null}",
+         "line 1: expected is ambiguous as null: write \"\" if the key must not exist, and leave "
+         "it out for a plain put"},
     };
     (void)state;
     for (size_t i = 0; i < sizeof(bad) / sizeof(bad[0]); i++) {
@@ -383,6 +447,9 @@ int main(void)
         unit(test_a_restarted_member_may_return_an_older_revision),
         unit(test_a_read_of_a_write_not_yet_called_is_reported),
         unit(test_a_serializable_read_of_a_state_that_never_existed_is_reported),
+        unit(test_the_value_of_a_get_is_what_it_shows),
+        unit(test_json_is_read_in_any_layout_and_spelling),
+        unit(test_what_is_ignored_gets_one_warning),
         unit(test_malformed_lines_are_reported_with_their_number),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -42,7 +42,7 @@ static void test_a_black_box_that_rejects_what_the_witness_accepts_fails_the_run
     struct buf mistake;
     (void)state;
     buf_init(&mistake, mem_pool_mem(pool));
-    assert_int_equal(history_read(h, slice_str(text), &mistake), 0);
+    assert_int_equal(history_read(h, slice_str(text), &mistake, &mistake), 0);
     clients_check(h, &limits, &v);
     assert_int_equal(v.result, HISTORY_LINEARIZABLE);
     mistaken = true;

@@ -1,0 +1,18 @@
+if(NOT QUORATE_NATIVE)
+    return()
+endif()
+
+add_compile_definitions(_GNU_SOURCE)
+add_library(file_guests INTERFACE)
+target_link_libraries(file_guests INTERFACE native)
+# The programs that the tests run. Sanitizers and counters need more of a kernel than the stub has.
+foreach(name calls steps)
+    add_executable(file_guest_${name} guest_${name}.c)
+    get_target_property(options file_guest_${name} COMPILE_OPTIONS)
+    list(FILTER options EXCLUDE REGEX "sanitize|coverage")
+    set_target_properties(file_guest_${name} PROPERTIES COMPILE_OPTIONS "${options}" LINK_OPTIONS -pthread)
+    string(TOUPPER GUEST_${name} macro)
+    target_compile_definitions(file_guests INTERFACE ${macro}="$<TARGET_FILE:file_guest_${name}>")
+    add_dependencies(file_guests file_guest_${name})
+endforeach()
+quorate_tests(LIBS file_guests SUPPORT guest.c)

@@ -265,14 +265,14 @@ static void limit_to_real(const struct target *target, struct scenario *s, struc
 
 void target_limit_nemesis(const struct target *target, struct scenario *s, struct buf *removed)
 {
-    /* Replaced directories and silent faults of disks need the disk budget, which needs to know the
-     * entries of each log. */
+    /* Only the entries of each log would tell whether a cluster has to survive a replaced directory
+     * or a silent fault of a disk. And etcd's database has no checksums. */
     const uint32_t replaced = BIT(DRAW_STALE_START) | BIT(DRAW_FOREIGN_START) |
                               BIT(DRAW_EMPTY_START) | BIT(DRAW_OLD_START);
     struct nemesis_spec *n = s->nemesis;
     uint32_t noticed = 0;
     for (enum disk_fault_kind kind = 0; kind < DISK_FAULT_COUNT; kind++) {
-        noticed |= disk_fault_is_silent(kind) ? 0 : BIT(kind);
+        noticed |= disk_fault_is_silent(kind) && !s->unbounded ? 0 : BIT(kind);
     }
     if (!target->simulated) {
         limit_to_real(target, s, removed);

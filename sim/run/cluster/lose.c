@@ -1,6 +1,33 @@
 /* Decides which members may lose their data, and which may be removed. */
 #include "impl.h"
 
+/* True if the member's disk may have lost or damaged durable data. */
+static bool is_damaged(const struct member *m)
+{
+    return m->view->on_damaged_disk || !machine_disk_is(m->host, DISK_IS_SOUND) ||
+           machine_disk_totals(m->host).losses != m->disk_losses;
+}
+
+/* The budget for members whose logs cannot be seen: a quorum of the other voters has undamaged
+ * disks. These may still lack the newest entries. */
+static bool others_are_undamaged(const struct cluster *cluster, size_t member, struct buf *who)
+{
+    const struct oracle_config *newest = &cluster->journal->newest;
+    size_t good = 0;
+    for (size_t i = 0; i < newest->voter_count; i++) {
+        size_t k = journal_find_member(cluster->journal, newest->voters[i]);
+        const struct member *m = k != SIZE_MAX && k != member ? &cluster->members[k] : NULL;
+        good += m != NULL && m->host != NULL && !m->view->wiped && !is_damaged(m);
+    }
+    size_t quorum = oracle_quorum(newest->voter_count);
+    if (who != NULL) {
+        buf_printf(who, "%zu of the voters beside %s %s; quorum is %zu", good,
+                   cluster->members[member].spec->name,
+                   good == 1 ? "has an undamaged disk" : "have undamaged disks", quorum);
+    }
+    return good >= quorum;
+}
+
 /* Tells the checks of all epochs which disks may have lost or damaged durable data, and returns the
  * member's place in the check of the newest epoch. */
 static const struct check_place *with_damage(struct cluster *cluster, size_t member)
@@ -8,11 +35,8 @@ static const struct check_place *with_damage(struct cluster *cluster, size_t mem
     const struct epoch *newest = &cluster->journal->epochs.items[epoch_newest(cluster->journal)];
     for (size_t i = 0; i < cluster->member_count; i++) {
         const struct member *m = &cluster->members[i];
-        const struct machine *disk = m->host != NULL ? m->host : NULL;
-        for (size_t e = 0; e < cluster->journal->epochs.count && disk != NULL; e++) {
-            check_damaged(cluster->journal->epochs.items[e].places[i],
-                          m->view->on_damaged_disk || !machine_disk_is(disk, DISK_IS_SOUND) ||
-                              machine_disk_totals(disk).losses != m->disk_losses);
+        for (size_t e = 0; e < cluster->journal->epochs.count && m->host != NULL; e++) {
+            check_damaged(cluster->journal->epochs.items[e].places[i], is_damaged(m));
         }
     }
     return newest->places[member];
@@ -20,11 +44,17 @@ static const struct check_place *with_damage(struct cluster *cluster, size_t mem
 
 bool cluster_can_lose(struct cluster *cluster, size_t member, struct buf *who)
 {
+    if (journal_is_polled(cluster->journal)) {
+        return others_are_undamaged(cluster, member, who);
+    }
     return check_can_lose(with_damage(cluster, member), who);
 }
 
 bool cluster_can_forget(struct cluster *cluster, size_t member, struct buf *who)
 {
+    if (journal_is_polled(cluster->journal)) {
+        return others_are_undamaged(cluster, member, who);
+    }
     return check_can_forget(with_damage(cluster, member), who);
 }
 

@@ -114,6 +114,11 @@ static void draw_power_shares(struct nemesis *nemesis, uint64_t set)
         *shares[(first + i) % 3] = (uint32_t)quarters * 250000;
         left -= quarters;
     }
+    if (journal_is_etcd(nemesis->journal) && !nemesis->scenario->unbounded) {
+        /* etcd takes only sectors of zeros for a torn write, and refuses other bytes as corrupt. */
+        fault.tear_ppm += fault.trash_ppm;
+        fault.trash_ppm = 0;
+    }
     fault.name_drop_ppm = (uint32_t)ONE_OF(rng, 0, 500000, 1000000);
     struct step *step = nemesis_step(nemesis, NEMESIS_POWER_OFF, ACTION_DISK, &index);
     step->duration = (struct range){.present = true, .low = MS_NS, .high = MS_NS};

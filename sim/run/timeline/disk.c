@@ -5,7 +5,8 @@
  * counts as one that holds no entry (check_damaged in check/check.h). With `budget: survivable` a
  * recurring step, or one that `nemesis` has drawn, skips a member if the other voters would not
  * hold every committed entry. Any other step is always carried out; if it exceeds the budget, the
- * output says so. */
+ * output says so. The logs of an unmodified program cannot be seen, so its budget counts disks
+ * instead of entries (cluster/lose.c). */
 
 #include "base/assert.h"
 #include "impl.h"
@@ -20,6 +21,11 @@
  * fault is meant for other files, or if these two are too short. */
 static bool place_corruption(const struct member *m, struct disk_fault *fault)
 {
+    if (journal_is_polled(m->cluster->journal)) {
+        /* The records are not known, so the disk chooses among the written bytes. */
+        fault->file = fault->file != NULL ? fault->file : "wal";
+        return true;
+    }
     for (size_t i = 0; i < 2; i++) {
         const struct log_file *log = &m->logs[i];
         uint64_t below = i == 0 ? log->covered : log->end;

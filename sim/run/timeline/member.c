@@ -70,12 +70,14 @@ static void trace_printed(struct timeline *t, const struct member *m, struct sli
 }
 
 /* True if the member will refuse its log at each start: the log is an earlier state, or it is
- * corrupt because an earlier process read wrong data from the disk and wrote after it. */
+ * corrupt because an earlier process read wrong data from the disk and wrote after it. etcd has
+ * many texts for that, so each of its exits on such a disk counts. */
 static bool rejects_log(const struct member *m, const char *why)
 {
     bool misled = m->view->on_damaged_disk && machine_disk_is(m->host, DISK_IS_SOUND);
     return strstr(why, "this member has an earlier state of its log") != NULL ||
-           (misled && strstr(why, err_text(ERR_CORRUPT)) != NULL);
+           (misled &&
+            (journal_is_etcd(m->cluster->journal) || strstr(why, err_text(ERR_CORRUPT)) != NULL));
 }
 
 static void exited(struct timeline *t, struct member *m)

@@ -138,6 +138,19 @@ struct search {
     uint64_t offset;
 };
 
+/* Returns the offset after the last durable byte that is not zero. */
+static uint64_t written_end(const struct inode *file)
+{
+    for (size_t page = file->page_count; page-- > 0;) {
+        for (size_t at = PAGE_BYTES; file->pages[page] != NULL && at > 0; at--) {
+            if (file->pages[page][at - 1] != 0) {
+                return (uint64_t)page * PAGE_BYTES + at;
+            }
+        }
+    }
+    return 0;
+}
+
 static uint64_t corruptible(const struct search *s, const struct inode *file)
 {
     const struct disk_fault *what = &s->fault->what;
@@ -145,6 +158,7 @@ static uint64_t corruptible(const struct search *s, const struct inode *file)
     if (what->offset != DISK_ANYWHERE) {
         return what->offset < end && what->bytes <= end - what->offset ? 1 : 0;
     }
+    end = what->below == DISK_ANYWHERE ? written_end(file) : end;
     return what->bytes <= end ? end - what->bytes + 1 : 0;
 }
 

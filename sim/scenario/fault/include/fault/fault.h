@@ -102,7 +102,8 @@ struct disk_fault {
     int64_t high_ns;
     /* CORRUPT: where the corrupt bytes begin in the file; DISK_ANYWHERE: at a random place */
     uint64_t offset;
-    /* CORRUPT: only bytes before this offset are corrupted; DISK_ANYWHERE: no limit */
+    /* CORRUPT: only bytes before this offset are corrupted; DISK_ANYWHERE: at a random place, not
+     * the zeros at the end of a file, which may only be allocated */
     uint64_t below;
     uint32_t drop_ppm;
     uint32_t tear_ppm;

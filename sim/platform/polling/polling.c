@@ -7,6 +7,7 @@
 #include "poller.h"
 
 #define INTERVAL_NS (40 * MS_NS)
+#define QUIET_NS    SEC_NS
 #define WAIT_MAX_NS (100 * MS_NS)
 
 static void ask(struct polled_process *process)
@@ -18,6 +19,16 @@ static void ask(struct polled_process *process)
     process->wake(process);
 }
 
+/* True if the last poll has succeeded, and another one would show the same. */
+static bool is_fresh(struct polled_process *process)
+{
+    int64_t now_ns = process->polling->engine->now_ns;
+    bool fresh = process->is_quiet != NULL && process->is_quiet(process) && !process->asking &&
+                 process->fresh_ns >= process->asked_ns && now_ns < process->asked_ns + QUIET_NS;
+    process->fresh_ns = fresh ? now_ns : process->fresh_ns;
+    return fresh;
+}
+
 /* All members are asked at the same moments, which saves turns of the platform's loop. */
 static void on_tick(struct engine_event *event)
 {
@@ -25,7 +36,7 @@ static void on_tick(struct engine_event *event)
     int64_t now_ns = polling->engine->now_ns;
     list_each (it, &polling->processes) {
         struct polled_process *process = container_of(it, struct polled_process, link);
-        if (!process->asking && !process->paused) {
+        if (!is_fresh(process) && !process->asking && !process->paused) {
             engine_cancel(polling->engine, &process->answer);
             ask(process);
         }
@@ -92,6 +103,7 @@ void polling_add(struct polling *polling, struct polled_process *process,
 {
     *process =
         (struct polled_process){.wake = process->wake,
+                                .is_quiet = process->is_quiet,
                                 .view.observer = observer,
                                 .polling = polling,
                                 .poller = poller_new(polling->engine->mem, ports, on_done, process),
@@ -129,10 +141,14 @@ void polling_turn(struct polled_process *process, struct env *env)
     poller_ask(process->poller, env, may_leave(process));
 }
 
-void polling_hurry(struct polled_process *process)
+/* Has the process asked again as soon as possible. */
+static void hurry(struct polled_process *process)
 {
+    if (is_fresh(process)) {
+        return;
+    }
     process->hurried = true;
-    if (process->poller != NULL && !process->asking && !process->paused) {
+    if (!process->asking && !process->paused) {
         engine_set(process->polling->engine, &process->answer, process->polling->engine->now_ns);
     }
 }
@@ -170,7 +186,7 @@ void polling_wait(struct polling *polling, struct polling_wait *wait)
     list_push_back(&polling->waits, &wait->link);
     engine_set(polling->engine, &wait->over, wait->since_ns + WAIT_MAX_NS);
     list_each (it, &polling->processes) {
-        polling_hurry(container_of(it, struct polled_process, link));
+        hurry(container_of(it, struct polled_process, link));
     }
     end_waits(polling);
 }

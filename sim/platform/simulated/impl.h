@@ -25,12 +25,24 @@ struct simulated_machine {
     struct host *host;
 };
 
+/* What shows that the state of a member may have changed; see quiet.c. Each sign counts until a
+ * time. */
+struct signs {
+    int64_t recent_ns; /* how long a message counts */
+    int64_t leader_until_ns;
+    int64_t voter_until_ns[MEMBERS_MAX]; /* in the order of the polled configuration */
+    int64_t disk_until_ns;
+    uint64_t disk_requests;
+    index_t commit; /* the highest that a leader has told it */
+};
+
 struct simulated_task {
     struct task task;
     struct node *node;
     /* A member that is an unmodified program. */
     struct polled_process polled;
     struct task *poller; /* NULL: the task was never such a member */
+    struct signs signs;
     uint16_t client_port;
     uint16_t peer_port;
     void (*message)(struct observer *observer, const struct etcd_message *message, bool sent);
@@ -52,6 +64,12 @@ void simulated_report_end(struct simulated_task *t, int exit_code);
 /* messages.c */
 /* Returns the tap that passes on the Raft messages of members that are stock etcd. */
 struct native_tap *messages_tap(struct simulated *sim);
+
+/* quiet.c */
+void quiet_begin(struct simulated_task *t, int64_t election_ns);
+/* To be called with each message that the member receives. */
+void quiet_note_message(struct simulated_task *t, const struct etcd_message *m);
+bool quiet_member(struct polled_process *polled);
 
 /* unmodified.c */
 void unmodified_open(struct simulated *sim, const struct target *target);

@@ -19,6 +19,9 @@ static void on_message(void *data, enum rafthttp_side sender, const struct etcd_
         t->message(t->polled.view.observer, m, sent);
     }
     view_message(&t->polled.view, m, sent);
+    if (!sent) {
+        quiet_note_message(t, m);
+    }
 }
 
 /* Returns NULL for a connection of a client, also of the member's own JSON gateway. */

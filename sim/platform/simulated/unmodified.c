@@ -58,22 +58,34 @@ static void begin_poller(struct env *env)
     (void)env;
 }
 
-/* Reads the first URL of the last flag that begins with `prefix`. */
+/* Returns the rest of the last argument that begins with `prefix`; empty: there is none. */
+static struct slice flag_value(const struct node_start *start, const char *prefix)
+{
+    for (size_t i = start->arg_count; i-- > 0;) {
+        if (slice_starts_with(slice_str(start->args[i]), prefix)) {
+            return slice_str(start->args[i] + strlen(prefix));
+        }
+    }
+    return slice_str("");
+}
+
+/* Reads the first URL of a flag. */
 static bool listen_url(const struct task *task, const struct node_start *start, const char *prefix,
                        struct url *url)
 {
-    for (size_t i = start->arg_count; i-- > 0;) {
-        struct slice arg = slice_str(start->args[i]);
-        if (slice_starts_with(arg, prefix)) {
-            struct slice urls = slice_from(arg, strlen(prefix));
-            bool valid = url_parse(slice_cut(&urls, ','), url) == 0;
-            if (valid && strcmp(url->host, "0.0.0.0") == 0) {
-                fmt(url->host, sizeof(url->host), "%s", task->machine->address);
-            }
-            return valid;
-        }
+    struct slice urls = flag_value(start, prefix);
+    bool valid = url_parse(slice_cut(&urls, ','), url) == 0;
+    if (valid && strcmp(url->host, "0.0.0.0") == 0) {
+        fmt(url->host, sizeof(url->host), "%s", task->machine->address);
     }
-    return false;
+    return valid;
+}
+
+static int64_t election_ns(const struct node_start *start)
+{
+    uint64_t ms = 0;
+    bool given = slice_to_u64(flag_value(start, "--election-timeout="), &ms) == 0 && ms < INT32_MAX;
+    return given ? (int64_t)ms * MS_NS : SEC_NS;
 }
 
 /* The poller runs on the member's machine, so that no fault of a link lies between them. */
@@ -102,7 +114,9 @@ static void start_poller(struct simulated_task *t, const struct node_start *memb
     ASSERT(err == 0);
     t->client_port = client.port;
     t->peer_port = peer.port;
+    quiet_begin(t, election_ns(member));
     t->polled.wake = wake_poller;
+    t->polled.is_quiet = quiet_member;
     polling_add(&sim->polling, &t->polled,
                 &(struct polled_ports){client.host, peer.host, client.port, peer.port},
                 member->observer);

@@ -18,6 +18,13 @@ void trace_release(struct run *run)
     run->held.count = 0;
 }
 
+/* The timer of an unmodified program fires for each of its turns, and says nothing of its cause. */
+static bool is_noise(const struct run *run, const struct task *node, const struct engine_line *line)
+{
+    return node->hidden ||
+           (journal_is_unmodified(run->journal) && strcmp(line->kind, "timer") == 0);
+}
+
 void trace_line(struct engine_sink *sink, const struct engine_line *line)
 {
     struct run *run = container_of(sink, struct run, engine_sink);
@@ -28,7 +35,7 @@ void trace_line(struct engine_sink *sink, const struct engine_line *line)
         real_keep_line(run, line);
         return;
     }
-    if (node != NULL && node->hidden) {
+    if (node != NULL && is_noise(run, node, line)) {
         return;
     }
     if (run->journal->record != NULL) {

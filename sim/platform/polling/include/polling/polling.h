@@ -29,6 +29,9 @@ struct polled_ports {
 struct polled_process {
     /* Set by the platform. `wake` has to call polling_turn in a turn of the member's node. */
     void (*wake)(struct polled_process *process);
+    /* True if its state has not changed since the last poll, as far as the platform can tell. It is
+     * then asked only once a second. May be NULL. */
+    bool (*is_quiet)(struct polled_process *process);
     bool paused;
     /* May be read. */
     struct view view;
@@ -64,8 +67,6 @@ void polling_add(struct polling *polling, struct polled_process *process,
 /* To be called when the process has ended, and its node has no further turns. */
 void polling_remove(struct polled_process *process);
 void polling_turn(struct polled_process *process, struct env *env);
-/* Has the process asked again as soon as possible. */
-void polling_hurry(struct polled_process *process);
 
 /* To be called with each event of a client's calls. */
 void polling_note_call(struct polling *polling, const struct client_event *event);

@@ -12,9 +12,10 @@
 #include "shrink/blame.h"
 #include "subject.h"
 
-#define SEEDS_MAX   10000
-#define LIMIT_NS    (120 * SEC_NS)
-#define STEPS_SHOWN 5 /* between two moments */
+#define SEEDS_MAX           10000
+#define LIMIT_NS            (120 * SEC_NS)
+#define UNMODIFIED_LIMIT_NS (10 * MIN_NS)
+#define STEPS_SHOWN         5 /* between two moments */
 
 struct blaming {
     struct subject subject;
@@ -88,7 +89,7 @@ static void tell_moments(const struct blaming *b)
     } else if (blame->moments.count > 0 && m[0].fails > 0) {
         cmd_say(stdout, "; that was likely when the timeline began");
     } else {
-        cmd_say(stdout, "; the CPU time was over before that was explained (--time)");
+        cmd_say(stdout, "; the time was over before that was explained (--time)");
     }
     cmd_say(stdout, "\n");
     if (blame->steps > 0) {
@@ -189,7 +190,8 @@ static int blame(struct blaming *b)
     buf_init(&why, b->blame.mem);
     b->blame.seeds = b->seeds;
     b->blame.jobs = b->jobs;
-    b->blame.limit_ns = b->limit_ns;
+    int64_t usual_ns = options.target != NULL ? UNMODIFIED_LIMIT_NS : LIMIT_NS;
+    b->blame.limit_ns = b->limit_ns != 0 ? b->limit_ns : usual_ns;
     b->blame.build = BUILD_ID;
     b->blame.progress = isatty(STDERR_FILENO) != 0 ? on_progress : NULL;
     int err = blame_run(&b->blame, b->subject.s, &options, &why);
@@ -210,7 +212,7 @@ static int blame(struct blaming *b)
 
 static int run(const struct command *command, int count, char **words)
 {
-    struct blaming b = {.seeds = 20, .jobs = cmd_processors(SHRINK_JOBS_MAX), .limit_ns = LIMIT_NS};
+    struct blaming b = {.seeds = 20, .jobs = cmd_processors(SHRINK_JOBS_MAX)};
     int code = EXIT_INVALID;
     int named = command_parse(command, &b, count, words);
     if (named < 0) {
@@ -242,7 +244,8 @@ static const struct option options[] = {
      .value = "TIME",
      .time = true,
      .at = offsetof(struct blaming, limit_ns),
-     .text = "stop after this much CPU time of each worker; 120s without it"},
+     .text = "stop after this much CPU time of each worker; 120s without it. On sim:etcd\n"
+             "and real processes it is time by the clock: 10m"},
     {.name = "--json",
      .at = offsetof(struct blaming, json),
      .text = "print one JSON object and nothing else"},

@@ -245,8 +245,8 @@ static const struct option options[] = {
     {.name = "--seeds",
      .value = "A..B",
      .take = campaign_take_seeds,
-     .text = "run every scenario with each of these seeds; the simulator needs it, real\n"
-             "processes take seed 1, or with --time as many as fit"},
+     .text = "run every scenario with each of these seeds; sim needs it. On other platforms\n"
+             "the default is seed 1, or with --time as many as fit"},
     PLATFORM_OPTIONS(struct running, platforms),
     {.name = "--jobs",
      .value = "N",
@@ -323,5 +323,5 @@ const struct command command_campaign = {
     .options = options,
     .exits = exits_of_verdicts,
     .examples = "quorate campaign scenarios --seeds 1..100 --db night.db --junit night.xml\n"
-                "quorate campaign scenarios/etcd --on etcd",
+                "quorate campaign scenarios/etcd --on sim:etcd --seeds 1..20",
     .run = run};

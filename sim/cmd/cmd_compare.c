@@ -237,8 +237,8 @@ static const struct option options[] = {
     {.name = "--seeds",
      .value = "A..B",
      .take = campaign_take_seeds,
-     .text = "run every case with each of these seeds; without it 1..100, or 1..5 if real\n"
-             "processes take part"},
+     .text = "run every case with each of these seeds; without it 1..100, on sim:etcd 1..10,\n"
+             "and 1..5 if real processes take part"},
     PLATFORM_OPTIONS(struct comparing, platforms),
     {.name = "--during",
      .value = "A..B",

@@ -14,9 +14,10 @@
 #include "shrink/shrink.h"
 #include "subject.h"
 
-#define SEEDS_MAX     100
-#define LIMIT_NS      (120 * SEC_NS)
-#define REAL_LIMIT_NS (20 * MIN_NS)
+#define SEEDS_MAX           100
+#define LIMIT_NS            (120 * SEC_NS)
+#define UNMODIFIED_LIMIT_NS (10 * MIN_NS)
+#define REAL_LIMIT_NS       (20 * MIN_NS)
 
 struct shrinker {
     struct subject subject;
@@ -198,7 +199,9 @@ static int shrink(struct shrinker *s)
     buf_init(&why, s->shrink.mem);
     s->shrink.seeds = s->seeds;
     s->shrink.jobs = s->jobs;
-    int64_t usual_ns = options.target != NULL ? REAL_LIMIT_NS : LIMIT_NS;
+    int64_t usual_ns = options.target == NULL           ? LIMIT_NS
+                       : target_is_real(options.target) ? REAL_LIMIT_NS
+                                                        : UNMODIFIED_LIMIT_NS;
     s->shrink.limit_ns = s->limit_ns != 0 ? s->limit_ns : usual_ns;
     s->shrink.build = BUILD_ID;
     s->shrink.path = s->out;
@@ -263,7 +266,8 @@ static const struct option options[] = {
      .value = "TIME",
      .time = true,
      .at = offsetof(struct shrinker, limit_ns),
-     .text = "stop after this much CPU time of each worker; 120s without it"},
+     .text = "stop after this much CPU time of each worker; 120s without it. On sim:etcd\n"
+             "and real processes it is time by the clock: 10m and 20m"},
     {.name = "--json",
      .at = offsetof(struct shrinker, json),
      .text = "print one JSON object, which also has the scenario"},

@@ -7,7 +7,7 @@
 #define PLATFORMS_MAX 8
 
 struct platforms {
-    const char *on;    /* the value of --on; NULL: the simulator */
+    const char *on;    /* the value of --on; NULL: sim */
     const char *flags; /* the values of --flag, joined by commas; NULL: none */
     const struct target *targets[PLATFORMS_MAX]; /* NULL stands for the built-in server */
     size_t count;

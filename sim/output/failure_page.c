@@ -295,18 +295,22 @@ static void page_states(const struct journal *journal, const struct failure *f, 
     while (out->len < start + 26) {
         buf_add_u8(out, ' ');
     }
-    buf_printf(out, "%5s  %-13s %7s %7s %7s %7s  %s\n", "term", "role", "log", "commit", "applied",
-               "synced", "config");
+    bool logs = !journal_is_polled(journal);
+    buf_printf(out, "%5s  %-13s%s %7s %7s%s  %s\n", "term", "role", logs ? "     log" : "",
+               "commit", "applied", logs ? "  synced" : "", "config");
     for (size_t i = 0; i < journal->member_count; i++) {
         struct record_state s =
             past ? record_state_at(journal, i, f->event) : record_state_now(journal, i);
         if (s.word == NULL) {
             continue;
         }
-        buf_printf(out, "    %-21.21s %5llu  %-13s %7llu %7llu %7llu %7llu  ",
-                   journal->members[i].spec->name, (unsigned long long)s.term, s.word,
-                   (unsigned long long)s.last, (unsigned long long)s.commit,
-                   (unsigned long long)s.applied, (unsigned long long)s.durable);
+        buf_printf(out, "    %-21.21s %5llu  %-13s", journal->members[i].spec->name,
+                   (unsigned long long)s.term, s.word);
+        const index_t indexes[] = {s.last, s.commit, s.applied, s.durable};
+        for (size_t k = logs ? 0 : 1; k < (logs ? 4 : 3); k++) {
+            buf_printf(out, " %7llu", (unsigned long long)indexes[k]);
+        }
+        buf_add_str(out, "  ");
         page_config(journal, s.config, out);
         buf_add_str(out, "\n");
     }

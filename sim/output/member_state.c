@@ -33,23 +33,34 @@ static void state_process(const struct journal *journal, const struct member_vie
     buf_add_str(out, "\n");
 }
 
-static void state_raft(const struct journal *journal, const struct member_view *m, struct buf *out)
+static void state_log(const struct journal *journal, const struct member_view *m, struct buf *out)
 {
     const struct record_member *r = &journal->record->members[m->index];
-    buf_printf(out, "  term       %llu\n  role       %s, leader ", U(m->term),
-               m->running ? obs_role_name(m->role) : "none");
-    add_name(journal, m->leader, out);
-    buf_add_str(out, "\n  vote       for ");
+    buf_add_str(out, "  vote       for ");
     add_name(journal, m->vote, out);
     buf_printf(out, " in term %llu; durable: for ", U(m->vote_term));
     add_name(journal, r->hard_vote, out);
     buf_printf(out, " in term %llu\n", U(r->hard_term));
     buf_printf(out, "  log        %llu..%llu, durable through %llu (term %llu), snapshot at %llu\n",
                U(r->first), U(r->last), U(r->durable), U(r->durable_term), U(r->snapshot));
+}
+
+static void state_raft(const struct journal *journal, const struct member_view *m, struct buf *out)
+{
+    buf_printf(out, "  term       %llu\n  role       %s, leader ", U(m->term),
+               m->running ? obs_role_name(m->role) : "none");
+    add_name(journal, m->leader, out);
+    buf_add_str(out, "\n");
+    if (!journal_is_polled(journal)) {
+        state_log(journal, m, out);
+    }
     buf_printf(out, "  commit     %llu (largest of any member: %llu)\n", U(m->commit),
                U(journal->commit_max));
-    buf_printf(out, "  applied    %llu, revision %lld, state %016llx%s\n", U(m->applied),
-               (long long)m->revision, U(m->state_hash),
+    buf_printf(out, "  applied    %llu, revision %lld", U(m->applied), (long long)m->revision);
+    if (!journal_is_polled(journal)) {
+        buf_printf(out, ", state %016llx", U(m->state_hash));
+    }
+    buf_printf(out, "%s\n",
                m->replaying  ? ", replaying its log"
                : m->fetching ? ", fetching earlier committed entries"
                              : "");

@@ -162,8 +162,10 @@ static void read_command(struct reading *g)
     store_run_command(s->path, s->scenario, (uint64_t)s->seed, &out);
     begin(g, "SELECT knobs ->> 'platform', knobs ->> 'flags', knobs ->> 'until_ns' FROM run "
              "WHERE run = ? AND json_valid(knobs)");
+    s->clock = "simulated";
     while (next(g)) {
         if (*text(g, 0) != '\0') {
+            s->clock = slice_starts_with(slice_str(text(g, 0)), "sim:") ? s->clock : "real";
             buf_add_str(&out, " --on ");
             text_shell_word(&out, text(g, 0));
         }

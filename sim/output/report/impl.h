@@ -52,6 +52,7 @@ struct summary {
     const char *fingerprint;
     const char *reason;
     const char *trace_hash;
+    const char *clock;   /* "simulated", or "real" for a run on real processes */
     const char *command; /* the shell command that repeats the run */
     int64_t events;
     int64_t ops;

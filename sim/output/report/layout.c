@@ -331,5 +331,6 @@ void figure_init(struct figure *f, const struct report *r)
     lay_marks(f, "Violations", &f->violations);
     f->axis = f->y + 6;
     f->y = f->axis + 40;
-    figure_put(&f->small, FIGURE_LEFT - 24, f->axis + 14, "simulated time");
+    figure_put(&f->small, FIGURE_LEFT - 24, f->axis + 14,
+               strcmp(f->r->sum.clock, "real") == 0 ? "real time" : "simulated time");
 }

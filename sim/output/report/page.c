@@ -345,7 +345,7 @@ static void write_facts(struct page *p)
     fact(p, "trace hash", s->trace_hash);
     fact(p, "build", s->build);
     fact(p, "drawn or set", s->knobs);
-    raw(p, "<dt>simulated</dt><dd>");
+    buf_printf(p->out, "<dt>%s</dt><dd>", s->clock);
     duration(p, s->sim_ns);
     raw(p, ", warm-up and settling included</dd>\n<dt>CPU</dt><dd>");
     duration(p, s->cpu_ns);

@@ -145,9 +145,10 @@ static void write_title(const struct figure *f, int64_t badge_width, struct buf 
     buf_clear(&block);
     buf_printf(&text,
                "trace hash %s    seed %lld    %lld events    %lld requests: %lld ok, %lld "
-               "refused, %lld unknown    simulated ",
+               "refused, %lld unknown    %s ",
                s->trace_hash, (long long)s->seed, (long long)s->events, (long long)s->ops,
-               (long long)s->ops_ok, (long long)s->ops_refused, (long long)s->ops_unknown);
+               (long long)s->ops_ok, (long long)s->ops_refused, (long long)s->ops_unknown,
+               s->clock);
     tick_words(&text, (f->r->to_ns - f->r->from_ns) / MS_NS * MS_NS);
     figure_put(&block, 16, 50, text_fit(f->r->mem, buf_cstr(&text), FONT_SIZE, FIGURE_RIGHT - 16));
     if (*s->reason != '\0') {
@@ -173,7 +174,7 @@ static void write_settings(const struct figure *f, int64_t badge_width, struct b
     buf_printf(out, "width = %d; left = %d; right = %d\n", FIGURE_WIDTH, FIGURE_LEFT, FIGURE_RIGHT);
     buf_printf(out, "height = %lld; top = %lld; axis = %lld\n", (long long)f->y, (long long)f->top,
                (long long)f->axis);
-    buf_add_str(out, "# the window, in seconds of simulated time\nt0 = ");
+    buf_printf(out, "# the window, in seconds of %s time\nt0 = ", f->r->sum.clock);
     text_seconds(out, f->r->from_ns);
     buf_add_str(out, "; t1 = ");
     text_seconds(out, f->r->to_ns);

@@ -89,15 +89,6 @@ static void check_disk(struct checking *c, const struct disk_action *disk)
         if (!spec->present) {
             continue;
         }
-        if (c->target->simulated) {
-            enum disk_op op = spec->fault.op;
-            if (kind == DISK_FAULT_FAIL && (op == DISK_CLOSE || op == DISK_LOCK)) {
-                refuse(c, spec->at,
-                       "`%s` of an unmodified program does not reach the disk, so it cannot fail",
-                       disk_op_name(op));
-            }
-            continue;
-        }
         if (kind == DISK_FAULT_POWER) {
             refuse(c, spec->at, "a power failure of a real process drops all unsynced writes");
         } else if ((BIT(kind) & DISK_KINDS) == 0 ||
@@ -165,6 +156,7 @@ static void check_real_action(struct checking *c, const struct action *a)
     const struct net_fault *link = &a->link.fault;
     switch (a->kind) {
     case ACTION_POWER_OFF: need_seccomp(c, a->at); break;
+    case ACTION_DISK: check_disk(c, &a->disk); break;
     case ACTION_DNS: refuse(c, a->at, NO_DNS); break;
     case ACTION_CLOCK:
         refuse(c, a->at, "`clock`: real processes share this machine's clocks");
@@ -193,8 +185,6 @@ static void check_action(struct checking *c, const struct action *a)
         check_command(c, a);
     } else if (a->kind == ACTION_START) {
         check_start(c, a);
-    } else if (a->kind == ACTION_DISK) {
-        check_disk(c, &a->disk);
     } else if (!c->target->simulated) {
         check_real_action(c, a);
     } else if (a->kind == ACTION_TRAP && a->crash_probe != NULL) {
@@ -270,15 +260,15 @@ void target_limit_nemesis(const struct target *target, struct scenario *s, struc
     const uint32_t replaced = BIT(DRAW_STALE_START) | BIT(DRAW_FOREIGN_START) |
                               BIT(DRAW_EMPTY_START) | BIT(DRAW_OLD_START);
     struct nemesis_spec *n = s->nemesis;
-    uint32_t noticed = 0;
+    uint32_t allowed = 0;
     for (enum disk_fault_kind kind = 0; kind < DISK_FAULT_COUNT; kind++) {
-        noticed |= disk_fault_is_silent(kind) && !s->unbounded ? 0 : BIT(kind);
+        allowed |= disk_fault_is_silent(kind) && !s->unbounded ? 0 : BIT(kind);
     }
     if (!target->simulated) {
         limit_to_real(target, s, removed);
     }
     keep(&n[NEMESIS_CRASH], ~BIT(CRASH_PROBE), "crashes at probes", removed);
-    keep(&n[NEMESIS_DISK], noticed, "damaged data", removed);
+    keep(&n[NEMESIS_DISK], allowed, "damaged data", removed);
     keep(&n[NEMESIS_MEMBERSHIP], ~replaced, "replaced directories", removed);
     for (size_t i = 0; i < NEMESIS_KINDS; i++) {
         n[i].aims &= aims_seen(target);

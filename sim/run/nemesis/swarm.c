@@ -337,7 +337,7 @@ static void draw_joins(struct nemesis *nemesis, struct rng *rng, struct nemesis_
 static void draw_swarm(struct nemesis *nemesis, struct rng *rng, struct scenario *s)
 {
     bool operated = s->nemesis[NEMESIS_COMMANDS].mean_ns != 0;
-    /* Real processes on a busy machine cannot keep up with a storm. */
+    /* Polling, and real processes on a busy machine, cannot keep up with a storm. */
     bool storm = rng_below(rng, STORM_ONE_IN) == 0 && !journal_is_unmodified(nemesis->journal);
     draw_requests(nemesis, rng, s);
     if (storm) {

@@ -114,6 +114,9 @@ static void observe_epoch(struct timeline *t, struct member *m, const struct obs
 
 static void tell_boot(struct timeline *t, struct member *m, const struct obs_event *e)
 {
+    if (journal_is_polled(t->journal)) {
+        return; /* polling does not show what it has read from its disk */
+    }
     journal_add_row(t->journal, ROW_STORY, m->spec->name,
                     journal_text(t->journal, "boot %llu, term %llu, log %llu..%llu, commit %llu",
                                  (unsigned long long)e->boot.boot, (unsigned long long)e->boot.term,

@@ -51,8 +51,11 @@ static void trace_log(const struct obs_event *e, struct buf *out)
                    e->commit.by_leader ? " as leader" : "");
         break;
     case OBS_APPLY:
-        buf_printf(out, "%llu of term %llu, revision %lld, state %016llx", U(e->apply.index),
-                   U(e->apply.term), (long long)e->apply.revision, U(e->apply.state_hash));
+        buf_printf(out, "%llu of term %llu, revision %lld", U(e->apply.index), U(e->apply.term),
+                   (long long)e->apply.revision);
+        if (e->apply.state_hash != 0) { /* polling shows none */
+            buf_printf(out, ", state %016llx", U(e->apply.state_hash));
+        }
         break;
     default: break;
     }

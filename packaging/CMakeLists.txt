@@ -53,6 +53,7 @@ The server, with a systemd unit that runs it under a user of its own.")
 set(CPACK_COMPONENT_QUORATECTL_DESCRIPTION "Command line client for quorated and etcd
 Has the commands and the output formats of etcdctl.")
 set(CPACK_DEBIAN_QUORATE_PACKAGE_RECOMMENDS gnuplot-nox)
+set(CPACK_DEBIAN_QUORATE_PACKAGE_SUGGESTS etcd-server)
 set(CPACK_DEBIAN_QUORATED_PACKAGE_DEPENDS adduser)
 set(CPACK_DEBIAN_QUORATED_PACKAGE_RECOMMENDS quoratectl)
 set(CPACK_DEBIAN_QUORATED_PACKAGE_CONTROL_EXTRA

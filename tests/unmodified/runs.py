@@ -1,0 +1,190 @@
+"""`quorate … --on sim:etcd` as a user runs it: runs.py QUORATE COUNTING_ETCD [TEST].
+
+The bugs of etcd that these tests provoke are in both 3.4.23 and 3.5.16.
+"""
+import ctypes
+import errno
+import json
+import os
+import re
+import shlex
+import shutil
+import sqlite3
+import subprocess
+import sys
+import tempfile
+import unittest
+
+ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
+QUORATE = os.path.abspath(sys.argv.pop(1))
+COUNTING = os.path.abspath(sys.argv.pop(1))
+ON = "--on", "sim:etcd"
+DIVERGES = os.path.join(ROOT, "scenarios/etcd/etcd-refused-transaction-applied.yaml")
+THREE = "[n1, n2, n3]"
+
+
+def forbid_seccomp():
+    """Makes the system call `seccomp` fail in this process and its children, as some containers do."""
+    library = ctypes.CDLL("libseccomp.so.2")
+    library.seccomp_init.restype = ctypes.c_void_p
+    allow, fail = ctypes.c_uint32(0x7FFF0000), ctypes.c_uint32(0x50000 | errno.EPERM)
+    rules = ctypes.c_void_p(library.seccomp_init(allow))
+    assert library.seccomp_rule_add(rules, fail, library.seccomp_syscall_resolve_name(b"seccomp"), 0) == 0
+    assert library.seccomp_load(rules) == 0
+
+
+def trace_hash(said):
+    return re.search(r"^trace-hash: (\w+)", said, re.M)[1]
+
+
+class Case(unittest.TestCase):
+    def setUp(self):
+        self.dir = tempfile.mkdtemp()
+        self.addCleanup(shutil.rmtree, self.dir)
+
+    def scenario(self, *steps, members="[n1]", head="", name="own"):
+        with open(os.path.join(self.dir, name + ".yaml"), "w") as file:
+            file.write(f"version: 1\nscenario: {name}\nmembers: {members}\n{head}\ntimeline:\n")
+            file.writelines(f"  - {{{step}}}\n" for step in ("at: 0s",) + steps)
+        return name + ".yaml"
+
+    def quorate(self, *words, code=0, **how):
+        done = subprocess.run([QUORATE, *words], cwd=self.dir, text=True, stdout=subprocess.PIPE,
+                              stderr=subprocess.STDOUT, **how)
+        self.assertEqual(done.returncode, code, done.stdout)
+        return done.stdout
+
+    def printed(self, said, title, code):
+        """Runs the command that the output has after this title."""
+        return self.quorate(*shlex.split(re.search(rf"^{title} +quorate (.*)", said, re.M)[1]), code=code)
+
+
+class Repeats(Case):
+    def test_the_stall_is_the_same_for_any_environment_and_place_of_the_program(self):
+        said = self.quorate("run", "two-member-stall", *ON, "--twice")
+        self.assertRegex(said, r"(?s)on simulated etcd 3.*computing takes no virtual time.*the same in another process")
+        self.assertNotIn("not the timing", said)
+        shutil.copy(shutil.which("etcd"), os.path.join(self.dir, "other name"))
+        again = self.quorate("run", "two-member-stall", "--on", "sim:etcd=other name",
+                             env={"ETCD_NAME": "wrong", "GOMAXPROCS": "7", "TZ": "Asia/Tokyo"})
+        self.assertEqual(trace_hash(again), trace_hash(said))
+
+    def test_a_failure_is_stored_and_each_printed_command_repeats_it(self):
+        said = self.quorate("run", DIVERGES, *ON, "--seed", "3", "--flag", "snapshot-count=500", code=1)
+        self.assertEqual(trace_hash(self.printed(said, "again:", 1)), trace_hash(said))
+        self.assertRegex(self.printed(said, "logs:", 1), r"(?s)n2 +log .*elected leader.*the same run as recorded")
+
+    def test_replay_names_a_program_that_has_changed(self):
+        etcd = shutil.copy(shutil.which("etcd"), os.path.join(self.dir, "etcd"))
+        self.quorate("run", self.scenario("ctl: put a 1"), "--on", "sim:etcd=./etcd", "--db", "r.db")
+        self.assertNotIn("checksum", self.quorate("replay", "--db", "r.db"))
+        with open(etcd, "ab") as file:
+            file.write(b"\0")
+        self.assertRegex(self.quorate("replay", "--db", "r.db"), r"/etcd: etcd 3\S+, checksum \w+ then")
+        os.remove(etcd)
+        self.assertIn("--on sim:etcd=PATH", self.quorate("replay", "--db", "r.db", code=2))
+        with sqlite3.connect(os.path.join(self.dir, "r.db")) as db:
+            db.execute("UPDATE run SET knobs = replace(knobs, 'libc.so.6=', 'libc.so.6=0')")
+        self.assertRegex(self.quorate("replay", "--db", "r.db", *ON), r"differ:\n  libc.so.6: checksum 0\w+ then, \w+ now\n$")
+
+
+class Commands(Case):
+    def test_a_stored_run_is_traced_stopped_compared_and_recorded(self):
+        file = self.scenario("ctl: put a 1", "after: 1s, crash: n1, for: 100ms", "after: 3s, ctl: get a")
+        for seed in "1", "2":
+            self.quorate("run", file, *ON, "--seed", seed, "--db", "r.db")
+        trace = self.quorate("replay", "--db", "r.db", "own/1", "--trace")
+        self.assertRegex(trace, r"(?s)^ *-[0-2]\.\d+ +#1 .*\n +1\.\d+ +#\d+ +n1 +end +crashed")
+        state = self.quorate("replay", "--db", "r.db", "own/1", "--state", "n1", "--until", "500ms")
+        self.assertRegex(state, r"(?s)n1 at 0.500s.*goroutine \d+ .*raftNode\)\.start")
+        self.assertIn("differ", self.quorate("diff", "--db", "r.db", "own/1", "own/2", code=1))
+        self.assertIn("plays the same", self.quorate("record", "--db", "r.db", "own/1", "-o", "again.yaml"))
+        self.quorate("report", "--db", "r.db", "own/1", "-o", "pages")
+        page, = (name for name in os.listdir(os.path.join(self.dir, "pages")) if name.endswith(".html"))
+        with open(os.path.join(self.dir, "pages", page)) as text:
+            self.assertIn("--on sim:etcd", text.read())
+
+    def test_a_campaign_stores_failures_that_replay_repeats(self):
+        said = self.quorate("campaign", DIVERGES, *ON, "--seeds", "1..2", "--jobs", "2", "--db", "r.db", code=1)
+        self.assertIn("on simulated etcd 3", said)
+        self.assertIn("the same run as recorded", self.quorate("replay", "--db", "r.db", "etcd-refused-transaction-applied/2", code=1))
+
+    def test_the_built_in_server_says_where_etcd_differs(self):
+        file = self.scenario("disk: {member: n3, stall: true}, for: 4s", members=THREE,
+                             head="leader: n1\nuntil: 5s\nload: {name: app, rate: 10/s open, endpoints: [n3]}")
+        said = self.quorate("run", file)
+        self.assertRegex(said, r"(?s)app: 100% served.*etcd differs")
+        self.assertNotIn("etcd differs", self.printed(said, "on etcd:", 0))
+        self.assertIn("--on sim:etcd", self.quorate("compare", file, "--seeds", "1..2"))
+        compared = json.loads(self.quorate("run", file, "--on", "sim,sim:etcd", "--json").splitlines()[-1])
+        self.assertEqual(compared["disagreements"], [])
+        self.assertIn("longest_write_outage_ns", [figure["figure"] for figure in compared["figures"]])
+        self.assertNotIn("etcd", self.quorate("run", "leader-crash"))
+
+    def test_platforms_with_like_figures_agree(self):
+        file = self.scenario(head="until: 1s\nload: {rate: 10/s}")
+        said = self.quorate("run", file, "--on", "sim,sim:quorated,sim:etcd")
+        self.assertRegex(said, r"none of \d+ figures differs by much\nthe 3 platforms agree in all \d+ outcomes\n$")
+
+
+class Limits(Case):
+    def test_only_what_needs_the_insides_of_the_program_is_refused(self):
+        file = self.scenario("clock: {member: n1, jump: 1s}", "cpu: {member: n1, slow: 1ms}",
+                             "crash: {member: n1, probe: raft.stale_leader}", "disk: {member: n1, lie: true}", "start: {member: n1, dir: foreign}")
+        said = self.quorate("run", file, *ON, code=2)
+        self.assertEqual(re.findall(r"own.yaml:(\d+):\d+: `(\w+)", said), [("9", "probe"), ("11", "dir")])
+        self.assertIn("needs real processes", self.quorate("run", self.scenario(), *ON, "--", "true", code=2))
+        self.assertIn("not defined: -colour", self.quorate("run", self.scenario(), *ON, "--flag", "colour=red", code=2))
+
+    def test_without_seccomp_nothing_starts(self):
+        said = self.quorate("run", self.scenario(), *ON, code=2, preexec_fn=forbid_seccomp)
+        self.assertRegex(said, r"cannot run in the simulator: .*seccomp")
+        self.quorate("run", self.scenario(), preexec_fn=forbid_seccomp)
+
+    def test_a_missing_call_is_undecided(self):
+        said = self.quorate("run", self.scenario(members="[forks]"), "--on", f"sim:etcd={COUNTING}", code=6)
+        self.assertRegex(said, r"(?s)forks: .*(fork|clone).*fingerprint: simulator/unsupported")
+
+
+class Faults(Case):
+    def test_polling_does_not_make_a_removed_member_panic(self):
+        file = self.scenario('ctl: "member remove ${n1.id}", via: n2, expect: ok', "exit: n1, within: 5s, expect: {exit: 0}",
+                             "after: 3s, ctl: put a 1, via: n2, expect: ok", members=THREE, head="leader: n1")
+        self.assertNotIn("panic", self.quorate("run", file, *ON, "--trace"))
+
+    def test_a_member_is_followed_without_its_status(self):
+        """After a refused removal the poller asks as it does where Status needs a login."""
+        file = self.scenario("stop: n3", 'after: 6s, ctl: "member remove ${n1.id}", via: n1, expect: {exit: 1}',
+                             "start: n3", "after: 2s, ctl: put a 1, via: n1", "partition: {isolate: n1}",
+                             "after: 3s, heal: ", "after: 2s", members=THREE, head="leader: n1")
+        self.quorate("run", file, *ON, "--db", "r.db")
+        state = self.quorate("replay", "--db", "r.db", "--state", "n1")
+        self.assertRegex(state, r"(?s)follower, leader n[23].*applied +\d+, revision 3")
+
+    def test_the_nemesis_draws_what_real_processes_lack(self):
+        nemesis = ("until: 3s\nload: {rate: 10/s}\nnemesis: {clock: {mean-every: 500ms, for: 1s, jump: 10s}, "
+                   "cpu: {mean-every: 500ms, for: 1s, slow: 2ms}, link: {mean-every: 500ms, for: 1s, loss: 10%}}")
+        said = self.quorate("run", self.scenario(members=THREE, head=nemesis), *ON, "--story")
+        for fault in "clock", "cpu", "loss":
+            self.assertRegex(said, rf"\n +[\d.]+ +\w+ .*{fault}")
+        self.assertNotIn("not drawn", said)
+
+
+class Searches(Case):
+    def test_a_program_that_only_counts_is_undecided(self):
+        said = self.quorate("run", self.scenario(), "--on", f"sim:etcd={COUNTING}", code=6)
+        self.assertRegex(said, r"(?s)n1: .*count_for_ever.*fingerprint: simulator/stuck")
+
+    def test_a_failure_is_blamed_and_shrunk(self):
+        file = self.scenario("ctl: put b 1", "pause: n1, for: 10ms",
+                             "calls: [{Put: {key: a, value: x}}, {Watch: {create_request: {key: a, start_revision: 50}}}, "
+                             "300ms, {Watch: {progress_request: {}}}, 1s]")
+        self.quorate("run", file, *ON, "--db", "r.db", code=1)
+        blamed = self.quorate("blame", "--db", "r.db", "--seeds", "4")
+        self.assertEqual(re.findall(r"without .*?(\w+).*<- needed", blamed), ["calls"], blamed)
+        shrunk = json.loads(self.quorate("shrink", "--db", "r.db", "--time", "30s", "--json", "-o", "small.yaml"))
+        self.assertEqual((shrunk["fingerprint"], shrunk["to"]["steps"]), ("watch/progress", 1))
+        self.quorate("run", "small.yaml", "--on", "etcd", code=1)
+
+
+unittest.main()

@@ -154,6 +154,21 @@ CREATE TABLE IF NOT EXISTS artifact ( -- what a run on real processes leaves, be
     text         TEXT NOT NULL     -- the contents
 );
 
+CREATE TABLE IF NOT EXISTS rule ( -- the rules that were broken, excused or not judged; with the metric rules.all (whole runs, campaign --rules) also those that only held
+    run          INTEGER NOT NULL, -- run.run
+    id           TEXT NOT NULL,    -- as in `quorate explain`
+    held         INTEGER NOT NULL, -- number of cases
+    excused      INTEGER NOT NULL, -- likewise
+    broken       INTEGER NOT NULL, -- likewise
+    lacks        TEXT NOT NULL     -- the preconditions for whose lack it was not judged, separated by blanks; '' if it was judged
+);
+
+CREATE TABLE IF NOT EXISTS excuse ( -- the excuses that a run has used
+    run          INTEGER NOT NULL, -- run.run
+    id           TEXT NOT NULL,    -- as in `quorate explain`
+    cases        INTEGER NOT NULL  -- how often
+);
+
 CREATE TABLE IF NOT EXISTS shard ( -- a campaign, or the part of it that --shard chose
     campaign     TEXT NOT NULL,    -- hash of its scenarios, seeds, build, platform and number of shards
     seeds        TEXT NOT NULL,    -- as in --seeds

@@ -31,6 +31,7 @@ struct running {
     struct platforms platforms;
     bool annotate;
     bool verbose;
+    bool json;
 };
 
 static int take_shard(void *into, const char *value)
@@ -132,8 +133,10 @@ static void tell_ci(const struct running *running, struct campaign *c, struct bu
     if (running->annotate) {
         buf_clear(out);
         campaign_github(c, out);
-        (void)fwrite(out->ptr, 1, out->len, stdout);
-        (void)fflush(stdout);
+        /* GitHub reads its commands from either stream. */
+        FILE *to = running->json ? stderr : stdout;
+        (void)fwrite(out->ptr, 1, out->len, to);
+        (void)fflush(to);
     }
     if (running->junit != NULL) {
         buf_clear(out);
@@ -182,8 +185,13 @@ static int go(struct running *running, struct campaign *c, int count, char **pat
         cmd_say(stderr, "quorate: %s\nnothing was run\n", buf_cstr(&why));
         return EXIT_INVALID;
     }
-    campaign_tell(c, running->verbose, &out);
-    cmd_show(stdout, &out);
+    if (running->json) {
+        campaign_json(c, &out);
+        cmd_json(&out);
+    } else {
+        campaign_tell(c, running->verbose, &out);
+        cmd_show(stdout, &out);
+    }
     (void)fflush(stdout);
     if (err != 0) {
         cmd_say(stderr, "quorate: %s\n", buf_cstr(&why));
@@ -295,7 +303,7 @@ static const struct option options[] = {
      .take = take_known,
      .repeats = true,
      .text = "failures that do not fail the campaign, one a line: a fingerprint (`*` at its\n"
-             "end: any rest), or SCENARIO FINGERPRINT; # begins a remark"},
+             "end: any rest) or the ID of a rule, alone or after SCENARIO; # begins a remark"},
     {.name = "--unreached",
      .value = "FILE",
      .take = take_unreached,
@@ -305,6 +313,13 @@ static const struct option options[] = {
     {.name = "--probes",
      .at = offsetof(struct running, line.options.probes),
      .text = "print how often each probe was reached"},
+    {.name = "--rules",
+     .at = offsetof(struct running, line.options.rules),
+     .text = "print in how many runs each rule held, was excused, or was not judged; with --db, "
+             "store these counts for `merge --rules`"},
+    {.name = "--json",
+     .at = offsetof(struct running, json),
+     .text = "print the summary as one JSON object"},
     {.name = "--verbose",
      .at = offsetof(struct running, verbose),
      .text = "list every scenario and every seed that failed"},

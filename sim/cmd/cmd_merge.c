@@ -7,11 +7,14 @@
 
 #include "base/mem.h"
 #include "campaign/campaign.h"
+#include "store/rules.h"
 #include "store/shard.h"
 
 struct merge {
     const char *into;
     bool verdict;
+    bool rules;
+    bool json;
     bool unrecorded; /* true if a file does not record how its campaign ended */
 };
 
@@ -22,7 +25,7 @@ static int copy_file(struct merge *m, struct store *store, const char *path, str
     if (err != 0) {
         return err;
     }
-    cmd_say(stdout, "%s: %llu runs, %llu new, %llu replaced\n", path,
+    cmd_say(m->json ? stderr : stdout, "%s: %llu runs, %llu new, %llu replaced\n", path,
             (unsigned long long)merged.runs, (unsigned long long)merged.added,
             (unsigned long long)merged.replaced);
     if (m->verdict && merged.shards == 0) {
@@ -44,11 +47,47 @@ static int tell_shards(const struct merge *m, struct store *store, struct mem *m
         return EXIT_INVALID;
     }
     int code = campaign_judge_shards(shards, count, &out);
-    cmd_show(stdout, &out);
+    cmd_show(m->json ? stderr : stdout, &out);
     if (code == EXIT_PASS && m->unrecorded) {
         return EXIT_UNDECIDED;
     }
     return m->verdict ? code : EXIT_PASS;
+}
+
+/* Prints how each rule has fared in the runs of the file. */
+static int tell_rules(const struct merge *m, struct store *store, struct mem *mem)
+{
+    struct store_rules *rules = mem_zalloc(mem, 1, sizeof(*rules));
+    struct buf out = {.mem = mem};
+    struct json j;
+    if (store_rules_read(store, rules) != 0) {
+        cmd_say(stderr, "quorate: %s: %s\n", m->into, store_error(store));
+        return ERR_IO;
+    }
+    if (rules->uncounted_runs > 0) {
+        cmd_warn("%llu runs are not counted: they were stored without `campaign --rules`",
+                 (unsigned long long)rules->uncounted_runs);
+    }
+    if (rules->unknown_rows > 0) {
+        cmd_warn("%llu rows are not counted: their rules or excuses are those of another build",
+                 (unsigned long long)rules->unknown_rows);
+    }
+    if (!m->json) {
+        rule_sums_write(&rules->sums, &out);
+        cmd_show(stdout, &out);
+        return 0;
+    }
+    json_init(&j, &out);
+    json_object(&j);
+    json_key(&j, "runs");
+    json_u64(&j, rules->sums.runs);
+    json_key(&j, "uncounted_runs");
+    json_u64(&j, rules->uncounted_runs);
+    rule_sums_json(&rules->sums, &j);
+    json_object_end(&j);
+    buf_add_str(&out, "\n");
+    cmd_json(&out);
+    return 0;
 }
 
 static int run(const struct command *command, int count, char **words)
@@ -56,6 +95,10 @@ static int run(const struct command *command, int count, char **words)
     struct merge m = {.into = NULL};
     int files = command_parse(command, &m, count, words);
     if (files < 0) {
+        return EXIT_INVALID;
+    }
+    if (m.json && !m.rules) {
+        cmd_say(stderr, "quorate: --json of `merge` needs --rules\n");
         return EXIT_INVALID;
     }
     struct mem_pool *pool = mem_pool_new(UINT64_C(1) << 30, -1);
@@ -70,6 +113,9 @@ static int run(const struct command *command, int count, char **words)
         cmd_say(stderr, "quorate: %s\n", buf_cstr(&why));
     }
     int code = err == 0 ? tell_shards(&m, store, why.mem) : EXIT_INVALID;
+    if (err == 0 && m.rules && tell_rules(&m, store, why.mem) != 0) {
+        code = EXIT_INVALID;
+    }
     store_close(store);
     mem_pool_free(pool);
     return code;
@@ -84,6 +130,13 @@ static const struct option options[] = {
     {.name = "--verdict",
      .at = offsetof(struct merge, verdict),
      .text = "exit as the whole campaign would have: with the code of the worst shard"},
+    {.name = "--rules",
+     .at = offsetof(struct merge, rules),
+     .text = "print the table of `campaign --rules` for the runs in FILE that were stored with "
+             "that option"},
+    {.name = "--json",
+     .at = offsetof(struct merge, json),
+     .text = "with --rules: print that table as one JSON object, and all else to stderr"},
     {.name = NULL}};
 
 static const struct exit_code exits[] = {

@@ -61,6 +61,7 @@ extern const struct command command_run;
 extern const struct command command_campaign;
 extern const struct command command_compare;
 extern const struct command command_merge;
+extern const struct command command_explain;
 extern const struct command command_replay;
 extern const struct command command_diff;
 extern const struct command command_report;

@@ -8,12 +8,16 @@
 #include "build.h"
 
 static const struct command *const commands[] = {
-    &command_run,           &command_campaign,        &command_compare,
-    &command_merge,         &command_replay,          &command_diff,
-    &command_report,        &command_scenario_new,    &command_scenario_check,
-    &command_scenario_list, &command_scenario_schema, &command_history_check,
-    &command_wal_verify,    &command_wal_dump,        &command_plan,
-    &command_record,        &command_shrink,          &command_blame,
+    &command_run,           &command_campaign,
+    &command_explain,       &command_compare,
+    &command_merge,         &command_replay,
+    &command_diff,          &command_report,
+    &command_scenario_new,  &command_scenario_check,
+    &command_scenario_list, &command_scenario_schema,
+    &command_history_check, &command_wal_verify,
+    &command_wal_dump,      &command_plan,
+    &command_record,        &command_shrink,
+    &command_blame,
 };
 #define COMMAND_COUNT (sizeof(commands) / sizeof(commands[0]))
 

@@ -2,6 +2,7 @@
 #include "journal/judging.h"
 
 #include "base/assert.h"
+#include "rules/sums.h"
 
 static unsigned needs_lacking(const struct journal *journal)
 {
@@ -21,6 +22,23 @@ bool rule_applies(struct journal *journal, enum rule_name rule)
     unsigned lacks = rule_at(rule)->needs & needs_lacking(journal);
     journal->tally.rules[rule].lacks |= lacks;
     return lacks == 0;
+}
+
+void rules_end(struct journal *journal)
+{
+    for (enum rule_name rule = 0; rule < RULE_COUNT; rule++) {
+        if (!rule_at(rule)->when_asked) {
+            (void)rule_applies(journal, rule);
+        }
+    }
+    for (enum need need = 0; need < NEED_COUNT && !journal_is_unmodified(journal); need++) {
+        struct buf text = {.mem = journal->mem};
+        if (rules_write_unjudged(&journal->tally, need, &text)) {
+            *PUSH(journal, journal->caveats) = (struct caveat){
+                CAVEAT_NOT_JUDGED, journal_text(journal, "not judged: %s", buf_cstr(&text)), 1};
+        }
+        buf_fini(&text);
+    }
 }
 
 static void add_caveat(struct journal *journal, enum excuse_name excuse, const char *text,

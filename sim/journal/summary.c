@@ -10,8 +10,9 @@ static void add_further(const struct journal *journal, struct run_summary *sum)
 {
     for (size_t i = 0; i < journal->failures.count && sum->further_count < RUN_FURTHER_MAX; i++) {
         const struct failure *f = &journal->failures.items[i];
-        if (f->verdict == VERDICT_UNSAFE && strcmp(f->checker, sum->fingerprint) != 0) {
-            sum->further[sum->further_count++] = (struct run_failure){f->checker, f->text};
+        if (f->verdict == VERDICT_UNSAFE &&
+            (f->row != sum->rule || strcmp(f->checker, sum->fingerprint) != 0)) {
+            sum->further[sum->further_count++] = (struct run_failure){f->row, f->checker, f->text};
         }
     }
 }
@@ -36,7 +37,8 @@ struct run_summary journal_summary(const struct journal *journal)
                                   share(journal, ORACLE_CANNOT) + share(journal, ORACLE_ELECTING),
                               .electing_ns = share(journal, ORACLE_ELECTING),
                               .may_ns = share(journal, ORACLE_MAY),
-                              .until_ns = journal->options.until_ns};
+                              .until_ns = journal->options.until_ns,
+                              .tally = journal->tally};
     if (journal->settle.done) {
         sum.settle = journal->settle.healed != 0 ? RUN_SETTLE_PROGRESS : RUN_SETTLE_EXCUSED;
     }
@@ -46,10 +48,11 @@ struct run_summary journal_summary(const struct journal *journal)
         sum.steps_fired |= (uint64_t)fired << i;
     }
     for (size_t i = 0; i < journal->caveats.count; i++) {
-        sum.caveats |= (uint32_t)bit(journal->caveats.items[i].kind);
+        sum.caveats |= bit(journal->caveats.items[i].kind);
     }
     if (worst != NULL) {
         sum.verdict = worst->verdict;
+        sum.rule = worst->row;
         sum.reason = worst->text;
         sum.fingerprint = worst->checker;
     }

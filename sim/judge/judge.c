@@ -128,9 +128,5 @@ void judge_run(struct judge *judge)
 {
     facts_finish(judge->facts);
     call_listed(judge->facts, after_run, sizeof(after_run) / sizeof(after_run[0]));
-    for (enum rule_name rule = 0; rule < RULE_COUNT; rule++) {
-        if (!rule_at(rule)->when_asked) {
-            (void)rule_applies(judge->facts->journal, rule);
-        }
-    }
+    rules_end(judge->facts->journal);
 }

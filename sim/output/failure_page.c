@@ -1,6 +1,7 @@
 /* The page of a failed run: the broken rule, what happened, the last important events, the state of
  * every member, the requests involved, and the commands for further analysis. */
 #include "impl.h"
+#include "rules/explain.h"
 
 #include "base/text.h"
 
@@ -378,7 +379,9 @@ static void page_commands(const struct journal *journal, const struct failure *f
     if (journal->options.until_ns != INT64_MAX) {
         duration_format(until, sizeof(until), journal->options.until_ns);
     }
-    buf_printf(out, "\nfingerprint: %s\n", f->checker);
+    buf_printf(out, "\nfingerprint: %s\nexplain: ", f->checker);
+    rule_write_command(f->row, out);
+    buf_add_str(out, "\n");
     if (journal->stored.path != NULL) {
         buf_printf(out, "saved:   %s   (run %s)\n", journal->stored.path, journal->stored.id);
         if (journal->stored.kept_from > 0) {

@@ -15,9 +15,6 @@ struct printing {
     struct buf scratch;
 };
 
-/* outcomes.c */
-void real_not_checked(const struct journal *journal, struct buf *out);
-
 /* figures.c */
 void print_figures(const struct journal *journal, struct buf *out);
 /* Writes the key "figures" and its value. */

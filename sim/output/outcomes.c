@@ -1,23 +1,5 @@
-/* What can be compared between platforms, and what real processes do not show. */
+/* What can be compared between platforms. */
 #include "impl.h"
-
-void real_not_checked(const struct journal *journal, struct buf *out)
-{
-    buf_add_str(out, "Raft's rules, equal states, the disk budget, the leader's deadlines and its "
-                     "step-down (polling does not show them)");
-    for (size_t i = 0; i < journal->s->step_count && journal->options.target->etcd; i++) {
-        if (journal->s->steps[i].expect.logs.count > 0) {
-            buf_add_str(out, "; expected `log` texts (they are those of quorated)");
-            break;
-        }
-    }
-    for (size_t i = 0; i < journal->s->end_count; i++) {
-        if (journal->s->ends[i].oracle_may.op != COMPARE_NONE) {
-            buf_add_str(out, "; `oracle-may` (the oracle knows less)");
-            break;
-        }
-    }
-}
 
 void output_outcomes(const struct journal *journal, struct buf *out)
 {

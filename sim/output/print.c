@@ -4,6 +4,7 @@
 
 #include "base/duration.h"
 #include "base/json.h"
+#include "rules/sums.h"
 #include "scenario/etcd_differs.h"
 
 static void print_header(struct printing *t, const char *build)
@@ -58,8 +59,11 @@ static void print_left_out(struct printing *t)
 {
     const struct journal *journal = t->journal;
     struct buf text = {.mem = journal->mem};
-    real_not_checked(journal, &text);
-    print_list(t, "unchecked", buf_cstr(&text));
+    for (enum need need = 0; need < NEED_COUNT; need++) {
+        buf_clear(&text);
+        (void)rules_write_unjudged(&journal->tally, need, &text);
+        print_list(t, "unchecked", buf_cstr(&text));
+    }
     print_list(t, "not drawn", journal->platform.not_drawn);
     print_list(t, "left out", journal->platform.flags_left_out);
 }
@@ -259,6 +263,15 @@ static void json_caveats(const struct journal *journal, struct json *j)
     json_array_end(j);
 }
 
+static void write_unchecked(const struct journal *journal, struct buf *out)
+{
+    for (enum need need = 0; need < NEED_COUNT; need++) {
+        size_t len = out->len;
+        buf_add_str(out, len > 0 ? "; " : "");
+        out->len = rules_write_unjudged(&journal->tally, need, out) ? out->len : len;
+    }
+}
+
 void output_json(const struct journal *journal, const char *build, struct buf *out)
 {
     struct run_summary sum = journal_summary(journal);
@@ -279,7 +292,7 @@ void output_json(const struct journal *journal, const char *build, struct buf *o
         json_key(&j, "server");
         json_cstr(&j, sum.target->version);
         json_key(&j, "unchecked");
-        real_not_checked(journal, &text);
+        write_unchecked(journal, &text);
         json_str(&j, buf_slice(&text));
         buf_clear(&text);
     }
@@ -293,6 +306,8 @@ void output_json(const struct journal *journal, const char *build, struct buf *o
     json_cstr(&j, verdict_name(sum.verdict));
     json_key(&j, "fingerprint");
     json_cstr(&j, sum.fingerprint);
+    json_key(&j, "rule");
+    json_cstr(&j, sum.rule != NULL ? sum.rule->id : "");
     json_key(&j, "reason");
     format_names(journal, sum.reason, &text);
     json_str(&j, buf_slice(&text));
@@ -313,6 +328,7 @@ void output_json(const struct journal *journal, const char *build, struct buf *o
     json_figures(journal, &j);
     json_shares(&sum, &j);
     json_caveats(journal, &j);
+    rule_tally_json(&journal->tally, &j);
     json_key(&j, "sim_ns");
     json_i64(&j, sum.sim_ns);
     json_key(&j, "wall_ns");

@@ -1,5 +1,6 @@
 /* Writes a journal into the tables of a results file. */
 #include "impl.h"
+#include "store/rules.h"
 
 #include "base/duration.h"
 #include "base/fmt.h"
@@ -341,5 +342,6 @@ void output_save(const struct journal *journal, const char *build, struct store 
     save_failures(&s);
     save_probes(&s);
     save_metrics(&s);
+    store_rules_write(store, number, &journal->tally, true);
     buf_fini(&s.text);
 }

@@ -19,6 +19,7 @@ static const struct excuse excuses[EXCUSE_COUNT] = {
 };
 
 _Static_assert(RULE_COUNT <= RULES_MAX && EXCUSE_COUNT <= EXCUSES_MAX, "a tally has room for all");
+_Static_assert(CAVEAT_COUNT <= 64, "the summary of a run has a bit for each");
 
 size_t rule_count(void)
 {
@@ -65,7 +66,7 @@ struct rule_parts rule_parts(const struct rule *rule)
     return parts;
 }
 
-bool rule_has_excuse(const struct rule *rule, enum excuse_name excuse)
+bool rule_has_excuse(const struct rule *rule, size_t excuse)
 {
     for (size_t i = 0; i < RULE_EXCUSES_MAX && rule->excuses[i] != EXCUSE_NONE; i++) {
         if (rule->excuses[i] == excuse) {

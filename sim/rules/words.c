@@ -1,5 +1,5 @@
-/* The names of verdicts and caveats. */
-#include "rules/rule.h"
+/* The names of verdicts, caveats and preconditions. */
+#include "impl.h"
 
 const char *verdict_name(enum verdict verdict)
 {
@@ -29,4 +29,36 @@ const char *caveat_words(enum caveat_kind kind)
     static const char *const texts[] = {CAVEATS(X)};
 #undef X
     return texts[kind];
+}
+
+const struct need_words *need_at(enum need need)
+{
+#define X(NAME, name, condition, lack) {name, condition, lack},
+    static const struct need_words needs[] = {NEEDS(X)};
+#undef X
+    return &needs[need];
+}
+
+void json_needs(struct json *j, const char *key, unsigned needs)
+{
+    json_key(j, key);
+    json_array(j);
+    for (enum need i = 0; i < NEED_COUNT; i++) {
+        if ((needs & 1U << i) != 0) {
+            json_cstr(j, need_at(i)->name);
+        }
+    }
+    json_array_end(j);
+}
+
+void json_rules_of(struct json *j, size_t excuse)
+{
+    json_key(j, "rules");
+    json_array(j);
+    for (size_t i = 0; i < RULE_COUNT; i++) {
+        if (rule_has_excuse(rule_at(i), excuse)) {
+            json_cstr(j, rule_at(i)->id);
+        }
+    }
+    json_array_end(j);
 }

@@ -59,7 +59,7 @@ static inline bool evidence_shows(const struct rule_tally *run, enum evidence_ki
     }
     bool broken = false;
     for (size_t i = 0; i < RULE_COUNT; i++) {
-        broken |= run->rules[i].broken > 0 && rule_has_excuse(rule_at(i), (enum excuse_name)number);
+        broken |= run->rules[i].broken > 0 && rule_has_excuse(rule_at(i), number);
     }
     return kind == EVIDENCE_BEYOND ? broken : !broken && run->excuses[number] > 0;
 }

@@ -5,7 +5,8 @@
 #include "base/duration.h"
 #include "base/probe.h"
 #include "impl.h"
-#include "store/store.h"
+#include "rules/table.h"
+#include "store/rules.h"
 
 #define WAIT_MS     100
 #define TELL_NS     (200 * MS_NS)
@@ -121,6 +122,7 @@ static void store_outcome(struct campaign *c, const struct pending *p)
     if (err == 0) {
         run_save_summary(s, seed, c->options.build, &p->outcome.sum, whole, c->store, row);
         run_save_figures(s, &p->outcome.figures, c->store, row);
+        store_rules_write(c->store, row, &p->outcome.sum.tally, c->options.rules);
         err = store_end(c->store);
     }
     buf_fini(&id);
@@ -139,6 +141,8 @@ static bool is_complete(const struct pending *p)
 
 static void count(struct campaign *c, struct pending *p)
 {
+    struct rule_count *same = &p->outcome.sum.tally.rules[RULE_SAME_TWICE];
+    same->held = p->again_done && same->broken == 0;
     store_outcome(c, p);
     tally_add(c, p->number, &p->outcome, p->outcome.hits == NULL);
     if (c->options.sink != NULL && c->options.sink->counted != NULL) {

@@ -9,6 +9,7 @@
  *   probes.c     how often rare branches were reached
  *   shards.c     which shards of a campaign have ended, and how
  *   tell.c       the summary on the terminal
+ *   json.c       the summary as JSON
  *   junit.c      JUnit's XML for CI
  *   annotate.c   failures beside the scenario's line, for CI
  */
@@ -18,6 +19,7 @@
 #include "base/array.h"
 #include "campaign/campaign.h"
 #include "pool.h"
+#include "rules/sums.h"
 #include "runner/runner.h"
 
 /* The result of one run. Free it with result_drop. */
@@ -84,9 +86,10 @@ struct failed_run {
     char *reason;
 };
 
-/* All failures with the same verdict and fingerprint. If the fingerprint names a place in the
+/* All failures with the same rule and fingerprint. If the fingerprint names a place in the
  * scenario, they are also of the same file. Known failures are apart from others. */
 struct kind {
+    const struct rule *rule;
     char *fingerprint;
     size_t shortest; /* index in `runs`, see run_is_shorter */
     char *reason;    /* of that run */
@@ -133,6 +136,7 @@ struct campaign {
     uint64_t disagreements;
     uint64_t idle;
     uint64_t caveats[CAVEAT_COUNT]; /* number of runs with each kind */
+    struct rule_sums rules;
     uint64_t settles[3];
     uint64_t twice;
     uint64_t differing;
@@ -188,8 +192,9 @@ void tell_stopped(const struct campaign *c, struct buf *out);
 bool list_line(struct slice *text, struct slice *line);
 /* True if the pattern matches the name; `*` at its end matches any rest. */
 bool list_names(struct slice pattern, struct slice name);
-/* True if a line of the list is the fingerprint, or the scenario's name and the fingerprint. */
-bool known_has(struct slice known, const struct scenario *s, const char *fingerprint);
+/* True if a line of the list is the fingerprint or the ID of the rule, alone or after the
+ * scenario's name. */
+bool known_has(struct slice known, const struct scenario *s, const struct run_failure *failure);
 /* Appends the entries of --known that matched no failure, or that name a line of a scenario. */
 void known_tell(const struct campaign *c, struct buf *out);
 

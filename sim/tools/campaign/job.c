@@ -10,6 +10,7 @@
 
 #include "base/probe.h"
 #include "impl.h"
+#include "rules/table.h"
 
 #define FILL 0xA7
 
@@ -143,6 +144,13 @@ static void set_texts(struct run_result *o)
     o->sum.reason = o->reason;
 }
 
+static void set_broken(struct run_result *o, enum rule_name rule)
+{
+    o->sum.rule = rule_at(rule);
+    o->sum.verdict = o->sum.rule->verdict;
+    o->sum.tally.rules[rule] = (struct rule_count){.broken = 1};
+}
+
 int job_read(struct mem *mem, struct slice answer, struct run_result *out)
 {
     struct reader r = reader_of(answer);
@@ -152,6 +160,7 @@ int job_read(struct mem *mem, struct slice answer, struct run_result *out)
         return ERR_PROTO;
     }
     memcpy(&out->sum, sum.ptr, sizeof(out->sum));
+    out->sum.tally.rules[RULE_WORKER_SURVIVES].held = 1;
     out->fingerprint = take_text(mem, &r);
     out->reason = take_text(mem, &r);
     out->stored_id = take_text(mem, &r);
@@ -217,7 +226,7 @@ void job_crashed(struct mem *mem, const struct scenario *s, const struct pool_re
     memset(out, 0, sizeof(*out));
     out->fingerprint = mem_strdup(mem, buf_cstr(&text), text.len);
     out->reason = mem_strdup(mem, buf_cstr(&how), how.len);
-    out->sum.verdict = VERDICT_ABORTED;
+    set_broken(out, RULE_WORKER_SURVIVES);
     out->sum.members = s->member_count;
     set_texts(out);
     buf_fini(&how);
@@ -238,9 +247,10 @@ void job_differs(struct mem *mem, struct run_result *out, const struct run_resul
                (unsigned long long)again->sum.trace_hash, (unsigned long long)again->sum.events);
     mem_free(mem, out->fingerprint);
     mem_free(mem, out->reason);
-    out->fingerprint = mem_strdup(mem, "twice/hash", strlen("twice/hash"));
+    out->fingerprint =
+        mem_strdup(mem, rule_at(RULE_SAME_TWICE)->id, strlen(rule_at(RULE_SAME_TWICE)->id));
     out->reason = mem_strdup(mem, buf_cstr(&text), text.len);
-    out->sum.verdict = VERDICT_NONDETERMINISTIC;
+    set_broken(out, RULE_SAME_TWICE);
     set_texts(out);
     buf_fini(&text);
 }

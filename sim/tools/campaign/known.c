@@ -56,6 +56,14 @@ static bool entry_names(struct slice entry, const struct scenario *s, const char
     return names_scenario(word, s) && list_names(entry, slice_str(fingerprint));
 }
 
+/* True if the entry is the rule's ID, or its group with any name. A `*` in another place matches
+ * only fingerprints, so that an entry for those does not hide a rule with a similar ID. */
+static bool entry_names_rule(struct slice entry, const struct scenario *s, const struct rule *rule)
+{
+    bool open = entry.len > 1 && entry.ptr[entry.len - 1] == '*';
+    return (!open || entry.ptr[entry.len - 2] == '/') && entry_names(entry, s, rule->id);
+}
+
 /* True if the entry has the fingerprint in the form of earlier releases, which ends with a line of
  * the scenario: step/ctl/line-7. */
 static bool entry_names_line(struct slice entry, const struct scenario *s, const char *fingerprint)
@@ -78,12 +86,14 @@ static bool entry_names_line(struct slice entry, const struct scenario *s, const
     return false;
 }
 
-bool known_has(struct slice known, const struct scenario *s, const char *fingerprint)
+bool known_has(struct slice known, const struct scenario *s, const struct run_failure *failure)
 {
     struct slice line;
     while (list_line(&known, &line)) {
         struct slice entry = without_remark(line);
-        if (entry_names(entry, s, fingerprint) || entry_names_line(entry, s, fingerprint)) {
+        if (entry_names(entry, s, failure->fingerprint) ||
+            entry_names_rule(entry, s, failure->rule) ||
+            entry_names_line(entry, s, failure->fingerprint)) {
             return true;
         }
     }
@@ -100,7 +110,7 @@ static void tell_entry(const struct campaign *c, struct slice entry, struct buf 
             if (k->runs.items[j].reason == NULL) {
                 continue; /* not the first run of its scenario */
             }
-            if (entry_names(entry, s, k->fingerprint)) {
+            if (entry_names(entry, s, k->fingerprint) || entry_names_rule(entry, s, k->rule)) {
                 return;
             }
             if (entry_names_line(entry, s, k->fingerprint)) {

@@ -25,10 +25,10 @@ static struct kind *kind_of(struct campaign *c, size_t part, enum verdict verdic
                             const struct run_failure *o)
 {
     const struct scenario *s = c->parts.items[part].s;
-    bool known = known_has(c->options.known, s, o->fingerprint);
+    bool known = known_has(c->options.known, s, o);
     for (size_t i = 0; i < c->kinds.count; i++) {
         struct kind *k = &c->kinds.items[i];
-        if (k->verdict == verdict && k->known == known &&
+        if (k->rule == o->rule && k->known == known &&
             strcmp(k->fingerprint, o->fingerprint) == 0 && same_place(c, k, s)) {
             return k;
         }
@@ -36,6 +36,7 @@ static struct kind *kind_of(struct campaign *c, size_t part, enum verdict verdic
     struct kind *k = ARRAY_PUSH(c->mem, c->kinds);
     k->fingerprint = mem_strdup(c->mem, o->fingerprint, strlen(o->fingerprint));
     k->reason = mem_strdup(c->mem, o->reason, strlen(o->reason));
+    k->rule = o->rule;
     k->verdict = verdict;
     k->known = known;
     return k;
@@ -84,7 +85,7 @@ static bool add_to_kind(struct campaign *c, uint64_t number, const struct run_re
 static void add_failure(struct campaign *c, uint64_t number, const struct run_result *o,
                         bool crashed)
 {
-    const struct run_failure worst = {o->fingerprint, o->reason};
+    const struct run_failure worst = {o->sum.rule, o->fingerprint, o->reason};
     bool counts = add_to_kind(c, number, o, o->sum.verdict, &worst, crashed);
     for (size_t i = 0; i < o->sum.further_count; i++) {
         counts |= add_to_kind(c, number, o, VERDICT_UNSAFE, &o->sum.further[i], crashed);
@@ -118,6 +119,7 @@ void tally_add(struct campaign *c, uint64_t number, const struct run_result *o, 
     for (int kind = 0; kind < CAVEAT_COUNT; kind++) {
         c->caveats[kind] += (sum->caveats >> kind) & 1;
     }
+    rule_sums_add(&c->rules, &sum->tally);
     c->settles[sum->settle]++;
     for (size_t i = 0; o->hits != NULL && i < probe_count(); i++) {
         c->hits[i] += o->hits[i];

@@ -5,6 +5,7 @@
 #include "base/sort.h"
 #include "base/text.h"
 #include "impl.h"
+#include "rules/explain.h"
 
 #define ROWS_MAX   12 /* with more scenarios than this, the table omits those that passed */
 #define SEEDS_MAX  8
@@ -210,18 +211,22 @@ static bool tell_expected(const char *reason, struct buf *out)
 /* Appends what failed, where, and which rule was broken. The page about the run shows the rest. */
 static void tell_reason(const struct kind *k, struct buf *out)
 {
-    const char *rule = strstr(k->reason, "\nrule: ");
+    const char *law = strstr(k->reason, k->rule->law);
     const char *second = strchr(k->reason, '\n');
     buf_add_str(out, "     ");
     add_first_line(out, k->reason);
-    if (!tell_expected(k->reason, out) && second != NULL && second != rule) {
+    if (!tell_expected(k->reason, out) && second != NULL &&
+        (law == NULL || law > second + 1 + strcspn(second + 1, "\n"))) {
         buf_add_str(out, "     ");
         add_first_line(out, second + 1 + strspn(second + 1, " "));
     }
-    if (rule != NULL) {
-        buf_add_str(out, "     ");
-        add_first_line(out, rule + 1);
+    if (law != NULL) {
+        buf_add_str(out, "     rule: ");
+        text_wrap(out, k->rule->law, 11, 89);
     }
+    buf_add_str(out, "     ");
+    rule_write_command(k->rule, out);
+    buf_add_str(out, "\n");
 }
 
 static void tell_seeds(const struct campaign *c, const struct kind *k, size_t part, bool verbose,
@@ -335,6 +340,26 @@ static void add_share(struct buf *out, int64_t part, int64_t whole)
     buf_printf(out, "%lld.%lld%%", (long long)(tenths / 10), (long long)(tenths % 10));
 }
 
+/* Names the rules that the runs on an unmodified server have not judged. */
+static void tell_unchecked(const struct campaign *c, struct buf *out)
+{
+    struct rule_tally any = {0};
+    struct buf text = {.mem = c->mem};
+    for (size_t i = 0; i < rule_count(); i++) {
+        for (enum need need = 0; need < NEED_COUNT; need++) {
+            any.rules[i].lacks |= c->rules.rules[i].lacks[need] > 0 ? 1U << need : 0;
+        }
+    }
+    for (enum need need = 0; need < NEED_COUNT; need++) {
+        buf_clear(&text);
+        if (rules_write_unjudged(&any, need, &text)) {
+            buf_add_str(out, "  unchecked  ");
+            text_wrap(out, buf_cstr(&text), 13, 87);
+        }
+    }
+    buf_fini(&text);
+}
+
 static void tell_worth(const struct campaign *c, struct buf *out)
 {
     int64_t whole = c->must_ns + c->cannot_ns + c->may_ns;
@@ -363,6 +388,9 @@ static void tell_worth(const struct campaign *c, struct buf *out)
             add_plural(out, c->caveats[kind], "run");
             buf_printf(out, ": %s\n", caveat_words(kind));
         }
+    }
+    if (c->options.target != NULL) {
+        tell_unchecked(c, out);
     }
     if (target_is_real(c->options.target)) {
         return;
@@ -473,6 +501,10 @@ void campaign_tell(struct campaign *c, bool verbose, struct buf *out)
     tell_kinds(c, verbose, out);
     campaign_tell_not_run(c, out);
     tell_worth(c, out);
+    if (c->options.rules) {
+        rule_sums_write(&c->rules, out);
+        buf_add_str(out, "\n");
+    }
     known_tell(c, out);
     tell_stopped(c, out);
     tell_results(c, out);

@@ -275,8 +275,8 @@ static const char *about_of(const struct run *run, const struct scenario *s, str
     buf_init(&reason, mem);
     run_reason(run, &reason);
     const char *text = buf_cstr(&reason);
-    const char *rule = strstr(text, "\nrule: ");
-    text = rule != NULL ? rule + strlen("\nrule: ") : text;
+    const struct rule *rule = run_summary(run).rule;
+    text = rule != NULL && strstr(text, rule->law) != NULL ? rule->law : text;
     if (strncmp(text, s->path, strlen(s->path)) == 0) {
         const char *place = text + strlen(s->path);
         size_t len = strspn(place, ":0123456789");

@@ -21,6 +21,10 @@ struct breach {
 /* True if the run has the preconditions of the rule. Otherwise it lists the rule as not judged. */
 bool rule_applies(struct journal *journal, enum rule_name rule);
 
+/* To be called when the run has ended: lists the rules that lack a precondition as not judged. For
+ * the built-in server they are a caveat; the output names those of another one as `unchecked`. */
+void rules_end(struct journal *journal);
+
 /* Counts a case in which the rule could have been broken. */
 static inline void rule_held(struct journal *journal, enum rule_name rule)
 {

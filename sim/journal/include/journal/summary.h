@@ -86,6 +86,7 @@ enum run_settle {
 #define RUN_FURTHER_MAX 7
 
 struct run_failure {
+    const struct rule *rule;
     const char *fingerprint;
     const char *reason;
 };
@@ -93,6 +94,7 @@ struct run_failure {
 struct run_summary {
     const struct target *target; /* that of the options */
     enum verdict verdict;
+    const struct rule *rule; /* that was broken; NULL if nothing failed */
     /* identifies the kind of failure: runs that fail in the same way have the same one; "" if
      * nothing failed */
     const char *fingerprint;
@@ -121,8 +123,9 @@ struct run_summary {
     /* time of the timeline at which an option ended the run; 0 or INT64_MAX: no option did */
     int64_t until_ns;
     enum run_settle settle;
-    uint32_t caveats;     /* bit k is set if the run has a caveat of kind k */
+    uint64_t caveats;     /* bit k is set if the run has a caveat of kind k */
     uint64_t steps_fired; /* bit i is set if step i has fired; only for the first 64 steps */
+    struct rule_tally tally;
 };
 
 /* The cluster at one time of the timeline. */

@@ -7,27 +7,28 @@
 #include <stddef.h>
 
 /* X(NAME, name for programs, what has happened in such a run) */
-#define CAVEATS(X)                                                                              \
-    X(NO_MEMBER, "no-member-hit", "a fault hit no member")                                      \
-    X(NO_SUCCESS, "nothing-acknowledged", "random faults let no request succeed")               \
-    X(ORDER, "revisions", "the order of the answers was not decided")                           \
-    X(VALUES, "values", "the second check of the answers, by values alone, did not decide")     \
-    X(PERMISSIONS, "permissions", "permissions were not decided")                               \
-    X(ERRORS, "errors", "an error in an answer was not decided")                                \
-    X(LEASE_TIMES, "lease-times", "the times of leases were not checked")                       \
-    X(LATE_LEASE, "late-lease", "a lease outlived its time to live, for a possible reason")     \
-    X(TIMEOUT, "short-timeout", "a request under MUST gave up before the bound")                \
-    X(TRANSFER, "transfer", "a write under MUST failed while the leader handed over")           \
-    X(OTHER_CHANGE, "other-change", "a membership change under MUST failed beside another one") \
-    X(ENDPOINTS, "own-endpoints", "a command with endpoints of its own failed under MUST")      \
-    X(REFUSAL, "refusal", "requests under MUST were refused for a possible reason")             \
-    X(LATE_CALL, "late-call",                                                                   \
-      "a member without faults answered a call late, for a possible reason")                    \
-    X(BROKEN_CALL, "broken-call",                                                               \
-      "a call ended without an answer of the API, for a possible reason")                       \
-    X(BACKUP, "backup", "a backup was not compared with all answers")                           \
-    X(STEP_DOWN, "step-down", "a slow leader without a quorum was not held to its time")        \
-    X(EXIT, "exit", "a member ended with an error that a fault can explain")                    \
+#define CAVEATS(X)                                                                               \
+    X(NO_MEMBER, "no-member-hit", "a fault hit no member")                                       \
+    X(NO_SUCCESS, "nothing-acknowledged", "random faults let no request succeed")                \
+    X(ORDER, "revisions", "the order of the answers was not decided")                            \
+    X(VALUES, "values", "the second check of the answers, by values alone, did not decide")      \
+    X(PERMISSIONS, "permissions", "permissions were not decided")                                \
+    X(ERRORS, "errors", "an error in an answer was not decided")                                 \
+    X(LEASE_TIMES, "lease-times", "the times of leases were not checked")                        \
+    X(LATE_LEASE, "late-lease", "a lease outlived its time to live, for a possible reason")      \
+    X(TIMEOUT, "short-timeout", "a request under MUST gave up before the bound")                 \
+    X(TRANSFER, "transfer", "a write under MUST failed while the leader handed over")            \
+    X(OTHER_CHANGE, "other-change", "a membership change under MUST failed beside another one")  \
+    X(ENDPOINTS, "own-endpoints", "a command with endpoints of its own failed under MUST")       \
+    X(REFUSAL, "refusal", "requests under MUST were refused for a possible reason")              \
+    X(LATE_CALL, "late-call",                                                                    \
+      "a member without faults answered a call late, for a possible reason")                     \
+    X(BROKEN_CALL, "broken-call",                                                                \
+      "a call ended without an answer of the API, for a possible reason")                        \
+    X(BACKUP, "backup", "a backup was not compared with all answers")                            \
+    X(STEP_DOWN, "step-down", "a slow leader without a quorum was not held to its time")         \
+    X(EXIT, "exit", "a member ended with an error that a fault can explain")                     \
+    X(NOT_JUDGED, "not-judged", "a rule was not judged, because the run lacks its precondition") \
     X(SETTLE, "settle", "no progress was demanded after the timeline")
 
 enum caveat_kind {

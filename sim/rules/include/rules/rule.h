@@ -44,6 +44,14 @@ enum {
 #undef X
 };
 
+struct need_words {
+    const char *name;
+    const char *condition;
+    const char *lack;
+};
+
+const struct need_words *need_at(enum need need);
+
 /* Whether a machine that is too busy can break a rule on real processes. */
 enum rule_timing {
     TIMING_BY_VERDICT, /* it can if the verdict is unmet or stalled */
@@ -56,8 +64,8 @@ struct rule {
     /* How the fingerprints of its failures begin: GROUP, GROUP/NAME or GROUP/NAME/PLACE. The judge
      * adds the other parts. NULL: with the ID. */
     const char *fingerprint;
-    /* If the judge gives the NAME: how its names begin, separated by "|". NULL: the rule has all
-     * names that no other rule of the group has. */
+    /* If the judge gives the NAME: how its names begin, separated by "|"; "" for any name. NULL:
+     * the rule has all names that no other rule of the group has. */
     const char *names;
     const char *subject; /* the heading of its file in the table */
     const char *law;     /* what has to hold, in one sentence, with its source */

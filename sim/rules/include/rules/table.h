@@ -20,7 +20,7 @@ enum excuse_name {
     EXCUSE_COUNT
 };
 
-bool rule_has_excuse(const struct rule *rule, enum excuse_name excuse);
+bool rule_has_excuse(const struct rule *rule, size_t excuse);
 
 /* Counts cases that are excused. Aborts unless the rule's row lists the excuse. */
 void tally_excused(struct rule_tally *tally, enum rule_name rule, enum excuse_name excuse,

@@ -1,5 +1,5 @@
 quorate_tests(LIBS base PkgConfig::SQLITE)
-foreach(test annotate input run campaign replay report history installed help plan shrink first_version figures)
+foreach(test annotate input run campaign replay report history installed help plan shrink first_version figures rules)
     target_compile_definitions(unit.sim.cmd.${test} PRIVATE
         QUORATE_BIN="$<TARGET_FILE:quorate>" SCENARIOS="${CMAKE_SOURCE_DIR}/scenarios")
     add_dependencies(unit.sim.cmd.${test} quorate)
@@ -9,3 +9,4 @@ target_compile_definitions(unit.sim.cmd.figures PRIVATE DATA="${CMAKE_CURRENT_SO
 target_sources(unit.sim.cmd.progress PRIVATE ${CMAKE_SOURCE_DIR}/sim/cmd/progress.c ${CMAKE_SOURCE_DIR}/sim/cmd/file.c)
 target_include_directories(unit.sim.cmd.progress PRIVATE ${CMAKE_SOURCE_DIR}/sim/cmd)
 target_link_libraries(unit.sim.cmd.progress PRIVATE runner)
+add_dependencies(unit.sim.cmd.rules quorated quoratectl)

@@ -42,6 +42,8 @@ enum store_table {
     STORE_FIGURE,
     STORE_ELECTING,
     STORE_LIBRARY, /* written by store_begin */
+    STORE_RULE,
+    STORE_EXCUSE,
     STORE_TABLE_COUNT
 };
 

@@ -76,8 +76,9 @@ struct campaign_options {
     /* the part of the timeline whose figures the sink gets; 0 and 0: all of it */
     int64_t figures_from_ns;
     int64_t figures_to_ns;
-    /* fingerprints of known failures, one per line, which do not count; with a scenario's name in
-     * front only those of this scenario. `#` begins a remark, `*` at the end matches any rest. */
+    /* fingerprints of known failures or IDs of rules, one per line, which do not count; with a
+     * scenario's name in front only those of this scenario. `#` begins a remark, `*` at the end
+     * matches any rest. */
     struct slice known;
     /* Probes that no run has to reach, one per line: the name, with `*` at the end for any rest,
      * and the reason. With such a list, the campaign fails (unmet) if a probe is neither reached
@@ -86,6 +87,7 @@ struct campaign_options {
     /* path of the list of unreached probes, for messages; NULL: there is no list */
     const char *unreached_path;
     bool probes; /* true: the summary shows how often each probe was reached */
+    bool rules;  /* true: the summary and the results file show how each rule has fared */
     /* function for progress, called several times a second and at the end; NULL: none */
     struct campaign_sink *sink;
 };
@@ -134,6 +136,7 @@ int campaign_judge_shards(const struct store_shard *shards, size_t count, struct
 /* Appends the summary for a terminal, at most 100 columns wide except for paths and reasons. With
  * `verbose` it lists every scenario and every failed seed. */
 void campaign_tell(struct campaign *c, bool verbose, struct buf *out);
+void campaign_json(const struct campaign *c, struct buf *out);
 /* Appends a report in JUnit's XML format, with one testcase for each scenario. Before
  * campaign_go, the report says that the campaign is unfinished. */
 void campaign_junit(struct campaign *c, struct buf *out);

@@ -7,11 +7,13 @@
 #include <cmocka.h>
 
 #include "impl.h"
+#include "rules/table.h"
 
 static bool known(const char *text, const char *fingerprint)
 {
     struct scenario s = {.name = "shop"};
-    return known_has(slice_str(text), &s, fingerprint);
+    return known_has(slice_str(text), &s,
+                     &(struct run_failure){rule_at(RULE_STEP), fingerprint, ""});
 }
 
 static void test_a_line_is_a_whole_fingerprint(void **state)
@@ -54,9 +56,30 @@ static void test_a_line_may_name_the_scenario(void **state)
     assert_true(known("shop step/* # why\n", "step/ctl/line-7"));
     assert_false(known("other step/ctl/line-7\n", "step/ctl/line-7"));
     assert_false(known("shop\n", "a/b"));
-    assert_true(known_has(slice_str("shop a/b\n"), &s, "a/b"));
-    assert_true(known_has(slice_str("shop.first a/b\n"), &s, "a/b"));
-    assert_false(known_has(slice_str("shop.other a/b\n"), &s, "a/b"));
+    assert_true(known_has(slice_str("shop a/b\n"), &s,
+                          &(struct run_failure){rule_at(RULE_STEP), "a/b", ""}));
+    assert_true(known_has(slice_str("shop.first a/b\n"), &s,
+                          &(struct run_failure){rule_at(RULE_STEP), "a/b", ""}));
+    assert_false(known_has(slice_str("shop.other a/b\n"), &s,
+                           &(struct run_failure){rule_at(RULE_STEP), "a/b", ""}));
+}
+
+static bool known_rule(const char *text, enum rule_name rule, const char *fingerprint)
+{
+    struct scenario s = {.name = "shop"};
+    return known_has(slice_str(text), &s, &(struct run_failure){rule_at(rule), fingerprint, ""});
+}
+
+static void test_an_id_names_one_of_the_rules_that_share_a_fingerprint(void **state)
+{
+    (void)state;
+    assert_true(known_rule("member/strict-check", RULE_STRICT_CHECK, "answer/member"));
+    assert_true(known_rule("shop member/*", RULE_STRICT_CHECK, "answer/member"));
+    assert_true(known_rule("answer/member", RULE_STRICT_CHECK, "answer/member"));
+    assert_false(known_rule("member/strict-check", RULE_MEMBER_STATE, "answer/member"));
+    assert_false(known_rule("other member/strict-check", RULE_STRICT_CHECK, "answer/member"));
+    /* This entry is for expect/elections. */
+    assert_false(known_rule("expect/e*", RULE_EXPECT_END, "expect/voters/@1234"));
 }
 
 int main(void)
@@ -66,6 +89,7 @@ int main(void)
         cmocka_unit_test(test_comments_are_ignored),
         cmocka_unit_test(test_star_matches_any_rest),
         cmocka_unit_test(test_a_line_may_name_the_scenario),
+        cmocka_unit_test(test_an_id_names_one_of_the_rules_that_share_a_fingerprint),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

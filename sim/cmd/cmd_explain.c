@@ -1,0 +1,88 @@
+/* `quorate explain [NAME]`: prints rows of the table of rules. */
+#include "cmd.h"
+#include "command.h"
+
+#include "base/mem.h"
+#include "rules/explain.h"
+
+struct explaining {
+    bool json;
+    bool markdown;
+};
+
+static int explain(const struct explaining *e, const char *name, struct buf *out)
+{
+    struct rule_choice choice;
+    rules_choose_all(&choice);
+    if (e->markdown && (name != NULL || e->json)) {
+        cmd_say(stderr, "quorate: --markdown prints all rules; it takes no NAME and no --json\n");
+        return EXIT_INVALID;
+    }
+    if (name != NULL && !rules_choose(name, &choice)) {
+        cmd_say(stderr,
+                "quorate: no rule, fingerprint, excuse, caveat or precondition is named \"%s\"; "
+                "`quorate explain` lists the rules\n",
+                name);
+        return EXIT_INVALID;
+    }
+    if (e->json) {
+        rules_write_json(&choice, out);
+        cmd_json(out);
+        return EXIT_PASS;
+    }
+    if (e->markdown) {
+        rules_write_markdown(out);
+    } else if (name == NULL) {
+        rules_write_list(out);
+    } else {
+        rules_write_text(&choice, out);
+    }
+    cmd_show(stdout, out);
+    return EXIT_PASS;
+}
+
+static int run(const struct command *command, int count, char **words)
+{
+    struct explaining e = {0};
+    int operands = command_parse(command, &e, count, words);
+    if (operands < 0) {
+        return EXIT_INVALID;
+    }
+    struct mem_pool *pool = mem_pool_new(UINT64_C(1) << 30, -1);
+    struct buf name = {.mem = mem_pool_mem(pool)};
+    struct buf out = {.mem = name.mem};
+    /* Some fingerprints have blanks, and need no quotes here. */
+    for (int i = 0; i < operands; i++) {
+        buf_printf(&name, "%s%s", i > 0 ? " " : "", words[i]);
+    }
+    int code = explain(&e, operands > 0 ? buf_cstr(&name) : NULL, &out);
+    mem_pool_free(pool);
+    return code;
+}
+
+static const struct option options[] = {
+    {.name = "--json",
+     .at = offsetof(struct explaining, json),
+     .text = "print one JSON object with rules, excuses, caveats and preconditions (needs)"},
+    {.name = "--markdown",
+     .at = offsetof(struct explaining, markdown),
+     .text = "print all rules as a page of the manual"},
+    {.name = NULL}};
+
+static const struct exit_code exits[] = {
+    {EXIT_PASS, "NAME was explained"},
+    {EXIT_INVALID, "nothing has this name, or a mistake in the command"},
+    {0, NULL}};
+
+const struct command command_explain = {
+    .name = "explain",
+    .summary = "say what a fingerprint, a rule or a caveat means",
+    .operands = "[NAME]",
+    .operands_max = SIZE_MAX,
+    .text = "Prints the law, limit, verdict, preconditions and excuses of a rule. NAME is the\n"
+            "fingerprint of a failure, or the ID of a rule or a part of it. It may also be a\n"
+            "kind of caveat, an excuse or a precondition. Without NAME, it lists all rules.",
+    .options = options,
+    .exits = exits,
+    .examples = "quorate explain lease/early\nquorate explain late-call\nquorate explain watch/",
+    .run = run};

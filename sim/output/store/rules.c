@@ -1,0 +1,108 @@
+/* Writes and reads how the cases of rules have ended in the runs of a results file. */
+#include "store/rules.h"
+
+#include "impl.h"
+
+/* The rows of each run follow each other, and end with the run's own. */
+static const char rows_of_runs[] =
+    "WITH counted AS (SELECT run FROM metric WHERE name = '" STORE_ALL_RULES "') "
+    "SELECT run, 0, id, held, excused, broken, lacks FROM rule WHERE run IN counted UNION ALL "
+    "SELECT run, 1, id, 0, cases, 0, '' FROM excuse WHERE run IN counted UNION ALL "
+    "SELECT run, 2, '', 0, 0, 0, '' FROM counted ORDER BY 1, 2";
+
+static struct slice column_text(sqlite3_stmt *query, int column)
+{
+    const unsigned char *text = sqlite3_column_text(query, column);
+    return slice_of(text, (size_t)sqlite3_column_bytes(query, column));
+}
+
+static unsigned needs_named(struct slice names)
+{
+    unsigned needs = 0;
+    while (names.len > 0) {
+        struct slice name = slice_cut(&names, ' ');
+        for (enum need i = 0; i < NEED_COUNT; i++) {
+            needs |= slice_eq_str(name, need_at(i)->name) ? 1U << i : 0;
+        }
+    }
+    return needs;
+}
+
+/* Returns false if this build has no such rule or excuse. */
+static bool take_row(sqlite3_stmt *query, struct rule_tally *tally)
+{
+    struct slice id = column_text(query, 2);
+    bool is_rule = sqlite3_column_int(query, 1) == 0;
+    for (size_t i = 0; is_rule && i < rule_count(); i++) {
+        if (slice_eq_str(id, rule_at(i)->id)) {
+            tally->rules[i] = (struct rule_count){
+                (uint32_t)sqlite3_column_int64(query, 3), (uint32_t)sqlite3_column_int64(query, 4),
+                (uint32_t)sqlite3_column_int64(query, 5), needs_named(column_text(query, 6))};
+            return true;
+        }
+    }
+    for (size_t i = 1; !is_rule && i < excuse_end(); i++) {
+        if (slice_eq_str(id, excuse_at(i)->id)) {
+            tally->excuses[i] = (uint32_t)sqlite3_column_int64(query, 4);
+            return true;
+        }
+    }
+    return false;
+}
+
+int store_rules_read(struct store *store, struct store_rules *rules)
+{
+    struct rule_tally tally = {0};
+    sqlite3_stmt *query = NULL;
+    int64_t runs = 0;
+    int step = SQLITE_ERROR;
+    if (store_ask(store, "SELECT count(*) FROM run", &runs) == 0 &&
+        sqlite3_prepare_v2(store->db, rows_of_runs, -1, &query, NULL) == SQLITE_OK) {
+        while ((step = sqlite3_step(query)) == SQLITE_ROW) {
+            if (sqlite3_column_int(query, 1) < 2) {
+                rules->unknown_rows += !take_row(query, &tally);
+                continue;
+            }
+            rule_sums_add(&rules->sums, &tally);
+            tally = (struct rule_tally){0};
+        }
+    }
+    int err = step == SQLITE_DONE ? 0 : store_fail(store);
+    sqlite3_finalize(query);
+    rules->uncounted_runs = (uint64_t)runs - rules->sums.runs;
+    return err;
+}
+
+static void write_rule(struct store *store, int64_t run, size_t rule,
+                       const struct rule_count *count)
+{
+    struct buf lacks = {.mem = store->mem};
+    for (enum need i = 0; i < NEED_COUNT; i++) {
+        if ((count->lacks & 1U << i) != 0) {
+            buf_printf(&lacks, "%s%s", lacks.len > 0 ? " " : "", need_at(i)->name);
+        }
+    }
+    STORE_ROW(store, STORE_RULE, store_int(run), store_text(rule_at(rule)->id),
+              store_int(count->held), store_int(count->excused), store_int(count->broken),
+              store_text(buf_cstr(&lacks)));
+    buf_fini(&lacks);
+}
+
+void store_rules_write(struct store *store, int64_t run, const struct rule_tally *tally, bool all)
+{
+    for (size_t i = 0; i < rule_count(); i++) {
+        const struct rule_count *count = &tally->rules[i];
+        if ((count->excused | count->broken | count->lacks) != 0 || (all && count->held > 0)) {
+            write_rule(store, run, i, count);
+        }
+    }
+    for (size_t i = 1; i < excuse_end(); i++) {
+        if (tally->excuses[i] > 0) {
+            STORE_ROW(store, STORE_EXCUSE, store_int(run), store_text(excuse_at(i)->id),
+                      store_int(tally->excuses[i]));
+        }
+    }
+    if (all) {
+        STORE_ROW(store, STORE_METRIC, store_int(run), store_text(STORE_ALL_RULES), store_int(1));
+    }
+}

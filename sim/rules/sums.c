@@ -1,0 +1,161 @@
+/* Adds up the tallies of runs, and writes the sums. */
+#include "rules/sums.h"
+
+#include "base/text.h"
+#include "impl.h"
+
+#define ID_COLUMNS     36
+#define EXCUSE_COLUMNS 26
+
+void rule_sums_add(struct rule_sums *sums, const struct rule_tally *run)
+{
+    sums->runs++;
+    for (size_t i = 0; i < RULE_COUNT; i++) {
+        const struct rule_count *count = &run->rules[i];
+        struct rule_sum *sum = &sums->rules[i];
+        sum->held += count->held > 0;
+        sum->excused += count->excused > 0;
+        sum->broken += count->broken > 0;
+        sum->not_judged += count->lacks != 0;
+        sum->no_case += (count->held | count->excused | count->broken | count->lacks) == 0;
+        sum->held_cases += count->held;
+        sum->excused_cases += count->excused;
+        for (enum need k = 0; k < NEED_COUNT; k++) {
+            sum->lacks[k] += count->lacks >> k & 1;
+        }
+    }
+    for (size_t i = 0; i < EXCUSE_COUNT; i++) {
+        sums->excuses[i].runs += run->excuses[i] > 0;
+        sums->excuses[i].cases += run->excuses[i];
+    }
+}
+
+static bool is_undecided(const struct rule_sum *sum)
+{
+    return sum->held == 0 && sum->broken == 0;
+}
+
+static void cell(struct buf *out, int columns, uint64_t number)
+{
+    if (number == 0) {
+        buf_printf(out, " %*s", columns, ".");
+    } else {
+        buf_printf(out, " %*llu", columns, (unsigned long long)number);
+    }
+}
+
+static void write_rules(const struct rule_sums *sums, struct buf *out)
+{
+    buf_printf(out, "\nrules: in how many of %llu runs (a run can count in several columns)\n",
+               (unsigned long long)sums->runs);
+    for (size_t i = 0; i < RULE_COUNT; i++) {
+        const struct rule_sum *sum = &sums->rules[i];
+        if (begins_subject(i)) {
+            buf_printf(out, "\n%-*s %7s %7s %7s %10s %7s %13s\n", ID_COLUMNS + 2,
+                       rule_at(i)->subject, "held", "excused", "broken", "not judged", "no case",
+                       "cases held");
+        }
+        buf_printf(out, "  %-*s", ID_COLUMNS, rule_at(i)->id);
+        cell(out, 7, sum->held);
+        cell(out, 7, sum->excused);
+        cell(out, 7, sum->broken);
+        cell(out, 10, sum->not_judged);
+        cell(out, 7, sum->no_case);
+        cell(out, 13, sum->held_cases);
+        buf_add_str(out, "\n");
+    }
+}
+
+static void write_excuses(const struct rule_sums *sums, struct buf *out)
+{
+    struct buf list = {.mem = out->mem};
+    const size_t indent = 2 + EXCUSE_COLUMNS + 8 + 11 + 2;
+    buf_printf(out, "\n%-*s %7s %10s  %s\n", EXCUSE_COLUMNS + 2, "Excuses", "runs", "cases", "of");
+    for (size_t i = EXCUSE_NONE + 1; i < EXCUSE_COUNT; i++) {
+        buf_printf(out, "  %-*s", EXCUSE_COLUMNS, excuse_at(i)->id);
+        cell(out, 7, sums->excuses[i].runs);
+        cell(out, 10, sums->excuses[i].cases);
+        buf_clear(&list);
+        for (size_t k = 0; k < RULE_COUNT; k++) {
+            if (rule_has_excuse(rule_at(k), i)) {
+                list_next(&list);
+                buf_add_str(&list, rule_at(k)->id);
+            }
+        }
+        buf_add_str(out, "  ");
+        text_wrap(out, buf_cstr(&list), indent, LINE_COLUMNS - indent);
+    }
+    buf_fini(&list);
+}
+
+static void write_undecided(const struct rule_sums *sums, struct buf *out)
+{
+    struct buf list = {.mem = out->mem};
+    for (size_t i = 0; i < RULE_COUNT; i++) {
+        if (is_undecided(&sums->rules[i])) {
+            list_next(&list);
+            buf_add_str(&list, rule_at(i)->id);
+        }
+    }
+    buf_add_str(out, "\nnever decided (neither held nor broken in any run)\n  ");
+    text_wrap(out, list.len > 0 ? buf_cstr(&list) : "none", 2, LINE_COLUMNS - 2);
+    buf_fini(&list);
+}
+
+void rule_sums_write(const struct rule_sums *sums, struct buf *out)
+{
+    write_rules(sums, out);
+    write_excuses(sums, out);
+    write_undecided(sums, out);
+}
+
+static void json_rule(const struct rule *rule, const struct rule_sum *sum, struct json *j)
+{
+    json_object(j);
+    json_text(j, "id", rule->id);
+    json_number(j, "held", sum->held);
+    json_number(j, "excused", sum->excused);
+    json_number(j, "broken", sum->broken);
+    json_number(j, "not_judged", sum->not_judged);
+    json_number(j, "no_case", sum->no_case);
+    json_number(j, "held_cases", sum->held_cases);
+    json_number(j, "excused_cases", sum->excused_cases);
+    json_key(j, "lacks");
+    json_object(j);
+    for (enum need k = 0; k < NEED_COUNT; k++) {
+        if (sum->lacks[k] > 0) {
+            json_number(j, need_at(k)->name, sum->lacks[k]);
+        }
+    }
+    json_object_end(j);
+    json_object_end(j);
+}
+
+void rule_sums_json(const struct rule_sums *sums, struct json *j)
+{
+    json_key(j, "rules");
+    json_array(j);
+    for (size_t i = 0; i < RULE_COUNT; i++) {
+        json_rule(rule_at(i), &sums->rules[i], j);
+    }
+    json_array_end(j);
+    json_key(j, "excuses");
+    json_array(j);
+    for (size_t i = EXCUSE_NONE + 1; i < EXCUSE_COUNT; i++) {
+        json_object(j);
+        json_text(j, "id", excuse_at(i)->id);
+        json_number(j, "runs", sums->excuses[i].runs);
+        json_number(j, "cases", sums->excuses[i].cases);
+        json_rules_of(j, i);
+        json_object_end(j);
+    }
+    json_array_end(j);
+    json_key(j, "never_decided");
+    json_array(j);
+    for (size_t i = 0; i < RULE_COUNT; i++) {
+        if (is_undecided(&sums->rules[i])) {
+            json_cstr(j, rule_at(i)->id);
+        }
+    }
+    json_array_end(j);
+}

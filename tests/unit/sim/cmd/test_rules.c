@@ -1,0 +1,170 @@
+/* What the commands say about rules: `explain`, the rules that a run has not judged, and the sums
+ * of a campaign. */
+#include "program.h"
+
+#include <sqlite3.h>
+
+#define HEAD    "version: 1\nscenario: t\nprobe: {put: 500ms}\nuntil: 4s\n"
+#define UNEQUAL HEAD "members: {n1: {}, n2: {flags: {election-timeout: 1001}}, n3: {}}\n"
+#define FAILING HEAD "members: 1\nexpect: [{at: end, voters: 2, keys: {a: b}}]\n"
+
+static void assert_query(const char *path, const char *sql, const char *expected)
+{
+    sqlite3 *db = NULL;
+    sqlite3_stmt *query = NULL;
+    assert_int_equal(sqlite3_open_v2(path, &db, SQLITE_OPEN_READONLY, NULL), SQLITE_OK);
+    assert_int_equal(sqlite3_prepare_v2(db, sql, -1, &query, NULL), SQLITE_OK);
+    assert_int_equal(sqlite3_step(query), SQLITE_ROW);
+    assert_string_equal(sqlite3_column_text(query, 0), expected);
+    sqlite3_finalize(query);
+    sqlite3_close(db);
+}
+
+static void test_the_page_of_rules_is_current(void **state)
+{
+    (void)state;
+    if (shell("%s explain --markdown | diff %s/../docs/rules.md -", QUORATE_BIN, SCENARIOS) != 0) {
+        fail_msg("%srenew it with: quorate explain --markdown >docs/rules.md", output);
+    }
+}
+
+static void test_explain_takes_every_kind_of_name(void **state)
+{
+    (void)state;
+    assert_int_equal(quorate("explain lease/late"), 0);
+    assert_says("rule lease/late\n  law          a lease that is not renewed ends");
+    assert_says("  verdict      unsafe (exit 1)\n");
+    assert_null(strstr(output, "\nrule "));
+    assert_int_equal(quorate("explain lock/two holders"), 0);
+    assert_says("rule lock/two holders\n");
+    assert_int_equal(quorate("explain answer/member"), 0);
+    assert_says("rule member/strict-check\n");
+    assert_says("rule call/grpc\n");
+    assert_int_equal(quorate("explain 'oracle/*'"), 0);
+    assert_says("rule call/local\n");
+    assert_int_equal(quorate("explain step-down"), 0);
+    assert_says("caveat step-down\n");
+    assert_says("  rules        election/check-quorum\n");
+    assert_int_equal(quorate("explain equal-timeouts"), 0);
+    assert_says("election/stable-leader");
+    assert_int_equal(quorate("explain nonsense"), 2);
+    assert_says("is named \"nonsense\"");
+    assert_int_equal(quorate("explain ''"), 2);
+    assert_int_equal(quorate("explain --markdown lease/late"), 2);
+}
+
+static void test_explain_has_json_with_the_rows_that_a_rule_names(void **state)
+{
+    (void)state;
+    assert_int_equal(quorate("explain election/check-quorum --json"), 0);
+    assert_says("{\"rules\":[{\"id\":\"election/check-quorum\",");
+    assert_says("\"verdict\":\"stalled\",\"exit\":3,");
+    assert_says("\"caveat\":\"step-down\",\"rules\":[\"election/check-quorum\"]");
+    assert_int_equal(shell("%s explain --json | python3 -m json.tool >/dev/null", QUORATE_BIN), 0);
+}
+
+static void test_no_explanation_is_wider_than_100_columns(void **state)
+{
+    (void)state;
+    assert_int_equal(shell("(%s explain; %s explain /; %s explain not-judged) | awk 'length > 100'",
+                           QUORATE_BIN, QUORATE_BIN, QUORATE_BIN),
+                     0);
+    assert_string_equal(output, "");
+}
+
+static void test_a_rule_without_its_precondition_is_named_in_every_output(void **state)
+{
+    (void)state;
+    write_file("unequal.yaml", UNEQUAL);
+    assert_int_equal(quorate("run unequal.yaml --db whole.db"), 0);
+    assert_says("caveat     not judged: election/stable-leader, because members have different");
+    assert_int_equal(quorate("run unequal.yaml --json"), 0);
+    assert_says("\"kind\":\"not-judged\"");
+    assert_says(
+        "\"not_judged\":[{\"rule\":\"election/stable-leader\",\"lacks\":[\"equal-timeouts\"]}]");
+    assert_int_equal(quorate("campaign unequal.yaml --seeds 1..1 --db summary.db"), 0);
+    assert_says("caveat     1 run: a rule was not judged");
+    static const char lacking[] =
+        "SELECT group_concat(id || ': ' || lacks) FROM rule WHERE lacks != ''";
+    assert_query("whole.db", lacking, "election/stable-leader: equal-timeouts");
+    assert_query("summary.db", lacking, "election/stable-leader: equal-timeouts");
+    write_file("equal.yaml", HEAD "members: 3\n");
+    assert_int_equal(quorate("run equal.yaml --json"), 0);
+    assert_says("\"not_judged\":[]");
+}
+
+static void test_real_processes_list_each_rule_that_polling_cannot_judge(void **state)
+{
+    (void)state;
+    write_file("real.yaml", "version: 1\nscenario: t\nmembers: 1\ntimeline: [{ctl: put a 1}]\n");
+    assert_int_equal(quorate("run real.yaml --on quorated --json"), 0);
+    assert_says("\"unchecked\":\"");
+    assert_says("{\"rule\":\"election/one-leader\",\"lacks\":[\"elections\"]}");
+    assert_says("{\"rule\":\"log/matching\",\"lacks\":[\"member-events\"]}");
+    assert_says("{\"rule\":\"member/strict-check\",");
+    assert_null(strstr(output, "lease/early"));
+    assert_null(strstr(output, "expect/oracle-may"));
+    assert_int_equal(quorate("campaign real.yaml --on quorated"), 0);
+    assert_says("(`quorate explain member-events`)");
+}
+
+static void test_a_failure_names_its_rule_which_known_accepts(void **state)
+{
+    (void)state;
+    write_file("failing.yaml", FAILING);
+    assert_int_equal(quorate("run failing.yaml"), 7);
+    assert_says("\nexplain: quorate explain expect/end\n");
+    assert_int_equal(quorate("run failing.yaml --json"), 7);
+    assert_says("\"rule\":\"expect/end\"");
+    write_file("known", "expect/key\n");
+    assert_int_equal(quorate("campaign failing.yaml --seeds 1..2 --known known"), 7);
+    assert_says("known: \"expect/key\" matched no failure");
+    assert_says("     quorate explain expect/end\n");
+    write_file("known", "t expect/end\n");
+    assert_int_equal(quorate("campaign failing.yaml --seeds 1..2 --known known --json"), 0);
+    assert_says("\"rule\":\"expect/end\",\"known\":true");
+}
+
+static void test_sums_are_the_same_for_any_workers_and_shards(void **state)
+{
+    (void)state;
+    write_file("sums.yaml", UNEQUAL "settle: none\n");
+#define CAMPAIGN QUORATE_BIN " campaign sums.yaml --seeds 1..5 --rules "
+#define TABLE    " | sed -n '/^rules: /,/^never decided/p'"
+    assert_int_equal(shell(CAMPAIGN "--jobs 1" TABLE " | tee one | tr -s ' '"), 0);
+    assert_says("in how many of 5 runs");
+    assert_says("\n election/one-leader 5 . . . . ");
+    assert_says("\n election/stable-leader . . . 5 . .\n");
+    assert_says("\n settle/no-progress . 5 . . . .\n");
+    assert_says("\n lease/early . . . . 5 .\n");
+    assert_says("\n no-settle 5 5 settle/no-progress\n");
+    assert_int_equal(shell(CAMPAIGN "--jobs 2" TABLE " | cmp one -"), 0);
+    assert_int_equal(shell(CAMPAIGN "--shard 1/2 --db a.db && " CAMPAIGN "--shard 2/2 --db b.db"),
+                     0);
+    assert_int_equal(shell(QUORATE_BIN " merge -o ab.db a.db b.db --rules" TABLE " | cmp one -"),
+                     0);
+    assert_int_equal(quorate("campaign sums.yaml --seeds 6..6 --db c.db"), 0);
+    assert_int_equal(quorate("merge -o ab.db c.db --rules --json"), 0);
+    assert_says("1 runs are not counted");
+    assert_says("{\"runs\":5,\"uncounted_runs\":1,");
+    assert_int_equal(shell(CAMPAIGN "--json | tee json && python3 -m json.tool json >/dev/null"),
+                     0);
+    assert_says("{\"id\":\"election/stable-leader\",\"held\":0,\"excused\":0,\"broken\":0,"
+                "\"not_judged\":5,\"no_case\":0,");
+    assert_non_null(strstr(strstr(output, "\"never_decided\""), "\"settle/no-progress\""));
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_the_page_of_rules_is_current),
+        cmocka_unit_test(test_explain_takes_every_kind_of_name),
+        cmocka_unit_test(test_explain_has_json_with_the_rows_that_a_rule_names),
+        cmocka_unit_test(test_no_explanation_is_wider_than_100_columns),
+        cmocka_unit_test(test_a_rule_without_its_precondition_is_named_in_every_output),
+        cmocka_unit_test(test_real_processes_list_each_rule_that_polling_cannot_judge),
+        cmocka_unit_test(test_a_failure_names_its_rule_which_known_accepts),
+        cmocka_unit_test(test_sums_are_the_same_for_any_workers_and_shards),
+    };
+    return cmocka_run_group_tests(tests, enter_folder, leave_folder);
+}

@@ -88,6 +88,7 @@ int child_spawn(struct child *child)
     if (image < 0) {
         return errno;
     }
+    core_share(child);
     child->shared->turn = 1;
     int error = write(image, stub_image, size) == (ssize_t)size ? spawn(child, image) : ENOMEM;
     close(image);
@@ -98,6 +99,7 @@ int child_spawn(struct child *child)
 
 void child_resume(struct child *child)
 {
+    core_share(child);
     __atomic_store_n(&child->shared->turn, 1, __ATOMIC_SEQ_CST);
     syscall(SYS_futex, &child->shared->turn, FUTEX_WAKE, 1, NULL, NULL, 0);
 }
@@ -155,6 +157,7 @@ void child_end(struct child *child)
         while (waitpid(child->pid, NULL, 0) < 0 && errno == EINTR) {
         }
     }
+    core_release();
     if (child->shared != NULL) {
         munmap(child->shared, sizeof(*child->shared));
     }

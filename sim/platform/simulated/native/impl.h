@@ -69,6 +69,12 @@ enum turn_result child_await(struct child *child, int64_t stuck_ns);
 /* Kills the process and frees the memory, as far as they exist. */
 void child_end(struct child *child);
 
+/* core.c */
+/* Called before each turn of a stub. */
+void core_share(struct child *child);
+/* Lets the supervisor run on all of its processors again. */
+void core_release(void);
+
 /* program.c */
 void program_note_input(struct native_program *program, struct slice path);
 /* Appends why the stub has ended in the state STUB_MISSING or STUB_BROKEN, or not returned. */

@@ -17,6 +17,8 @@ struct native_program {
     struct native_options options;
     uint64_t points[STUB_POINTS_MAX];
     uint32_t point_count;
+    bool is_go;
+    uint64_t go_ticks;
     char **inputs;
     size_t input_count;
     size_t input_cap;

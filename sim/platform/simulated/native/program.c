@@ -84,6 +84,8 @@ static void find_points(struct native_program *program)
     if (symbols == NULL || symbols_go_format(symbols) == 0) {
         return;
     }
+    program->is_go = true;
+    program->go_ticks = symbols_address(symbols, "runtime.cputicks");
     for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
         uint64_t address = symbols_address(symbols, names[i]);
         if (address != 0) {

@@ -84,6 +84,8 @@ static void describe(struct native *native, struct stub_start *start)
     set_text(native, start);
     memcpy(start->points, program->points, sizeof(start->points));
     start->point_count = program->point_count;
+    start->is_go = program->is_go;
+    start->go_ticks = program->go_ticks;
     start->address = address_number(native, host_address(host));
     start->clock_ns = env_now_ns(native->env);
     start->schedule_key = env_random(native->env, "native.schedule").key;

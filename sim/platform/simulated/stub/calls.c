@@ -102,7 +102,7 @@ static void begin(long *args)
 static void complete(long number, long result)
 {
     struct thread *thread = current;
-    thread->in_call = thread->again = thread->wants_io = false;
+    thread->in_call = thread->is_monitor = thread->again = thread->wants_io = false;
     thread->futex = NULL;
     if (number != SYS_rt_sigreturn) { /* which has restored all registers */
         thread->registers[REG_RAX] = result;

@@ -5,6 +5,9 @@
 
 #define SLACK_NS (50 * US_NS) /* by which Linux lengthens a sleep */
 
+/* Go has timers of its own. Of its threads, only the monitor sleeps for this long. */
+#define MONITOR_MIN_NS (20 * US_NS)
+
 int64_t clock_ns_of(const struct timespec *time)
 {
     if (time->tv_sec < 0 || time->tv_nsec < 0 || time->tv_nsec >= SEC_NS) {
@@ -65,7 +68,8 @@ static long sleep_until(const struct timespec *time, int64_t base_ns, struct tim
     if ((current->pending & ~current->blocked) != 0) {
         put_time(rest, MAX(0, current->deadline_ns - SHARED->clock_ns));
     }
-    return wait_until_limit(0);
+    bool is_monitor = SHARED->start.is_go && clock_ns_of(time) >= MONITOR_MIN_NS && base_ns == 0;
+    return is_monitor ? wait_as_monitor(0) : wait_until_limit(0);
 }
 
 long clocks_call(long number, const long *args)

@@ -22,6 +22,7 @@
 
     .section .rodata
     .globl vdso_code, vdso_gettimeofday, vdso_code_end, point_code, point_code_end
+    .globl ticks_code, ticks_code_end
 
 /* int clock_gettime(clock, time). Clocks other than these are left to the system call. */
 #define WALL_CLOCKS      0x821 /* REALTIME, REALTIME_COARSE, TAI */
@@ -72,5 +73,13 @@ vdso_code_end:
 point_code:
     read_clock %r12
 point_code_end:
+
+/* Replaces runtime.cputicks of Go, which returns the time stamp counter on the stack. */
+ticks_code:
+    addq $CLOCK_READ_NS, CLOCK_AT
+    imul $TICKS_PER_NS, CLOCK_AT, %rax
+    mov %rax, 8(%rsp)
+    ret
+ticks_code_end:
 
     .section .note.GNU-stack, "", @progbits

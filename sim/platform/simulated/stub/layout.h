@@ -28,6 +28,8 @@
 #define CALL_NS       2000
 #define CLOCK_READ_NS 200
 
+#define TICKS_PER_NS  2 /* of the time stamp counter */
+
 /* A call that Linux does not have: the thread's time slice is over. */
 #define SYS_SLICE 1023
 

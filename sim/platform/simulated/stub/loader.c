@@ -147,6 +147,9 @@ void loader_load(uint64_t *entry, uint64_t *stack)
     if (SHARED->start.point_count > 0) {
         points_install(program.base, program.lowest - PAGE);
     }
+    if (SHARED->start.go_ticks != 0) {
+        processor_replace_ticks((uint8_t *)(program.base + SHARED->start.go_ticks));
+    }
     vdso_install();
     *entry = program.linker[0] != '\0' ? linker.entry : program.entry;
     *stack = write_stack(&program, &linker);

@@ -36,6 +36,19 @@ void *memory_own(size_t len)
     return memory_at(next - page_up(len), len);
 }
 
+void memory_patch(uint8_t *code, const void *bytes, size_t len)
+{
+    uint64_t page = (uint64_t)code & ~(uint64_t)(PAGE - 1);
+    long result = REAL(mprotect, page, (uint64_t)code + len - page, PROT_READ | PROT_WRITE);
+    if (result == 0) {
+        memcpy(code, bytes, len);
+        result = REAL(mprotect, page, (uint64_t)code + len - page, PROT_READ | PROT_EXEC);
+    }
+    if (result != 0) {
+        stub_fail("the kernel refuses a change of the program's instructions", result);
+    }
+}
+
 static bool is_programs(uint64_t at, uint64_t len)
 {
     return at >= LOWEST && at < OWN_AT && len <= OWN_AT - at &&

@@ -14,6 +14,7 @@ void handler_return(void);
 /* guest_code.S: instructions that are copied into the program's memory. */
 extern const uint8_t vdso_code[], vdso_gettimeofday[], vdso_code_end[];
 extern const uint8_t point_code[], point_code_end[];
+extern const uint8_t ticks_code[], ticks_code_end[];
 
 /* loader.c: loads the program, and sets where its first thread starts. */
 void loader_load(uint64_t *entry, uint64_t *stack);
@@ -25,9 +26,18 @@ void vdso_install(void);
 void filter_install(void);
 
 /* memory.c */
+/* Overwrites instructions of the program, in memory only. */
+void memory_patch(uint8_t *code, const void *bytes, size_t len);
 /* Maps zeroed, writable pages at this address. */
 void *memory_at(uint64_t at, uint64_t len);
 long memory_call(long number, const long *args);
+
+/* processor.c */
+void processor_hide(void);
+void processor_replace_ticks(uint8_t *function);
+void processor_end_traps(void);
+/* Carries out the instruction at which the thread has faulted, if it is one that is hidden. */
+bool processor_emulate(void);
 
 /* machine.c */
 long machine_call(long number, const long *args);

@@ -63,11 +63,9 @@ static uint8_t *install(uint8_t *entry, uint8_t *code)
         at = put_jump(at, "\x0f\x86", rest + distance);
     }
     at = put_jump(at, "\xe9", rest);
-    uint64_t page = (uint64_t)entry & ~(uint64_t)(PAGE - 1);
-    uint64_t len = (uint64_t)entry + JUMP_BYTES - page;
-    REAL(mprotect, page, len, PROT_READ | PROT_WRITE);
-    put_jump(entry, "\xe9", code);
-    REAL(mprotect, page, len, PROT_READ | PROT_EXEC);
+    uint8_t jump[JUMP_BYTES] = {0xe9};
+    *(int32_t *)(jump + 1) = (int32_t)(code - (entry + JUMP_BYTES));
+    memory_patch(entry, jump, sizeof(jump));
     return at;
 }
 

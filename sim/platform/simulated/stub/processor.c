@@ -6,16 +6,18 @@
 #include <cpuid.h>
 #include <sys/prctl.h>
 
+#include "parts.h"
 #include "thread.h"
-
-#define TICKS_PER_NS 2
 
 #define FEATURES_ECX                                                                             \
     (bit_SSE3 | bit_PCLMUL | bit_SSSE3 | bit_CMPXCHG16B | bit_SSE4_1 | bit_SSE4_2 | bit_POPCNT | \
      bit_AES)
 #define FEATURES_EDX 0x078bfbff /* those of every x86-64 processor */
 
+#define TICKS_SEARCH 48 /* bytes of runtime.cputicks that contain its `rdtsc` */
+
 static uint32_t real_features;
+static bool has_replaced_ticks;
 
 void processor_hide(void)
 {
@@ -27,6 +29,26 @@ void processor_hide(void)
     }
     if (!SHARED->start.real_cpuid) {
         REAL(arch_prctl, ARCH_SET_CPUID, 0);
+    }
+}
+
+void processor_replace_ticks(uint8_t *function)
+{
+    for (size_t i = 0; i < TICKS_SEARCH && !has_replaced_ticks; i++) {
+        if (function[i] == 0x0f && function[i + 1] == 0x31) {
+            memory_patch(function, ticks_code, (size_t)(ticks_code_end - ticks_code));
+            has_replaced_ticks = true;
+        }
+    }
+}
+
+void processor_end_traps(void)
+{
+    static bool have_ended;
+    if (!have_ended) {
+        have_ended = true;
+        REAL(arch_prctl, ARCH_SET_CPUID, 1);
+        REAL(prctl, PR_SET_TSC, has_replaced_ticks ? PR_TSC_ENABLE : PR_TSC_SIGSEGV);
     }
 }
 

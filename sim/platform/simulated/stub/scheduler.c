@@ -6,6 +6,10 @@
 #define SWITCH_ONE_IN 5  /* calls, while another thread is ready */
 #define SLICE_READS   64 /* the longest slice, in reads of the clock, while another one is ready */
 
+/* By how much a sleep of Go's monitor is longer while other threads run, and while none does. */
+#define MONITOR_BUSY_NS (2 * MS_NS)
+#define MONITOR_IDLE_NS (100 * MS_NS)
+
 static bool files_changed;
 
 uint64_t schedule_draw(uint64_t below)
@@ -35,6 +39,12 @@ long wait_until_limit(long result)
     return SHARED->clock_ns >= current->deadline_ns ? result : CALL_BLOCKS;
 }
 
+long wait_as_monitor(long result)
+{
+    current->is_monitor = true;
+    return wait_until_limit(result);
+}
+
 long wait_for_files(long result)
 {
     current->wants_io = true;
@@ -52,13 +62,22 @@ void file_changed(struct file *file)
 static uint32_t wake_threads(int64_t *next_ns)
 {
     uint32_t ready = 0;
+    int64_t monitor_delay_ns = MONITOR_IDLE_NS;
+    for (struct thread *thread = threads; thread < threads_end; thread++) {
+        if (thread->state == THREAD_ASKS) {
+            monitor_delay_ns = 0;
+        } else if (thread->state == THREAD_READY) {
+            monitor_delay_ns = MIN(monitor_delay_ns, MONITOR_BUSY_NS);
+        }
+    }
     *next_ns = STUB_NEVER;
     for (struct thread *thread = threads; thread < threads_end; thread++) {
         if (thread->state == THREAD_WAITS) {
-            if (thread->deadline_ns <= SHARED->clock_ns || (thread->wants_io && files_changed)) {
+            int64_t deadline_ns = thread->deadline_ns + (thread->is_monitor ? monitor_delay_ns : 0);
+            if (deadline_ns <= SHARED->clock_ns || (thread->wants_io && files_changed)) {
                 thread->state = THREAD_READY;
             } else {
-                *next_ns = MIN(*next_ns, thread->deadline_ns);
+                *next_ns = MIN(*next_ns, deadline_ns);
             }
         }
         ready += thread->state == THREAD_READY;

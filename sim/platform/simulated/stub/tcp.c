@@ -121,6 +121,7 @@ struct socket *tcp_socket_of(const struct file *file)
 long tcp_open(int flags)
 {
     static int64_t opened;
+    processor_end_traps();
     long fd = file_open(&socket_ops, O_RDWR | (flags & (SOCK_NONBLOCK | SOCK_CLOEXEC)), NULL);
     if (fd >= 0) {
         struct file *file = file_of(fd);

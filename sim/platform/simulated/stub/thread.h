@@ -27,8 +27,9 @@ struct thread {
     uint32_t id;
     /* The system call in which it waits. That is tried again whenever the thread is woken. */
     bool in_call;
-    bool again;    /* the call was tried before */
-    bool wants_io; /* any change of a file wakes the thread */
+    bool again;      /* the call was tried before */
+    bool wants_io;   /* any change of a file wakes the thread */
+    bool is_monitor; /* see wait_as_monitor */
     int64_t deadline_ns;
     uint32_t *futex; /* NULL: it waits for none, or was woken */
     uint32_t futex_bits;
@@ -68,6 +69,9 @@ void wait_limit(int64_t timeout_ns);
 long wait_until_limit(long result);
 /* Like wait_until_limit, and a change of any file has the call tried again. */
 long wait_for_files(long result);
+/* Like wait_until_limit, for the sleeps of Go's monitor thread. They last longer while it has
+ * nothing to do: unless a thread waits for the disk, it does not wake an idle process. */
+long wait_as_monitor(long result);
 /* Reports that a file may have become ready. */
 void file_changed(struct file *file);
 /* Returns a number from 0 to below - 1, from the stream that decides the order of threads. */
@@ -121,11 +125,6 @@ void cycle_tick(int signal, siginfo_t *info, void *context);
 bool cycle_step(ucontext_t *context);
 /* Stops looking, because the thread has entered the stub. */
 void cycle_forget(void);
-
-/* processor.c */
-void processor_hide(void);
-/* Carries out the instruction at which `current` has faulted, if it is one that is hidden. */
-bool processor_emulate(void);
 
 static inline bool is_in_stub(uint64_t address)
 {

@@ -88,7 +88,9 @@ struct stub_start {
     /* Entries of Go functions at which a thread can lose its turn, as addresses of the ELF file. */
     uint64_t points[STUB_POINTS_MAX];
     uint32_t point_count;
-    uint32_t address; /* of the host */
+    bool is_go;
+    uint64_t go_ticks; /* address of runtime.cputicks in the ELF file; 0: none */
+    uint32_t address;  /* of the host */
     char host_name[64];
     uint64_t schedule_key; /* keys of the stub's two random streams */
     uint64_t bytes_key;

@@ -42,6 +42,7 @@ struct native {
     struct native_program *program;
     struct child child;
     struct env_timer timer;
+    int64_t rested_ns;  /* no message starts a turn before this time */
     struct buf inbox;   /* messages for the next turn */
     struct buf line[3]; /* for the trace: the unfinished line of each enum env_output */
     struct buf input;   /* standard input that the program has not read */

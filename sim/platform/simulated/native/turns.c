@@ -10,6 +10,9 @@
 #include "impl.h"
 
 #define RUN_AHEAD_NS (250 * US_NS)
+/* Messages that arrive this soon after the start of a turn share the next one. A real process is
+ * busy for about as long, and handles them together, too. */
+#define REST_NS      (200 * US_NS)
 #define STACKS_NS    (10 * SEC_NS) /* of the stub's clock, in which a program prints its stacks */
 #define LINE_MAX_LEN 4096
 
@@ -155,6 +158,7 @@ static void run_stub(struct native *native, int64_t now_ns)
     struct stub_shared *shared = child->shared;
     shared->clock_ns = now_ns;
     shared->horizon_ns = now_ns + RUN_AHEAD_NS;
+    native->rested_ns = now_ns + REST_NS;
     shared->wall_offset_ns = host_wall_ns(node_host(native->node)) - now_ns;
     shared->salt = engine_of(native)->salt;
     fill_inbox(native);
@@ -182,7 +186,9 @@ static int64_t due_ns(const struct native *native)
     if (shared->outbox_len > 0) {
         return shared->sent_ns;
     }
-    return native->inbox.len > 0 ? shared->clock_ns : later(shared->clock_ns, shared->wake_ns);
+    return later(shared->clock_ns, native->inbox.len > 0 && native->rested_ns < shared->wake_ns
+                                       ? native->rested_ns
+                                       : shared->wake_ns);
 }
 
 void native_advance(void *data)

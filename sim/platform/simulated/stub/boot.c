@@ -10,6 +10,7 @@
 _Static_assert(SHARED_AT + offsetof(struct stub_shared, clock_ns) == CLOCK_AT, "");
 _Static_assert(SHARED_AT + offsetof(struct stub_shared, slice_end_ns) == SLICE_END_AT, "");
 _Static_assert(SHARED_AT + offsetof(struct stub_shared, wall_offset_ns) == WALL_OFFSET_AT, "");
+_Static_assert(SHARED_AT + offsetof(struct stub_shared, entry) == ENTRY_AT, "");
 _Static_assert(SHARED_AT + sizeof(struct stub_shared) <= STUB_AT, "");
 
 #define HAS_FSGSBASE 2 /* in AT_HWCAP2 */

@@ -10,6 +10,7 @@
 #include "thread.h"
 
 #define LAP_MAX      600   /* instructions */
+#define FIRST_LOOK   8     /* ticks; a look costs as much as three of them */
 #define STATUS_FLAGS 0xcd5 /* the flags that instructions of a program change */
 
 /* Where a thread is. States are ordered by address first, because registers can hold leftovers that
@@ -128,7 +129,7 @@ void cycle_tick(int signal, siginfo_t *info, void *context)
     }
     /* Steps are slow, so a long computation is looked at less and less often. */
     uint64_t ticks = ++search.quiet_ticks;
-    if ((ticks & (ticks - 1)) == 0 || ticks % 64 == 0) {
+    if (ticks == FIRST_LOOK || ticks == 4 * FIRST_LOOK || ticks % (16 * FIRST_LOOK) == 0) {
         enter_phase(SURVEY);
         search.least = (struct state){UINT64_MAX, 0};
         registers[REG_EFL] |= TRAP_FLAG;
@@ -146,7 +147,7 @@ bool cycle_step(ucontext_t *context)
     const struct state state = {
         (uint64_t)registers[REG_RIP],
         hash_words(registers[REG_EFL] & STATUS_FLAGS, (const uint64_t *)registers, REG_RIP)};
-    if (search.phase == OFF || search.clock_ns != SHARED->clock_ns) {
+    if (search.phase == OFF || search.clock_ns != SHARED->clock_ns || is_in_stub(state.address)) {
         enter_phase(OFF);
     } else if (search.phase == SURVEY) {
         search.least = is_less(state, search.least) ? state : search.least;

@@ -56,6 +56,32 @@ enter_thread:
     mov 64(%rdi), %rdi
     jmp *next_instruction(%rip)
 
+/* The registers are pushed in the reverse order of gregset_t. */
+    .globl enter_stub
+enter_stub:
+    mov %rsp, %r11
+    mov trap_stack_end(%rip), %rsp
+    pushfq
+    push %rcx
+    push %r11
+    push %rcx
+    push %rax
+    push %rdx
+    push %rbx
+    push %rbp
+    push %rsi
+    push %rdi
+    push %r15
+    push %r14
+    push %r13
+    push %r12
+    push %r11
+    push %r10
+    push %r9
+    push %r8
+    mov %rsp, %rdi
+    call trap_entered
+
     .lcomm next_instruction, 8
 
     .section .note.GNU-stack, "", @progbits

@@ -13,8 +13,9 @@
     push %rcx
     push %r11
     mov $SYS_SLICE, %eax
-    syscall
-    pop %r11
+    lea 8f(%rip), %rcx
+    jmp *ENTRY_AT
+8:  pop %r11
     pop %rcx
     pop %rax
 9:
@@ -22,7 +23,7 @@
 
     .section .rodata
     .globl vdso_code, vdso_gettimeofday, vdso_code_end, point_code, point_code_end
-    .globl ticks_code, ticks_code_end
+    .globl ticks_code, ticks_code_end, shortcut_code, shortcut_code_end
 
 /* int clock_gettime(clock, time). Clocks other than these are left to the system call. */
 #define WALL_CLOCKS      0x821 /* REALTIME, REALTIME_COARSE, TAI */
@@ -81,5 +82,9 @@ ticks_code:
     mov %rax, 8(%rsp)
     ret
 ticks_code_end:
+
+shortcut_code:
+    jmp *ENTRY_AT
+shortcut_code_end:
 
     .section .note.GNU-stack, "", @progbits

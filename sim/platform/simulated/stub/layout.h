@@ -23,6 +23,7 @@
 #define CLOCK_AT       SHARED_AT
 #define SLICE_END_AT   (SHARED_AT + 8)
 #define WALL_OFFSET_AT (SHARED_AT + 16)
+#define ENTRY_AT       (SHARED_AT + 24)
 
 /* Computing takes no time. Calls and reads of the clock do, so that loops around them end. */
 #define CALL_NS       2000

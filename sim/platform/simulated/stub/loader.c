@@ -11,6 +11,7 @@
 struct image {
     uint64_t base; /* is added to the addresses of the file */
     uint64_t lowest;
+    uint64_t code_end;
     uint64_t entry;
     uint64_t segments; /* address of the program headers */
     uint64_t segment_count;
@@ -81,6 +82,9 @@ static void load(const char *path, uint64_t base, struct image *image)
                 image->lowest = image->base + segment->p_vaddr - segment->p_offset;
                 image->segments = image->lowest + header.e_phoff;
             }
+            if ((segment->p_flags & PF_X) != 0) {
+                image->code_end = image->base + segment->p_vaddr + segment->p_filesz;
+            }
             map_segment(fd, segment, image->base);
         }
     }
@@ -135,6 +139,18 @@ static uint64_t write_stack(const struct image *program, const struct image *lin
     return stack;
 }
 
+static void adapt_go(const struct image *program)
+{
+    const struct stub_start *start = &SHARED->start;
+    detours_allow(program->lowest, program->code_end);
+    for (uint32_t i = 0; i < start->point_count; i++) {
+        point_add((uint8_t *)(program->base + start->points[i]));
+    }
+    if (start->go_ticks != 0) {
+        processor_replace_ticks((uint8_t *)(program->base + start->go_ticks));
+    }
+}
+
 void loader_load(uint64_t *entry, uint64_t *stack)
 {
     static struct image program;
@@ -144,11 +160,8 @@ void loader_load(uint64_t *entry, uint64_t *stack)
     if (program.linker[0] != '\0') {
         load(program.linker, LINKER_AT, &linker);
     }
-    if (SHARED->start.point_count > 0) {
-        points_install(program.base, program.lowest - PAGE);
-    }
-    if (SHARED->start.go_ticks != 0) {
-        processor_replace_ticks((uint8_t *)(program.base + SHARED->start.go_ticks));
+    if (SHARED->start.is_go) {
+        adapt_go(&program);
     }
     vdso_install();
     *entry = program.linker[0] != '\0' ? linker.entry : program.entry;

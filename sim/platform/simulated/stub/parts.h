@@ -10,16 +10,41 @@ _Noreturn void boot(const long *stack);
 _Noreturn void enter_thread(const void *registers, const void *vectors, uint32_t components);
 void gate_return(void); /* the instruction after the `syscall` of `gate` */
 void handler_return(void);
+/* Takes the place of `syscall`, with the address of the next instruction in rcx. It saves the
+ * registers on the stack that ends at `trap_stack_end`, and passes them to `trap_entered`. */
+void enter_stub(void);
+extern uint8_t *trap_stack_end;
+_Noreturn void trap_entered(const void *registers);
 
 /* guest_code.S: instructions that are copied into the program's memory. */
 extern const uint8_t vdso_code[], vdso_gettimeofday[], vdso_code_end[];
 extern const uint8_t point_code[], point_code_end[];
 extern const uint8_t ticks_code[], ticks_code_end[];
+extern const uint8_t shortcut_code[], shortcut_code_end[];
 
 /* loader.c: loads the program, and sets where its first thread starts. */
 void loader_load(uint64_t *entry, uint64_t *stack);
-/* points.c: `code_at` is a free page within 2 GiB of the program's instructions. */
-void points_install(uint64_t base, uint64_t code_at);
+
+/* detours.c */
+struct detour {
+    uint8_t code[128];
+    size_t len;
+};
+/* Allows detours in the program, which lies between these addresses. */
+void detours_allow(uint64_t from, uint64_t to);
+bool detour_reaches(const uint8_t *code);
+/* Returns false if there is no room for another detour. */
+bool detour_begin(struct detour *detour);
+void detour_add(struct detour *detour, const void *code, size_t len);
+/* Adds an instruction that ends with the distance to `target`, in four bytes. */
+void detour_add_relative(struct detour *detour, const char *opcode, const uint8_t *target);
+/* Writes the jump to the detour over five bytes of the program. */
+void detour_install(const struct detour *detour, uint8_t *at);
+
+/* points.c */
+void point_add(uint8_t *entry);
+/* shortcuts.c: `after` follows the `syscall` that has just trapped. */
+void shortcut_add(uint8_t *after, long number);
 /* vdso.c */
 void vdso_install(void);
 /* filter.c */

@@ -1,7 +1,11 @@
 /* Hides the real processor: its time stamp counter always, and its features where the kernel can
  * trap `cpuid`. The program then sees one model everywhere, without AVX and `rdrand`. The
  * supervisor also turns these features off by environment variables, for processors without that
- * trap. */
+ * trap.
+ *
+ * In a virtual machine, these traps make each switch between processes five times as slow. So they
+ * end when the program opens its first socket, by which time libraries have chosen their code. The
+ * counter stays trapped unless the program's only reader of it, that of Go, was replaced. */
 #include <asm/prctl.h>
 #include <cpuid.h>
 #include <sys/prctl.h>

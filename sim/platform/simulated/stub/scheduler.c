@@ -6,8 +6,9 @@
 #define SWITCH_ONE_IN 5  /* calls, while another thread is ready */
 #define SLICE_READS   64 /* the longest slice, in reads of the clock, while another one is ready */
 
-/* By how much a sleep of Go's monitor is longer while other threads run, and while none does. */
-#define MONITOR_BUSY_NS (2 * MS_NS)
+/* By how much a sleep of Go's monitor is longer while other threads run or wait for the disk, and
+ * otherwise. */
+#define MONITOR_BUSY_NS MS_NS
 #define MONITOR_IDLE_NS (100 * MS_NS)
 
 static bool files_changed;
@@ -64,10 +65,9 @@ static uint32_t wake_threads(int64_t *next_ns)
     uint32_t ready = 0;
     int64_t monitor_delay_ns = MONITOR_IDLE_NS;
     for (struct thread *thread = threads; thread < threads_end; thread++) {
-        if (thread->state == THREAD_ASKS) {
-            monitor_delay_ns = 0;
-        } else if (thread->state == THREAD_READY) {
-            monitor_delay_ns = MIN(monitor_delay_ns, MONITOR_BUSY_NS);
+        if (thread->state == THREAD_ASKS ||
+            (thread->state == THREAD_READY && !thread->is_monitor)) {
+            monitor_delay_ns = MONITOR_BUSY_NS;
         }
     }
     *next_ns = STUB_NEVER;

@@ -69,8 +69,8 @@ void wait_limit(int64_t timeout_ns);
 long wait_until_limit(long result);
 /* Like wait_until_limit, and a change of any file has the call tried again. */
 long wait_for_files(long result);
-/* Like wait_until_limit, for the sleeps of Go's monitor thread. They last longer while it has
- * nothing to do: unless a thread waits for the disk, it does not wake an idle process. */
+/* Like wait_until_limit, for the sleeps of Go's monitor thread. These last longer than asked, above
+ * all in an idle process: each costs a turn, and the monitor rarely finds anything to do. */
 long wait_as_monitor(long result);
 /* Reports that a file may have become ready. */
 void file_changed(struct file *file);

@@ -1,4 +1,4 @@
-/* The real signals by which a thread enters the stub, and the way back. */
+/* The real signals and the jump by which a thread enters the stub, and the way back. */
 #include <asm/prctl.h>
 #include <linux/audit.h>
 #include <sys/time.h>
@@ -22,6 +22,7 @@
 static uint32_t components; /* of COMPONENTS_ALL, those that the processor has */
 static bool can_write_fs;
 static uint64_t loaded_fs;
+uint8_t *trap_stack_end;
 
 static void save(struct thread *thread, const ucontext_t *context)
 {
@@ -50,14 +51,10 @@ _Noreturn void trap_resume(struct thread *thread)
     enter_thread(thread->registers, thread->vectors, components);
 }
 
-static _Noreturn void on_call(const siginfo_t *info)
+static _Noreturn void on_call(void)
 {
     greg_t *registers = current->registers;
     registers[REG_R11] = registers[REG_EFL];
-    if (info->si_arch != AUDIT_ARCH_X86_64) {
-        SHARED->place = (uint64_t)registers[REG_RIP];
-        stub_fail("the program makes a 32-bit system call", 0);
-    }
     if (registers[REG_RAX] == SYS_SLICE) {
         schedule(true);
     }
@@ -65,6 +62,23 @@ static _Noreturn void on_call(const siginfo_t *info)
     current->in_call = true;
     call_try();
     schedule(false);
+}
+
+_Noreturn void trap_entered(const void *registers)
+{
+    __asm__ volatile("xsave64 %0" : "+m"(current->vectors) : "a"(components), "d"(0));
+    memcpy(current->registers, registers, sizeof(current->registers));
+    on_call();
+}
+
+static _Noreturn void on_trapped_call(const siginfo_t *info)
+{
+    const greg_t *registers = current->registers;
+    if (info->si_arch != AUDIT_ARCH_X86_64) {
+        stub_fail("the program makes a 32-bit system call", 0);
+    }
+    shortcut_add((uint8_t *)registers[REG_RIP], registers[REG_RAX]);
+    on_call();
 }
 
 /* Lets a thread that waits in an endless loop sleep, longer each time, so that others can end the
@@ -96,7 +110,7 @@ static void on_trap(int signal, siginfo_t *info, void *data)
     }
     save(current, context);
     if (signal == SIGSYS) {
-        on_call(info);
+        on_trapped_call(info);
     } else if (stepped) {
         suspend();
     } else if (signal != SIGSEGV || info->si_code != SI_KERNEL) {
@@ -128,11 +142,13 @@ static void catch_signal(int signal, void (*handler)(int, siginfo_t *, void *), 
 void traps_install(bool has_fsgsbase)
 {
     static const int traps[] = {SIGSYS, SIGSEGV, SIGBUS, SIGFPE, SIGILL, SIGTRAP};
-    static uint8_t stack[256 << 10];
+    static _Alignas(16) uint8_t stack[256 << 10];
     const stack_t own = {.ss_sp = stack, .ss_size = sizeof(stack)};
     const struct itimerval ticks = {{0, TICK_US}, {0, TICK_US}};
     const uint64_t none = 0;
     can_write_fs = has_fsgsbase;
+    trap_stack_end = stack + sizeof(stack);
+    SHARED->entry = (uint64_t)enter_stub;
     __asm__("xgetbv" : "=a"(components) : "c"(0) : "edx");
     components &= COMPONENTS_ALL;
     REAL(sigaltstack, &own, NULL);

@@ -100,9 +100,10 @@ struct stub_start {
 struct stub_shared {
     /* The host's monotonic clock as the program sees it. Calls and reads of the clock move it. */
     int64_t clock_ns;
-    int64_t slice_end_ns; /* a read of the clock at or after this time enters the scheduler */
+    int64_t slice_end_ns;   /* a read of the clock at or after this time enters the scheduler */
+    int64_t wall_offset_ns; /* of the host; the supervisor sets it for each turn */
+    uint64_t entry;         /* the address by which code in the program's memory enters the stub */
     /* Set by the supervisor for each turn. */
-    int64_t wall_offset_ns;
     int64_t horizon_ns; /* the turn ends when the clock would pass this time */
     uint64_t salt;      /* of the random streams, see engine_diverge */
     uint64_t inbox_len;

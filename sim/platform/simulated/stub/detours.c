@@ -1,0 +1,52 @@
+/* Detours: instructions of the program are replaced, in memory only, by a jump to code of ours.
+ * That code lies just below the program, so that a jump of five bytes reaches it. */
+#include <sys/mman.h>
+
+#include "parts.h"
+
+#define AREA_BYTES (2 * PAGE)
+#define JUMP_BYTES 5
+
+static uint8_t *next; /* NULL: the program gets no detours */
+static uint8_t *program;
+static uint8_t *program_end;
+
+void detours_allow(uint64_t from, uint64_t to)
+{
+    program = (uint8_t *)from;
+    program_end = (uint8_t *)MIN(to, from + INT32_MAX / 2);
+    next = memory_at(from - AREA_BYTES, AREA_BYTES);
+}
+
+bool detour_reaches(const uint8_t *code)
+{
+    return code >= program && code < program_end;
+}
+
+bool detour_begin(struct detour *detour)
+{
+    detour->len = 0;
+    return next != NULL && next + sizeof(detour->code) <= program;
+}
+
+void detour_add(struct detour *detour, const void *code, size_t len)
+{
+    memcpy(detour->code + detour->len, code, len);
+    detour->len += len;
+}
+
+void detour_add_relative(struct detour *detour, const char *opcode, const uint8_t *target)
+{
+    detour_add(detour, opcode, strlen(opcode));
+    int32_t distance = (int32_t)(target - (next + detour->len + sizeof(distance)));
+    detour_add(detour, &distance, sizeof(distance));
+}
+
+void detour_install(const struct detour *detour, uint8_t *at)
+{
+    uint8_t jump[JUMP_BYTES] = {0xe9};
+    *(int32_t *)(jump + 1) = (int32_t)(next - (at + JUMP_BYTES));
+    memory_patch(next, detour->code, detour->len);
+    memory_patch(at, jump, sizeof(jump));
+    next += detour->len;
+}

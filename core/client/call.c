@@ -23,11 +23,13 @@ static void report_queued(const struct client_call *call)
                                        .needs_leader = call->needs_leader});
 }
 
-static void report_sent(const struct client_call *call, const struct endpoint *endpoint)
+static void report_sent(const struct client_call *call, const struct endpoint *endpoint,
+                        const struct conn *conn)
 {
     const struct login *login = &call->client->login;
     report(call, (struct client_event){.kind = CLIENT_SENT,
                                        .endpoint = endpoint->name,
+                                       .connection_age_ns = conn->started_ns - conn->dialled_ns,
                                        .user = login->token.len > 0 ? login->user : NULL,
                                        .login = &login->call});
 }
@@ -273,7 +275,7 @@ void calls_send(struct client *client)
         call->state = CALL_OPEN;
         call->sent = true;
         call->attempts++;
-        report_sent(call, endpoint);
+        report_sent(call, endpoint, conn);
         client_conn_flush(conn);
     }
 }

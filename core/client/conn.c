@@ -234,7 +234,8 @@ struct conn *client_conn_dial(struct endpoint *endpoint)
     buf_init(&conn->out, client->mem);
     list_push_back(&client->conns, &conn->link);
     env_stream_connect(env, &conn->stream, endpoint->url.host, endpoint->url.port);
-    env_timer_set(env, &conn->timer, env_now_ns(env) + POLICY_CONNECT_TIMEOUT_NS);
+    conn->dialled_ns = env_now_ns(env);
+    env_timer_set(env, &conn->timer, conn->dialled_ns + POLICY_CONNECT_TIMEOUT_NS);
     return conn;
 }
 
@@ -242,6 +243,7 @@ int client_conn_start(struct conn *conn, struct client_call *call)
 {
     struct env *env = conn->client->env;
     int64_t now_ns = env_now_ns(env);
+    conn->started_ns = now_ns;
     ASSERT(!conn->closing);
     struct login *login = &conn->client->login;
     struct grpc_metadata metadata[3] = {{slice_str("client-api-version"), slice_str("3.4")}};

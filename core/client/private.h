@@ -50,10 +50,12 @@ struct conn {
     struct env_timer timer;   /* time limit for connecting, then for the keep-alive */
     struct list link;
     struct buf out;
-    int64_t read_ns; /* time at which bytes were last received */
-    bool pinged;     /* a ping was sent, and no bytes were received since then */
-    bool busy;       /* a function of the gRPC session is running, so none may be called */
-    bool paused;     /* reading is stopped, so no answer to a ping can be expected */
+    int64_t dialled_ns;
+    int64_t started_ns; /* time at which the last call was started */
+    int64_t read_ns;    /* time at which bytes were last received */
+    bool pinged;        /* a ping was sent, and no bytes were received since then */
+    bool busy;          /* a function of the gRPC session is running, so none may be called */
+    bool paused;        /* reading is stopped, so no answer to a ping can be expected */
     bool closing;
 };
 

@@ -108,6 +108,7 @@ static void sent(struct call_log *log, struct call *call, const struct client_ev
     };
     call->route = keep_route(log, route);
     call->sent_ns = log->now_ns(log->data);
+    call->dialled_ns = call->sent_ns - event->connection_age_ns;
     call->sent_order = next_order(log);
 }
 

@@ -84,8 +84,8 @@ struct judge *judge_new(struct journal *journal)
 
 void judge_observed(struct judge *judge, const struct member_view *m, const struct obs_event *e)
 {
+    facts_observed(judge->facts, m, e);
     if (facts_follow_leader(judge->facts)) {
-        facts_observed(judge->facts, m, e);
         service_observed(judge->service, m, e);
     }
 }

@@ -28,6 +28,13 @@ static unsigned disk_effects(const struct action *a)
     return (damages ? DAMAGES_DATA : 0) | (fills ? TAKES_DISK_SPACE : 0);
 }
 
+static unsigned link_effects(const struct action *a)
+{
+    const struct net_fault *f = &a->link.fault;
+    bool resets = a->link.reset_now || f->reset_ppm != 0 || f->reset_after != 0;
+    return (resets ? BREAKS_CONNECTIONS : 0) | (f->hang ? CUTS_LINKS : 0);
+}
+
 static int64_t link_lag_ns(const struct action *a)
 {
     const struct net_fault *f = &a->link.fault;
@@ -62,6 +69,7 @@ const struct action_row action_rows[] = {
                      .end = ENDS_BY_HEAL,
                      .draws = true,
                      .effects = DELAYS_MESSAGES,
+                     .further_effects = link_effects,
                      .lag_ns = link_lag_ns},
     [ACTION_EXIT] = {.key = "exit"},
     [ACTION_SAVE_DIR] = {.key = "save-dir"},

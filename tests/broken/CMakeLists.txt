@@ -44,6 +44,10 @@ if(NOT CMAKE_BUILD_TYPE STREQUAL "Release" OR QUORATE_SANITIZE OR QUORATE_COVERA
     return()
 endif()
 include(planted.cmake)
+# The correct program passes the scenarios that were written for planted bugs.
+file(GLOB scenarios CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/scenarios/*.yaml)
+add_test(NAME broken.control COMMAND ${LOW_PRIORITY} $<TARGET_FILE:quorate> campaign ${scenarios} --seeds 1..10
+         --jobs 1 --db ${CMAKE_CURRENT_BINARY_DIR}/control.db)
 foreach(name ${PLANTED})
     set(module ${PLANTED_${name}_MODULE})
     set(from ${CMAKE_SOURCE_DIR}/core/${module})
@@ -58,7 +62,7 @@ foreach(name ${PLANTED})
         DEPENDS ${originals} ${CMAKE_CURRENT_SOURCE_DIR}/planted.cmake VERBATIM)
     quorate_with(${name} ${module} "${copies}")
     add_test(NAME broken.planted.${name} COMMAND ${LOW_PRIORITY} $<TARGET_FILE:quorate_${name}> campaign
-             ${CMAKE_SOURCE_DIR}/scenarios/nightly.yaml --seeds 1..${PLANTED_${name}_SEEDS} --jobs 1
+             ${CMAKE_SOURCE_DIR}/${PLANTED_${name}_SCENARIO} --seeds 1..${PLANTED_${name}_SEEDS} --jobs 1
              --max-failures 1 --db ${CMAKE_CURRENT_BINARY_DIR}/planted/${name}/runs.db)
     string(REPLACE "," "|" rules "${PLANTED_${name}_RULES}")
     set_tests_properties(broken.planted.${name} PROPERTIES PASS_REGULAR_EXPRESSION "  1  (unsafe|stalled|aborted)  (${rules})")

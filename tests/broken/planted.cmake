@@ -1,11 +1,12 @@
-# Bugs, each planted into a copy of some files in core/MODULE. A campaign of scenarios/nightly.yaml must find
+# Bugs, each planted into a copy of some files in core/MODULE. A campaign of its scenario must find
 # each of them, by one of the given rules and within the given number of seeds, which leaves room for changes of
 # the workload. First come known bugs of other Raft implementations, each with its number in the list of known
 # bugs, then careless mistakes in other modules.
 #
-# plant(NAME RULES SEEDS [FILE FIND REPLACE]...): FIND must occur exactly once in FILE.
-# If this file is included, it sets PLANTED and PLANTED_<NAME>_{MODULE,RULES,SEEDS,FILES}. With `cmake -DNAME=…
-# -DFROM=… -DTO=… -P planted.cmake` it writes the changed files of one bug.
+# plant(NAME RULES SEEDS [FILE FIND REPLACE]...): FIND must occur exactly once in FILE. The variables MODULE and
+# SCENARIO say where it is planted and searched for. If this file is included, it sets PLANTED and
+# PLANTED_<NAME>_{MODULE,SCENARIO,RULES,SEEDS,FILES}. With `cmake -DNAME=… -DFROM=… -DTO=… -P planted.cmake` it writes
+# the changed files of one bug.
 cmake_minimum_required(VERSION 3.25)
 
 function(plant name rules seeds)
@@ -37,11 +38,13 @@ function(plant name rules seeds)
     list(REMOVE_DUPLICATES files)
     set(PLANTED ${PLANTED} ${name} PARENT_SCOPE)
     set(PLANTED_${name}_MODULE ${MODULE} PARENT_SCOPE)
+    set(PLANTED_${name}_SCENARIO ${SCENARIO} PARENT_SCOPE)
     set(PLANTED_${name}_RULES "${rules}" PARENT_SCOPE)
     set(PLANTED_${name}_SEEDS ${seeds} PARENT_SCOPE)
     set(PLANTED_${name}_FILES "${files}" PARENT_SCOPE)
 endfunction()
 
+set(SCENARIO scenarios/nightly.yaml)
 set(MODULE raft)
 # 1: a member answers a vote request before its vote is durable.
 plant(vote_not_durable "election/votes,election/one-vote,election/one-leader,durable/kept" 20
@@ -155,3 +158,10 @@ set(MODULE client)
 # A client sends a write again although the first attempt may have taken effect.
 plant(write_sent_twice "client/twice,linearizability/" 60
     policy.c "return repeatable && status" "return (repeatable || attempts == 1) && status")
+
+# Bugs that a wide excuse would hide. Each has a short scenario without expectations, so only a rule can find it.
+set(MODULE server)
+set(SCENARIO tests/broken/scenarios/client-outlives-an-election.yaml)
+# A member that loses its leader tells the waiting clients that it stops.
+plant(stopped_without_leader "answer/member" 1
+    log/consensus.c "        features_leader_changed(server);" "        if (server->leader == 0) {\n            requests_fail(server, ERR_ETCD_STOPPED);\n        }\n        features_leader_changed(server);")

@@ -32,6 +32,10 @@ bool facts_follow_leader(const struct facts *facts)
 
 void facts_observed(struct facts *facts, const struct member_view *m, const struct obs_event *e)
 {
+    states_observed(facts, m, e);
+    if (!facts_follow_leader(facts)) {
+        return;
+    }
     prompt_observed(facts, m, e);
     if (e->kind == OBS_CONFIG) {
         addresses_update(facts);
@@ -69,6 +73,6 @@ void facts_end_timeline(struct facts *facts)
 
 void facts_finish(struct facts *facts)
 {
-    roles_find(facts);
+    states_finish(facts);
     alarms_find(facts);
 }

@@ -1,13 +1,31 @@
 /* Which effects of faults were in force when. */
 #include "impl.h"
 
+static bool meets(const struct fault *fault, unsigned effects, int64_t from_ns, int64_t to_ns)
+{
+    return (fault->effects & effects) != 0 && fault->from_ns <= to_ns &&
+           (fault->to_ns == NEVER_NS || fault->to_ns >= from_ns);
+}
+
 bool facts_meet(const struct facts *facts, unsigned effects, int64_t from_ns, int64_t to_ns)
 {
     const struct journal *journal = facts->journal;
     for (size_t i = 0; i < journal->faults.count; i++) {
+        if (meets(&journal->faults.items[i], effects, from_ns, to_ns)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool facts_hit(const struct facts *facts, size_t member, unsigned effects, int64_t from_ns,
+               int64_t to_ns)
+{
+    const struct journal *journal = facts->journal;
+    for (size_t i = 0; i < journal->faults.count; i++) {
         const struct fault *fault = &journal->faults.items[i];
-        if ((fault->effects & effects) != 0 && fault->from_ns <= to_ns &&
-            (fault->to_ns == NEVER_NS || fault->to_ns >= from_ns)) {
+        if (((fault->victims | fault->client_links) & bit(member)) != 0 &&
+            meets(fault, effects, from_ns, to_ns)) {
             return true;
         }
     }
@@ -69,18 +87,6 @@ int64_t facts_jumps_ns(const struct facts *facts, size_t member, int64_t from_ns
         sum_ns += counts ? jump->forward_ns : 0;
     }
     return sum_ns;
-}
-
-int64_t facts_intact_until_ns(const struct facts *facts)
-{
-    const struct journal *journal = facts->journal;
-    for (size_t i = 0; i < journal->faults.count; i++) {
-        const struct fault *fault = &journal->faults.items[i];
-        if (fault->client_links != 0 || (fault->effects & (CUTS_LINKS | DELAYS_MESSAGES)) == 0) {
-            return fault->from_ns;
-        }
-    }
-    return NOT_YET_NS;
 }
 
 bool facts_commands_have_hosts(const struct facts *facts)

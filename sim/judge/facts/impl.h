@@ -80,7 +80,9 @@ void alarms_find(struct facts *facts);
 /* Adds the times in which the alarm CORRUPT can have been in force. No lease ends in them. */
 void alarms_add_corrupt_times(const struct journal *journal, struct periods *times);
 
-/* roles.c */
-void roles_find(struct facts *facts);
+/* states.c */
+void states_survey(struct facts *facts);
+void states_observed(struct facts *facts, const struct member_view *m, const struct obs_event *e);
+void states_finish(struct facts *facts);
 
 #endif

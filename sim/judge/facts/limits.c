@@ -17,6 +17,8 @@ struct limits limits_of(const struct oracle_timeouts *t)
         /* A member ends it after three election timeouts, and looks once in each. */
         .leaderless_ns = 4 * election_ns + write_ns,
         .forward_ns = 3 * t->round_trip_ns,
+        .stalled_reader_ns = MIN_NS,
+        .exit_ns = 100 * MS_NS + write_ns,
 
         .round_trip_ns = t->round_trip_ns,
         .ping_ns = election_ns / 3,
@@ -25,6 +27,7 @@ struct limits limits_of(const struct oracle_timeouts *t)
         .dial_ns = SEC_NS + 2 * election_ns,
         .healthy_ns = 5 * SEC_NS,
         .retransmit_ns = SEC_NS,
+        .client_ping_ns = 6 * SEC_NS,
 
         .release_ns = election_ns * 4 / 3,
         .steady_ns = 2 * election_ns,

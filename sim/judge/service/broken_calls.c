@@ -3,21 +3,6 @@
  * known. */
 #include "impl.h"
 
-/* Returns the first moment from which on a member may stop, or lose a connection to a client. */
-static int64_t intact_until_ns(const struct facts *facts)
-{
-    const struct journal *journal = facts->journal;
-    /* With a short timeout for its pings, a member closes the connections of distant clients. */
-    int64_t until_ns = flag_is_given(journal, "grpc-keepalive-timeout") ? 0 : journal->end_ns;
-    until_ns = facts_intact_until_ns(facts) < until_ns ? facts_intact_until_ns(facts) : until_ns;
-    for (size_t i = 0; i < journal->calls.calls.count; i++) {
-        const struct call *call = &journal->calls.calls.items[i];
-        until_ns = call->method == METHOD_MEMBER_REMOVE && call->sent_ns < until_ns ? call->sent_ns
-                                                                                    : until_ns;
-    }
-    return until_ns;
-}
-
 /* True for an error of etcd's API, or of the connection. */
 static bool is_defined(struct slice error)
 {
@@ -32,114 +17,102 @@ static bool is_defined(struct slice error)
     return false;
 }
 
-/* True if the member has given up an answer that it wrote in pieces, because a snapshot replaced
- * its keys or the client did not read. */
-static bool is_given_up(const struct call *call, struct slice error)
+/* True if the run shows why the member gave an error that etcd does not have. It gives up an answer
+ * that it writes in pieces if a snapshot replaces its keys, or if the client does not read. A
+ * defragmentation passes on errors of the disk. */
+static bool has_cause(const struct facts *facts, const struct call *call, size_t member,
+                      struct slice error)
 {
+    const struct member_facts *m = &facts->members[member];
     bool in_pieces = (call->method <= METHOD_TXN && call->method != METHOD_PUT) ||
                      call->method == METHOD_WATCH || call->method == METHOD_SNAPSHOT ||
                      call->method == METHOD_LEASE_TIME_TO_LIVE;
-    return in_pieces && (slice_eq_str(error, err_text(ERR_AGAIN)) ||
-                         slice_eq_str(error, err_text(ERR_CANCELED)) ||
-                         slice_eq_str(error, err_text(ERR_TIMEOUT)));
-}
-
-/* Returns the rule that the end of the call breaks in any run, or RULE_COUNT. Steps may send
- * requests that a member cannot read, and may close their streams. A defragmentation passes on
- * errors of the disk. */
-static enum rule_name broken_rule(const struct call *call, struct slice error)
-{
-    bool valid = call->route->client->source == SOURCE_LOAD;
-    if (call->end == CALL_END_OK) {
-        bool endless = call->method == METHOD_WATCH || call->method == METHOD_OBSERVE;
-        return valid && endless ? RULE_STREAM_END : RULE_COUNT;
+    if (slice_eq_str(error, err_text(ERR_AGAIN)) || slice_eq_str(error, err_text(ERR_CANCELED))) {
+        return in_pieces && periods_meet(&m->installs, call->sent_ns, call->end_ns);
     }
-    bool excused =
-        slice_eq_str(error, err_text(ERR_IO)) || slice_eq_str(error, err_text(ERR_PROTO));
-    if (call->status == GRPC_UNIMPLEMENTED || (call->status == GRPC_INTERNAL && !excused)) {
-        return RULE_GRPC;
+    if (slice_eq_str(error, err_text(ERR_TIMEOUT))) {
+        int64_t took_ns = call->end_ns - call->sent_ns +
+                          facts_jumps_ns(facts, member, call->sent_ns, call->end_ns, INT64_MAX);
+        return in_pieces && limits_with_drift_ns(took_ns) >= facts->limits.stalled_reader_ns;
     }
-    return valid && call->method != METHOD_DEFRAGMENT && !is_defined(error) &&
-                   !is_given_up(call, error)
-               ? RULE_API_ERROR
-               : RULE_COUNT;
+    return call->method == METHOD_DEFRAGMENT &&
+           periods_meet(&m->bad_disk, call->sent_ns, call->end_ns);
 }
 
-/* True if the member has closed the connection, or has said that it stops. It may do the first to a
- * client that does not read, and a command may be on a host that has a fault. */
-static bool is_cut_off(const struct call *call, struct slice error)
+/* These return false if the call fails the run. */
+
+static bool fail(struct journal *journal, const struct call *call, enum rule_name rule,
+                 struct slice error)
 {
-    return call->route->client->source == SOURCE_LOAD && call->resumed_ns == 0 &&
-           (slice_eq_str(error, "transport is closing") ||
-            slice_eq_str(error, err_text(ERR_ETCD_STOPPED)));
+    fail_member_answer(journal, call, rule,
+                       journal_text(journal, "the call has ended with: %.*s", (int)error.len,
+                                    (const char *)error.ptr));
+    return false;
 }
 
-/* True if the call broke no rule only because of an exemption: for its error, or for a fault that
- * did not hit its member. */
-static bool is_excused(const struct facts *facts, const struct call *call, struct slice error)
-{
-    const struct journal *journal = facts->journal;
-    if (call->end != CALL_END_ERROR || (is_defined(error) && !is_cut_off(call, error))) {
-        return false;
-    }
-    size_t member = journal_find_endpoint(journal, call->route->endpoint);
-    return member != SIZE_MAX &&
-           (!is_defined(error) ||
-            (facts_unhindered(facts, member, call->sent_ns, call->end_ns) &&
-             !facts_client_fault(facts, member, call->sent_ns, call->end_ns)));
-}
-
-/* Counts a call that has broken no rule. */
-static void count_call(const struct facts *facts, const struct call *call, struct slice error,
-                       int64_t intact_ns)
+static bool judge_error(const struct facts *facts, const struct call *call, size_t member,
+                        struct slice error)
 {
     struct journal *journal = facts->journal;
-    bool of_load = call->route->client->source == SOURCE_LOAD;
-    bool failed = call->end == CALL_END_ERROR;
-    rule_held(journal, RULE_GRPC);
-    if (failed && of_load && (call->method == METHOD_WATCH || call->method == METHOD_OBSERVE)) {
-        rule_held(journal, RULE_STREAM_END);
+    bool malformed = slice_eq_str(error, err_text(ERR_PROTO));
+    if (call->status == GRPC_UNIMPLEMENTED ||
+        (call->status == GRPC_INTERNAL && !malformed && !slice_eq_str(error, err_text(ERR_IO)))) {
+        return fail(journal, call, RULE_GRPC, error);
     }
-    if (failed && is_defined(error)) {
+    if (is_defined(error) || has_cause(facts, call, member, error)) {
         rule_held(journal, RULE_API_ERROR);
+    } else if (call->route->client->source == SOURCE_COMMAND &&
+               (malformed || call->status == GRPC_INVALID_ARGUMENT)) {
+        rule_excused(journal, RULE_API_ERROR, EXCUSE_OTHER_ERROR);
+    } else {
+        return fail(journal, call, RULE_API_ERROR, error);
     }
-    if (!is_excused(facts, call, error)) {
-        if (of_load && call->end_ns < intact_ns) {
+    return true;
+}
+
+static bool judge_call(const struct facts *facts, const struct call *call, struct buf *scratch)
+{
+    struct journal *journal = facts->journal;
+    /* Steps may close their streams, and their hosts may have faults. */
+    bool of_load = call->route->client->source == SOURCE_LOAD;
+    bool endless = of_load && (call->method == METHOD_WATCH || call->method == METHOD_OBSERVE);
+    if (call->end == CALL_END_OK && !endless) {
+        rule_held(journal, RULE_GRPC);
+        if (of_load) {
             rule_held(journal, RULE_CONNECTION);
         }
-    } else if (is_defined(error)) {
-        rule_excused(journal, RULE_CONNECTION, EXCUSE_EARLIER_FAULT);
-    } else {
-        rule_excused(journal, RULE_API_ERROR, EXCUSE_OTHER_ERROR);
+        return true;
     }
+    size_t member = journal_find_endpoint(journal, call->route->endpoint);
+    if (member == SIZE_MAX) {
+        return true;
+    }
+    if (call->end == CALL_END_OK) {
+        return fail(journal, call, RULE_STREAM_END, slice_str("OK"));
+    }
+    struct slice error = call_bytes_read(call->answer, scratch);
+    if (!judge_error(facts, call, member, error)) {
+        return false;
+    }
+    if (endless) {
+        rule_held(journal, RULE_STREAM_END);
+    }
+    bool stops = slice_eq_str(error, err_text(ERR_ETCD_STOPPED));
+    bool closed = slice_eq_str(error, "transport is closing");
+    return !of_load || (!stops && !closed) || connection_may_end(facts, call, member, stops) ||
+           fail(journal, call, RULE_CONNECTION, error);
 }
 
 void judge_broken_calls(const struct facts *facts)
 {
-    struct journal *journal = facts->journal;
-    struct buf scratch = {.mem = journal->mem};
-    int64_t intact_ns = intact_until_ns(facts);
-    for (size_t i = 0; i < journal->calls.calls.count; i++) {
-        const struct call *call = &journal->calls.calls.items[i];
-        if (call->sent_order == CALL_NONE ||
-            (call->end != CALL_END_ERROR && call->end != CALL_END_OK)) {
-            continue;
-        }
-        struct slice error =
-            call->end == CALL_END_ERROR ? call_bytes_read(call->answer, &scratch) : slice_str("OK");
-        enum rule_name rule = broken_rule(call, error);
-        bool early = rule == RULE_COUNT && call->end_ns < intact_ns && is_cut_off(call, error);
-        size_t member = rule != RULE_COUNT || early
-                            ? journal_find_endpoint(journal, call->route->endpoint)
-                            : SIZE_MAX;
-        if (member != SIZE_MAX &&
-            (!early || facts_unhindered(facts, member, call->sent_ns, call->end_ns))) {
-            fail_member_answer(journal, call, early ? RULE_CONNECTION : rule,
-                               journal_text(journal, "the call has ended with: %.*s",
-                                            (int)error.len, (const char *)error.ptr));
+    const struct call_log *log = &facts->journal->calls;
+    struct buf scratch = {.mem = facts->journal->mem};
+    for (size_t i = 0; i < log->calls.count; i++) {
+        const struct call *call = &log->calls.items[i];
+        bool ended = call->end == CALL_END_ERROR || call->end == CALL_END_OK;
+        if (call->sent_order != CALL_NONE && ended && !judge_call(facts, call, &scratch)) {
             break;
         }
-        count_call(facts, call, error, intact_ns);
     }
     buf_fini(&scratch);
 }

@@ -68,6 +68,12 @@ int64_t long_deletion_ns(struct service_judges *judges, int64_t accepted_ns);
 void stable_leader_observed(struct service_judges *judges, const struct member_view *m,
                             const struct obs_event *e);
 
+/* connections.c */
+/* True if the run shows why a call of `load` has lost its connection; with `stops`, why its member
+ * has said that it stops. Counts the case. */
+bool connection_may_end(const struct facts *facts, const struct call *call, size_t member,
+                        bool stops);
+
 /* elections.c */
 void elections_update(struct facts *facts);
 

@@ -28,13 +28,14 @@ struct client_event {
     const void *call; /* identifies the call among those that are running */
     const struct client_method *method;
     struct slice bytes;
-    bool repeated;           /* QUEUED: this is not the first attempt of the call */
-    bool needs_leader;       /* QUEUED: only a member that knows a leader may serve the call */
-    const char *endpoint;    /* SENT: the endpoint as the user gave it */
-    const char *user;        /* SENT: the user whose token was sent; NULL: no token was sent */
-    const void *login;       /* SENT with a user: `call` of the login that returned the token */
-    enum grpc_status status; /* FINISHED, ABANDONED */
-    bool unprocessed;        /* FINISHED: the server has not looked at the request */
+    bool repeated;             /* QUEUED: this is not the first attempt of the call */
+    bool needs_leader;         /* QUEUED: only a member that knows a leader may serve the call */
+    const char *endpoint;      /* SENT: the endpoint as the user gave it */
+    const char *user;          /* SENT: the user whose token was sent; NULL: no token was sent */
+    int64_t connection_age_ns; /* SENT: time since its connection was dialled */
+    const void *login;         /* SENT with a user: `call` of the login that returned the token */
+    enum grpc_status status;   /* FINISHED, ABANDONED */
+    bool unprocessed;          /* FINISHED: the server has not looked at the request */
 };
 
 #endif

@@ -130,9 +130,10 @@ struct call {
     const struct call_bytes *request; /* of a stream: the first request */
     /* CALL_END_OK: the response of a unary call. Other ends: the text of the error. */
     const struct call_bytes *answer;
-    int64_t queued_ns; /* the client began to wait for a connection */
-    int64_t sent_ns;   /* INT64_MAX: the call was not sent, so it had no effect */
-    int64_t end_ns;    /* INT64_MAX with CALL_END_NONE */
+    int64_t queued_ns;  /* the client began to wait for a connection */
+    int64_t sent_ns;    /* INT64_MAX: the call was not sent, so it had no effect */
+    int64_t dialled_ns; /* of the connection on which it was sent */
+    int64_t end_ns;     /* INT64_MAX with CALL_END_NONE */
     /* The client of a stream reads since this time. 0: it never stopped; INT64_MAX: it has stopped.
      */
     int64_t resumed_ns;

@@ -21,6 +21,11 @@ struct prompt_time {
 
 struct member_facts {
     ARRAY(struct prompt_time) prompt;
+    struct periods paused;
+    struct periods leaving;   /* it ran, and was told to stop or was no member any more */
+    struct periods unreached; /* its machine had no power, or was cut off from that of commands */
+    struct periods bad_disk;  /* its disk had a fault, or had lost durable data */
+    struct periods installs;  /* the moments at which a snapshot replaced its keys */
     /* Valid after facts_finish. */
     struct periods down; /* includes the times with the process of another cluster */
     struct periods learner;
@@ -66,8 +71,7 @@ struct facts {
 
 /* facts.c */
 struct facts *facts_new(struct journal *journal);
-/* To be called with each event of a member, after the journal has it, while
- * facts_follow_leader. */
+/* To be called with each event of a member, after the journal has it. */
 void facts_observed(struct facts *facts, const struct member_view *m, const struct obs_event *e);
 /* To be called when members lose their links for a moment, as by a jump of their monotonic clock.
  * That can depose a leader, so the oracle's bound begins again. */

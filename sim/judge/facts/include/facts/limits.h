@@ -15,15 +15,18 @@ struct limits {
     int64_t state_known_ns;     /* a member without faults has applied what is committed */
     int64_t leaderless_ns;      /* a watch that needs a leader ends without one */
     int64_t forward_ns;         /* a client connects and sends, and its member forwards */
+    int64_t stalled_reader_ns;  /* a member gives up an answer that its client does not read */
+    int64_t exit_ns;            /* a member that has ended its service closes its files and exits */
 
     /* Links */
     int64_t round_trip_ns;
-    int64_t ping_ns;       /* between pings; until the next one, a lost message can break a link */
-    int64_t slow_turn_ns;  /* longer turns delay pings so much that links break, as in a pause */
-    int64_t replace_ns;    /* members replace a link that is silent */
-    int64_t dial_ns;       /* a dial without an answer is given up, and the next one succeeds */
-    int64_t healthy_ns;    /* the age of a link that the strict reconfiguration check needs */
-    int64_t retransmit_ns; /* after a fault, the connections of clients have sent all again */
+    int64_t ping_ns;        /* between pings; until the next one, a lost message can break a link */
+    int64_t slow_turn_ns;   /* longer turns delay pings so much that links break, as in a pause */
+    int64_t replace_ns;     /* members replace a link that is silent */
+    int64_t dial_ns;        /* a dial without an answer is given up, and the next one succeeds */
+    int64_t healthy_ns;     /* the age of a link that the strict reconfiguration check needs */
+    int64_t retransmit_ns;  /* after a fault, the connections of clients have sent all again */
+    int64_t client_ping_ns; /* a client of `load` closes a connection whose ping has no answer */
 
     /* Leaders */
     int64_t release_ns;   /* after a pause or a fault of a disk, broken links are noticed, and a

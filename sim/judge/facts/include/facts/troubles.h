@@ -7,6 +7,9 @@
 /* faults.c; `effects` is a set of enum effect, of which one suffices. */
 /* True if such a fault was in force at some moment between the times. */
 bool facts_meet(const struct facts *facts, unsigned effects, int64_t from_ns, int64_t to_ns);
+/* The same for a fault of one member, or of its links to clients. */
+bool facts_hit(const struct facts *facts, size_t member, unsigned effects, int64_t from_ns,
+               int64_t to_ns);
 /* True if a step with such an effect has fired by this time. */
 bool facts_had(const struct facts *facts, unsigned effects, int64_t time_ns);
 /* Returns for how long after its end a fault that has begun by this time can delay messages. */
@@ -16,8 +19,6 @@ bool facts_client_fault(const struct facts *facts, size_t member, int64_t from_n
 /* Returns the sum of the forward jumps of a member's clock that were shorter than `below_ns`. */
 int64_t facts_jumps_ns(const struct facts *facts, size_t member, int64_t from_ns, int64_t to_ns,
                        int64_t below_ns);
-/* Returns when the first fault began that can end a member or a connection of a client. */
-int64_t facts_intact_until_ns(const struct facts *facts);
 /* True if some command runs on a host of its own, which may have faults. */
 bool facts_commands_have_hosts(const struct facts *facts);
 

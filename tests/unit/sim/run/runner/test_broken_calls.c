@@ -9,20 +9,25 @@ struct forgery {
     enum call_method method;
     enum grpc_status status;
     const char *error;
+    int64_t end_ns; /* of the timeline; 0: the call keeps its end */
 };
 
 static struct forgery forgery;
 static const char *flags = "";
+static bool is_slow_reader;
 static bool has_caveat; /* true if the last run has named an excused call */
 
 static void forge(struct engine_event *event)
 {
-    struct call_log *log = &container_of(event, struct fixture, event)->run->journal->calls;
+    struct journal *journal = container_of(event, struct fixture, event)->run->journal;
+    struct call_log *log = &journal->calls;
     struct call *call = &log->calls.items[log->calls.count - 1];
     while (call->method != forgery.method) {
         call--;
     }
     call->end = forgery.status == GRPC_OK ? CALL_END_OK : CALL_END_ERROR;
+    call->end_ns = forgery.end_ns != 0 ? journal->zero_ns + forgery.end_ns : call->end_ns;
+    call->resumed_ns = is_slow_reader ? INT64_MAX : 0;
     call->status = (uint8_t)forgery.status;
     call->answer = call_bytes_keep(log, slice_str(forgery.error));
 }
@@ -55,49 +60,107 @@ static void expect(const char *steps, struct forgery how, const char *rule)
 static void test_no_fault_excuses_an_answer_that_cannot_be_read(void **state)
 {
     (void)state;
-    expect(CRASH, (struct forgery){METHOD_RANGE, GRPC_INTERNAL, "EOF"}, "the protocol of gRPC");
+    expect(CRASH, (struct forgery){METHOD_RANGE, GRPC_INTERNAL, "EOF", 0}, "the protocol of gRPC");
 }
 
 static void test_an_error_is_one_of_the_api(void **state)
 {
     (void)state;
-    expect(CRASH, (struct forgery){METHOD_WATCH, GRPC_UNAVAILABLE, err_text(ERR_BUSY)},
+    expect(CRASH, (struct forgery){METHOD_WATCH, GRPC_UNAVAILABLE, err_text(ERR_BUSY), 0},
            "the errors of etcd's API");
-    expect(CRASH, (struct forgery){METHOD_WATCH, GRPC_UNAVAILABLE, err_text(ERR_ETCD_STOPPED)},
+    BROKEN(RULE_API_ERROR);
+    expect(CRASH, (struct forgery){METHOD_WATCH, GRPC_UNAVAILABLE, err_text(ERR_ETCD_TIMEOUT), 0},
            NULL);
 }
 
-static void test_only_an_answer_in_pieces_is_given_up(void **state)
+static void test_only_a_step_sends_malformed_requests(void **state)
 {
     (void)state;
-    expect(CRASH, (struct forgery){METHOD_WATCH, GRPC_UNAVAILABLE, err_text(ERR_AGAIN)}, NULL);
+    struct forgery malformed = {METHOD_PUT, GRPC_INTERNAL, err_text(ERR_PROTO), 0};
+    expect("{at: 5s, ctl: put a 1}", malformed, NULL);
     assert_true(has_caveat);
-    expect(CRASH, (struct forgery){METHOD_PUT, GRPC_UNAVAILABLE, err_text(ERR_AGAIN)},
-           "the errors of etcd's API");
+    EXCUSED(EXCUSE_OTHER_ERROR);
+    expect("", malformed, "the errors of etcd's API");
+    BEYOND(EXCUSE_OTHER_ERROR);
+}
+
+static void test_an_answer_in_pieces_is_given_up_only_for_a_snapshot_during_the_call(void **state)
+{
+    (void)state;
+    struct forgery again = {METHOD_WATCH, GRPC_UNAVAILABLE, err_text(ERR_AGAIN), 7 * SEC_NS};
+#define BEHIND                                                         \
+    "{at: 3200ms, partition: {isolate: n2}, keep: clients, for: 2s}, " \
+    "{every: 100ms, ctl: put b 1, via: n1}"
+    expect(BEHIND, again, "the errors of etcd's API");
+    flags = "snapshot-count: 5, experimental-snapshot-catchup-entries: 1";
+    expect(BEHIND, again, NULL);
+    assert_false(has_caveat);
+    flags = "";
+    again.error = err_text(ERR_TIMEOUT);
+    expect("", again, "the errors of etcd's API");
 }
 
 static void test_a_watch_does_not_end_without_an_error(void **state)
 {
     (void)state;
-    expect(CRASH, (struct forgery){METHOD_WATCH, GRPC_OK, ""}, "only with an error");
+    expect(CRASH, (struct forgery){METHOD_WATCH, GRPC_OK, "", 0}, "only with an error");
 }
 
-static void test_a_connection_is_lost_only_after_a_fault_that_can_cause_it(void **state)
+static void test_a_connection_is_lost_only_for_a_cause_that_hits_it(void **state)
 {
     (void)state;
-    struct forgery closed = {METHOD_RANGE, GRPC_UNAVAILABLE, "transport is closing"};
+    struct forgery closed = {METHOD_RANGE, GRPC_UNAVAILABLE, "transport is closing", 0};
     expect("", closed, "keeps the connections");
-    expect("{at: 1s, link: n2 <-> n3, loss: 10%, for: 1s}", closed, "keeps the connections");
+    BROKEN(RULE_CONNECTION);
+    expect(CRASH, closed, "keeps the connections");
+    expect("{at: 1s, link: n2 <-> n3, reset: 10%, for: 3s}", closed, "keeps the connections");
     expect("{at: 6s, crash: n2, for: 500ms}", closed, "keeps the connections");
-    expect("{at: 1s, link: n2 <-> n2, clients: true, delay: 1ms, for: 1s}", closed, NULL);
-    expect("{at: 1s, crash: n2, for: 500ms}", closed, NULL);
+    expect("{at: 1s, crash: n2, for: 500ms}", closed, "keeps the connections");
+    expect("{at: 3050ms, crash: n2, for: 500ms}", closed, NULL);
+    assert_false(has_caveat);
+    expect("{at: 1s, link: n2 <-> n2, clients: true, delay: 1ms, for: 3s}", closed,
+           "keeps the connections");
+    expect("{at: 1s, link: n2 <-> n2, clients: true, reset: 0.01%, for: 500ms}", closed,
+           "keeps the connections");
+    expect("{at: 1s, link: n2 <-> n2, clients: true, reset: 0.01%, for: 3s}", closed, NULL);
+}
+
+static void test_a_member_says_that_it_stops_only_if_it_does(void **state)
+{
+    (void)state;
+    struct forgery stopped = {METHOD_RANGE, GRPC_UNAVAILABLE, err_text(ERR_ETCD_STOPPED),
+                              3010 * MS_NS};
+    expect("{at: 1s, restart: n2}", stopped, "keeps the connections");
+    expect("{at: 3005ms, restart: n2}", stopped, NULL);
+    assert_false(has_caveat);
+}
+
+static void test_a_ping_may_be_missed_only_after_a_long_fault_or_with_a_short_timeout(void **state)
+{
+    (void)state;
+    struct forgery closed = {METHOD_WATCH, GRPC_UNAVAILABLE, "transport is closing", 7 * SEC_NS};
+    expect("{at: 500ms, pause: n2, for: 6s}", closed, NULL);
     assert_true(has_caveat);
+    EXCUSED(EXCUSE_MISSED_PING);
+    expect("{at: 1500ms, pause: n2, for: 5s}", closed, "keeps the connections");
+    BEYOND(EXCUSE_MISSED_PING);
     flags = "grpc-keepalive-min-time: 1s";
     expect("", closed, "keeps the connections");
     flags = "grpc-keepalive-timeout: 50ms";
     expect("", closed, NULL);
-    assert_true(has_caveat);
     flags = "";
+}
+
+static void test_a_member_may_close_the_connection_of_a_client_that_does_not_read(void **state)
+{
+    (void)state;
+    struct forgery closed = {METHOD_WATCH, GRPC_UNAVAILABLE, "transport is closing", 7 * SEC_NS};
+    is_slow_reader = true;
+    expect("", closed, NULL);
+    EXCUSED(EXCUSE_SLOW_READER);
+    is_slow_reader = false;
+    expect("", closed, "keeps the connections");
+    BEYOND(EXCUSE_SLOW_READER);
 }
 
 int main(void)
@@ -105,9 +168,13 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_no_fault_excuses_an_answer_that_cannot_be_read),
         cmocka_unit_test(test_an_error_is_one_of_the_api),
-        cmocka_unit_test(test_only_an_answer_in_pieces_is_given_up),
+        cmocka_unit_test(test_only_a_step_sends_malformed_requests),
+        cmocka_unit_test(test_an_answer_in_pieces_is_given_up_only_for_a_snapshot_during_the_call),
         cmocka_unit_test(test_a_watch_does_not_end_without_an_error),
-        cmocka_unit_test(test_a_connection_is_lost_only_after_a_fault_that_can_cause_it),
+        cmocka_unit_test(test_a_connection_is_lost_only_for_a_cause_that_hits_it),
+        cmocka_unit_test(test_a_member_says_that_it_stops_only_if_it_does),
+        cmocka_unit_test(test_a_ping_may_be_missed_only_after_a_long_fault_or_with_a_short_timeout),
+        cmocka_unit_test(test_a_member_may_close_the_connection_of_a_client_that_does_not_read),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,0 +1,83 @@
+/* Why a client has lost a connection, or was told that its member stops. The cause has to hit that
+ * member, and that connection. */
+#include "impl.h"
+
+/* True if the member has answered a call that was sent to it after the first time, by the second.
+ */
+static bool has_answered(const struct journal *journal, size_t member, int64_t from_ns,
+                         int64_t to_ns)
+{
+    const struct call_log *log = &journal->calls;
+    for (size_t i = 0; i < log->calls.count && log->calls.items[i].queued_ns <= to_ns; i++) {
+        const struct call *call = &log->calls.items[i];
+        if (call->sent_ns > from_ns && call->end == CALL_END_OK && call->end_ns <= to_ns &&
+            journal_find_endpoint(journal, call->route->endpoint) == member) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* True if the member's process ended between the times, was told to, or was removed; or if it was
+ * about to end by itself. A fault may delay that end, but the process serves nothing more. */
+static bool was_ending(const struct facts *facts, size_t member, int64_t from_ns, int64_t to_ns)
+{
+    const struct member_facts *m = &facts->members[member];
+    int64_t due_ns = to_ns + facts->limits.exit_ns;
+    size_t next = periods_first_until(&m->down, from_ns);
+    next += next < m->down.count && m->down.items[next].from_ns < from_ns;
+    int64_t exit_ns = next < m->down.count ? m->down.items[next].from_ns : NOT_YET_NS;
+    if (exit_ns <= due_ns || periods_meet(&m->leaving, from_ns, to_ns)) {
+        return true;
+    }
+    bool delayed = periods_meet(&m->bad_disk, from_ns, due_ns) ||
+                   facts_hit(facts, member, PAUSES_MEMBER | SLOWS_MEMBER, from_ns, due_ns);
+    return delayed && exit_ns != NOT_YET_NS &&
+           !has_answered(facts->journal, member, to_ns, exit_ns);
+}
+
+/* True if a fault may have reset the connection. Its client learns that at once, unless the link
+ * has a further fault. */
+static bool was_reset(const struct facts *facts, const struct call *call, size_t member)
+{
+    int64_t since_ns =
+        call->end_ns - facts->limits.round_trip_ns - facts_lag_ns(facts, call->end_ns);
+    return facts_hit(facts, member, BREAKS_CONNECTIONS, call->dialled_ns, call->end_ns) &&
+           facts_client_fault(facts, member, since_ns, call->end_ns);
+}
+
+/* True if a side may have closed the connection because its ping got no answer. */
+static bool missed_ping(const struct facts *facts, const struct call *call, size_t member)
+{
+    int64_t ping_ns = call->end_ns - facts->limits.client_ping_ns;
+    int64_t answer_ns = ping_ns + facts->limits.round_trip_ns + facts_lag_ns(facts, call->end_ns);
+    return flag_is_given(facts->journal, "grpc-keepalive-timeout") ||
+           facts_hit(facts, member, PAUSES_MEMBER, ping_ns, answer_ns) ||
+           facts_hit(facts, member, CUTS_LINKS, ping_ns, answer_ns) ||
+           (answer_ns >= call->end_ns &&
+            facts_hit(facts, member, DELAYS_MESSAGES | SLOWS_MEMBER, ping_ns, answer_ns));
+}
+
+static bool excuse(struct journal *journal, enum excuse_name name)
+{
+    rule_excused(journal, RULE_CONNECTION, name);
+    return true;
+}
+
+bool connection_may_end(const struct facts *facts, const struct call *call, size_t member,
+                        bool stops)
+{
+    struct journal *journal = facts->journal;
+    if (was_ending(facts, member, stops ? call->sent_ns : call->dialled_ns, call->end_ns) ||
+        (!stops && was_reset(facts, call, member))) {
+        rule_held(journal, RULE_CONNECTION);
+        return true;
+    }
+    if (stops) {
+        return false;
+    }
+    if (call->resumed_ns != 0) {
+        return excuse(journal, EXCUSE_SLOW_READER);
+    }
+    return missed_ping(facts, call, member) && excuse(journal, EXCUSE_MISSED_PING);
+}

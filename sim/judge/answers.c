@@ -18,6 +18,18 @@ static int64_t leases_early_ns(const void *data, int64_t from_ns, int64_t to_ns)
     return most;
 }
 
+static bool lease_is_late(const void *data, struct answers_lease lease)
+{
+    const struct idle_lease idle = {lease.touched_ns, lease.ttl_ns, lease.queue_ns};
+    return facts_lease_is_late(data, &idle, lease.seen_ns);
+}
+
+static bool lease_is_overdue(const void *data, struct answers_lease lease)
+{
+    const struct idle_lease idle = {lease.touched_ns, lease.ttl_ns, lease.queue_ns};
+    return facts_lease_is_overdue(data, &idle, lease.seen_ns);
+}
+
 static void read_calms(const struct facts *known, struct answers_facts *facts)
 {
     struct journal *journal = known->journal;
@@ -214,6 +226,8 @@ static void check(const struct facts *known, struct answers_verdict *verdict)
         .epoch_of = epoch_of,
         .runs = runs,
         .early_ns = leases_early_ns,
+        .lease_is_late = journal_is_polled(journal) ? NULL : lease_is_late,
+        .lease_is_overdue = journal_is_polled(journal) ? NULL : lease_is_overdue,
         .grace_ns = known->limits.unnoticed_jump_ns,
         .data = known,
     };

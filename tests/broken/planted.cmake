@@ -165,3 +165,8 @@ set(SCENARIO tests/broken/scenarios/client-outlives-an-election.yaml)
 # A member that loses its leader tells the waiting clients that it stops.
 plant(stopped_without_leader "answer/member" 1
     log/consensus.c "        features_leader_changed(server);" "        if (server->leader == 0) {\n            requests_fail(server, ERR_ETCD_STOPPED);\n        }\n        features_leader_changed(server);")
+set(MODULE server)
+set(SCENARIO tests/broken/scenarios/lease-beside-a-paused-follower.yaml)
+# A leader ends leases only while all members answer it.
+plant(expiry_needs_all "lease/late" 1
+    lease/leases.c "bool pauses = alarms_any" "bool all = true;\n    for (size_t i = 0; i < server->members.count; i++) {\n        member_id_t id = server->members.members[i]->id;\n        all = all && (id == server->id || peers_up_since(&server->peers, id) >= 0);\n    }\n    bool pauses = !all || alarms_any")

@@ -70,6 +70,7 @@ static void note_renewal(struct audit *a, const struct renewal *renewal)
 {
     struct lease *lease = unprepared(a, renewal->id);
     touch(a, lease, &renewal->fact);
+    lease->unanswered += renewal->response == NULL;
     if (renewal->fact.ttl > 0) {
         *ARRAY_PUSH(a->mem, lease->renewals) = renewal->fact;
     } else if (renewal->response != NULL && !may_not_know(a, renewal->fact.by, renewal->id)) {

@@ -8,6 +8,9 @@
 #define EXPIRY_NS (2 * SEC_NS)
 /* A leader ends at most so many leases in a second, as in etcd. */
 #define EXPIRIES_A_SECOND 1000
+/* quorated ends them in steps. */
+#define EXPIRIES_AT_ONCE  100
+#define EXPIRIES_PAUSE_NS (100 * MS_NS)
 /* Longer times to live are cut to this, so that sums of times fit 64 bits. */
 #define TTL_LONGEST INT64_C(1000000000)
 
@@ -127,7 +130,46 @@ static int64_t longest_life_ns(const struct audit *a, const struct grant *grant)
            audit_patience_ns(a);
 }
 
-/* True if a leader had enough time without faults to end the lease. */
+static struct answers_lease seen_at(const struct audit *a, const struct lease *lease,
+                                    const struct grant *grant, int64_t now_ns)
+{
+    return (struct answers_lease){
+        .touched_ns = lease->touched_ns,
+        .ttl_ns = ttl_ns(model_granted_ttl(grant->fact.ttl, a->facts->election_ns)),
+        .queue_ns = (int64_t)(a->leases->most_at_once / EXPIRIES_AT_ONCE) * EXPIRIES_PAUSE_NS,
+        .seen_ns = now_ns};
+}
+
+/* True if the lease has lived for longer than it would without faults. */
+static bool is_late(const struct audit *a, const struct lease *lease, const struct grant *grant,
+                    int64_t now_ns)
+{
+    const struct answers_facts *facts = a->facts;
+    const struct answers_lease seen = seen_at(a, lease, grant, now_ns);
+    if (lease->anonymous || now_ns - seen.ttl_ns < seen.touched_ns) {
+        return false;
+    }
+    return facts->lease_is_late != NULL ? facts->lease_is_late(facts->data, seen)
+                                        : now_ns - longest_life_ns(a, grant) >= seen.touched_ns;
+}
+
+/* True if a leader had the time and the quorum to end the lease. A renewal without a response may
+ * arrive just before the lease expires, so each can add a whole time to live. A grant without one
+ * may take effect at any time. */
+static bool leader_had_time(const struct audit *a, const struct lease *lease,
+                            const struct grant *grant, int64_t now_ns)
+{
+    const struct answers_facts *facts = a->facts;
+    struct answers_lease seen = seen_at(a, lease, grant, now_ns);
+    if (facts->lease_is_overdue == NULL || !is_answered(&grant->fact) ||
+        (now_ns - seen.touched_ns) / seen.ttl_ns <= (int64_t)lease->unanswered) {
+        return false;
+    }
+    seen.ttl_ns += (int64_t)lease->unanswered * (seen.ttl_ns + facts->grace_ns);
+    return facts->lease_is_overdue(facts->data, seen);
+}
+
+/* True if the lease had to have ended by this time. */
 static bool is_overdue(const struct audit *a, const struct lease *lease, const struct grant *grant,
                        int64_t now_ns)
 {
@@ -144,7 +186,7 @@ static bool is_overdue(const struct audit *a, const struct lease *lease, const s
             return true;
         }
     }
-    return false;
+    return leader_had_time(a, lease, grant, now_ns);
 }
 
 bool lease_may_exist(struct audit *a, int64_t id, struct span span)
@@ -225,8 +267,7 @@ void lease_exists(struct audit *a, const struct exchange *x, int64_t id, struct 
     if (lease_may_exist(a, id, span)) {
         audit_held(a, RULE_LEASE_ENDED);
         a->verdict->late_lease |=
-            grant != NULL && !lease->anonymous && !a->other_writers &&
-            time_of(a, span.from) - longest_life_ns(a, grant) >= lease->touched_ns;
+            grant != NULL && !a->other_writers && is_late(a, lease, grant, time_of(a, span.from));
         return;
     }
     unsigned long long hex = (unsigned long long)id;

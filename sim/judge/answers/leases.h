@@ -33,6 +33,7 @@ struct lease {
     struct lease_facts renewals;
     struct lease_facts absences; /* answers that say that it does not exist */
     int64_t touched_ns;          /* no request can have renewed it later */
+    size_t unanswered;           /* number of its renewals without a response */
     int64_t with_key;            /* the newest revision at which it certainly had a key */
     bool anonymous;              /* it can only come from a call whose answer was lost */
     bool prepared;

@@ -23,31 +23,9 @@ static void note_alarm(struct facts *facts, const struct call *call)
     pb_free(journal->mem, &request->base);
 }
 
-void alarms_find(struct facts *facts)
-{
-    const struct call_log *log = &facts->journal->calls;
-    for (size_t i = 0; i < log->calls.count; i++) {
-        const struct call *call = &log->calls.items[i];
-        if (call->method == METHOD_ALARM && call->sent_order != CALL_NONE) {
-            note_alarm(facts, call);
-        }
-    }
-}
-
-bool facts_alarm_raised(const struct facts *facts, int type, int64_t from_ns, int64_t to_ns)
-{
-    for (size_t i = 0; i < facts->alarms.count; i++) {
-        const struct raised_alarm *alarm = &facts->alarms.items[i];
-        if (alarm->type == type && alarm->by->sent_ns <= to_ns && alarm->cleared_ns >= from_ns) {
-            return true;
-        }
-    }
-    return false;
-}
-
-/* The alarm may last from a request that raises it, or from the
+/* The alarm CORRUPT may last from a request that raises it, or from the
  * last successful write before a refusal for it, until a later write succeeds. */
-void alarms_add_corrupt_times(const struct journal *journal, struct periods *times)
+static void find_corrupt_times(const struct journal *journal, struct periods *times)
 {
     const struct call_log *log = &journal->calls;
     int64_t healthy_ns = 0;
@@ -70,4 +48,29 @@ void alarms_add_corrupt_times(const struct journal *journal, struct periods *tim
         }
     }
     periods_add(times, journal->mem, alarm.from_ns, NOT_YET_NS);
+}
+
+void alarms_find(struct facts *facts)
+{
+    const struct call_log *log = &facts->journal->calls;
+    for (size_t i = 0; i < log->calls.count; i++) {
+        const struct call *call = &log->calls.items[i];
+        if (call->method == METHOD_ALARM && call->sent_order != CALL_NONE) {
+            note_alarm(facts, call);
+        }
+    }
+    facts->corrupt.count = 0;
+    find_corrupt_times(facts->journal, &facts->corrupt);
+    periods_order(&facts->corrupt, facts->journal->mem);
+}
+
+bool facts_alarm_raised(const struct facts *facts, int type, int64_t from_ns, int64_t to_ns)
+{
+    for (size_t i = 0; i < facts->alarms.count; i++) {
+        const struct raised_alarm *alarm = &facts->alarms.items[i];
+        if (alarm->type == type && alarm->by->sent_ns <= to_ns && alarm->cleared_ns >= from_ns) {
+            return true;
+        }
+    }
+    return false;
 }

@@ -81,7 +81,9 @@ struct periods facts_calm(const struct facts *facts)
     add_track(&f, &journal->oracle.writes);
     add_track(&f, &journal->oracle.predicted);
     add_events(&f);
-    alarms_add_corrupt_times(journal, &f.troubles);
+    for (size_t i = 0; i < facts->corrupt.count; i++) {
+        add(&f, facts->corrupt.items[i].from_ns, facts->corrupt.items[i].to_ns);
+    }
     add(&f, journal->end_ns, NOT_YET_NS);
     periods_order(&f.troubles, journal->mem);
     int64_t from_ns = journal->zero_ns;

@@ -27,12 +27,25 @@ struct recovery {
     size_t caught; /* how often it has applied the entry `awaited` */
 };
 
+/* The keys that clients have put, as sets of their hashes. Only filled when a write or a lease is
+ * late. */
+struct long_deletions {
+    size_t calls_seen;
+    struct map keys;
+    struct map leased;
+    uint64_t key_count;
+    uint64_t leased_count;
+    ARRAY(size_t) ranges; /* the calls that delete or compare a range */
+};
+
 /* What is only needed while the run goes on. */
 struct following {
     struct oracle_view view;
     struct oracle_sum writes_sum; /* see oracle_input_sum */
     struct oracle_sum leader_sum;
     struct recovery recoveries[SCENARIO_MEMBERS_MAX];
+    size_t offices[SCENARIO_MEMBERS_MAX]; /* 1 + the index of its open office; 0: it has none */
+    struct long_deletions deletions;
     struct link_pair *pairs; /* see pair_of */
     bool disturbed;          /* true during facts_disturbed */
     bool short_memory;       /* true if a member keeps only a few entries of its log in memory */
@@ -77,8 +90,6 @@ void samples_doubt_unreached(struct journal *journal);
 
 /* alarms.c */
 void alarms_find(struct facts *facts);
-/* Adds the times in which the alarm CORRUPT can have been in force. No lease ends in them. */
-void alarms_add_corrupt_times(const struct journal *journal, struct periods *times);
 
 /* states.c */
 void states_survey(struct facts *facts);

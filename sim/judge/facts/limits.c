@@ -36,7 +36,10 @@ struct limits limits_of(const struct oracle_timeouts *t)
         .hand_over_ns = election_ns / 2,
         .transfer_ns = election_ns,
 
-        .unnoticed_jump_ns = 300 * MS_NS, /* core/server/lease/leases.c */
+        .unnoticed_jump_ns = 300 * MS_NS,
+        .lease_turn_ns = 50 * MS_NS,
+        .lease_bonus_ns = election_ns,
+        .lease_again_ns = 600 * MS_NS,
     };
 }
 

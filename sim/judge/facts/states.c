@@ -12,6 +12,21 @@ static bool lists(const struct journal *journal, const member_id_t *ids, size_t 
     return false;
 }
 
+static struct office *office_of(const struct facts *facts, size_t member)
+{
+    size_t number = facts->following->offices[member];
+    return number != 0 ? &facts->offices.items[number - 1] : NULL;
+}
+
+static void look_at_office(struct facts *facts, const struct member_view *m)
+{
+    struct office *office = office_of(facts, m->index);
+    if (office != NULL && (!m->running || m->role != OBS_LEADER || m->term != office->term)) {
+        office->to_ns = journal_now(facts->journal);
+        facts->following->offices[m->index] = 0;
+    }
+}
+
 void states_survey(struct facts *facts)
 {
     const struct journal *journal = facts->journal;
@@ -21,9 +36,11 @@ void states_survey(struct facts *facts)
         const struct member_view *m = &journal->members[i];
         struct member_facts *known = &facts->members[i];
         bool removed = journal->newest.voter_count > 0 && !config_has(&journal->newest, m->id);
+        look_at_office(facts, m);
         periods_note(&known->paused, mem, now_ns, m->running && m->paused);
+        bool slow = m->cpu_slow_ns > facts->limits.lease_turn_ns;
+        periods_note(&known->stalled, mem, now_ns, m->running && (m->paused || slow));
         periods_note(&known->leaving, mem, now_ns, m->running && (m->stopping || removed));
-        periods_note(&known->unreached, mem, now_ns, !m->reached);
         periods_note(&known->bad_disk, mem, now_ns, !m->disk_is_well || m->on_damaged_disk);
     }
 }
@@ -33,6 +50,29 @@ void states_observed(struct facts *facts, const struct member_view *m, const str
     int64_t now_ns = journal_now(facts->journal);
     if (e->kind == OBS_SNAPSHOT && e->snapshot.what == OBS_SNAPSHOT_INSTALLED) {
         periods_add(&facts->members[m->index].installs, facts->journal->mem, now_ns, now_ns);
+    } else if (e->kind == OBS_ROLE) {
+        look_at_office(facts, m);
+    } else if (e->kind == OBS_APPLY && m->role == OBS_LEADER && e->apply.term == m->term &&
+               office_of(facts, m->index) == NULL) {
+        *PUSH(facts->journal, facts->offices) =
+            (struct office){now_ns, NOT_YET_NS, m->index, m->term, m->epoch};
+        facts->following->offices[m->index] = facts->offices.count;
+    }
+}
+
+/* Adds the jumps of clocks to the times in which members were stalled. */
+static void add_jumps(struct facts *facts)
+{
+    const struct journal *journal = facts->journal;
+    for (size_t m = 0; m < journal->member_count; m++) {
+        struct periods *stalled = &facts->members[m].stalled;
+        for (size_t i = 0; i < journal->jumps.count; i++) {
+            const struct clock_jump *jump = &journal->jumps.items[i];
+            if ((jump->victims & bit(m)) != 0) {
+                periods_add(stalled, journal->mem, jump->time_ns, jump->time_ns);
+            }
+        }
+        periods_order(stalled, journal->mem);
     }
 }
 
@@ -40,6 +80,7 @@ void states_finish(struct facts *facts)
 {
     const struct journal *journal = facts->journal;
     struct mem *mem = journal->mem;
+    add_jumps(facts);
     for (size_t i = 0; i < journal->member_count; i++) {
         periods_note(&facts->members[i].leaderless, mem, INT64_MIN, true);
         periods_note(&facts->members[i].down, mem, INT64_MIN, true);

@@ -21,16 +21,6 @@ struct accepted {
     bool extended; /* delay_ns includes the time for a large deletion */
 };
 
-/* The keys that clients have put, as sets of their hashes. Only filled when a write is late. */
-struct long_deletions {
-    size_t calls_seen;
-    struct map keys;
-    struct map leased;
-    uint64_t key_count;
-    uint64_t leased_count;
-    ARRAY(size_t) ranges; /* the calls that delete or compare a range */
-};
-
 /* What the judges remember of a member. */
 struct judged_member {
     bool unheard; /* true while the member is leader but no quorum can reach it */
@@ -46,7 +36,6 @@ struct service_judges {
     struct facts *facts;
     struct judged_member notes[SCENARIO_MEMBERS_MAX];
     ARRAY(struct accepted) accepted; /* in the order of time */
-    struct long_deletions deletions;
 };
 
 /* leader_deadline.c */
@@ -56,13 +45,6 @@ void deadline_check(struct service_judges *judges);
 void deadline_update(struct service_judges *judges);
 void deadline_observed(struct service_judges *judges, const struct member_view *m,
                        const struct obs_event *e);
-
-/* long_deletions.c */
-/* Returns how long a write that was accepted at this time may wait behind a deletion or comparison
- * of a range, or behind the end of a lease. A range counts as all keys that clients have put, a
- * lease as all that were put with any lease.
- */
-int64_t long_deletion_ns(struct service_judges *judges, int64_t accepted_ns);
 
 /* stable_leader.c */
 void stable_leader_observed(struct service_judges *judges, const struct member_view *m,

@@ -29,7 +29,7 @@ void deadline_check(struct service_judges *judges)
     for (size_t i = 0; i < judges->accepted.count; i++) {
         struct accepted *a = &judges->accepted.items[i];
         if (journal_now(judges->journal) - a->call_ns > a->delay_ns && !a->extended) {
-            a->delay_ns += long_deletion_ns(judges, a->call_ns);
+            a->delay_ns += facts_deletion_ns(judges->facts, a->call_ns);
             a->extended = true;
             if (journal_now(judges->journal) - a->call_ns <= a->delay_ns) {
                 rule_excused(judges->journal, RULE_WRITE_DEADLINE, EXCUSE_LARGE_DELETION);

@@ -38,6 +38,14 @@ struct answers_calm {
     bool everywhere;
 };
 
+/* A lease that was last granted or renewed by `touched_ns`, and exists at `seen_ns`. */
+struct answers_lease {
+    int64_t touched_ns;
+    int64_t ttl_ns;
+    int64_t queue_ns; /* how long it may wait for the ends of other leases */
+    int64_t seen_ns;
+};
+
 /* What is known beside the calls. Zeros describe one new cluster of quorated with default flags. */
 struct answers_facts {
     bool etcd; /* the servers are stock etcd: allows the harmless differences of docs/etcd.md */
@@ -67,6 +75,10 @@ struct answers_facts {
     size_t (*epoch_of)(const void *data, uint64_t member, const char *endpoint, int64_t time_ns);
     /* Returns how much of its remaining time a lease may lose by faults of clocks. NULL: 0. */
     int64_t (*early_ns)(const void *data, int64_t from_ns, int64_t to_ns);
+    /* If every leader is known: true if one was in office for long enough to end the lease; and if,
+     * moreover, no fault explains that it has not. NULL: only `calms` tell when a lease is due. */
+    bool (*lease_is_late)(const void *data, struct answers_lease lease);
+    bool (*lease_is_overdue)(const void *data, struct answers_lease lease);
     /* True if a member runs behind the endpoint. NULL: always. */
     bool (*runs)(const void *data, const char *endpoint, int64_t time_ns);
     int64_t grace_ns; /* a loss of up to this time does not end the lease early */
@@ -102,8 +114,9 @@ struct answers_verdict {
     size_t further_count;
     /* for each check: why it did not run or did not decide; NULL: it decided */
     const char *skipped[ANSWERS_CHECKS];
-    bool late_lease; /* a lease lived too long, which only faults or many other leases explain */
-    size_t judged;   /* number of answers */
+    bool
+        late_lease; /* a lease lived too long, which faults or requests without an answer explain */
+    size_t judged;  /* number of answers */
     /* number of results of which a part depends on what calls without an answer did */
     size_t inexact;
     struct rule_tally tally; /* the cases that have held or were excused */

@@ -19,13 +19,22 @@ struct prompt_time {
     int64_t delay_ns; /* time limit for a write */
 };
 
+/* A time in which a member led, from the first entry of its term that it has applied. */
+struct office {
+    int64_t from_ns;
+    int64_t to_ns; /* NOT_YET_NS: it has not ended */
+    size_t member;
+    term_t term;
+    size_t epoch;
+};
+
 struct member_facts {
     ARRAY(struct prompt_time) prompt;
     struct periods paused;
-    struct periods leaving;   /* it ran, and was told to stop or was no member any more */
-    struct periods unreached; /* its machine had no power, or was cut off from that of commands */
-    struct periods bad_disk;  /* its disk had a fault, or had lost durable data */
-    struct periods installs;  /* the moments at which a snapshot replaced its keys */
+    struct periods leaving;  /* it ran, and was told to stop or was no member any more */
+    struct periods bad_disk; /* its disk had a fault, or had lost durable data */
+    struct periods stalled;  /* it was paused, its turns were very slow, or its clock jumped */
+    struct periods installs; /* the moments at which a snapshot replaced its keys */
     /* Valid after facts_finish. */
     struct periods down; /* includes the times with the process of another cluster */
     struct periods learner;
@@ -62,10 +71,13 @@ struct facts {
     struct limits limits;
     struct member_facts members[SCENARIO_MEMBERS_MAX];
     struct present_leader leader;
+    ARRAY(struct office) offices;
     struct periods changes; /* when leaders have applied or refused a membership change */
     struct periods growth;  /* when the log of the leader had grown by a sixteenth */
     bool readdressed;       /* true if a member was ever given a peer URL other than its own */
-    ARRAY(struct raised_alarm) alarms; /* valid after facts_finish */
+    /* Valid after facts_finish. */
+    ARRAY(struct raised_alarm) alarms;
+    struct periods corrupt; /* the alarm CORRUPT can have been in force; no lease ends then */
     struct following *following;
 };
 

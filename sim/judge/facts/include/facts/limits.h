@@ -36,8 +36,13 @@ struct limits {
     int64_t hand_over_ns; /* a transfer to a voter without faults succeeds */
     int64_t transfer_ns;  /* a leader gives up a transfer (thesis 3.10) */
 
-    /* Clocks */
-    int64_t unnoticed_jump_ns; /* a leader does not notice a shorter jump, and leases outlive one */
+    /* Leases (core/server/lease/leases.c) */
+    /* A leader does not notice a shorter jump of its clock, and leases outlive one. It counts no
+     * longer time between two looks at its clock. */
+    int64_t unnoticed_jump_ns;
+    int64_t lease_turn_ns;  /* a longer turn can put that much between two looks */
+    int64_t lease_bonus_ns; /* a new leader adds it to each lease */
+    int64_t lease_again_ns; /* a leader repeats the end of a lease that it could not propose */
 };
 
 struct limits limits_of(const struct oracle_timeouts *timeouts);

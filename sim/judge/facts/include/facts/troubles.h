@@ -57,6 +57,28 @@ struct periods facts_calm(const struct facts *facts);
  * CORRUPT. Returns false if there is none. */
 bool facts_settled(const struct facts *facts, struct period *settled);
 
+/* long_deletions.c */
+/* Returns how long a write that was accepted at this time may wait behind a deletion or comparison
+ * of a range, or behind the end of a lease. A range counts as all keys that clients have put, a
+ * lease as all that were put with any lease.
+ */
+int64_t facts_deletion_ns(const struct facts *facts, int64_t accepted_ns);
+
+/* lease_time.c; not for members that are polled */
+/* A lease that no client renews any more. */
+struct idle_lease {
+    int64_t touched_ns; /* by when it was last granted or renewed */
+    int64_t ttl_ns;
+    int64_t queue_ns; /* how long it may wait for the ends of other leases */
+};
+
+/* True if by this time some leader has been in office for long enough to end the lease. */
+bool facts_lease_is_late(const struct facts *facts, const struct idle_lease *lease,
+                         int64_t time_ns);
+/* True if, moreover, no fault explains that it has not done so. */
+bool facts_lease_is_overdue(const struct facts *facts, const struct idle_lease *lease,
+                            int64_t time_ns);
+
 /* alarms.c */
 /* True if an alarm that a client has raised can have been in force between the times. */
 bool facts_alarm_raised(const struct facts *facts, int type, int64_t from_ns, int64_t to_ns);

@@ -4,7 +4,8 @@
 #include "answers/answers.h"
 #include "base/duration.h"
 #include "base/fmt.h"
-#include "facts/troubles.h"
+#include "judge/facts/impl.h"
+#include "pb/rpc.pb-c.h"
 
 /* Returns the first lease whose end a client has seen. */
 static struct op *ended_lease(struct run *run)
@@ -92,27 +93,82 @@ static void test_a_key_that_a_command_puts_again_outlives_its_lease(void **state
     teardown(&f);
 }
 
-static bool has_late_lease(const char *timeline)
+static void keep(struct journal *journal, const struct call_bytes **bytes,
+                 const ProtobufCMessage *m)
+{
+    struct buf packed = {.mem = journal->mem};
+    pb_pack(m, &packed);
+    *bytes = call_bytes_keep(&journal->calls, buf_slice(&packed));
+}
+
+/* Makes the lease seem to have been granted for 3 s. */
+static void shorten(struct engine_event *event)
+{
+    struct journal *journal = container_of(event, struct fixture, event)->run->journal;
+    struct call *call = journal->calls.calls.items;
+    while (call->method != METHOD_LEASE_GRANT) {
+        call++;
+    }
+    Etcdserverpb__LeaseGrantRequest *request = call_request(call, journal->mem);
+    Etcdserverpb__LeaseGrantResponse *response = call_response(call, journal->mem);
+    request->ttl = response->ttl = 3;
+    keep(journal, &call->request, &request->base);
+    keep(journal, &call->answer, &response->base);
+}
+
+enum lateness {
+    IN_TIME,
+    EXPLAINED,
+    OVERDUE
+};
+
+/* Returns what the judge makes of a lease of 3 s that is granted at 0 s, and still used at `at`. */
+static enum lateness lateness(const char *steps, const char *at)
 {
     struct fixture f;
     char text[512];
     fmt(text, sizeof(text),
-        "version: 1\nscenario: t\nmembers: [n1]\nuntil: 20s\ntimeline:\n"
-        "  - {at: 0s, ctl: lease grant 5}\n  - {at: 12s, ctl: lease list}\n%s",
-        timeline);
+        "version: 1\nscenario: t\nmembers: [n1, n2, n3]\nleader: n1\nuntil: 12s\nsettle: none\n"
+        "timeline: [{at: 0s, ctl: lease grant 60, via: n1, as: it}, %s\n"
+        "  {at: %s, ctl: 'lease revoke ${it.lease}', via: n1, expect: ok}]\n",
+        steps, at);
     setup(&f, text, false);
+    f.event.run = shorten;
+    engine_set(f.run->engine, &f.event, f.run->journal->zero_ns + SEC_NS);
     go(&f);
-    assert_int_equal(run_summary(f.run).verdict, VERDICT_PASS);
+    const char *fingerprint = run_summary(f.run).fingerprint;
     bool late = strstr(buf_cstr(&f.told), caveat_words(CAVEAT_LATE_LEASE)) != NULL;
+    enum lateness found = *fingerprint != '\0' ? OVERDUE : late ? EXPLAINED : IN_TIME;
+    assert_string_equal(fingerprint, found == OVERDUE ? "lease/late" : "");
     teardown(&f);
-    return late;
+    return found;
 }
 
-static void test_a_lease_that_a_restart_has_lengthened_is_a_caveat(void **state)
+static void test_faults_outside_of_the_quorum_do_not_lengthen_a_lease(void **state)
 {
     (void)state;
-    assert_true(has_late_lease("  - {at: 1s, crash: n1, for: 8s}\n"));
-    assert_false(has_late_lease("  - {at: 1s, crash: n1, for: 1s}\n"));
+#define BESIDE "{at: 0s, pause: n3}, {at: 0s, clock: {member: n2, offset: 1m}},"
+    assert_int_equal(lateness(BESIDE, "4s"), IN_TIME);
+    assert_int_equal(lateness(BESIDE, "4500ms"), OVERDUE);
+    BROKEN(RULE_LEASE_LATE);
+}
+
+static void test_a_new_leader_has_the_time_to_live_and_an_election_timeout(void **state)
+{
+    (void)state;
+#define TWICE "{at: 1s, transfer: n2}, {at: 2s, transfer: n1},"
+    assert_int_equal(lateness(TWICE, "7s"), IN_TIME);
+    assert_int_equal(lateness(TWICE, "7500ms"), OVERDUE);
+}
+
+static void test_a_slow_leader_lengthens_a_lease_by_the_time_of_its_fault(void **state)
+{
+    (void)state;
+#define SLOW "{at: 1s, cpu: {member: n1, slow: 60ms}, for: 3s},"
+    assert_int_equal(lateness(SLOW, "7s"), EXPLAINED);
+    EXCUSED(EXCUSE_LATE_LEASE);
+    assert_int_equal(lateness(SLOW, "8500ms"), OVERDUE);
+    BEYOND(EXCUSE_LATE_LEASE);
 }
 
 static void
@@ -129,6 +185,7 @@ test_late_leases_are_judged_again_once_a_put_succeeds_after_the_alarm_corrupt(vo
     }
     put->end = CALL_END_ERROR;
     put->status = GRPC_DATA_LOSS;
+    alarms_find(f.run->judge->facts);
     const struct periods calm = facts_calm(f.run->judge->facts);
     assert_int_equal(calm.count, 2);
     assert_int_equal(calm.items[0].to_ns, put[-1].queued_ns);
@@ -170,7 +227,9 @@ int main(void)
         cmocka_unit_test(test_a_lease_that_ends_early_fails_the_run),
         cmocka_unit_test(test_a_lease_may_end_early_after_several_short_jumps_of_a_clock),
         cmocka_unit_test(test_a_key_that_a_command_puts_again_outlives_its_lease),
-        cmocka_unit_test(test_a_lease_that_a_restart_has_lengthened_is_a_caveat),
+        cmocka_unit_test(test_faults_outside_of_the_quorum_do_not_lengthen_a_lease),
+        cmocka_unit_test(test_a_new_leader_has_the_time_to_live_and_an_election_timeout),
+        cmocka_unit_test(test_a_slow_leader_lengthens_a_lease_by_the_time_of_its_fault),
         cmocka_unit_test(
             test_late_leases_are_judged_again_once_a_put_succeeds_after_the_alarm_corrupt),
         cmocka_unit_test(test_backoff_excuses_late_streams_only_for_the_length_of_the_cut),

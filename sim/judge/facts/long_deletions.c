@@ -59,10 +59,10 @@ static int64_t turns_ns(uint64_t keys, uint64_t at_once)
     return (int64_t)(keys / (at_once > 0 ? at_once : 1)) * TURN_NS;
 }
 
-int64_t long_deletion_ns(struct service_judges *judges, int64_t accepted_ns)
+int64_t facts_deletion_ns(const struct facts *facts, int64_t accepted_ns)
 {
-    struct journal *journal = judges->journal;
-    struct long_deletions *d = &judges->deletions;
+    struct journal *journal = facts->journal;
+    struct long_deletions *d = &facts->following->deletions;
     uint64_t at_once = flag_lowest(journal, "max-turn-keys", TURN_KEYS);
     if (d->calls_seen == 0) {
         map_init(&d->keys, journal->mem);

@@ -8,9 +8,6 @@
 
 static void fail_step(struct journal *journal, size_t index, enum rule_name rule)
 {
-    static const char *const kinds[] = {
-        "when", "ctl",  "start",    "stop", "crash", "power",     "pause", "partition", "heal",
-        "link", "exit", "save-dir", "disk", "dns",   "discovery", "clock", "cpu",       "crash"};
     const struct step *step = &journal->s->steps[index];
     struct step_record *st = &journal->steps[index];
     struct buf text;
@@ -26,7 +23,7 @@ static void fail_step(struct journal *journal, size_t index, enum rule_name rule
     format_time(journal, at, &text);
     buf_add_str(&text, "s was not as expected");
     if (step->label != NULL || step->action.kind == ACTION_CTL) {
-        failure_add_line(&text, kinds[step->action.kind],
+        failure_add_line(&text, action_failure_name(&step->action),
                          scenario_step_title(journal->s, index, &title));
     }
     if (step->trigger.kind == TRIGGER_WHEN && st->fired_ns == NEVER_NS) {
@@ -43,7 +40,7 @@ static void fail_step(struct journal *journal, size_t index, enum rule_name rule
     failure_add_why(journal, at, &text);
     rule_broken(journal, rule,
                 (struct breach){.text = buf_cstr(&text),
-                                .name = kinds[step->action.kind],
+                                .name = action_failure_name(&step->action),
                                 .place = failure_place(journal, step->at)});
 }
 

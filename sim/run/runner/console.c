@@ -190,7 +190,7 @@ void console_begin(struct run *run)
                           .run = run,
                           .input = {.mem = run->mem},
                           .file = {.mem = run->mem}};
-    run->real.console = c;
+    run->console = c;
     run->timeline->steps_left++; /* the timeline does not end with its last step */
     begin_file(c);
     real_add_endpoints(run->timeline, &endpoints);

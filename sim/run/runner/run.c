@@ -161,7 +161,7 @@ void run_free(struct run *run)
     timeline_free_images(run->timeline);
     platform_free(run->platform);
     cluster_fini(&run->timeline->cluster);
-    console_free(run->real.console);
+    console_free(run->console);
     mem_pool_free(run->pool);
 }
 

@@ -9,12 +9,11 @@
 
 extern const struct timeline_events run_listener;
 
-/* The state of a run on real processes. */
-struct real {
-    struct console *console;
-    ARRAY(struct store_line) lines; /* the trace, with engine times */
-    uint64_t line_bytes;
-    size_t lines_passed; /* to the sink of the options */
+/* The trace that run_store needs. */
+struct kept_trace {
+    ARRAY(struct store_line) lines; /* with engine times */
+    uint64_t bytes;
+    size_t passed; /* on real processes: so many lines were passed to the sink of the options */
 };
 
 struct run {
@@ -26,7 +25,8 @@ struct run {
     struct timeline *timeline;
     struct nemesis *nemesis; /* NULL: the seed draws nothing */
     struct judge *judge;
-    struct real real;
+    struct console *console;
+    struct kept_trace kept;
     struct mem_pool *pool;
     struct engine_sink engine_sink;
     struct engine_watch watch;
@@ -64,7 +64,10 @@ struct platform *real_platform(const struct run *run);
 void real_judge(struct run *run);
 
 /* store_run.c */
-/* Keeps a line of the trace for run_store. */
+/* Keeps a line for run_store, and takes over its text. Its other strings live as long as the run.
+ */
+void kept_add_line(struct run *run, const struct store_line *line);
+/* Keeps a line of a run on real processes, and passes it to the sink. */
 void real_keep_line(struct run *run, const struct engine_line *line);
 
 /* console.c */

@@ -56,26 +56,36 @@ static int begin(const struct run *run, struct store *store, const char *id, int
     return store_begin(store, id, &source, number);
 }
 
-/* Runs on real processes cannot be repeated, so each keeps its trace in memory. -----------------*/
+/* Runs that cannot be repeated, or only at a high cost, keep their trace in memory. -------------*/
 
 static void drop_oldest_lines(struct run *run)
 {
-    struct real *real = &run->real;
-    size_t count = real->lines.count / PARTS;
+    struct kept_trace *kept = &run->kept;
+    size_t count = kept->lines.count / PARTS;
     for (size_t i = 0; i < count; i++) {
-        real->line_bytes -= LINE_BYTES + strlen(real->lines.items[i].text);
-        mem_free(run->mem, (char *)(uintptr_t)real->lines.items[i].text);
+        kept->bytes -= LINE_BYTES + strlen(kept->lines.items[i].text);
+        mem_free(run->mem, (char *)(uintptr_t)kept->lines.items[i].text);
     }
-    real->lines.count -= count;
-    real->lines_passed -= count < real->lines_passed ? count : real->lines_passed;
-    memmove(real->lines.items, real->lines.items + count,
-            real->lines.count * sizeof(struct store_line));
-    run->journal->stored.kept_from = real->lines.items[0].event;
+    kept->lines.count -= count;
+    kept->passed -= count < kept->passed ? count : kept->passed;
+    memmove(kept->lines.items, kept->lines.items + count,
+            kept->lines.count * sizeof(struct store_line));
+    run->journal->stored.kept_from = kept->lines.items[0].event;
+}
+
+void kept_add_line(struct run *run, const struct store_line *line)
+{
+    uint64_t most = run->journal->options.keep_bytes;
+    *PUSH(run, run->kept.lines) = *line;
+    run->kept.bytes += LINE_BYTES + strlen(line->text);
+    if (most != 0 && run->kept.bytes > most / 4 * 3) {
+        drop_oldest_lines(run);
+    }
 }
 
 void real_keep_line(struct run *run, const struct engine_line *line)
 {
-    struct real *real = &run->real;
+    struct kept_trace *kept = &run->kept;
     struct run_sink *sink = run->journal->options.sink;
     struct buf text = {.mem = run->mem};
     if (strcmp(line->kind, "log") == 0) {
@@ -84,19 +94,13 @@ void real_keep_line(struct run *run, const struct engine_line *line)
         format_names(run->journal, line->text, &text);
     }
     const char *node = line->node != 0 ? run->platform->tasks.items[line->node - 1]->name : "";
-    *PUSH(run, real->lines) =
-        (struct store_line){line->time_ns, line->event, 0, node, line->kind, buf_cstr(&text)};
-    real->line_bytes += LINE_BYTES + text.len;
+    kept_add_line(run, &(struct store_line){line->time_ns, line->event, 0, node, line->kind,
+                                            buf_cstr(&text)});
     /* Times of the timeline are known after the warm-up. */
-    while (sink != NULL && run->journal->phase != RUN_BOOTING &&
-           real->lines_passed < real->lines.count) {
-        const struct store_line *l = &real->lines.items[real->lines_passed++];
+    while (sink != NULL && run->journal->phase != RUN_BOOTING && kept->passed < kept->lines.count) {
+        const struct store_line *l = &kept->lines.items[kept->passed++];
         sink->line(sink, &(struct run_line){journal_time(run->journal, l->time_ns), l->event, 0,
                                             l->node, l->kind, l->text, ""});
-    }
-    if (run->journal->options.keep_bytes != 0 &&
-        real->line_bytes > run->journal->options.keep_bytes / 4 * 3) {
-        drop_oldest_lines(run);
     }
 }
 
@@ -138,15 +142,19 @@ int run_store(struct run *run, const char *build, const char *path, struct buf *
     run_id(run->s, run->journal->options.seed, build, &id);
     target_add_id(run->journal->options.target, &id);
     int err = store_collect(store);
-    for (size_t i = 0; i < run->real.lines.count && err == 0; i++) {
-        struct store_line line = run->real.lines.items[i];
+    for (size_t i = 0; i < run->kept.lines.count && err == 0; i++) {
+        struct store_line line = run->kept.lines.items[i];
         line.time_ns = journal_time(run->journal, line.time_ns);
         store_line(store, &line);
     }
     err = err != 0 ? err : begin(run, store, buf_cstr(&id), &number);
     if (err == 0) {
         run_save(run, build, store, number);
-        save_artifacts(run, build, store, number);
+        if (journal_is_real(run->journal)) {
+            save_artifacts(run, build, store, number);
+        } else {
+            output_save_contradiction(run->journal, store, number);
+        }
         err = store_end(store);
     }
     if (err == 0) {

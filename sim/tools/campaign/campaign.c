@@ -354,7 +354,9 @@ static int keep_whole(struct campaign *c, struct buf *why)
         struct kind *k = &c->kinds.items[i];
         for (size_t j = 0; j < k->runs.count && j < CAMPAIGN_WHOLE_MAX && err == 0; j++) {
             /* Repeating a run that crashed its process would crash the next process too. */
-            if (!k->runs.items[j].crashed) {
+            bool stored =
+                k->runs.items[j].stored_id != NULL && k->verdict != VERDICT_NONDETERMINISTIC;
+            if (!k->runs.items[j].crashed && !stored) {
                 err = keep_one(c, k->verdict, &k->runs.items[j], why);
             }
         }

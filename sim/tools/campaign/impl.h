@@ -141,6 +141,8 @@ struct campaign {
     uint64_t twice;
     uint64_t differing;
     uint64_t whole;
+    ARRAY(uint64_t)
+    stored_here; /* in a worker: hashes of the fingerprints of runs that it stored */
     int64_t wall_ns;
     uint64_t *hits;
     enum verdict worst;

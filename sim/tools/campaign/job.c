@@ -8,6 +8,7 @@
 #include <sys/stat.h>
 #include <sys/wait.h>
 
+#include "base/hash.h"
 #include "base/probe.h"
 #include "impl.h"
 #include "rules/table.h"
@@ -59,10 +60,10 @@ static void work_whole(const struct campaign *c, uint64_t number, bool differs, 
     }
 }
 
-/* Stores a failed run on real processes, and returns its ID. If that fails, returns "" and says why
- * in `reason`. */
-static const char *store_real(const struct campaign *c, uint64_t number, struct run *run,
-                              struct buf *reason)
+/* Stores a failed run that has kept its trace, and returns its ID. If that fails, returns "" and
+ * says why in `reason`. */
+static const char *store_at_once(const struct campaign *c, uint64_t number, struct run *run,
+                                 struct buf *reason)
 {
     struct buf path = {.mem = reason->mem};
     struct buf why = {.mem = reason->mem};
@@ -89,9 +90,23 @@ static void add_figures(struct buf *out, struct figures figures)
     buf_add(out, figures.list.items, figures.list.count * sizeof(struct figure));
 }
 
+/* Counts a failure of this worker. Returns true for the first ones with this fingerprint. */
+static bool is_among_first(struct campaign *c, const char *fingerprint)
+{
+    uint64_t hash = hash64(fingerprint, strlen(fingerprint), 0);
+    size_t count = 0;
+    for (size_t i = 0; i < c->stored_here.count; i++) {
+        count += c->stored_here.items[i] == hash;
+    }
+    if (count < CAMPAIGN_WHOLE_MAX) {
+        *ARRAY_PUSH(c->mem, c->stored_here) = hash;
+    }
+    return count < CAMPAIGN_WHOLE_MAX;
+}
+
 void job_work(void *ctx, const struct pool_job *job, struct buf *out)
 {
-    const struct campaign *c = ctx;
+    struct campaign *c = ctx;
     if (job->what == JOB_WHOLE || job->what == JOB_WHOLE_DIFFERS) {
         work_whole(c, job->tag, job->what == JOB_WHOLE_DIFFERS, out);
         return;
@@ -100,12 +115,18 @@ void job_work(void *ctx, const struct pool_job *job, struct buf *out)
     struct buf reason;
     buf_init(&reason, out->mem);
     options.memory_fill = job->what == JOB_AGAIN ? FILL : -1;
+    /* Beside an unmodified server a trace costs little, and a repetition much. */
+    options.keeps_trace = options.target != NULL && options.target->simulated &&
+                          job->what == JOB_RUN && !c->options.only_summaries;
+    options.record = options.keeps_trace;
     struct run *run = run_new(c->parts.items[number_part(c, job->tag)].s, &options);
     run_go(run);
     struct run_summary sum = run_summary(run);
     run_reason(run, &reason);
-    bool stores = target_is_real(options.target) && verdict_fails(sum.verdict);
-    const char *stored_id = stores ? store_real(c, job->tag, run, &reason) : "";
+    bool stores =
+        verdict_fails(sum.verdict) && (target_is_real(options.target) ||
+                                       (options.keeps_trace && is_among_first(c, sum.fingerprint)));
+    const char *stored_id = stores ? store_at_once(c, job->tag, run, &reason) : "";
     buf_add(out, &sum, sizeof(sum));
     add_text(out, sum.fingerprint);
     add_text(out, buf_cstr(&reason));

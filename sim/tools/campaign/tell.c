@@ -468,7 +468,7 @@ static void tell_results(const struct campaign *c, struct buf *out)
         buf_printf(out, "results: %s (", c->options.db);
         campaign_number(c->done - c->whole, out);
         buf_printf(out, " summaries, %llu whole", (unsigned long long)c->whole);
-        if (!target_is_real(c->options.target)) {
+        if (c->options.target == NULL) {
             buf_printf(out, "; at most %d whole per fingerprint", CAMPAIGN_WHOLE_MAX);
         }
         buf_add_str(out, ")\n");

@@ -66,6 +66,7 @@ struct run_options {
      * memory stays as it is */
     int memory_fill;
     bool record;          /* true: record causes and states, for the failure page and for replay */
+    bool keeps_trace;     /* with `record`: run_store can store the run without repeating it */
     uint64_t break_event; /* number of the event before which at_break is called; 0: none */
     void (*at_break)(const struct run *run);
     const char *stacks_of; /* the member whose stacks are taken at the end; NULL: none */

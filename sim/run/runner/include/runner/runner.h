@@ -102,7 +102,8 @@ void run_save(const struct run *run, const char *build, struct store *store, int
  * error. Returns ERR_IO and writes `why` if the run could not be stored. */
 int run_into(const struct scenario *s, const struct run_options *options, const char *build,
              const char *path, const char *differs, struct run **out, struct buf *why) MUST_CHECK;
-/* Stores a finished run on real processes, which has kept its trace. Errors are as for run_into. */
+/* Stores a finished run that has kept its trace: one on real processes, or with
+ * options.keeps_trace. Errors are as for run_into. */
 int run_store(struct run *run, const char *build, const char *path, struct buf *why) MUST_CHECK;
 /* Appends a line "SUBJECT\tOUTCOME" for each outcome that should be the same on all platforms. The
  * outcome is empty if the run has not reached it. */

@@ -561,11 +561,12 @@ const struct command command_run = {
             "the same program, scenario and seed give the same hash. SCENARIO is a file, or\n"
             "the name of a scenario that came with the program (quorate scenario list). A run\n"
             "that fails is saved in " FAILURES "/ unless --db names a file.\n\n"
-            "With --on sim:etcd the members are an unmodified etcd, and the seed still repeats\n"
-            "the run. With --on etcd they are real processes; a seed then repeats the faults,\n"
-            "not the timing. With several platforms, separated by commas, their outcomes and\n"
-            "figures are compared. On real processes a command after `--` runs beside the\n"
-            "timeline, with the endpoints in ETCDCTL_ENDPOINTS; it has to end with code 0.",
+            "With --on sim:etcd the members are an unmodified etcd, and the seed still\n"
+            "repeats the run. With --on etcd they are real processes; a seed then repeats the\n"
+            "faults, not the timing. With several platforms, separated by commas, their\n"
+            "outcomes and figures are compared. On real processes a command after `--` runs\n"
+            "beside the timeline, with the endpoints in ETCDCTL_ENDPOINTS; the run passes\n"
+            "only if it ends with code 0.",
     .options = options,
     .exits = exits_of_verdicts,
     .examples = "quorate run scenarios/two-member-stall.yaml --seed 7\n"

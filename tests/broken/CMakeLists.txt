@@ -21,7 +21,7 @@ function(broken name file find replace)
     add_dependencies(broken.campaign quorate_${name})
 endfunction()
 
-quorate_tests(LIBS base PkgConfig::SQLITE)
+quorate_tests(LIBS rules base PkgConfig::SQLITE)
 foreach(test campaign page stale)
     target_compile_definitions(broken.${test} PRIVATE
         BROKEN_BIN="${CMAKE_BINARY_DIR}/tests" SCENARIOS="${CMAKE_SOURCE_DIR}/scenarios")

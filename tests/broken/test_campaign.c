@@ -5,10 +5,14 @@
 
 #include <sqlite3.h>
 
+#include "support/evidence.h"
+
 /* Runs one of the programs with a bug. Returns its exit code. */
 static int run(const char *program, const char *words)
 {
-    return shell("%s/quorate_%s %s", BROKEN_BIN, program, words);
+    int code = shell("%s/quorate_%s %s", BROKEN_BIN, program, words);
+    evidence_note_output(output);
+    return code;
 }
 
 static int64_t ask(const char *path, const char *sql)
@@ -65,6 +69,7 @@ static void test_a_run_that_ends_its_process_is_aborted_and_the_campaign_goes_on
      * scenario. */
     int code = run("crashing", "campaign " SCENARIOS "/two-member-stall.yaml " SCENARIOS
                                "/cold-boot.yaml --seeds 1..3 --jobs 2 --db crashing.db");
+    BROKEN(RULE_WORKER_SURVIVES);
     assert_int_equal(code, 5);
     assert_says("aborted  process/");
     assert_says("(worst: aborted;");
@@ -82,6 +87,7 @@ static void test_member_that_depends_on_addresses_is_nondeterministic(void **sta
     int code = run("moody", "campaign " SCENARIOS "/cold-boot.yaml --seeds 1..2 --db moody.db");
     assert_int_equal(code, 4);
     assert_says("nondeterministic  twice/hash\n");
+    BROKEN(RULE_SAME_TWICE);
     assert_says("1 run done twice (1 in 100), 1 differing hash\n");
     assert_int_equal(ask("moody.db", "SELECT count(*) FROM run WHERE seed = 1 AND verdict = "
                                      "'nondeterministic'"),

@@ -51,6 +51,19 @@ static inline void evidence_note(const struct rule_tally *tally)
     evidence.process = getpid();
 }
 
+/* Notes the rules that the output of `quorate run` or `quorate campaign` names as broken. */
+static inline void evidence_note_output(const char *printed)
+{
+    struct rule_tally tally = {0};
+    char line[128];
+    for (size_t i = 0; i < RULE_COUNT; i++) {
+        tally.rules[i].broken =
+            snprintf(line, sizeof(line), " quorate explain %s\n", rule_at(i)->id) > 0 &&
+            strstr(printed, line) != NULL;
+    }
+    evidence_note(&tally);
+}
+
 static inline bool evidence_shows(const struct rule_tally *run, enum evidence_kind kind,
                                   size_t number)
 {

@@ -1,4 +1,4 @@
-quorate_tests(LIBS base PkgConfig::SQLITE)
+quorate_tests(LIBS rules base PkgConfig::SQLITE)
 foreach(test annotate input run campaign replay report history installed help plan shrink first_version figures rules)
     target_compile_definitions(unit.sim.cmd.${test} PRIVATE
         QUORATE_BIN="$<TARGET_FILE:quorate>" SCENARIOS="${CMAKE_SOURCE_DIR}/scenarios")

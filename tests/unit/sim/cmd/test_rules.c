@@ -4,6 +4,8 @@
 
 #include <sqlite3.h>
 
+#include "support/evidence.h"
+
 #define HEAD    "version: 1\nscenario: t\nprobe: {put: 500ms}\nuntil: 4s\n"
 #define UNEQUAL HEAD "members: {n1: {}, n2: {flags: {election-timeout: 1001}}, n3: {}}\n"
 #define FAILING HEAD "members: 1\nexpect: [{at: end, voters: 2, keys: {a: b}}]\n"
@@ -108,6 +110,19 @@ static void test_real_processes_list_each_rule_that_polling_cannot_judge(void **
     assert_says("(`quorate explain member-events`)");
 }
 
+static void test_an_application_must_end_in_time_and_with_code_0(void **state)
+{
+    (void)state;
+    write_file("app.yaml",
+               "version: 1\nscenario: t\nmembers: 1\nuntil: 500ms\nprobe: {put: 100ms}\n");
+    assert_int_equal(quorate("run app.yaml --on quorated -- false"), 7);
+    evidence_note_output(output);
+    BROKEN(RULE_APPLICATION_EXIT);
+    assert_int_equal(quorate("run app.yaml --on quorated --wait 1s -- sleep 100"), 8);
+    evidence_note_output(output);
+    BROKEN(RULE_APPLICATION_ENDS);
+}
+
 static void test_a_failure_names_its_rule_which_known_accepts(void **state)
 {
     (void)state;
@@ -163,6 +178,7 @@ int main(void)
         cmocka_unit_test(test_no_explanation_is_wider_than_100_columns),
         cmocka_unit_test(test_a_rule_without_its_precondition_is_named_in_every_output),
         cmocka_unit_test(test_real_processes_list_each_rule_that_polling_cannot_judge),
+        cmocka_unit_test(test_an_application_must_end_in_time_and_with_code_0),
         cmocka_unit_test(test_a_failure_names_its_rule_which_known_accepts),
         cmocka_unit_test(test_sums_are_the_same_for_any_workers_and_shards),
     };

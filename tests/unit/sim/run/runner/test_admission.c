@@ -73,6 +73,7 @@ static void test_a_learner_serves_only_serializable_reads_and_its_status(void **
     (void)state;
     struct forgery read = {.method = METHOD_RANGE, .to_learner = true};
     assert_true(fails(AT_6S(LEARNER, "get a"), read, "a learner has served"));
+    BROKEN(RULE_ROLE_SERVES);
     assert_false(fails(AT_6S(LEARNER, OLD_READ), read, ""));
     assert_false(
         fails(AT_6S(LEARNER "{at: 4s, ctl: 'member promote ${n4.id}'},", "get a"), read, ""));

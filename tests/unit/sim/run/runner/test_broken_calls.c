@@ -61,6 +61,7 @@ static void test_no_fault_excuses_an_answer_that_cannot_be_read(void **state)
 {
     (void)state;
     expect(CRASH, (struct forgery){METHOD_RANGE, GRPC_INTERNAL, "EOF", 0}, "the protocol of gRPC");
+    BROKEN(RULE_GRPC);
 }
 
 static void test_an_error_is_one_of_the_api(void **state)
@@ -104,6 +105,7 @@ static void test_a_watch_does_not_end_without_an_error(void **state)
 {
     (void)state;
     expect(CRASH, (struct forgery){METHOD_WATCH, GRPC_OK, "", 0}, "only with an error");
+    BROKEN(RULE_STREAM_END);
 }
 
 static void test_a_connection_is_lost_only_for_a_cause_that_hits_it(void **state)

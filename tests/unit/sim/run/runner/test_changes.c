@@ -96,6 +96,7 @@ static void test_only_the_last_voter_is_kept_without_the_strict_check(void **sta
 {
     (void)state;
     refused(LAX, DOWN, ADD("n2"), ERR_ETCD_UNHEALTHY, WRONG);
+    BROKEN(RULE_STRICT_CHECK);
     refused(STRICT, DOWN, ADD("n2"), ERR_ETCD_UNHEALTHY, "");
 #define REMOVED(at, n) ADDED(at, "member remove ${" n ".id}")
     refused(LAX, REMOVED("1s", "n3") REMOVED("2s", "n2"), "member remove ${n1.id}",

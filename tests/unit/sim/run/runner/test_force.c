@@ -12,6 +12,7 @@
 
 #include "base/duration.h"
 #include "run.h"
+#include "support/evidence.h"
 
 #define MOMENTS 4096
 
@@ -85,6 +86,7 @@ static enum came_of go(int snapshot_count, const char *fault, struct run_sink *s
     }
     struct run *run = run_new(s, &options);
     run_go(run);
+    evidence_note(&run->journal->tally);
     if (run_summary(run).verdict != VERDICT_PASS) {
         struct buf reason;
         buf_init(&reason, mem_pool_mem(pool));
@@ -172,6 +174,7 @@ static void lose_two(const char *expect, enum verdict verdict, const char *words
     assert_int_equal(scenario_parse(buf_slice(&text), "t.yaml", &s, &text, &count), 0);
     struct run *run = run_new(s, &options);
     run_go(run);
+    evidence_note(&run->journal->tally);
     assert_int_equal(run_summary(run).verdict, verdict);
     buf_clear(&text);
     run_reason(run, &text);
@@ -189,6 +192,7 @@ static void test_lost_writes_must_be_expected(void **state)
     lose_two(", expect: {lost: 2}", VERDICT_PASS, "");
     lose_two(", expect: {lost: \">= 1\"}", VERDICT_PASS, "");
     lose_two(", expect: {lost: 0}", VERDICT_UNMET, "got       2 writes (revisions 2 to 3)");
+    BROKEN(RULE_EPOCH_LOST);
     lose_two("", VERDICT_UNMET, "no start has `expect: {lost: ...}` for it");
 }
 

@@ -22,6 +22,7 @@ static void test_settle_phase_write_does_not_count_for_idle_clients(void **state
     expect(HEAD "load: {clients: 4, rate: 50/s, endpoints: [n3]}\n"
                 "timeline: [{at: 0s, crash: n3, for: 10s}]\n",
            VERDICT_STALLED, "oracle/idle");
+    BROKEN(RULE_ACKNOWLEDGED_SOME);
 }
 
 static void test_cluster_expectation_does_not_excuse_idle_clients(void **state)
@@ -46,6 +47,7 @@ static void test_recurring_step_after_the_end_of_the_run_is_undecided(void **sta
     (void)state;
     expect(HEAD "probe: {put: 1s}\ntimeline: [{every: 20s, ctl: get x, expect: ok, as: late}]\n",
            VERDICT_UNDECIDED, "run/never-fired/@late");
+    BROKEN(RULE_EVERY_FIRES);
 }
 
 static void test_run_without_clients_passes_by_its_settle_phase(void **state)

@@ -70,6 +70,7 @@ static void test_write_that_a_working_quorum_does_not_answer_stalls_the_run(void
     assert_int_equal(run_summary(f.run).verdict, VERDICT_STALLED);
     assert_string_equal(run_summary(f.run).fingerprint, "oracle/must/answer");
     assert_told(&f, "n2 has not answered a write that MUST pass");
+    BROKEN(RULE_WRITE_DEADLINE);
     teardown(&f);
     run_with(&f, SCENARIO, refuse_write);
     assert_string_equal(run_summary(f.run).fingerprint, "oracle/must/answer");
@@ -237,7 +238,27 @@ static void test_leader_with_a_prompt_quorum_stays_in_office(void **state)
     expect_with(WITH(LOSSY("n2")), time_out, "");
     expect_with(WITH("{at: 0s, cpu: {member: n3, slow: 1ms}, for: 10ms}"), take_term,
                 "election/stable-leader/term");
+    BEYOND(EXCUSE_HAND_OVER);
+    BROKEN(RULE_STABLE_LEADER);
     expect_with(WITH("{at: 0s, cpu: {member: n1, slow: 1ms}, for: 10ms}"), take_term, "");
+    EXCUSED(EXCUSE_HAND_OVER);
+}
+
+static void take_term_later(struct engine_event *event)
+{
+    struct run *run = container_of(event, struct fixture, event)->run;
+    event->run = take_term;
+    engine_set(run->engine, event, journal_now(run->journal) + 6 * SEC_NS);
+}
+
+static void test_only_a_former_candidate_may_learn_a_term_from_an_answer(void **state)
+{
+    (void)state;
+#define ISOLATED(time) WITH("{at: 0s, partition: [[n2], [n1, n3]], for: " time "}")
+    expect_with(ISOLATED("2500ms"), take_term_later, "");
+    EXCUSED(EXCUSE_FORMER_CANDIDATE);
+    expect_with(ISOLATED("500ms"), take_term_later, "election/stable-leader/term");
+    BEYOND(EXCUSE_FORMER_CANDIDATE);
 }
 
 static void test_slow_turns_excuse_a_member_only_above_a_third_of_the_election_timeout(void **state)
@@ -301,7 +322,9 @@ static void test_deletion_of_a_range_excuses_a_write_only_for_its_turns(void **s
 {
     (void)state;
     expect_behind("{at: 2950ms, ctl: del a --prefix}", 150, "");
+    EXCUSED(EXCUSE_LARGE_DELETION);
     expect_behind("{at: 2950ms, ctl: del a --prefix}", 250, "oracle/must/answer");
+    BEYOND(EXCUSE_LARGE_DELETION);
     expect_behind("{at: 2750ms, ctl: del a --prefix}", 150, "oracle/must/answer");
     expect_behind("{at: 2950ms, ctl: del a}", 150, "oracle/must/answer");
 }
@@ -310,6 +333,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_leader_with_a_prompt_quorum_stays_in_office),
+        cmocka_unit_test(test_only_a_former_candidate_may_learn_a_term_from_an_answer),
         cmocka_unit_test(test_write_that_a_working_quorum_does_not_answer_stalls_the_run),
         cmocka_unit_test(
             test_slow_turns_excuse_a_member_only_above_a_third_of_the_election_timeout),

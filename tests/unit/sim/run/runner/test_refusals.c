@@ -72,7 +72,10 @@ static void test_strict_check_and_feature_level_need_a_member_that_was_away(void
     expect("", "{at: 1s, crash: n3, for: 8s},", REPEATED, ERR_ETCD_UNHEALTHY, WRONG);
     expect("", "{at: 1s, crash: n3, for: 12s},", REPEATED, ERR_ETCD_UNHEALTHY, "");
     expect("", "", "get a", ERR_ETCD_NOT_CAPABLE, WRONG);
+    BEYOND(EXCUSE_REFUSAL_CAUSE);
+    BROKEN(RULE_REFUSAL);
     expect("", "{at: 1s, crash: n3},", "get a", ERR_ETCD_NOT_CAPABLE, "");
+    EXCUSED(EXCUSE_REFUSAL_CAUSE);
 }
 
 static void test_only_the_last_voter_may_not_be_removed_from_a_whole_cluster(void **state)
@@ -98,6 +101,7 @@ static void test_errors_of_membership_changes_need_a_configuration_that_explains
     (void)state;
 #define UPDATE "member update ${n2.id} --peer-urls=${n2.peer}"
     expect("", "", UPDATE, ERR_ETCD_MEMBER_NOT_FOUND, "answer/member");
+    BROKEN(RULE_MEMBER_STATE);
     expect("", "", "member promote 1234", ERR_ETCD_NOT_LEARNER, "answer/member");
     expect("", "", "member add x --peer-urls=${n2.peer}", ERR_ETCD_TOO_MANY_LEARNERS,
            "answer/member");

@@ -66,7 +66,10 @@ static void test_a_prompt_member_answers_every_method(void **state)
     expect("", "role list", WAITS(ROLE_LIST, 1000), WRONG);
     expect("", "defrag", WAITS(DEFRAGMENT, 1000), WRONG);
     expect("", "compaction 2", WAITS(COMPACT, 1000), WRONG);
+    BEYOND(EXCUSE_CALL_WAITS);
+    BROKEN(RULE_CALL_PROMPT);
     expect("", "compaction --physical 2", WAITS(COMPACT, 1000), "");
+    EXCUSED(EXCUSE_CALL_WAITS);
     assert_true(has_caveat);
 }
 
@@ -93,16 +96,20 @@ static void test_a_limited_rate_excuses_only_later_calls(void **state)
     (void)state;
 #define NARROW(at) "{at: " at ", link: n1 -> n3, rate: 1MiB/s, for: 100ms}"
     expect(NARROW("1s"), "get a", WAITS(RANGE, 1000), "");
+    EXCUSED(EXCUSE_SLOW_PATH);
     assert_true(has_caveat);
     expect(NARROW("7s"), "get a", WAITS(RANGE, 1000), WRONG);
+    BEYOND(EXCUSE_SLOW_PATH);
 }
 
 static void test_a_late_command_is_excused_only_if_a_command_has_a_host(void **state)
 {
     (void)state;
     expect("{at: 1s, ctl: put b 1, host: other}", "get a", WAITS(RANGE, 1000), "");
+    EXCUSED(EXCUSE_COMMAND_HOST);
     assert_true(has_caveat);
     expect("{at: 1s, ctl: put b 1}", "get a", WAITS(RANGE, 1000), WRONG);
+    BEYOND(EXCUSE_COMMAND_HOST);
 }
 
 static void test_a_membership_change_may_only_be_lost_beside_another_one(void **state)
@@ -111,7 +118,9 @@ static void test_a_membership_change_may_only_be_lost_beside_another_one(void **
 #define OTHER(at) "{at: " at ", ctl: 'member remove 1234', via: n1}"
     expect("", UPDATE("n3"), WAITS(MEMBER_UPDATE, 2000), WRONG);
     expect(OTHER("5100ms"), UPDATE("n3"), WAITS(MEMBER_UPDATE, 2000), "");
+    EXCUSED(EXCUSE_CHANGE_IN_LOG);
     expect(OTHER("4s"), UPDATE("n3"), WAITS(MEMBER_UPDATE, 2000), WRONG);
+    BEYOND(EXCUSE_CHANGE_IN_LOG);
     expect(OTHER("7s"), UPDATE("n3"), WAITS(MEMBER_UPDATE, 2000), WRONG);
 }
 
@@ -129,6 +138,7 @@ static void test_a_member_without_a_quorum_answers_by_its_request_timeout(void *
 #define ALONE "{at: 4s, crash: n1, for: 11s}, {at: 4s, crash: n3, for: 11s}"
 #define PUT   "--command-timeout=10s put b 1"
     expect(ALONE, PUT, WAITS(PUT, 9000), WRONG);
+    BROKEN(RULE_CALL_TIMEOUT);
     expect(ALONE, PUT, WAITS(PUT, 7100), "");
     expect(ALONE ", {at: 11s, pause: n2, for: 1s}", PUT, WAITS(PUT, 9000), "");
 }
@@ -137,10 +147,15 @@ static void test_a_member_without_a_quorum_answers_from_its_own_state_at_once(vo
 {
     (void)state;
     expect(ALONE, "get a --consistency=s", WAITS(RANGE, 700), WRONG);
+    BROKEN(RULE_CALL_LOCAL);
     expect(ALONE, "get a --consistency=s", WAITS(RANGE, 400), "");
     expect(ALONE, "member list", WAITS(MEMBER_LIST, 700), WRONG);
     expect(ALONE, "get a", WAITS(RANGE, 700), "");
     expect(ALONE ", {at: 5200ms, pause: n2, for: 1s}", "member list", WAITS(MEMBER_LIST, 700), "");
+    expect(ALONE ", " HANGS("3500ms", "n2"), "member list", WAITS(MEMBER_LIST, 700), "");
+    EXCUSED(EXCUSE_CLIENT_LINK);
+    expect(ALONE ", " HANGS("2500ms", "n2"), "member list", WAITS(MEMBER_LIST, 700), WRONG);
+    BEYOND(EXCUSE_CLIENT_LINK);
 }
 
 static void test_a_new_leader_answers_what_it_got_without_a_leader(void **state)

@@ -1,0 +1,146 @@
+/* The rules about processes and about the run itself. */
+#include "changed.h"
+
+#include "base/assert.h"
+
+#define HEAD "version: 1\nscenario: t\nmembers: [n1, n2, n3]\nleader: n1\nprobe: {put: 500ms}\n"
+
+static void fail_assertion(struct env *env)
+{
+    ASSERT(env == NULL);
+}
+
+static void start_broken_program(struct engine_event *event)
+{
+    static const struct env_program program = {"broken", fail_assertion};
+    static const char *const args[] = {"broken"};
+    const struct task_start start = {.program = &program, .args = args, .arg_count = 1};
+    assert_true(task_start(task_new(run_of(event)->timeline->client_host, "broken"), &start));
+}
+
+static void test_a_failed_assertion_aborts_the_run(void **state)
+{
+    (void)state;
+    play_changed(HEAD "until: 2s\n", SEC_NS, start_broken_program, "node/assertion/");
+    BROKEN(RULE_NODE_SOUND);
+}
+
+static void hang_member(struct engine_event *event)
+{
+    node_pause(simulated_node(run_of(event)->timeline->members[0].node));
+}
+
+static void test_a_member_that_checks_itself_must_end_after_the_run(void **state)
+{
+    (void)state;
+#define CHECKED(check) HEAD "until: 2s\nsettle: none\nflags: {self-check: " check "}\n"
+    play_changed(CHECKED("true"), 2 * SEC_NS + 1, hang_member, "node/stop");
+    BROKEN(RULE_NODE_STOPS);
+    play_plain(CHECKED("true"), "");
+}
+
+static void limit_events(struct engine_event *event)
+{
+    run_of(event)->journal->options.events_limit = run_of(event)->engine->event;
+}
+
+static void test_a_run_that_reaches_its_limit_of_events_is_unfinished(void **state)
+{
+    (void)state;
+    play_changed(HEAD "until: 2s\n", SEC_NS, limit_events, "engine/events");
+    BROKEN(RULE_EVENT_LIMIT);
+}
+
+static void repeat_at_once(struct engine_event *event)
+{
+    engine_set(run_of(event)->engine, event, journal_now(run_of(event)->journal));
+}
+
+static void test_a_loop_of_events_at_one_instant_stalls_the_run(void **state)
+{
+    (void)state;
+    play_changed(HEAD "until: 2s\n", SEC_NS, repeat_at_once, "engine/crowded");
+    BROKEN(RULE_TIME_ADVANCES);
+}
+
+static void fail_machine(struct engine_event *event)
+{
+    run_of(event)->platform->trouble = "no space left on device";
+}
+
+static void starve(struct engine_event *event)
+{
+    struct run *run = run_of(event);
+    int64_t now_ns = journal_now(run->journal);
+    *PUSH(run, run->platform->starved) =
+        (struct starvation){now_ns - 250 * MS_NS, now_ns, 200 * MS_NS, "n1"};
+}
+
+#define UNMET HEAD "until: 2s\nexpect: [{at: end, voters: 2}]\n"
+
+static void test_an_error_of_the_machine_replaces_every_failure(void **state)
+{
+    (void)state;
+    play_changed(UNMET, SEC_NS, fail_machine, "machine/error");
+    BROKEN(RULE_MACHINE_WORKS);
+    assert_int_equal(evidence.runs[0].rules[RULE_EXPECT_END].broken, 0);
+}
+
+static void test_a_wait_for_a_processor_explains_only_a_failure(void **state)
+{
+    (void)state;
+    play_changed(UNMET, SEC_NS, starve, "machine/starved");
+    BROKEN(RULE_MACHINE_PROMPT);
+    assert_int_equal(evidence.runs[0].rules[RULE_EXPECT_END].broken, 0);
+    play_changed(HEAD "until: 2s\n", SEC_NS, starve, "");
+}
+
+static void restart_with_a_bad_flag(struct engine_event *event)
+{
+    struct flag flag = {.name = "election-timeout", .value = "1"};
+    const struct action action = {.flags = {.items = &flag, .count = 1}};
+    struct timeline *timeline = run_of(event)->timeline;
+    struct member *m = &timeline->members[timeline->member_count - 1];
+    if (m->view->running) {
+        member_crash(m);
+    }
+    assert_true(timeline_start_member(timeline, m, &action));
+}
+
+static void test_only_a_member_that_never_joined_may_fail_to_start(void **state)
+{
+    (void)state;
+#define ADDED(more)                                                                    \
+    HEAD "until: 4s\nsettle: none\ntimeline: [{at: 0s, ctl: 'member add n4 --learner " \
+         "--peer-urls=${n4.peer}'}, " more "]\n"
+    play_changed(ADDED("{at: 3s, start: n4}"), 2 * SEC_NS, restart_with_a_bad_flag, "");
+    EXCUSED(EXCUSE_NEVER_JOINED);
+    play_changed(ADDED("{at: 1s, start: n4}"), 2 * SEC_NS, restart_with_a_bad_flag, "node/exit");
+    BEYOND(EXCUSE_NEVER_JOINED);
+}
+
+static void test_only_a_replaced_disk_under_random_faults_explains_an_exit(void **state)
+{
+    (void)state;
+#define RANDOM HEAD "until: 4s\nsettle: none\nnemesis: {pause: {mean-every: 1h}}\n"
+    play_changed(RANDOM "timeline: [{at: 1s, disk: {member: n3, wipe: true}}]\n", 2 * SEC_NS,
+                 restart_with_a_bad_flag, "");
+    EXCUSED(EXCUSE_DATA_REPLACED);
+    play_changed(RANDOM, 2 * SEC_NS, restart_with_a_bad_flag, "node/exit");
+    BEYOND(EXCUSE_DATA_REPLACED);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_a_failed_assertion_aborts_the_run),
+        cmocka_unit_test(test_a_member_that_checks_itself_must_end_after_the_run),
+        cmocka_unit_test(test_a_run_that_reaches_its_limit_of_events_is_unfinished),
+        cmocka_unit_test(test_a_loop_of_events_at_one_instant_stalls_the_run),
+        cmocka_unit_test(test_an_error_of_the_machine_replaces_every_failure),
+        cmocka_unit_test(test_a_wait_for_a_processor_explains_only_a_failure),
+        cmocka_unit_test(test_only_a_member_that_never_joined_may_fail_to_start),
+        cmocka_unit_test(test_only_a_replaced_disk_under_random_faults_explains_an_exit),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

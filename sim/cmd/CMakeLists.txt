@@ -14,4 +14,4 @@ add_executable(quorate quorate.c cmd_scenario.c cmd_new.c cmd_run.c cmd_campaign
                platforms.c disagreements.c cmd_explain.c)
 add_dependencies(quorate build_id)
 target_include_directories(quorate PRIVATE ${CMAKE_CURRENT_BINARY_DIR})
-target_link_libraries(quorate PRIVATE answers campaign comparison plan history shrink runner report scenario store cmd_wal base)
+target_link_libraries(quorate PRIVATE answers campaign comparison plan clients shrink runner report scenario store cmd_wal base)

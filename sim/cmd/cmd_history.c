@@ -14,7 +14,7 @@
 #include "base/encoding.h"
 #include "base/json.h"
 #include "base/text.h"
-#include "history/clients.h"
+#include "clients/clients.h"
 #include "history/recorded.h"
 #include "subject.h"
 
@@ -136,8 +136,14 @@ static int check_own(struct checking *c, struct slice text)
     clients_check(h, &limits, &v);
     c->r.format = "Quorate";
     c->r.requests = history_count(h);
-    c->r.unknown = v.witness.unknown;
-    c->answered = v.witness.ok;
+    c->r.unknown = v.unknown;
+    c->answered = v.answered;
+    if (v.first_revision > 2) {
+        buf_printf(&c->r.warnings,
+                   "the revisions begin at %lld, so other clients may have made any of them; the "
+                   "keys of the history are taken to be new\n",
+                   (long long)v.first_revision);
+    }
     c->r.result = v.result == HISTORY_LINEARIZABLE ? RECORDED_LINEARIZABLE
                   : v.result == HISTORY_VIOLATED   ? RECORDED_VIOLATED
                                                    : RECORDED_UNDECIDED;

@@ -57,7 +57,7 @@ static void judge_epoch(struct audit *a)
         const char **skipped = a->verdict->skipped;
         skipped[ANSWERS_VALUES] = skipped[ANSWERS_PERMISSIONS] = skipped[ANSWERS_LEASE_TIMES] =
             a->facts->other_clients ? OTHER_CLIENTS : OTHER_EPOCH;
-    } else if (a->newest > 0) {
+    } else if (a->newest > 0 && !a->facts->without_values) {
         audit_values(a);
     }
     mem_pool_free(pool);

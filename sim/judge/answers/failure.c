@@ -122,9 +122,13 @@ void audit_fail(struct audit *a, enum rule_name rule, const struct exchange *x,
     const struct rule_parts parts = rule_parts(rule_at(rule));
     buf_printf(&text, "%.*s: %.*s\nrule: %s\n", (int)parts.group.len, (const char *)parts.group.ptr,
                (int)parts.name.len, (const char *)parts.name.ptr, rule_at(rule)->law);
+    size_t head = text.len;
     va_start(args, format);
     buf_vprintf(&text, format, args);
     va_end(args);
+    if (place == a->verdict->text) {
+        fmt(a->verdict->what, sizeof(a->verdict->what), "%s", buf_cstr(&text) + head);
+    }
     add_call(a, &text, x);
     if (witness != NULL && witness != x) {
         buf_add_str(&text, "\nit contradicts");

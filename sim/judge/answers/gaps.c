@@ -93,11 +93,20 @@ static void fail_clue(struct audit *a, const struct clue *clue)
 {
     long long revision = a->model.revision + 1;
     const struct exchange *source = NULL;
+    const struct exchange *late = NULL;
     AUDIT_EACH (x, a) {
-        if (x->outcome != OUTCOME_IGNORED && x->call->sent_order < revision_at(a, revision)->seen &&
+        bool early = x->call->sent_order < revision_at(a, revision)->seen;
+        if ((early ? x->outcome != OUTCOME_IGNORED : x->outcome == OUTCOME_UNKNOWN) &&
             puts_value(a, x, clue)) {
-            source = x;
+            *(early ? &source : &late) = x;
         }
+    }
+    if (source == NULL && late != NULL) {
+        audit_fail(a, RULE_REAL_TIME, clue->by, late,
+                   "an answer shows %s of revision %lld, whose put was called only after that "
+                   "revision had been answered",
+                   fields_quoted(a->scratch, clue->key->name), revision);
+        return;
     }
     bool twice = source != NULL && may_have_effect(source);
     audit_fail(a,

@@ -1,8 +1,12 @@
 #include "datum.h"
 
+#include "base/fmt.h"
 #include "base/json_read.h"
+#include "base/text.h"
 
 #define KEYS_COMPARED 32 /* only this many keys of a map are searched for a repeated one */
+
+static const char malformed[] = "the JSON is malformed or cut off";
 
 struct datum_reader datum_reader_of(struct mem *mem, struct slice text)
 {
@@ -84,7 +88,7 @@ static struct datum *read_json(struct datum_reader *r, struct json_reader *json,
     case JSON_NULL: d->source = d->text = slice_str("null"); return d;
     case JSON_OBJECT: d->kind = DATUM_MAP; break;
     case JSON_ARRAY: d->kind = DATUM_LIST; break;
-    default: r->wrong = "the JSON is malformed or cut off"; return d;
+    default: r->wrong = malformed; return d;
     }
     /* The opening bracket is the byte before the rest, which may have ended. */
     size_t left = json->rest.len + 1;
@@ -126,7 +130,7 @@ static int list_peek(struct datum_list *list)
 
 struct datum_list datum_list_of(struct mem *mem, struct slice text, bool json)
 {
-    struct datum_list list = {datum_reader_of(mem, text), json, -1, 1};
+    struct datum_list list = {datum_reader_of(mem, text), json, -1, 1, ""};
     int open = list_peek(&list);
     list.close = open == '[' ? ']' : open == '(' && !json ? ')' : -1;
     list.in.rest = slice_from(list.in.rest, list.close >= 0 ? 1 : 0);
@@ -145,6 +149,13 @@ struct datum *datum_list_next(struct datum_list *list)
         }
         datum_free(in->mem, d);
         list->line = list->json ? list->line : datum_line(in);
+        struct slice rest = text_trim(in->rest);
+        struct slice near = text_line(&rest);
+        if (in->wrong == malformed && near.len > 0) {
+            fmt(list->cause, sizeof(list->cause), "the JSON is malformed before: %.*s",
+                (int)(near.len < 30 ? near.len : 30), (const char *)near.ptr);
+            in->wrong = list->cause;
+        }
     } else if (c >= 0) {
         in->rest = slice_from(in->rest, 1);
         in->wrong = list_peek(list) >= 0 ? "text follows the end of the history" : in->wrong;

@@ -52,8 +52,9 @@ int datum_edn_peek(struct datum_reader *r);
 struct datum_list {
     struct datum_reader in;
     bool json;
-    int close;   /* the bracket that ends the list; -1: there is none */
-    size_t line; /* of the last entry, or of the mistake */
+    int close;      /* the bracket that ends the list; -1: there is none */
+    size_t line;    /* of the last entry, or of the mistake */
+    char cause[96]; /* memory for in.wrong */
 };
 
 struct datum_list datum_list_of(struct mem *mem, struct slice text, bool json);

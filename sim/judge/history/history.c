@@ -2,7 +2,6 @@
 
 #include "base/array.h"
 #include "base/assert.h"
-#include "base/fmt.h"
 #include "base/sort.h"
 
 struct history *history_new(struct mem *mem)
@@ -95,6 +94,19 @@ size_t history_count(const struct history *h)
     return h->count;
 }
 
+const struct history_op *history_at(const struct history *h, size_t number)
+{
+    ASSERT(number < h->count);
+    return &h->ops[number];
+}
+
+const struct history_start *history_next_start(const struct history *h,
+                                               const struct history_start *previous)
+{
+    size_t next = previous != NULL ? (size_t)(previous - h->starts) + 1 : 0;
+    return next < h->start_count ? &h->starts[next] : NULL;
+}
+
 static bool is_open_end(struct slice end)
 {
     return end.len == 1 && end.ptr[0] == 0;
@@ -107,7 +119,6 @@ void history_started(struct history *h, uint64_t member, int64_t time_ns)
 }
 
 /* Appends a time in seconds, with microseconds. */
-
 static void write_ns(struct buf *out, int64_t ns)
 {
     buf_printf(out, "%lld.%06lld", (long long)(ns / 1000000000), (long long)(ns / 1000 % 1000000));
@@ -167,31 +178,6 @@ void history_write_op(struct buf *out, const struct history_op *op)
         }
         buf_add_str(out, op->count > 3 ? ", …)" : op->count > 0 ? ")" : "");
     }
-}
-
-void blame(struct judge *j, const char *rule, size_t a, size_t b, const char *format, ...)
-{
-    if (is_blamed(j)) {
-        return;
-    }
-    struct buf text;
-    buf_init(&text, j->mem);
-    va_list args;
-    va_start(args, format);
-    buf_vprintf(&text, format, args);
-    va_end(args);
-    const size_t shown[] = {a, b != a ? b : NOBODY};
-    j->verdict->shown_count = 0;
-    for (size_t i = 0; i < 2; i++) {
-        if (shown[i] != NOBODY) {
-            history_write_op(&text, &j->h->ops[shown[i]]);
-            j->verdict->shown[j->verdict->shown_count++] = shown[i];
-        }
-    }
-    j->verdict->result = j->guessed ? HISTORY_UNDECIDED : HISTORY_VIOLATED;
-    j->verdict->rule = rule;
-    fmt(j->verdict->text, sizeof(j->verdict->text), "%s", buf_cstr(&text));
-    buf_fini(&text);
 }
 
 static int compare_keys(const void *a, const void *b, void *ctx)
@@ -258,26 +244,4 @@ bool op_covers(const struct history_op *op, struct slice key)
         return slice_eq(op->key, key);
     }
     return slice_cmp(key, op->key) >= 0 && (is_open_end(op->end) || slice_cmp(key, op->end) < 0);
-}
-
-void history_check(const struct history *h, struct history_verdict *verdict)
-{
-    *verdict = (struct history_verdict){.result = HISTORY_LINEARIZABLE, .rule = ""};
-    for (size_t i = 0; i < h->count; i++) {
-        verdict->ok += h->ops[i].outcome == HISTORY_OK;
-        verdict->unknown += h->ops[i].outcome == HISTORY_UNKNOWN;
-    }
-    struct judge j = {.h = h, .mem = h->mem, .verdict = verdict};
-    collect_keys(&j);
-    j.placed_ops = mem_zalloc(j.mem, h->count + 1, sizeof(bool));
-    if (place_writes(&j) && check_real_time(&j) && replay(&j) && verdict->ok == 0) {
-        verdict->result = HISTORY_UNDECIDED;
-        fmt(verdict->text, sizeof(verdict->text), "no request was answered");
-    }
-    mem_free(j.mem, j.keys);
-    mem_free(j.mem, j.writes);
-    mem_free(j.mem, j.reads);
-    mem_free(j.mem, j.holes);
-    mem_free(j.mem, j.placed_ops);
-    mem_free(j.mem, j.unknowns);
 }

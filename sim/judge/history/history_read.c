@@ -1,6 +1,7 @@
 /* Histories as text: one JSON object for each request, in any order, alone or in one array.
  * docs/histories.md describes the fields. A field that is null counts as missing. */
 #include "base/array.h"
+#include "base/fmt.h"
 #include "base/json_read.h"
 #include "base/sort.h"
 #include "datum.h"
@@ -124,7 +125,10 @@ static int choice(struct reading *g, struct datum *object, const char *name,
         }
     }
     if (d != NULL || missing < 0) {
-        refuse(g, "%s is %s, %s or %s", name, words[0], words[1], words[2]);
+        char kind[40];
+        fmt(kind, sizeof(kind), "%s, %s or %s", words[0], words[1], words[2]);
+        refuse_value(g, name, kind,
+                     d != NULL ? d : &(struct datum){.source = slice_str("missing")});
     }
     return missing < 0 ? 0 : missing;
 }

@@ -117,6 +117,7 @@ struct log {
     bool any; /* true if a line had an event */
     size_t others;
     size_t first_other;
+    struct slice first_text;
 };
 
 static struct datum atom_of(struct slice word)
@@ -154,7 +155,9 @@ static int add_line(struct log *log, struct slice line)
 {
     struct events *events = log->events;
     struct datum words[3];
+    struct slice whole = line;
     if (!find_event(&line, words)) {
+        log->first_text = log->others == 0 ? whole : log->first_text;
         log->first_other = log->others++ == 0 ? events->line : log->first_other;
         return 0;
     }
@@ -187,9 +190,9 @@ static int end_log(const struct log *log)
 {
     if (!log->any && log->others > 0) {
         log->events->line = log->first_other;
-        return events_refuse(log->events,
-                             "this is no history: neither JSON objects, nor a log or EDN of Jepsen",
-                             slice_str(""));
+        return events_refuse(
+            log->events, "this is no history: neither JSON objects, nor a log or EDN of Jepsen: ",
+            log->first_text);
     }
     if (log->others > 0) {
         buf_printf(&log->events->r->warnings,

@@ -126,8 +126,6 @@ static void called(struct timeline *t, struct probe *client, const struct load_l
     }
     ptrdiff_t space = slice_eq_str(line->kind, "txn") ? slice_find(line->text, ' ') : -1;
     if (space >= 0) {
-        struct slice expected = slice_of(line->text.ptr, (size_t)space);
-        op.expected = slice_eq_str(expected, "-") ? "" : journal_value(t->journal, expected);
         op.arg = journal_value(t->journal, slice_from(line->text, (size_t)space + 1));
         op.bytes = line->text.len - (size_t)space - 1;
     }
@@ -178,8 +176,4 @@ void probes_output(struct task *node, struct slice text, void *data)
                    whole ? journal_copy(t->journal, line.text)
                          : journal_value(t->journal, line.text));
     t->journal->ops.items[index].revision = line.revision;
-    t->journal->ops.items[index].create = line.create;
-    t->journal->ops.items[index].mod = line.mod;
-    t->journal->ops.items[index].version = line.version;
-    t->journal->ops.items[index].member = line.member;
 }

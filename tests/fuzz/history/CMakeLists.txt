@@ -1,2 +1,2 @@
-quorate_fuzz(history fuzz_history.c LIBS history base)
+quorate_fuzz(history fuzz_history.c LIBS clients base)
 quorate_fuzz(recorded fuzz_recorded.c LIBS history base)

@@ -1,7 +1,7 @@
 /* Random bytes as a client history: the reader refuses them with a message, or the history is
  * judged, with an explanation if it is not linearizable. There must be no crash and no leak. */
 #include "base/assert.h"
-#include "history/clients.h"
+#include "clients/clients.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

@@ -44,9 +44,7 @@ struct op {
     const char *arg;
     /* the key of a `probe` or `load` request; NULL: a quoratectl command, see `arg` */
     const char *key;
-    uint64_t bytes; /* size of the value that the request writes */
-    /* `txn` requests: the value that the key must have; "": the key must not exist */
-    const char *expected;
+    uint64_t bytes;       /* size of the value that the request writes */
     enum service service; /* the service that the request needs; SERVICE_COUNT: none of them */
     enum load_outcome outcome;
     uint16_t group;  /* `load`: index of the group of the client */
@@ -62,10 +60,6 @@ struct op {
     int64_t return_ns; /* time of the answer; NEVER_NS: none yet */
     /* revision in the header of the answer; 0: unknown, as for commands that print none */
     int64_t revision;
-    int64_t create; /* create revision of the key that was read; 0: the key does not exist */
-    int64_t mod;
-    int64_t version;
-    uint64_t member; /* ID of the member that answered; 0: unknown */
     const char *result;
     /* numbers of the engine events in which the request was sent and answered */
     uint64_t call_event;

@@ -51,6 +51,7 @@ struct answers_facts {
     bool etcd; /* the servers are stock etcd: allows the harmless differences of docs/etcd.md */
     bool other_clients;     /* an application whose calls are not in the log uses the cluster */
     bool every_rule;        /* fill in the verdict's `further` */
+    bool without_values;    /* the caller uses the second method itself */
     bool auto_compaction;   /* a member may compact by itself */
     int64_t kept_revisions; /* it then keeps at least so many revisions, */
     int64_t kept_ns;        /* and those of this time */
@@ -105,6 +106,7 @@ struct answers_further {
 struct answers_verdict {
     const struct rule *rule;       /* the first broken rule; NULL: none is broken */
     char text[ANSWERS_TEXT_BYTES]; /* the rule, what the model expected, and the calls */
+    char what[256];                /* only the sentence of `text` that says what is wrong */
     uint32_t call;                 /* index of the call with the impossible answer */
     uint32_t witness;              /* index of the call that contradicts it, or CALL_NONE */
     /* Other rules that are broken, each once. If the keys agree with the model, each watch stream,

@@ -1,14 +1,7 @@
-/* Records what clients did and saw, and judges whether a key-value store with one copy could have
- * given the same answers.
- *
- * Requests are added when they end, or at the end of the run if they never did; history_check then
- * judges all of them. It orders the requests by the revisions in their answers, checks that this
- * order agrees with real time, and replays it on a model. That is exact, and near-linear in the
- * number of requests.
+/* A history: the puts, deletions and gets of clients, with their times and answers.
  *
  * A request without an answer (a timeout) is *unknown*, not failed: it may have taken effect at any
- * time after its call, or never. A revision that no answered write explains must come from an
- * unknown write; the values that reads show with that revision tell which write it was. */
+ * time after its call, or never. */
 #ifndef HISTORY_HISTORY_H
 #define HISTORY_HISTORY_H
 
@@ -70,6 +63,11 @@ struct history_op {
     size_t count; /* RANGE: number of keys in `kvs`; DELETE: number of deleted keys */
 };
 
+struct history_start {
+    uint64_t member;
+    int64_t time_ns;
+};
+
 struct history *history_new(struct mem *mem);
 /* Makes a history that does not copy names, keys and values; they must exist longer than the
  * history. This halves the memory that long histories need. */
@@ -78,34 +76,18 @@ void history_free(struct history *history);
 /* Adds a copy of the request. Returns its number, counted from 0. */
 size_t history_add(struct history *history, const struct history_op *op);
 size_t history_count(const struct history *history);
+const struct history_op *history_at(const struct history *history, size_t number);
+/* Writes the request as a line of its own, with the line break before it. */
+void history_write_op(struct buf *out, const struct history_op *op);
 /* Records that a member was started. After this start, its answers may show older states than its
  * earlier answers. */
 void history_started(struct history *history, uint64_t member, int64_t time_ns);
+/* Returns the start after `previous`, or the first one after NULL; NULL at the end. */
+const struct history_start *history_next_start(const struct history *history,
+                                               const struct history_start *previous);
 /* Reads requests from JSON, as docs/histories.md describes it. Returns ERR_INVALID with the line
  * and the reason in `mistake`. Appends a line to `warnings` for what it ignores. */
 int history_read(struct history *history, struct slice text, struct buf *mistake,
                  struct buf *warnings) MUST_CHECK;
-
-enum history_result {
-    HISTORY_LINEARIZABLE,
-    HISTORY_VIOLATED,
-    /* the history could not be judged: no request was answered, or too many are unknown */
-    HISTORY_UNDECIDED,
-};
-
-struct history_verdict {
-    enum history_result result;
-    const char *rule; /* name of the broken rule, such as "stale-read"; "": no rule was broken */
-    char text[1024];  /* what is wrong, followed by the requests concerned, one a line */
-    size_t shown[2];  /* numbers of the requests that `text` names */
-    size_t shown_count;
-    size_t ok; /* number of answered requests */
-    size_t unknown;
-};
-
-/* Judges all requests so far. Rules: real-time, stale-read, wrong-value, lost-write, phantom (a
- * value or revision that no request wrote), refused-took-effect, same-revision, wrong-count,
- * wrong-compare (a compare-and-swap took the wrong branch). */
-void history_check(const struct history *history, struct history_verdict *verdict);
 
 #endif

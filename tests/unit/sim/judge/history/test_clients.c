@@ -10,7 +10,7 @@
 
 #include <cmocka.h>
 
-#include "history/clients.h"
+#include "clients/clients.h"
 
 static struct mem_pool *pool;
 static struct history *h;
@@ -85,7 +85,7 @@ static void expect_bad(const char *checker, const char *rule, const char *words)
         print_error("missing: %s\nin: %s\n", words, verdict.text);
     }
     assert_non_null(strstr(verdict.text, words));
-    assert_true(verdict.shown_count > 0 && verdict.shown[0] < history_count(h));
+    assert_non_null(strstr(verdict.text, "  called "));
 }
 
 #define PUT_1 "{'op':'put','key':'x','value':'1','call':10,'return':20,'revision':2,'member':7}\n"
@@ -100,10 +100,10 @@ static void test_both_methods_agree_on_a_good_history(void **state)
         "{'op':'delete','key':'a','end':'z','call':70,'return':80,'deleted':1,'revision':4}\n"
         "{'op':'put','key':'y','value':'3','call':90}");
     expect_good();
-    assert_true(verdict.witnessed);
+    assert_true(verdict.has_revisions);
     assert_string_equal(verdict.methods, "by revisions linearizable, by values possible");
-    assert_int_equal(verdict.witness.ok, 4);
-    assert_int_equal(verdict.witness.unknown, 1);
+    assert_int_equal(verdict.answered, 4);
+    assert_int_equal(verdict.unknown, 1);
 }
 
 static void test_transactions_with_right_compares_are_accepted(void **state)
@@ -148,7 +148,7 @@ static void test_a_transaction_against_its_compare_is_reported(void **state)
     (void)state;
     add(PUT_1 PUT_2
         "{'op':'put','key':'x','expected':'1','value':'3','call':50,'return':60,'revision':4}\n");
-    expect_bad("linearizability", "wrong-compare", "though its compare does not hold");
+    expect_bad("linearizability", "wrong-compare", "though its compares do not hold");
     assert_string_equal(verdict.methods, "by revisions NOT linearizable, by values impossible");
 }
 
@@ -157,7 +157,7 @@ static void test_a_transaction_that_ignores_a_true_compare_is_reported(void **st
     (void)state;
     add(PUT_1 "{'op':'get','key':'x','expected':'1','call':30,'return':40,'revision':2,"
               "'kvs':[{'key':'x','value':'1','create':2,'mod':2,'version':1}]}\n");
-    expect_bad("linearizability", "wrong-compare", "though its compare holds");
+    expect_bad("linearizability", "wrong-compare", "though its compares hold");
     assert_string_equal(verdict.methods, "by revisions NOT linearizable, by values impossible");
 }
 
@@ -194,7 +194,7 @@ static void test_without_revisions_values_decide(void **state)
     add("{'op':'put','key':'x','value':'1','call':10,'return':20}\n"
         "{'op':'get','key':'x','call':30,'return':40,'kvs':[{'key':'x','value':'1'}]}\n");
     expect_good();
-    assert_false(verdict.witnessed);
+    assert_false(verdict.has_revisions);
     assert_string_equal(verdict.methods, "by revisions not told, by values possible");
     add("{'op':'get','key':'x','call':50,'return':60}\n");
     expect_bad(
@@ -237,7 +237,7 @@ static void test_a_write_that_took_effect_twice_is_reported(void **state)
     expect_good();
     add("{'op':'get','key':'x','call':50,'return':60,'revision':3,"
         "'kvs':[{'key':'x','value':'1','create':2,'mod':3,'version':2}]}");
-    expect_bad("client", "twice", "1 request to put this value of x took effect 2 times");
+    expect_bad("client", "twice", "took effect at another revision too");
 }
 
 static void test_an_acknowledged_write_that_takes_effect_again_is_reported(void **state)
@@ -245,7 +245,7 @@ static void test_an_acknowledged_write_that_takes_effect_again_is_reported(void 
     (void)state;
     add(PUT_1 "{'op':'get','key':'x','call':50,'return':60,'revision':3,"
               "'kvs':[{'key':'x','value':'1','create':2,'mod':3,'version':2}]}");
-    expect_bad("client", "twice", "at revisions 2 to 3");
+    expect_bad("client", "twice", "\"x\" of revision 3");
 }
 
 static void test_two_puts_of_the_same_value_may_both_take_effect(void **state)
@@ -318,6 +318,28 @@ static void test_a_serializable_read_of_a_state_that_never_existed_is_reported(v
     expect_bad("linearizability", "lost-write", "the values alone show it too");
 }
 
+static void test_a_store_may_have_been_used_before(void **state)
+{
+    (void)state;
+    add("{'op':'put','key':'x','value':'1','call':10,'return':20,'revision':7000000050}\n"
+        "{'op':'put','key':'x','value':'2','call':30,'return':40,'revision':7000000059}\n");
+    expect_good();
+    add("{'op':'get','key':'y','call':50,'return':60,'revision':7000000058}\n");
+    expect_bad("linearizability", "stale-read",
+               "revision 58, though 59 had been answered before it was called (add 7000000000 to");
+}
+
+static void test_revisions_of_headers_alone_show_a_member_that_goes_back(void **state)
+{
+    (void)state;
+    add(PUT_1 PUT_2 "{'op':'get','serializable':true,'key':'x','value':'1','call':50,'return':60,'"
+                    "revision':2}");
+    expect_good();
+    add("{'op':'get','serializable':true,'key':'x','value':'1','call':50,'return':60,'revision':2,'"
+        "member':7}");
+    expect_bad("serializable-reads", "backwards", "a member answered revision 3");
+}
+
 /* Tests of the text form of histories. */
 
 #define GET "{'op':'get','key':'x','call':50,'return':60,"
@@ -370,14 +392,14 @@ static void test_malformed_lines_are_reported_with_their_number(void **state)
 {
     static const char *const bad[][2] = {
         {"{'op':'put','key':'x','value':'1','call':10}\n\n{'op':'pot','key':'x','call':1}",
-         "line 3: op is put, delete or get"},
+         "line 3: op is put, delete or get, not \"pot\""},
         {"{'op':'get','key':'x'}", "line 1: call is missing"},
         {"{'op':'get','call':1}", "line 1: a key is missing"},
         {"{'op':'get','key':'x','call':5,'return':4}", "line 1: its return is before its call"},
         {"{'op':'get','key':'x','call':5,'outcome':'ok'}",
          "line 1: a request with outcome ok needs a return time"},
         {"{'op':'get','key':'x','call':5,'outcome':'fine'}",
-         "line 1: outcome is ok, refused or unknown"},
+         "line 1: outcome is ok, refused or unknown, not \"fine\""},
         {"{'op':'get','key':'x','call':-5}",
          "line 1: call is a whole number from 0 to below 2^62, not -5"},
         {"{'op':'get','key':7,'call':5}", "line 1: key is a string in quotes, not 7"},
@@ -392,7 +414,9 @@ static void test_malformed_lines_are_reported_with_their_number(void **state)
         {"{'op':'delete','key':'x','call':5,'return':6}",
          "line 1: an answered delete tells in `deleted` how many keys it deleted"},
         {"{'op':'put','key':'x','end':'y','value':'1','call':5}", "line 1: a put has no end"},
-        {"{'op':'put','key':'x','call':5} and", "line 1: the JSON is malformed or cut off"},
+        {"{'op':'put','key':'x','call':5} and", "line 1: the JSON is malformed before: and"},
+        {"{'op':'put','call':NaN}", "line 1: the JSON is malformed before: NaN}"},
+        {"{'op':'put',\n", "line 1: the JSON is malformed or cut off"},
         {"[1]", "line 1: a request is a JSON object, not 1"},
         {"[{'op':'put','key':'x','call':5}\n",
          "line 2: the history is cut off: its bracket is not closed"},
@@ -447,6 +471,8 @@ int main(void)
         unit(test_a_restarted_member_may_return_an_older_revision),
         unit(test_a_read_of_a_write_not_yet_called_is_reported),
         unit(test_a_serializable_read_of_a_state_that_never_existed_is_reported),
+        unit(test_a_store_may_have_been_used_before),
+        unit(test_revisions_of_headers_alone_show_a_member_that_goes_back),
         unit(test_the_value_of_a_get_is_what_it_shows),
         unit(test_json_is_read_in_any_layout_and_spelling),
         unit(test_what_is_ignored_gets_one_warning),

@@ -1,6 +1,5 @@
-/* If the black box rejects a history that the witness accepts, the run fails. Both methods agree on
- * every real history, so in this test the linker replaces the black box by a function that always
- * rejects. */
+/* A history fails if the values reject it, although its revisions are right. The methods seldom
+ * differ, so in this test the linker replaces the search by a function that always rejects. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -10,7 +9,7 @@
 #include <cmocka.h>
 
 #include "base/fmt.h"
-#include "history/clients.h"
+#include "clients/clients.h"
 
 void __real_box_check(const struct history *h, const struct box_limits *limits,
                       struct box_verdict *v);
@@ -31,7 +30,7 @@ void __wrap_box_check(const struct history *h, const struct box_limits *limits,
     }
 }
 
-static void test_a_black_box_that_rejects_what_the_witness_accepts_fails_the_run(void **state)
+static void test_the_values_can_reject_what_the_revisions_accept(void **state)
 {
     static const char text[] = "{\"op\":\"put\",\"key\":\"x\",\"value\":\"1\",\"call\":10,"
                                "\"return\":20,\"revision\":2,\"member\":7}\n";
@@ -49,10 +48,9 @@ static void test_a_black_box_that_rejects_what_the_witness_accepts_fails_the_run
     clients_check(h, &limits, &v);
     assert_int_equal(v.result, HISTORY_VIOLATED);
     assert_string_equal(v.checker, "linearizability");
-    assert_string_equal(v.rule, "methods-disagree");
-    assert_non_null(strstr(v.text, "one of the two methods is wrong"));
+    assert_string_equal(v.rule, "no-order");
+    assert_non_null(strstr(v.text, "no order of the requests"));
     assert_string_equal(v.methods, "by revisions linearizable, by values impossible");
-    assert_int_equal(v.shown_count, 1);
     buf_fini(&mistake);
     history_free(h);
     mem_pool_free(pool);
@@ -61,7 +59,7 @@ static void test_a_black_box_that_rejects_what_the_witness_accepts_fails_the_run
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_a_black_box_that_rejects_what_the_witness_accepts_fails_the_run),
+        cmocka_unit_test(test_the_values_can_reject_what_the_revisions_accept),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,4 +1,5 @@
-/* The witness accepts exactly the answers that one copy of the keys could have given. */
+/* The method by revisions accepts exactly the answers that one copy of the keys could have given.
+ */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -9,11 +10,11 @@
 #include <cmocka.h>
 
 #include "base/rng.h"
-#include "history/history.h"
+#include "clients/clients.h"
 
 static struct mem_pool *pool;
 static struct history *h;
-static struct history_verdict verdict;
+static struct clients_verdict verdict;
 
 static int setup(void **state)
 {
@@ -89,9 +90,15 @@ static void get(const char *key, const char *value, revision_t mod, int64_t call
     get_op(key, value, mod, mod, 1, call, ret, revision, false);
 }
 
+/* The search by values gets no steps, so that only the revisions decide. */
+static void judge(void)
+{
+    clients_check(h, &(struct box_limits){.steps = 0}, &verdict);
+}
+
 static void expect_good(void)
 {
-    history_check(h, &verdict);
+    judge();
     if (verdict.result != HISTORY_LINEARIZABLE) {
         print_error("%s\n", verdict.text);
     }
@@ -100,7 +107,7 @@ static void expect_good(void)
 
 static void expect_bad(const char *rule)
 {
-    history_check(h, &verdict);
+    judge();
     assert_int_equal(verdict.result, HISTORY_VIOLATED);
     assert_string_equal(verdict.rule, rule);
     assert_true(strlen(verdict.text) > 0);
@@ -117,7 +124,7 @@ static void test_a_plain_history_passes(void **state)
     get("x", NULL, 0, 90, 95, 4);
     del("x", "", 0, 96, 97, 4);
     expect_good();
-    assert_int_equal(verdict.ok, 7);
+    assert_int_equal(verdict.answered, 7);
 }
 
 static void test_overlapping_requests_may_go_either_way(void **state)
@@ -221,7 +228,7 @@ static void test_an_unknown_write_does_not_happen_twice(void **state)
     get_op("x", "2", 2, 3, 2, 50, 60, 3, false);
     put("x", "3", 61, 62, 4);
     get_op("x", "2", 2, 5, 4, 70, 80, 5, false);
-    expect_bad("phantom");
+    expect_bad("twice");
 }
 
 static void test_an_unknown_write_does_not_happen_before_its_call(void **state)
@@ -308,7 +315,7 @@ static void test_no_answer_is_undecided(void **state)
 {
     (void)state;
     put("a", "1", 10, 0, 0);
-    history_check(h, &verdict);
+    judge();
     assert_int_equal(verdict.result, HISTORY_UNDECIDED);
 }
 
@@ -379,7 +386,7 @@ static void test_a_wrong_answer_in_a_long_history_is_found(void **state)
         history_free(h);
         h = history_new(mem_pool_mem(pool));
         random_history(seed, true);
-        history_check(h, &verdict);
+        judge();
         blamed += verdict.result == HISTORY_VIOLATED;
         passed += verdict.result == HISTORY_LINEARIZABLE;
     }

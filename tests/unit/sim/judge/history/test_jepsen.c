@@ -170,7 +170,7 @@ static void test_events_are_read_in_each_notation(void **state)
     check("0 :invoke :read nil\n0 :ok :read 0", RECORDED_LINEARIZABLE, "begin with 0");
     check("[{\"process\": 0, \"f\": \"read\"}]", ERR_INVALID, "with process, type and f");
     check("[{\"process\": 0, \"type\": \"invoke\", \"f\": \"read\"},\n{\"pro", ERR_INVALID,
-          "line 2: the JSON is malformed or cut off");
+          "line 2: the JSON is malformed");
 }
 
 #define WRITE(value, done) "0 :invoke :write " value "\n0 " done "\n"

@@ -1,0 +1,1 @@
+quorate_module(clients DEPS history base LIBS answers)

@@ -1,10 +1,11 @@
 /* What a member has logged, for people: of each line the message, then its other fields. */
 #include "base/json_read.h"
+#include "base/text.h"
 #include "journal/journal.h"
 
 static bool is_frame(const struct json_reader *r)
 {
-    return json_text_is(r, "level") || json_text_is(r, "ts");
+    return json_text_is(r, "level") || json_text_is(r, "ts") || json_text_is(r, "stacktrace");
 }
 
 /* Appends a line of the log; a line that is not JSON as it is. */
@@ -56,6 +57,24 @@ const char *logged_last(struct mem *mem, const struct member_view *m, size_t lin
         before = line;
     }
     return buf_cstr(&out);
+}
+
+struct slice reason_for_end(struct slice printed)
+{
+    for (struct slice rest = printed; rest.len > 0; (void)slice_cut(&rest, '\n')) {
+        if (slice_starts_with(rest, "panic: ") || slice_starts_with(rest, "fatal error: ")) {
+            const uint8_t *from = rest.ptr;
+            size_t len = rest.len;
+            for (size_t i = 0; i < PRINTED_LINES; i++) {
+                (void)slice_cut(&rest, '\n');
+            }
+            return last_lines_of(slice_of(from, len - rest.len), PRINTED_LINES);
+        }
+    }
+    struct slice last = last_lines_of(printed, 1);
+    bool is_fatal_of_etcd =
+        slice_starts_with(last, "{\"level\":\"fatal\"") && text_find(last, "\"stacktrace\":") >= 0;
+    return is_fatal_of_etcd ? last : last_lines_of(printed, PRINTED_LINES);
 }
 
 struct slice last_lines_of(struct slice text, size_t lines)

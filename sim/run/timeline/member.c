@@ -87,7 +87,7 @@ static void exited(struct timeline *t, struct member *m)
     struct row *row = journal_add_row(t->journal, ROW_PLAIN, m->spec->name,
                                       journal_text(t->journal, "exits by itself, code %d", code));
     row->detail = *why != '\0' ? why : NULL;
-    trace_printed(t, m, last_lines_of(task_output(m->node, ENV_STDERR), PRINTED_LINES));
+    trace_printed(t, m, reason_for_end(task_output(m->node, ENV_STDERR)));
     m->rejects_log = m->rejects_log || rejects_log(m, why);
     m->view->disk_explains_end = member_disk_explains_end(m);
     t->events->member_exited(t->listener, m, t->notes[m->index].waiting_exit != SIZE_MAX);
@@ -104,7 +104,7 @@ static void on_ended(struct cluster *cluster, struct member *m)
     }
     m->view->exit_code = m->node->exit_code;
     m->view->last_lines =
-        journal_copy(t->journal, last_lines_of(task_output(m->node, ENV_STDERR), PRINTED_LINES));
+        journal_copy(t->journal, reason_for_end(task_output(m->node, ENV_STDERR)));
     role_record(t, m, true);
     if (m->node->state == TASK_ABORTED) {
         t->journal->stopping =

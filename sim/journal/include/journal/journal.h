@@ -176,6 +176,9 @@ struct journal *journal_new(struct mem *mem);
 /* member_log.c */
 /* Returns the end of what a process printed: at most `lines` lines, without the last newline. */
 struct slice last_lines_of(struct slice text, size_t lines);
+/* Returns the lines of a member's error output that say why it ended, at most PRINTED_LINES: the
+ * first of a panic of Go, whose stacks follow its message; etcd's fatal error; else the last. */
+struct slice reason_for_end(struct slice printed);
 /* Returns the last lines that a member has logged, in words. */
 const char *logged_last(struct mem *mem, const struct member_view *m, size_t lines);
 

@@ -96,7 +96,7 @@ int64_t call_write(struct call *call)
     if (offset < 0) {
         return offset;
     }
-    bool appends = (file->flags & O_APPEND) != 0;
+    bool appends = call->message->args[2] != 0;
     if ((appends ? size_of(file) : offset) > FILE_BYTES_MAX - (int64_t)bytes.len) {
         return -EFBIG;
     }

@@ -60,11 +60,13 @@ static long read_at(long number, const struct iovec *parts, int count, int64_t o
     return mail_await(request, count == 1 ? file_give_answer : give_vector);
 }
 
-static long write_at(long number, const struct iovec *parts, int count, int64_t offset)
+static long write_at(const struct file *file, const struct iovec *parts, int count, int64_t offset)
 {
-    struct stub_message *request = file_post(STUB_FILE_WRITE, number, total_bytes(parts, count));
+    struct stub_message *request =
+        file_post(STUB_FILE_WRITE, file_number(file), total_bytes(parts, count));
     size_t taken = 0;
     request->args[1] = offset;
+    request->args[2] = (file->flags & O_APPEND) != 0; /* fcntl may have changed it */
     for (int i = 0; i < count; i++) {
         size_t len = MIN(parts[i].iov_len, request->len - taken);
         memcpy(request->payload + taken, parts[i].iov_base, len);
@@ -75,7 +77,7 @@ static long write_at(long number, const struct iovec *parts, int count, int64_t 
 }
 
 /* Carries out pread, pwrite, preadv or pwritev. */
-static long transfer_at(long number, const long *args, bool writes, bool is_vector)
+static long transfer_at(const struct file *file, const long *args, bool writes, bool is_vector)
 {
     const struct iovec one = {(void *)args[1], (size_t)args[2]};
     const struct iovec *parts = is_vector ? (const struct iovec *)args[1] : &one;
@@ -83,8 +85,8 @@ static long transfer_at(long number, const long *args, bool writes, bool is_vect
     if (args[3] < 0 || count < 0 || count > IOV_MAX) {
         return -EINVAL;
     }
-    return writes ? write_at(number, parts, count, args[3])
-                  : read_at(number, parts, count, args[3]);
+    return writes ? write_at(file, parts, count, args[3])
+                  : read_at(file_number(file), parts, count, args[3]);
 }
 
 /* Locks -----------------------------------------------------------------------------------------*/
@@ -148,7 +150,7 @@ static long read_file(struct file *file, const struct iovec *parts, int count)
 
 static long write_file(struct file *file, const struct iovec *parts, int count)
 {
-    return write_at(file_number(file), parts, count, STUB_AT_POSITION);
+    return write_at(file, parts, count, STUB_AT_POSITION);
 }
 
 static void close_file(struct file *file)
@@ -227,10 +229,10 @@ long file_data_call(long call, const long *args)
         return file != NULL ? error : -EBADF;
     }
     switch (call) {
-    case SYS_pread64: return transfer_at(number, args, false, false);
-    case SYS_pwrite64: return transfer_at(number, args, true, false);
-    case SYS_preadv: return transfer_at(number, args, false, true);
-    case SYS_pwritev: return transfer_at(number, args, true, true);
+    case SYS_pread64: return transfer_at(file, args, false, false);
+    case SYS_pwrite64: return transfer_at(file, args, true, false);
+    case SYS_preadv: return transfer_at(file, args, false, true);
+    case SYS_pwritev: return transfer_at(file, args, true, true);
     case SYS_lseek: return ask(STUB_FILE_SEEK, number, args[1], (int)args[2], 0);
     case SYS_fallocate: return ask(STUB_FILE_ALLOCATE, number, (int)args[1], args[2], args[3]);
     case SYS_fsync:

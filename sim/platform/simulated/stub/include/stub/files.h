@@ -18,7 +18,7 @@ enum stub_file_kind {
     STUB_FILE_OPEN = STUB_FILES, /* flags, path: the number of the file */
     STUB_FILE_CLOSE,             /* ends one open or one mapping, and has no answer */
     STUB_FILE_READ,              /* offset, length: the bytes */
-    STUB_FILE_WRITE,             /* offset, the bytes */
+    STUB_FILE_WRITE,             /* offset, whether it appends, the bytes */
     STUB_FILE_SEEK,              /* offset, whence */
     STUB_FILE_SYNC,
     STUB_FILE_ALLOCATE, /* mode, offset, length */

@@ -60,6 +60,7 @@ static void positions(void)
     SHOW(lseek(fd, -99, SEEK_CUR));
     SHOW(pread(fd, second, 1, -1));
     SHOW(write(open("data", O_WRONLY | O_APPEND | O_DSYNC), "end", 3));
+    SHOW(fcntl(fd, F_SETFL, O_APPEND) + write(fd, "!", 1));
     print_file(fd);
     SHOW(ftruncate(fd, 4));
     SHOW(posix_fallocate(fd, 0, 8));

@@ -263,6 +263,9 @@ void disk_submit(struct disk_req *req)
     struct disk *disk = req->disk;
     ASSERT(req->done != NULL);
     req->mark = disk->serial;
+    if (req->op == DISK_SYNC) {
+        req->handle->inode->sync_mark = req->mark;
+    }
     req->key = request_key(disk, req);
     req->event.run = complete;
     req->event.kind = ENGINE_DISK;

@@ -35,7 +35,8 @@ struct pending {
     struct list link;
     enum change change;
     uint64_t serial;
-    uint64_t key; /* key from which the random draws for this change are derived */
+    int64_t at_ns; /* when it was completed */
+    uint64_t key;  /* key from which the random draws for this change are derived */
     /* number of the fault whose false sync claimed to have written the change; 0: none */
     uint32_t false_sync;
     uint32_t misdirected; /* number of the fault that sends the write to a wrong place; 0: none */
@@ -80,7 +81,8 @@ struct inode {
     /* The following fields belong to files. */
     uint64_t size; /* size of the file as readers see it, with changes that are not durable */
     uint64_t durable_size;
-    uint32_t mirrors; /* how many of its handles have a mirror */
+    uint64_t sync_mark; /* `mark` of the latest sync that has begun */
+    uint32_t mirrors;   /* how many of its handles have a mirror */
     uint8_t **pages;
     size_t page_count;
     struct list pending;

@@ -107,12 +107,21 @@ static void tear(struct inode *file, const struct pending *p, struct rng *draw, 
     }
 }
 
+/* True if only the kernel has the write, and no fault says what becomes of it. */
+static bool is_only_cached(const struct inode *file, const struct pending *p)
+{
+    struct disk *disk = file->disk;
+    return p->change == CHANGE_WRITE && p->serial > file->sync_mark &&
+           disk->engine->now_ns - p->at_ns < disk->options.write_back_ns &&
+           fault_of(disk, DISK_FAULT_POWER, "") == NULL;
+}
+
 static void decide(struct inode *file, const struct pending *p, const struct disk_options *shares)
 {
     struct disk *disk = file->disk;
     struct rng draw = draw_from(p->key, DRAW_POWER, disk->counts.power_failures);
     uint64_t fate = rng_below(&draw, 1000000);
-    uint64_t drop = shares->drop_ppm;
+    uint64_t drop = is_only_cached(file, p) ? 1000000 : shares->drop_ppm;
     uint64_t tears = drop + shares->tear_ppm;
     uint64_t trash = tears + shares->trash_ppm;
     bool is_kept = fate >= trash || (fate >= drop && p->change != CHANGE_WRITE);

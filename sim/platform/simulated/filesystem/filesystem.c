@@ -5,6 +5,7 @@
 #include "base/fmt.h"
 #include "impl.h"
 
+#define WRITE_BACK_NS (30 * SEC_NS) /* the default of vm.dirty_expire_centisecs */
 /* A call that waits for another one is tried again after times that double between these. */
 #define AGAIN_MIN_NS (20 * US_NS)
 #define AGAIN_MAX_NS (10 * MS_NS)
@@ -50,6 +51,7 @@ struct filesystem *filesystem_new(const struct filesystem_options *options)
     buf_init(&fs->payload, fs->mem);
     buf_init(&fs->synced, fs->mem);
     disk_options(fs->disk)->journal = true;
+    disk_options(fs->disk)->write_back_ns = WRITE_BACK_NS;
     return fs;
 }
 

@@ -34,7 +34,7 @@ struct filesystem_answer {
 
 struct filesystem_options {
     struct mem *mem;   /* has to be freed as a whole, after disk_process_end */
-    struct disk *disk; /* it gets the option `journal` */
+    struct disk *disk; /* it gets Linux's `journal` and `write_back_ns` */
     uint32_t node;
     struct rng random;   /* for /dev/urandom */
     const char *program; /* the name of the program; it is copied */

@@ -13,25 +13,52 @@ static void lose_all_unsynced(struct guest *guest)
     guest_power_cycle(guest);
 }
 
-static void test_a_power_failure_keeps_drops_or_tears_writes_to_a_mapped_file(void **state)
+enum {
+    KEPT = 1,
+    DROPPED = 2,
+    TORN = 4
+};
+
+/* Returns what a power failure after `wait_ns` does to a write to a mapped file, with any of 12
+ * seeds. The fault begins after the write, and the `last` step a second later. */
+static unsigned fates(const char *last, int64_t wait_ns, const struct disk_fault *fault)
 {
-    int kept = 0;
-    int dropped = 0;
-    int torn = 0;
-    (void)state;
-    for (uint64_t seed = 1; seed <= 20; seed++) {
+    unsigned seen = 0;
+    for (uint64_t seed = 1; seed <= 12; seed++) {
         struct guest guest = guest_new(GUEST_STEPS, seed);
-        guest_start(&guest, "create file, fill a, sync, map, seek 0, fill b, sectors, sleep 9");
-        assert_string_equal(guest_wait(&guest, SEC_NS), "bbbbbbbbbbbbbbbb\n");
+        struct buf steps = {.mem = world_mem(guest.world)};
+        buf_printf(&steps, "create file, fill a, sync, map, seek 0, fill b, sectors, sleep 1, %s",
+                   last);
+        guest_start(&guest, buf_cstr(&steps));
+        assert_string_equal(guest_wait(&guest, SEC_NS / 2), "bbbbbbbbbbbbbbbb\n");
+        if (fault != NULL) {
+            (void)guest_fault(&guest, *fault);
+        }
+        (void)guest_wait(&guest, wait_ns);
         guest_power_cycle(&guest);
+        disk_heal(guest.disk);
         const char *sectors = guest_run(&guest, "open file, map, sectors");
         assert_int_equal(strspn(sectors, "ab"), 16);
-        kept += strchr(sectors, 'a') == NULL;
-        dropped += strchr(sectors, 'b') == NULL;
-        torn += strchr(sectors, 'a') != NULL && strchr(sectors, 'b') != NULL;
+        seen |= strchr(sectors, 'a') == NULL ? KEPT : strchr(sectors, 'b') == NULL ? DROPPED : TORN;
         guest_free(&guest);
     }
-    assert_true(kept > 0 && dropped > 0 && torn > 0);
+    return seen;
+}
+
+static void test_a_power_failure_keeps_drops_or_tears_writes_to_a_mapped_file(void **state)
+{
+    const struct disk_fault stall = {.kind = DISK_FAULT_STALL};
+    (void)state;
+    assert_int_equal(fates("sync", SEC_NS, &stall), KEPT | DROPPED | TORN);
+    assert_int_equal(fates("sleep 99", 31 * SEC_NS, NULL), KEPT | DROPPED | TORN);
+}
+
+static void test_a_power_failure_drops_cached_writes_unless_a_fault_has_shares(void **state)
+{
+    const struct disk_fault tear = {.kind = DISK_FAULT_POWER, .tear_ppm = 1000000};
+    (void)state;
+    assert_int_equal(fates("sleep 99", 29 * SEC_NS, NULL), DROPPED);
+    assert_int_equal(fates("sleep 99", SEC_NS, &tear), TORN);
 }
 
 static void test_a_crash_keeps_unsynced_writes(void **state)
@@ -221,6 +248,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_a_power_failure_keeps_drops_or_tears_writes_to_a_mapped_file),
+        cmocka_unit_test(test_a_power_failure_drops_cached_writes_unless_a_fault_has_shares),
         CASE(test_a_crash_keeps_unsynced_writes),
         CASE(test_a_sync_makes_the_names_on_the_path_durable_but_no_later_ones),
         CASE(test_a_rename_needs_a_sync),

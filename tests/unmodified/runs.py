@@ -170,6 +170,27 @@ class Faults(Case):
         self.assertNotIn("not drawn", said)
 
 
+class Disks(Case):
+    HEAD = "leader: n1\nload: {rate: 20/s}"
+
+    def test_a_power_failure_loses_only_what_etcd_has_not_synced(self):
+        self.quorate("run", "power-cut", *ON)
+        self.quorate("run", "power-cut", *ON, "--flag", "unsafe-no-fsync=true", code=1)
+
+    def test_a_corruption_hits_the_written_part_of_the_log_and_keeps_to_the_budget(self):
+        file = self.scenario("at: 100ms, disk: {member: n3, rot: {bytes: 64}}", "crash: n3, for: 100ms",
+                             "every: 400ms, disk: {member: n2, rot: {bytes: 1}}",
+                             members=THREE, head=self.HEAD + "\nuntil: 900ms")
+        said = self.quorate("run", file, *ON)
+        self.assertRegex(said, r"n3 +exits by itself.*\n.* failed \(caller: .*, error:\s+(wal|proto)")
+        self.assertRegex(said, r"n2 +skipped: 1 of the voters beside n2 has an undamaged\s")
+
+    def test_a_member_that_has_lost_synced_entries_panics_and_is_left_out(self):
+        file = self.scenario("disk: {member: n3, lie: true, drop: 100%}", "at: 500ms, power-off: n3, for: 100ms",
+                             "after: 1s", members=THREE, head=self.HEAD)
+        self.assertRegex(self.quorate("run", file, *ON), r"(?s)panic: tocommit.*settle +n1, n2 healed")
+
+
 class Searches(Case):
     def test_a_program_that_only_counts_is_undecided(self):
         said = self.quorate("run", self.scenario(), "--on", f"sim:etcd={COUNTING}", code=6)

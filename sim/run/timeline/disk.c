@@ -67,7 +67,7 @@ static bool charge(struct timeline *t, size_t index, struct member *m)
 {
     const struct step *step = &t->s->steps[index];
     struct buf who;
-    if (!is_charged(&step->action.disk) || journal_is_polled(t->journal)) {
+    if (!is_charged(&step->action.disk) || journal_is_real(t->journal)) {
         return true;
     }
     buf_init(&who, t->mem);

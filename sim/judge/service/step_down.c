@@ -70,7 +70,8 @@ void step_down_end(struct service_judges *judges, const struct member_view *m)
 
 void step_down_update(struct service_judges *judges)
 {
-    for (size_t i = 0; i < judges->journal->member_count && !journal_is_polled(judges->journal);
+    for (size_t i = 0;
+         i < judges->journal->member_count && rule_applies(judges->journal, RULE_CHECK_QUORUM);
          i++) {
         struct judged_member *note = &judges->notes[i];
         if (!leads_unheard(judges, i)) {

@@ -5,9 +5,32 @@
 
 #include <ftw.h>
 
+#include "base/fmt.h"
+
 /* The rules that some file breaks, and the excuses of which one file has both sides. */
 static bool broken[RULE_COUNT];
 static bool bounded[EXCUSE_COUNT];
+
+/* True if the file includes support/evidence.h, itself or through headers of tests. Otherwise
+ * nothing checks its claims, which can only stand in a comment. */
+static bool is_checked(const char *path, int depth)
+{
+    char line[256];
+    char name[128];
+    char header[512];
+    FILE *file = depth < 4 ? fopen(path, "r") : NULL;
+    bool checked = false;
+    while (file != NULL && !checked && fgets(line, sizeof(line), file) != NULL) {
+        if (sscanf(line, "#include \"%127[^\"]", name) == 1) {
+            fmt(header, sizeof(header), "%.*s/%s", (int)(strrchr(path, '/') - path), path, name);
+            checked = strcmp(name, "support/evidence.h") == 0 || is_checked(header, depth + 1);
+            fmt(header, sizeof(header), "tests/%s", name);
+            checked = checked || is_checked(header, depth + 1);
+        }
+    }
+    assert_true(file == NULL || fclose(file) == 0);
+    return checked;
+}
 
 static int read_test(const char *path, const struct stat *about, int type, struct FTW *place)
 {
@@ -15,7 +38,7 @@ static int read_test(const char *path, const struct stat *about, int type, struc
     const char *name = path + place->base;
     (void)about;
     if (type != FTW_F || strncmp(name, "test_", 5) != 0 ||
-        strcmp(name + strlen(name) - 2, ".c") != 0) {
+        strcmp(name + strlen(name) - 2, ".c") != 0 || !is_checked(path, 0)) {
         return 0;
     }
     if (!evidence_read(path, &claims)) {
@@ -82,12 +105,20 @@ static void test_a_claim_holds_only_for_a_run_that_shows_it(void **state)
     assert_true(evidence_shows(&run, EVIDENCE_BEYOND, EXCUSE_SHORT_TIMEOUT));
 }
 
+static void test_only_files_that_check_their_claims_count(void **state)
+{
+    (void)state;
+    assert_true(is_checked("tests/unit/sim/judge/answers/test_mutations.c", 0));
+    assert_false(is_checked("tests/unit/sim/rules/test_table.c", 0));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_each_rule_has_a_run_that_breaks_it),
         cmocka_unit_test(test_each_excuse_has_a_run_on_both_sides),
         cmocka_unit_test(test_a_claim_holds_only_for_a_run_that_shows_it),
+        cmocka_unit_test(test_only_files_that_check_their_claims_count),
     };
     return cmocka_run_group_tests(tests, read_tests, NULL);
 }

@@ -56,6 +56,9 @@ void observe_boot(struct server *server, const struct raft_hard_state *hard)
     }
     struct obs_event event = begin(server, OBS_BOOT);
     event.boot.boot = server->boot;
+    event.boot.cluster = server->cluster_id;
+    event.boot.log = server->instance;
+    event.boot.founds = server->bootstrap_count > 0;
     event.boot.term = hard->term;
     event.boot.vote = hard->vote;
     event.boot.first = raft_first(server->raft);

@@ -12,38 +12,81 @@ size_t epoch_of_answer(const struct journal *journal, member_id_t member, int64_
     return 0;
 }
 
-static revision_t shared(const struct journal *journal, size_t epoch)
+size_t epoch_of_machine(const struct journal *journal, size_t index, int64_t time_ns)
+{
+    for (size_t i = journal->epoch_moves.count; i > 0; i--) {
+        const struct epoch_move *move = &journal->epoch_moves.items[i - 1];
+        if (move->index == index && move->time_ns <= time_ns) {
+            return move->epoch;
+        }
+    }
+    return 0;
+}
+
+bool epochs_overlap(const struct journal *journal)
+{
+    for (size_t i = 0; i < journal->member_count && journal->epochs.count > 1; i++) {
+        if (journal->members[i].running && journal->members[i].epoch != journal->epoch) {
+            return true;
+        }
+    }
+    return false;
+}
+
+size_t epoch_rival(const struct journal *journal, size_t epoch)
+{
+    size_t rival = SIZE_MAX;
+    bool answered = false;
+    for (size_t i = 0; i < journal->calls.calls.count && (rival == SIZE_MAX || !answered); i++) {
+        const struct call *call = &journal->calls.calls.items[i];
+        bool of_keys = call->method == METHOD_PUT || call->method == METHOD_DELETE_RANGE ||
+                       call->method == METHOD_TXN || call->method == METHOD_RANGE;
+        if (!of_keys || call->end != CALL_END_OK ||
+            call->end_ns < journal->epochs.items[epoch].served_ns) {
+            continue;
+        }
+        size_t by = epoch_of_machine(journal, journal_find_endpoint(journal, call->route->endpoint),
+                                     call->sent_ns);
+        bool is_news = by == epoch ? !answered : by < epoch && rival == SIZE_MAX;
+        if (is_news && !call_is_serializable_range(call, journal->mem)) {
+            answered = answered || by == epoch;
+            rival = by < epoch ? by : rival;
+        }
+    }
+    return answered ? rival : SIZE_MAX;
+}
+
+revision_t epoch_shared(const struct journal *journal, size_t epoch)
 {
     const struct epoch *e = &journal->epochs.items[epoch];
     revision_t here = check_revision(e->check, e->kept);
-    return here != 0 ? here : check_revision(journal->epochs.items[e->parent].check, e->kept);
+    return here > e->bump ? here - e->bump
+                          : check_revision(journal->epochs.items[e->parent].check, e->kept);
 }
 
-revision_t epoch_shares(const struct journal *journal, size_t epoch, size_t other)
+/* Returns the last revision that is no loss. The first one belongs to no write. */
+static revision_t shared(const struct journal *journal, size_t epoch)
 {
-    revision_t most = INT64_MAX;
-    while (epoch != other) {
-        if (epoch == 0) {
-            return 0;
-        }
-        revision_t own = shared(journal, epoch);
-        most = own < most ? own : most;
-        epoch = journal->epochs.items[epoch].parent;
-    }
-    return most;
+    revision_t kept = epoch_shared(journal, epoch);
+    return kept > 1 ? kept : 1;
 }
 
 static revision_t written(const struct journal *journal, size_t epoch)
 {
-    return check_revision(journal->epochs.items[journal->epochs.items[epoch].parent].check,
-                          UINT64_MAX);
+    return journal->epochs.items[journal->epochs.items[epoch].parent].revision;
 }
 
 uint64_t epoch_lost(const struct journal *journal, size_t epoch)
 {
     revision_t kept = shared(journal, epoch);
-    revision_t last = written(journal, epoch);
-    return last > kept ? (uint64_t)(last - kept) : 0;
+    revision_t lost = written(journal, epoch) - kept;
+    /* The revisions that a restore has skipped are no writes. */
+    for (size_t i = journal->epochs.items[epoch].parent; i != 0;) {
+        const struct epoch *e = &journal->epochs.items[i];
+        lost -= epoch_shared(journal, i) >= kept ? e->bump : 0;
+        i = e->origin == EPOCH_FOUNDED ? 0 : e->parent;
+    }
+    return lost > 0 ? (uint64_t)lost : 0;
 }
 
 void epoch_words_lost(const struct journal *journal, size_t epoch, struct buf *out)

@@ -3,12 +3,15 @@
 
 size_t journal_find_member(const struct journal *journal, member_id_t id)
 {
+    size_t found = SIZE_MAX;
     for (size_t i = 0; i < journal->member_count && id != 0; i++) {
-        if (journal->members[i].id == id) {
+        const struct member_view *m = &journal->members[i];
+        if (m->id == id && m->epoch == journal->epoch) {
             return i;
         }
+        found = m->id == id && found == SIZE_MAX ? i : found;
     }
-    return SIZE_MAX;
+    return found;
 }
 
 size_t journal_find_ever(const struct journal *journal, member_id_t id)

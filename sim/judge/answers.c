@@ -136,16 +136,9 @@ static int64_t notify_ns(const struct journal *journal)
 static size_t epoch_of(const void *data, uint64_t member, const char *endpoint, int64_t time_ns)
 {
     const struct journal *journal = ((const struct facts *)data)->journal;
-    if (member != 0) {
-        return epoch_of_answer(journal, member, time_ns);
-    }
-    for (size_t i = journal->epoch_moves.count; i > 0; i--) {
-        const struct epoch_move *move = &journal->epoch_moves.items[i - 1];
-        if (move->time_ns <= time_ns && move->index == journal_find_endpoint(journal, endpoint)) {
-            return move->epoch;
-        }
-    }
-    return 0;
+    size_t machine = journal_find_endpoint(journal, endpoint);
+    return machine != SIZE_MAX ? epoch_of_machine(journal, machine, time_ns)
+                               : epoch_of_answer(journal, member, time_ns);
 }
 
 static bool runs(const void *data, const char *endpoint, int64_t time_ns)
@@ -160,8 +153,13 @@ static const struct answers_epoch *epochs_of(struct journal *journal)
     struct answers_epoch *epochs = mem_zalloc(journal->mem, journal->epochs.count, sizeof(*epochs));
     for (size_t i = 1; i < journal->epochs.count; i++) {
         const struct epoch *epoch = &journal->epochs.items[i];
-        revision_t kept = epoch_shares(journal, i, epoch->parent);
-        epochs[i] = (struct answers_epoch){epoch->parent, kept > 0 ? kept : -1, epoch->time_ns};
+        revision_t kept = epoch_shared(journal, i);
+        /* An epoch without any entry of its parent begins with the empty state. */
+        bool empty = epoch->kept == 0;
+        epochs[i] = (struct answers_epoch){.parent = empty ? 0 : epoch->parent,
+                                           .kept = empty || kept > 0 ? kept : -1,
+                                           .began_ns = epoch->time_ns,
+                                           .bump = epoch->bump};
     }
     return epochs;
 }
@@ -223,6 +221,8 @@ static void check(const struct facts *known, struct answers_verdict *verdict)
         .start_count = journal->boots.count,
         .epochs = epochs_of(journal),
         .epoch_count = journal->epochs.count,
+        .later_epochs = journal->epochs.count - 1 - journal->epoch,
+        .current_since_ns = journal->epoch_since_ns,
         .epoch_of = epoch_of,
         .runs = runs,
         .early_ns = leases_early_ns,
@@ -233,7 +233,7 @@ static void check(const struct facts *known, struct answers_verdict *verdict)
     };
     read_calms(known, &facts);
     read_retention(known, &facts);
-    if (journal_is_real(journal)) {
+    if (journal_is_real(journal) && journal->epochs.count == 1) {
         struct buf text = {.mem = journal->mem};
         answers_store(&journal->calls, &facts, &text);
         journal->stored.calls = buf_slice(&text);
@@ -263,7 +263,7 @@ static void check(const struct facts *known, struct answers_verdict *verdict)
     }
 }
 
-static const char *summary(const struct answers_verdict *verdict)
+static const char *summary(const struct journal *journal, const struct answers_verdict *verdict)
 {
     if (verdict->rule != NULL) {
         return slice_eq_str(rule_parts(verdict->rule).group, "linearizability")
@@ -273,7 +273,17 @@ static const char *summary(const struct answers_verdict *verdict)
     if (verdict->judged == 0) {
         return "none to judge: `probe` and `load` make requests";
     }
-    return verdict->skipped[ANSWERS_REVISIONS] != NULL ? "linearizability not decided"
+    if (verdict->skipped[ANSWERS_REVISIONS] != NULL) {
+        return "linearizability not decided";
+    }
+    bool lost = false;
+    for (size_t i = 1; i < journal->epochs.count; i++) {
+        if (epoch_rival(journal, i) != SIZE_MAX) {
+            return "split brain: each cluster is consistent in itself, but two served side by side";
+        }
+        lost = lost || (journal->epochs.items[i].served && epoch_lost(journal, i) > 0);
+    }
+    return lost ? "each cluster epoch is linearizable in itself; writes were lost between them"
            : verdict->skipped[ANSWERS_VALUES] != NULL
                ? "linearizable, by revisions"
                : "linearizable; two methods agree: by revisions, and by values alone";
@@ -297,7 +307,7 @@ void judge_histories(const struct facts *known)
     struct journal *journal = known->journal;
     struct answers_verdict verdict;
     check(known, &verdict);
-    journal->histories = summary(&verdict);
+    journal->histories = summary(journal, &verdict);
     add_counts(journal, &verdict);
     journal->undecided = verdict.skipped[ANSWERS_REVISIONS];
 }

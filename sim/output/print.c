@@ -95,6 +95,28 @@ static void print_shares(struct printing *t, const struct run_summary *sum)
     }
 }
 
+static void print_epochs(struct printing *t)
+{
+    const struct journal *journal = t->journal;
+    for (size_t i = 1; i < journal->epochs.count; i++) {
+        const struct epoch *epoch = &journal->epochs.items[i];
+        const char *name = journal->members[epoch->member].spec->name;
+        if (epoch->origin == EPOCH_FOUNDED) {
+            buf_printf(t->out, "epoch      another cluster, founded by %s; ", name);
+        } else {
+            buf_printf(t->out, "epoch      begun by %s after entry %llu; ", name,
+                       (unsigned long long)epoch->kept);
+        }
+        if (epoch->served || epoch->origin == EPOCH_DECREED) {
+            buf_add_str(t->out, "lost: ");
+            epoch_words_lost(journal, i, t->out);
+        } else {
+            buf_add_str(t->out, "it never served clients");
+        }
+        buf_add_u8(t->out, '\n');
+    }
+}
+
 static void print_sums(struct printing *t)
 {
     const struct journal *journal = t->journal;
@@ -120,13 +142,7 @@ static void print_sums(struct printing *t)
                    (unsigned long long)checks_violations(journal));
     }
     buf_printf(t->out, "histories  %s\n", journal->histories);
-    for (size_t i = 1; i < journal->epochs.count; i++) {
-        buf_printf(t->out, "epoch      begun by %s after entry %llu; lost: ",
-                   journal->members[journal->epochs.items[i].member].spec->name,
-                   (unsigned long long)journal->epochs.items[i].kept);
-        epoch_words_lost(journal, i, t->out);
-        buf_add_u8(t->out, '\n');
-    }
+    print_epochs(t);
     buf_add_str(t->out, "ops        ");
     print_count(t->out, sum.ops);
     buf_add_str(t->out, ": ");

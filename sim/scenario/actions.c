@@ -166,8 +166,11 @@ void action_start(struct parser *p, void *into, const struct tree *t)
     }
     const struct action *a = &r->step->action;
     bool several = a->who.count > 1 || (a->who.count == 1 && a->who.items[0].kind != WHO_MEMBER);
-    if (several && (a->address != NULL || tree_get(r->step->source, "expect") != NULL)) {
-        mistake_add(p->m, t->at, "a `start` with an address or `expect` takes one member's name");
+    const struct tree *expect = tree_get(r->step->source, "expect");
+    bool only_lost = expect == NULL || (expect->count == 1 && tree_get(expect, "lost") != NULL);
+    if (several && (a->address != NULL || !only_lost)) {
+        mistake_add(p->m, t->at,
+                    "a `start` with an address, `exit` or `log` takes one member's name");
     } else if (a->address != NULL && a->who.count == 1) {
         check_address(p, a);
     }

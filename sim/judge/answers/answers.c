@@ -41,6 +41,7 @@ static void judge_epoch(struct audit *a)
     model_init(&a->model);
     a->pendings = mem_zalloc(a->mem, 1, sizeof(*a->pendings));
     a->leases = mem_zalloc(a->mem, 1, sizeof(*a->leases));
+    audit_shorten_bumps(a);
     a->other_writers = a->facts->other_clients || has_unknown_origin(a->facts, a->epoch);
     for (size_t i = 0; i < sizeof(checks) / sizeof(checks[0]) && !a->stopped; i++) {
         checks[i].run(a);

@@ -105,6 +105,8 @@ struct audit {
     int64_t newest;
     uint64_t cluster;
     ARRAY(struct compaction) compactions;
+    ARRAY(int64_t) bumps;      /* the revisions that stand for those of restores, newest first */
+    int64_t skipped_revisions; /* by how much later revisions are lower here than in the answers */
 
     struct model model;
     struct pendings *pendings;
@@ -126,6 +128,12 @@ struct unpacked {
     ARRAY(void *) results; /* for each step of a successful call of KV: its response */
     bool misshapen;        /* the responses of a transaction do not match its operations */
 };
+
+/* bumps.c */
+/* Replaces `log` and `facts` if the epoch descends from a restore with --bump-revision. */
+void audit_shorten_bumps(struct audit *a);
+/* Returns the last revision up to this one that stands for a bump; -1: none. */
+int64_t audit_last_bump(const struct audit *a, int64_t revision);
 
 /* index.c */
 void audit_index(struct audit *a);

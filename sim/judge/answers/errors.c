@@ -130,6 +130,8 @@ int64_t audit_compacted(const struct audit *a, struct span span, bool possibly)
         return span.high / 2;
     }
     int64_t highest = possibly && a->facts->auto_compaction ? compacted_by_itself(a, span) : -1;
+    int64_t bump = audit_last_bump(a, (possibly ? span.high : span.low) / 2);
+    highest = bump > highest ? bump : highest;
     for (size_t i = a->compactions.count; i-- > 0;) {
         const struct compaction *c = &a->compactions.items[i];
         if (c->revision <= highest || c->by->call->sent_order > span.to ||
@@ -144,7 +146,8 @@ int64_t audit_compacted(const struct audit *a, struct span span, bool possibly)
 
 bool audit_may_be_compacted_at(struct audit *a, int64_t revision, uint32_t order)
 {
-    bool requested = a->facts->auto_compaction || a->other_writers;
+    bool requested =
+        a->facts->auto_compaction || a->other_writers || audit_last_bump(a, revision) == revision;
     for (size_t i = 0; i < a->compactions.count; i++) {
         requested |= a->compactions.items[i].revision == revision;
     }

@@ -134,5 +134,9 @@ void audit_fail(struct audit *a, enum rule_name rule, const struct exchange *x,
         buf_add_str(&text, "\nit contradicts");
         add_call(a, &text, witness);
     }
+    if (a->skipped_revisions > 0) {
+        buf_printf(&text, "\nrevisions after the restore are shown lower by %lld, without its bump",
+                   (long long)a->skipped_revisions);
+    }
     fmt(place, ANSWERS_TEXT_BYTES, "%s", buf_cstr(&text));
 }

@@ -122,14 +122,14 @@ static void inherit(const struct audit *a, struct exchange *x, size_t other, int
 }
 
 static void find_epoch(struct audit *a, struct exchange *x,
-                       const Etcdserverpb__ResponseHeader *header, int64_t time_ns)
+                       const Etcdserverpb__ResponseHeader *header)
 {
     const struct answers_facts *facts = a->facts;
     if (facts->epoch_count == 1) {
         return;
     }
     size_t epoch = facts->epoch_of(facts->data, header != NULL ? header->member_id : 0,
-                                   x->call->route->endpoint, time_ns);
+                                   x->call->route->endpoint, x->call->sent_ns);
     if (epoch == SIZE_MAX) {
         a->verdict->skipped[ANSWERS_ERRORS] = "it is not known which cluster epoch gave an answer";
         x->outcome = x->outcome == OUTCOME_OK ? OUTCOME_UNKNOWN : OUTCOME_IGNORED;
@@ -149,7 +149,7 @@ static void index_stream(struct audit *a, struct exchange *x)
         void *response = call_message_unpack(a->log, m, a->scratch);
         const Etcdserverpb__ResponseHeader *header = response != NULL ? *header_of(response) : NULL;
         if (x->member == 0) {
-            find_epoch(a, x, header, m->at_ns);
+            find_epoch(a, x, header);
         }
         if (x->outcome == OUTCOME_IGNORED) {
             return;
@@ -169,7 +169,7 @@ static void index_answer(struct audit *a, struct exchange *x, const struct unpac
         x->outcome = OUTCOME_IGNORED; /* etcd's answer has no header */
         return;
     }
-    find_epoch(a, x, header, x->call->end_ns);
+    find_epoch(a, x, header);
     if (x->outcome != OUTCOME_OK) {
         return;
     }
@@ -214,7 +214,7 @@ static void index_call(struct audit *a, struct exchange *x)
         audit_classify(a, x);
     }
     if (x->outcome == OUTCOME_FAILED) {
-        find_epoch(a, x, NULL, x->call->end_ns);
+        find_epoch(a, x, NULL);
     }
     a->verdict->judged +=
         !x->inherited && (x->outcome == OUTCOME_OK || x->outcome == OUTCOME_FAILED);

@@ -175,12 +175,13 @@ static bool is_overdue(const struct audit *a, const struct lease *lease, const s
 {
     const struct answers_facts *facts = a->facts;
     int64_t queue_ns = (int64_t)(a->leases->most_at_once / EXPIRIES_A_SECOND) * SEC_NS;
-    if (lease->anonymous || a->epoch + 1 < facts->epoch_count) {
+    if (lease->anonymous || a->epoch + 1 + facts->later_epochs != facts->epoch_count) {
         return false;
     }
     for (size_t i = 0; i < facts->calm_count; i++) {
         const struct answers_calm *calm = &facts->calms[i];
         int64_t from_ns = calm->from_ns > lease->touched_ns ? calm->from_ns : lease->touched_ns;
+        from_ns = facts->current_since_ns > from_ns ? facts->current_since_ns : from_ns;
         int64_t due_ns = from_ns + longest_life_ns(a, grant) + queue_ns;
         if (due_ns <= calm->to_ns && due_ns <= now_ns) {
             return true;

@@ -171,6 +171,8 @@ void audit_replay(struct audit *a)
         r[1].gaps = r->gaps;
         if (r[1].writer != CALL_NONE) {
             replay_call(a, exchange_at(a, r[1].writer));
+        } else if (audit_last_bump(a, m->revision + 1) == m->revision + 1) {
+            m->wrote = true;
         } else if (!a->stopped) {
             if (!collected && m->revision < a->newest) {
                 clues_collect(a, &clues);

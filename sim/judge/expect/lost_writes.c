@@ -1,23 +1,45 @@
-/* Checks that the writes that a new cluster epoch lacks are as many as `expect: {lost: …}` allows.
- */
+/* Judges further cluster epochs: the writes that they lack, and whether two serve side by side. */
 #include "impl.h"
 #include "journal/place.h"
 
-/* Returns the cluster epoch that the member began or joined when this step started it; SIZE_MAX:
- * none. Members that restore the same backup start together, and the first of them begins the epoch
- * for all. */
-static size_t begun_by(const struct journal *journal, size_t step)
+/* Returns the next other epoch that the member entered after the step had started it; SIZE_MAX:
+ * none. */
+static size_t entered_by(const struct journal *journal, size_t step, size_t member)
 {
     const struct step_record *st = &journal->steps[step];
-    size_t member = journal->s->steps[step].action.who.items[0].member;
+    size_t before = epoch_of_machine(journal, member, st->fired_ns - 1);
     for (size_t i = 0; i < journal->epoch_moves.count; i++) {
         const struct epoch_move *move = &journal->epoch_moves.items[i];
-        if (st->fired_ns != NEVER_NS && move->index == member && move->epoch != 0 &&
-            journal->epochs.items[move->epoch].time_ns >= st->fired_ns) {
-            return move->epoch;
+        /* A process may move on from the epoch in which it has booted. */
+        size_t epoch = move->index == member && move->time_ns >= st->fired_ns
+                           ? epoch_of_machine(journal, member, move->time_ns)
+                           : before;
+        if (epoch != before && epoch != 0) {
+            return epoch;
         }
     }
     return SIZE_MAX;
+}
+
+/* True if a member that the step has started entered this epoch. */
+static bool step_enters(const struct journal *journal, size_t step, size_t epoch)
+{
+    for (size_t i = 0; i < journal->member_count; i++) {
+        if ((journal->steps[step].victims & bit(i)) != 0 && entered_by(journal, step, i) == epoch) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool is_expected(const struct journal *journal, size_t epoch)
+{
+    for (size_t i = 0; i < journal->s->step_count; i++) {
+        if (journal->s->steps[i].expect.lost.op != COMPARE_NONE && step_enters(journal, i, epoch)) {
+            return true;
+        }
+    }
+    return false;
 }
 
 static void fail(struct journal *journal, size_t epoch, struct position at, const char *expected)
@@ -41,33 +63,75 @@ static void fail(struct journal *journal, size_t epoch, struct position at, cons
                                 .place = at.line != 0 ? journal_place(journal, at) : NULL});
 }
 
+static void judge_lost(struct journal *journal, size_t step)
+{
+    const struct compare *lost = &journal->s->steps[step].expect.lost;
+    const char *expected = journal_text(journal, "%s %lld writes", scenario_compare_name(lost->op),
+                                        (long long)lost->value);
+    bool entered = false;
+    for (size_t i = 1; i < journal->epochs.count; i++) {
+        if (!step_enters(journal, step, i)) {
+            continue;
+        }
+        entered = true;
+        if (scenario_compare(lost, (int64_t)epoch_lost(journal, i))) {
+            rule_held(journal, RULE_EPOCH_LOST);
+        } else {
+            fail(journal, i, lost->at, expected);
+        }
+    }
+    if (!entered) {
+        fail(journal, SIZE_MAX, lost->at, expected);
+    }
+}
+
 void judge_lost_writes(const struct facts *facts)
 {
     struct journal *journal = facts->journal;
-    /* bit i is set if the lost writes of epoch i were compared; the first epoch has lost nothing */
-    uint64_t judged = 1;
     for (size_t i = 0; i < journal->s->step_count; i++) {
-        const struct compare *lost = &journal->s->steps[i].expect.lost;
-        if (lost->op == COMPARE_NONE) {
+        if (journal->s->steps[i].expect.lost.op != COMPARE_NONE) {
+            judge_lost(journal, i);
+        }
+    }
+    for (size_t i = 1; i < journal->epochs.count; i++) {
+        const struct epoch *epoch = &journal->epochs.items[i];
+        if (is_expected(journal, i) || (epoch->origin != EPOCH_DECREED && !epoch->served)) {
             continue;
         }
-        size_t epoch = begun_by(journal, i);
-        judged |= epoch < 64 ? bit(epoch) : 0;
-        if (epoch == SIZE_MAX || !scenario_compare(lost, (int64_t)epoch_lost(journal, epoch))) {
-            fail(journal, epoch, lost->at,
-                 journal_text(journal, "%s %lld writes", scenario_compare_name(lost->op),
-                              (long long)lost->value));
+        if (epoch_lost(journal, i) > 0) {
+            fail(journal, i, (struct position){0},
+                 "nothing: no start has `expect: {lost: ...}` for it");
         } else {
             rule_held(journal, RULE_EPOCH_LOST);
         }
     }
+}
+
+void judge_split_brain(const struct facts *facts)
+{
+    struct journal *journal = facts->journal;
+    struct buf since = {.mem = journal->mem};
     for (size_t i = 1; i < journal->epochs.count; i++) {
-        bool expected = i < 64 && (judged & bit(i)) != 0;
-        if (!expected && epoch_lost(journal, i) > 0) {
-            fail(journal, i, (struct position){0},
-                 "nothing: no start has `expect: {lost: ...}` for it");
-        } else if (!expected) {
-            rule_held(journal, RULE_EPOCH_LOST);
+        const struct epoch *epoch = &journal->epochs.items[i];
+        size_t rival = epoch_rival(journal, i);
+        if (rival == SIZE_MAX) {
+            rule_held(journal, RULE_ONE_CLUSTER);
+            continue;
+        }
+        buf_clear(&since);
+        format_time(journal, epoch->served_ns, &since);
+        const char *text = journal_text(
+            journal,
+            "split brain: from %s on, the cluster that %s began served beside an earlier one, and "
+            "neither has the later writes of the other",
+            buf_cstr(&since), journal->members[epoch->member].spec->name);
+        if (is_expected(journal, i)) {
+            rule_excused_as(journal, RULE_ONE_CLUSTER, EXCUSE_SPLIT_EXPECTED, text, 1);
+        } else {
+            rule_broken(journal, RULE_ONE_CLUSTER,
+                        (struct breach){.what = text,
+                                        .details = "if the scenario means this, give that start "
+                                                   "`expect: {lost: ...}`"});
         }
     }
 }

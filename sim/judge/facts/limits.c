@@ -35,6 +35,8 @@ struct limits limits_of(const struct oracle_timeouts *t)
         .step_down_ns = 3 * election_ns + SEC_NS + t->round_trip_ns,
         .hand_over_ns = election_ns / 2,
         .transfer_ns = election_ns,
+        /* The leader waits for three election timeouts, and then decides at its next tick. */
+        .level_ns = 4 * election_ns,
 
         .unnoticed_jump_ns = 300 * MS_NS,
         .lease_turn_ns = 50 * MS_NS,

@@ -110,18 +110,6 @@ static void track_local(struct facts *facts, enum oracle_now now)
     oracle_track_set(&facts->journal->oracle.serializable, journal_now(facts->journal), now, set);
 }
 
-/* True if a member of an earlier cluster epoch still runs. It may answer requests from the data of
- * that epoch. */
-static bool two_histories(const struct journal *journal)
-{
-    for (size_t i = 0; i < journal->member_count; i++) {
-        if (journal->members[i].running && journal->members[i].epoch != epoch_newest(journal)) {
-            return true;
-        }
-    }
-    return false;
-}
-
 /* True if the disk of a running member has a fault in force or damaged data. */
 static bool some_disk_is_bad(const struct journal *journal)
 {
@@ -182,7 +170,7 @@ void facts_survey(struct facts *facts)
     }
     enum oracle_now before = journal->oracle.writes.now;
     struct oracle_answer answer = oracle_judge(view, journal->oracle.writes.set);
-    if (two_histories(journal)) {
+    if (epochs_overlap(journal)) {
         answer = (struct oracle_answer){ORACLE_UNSURE, ORACLE_UNSURE, 0};
     }
     if (journal->bad_link_count > 0 || some_disk_is_bad(journal) || is_strained(facts)) {

@@ -93,7 +93,8 @@ static size_t leader_of(const struct journal *journal, const struct member_view 
     size_t leader = m->leader != 0 ? journal_find_member(journal, m->leader) : SIZE_MAX;
     bool leads = leader != SIZE_MAX && journal->members[leader].running &&
                  journal->members[leader].role == OBS_LEADER &&
-                 journal->members[leader].term == m->term;
+                 journal->members[leader].term == m->term &&
+                 journal->members[leader].epoch == m->epoch;
     return leads ? leader : ORACLE_NOBODY;
 }
 
@@ -246,6 +247,9 @@ void facts_look(struct facts *facts, bool faults)
     if (p.writes == ORACLE_SOUND && f->transfer_ns > journal_now(facts->journal)) {
         p = (struct oracle_present){ORACLE_UNSURE, ORACLE_NOBODY, 0};
         facts_due_at(facts, f->transfer_ns);
+    }
+    if (p.writes == ORACLE_NEVER && epochs_overlap(facts->journal)) {
+        p = (struct oracle_present){ORACLE_UNSURE, ORACLE_NOBODY, 0}; /* the other may serve */
     }
     note_answer(facts, p);
     prompt_update(facts);

@@ -97,6 +97,80 @@ struct check *check_fork(struct check *from, member_id_t survivor, index_t kept,
     return c;
 }
 
+struct check *check_split(struct check *from, index_t kept)
+{
+    return check_fork(from, 0, kept, 0);
+}
+
+void check_forget_state(struct check *c, index_t index)
+{
+    if (index > 0 && index <= c->outcome_count) {
+        c->outcomes[index - 1].by = NULL;
+    }
+}
+
+index_t check_common(const struct check *c, const struct check_place *place)
+{
+    const struct member *m = place->member;
+    index_t index = m != NULL ? member_last(m) : 0;
+    index = index < c->committed_count ? index : c->committed_count;
+    while (index > 0 && index > m->base && cell_at(m, index).chain != 0 &&
+           c->committed[index - 1].chain != 0 &&
+           cell_at(m, index).chain != c->committed[index - 1].chain) {
+        index--;
+    }
+    return index;
+}
+
+/* Adds the entries of the member's log to those of their terms, if no other member has. */
+static void adopt_entries(struct check *c, const struct member *m)
+{
+    for (index_t i = m->base + 1; i <= member_last(m); i++) {
+        struct cell cell = cell_at(m, i);
+        struct term_log *log = cell.chain != 0 ? term_log_at(c, cell.term, true) : NULL;
+        if (log != NULL && (log->count == 0 || i == log->first + log->count)) {
+            log->first = log->count == 0 ? i : log->first;
+            log->chains =
+                array_room(c->mem, log->chains, log->count, &log->cap, sizeof(*log->chains));
+            log->chains[log->count++] = cell.chain;
+        }
+    }
+}
+
+static struct ballots copy_ballots(struct mem *mem, const struct ballots *from)
+{
+    return (struct ballots){copy_items(mem, from->items, from->count, sizeof(*from->items)),
+                            from->count, from->count + 1};
+}
+
+void check_adopt(struct check_place *to, struct check_place *from)
+{
+    struct check *c = to->check;
+    const struct member *old = from->member;
+    struct member *m = mem_alloc(c->mem, sizeof(*m));
+    *m = *old;
+    m->place = to;
+    m->said = copy_ballots(c->mem, &old->said);
+    m->durable_votes = copy_ballots(c->mem, &old->durable_votes);
+    m->shared = 0;
+    m->cap = m->count + 1;
+    m->cells = mem_alloc(c->mem, m->cap * sizeof(*m->cells));
+    for (size_t i = 0; i < m->count; i++) {
+        m->cells[i] = cell_at(old, m->base + 1 + i);
+    }
+    m->config = NULL;
+    for (size_t i = 0; i < c->config_count && old->config != NULL; i++) {
+        m->config = c->configs[i]->index == old->config->index ? c->configs[i] : m->config;
+    }
+    m->copy = check_member_find(c, m->id);
+    list_push_back(&c->members, &m->link);
+    (void)map_put(c->by_id, m->id, m);
+    to->member = m;
+    adopt_entries(c, m);
+    check_ended(from);
+    check_amnesia(from);
+}
+
 void check_decreed(struct check *c, const struct member *m)
 {
     while (c->committed_count < c->decreed_last && c->committed_count < member_last(m)) {

@@ -9,9 +9,9 @@ void judge_exit(struct journal *journal, const struct member_view *m, bool expec
 {
     int code = m->exit_code;
     const char *why = logged_last(journal->mem, m, PRINTED_LINES);
-    /* A random fault may replace a member's disk by an empty one, or start another member with a
-     * copy of its directory. The other members then refuse the member. */
-    bool refused = journal->draws && (m->wiped || journal->members[m->index].copied);
+    /* The other members refuse one whose disk was replaced, until it has served. A random fault may
+     * also start another member with a copy of its directory. */
+    bool refused = journal->draws ? m->wiped || m->copied : m->wiped && *why != '\0';
     bool explained = refused || (*why != '\0' && m->disk_explains_end);
     if (code == 0 || expected) {
         rule_held(journal, RULE_NODE_EXIT);

@@ -29,10 +29,12 @@ void deadline_check(struct service_judges *judges)
     for (size_t i = 0; i < judges->accepted.count; i++) {
         struct accepted *a = &judges->accepted.items[i];
         if (journal_now(judges->journal) - a->call_ns > a->delay_ns && !a->extended) {
-            a->delay_ns += facts_deletion_ns(judges->facts, a->call_ns);
+            a->delay_ns += facts_deletion_ns(judges->facts, a->call_ns) +
+                           (a->needs_level ? judges->facts->limits.level_ns : 0);
             a->extended = true;
             if (journal_now(judges->journal) - a->call_ns <= a->delay_ns) {
-                rule_excused(judges->journal, RULE_WRITE_DEADLINE, EXCUSE_LARGE_DELETION);
+                rule_excused(judges->journal, RULE_WRITE_DEADLINE,
+                             a->needs_level ? EXCUSE_FEATURE_LEVEL : EXCUSE_LARGE_DELETION);
             }
         }
         if (journal_now(judges->journal) - a->call_ns > a->delay_ns) {
@@ -113,6 +115,8 @@ void deadline_observed(struct service_judges *judges, const struct member_view *
                               .call_ns = now_ns,
                               .delay_ns = leader->delay_ns,
                               .end_ns = now_ns + e->request.left_ns,
-                              .set = leader->track.set};
+                              .set = leader->track.set,
+                              .needs_level = !judges->journal->epochs.items[m->epoch].complete &&
+                                             strcmp(e->request.method, "Txn") == 0};
     }
 }

@@ -99,14 +99,16 @@ static int64_t transfer_ns(struct waiting *w, const struct call *call)
     return limits_carry_ns(w->limits, w->bytes);
 }
 
-/* True if the member ran and knew no leader from `from_ns` until its own election in this term. It
+/* True if the member ran and knew no leader from `from_ns` until its own election for this time. It
  * keeps the requests of that time and proposes them then. */
-static bool kept_until_elected(const struct journal *journal, size_t member, term_t term,
-                               int64_t from_ns)
+static bool kept_until_elected(const struct journal *journal, size_t member,
+                               const struct prompt_time *time, int64_t from_ns)
 {
+    term_t term = time->term;
     for (size_t i = journal->roles.count; i-- > 0;) {
         const struct role_change *change = &journal->roles.items[i];
-        if (change->member != member || change->term > term) {
+        /* A later term may come earlier, if the member's disk was replaced since. */
+        if (change->member != member || (change->term > term && change->time_ns > time->from_ns)) {
             continue;
         }
         bool elected = change->role == OBS_LEADER && change->term == term;
@@ -157,10 +159,10 @@ static int64_t missed_when_prompt(struct waiting *w, const struct call *call, si
     if (call->end_ns <= due_ns || due_ns >= time->to_ns || due_ns >= w->journal->end_ns) {
         return NOT_YET_NS;
     }
-    bool kept = call->sent_ns >= free_ns ||
-                (time->leader == member &&
-                 (call->sent_ns >= time->from_ns ||
-                  kept_until_elected(w->journal, member, time->term, call->sent_ns)));
+    bool kept =
+        call->sent_ns >= free_ns ||
+        (time->leader == member && (call->sent_ns >= time->from_ns ||
+                                    kept_until_elected(w->journal, member, time, call->sent_ns)));
     return kept ? due_ns : NOT_YET_NS;
 }
 

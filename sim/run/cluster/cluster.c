@@ -9,6 +9,8 @@
 static void on_event(struct observer *observer, const struct obs_event *e)
 {
     struct member *m = container_of(observer, struct member, observer);
+    /* The member of another cluster cannot serve, unless it is forced to. */
+    m->view->foreign = m->view->foreign && e->kind != OBS_EPOCH;
     if (!m->view->foreign && !m->cluster->detached) {
         m->cluster->observed(m->cluster, m, e);
     }
@@ -24,6 +26,7 @@ static void member_init(struct cluster *cluster, size_t i, const struct member_s
     *m->view = (struct member_view){.spec = spec, .index = i, .last_lines = ""};
     m->data = "data";
     m->start_ns = NOT_PLANNED_NS;
+    m->source = SIZE_MAX;
     m->observer.event = on_event;
     if (spec->listed) {
         const char *token = member_flag(spec, cluster->flags, "initial-cluster-token");

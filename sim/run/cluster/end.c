@@ -67,6 +67,8 @@ void member_replace_disk(struct member *m, const struct image *image)
     machine_disk_load(m->host, image);
     m->view->wiped = true;
     m->view->foreign = false;
+    m->loaded_ns = cluster_now(m->cluster);
+    m->source = SIZE_MAX;
     m->data_id = image != NULL ? UINT64_MAX : 0;
     /* What the earlier disk has lost says nothing about this one. */
     m->view->on_damaged_disk = false;
@@ -96,6 +98,7 @@ void member_copy_disk(struct member *m, struct machine *from)
 void member_copy_member(struct member *m, const struct member *from)
 {
     member_copy_disk(m, from->host);
+    member_disk_came_from(m, from, cluster_now(m->cluster));
     m->view->foreign = from->view->foreign;
 }
 

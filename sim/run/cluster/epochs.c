@@ -1,6 +1,5 @@
-/* Cluster epochs. --force-new-cluster and a restored backup may rightly lose committed entries:
- * they begin a new epoch, which continues the log of the surviving member. All checks apply within
- * one epoch. */
+/* The cluster epochs of a run, and which of them is the current one. All checks apply within one
+ * epoch. lineage.c decides to which one a member belongs. */
 #include "impl.h"
 
 static bool survives(void *disk, const char *path, uint64_t offset, uint64_t len)
@@ -34,74 +33,122 @@ void epochs_fini(struct cluster *cluster)
     cluster->journal->epochs.count = 0;
 }
 
-static size_t find(const struct cluster *cluster, uint64_t id)
+static void make_current(struct cluster *cluster, size_t index)
 {
-    for (size_t i = 0; i < cluster->journal->epochs.count; i++) {
-        if (cluster->journal->epochs.items[i].id == id) {
-            return i;
-        }
-    }
-    return SIZE_MAX;
-}
-
-static void begin(struct member *m, const struct obs_event *e)
-{
-    struct cluster *cluster = m->cluster;
-    size_t parent = find(cluster, e->epoch.parent);
-    struct epoch *epoch = PUSH(cluster, cluster->journal->epochs);
-    epoch->id = e->epoch.epoch;
-    /* If no member has reported the parent epoch, the epoch to which the member last belonged is
-     * taken as the parent. */
-    epoch->parent = parent == SIZE_MAX ? m->view->epoch : parent;
-    epoch->member = m->index;
-    epoch->time_ns = cluster_now(cluster);
-    epoch->kept = e->epoch.kept;
-    epoch->check = check_fork(cluster->journal->epochs.items[epoch->parent].check, e->member,
-                              e->epoch.kept, e->epoch.last);
-    places_make(cluster, epoch);
-    /* The configuration and commit index of the old epoch do not apply to the new one. */
-    cluster->journal->newest = (struct oracle_config){0};
-    cluster->journal->commit_max = e->epoch.last;
+    struct journal *journal = cluster->journal;
+    journal->epoch = index;
+    journal->epoch_since_ns = cluster_now(cluster);
+    journal->newest = epoch_at(cluster, index)->newest;
+    journal->commit_max = epoch_at(cluster, index)->commit_max;
     cluster->changed = true;
 }
 
-static void move(struct member *m, member_id_t id, size_t epoch)
+/* True if the epoch has had a leader, and a quorum of its voters runs. */
+static bool is_alive(const struct cluster *cluster, size_t index)
+{
+    const struct epoch *epoch = epoch_at(cluster, index);
+    size_t running = 0;
+    for (size_t i = 0; i < cluster->member_count; i++) {
+        const struct member *m = &cluster->members[i];
+        running += m->view->running && !m->booting && m->view->epoch == index &&
+                   config_votes(&epoch->newest, m->view->id);
+    }
+    return epoch->led && running >= oracle_quorum(epoch->newest.voter_count);
+}
+
+/* Of the epochs that are alive, the newest forced or restored one is current, because an operator
+ * has chosen it; otherwise the oldest. While none is alive, nothing changes. */
+void epochs_choose(struct cluster *cluster)
+{
+    size_t count = cluster->journal->epochs.count;
+    size_t best = SIZE_MAX;
+    for (size_t i = 0; i < count && count > 1; i++) {
+        if (is_alive(cluster, i) && (best == SIZE_MAX || epoch_at(cluster, i)->id != 0)) {
+            best = i;
+        }
+    }
+    if (best != SIZE_MAX && best != cluster->journal->epoch) {
+        make_current(cluster, best);
+    }
+}
+
+size_t epoch_begin(struct member *m, struct epoch epoch)
+{
+    struct cluster *cluster = m->cluster;
+    size_t index = cluster->journal->epochs.count;
+    epoch.member = m->index;
+    epoch.time_ns = cluster_now(cluster);
+    places_make(cluster, &epoch);
+    *PUSH(cluster, cluster->journal->epochs) = epoch;
+    if (epoch.origin == EPOCH_DECREED && !is_alive(cluster, cluster->journal->epoch)) {
+        make_current(cluster, index);
+    }
+    return index;
+}
+
+void epoch_enter(struct member *m, member_id_t id, uint32_t log, size_t epoch)
 {
     struct cluster *cluster = m->cluster;
     m->view->epoch = epoch;
     m->epoch_id = id;
+    if (cluster->journal->epochs.count > 1 && !m->view->published) {
+        m->fetch_target = epoch_at(cluster, epoch)->commit_max;
+        m->view->fetching = m->view->applied < m->fetch_target;
+    }
     *PUSH(cluster, cluster->journal->epoch_moves) =
-        (struct epoch_move){id, m->index, cluster_now(cluster), epoch};
+        (struct epoch_move){id, m->index, m->started_ns, epoch, log};
     cluster->changed = true;
 }
 
-void epoch_route(struct member *m, const struct obs_event *e)
+static void note_published(const struct member *m, struct epoch *epoch)
+{
+    epoch->served_ns = epoch->served ? epoch->served_ns : cluster_now(m->cluster);
+    epoch->served = true;
+    epoch->published |= bit(m->index);
+    epoch->complete =
+        epoch->complete || (size_t)__builtin_popcountll(epoch->published) >=
+                               epoch->newest.voter_count + epoch->newest.learner_count;
+}
+
+void epoch_observed(struct member *m, const struct obs_event *e)
 {
     struct cluster *cluster = m->cluster;
-    if (e->member == 0) {
+    struct epoch *epoch = epoch_at(cluster, m->view->epoch);
+    switch (e->kind) {
+    case OBS_COMMIT:
+        epoch->commit_max =
+            e->commit.index > epoch->commit_max ? e->commit.index : epoch->commit_max;
+        break;
+    case OBS_APPLY:
+    case OBS_SNAPSHOT:
+        epoch->revision = m->view->revision > epoch->revision ? m->view->revision : epoch->revision;
         return;
-    }
-    if (e->kind == OBS_EPOCH) {
-        if (find(cluster, e->epoch.epoch) == SIZE_MAX) {
-            begin(m, e);
+    case OBS_CONFIG:
+        if (m->view->config.index >= epoch->newest.index) {
+            epoch->newest = m->view->config;
         }
-        if (m->view->epoch != find(cluster, e->epoch.epoch) || m->epoch_id != e->member) {
-            move(m, e->member, find(cluster, e->epoch.epoch));
-        }
-        return;
+        break;
+    case OBS_ROLE: epoch->led = epoch->led || e->role.leader != 0; break;
+    case OBS_PUBLISHED: note_published(m, epoch); return;
+    default: return;
     }
-    if (m->epoch_id == e->member) {
-        return;
-    }
-    /* An unknown member ID belongs to the newest epoch whose configurations contain it. */
-    size_t epoch = cluster->journal->epochs.count - 1;
-    for (size_t i = cluster->journal->epochs.count; i > 0; i--) {
-        if (check_names(cluster->journal->epochs.items[i - 1].check, e->member)) {
-            epoch = i - 1;
-            break;
+    if (m->view->epoch == cluster->journal->epoch) {
+        cluster->journal->commit_max = epoch->commit_max;
+        if (e->kind == OBS_CONFIG) {
+            cluster->journal->newest = epoch->newest;
         }
     }
-    move(m, e->member, epoch);
+    if (e->kind != OBS_COMMIT) {
+        epochs_choose(cluster);
+    }
+}
+
+void member_disk_came_from(struct member *m, const struct member *from, int64_t time_ns)
+{
+    /* A disk that has not been used since it was loaded is still that of its own source. */
+    bool unused = from != m && from->started_ns < from->loaded_ns && time_ns >= from->loaded_ns;
+    m->source = unused ? from->source : from->index;
+    m->source_ns = unused ? from->source_ns : time_ns;
 }
 
 void member_check_ended(struct member *m)

@@ -18,9 +18,36 @@ void member_join_newest(struct member *m);
 /* epochs.c: cluster epochs */
 void epochs_init(struct cluster *cluster);
 void epochs_fini(struct cluster *cluster);
+static inline struct epoch *epoch_at(const struct cluster *cluster, size_t index)
+{
+    return &cluster->journal->epochs.items[index];
+}
+/* Adds an epoch that the member begins, and returns its index. `epoch` has the check, the origin
+ * and the IDs. */
+size_t epoch_begin(struct member *m, struct epoch epoch);
+/* Records that the process of the member, which has this ID and log, belongs to the epoch. */
+void epoch_enter(struct member *m, member_id_t id, uint32_t log, size_t epoch);
+/* Chooses the current epoch. To be called when a member has ended, or its epoch has changed. */
+void epochs_choose(struct cluster *cluster);
+/* Updates the member's epoch after one of its events. */
+void epoch_observed(struct member *m, const struct obs_event *e);
+
+/* backups.c */
+/* Returns the command that has restored the member's data directory; NULL: there is none. */
+const struct backup_command *backup_restored_for(const struct member *m);
+/* Returns the epoch of the backup from which that was restored. */
+size_t backup_epoch(const struct member *m);
+
+/* lineage.c */
 /* Assigns the member to a cluster epoch, and creates the epoch if this event begins it. To be
  * called with each event of a member before the event is checked. */
 void epoch_route(struct member *m, const struct obs_event *e);
+/* Assigns a member that will only be polled, by its disk and the values of these flags. To be
+ * called when its process has started. epoch_guess_failed follows if it ends before it has created
+ * a log. */
+void epoch_guess(struct member *m, const char *state, const char *token,
+                 const char *initial_cluster);
+void epoch_guess_failed(struct member *m);
 
 /* observe.c: the `message` of a member's struct task_start. */
 void member_message(struct observer *observer, const struct etcd_message *message, bool sent);

@@ -29,7 +29,7 @@ static bool others_are_undamaged(const struct cluster *cluster, size_t member, s
 }
 
 /* Tells the checks of all epochs which disks may have lost or damaged durable data, and returns the
- * member's place in the check of the newest epoch. */
+ * member's place in the check of the current epoch. */
 static const struct check_place *with_damage(struct cluster *cluster, size_t member)
 {
     const struct epoch *newest = &cluster->journal->epochs.items[epoch_newest(cluster->journal)];

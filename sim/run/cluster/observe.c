@@ -14,17 +14,17 @@ static void copy_ids(member_id_t *to, size_t *to_count, const member_id_t *from,
 /* Returns the index of the entry that created a configuration which a member got with a snapshot.
  * That entry is found among the reported configurations with the same members, at or before the
  * snapshot; if there is none, the index of the snapshot is returned. */
-static index_t made_at(const struct cluster *cluster, const struct oracle_config *config)
+static index_t made_at(const struct member *m, const struct oracle_config *config)
 {
-    const struct oracle_config *found = NULL;
-    if (cluster->journal->newest.index <= config->index &&
-        cluster->journal->newest.voter_count > 0) {
-        found = &cluster->journal->newest;
-    }
-    for (size_t i = cluster->journal->configs.count; found == NULL && i-- > 0;) {
-        if (cluster->journal->configs.items[i].config.index <= config->index &&
-            config_same_members(&cluster->journal->configs.items[i].config, config)) {
-            found = &cluster->journal->configs.items[i].config;
+    const struct journal *journal = m->cluster->journal;
+    const struct oracle_config *newest = &epoch_at(m->cluster, m->view->epoch)->newest;
+    const struct oracle_config *found =
+        newest->index <= config->index && newest->voter_count > 0 ? newest : NULL;
+    for (size_t i = journal->configs.count; found == NULL && i-- > 0;) {
+        const struct config_change *c = &journal->configs.items[i];
+        if (c->config.index <= config->index && config_same_members(&c->config, config) &&
+            epoch_of_machine(journal, c->member, c->time_ns) == m->view->epoch) {
+            found = &c->config;
         }
     }
     return found != NULL && config_same_members(found, config) ? found->index : config->index;
@@ -37,17 +37,13 @@ static void observe_config(struct member *m, const struct obs_event *e)
     copy_ids(config.voters, &config.voter_count, e->config.voters, e->config.voter_count);
     copy_ids(config.learners, &config.learner_count, e->config.learners, e->config.learner_count);
     if (e->config.restored) {
-        config.index = made_at(cluster, &config);
+        config.index = made_at(m, &config);
     }
     bool same = config_same_members(&config, &m->view->config);
     m->view->config = config;
     if (config.index > m->seen.index) {
         m->seen_before = m->seen;
         m->seen = config;
-    }
-    if (m->view->epoch == epoch_newest(cluster->journal) &&
-        config.index >= cluster->journal->newest.index) {
-        cluster->journal->newest = config;
     }
     cluster->changed = true;
     if (!same) {
@@ -208,13 +204,7 @@ const struct check_violation *cluster_observe(struct member *m, const struct obs
         break;
     case OBS_APPEND: observe_append(m, e); break;
     case OBS_TRUNCATE: observe_truncate(m, e->truncate.index); break;
-    case OBS_COMMIT:
-        m->view->commit = e->commit.index;
-        if (m->view->epoch == epoch_newest(cluster->journal) &&
-            m->view->commit > cluster->journal->commit_max) {
-            cluster->journal->commit_max = m->view->commit;
-        }
-        break;
+    case OBS_COMMIT: m->view->commit = e->commit.index; break;
     case OBS_APPLY:
         observe_applied(m, e->apply.index, e->apply.state_hash, e->apply.revision);
         break;
@@ -233,5 +223,6 @@ const struct check_violation *cluster_observe(struct member *m, const struct obs
         break;
     default: break;
     }
+    epoch_observed(m, e);
     return violation;
 }

@@ -98,6 +98,8 @@ static void reset(struct member *m)
     }
     m->view->running = true;
     m->booting = true;
+    m->begun = (struct obs_event){0};
+    m->started_ns = cluster_now(m->cluster);
     m->view->ever_started = true;
     m->start_ns = NOT_PLANNED_NS;
     m->view->stopping = false;
@@ -128,6 +130,9 @@ static void on_ended(struct task *node, void *data)
     if (m->cluster->detached) {
         return;
     }
+    if (!m->cluster->platform->reports_all_events && m->booting && !m->view->stopping) {
+        epoch_guess_failed(m);
+    }
     m->view->running = false;
     m->booting = false;
     m->view->paused = false;
@@ -136,6 +141,7 @@ static void on_ended(struct task *node, void *data)
     m->view->id = member_is_new(m) ? m->added_id : m->view->id;
     m->cluster->changed = true;
     member_check_ended(m);
+    epochs_choose(m->cluster);
     m->cluster->ended(m->cluster, m);
 }
 
@@ -165,6 +171,19 @@ static bool command_has(const struct command *c, const char *variable)
         found = *flag == '\0' && *rest == '\0';
     }
     return found;
+}
+
+/* Returns the value of a flag, which a member that was added may have from this variable. */
+static const char *setting_of(const struct member *m, const struct command *c, const char *name,
+                              const char *variable, const char *otherwise)
+{
+    for (size_t i = 0; i < m->setting_count && m->view->added; i++) {
+        otherwise = strcmp(m->settings[i].name, variable) == 0 ? m->settings[i].value : otherwise;
+    }
+    for (size_t i = 0; i < c->count; i++) {
+        otherwise = strcmp(c->names[i], name) == 0 ? c->values[i] : otherwise;
+    }
+    return otherwise;
 }
 
 bool member_start(struct member *m, const struct flag_list *own)
@@ -202,13 +221,19 @@ bool member_start(struct member *m, const struct flag_list *own)
                                      .ended = on_ended,
                                      .data = m};
     bool started = task_start(m->node, &start);
+    if (started) {
+        reset(m);
+    }
+    if (started && !m->cluster->platform->reports_all_events) {
+        epoch_guess(m,
+                    setting_of(m, &c, "initial-cluster-state", "ETCD_INITIAL_CLUSTER_STATE", "new"),
+                    setting_of(m, &c, "initial-cluster-token", "", "etcd-cluster"),
+                    setting_of(m, &c, "initial-cluster", "ETCD_INITIAL_CLUSTER", ""));
+    }
     for (size_t i = 0; i < c.count; i++) {
         buf_fini(&texts[i]);
     }
     buf_fini(&initial_cluster);
     buf_fini(&listen);
-    if (started) {
-        reset(m);
-    }
     return started;
 }

@@ -134,6 +134,8 @@ static void prepare_dir(struct timeline *t, struct member *m, const struct actio
         } else {
             member_replace_disk(m, t->steps[a->dir_of].image);
         }
+        member_disk_came_from(m, &t->members[t->s->steps[a->dir_of].action.who.items[0].member],
+                              t->journal->steps[a->dir_of].fired_ns);
         m->view->foreign = t->steps[a->dir_of].image_is_foreign;
         break;
     case DIR_FOREIGN: member_load_foreign(m, foreign_dir(t)); break;

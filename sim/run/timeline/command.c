@@ -220,6 +220,9 @@ void ctl_do(struct timeline *t, size_t index)
                                      .ended = on_ended,
                                      .data = st};
     st->client = client;
+    if (runs) {
+        cluster_note_command(&t->cluster, &st->line, words, count, host, client);
+    }
     st->node = task_new(host, name);
     uint64_t via = ctl->via.count > 0 ? whos_resolve(t, &ctl->via) : ctl_default_members(t);
     if (!cluster_start_command(&t->cluster, st->node, via, start)) {

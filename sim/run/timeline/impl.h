@@ -30,6 +30,8 @@ void members_make(struct timeline *t);
 /* member_events.c */
 void timeline_violated(struct cluster *cluster, const struct check_violation *v);
 void timeline_observed(struct cluster *cluster, struct member *m, const struct obs_event *e);
+/* Shows that the member has begun the cluster epoch with this index. */
+void epoch_tell(struct timeline *t, const struct member *m, size_t index);
 void role_record(struct timeline *t, struct member *m, bool down);
 /* Passes an event that a member reported to the cluster, and records a failure if the event breaks
  * a safety rule. */

@@ -54,7 +54,11 @@ bool timeline_start_member(struct timeline *t, struct member *m, const struct ac
         add_flag(t, &flags, action->flags.items[i].name, action->flags.items[i].value);
     }
     disk_starts(t, m);
+    size_t epochs = t->journal->epochs.count;
     bool started = member_start(m, &flags);
+    if (t->journal->epochs.count > epochs) {
+        epoch_tell(t, m, epochs);
+    }
     t->changed = t->changed || started;
     return started;
 }

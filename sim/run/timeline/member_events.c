@@ -95,21 +95,21 @@ static void observe_config(struct timeline *t, struct member *m, const struct ob
     }
 }
 
-static void observe_epoch(struct timeline *t, struct member *m, const struct obs_event *e)
+void epoch_tell(struct timeline *t, const struct member *m, size_t index)
 {
-    size_t known = t->journal->epochs.count;
-    struct buf lost;
-    checks_observe(t, m, e);
-    if (t->journal->epochs.count == known) {
-        return;
+    const struct epoch *epoch = &t->journal->epochs.items[index];
+    struct buf text = {.mem = t->mem};
+    if (epoch->origin == EPOCH_FOUNDED) {
+        buf_add_str(&text, "founds another cluster");
+    } else if (epoch->origin == EPOCH_REWOUND) {
+        buf_add_str(&text, "begins a new cluster epoch: a quorum has emptied disks or old copies");
+    } else {
+        buf_printf(&text, "begins a new cluster epoch after entry %llu; lost: ",
+                   (unsigned long long)epoch->kept);
+        epoch_words_lost(t->journal, index, &text);
     }
+    journal_add_row(t->journal, ROW_PLAIN, m->spec->name, buf_cstr(&text));
     t->changed = true;
-    buf_init(&lost, t->mem);
-    epoch_words_lost(t->journal, known, &lost);
-    journal_add_row(
-        t->journal, ROW_PLAIN, m->spec->name,
-        journal_text(t->journal, "begins a new cluster epoch after entry %llu; lost: %s",
-                     (unsigned long long)t->journal->epochs.items[known].kept, buf_cstr(&lost)));
 }
 
 static void tell_boot(struct timeline *t, struct member *m, const struct obs_event *e)
@@ -171,7 +171,6 @@ void timeline_observed(struct cluster *cluster, struct member *m, const struct o
     switch (e->kind) {
     case OBS_ROLE: observe_role(t, m, e); break;
     case OBS_CONFIG: observe_config(t, m, e); break;
-    case OBS_EPOCH: observe_epoch(t, m, e); break;
     default: checks_observe(t, m, e); break;
     }
     t->events->member_reported(t->listener, m, e);
@@ -205,7 +204,11 @@ void checks_observe(struct timeline *t, struct member *m, const struct obs_event
         *PUSH(t, t->journal->boots) = (struct boot_seen){
             m->spec->name, event->member, journal_time(t->journal, journal_now(t->journal))};
     }
+    size_t epochs = t->journal->epochs.count;
     const struct check_violation *v = cluster_observe(m, event);
+    if (t->journal->epochs.count > epochs) {
+        epoch_tell(t, m, epochs);
+    }
     if (v != NULL) {
         timeline_violated(&t->cluster, v);
     }

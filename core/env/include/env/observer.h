@@ -77,6 +77,9 @@ struct obs_event {
             index_t last;
             index_t commit;
             bool learner;
+            uint64_t cluster; /* the cluster ID; 0: not known */
+            uint32_t log;     /* the log ID, which a copy of the directory has too; 0: not known */
+            bool founds;      /* the log is new, and begins with the first entries of a cluster */
         } boot;
         struct {
             int code;

@@ -66,10 +66,13 @@ struct journal {
     /* What members have reported. The cluster writes it. */
     struct member_view members[SCENARIO_MEMBERS_MAX]; /* in the order of the scenario */
     size_t member_count;
-    index_t commit_max;          /* the highest commit index in the newest epoch */
-    struct oracle_config newest; /* the newest configuration in the newest epoch */
+    index_t commit_max;          /* the highest commit index in the current epoch */
+    struct oracle_config newest; /* the newest configuration in the current epoch */
     ARRAY(struct config_change) configs;
     ARRAY(struct epoch) epochs;
+    /* The current epoch: the one that `leader`, the oracle and the settle phase mean. */
+    size_t epoch;
+    int64_t epoch_since_ns;
     ARRAY(struct epoch_move) epoch_moves;
     ARRAY(struct role_change) roles;
     ARRAY(struct boot_seen) boots;
@@ -102,7 +105,7 @@ struct journal {
 
 static inline size_t epoch_newest(const struct journal *journal)
 {
-    return journal->epochs.count - 1;
+    return journal->epoch;
 }
 
 static inline int64_t journal_now(const struct journal *journal)

@@ -74,37 +74,59 @@ struct config_change {
     struct oracle_config config;
 };
 
-/* A cluster epoch: the first one, or one that a member began without the consent of a quorum. The
- * safety rules apply within each epoch. */
+enum epoch_origin {
+    EPOCH_FOUNDED, /* members with empty disks have created a cluster */
+    EPOCH_DECREED, /* by --force-new-cluster, or from a backup */
+    /* A quorum with emptied disks or old copies has begun to elect a leader. It has the IDs of the
+     * epoch that it has left. */
+    EPOCH_REWOUND
+};
+
+/* A cluster epoch: the first one, or one that members began without the consent of a quorum. Each
+ * is a cluster of its own, within which the safety rules apply. */
 struct epoch {
-    uint64_t id; /* ID of the epoch, as reported by members; 0: the first epoch */
-    /* index of the epoch that this one continues; the first epoch has its own index */
+    enum epoch_origin origin;
+    uint64_t cluster; /* the cluster ID, or for polled members a hash of their flags; 0: unknown */
+    uint64_t id;      /* ID of the epoch, as reported by members; 0: never forced or restored */
+    /* index of the epoch that this one continues, or beside which it was founded; the first epoch
+     * has its own index */
     size_t parent;
     size_t member; /* index of the member that began the epoch; SIZE_MAX: the first epoch */
     int64_t time_ns;
-    index_t kept; /* entries up to this index are the same as in the parent epoch */
+    index_t kept;        /* entries up to this index are the same as in the parent epoch */
+    revision_t bump;     /* what `snapshot restore` has added to the revision after `kept` */
+    revision_t revision; /* the highest that a member has reported */
+    bool led;            /* true once it has had a leader */
+    bool served;         /* true once a member has served clients */
+    int64_t served_ns;   /* since when */
+    uint64_t published;  /* the members that have served clients; bit i is member i */
+    bool complete;       /* true once all members of a configuration have */
+    index_t commit_max;
+    struct oracle_config newest;
     struct check *check;
     struct check_place *places[SCENARIO_MEMBERS_MAX];
     uint64_t seen; /* how many violations cluster_observe has already returned */
 };
 
-/* Records that a member belongs to an epoch from time_ns on. */
+/* Records the epoch of a member's process, which started at time_ns. */
 struct epoch_move {
     member_id_t member;
     size_t index; /* index in cluster.members */
     int64_t time_ns;
     size_t epoch;
+    uint32_t log; /* the ID of its log; 0: not known */
 };
 
 /* members.c */
-/* Returns the index of the member with this ID; SIZE_MAX: none. */
+/* Returns the index of the member with this ID, if possible one of the current epoch; SIZE_MAX:
+ * none. */
 size_t journal_find_member(const struct journal *journal, member_id_t id);
 /* Like journal_find_member, but also finds members by IDs that they had before they were added
  * again. */
 size_t journal_find_ever(const struct journal *journal, member_id_t id);
 /* Returns the index of the member to which a client connects with this endpoint; SIZE_MAX: none. */
 size_t journal_find_endpoint(const struct journal *journal, const char *endpoint);
-/* Returns the running member of the newest epoch with the role of leader and the highest term;
+/* Returns the running member of the current epoch with the role of leader and the highest term;
  * SIZE_MAX: there is none. */
 size_t journal_leader(const struct journal *journal);
 /* Returns the set of running members; bit i is member i. */
@@ -123,9 +145,16 @@ const char *member_flag(const struct member_spec *spec, const struct flag_list *
 /* Returns the index of the epoch to which a member belonged at an engine time, for instance when it
  * answered a request. */
 size_t epoch_of_answer(const struct journal *journal, member_id_t member, int64_t time_ns);
-/* Returns the last revision up to which an epoch has the same writes as `other`, from which it
- * descends; INT64_MAX if both are the same epoch, 0 if it does not descend from `other`. */
-revision_t epoch_shares(const struct journal *journal, size_t epoch, size_t other);
+/* The same for the process that ran on the machine of member `index`. */
+size_t epoch_of_machine(const struct journal *journal, size_t index, int64_t time_ns);
+/* Returns the last revision up to which an epoch has the same writes as its parent; 0: it was
+ * founded, or that is not known. */
+revision_t epoch_shared(const struct journal *journal, size_t epoch);
+/* True if a member of another epoch than the current one runs. It may answer requests. */
+bool epochs_overlap(const struct journal *journal);
+/* Returns an earlier epoch that has acknowledged a write or a linearizable read after this one
+ * began to serve, if this one has acknowledged any; otherwise SIZE_MAX. */
+size_t epoch_rival(const struct journal *journal, size_t epoch);
 /* epoch_lost returns the number of writes of the parent epoch that this epoch does not have.
  * epoch_words_lost appends the same in words: "7 writes (revisions 5 to 11)". */
 uint64_t epoch_lost(const struct journal *journal, size_t epoch);

@@ -29,6 +29,7 @@
     X(STEP_DOWN, "step-down", "a slow leader without a quorum was not held to its time")         \
     X(EXIT, "exit", "a member ended with an error that a fault can explain")                     \
     X(NOT_JUDGED, "not-judged", "a rule was not judged, because the run lacks its precondition") \
+    X(SPLIT_BRAIN, "split-brain", "two clusters served side by side")                            \
     X(SETTLE, "settle", "no progress was demanded after the timeline")
 
 enum caveat_kind {

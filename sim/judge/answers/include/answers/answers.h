@@ -27,9 +27,10 @@ struct answers_epoch {
     size_t parent;
     int64_t kept; /* last revision that it shares with its parent; negative: not known */
     int64_t began_ns;
+    int64_t bump; /* its first state has the revision `kept` + `bump`, and is compacted there */
 };
 
-/* A time in which the newest epoch had one leader and no faults, so that leases had to expire. */
+/* A time in which the current epoch had one leader and no faults, so that leases had to expire. */
 struct answers_calm {
     int64_t from_ns;
     int64_t to_ns;
@@ -70,8 +71,10 @@ struct answers_facts {
     size_t calm_count;
     const struct answers_epoch *epochs; /* the fields of the first one are not used */
     size_t epoch_count;
+    size_t later_epochs;      /* how many come after the one that was current at the end */
+    int64_t current_since_ns; /* when that one became current */
 
-    /* Returns the epoch of the server that answered at this time; SIZE_MAX if it is not known.
+    /* Returns the epoch of the server that got a call at this time; SIZE_MAX if it is not known.
      * `member` is 0 if the answer has no header. Needed if there are several epochs. */
     size_t (*epoch_of)(const void *data, uint64_t member, const char *endpoint, int64_t time_ns);
     /* Returns how much of its remaining time a lease may lose by faults of clocks. NULL: 0. */

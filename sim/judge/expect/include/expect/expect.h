@@ -23,6 +23,7 @@ void judge_figures(const struct facts *facts);
 /* Compares the writes that each new epoch lacks with `expect: {lost: …}`. Without this expectation
  * no write may be lost. */
 void judge_lost_writes(const struct facts *facts);
+void judge_split_brain(const struct facts *facts);
 
 /* vacuous.c */
 void judge_missed_faults(const struct facts *facts);

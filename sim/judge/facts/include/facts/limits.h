@@ -35,6 +35,7 @@ struct limits {
     int64_t step_down_ns; /* a leader that hears no quorum steps down */
     int64_t hand_over_ns; /* a transfer to a voter without faults succeeds */
     int64_t transfer_ns;  /* a leader gives up a transfer (thesis 3.10) */
+    int64_t level_ns; /* a new cluster has a feature level, although a member was never started */
 
     /* Leases (core/server/lease/leases.c) */
     /* A leader does not notice a shorter jump of its clock, and leases outlive one. It counts no

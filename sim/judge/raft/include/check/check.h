@@ -92,6 +92,16 @@ const struct check_violation *check_violation(const struct check *check, size_t 
 struct check *check_fork(struct check *from, member_id_t survivor, index_t kept, index_t last);
 /* True if the member has reported an event, or if a known configuration contains it. */
 bool check_names(const struct check *check, member_id_t id);
+/* Forgets the state after the entry at `index`, because a restore has changed its revision. */
+void check_forget_state(struct check *check, index_t index);
+/* Returns the last index up to which the log of the place's member has the entries that `check`
+ * knows as committed. The place may be one of another check. */
+index_t check_common(const struct check *check, const struct check_place *place);
+/* Starts the check of members that go on alone, and know the entries through `kept` as committed.
+ * The caller adds places, and moves the members there with check_adopt. */
+struct check *check_split(struct check *from, index_t kept);
+/* Moves the running member of `from` to the place of the same machine in another check. */
+void check_adopt(struct check_place *to, struct check_place *from);
 /* Returns the newest known revision of the committed entries up to `index`; 0 if none is known. */
 revision_t check_revision(const struct check *check, index_t index);
 

@@ -14,7 +14,8 @@
  *   epochs.c   cluster epochs                        command.c  quoratectl
  *   join.c     settings of members that join         tend.c     planned starts
  *   lose.c     which members can be lost             settle.c   healing, quorums, agreement
- *   listed.c   IDs of bootstrap members */
+ *   listed.c   IDs of bootstrap members              lineage.c  the epoch of a member
+ *   backups.c  of which epoch a backup is */
 #ifndef CLUSTER_CLUSTER_H
 #define CLUSTER_CLUSTER_H
 
@@ -63,8 +64,17 @@ struct member {
     /* ID of the member whose data the disk has; 0: the disk is empty; UINT64_MAX: it has a copy of
      * other data, and no process has read it yet */
     member_id_t data_id;
-    member_id_t epoch_id; /* ID of that epoch; 0: the member has not reported one */
-    bool booting;         /* the process has not reported its boot yet */
+    member_id_t epoch_id;   /* the ID with which it has entered its epoch; 0: it has entered none */
+    struct obs_event begun; /* the OBS_EPOCH of the process; zeros: it has reported none */
+    bool founds;     /* polled: the process has started as one of the first members of a cluster */
+    size_t founders; /* how many those are */
+    int64_t started_ns; /* of the process */
+    /* The disk was loaded at `loaded_ns` with what the disk of member `source` had at `source_ns`;
+     * SIZE_MAX: of no member. */
+    int64_t loaded_ns;
+    size_t source;
+    int64_t source_ns;
+    bool booting; /* the process has not reported its boot yet */
     index_t boot_commit;
     index_t fetch_target;
     int64_t start_ns; /* time at which cluster_tend starts the member; NOT_PLANNED_NS: never */
@@ -106,6 +116,15 @@ struct listed {
     bool learner;
 };
 
+/* A command `snapshot save` or `snapshot restore`. */
+struct backup_command {
+    const struct machine *host;
+    const struct call_client *client;
+    const char *file;
+    const char *dir; /* that it restores into; NULL: it does not restore */
+    revision_t bump;
+};
+
 struct cluster {
     struct journal *journal;
     struct mem *mem;
@@ -127,6 +146,7 @@ struct cluster {
      * after events of members. The user of the module sets it after faults, and clears it. */
     bool changed;
     bool detached; /* true: events and ends of members are ignored, because the run is over */
+    ARRAY(struct backup_command) backups;
     ARRAY(struct listed) list; /* the members in the last output of `member list` */
 };
 
@@ -196,13 +216,23 @@ bool member_disk_explains_end(const struct member *m);
  * cluster. Returns the first violation since the last call; NULL: none. */
 const struct check_violation *cluster_observe(struct member *m, const struct obs_event *e);
 
-/* epochs.c: cluster epochs. --force-new-cluster and a restored backup may rightly lose committed
- * entries: they begin a new epoch, which continues the log of the surviving member. ------------ */
+/* epochs.c: cluster epochs. A cluster that is founded, forced or restored beside or after another
+ * one may rightly lack committed entries, so each has its own checks. -------------------------- */
 
+/* Tells that the disk which was just loaded is the one that `from` had at this time. */
+void member_disk_came_from(struct member *m, const struct member *from, int64_t time_ns);
 /* Tell the checks of all epochs that the member's process has ended (member_check_ended), or that
  * its disk may have lost durable data (member_check_amnesia). */
 void member_check_ended(struct member *m);
 void member_check_amnesia(struct member *m);
+
+/* backups.c: from `snapshot save` to a restored member ------------------------------------------*/
+
+/* To be called with each command of a step. Its texts must live as long as the run. */
+struct ctl_line;
+void cluster_note_command(struct cluster *cluster, const struct ctl_line *line,
+                          const char *const *words, size_t count, const struct machine *host,
+                          const struct call_client *client);
 
 /* join.c: settings of a joining member, which are given to it as environment variables ----------*/
 

@@ -1,0 +1,84 @@
+/* Follows backups from `snapshot save` through `snapshot restore` to the member that starts with
+ * the result. A restored log does not tell of which cluster its backup was. */
+#include <stdlib.h>
+#include <string.h>
+
+#include "ctl/ctl.h"
+#include "impl.h"
+
+/* Returns the value of `--flag=VALUE` or `--flag VALUE`; "" if the command lacks the flag. */
+static const char *value_of(const char *const *words, size_t count, const char *flag)
+{
+    const char *value = "";
+    for (size_t i = 0; i < count; i++) {
+        const char *rest =
+            slice_starts_with(slice_str(words[i]), flag) ? words[i] + strlen(flag) : "-";
+        value = *rest == '=' ? rest + 1 : *rest == '\0' && i + 1 < count ? words[i + 1] : value;
+    }
+    return value;
+}
+
+void cluster_note_command(struct cluster *cluster, const struct ctl_line *line,
+                          const char *const *words, size_t count, const struct machine *host,
+                          const struct call_client *client)
+{
+    if (strcmp(line->name, "snapshot") != 0 || line->argument == NULL) {
+        return;
+    }
+    struct backup_command command = {.host = host, .file = line->argument, .client = client};
+    if (strcmp(line->subcommand, "restore") == 0) {
+        command.dir = value_of(words, count, "--data-dir");
+        if (*command.dir == '\0') {
+            command.dir =
+                journal_text(cluster->journal, "%s.etcd", value_of(words, count, "--name"));
+        }
+        command.bump = strtoll(value_of(words, count, "--bump-revision"), NULL, 0);
+    }
+    *PUSH(cluster, cluster->backups) = command;
+}
+
+const struct backup_command *backup_restored_for(const struct member *m)
+{
+    const struct backup_command *found = NULL;
+    for (size_t i = 0; i < m->cluster->backups.count; i++) {
+        const struct backup_command *c = &m->cluster->backups.items[i];
+        /* The directory may be spelled in another way. */
+        bool found_named = found != NULL && strcmp(found->dir, m->data) == 0;
+        found = c->dir != NULL && (!found_named || strcmp(c->dir, m->data) == 0) ? c : found;
+    }
+    return found;
+}
+
+/* Returns the call by which the command has saved a backup; NULL: it has not. */
+static const struct call *saved_by(const struct journal *journal, const struct backup_command *c)
+{
+    for (size_t i = c->client->calls_before; i < journal->calls.calls.count; i++) {
+        const struct call *call = &journal->calls.calls.items[i];
+        if (call->route->client == c->client && call->method == METHOD_SNAPSHOT &&
+            call->end == CALL_END_OK) {
+            return call;
+        }
+    }
+    return NULL;
+}
+
+size_t backup_epoch(const struct member *m)
+{
+    const struct journal *journal = m->cluster->journal;
+    const struct backup_command *restore = backup_restored_for(m);
+    const struct call *found = NULL;
+    bool named = false;
+    for (const struct backup_command *c = m->cluster->backups.items; restore != NULL && c < restore;
+         c++) {
+        const struct call *call = saved_by(journal, c);
+        bool same = c->host == restore->host && strcmp(c->file, restore->file) == 0;
+        if (call != NULL && (same || !named)) {
+            found = call;
+            named = same;
+        }
+    }
+    return found != NULL
+               ? epoch_of_machine(journal, journal_find_endpoint(journal, found->route->endpoint),
+                                  found->sent_ns)
+               : journal->epoch;
+}

@@ -65,11 +65,11 @@ static int tell_rules(const struct merge *m, struct store *store, struct mem *me
         return ERR_IO;
     }
     if (rules->uncounted_runs > 0) {
-        cmd_warn("%llu runs are not counted: they were stored without `campaign --rules`",
+        cmd_warn("runs that were stored without `campaign --rules` are not counted: %llu",
                  (unsigned long long)rules->uncounted_runs);
     }
     if (rules->unknown_rows > 0) {
-        cmd_warn("%llu rows are not counted: their rules or excuses are those of another build",
+        cmd_warn("rows with the rules or excuses of another build are not counted: %llu",
                  (unsigned long long)rules->unknown_rows);
     }
     if (!m->json) {

@@ -160,7 +160,7 @@ static void test_sums_are_the_same_for_any_workers_and_shards(void **state)
                      0);
     assert_int_equal(quorate("campaign sums.yaml --seeds 6..6 --db c.db"), 0);
     assert_int_equal(quorate("merge -o ab.db c.db --rules --json"), 0);
-    assert_says("1 runs are not counted");
+    assert_says("are not counted: 1\n");
     assert_says("{\"runs\":5,\"uncounted_runs\":1,");
     assert_int_equal(shell(CAMPAIGN "--json | tee json && python3 -m json.tool json >/dev/null"),
                      0);

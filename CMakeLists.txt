@@ -115,6 +115,17 @@ function(quorate_tests)
     endforeach()
 endfunction()
 
+# guest_programs(TARGET...): for programs that tests run unmodified in the simulator. They get no sanitizers
+# and counters, which need more of a kernel than the stub has.
+function(guest_programs)
+    foreach(target ${ARGN})
+        get_target_property(options ${target} COMPILE_OPTIONS)
+        list(FILTER options EXCLUDE REGEX "sanitize|coverage")
+        list(APPEND options -Wno-missing-prototypes)
+        set_target_properties(${target} PROPERTIES COMPILE_OPTIONS "${options}" LINK_OPTIONS -pthread)
+    endforeach()
+endfunction()
+
 # quorate_fuzz(NAME SOURCE LIBS library...): declares a fuzz target. The preset `fuzz` links it with
 # libFuzzer. In all other presets it is a test that runs on the target's seeds and on random bytes.
 function(quorate_fuzz name source)

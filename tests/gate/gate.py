@@ -163,7 +163,7 @@ def check_uncalled(build, allowed):
         file, _, kind, name = re.fullmatch(r"(.*?):(\S*) (\S) (\S+)", line).groups()
         # sim/platform/simulated/host/tripwire.c defines functions of the C library, to report a node that calls them. So they need no
         # caller.
-        if kind == "T" and name not in called and name != "main" and not re.search("/generated/|/tripwire.c", file):
+        if kind == "T" and name not in called and name not in ("main", "_start") and not re.search("/generated/|/tripwire.c", file):
             uncalled[name] = file
     within = {file: calls_within(file) for file in set(uncalled.values())}
     uncalled = {name: os.path.basename(file)[:-2] for name, file in uncalled.items() if name not in within[file]}

@@ -1,7 +1,8 @@
 #!/usr/bin/env bash
 # Checks that builds of one commit with different compilers, optimisations and sanitizers give the same trace
 # hashes: for the toy programs with 20 seeds, and for every scenario with 2 seeds, or 5 if QUORATE_FULL is
-# set. The unoptimised gcc build with sanitizers is the preset `dev`, which other tests use, too.
+# set, and for one with stock etcd in the simulator. The unoptimised gcc build with sanitizers is the
+# preset `dev`, which other tests use, too.
 #   variants.sh SOURCE BUILD BIN-OF-THE-REFERENCE TOY-OF-THE-REFERENCE
 set -euo pipefail
 source=$1 build=$2 bin=$3 toy=$4
@@ -12,7 +13,7 @@ seeds=2
 # Prints a line "SCENARIO SEED HASH". Only the hash is compared, so the run may fail its expectations.
 # shellcheck disable=SC2317 # xargs calls it
 hash_of() {
-    "$1/quorate" run "$2" --seed "$3" --json |
+    "$1/quorate" run "$2" --seed "$3" "${@:4}" --json |
         sed -E 's/.*"scenario":"([^"]*)","seed":([0-9]*).*"trace_hash":"([0-9a-f]*)".*/\1 \2 \3/'
 }
 export -f hash_of
@@ -25,6 +26,9 @@ hashes() {
             printf '%s\0' "$programs" "$scenario" "$seed"
         done
     done | xargs -0 -n 3 -P "$(nproc)" bash -c 'hash_of "$@"' hash_of | sort
+    if [ "$(uname -m)" = x86_64 ]; then
+        hash_of "$programs" two-member-stall 1 --on sim:etcd
+    fi
 }
 
 # compare NAME FOLDER: builds the programs in a configured build folder, and compares their hashes with the

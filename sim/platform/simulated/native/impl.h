@@ -80,7 +80,7 @@ void core_release(void);
 
 /* program.c */
 void program_note_input(struct native_program *program, struct slice path);
-/* Appends why the stub has ended in the state STUB_MISSING or STUB_BROKEN, or not returned. */
+/* Appends why the stub has ended without an exit of the program, or has not returned. */
 void program_explain(const struct native_program *program, const struct child *child,
                      enum turn_result result, struct buf *out);
 

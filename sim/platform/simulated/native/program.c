@@ -178,6 +178,9 @@ void program_explain(const struct native_program *program, const struct child *c
         buf_printf(out, "a thread has computed for %lld ms without a system call or a clock",
                    (long long)(program->options.stuck_ns / MS_NS));
         explain_place(program, shared, out);
+    } else if (shared->state == STUB_SPINS) {
+        buf_add_str(out, "a thread has waited for a minute in a loop without a system call");
+        explain_place(program, shared, out);
     } else if (shared->state == STUB_MISSING) {
         explain_missing(shared, out);
         explain_place(program, shared, out);

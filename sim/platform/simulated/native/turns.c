@@ -137,7 +137,8 @@ static _Noreturn void give_up(struct native *native, enum turn_result result)
     struct turn *turn = turn_enter(NULL);
     program_explain(native->program, &native->child, result, &text);
     turn_leave(turn);
-    node_abort(native->node, result == TURN_STUCK ? NODE_STUCK : NODE_UNSUPPORTED, buf_cstr(&text));
+    bool is_stuck = result == TURN_STUCK || native->child.shared->state == STUB_SPINS;
+    node_abort(native->node, is_stuck ? NODE_STUCK : NODE_UNSUPPORTED, buf_cstr(&text));
 }
 
 void native_require_start(struct native *native, int error)

@@ -104,6 +104,7 @@ static void complete(long number, long result)
     struct thread *thread = current;
     thread->in_call = thread->is_monitor = thread->again = thread->wants_io = false;
     thread->futex = NULL;
+    thread->cycle_place = 0;
     if (number != SYS_rt_sigreturn) { /* which has restored all registers */
         thread->registers[REG_RAX] = result;
     }

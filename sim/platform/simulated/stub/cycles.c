@@ -9,9 +9,12 @@
 #include "base/hash.h"
 #include "thread.h"
 
-#define LAP_MAX      600   /* instructions */
-#define FIRST_LOOK   8     /* ticks; a look costs as much as three of them */
-#define STATUS_FLAGS 0xcd5 /* the flags that instructions of a program change */
+#define LAP_MAX    600 /* instructions */
+#define FIRST_LOOK 8   /* ticks; a look costs as much as three of them */
+/* A thread that is found in the same cycle again sleeps twice as long, for over a minute in all. */
+#define FIRST_SLEEP_NS (500 * US_NS)
+#define CYCLES_MAX     17
+#define STATUS_FLAGS   0xcd5 /* the flags that instructions of a program change */
 
 /* Where a thread is. States are ordered by address first, because registers can hold leftovers that
  * differ between processors. */
@@ -169,4 +172,17 @@ bool cycle_step(ucontext_t *context)
         registers[REG_EFL] &= ~TRAP_FLAG;
     }
     return false;
+}
+
+void cycle_suspend(void)
+{
+    SHARED->place = (uint64_t)current->registers[REG_RIP];
+    current->cycles = current->cycle_place == SHARED->place ? current->cycles + 1 : 0;
+    current->cycle_place = SHARED->place;
+    if (current->cycles == CYCLES_MAX) {
+        stub_end(STUB_SPINS, 0);
+    }
+    current->state = THREAD_WAITS;
+    current->deadline_ns = SHARED->clock_ns + (FIRST_SLEEP_NS << current->cycles);
+    hash_add(current->id);
 }

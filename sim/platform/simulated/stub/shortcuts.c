@@ -28,7 +28,8 @@ static size_t known_before(const uint8_t *call, long number)
 void shortcut_add(uint8_t *after, long number)
 {
     uint8_t *call = after - SYSCALL_BYTES;
-    size_t len = detour_reaches(call) ? known_before(call, number) : 0;
+    bool is_syscall = detour_reaches(call) && call[0] == 0x0f && call[1] == 0x05;
+    size_t len = is_syscall ? known_before(call, number) : 0;
     struct detour detour;
     if (len > 0 && detour_begin(&detour)) {
         detour_add(&detour, call - len, len);

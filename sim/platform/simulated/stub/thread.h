@@ -35,7 +35,10 @@ struct thread {
     uint32_t futex_bits;
     uint64_t futex_ticket; /* the thread with the least one is woken first */
     long (*finish)(const long *args, const struct stub_message *answer);
-    uint32_t yields; /* how often it has yielded, or was found in a cycle, since any other call */
+    /* Since its last other call: how often it has yielded, and was found in one cycle again. */
+    uint32_t yields;
+    uint32_t cycles;
+    uint64_t cycle_place; /* 0: it was found in none */
     uint32_t *clear_id;
     /* Sets of signals; signal n is bit n - 1. */
     uint64_t blocked;
@@ -123,6 +126,8 @@ void cycle_tick(int signal, siginfo_t *info, void *context);
 /* Looks at one single step. Returns true if the thread is in an endless loop and has to stop here.
  */
 bool cycle_step(ucontext_t *context);
+/* Lets `current`, which was stopped in a cycle, sleep, so that other threads can end the loop. */
+void cycle_suspend(void);
 /* Stops looking, because the thread has entered the stub. */
 void cycle_forget(void);
 

@@ -81,16 +81,6 @@ static _Noreturn void on_trapped_call(const siginfo_t *info)
     on_call();
 }
 
-/* Lets a thread that waits in an endless loop sleep, longer each time, so that others can end the
- * loop. */
-static void suspend(void)
-{
-    current->state = THREAD_WAITS;
-    current->deadline_ns = SHARED->clock_ns + (200 * US_NS << MIN(2 * current->yields, 6));
-    current->yields++;
-    hash_add(current->id);
-}
-
 static void on_trap(int signal, siginfo_t *info, void *data)
 {
     ucontext_t *context = data;
@@ -112,7 +102,7 @@ static void on_trap(int signal, siginfo_t *info, void *data)
     if (signal == SIGSYS) {
         on_trapped_call(info);
     } else if (stepped) {
-        suspend();
+        cycle_suspend();
     } else if (signal != SIGSEGV || info->si_code != SI_KERNEL) {
         signal_fault(signal, info->si_code, info->si_addr);
     } else {

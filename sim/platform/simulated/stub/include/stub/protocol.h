@@ -70,6 +70,7 @@ enum stub_state {
     STUB_RUNS,
     STUB_EXITED,  /* `code` is the exit status, or minus the signal that ended the program */
     STUB_MISSING, /* the program needs the system call `code`, or its variant `why` */
+    STUB_SPINS,   /* a thread waits at `place` in a loop that no other thread ends */
     STUB_BROKEN   /* the stub cannot go on: see `why`, and `code` if that is an error */
 };
 

@@ -1,0 +1,15 @@
+if(NOT QUORATE_NATIVE)
+    return()
+endif()
+
+add_compile_definitions(_GNU_SOURCE)
+add_executable(native_guest guest.c guest_machine.c guest_loops.c guest_threads.c guest_sockets.c)
+add_executable(native_go_guest go_guest.c)
+guest_programs(native_guest native_go_guest)
+set_target_properties(native_go_guest PROPERTIES LINK_OPTIONS "-pthread;-no-pie")
+add_library(native_guests INTERFACE)
+target_link_libraries(native_guests INTERFACE native)
+target_compile_definitions(native_guests INTERFACE GUEST="$<TARGET_FILE:native_guest>"
+                           GO_GUEST="$<TARGET_FILE:native_go_guest>")
+add_dependencies(native_guests native_guest native_go_guest)
+quorate_tests(LIBS native_guests PkgConfig::SECCOMP SUPPORT native_fixture.c)

@@ -1,0 +1,49 @@
+/* A world with two hosts, 10.0.0.1 and 10.0.0.2, on which tests run the cases of guest.h. */
+#ifndef NATIVE_FIXTURE_H
+#define NATIVE_FIXTURE_H
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include <cmocka.h>
+
+#include "base/duration.h"
+#include "native/native.h"
+
+struct setup {
+    uint64_t seed;
+    const char *path; /* NULL: GUEST */
+    struct native_options options;
+};
+
+struct fixture {
+    struct world *world;
+    struct mem_pool *pool;
+    struct native_program *program;
+    struct host *hosts[2];
+};
+
+/* What a case has done that ran alone until its end. */
+struct outcome {
+    int exit_code;
+    enum node_fault fault;
+    char fault_text[512];
+    char output[2048];
+    uint64_t hash;
+};
+
+void fixture_init(struct fixture *f, struct setup setup);
+void fixture_fini(struct fixture *f);
+/* Starts a case on a new node; `command` has its name and arguments, separated by spaces. Its
+ * standard input is "some input". */
+struct node *start_guest(struct fixture *f, struct host *host, const char *command);
+void run_for(struct fixture *f, int64_t ns);
+void assert_printed(const struct node *node, const char *text);
+
+struct outcome run_alone(struct setup setup, const char *command);
+/* For cases that check their results themselves. */
+void assert_passes(const char *command);
+
+#endif

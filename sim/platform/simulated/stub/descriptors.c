@@ -1,6 +1,5 @@
 /* The table of descriptors, and the calls that work on every kind of file. */
 #include <fcntl.h>
-#include <limits.h>
 #include <sys/ioctl.h>
 #include <sys/socket.h>
 
@@ -107,7 +106,7 @@ static long transfer(long fd, bool writes, const struct iovec *parts, int count)
     if (file == NULL || (file->flags & O_ACCMODE) == (writes ? O_RDONLY : O_WRONLY)) {
         return -EBADF;
     }
-    if (count < 0 || count > IOV_MAX || (writes ? file->ops->write : file->ops->read) == NULL) {
+    if (count < 0 || count > UIO_MAXIOV || (writes ? file->ops->write : file->ops->read) == NULL) {
         return -EINVAL;
     }
     return (writes ? file->ops->write : file->ops->read)(file, parts, count);

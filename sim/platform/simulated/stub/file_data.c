@@ -1,7 +1,6 @@
 /* Calls on open files: reads, writes, syncs, sizes, locks and listings. A call transfers at most
  * STUB_PAYLOAD_MAX bytes, and then returns a short count. */
 #include <fcntl.h>
-#include <limits.h>
 #include <sys/file.h>
 #include <sys/stat.h>
 
@@ -82,7 +81,7 @@ static long transfer_at(const struct file *file, const long *args, bool writes, 
     const struct iovec one = {(void *)args[1], (size_t)args[2]};
     const struct iovec *parts = is_vector ? (const struct iovec *)args[1] : &one;
     int count = is_vector ? (int)args[2] : 1;
-    if (args[3] < 0 || count < 0 || count > IOV_MAX) {
+    if (args[3] < 0 || count < 0 || count > UIO_MAXIOV) {
         return -EINVAL;
     }
     return writes ? write_at(file, parts, count, args[3])

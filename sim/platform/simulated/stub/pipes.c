@@ -1,7 +1,7 @@
 /* Files by which the threads of one process signal each other: pipes, pairs of sockets, and
  * eventfd. The supervisor knows nothing of them. */
 #include <fcntl.h>
-#include <limits.h>
+#include <linux/limits.h>
 #include <poll.h>
 #include <sys/eventfd.h>
 #include <sys/socket.h>

@@ -1,5 +1,4 @@
 /* The arguments of the system calls for sockets. The machine has only TCP over IPv4. */
-#include <limits.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 
@@ -76,7 +75,7 @@ static long get_option(struct socket *socket, int level, int name, void *out, so
 
 static long transfer_message(struct socket *socket, bool sends, struct msghdr *message, int flags)
 {
-    if (message->msg_iovlen > IOV_MAX) {
+    if (message->msg_iovlen > UIO_MAXIOV) {
         return -EMSGSIZE;
     }
     if (sends) {

@@ -39,7 +39,8 @@ struct feature {
      * state. A large deletion counts as applied when its last key is deleted. */
     void (*applied)(struct server *server);
     /* Called at the end of every turn. Here and in `applied`, requests may be submitted and reads
-     * may begin; they are sent in the same turn. */
+     * may begin; they are sent in the same turn. Work for this hook that arises later, while
+     * connections are flushed, needs server_hurry. */
     void (*turn)(struct server *server);
     /* Called when server->leader has changed. It is 0 while there is no leader. */
     void (*leader_changed)(struct server *server);

@@ -275,10 +275,33 @@ void server_fatal(struct server *server, const char *why)
     stop_now(server, 1);
 }
 
+/* Does nothing itself: the work is done at the end of the timer's turn. */
+static void on_hurry(struct env_timer *timer)
+{
+    (void)timer;
+}
+
+static bool is_serving(const struct server *server)
+{
+    return server->raft != NULL && !server->halted && server->phase < SERVER_REMOVED;
+}
+
+/* Starts another turn at once if this one leaves work that waits for no event. */
+static void plan_next_turn(struct server *server, bool unflushed)
+{
+    bool work = server->hurried || !list_empty(&server->gathered) || reads_are_due(server);
+    if (unflushed || (work && is_serving(server))) {
+        server->hurry_timer.fire = on_hurry;
+        env_timer_set(server->env, &server->hurry_timer, env_now_ns(server->env));
+    }
+}
+
 void server_turn_end(void *data)
 {
     struct server *server = data;
-    if (server->raft != NULL && !server->halted && server->phase < SERVER_REMOVED) {
+    bool unflushed = false;
+    server->hurried = false;
+    if (is_serving(server)) {
         level_consider(server);
         requests_flush(server);
         apply_committed(server);
@@ -299,10 +322,11 @@ void server_turn_end(void *data)
     }
     struct port *const ports[] = {&server->clients, &server->peer_port, &server->metrics_port};
     for (size_t i = 0; i < sizeof(ports) / sizeof(ports[0]); i++) {
-        if (!ports[i]->closing) {
-            port_flush(ports[i]);
+        if (!ports[i]->closing && port_flush(ports[i])) {
+            unflushed = true;
         }
     }
+    plan_next_turn(server, unflushed);
 }
 
 void server_end(struct server *server)
@@ -317,6 +341,7 @@ void server_end(struct server *server)
     env_observe(env, &event);
     LOG(env, INFO, "stopped", log_i64("code", code));
     env_at_turn_end(env, NULL, NULL);
+    env_timer_stop(env, &server->hurry_timer);
     consensus_fini(server);
     force_free(server);
     ASSERT(list_empty(&server->pending));

@@ -179,6 +179,8 @@ struct server {
     struct map pending_of_call;    /* map from a struct grpc_call * to its struct pending */
     void *features[FEATURE_COUNT]; /* state of each feature; see feature.h */
     bool applied_in_turn;
+    bool hurried;                 /* see server_hurry */
+    struct env_timer hurry_timer; /* starts the turn that server_hurry has asked for */
 
     /* Used by boot/publish.c: */
     struct env_timer publish_timer;
@@ -225,6 +227,14 @@ static inline int64_t server_request_timeout_ns(const struct server *server)
 static inline uint64_t server_token(struct server *server)
 {
     return (server->boot << 32) + ++server->seq;
+}
+
+/* Announces work for the end of a turn, such as a feature's hook `turn`. If the end of this turn has
+ * begun already, the next turn follows at once. Events that occur while connections are flushed
+ * need this, because on a quiet member the next turn would be that of a heartbeat. */
+static inline void server_hurry(struct server *server)
+{
+    server->hurried = true;
 }
 
 /* Defined in main.c. */

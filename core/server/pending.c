@@ -30,6 +30,7 @@ void pending_begin(struct pending *pending, const struct pending_hooks *hooks,
     pending->timer.data = pending;
     /* The call's user data may still point to a request that has ended. */
     grpc_call_set_user(call, NULL);
+    server_hurry(server); /* features take up new calls at the end of a turn */
     list_push_back(&server->pending, &pending->link);
     map_put(&server->pending_of_call, key_of(call), pending);
 }

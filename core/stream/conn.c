@@ -125,6 +125,7 @@ void port_conn_flush(struct port_conn *conn)
     list_remove(&conn->dirty);
     while (conn->state != CONN_CLOSING &&
            env_stream_queued(port->env, &conn->stream) < ENV_STREAM_QUEUE_HIGH) {
+        list_remove(&conn->dirty); /* the previous piece may have caused further output */
         buf_clear(&port->out);
         take_output(conn, &port->out);
         if (port->out.len == 0) {

@@ -105,10 +105,8 @@ void port_serve(struct port *port)
     }
 }
 
-void port_flush(struct port *port)
+bool port_flush(struct port *port)
 {
-    /* Connections that get new output during the flush are flushed in the next turn. These are only
-     * connections whose peer reads slowly. */
     struct list now;
     list_init(&now);
     list_splice_back(&now, &port->dirty);
@@ -116,6 +114,7 @@ void port_flush(struct port *port)
     while ((it = list_pop_front(&now)) != NULL) {
         port_conn_flush(container_of(it, struct port_conn, dirty));
     }
+    return !list_empty(&port->dirty);
 }
 
 static void close_listeners(struct port *port)

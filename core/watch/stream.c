@@ -61,14 +61,16 @@ void watch_stream_free(struct watch_stream *stream)
     mem_free(hub->mem, stream);
 }
 
-void watch_stream_drained(struct watch_stream *stream)
+bool watch_stream_drained(struct watch_stream *stream)
 {
+    bool waited = stream->full;
     stream->full = false;
     if (stream->large != NULL) {
         list_remove(&stream->large->link);
         list_push_back(&stream->hub->large_ready, &stream->large->link);
     }
     stream_go_on(stream);
+    return waited;
 }
 
 void watch_stream_ask_progress(struct watch_stream *stream)

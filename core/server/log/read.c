@@ -140,6 +140,11 @@ void reads_applied(struct server *server)
     }
 }
 
+bool reads_are_due(const struct server *server)
+{
+    return !server->reads.running && !list_empty(&server->reads.next);
+}
+
 void reads_leader_changed(struct server *server)
 {
     struct read_rounds *reads = &server->reads;

@@ -41,6 +41,8 @@ void reads_answered(struct server *server, uint64_t context, uint64_t index, int
 /* Called when the applied index may have advanced: ends the waits of reads whose index is now
  * applied. */
 void reads_applied(struct server *server);
+/* True if reads wait for a round that reads_applied would start. */
+bool reads_are_due(const struct server *server);
 /* Called when there is a new leader: the running read round fails unless raft has confirmed it. */
 void reads_leader_changed(struct server *server);
 void reads_fail(struct server *server, int err);

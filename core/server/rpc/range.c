@@ -183,6 +183,7 @@ static void end_range(struct pending *pending, int err)
     if (err == ERR_CANCELED) {
         PROBE("server.range_client_gone");
     }
+    server_hurry(server); /* a compaction or another answer may have waited for this one */
     list_remove(&range->link);
     ranges->active[range->sorts] -= range->active;
     ranges->count -= range->answer->count;

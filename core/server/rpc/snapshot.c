@@ -60,6 +60,7 @@ static void end_stream(struct pending *pending, int err)
     (void)err;
     list_remove(&stream->link);
     state_of(server)->count--;
+    server_hurry(server); /* a compaction may have waited for the walk */
     mvcc_walk_free(stream->walk);
     backup_writer_free(stream->writer);
     backup_database_free(stream->database);

@@ -27,7 +27,6 @@
 
 struct watches {
     struct watch_hub *hub;
-    struct env_timer again; /* starts another turn, because this one has left work */
     struct env_timer hurry;
     struct rng rng;
 };
@@ -291,6 +290,7 @@ static bool process(struct grpc_call *call, struct slice bytes)
     default: break; /* as in etcd, an empty request has no answer */
     }
     pb_free(mem, message);
+    server_hurry(watching->pending.server);
     /* Unread events do not count, because a single one may be larger than the limit. */
     size_t unread = watching->answers.len + grpc_call_pending(call);
     watching->answered = watching->answered < unread ? watching->answered : unread;
@@ -340,6 +340,7 @@ static void end(struct pending *pending, int err)
     (void)err;
     env_timer_stop(env, &watching->notify);
     watch_stream_free(watching->stream);
+    server_hurry(pending->server); /* a compaction may have waited for the stream */
     buf_fini(&watching->answers);
     buf_fini(&watching->early);
     list_remove(&watching->login.link);
@@ -348,7 +349,9 @@ static void end(struct pending *pending, int err)
 
 static void drained(struct pending *pending)
 {
-    watch_stream_drained(watching_of(pending)->stream);
+    if (watch_stream_drained(watching_of(pending)->stream)) {
+        server_hurry(pending->server);
+    }
 }
 
 /* Sets the deadline of the call. It is shorter if the client requires a leader and there is
@@ -416,13 +419,6 @@ const struct grpc_service rpc_watch = {"etcdserverpb.Watch", methods, 1};
 
 /* The feature ---------------------------------------------------------------------------------- */
 
-/* Does nothing itself: the timer starts a turn, and the hook at its end sends the remaining
- * events. */
-static void on_again(struct env_timer *timer)
-{
-    (void)timer;
-}
-
 static void on_hurry(struct env_timer *timer)
 {
     const struct server *server = timer->data;
@@ -437,7 +433,6 @@ static void init(struct server *server)
     uint64_t fragment_bytes = (uint64_t)server->config.request_bytes_max + GRPC_MESSAGE_SLACK;
     watches->hub = watch_hub_new(env->mem, &sink, fragment_bytes);
     watch_hub_limit_steps(watches->hub, server->config.turn_keys_max);
-    watches->again.fire = on_again;
     watches->hurry.fire = on_hurry;
     watches->hurry.data = server;
     watches->rng = env_random(env, "server.watch");
@@ -448,7 +443,7 @@ static void turn(struct server *server)
     struct watches *watches = state_of(server);
     struct env *env = server->env;
     if (watch_hub_turn(watches->hub, server->mvcc)) {
-        env_timer_set(env, &watches->again, env_now_ns(env));
+        server_hurry(server);
     }
     if (watch_hub_stats(watches->hub).large > 0 && !env_timer_is_set(&watches->hurry)) {
         env_timer_set(env, &watches->hurry, env_now_ns(env) + PATIENCE_NS);
@@ -462,9 +457,7 @@ static void replacing(struct server *server)
 
 static void stop(struct server *server)
 {
-    struct watches *watches = state_of(server);
-    env_timer_stop(server->env, &watches->again);
-    env_timer_stop(server->env, &watches->hurry);
+    env_timer_stop(server->env, &state_of(server)->hurry);
 }
 
 static void fini(struct server *server)

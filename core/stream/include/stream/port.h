@@ -96,8 +96,10 @@ int port_listen(struct port *port, const char *host, uint16_t number, struct env
                 enum port_use use) MUST_CHECK;
 /* Starts to read from the accepted connections. */
 void port_serve(struct port *port);
-/* Writes the output that was produced in this turn; the owner calls it at the end of each turn. */
-void port_flush(struct port *port);
+/* Writes the output that was produced in this turn; the owner calls it at the end of each turn.
+ * Methods and pages may get events meanwhile. Returns true if they have produced output that is not
+ * written yet: then another turn has to follow. */
+bool port_flush(struct port *port);
 /* Makes the port refuse new connections and calls. Open calls may finish. */
 void port_drain(struct port *port);
 /* Closes all connections. If port_gone is not true at once, `closed` follows in a later turn. */

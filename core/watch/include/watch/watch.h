@@ -90,8 +90,9 @@ void watch_hub_check(const struct watch_hub *hub);
 struct watch_stream *watch_stream_new(struct watch_hub *hub, void *data);
 /* Ends all watches of the stream. */
 void watch_stream_free(struct watch_stream *stream);
-/* Called when the stream can send again. watch_hub_turn must follow. */
-void watch_stream_drained(struct watch_stream *stream);
+/* Called when the stream can send again. Returns true if it has waited for that: then
+ * watch_hub_turn must follow. */
+bool watch_stream_drained(struct watch_stream *stream);
 /* Requests a progress notification for the whole stream. It is sent when all watches of the stream
  * have received everything, and none begins later than the next revision. */
 void watch_stream_ask_progress(struct watch_stream *stream);

@@ -16,6 +16,7 @@ void call_free(struct grpc_call *call)
     g->call_count--;
     http2_stream_set_user(call->stream, NULL);
     frames_fini(&call->frames);
+    held_free(call->held);
     mem_free(http2_mem(g->http2), call);
 }
 
@@ -136,6 +137,11 @@ static size_t pending(const struct grpc_call *call)
     return http2_stream_pending(call->stream);
 }
 
+static void resume(struct grpc_call *call)
+{
+    http2_stream_wake(call->stream);
+}
+
 static struct grpc_counts *counts(const struct grpc_call *call)
 {
     return call->g->counts;
@@ -156,6 +162,7 @@ const struct carrier call_over_http2 = {.counts = counts,
                                         .metadata = metadata,
                                         .reserve = reserve,
                                         .pending = pending,
+                                        .resume = resume,
                                         .finish = finish};
 
 static const struct carrier *carrier_of(const struct grpc_call *call)
@@ -181,6 +188,42 @@ void call_start(struct grpc_call *call, int64_t now_ns)
         call->known = true;
         call->method->start(call);
     }
+}
+
+bool call_is_ready(struct grpc_call *call)
+{
+    if (call->method->ready == NULL) {
+        return true;
+    }
+    call->known = true;
+    return call->method->ready(call);
+}
+
+void call_hold(struct grpc_call *call, struct mem *mem, struct slice bytes)
+{
+    if (call->held == NULL) {
+        PROBE("grpc.call_held");
+        call->held = mem_zalloc(mem, 1, sizeof(*call->held));
+        buf_init(&call->held->bytes, mem);
+    }
+    buf_add_slice(&call->held->bytes, bytes);
+}
+
+void held_free(struct held *held)
+{
+    if (held != NULL) {
+        struct mem *mem = held->bytes.mem;
+        buf_fini(&held->bytes);
+        mem_free(mem, held);
+    }
+}
+
+bool grpc_call_resume(struct grpc_call *call)
+{
+    if (call->held != NULL) {
+        carrier_of(call)->resume(call);
+    }
+    return call->held != NULL;
 }
 
 void call_message(struct grpc_call *call, struct slice message)

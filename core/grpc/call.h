@@ -31,6 +31,8 @@ struct carrier {
     /* Returns space for the next bytes of the answer. */
     uint8_t *(*reserve)(struct grpc_call *call, size_t len);
     size_t (*pending)(const struct grpc_call *call);
+    /* Makes the carrier pass on the held bytes, but not within this function. */
+    void (*resume)(struct grpc_call *call);
     /* Ends the answer with the status and the text, and frees the call. */
     void (*finish)(struct grpc_call *call, enum grpc_status status, struct slice text);
 };
@@ -39,6 +41,11 @@ extern const struct carrier call_over_http2;
 extern const struct carrier call_within_process;
 
 #define CALL_TICK_NS (MS_NS / 10)
+
+struct held {
+    struct buf bytes;
+    bool ended; /* the client has ended its side after the bytes */
+};
 
 /* Each connection has a budget of memory for its calls, so this struct has to be small. */
 struct grpc_call {
@@ -51,6 +58,7 @@ struct grpc_call {
     void *user;
     int64_t deadline_ns;
     struct frames frames;
+    struct held *held;  /* what has arrived since the method was not ready; NULL: nothing */
     bool known : 1;     /* the method has received an event of this call */
     bool responded : 1; /* the answer has begun */
     bool fed : 1;       /* the only message of a method without client_streams was received */
@@ -64,6 +72,12 @@ struct grpc_call *call_new(struct grpc_server *g, struct http2_stream *stream,
 void call_free(struct grpc_call *call);
 /* Reports the start of the call to the method, which may end the call. */
 void call_start(struct grpc_call *call, int64_t now_ns);
+/* True if the method takes bytes of a message now. */
+bool call_is_ready(struct grpc_call *call);
+/* Appends bytes to call->held, which is created if the call is not held yet. */
+void call_hold(struct grpc_call *call, struct mem *mem, struct slice bytes);
+/* Frees what a call has held. Does nothing for NULL. */
+void held_free(struct held *held);
 /* Reports a message to the method, which may end the call. */
 void call_message(struct grpc_call *call, struct slice message);
 /* Counts a call that has ended, by its status. */

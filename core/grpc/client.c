@@ -73,7 +73,7 @@ static void fail_frames(struct grpc_rpc *rpc, enum frames_next what)
     if (what == FRAMES_TOO_LARGE) {
         PROBE("grpc.answer_too_large");
         status = GRPC_RESOURCE_EXHAUSTED;
-        buf_printf(&text, "grpc: received message larger than max (%u vs. %zu)", f->length, f->max);
+        buf_printf(&text, "grpc: received message larger than max (%u vs. %u)", f->length, f->max);
     } else if (what == FRAMES_COMPRESSED) {
         PROBE("grpc.answer_compressed");
         buf_add_str(&text, "grpc: compressed flag set with identity or empty encoding");

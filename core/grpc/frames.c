@@ -7,7 +7,7 @@
 
 void frames_init(struct frames *f, struct mem *mem, size_t max)
 {
-    *f = (struct frames){.max = max};
+    *f = (struct frames){.max = max < UINT32_MAX ? (uint32_t)max : UINT32_MAX};
     buf_init(&f->gathered, mem);
 }
 

@@ -19,7 +19,7 @@ enum frames_next {
 
 struct frames {
     struct buf gathered;
-    size_t max;
+    uint32_t max;
     uint32_t length; /* length of the current message, once its prefix is complete */
     uint8_t prefix[GRPC_PREFIX_LEN];
     uint8_t prefix_len;

@@ -68,6 +68,11 @@ static size_t pending(const struct grpc_call *call)
     return local->answer.len - local->taken;
 }
 
+static void resume(struct grpc_call *call)
+{
+    tell(call->local);
+}
+
 static void finish(struct grpc_call *call, enum grpc_status status, struct slice text)
 {
     struct grpc_local *local = call->local;
@@ -82,6 +87,7 @@ const struct carrier call_within_process = {.counts = counts,
                                             .metadata = metadata,
                                             .reserve = reserve,
                                             .pending = pending,
+                                            .resume = resume,
                                             .finish = finish};
 
 struct grpc_local *grpc_local_new(struct mem *mem, const struct grpc_local_options *options)
@@ -120,6 +126,7 @@ void grpc_local_free(struct grpc_local *local)
         return;
     }
     cancel(local);
+    held_free(local->call.held);
     buf_fini(&local->answer);
     buf_fini(&local->gathered);
     buf_fini(&local->text);
@@ -149,16 +156,46 @@ void grpc_local_send(struct grpc_local *local, struct slice message)
         refuse(local, message.len);
         return;
     }
-    call_message(call, message);
+    if (call->held == NULL && call_is_ready(call)) {
+        call_message(call, message);
+        return;
+    }
+    uint8_t length[sizeof(uint64_t)];
+    store_u64(length, message.len);
+    call_hold(call, local->mem, slice_of(length, sizeof(length)));
+    call_hold(call, local->mem, message);
 }
 
 void grpc_local_end(struct grpc_local *local)
 {
     struct grpc_call *call = &local->call;
-    if (local->open && call->method->client_streams && call->method->half_closed != NULL) {
+    if (call->held != NULL) {
+        call->held->ended = true;
+    } else if (local->open && call->method->client_streams && call->method->half_closed != NULL) {
         call->known = true;
         call->method->half_closed(call);
     }
+}
+
+/* Passes on the messages that the call has held, as far as its method is ready. */
+static void release(struct grpc_local *local)
+{
+    struct grpc_call *call = &local->call;
+    struct held *held = call->held;
+    struct reader r = reader_of(buf_slice(&held->bytes));
+    call->held = NULL;
+    while (r.len > 0 && local->open && !call->fed) {
+        if (!call_is_ready(call)) {
+            buf_consume(&held->bytes, held->bytes.len - r.len);
+            call->held = held;
+            return;
+        }
+        call_message(call, read_bytes(&r, (size_t)read_u64(&r)));
+    }
+    if (held->ended) {
+        grpc_local_end(local);
+    }
+    held_free(held);
 }
 
 static bool take(struct grpc_local *local, struct grpc_piece *piece)
@@ -197,6 +234,9 @@ static bool ask_for_more(struct grpc_local *local)
     local->taken = 0;
     if (took && local->open && local->call.method->drained != NULL) {
         local->call.method->drained(&local->call);
+    }
+    if (local->open && local->call.held != NULL) {
+        release(local);
     }
     return local->answer.len > 0;
 }

@@ -163,7 +163,7 @@ static void fail_frames(struct grpc_call *call, enum frames_next what)
     if (what == FRAMES_TOO_LARGE) {
         PROBE("grpc.message_too_large");
         status = GRPC_RESOURCE_EXHAUSTED;
-        buf_printf(&text, "grpc: received message larger than max (%u vs. %zu)", f->length, f->max);
+        buf_printf(&text, "grpc: received message larger than max (%u vs. %u)", f->length, f->max);
     } else if (what == FRAMES_COMPRESSED) {
         /* Calls with an encoding other than identity were refused when they began. */
         PROBE("grpc.compressed");
@@ -176,23 +176,38 @@ static void fail_frames(struct grpc_call *call, enum frames_next what)
     buf_fini(&text);
 }
 
-static void on_data(void *ctx, struct http2_stream *stream, struct slice bytes)
+/* Passes the messages in `bytes` to the method. Returns the bytes for which it is not ready. */
+static struct slice deliver(struct http2_stream *stream, struct slice bytes)
 {
-    (void)ctx;
-    struct grpc_call *call = http2_stream_user(stream);
-    http2_stream_consume(stream, bytes.len);
-    while (call != NULL && !call->fed) {
+    struct grpc_call *call;
+    /* The stream has no call any more when the method has finished it. */
+    while ((call = http2_stream_user(stream)) != NULL && !call->fed) {
         struct slice message;
+        if (bytes.len > 0 && !call_is_ready(call)) {
+            return bytes;
+        }
         enum frames_next next = frames_next(&call->frames, &bytes, &message);
         if (next == FRAMES_MORE) {
-            return;
+            break;
         }
-        if (next != FRAMES_MESSAGE) {
+        if (next == FRAMES_MESSAGE) {
+            call_message(call, message);
+        } else {
             fail_frames(call, next);
-            return;
         }
-        call_message(call, message);
-        call = http2_stream_user(stream); /* the call; NULL if the method has finished it */
+    }
+    return slice_of(NULL, 0);
+}
+
+static void on_data(void *ctx, struct http2_stream *stream, struct slice bytes)
+{
+    struct grpc_server *g = ctx;
+    struct grpc_call *call = http2_stream_user(stream);
+    struct slice rest = call != NULL && call->held != NULL ? bytes : deliver(stream, bytes);
+    http2_stream_consume(stream, bytes.len - rest.len);
+    if (rest.len > 0) {
+        http2_stream_keep(stream, rest.len);
+        call_hold(call, http2_mem(g->http2), rest);
     }
 }
 
@@ -201,6 +216,10 @@ static void on_end(void *ctx, struct http2_stream *stream)
     (void)ctx;
     struct grpc_call *call = http2_stream_user(stream);
     if (call == NULL || call->fed) {
+        return;
+    }
+    if (call->held != NULL) {
+        call->held->ended = true;
         return;
     }
     bool partial = frames_partial(&call->frames);
@@ -215,12 +234,34 @@ static void on_end(void *ctx, struct http2_stream *stream)
     break_call(call, GRPC_UNKNOWN, slice_str(partial ? "unexpected EOF" : "EOF"));
 }
 
+/* Passes on what the call has held, as far as its method is ready. */
+static void release(struct grpc_server *g, struct grpc_call *call)
+{
+    struct http2_stream *stream = call->stream;
+    struct held *held = call->held;
+    call->held = NULL;
+    size_t taken = held->bytes.len - deliver(stream, buf_slice(&held->bytes)).len;
+    http2_stream_release(stream, taken);
+    if (taken < held->bytes.len) {
+        buf_consume(&held->bytes, taken);
+        call->held = held;
+        return;
+    }
+    if (held->ended) {
+        on_end(g, stream);
+    }
+    held_free(held);
+}
+
 static void on_drained(void *ctx, struct http2_stream *stream)
 {
-    (void)ctx;
     struct grpc_call *call = http2_stream_user(stream);
     if (call != NULL && call->method->drained != NULL) {
         call->method->drained(call);
+    }
+    call = http2_stream_user(stream);
+    if (call != NULL && call->held != NULL) {
+        release(ctx, call);
     }
 }
 

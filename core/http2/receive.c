@@ -211,6 +211,18 @@ static void on_ping(struct http2 *h, const uint8_t *opaque)
     }
 }
 
+/* Age from which on a reset of a stream is taken for a timeout. */
+#define RESET_AGE_MS 100
+
+/* True for a reset that ordinary clients send at any rate: after the answer that they wanted, as
+ * after one renewal of a lease, or at their deadline. */
+static bool is_usual_reset(struct http2 *h, int32_t id)
+{
+    const struct http2_stream *s = find(h, id);
+    return s != NULL && h->server &&
+           (s->responded || (uint16_t)(h->now_ns / MS_NS - s->began_ms) >= RESET_AGE_MS);
+}
+
 static int on_frame_recv(nghttp2_session *ng, const nghttp2_frame *frame, void *ctx)
 {
     (void)ng;
@@ -220,7 +232,7 @@ static int on_frame_recv(nghttp2_session *ng, const nghttp2_frame *frame, void *
     case NGHTTP2_HEADERS:
     case NGHTTP2_DATA: return on_stream_frame(h, frame);
     case NGHTTP2_RST_STREAM:
-        if (!bucket_take(&h->resets, h->now_ns)) {
+        if (!is_usual_reset(h, frame->hd.stream_id) && !bucket_take(&h->resets, h->now_ns)) {
             PROBE("http2.reset_flood");
             session_fail(h, ERR_LIMIT, HTTP2_ENHANCE_YOUR_CALM);
         }

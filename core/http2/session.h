@@ -79,6 +79,7 @@ struct http2_stream {
     size_t granted;
     size_t unconsumed; /* received body bytes that still use up the flow control windows */
     int32_t id;
+    uint16_t began_ms;   /* time of the stream's beginning, modulo 2^16 */
     bool announced : 1;  /* the user knows the stream, so its end will be reported by `close` */
     bool responded : 1;  /* the header fields of the answer were queued */
     bool final : 1;      /* client: the final header fields of the answer were received */

@@ -1,4 +1,5 @@
 #include "base/assert.h"
+#include "base/duration.h"
 #include "base/probe.h"
 #include "session.h"
 
@@ -10,6 +11,7 @@ struct http2_stream *stream_new(struct http2 *h, int32_t id)
     struct http2_stream *s = mem_zalloc(&h->account.mem, 1, sizeof(*s));
     s->h = h;
     s->id = id;
+    s->began_ms = (uint16_t)(h->now_ns / MS_NS);
     s->events = &h->events;
     buf_init(&s->in, &h->account.mem);
     buf_init(&s->out, h->account.parent);
@@ -296,6 +298,27 @@ void http2_stream_consume(struct http2_stream *s, size_t n)
     s->unconsumed -= n;
     if (s->h->error == 0) {
         int rv = nghttp2_session_consume(s->h->ng, s->id, n);
+        ASSERT(rv == 0 || s->h->starved);
+    }
+}
+
+void http2_stream_keep(struct http2_stream *s, size_t n)
+{
+    if (s->reset || n == 0) {
+        return;
+    }
+    ASSERT(n <= s->unconsumed);
+    s->unconsumed -= n;
+    if (s->h->error == 0) {
+        int rv = nghttp2_session_consume_connection(s->h->ng, n);
+        ASSERT(rv == 0 || s->h->starved);
+    }
+}
+
+void http2_stream_release(struct http2_stream *s, size_t n)
+{
+    if (!s->reset && n > 0 && s->h->error == 0) {
+        int rv = nghttp2_session_consume_stream(s->h->ng, s->id, n);
         ASSERT(rv == 0 || s->h->starved);
     }
 }

@@ -395,6 +395,13 @@ uint8_t *port_call_piece(struct grpc_call *call, size_t len)
     return grpc_call_piece(call, len);
 }
 
+void port_call_resume(struct grpc_call *call)
+{
+    if (grpc_call_resume(call)) {
+        port_conn_mark_dirty(grpc_call_ctx(call));
+    }
+}
+
 static void finishes(struct grpc_call *call)
 {
     const struct port *port = port_of_call(call);

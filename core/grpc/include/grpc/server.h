@@ -35,6 +35,11 @@ struct grpc_method {
     bool server_streams; /* documentation only: the library lets every method send many messages */
     /* Called when a call begins; its metadata can be read. May be NULL. */
     void (*start)(struct grpc_call *call);
+    /* Asked before bytes of a message are read. If it returns false, the call is held: its bytes
+     * are kept, and flow control stops its client, but no other call. The method is asked again
+     * after grpc_call_resume and after `drained`, and perhaps more often. Must not end the call.
+     * NULL: always true. */
+    bool (*ready)(struct grpc_call *call);
     /* Called with each message of the client, which is borrowed until this returns or the call is
      * finished. */
     void (*message)(struct grpc_call *call, struct slice message);
@@ -118,6 +123,9 @@ uint8_t *grpc_call_piece(struct grpc_call *call, size_t len);
 /* Returns the number of bytes that the method has sent and grpc_server_send has not returned
  * yet. */
 size_t grpc_call_pending(const struct grpc_call *call);
+/* Makes a held call ask its method's `ready` again, when the client has taken everything that was
+ * sent to it. Does nothing for other calls. Returns true if the call is held. */
+bool grpc_call_resume(struct grpc_call *call);
 /* Ends the call and frees it. The text is copied. If nothing was sent the answer is one
  * trailers-only block, as in grpc-go. */
 void grpc_call_finish(struct grpc_call *call, enum grpc_status status, struct slice text);

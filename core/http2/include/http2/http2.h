@@ -135,7 +135,9 @@ struct http2_options {
     uint32_t memory_factor;
     /* Memory that all sessions share; must outlive the session; NULL: streams borrow no memory. */
     struct http2_reserve *reserve;
-    uint32_t resets_burst; /* number of resets by the peer that are allowed at once */
+    /* Number of resets by the peer that are allowed at once. Those of streams that have got a part
+     * of their answer, or have been open for 100 ms, do not count. */
+    uint32_t resets_burst;
     /* Number of resets that are allowed per second after that; each completed stream allows one
      * more. */
     uint32_t resets_per_sec;
@@ -233,6 +235,11 @@ void http2_stream_trailers(struct http2_stream *s, const struct http2_field *fie
 void http2_stream_reset(struct http2_stream *s, uint32_t code);
 /* Returns n received body bytes to the flow control windows. */
 void http2_stream_consume(struct http2_stream *s, size_t n);
+/* The same in two steps, for bytes that the user keeps for later. http2_stream_keep returns them to
+ * the window of the connection, so that only this stream waits; http2_stream_release to that of the
+ * stream. */
+void http2_stream_keep(struct http2_stream *s, size_t n);
+void http2_stream_release(struct http2_stream *s, size_t n);
 /* Returns the number of bytes that were written to the stream and that http2_send has not returned
  * yet. */
 size_t http2_stream_pending(const struct http2_stream *s);

@@ -117,6 +117,7 @@ void port_call_send(struct grpc_call *call, struct slice message);
 uint8_t *port_call_reserve(struct grpc_call *call, size_t len);
 void port_call_announce(struct grpc_call *call, size_t len);
 uint8_t *port_call_piece(struct grpc_call *call, size_t len);
+void port_call_resume(struct grpc_call *call);
 void port_call_ok(struct grpc_call *call);
 void port_call_err(struct grpc_call *call, int err);
 void port_call_finish(struct grpc_call *call, enum grpc_status status, struct slice text);

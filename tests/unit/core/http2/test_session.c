@@ -495,6 +495,40 @@ static void test_rapid_resets_end_the_session(void **state)
     side_fini(&side);
 }
 
+static void begin_answer(struct side *side, struct http2_stream *s)
+{
+    const struct http2_field status = {slice_str(":status"), slice_str("200"), true, false};
+    (void)side;
+    http2_stream_respond(s, &status, 1, false);
+}
+
+/* Go's client resets its stream after each single renewal of a lease, and at each deadline. */
+static void test_resets_after_an_answer_or_a_timeout_are_not_limited(void **state)
+{
+    (void)state;
+    for (int answers = 0; answers < 2; answers++) {
+        struct side side;
+        struct buf wire;
+        open_raw(&side);
+        side.on_request = answers ? begin_answer : NULL;
+        buf_init(&wire, mem_pool_mem(side.pool));
+        for (uint32_t round = 0; round < 1000; round++) {
+            for (uint32_t resets = 0; resets < 2; resets++) {
+                buf_clear(&wire);
+                for (uint32_t id = 40 * round + 1; id < 40 * (round + 1); id += 2) {
+                    add_frame(&wire, resets ? 3 : 1, resets ? 0 : 5, id,
+                              resets ? slice_of("\0\0\0\x08", 4) : slice_of(BLOCK, BLOCK_LEN));
+                }
+                int64_t now_ns = answers ? 0 : 100 * MS_NS * (round + resets);
+                assert_int_equal(http2_recv(side.h, now_ns, buf_slice(&wire)), 0);
+                http2_send(side.h, &wire, SIZE_MAX);
+            }
+        }
+        buf_fini(&wire);
+        side_fini(&side);
+    }
+}
+
 static void test_garbage_is_an_error_of_the_session(void **state)
 {
     (void)state;
@@ -720,6 +754,7 @@ int main(void)
         cmocka_unit_test(test_limit_of_control_frames_recovers_with_time),
         cmocka_unit_test(test_fields_of_an_earlier_request_excuse_no_malformed_one),
         cmocka_unit_test(test_rapid_resets_end_the_session),
+        cmocka_unit_test(test_resets_after_an_answer_or_a_timeout_are_not_limited),
         cmocka_unit_test(test_garbage_is_an_error_of_the_session),
         cmocka_unit_test(test_a_claimed_length_allocates_nothing),
         cmocka_unit_test(test_many_small_streams_stay_inside_the_budget),

@@ -141,6 +141,14 @@ void lessor_renew(struct lessor *lessor, struct lease *lease, int64_t now_ns)
     plan_checkpoint(lessor, lease, now_ns);
 }
 
+void lessor_prolong(struct lessor *lessor, struct lease *lease, int64_t now_ns)
+{
+    int64_t at_ns = later(now_ns, lease->ttl);
+    if (!lease_is_expired(lease, now_ns) && at_ns > lease->expiry_ns) {
+        expire_at(lessor, lease, at_ns);
+    }
+}
+
 int64_t lease_remaining(const struct lease *lease, int64_t now_ns)
 {
     return (lease->expiry_ns - now_ns) / SEC_NS;

@@ -173,7 +173,7 @@ struct server {
     struct buf scratch;
 
     struct txn_applied *txn; /* the transaction that is being applied, or NULL (log/txn.c) */
-    struct read_rounds reads;
+    struct read_rounds reads[ROUND_KINDS];
 
     struct list pending;           /* calls that wait for something else than the log (pending.h) */
     struct map pending_of_call;    /* map from a struct grpc_call * to its struct pending */
@@ -229,8 +229,8 @@ static inline uint64_t server_token(struct server *server)
     return (server->boot << 32) + ++server->seq;
 }
 
-/* Announces work for the end of a turn, such as a feature's hook `turn`. If the end of this turn has
- * begun already, the next turn follows at once. Events that occur while connections are flushed
+/* Announces work for the end of a turn, such as a feature's hook `turn`. If the end of this turn
+ * has begun already, the next turn follows at once. Events that occur while connections are flushed
  * need this, because on a quiet member the next turn would be that of a heartbeat. */
 static inline void server_hurry(struct server *server)
 {

@@ -215,7 +215,7 @@ void observe_read(struct server *server, bool serializable)
     }
     struct obs_event event = begin(server, OBS_READ);
     event.read.serializable = serializable;
-    event.read.read_index = serializable ? 0 : server->reads.index;
+    event.read.read_index = serializable ? 0 : server->reads[ROUND_APPLIED].index;
     event.read.applied = server->applied;
     env_observe(server->env, &event);
 }

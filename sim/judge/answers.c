@@ -202,6 +202,44 @@ static struct failure *fail(struct journal *journal, const struct rule *rule, co
                        (struct breach){.text = journal_copy(journal, slice_str(text)), .op = op});
 }
 
+/* True for an etcd at least as new as the first one of its series that is known to need a user for
+ * every call about leases. */
+static bool etcd_is_strict(const char *version)
+{
+    static const struct {
+        const char *series;
+        uint64_t patch;
+    } firsts[] = {{"etcd 3.4.", 44}, {"etcd 3.5.", 30}};
+    for (size_t i = 0; i < sizeof(firsts) / sizeof(firsts[0]); i++) {
+        uint64_t patch;
+        if (slice_starts_with(slice_str(version), firsts[i].series) &&
+            slice_to_u64(slice_str(version + strlen(firsts[i].series)), &patch) == 0) {
+            return patch >= firsts[i].patch;
+        }
+    }
+    return false;
+}
+
+static bool is_auth_strict(const struct journal *journal)
+{
+    static const char name[] = "auth-strict";
+    const char *text;
+    if (journal_is_etcd(journal)) {
+        return etcd_is_strict(journal->options.target->version);
+    }
+    for (size_t i = 0; (text = flag_next(journal, name, &i)) != NULL;) {
+        if (strcmp(text, "true") != 0) {
+            return false;
+        }
+    }
+    for (size_t i = 0; i < journal->member_count; i++) {
+        if (member_flag(&journal->s->members[i], &journal->s->flags, name) == NULL) {
+            return false;
+        }
+    }
+    return true;
+}
+
 static void check(const struct facts *known, struct answers_verdict *verdict)
 {
     struct journal *journal = known->journal;
@@ -215,6 +253,7 @@ static void check(const struct facts *known, struct answers_verdict *verdict)
         .request_bytes_max = flag_lowest(journal, "max-request-bytes", UINT64_C(1536) * 1024),
         .zero_ns = journal->zero_ns,
         .etcd = journal_is_etcd(journal),
+        .auth_strict = is_auth_strict(journal),
         .every_rule = journal_is_unmodified(journal), /* it may have bugs that are known */
         .other_clients = has_other_clients(journal),
         .starts = starts_of(journal),

@@ -32,8 +32,9 @@ RULES = [
     ("Watch", {"create_request": KEY}, WRITER, WRITER),
     ("Compact", {"revision": 1}, USER, ROOT),
     ("LeaseGrant", {"TTL": 1000}, USER, USER), ("LeaseRevoke", {"ID": 9}, USER, USER),
-    ("LeaseKeepAlive", {"ID": 1}, USER, WRITER), ("LeaseKeepAlive", {"ID": 9}, USER, USER),
-    ("LeaseTimeToLive", {"ID": 1}, USER, USER), ("LeaseTimeToLive", {"ID": 1, "keys": True}, WRITER, WRITER),
+    ("LeaseKeepAlive", {"ID": 1}, ANYBODY, WRITER), ("LeaseKeepAlive", {"ID": 9}, ANYBODY, USER),
+    ("LeaseTimeToLive", {"ID": 1}, ANYBODY, USER), ("LeaseTimeToLive", {"ID": 9, "keys": True}, USER, USER),
+    ("LeaseTimeToLive", {"ID": 1, "keys": True}, WRITER, WRITER),
     ("LeaseLeases", {}, USER, WRITER),
     ("MemberList", {}, ANYBODY, USER),
     ("MemberAdd", {"peerURLs": ["http://127.0.0.1:1"], "isLearner": True}, ROOT, ROOT),
@@ -147,7 +148,7 @@ def check_side_effects(member, callers):
 
 
 def check_open_stream(member, root, strict):
-    """A stream of renewals ends with its user, but with its token only under --auth-strict."""
+    """A stream of renewals ends with its token or its user only under --auth-strict."""
     requests = queue.Queue()
     holder = Caller(member, "holder", USER, token=member.login("holder"))
     call = holder.stream("LeaseKeepAlive", iter(requests.get, None))
@@ -157,7 +158,7 @@ def check_open_stream(member, root, strict):
         requests.put({"ID": 9})
         seen.append(refusal_in(next_answer(call)))
     requests.put(None)
-    assert seen == ([None, INVALID, INVALID] if strict else [None, None, DENIED]), seen
+    assert seen == ([None, INVALID, INVALID] if strict else [None, None, None]), seen
 
 
 def main():

@@ -56,6 +56,15 @@ int access_who(struct grpc_call *call, struct auth_who *who)
                                      : identify(server, NULL, port_call_peer_name(call), who);
 }
 
+void access_touch(struct grpc_call *call)
+{
+    struct server *server = rpc_server(call);
+    struct slice text;
+    if (access_of(server)->signer == NULL && access_token(call, &text)) {
+        (void)token_use(server, text);
+    }
+}
+
 int access_user(struct grpc_call *call, struct auth_who *who)
 {
     int rv = access_who(call, who);

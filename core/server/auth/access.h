@@ -55,6 +55,9 @@ struct access *access_of(const struct server *server);
  * name is valid until the end of the turn. While authentication is not enabled there is no user.
  * Returns ERR_ETCD_AUTH_TOKEN if the token is not valid. */
 int access_who(struct grpc_call *call, struct auth_who *who) MUST_CHECK;
+/* Restarts the time to live of the caller's token, if it has a valid one. For calls that need
+ * none. */
+void access_touch(struct grpc_call *call);
 /* Checks that the caller may read these keys: when a read is carried out, and when a watch is
  * created. Returns 0 or the error for the client. */
 int access_read(struct grpc_call *call, struct slice key, struct slice range_end) MUST_CHECK;

@@ -27,7 +27,6 @@ static const struct rule rules[] = {
     {&etcdserverpb__move_leader_request__descriptor, USER, ROOT},
     {&etcdserverpb__lease_grant_request__descriptor, USER, USER},
     {&etcdserverpb__lease_revoke_request__descriptor, USER, USER},
-    {&etcdserverpb__lease_time_to_live_request__descriptor, USER, USER},
     {&etcdserverpb__lease_leases_request__descriptor, USER, USER},
 };
 
@@ -43,11 +42,23 @@ static const struct rule *alarm_rule(const Etcdserverpb__AlarmRequest *request)
     }
 }
 
+/* Without the keys, the answer tells no more than that to a renewal. `etcd grpc-proxy` asks for it
+ * with the token of a stream of renewals, which may have expired. */
+static const struct rule *time_to_live_rule(const Etcdserverpb__LeaseTimeToLiveRequest *request)
+{
+    static const struct rule time = {NULL, ANYBODY, USER};
+    static const struct rule keys = {NULL, USER, USER};
+    return request->keys ? &keys : &time;
+}
+
 /* Returns NULL for the requests that their method, or the applying of their entry, checks. */
 static const struct rule *rule_of(const ProtobufCMessage *request)
 {
     if (request->descriptor == &etcdserverpb__alarm_request__descriptor) {
         return alarm_rule((const Etcdserverpb__AlarmRequest *)request);
+    }
+    if (request->descriptor == &etcdserverpb__lease_time_to_live_request__descriptor) {
+        return time_to_live_rule((const Etcdserverpb__LeaseTimeToLiveRequest *)request);
     }
     for (size_t i = 0; i < sizeof(rules) / sizeof(rules[0]); i++) {
         if (rules[i].request == request->descriptor) {
@@ -65,6 +76,7 @@ bool access_admits(struct grpc_call *call, const ProtobufCMessage *request, stru
     }
     enum caller needed = rpc_server(call)->config.auth_strict ? rule->strict : rule->usual;
     if (needed == ANYBODY) {
+        access_touch(call);
         return true; /* even with an invalid token */
     }
     if (access_postponed(call, bytes)) {

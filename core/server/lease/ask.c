@@ -7,7 +7,11 @@
  *
  * The leader answers after a read round that began when it had the question. So it knows every
  * grant and revocation that a client was told of before, also by a follower that applied the entry
- * first, and a leader that was replaced renews no lease that its successor has ended. */
+ * first, and a leader that was replaced renews no lease that its successor has ended.
+ *
+ * The leader's own delay ends no lease. A renewal prolongs its lease when it arrives, and for as
+ * long as it waits. It waits for unapplied entries, such as those behind a large deletion, only if
+ * they may grant or end its lease, or if the lease has a checkpoint. */
 #include "base/assert.h"
 #include "base/probe.h"
 #include "lease/leases.h"
@@ -37,11 +41,22 @@ static void wait(struct lease_ask *ask)
 static void on_deadline(struct env_timer *timer)
 {
     struct lease_ask *ask = timer->data;
-    ended(ask, ask->server->leader == 0 ? ERR_ETCD_NO_LEADER : ERR_ETCD_TIMEOUT, NULL);
+    struct server *server = ask->server;
+    /* A timeout would end the stream with all its renewals. It is no timeout if the renewal waits
+     * for entries that are being applied, or for its turn among many leases that expire. */
+    bool busy = server->applied < server->commit || server->counts.leases_expired != ask->expired;
+    if (ask->from == 0 && ask->question == LEASE_RENEW && server->leader != 0 && busy) {
+        ask->expired = server->counts.leases_expired;
+        env_timer_set(server->env, timer,
+                      env_now_ns(server->env) + server_request_timeout_ns(server));
+        return;
+    }
+    ended(ask, server->leader == 0 ? ERR_ETCD_NO_LEADER : ERR_ETCD_TIMEOUT, NULL);
 }
 
 static void set_deadline(struct lease_ask *ask, int64_t deadline_ns)
 {
+    ask->expired = ask->server->counts.leases_expired;
     ask->deadline.fire = on_deadline;
     ask->deadline.data = ask;
     env_timer_set(ask->server->env, &ask->deadline, deadline_ns);
@@ -65,6 +80,10 @@ static void decide(struct lease_ask *ask)
     struct lease *lease = lessor_find(&leases->lessor, ask->id);
     struct lease_facts facts = {.granted = 0};
     int64_t now_ns = leases_now_ns(server);
+    if (server->applied < ask->index && (lease == NULL || leases_is_revoking(server, ask->id))) {
+        await_entry(ask);
+        return;
+    }
     if (lease != NULL && ask->question == LEASE_RENEW) {
         if (lease_is_expired(lease, now_ns)) {
             /* The lease has expired, but the entry that ends it may still be lost. Then the next
@@ -99,14 +118,36 @@ static void leadership_shown(struct read_wait *read, int err)
         return;
     }
     ask->confirmed = true;
+    ask->index = ask->question == LEASE_RENEW ? read_confirmed_index(ask->server) : 0;
     consider(ask);
+}
+
+static void prolong(struct lease_ask *ask)
+{
+    struct lessor *lessor = &leases_of(ask->server)->lessor;
+    struct lease *lease = lessor_find(lessor, ask->id);
+    if (lease != NULL && ask->question == LEASE_RENEW) {
+        lessor_prolong(lessor, lease, leases_now_ns(ask->server));
+    }
+}
+
+void lease_asks_prolong(struct server *server)
+{
+    list_each (it, &leases_of(server)->waiting) {
+        prolong(container_of(it, struct lease_ask, link));
+    }
 }
 
 static void begin_read(struct lease_ask *ask)
 {
     ask->reads = true;
     ask->read.ready = leadership_shown;
-    read_begin(ask->server, &ask->read, INT64_MAX);
+    if (ask->question == LEASE_RENEW) {
+        prolong(ask);
+        read_confirm(ask->server, &ask->read);
+    } else {
+        read_begin(ask->server, &ask->read, INT64_MAX);
+    }
 }
 
 static void forward(struct lease_ask *ask)
@@ -137,8 +178,11 @@ static void consider(struct lease_ask *ask)
         } else {
             begin_read(ask);
         }
-    } else if (ask->from == 0 && server->leader != 0 && !consensus_is_leader(server)) {
+    } else if (consensus_is_leader(server)) {
+        await_entry(ask); /* the first one of its term */
+    } else if (ask->from == 0 && server->leader != 0) {
         list_push_back(&leases->asked, &ask->link);
+        (void)map_put(&leases->by_token, ask->token, ask);
         forward(ask);
         if (!env_timer_is_set(&leases->again)) {
             env_timer_set(server->env, &leases->again, now_ns + ASK_AGAIN_NS);
@@ -163,6 +207,7 @@ void lease_ask(struct server *server, struct lease_ask *ask, int64_t deadline_ns
 void lease_ask_cancel(struct lease_ask *ask)
 {
     list_remove(&ask->link);
+    (void)map_remove(&leases_of(ask->server)->by_token, ask->token);
     env_timer_stop(ask->server->env, &ask->deadline);
     if (ask->reads) {
         ask->reads = false;
@@ -178,7 +223,9 @@ static void retry(struct list *list)
     list_init(&now);
     list_splice_back(&now, list);
     while ((it = list_pop_front(&now)) != NULL) {
-        consider(container_of(it, struct lease_ask, link));
+        struct lease_ask *ask = container_of(it, struct lease_ask, link);
+        (void)map_remove(&leases_of(ask->server)->by_token, ask->token);
+        consider(ask);
     }
 }
 
@@ -265,11 +312,8 @@ void lease_answered(struct server *server, struct slice body)
         PROBE("server.lease_answer_malformed");
         return;
     }
-    list_each (it, &leases_of(server)->asked) {
-        struct lease_ask *ask = container_of(it, struct lease_ask, link);
-        if (ask->token == token) {
-            ended(ask, 0, &facts);
-            return;
-        }
+    struct lease_ask *ask = map_get(&leases_of(server)->by_token, token);
+    if (ask != NULL) {
+        ended(ask, 0, &facts);
     }
 }

@@ -1,22 +1,26 @@
-/* The stream LeaseKeepAlive. Each of its messages renews one lease. Any member accepts it. */
+/* The stream LeaseKeepAlive. Each of its messages renews one lease. Any member accepts it.
+ *
+ * Clients send the renewals of all their leases without waiting for answers. At a limit, the stream
+ * is read more slowly; it does not end. */
 #include "auth/access.h"
 #include "base/probe.h"
 #include "lease/leases.h"
 #include "log/consensus.h"
 #include "rpc/rpc.h"
 
-/* Maximum number of a stream's renewals that wait for the leader. Clients that wait for answers
- * send fewer. */
-#define RENEWALS_MAX 4096
+/* Number of unanswered renewals on a member, about 40 MB, from which on a stream is read only while
+ * it has fewer than RENEWALS_OWN. */
+#define RENEWALS_SHARED 131072
+#define RENEWALS_OWN    16
+/* Size of unread answers at which a stream is not read. */
+#define UNREAD_MAX ((size_t)1024 * 1024)
 
 struct keepalive {
     struct pending pending;
     struct list renewals;
     size_t count;
     bool half_closed;
-    struct buf user; /* the caller's name; empty: not known yet */
     struct access_wait login;
-    struct buf early; /* IDs of the leases to renew once this member can check the token */
 };
 
 struct renewal {
@@ -31,6 +35,7 @@ static void free_renewal(struct renewal *renewal)
 {
     list_remove(&renewal->link);
     renewal->stream->count--;
+    leases_of(renewal->stream->pending.server)->renewals--;
     mem_free(renewal->stream->pending.server->env->mem, renewal);
 }
 
@@ -46,8 +51,6 @@ static void end_stream(struct pending *pending, int err)
         free_renewal(renewal);
     }
     list_remove(&stream->login.link);
-    buf_fini(&stream->user);
-    buf_fini(&stream->early);
     mem_free(pending->server->env->mem, stream);
 }
 
@@ -70,7 +73,7 @@ static const struct pending_hooks stream_hooks = {
 
 static void finish_if_done(struct keepalive *stream)
 {
-    if (stream->half_closed && stream->count == 0 && stream->early.len == 0) {
+    if (stream->half_closed && stream->count == 0) {
         port_call_ok(pending_take(&stream->pending));
     }
 }
@@ -109,21 +112,17 @@ static void answered(struct lease_ask *ask, int err, const struct lease_facts *f
     finish_if_done(stream);
 }
 
-/* Checks that the caller may renew the lease. Clients cannot change the token of a stream. So,
- * without --auth-strict, a stream outlives its token and works as long as its user exists. */
+/* Checks that the caller may renew the lease. Without --auth-strict it is enough to know its ID:
+ * Patroni renews with a token that has expired, and `etcd grpc-proxy` without any. */
 static int permit(struct keepalive *stream, int64_t lease)
 {
     struct server *server = stream->pending.server;
-    struct auth_who who = {buf_slice(&stream->user), UINT64_MAX};
-    if (who.user.len > 0) {
-        return auth_check_user(&access_of(server)->store, &who);
+    struct auth_who who;
+    if (!server->config.auth_strict) {
+        return 0;
     }
     int rv = access_user(stream->pending.call, &who);
-    if (rv == 0 && server->config.auth_strict) {
-        return permit_lease(server, &who, AUTH_WRITE, lease);
-    }
-    buf_add_slice(&stream->user, who.user);
-    return rv;
+    return rv != 0 ? rv : permit_lease(server, &who, AUTH_WRITE, lease);
 }
 
 /* Begins a renewal. The stream may have ended when this returns. */
@@ -142,38 +141,41 @@ static void renew(struct keepalive *stream, int64_t lease)
     renewal->ask.answered = answered;
     list_push_back(&stream->renewals, &renewal->link);
     stream->count++;
+    leases_of(server)->renewals++;
     lease_ask(server, &renewal->ask, env_now_ns(server->env) + server_request_timeout_ns(server));
 }
 
 static void login_known(struct access_wait *wait)
 {
     struct keepalive *stream = container_of(wait, struct keepalive, login);
-    struct list open; /* end_stream removes the stream from this list */
-    list_init(&open);
-    list_push_back(&open, &wait->link);
     pending_set_deadline(&stream->pending, INT64_MAX);
-    while (!list_empty(&open) && stream->early.len > 0) {
-        int64_t lease = (int64_t)load_u64(stream->early.ptr);
-        buf_consume(&stream->early, sizeof(lease));
-        renew(stream, lease);
-    }
-    (void)list_pop_front(&open);
+    port_call_resume(stream->pending.call);
 }
 
 /* True if this member has not applied the caller's login yet. Then login_known follows. */
 static bool awaits_login(struct keepalive *stream)
 {
     struct server *server = stream->pending.server;
-    if (stream->early.len > 0) {
+    if (!list_empty(&stream->login.link)) {
         return true;
     }
-    if (!access_of(server)->store.enabled || stream->user.len > 0 ||
+    if (!server->config.auth_strict || !access_of(server)->store.enabled ||
         !access_must_wait(stream->pending.call, &stream->login)) {
         return false;
     }
     pending_set_deadline(&stream->pending,
                          env_now_ns(server->env) + server_request_timeout_ns(server));
     return true;
+}
+
+/* A stream that is held for its renewals or answers is asked again when its client has taken an
+ * answer. */
+bool lease_keepalive_ready(struct grpc_call *call)
+{
+    struct keepalive *stream = container_of(pending_of(call), struct keepalive, pending);
+    bool room = stream->count < RENEWALS_OWN ||
+                leases_of(stream->pending.server)->renewals < RENEWALS_SHARED;
+    return room && grpc_call_pending(call) <= UNREAD_MAX && !awaits_login(stream);
 }
 
 void lease_keepalive_start(struct grpc_call *call)
@@ -186,8 +188,7 @@ void lease_keepalive_start(struct grpc_call *call)
     list_init(&stream->renewals);
     list_init(&stream->login.link);
     stream->login.ready = login_known;
-    buf_init(&stream->user, server->env->mem);
-    buf_init(&stream->early, server->env->mem);
+    access_touch(call);
     pending_begin(&stream->pending, &stream_hooks, call);
 }
 
@@ -198,21 +199,13 @@ void lease_keepalive_message(struct grpc_call *call, struct slice bytes)
     ProtobufCMessage *message = NULL;
     int rv = pb_unpack(server->env->mem, &etcdserverpb__lease_keep_alive_request__descriptor, bytes,
                        &pb_limits_request, &message);
-    if (rv == 0 && stream->count + stream->early.len / sizeof(int64_t) == RENEWALS_MAX) {
-        rv = ERR_ETCD_TOO_MANY;
-    }
     if (rv != 0) {
-        pb_free(server->env->mem, message);
         pending_fail(&stream->pending, rv);
         return;
     }
     int64_t lease = ((const Etcdserverpb__LeaseKeepAliveRequest *)message)->id;
     pb_free(server->env->mem, message);
-    if (awaits_login(stream)) {
-        buf_add_u64(&stream->early, (uint64_t)lease);
-    } else {
-        renew(stream, lease);
-    }
+    renew(stream, lease);
 }
 
 void lease_keepalive_half_closed(struct grpc_call *call)

@@ -121,6 +121,28 @@ void leases_find_ending(struct server *server, struct map *ids)
     map_fini(&revoked);
 }
 
+bool leases_is_revoking(struct server *server, int64_t id)
+{
+    struct leases *leases = leases_of(server);
+    if (leases->revoking_from != server->applied) {
+        map_fini(&leases->revoking);
+        map_init(&leases->revoking, server->env->mem);
+        leases->revoking_from = server->applied;
+        leases->revoking_to = server->applied;
+    }
+    while (leases->revoking_to < server->commit) {
+        const struct raft_entry *entry = raft_log_entry(server->raft, ++leases->revoking_to);
+        struct entry_head head;
+        struct slice body;
+        if (entry->type != RAFT_ENTRY_CONF && entry_get(entry->payload, &head, &body) == 0 &&
+            (head.kind == ENTRY_LEASE_REVOKE || head.kind == ENTRY_LEASE_EXPIRE) &&
+            body.len >= sizeof(uint64_t)) {
+            (void)map_put(&leases->revoking, load_u64(body.ptr), server);
+        }
+    }
+    return map_get(&leases->revoking, (uint64_t)id) != NULL;
+}
+
 void leases_put_head(struct server *server, enum entry_kind kind, struct buf *out)
 {
     const struct entry_head head = {
@@ -175,6 +197,7 @@ static void on_expiry(struct env_timer *timer)
 {
     struct server *server = timer->data;
     int64_t now_ns = env_now_ns(server->env);
+    lease_asks_prolong(server);
     /* During the alarm CORRUPT the entries would be refused. */
     bool pauses = alarms_any(&server->alarms, ALARM_CORRUPT) || propose_expiries(server) > 0;
     expect_expiry(server, pauses ? now_ns + EXPIRIES_PAUSE_NS : now_ns);
@@ -308,6 +331,8 @@ static void init(struct server *server)
 {
     struct leases *leases = leases_of(server);
     lessor_init(&leases->lessor, server->env->mem);
+    map_init(&leases->revoking, server->env->mem);
+    map_init(&leases->by_token, server->env->mem);
     leases->late_ns = -LOOK_NS;
     leases->ids = env_random(server->env, "server.lease");
     leases->expiry.fire = on_expiry;
@@ -325,6 +350,8 @@ static void stop(struct server *server)
 static void fini(struct server *server)
 {
     lessor_fini(&leases_of(server)->lessor);
+    map_fini(&leases_of(server)->revoking);
+    map_fini(&leases_of(server)->by_token);
 }
 
 const struct feature feature_leases = {.state_bytes = sizeof(struct leases),

@@ -33,7 +33,13 @@ struct leases {
     term_t leads_in;
     struct list waiting; /* lease questions that wait until there is a leader */
     struct list asked; /* lease questions that were forwarded to the leader and not answered yet */
+    struct map by_token; /* the questions in `asked` */
     struct env_timer again;
+    /* The IDs of the leases that the entries after `revoking_from` up to `revoking_to` may end. */
+    struct map revoking;
+    index_t revoking_from;
+    index_t revoking_to;
+    size_t renewals; /* number of unanswered renewals on all streams */
     struct rng ids;
 };
 
@@ -48,6 +54,8 @@ bool leases_leads(const struct server *server);
 /* Adds the ID of each lease for which the unapplied entries have an expiry, or a revocation and
  * then a grant. A revocation alone does not count, because it may be refused. */
 void leases_find_ending(struct server *server, struct map *ids);
+/* True if a committed entry that is not applied yet may end the lease. */
+bool leases_is_revoking(struct server *server, int64_t id);
 /* Appends the head of an entry for which no request waits. */
 void leases_put_head(struct server *server, enum entry_kind kind, struct buf *out);
 
@@ -96,6 +104,8 @@ struct lease_ask {
     struct read_wait read;
     bool reads;     /* waits for a read round, which proves that this member is still the leader */
     bool confirmed; /* that read round has ended */
+    index_t index;  /* the index of that round */
+    uint64_t expired; /* number of leases that had expired when the deadline was set */
     member_id_t from; /* the member that forwarded the question; 0: it was asked on this member */
     uint64_t asker_token; /* token of the question on the member that forwarded it */
     /* Called once, when the question has ended. If err is 0, the leader has answered. */
@@ -110,6 +120,8 @@ void lease_ask_cancel(struct lease_ask *ask);
 /* Tries again to answer the questions that wait for a leader and, with `forwarded_too`, those that
  * were forwarded to an earlier leader. */
 void lease_asks_retry(struct server *server, bool forwarded_too);
+/* Keeps the leases from expiring whose renewals wait for this leader to apply entries. */
+void lease_asks_prolong(struct server *server);
 void lease_asks_fail(struct server *server, int err);
 void lease_asks_init(struct server *server);
 /* Handle the records RECORD_LEASE_ASK and RECORD_LEASE_ANSWER of other members. */
@@ -118,6 +130,7 @@ void lease_answered(struct server *server, struct slice body);
 
 /* Defined in keepalive.c. */
 void lease_keepalive_start(struct grpc_call *call);
+bool lease_keepalive_ready(struct grpc_call *call);
 void lease_keepalive_message(struct grpc_call *call, struct slice bytes);
 void lease_keepalive_half_closed(struct grpc_call *call);
 

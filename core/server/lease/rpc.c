@@ -323,6 +323,7 @@ static const struct grpc_method methods[] = {
      .client_streams = true,
      .server_streams = true,
      .start = lease_keepalive_start,
+     .ready = lease_keepalive_ready,
      .message = lease_keepalive_message,
      .half_closed = lease_keepalive_half_closed,
      .canceled = rpc_canceled},

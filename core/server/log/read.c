@@ -8,7 +8,7 @@
 /* Interval at which raft is asked again for a read index while it does not answer, as in etcd. */
 #define ASK_AGAIN_NS (500 * MS_NS)
 
-static void start_round(struct server *server);
+static void start_round(struct read_rounds *reads);
 
 static void finish_wait(struct read_wait *wait, int err)
 {
@@ -28,29 +28,39 @@ static void finish_list(struct list *list, int err)
     }
 }
 
-static void end_round(struct server *server, int err)
+static bool is_due(const struct read_rounds *reads)
 {
-    struct read_rounds *reads = &server->reads;
+    return !reads->running && !list_empty(&reads->next);
+}
+
+static void stop_round(struct read_rounds *reads)
+{
     reads->running = false;
     reads->confirmed = false;
-    env_timer_stop(server->env, &reads->timeout);
-    env_timer_stop(server->env, &reads->again);
+    env_timer_stop(reads->server->env, &reads->timeout);
+    env_timer_stop(reads->server->env, &reads->again);
+}
+
+static void end_round(struct read_rounds *reads, int err)
+{
+    stop_round(reads);
     finish_list(&reads->current, err);
-    if (!reads->running && !list_empty(&reads->next)) {
-        start_round(server);
+    if (is_due(reads)) {
+        start_round(reads);
     }
 }
 
-static void ask(struct server *server)
+static void ask(struct read_rounds *reads)
 {
-    struct raft_event event = {.type = RAFT_EVENT_READ, .context = server->reads.context};
-    env_timer_set(server->env, &server->reads.again, env_now_ns(server->env) + ASK_AGAIN_NS);
+    struct server *server = reads->server;
+    struct raft_event event = {.type = RAFT_EVENT_READ, .context = reads->context};
+    env_timer_set(server->env, &reads->again, env_now_ns(server->env) + ASK_AGAIN_NS);
     consensus_step(server, &event);
 }
 
-static void start_round(struct server *server)
+static void start_round(struct read_rounds *reads)
 {
-    struct read_rounds *reads = &server->reads;
+    struct server *server = reads->server;
     ASSERT(!reads->running && list_empty(&reads->current));
     list_splice_back(&reads->current, &reads->next);
     reads->running = true;
@@ -58,23 +68,22 @@ static void start_round(struct server *server)
     reads->context = ++server->seq;
     env_timer_set(server->env, &reads->timeout,
                   env_now_ns(server->env) + server_request_timeout_ns(server));
-    ask(server);
+    ask(reads);
 }
 
 static void on_round_timeout(struct env_timer *timer)
 {
-    struct server *server = timer->data;
+    struct read_rounds *reads = timer->data;
     PROBE("server.read_round_timeout");
-    server->counts.reads_failed++;
-    end_round(server, ERR_ETCD_TIMEOUT);
+    reads->server->counts.reads_failed++;
+    end_round(reads, ERR_ETCD_TIMEOUT);
 }
 
 static void on_again(struct env_timer *timer)
 {
-    struct server *server = timer->data;
     PROBE("server.read_asked_again");
     /* Asks raft again. If the answer to the earlier request arrives first, it is still valid. */
-    ask(server);
+    ask(timer->data);
 }
 
 static void on_deadline(struct env_timer *timer)
@@ -85,27 +94,45 @@ static void on_deadline(struct env_timer *timer)
 
 void reads_init(struct server *server)
 {
-    struct read_rounds *reads = &server->reads;
-    list_init(&reads->next);
-    list_init(&reads->current);
-    reads->timeout.fire = on_round_timeout;
-    reads->timeout.data = server;
-    reads->again.fire = on_again;
-    reads->again.data = server;
+    for (size_t kind = 0; kind < ROUND_KINDS; kind++) {
+        struct read_rounds *reads = &server->reads[kind];
+        reads->server = server;
+        reads->kind = (enum round_kind)kind;
+        list_init(&reads->next);
+        list_init(&reads->current);
+        reads->timeout.fire = on_round_timeout;
+        reads->timeout.data = reads;
+        reads->again.fire = on_again;
+        reads->again.data = reads;
+    }
+}
+
+/* The round starts at the end of the turn, so that it serves all reads that arrive in the turn. */
+static void join_next(struct read_rounds *reads, struct read_wait *wait)
+{
+    ASSERT(wait->ready != NULL);
+    wait->server = reads->server;
+    list_push_back(&reads->next, &wait->link);
 }
 
 void read_begin(struct server *server, struct read_wait *wait, int64_t deadline_ns)
 {
-    ASSERT(wait->ready != NULL);
-    wait->server = server;
-    list_push_back(&server->reads.next, &wait->link);
+    join_next(&server->reads[ROUND_APPLIED], wait);
     if (deadline_ns != INT64_MAX) {
         wait->timer.fire = on_deadline;
         wait->timer.data = wait;
         env_timer_set(server->env, &wait->timer, deadline_ns);
     }
-    /* The round starts at the end of the turn, so that it serves all reads that arrive in the
-     * turn. */
+}
+
+void read_confirm(struct server *server, struct read_wait *wait)
+{
+    join_next(&server->reads[ROUND_CONFIRMED], wait);
+}
+
+uint64_t read_confirmed_index(const struct server *server)
+{
+    return server->reads[ROUND_CONFIRMED].index;
 }
 
 void read_cancel(struct read_wait *wait)
@@ -114,53 +141,63 @@ void read_cancel(struct read_wait *wait)
     env_timer_stop(wait->server->env, &wait->timer);
 }
 
+static void advance(struct read_rounds *reads)
+{
+    bool applied = reads->server->applied >= reads->index;
+    if (reads->running && reads->confirmed && (applied || reads->kind == ROUND_CONFIRMED)) {
+        end_round(reads, 0);
+    }
+    if (is_due(reads)) {
+        start_round(reads);
+    }
+}
+
 void reads_answered(struct server *server, uint64_t context, uint64_t index, int err)
 {
-    struct read_rounds *reads = &server->reads;
-    if (!reads->running || reads->confirmed || context != reads->context) {
-        return; /* the answer belongs to a read round that has ended */
-    }
     if (err != 0) {
         return; /* there is no leader; a timer asks raft again until the round times out */
     }
-    reads->confirmed = true;
-    reads->index = index;
-    env_timer_stop(server->env, &reads->again);
-    reads_applied(server);
+    /* The answer may belong to a read round that has ended. */
+    for (size_t kind = 0; kind < ROUND_KINDS; kind++) {
+        struct read_rounds *reads = &server->reads[kind];
+        if (reads->running && !reads->confirmed && context == reads->context) {
+            reads->confirmed = true;
+            reads->index = index;
+            env_timer_stop(server->env, &reads->again);
+            advance(reads);
+        }
+    }
 }
 
 void reads_applied(struct server *server)
 {
-    struct read_rounds *reads = &server->reads;
-    if (reads->running && reads->confirmed && server->applied >= reads->index) {
-        end_round(server, 0);
-    }
-    if (!reads->running && !list_empty(&reads->next)) {
-        start_round(server);
+    for (size_t kind = 0; kind < ROUND_KINDS; kind++) {
+        advance(&server->reads[kind]);
     }
 }
 
 bool reads_are_due(const struct server *server)
 {
-    return !server->reads.running && !list_empty(&server->reads.next);
+    return is_due(&server->reads[ROUND_APPLIED]) || is_due(&server->reads[ROUND_CONFIRMED]);
 }
 
 void reads_leader_changed(struct server *server)
 {
-    struct read_rounds *reads = &server->reads;
-    if (reads->running && !reads->confirmed) {
-        PROBE("server.read_leader_changed");
-        end_round(server, ERR_ETCD_LEADER_CHANGED);
+    for (size_t kind = 0; kind < ROUND_KINDS; kind++) {
+        struct read_rounds *reads = &server->reads[kind];
+        if (reads->running && !reads->confirmed) {
+            PROBE("server.read_leader_changed");
+            end_round(reads, ERR_ETCD_LEADER_CHANGED);
+        }
     }
 }
 
 void reads_fail(struct server *server, int err)
 {
-    struct read_rounds *reads = &server->reads;
-    env_timer_stop(server->env, &reads->timeout);
-    env_timer_stop(server->env, &reads->again);
-    reads->running = false;
-    reads->confirmed = false;
-    finish_list(&reads->current, err);
-    finish_list(&reads->next, err);
+    for (size_t kind = 0; kind < ROUND_KINDS; kind++) {
+        struct read_rounds *reads = &server->reads[kind];
+        stop_round(reads);
+        finish_list(&reads->current, err);
+        finish_list(&reads->next, err);
+    }
 }

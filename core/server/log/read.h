@@ -1,6 +1,7 @@
 /* Linearizable reads. Each waits for a read round (ReadIndex) that begins after the read has
  * arrived, and until the state is applied up to the index of that round. One round runs at a time,
- * as in etcd: reads that arrive during a round wait for the next one. Private to core/server. */
+ * as in etcd: reads that arrive during a round wait for the next one. Renewals of leases have
+ * rounds of their own, which do not wait for entries to be applied. Private to core/server. */
 #ifndef SERVER_READ_H
 #define SERVER_READ_H
 
@@ -19,7 +20,15 @@ struct read_wait {
     struct env_timer timer;
 };
 
+enum round_kind {
+    ROUND_APPLIED,   /* the round ends when its index is applied */
+    ROUND_CONFIRMED, /* the round ends when its index is known */
+    ROUND_KINDS
+};
+
 struct read_rounds {
+    struct server *server;
+    enum round_kind kind;
     struct list next;    /* reads that wait for the next round */
     struct list current; /* reads that wait for the running round */
     bool running;
@@ -34,6 +43,10 @@ void reads_init(struct server *server);
 /* Begins a linearizable read. Calls wait->ready when the local state is recent enough, or with an
  * error when the client's deadline has passed. */
 void read_begin(struct server *server, struct read_wait *wait, int64_t deadline_ns);
+/* Begins a wait for a round of the kind ROUND_CONFIRMED. Within wait->ready without an error,
+ * read_confirmed_index returns an index that covers all writes that were acknowledged before. */
+void read_confirm(struct server *server, struct read_wait *wait);
+uint64_t read_confirmed_index(const struct server *server);
 /* Ends the wait without calling `ready`. */
 void read_cancel(struct read_wait *wait);
 /* Handles raft's answer to a read round. */

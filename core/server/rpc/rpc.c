@@ -119,6 +119,15 @@ void rpc_fail_at_limit(struct request *request, int err, uint64_t limit, const c
     }
 }
 
+void rpc_fail_too_long(struct grpc_call *call, uint64_t bytes)
+{
+    char text[96];
+    size_t len =
+        fmt(text, sizeof(text), "grpc: trying to send message larger than max (%llu vs. %d)",
+            (unsigned long long)bytes, RPC_MESSAGE_MAX);
+    port_call_finish(call, GRPC_RESOURCE_EXHAUSTED, slice_of(text, len));
+}
+
 struct grpc_call *rpc_take_call(struct request *request, int err)
 {
     struct grpc_call *call = request->call;

@@ -47,6 +47,10 @@ void rpc_fail(struct request *request, int err);
 /* Like rpc_fail, for a request that exceeds a limit. The error's text continues with ": at most",
  * the number and `what`. */
 void rpc_fail_at_limit(struct request *request, int err, uint64_t limit, const char *what);
+/* The longest message that grpc-go sends, as etcd configures it. */
+#define RPC_MESSAGE_MAX INT32_MAX
+/* Ends a call whose next message would have so many bytes, more than RPC_MESSAGE_MAX. */
+void rpc_fail_too_long(struct grpc_call *call, uint64_t bytes);
 /* Returns the call of an applied request, which the caller answers. NULL if the client is gone, or
  * if there was an error, which is then reported. The caller does not free the request. */
 struct grpc_call *rpc_take_call(struct request *request, int err);

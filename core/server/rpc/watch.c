@@ -12,7 +12,7 @@
 
 /* Number of unread bytes at which a stream gets no further events. */
 #define UNREAD_MAX ((size_t)64 * 1024)
-/* Size of unread answers at which a client that sends more requests is disconnected. */
+/* Size of unread answers at which a stream's further requests are not read. */
 #define ANSWERS_MAX ((size_t)1024 * 1024)
 /* Interval of watch_hub_hurry: a response that a client reads slowly may delay a compaction for one
  * to two intervals. */
@@ -42,8 +42,6 @@ struct watching {
      * bytes). */
     struct buf answers;
     size_t answered; /* size of the answers without events that may be unread */
-    /* Requests that wait until this member knows the client's token, each after its length. */
-    struct buf early;
     struct access_wait login;
 };
 
@@ -185,7 +183,11 @@ static void on_broken(void *stream, int err)
 {
     struct watching *watching = stream;
     PROBE("server.watch_broken");
-    pending_fail(&watching->pending, err);
+    if (err == ERR_LIMIT) {
+        rpc_fail_too_long(pending_take(&watching->pending), (uint64_t)RPC_MESSAGE_MAX + 1);
+    } else {
+        pending_fail(&watching->pending, err);
+    }
 }
 
 static const struct watch_sink sink = {.measure = kvs_event_measure,
@@ -263,8 +265,7 @@ static void cancel(struct watching *watching, int64_t id)
     }
 }
 
-/* Processes a request of the client. Returns false if the stream has ended. */
-static bool process(struct grpc_call *call, struct slice bytes)
+static void on_message(struct grpc_call *call, struct slice bytes)
 {
     struct watching *watching = watching_of(pending_of(call));
     struct mem *mem = watching->pending.server->env->mem;
@@ -274,7 +275,7 @@ static bool process(struct grpc_call *call, struct slice bytes)
     if (rv != 0) {
         PROBE("server.watch_malformed");
         pending_fail(&watching->pending, rv);
-        return false;
+        return;
     }
     const Etcdserverpb__WatchRequest *request = (const Etcdserverpb__WatchRequest *)message;
     switch (request->request_union_case) {
@@ -291,44 +292,26 @@ static bool process(struct grpc_call *call, struct slice bytes)
     }
     pb_free(mem, message);
     server_hurry(watching->pending.server);
+}
+
+static void login_known(struct access_wait *wait)
+{
+    port_call_resume(container_of(wait, struct watching, login)->pending.call);
+}
+
+/* Requests wait while the client does not read its answers, and until this member knows the
+ * client's token, or knows that it is invalid. */
+static bool is_ready(struct grpc_call *call)
+{
+    struct watching *watching = watching_of(pending_of(call));
     /* Unread events do not count, because a single one may be larger than the limit. */
     size_t unread = watching->answers.len + grpc_call_pending(call);
     watching->answered = watching->answered < unread ? watching->answered : unread;
-    if (watching->answered > ANSWERS_MAX + UNREAD_MAX) {
+    if (watching->answered > ANSWERS_MAX) {
         PROBE("server.watch_answers_unread");
-        pending_fail(&watching->pending, ERR_ETCD_TOO_MANY);
         return false;
     }
-    return true;
-}
-
-/* Processes the requests that were kept until this member knows the client's token, or knows that
- * it is invalid. */
-static void login_known(struct access_wait *wait)
-{
-    struct watching *watching = container_of(wait, struct watching, login);
-    struct grpc_call *call = watching->pending.call;
-    struct buf early = watching->early;
-    struct reader r = reader_of(buf_slice(&early));
-    bool open = true;
-    buf_init(&watching->early, early.mem);
-    while (open && r.len > 0) {
-        open = process(call, read_bytes(&r, read_u32(&r)));
-    }
-    buf_fini(&early);
-}
-
-static void on_message(struct grpc_call *call, struct slice bytes)
-{
-    struct watching *watching = watching_of(pending_of(call));
-    if (watching->early.len == 0 && !access_must_wait(call, &watching->login)) {
-        (void)process(call, bytes);
-    } else if (watching->early.len + bytes.len > ANSWERS_MAX) {
-        pending_fail(&watching->pending, ERR_ETCD_TOO_MANY);
-    } else {
-        buf_add_u32(&watching->early, (uint32_t)bytes.len);
-        buf_add_slice(&watching->early, bytes);
-    }
+    return list_empty(&watching->login.link) && !access_must_wait(call, &watching->login);
 }
 
 /* The stream ----------------------------------------------------------------------------------- */
@@ -342,7 +325,6 @@ static void end(struct pending *pending, int err)
     watch_stream_free(watching->stream);
     server_hurry(pending->server); /* a compaction may have waited for the stream */
     buf_fini(&watching->answers);
-    buf_fini(&watching->early);
     list_remove(&watching->login.link);
     mem_free(env->mem, watching);
 }
@@ -388,7 +370,6 @@ static void on_start(struct grpc_call *call)
     struct watches *watches = state_of(server);
     struct watching *watching = mem_zalloc(server->env->mem, 1, sizeof(*watching));
     buf_init(&watching->answers, server->env->mem);
-    buf_init(&watching->early, server->env->mem);
     list_init(&watching->login.link);
     watching->login.ready = login_known;
     watching->needs_leader =
@@ -410,6 +391,7 @@ static const struct grpc_method methods[] = {
      .client_streams = true,
      .server_streams = true,
      .start = on_start,
+     .ready = is_ready,
      .message = on_message,
      .drained = rpc_drained,
      .canceled = rpc_canceled},
@@ -452,7 +434,8 @@ static void turn(struct server *server)
 
 static void replacing(struct server *server)
 {
-    watch_hub_leave_store(state_of(server)->hub, ERR_AGAIN);
+    /* After this error clients begin a new stream. */
+    watch_hub_leave_store(state_of(server)->hub, ERR_ETCD_TIMEOUT);
 }
 
 static void stop(struct server *server)

@@ -52,6 +52,14 @@ static bool needs_any_user(const struct exchange *x)
     return is_lease_call(x) || x->call->method == METHOD_COMPACT;
 }
 
+/* True for those of these calls that need a user only with --auth-strict. */
+static bool is_open(const struct question *q)
+{
+    const Etcdserverpb__LeaseTimeToLiveRequest *look = q->u.request;
+    return q->x->call->method == METHOD_LEASE_KEEP_ALIVE ||
+           (q->x->call->method == METHOD_LEASE_TIME_TO_LIVE && !look->keys);
+}
+
 bool question_is_local(const struct audit *a, const struct question *q)
 {
     return needs_any_user(q->x) ? q->error != 0 || q->x->call->route->user == NULL
@@ -190,7 +198,8 @@ static int permit(struct audit *a, const struct question *q, const struct model_
         return not_root;
     default: break;
     }
-    if (user == NULL && needs_any_user(q->x) && !a->facts->etcd) {
+    if (user == NULL && needs_any_user(q->x) &&
+        (is_open(q) ? a->facts->auth_strict : !a->facts->etcd)) {
         return not_root;
     }
     /* Releases of etcd, and --auth-strict, differ in whom they permit the other methods. */

@@ -93,9 +93,18 @@ LIMIT(only_etcd_grants_leases_without_a_user, "auth: permitted")
     ok(METHOD_LEASE_GRANT, "'TTL':5", 1, "'ID':1,'TTL':5");
 }
 
-LIMIT(only_etcd_renews_leases_without_a_user, "auth: permitted")
+LIMIT(a_strict_member_tells_no_time_to_live_without_a_user, "auth: permitted")
 {
-    facts.etcd = !wrong;
+    facts.auth_strict = wrong;
+    begin_calm();
+    enable_auth();
+    now += 2 * SEC_NS;
+    ok(METHOD_LEASE_TIME_TO_LIVE, "'ID':1", 1, "'ID':1,'TTL':-1");
+}
+
+LIMIT(a_strict_member_renews_no_lease_without_a_user, "auth: permitted")
+{
+    facts.auth_strict = wrong;
     enable_auth();
     log_in("root");
     ok(METHOD_PUT, A, 2, "");
@@ -260,7 +269,8 @@ int main(void)
         cmocka_unit_test(test_a_member_refuses_by_an_old_state_only_for_an_election_timeout),
         cmocka_unit_test(test_only_requests_that_are_not_logged_are_refused_by_an_old_state),
         cmocka_unit_test(test_only_etcd_grants_leases_without_a_user),
-        cmocka_unit_test(test_only_etcd_renews_leases_without_a_user),
+        cmocka_unit_test(test_a_strict_member_tells_no_time_to_live_without_a_user),
+        cmocka_unit_test(test_a_strict_member_renews_no_lease_without_a_user),
         cmocka_unit_test(test_etcd_skips_the_permissions_of_nested_transactions_only),
         cmocka_unit_test(test_etcd_permits_only_empty_ranges_without_a_permission),
         cmocka_unit_test(test_only_a_replaced_leader_of_etcd_may_not_know_a_lease),

@@ -61,9 +61,12 @@ int mvcc_read_new(struct mvcc *m, const struct mvcc_range *request,
     return 0;
 }
 
-void mvcc_read_rewind(struct mvcc_read *r)
+void mvcc_read_shrink(struct mvcc_read *r)
 {
-    ASSERT(r->phase == READ_GIVING);
+    if (r->sorting.items == NULL) {
+        return;
+    }
+    r->resume = r->phase == READ_GIVING ? r->given : r->resume;
     mvcc_sort_fini(&r->sorting);
     r->sorting = (struct sorting){.items = NULL};
     r->phase = READ_SELECTING;
@@ -93,9 +96,21 @@ bool mvcc_read_in_the_way(const struct mvcc_read *r)
     return r->request.revision - (r->request.subs > 0) < r->m->compacted;
 }
 
-bool mvcc_read_sorts(const struct mvcc_read *r)
+/* Returns the greatest number of keys that a sorted read may select. */
+static size_t sorted_max(const struct mvcc_read *r)
 {
-    return r->sorted;
+    size_t most = r->counting ? r->m->index.count : (size_t)r->result.count;
+    return r->max < most ? r->max : most;
+}
+
+uint64_t mvcc_read_sort_bytes(const struct mvcc_read *r)
+{
+    return r->sorted ? 2 * sizeof(struct sort_item) * sorted_max(r) : 0;
+}
+
+uint64_t mvcc_read_work(const struct mvcc_read *r)
+{
+    return r->work;
 }
 
 static struct mvcc_kv kv_of(const struct mvcc_read *r, const struct record *record)
@@ -154,6 +169,7 @@ static bool select_key(const struct key *key, const struct record *record, void 
     struct mvcc_read *r = l->read;
     l->last = key;
     l->keys--;
+    r->work++;
     if (record != NULL) {
         r->result.count += r->counting;
         if (r->taken < r->max && mvcc_in_bounds(&r->request, record)) {
@@ -185,9 +201,10 @@ static void measure_sorted(struct mvcc_read *r, size_t keys)
     for (; keys > 0 && r->given < r->result.kvs; keys--) {
         const struct mvcc_kv kv = kv_of(r, r->sorting.items[r->given++].record);
         r->result.bytes += r->measure(&kv);
+        r->work++;
     }
     if (r->given == r->result.kvs) {
-        r->given = 0;
+        r->given = r->resume;
         r->phase = READ_GIVING;
     }
 }
@@ -196,8 +213,7 @@ static void measure_sorted(struct mvcc_read *r, size_t keys)
  * needs none. */
 static void begin_sorting(struct mvcc_read *r)
 {
-    size_t most = r->counting ? r->m->index.count : (size_t)r->result.count;
-    mvcc_sort_init(&r->sorting, &r->request, r->max < most ? r->max : most, r->m->mem);
+    mvcc_sort_init(&r->sorting, &r->request, sorted_max(r), r->m->mem);
 }
 
 bool mvcc_read_step(struct mvcc_read *r, size_t keys)
@@ -214,6 +230,7 @@ bool mvcc_read_step(struct mvcc_read *r, size_t keys)
         }
         break;
     case READ_SORTING:
+        r->work += keys < 8 * r->taken ? keys : 8 * r->taken;
         if (!mvcc_sort_step(&r->sorting, keys)) {
             r->phase = READ_MEASURING;
         }
@@ -237,6 +254,7 @@ static bool give(struct look *l, const struct record *record)
     size_t bytes = r->measure(&kv);
     mvcc_kvs_add(l->kvs, &kv, l->mem);
     r->given++;
+    r->work += r->sorted;
     l->bytes -= bytes < l->bytes ? bytes : l->bytes;
     return l->bytes > 0 && r->given < r->result.kvs;
 }
@@ -246,6 +264,7 @@ static bool give_key(const struct key *key, const struct record *record, void *c
     struct look *l = ctx;
     l->last = key;
     l->keys--;
+    l->read->work++;
     bool in = record != NULL && mvcc_in_bounds(&l->read->request, record);
     return (!in || give(l, record)) && l->keys > 0;
 }

@@ -73,6 +73,8 @@ struct mvcc_read {
     struct index_range rest; /* part of the range that was not visited yet in the current pass */
     struct buf edge; /* bound at which `rest` continues: its begin or, if descending, its end */
     uint64_t given;
+    uint64_t resume; /* value of `given` at which the read continues when it is sorted again */
+    uint64_t work;
     struct mvcc_read_result result;
     struct sorting sorting;
 };

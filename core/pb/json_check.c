@@ -9,9 +9,6 @@
 /* Maximum nesting of JSON. A transaction needs six levels of JSON for two levels of messages, and
  * pb_limits_request allows 64 of those. */
 #define DEPTH_MAX 200
-/* Maximum number of keys and values. The largest transaction has 2048 compares and operations with
- * up to 10 each. json-c needs about a kilobyte for an object, and 100 bytes for any other value. */
-#define PARTS_MAX 32768
 /* Maximum number of keys in an object. The largest message has 13 fields. json-c searches linearly
  * if an attacker has chosen the keys such that their hashes collide. */
 #define KEYS_MAX 256
@@ -27,7 +24,7 @@ struct check {
     size_t at;
     struct level open[DEPTH_MAX];
     size_t depth;
-    size_t parts;
+    uint64_t values_left;
     struct buf *why;
 };
 
@@ -265,7 +262,7 @@ static int check_open(struct check *c, bool *empty)
 static int check_value(struct check *c)
 {
     do {
-        if (++c->parts > PARTS_MAX) {
+        if (c->values_left-- == 0) {
             return too_large(c, "too many values");
         }
         uint8_t byte = skip_space(c);
@@ -281,9 +278,9 @@ static int check_value(struct check *c)
     return 0;
 }
 
-int pb_json_check(struct slice text, struct slice *value, struct buf *why)
+int pb_json_check(struct slice text, uint64_t values_max, struct slice *value, struct buf *why)
 {
-    struct check c = {.text = text, .why = why};
+    struct check c = {.text = text, .values_left = values_max, .why = why};
     (void)skip_space(&c);
     size_t begin = c.at;
     if (begin == text.len) {

@@ -91,7 +91,7 @@ static int read_number(struct json_object *value, const struct number_type *type
         return 0;
     }
     struct slice checked;
-    int rv = pb_json_check(text, &checked, why);
+    int rv = pb_json_check(text, UINT64_MAX, &checked, why);
     if (rv == ERR_EOF) {
         buf_add_str(why, "unexpected end of JSON input");
     } else if (rv == 0) {

@@ -15,7 +15,7 @@ const struct pb_limits pb_limits_response = {
     .depth_max = 64,
     .fields_max = 1u << 26,
     .bytes_base = 64 * 1024,
-    .bytes_per_byte = 24,
+    .bytes_per_byte = 64,
 };
 
 static void *hook_alloc(void *data, size_t size)

@@ -71,15 +71,13 @@ static void init(struct server *server, struct env *env)
     server->env = env;
     list_init(&server->held);
     list_init(&server->late);
-    list_init(&server->gathered);
-    list_init(&server->parked);
-    list_init(&server->proposed);
     list_init(&server->pending);
     map_init(&server->pending_of_call, env->mem);
-    map_init(&server->waiting, env->mem);
+    map_init(&server->shares, env->mem);
     buf_init(&server->record, env->mem);
     raft_message_space_init(&server->space, env->mem);
     membership_init(&server->members, env->mem);
+    requests_init(server);
     reads_init(server);
     features_init(server);
     snapshots_init(server);
@@ -348,6 +346,7 @@ void server_end(struct server *server)
     txn_abandon(server);
     features_fini(server);
     map_fini(&server->pending_of_call);
+    map_fini(&server->shares);
     mvcc_free(server->mvcc);
     membership_fini(&server->members);
     storage_free(server->storage);

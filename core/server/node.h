@@ -4,6 +4,7 @@
  *   stop.c         orderly shutdown
  *   config*.c      flags and environment variables
  *   pending.c      calls that wait for something else than the log, and streams
+ *   gate.c         calls that wait for room in a budget
  *   feature.c      parts with a state of their own, and the table of them
  *   observe.c      events for observers
  *   boot/          the start of a member: new, joining, restarted, or with --force-new-cluster
@@ -22,6 +23,7 @@
 
 #include "config.h"
 #include "feature.h"
+#include "gate.h"
 #include "log/read.h"
 #include "log/request.h"
 #include "membership/membership.h"
@@ -164,12 +166,15 @@ struct server {
     bool stepping;
 
     /* Used by log/request.c: */
+    struct list queued;
     struct list gathered;
     struct list parked;
     struct list proposed;
-    struct map waiting; /* gathered, proposed and parked requests, by their `seq` */
+    struct map waiting; /* the requests of these four lists, by their `seq` */
     size_t waiting_count;
-    size_t waiting_bytes; /* total size of the payloads of waiting requests */
+    struct gate payloads; /* counts the bytes of the payloads that are not proposed yet */
+    size_t flight_bytes;  /* sum of `flight_bytes` of all requests */
+    int64_t dequeued_ns;  /* time at which a request last left `queued` */
     struct buf scratch;
 
     struct txn_applied *txn; /* the transaction that is being applied, or NULL (log/txn.c) */
@@ -177,6 +182,7 @@ struct server {
 
     struct list pending;           /* calls that wait for something else than the log (pending.h) */
     struct map pending_of_call;    /* map from a struct grpc_call * to its struct pending */
+    struct map shares;             /* map from a connection to its struct share */
     void *features[FEATURE_COUNT]; /* state of each feature; see feature.h */
     bool applied_in_turn;
     bool hurried;                 /* see server_hurry */

@@ -17,11 +17,10 @@
 #include "pb/rpc.pb-c.h"
 #include "support/sim_cluster.h"
 
-#define STREAMS 17 /* one more than the number of snapshots that a member sends at once */
+#define STREAMS 17 /* one more than the number of snapshots that a connection gets at once */
 
 /* The results of the clients' programs below. They need no lock, because the simulator runs in one
  * thread. */
-static size_t refused;
 static size_t given_up;
 static size_t stopped;
 static size_t whole;
@@ -54,8 +53,7 @@ static void ended(struct client_call *call)
     struct taker *taker = call->data;
     const char *text = buf_cstr(&call->text);
     whole += call->status == GRPC_OK;
-    refused += strstr(text, "etcdserver: too many requests") != NULL;
-    given_up += strstr(text, "timed out") != NULL;
+    given_up += strstr(text, "etcdserver: request timed out") != NULL;
     stopped += strstr(text, "etcdserver: server stopped") != NULL;
     client_call_fini(call);
     if (++taker->ended == STREAMS) {
@@ -128,7 +126,7 @@ static void test_slow_snapshot_readers_are_cancelled_and_delay_no_other_client(v
     struct world_options options = world_options_default(1);
     struct sim_cluster cluster;
     (void)state;
-    refused = given_up = stopped = whole = 0;
+    given_up = stopped = whole = 0;
     sim_cluster_init(&cluster, &options, 1, true);
     sim_member_start(&cluster, 0);
     sim_run_until_served(&cluster);
@@ -140,8 +138,11 @@ static void test_slow_snapshot_readers_are_cancelled_and_delay_no_other_client(v
     const char *const put[] = {"quoratectl", "--endpoints", cluster.endpoints, "put", "a",
                                "b",          NULL};
     run_ctl(&cluster, "put", put);
+    const char *const save[] = {"quoratectl", "--endpoints", cluster.endpoints, "snapshot", "save",
+                                "b.db",       NULL};
+    run_ctl(&cluster, "save", save);
     assert_true(sim_run_until_ended(&cluster, node, 300 * SEC_NS));
-    assert_int_equal(refused, 1);
+    assert_int_equal(whole, 1); /* the last one has begun after the others */
     assert_int_equal(given_up, STREAMS - 1);
     assert_int_equal(check_violation_count(cluster.check), 0);
     sim_cluster_fini(&cluster);
@@ -152,7 +153,7 @@ static void test_stopping_member_ends_snapshot_streams_with_an_error(void **stat
     struct world_options options = world_options_default(2);
     struct sim_cluster cluster;
     (void)state;
-    refused = given_up = stopped = whole = 0;
+    given_up = stopped = whole = 0;
     sim_cluster_init(&cluster, &options, 1, true);
     sim_member_start(&cluster, 0);
     sim_run_until_served(&cluster);

@@ -82,7 +82,7 @@ static void test_large_answer_is_complete(void **state)
     end(&cluster);
 }
 
-static void test_a_client_that_reads_no_answer_is_disconnected(void **state)
+static void test_a_client_that_stops_reading_gets_its_answer_later(void **state)
 {
     struct sim_cluster cluster;
     (void)state;
@@ -92,7 +92,8 @@ static void test_a_client_that_reads_no_answer_is_disconnected(void **state)
     sim_run_until(&cluster, sim_now_ns(&cluster) + 130 * SEC_NS);
     node_resume(reader);
     assert_true(sim_run_until_ended(&cluster, reader, 60 * SEC_NS));
-    assert_int_not_equal(node_exit_code(reader), 0);
+    assert_int_equal(node_exit_code(reader), 0);
+    assert_int_equal(node_output(reader, ENV_STDOUT).len, VALUES * (3 + VALUE_BYTES));
     end(&cluster);
 }
 
@@ -137,7 +138,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_large_answer_is_complete),
-        cmocka_unit_test(test_a_client_that_reads_no_answer_is_disconnected),
+        cmocka_unit_test(test_a_client_that_stops_reading_gets_its_answer_later),
         cmocka_unit_test(test_compaction_waits_for_a_slow_read_then_ends_it),
         cmocka_unit_test(test_memory_of_a_large_answer_is_freed_when_the_client_ends),
     };

@@ -1,5 +1,4 @@
-/* Requests that wait for a leader are limited in number and memory. Further requests are refused at
- * once, until some of the waiting ones have ended. */
+/* Crowds of writes. The memory for those that wait is limited; further ones are read later. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -21,8 +20,7 @@
 #define CALLS_MAX   100
 #define DEADLINE_NS (60 * SEC_NS)
 
-/* The program `flood COUNT BYTES` puts COUNT values of BYTES bytes at once. When each put was
- * either refused or has had no answer for a second, it prints "waiting N refused N"; at the end it
+/* The program `flood COUNT BYTES` puts COUNT values of BYTES bytes at once. At the end it
  * prints "ok N refused N other N". */
 struct flood {
     struct env *env;
@@ -33,7 +31,6 @@ struct flood {
     uint64_t ok;
     uint64_t refused;
     uint64_t other;
-    struct env_timer timer;
 };
 
 static void say(struct flood *flood, const char *line, size_t len)
@@ -53,21 +50,9 @@ static void closed(void *data)
         fmt(line, sizeof(line), "ok %llu refused %llu other %llu\n", (unsigned long long)flood->ok,
             (unsigned long long)flood->refused, (unsigned long long)flood->other);
     say(flood, line, len);
-    env_timer_stop(env, &flood->timer);
     mem_free(env->mem, flood->calls);
     mem_free(env->mem, flood);
     env_exit(env, 0, true);
-}
-
-static void is_quiet(struct env_timer *timer)
-{
-    struct flood *flood = timer->data;
-    uint64_t ended = flood->ok + flood->refused + flood->other;
-    char line[64];
-    size_t len =
-        fmt(line, sizeof(line), "waiting %llu refused %llu\n",
-            (unsigned long long)(flood->count - ended), (unsigned long long)flood->refused);
-    say(flood, line, len);
 }
 
 static void done(struct client_call *call)
@@ -77,7 +62,6 @@ static void done(struct client_call *call)
         flood->ok++;
     } else if (slice_eq_str(buf_slice(&call->text), "etcdserver: too many requests")) {
         flood->refused++;
-        env_timer_set(flood->env, &flood->timer, env_now_ns(flood->env) + SEC_NS);
     } else {
         flood->other++;
     }
@@ -101,8 +85,6 @@ static void start(struct env *env)
     ASSERT(err == 0);
     flood->env = env;
     flood->open_clients = CLIENTS;
-    flood->timer.fire = is_quiet;
-    flood->timer.data = flood;
     flood->calls = mem_zalloc(env->mem, flood->count, sizeof(flood->calls[0]));
     for (size_t i = 0; i < CLIENTS; i++) {
         err = client_new(env, &config, &flood->clients[i]);
@@ -167,63 +149,81 @@ static void finish(struct sim_cluster *cluster)
     sim_cluster_fini(cluster);
 }
 
-/* Waiting requests time out after seven seconds (5 s and two election timeouts, as in etcd) and
- * make room. */
-static void test_at_most_16384_requests_wait(void **state)
+static void serve_three(struct sim_cluster *cluster, uint64_t seed)
+{
+    const struct world_options options = world_options_default(seed);
+    sim_cluster_init(cluster, &options, 3, true);
+    for (size_t i = 0; i < 3; i++) {
+        sim_member_start(cluster, i);
+    }
+    sim_run_until_served(cluster);
+    sim_run_until(cluster, sim_now_ns(cluster) + 2 * SEC_NS);
+}
+
+/* Many more entries are committed at once than a turn applies. */
+static void test_a_crowd_of_small_writes_is_served(void **state)
 {
     (void)state;
     struct sim_cluster cluster;
-    static const char said[] = "waiting 16384 refused 616\nok 0 refused 616 other 16384\n";
     part(&cluster);
-    flood(&cluster, "17000", "10", said);
-    flood(&cluster, "17000", "10", said);
+    flood(&cluster, "17000", "10", "ok 0 refused 0 other 17000\n");
     unite(&cluster);
-    flood(&cluster, "1000", "10", "ok 1000 refused 0 other 0\n");
+    flood(&cluster, "20000", "10", "ok 20000 refused 0 other 0\n");
     finish(&cluster);
 }
 
-/* A put of 1.5 MB that waits for a leader uses a buffer of 2 MiB. */
+/* A put of 1.5 MB that waits for a leader uses a buffer of 2 MiB. Waiting requests time out after
+ * seven seconds (5 s and two election timeouts, as in etcd) and make room. */
 static void test_waiting_requests_hold_at_most_256_mib(void **state)
 {
     (void)state;
     struct sim_cluster cluster;
-    static const char said[] = "waiting 128 refused 12\nok 0 refused 12 other 128\n";
+    struct passed passed;
     part(&cluster);
-    flood(&cluster, "140", "1500000", said);
-    flood(&cluster, "140", "1500000", said);
+    passed_begin(&passed, cluster.world, "server.call_waits_for_room");
+    flood(&cluster, "140", "1500000", "ok 0 refused 0 other 140\n");
+    assert_int_equal(passed.count, 140 - 128);
     unite(&cluster);
-    for (int i = 0; i < 7; i++) {
-        flood(&cluster, "20", "1500000", "ok 20 refused 0 other 0\n");
+    flood(&cluster, "20", "1500000", "ok 20 refused 0 other 0\n");
+    finish(&cluster);
+}
+
+/* All at once, the writes would not fit into the queue of the link to the leader. */
+static void test_a_follower_forwards_a_crowd_of_large_writes(void **state)
+{
+    (void)state;
+    struct sim_cluster cluster;
+    struct passed passed;
+    uint64_t seed = 1;
+    for (serve_three(&cluster, seed); cluster.leader == 0; serve_three(&cluster, ++seed)) {
+        finish(&cluster);
     }
+    passed_begin(&passed, cluster.world, "server.request_queued");
+    flood(&cluster, "100", "1500000", "ok 100 refused 0 other 0\n");
+    assert_true(passed.count > 0);
     finish(&cluster);
 }
 
 /* A leader keeps proposing until it notices that it has no quorum, which takes an election timeout.
  * The memory for these entries is limited. They are not acknowledged, and disappear if no other
  * member has them. */
-static void test_leader_without_a_quorum_holds_at_most_256_mib(void **state)
+static void test_leader_without_a_quorum_proposes_at_most_32_mib(void **state)
 {
     static const struct net_fault nothing = {.blocked = true};
-    const struct world_options options = world_options_default(3);
     (void)state;
     struct sim_cluster cluster;
     struct passed passed;
-    sim_cluster_init(&cluster, &options, 3, true);
-    for (size_t i = 0; i < 3; i++) {
-        sim_member_start(&cluster, i);
-    }
-    sim_run_until_served(&cluster);
-    sim_run_until(&cluster, sim_now_ns(&cluster) + 2 * SEC_NS);
+    serve_three(&cluster, 3);
     assert_int_equal(cluster.leader, 0);
-    passed_begin(&passed, cluster.world, "server.proposal_busy");
+    passed_begin(&passed, cluster.world, "server.request_queued");
     for (size_t i = 1; i < 3; i++) {
         uint32_t other = host_machine(cluster.members[i].host);
         uint32_t leader = host_machine(cluster.members[0].host);
         net_fault_add(world_net(cluster.world), "cut", leader, other, &nothing);
         net_fault_add(world_net(cluster.world), "cut", other, leader, &nothing);
     }
-    flood(&cluster, "200", "1500000", "waiting 178 refused 22\nok 0 refused 22 other 178\n");
-    assert_int_equal(passed.count, 22);
+    flood(&cluster, "50", "1500000", "ok 0 refused 0 other 50\n");
+    assert_int_equal(passed.count, 50 - 23);
     net_heal(world_net(cluster.world), "cut");
     sim_run_until(&cluster, sim_now_ns(&cluster) + 5 * SEC_NS);
     flood(&cluster, "20", "1500000", "ok 20 refused 0 other 0\n");
@@ -233,9 +233,10 @@ static void test_leader_without_a_quorum_holds_at_most_256_mib(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_at_most_16384_requests_wait),
+        cmocka_unit_test(test_a_crowd_of_small_writes_is_served),
         cmocka_unit_test(test_waiting_requests_hold_at_most_256_mib),
-        cmocka_unit_test(test_leader_without_a_quorum_holds_at_most_256_mib),
+        cmocka_unit_test(test_a_follower_forwards_a_crowd_of_large_writes),
+        cmocka_unit_test(test_leader_without_a_quorum_proposes_at_most_32_mib),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -249,6 +249,7 @@ static void init(struct server *server)
     auth_init(&access->store, server->env->mem);
     list_init(&access->waits);
     tokens_init(server);
+    logins_init(server);
 }
 
 static void stop(struct server *server)

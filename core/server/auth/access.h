@@ -19,6 +19,7 @@
 #include "base/list.h"
 #include "base/map.h"
 #include "env/env.h"
+#include "gate.h"
 #include "raft/entry.h"
 
 struct entry_head;
@@ -43,7 +44,7 @@ struct access {
     /* Calls and streams whose token is not known here yet (struct access_wait). */
     struct list waits;
     size_t early_bytes;
-    size_t hashing;            /* number of passwords that are being hashed or wait to be hashed */
+    struct gate hashing;       /* counts the passwords that are being hashed or wait to be hashed */
     struct env_signer *signer; /* NULL: tokens are not signed */
     char method[8];            /* algorithm of the signatures, such as "RS256" */
     int64_t signed_ttl_ns;     /* time to live of a signed token */
@@ -170,6 +171,9 @@ void change_answer_login(struct grpc_call *call, struct buf *token);
 void access_adopt(struct server *server, struct auth *auth);
 
 /* Defined in login.c. */
+void logins_init(struct server *server);
+/* The hook `ready` of the three methods below. */
+bool login_ready(struct grpc_call *call);
 void login_message(struct grpc_call *call, struct slice bytes);
 /* Adds a user or changes a password, after the password was hashed. */
 void login_user_add(struct grpc_call *call, struct slice bytes);

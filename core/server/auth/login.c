@@ -10,7 +10,7 @@
 #include "node.h"
 #include "rpc/rpc.h"
 
-/* Maximum number of calls that wait for a hash. Further ones are refused. */
+/* Number of calls that wait for a hash at which further ones are not read. */
 #define HASHING_MAX 1024
 /* Maximum length of a password for bcrypt, which ignores further bytes. */
 #define PASSWORD_BYTES 72
@@ -59,7 +59,7 @@ static void end_login(struct pending *pending, int err)
     struct login *login = container_of(pending, struct login, pending);
     struct env *env = pending->server->env;
     (void)err;
-    access_of(pending->server)->hashing--;
+    gate_give(&access_of(pending->server)->hashing, 1);
     if (login->reads) {
         read_cancel(&login->read);
     }
@@ -243,6 +243,8 @@ static void ready(struct read_wait *read, int err)
     struct login *login = container_of(read, struct login, read);
     login->reads = false;
     if (err == 0) {
+        /* As in etcd, the member's limit of time does not cover the hashes of a crowd. */
+        pending_set_deadline(&login->pending, grpc_call_deadline_ns(login->pending.call));
         err = login->kind == CHANGE_LOGIN ? begin_check(login) : begin_hash(login);
     }
     if (err != 0) {
@@ -262,8 +264,8 @@ static void begin(struct grpc_call *call, enum change_kind kind,
     if (message == NULL) {
         return;
     }
-    if (access->hashing == HASHING_MAX || server->phase >= SERVER_REMOVED) {
-        port_call_err(call, access->hashing == HASHING_MAX ? ERR_ETCD_TOO_MANY : ERR_ETCD_STOPPED);
+    if (server->phase >= SERVER_REMOVED) {
+        port_call_err(call, ERR_ETCD_STOPPED);
         pb_free(server->env->mem, message);
         return;
     }
@@ -272,10 +274,20 @@ static void begin(struct grpc_call *call, enum change_kind kind,
     login->message = message;
     login->read.ready = ready;
     login->reads = true;
-    access->hashing++;
+    gate_take(&access->hashing, 1);
     pending_begin(&login->pending, &hooks, call);
     pending_set_deadline(&login->pending, rpc_deadline_ns(call, server_request_timeout_ns(server)));
     read_begin(server, &login->read, INT64_MAX);
+}
+
+void logins_init(struct server *server)
+{
+    gate_init(&access_of(server)->hashing, HASHING_MAX);
+}
+
+bool login_ready(struct grpc_call *call)
+{
+    return gate_admits(&access_of(rpc_server(call))->hashing, call);
 }
 
 void login_message(struct grpc_call *call, struct slice bytes)

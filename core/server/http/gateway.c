@@ -19,6 +19,10 @@
 /* Size at which even a line that should be one chunk is divided. */
 #define CHUNK_BYTES ((size_t)16 * 1024 * 1024)
 #define FIELDS_MAX  8
+/* Number of JSON values that a request may have: so many for each part of the largest transaction,
+ * and at least VALUES_MIN. A read with all its fields has 15. */
+#define VALUES_PER_PART 16
+#define VALUES_MIN      32768
 
 struct gateway {
     struct http_later later;
@@ -293,11 +297,13 @@ static int find_deadline(const struct http_request *request, int64_t now_ns, int
 }
 
 /* Reads the next message of the body. Returns ERR_EOF after the last one. */
-static int read_message(struct slice *body, const ProtobufCMessageDescriptor *type,
-                        struct buf *message, struct buf *why)
+static int read_message(const struct server *server, struct slice *body,
+                        const ProtobufCMessageDescriptor *type, struct buf *message,
+                        struct buf *why)
 {
     struct slice value;
-    int rv = pb_json_check(*body, &value, why);
+    uint64_t most = rpc_txn_parts_max(server) * VALUES_PER_PART;
+    int rv = pb_json_check(*body, most > VALUES_MIN ? most : VALUES_MIN, &value, why);
     if (rv != 0) {
         return rv;
     }
@@ -339,7 +345,8 @@ static void send_messages(struct gateway *g, const struct grpc_method *method, b
     while (any) {
         grpc_local_send(g->local, buf_slice(message));
         buf_clear(message);
-        any = method->client_streams && read_message(&rest, g->method->input, message, &why) == 0;
+        any = method->client_streams &&
+              read_message(g->server, &rest, g->method->input, message, &why) == 0;
     }
     grpc_local_end(g->local);
     buf_fini(&why);
@@ -362,7 +369,7 @@ static void call(struct server *server, struct http_exchange *exchange,
     buf_init(&message, mem);
     buf_init(&why, mem);
     int rv = find_deadline(request, env_now_ns(server->env), &deadline_ns, &why);
-    int read = rv == 0 ? read_message(&rest, descriptor->input, &message, &why) : rv;
+    int read = rv == 0 ? read_message(server, &rest, descriptor->input, &message, &why) : rv;
     if (read != 0 && read != ERR_EOF) {
         PROBE("server.gateway_request_malformed");
         enum grpc_status status = method->client_streams ? GRPC_UNKNOWN : GRPC_INVALID_ARGUMENT;

@@ -197,8 +197,8 @@ void lease_keepalive_message(struct grpc_call *call, struct slice bytes)
     struct server *server = rpc_server(call);
     struct keepalive *stream = container_of(pending_of(call), struct keepalive, pending);
     ProtobufCMessage *message = NULL;
-    int rv = pb_unpack(server->env->mem, &etcdserverpb__lease_keep_alive_request__descriptor, bytes,
-                       &pb_limits_request, &message);
+    int rv = rpc_unpack_bytes(server, &etcdserverpb__lease_keep_alive_request__descriptor, bytes,
+                              &message);
     if (rv != 0) {
         pending_fail(&stream->pending, rv);
         return;

@@ -8,19 +8,38 @@
 #include "node.h"
 #include "observe.h"
 #include "rpc/rpc.h"
+#include "rpc/share.h"
 
-/* Maximum number of waiting requests. Further ones are refused, so that the memory for them is
- * limited. */
-#define WAITING_MAX 16384
-/* Maximum total size of the payloads of waiting requests. A single payload may have up to
- * REQUEST_BYTES_TOP. */
-#define WAITING_BYTES_MAX (256u << 20)
+/* Size of the payloads that are not proposed yet at which puts, deletions and transactions are not
+ * read. Requests of other methods are small, but can be padded: they are refused at twice as much.
+ */
+#define PAYLOAD_BYTES_MAX ((size_t)256 << 20)
+/* Requests of clients are queued while this member has so many bytes under way, which the link to
+ * the leader can always take, or so many committed entries that are not applied yet. etcd refuses
+ * requests at that number. */
+#define FLIGHT_BYTES_MAX (ENV_LINK_QUEUE_MAX / 2)
+#define UNAPPLIED_MAX    5000
 
 /* Maximum number of requests that are proposed together. */
 #define BATCH_MAX 1024
 /* Maximum total size of the payloads that are proposed together, unless there is only one. raft
  * takes as much as fits into a record of a link. */
 #define BATCH_BYTES_MAX REQUEST_BYTES_TOP
+
+void requests_init(struct server *server)
+{
+    list_init(&server->queued);
+    list_init(&server->gathered);
+    list_init(&server->parked);
+    list_init(&server->proposed);
+    map_init(&server->waiting, server->env->mem);
+    gate_init(&server->payloads, PAYLOAD_BYTES_MAX);
+}
+
+bool requests_have_room(struct grpc_call *call)
+{
+    return gate_admits(&rpc_server(call)->payloads, call);
+}
 
 struct request *request_new(struct server *server, enum entry_kind kind, struct grpc_call *call)
 {
@@ -56,8 +75,22 @@ void request_free(struct request *request)
     struct server *server = request->server;
     ASSERT(request->call == NULL);
     env_timer_stop(server->env, &request->timer);
+    if (request->share != NULL) {
+        share_give(server, request->share, request->lists);
+    }
     buf_fini(&request->payload);
     mem_free(server->env->mem, request);
+}
+
+/* Makes room for queued requests. */
+static void end_flight(struct request *request)
+{
+    struct server *server = request->server;
+    server->flight_bytes -= request->flight_bytes;
+    request->flight_bytes = 0;
+    if (!list_empty(&server->queued)) {
+        server_hurry(server);
+    }
 }
 
 static void unlink_request(struct request *request)
@@ -66,8 +99,8 @@ static void unlink_request(struct request *request)
     list_remove(&request->link);
     if (map_remove(&server->waiting, request->head.seq) != NULL) {
         server->waiting_count--;
-        ASSERT(server->waiting_bytes >= request->payload.cap);
-        server->waiting_bytes -= request->payload.cap;
+        end_flight(request);
+        gate_give(&server->payloads, request->payload.cap);
     }
 }
 
@@ -82,6 +115,9 @@ static bool is_early(const struct request *request)
 static int timeout_error(const struct request *request)
 {
     struct server *server = request->server;
+    if (request->state == REQUEST_QUEUED && server->leader != 0) {
+        return ERR_ETCD_TOO_MANY;
+    }
     if (request->state != REQUEST_PROPOSED) {
         bool refused =
             server->leader != 0 && is_early(request) && level_missing(server, request->level, true);
@@ -108,9 +144,23 @@ static int timeout_error(const struct request *request)
     return connected >= members->count / 2 + 1 ? ERR_ETCD_TIMEOUT : ERR_ETCD_TIMEOUT_CONN_LOST;
 }
 
+/* Gives a request the member's whole limit of time again, within the deadline of its client. */
+static void restart_deadline(struct request *request)
+{
+    struct server *server = request->server;
+    env_timer_set(server->env, &request->timer,
+                  rpc_deadline_ns(request->call, server_request_timeout_ns(server)));
+}
+
 static void on_deadline(struct env_timer *timer)
 {
     struct request *request = timer->data;
+    int64_t now_ns = env_now_ns(request->server->env);
+    if (request->state == REQUEST_QUEUED && now_ns < grpc_call_deadline_ns(request->call) &&
+        now_ns < request->server->dequeued_ns + server_request_timeout_ns(request->server)) {
+        restart_deadline(request);
+        return;
+    }
     PROBE("server.request_timeout");
     request->server->counts.proposals_failed++;
     int err = timeout_error(request);
@@ -119,13 +169,18 @@ static void on_deadline(struct env_timer *timer)
     request_free(request);
 }
 
-/* True if the request has to be refused because too many wait. As in etcd
- * (maxGapBetweenApplyAndCommitIndex), a backlog of committed entries that are not applied yet
- * counts too. */
-static bool too_many(const struct server *server, const struct request *request)
+static bool has_room(const struct server *server)
 {
-    return server->waiting_count >= WAITING_MAX || server->commit > server->applied + 5000 ||
-           server->waiting_bytes + request->payload.cap > WAITING_BYTES_MAX;
+    return server->flight_bytes < FLIGHT_BYTES_MAX &&
+           server->commit <= server->applied + UNAPPLIED_MAX;
+}
+
+static void gather(struct request *request)
+{
+    request->state = REQUEST_GATHERED;
+    request->flight_bytes = request->payload.len;
+    request->server->flight_bytes += request->flight_bytes;
+    list_push_back(&request->server->gathered, &request->link);
 }
 
 void request_submit(struct request *request, int64_t deadline_ns)
@@ -152,7 +207,7 @@ void request_submit(struct request *request, int64_t deadline_ns)
         request_free(request);
         return;
     }
-    if (!request->own && too_many(server, request)) {
+    if (!request->own && server->payloads.used + request->payload.cap > 2 * PAYLOAD_BYTES_MAX) {
         PROBE("server.too_many_requests");
         rpc_fail(request, ERR_ETCD_TOO_MANY);
         request_free(request);
@@ -163,11 +218,16 @@ void request_submit(struct request *request, int64_t deadline_ns)
         request_free(request);
         return;
     }
-    request->state = REQUEST_GATHERED;
-    list_push_back(&server->gathered, &request->link);
+    if (request->call == NULL || (list_empty(&server->queued) && has_room(server))) {
+        gather(request);
+    } else {
+        PROBE("server.request_queued");
+        request->state = REQUEST_QUEUED;
+        list_push_back(&server->queued, &request->link);
+    }
     map_put(&server->waiting, request->head.seq, request);
     server->waiting_count++;
-    server->waiting_bytes += request->payload.cap;
+    gate_take(&server->payloads, request->payload.cap);
     if (deadline_ns != INT64_MAX) {
         request->timer.fire = on_deadline;
         request->timer.data = request;
@@ -236,8 +296,7 @@ static void proposed(struct request *request)
 {
     struct server *server = request->server;
     request->state = REQUEST_PROPOSED;
-    ASSERT(server->waiting_bytes >= request->payload.cap);
-    server->waiting_bytes -= request->payload.cap;
+    gate_give(&server->payloads, request->payload.cap);
     buf_fini(&request->payload);
     list_push_back(&server->proposed, &request->link);
 }
@@ -286,11 +345,27 @@ static void propose_batch(struct server *server, struct list *batch, const struc
     }
 }
 
+/* Gathers queued requests while there is room. Their time in the queue does not count towards the
+ * member's limit, or they would time out just when they are applied. */
+static void dequeue(struct server *server)
+{
+    while (!list_empty(&server->queued) && server->leader != 0 && has_room(server)) {
+        struct request *request =
+            container_of(list_pop_front(&server->queued), struct request, link);
+        gather(request);
+        server->dequeued_ns = env_now_ns(server->env);
+        if (env_timer_is_set(&request->timer)) {
+            restart_deadline(request);
+        }
+    }
+}
+
 void requests_flush(struct server *server)
 {
     struct slice payloads[BATCH_MAX];
     struct list batch;
     list_init(&batch);
+    dequeue(server);
     while (!list_empty(&server->gathered)) {
         size_t count = 0;
         size_t bytes = 0;
@@ -317,6 +392,10 @@ void requests_flush(struct server *server)
 
 void requests_unpark(struct server *server)
 {
+    /* Entries that were lost with their leader must not keep others in the queue. */
+    list_each (it, &server->proposed) {
+        end_flight(container_of(it, struct request, link));
+    }
     list_each (it, &server->parked) {
         container_of(it, struct request, link)->state = REQUEST_GATHERED;
     }
@@ -341,6 +420,7 @@ static void fail_list(struct server *server, struct list *list, int err)
 
 void requests_fail(struct server *server, int err)
 {
+    fail_list(server, &server->queued, err);
     fail_list(server, &server->gathered, err);
     fail_list(server, &server->parked, err);
     fail_list(server, &server->proposed, err);

@@ -1,5 +1,8 @@
 /* Requests that wait for the log. Private to core/server.
  *
+ *    QUEUED (too much is under way) --the queue stands still--> error
+ *      |
+ *      v
  *   GATHERED --turn ends, leader known--> PROPOSED --applied--> answered
  *      |  ^                                  |
  *      |  | new leader                       +--deadline--> error; the entry may still be applied
@@ -19,8 +22,10 @@
 #include "state/entry.h"
 
 struct server;
+struct share;
 
 enum request_state {
+    REQUEST_QUEUED,
     REQUEST_GATHERED,
     REQUEST_PARKED,
     REQUEST_PROPOSED,
@@ -40,7 +45,10 @@ struct request {
     struct grpc_call *call;
     bool own;
     int refusal; /* for an alarm: error that its call gets when the alarm is in force, or 0 */
-    struct buf payload; /* bytes of the entry; freed when the request is proposed */
+    struct buf payload;  /* bytes of the entry; freed when the request is proposed */
+    size_t flight_bytes; /* its size, once it has left the queue and unless its entry may be lost */
+    struct share *share; /* has `lists` for the answer of this request; NULL: it needs none */
+    size_t lists;
     int64_t start_ns;
     struct env_timer timer;
     member_id_t member; /* ID of the member that a membership change is about */
@@ -48,6 +56,10 @@ struct request {
     uint64_t asker_token;
 };
 
+void requests_init(struct server *server);
+/* The hook `ready` of methods with large requests: they are read while the payloads of waiting
+ * requests are within their budget. */
+bool requests_have_room(struct grpc_call *call);
 /* Creates a request. The caller appends the body to request->payload and then submits it. call is
  * NULL for the member's own requests. */
 struct request *request_new(struct server *server, enum entry_kind kind, struct grpc_call *call);

@@ -166,6 +166,7 @@ static const struct grpc_method methods[] = {
     {.name = "Observe",
      .server_streams = true,
      .message = observe_message,
+     .drained = rpc_drained,
      .canceled = rpc_canceled},
     {.name = "Resign", .message = resign_message, .canceled = rpc_canceled},
 };

@@ -13,6 +13,9 @@ static void on_ready(struct env_timer *timer)
     struct slice text;
     enum grpc_status status;
     ProtobufCMessage *message = NULL;
+    if (inner->paused) {
+        return;
+    }
     if (grpc_local_next(inner->local, &bytes)) {
         int rv = pb_unpack(mem, inner->method->output, bytes, &pb_limits_response, &message);
         ASSERT(rv == 0);
@@ -71,6 +74,14 @@ void inner_begin_for(struct inner *inner, const struct inner_client *client,
     inner->local = grpc_local_new(server->env->mem, &options);
     grpc_local_send(inner->local, buf_slice(&bytes));
     buf_fini(&bytes);
+}
+
+void inner_pause(struct inner *inner, bool paused)
+{
+    if (inner->paused && !paused && inner->local != NULL) {
+        on_grown(inner);
+    }
+    inner->paused = paused;
 }
 
 void inner_cancel(struct inner *inner)

@@ -29,6 +29,7 @@ struct inner {
     const ProtobufCMethodDescriptor *method;
     struct grpc_metadata token;
     struct env_timer ready;
+    bool paused;
 };
 
 /* The client for which a call is made. */
@@ -49,6 +50,9 @@ void inner_begin_for(struct inner *inner, const struct inner_client *client,
 void inner_begin(struct inner *inner, struct grpc_call *client,
                  const ProtobufCServiceDescriptor *service, const char *method,
                  const ProtobufCMessage *request);
+/* While a call is paused, `answered` is not called, and its method waits as for a slow client. The
+ * pause also applies to later calls with this struct. */
+void inner_pause(struct inner *inner, bool paused);
 void inner_cancel(struct inner *inner);
 /* Ends the client's call with the error of the inner call, which has ended. */
 void inner_fail(struct inner *inner, struct pending *pending);

@@ -6,8 +6,8 @@
 #include "recipe/guard.h"
 #include "rpc/rpc.h"
 
-/* Number of unread bytes at which a client is disconnected. */
-#define UNREAD_MAX ((size_t)1024 * 1024)
+/* Number of unread bytes at which a client gets no further values. */
+#define UNREAD_MAX ((size_t)64 * 1024)
 
 struct observation {
     struct pending pending;
@@ -30,11 +30,15 @@ static int expired(struct pending *pending)
     return ERR_DEADLINE;
 }
 
-static const struct pending_hooks hooks = {.end = end, .expired = expired};
+static void drained(struct pending *pending)
+{
+    inner_pause(&container_of(pending, struct observation, pending)->inner, false);
+}
 
-/* Sends the key and value of the election's leader to the client. Returns false after ending the
- * call. */
-static bool tell(struct observation *o, const Etcdserverpb__ResponseHeader *at, revision_t revision,
+static const struct pending_hooks hooks = {.end = end, .expired = expired, .drained = drained};
+
+/* Sends the key and value of the election's leader to the client. */
+static void tell(struct observation *o, const Etcdserverpb__ResponseHeader *at, revision_t revision,
                  Mvccpb__KeyValue *kv)
 {
     Etcdserverpb__ResponseHeader header = *at;
@@ -46,10 +50,8 @@ static bool tell(struct observation *o, const Etcdserverpb__ResponseHeader *at, 
     rpc_send(o->pending.call, &response.base);
     if (grpc_call_pending(o->pending.call) > UNREAD_MAX) {
         PROBE("server.observer_does_not_read");
-        pending_fail(&o->pending, ERR_ETCD_TOO_MANY);
-        return false;
+        inner_pause(&o->inner, true);
     }
-    return true;
 }
 
 static void look(struct observation *o);
@@ -87,9 +89,7 @@ static void leader_changed(struct inner *inner, const ProtobufCMessage *message)
             look(o);
             return;
         }
-        if (!tell(o, response->header, response->header->revision, event->kv)) {
-            return;
-        }
+        tell(o, response->header, response->header->revision, event->kv);
     }
     if (response->canceled) {
         look(o);
@@ -100,9 +100,8 @@ static void follow(struct observation *o, const Etcdserverpb__ResponseHeader *he
                    revision_t revision, Mvccpb__KeyValue *kv)
 {
     const ProtobufCBinaryData none = {0, NULL};
-    if (tell(o, header, revision, kv)) {
-        watch(o, kv->key, none, revision + 1, leader_changed);
-    }
+    tell(o, header, revision, kv);
+    watch(o, kv->key, none, revision + 1, leader_changed);
 }
 
 /* Called when a key was put in an election without a leader. The client that has put it is the next

@@ -7,16 +7,20 @@
  *
  * The answer shows the store at the time of the request, while the store changes (mvcc_read). A
  * slow client costs only the memory of one piece, but a compaction above the revision of its answer
- * has to wait. So progress is checked every PATIENCE_NS: the answer is given up if a compaction
- * waits for it, or if the client has taken nothing since the last check. */
+ * has to wait. So the answer is given up if a compaction waits for it at a check, every
+ * PATIENCE_NS.
+ *
+ * No answer is refused, and none waits for the client of another connection: each connection can
+ * always have one answer under way, and a sorted answer whose client does not read gives up its
+ * memory to others and is sorted again later. */
 #include "rpc/range.h"
 
 #include "base/assert.h"
-#include "base/fmt.h"
 #include "base/probe.h"
 #include "node.h"
 #include "rpc/kvs.h"
 #include "rpc/rpc.h"
+#include "rpc/share.h"
 
 /* A small answer reads at most half of --max-turn-keys keys and copies at most SMALL_BYTES. The
  * budget of a turn is eight times as much. */
@@ -26,24 +30,27 @@
 #define PIECE_BYTES     (128u * 1024)
 #define PATIENCE_NS     (60 * SEC_NS)
 
-/* Maximum numbers of large answers being made at the same time, unsorted and sorted. A sorted
- * answer holds 32 bytes for each key of its range. */
-#define ACTIVE_MAX 256
-#define SORTED_MAX 4
-/* Maximum number of lists in large answers, including those that wait. */
-#define RANGES_MAX 4096
+/* Work for one list of an answer beside its keys, as a number of keys. */
+#define LIST_WORK 4
 
-/* The longest message that grpc-go sends, as etcd configures it. */
-#define MESSAGE_MAX INT32_MAX
+/* Maximum number of large answers that are under way: on a connection, and on the member, not
+ * counting the first one of each connection. */
+#define ACTIVE_OWN_MAX 32
+#define ACTIVE_MAX     256
+/* Memory for sorting, unless a single answer needs more: 32 bytes for each key of a range. */
+#define SORT_BYTES_MAX ((uint64_t)128 << 20)
+/* Time that a client has to take a piece while others wait for its memory for sorting. */
+#define SORT_PATIENCE_NS (500 * MS_NS)
 
 /* State of this feature, mainly for large answers, which are made in steps. */
 struct ranges {
-    /* Answers that are not begun yet; [1]: sorted ones, which take more memory. */
-    struct list waiting[2];
+    struct list all;
     struct list ready;         /* answers whose next step can be made */
-    struct list sent;          /* answers that wait until the client has taken the last piece */
-    size_t active[2];          /* number of answers in `ready` and `sent`; [1]: sorted ones */
-    size_t count;              /* number of key-value lists in all large answers */
+    struct list unsorted;      /* answers that wait for memory for sorting */
+    struct list idle;          /* answers that have such memory and wait for their clients */
+    size_t active;             /* number of answers that are under way */
+    uint64_t sort_bytes;       /* memory for sorting that answers have */
+    struct env_timer evict;    /* fires when the first of `idle` has waited long enough */
     struct env_timer timer;    /* timer that starts the next step */
     struct mvcc_kvs kvs;       /* the key-values of the piece that is being sent */
     struct buf text;           /* encoded fields of a small answer */
@@ -57,15 +64,18 @@ static struct ranges *state_of(const struct server *server)
 
 struct range {
     struct pending pending;
-    struct list link;
+    struct list of_all;
+    struct list link; /* link in a list of struct ranges or of the share, or in none */
+    struct share *share;
     struct kvs_answer *answer;
     struct buf text;
     size_t text_sent;
     size_t at; /* index of the list whose keys are being found or, once `announced`, sent */
     bool active;
-    bool sorts;                /* a list has to be sorted, which needs memory for each key */
+    uint64_t sort_bytes;       /* memory for sorting that it needs; 0: less than a piece */
+    bool may_sort;             /* it has that memory */
+    int64_t sent_ns;           /* time at which the last piece was sent */
     bool announced;            /* the length of the answer has been sent */
-    bool moved;                /* the answer has made progress since the time limit was set */
     struct mvcc_read *reads[]; /* one read of the store for each list of the answer */
 };
 
@@ -175,6 +185,38 @@ static struct range *range_of(struct pending *pending)
     return container_of(pending, struct range, pending);
 }
 
+static void plan_step(struct server *server)
+{
+    struct ranges *ranges = state_of(server);
+    if (!env_timer_is_set(&ranges->timer)) {
+        env_timer_set(server->env, &ranges->timer, env_now_ns(server->env));
+    }
+}
+
+/* Makes the answer wait for its next step. */
+static void schedule(struct range *range)
+{
+    struct server *server = range->pending.server;
+    struct ranges *ranges = state_of(server);
+    bool lacks = range->sort_bytes > 0 && !range->may_sort;
+    list_remove(&range->link);
+    list_push_back(lacks ? &ranges->unsorted : &ranges->ready, &range->link);
+    plan_step(server);
+}
+
+/* Begins the answers of a connection for which there is room. */
+static void admit(struct ranges *ranges, struct share *share)
+{
+    while (!list_empty(&share->waiting) && (share->active == 0 || (share->active < ACTIVE_OWN_MAX &&
+                                                                   ranges->active < ACTIVE_MAX))) {
+        struct range *range = container_of(share->waiting.next, struct range, link);
+        range->active = true;
+        share->active++;
+        ranges->active++;
+        schedule(range);
+    }
+}
+
 static void end_range(struct pending *pending, int err)
 {
     struct range *range = range_of(pending);
@@ -184,9 +226,13 @@ static void end_range(struct pending *pending, int err)
         PROBE("server.range_client_gone");
     }
     server_hurry(server); /* a compaction or another answer may have waited for this one */
+    list_remove(&range->of_all);
     list_remove(&range->link);
-    ranges->active[range->sorts] -= range->active;
-    ranges->count -= range->answer->count;
+    ranges->active -= range->active;
+    ranges->sort_bytes -= range->may_sort ? range->sort_bytes : 0;
+    range->share->active -= range->active;
+    admit(ranges, range->share);
+    share_give(server, range->share, range->answer->count);
     for (size_t i = 0; i < range->answer->count; i++) {
         mvcc_read_free(range->reads[i]);
     }
@@ -213,14 +259,9 @@ static bool announce(struct range *range)
     for (size_t i = 0; i < answer->count; i++) {
         bytes += answer->lists[i].bytes;
     }
-    if (bytes > MESSAGE_MAX) {
+    if (bytes > RPC_MESSAGE_MAX) {
         PROBE("server.answer_too_long");
-        char text[96];
-        size_t len =
-            fmt(text, sizeof(text), "grpc: trying to send message larger than max (%llu vs. %d)",
-                (unsigned long long)bytes, MESSAGE_MAX);
-        pending_take(&range->pending);
-        port_call_finish(call, GRPC_RESOURCE_EXHAUSTED, slice_of(text, len));
+        rpc_fail_too_long(pending_take(&range->pending), bytes);
         return false;
     }
     range->announced = true;
@@ -239,20 +280,37 @@ static void send_text(struct range *range, size_t until)
     }
 }
 
-/* Sends the next key-values of the current list. Returns false after the last one. */
-static bool send_keys(struct range *range)
+/* Subtracts from *keys the work that the read has done since mvcc_read_work returned `before`. */
+static void charge(size_t *keys, const struct mvcc_read *read, uint64_t before)
 {
-    struct ranges *ranges = state_of(range->pending.server);
-    size_t keys = range->pending.server->config.turn_keys_max;
+    *keys -= least(*keys, mvcc_read_work(read) - before + LIST_WORK);
+}
+
+/* Continues to find the keys of the read. Returns true while it has not found all. */
+static bool step(struct mvcc_read *read, size_t *keys)
+{
+    uint64_t before = mvcc_read_work(read);
+    bool more = mvcc_read_step(read, *keys);
+    charge(keys, read, before);
+    return more;
+}
+
+/* Sends the next key-values of the current list. Returns false after the last one. */
+static bool send_keys(struct range *range, size_t *keys)
+{
+    struct server *server = range->pending.server;
+    struct ranges *ranges = state_of(server);
     const struct kvs_list *list = &range->answer->lists[range->at];
     struct mvcc_read *read = range->reads[range->at];
-    if (mvcc_read_step(read, keys)) {
-        return true; /* the read has started again, and has not found all keys yet */
+    size_t most = *keys;
+    if (step(read, keys)) {
+        return true; /* the read has freed its memory for sorting, and begun again */
     }
     send_text(range, list->at);
     ranges->kvs.count = 0;
-    bool more =
-        mvcc_read_next(read, keys, PIECE_BYTES, range->pending.server->env->mem, &ranges->kvs);
+    uint64_t before = mvcc_read_work(read);
+    bool more = mvcc_read_next(read, most, PIECE_BYTES, server->env->mem, &ranges->kvs);
+    charge(keys, read, before);
     size_t bytes = measure_all(&ranges->kvs);
     if (bytes > 0) {
         put_all(port_call_piece(range->pending.call, bytes), list->field, &ranges->kvs);
@@ -260,94 +318,117 @@ static bool send_keys(struct range *range)
     return more;
 }
 
-static void send_piece(struct range *range)
+static void send_piece(struct range *range, size_t keys)
 {
-    struct ranges *ranges = state_of(range->pending.server);
+    struct server *server = range->pending.server;
     struct grpc_call *call = range->pending.call;
-    if (range->at < range->answer->count && !send_keys(range)) {
-        mvcc_read_free(range->reads[range->at]);
-        range->reads[range->at++] = NULL;
-    }
-    if (range->at < range->answer->count) {
-        /* If the filters of the request dropped all keys of this piece, there is nothing for the
-         * client to take. */
-        bool sent = grpc_call_pending(call) > 0;
-        list_push_back(sent ? &ranges->sent : &ranges->ready, &range->link);
-        return;
-    }
-    send_text(range, range->text.len);
-    port_call_ok(pending_take(&range->pending));
-}
-
-/* Takes the next step of finding the keys. Returns true while some list is unfinished. */
-static bool find_keys(struct range *range)
-{
-    struct kvs_answer *answer = range->answer;
-    struct kvs_list *list = &answer->lists[range->at];
-    struct mvcc_read *read = range->reads[range->at];
-    if (mvcc_read_step(read, range->pending.server->config.turn_keys_max)) {
-        return true;
-    }
-    const struct mvcc_read_result *result = mvcc_read_result(read);
-    list->more = result->more;
-    list->count = result->count;
-    list->revision = result->revision;
-    list->bytes = result->bytes;
-    if (answer->count > 1 && mvcc_read_sorts(read)) {
-        mvcc_read_rewind(read);
-    }
-    return ++range->at < answer->count;
-}
-
-static void go_on(struct range *range)
-{
-    range->moved = true;
-    list_remove(&range->link);
-    if (range->announced) {
-        send_piece(range);
-    } else if (find_keys(range)) {
-        list_push_back(&state_of(range->pending.server)->ready, &range->link);
-    } else if (announce(range)) {
-        send_piece(range);
-    }
-}
-
-static void admit(struct ranges *ranges)
-{
-    static const size_t max[] = {ACTIVE_MAX, SORTED_MAX};
-    for (size_t kind = 0; kind < 2; kind++) {
-        while (ranges->active[kind] < max[kind] && !list_empty(&ranges->waiting[kind])) {
-            struct range *range = container_of(ranges->waiting[kind].next, struct range, link);
-            list_remove(&range->link);
-            list_push_back(&ranges->ready, &range->link);
-            range->active = true;
-            ranges->active[kind]++;
+    while (range->at < range->answer->count && keys > 0 && grpc_call_pending(call) < PIECE_BYTES) {
+        if (!send_keys(range, &keys)) {
+            mvcc_read_free(range->reads[range->at]);
+            range->reads[range->at++] = NULL;
         }
     }
+    if (range->at == range->answer->count) {
+        send_text(range, range->text.len);
+        port_call_ok(pending_take(&range->pending));
+    } else if (grpc_call_pending(call) == 0) {
+        /* There is nothing for the client to take, for instance because the filters of the request
+         * dropped all keys of this piece. */
+        schedule(range);
+    } else if (range->may_sort) {
+        range->sent_ns = env_now_ns(server->env);
+        list_push_back(&state_of(server)->idle, &range->link);
+    }
+}
+
+/* Continues to find the keys of all lists. Returns true while some list is unfinished. */
+static bool find_keys(struct range *range, size_t keys)
+{
+    struct kvs_answer *answer = range->answer;
+    while (range->at < answer->count && keys > 0) {
+        struct kvs_list *list = &answer->lists[range->at];
+        struct mvcc_read *read = range->reads[range->at];
+        if (step(read, &keys)) {
+            continue;
+        }
+        const struct mvcc_read_result *result = mvcc_read_result(read);
+        list->more = result->more;
+        list->count = result->count;
+        list->revision = result->revision;
+        list->bytes = result->bytes;
+        if (answer->count > 1) {
+            mvcc_read_shrink(read); /* only one list at a time has memory for sorting */
+        }
+        range->at++;
+    }
+    return range->at < answer->count;
 }
 
 static void on_step(struct env_timer *timer)
 {
     const struct server *server = timer->data;
-    if (!list_empty(&state_of(server)->ready)) {
-        go_on(container_of(state_of(server)->ready.next, struct range, link));
+    struct list *next = list_pop_front(&state_of(server)->ready);
+    size_t keys = server->config.turn_keys_max;
+    if (next == NULL) {
+        return;
+    }
+    struct range *range = container_of(next, struct range, link);
+    if (!range->announced && find_keys(range, keys)) {
+        schedule(range);
+    } else if (range->announced || announce(range)) {
+        send_piece(range, keys);
     }
 }
 
-static void hurry(struct server *server)
+/* Takes the memory for sorting from the answer whose client has not read for the longest time.
+ * Returns false if there is none, or not yet. */
+static bool evict(struct server *server)
 {
     struct ranges *ranges = state_of(server);
-    if (!list_empty(&ranges->ready) && !env_timer_is_set(&ranges->timer)) {
-        env_timer_set(server->env, &ranges->timer, env_now_ns(server->env));
+    if (list_empty(&ranges->idle)) {
+        return false;
     }
+    struct range *range = container_of(ranges->idle.next, struct range, link);
+    if (env_now_ns(server->env) < range->sent_ns + SORT_PATIENCE_NS) {
+        env_timer_set(server->env, &ranges->evict, range->sent_ns + SORT_PATIENCE_NS);
+        return false;
+    }
+    PROBE("server.range_sorted_again");
+    list_remove(&range->link);
+    mvcc_read_shrink(range->reads[range->at]);
+    range->may_sort = false;
+    ranges->sort_bytes -= range->sort_bytes;
+    return true;
+}
+
+static void grant_sorting(struct server *server)
+{
+    struct ranges *ranges = state_of(server);
+    while (!list_empty(&ranges->unsorted)) {
+        struct range *range = container_of(ranges->unsorted.next, struct range, link);
+        if (ranges->sort_bytes == 0 || ranges->sort_bytes + range->sort_bytes <= SORT_BYTES_MAX) {
+            range->may_sort = true;
+            ranges->sort_bytes += range->sort_bytes;
+            schedule(range);
+        } else if (!evict(server)) {
+            return;
+        }
+    }
+}
+
+static void on_evict(struct env_timer *timer)
+{
+    grant_sorting(timer->data);
 }
 
 /* Renews the budget of small answers, and schedules the next step of large ones. */
 static void turn(struct server *server)
 {
     begin_turn(server);
-    admit(state_of(server));
-    hurry(server);
+    grant_sorting(server);
+    if (!list_empty(&state_of(server)->ready)) {
+        plan_step(server);
+    }
 }
 
 static bool is_in_the_way(const struct range *range)
@@ -367,22 +448,14 @@ static int expired(struct pending *pending)
         PROBE("server.range_given_up_for_compaction");
         return told(range, ERR_ETCD_COMPACTED);
     }
-    if (range->active && !range->moved) {
-        PROBE("server.range_stalled");
-        return told(range, ERR_TIMEOUT);
-    }
-    range->moved = false;
     pending_set_deadline(pending, env_now_ns(pending->server->env) + PATIENCE_NS);
     return 0;
 }
 
 static void drained(struct pending *pending)
 {
-    struct range *range = range_of(pending);
-    if (range->announced) {
-        list_remove(&range->link);
-        list_push_back(&state_of(pending->server)->ready, &range->link);
-        hurry(pending->server);
+    if (range_of(pending)->announced) {
+        schedule(range_of(pending));
     }
 }
 
@@ -397,7 +470,10 @@ static int begin_reads(struct range *range)
     for (size_t i = 0; i < answer->count && rv == 0; i++) {
         rv = mvcc_read_new(range->pending.server->mvcc, &answer->lists[i].request, kvs_measure,
                            &range->reads[i]);
-        range->sorts = range->sorts || (rv == 0 && mvcc_read_sorts(range->reads[i]));
+        uint64_t bytes = rv == 0 ? mvcc_read_sort_bytes(range->reads[i]) : 0;
+        if (bytes > PIECE_BYTES && bytes > range->sort_bytes) {
+            range->sort_bytes = bytes;
+        }
     }
     return rv;
 }
@@ -423,16 +499,17 @@ static void answer_in_pieces(struct grpc_call *call, const struct kvs_answer *an
     range->answer = copy_answer(answer, mem);
     buf_init(&range->text, mem);
     list_init(&range->link);
-    bool full = ranges->count + answer->count > RANGES_MAX && ranges->count > 0;
-    ranges->count += answer->count;
+    list_push_back(&ranges->all, &range->of_all);
+    range->share = share_take(call, answer->count);
     pending_begin(&range->pending, &range_hooks, call);
-    int rv = full ? ERR_ETCD_TOO_MANY : begin_reads(range);
+    int rv = begin_reads(range);
     if (rv != 0) {
         pending_fail(&range->pending, told(range, rv));
         return;
     }
     pending_set_deadline(&range->pending, env_now_ns(server->env) + PATIENCE_NS);
-    list_push_back(&ranges->waiting[range->sorts], &range->link);
+    list_push_back(&range->share->waiting, &range->link);
+    admit(ranges, range->share);
 }
 
 void range_answer(struct grpc_call *call, struct kvs_answer *answer)
@@ -448,33 +525,32 @@ void range_answer(struct grpc_call *call, struct kvs_answer *answer)
 static void init(struct server *server)
 {
     struct ranges *ranges = state_of(server);
-    list_init(&ranges->waiting[0]);
-    list_init(&ranges->waiting[1]);
+    list_init(&ranges->all);
     list_init(&ranges->ready);
-    list_init(&ranges->sent);
+    list_init(&ranges->unsorted);
+    list_init(&ranges->idle);
     buf_init(&ranges->text, server->env->mem);
     ranges->timer.fire = on_step;
     ranges->timer.data = server;
+    ranges->evict.fire = on_evict;
+    ranges->evict.data = server;
     begin_turn(server);
 }
 
 static void fail_all(struct server *server, int err)
 {
     struct ranges *ranges = state_of(server);
-    struct list *const lists[] = {&ranges->waiting[0], &ranges->waiting[1], &ranges->ready,
-                                  &ranges->sent};
-    for (size_t i = 0; i < 4; i++) {
-        while (!list_empty(lists[i])) {
-            struct range *range = container_of(lists[i]->next, struct range, link);
-            pending_fail(&range->pending, told(range, err));
-        }
+    while (!list_empty(&ranges->all)) {
+        struct range *range = container_of(ranges->all.next, struct range, of_all);
+        pending_fail(&range->pending, told(range, err));
     }
+    env_timer_stop(server->env, &ranges->evict);
     env_timer_stop(server->env, &ranges->timer);
 }
 
 static void replacing(struct server *server)
 {
-    fail_all(server, ERR_AGAIN);
+    fail_all(server, ERR_ETCD_TIMEOUT); /* after this error clients repeat a read */
 }
 
 static void stop(struct server *server)
@@ -484,7 +560,8 @@ static void stop(struct server *server)
 
 static void fini(struct server *server)
 {
-    ASSERT(state_of(server)->count == 0);
+    ASSERT(list_empty(&state_of(server)->all));
+    env_timer_stop(server->env, &state_of(server)->timer);
     mvcc_kvs_fini(&state_of(server)->kvs, server->env->mem);
     buf_fini(&state_of(server)->text);
 }

@@ -18,12 +18,37 @@ struct server *rpc_server(struct grpc_call *call)
     return port_of_call(call)->data;
 }
 
+/* The most memory that protobuf-c needs for a compare or an operation without its keys and values,
+ * and for each byte of one. The second must not exceed the limit for entries (log/txn.c). */
+#define PART_BYTES          320
+#define PART_BYTES_PER_BYTE 56
+
+uint64_t rpc_txn_parts_max(const struct server *server)
+{
+    return (uint64_t)server->config.txn_ops_max * MVCC_TXN_OPS_FACTOR;
+}
+
+int rpc_unpack_bytes(const struct server *server, const ProtobufCMessageDescriptor *type,
+                     struct slice bytes, ProtobufCMessage **message)
+{
+    struct pb_limits limits = pb_limits_request;
+    bool is_txn = type == &etcdserverpb__txn_request__descriptor;
+    if (is_txn) {
+        uint64_t by_parts = rpc_txn_parts_max(server) * PART_BYTES;
+        uint64_t by_length = (uint64_t)bytes.len * PART_BYTES_PER_BYTE;
+        limits.bytes_base += (uint32_t)(by_parts < by_length ? by_parts : by_length);
+        limits.fields_max = UINT32_MAX;
+    }
+    int rv = pb_unpack(server->env->mem, type, bytes, &limits, message);
+    return rv != ERR_LIMIT ? rv : is_txn ? ERR_ETCD_TOO_MANY_OPS : ERR_ETCD_TOO_LARGE;
+}
+
 ProtobufCMessage *rpc_unpack(struct grpc_call *call, const ProtobufCMessageDescriptor *type,
                              struct slice message)
 {
     struct server *server = rpc_server(call);
     ProtobufCMessage *unpacked = NULL;
-    int rv = pb_unpack(server->env->mem, type, message, &pb_limits_request, &unpacked);
+    int rv = rpc_unpack_bytes(server, type, message, &unpacked);
     if (rv != 0) {
         PROBE("server.request_malformed");
         port_call_err(call, rv);

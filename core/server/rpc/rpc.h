@@ -20,6 +20,12 @@ extern const struct grpc_service rpc_lock;
 extern const struct grpc_service rpc_election;
 extern const struct grpc_service rpc_auth;
 struct server *rpc_server(struct grpc_call *call);
+/* Returns the maximum number of compares and operations in a transaction, with all nested ones. */
+uint64_t rpc_txn_parts_max(const struct server *server);
+/* Unpacks a request of a client. Returns ERR_PROTO if it is malformed, and an error of etcd if it
+ * needs more memory than any valid request of its length. */
+int rpc_unpack_bytes(const struct server *server, const ProtobufCMessageDescriptor *type,
+                     struct slice bytes, ProtobufCMessage **message) MUST_CHECK;
 /* Unpacks the call's message; free it with pb_free. Returns NULL and ends the call if the message
  * is malformed, the caller may not call the method, or the client requires a leader and there is
  * none. Also returns NULL if the message will be delivered again, because the client's token is

@@ -2,7 +2,7 @@
  * the format of backup/backup.h, which all its versions can restore. All other clients get a
  * database of etcd (backup/database.h).
  *
- * The stream shows the state that is applied when the call arrives, by a walk, while the store
+ * The stream shows the state that is applied when it begins, by a walk, while the store
  * changes; it needs no quorum. Each chunk is made when the previous one has been sent, so a slow
  * client delays no other request and costs the memory of one chunk. But a walk delays compaction,
  * so a client that takes nothing for a while is cancelled. */
@@ -19,13 +19,15 @@
 /* Size of the parts in which the stream is sent, as in etcd. */
 #define BLOB_BYTES  (32u * 1024)
 #define PATIENCE_NS (60 * SEC_NS)
-/* Maximum number of streams at the same time. Each holds a walk, which delays compaction, and a
- * chunk in memory. */
+/* Number of running streams at which further ones wait, unless none runs on their connection. Each
+ * holds a walk, which delays compaction, and a chunk in memory. */
 #define STREAMS_MAX 16
 
 struct streams {
-    struct list all;
-    size_t count;
+    struct list running;
+    struct list waiting;
+    size_t count; /* number of running streams */
+    bool changed; /* a waiting stream may be able to begin */
 };
 
 struct snapshot_stream {
@@ -37,6 +39,7 @@ struct snapshot_stream {
     struct backup_writer *writer;
     struct backup_database *database; /* the backup as an etcd database; with it, `walk` is NULL */
     bool wants_database;
+    bool runs;
     struct env_timer again; /* calls send_next again if make_next has appended no bytes yet */
     struct buf bytes;       /* encoded chunk that is being sent */
     index_t index;
@@ -59,8 +62,9 @@ static void end_stream(struct pending *pending, int err)
     struct server *server = pending->server;
     (void)err;
     list_remove(&stream->link);
-    state_of(server)->count--;
-    server_hurry(server); /* a compaction may have waited for the walk */
+    state_of(server)->count -= stream->runs;
+    state_of(server)->changed = true;
+    server_hurry(server); /* a compaction or another stream may have waited for this one */
     mvcc_walk_free(stream->walk);
     backup_writer_free(stream->writer);
     backup_database_free(stream->database);
@@ -141,7 +145,7 @@ static int stalled(struct pending *pending)
     LOG_REPEATED(pending->server->env, WARN, 1, 0,
                  "cancelled a snapshot for a client, because the client has stopped reading it",
                  log_u64("sent", stream_of(pending)->sent));
-    return ERR_TIMEOUT;
+    return ERR_ETCD_TIMEOUT;
 }
 
 static const struct pending_hooks stream_hooks = {
@@ -173,6 +177,10 @@ static void begin_backup(struct snapshot_stream *stream)
 static void begin(struct snapshot_stream *stream)
 {
     struct server *server = stream->pending.server;
+    list_remove(&stream->link);
+    list_push_back(&state_of(server)->running, &stream->link);
+    state_of(server)->count++;
+    stream->runs = true;
     stream->index = server->applied;
     if (!stream->wants_database) {
         begin_backup(stream);
@@ -205,9 +213,8 @@ void rpc_snapshot_message(struct grpc_call *call, struct slice bytes)
     if (access_refused_maintenance(call)) {
         return;
     }
-    if (state_of(server)->count == STREAMS_MAX) {
-        PROBE("server.too_many_snapshot_streams");
-        port_call_err(call, ERR_ETCD_TOO_MANY);
+    if (server->phase >= SERVER_REMOVED) {
+        port_call_err(call, ERR_ETCD_STOPPED);
         return;
     }
     struct snapshot_stream *stream = mem_zalloc(server->env->mem, 1, sizeof(*stream));
@@ -215,40 +222,54 @@ void rpc_snapshot_message(struct grpc_call *call, struct slice bytes)
     stream->again.fire = on_again;
     stream->again.data = stream;
     buf_init(&stream->bytes, server->env->mem);
-    list_push_back(&state_of(server)->all, &stream->link);
-    state_of(server)->count++;
+    list_push_back(&state_of(server)->waiting, &stream->link);
+    state_of(server)->changed = true;
     pending_begin(&stream->pending, &stream_hooks, call);
-    if (!mvcc_unfinished(server->mvcc)) {
-        begin(stream);
-        send_next(stream);
-    }
 }
 
-/* Starts the streams that waited until a deletion or a transaction was completely applied. */
-static void applied(struct server *server)
+static uint64_t connection_of(const struct snapshot_stream *stream)
 {
-    list_each_safe (it, &state_of(server)->all) {
+    return (uint64_t)(uintptr_t)grpc_call_ctx(stream->pending.call);
+}
+
+/* Starts the streams that waited for others, or until a deletion or a transaction was completely
+ * applied. */
+static void turn(struct server *server)
+{
+    struct streams *streams = state_of(server);
+    if (!streams->changed || mvcc_unfinished(server->mvcc)) {
+        return;
+    }
+    struct map busy;
+    map_init(&busy, server->env->mem);
+    streams->changed = false;
+    list_each (it, &streams->running) {
+        (void)map_put(&busy, connection_of(container_of(it, struct snapshot_stream, link)), it);
+    }
+    list_each_safe (it, &streams->waiting) {
         struct snapshot_stream *stream = container_of(it, struct snapshot_stream, link);
-        if (stream->walk == NULL && stream->database == NULL && !mvcc_unfinished(server->mvcc)) {
+        if (map_put(&busy, connection_of(stream), it) == NULL || streams->count < STREAMS_MAX) {
             begin(stream);
             send_next(stream);
+        } else {
+            PROBE("server.too_many_snapshot_streams");
         }
     }
+    map_fini(&busy);
 }
 
 static void replacing(struct server *server)
 {
-    list_each_safe (it, &state_of(server)->all) {
-        pending_fail(&container_of(it, struct snapshot_stream, link)->pending, ERR_CANCELED);
+    list_each_safe (it, &state_of(server)->running) {
+        pending_fail(&container_of(it, struct snapshot_stream, link)->pending, ERR_ETCD_TIMEOUT);
     }
 }
 
 static void init(struct server *server)
 {
-    list_init(&state_of(server)->all);
+    list_init(&state_of(server)->running);
+    list_init(&state_of(server)->waiting);
 }
 
-const struct feature feature_snapshot_stream = {.state_bytes = sizeof(struct streams),
-                                                .init = init,
-                                                .applied = applied,
-                                                .replacing = replacing};
+const struct feature feature_snapshot_stream = {
+    .state_bytes = sizeof(struct streams), .init = init, .turn = turn, .replacing = replacing};

@@ -10,6 +10,10 @@
 #include "observe.h"
 #include "rpc/range.h"
 #include "rpc/rpc.h"
+#include "rpc/share.h"
+
+/* Number of lists of key-values up to which a transaction needs hardly more memory than a call. */
+#define FEW_LISTS 4
 
 static void propose(struct request *request)
 {
@@ -75,12 +79,16 @@ static void ready(struct read_wait *read, int err)
     struct txn_request txn;
     int rv = entry_get(buf_slice(&request->payload), &head, &body);
     ASSERT(rv == 0);
-    rv = pb_unpack(server->env->mem, &etcdserverpb__txn_request__descriptor, body,
-                   &pb_limits_request, &message);
+    rv = rpc_unpack_bytes(server, &etcdserverpb__txn_request__descriptor, body, &message);
     ASSERT(rv == 0); /* txn_message has unpacked the same bytes before */
     txn_request_init(&txn, message, server->env->mem);
     serve(request, &txn);
     txn_request_fini(&txn);
+}
+
+bool txn_ready(struct grpc_call *call)
+{
+    return requests_have_room(call) && share_admits(call);
 }
 
 void txn_message(struct grpc_call *call, struct slice bytes)
@@ -109,6 +117,10 @@ void txn_message(struct grpc_call *call, struct slice bytes)
     }
     struct request *request = request_new(server, ENTRY_TXN, call);
     request->grows = cost > 0;
+    if (txn.lists > FEW_LISTS) {
+        request->lists = txn.lists;
+        request->share = share_take(call, txn.lists);
+    }
     buf_add_slice(&request->payload, bytes);
     if (!txn.only_reads) {
         propose(request);

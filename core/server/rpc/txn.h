@@ -25,6 +25,7 @@ struct txn_request {
     size_t op_count;
     size_t compare_count;
     size_t puts;       /* number of puts in all branches */
+    size_t lists;      /* number of operations, in all branches, that return key-values */
     bool only_reads;   /* all operations are reads */
     bool serializable; /* all reads are serializable: they may return an old state */
 };
@@ -33,6 +34,8 @@ struct txn_request {
 void txn_request_init(struct txn_request *request, ProtobufCMessage *message, struct mem *mem);
 void txn_request_fini(struct txn_request *request);
 
+/* The hooks of the method. */
+bool txn_ready(struct grpc_call *call);
 void txn_message(struct grpc_call *call, struct slice bytes);
 
 /* True for entries that are applied as a transaction: those of clients, and ends of leases. */

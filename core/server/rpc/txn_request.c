@@ -79,6 +79,7 @@ static struct mvcc_op op_of(struct txn_request *r, const Etcdserverpb__RequestOp
         break;
     default: break;
     }
+    r->lists += op.shows;
     return op;
 }
 

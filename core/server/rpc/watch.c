@@ -270,8 +270,8 @@ static void on_message(struct grpc_call *call, struct slice bytes)
     struct watching *watching = watching_of(pending_of(call));
     struct mem *mem = watching->pending.server->env->mem;
     ProtobufCMessage *message = NULL;
-    int rv = pb_unpack(mem, &etcdserverpb__watch_request__descriptor, bytes, &pb_limits_request,
-                       &message);
+    int rv = rpc_unpack_bytes(watching->pending.server, &etcdserverpb__watch_request__descriptor,
+                              bytes, &message);
     if (rv != 0) {
         PROBE("server.watch_malformed");
         pending_fail(&watching->pending, rv);

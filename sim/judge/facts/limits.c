@@ -17,7 +17,6 @@ struct limits limits_of(const struct oracle_timeouts *t)
         /* A member ends it after three election timeouts, and looks once in each. */
         .leaderless_ns = 4 * election_ns + write_ns,
         .forward_ns = 3 * t->round_trip_ns,
-        .stalled_reader_ns = MIN_NS,
         .exit_ns = 100 * MS_NS + write_ns,
 
         .round_trip_ns = t->round_trip_ns,

@@ -48,9 +48,7 @@ void states_survey(struct facts *facts)
 void states_observed(struct facts *facts, const struct member_view *m, const struct obs_event *e)
 {
     int64_t now_ns = journal_now(facts->journal);
-    if (e->kind == OBS_SNAPSHOT && e->snapshot.what == OBS_SNAPSHOT_INSTALLED) {
-        periods_add(&facts->members[m->index].installs, facts->journal->mem, now_ns, now_ns);
-    } else if (e->kind == OBS_ROLE) {
+    if (e->kind == OBS_ROLE) {
         look_at_office(facts, m);
     } else if (e->kind == OBS_APPLY && m->role == OBS_LEADER && e->apply.term == m->term &&
                office_of(facts, m->index) == NULL) {

@@ -17,26 +17,12 @@ static bool is_defined(struct slice error)
     return false;
 }
 
-/* True if the run shows why the member gave an error that etcd does not have. It gives up an answer
- * that it writes in pieces if a snapshot replaces its keys, or if the client does not read. A
- * defragmentation passes on errors of the disk. */
-static bool has_cause(const struct facts *facts, const struct call *call, size_t member,
-                      struct slice error)
+/* True if the run shows why the member gave an error that etcd does not have: a defragmentation
+ * passes on errors of the disk. */
+static bool has_cause(const struct facts *facts, const struct call *call, size_t member)
 {
-    const struct member_facts *m = &facts->members[member];
-    bool in_pieces = (call->method <= METHOD_TXN && call->method != METHOD_PUT) ||
-                     call->method == METHOD_WATCH || call->method == METHOD_SNAPSHOT ||
-                     call->method == METHOD_LEASE_TIME_TO_LIVE;
-    if (slice_eq_str(error, err_text(ERR_AGAIN)) || slice_eq_str(error, err_text(ERR_CANCELED))) {
-        return in_pieces && periods_meet(&m->installs, call->sent_ns, call->end_ns);
-    }
-    if (slice_eq_str(error, err_text(ERR_TIMEOUT))) {
-        int64_t took_ns = call->end_ns - call->sent_ns +
-                          facts_jumps_ns(facts, member, call->sent_ns, call->end_ns, INT64_MAX);
-        return in_pieces && limits_with_drift_ns(took_ns) >= facts->limits.stalled_reader_ns;
-    }
     return call->method == METHOD_DEFRAGMENT &&
-           periods_meet(&m->bad_disk, call->sent_ns, call->end_ns);
+           periods_meet(&facts->members[member].bad_disk, call->sent_ns, call->end_ns);
 }
 
 /* These return false if the call fails the run. */
@@ -59,7 +45,7 @@ static bool judge_error(const struct facts *facts, const struct call *call, size
         (call->status == GRPC_INTERNAL && !malformed && !slice_eq_str(error, err_text(ERR_IO)))) {
         return fail(journal, call, RULE_GRPC, error);
     }
-    if (is_defined(error) || has_cause(facts, call, member, error)) {
+    if (is_defined(error) || has_cause(facts, call, member)) {
         rule_held(journal, RULE_API_ERROR);
     } else if (call->route->client->source == SOURCE_COMMAND &&
                (malformed || call->status == GRPC_INVALID_ARGUMENT)) {

@@ -140,9 +140,7 @@ static const char *mistake_of(struct refusing *r, const struct call *call, int e
                    : "no alarm of a client is in force, and no disk was damaged or replaced";
     case ERR_ETCD_LEARNER_RPC: return must ? "the member is a voter" : NULL;
     case ERR_ETCD_TOO_MANY:
-        return must && call->method != METHOD_SNAPSHOT && !was_overloaded(r, call)
-                   ? "few requests were open"
-                   : NULL;
+        return must && !was_overloaded(r, call) ? "few requests were open" : NULL;
     case ERR_ETCD_NOT_CAPABLE:
         return must && !flag_is_given(journal, "max-feature-level") &&
                        facts_all_present(facts, call->sent_ns, call->end_ns)

@@ -20,7 +20,7 @@ static bool read_and_write(struct slice text, struct buf *written)
     ProtobufCMessage *message = NULL;
     buf_init(&why, mem);
     buf_init(&packed, mem);
-    int rv = pb_json_check(text, &value, &why);
+    int rv = pb_json_check(text, 32768, &value, &why);
     ASSERT((why.len > 0) == (rv == ERR_PROTO || rv == ERR_LIMIT));
     if (rv == 0) {
         rv = pb_json_read(value, type, &packed, &why);

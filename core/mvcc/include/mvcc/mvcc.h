@@ -207,12 +207,13 @@ const struct mvcc_read_result *mvcc_read_result(const struct mvcc_read *read);
  * `measure` has counted `bytes` bytes. Returns false after the last key. */
 bool mvcc_read_next(struct mvcc_read *read, size_t keys, size_t bytes, struct mem *mem,
                     struct mvcc_kvs *kvs);
-/* Prepares a finished read to begin again, with the same result. Frees its memory for sorting until
- * the next mvcc_read_step, so that several sorted reads can be made one after the other. */
-void mvcc_read_rewind(struct mvcc_read *read);
-/* True if the read needs memory for each key, because its result is sorted by something other than
- * the key. */
-bool mvcc_read_sorts(const struct mvcc_read *read);
+/* Frees the read's memory for sorting, if it has any. Then mvcc_read_step has to find the same
+ * result again, and mvcc_read_next continues where it was. */
+void mvcc_read_shrink(struct mvcc_read *read);
+/* Returns the most memory that the read needs for sorting; 0 if it is in the order of the keys. */
+uint64_t mvcc_read_sort_bytes(const struct mvcc_read *read);
+/* Returns about how many keys all steps of the read have visited or compared. */
+uint64_t mvcc_read_work(const struct mvcc_read *read);
 /* True if a compaction waits for this read, because the read needs records that the compaction
  * removes. */
 bool mvcc_read_in_the_way(const struct mvcc_read *read);

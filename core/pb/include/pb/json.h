@@ -17,8 +17,10 @@ void pb_json_fields(struct json *json, const ProtobufCMessage *message);
 /* Checks the JSON value at the front of `text`, as Go's json.Decoder does; what follows the value
  * is ignored. Returns 0 and sets *value; returns ERR_EOF if there is only white space; ERR_PROTO,
  * and Go's words in `why`, if the value is malformed; ERR_LIMIT, and `why`, if it is nested too
- * deep or has too many parts. */
-int pb_json_check(struct slice text, struct slice *value, struct buf *why) MUST_CHECK;
+ * deep or has more than values_max values. json-c needs about a kilobyte for an object, and 100
+ * bytes for any other value. */
+int pb_json_check(struct slice text, uint64_t values_max, struct slice *value,
+                  struct buf *why) MUST_CHECK;
 
 /* Reads a value that pb_json_check has accepted, and appends the encoded message. As in etcd,
  * fields may have their protobuf names or those in camel case, numbers may be strings, and unknown

@@ -34,7 +34,7 @@ struct pb_limits {
  * bytes. */
 extern const struct pb_limits pb_limits_request;
 /* Limits for answers, which a client receives from a server of its choice. They are higher, because
- * an answer with many short keys needs much more memory than bytes. */
+ * an answer with many short keys or operations needs much more memory than bytes. */
 extern const struct pb_limits pb_limits_response;
 
 struct pb_cost {

@@ -45,7 +45,7 @@ static int read(struct rig *rig, const char *text, const ProtobufCMessageDescrip
     struct slice value;
     buf_clear(&rig->out);
     buf_clear(&rig->why);
-    int rv = pb_json_check(slice_str(text), &value, &rig->why);
+    int rv = pb_json_check(slice_str(text), 32768, &value, &rig->why);
     return rv != 0 ? rv : pb_json_read(value, type, &rig->out, &rig->why);
 }
 

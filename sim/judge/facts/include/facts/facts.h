@@ -34,7 +34,6 @@ struct member_facts {
     struct periods leaving;  /* it ran, and was told to stop or was no member any more */
     struct periods bad_disk; /* its disk had a fault, or had lost durable data */
     struct periods stalled;  /* it was paused, its turns were very slow, or its clock jumped */
-    struct periods installs; /* the moments at which a snapshot replaced its keys */
     /* Valid after facts_finish. */
     struct periods down; /* includes the times with the process of another cluster */
     struct periods learner;

@@ -15,7 +15,6 @@ struct limits {
     int64_t state_known_ns;     /* a member without faults has applied what is committed */
     int64_t leaderless_ns;      /* a watch that needs a leader ends without one */
     int64_t forward_ns;         /* a client connects and sends, and its member forwards */
-    int64_t stalled_reader_ns;  /* a member gives up an answer that its client does not read */
     int64_t exit_ns;            /* a member that has ended its service closes its files and exits */
 
     /* Links */

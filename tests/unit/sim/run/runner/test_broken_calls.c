@@ -85,20 +85,15 @@ static void test_only_a_step_sends_malformed_requests(void **state)
     BEYOND(EXCUSE_OTHER_ERROR);
 }
 
-static void test_an_answer_in_pieces_is_given_up_only_for_a_snapshot_during_the_call(void **state)
+static void test_an_answer_in_pieces_is_given_up_with_an_error_of_the_api(void **state)
 {
     (void)state;
     struct forgery again = {METHOD_WATCH, GRPC_UNAVAILABLE, err_text(ERR_AGAIN), 7 * SEC_NS};
-#define BEHIND                                                         \
-    "{at: 3200ms, partition: {isolate: n2}, keep: clients, for: 2s}, " \
-    "{every: 100ms, ctl: put b 1, via: n1}"
-    expect(BEHIND, again, "the errors of etcd's API");
     flags = "snapshot-count: 5, experimental-snapshot-catchup-entries: 1";
-    expect(BEHIND, again, NULL);
-    assert_false(has_caveat);
+    expect("{at: 3200ms, partition: {isolate: n2}, keep: clients, for: 2s}, "
+           "{every: 100ms, ctl: put b 1, via: n1}",
+           again, "the errors of etcd's API");
     flags = "";
-    again.error = err_text(ERR_TIMEOUT);
-    expect("", again, "the errors of etcd's API");
 }
 
 static void test_a_watch_does_not_end_without_an_error(void **state)
@@ -171,7 +166,7 @@ int main(void)
         cmocka_unit_test(test_no_fault_excuses_an_answer_that_cannot_be_read),
         cmocka_unit_test(test_an_error_is_one_of_the_api),
         cmocka_unit_test(test_only_a_step_sends_malformed_requests),
-        cmocka_unit_test(test_an_answer_in_pieces_is_given_up_only_for_a_snapshot_during_the_call),
+        cmocka_unit_test(test_an_answer_in_pieces_is_given_up_with_an_error_of_the_api),
         cmocka_unit_test(test_a_watch_does_not_end_without_an_error),
         cmocka_unit_test(test_a_connection_is_lost_only_for_a_cause_that_hits_it),
         cmocka_unit_test(test_a_member_says_that_it_stops_only_if_it_does),

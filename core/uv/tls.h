@@ -207,6 +207,10 @@ bool tls_has_usage(X509 *cert, bool as_client);
  * signature decides, as in Go. OpenSSL goes by the name and the key identifier, so it fails while a
  * file has an old and a new authority of one name, if certificates have no such identifier. */
 int tls_find_authority(X509 **found, X509_STORE_CTX *store, X509 *cert);
+/* Verifies the other side's certificate, in place of X509_verify_cert (tls_paths.c). Returns 1 if
+ * any path through the certificates that it has sent is valid; otherwise the error is that of the
+ * first. */
+int tls_verify_paths(X509_STORE_CTX *store, void *data);
 /* What `*` stands for at the beginning of a certificate's host name. */
 enum tls_wildcard {
     TLS_ONE_LABEL,

@@ -208,6 +208,7 @@ static int load(const struct env_tls *tls, SSL_CTX *context, STACK_OF(X509_CRL) 
     /* As in Go, each certificate in the CA file is trusted, even if it is not self-signed. */
     X509_VERIFY_PARAM_set_flags(SSL_CTX_get0_param(context), X509_V_FLAG_PARTIAL_CHAIN);
     X509_STORE_set_get_issuer(SSL_CTX_get_cert_store(context), tls_find_authority);
+    SSL_CTX_set_cert_verify_callback(context, tls_verify_paths, NULL);
     /* A common name is no host name, so the name constraints of authorities do not apply to it. */
     X509_VERIFY_PARAM_set_hostflags(SSL_CTX_get0_param(context),
                                     X509_CHECK_FLAG_NEVER_CHECK_SUBJECT);

@@ -87,6 +87,36 @@ def check_authorities_of_one_name(machine):
     machine.kill(member.name, cluster.SIGNALS["KILL"])
 
 
+def check_several_paths(machine, ca, ctl):
+    """An authority has several certificates for one key. Whoever sends them all is accepted, in any order, if one of
+    them leads to a trusted root and is valid."""
+    def certify(name, by, *extensions, of="issuer"):
+        assert machine.shell(f"openssl req -x509 -days 2 -subj /CN={of} -key {of}.key -CA {by}.crt -CAkey {by}.key "
+                             f"-out {name}.crt " + " ".join("-addext " + one for one in extensions))[2] == 0
+
+    certificates.Authority(machine.directory, "retired")
+    ca.intermediate("upper", "basicConstraints=CA:TRUE")
+    ca.intermediate("issuer", "basicConstraints=CA:TRUE").issue("leaf", LOCAL)
+    certify("by-retired", "retired")
+    certify("for-code", "ca", "extendedKeyUsage=codeSigning")
+    certify("by-upper", "upper")
+    certify("upper-by-retired", "retired", of="upper")
+    shutil.copy(f"{machine.directory}/leaf.key", f"{machine.directory}/client.key")
+    member = start(machine, "paths")
+    for chain, want in (("issuer by-retired", True), ("by-retired issuer", True), ("by-retired retired issuer", True),
+                        ("for-code issuer", True), ("upper-by-retired by-retired by-upper upper", True),
+                        ("by-retired retired", False), ("by-retired for-code by-upper upper-by-retired", False)):
+        machine.shell("cat leaf.crt " + " ".join(name + ".crt" for name in chain.split()) + " >client.crt")
+        assert admits(member, "client") == want, (machine.server, chain)
+    machine.kill(member.name, cluster.SIGNALS["KILL"])
+    if machine.server != "etcd":
+        machine.shell("cat leaf.crt by-retired.crt issuer.crt >chain.crt")
+        member = start(machine, "chain", "--cert-file=chain.crt", "--key-file=leaf.key")
+        _, errors, status, _ = machine.shell(
+            f"etcdctl --endpoints={member.url} --cacert=ca.crt --cert=node.crt --key=node.key get k", client=ctl)
+        assert status == 0, errors
+
+
 def check_hosts(machine, ca):
     for number, (host, names) in enumerate(HOSTS):
         member = start(machine, f"host{number}", "--client-cert-allowed-hostname=" + host)
@@ -134,6 +164,7 @@ def main():
             ca.issue("node", LOCAL)
             check_clients(machine, ca)
             check_authorities_of_one_name(machine)
+            check_several_paths(machine, ca, sys.argv[2])
             check_hosts(machine, ca)
             if server != "etcd":
                 check_servers(machine, ca, sys.argv[2])

@@ -26,7 +26,7 @@ void mvcc_events(const struct mvcc *m, struct mvcc_place from,
             return;
         }
         const struct mvcc_event event = event_of(record);
-        if (!visit(&event, ctx)) {
+        if (!record_is_placeholder(record) && !visit(&event, ctx)) {
             return;
         }
     }

@@ -166,8 +166,8 @@ int mvcc_load_entry(struct mvcc_loader *loader, struct slice key, struct slice v
 }
 
 /* The newest record has to show the revision of the store. There is no such record if the revision
- * was bumped, or if it was a tombstone that etcd's compaction has removed. This adds a tombstone at
- * the compacted revision, for a key that does not exist. */
+ * was bumped, or if it was a tombstone that etcd's compaction has removed. This adds a placeholder:
+ * a tombstone at the compacted revision, for a key that does not exist, which is no event. */
 static int replace_newest(struct mvcc_loader *loader)
 {
     struct buf name;
@@ -175,7 +175,8 @@ static int replace_newest(struct mvcc_loader *loader)
     do {
         buf_add_u8(&name, 0);
     } while (mvcc_index_find(&loader->m->index, buf_slice(&name), NULL) != NULL);
-    const struct mvcc_fields f = {.key = buf_slice(&name), .record = {.mod = loader->m->compacted}};
+    const struct mvcc_fields f = {.key = buf_slice(&name),
+                                  .record = {.mod = loader->m->compacted, .sub = PLACEHOLDER_SUB}};
     int rv = load_record(loader, &f);
     buf_fini(&name);
     return rv;
@@ -192,9 +193,9 @@ int mvcc_bump(struct mvcc *m, revision_t amount)
     m->revision += amount;
     int rv = mvcc_compact(m, m->revision);
     ASSERT(rv == 0);
+    (void)mvcc_compact_step(m, SIZE_MAX);
     rv = replace_newest(&loader);
     ASSERT(rv == 0);
-    (void)mvcc_compact_step(m, SIZE_MAX);
     return 0;
 }
 

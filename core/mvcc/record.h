@@ -97,6 +97,15 @@ static inline bool record_is_tombstone(const struct record *record)
     return record->version == 0;
 }
 
+/* The sub-revision of a placeholder, which no transaction reaches. */
+#define PLACEHOLDER_SUB (UINT32_MAX - 1)
+
+/* True for a tombstone that deleted no key, and only shows the revision of a store (load.c). */
+static inline bool record_is_placeholder(const struct record *record)
+{
+    return record->sub == PLACEHOLDER_SUB && record_is_tombstone(record);
+}
+
 /* Returns the record that has the value of this one, whose `users` are 0. */
 static inline struct record *record_lender(const struct record *record)
 {

@@ -103,12 +103,18 @@ bool mvcc_walk_entry(struct mvcc_walk *walk, struct buf *key, struct buf *value)
     const struct record *record = mvcc_history_get(&walk->m->history, &walk->at);
     ASSERT(record != NULL);
     mvcc_etcd_record(record, &parts);
-    buf_add(key, parts.head.bytes, parts.revision_len);
-    buf_add(value, parts.head.bytes + parts.revision_len, parts.head.len - parts.revision_len);
-    buf_add_slice(value, key_slice(record->key));
-    buf_add(value, parts.middle.bytes, parts.middle.len);
-    buf_add_slice(value, record_value(record));
-    buf_add(value, parts.tail.bytes, parts.tail.len);
+    if (record_is_placeholder(record)) {
+        /* etcd has an entry for this purpose, without the mark of a tombstone (mvcc_etcd_is_bump).
+         */
+        buf_add(key, parts.head.bytes, parts.revision_len - 1);
+    } else {
+        buf_add(key, parts.head.bytes, parts.revision_len);
+        buf_add(value, parts.head.bytes + parts.revision_len, parts.head.len - parts.revision_len);
+        buf_add_slice(value, key_slice(record->key));
+        buf_add(value, parts.middle.bytes, parts.middle.len);
+        buf_add_slice(value, record_value(record));
+        buf_add(value, parts.tail.bytes, parts.tail.len);
+    }
     walk->at.slot++;
     walk->left--;
     return true;

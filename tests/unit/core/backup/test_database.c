@@ -180,6 +180,18 @@ static void test_values_may_be_longer_than_a_page(void **state)
     check_loaded(w);
 }
 
+static bool refuse_event(const struct mvcc_event *event, void *ctx)
+{
+    (void)ctx;
+    fail_msg("revision %lld has an event", (long long)event->kv.mod_revision);
+    return false;
+}
+
+static void check_no_event_from(const struct mvcc *m, revision_t revision)
+{
+    mvcc_events(m, (struct mvcc_place){revision, 0}, refuse_event, NULL);
+}
+
 static void test_bumped_store_keeps_its_keys_and_can_be_saved(void **state)
 {
     struct world *w = *state;
@@ -193,6 +205,7 @@ static void test_bumped_store_keeps_its_keys_and_can_be_saved(void **state)
         assert_int_equal(mvcc_revision(w->mvcc), before + 1000);
         assert_int_equal(mvcc_compacted(w->mvcc), before + 1000);
         assert_int_equal(mvcc_live(w->mvcc), live);
+        check_no_event_from(w->mvcc, before + 1);
         write_file(w, 1000);
         check_loaded(w);
     }
@@ -212,6 +225,7 @@ static void test_revision_that_etcdutl_has_bumped_is_loaded(void **state)
     assert_int_equal(mvcc_load_end(loader, &loaded), 0);
     assert_int_equal(mvcc_revision(loaded), 200);
     assert_int_equal(mvcc_live(loaded), 0);
+    check_no_event_from(loaded, 200);
     mvcc_free(loaded);
 }
 

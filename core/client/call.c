@@ -188,8 +188,12 @@ static void attempt_done(struct grpc_rpc *rpc, const struct grpc_result *result)
         resend(call);
         return;
     }
+    /* A learner has not acted on the request, so even a write may go to another endpoint, as in
+     * etcd 3.4.32. */
+    bool misdirected = call->client->endpoint_count > 1 &&
+                       slice_eq_str(result->text, err_text(ERR_ETCD_LEARNER_RPC));
     if (!call->client->closing && !call->streamed &&
-        policy_may_retry(call->method->repeatable, result->status, call->attempts)) {
+        policy_may_retry(call->method->repeatable || misdirected, result->status, call->attempts)) {
         retry_later(call);
         return;
     }

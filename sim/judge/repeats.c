@@ -3,13 +3,15 @@
 #include "answers/answers.h"
 #include "impl.h"
 
-/* True if the attempt was refused before a member could act on it: unread, or with an error that
- * the model judges, such as an invalid token. */
+/* True if the attempt was refused before a member could act on it: unread, by a learner, or with an
+ * error that the model judges, such as an invalid token. */
 static bool had_no_effect(struct journal *journal, const struct call *call)
 {
     struct buf scratch = {.mem = journal->mem};
     struct slice text = call_bytes_read(call->answer, &scratch);
-    bool refused = call->end == CALL_END_ERROR && answers_judges_error(text);
+    bool refused =
+        call->end == CALL_END_ERROR &&
+        (answers_judges_error(text) || slice_eq_str(text, err_text(ERR_ETCD_LEARNER_RPC)));
     buf_fini(&scratch);
     return call->end == CALL_END_UNPROCESSED || refused;
 }

@@ -22,7 +22,8 @@
 #define POLICY_UNHEALTHY_NS       (3 * SEC_NS)
 
 /* True if a call may be repeated whose attempt number `attempts` ended with this status. Reads are
- * repeated after Unavailable, for any reason; writes never, once they were sent. */
+ * repeated after Unavailable, for any reason; writes only if they are known to have had no effect.
+ */
 bool policy_may_retry(bool repeatable, enum grpc_status status, uint32_t attempts);
 
 /* True if a call that ended with this status speaks against the health of its endpoint, for the

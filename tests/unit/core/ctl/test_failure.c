@@ -172,6 +172,26 @@ static void test_a_failed_read_is_sent_to_the_next_endpoint(void **state)
     assert_int_equal(fake_servers[1].calls, 1);
 }
 
+static void test_a_write_that_a_learner_refuses_goes_to_another_endpoint(void **state)
+{
+    (void)state;
+    const struct fake_rule refuses[] = {{.method = "Put",
+                                         .how = FAKE_ANSWER,
+                                         .status = GRPC_UNAVAILABLE,
+                                         .text = "etcdserver: rpc not supported for learner"},
+                                        {0}};
+    const struct fake_rule serves[] = {
+        {.method = "Put", .how = FAKE_ANSWER, .message = &put_answer()->base}, {0}};
+    for (int learner = 0; learner < 2; learner++) {
+        fake_clear();
+        fake_servers[learner].rules = refuses;
+        fake_servers[1 - learner].rules = serves;
+        run(2, BOTH "put k v");
+        check(0, "");
+        assert_int_equal(fake_servers[1 - learner].calls, 1);
+    }
+}
+
 /* The stream breaks in the middle of the answer, so the outcome of the write is unknown. quoratectl
  * reports that and does not send the write again, although another server is ready. */
 static void test_a_broken_write_is_never_sent_again(void **state)
@@ -378,6 +398,7 @@ int main(void)
         cmocka_unit_test_setup(test_errors_of_the_server_are_printed, setup),
         cmocka_unit_test_setup(test_only_reads_are_repeated_on_a_learner, setup),
         cmocka_unit_test_setup(test_a_failed_read_is_sent_to_the_next_endpoint, setup),
+        cmocka_unit_test_setup(test_a_write_that_a_learner_refuses_goes_to_another_endpoint, setup),
         cmocka_unit_test_setup(test_a_broken_write_is_never_sent_again, setup),
         cmocka_unit_test_setup(test_a_broken_read_is_sent_again, setup),
         cmocka_unit_test_setup(test_malformed_answers_are_errors, setup),

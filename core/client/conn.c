@@ -96,6 +96,7 @@ static void stream_opened(struct env_stream *stream, int status)
     char authority[HOST_PORT_MAX];
     size_t len = url->local ? fmt(authority, sizeof(authority), "localhost")
                             : host_port_format(authority, sizeof(authority), url->host, url->port);
+    options.http2.window_bytes = conn->client->window_bytes;
     options.authority = slice_of(authority, len);
     if (conn->client->user_agent != NULL) {
         options.user_agent = slice_str(conn->client->user_agent);

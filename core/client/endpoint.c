@@ -192,6 +192,7 @@ int client_new(struct env *env, const struct client_config *config, struct clien
         client->keepalive_time_ns = POLICY_KEEPALIVE_MIN_NS;
     }
     client->user_agent = config->user_agent;
+    client->window_bytes = config->window_bytes;
     client->keepalive_timeout_ns = config->keepalive_timeout_ns;
     client->backoff_rng = env_random(env, "client.backoff");
     client->retry_rng = env_random(env, "client.retry");

@@ -83,6 +83,7 @@ struct client {
     int64_t keepalive_time_ns;
     int64_t keepalive_timeout_ns;
     const char *user_agent;
+    uint32_t window_bytes;
     struct rng backoff_rng;
     struct rng retry_rng;
     struct rng pin_rng;

@@ -55,6 +55,15 @@ static void submit_settings(struct http2 *h)
     };
     int rv = nghttp2_submit_settings(h->ng, NGHTTP2_FLAG_NONE, entries, h->server ? 2 : 0);
     ASSERT(rv == 0);
+    if (!h->server && h->options.window_bytes != 0) {
+        const nghttp2_settings_entry window = {NGHTTP2_SETTINGS_INITIAL_WINDOW_SIZE,
+                                               h->options.window_bytes};
+        rv = nghttp2_submit_settings(h->ng, NGHTTP2_FLAG_NONE, &window, 1);
+        ASSERT(rv == 0);
+        rv = nghttp2_session_set_local_window_size(h->ng, NGHTTP2_FLAG_NONE, 0,
+                                                   (int32_t)window.value);
+        ASSERT(rv == 0);
+    }
 }
 
 static struct http2 *session_new(struct mem *mem, const struct http2_options *options,

@@ -6,8 +6,11 @@
 #include "base/json.h"
 #include "pb/json.h"
 
-#define TIMEOUT_NS  (10 * SEC_NS)
-#define PRINTED_MAX 65536 /* bytes of answers; the journal has all of them */
+#define TIMEOUT_NS (10 * SEC_NS)
+/* As wide as Go's client makes it. With a narrow window, the client's acknowledgements would give a
+ * quiet member a turn for each piece of an answer. */
+#define WINDOW_BYTES (16u << 20)
+#define PRINTED_MAX  65536 /* bytes of answers; the journal has all of them */
 
 const struct client_method *const script_methods[SCRIPT_METHODS] = {&client_watch,
                                                                     &client_lease_keep_alive,
@@ -216,7 +219,8 @@ static void start(struct env *env)
         *ARRAY_PUSH(env->mem, endpoints) = endpoint;
     }
     const struct client_config config = {.endpoints = endpoints.items,
-                                         .endpoint_count = endpoints.count};
+                                         .endpoint_count = endpoints.count,
+                                         .window_bytes = WINDOW_BYTES};
     if (client_new(env, &config, &s->client) != 0) {
         print_error(s, slice_str("no member to send the calls to"));
         finish(s);

@@ -127,6 +127,8 @@ struct http2_reserve {
 struct http2_options {
     /* Maximum number of open streams of the peer; a server announces it in its SETTINGS. */
     uint32_t streams_max;
+    /* Client: the flow control window of the connection and of each stream; 0: 64 KiB. */
+    uint32_t window_bytes;
     uint32_t fields_max;    /* maximum number of header fields in one block */
     size_t field_bytes_max; /* maximum size of all names and values in one block, after decoding */
     size_t pending_max;     /* number of unsent bytes at which reading should stop */

@@ -92,12 +92,15 @@ struct server_counts {
     uint64_t leader_changes;
     uint64_t proposals_failed; /* requests whose entry was not applied in time */
     uint64_t reads_failed;     /* rounds of linearizable reads that got no answer in time */
-    /* Number of applied puts; the next two fields count deletions and transactions. */
+    /* Numbers of operations, also of those within transactions. */
     uint64_t puts;
     uint64_t deletions;
-    uint64_t txns;
     uint64_t ranges;
-    uint64_t healthy; /* answers of /health: the member is healthy, or not */
+    uint64_t txns;
+    uint64_t put_bytes;  /* keys and values of all puts */
+    uint64_t events;     /* events that were sent to watches */
+    uint64_t promotions; /* of learners, while this member was the leader */
+    uint64_t healthy;    /* answers of /health: the member is healthy, or not */
     uint64_t unhealthy;
     uint64_t leases_granted;
     uint64_t leases_renewed;

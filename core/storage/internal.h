@@ -223,6 +223,7 @@ struct storage {
     bool purge_stuck;
     int64_t write_began_ns;
     struct histogram sync_times;
+    uint64_t written_bytes;
     uint64_t space_free;
     /* True if the file system copies on write. Then even overwriting needs free space, so the spare
      * segment holds some that can be released; see room.c. */

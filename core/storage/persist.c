@@ -311,6 +311,7 @@ static void write_bytes(struct storage *s, int status)
                      was enough */
     struct env_disk_req *req = storage_begin(s, batch_written);
     s->write_began_ns = env_now_ns(s->env);
+    s->written_bytes += bytes.len;
     if (batch->sync) {
         env_disk_write_sync(s->env, req, file, batch->start, &bytes, 1);
     } else {

@@ -166,6 +166,11 @@ uint64_t storage_space(const struct storage *s)
     return s->space_free;
 }
 
+uint64_t storage_written_bytes(const struct storage *s)
+{
+    return s->written_bytes;
+}
+
 const struct histogram *storage_sync_times(const struct storage *s)
 {
     return &s->sync_times;

@@ -1,6 +1,8 @@
 /* Starts a node, calls into it, ends it and frees it. */
+#include <fcntl.h>
 #include <stdlib.h>
 #include <sys/random.h>
+#include <sys/resource.h>
 #include <unistd.h>
 
 #include "base/assert.h"
@@ -261,18 +263,39 @@ static size_t open_max(struct env *env)
     return node_of(env)->world->options.open_max;
 }
 
+/* Returns the size of the address space in use; 0 if the system does not tell it. */
+static uint64_t virtual_bytes(void)
+{
+    char text[32];
+    uint64_t pages = 0;
+    int fd = open("/proc/self/statm", O_RDONLY | O_CLOEXEC);
+    if (fd < 0) {
+        return 0;
+    }
+    ssize_t len = read(fd, text, sizeof(text));
+    close(fd);
+    struct slice rest = slice_of(text, len > 0 ? (size_t)len : 0);
+    return slice_to_u64(slice_cut(&rest, ' '), &pages) == 0
+               ? pages * (uint64_t)sysconf(_SC_PAGESIZE)
+               : 0;
+}
+
 static void usage(struct env *env, struct env_usage *usage)
 {
     uv_rusage_t used = {.ru_utime = {0, 0}};
     uv_fs_t files;
+    struct rlimit space = {.rlim_cur = RLIM_INFINITY};
     size_t resident = 0;
     (void)env;
     (void)uv_resident_set_memory(&resident);
     (void)uv_getrusage(&used);
+    (void)getrlimit(RLIMIT_AS, &space);
     int count = uv_fs_scandir(NULL, &files, "/proc/self/fd", 0, NULL);
     uv_fs_req_cleanup(&files);
     *usage = (struct env_usage){
         .resident_bytes = resident,
+        .virtual_bytes = virtual_bytes(),
+        .virtual_bytes_max = space.rlim_cur == RLIM_INFINITY ? UINT64_MAX : space.rlim_cur,
         .cpu_ns = (used.ru_utime.tv_sec + used.ru_stime.tv_sec) * SEC_NS +
                   (used.ru_utime.tv_usec + used.ru_stime.tv_usec) * 1000,
         /* The directory /proc/self/fd also lists the descriptor with which it is read. */

@@ -45,6 +45,7 @@ void queue_add(struct watch *watch, struct delivery *delivery, bool urgent)
     watch->next = delivery->last + 1;
     list_push_back(&stream->queue, &watch->queued);
     stream->queued++;
+    stream->hub->stats.queued++;
     if (urgent && !stream_is_busy(stream)) {
         list_remove(&stream->ready);
         list_push_back(&stream->hub->urgent, &stream->ready);
@@ -59,6 +60,7 @@ void queue_remove(struct watch *watch)
     watch->delivery = NULL;
     list_remove(&watch->queued);
     stream->before_late -= stream->before_late > 0;
+    stream->hub->stats.queued--;
     if (--stream->queued == 0) {
         list_remove(&stream->ready);
     }

@@ -4,7 +4,9 @@
     http_api.py SERVER
 """
 
+import fnmatch
 import json
+import pathlib
 import re
 import socket
 import sys
@@ -211,9 +213,29 @@ def different_metrics(theirs, ours):
     not report its traffic with them in etcd."""
     want = metric_types(theirs)
     if stock.version() == (3, 5):
-        want["etcd_debugging_mvcc_db_total_size_in_bytes"] = "gauge"  # only 3.4 has this name
+        want["etcd_debugging_mvcc_db_total_size_in_bytes"] = "gauge"  # only 3.4 has these names
+        want.update({f"etcd_debugging_mvcc_{what}_total": "counter" for what in ("put", "delete", "range", "txn")})
     return [name for name, kind in metric_types(ours).items()
             if want.get(name) != kind and not name.startswith(("etcd_network_peer_", "etcd_network_active_peers"))]
+
+
+def unlisted_metrics(theirs, ours):
+    """Returns the metrics of etcd 3.4 that quorated lacks although docs/etcd.md does not say so."""
+    page = pathlib.Path(__file__).parents[2].joinpath("docs/etcd.md").read_text(encoding="utf-8")
+    listed = re.findall(r"`([a-z_*]+)`", page.split("## Metrics")[1].split("\n## ")[0])
+    lacking = metric_types(theirs).keys() - metric_types(ours).keys() if stock.version() == (3, 4) else ()
+    return [name for name in lacking if not any(fnmatch.fnmatch(name, pattern) for pattern in listed)]
+
+
+def counted(side):
+    """Returns how the counters of operations grow by a transaction."""
+    def read():
+        return dict(line.split() for line in side.ask("GET", "/metrics", "")[1].splitlines() if re.match(
+            r"etcd_(mvcc_(put|delete|txn)_total|debugging_mvcc_total_put_size_in_bytes) ", line))
+    before = read()
+    operations = [{"request_put": {"key": key, "value": "dnY="}} for key in ("bTE=", "bTI=")]
+    side.ask("POST", "/v3/kv/txn", json.dumps({"success": [*operations, {"request_delete_range": {"key": "bTM="}}]}))
+    return {name: float(value) - float(before[name]) for name, value in read().items()}
 
 
 def main():
@@ -231,12 +253,16 @@ def main():
             if want != got:
                 differ += 1
                 print(f"watch\n  etcd:     {want}\n  quorated: {got}")
-            metrics = different_metrics(*sides)
+            metrics = different_metrics(*sides) + unlisted_metrics(*sides)
+            want, got = map(counted, sides)
+            if want != got:
+                differ += 1
+                print(f"counters\n  etcd:     {want}\n  quorated: {got}")
             ours.kill(name, 15)
         broken = ours.broken_promises()
     print(f"{len(REQUESTS) + len(LIMITED)} requests compared, {differ} differ", *broken, sep="\n")
     if metrics:
-        print("metrics that etcd does not have:", *metrics)
+        print("metrics that only one side has, or with another type:", *metrics)
     sys.exit(1 if differ or broken or metrics else 0)
 
 

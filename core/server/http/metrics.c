@@ -1,6 +1,7 @@
 /* The page /metrics, in the text format of Prometheus, with etcd's names. Metrics of parts that do
  * not exist here, such as the backend database and the Go runtime, are missing. */
 #include "base/metrics.h"
+#include "auth/access.h"
 #include "base/fmt.h"
 #include "grpc/counts.h"
 #include "grpc/wire.h"
@@ -54,6 +55,16 @@ static void write_member(const struct server *server, struct buf *out)
         {"etcd_server_health_failures", counter, counts->unhealthy, "Bad answers of /health."},
         {"etcd_server_quota_backend_bytes", gauge, server->config.quota_bytes,
          "The quota of the key space; 0: none."},
+        {"etcd_server_snapshot_apply_in_progress_total", gauge, server->snapshots.receive != NULL,
+         "1 while the member receives and loads a snapshot."},
+        {"etcd_server_learner_promote_successes", counter, counts->promotions,
+         "Learners that were promoted while the member was the leader."},
+        {"etcd_debugging_auth_revision", gauge, access_of(server)->store.revision,
+         "The revision of the users and roles."},
+        {"etcd_disk_wal_write_bytes_total", gauge, storage_written_bytes(server->storage),
+         "Bytes written to the log."},
+        {"etcd_disk_defrag_inflight", gauge, defragment_is_running(server),
+         "1 during a defragmentation."},
     };
     WRITE(out, samples);
     char labels[LABELS_MAX];
@@ -91,6 +102,9 @@ static void write_keys(const struct server *server, struct buf *out)
         {"etcd_debugging_mvcc_watcher_total", gauge, watches.watches, "Watches."},
         {"etcd_debugging_mvcc_slow_watcher_total", gauge, watches.behind,
          "Watches that have not received everything yet."},
+        {"etcd_debugging_mvcc_events_total", counter, counts->events, "Events sent to watches."},
+        {"etcd_debugging_mvcc_pending_events_total", gauge, watches.queued,
+         "Watches with events that wait to be sent; each counts as one."},
         {"etcd_debugging_lease_granted_total", counter, counts->leases_granted, "Granted leases."},
         {"etcd_debugging_lease_renewed_total", counter, counts->leases_renewed,
          "Renewals of leases, which only the leader counts."},
@@ -100,8 +114,14 @@ static void write_keys(const struct server *server, struct buf *out)
          "Leases that have expired."},
         {"etcd_mvcc_put_total", counter, counts->puts, "Applied puts."},
         {"etcd_mvcc_delete_total", counter, counts->deletions, "Applied deletions."},
-        {"etcd_mvcc_txn_total", counter, counts->txns, "Applied transactions."},
+        {"etcd_mvcc_txn_total", counter, counts->txns, "Transactions."},
         {"etcd_mvcc_range_total", counter, counts->ranges, "Answered ranges."},
+        {"etcd_debugging_mvcc_put_total", counter, counts->puts, "For older dashboards."},
+        {"etcd_debugging_mvcc_delete_total", counter, counts->deletions, "For older dashboards."},
+        {"etcd_debugging_mvcc_txn_total", counter, counts->txns, "For older dashboards."},
+        {"etcd_debugging_mvcc_range_total", counter, counts->ranges, "For older dashboards."},
+        {"etcd_debugging_mvcc_total_put_size_in_bytes", gauge, counts->put_bytes,
+         "Bytes of the keys and values of all applied puts."},
     };
     WRITE(out, samples);
     metrics_head(out, "etcd_disk_wal_fsync_duration_seconds", "histogram",
@@ -267,6 +287,10 @@ static void write_process(const struct server *server, struct buf *out)
     env_usage(server->env, &usage);
     const struct sample samples[] = {
         {"process_resident_memory_bytes", gauge, usage.resident_bytes, "Memory in use."},
+        {"process_virtual_memory_bytes", gauge, usage.virtual_bytes, "Address space in use."},
+        {"process_virtual_memory_max_bytes", gauge, usage.virtual_bytes_max, "Its limit."},
+        {"os_fd_used", gauge, usage.open_files, "Open files and connections."},
+        {"os_fd_limit", gauge, env_open_max(server->env), "Limit of open files."},
         {"process_open_fds", gauge, usage.open_files, "Open files and connections."},
         {"process_max_fds", gauge, env_open_max(server->env), "Limit of open files."},
         {"process_start_time_seconds", gauge, (uint64_t)(server->started_wall_ns / SEC_NS),

@@ -49,9 +49,10 @@ static void apply_put(struct server *server, struct request *request, const stru
         err = alarms_any(&server->alarms, ALARM_NOSPACE) ? ERR_ETCD_NO_SPACE
                                                          : permit_put(server, who, &put);
         err = err != 0 ? err : mvcc_put(server->mvcc, &put, &result);
+        server->counts.puts += err == 0;
+        server->counts.put_bytes += err == 0 ? put.key.len + put.value.len : 0;
     }
     if (err == 0) {
-        server->counts.puts++;
         quota_applied(server);
     }
     if (request != NULL) {
@@ -250,6 +251,8 @@ static enum raft_conf_type apply_change(struct server *server, const struct raft
     server->members_hash = membership_hash(&server->members);
     peers_enter_epoch(&server->peers, server->members.epoch);
     log_change(server, &change, err);
+    server->counts.promotions +=
+        err == 0 && conf->type == RAFT_CONF_PROMOTE && consensus_is_leader(server);
     if (*request != NULL) {
         (*request)->member = change.id;
         cluster_answer(*request, err);

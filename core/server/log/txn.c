@@ -47,7 +47,6 @@ void txn_begin(struct server *server, const struct entry_head *head, struct slic
         txn->run = mvcc_lease_revoke(server->mvcc, id);
         return;
     }
-    server->counts.txns++;
     if (server->level < entry_level(ENTRY_TXN) ||
         pb_unpack(mem, &etcdserverpb__txn_request__descriptor, body, &limits, &message) != 0) {
         PROBE("server.txn_malformed");
@@ -64,6 +63,21 @@ void txn_begin(struct server *server, const struct entry_head *head, struct slic
         return;
     }
     txn->run = mvcc_txn_new(server->mvcc, txn->request.txns);
+}
+
+void txn_count(struct server *server, const struct mvcc_txn_result *result)
+{
+    struct server_counts *counts = &server->counts;
+    counts->txns++;
+    for (size_t i = 0; result->err == 0 && i < result->count; i++) {
+        const struct mvcc_op_result *r = &result->ops[i];
+        counts->ranges += r->type == MVCC_OP_RANGE;
+        counts->deletions += r->type == MVCC_OP_DELETE;
+        if (r->type == MVCC_OP_PUT) {
+            counts->puts++;
+            counts->put_bytes += r->op->put.key.len + r->op->put.value.len;
+        }
+    }
 }
 
 static void answer(struct server *server, const struct txn_applied *txn)
@@ -98,6 +112,9 @@ bool txn_step(struct server *server, size_t *keys)
     }
     if (txn->run != NULL && txn->request.puts > 0) {
         quota_applied(server);
+    }
+    if (txn->run != NULL && txn->head.kind == ENTRY_TXN) {
+        txn_count(server, mvcc_txn_result(txn->run));
     }
     answer(server, txn);
     txn_abandon(server);

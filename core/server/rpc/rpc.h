@@ -137,6 +137,7 @@ bool corruption_is_checked(const struct server *server);
 
 /* Defined in upkeep/defragment.c. */
 void defragment_message(struct grpc_call *call, struct slice bytes);
+bool defragment_is_running(const struct server *server);
 /* Called when no snapshot could be taken at `index`: ends the calls that wait for it with the
  * error. */
 void defragment_failed(struct server *server, index_t index, int err);

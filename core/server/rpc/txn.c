@@ -55,6 +55,7 @@ static void serve(struct request *request, const struct txn_request *txn)
     request->call = NULL;
     grpc_call_set_user(call, NULL);
     observe_read(server, txn->serializable);
+    txn_count(server, result);
     if (result->err != 0) {
         port_call_err(call, result->err);
     } else {

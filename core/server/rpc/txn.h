@@ -50,6 +50,8 @@ bool txn_step(struct server *server, size_t *keys);
 /* Gives up the transaction, because the store is being replaced or the server ends. */
 void txn_abandon(struct server *server);
 
+/* Adds the operations of a transaction that has ended to the counts for /metrics. */
+void txn_count(struct server *server, const struct mvcc_txn_result *result);
 /* Answers the call with the result of a successful transaction. */
 void txn_answer(struct grpc_call *call, const struct mvcc_txn_result *result);
 

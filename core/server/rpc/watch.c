@@ -119,6 +119,7 @@ static bool on_send(void *stream, int64_t id, revision_t revision, struct watch_
     if (batch->encoded.len == 0) {
         encode(batch);
     }
+    watching->pending.server->counts.events += batch->count;
     size_t head = pb_packed_size(&response.base);
     uint8_t *to = port_call_reserve(watching->pending.call, head + batch->encoded.len);
     protobuf_c_message_pack(&response.base, to);
@@ -149,6 +150,7 @@ static bool on_add(void *stream, const struct mvcc_event *event)
     ASSERT(watching->owed >= size);
     kvs_event_write(port_call_piece(watching->pending.call, size), EVENTS_FIELD, event);
     watching->owed -= size;
+    watching->pending.server->counts.events++;
     if (watching->owed == 0) {
         send_waiting_answers(watching);
     }

@@ -54,6 +54,11 @@ void defragment_message(struct grpc_call *call, struct slice bytes)
     pending_begin(&wait->pending, &wait_hooks, call);
 }
 
+bool defragment_is_running(const struct server *server)
+{
+    return !list_empty(waits_of(server));
+}
+
 void defragment_failed(struct server *server, index_t index, int err)
 {
     list_each_safe (it, waits_of(server)) {

@@ -292,8 +292,10 @@ size_t env_open_max(struct env *env);
 /* The resources of the machine that the node uses. */
 struct env_usage {
     uint64_t resident_bytes;
-    int64_t cpu_ns;    /* processor time that the node has used since its start */
-    size_t open_files; /* number of open files and connections */
+    uint64_t virtual_bytes;
+    uint64_t virtual_bytes_max; /* UINT64_MAX: no limit */
+    int64_t cpu_ns;             /* processor time that the node has used since its start */
+    size_t open_files;          /* number of open files and connections */
 };
 void env_usage(struct env *env, struct env_usage *usage);
 

@@ -158,6 +158,8 @@ uint64_t storage_bytes(const struct storage *storage);
 uint64_t storage_space(const struct storage *storage);
 /* Returns how long it took to write and sync batches. */
 const struct histogram *storage_sync_times(const struct storage *storage);
+/* Returns the number of bytes that were written to the log since it was opened. */
+uint64_t storage_written_bytes(const struct storage *storage);
 /* Returns the number of batches that were written and synced. */
 uint64_t storage_syncs(const struct storage *storage);
 /* Returns what failed, with file and offset; empty before an error. */

@@ -81,6 +81,7 @@ struct watch_stats {
     size_t streams;
     size_t watches;
     size_t behind; /* number of watches that have not received everything yet */
+    size_t queued; /* number of watches for which events were found and are not sent yet */
     size_t large;  /* number of unfinished large responses */
 };
 struct watch_stats watch_hub_stats(const struct watch_hub *hub);

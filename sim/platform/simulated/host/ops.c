@@ -186,7 +186,9 @@ static void sim_exit(struct env *env, int code, bool clean)
 
 static void sim_usage(struct env *env, struct env_usage *usage)
 {
-    *usage = (struct env_usage){.resident_bytes = env->mem->bytes};
+    *usage = (struct env_usage){.resident_bytes = env->mem->bytes,
+                                .virtual_bytes = env->mem->bytes,
+                                .virtual_bytes_max = UINT64_MAX};
 }
 
 const struct env_ops sim_env_ops = {

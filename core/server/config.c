@@ -147,7 +147,7 @@ const struct flag config_flags[] = {
     {"auth-token-ttl", FLAG_SECONDS, AT(token_ttl_ns), "300",
      "Seconds that a client stays logged in without a request."},
     {"auth-strict", FLAG_BOOL, AT(auth_strict), "false",
-     "As in etcd 3.4.45: only root may compact, disarm alarms, move the leader or ask for status."},
+     "As in etcd 3.4.45: renewals need a user; compaction, disarm, move-leader and status root."},
     {"bcrypt-cost", FLAG_BCRYPT_COST, AT(bcrypt_cost), "10",
      "Cost of hashing a password, from 4 to 31: each step doubles the time."},
     {"self-signed-cert-validity", FLAG_YEARS, AT(self_signed_years), "1",

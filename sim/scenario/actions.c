@@ -4,6 +4,12 @@
 
 #include "base/url.h"
 
+void *action_part(void *into, const struct tree *t)
+{
+    (void)t;
+    return &((struct step_reading *)into)->step->action;
+}
+
 bool action_begin(struct parser *p, struct step_reading *r, const struct tree *t,
                   enum action_kind kind, const char *name)
 {
@@ -189,39 +195,13 @@ void action_stop(struct parser *p, void *into, const struct tree *t)
     read_victims(p, into, t, ACTION_STOP, "stop");
 }
 
-static void read_crash_member(struct parser *p, void *into, const struct tree *t)
-{
-    value_whos(p, t, &((struct step_reading *)into)->step->action.who);
-}
-
-static void read_crash_call(struct parser *p, void *into, const struct tree *t)
-{
-    value_number(p, t, "`call`", 1, UINT32_MAX,
-                 &((struct step_reading *)into)->step->action.crash_call);
-}
-
-static void read_crash_probe(struct parser *p, void *into, const struct tree *t)
-{
-    value_text(p, t, "`probe`", &((struct step_reading *)into)->step->action.crash_probe);
-}
-
-static void read_crash_sync(struct parser *p, void *into, const struct tree *t)
-{
-    value_number(p, t, "`sync`", 1, UINT32_MAX,
-                 &((struct step_reading *)into)->step->action.crash_sync);
-}
-
-static void read_crash_file(struct parser *p, void *into, const struct tree *t)
-{
-    value_text(p, t, "`file`", &((struct step_reading *)into)->step->action.crash_file);
-}
-
 static const struct key_rule crash_keys[] = {
-    {"member", read_crash_member, "texts", "The members that crash"},
-    {"call", read_crash_call, "1..4294967295", "At this call into the environment"},
-    {"probe", read_crash_probe, "text", "At this probe in the code"},
-    {"sync", read_crash_sync, "1..4294967295", "At this sync"},
-    {"file", read_crash_file, "text", "Only syncs of files with this in their path"},
+    {"member", IN_ACTION(who), "texts", "The members that crash"},
+    {"call", NUMBER(IN_ACTION(crash_call), 1, UINT32_MAX), "1..4294967295",
+     "At this call into the environment"},
+    {"probe", IN_ACTION(crash_probe), "text", "At this probe in the code"},
+    {"sync", NUMBER(IN_ACTION(crash_sync), 1, UINT32_MAX), "1..4294967295", "At this sync"},
+    {"file", IN_ACTION(crash_file), "text", "Only syncs of files with this in their path"},
 };
 
 void action_crash(struct parser *p, void *into, const struct tree *t)

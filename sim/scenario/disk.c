@@ -27,11 +27,6 @@ static struct disk_fault *begin(void *into, const struct tree *t, enum disk_faul
 
 /* Keys that describe one fault in detail --------------------------------------------------------*/
 
-static void read_file(struct parser *p, void *into, const struct tree *t)
-{
-    value_text(p, t, "`file`", &((struct disk_fault *)into)->file);
-}
-
 /* Reads how many requests a fault affects: a number, or `all` for every request while the fault is
  * in force. */
 static void read_count(struct parser *p, void *into, const struct tree *t)
@@ -60,16 +55,6 @@ static void read_error(struct parser *p, void *into, const struct tree *t)
     static const char *const names[] = {"io", "no-space"};
     bool no_space = value_choice(p, t, "error", names, 2) == 1;
     ((struct disk_fault *)into)->err = no_space ? ERR_NO_SPACE : ERR_IO;
-}
-
-static void read_length(struct parser *p, void *into, const struct tree *t)
-{
-    value_number(p, t, "`bytes`", 1, 65536, &((struct disk_fault *)into)->bytes);
-}
-
-static void read_bits(struct parser *p, void *into, const struct tree *t)
-{
-    value_number(p, t, "`bits`", 1, 1000, &((struct disk_fault *)into)->bytes);
 }
 
 static void read_offset(struct parser *p, void *into, const struct tree *t)
@@ -113,14 +98,14 @@ static void read_true_or_map(struct parser *p, struct disk_fault *fault, const s
 
 static const struct key_rule with_file_and_count[] = {
     {"count", read_count, "1..1000000000 | =all", "How many requests it affects"},
-    {"file", read_file, "text", "Only files with this in their path"},
+    {"file", IN(struct disk_fault, file), "text", "Only files with this in their path"},
 };
 
 static const struct key_rule fail_keys[] = {
     {"op", read_op, "operation", "The requests that fail"},
     {"count", read_count, "1..1000000000 | =all", "How many requests it affects"},
     {"error", read_error, "=io | =no-space", "Their error"},
-    {"file", read_file, "text", "Only files with this in their path"},
+    {"file", IN(struct disk_fault, file), "text", "Only files with this in their path"},
 };
 
 static void read_fail(struct parser *p, void *into, const struct tree *t)
@@ -145,8 +130,8 @@ static void read_short(struct parser *p, void *into, const struct tree *t)
 
 static const struct key_rule flip_keys[] = {
     {"count", read_count, "1..1000000000 | =all", "How many requests it affects"},
-    {"bits", read_bits, "1..1000", "How many bits flip"},
-    {"file", read_file, "text", "Only files with this in their path"},
+    {"bits", NUMBER(IN(struct disk_fault, bytes), 1, 1000), "1..1000", "How many bits flip"},
+    {"file", IN(struct disk_fault, file), "text", "Only files with this in their path"},
 };
 
 static void read_flip(struct parser *p, void *into, const struct tree *t)
@@ -223,8 +208,8 @@ static void read_copy(struct parser *p, void *into, const struct tree *t)
 }
 
 static const struct key_rule rot_keys[] = {
-    {"file", read_file, "text", "Only files with this in their path"},
-    {"bytes", read_length, "1..65536", "How many bytes change"},
+    {"file", IN(struct disk_fault, file), "text", "Only files with this in their path"},
+    {"bytes", NUMBER(IN(struct disk_fault, bytes), 1, 65536), "1..65536", "How many bytes change"},
     {"offset", read_offset, "size", "Where in the file"},
 };
 
@@ -278,11 +263,6 @@ static void read_clone(struct parser *p, void *into, const struct tree *t)
     a->disk.clone_of = who.member;
 }
 
-static void read_member(struct parser *p, void *into, const struct tree *t)
-{
-    value_whos(p, t, &((struct action *)into)->who);
-}
-
 bool disk_action_lasts(const struct disk_action *disk)
 {
     for (size_t i = 0; i < DISK_FAULT_COUNT; i++) {
@@ -296,7 +276,7 @@ bool disk_action_lasts(const struct disk_action *disk)
 /* The keys that a `disk` step allows. The first one selects the disks, each of the others describes
  * a fault. */
 static const struct key_rule disk_keys[] = {
-    {"member", read_member, "texts", "Whose disk"},
+    {"member", IN(struct action, who), "texts", "Whose disk"},
     {"fail", read_fail, "fail", "Requests end with an error"},
     {"lie", read_lie, "=true | some-requests", "Syncs make nothing durable"},
     {"rot", read_rot, "=true | rot", "Durable bytes change"},

@@ -9,29 +9,17 @@ struct step_expect_reading {
     enum action_kind action;
 };
 
-static void read_error(struct parser *p, void *into, const struct tree *t)
-{
-    value_texts(p, t, "`error`", &((struct step_expect_reading *)into)->e->errors);
-}
+#define IN_EXPECT(field) IN_PART(expect_part, struct step_expect, field)
 
-static void read_exit(struct parser *p, void *into, const struct tree *t)
+static void *expect_part(void *into, const struct tree *t)
 {
-    value_compare(p, t, "`exit`", 0, &((struct step_expect_reading *)into)->e->exit);
+    (void)t;
+    return ((struct step_expect_reading *)into)->e;
 }
 
 static void read_stdout(struct parser *p, void *into, const struct tree *t)
 {
     value_any_text(p, t, "`stdout`", &((struct step_expect_reading *)into)->e->stdout_text);
-}
-
-static void read_contains(struct parser *p, void *into, const struct tree *t)
-{
-    value_texts(p, t, "`contains`", &((struct step_expect_reading *)into)->e->contains);
-}
-
-static void read_log(struct parser *p, void *into, const struct tree *t)
-{
-    value_texts(p, t, "`log`", &((struct step_expect_reading *)into)->e->logs);
 }
 
 static void read_took(struct parser *p, void *into, const struct tree *t)
@@ -48,11 +36,6 @@ static void read_outcome(struct parser *p, void *into, const struct tree *t)
     }
 }
 
-static void read_lost(struct parser *p, void *into, const struct tree *t)
-{
-    value_compare(p, t, "`lost`", 0, &((struct step_expect_reading *)into)->e->lost);
-}
-
 static void refuse_lost(struct parser *p, void *into, const struct tree *t)
 {
     (void)into;
@@ -60,31 +43,26 @@ static void refuse_lost(struct parser *p, void *into, const struct tree *t)
                 "`lost` belongs to the `start` of the member that begins a new cluster epoch");
 }
 
-static void read_expect_within(struct parser *p, void *into, const struct tree *t)
-{
-    value_duration(p, t, "`within`", &((struct step_expect_reading *)into)->e->within_ns);
-}
-
 static const struct key_rule command_keys[] = {
-    {"error", read_error, "texts", "The error has one of these texts"},
-    {"exit", read_exit, "comparison", "Exit code"},
+    {"error", IN_EXPECT(errors), "texts", "The error has one of these texts"},
+    {"exit", IN_EXPECT(exit), "comparison", "Exit code"},
     {"stdout", read_stdout, "text", "The whole output"},
-    {"contains", read_contains, "texts", "The output has all of these texts"},
+    {"contains", IN_EXPECT(contains), "texts", "The output has all of these texts"},
     {"took", read_took, "span", "How long the command takes"},
     {"outcome", read_outcome, "=ok | =refused | =unknown", "What the client may conclude"},
     {"lost", refuse_lost, NULL, NULL},
 };
 
 static const struct key_rule start_keys[] = {
-    {"exit", read_exit, "comparison", "Exit code"},
-    {"log", read_log, "texts", "The log has all of these texts"},
-    {"within", read_expect_within, "duration", "Limit for `exit` and `log`"},
-    {"lost", read_lost, "comparison", "Writes that a new cluster epoch lacks"},
+    {"exit", IN_EXPECT(exit), "comparison", "Exit code"},
+    {"log", IN_EXPECT(logs), "texts", "The log has all of these texts"},
+    {"within", IN_EXPECT(within_ns), "duration", "Limit for `exit` and `log`"},
+    {"lost", IN_EXPECT(lost), "comparison", "Writes that a new cluster epoch lacks"},
 };
 
 static const struct key_rule exit_keys[] = {
-    {"exit", read_exit, "comparison", "Exit code"},
-    {"log", read_log, "texts", "The log has all of these texts"},
+    {"exit", IN_EXPECT(exit), "comparison", "Exit code"},
+    {"log", IN_EXPECT(logs), "texts", "The log has all of these texts"},
 };
 
 void step_expect_read(struct parser *p, struct step_expect *e, const struct tree *t,

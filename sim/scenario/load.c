@@ -211,14 +211,9 @@ static void read_times(struct parser *p, void *into, const struct tree *t)
     value_number(p, t, "`retries`", 0, RETRIES_MAX, &((struct load_spec *)into)->retries);
 }
 
-static void read_pause(struct parser *p, void *into, const struct tree *t)
-{
-    value_duration(p, t, "`pause`", &((struct load_spec *)into)->retry_pause_ns);
-}
-
 static const struct key_rule retry_keys[] = {
     {"times", read_times, "0..1000", "Further attempts after the first"},
-    {"pause", read_pause, "duration", "Time between two attempts"},
+    {"pause", IN(struct load_spec, retry_pause_ns), "duration", "Time between two attempts"},
 };
 
 static void read_retries(struct parser *p, void *into, const struct tree *t)

@@ -16,11 +16,6 @@ static struct clock_action *clock_of(void *into)
     return &((struct step_reading *)into)->step->action.clock;
 }
 
-static void read_member(struct parser *p, void *into, const struct tree *t)
-{
-    value_whos(p, t, &((struct step_reading *)into)->step->action.who);
-}
-
 /* Reads a duration that may be negative. */
 static void read_signed(struct parser *p, const struct tree *t, const char *what, int64_t *ns)
 {
@@ -62,17 +57,12 @@ static void read_jump(struct parser *p, void *into, const struct tree *t)
     read_signed(p, t, "`jump`", &clock_of(into)->jump_ns);
 }
 
-static void read_forward(struct parser *p, void *into, const struct tree *t)
-{
-    value_duration(p, t, "`forward`", &clock_of(into)->forward_ns);
-}
-
 const struct key_rule clock_keys[] = {
-    {"member", read_member, "texts", "Whose clock"},
+    {"member", IN_ACTION(who), "texts", "Whose clock"},
     {"offset", read_offset, "signed | 0..0", "The wall clock is wrong by this"},
     {"drift", read_drift, "text", "Both clocks run fast or slow, such as 200ppm"},
     {"jump", read_jump, "signed | 0..0", "The wall clock jumps"},
-    {"forward", read_forward, "duration", "Both clocks jump forward"},
+    {"forward", IN_ACTION(clock.forward_ns), "duration", "Both clocks jump forward"},
 };
 const size_t clock_key_count = sizeof(clock_keys) / sizeof(clock_keys[0]);
 
@@ -111,7 +101,7 @@ static void read_slow(struct parser *p, void *into, const struct tree *t)
 }
 
 const struct key_rule cpu_keys[] = {
-    {"member", read_member, "texts", "Whose processor"},
+    {"member", IN_ACTION(who), "texts", "Whose processor"},
     {"slow", read_slow, "duration", "Busy for up to this long after each turn"},
 };
 const size_t cpu_key_count = sizeof(cpu_keys) / sizeof(cpu_keys[0]);

@@ -105,37 +105,25 @@ void partition_read(struct parser *p, struct action *a, const struct tree *t)
 
 /* Keys of a `link` step that describe the fault -------------------------------------------------*/
 
-static struct link_action *link_of(void *into, const struct tree *t)
+#define IN_LINK(field) IN_PART(link_of, struct link_action, field)
+
+static void *link_of(void *into, const struct tree *t)
 {
     struct step_reading *r = into;
     r->of_link = r->of_link == NULL ? t : r->of_link;
     return &r->step->action.link;
 }
 
-static void read_loss(struct parser *p, void *into, const struct tree *t)
-{
-    value_percent(p, t, "`loss`", &link_of(into, t)->fault.loss_ppm);
-}
-
 static void read_delay(struct parser *p, void *into, const struct tree *t)
 {
-    struct net_fault *fault = &link_of(into, t)->fault;
-    value_span(p, t, "`delay`", &fault->delay_min_ns, &fault->delay_max_ns);
-}
-
-static void read_duplicate(struct parser *p, void *into, const struct tree *t)
-{
-    value_percent(p, t, "`duplicate`", &link_of(into, t)->fault.duplicate_ppm);
-}
-
-static void read_reorder(struct parser *p, void *into, const struct tree *t)
-{
-    value_percent(p, t, "`reorder`", &link_of(into, t)->fault.reorder_ppm);
+    struct link_action *link = link_of(into, t);
+    value_span(p, t, "`delay`", &link->fault.delay_min_ns, &link->fault.delay_max_ns);
 }
 
 static void read_rate(struct parser *p, void *into, const struct tree *t)
 {
-    value_rate(p, t, &link_of(into, t)->fault.bytes_per_second);
+    struct link_action *link = link_of(into, t);
+    value_rate(p, t, &link->fault.bytes_per_second);
 }
 
 /* Reads the value of `reset`: `true` to break the connections once, or the share of records and
@@ -150,26 +138,16 @@ static void read_reset(struct parser *p, void *into, const struct tree *t)
     }
 }
 
-static void read_hang(struct parser *p, void *into, const struct tree *t)
-{
-    value_bool(p, t, "`hang`", &link_of(into, t)->fault.hang);
-}
-
-static void read_clients(struct parser *p, void *into, const struct tree *t)
-{
-    value_bool(p, t, "`clients`", &link_of(into, t)->clients);
-}
-
 const struct key_rule link_keys[] = {
-    {"loss", read_loss, "percent", "Share of messages that are lost"},
+    {"loss", IN_LINK(fault.loss_ppm), "percent", "Share of messages that are lost"},
     {"delay", read_delay, "span", "Added to each message"},
-    {"duplicate", read_duplicate, "percent", "Share of messages that arrive twice"},
-    {"reorder", read_reorder, "percent", "Share of messages that are overtaken"},
+    {"duplicate", IN_LINK(fault.duplicate_ppm), "percent", "Share of messages that arrive twice"},
+    {"reorder", IN_LINK(fault.reorder_ppm), "percent", "Share of messages that are overtaken"},
     {"rate", read_rate, "bandwidth", "What the link carries"},
     {"reset", read_reset, "bool | percent",
      "Breaks connections once, or with this share of messages"},
-    {"hang", read_hang, "bool", "Nothing passes, nothing is lost"},
-    {"clients", read_clients, "bool", "Affects the links of clients instead"},
+    {"hang", IN_LINK(fault.hang), "bool", "Nothing passes, nothing is lost"},
+    {"clients", IN_LINK(clients), "bool", "Affects the links of clients instead"},
 };
 const size_t link_key_count = sizeof(link_keys) / sizeof(link_keys[0]);
 

@@ -11,26 +11,6 @@
 #define LATENCY_LEAST_NS (150 * US_NS)
 #define SYNC_LEAST_NS    (300 * US_NS)
 
-static void read_scenario(struct parser *p, void *into, const struct tree *t)
-{
-    value_text(p, t, "`scenario`", &((struct origin *)into)->scenario);
-}
-
-static void read_seed(struct parser *p, void *into, const struct tree *t)
-{
-    value_number(p, t, "`seed`", 0, UINT64_MAX, &((struct origin *)into)->seed);
-}
-
-static void read_build(struct parser *p, void *into, const struct tree *t)
-{
-    value_text(p, t, "`build`", &((struct origin *)into)->build);
-}
-
-static void read_fails(struct parser *p, void *into, const struct tree *t)
-{
-    value_text(p, t, "`fails`", &((struct origin *)into)->fails);
-}
-
 static void read_delay(struct parser *p, void *into, const struct tree *t)
 {
     (void)into;
@@ -45,10 +25,11 @@ static void read_later(struct parser *p, void *into, const struct tree *t)
 }
 
 static const struct key_rule origin_keys[] = {
-    {"scenario", read_scenario, "text", "Name of the recorded scenario"},
-    {"seed", read_seed, "0..18446744073709551615", "Seed of the recorded run"},
-    {"build", read_build, "text", "Build that has played it"},
-    {"fails", read_fails, "text", "Fingerprint of its failure"},
+    {"scenario", IN(struct origin, scenario), "text", "Name of the recorded scenario"},
+    {"seed", NUMBER(IN(struct origin, seed), 0, UINT64_MAX), "0..18446744073709551615",
+     "Seed of the recorded run"},
+    {"build", IN(struct origin, build), "text", "Build that has played it"},
+    {"fails", IN(struct origin, fails), "text", "Fingerprint of its failure"},
     {"delay", read_delay, "duration", "Delay of links for which its oracle allowed"},
     {"learners", read_later, "texts", "The learners that its clients left out"},
 };
@@ -94,15 +75,11 @@ static void read_sync(struct parser *p, void *into, const struct tree *t)
     read_time(p, t, "`sync`", SYNC_LEAST_NS, &((struct scenario *)into)->sync_max_ns);
 }
 
-static void read_tcp_backoff(struct parser *p, void *into, const struct tree *t)
-{
-    value_bool(p, t, "`tcp-backoff`", &((struct scenario *)into)->tcp_backoff);
-}
-
 static const struct key_rule machines_keys[] = {
     {"latency", read_latency, "duration", "Longest time of a message"},
     {"sync", read_sync, "duration", "Longest time of a sync"},
-    {"tcp-backoff", read_tcp_backoff, "bool", "After a cut, connections wait for a retransmission"},
+    {"tcp-backoff", IN(struct scenario, tcp_backoff), "bool",
+     "After a cut, connections wait for a retransmission"},
 };
 
 void machines_read(struct parser *p, void *into, const struct tree *t)
@@ -113,11 +90,6 @@ void machines_read(struct parser *p, void *into, const struct tree *t)
 
 /* Requests --------------------------------------------------------------------------------------*/
 
-static void read_at(struct parser *p, void *into, const struct tree *t)
-{
-    value_duration(p, t, "`at`", &((struct load_request *)into)->at_ns);
-}
-
 static void read_client(struct parser *p, void *into, const struct tree *t)
 {
     uint64_t client = 0;
@@ -125,16 +97,13 @@ static void read_client(struct parser *p, void *into, const struct tree *t)
     ((struct load_request *)into)->client = (size_t)client;
 }
 
-static void read_size(struct parser *p, void *into, const struct tree *t)
-{
-    value_number(p, t, "`bytes`", 0, BYTES_MAX, &((struct load_request *)into)->bytes);
-}
-
 static void request_rules(struct key_rule *rules)
 {
-    rules[0] = (struct key_rule){"at", read_at, "duration", "When the request is sent"};
+    rules[0] = (struct key_rule){"at", IN(struct load_request, at_ns), "duration",
+                                 "When the request is sent"};
     rules[1] = (struct key_rule){"client", read_client, "1..64", "Number of the client"};
-    rules[2] = (struct key_rule){"bytes", read_size, "0..1048576", "Size of the value"};
+    rules[2] = (struct key_rule){"bytes", NUMBER(IN(struct load_request, bytes), 0, BYTES_MAX),
+                                 "0..1048576", "Size of the value"};
     load_op_rules(rules + 3, "nothing | 1..4294967295", "Number of the key, or a seed");
 }
 

@@ -74,25 +74,11 @@ static void read_budget(struct parser *p, void *into, const struct tree *t)
     p->s->unbounded = value_choice(p, t, "`budget`", names, 2) == 1;
 }
 
-static void read_probe_put(struct parser *p, void *into, const struct tree *t)
-{
-    value_duration(p, t, "`put`", &((struct probe_spec *)into)->put_ns);
-}
-
-static void read_probe_get(struct parser *p, void *into, const struct tree *t)
-{
-    value_duration(p, t, "`get`", &((struct probe_spec *)into)->get_ns);
-}
-
-static void read_probe_serializable(struct parser *p, void *into, const struct tree *t)
-{
-    value_duration(p, t, "`get-serializable`", &((struct probe_spec *)into)->serializable_ns);
-}
-
 static const struct key_rule probe_keys[] = {
-    {"put", read_probe_put, "duration", "Interval of writes"},
-    {"get", read_probe_get, "duration", "Interval of linearizable reads"},
-    {"get-serializable", read_probe_serializable, "duration", "Interval of serializable reads"},
+    {"put", IN(struct probe_spec, put_ns), "duration", "Interval of writes"},
+    {"get", IN(struct probe_spec, get_ns), "duration", "Interval of linearizable reads"},
+    {"get-serializable", IN(struct probe_spec, serializable_ns), "duration",
+     "Interval of serializable reads"},
 };
 
 static void read_probe(struct parser *p, void *into, const struct tree *t)

@@ -18,13 +18,47 @@ struct parser {
     int round; /* round of `repeat` to which labels refer; 0: the last one */
 };
 
-/* A key that a map in the file may have, and the function that reads its value. */
+/* The type of a field chooses the function that reads its value. */
+enum plain_kind {
+    PLAIN_BOOL,     /* bool */
+    PLAIN_DURATION, /* int64_t */
+    PLAIN_PERCENT,  /* uint32_t */
+    PLAIN_NUMBER,   /* uint64_t */
+    PLAIN_TEXT,     /* const char * */
+    PLAIN_TEXTS,    /* struct text_list */
+    PLAIN_WHOS,     /* struct who_list */
+    PLAIN_COMPARE   /* struct compare */
+};
+
+/* A key that a map in the file may have, and how its value is read. */
 struct key_rule {
     const char *name;
-    void (*read)(struct parser *p, void *into, const struct tree *value);
+    void (*read)(struct parser *p, void *into, const struct tree *value); /* NULL: see `plain` */
     const char *form; /* of the value, see schema.h; NULL: `read` only says where the key belongs */
     const char *text; /* what an editor shows for the key */
+    struct {
+        enum plain_kind kind;
+        void *(*part)(void *into, const struct tree *value); /* finds the struct; NULL: `into` */
+        size_t offset;
+        uint64_t low;
+        uint64_t high;
+    } plain;
 };
+
+/* These stand in place of `read` if a key only sets one field:
+ *
+ *   {"pause", IN(struct load_spec, retry_pause_ns), "duration", "Time between attempts"}
+ *   {"bits", NUMBER(IN(struct disk_fault, bytes), 1, 1000), "1..1000", "How many flip"} */
+#define IN(type, field) IN_PART(NULL, type, field)
+/* clang-format off */
+#define IN_PART(finder, type, field)                                                           \
+    .plain.kind = _Generic(((type *)0)->field,                                                 \
+        bool: PLAIN_BOOL, int64_t: PLAIN_DURATION, uint32_t: PLAIN_PERCENT,                    \
+        uint64_t: PLAIN_NUMBER, const char *: PLAIN_TEXT, struct text_list: PLAIN_TEXTS,       \
+        struct who_list: PLAIN_WHOS, struct compare: PLAIN_COMPARE),                           \
+    .plain.part = (finder), .plain.offset = offsetof(type, field), .read = NULL
+/* clang-format on */
+#define NUMBER(place, least, most) .plain.low = (least), .plain.high = (most), place
 
 /* Reads a map: calls the function of each key in the order of the file, and reports unknown keys.
  * `what` names the map in messages, such as "a step". Returns

@@ -20,11 +20,6 @@ static void read_by(struct parser *p, void *into, const struct tree *t)
     action_of(into)->kind = kinds[choice >= 0 ? choice : 0];
 }
 
-static void read_down(struct parser *p, void *into, const struct tree *t)
-{
-    value_duration(p, t, "`down`", &action_of(into)->restart.down_ns);
-}
-
 static void read_pause(struct parser *p, void *into, const struct tree *t)
 {
     if (value_duration(p, t, "`pause`", &action_of(into)->restart.pause_ns) &&
@@ -41,7 +36,7 @@ static void read_flags(struct parser *p, void *into, const struct tree *t)
 static const struct key_rule restart_keys[] = {
     {"member", read_member, "texts", "The members to restart"},
     {"by", read_by, "=stop | =crash | =power-off", "How they end"},
-    {"down", read_down, "duration", "How long each is away"},
+    {"down", IN_ACTION(restart.down_ns), "duration", "How long each is away"},
     {"pause", read_pause, "duration", "Time from one member's return to the next restart"},
     {"flags", read_flags, "flags", "Flags for this start"},
 };

@@ -27,6 +27,10 @@ struct step_reading {
     const char *refusal; /* why quoratectl refuses the line of `ctl`; NULL: it does not */
 };
 
+/* Returns the action of the step_reading `into`. */
+void *action_part(void *into, const struct tree *t);
+#define IN_ACTION(field) IN_PART(action_part, struct action, field)
+
 /* Sets the action of the step that is being read. Reports a mistake and returns false if the step
  * has an action already. */
 bool action_begin(struct parser *p, struct step_reading *r, const struct tree *t,

@@ -32,6 +32,25 @@ const char *text_trimmed(struct parser *p, const char *text, size_t len)
     return mem_strdup(p->mem, text, len);
 }
 
+static void read_plain(struct parser *p, const struct key_rule *rule, void *into,
+                       const struct tree *t)
+{
+    char what[64];
+    void *to =
+        (char *)(rule->plain.part != NULL ? rule->plain.part(into, t) : into) + rule->plain.offset;
+    fmt(what, sizeof(what), "`%s`", rule->name);
+    switch (rule->plain.kind) {
+    case PLAIN_BOOL: value_bool(p, t, what, to); break;
+    case PLAIN_DURATION: value_duration(p, t, what, to); break;
+    case PLAIN_PERCENT: value_percent(p, t, what, to); break;
+    case PLAIN_NUMBER: value_number(p, t, what, rule->plain.low, rule->plain.high, to); break;
+    case PLAIN_TEXT: value_text(p, t, what, to); break;
+    case PLAIN_TEXTS: value_texts(p, t, what, to); break;
+    case PLAIN_WHOS: value_whos(p, t, to); break;
+    case PLAIN_COMPARE: value_compare(p, t, what, 0, to); break;
+    }
+}
+
 bool map_read(struct parser *p, const struct tree *t, const char *what,
               const struct key_rule *rules, size_t count, void *into)
 {
@@ -59,6 +78,8 @@ bool map_read(struct parser *p, const struct tree *t, const char *what,
                 }
             }
             unknown_word(p, key->at, "key", key->text, names, known);
+        } else if (rule->read == NULL) {
+            read_plain(p, rule, into, t->items[i]);
         } else {
             rule->read(p, into, t->items[i]);
         }

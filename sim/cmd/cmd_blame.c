@@ -180,7 +180,8 @@ static void tell_json(const struct blaming *b)
     json_array_end(&j);
     add_moments(&j, blame);
     json_object_end(&j);
-    cmd_say(stdout, "%s\n", buf_cstr(&out));
+    buf_add_str(&out, "\n");
+    cmd_json(&out);
 }
 
 static int blame(struct blaming *b)

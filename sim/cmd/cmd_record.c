@@ -108,7 +108,8 @@ static void tell(const struct recording *r, const struct result *o, bool same)
     json_key(&j, "same");
     json_bool(&j, same);
     json_object_end(&j);
-    cmd_say(stdout, "%s\n", buf_cstr(&out));
+    buf_add_str(&out, "\n");
+    cmd_json(&out);
 }
 
 static int record(struct recording *r)

@@ -189,7 +189,8 @@ static void tell_json(const struct shrinker *s)
     json_key(&j, "scenario");
     json_str(&j, buf_slice(&shrink->text));
     json_object_end(&j);
-    cmd_say(stdout, "%s\n", buf_cstr(&out));
+    buf_add_str(&out, "\n");
+    cmd_json(&out);
 }
 
 static int shrink(struct shrinker *s)

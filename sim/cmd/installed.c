@@ -203,7 +203,8 @@ int installed_list(const char *folder, bool as_json)
     code = good ? EXIT_PASS : EXIT_INVALID;
     json_array_end(&j);
     if (as_json) {
-        cmd_say(stdout, "%s\n", buf_cstr(&out));
+        buf_add_str(&out, "\n");
+        cmd_json(&out);
     } else {
         buf_clear(&out);
         text_shell_path(&out, own.len > 0 ? "NAME" : buf_cstr(&path));

@@ -58,6 +58,9 @@ def check_runs():
     assert recorded["trace_hash"] == re.search(r"^trace-hash: (\w+)", page, re.M)[1]
     quorate(0, "shrink", FILE, "--jobs=1", "-o", "small.yaml")
     quorate(7, "run", "small.yaml")
+    for code, *words in ((0, "shrink", FILE, "--jobs=1"), (0, "record", FILE, "-o", f"{ODD}.yaml"),
+                         (0, "blame", FILE, "--jobs=1"), (7, "campaign", FILE, "--seeds=1", "--jobs=1")):
+        json.loads(quorate(code, *words, "--json"))
 
 
 def check_pictures():

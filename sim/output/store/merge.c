@@ -4,6 +4,7 @@
 #define _DEFAULT_SOURCE
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/assert.h"
@@ -157,7 +158,6 @@ static int copy_runs(struct merging *m)
                 .wall_ns = sqlite3_column_int64(query, 8),
                 .cpu_ns = sqlite3_column_int64(query, 9),
                 .last_rival = m->last};
-            m->merged->runs++;
             err = copy_run(m, sqlite3_column_int64(query, 0), &run);
         }
         err = err == 0 && step != SQLITE_DONE ? ERR_IO : err;
@@ -169,7 +169,6 @@ static int copy_runs(struct merging *m)
 static int copy_all(struct store *store, struct store_merged *merged)
 {
     struct merging m = {.store = store, .merged = merged};
-    int64_t shards = 0;
     buf_init(&m.columns, store->mem);
     int err = store_sql(store, "CREATE TEMP TABLE moved (old INTEGER PRIMARY KEY, fresh INTEGER, "
                                "gone INTEGER)");
@@ -184,12 +183,33 @@ static int copy_all(struct store *store, struct store_merged *merged)
         }
     }
     if (err == 0 && other_has(store, "shard")) {
-        err = store_ask(store, "SELECT count(*) FROM other.shard", &shards);
-        merged->shards = (uint64_t)shards;
-        err = err == 0 ? store_shards_copy(store) : err;
+        err = store_shards_copy(store);
     }
     buf_fini(&m.columns);
     return err == 0 ? store_sql(store, "DROP TABLE moved") : err;
+}
+
+/* True if the attached file is this one, which cannot be locked twice. */
+static bool is_own_file(struct store *store, const char *path)
+{
+    struct stat own;
+    struct stat other;
+    return stat(sqlite3_db_filename(store->db, "main"), &own) == 0 && stat(path, &other) == 0 &&
+           own.st_dev == other.st_dev && own.st_ino == other.st_ino;
+}
+
+static int count_contents(struct store *store, struct store_merged *merged)
+{
+    int64_t runs = 0;
+    int64_t shards = 0;
+    int err = store_ask(store, "SELECT count(*) FROM other.run", &runs);
+    if (err == 0 && other_has(store, "shard")) {
+        err = store_ask(store, "SELECT count(*) FROM other.shard", &shards);
+        err = err == 0 ? store_shards_note(store) : err;
+    }
+    merged->runs = (uint64_t)runs;
+    merged->shards = (uint64_t)shards;
+    return err;
 }
 
 int store_merge(struct store *store, const char *path, struct store_merged *merged, struct buf *why)
@@ -207,8 +227,11 @@ int store_merge(struct store *store, const char *path, struct store_merged *merg
     if (err == 0 && version != STORE_VERSION) {
         err = ERR_FORMAT;
     }
-    if (err == 0) {
+    if (err == 0 && is_own_file(store, path)) {
+        err = count_contents(store, merged);
+    } else if (err == 0) {
         err = store_sql(store, "BEGIN IMMEDIATE");
+        err = err == 0 ? count_contents(store, merged) : err;
         err = err == 0 ? copy_all(store, merged) : err;
         err = err == 0 ? store_sql(store, "COMMIT") : err;
     }

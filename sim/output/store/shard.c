@@ -21,15 +21,18 @@ int store_shard_write(struct store *store, const struct store_shard *shard, bool
     return err;
 }
 
+int store_shards_note(struct store *store)
+{
+    return store_sql(store, MERGED_TABLE "INSERT INTO merged SELECT campaign FROM other.shard");
+}
+
 int store_shards_copy(struct store *store)
 {
-    return store_sql(store, MERGED_TABLE
-                     "INSERT INTO merged SELECT campaign FROM other.shard;"
-                     "INSERT INTO main.shard SELECT * FROM other.shard WHERE true "
-                     "ON CONFLICT DO UPDATE SET finished = finished OR excluded.finished, "
-                     "verdict = iif(" WAS_WORSE
-                     " OR (finished AND NOT excluded.finished AND " SEVERITY(
-                         "excluded.verdict") " = 0), verdict, excluded.verdict)");
+    return store_sql(store, "INSERT INTO main.shard SELECT * FROM other.shard WHERE true "
+                            "ON CONFLICT DO UPDATE SET finished = finished OR excluded.finished, "
+                            "verdict = iif(" WAS_WORSE
+                            " OR (finished AND NOT excluded.finished AND " SEVERITY(
+                                "excluded.verdict") " = 0), verdict, excluded.verdict)");
 }
 
 static const char *column_text(sqlite3_stmt *query, int column, struct mem *mem)

@@ -192,6 +192,8 @@ static void test_merge_prefers_runs_with_all_events(void **state)
     assert_string_equal(rows("both.db", "SELECT count(*), count(DISTINCT id) FROM run"), "6|6|\n");
     assert_string_equal(rows("both.db", "SELECT seed FROM run JOIN step USING (run) ORDER BY seed"),
                         "1|\n2|\n3|\n4|\n5|\n6|\n");
+    assert_exit(7, "merge --verdict -o both.db ./both.db");
+    assert_says("both.db: 6 runs, 0 new, 0 replaced\n");
     assert_exit(2, "merge -o both.db no-such-file.db");
     assert_says("no-such-file.db: cannot be read\n");
     assert_int_not_equal(access("no-such-file.db", F_OK), 0);

@@ -70,7 +70,7 @@ static void test_printed_commands_can_be_pasted(void **state)
         shell("sed -n 's|^ *quorate \\(.*\\)|%s \\1 >/dev/null; echo $?|p' printed | bash",
               QUORATE_BIN),
         0);
-    assert_string_equal(output, "7\n7\n");
+    assert_string_equal(output, "0\n7\n7\n"); /* explain, run and replay */
 }
 
 static void test_killed_campaign_leaves_unfinished_reports(void **state)

@@ -132,7 +132,7 @@ static void release(struct open_file *file)
 
 /* Calls -----------------------------------------------------------------------------------------*/
 
-/* Frees the call and returns its answer; NULL if the call goes on. */
+/* Frees the call and returns its answer; NULL if the call has to wait. */
 static struct filesystem_answer *settle(struct call *call, int64_t result)
 {
     struct filesystem *fs = call->fs;
@@ -146,7 +146,8 @@ static struct filesystem_answer *settle(struct call *call, int64_t result)
     }
     buf_fini(&fs->payload);
     fs->payload = call->payload;
-    fs->answer = (struct filesystem_answer){.thread = call->message->thread,
+    fs->answer = (struct filesystem_answer){.kind = call->message->kind,
+                                            .thread = call->message->thread,
                                             .result = result,
                                             .echo = call->message->args[STUB_ECHO],
                                             .payload = buf_slice(&fs->payload)};

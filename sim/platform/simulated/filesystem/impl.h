@@ -2,7 +2,7 @@
  *
  *   filesystem.c  calls and open files          data.c     reads, writes, syncs, sizes and locks
  *   paths.c       what a path refers to         names.c    open, create, remove, rename
- *   inputs.c      what is not on the disk       status.c   stat, statfs, listings
+ *   inputs.c      read-only files               status.c   stat, statfs, listings
  *   window.c      mappings
  */
 #ifndef FILESYSTEM_IMPL_H

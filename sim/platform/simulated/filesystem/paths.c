@@ -10,7 +10,7 @@ static int add_component(struct buf *path, struct slice name)
         while (path->len > 0 && path->ptr[--path->len] != '/') {
         }
     } else if (name.len > 0 && !slice_eq_str(name, ".")) {
-        buf_add_u8(path, '/');
+        buf_add_str(path, "/");
         buf_add_slice(path, name);
     }
     return name.len > NAME_MAX || path->len >= STUB_PATH_MAX ? -ENAMETOOLONG : 0;
@@ -29,7 +29,7 @@ int path_resolve(struct filesystem *fs, const struct open_file *dir, struct slic
         err = add_component(&whole, slice_cut(&name, '/'));
     }
     if (whole.len == 0) {
-        buf_add_u8(&whole, '/');
+        buf_add_str(&whole, "/");
     }
     *path = mem_strdup(fs->mem, (const char *)whole.ptr, whole.len);
     buf_fini(&whole);

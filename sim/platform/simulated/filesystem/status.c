@@ -66,7 +66,7 @@ int64_t call_stat(struct call *call)
     return describe(call, NULL);
 }
 
-/* `req` is NULL for what is not on the disk, which has no free space. */
+/* `req` is NULL for a read-only directory, which has no free space. */
 static int64_t describe_space(struct call *call, struct disk_req *req)
 {
     struct statfs space;

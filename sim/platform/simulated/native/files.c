@@ -19,6 +19,9 @@ static void post_answer(void *data)
     }
     struct stub_message *message =
         native_answer(native, answer->thread, answer->result, answer->payload.len);
+    if (answer->kind == STUB_FILE_WRITE) {
+        native->rested_ns = 0; /* the write has cut the last turn short */
+    }
     message->args[STUB_ECHO] = answer->echo;
     if (answer->payload.len > 0) {
         memcpy(message->payload, answer->payload.ptr, answer->payload.len);

@@ -227,8 +227,9 @@ bool native_stacks(struct node *node, struct buf *out)
     buf_clear(&native->inbox);
     native_post(native, STUB_SIGNAL, 0)->args[0] = SIGQUIT;
     /* Nothing else arrives, and nothing that the process does reaches the world. */
-    shared->horizon_ns = shared->clock_ns + STACKS_NS;
-    for (shared->wake_ns = 0; shared->state == STUB_RUNS && shared->wake_ns < shared->horizon_ns;) {
+    int64_t end_ns = shared->clock_ns + STACKS_NS;
+    for (shared->wake_ns = 0; shared->state == STUB_RUNS && shared->wake_ns < end_ns;) {
+        shared->horizon_ns = end_ns;
         shared->outbox_len = 0;
         fill_inbox(native);
         child_resume(&native->child);

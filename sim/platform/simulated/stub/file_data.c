@@ -72,6 +72,8 @@ static long write_at(const struct file *file, const struct iovec *parts, int cou
         taken += len;
     }
     hash_add_bytes(request->payload, taken);
+    /* A write to the kernel's cache takes much less time than the rest of a turn. */
+    SHARED->horizon_ns = SHARED->clock_ns;
     return mail_await(request, NULL);
 }
 

@@ -25,6 +25,7 @@ struct filesystem;
 
 /* It is valid until the next call of this module or event of the engine. */
 struct filesystem_answer {
+    enum stub_file_kind kind;
     uint32_t thread;
     int64_t result;
     int64_t echo; /* args[STUB_ECHO] of the call */

@@ -105,7 +105,7 @@ struct stub_shared {
     int64_t wall_offset_ns; /* of the host; the supervisor sets it for each turn */
     uint64_t entry;         /* the address by which code in the program's memory enters the stub */
     /* Set by the supervisor for each turn. */
-    int64_t horizon_ns; /* the turn ends when the clock would pass this time */
+    int64_t horizon_ns; /* the turn ends when the clock would pass it; the stub may lower it */
     uint64_t salt;      /* of the random streams, see engine_diverge */
     uint64_t inbox_len;
     /* A futex: 1 while the stub runs, 0 while the supervisor does. */

@@ -49,6 +49,14 @@ static long fill(const char *letter)
     return write(fd, memset(bytes, letter[0], sizeof(bytes)), sizeof(bytes));
 }
 
+static long append_bytes(long count)
+{
+    while (count > 0 && write(fd, "x", 1) == 1) {
+        count--;
+    }
+    return -count;
+}
+
 /* Prints the first byte of each sector of a mapped file that `fill` has written. */
 static long print_sectors(void)
 {
@@ -91,6 +99,7 @@ static long step(const char *verb, const char *object)
     VERB("rename", rename("file", object))
     VERB("write", write(fd, object, strlen(object)))
     VERB("fill", fill(object))
+    VERB("append", append_bytes(n))
     VERB("seek", lseek(fd, n, SEEK_SET))
     VERB("allocate", fallocate(fd, 0, 0, n))
     VERB("sync", fsync(fd))

@@ -178,6 +178,14 @@ static void test_a_slow_disk_delays_syncs_but_not_buffered_writes(void **state)
     assert_string_equal(guest_run(*state, "create file, time, fill a, time"), "1000ms\n");
 }
 
+static void test_a_small_write_takes_microseconds(void **state)
+{
+    struct guest *guest = *state;
+    guest_start(guest, "create file, sleep 1, append 1000");
+    (void)guest_wait(guest, SEC_NS + 100 * MS_NS);
+    assert_int_equal(disk_counts(guest->disk)->requests[DISK_WRITE], 1000);
+}
+
 static void test_a_stalled_disk_holds_calls_until_the_fault_ends(void **state)
 {
     struct guest *guest = *state;
@@ -259,6 +267,7 @@ int main(void)
         CASE(test_allocated_space_counts_on_a_full_disk),
         CASE(test_allocated_space_costs_no_memory_also_in_an_image),
         CASE(test_a_slow_disk_delays_syncs_but_not_buffered_writes),
+        CASE(test_a_small_write_takes_microseconds),
         CASE(test_a_stalled_disk_holds_calls_until_the_fault_ends),
         CASE(test_corruption_shows_in_the_mapping_and_spares_allocated_space),
         CASE(test_reads_are_short_flipped_or_old),

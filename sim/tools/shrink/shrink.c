@@ -9,9 +9,11 @@
 
 #define ROUNDS_MAX 12
 /* number of parts into which the first round divides the steps and requests */
-#define FIRST_PARTS 8
-#define STORY_LINES 10
-#define FINISH_NS   (10 * SEC_NS) /* CPU time for the last changes, in addition to the limit */
+#define FIRST_PARTS          8
+#define STORY_LINES          10
+#define FINISH_NS            (10 * SEC_NS) /* CPU time for the last changes, in addition to the limit */
+#define UNMODIFIED_FINISH_NS (30 * SEC_NS)
+#define AFTER_FAILURE_NS     (200 * MS_NS)
 /* The limit of time has so many parts. The first ones are for the leaps, and the stages that make
  * the run smaller end with the part SMALLER_PARTS; with LONG_PARTS if MANY_STEPS are left then. */
 #define TIME_PARTS    10
@@ -64,19 +66,32 @@ static bool thin_out(struct shrinking *sh, remover remove, size_t (*count)(const
     return any;
 }
 
-/* Removes all requests of one group at a time, and then those of one kind. */
-static void drop_kinds(struct shrinking *sh)
+/* Keeps only the requests of these groups and kinds, if the run still fails then. */
+static void keep_kinds(struct shrinking *sh, uint64_t groups, uint64_t kinds)
+{
+    struct draft d;
+    draft_init(&d, &sh->best);
+    draft_keep_kinds(&d, groups, kinds);
+    if (draft_is_smaller(&d, sh->best.s)) {
+        attempt(sh, &d, sh->shrink->seeds);
+    }
+    draft_fini(&d);
+}
+
+/* Removes all requests of one group at a time. */
+static void drop_groups(struct shrinking *sh)
 {
     size_t groups = sh->best.s->load_count < 64 ? sh->best.s->load_count : 64;
-    for (size_t i = 0; i < groups + LOAD_OPS && !is_over(sh); i++) {
-        struct draft d;
-        draft_init(&d, &sh->best);
-        draft_keep_kinds(&d, i < groups ? ~bit(i) : UINT64_MAX,
-                         i < groups ? UINT64_MAX : ~(UINT64_C(1) << (i - groups)));
-        if (draft_is_smaller(&d, sh->best.s)) {
-            attempt(sh, &d, sh->shrink->seeds);
-        }
-        draft_fini(&d);
+    for (size_t i = 0; i < groups && !is_over(sh); i++) {
+        keep_kinds(sh, ~bit(i), UINT64_MAX);
+    }
+}
+
+static void drop_kinds(struct shrinking *sh)
+{
+    drop_groups(sh);
+    for (size_t i = 0; i < LOAD_OPS && !is_over(sh); i++) {
+        keep_kinds(sh, UINT64_MAX, ~(UINT64_C(1) << i));
     }
 }
 
@@ -220,11 +235,12 @@ static void make_smaller(struct shrinking *sh)
     thin_out(sh, draft_remove_steps, count_steps, SIZE_MAX); /* some are not needed any more */
 }
 
-static void reduce(struct shrinking *sh)
+static void reduce(struct shrinking *sh, int64_t time_ns)
 {
     struct shrink *shrink = sh->shrink;
     int64_t end_ns = sh->end_ns;
-    int64_t part_ns = shrink->limit_ns / TIME_PARTS;
+    int64_t part_ns = time_ns / TIME_PARTS;
+    int64_t finish_ns = shrink->target != NULL ? UNMODIFIED_FINISH_NS : FINISH_NS;
     sh->end_ns = end_ns - (TIME_PARTS - LEAP_PARTS) * part_ns;
     leap_down(sh);
     bool leaped = !is_over(sh);
@@ -235,14 +251,14 @@ static void reduce(struct shrinking *sh)
         sh->end_ns = end_ns - (TIME_PARTS - LONG_PARTS) * part_ns;
         make_smaller(sh);
     }
-    sh->end_ns = end_ns + FINISH_NS;
+    sh->end_ns = end_ns + finish_ns;
     finish(sh);
     sh->end_ns = end_ns;
     shrink->stage = SHRINK_RATE;
     shrink->complete = strengthen(sh) && shrink->complete;
 
     struct tally tally = {0};
-    sh->end_ns = workers_clock_ns(sh) + FINISH_NS;
+    sh->end_ns = workers_clock_ns(sh) + finish_ns;
     rate_measure(sh, sh->best.s, (struct sample){.first = 1, .count = SHRINK_FRESH_SEEDS}, &tally);
     shrink->fresh = tally.runs;
     shrink->failing = tally.fails;
@@ -400,19 +416,23 @@ static int verify(struct shrinking *sh, struct buf *why)
     return 0;
 }
 
-/* Each run on real processes takes seconds and has another timing. So only the changes that remove
- * most are tried, and the result is a rate of failure. */
-static void reduce_by_rate(struct shrinking *sh)
+/* Each run of an unmodified server takes seconds. So the changes that remove most are tried first,
+ * and each only once until the last round. */
+static void reduce_coarsely(struct shrinking *sh)
 {
     struct shrink *shrink = sh->shrink;
     uint64_t seeds = shrink->seeds;
-    shrink->seeds = 1; /* most changes do not fail, and are tried again in the last round */
+    shrink->seeds = 1;
     cut_end(sh);
     for (size_t parts = 2; !is_over(sh); parts *= FIRST_PARTS) {
         bool last = parts > draft_requests(sh->best.s) + sh->best.s->step_count;
         shrink->seeds = last ? seeds : 1;
         shrink->stage = SHRINK_STEPS;
         thin_out(sh, draft_remove_steps, count_steps, parts);
+        shrink->stage = SHRINK_REQUESTS;
+        if (parts == 2) {
+            drop_groups(sh);
+        }
         drop_members(sh);
         shrink->stage = SHRINK_REQUESTS;
         thin_out(sh, draft_remove_requests, draft_requests, parts);
@@ -421,6 +441,37 @@ static void reduce_by_rate(struct shrinking *sh)
         }
     }
     shrink->seeds = seeds;
+}
+
+/* Wrong answers are judged when the run is over, so all that follows the first one is needless. */
+static void end_after_failure(struct shrinking *sh)
+{
+    struct draft d;
+    draft_init(&d, &sh->best);
+    d.s.settle = false;
+    if (draft_end_at(&d, sh->failure_ns + AFTER_FAILURE_NS)) {
+        attempt(sh, &d, 1);
+    }
+    draft_fini(&d);
+}
+
+/* Makes the runs of an unmodified server in the simulator cheap enough for `reduce`, which gets at
+ * least half of the time. */
+static void reduce_in_two_stages(struct shrinking *sh)
+{
+    int64_t end_ns = sh->end_ns;
+    sh->end_ns = end_ns / 2;
+    end_after_failure(sh);
+    reduce_coarsely(sh);
+    sh->end_ns = end_ns;
+    reduce(sh, end_ns - workers_clock_ns(sh));
+}
+
+/* Each run on real processes has another timing, so the result is a rate of failure. */
+static void reduce_by_rate(struct shrinking *sh)
+{
+    struct shrink *shrink = sh->shrink;
+    reduce_coarsely(sh);
     shrink->complete = !is_over(sh);
     struct tally tally = {0};
     for (; shrink->fresh < SHRINK_REAL_RUNS; shrink->fresh++) {
@@ -441,7 +492,10 @@ int shrink_run(struct shrink *shrink, const struct scenario *s, const struct run
     struct shrinking sh = {.shrink = shrink};
     buf_init(&shrink->story, shrink->mem);
     buf_init(&shrink->why_not, shrink->mem);
-    int err = shrinking_begin(&sh, s, options, why);
+    struct run_options first = *options;
+    /* for the exact moment of a wrong answer */
+    first.record = options->record || (options->target != NULL && options->target->simulated);
+    int err = shrinking_begin(&sh, s, &first, why);
     if (err == 0) {
         err = check_file(&sh, why);
     }
@@ -449,7 +503,11 @@ int shrink_run(struct shrink *shrink, const struct scenario *s, const struct run
         reduce_by_rate(&sh);
         explain(&sh);
     } else if (err == 0) {
-        reduce(&sh);
+        if (shrink->target != NULL) {
+            reduce_in_two_stages(&sh);
+        } else {
+            reduce(&sh, shrink->limit_ns);
+        }
         explain(&sh);
         err = verify(&sh, why);
     }

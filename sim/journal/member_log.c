@@ -29,6 +29,8 @@ static void add_line(struct slice line, struct buf *out)
             token = json_text(&r, value) == 0 ? token : JSON_BAD;
         } else if (token == JSON_NUMBER) {
             buf_add_slice(value, r.text);
+        } else if (token == JSON_TRUE || token == JSON_FALSE) {
+            buf_add_str(value, token == JSON_TRUE ? "true" : "false");
         }
         if (token == JSON_BAD) {
             out->len = start;
@@ -42,6 +44,12 @@ static void add_line(struct slice line, struct buf *out)
     buf_fini(&fields);
 }
 
+/* etcd logs each step of its start and its stop, and none of them says why it ends. */
+static bool is_routine_of_etcd(struct slice line)
+{
+    return slice_starts_with(line, "{\"level\":\"info\"") && text_find(line, "\"caller\":") >= 0;
+}
+
 const char *logged_last(struct mem *mem, const struct member_view *m, size_t lines)
 {
     struct buf out;
@@ -50,7 +58,7 @@ const char *logged_last(struct mem *mem, const struct member_view *m, size_t lin
     buf_init(&out, mem);
     while (text.len > 0) {
         struct slice line = slice_cut(&text, '\n');
-        if (!slice_eq(line, before)) {
+        if (!slice_eq(line, before) && !is_routine_of_etcd(line)) {
             buf_add_str(&out, out.len > 0 ? "\n" : "");
             add_line(line, &out);
         }

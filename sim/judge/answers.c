@@ -6,13 +6,15 @@
 #include "impl.h"
 
 /* Returns the largest sum of the jumps of one clock in this time that were too short to be noticed.
- */
+ * etcd notices none: it relies on its monotonic clock. */
 static int64_t leases_early_ns(const void *data, int64_t from_ns, int64_t to_ns)
 {
     const struct facts *known = data;
+    int64_t noticed_ns =
+        journal_is_etcd(known->journal) ? INT64_MAX : known->limits.unnoticed_jump_ns;
     int64_t most = 0;
     for (size_t m = 0; m < known->journal->member_count; m++) {
-        int64_t sum = facts_jumps_ns(known, m, from_ns, to_ns, known->limits.unnoticed_jump_ns);
+        int64_t sum = facts_jumps_ns(known, m, from_ns, to_ns, noticed_ns);
         most = sum > most ? sum : most;
     }
     return most;

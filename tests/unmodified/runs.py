@@ -161,6 +161,16 @@ class Faults(Case):
         state = self.quorate("replay", "--db", "r.db", "--state", "n1")
         self.assertRegex(state, r"(?s)follower, leader n[23].*applied +\d+, revision 3")
 
+    def test_only_the_jumps_of_its_clock_excuse_a_lease_that_etcd_ends_early(self):
+        grant = "calls: [{LeaseGrant: {ID: 7, TTL: 5}}, {Put: {key: a, value: x, lease: 7}}]"
+        file = self.scenario(grant, "clock: {member: n1, forward: 4s}", "after: 2s, ctl: get a, expect: {stdout: ''}")
+        self.quorate("run", file, *ON)
+        with open(os.path.join(ROOT, "scenarios/etcd/etcd-expiry-ends-new-lease.yaml")) as known:
+            text = known.read().replace("timeline:\n", "timeline:\n  - {at: 0s, clock: {member: all, forward: 10ms}}\n")
+        with open(os.path.join(self.dir, "known.yaml"), "w") as changed:
+            changed.write(text)
+        self.assertIn("lease/early", self.quorate("campaign", "known.yaml", *ON, "--seeds", "1..2", "--jobs", "1", code=1))
+
     def test_the_nemesis_draws_what_real_processes_lack(self):
         nemesis = ("until: 3s\nload: {rate: 10/s}\nnemesis: {clock: {mean-every: 500ms, for: 1s, jump: 10s}, "
                    "cpu: {mean-every: 500ms, for: 1s, slow: 2ms}, link: {mean-every: 500ms, for: 1s, loss: 10%}}")

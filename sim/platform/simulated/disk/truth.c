@@ -108,6 +108,9 @@ bool disk_is_well(const struct disk *disk)
 
 bool disk_has_false_syncs(const struct disk *disk)
 {
+    if (disk->counts.false_syncs == 0) {
+        return false; /* this is asked after every event, and the lists can be long */
+    }
     list_each (it, &disk->inodes) {
         list_each (at, &container_of(it, struct inode, link)->pending) {
             if (container_of(at, struct pending, link)->false_sync != 0) {

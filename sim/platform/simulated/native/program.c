@@ -20,7 +20,7 @@ static void explain_broken(const struct stub_shared *shared, struct buf *out)
     }
 }
 
-/* Starts a stub without a program, and appends what has gone wrong. */
+/* Starts a stub without a program, and appends the reason if that fails. */
 static void try_stub(struct buf *why)
 {
     struct child child;

@@ -206,6 +206,18 @@ static bool condition_holds(struct expansion *e, const struct tree *t)
     }
 }
 
+static void note_condition(struct conditions *all, struct condition c)
+{
+    for (size_t i = 0; i < all->list.count; i++) {
+        struct condition *known = &all->list.items[i];
+        if (known->at.line == c.at.line && known->at.column == c.at.column) {
+            known->held = known->held || c.held;
+            return;
+        }
+    }
+    *ARRAY_PUSH(all->mem, all->list) = c;
+}
+
 /* Lists of steps and expectations, with `repeat` ------------------------------------------------*/
 
 struct gathering {
@@ -305,7 +317,11 @@ static void gather_list(struct gathering *g, const struct tree *list, bool steps
         const struct tree *item = list->items[i];
         const struct tree *condition = tree_get(item, "if");
         if (condition != NULL) {
-            if (!condition_holds(e, condition)) {
+            bool holds = condition_holds(e, condition);
+            note_condition(
+                e->p->conditions,
+                (struct condition){item->at, !steps || tree_get(item, "expect") != NULL, holds});
+            if (!holds) {
                 continue;
             }
             item = without(e, item, "if");

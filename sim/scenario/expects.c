@@ -65,6 +65,20 @@ static const struct key_rule exit_keys[] = {
     {"log", IN_EXPECT(logs), "texts", "The log has all of these texts"},
 };
 
+static void find_placeholders(struct parser *p, struct step_expect *e, const struct tree *t,
+                              enum action_kind action)
+{
+    for (size_t i = 0; i < t->count; i++) {
+        find_placeholders(p, e, t->items[i], action);
+    }
+    if (t->kind == TREE_SCALAR && strstr(t->text, "${") != NULL) {
+        e->has_placeholders = true;
+        if (action == ACTION_CTL) {
+            results_read_known(p, t);
+        }
+    }
+}
+
 void step_expect_read(struct parser *p, struct step_expect *e, const struct tree *t,
                       enum action_kind action)
 {
@@ -77,7 +91,8 @@ void step_expect_read(struct parser *p, struct step_expect *e, const struct tree
                     "time stands under the scenario's own `expect`");
         return;
     }
-    e->present = true;
+    e->present = action != ACTION_CTL || t->kind != TREE_MAP || t->count > 0;
+    find_placeholders(p, e, t, action);
     if (action == ACTION_EXIT) {
         MAP_READ(p, t, "what is expected of an exit", exit_keys, &r);
         return;

@@ -291,7 +291,7 @@ static void read_root(struct parser *p, struct expansion *e, const struct tree *
 /* Reads one case of the file and sets *cases to the number of cases. Returns NULL if the file is
  * not valid YAML. */
 static struct scenario *parse_case(struct slice text, const char *path, struct mistakes *m,
-                                   size_t which, size_t *cases)
+                                   struct conditions *conditions, size_t which, size_t *cases)
 {
     struct mem_pool *pool = mem_pool_new(MEMORY_MAX, -1);
     struct mem *mem = mem_pool_mem(pool);
@@ -304,7 +304,7 @@ static struct scenario *parse_case(struct slice text, const char *path, struct m
     s->settle_ns = SCENARIO_SETTLE_NS;
     s->members = mem_zalloc(mem, SCENARIO_MEMBERS_MAX, sizeof(s->members[0]));
     s->text = slice_of(mem_strdup(mem, (const char *)text.ptr, text.len), text.len);
-    struct parser p = {.s = s, .m = m, .mem = mem};
+    struct parser p = {.s = s, .m = m, .conditions = conditions, .mem = mem};
     const struct tree *root = tree_read(text, m, mem);
     if (root == NULL) {
         mem_pool_free(pool);
@@ -328,12 +328,23 @@ static struct scenario *parse_case(struct slice text, const char *path, struct m
     return s;
 }
 
+static void note_unused(struct scenario *cases, const struct conditions *conditions)
+{
+    for (size_t i = conditions->list.count; i-- > 0;) {
+        const struct condition *c = &conditions->list.items[i];
+        for (struct scenario *s = cases; s != NULL && !c->held; s = s->next) {
+            *(c->expects ? &s->unused_expectation : &s->unused_step) = c->at;
+        }
+    }
+}
+
 int scenario_parse(struct slice text, const char *path, struct scenario **out, struct buf *mistakes,
                    size_t *count)
 {
     struct mem_pool *pool = mem_pool_new(MEMORY_MAX, -1);
     struct mistakes *m = mem_zalloc(mem_pool_mem(pool), 1, sizeof(*m));
     struct scenario **last = out;
+    struct conditions conditions = {.mem = mem_pool_mem(pool)};
     size_t cases = 1;
     struct text_place place;
     struct buf decoded;
@@ -352,12 +363,13 @@ int scenario_parse(struct slice text, const char *path, struct scenario **out, s
         text = buf_slice(&decoded);
     }
     for (size_t i = 0; i < cases; i++) {
-        *last = parse_case(text, path, m, i, &cases);
+        *last = parse_case(text, path, m, &conditions, i, &cases);
         if (*last == NULL) {
             break;
         }
         last = &(*last)->next;
     }
+    note_unused(*out, &conditions);
     *count = m->count;
     int err = m->count > 0 ? ERR_INVALID : 0;
     if (err != 0) {

@@ -6,11 +6,25 @@
 #ifndef SCENARIO_PARSER_H
 #define SCENARIO_PARSER_H
 
+#include "base/array.h"
 #include "tree.h"
+
+/* An `if` of the file. */
+struct condition {
+    struct position at;
+    bool expects; /* it belongs to an expectation, or to a step with one */
+    bool held;    /* in some case that was read so far */
+};
+
+struct conditions {
+    struct mem *mem;
+    ARRAY(struct condition) list;
+};
 
 struct parser {
     struct scenario *s;
     struct mistakes *m;
+    struct conditions *conditions; /* shared by all cases */
     struct mem *mem;
     /* index of the step that is being read; members added by earlier steps are known */
     size_t step;
@@ -163,6 +177,8 @@ bool word_plain(struct parser *p, const struct tree *t, struct word *word);
 struct result_use *result_read(struct parser *p, const char *inside, struct position at);
 /* Adds all of them in a scalar. */
 void results_read(struct parser *p, const struct tree *t);
+/* The same for expected output, in which one without a step's label is plain text. */
+void results_read_known(struct parser *p, const struct tree *t);
 
 /* placeholders.c */
 /* Returns the text with the URLs of members filled in, and reports every other placeholder. With

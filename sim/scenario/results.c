@@ -44,15 +44,29 @@ struct result_use *result_read(struct parser *p, const char *inside, struct posi
     return &ctl->uses[ctl->use_count++];
 }
 
-void results_read(struct parser *p, const struct tree *t)
+static void read_all(struct parser *p, const struct tree *t, bool only_known)
 {
     for (const char *at = strstr(t->text, "${"); at != NULL; at = strstr(at + 2, "${")) {
         const char *end = strchr(at, '}');
-        if (end != NULL) {
-            (void)result_read(p, mem_strdup(p->mem, at + 2, (size_t)(end - at) - 2),
-                              tree_at(t, (size_t)(at - t->text)));
+        if (end == NULL) {
+            return;
+        }
+        const char *inside = mem_strdup(p->mem, at + 2, (size_t)(end - at) - 2);
+        const char *label = mem_strdup(p->mem, inside, strcspn(inside, "."));
+        if (!only_known || find_step(p, label) != SIZE_MAX) {
+            (void)result_read(p, inside, tree_at(t, (size_t)(at - t->text)));
         }
     }
+}
+
+void results_read(struct parser *p, const struct tree *t)
+{
+    read_all(p, t, false);
+}
+
+void results_read_known(struct parser *p, const struct tree *t)
+{
+    read_all(p, t, true);
 }
 
 const char *scenario_replace(struct mem *mem, const char *text, const char *old, const char *new)

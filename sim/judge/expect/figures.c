@@ -30,7 +30,10 @@ static void judge_value(struct figure_judging *j, const struct figure_expect *e,
 {
     struct buf text = {.mem = j->journal->mem};
     struct buf got = {.mem = j->journal->mem};
-    if (scenario_compare(&e->compare, value / e->step * e->step)) {
+    /* 0% means none, as 100% means all. */
+    bool rounds =
+        (e->compare.op == COMPARE_EQ || e->compare.op == COMPARE_NE) && e->compare.value != 0;
+    if (scenario_compare(&e->compare, rounds ? value / e->step * e->step : value)) {
         rule_held(j->journal, RULE_EXPECT_FIGURE);
         return;
     }
@@ -52,7 +55,7 @@ static void judge_value(struct figure_judging *j, const struct figure_expect *e,
                                 .place = failure_place(j->journal, e->compare.at)});
 }
 
-static void judge_missing(struct figure_judging *j, const struct figure_expect *e)
+static void judge_missing(struct figure_judging *j, const struct figure_expect *e, size_t group)
 {
     struct buf text = {.mem = j->journal->mem};
     if (e->kind == FIGURE_SERVED && j->during == NULL && e->group != GROUP_EACH) {
@@ -60,9 +63,16 @@ static void judge_missing(struct figure_judging *j, const struct figure_expect *
         judge_value(j, e, e->group, 0);
         return;
     }
-    begin_text(j, e, subject_of(j->journal, e->kind, e->group), &text);
-    buf_add_str(&text, " cannot be judged: no request in this time counts for it (`load` or "
-                       "`probe` sends them)");
+    begin_text(j, e, subject_of(j->journal, e->kind, group), &text);
+    buf_add_str(&text, e->kind == FIGURE_HOLD_LOSSES
+                           ? " cannot be judged: nothing was held in this time"
+                           : " cannot be judged: no request in this time counts for it (`load` or "
+                             "`probe` sends them)");
+    if (group != e->group) {
+        buf_add_str(&text,
+                    "\nWithout a name, the expectation means each group. A client whose rate is "
+                    "not `open` sends nothing while it waits for an answer.");
+    }
     rule_broken(j->journal, RULE_EXPECT_ATTEMPTS,
                 (struct breach){.text = buf_cstr(&text),
                                 .place = failure_place(j->journal, e->compare.at)});
@@ -70,6 +80,8 @@ static void judge_missing(struct figure_judging *j, const struct figure_expect *
 
 static void judge_one(struct figure_judging *j, const struct figure_expect *e)
 {
+    const struct scenario *s = j->journal->s;
+    size_t missing = e->group;
     bool found = false;
     for (size_t i = 0; i < j->figures.list.count; i++) {
         const struct figure *f = &j->figures.list.items[i];
@@ -78,10 +90,15 @@ static void judge_one(struct figure_judging *j, const struct figure_expect *e)
             found = true;
         }
     }
-    if (found) {
+    for (size_t i = scenario_group_count(s); i-- > 0 && e->group == GROUP_EACH && found;) {
+        bool lacks =
+            figure_fits_group(s, e->kind, i) && figures_find(&j->figures, e->kind, i) == NULL;
+        missing = lacks ? i : missing;
+    }
+    if (found && missing == e->group) {
         rule_held(j->journal, RULE_EXPECT_ATTEMPTS);
     } else {
-        judge_missing(j, e);
+        judge_missing(j, e, missing);
     }
 }
 

@@ -18,6 +18,10 @@ struct rewording {
 /* intervals.c */
 void fail_open_interval(struct journal *journal, const struct interval_expect *e);
 
+/* untested.c */
+/* Adds a caveat for what stands at this place of the file. */
+void note_untested(struct journal *journal, struct position at, const char *text);
+
 /* reworded.c */
 /* Ends with a row of NULL. */
 extern const struct rewording rewordings[];

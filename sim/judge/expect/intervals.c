@@ -10,7 +10,9 @@ struct interval_judging {
     int64_t from;
     int64_t to;
     int64_t bound;
+    int64_t quiet_until; /* no step has acted between the end of the interval and this time */
     size_t attempts;
+    size_t open; /* requests that were late at the end of the interval, and were not judged */
     const struct op *wrong;
 };
 
@@ -27,12 +29,37 @@ static void judge_op(struct interval_judging *j, const struct op *op)
         j->attempts++;
         return;
     }
-    /* A request that was answered late or never counts only if its time limit ended within the
-     * interval. */
-    if (op->call_ns + j->bound < j->to && !gave_up_early(op, j->bound)) {
+    /* A request that was answered late or never counts if its limit ended within the interval, or
+     * if it had failed before the next step could be the cause. */
+    int64_t due = op->call_ns + j->bound;
+    int64_t failed = returned && op->return_ns < due ? op->return_ns : due;
+    if ((due < j->to || failed < j->quiet_until) && !gave_up_early(op, j->bound)) {
         j->attempts++;
         j->wrong = j->wrong == NULL ? op : j->wrong;
+    } else {
+        j->open += op->call_ns + j->journal->oracle.timeouts.election_ns < j->to ||
+                   (returned && op->return_ns < j->quiet_until);
     }
+}
+
+/* Returns when the first step acted whose effect may lie after the interval; at most the end of the
+ * timeline. */
+static int64_t quiet_until(const struct journal *journal, int64_t to_ns)
+{
+    int64_t until_ns = journal->end_ns;
+    for (size_t i = 0; i < journal->s->step_count; i++) {
+        const struct step_record *st = &journal->steps[i];
+        enum action_kind kind = journal->s->steps[i].action.kind;
+        if (kind == ACTION_WAIT || st->fired_ns == NEVER_NS) {
+            continue;
+        }
+        /* Of a step that recurs, only the last firing is known. */
+        int64_t acted_ns = st->firings > 1 && st->fired_ns > to_ns ? to_ns : st->fired_ns;
+        bool later = st->finished_ns >= to_ns || st->finished_ns < st->fired_ns;
+        acted_ns = later ? acted_ns : st->ended_ns >= to_ns ? st->ended_ns : INT64_MAX;
+        until_ns = acted_ns < until_ns ? acted_ns : until_ns;
+    }
+    return until_ns;
 }
 
 static void judge_ops(struct interval_judging *j, bool lasting)
@@ -134,11 +161,12 @@ static void judge_interval(struct journal *journal, const struct interval_expect
         return;
     }
     rule_held(journal, RULE_EXPECT_INTERVAL);
+    j.quiet_until = quiet_until(journal, j.to);
     /* A client of `load` with a lasting connection may take longer, because it has to reconnect. So
      * it only counts for *must* if the other requests are too few. */
     judge_ops(&j, demand == DEMAND_CANNOT);
     if (j.wrong == NULL && j.attempts < ATTEMPTS_MIN) {
-        j.attempts = 0;
+        j.attempts = j.open = 0;
         judge_ops(&j, true);
     }
     if (j.wrong != NULL) {
@@ -159,6 +187,15 @@ static void judge_interval(struct journal *journal, const struct interval_expect
     } else {
         rule_held(journal, RULE_EXPECT_ATTEMPTS);
         rule_held(journal, RULE_EXPECT_DURING);
+    }
+    if (j.wrong == NULL && j.open > 0) {
+        note_untested(
+            journal, e->demand_at[service],
+            journal_text(journal,
+                         "%zu %s of the interval %s not served, but their limit ended after "
+                         "it; {must: 1s} sets a shorter one",
+                         j.open, j.open == 1 ? "request" : "requests",
+                         j.open == 1 ? "was" : "were"));
     }
 }
 

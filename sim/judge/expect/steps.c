@@ -31,7 +31,7 @@ static void fail_step(struct journal *journal, size_t index, enum rule_name rule
         duration_format(within, sizeof(within), step->trigger.within_ns);
         buf_printf(&expected, "%s within %s", step->trigger.when_text, within);
     } else {
-        format_expected(&step->expect, &expected);
+        format_expected(st->expect, &expected);
     }
     if (expected.len > 0) {
         failure_add_quoted(&text, "expected", buf_cstr(&expected));
@@ -58,7 +58,7 @@ static void got_ctl(struct journal *journal, struct step_record *st, int code)
         buf_printf(&got, "%lld.%03llds", (long long)(ms / 1000), (long long)(ms % 1000));
     }
     /* The output is shown even if it is empty when the step expects some. */
-    const struct step_expect *e = &journal->s->steps[st - journal->steps].expect;
+    const struct step_expect *e = st->expect;
     bool asked = code == 0 && (e->stdout_text != NULL || e->contains.count > 0);
     if (*op->result != '\0' || asked) {
         buf_printf(&got, code == 0 ? "   stdout \"%s\"" : "   Error: %s", op->result);
@@ -105,13 +105,16 @@ static bool ctl_is_met(struct journal *journal, const struct step_expect *e, con
  * called when the member's process has ended or the time limit of the step is over. */
 static bool start_is_met(struct journal *journal, size_t index)
 {
-    const struct step_expect *e = &journal->s->steps[index].expect;
+    const struct step_expect *e = journal->steps[index].expect;
     struct step_record *st = &journal->steps[index];
     struct member_view *m = &journal->members[journal->s->steps[index].action.who.items[0].member];
     const char *log = st->output;
     bool must_exit =
         e->exit.op != COMPARE_NONE || journal->s->steps[index].action.kind == ACTION_EXIT;
 
+    if (!m->ever_started) {
+        st->got = "the member was never started";
+    }
     if (*st->got != '\0' && (must_exit || !m->running)) {
         return false;
     }
@@ -125,7 +128,7 @@ static bool start_is_met(struct journal *journal, size_t index)
 /* Judges the log of a `start` or `exit` step whose other expectations are met. */
 static void judge_log(struct journal *journal, size_t index)
 {
-    const struct step_expect *e = &journal->s->steps[index].expect;
+    const struct step_expect *e = journal->steps[index].expect;
     struct step_record *st = &journal->steps[index];
     if (e->logs.count == 0 || !rule_applies(journal, RULE_STEP_LOG)) {
         return;
@@ -141,6 +144,7 @@ static void judge_log(struct journal *journal, size_t index)
 static void end_step(struct journal *journal, size_t index)
 {
     enum action_kind kind = journal->s->steps[index].action.kind;
+    journal->steps[index].judgements++;
     if (!journal->steps[index].met) {
         fail_step(journal, index, RULE_STEP);
         return;
@@ -168,8 +172,9 @@ void judge_step(struct journal *journal, size_t index)
         int code = st->exit_code;
 
         got_ctl(journal, st, code);
+        st->failures += code != 0;
         st->met = !step->expect.present ||
-                  ctl_is_met(journal, &step->expect, &journal->ops.items[st->op], code, st->output);
+                  ctl_is_met(journal, st->expect, &journal->ops.items[st->op], code, st->output);
     } else if (step->action.kind == ACTION_EXIT) {
         st->met = start_is_met(journal, index);
     } else if (step->action.kind == ACTION_START) {
@@ -181,7 +186,7 @@ void judge_step(struct journal *journal, size_t index)
 /* Judges a command that runs until it is interrupted, such as `watch`, by what it has printed. */
 static void judge_endless(struct journal *journal, size_t index)
 {
-    const struct step_expect *e = &journal->s->steps[index].expect;
+    const struct step_expect *e = journal->steps[index].expect;
     struct step_record *st = &journal->steps[index];
     const char *out = st->output;
     bool must_end = e->ok || e->errors.count > 0 || e->exit.op != COMPARE_NONE || e->took.present ||
@@ -201,7 +206,8 @@ void judge_leftovers(const struct facts *facts)
         struct step_record *st = &journal->steps[i];
         const struct trigger *trigger = &journal->s->steps[i].trigger;
         bool recurs = trigger->kind == TRIGGER_EVERY || trigger->each;
-        if (st->judged || recurs || journal->s->steps[i].drawn ||
+        /* A command such as `watch` never lets its step fire again. */
+        if (st->judged || (recurs && !st->endless) || journal->s->steps[i].drawn ||
             (st->phase == STEP_FINISHED && !journal->s->steps[i].expect.present)) {
             continue;
         }

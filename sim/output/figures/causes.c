@@ -19,7 +19,7 @@ enum cause {
 struct tally {
     enum cause cause;
     size_t member;     /* SIZE_MAX: the cause names none */
-    const char *error; /* CAUSE_ERROR: its text; else "" */
+    const char *error; /* CAUSE_ERROR: its text, if the request has ended; else "" */
     size_t count;
 };
 
@@ -44,7 +44,7 @@ static size_t member_asked(struct explaining *x, const struct op *op)
     }
     for (size_t i = x->call; i < log->calls.count; i++) {
         const struct call *call = &log->calls.items[i];
-        if (call->queued_ns > op->return_ns) {
+        if (call->queued_ns > request_end_ns(journal, op)) {
             break;
         }
         if (strcmp(call->route->client->name, op->client) != 0) {
@@ -100,14 +100,15 @@ static enum cause cause_of(struct explaining *x, const struct op *op, size_t mem
            samples[x->sample + 1].time_ns <= op->call_ns) {
         x->sample++;
     }
+    int64_t end_ns = request_end_ns(x->journal, op);
     size_t r = x->reign;
     size_t s = x->sample;
-    for (int64_t now_ns = op->call_ns; now_ns < op->return_ns;) {
+    for (int64_t now_ns = op->call_ns; now_ns < end_ns;) {
         int64_t reign_ns = r + 1 < x->reigns.count ? reigns[r + 1].time_ns : INT64_MAX;
         int64_t sample_ns =
             s + 1 < x->journal->oracle.samples.count ? samples[s + 1].time_ns : INT64_MAX;
         int64_t next_ns = reign_ns < sample_ns ? reign_ns : sample_ns;
-        next_ns = next_ns < op->return_ns ? next_ns : op->return_ns;
+        next_ns = next_ns < end_ns ? next_ns : end_ns;
         spent_ns[cause_in(&samples[s], reigns[r].leader, member,
                           op->service != SERVICE_SERIALIZABLE)] += next_ns - now_ns;
         r += reign_ns == next_ns;
@@ -125,9 +126,9 @@ static void count_failure(struct explaining *x, const struct op *op)
 {
     size_t member = member_asked(x, op);
     enum cause cause = cause_of(x, op, member);
-    const struct tally one = {cause,
-                              cause >= CAUSE_CUT_OFF && cause < CAUSE_ERROR ? member : SIZE_MAX,
-                              cause == CAUSE_ERROR ? op->result : "", 1};
+    const struct tally one = {
+        cause, cause >= CAUSE_CUT_OFF && cause < CAUSE_ERROR ? member : SIZE_MAX,
+        cause == CAUSE_ERROR && request_ended(x->journal, op) ? op->result : "", 1};
     for (size_t i = 0; i < x->tallies.count; i++) {
         struct tally *t = &x->tallies.items[i];
         if (t->cause == one.cause && t->member == one.member && strcmp(t->error, one.error) == 0) {
@@ -147,7 +148,9 @@ static void write_cause(const struct journal *journal, const struct tally *t, st
                                         [CAUSE_PAUSED] = "which was paused",
                                         [CAUSE_DOWN] = "which was down",
                                         [CAUSE_DISK] = "whose disk did not work"};
-    if (t->cause == CAUSE_ERROR) {
+    if (t->cause == CAUSE_ERROR && *t->error == '\0') {
+        buf_add_str(out, "had no answer");
+    } else if (t->cause == CAUSE_ERROR) {
         buf_printf(out, "ended with \"%.*s\"", (int)strcspn(t->error, "\n"), t->error);
     } else if (t->member != SIZE_MAX) {
         buf_printf(out, "were sent to %s, %s", journal->members[t->member].spec->name,
@@ -160,13 +163,15 @@ static void write_cause(const struct journal *journal, const struct tally *t, st
 static void explain_group(struct explaining *x, size_t group, struct buf *out)
 {
     const struct journal *journal = x->journal;
+    const struct measuring whole = {
+        .journal = journal, .from_ns = journal->zero_ns, .to_ns = journal->end_ns};
+    int64_t patience_ns = request_patience_ns(&whole, group);
     size_t failed = 0;
     size_t most = 0;
     x->call = x->reign = x->sample = x->tallies.count = 0;
     for (size_t i = 0; i < journal->ops.count; i++) {
         const struct op *op = &journal->ops.items[i];
-        if (!op->settling && request_group(journal, op) == group && request_ended(journal, op) &&
-            op->outcome != LOAD_OK) {
+        if (request_counts(&whole, op, group, patience_ns) && !request_is_served(journal, op)) {
             count_failure(x, op);
             failed++;
         }

@@ -55,6 +55,41 @@ const struct figure *figures_find(const struct figures *figures, enum figure_kin
     return NULL;
 }
 
+/* True if the group has requests of a kind from `first` to before `end`. */
+static bool sends(const struct load_spec *load, size_t first, size_t end)
+{
+    bool found = false;
+    for (size_t i = 0; i < load->request_count && load->recorded; i++) {
+        found =
+            found || ((size_t)load->requests[i].op >= first && (size_t)load->requests[i].op < end);
+    }
+    for (size_t i = first; i < end && !load->recorded; i++) {
+        found = found || load->mix[i] > 0;
+    }
+    return found && load->hold == HOLD_NOTHING;
+}
+
+bool figure_fits_group(const struct scenario *s, enum figure_kind kind, size_t group)
+{
+    const int64_t probe_ns[] = {s->probe.put_ns, s->probe.get_ns, s->probe.serializable_ns};
+    const struct load_spec *load = group < s->load_count ? &s->loads[group] : NULL;
+    bool probes = load == NULL && probe_ns[group - s->load_count] != 0;
+    switch (kind) {
+    case FIGURE_SERVED: return load != NULL || probes;
+    case FIGURE_LATENCY_P50:
+    case FIGURE_LATENCY_P99:
+    case FIGURE_LATENCY_MAX: return load != NULL ? sends(load, 0, LOAD_OP_WATCH) : probes;
+    case FIGURE_WATCH_DELAY_P99:
+    case FIGURE_WATCH_DELAY_MAX:
+        return load != NULL && sends(load, LOAD_OP_WATCH, LOAD_OP_WATCH + 1) &&
+               sends(load, LOAD_OP_PUT, LOAD_OP_PUT + 1) && !sends(load, LOAD_OP_SEEDED, LOAD_OPS);
+    case FIGURE_HOLD_LOSSES:
+    case FIGURE_WITHOUT_HOLDER:
+    case FIGURE_HOLDER_GAP: return load != NULL && load->hold != HOLD_NOTHING;
+    default: return false;
+    }
+}
+
 size_t figures_rank(size_t count, size_t percent)
 {
     return (count * percent + 99) / 100 - 1;

@@ -4,6 +4,7 @@
 struct gaps {
     int64_t sum_ns;
     int64_t longest_ns;
+    bool held; /* at some time of the interval */
 };
 
 /* True if the client of the change can hold what this client of the group wants to hold. */
@@ -22,11 +23,24 @@ static void add_gap(const struct measuring *m, struct gaps *gaps, int64_t from_n
     gaps->longest_ns = length_ns > gaps->longest_ns ? length_ns : gaps->longest_ns;
 }
 
+/* True if the first hold came later than the few round trips that it always takes can explain: a
+ * fault has begun before it, or a request of the group has failed. */
+static bool was_hindered(const struct journal *journal, size_t group, int64_t held_ns)
+{
+    bool hindered = journal->faults.count > 0 && journal->faults.items[0].from_ns < held_ns;
+    for (size_t i = 0; i < journal->ops.count && journal->ops.items[i].call_ns < held_ns; i++) {
+        const struct op *op = &journal->ops.items[i];
+        hindered = hindered || (op->load && op->group == group && op->outcome != LOAD_OK &&
+                                request_end_ns(journal, op) < held_ns);
+    }
+    return hindered;
+}
+
 static struct gaps gaps_of(const struct measuring *m, size_t group, size_t number)
 {
     const struct journal *journal = m->journal;
-    struct gaps gaps = {0, 0};
-    int64_t free_ns = journal->zero_ns;
+    struct gaps gaps = {0};
+    int64_t changed_ns = journal->zero_ns;
     size_t holders = 0;
     bool ever = false;
     for (size_t i = 0;
@@ -35,23 +49,25 @@ static struct gaps gaps_of(const struct measuring *m, size_t group, size_t numbe
         if (!competes(journal->s, c, group, number)) {
             continue;
         }
-        if (c->held && holders == 0 && ever) {
-            add_gap(m, &gaps, free_ns, c->time_ns);
+        if (holders == 0 && (ever || was_hindered(journal, group, c->time_ns))) {
+            add_gap(m, &gaps, changed_ns, c->time_ns);
         }
+        gaps.held = gaps.held || (holders > 0 && changed_ns < m->to_ns && c->time_ns >= m->from_ns);
         holders = c->held ? holders + 1 : holders - 1;
-        free_ns = c->time_ns;
+        changed_ns = c->time_ns;
         ever = true;
     }
     if (holders == 0) {
-        add_gap(m, &gaps, free_ns, journal->end_ns);
+        add_gap(m, &gaps, changed_ns, journal->end_ns);
     }
+    gaps.held = gaps.held || (holders > 0 && changed_ns < m->to_ns);
     return gaps;
 }
 
 void measure_holding(struct measuring *m, size_t group)
 {
     const struct journal *journal = m->journal;
-    struct gaps worst = {0, 0};
+    struct gaps worst = {0};
     int64_t losses = 0;
     if (group >= journal->s->load_count || journal->s->loads[group].hold == HOLD_NOTHING) {
         return;
@@ -65,8 +81,11 @@ void measure_holding(struct measuring *m, size_t group)
         struct gaps gaps = gaps_of(m, group, number);
         worst.sum_ns = gaps.sum_ns > worst.sum_ns ? gaps.sum_ns : worst.sum_ns;
         worst.longest_ns = gaps.longest_ns > worst.longest_ns ? gaps.longest_ns : worst.longest_ns;
+        worst.held = worst.held || gaps.held;
     }
-    figure_add(m, FIGURE_HOLD_LOSSES, group, losses);
+    if (worst.held) {
+        figure_add(m, FIGURE_HOLD_LOSSES, group, losses);
+    }
     figure_add(m, FIGURE_WITHOUT_HOLDER, group, worst.sum_ns);
     figure_add(m, FIGURE_HOLDER_GAP, group, worst.longest_ns);
 }

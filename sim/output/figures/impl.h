@@ -32,6 +32,12 @@ size_t request_group(const struct journal *journal, const struct op *op);
 bool request_ended(const struct journal *journal, const struct op *op);
 /* Returns when the request has ended, at the latest the end of the timeline. */
 int64_t request_end_ns(const struct journal *journal, const struct op *op);
+bool request_is_served(const struct journal *journal, const struct op *op);
+/* Returns how long the slowest served request of the group in the interval took. */
+int64_t request_patience_ns(const struct measuring *m, size_t group);
+/* True if the request is one of the group's `requests`. */
+bool request_counts(const struct measuring *m, const struct op *op, size_t group,
+                    int64_t patience_ns);
 void measure_requests(struct measuring *m, size_t group);
 void measure_write_outage(struct measuring *m, size_t group);
 

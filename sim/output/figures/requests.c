@@ -36,7 +36,7 @@ int64_t request_end_ns(const struct journal *journal, const struct op *op)
     return request_ended(journal, op) ? op->return_ns : journal->end_ns;
 }
 
-static bool is_served(const struct journal *journal, const struct op *op)
+bool request_is_served(const struct journal *journal, const struct op *op)
 {
     return request_ended(journal, op) && op->outcome == LOAD_OK;
 }
@@ -47,12 +47,12 @@ static bool is_sent_by(const struct measuring *m, const struct op *op, size_t gr
            request_group(m->journal, op) == group;
 }
 
-static int64_t longest_served_ns(const struct measuring *m, size_t group)
+int64_t request_patience_ns(const struct measuring *m, size_t group)
 {
     int64_t longest_ns = 0;
     for (size_t i = 0; i < m->journal->ops.count; i++) {
         const struct op *op = &m->journal->ops.items[i];
-        if (is_sent_by(m, op, group) && is_served(m->journal, op) &&
+        if (is_sent_by(m, op, group) && request_is_served(m->journal, op) &&
             op->return_ns - op->call_ns > longest_ns) {
             longest_ns = op->return_ns - op->call_ns;
         }
@@ -60,10 +60,17 @@ static int64_t longest_served_ns(const struct measuring *m, size_t group)
     return longest_ns;
 }
 
+bool request_counts(const struct measuring *m, const struct op *op, size_t group,
+                    int64_t patience_ns)
+{
+    return is_sent_by(m, op, group) &&
+           (request_ended(m->journal, op) || m->journal->end_ns - op->call_ns > patience_ns);
+}
+
 void measure_requests(struct measuring *m, size_t group)
 {
     const struct journal *journal = m->journal;
-    int64_t patience_ns = longest_served_ns(m, group);
+    int64_t patience_ns = request_patience_ns(m, group);
     struct times took = {0};
     int64_t requests = 0;
     int64_t served = 0;
@@ -71,11 +78,11 @@ void measure_requests(struct measuring *m, size_t group)
         const struct op *op = &journal->ops.items[i];
         bool ended = request_ended(journal, op);
         int64_t took_ns = request_end_ns(journal, op) - op->call_ns;
-        if (!is_sent_by(m, op, group) || (!ended && took_ns <= patience_ns)) {
+        if (!request_counts(m, op, group, patience_ns)) {
             continue;
         }
         requests++;
-        served += is_served(journal, op);
+        served += request_is_served(journal, op);
         if (op->service != SERVICE_COUNT && !(ended && op->outcome == LOAD_REFUSED)) {
             *ARRAY_PUSH(journal->mem, took) = took_ns;
         }
@@ -144,7 +151,7 @@ static struct times acknowledgements(const struct attempts *a)
     struct times acks = {0};
     for (size_t i = 0; i < a->journal->ops.count; i++) {
         const struct op *op = &a->journal->ops.items[i];
-        if (is_attempt(a, op) && is_served(a->journal, op)) {
+        if (is_attempt(a, op) && request_is_served(a->journal, op)) {
             *ARRAY_PUSH(a->journal->mem, acks) = op->return_ns;
         }
     }

@@ -9,7 +9,7 @@
 struct watcher {
     ARRAY(const struct op *) watches; /* in the order of their calls */
     size_t first_open;
-    int64_t revision; /* of the newest event that it has received */
+    int64_t revision; /* it waits for no event up to this one */
 };
 
 struct delays {
@@ -109,6 +109,10 @@ static void add_events(struct delays *d, struct watcher *w, const struct call_me
                 message->at_ns > from_ns ? message->at_ns - from_ns : 0;
         }
     }
+    bool tells_progress = !response->created && !response->canceled && response->n_events == 0;
+    int64_t through = tells_progress && response->header != NULL ? response->header->revision
+                                                                 : response->compact_revision - 1;
+    w->revision = through > w->revision ? through : w->revision;
     pb_free(journal->mem, &response->base);
 }
 
@@ -129,10 +133,38 @@ static void find_delays(struct delays *d)
     }
 }
 
+/* Adds how long open watches have waited for events at the end of the timeline, where that is
+ * longer than for any event that came. */
+static void add_missing(struct delays *d, size_t group)
+{
+    const struct journal *journal = d->m->journal;
+    int64_t patience_ns = 0;
+    for (size_t i = 0; i < d->took.count; i++) {
+        patience_ns = d->took.items[i] > patience_ns ? d->took.items[i] : patience_ns;
+    }
+    for (struct watcher *w = d->watchers; w < d->watchers + d->clients; w++) {
+        if (w->watches.count == 0 ||
+            request_ended(journal, w->watches.items[w->watches.count - 1])) {
+            continue;
+        }
+        int64_t since_ns = watching_since_ns(journal, w, journal->end_ns);
+        for (size_t i = 0; i < journal->ops.count; i++) {
+            const struct op *put = &journal->ops.items[i];
+            int64_t waited_ns =
+                journal->end_ns - (put->return_ns > since_ns ? put->return_ns : since_ns);
+            if (put->revision > w->revision && waited_ns > patience_ns && put->load &&
+                put->group == group && put->call_ns >= w->watches.items[0]->call_ns &&
+                map_get(&d->puts, (uint64_t)put->revision) == put) {
+                *ARRAY_PUSH(journal->mem, d->took) = waited_ns;
+            }
+        }
+    }
+}
+
 void measure_watch_delay(struct measuring *m, size_t group)
 {
     struct mem *mem = m->journal->mem;
-    if (group >= m->journal->s->load_count || m->journal->calls.messages.count == 0) {
+    if (group >= m->journal->s->load_count || m->journal->calls.calls.count == 0) {
         return;
     }
     struct delays d = {.m = m, .clients = m->journal->s->loads[group].clients};
@@ -141,6 +173,7 @@ void measure_watch_delay(struct measuring *m, size_t group)
     if (find_watches(&d, group)) {
         find_puts(&d);
         find_delays(&d);
+        add_missing(&d, group);
     }
     if (d.took.count > 0) {
         times_sort(&d.took, mem);

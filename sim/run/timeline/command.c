@@ -220,6 +220,7 @@ void ctl_do(struct timeline *t, size_t index)
                                      .ended = on_ended,
                                      .data = st};
     st->client = client;
+    st->record->client = client;
     if (runs) {
         cluster_note_command(&t->cluster, &st->line, words, count, host, client);
     }

@@ -106,6 +106,7 @@ void commands_end(struct timeline *t)
         const struct step_state *st = &t->steps[i];
         if (st->line.endless && st->node != NULL) {
             st->record->endless = true;
+            expect_fill(t, i);
             st->record->output = journal_copy(t->journal, task_output(st->node, ENV_STDOUT));
         }
         if (st->client != NULL && t->journal->ops.items[st->record->op].return_ns == NEVER_NS) {

@@ -74,3 +74,38 @@ bool results_fill(struct timeline *t, size_t index, const char **texts, size_t c
     }
     return true;
 }
+
+static const char *filled(struct timeline *t, size_t index, const char *text)
+{
+    const struct ctl_action *ctl = &t->s->steps[index].action.ctl;
+    for (size_t i = 0; i < ctl->use_count; i++) {
+        const struct result_use *use = &ctl->uses[i];
+        const char *value =
+            use->packed == NULL && strstr(text, use->text) != NULL ? value_of(t, use) : NULL;
+        text = value != NULL ? scenario_replace(t->mem, text, use->text, value) : text;
+    }
+    return members_fill(t, text);
+}
+
+static void fill_list(struct timeline *t, size_t index, struct text_list *list)
+{
+    const char **items = mem_zalloc(t->mem, list->count + 1, sizeof(items[0]));
+    for (size_t i = 0; i < list->count; i++) {
+        items[i] = filled(t, index, list->items[i]);
+    }
+    list->items = items;
+}
+
+void expect_fill(struct timeline *t, size_t index)
+{
+    if (!t->s->steps[index].expect.has_placeholders) {
+        return;
+    }
+    struct step_expect *e = mem_alloc(t->mem, sizeof(*e));
+    *e = t->s->steps[index].expect;
+    e->stdout_text = e->stdout_text != NULL ? filled(t, index, e->stdout_text) : NULL;
+    fill_list(t, index, &e->errors);
+    fill_list(t, index, &e->contains);
+    fill_list(t, index, &e->logs);
+    t->journal->steps[index].expect = e;
+}

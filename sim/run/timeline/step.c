@@ -105,6 +105,7 @@ void step_init(struct timeline *t, size_t index)
                                        .op = SIZE_MAX,
                                        .follows = SIZE_MAX,
                                        .leader = SIZE_MAX,
+                                       .expect = &t->s->steps[index].expect,
                                        .got = "",
                                        .output = ""};
     st->trigger.run = on_trigger;
@@ -292,5 +293,6 @@ void step_conclude(struct timeline *t, size_t index)
         t->notes[m->index].waiting_exit = SIZE_MAX;
         stop_if_done(t);
     }
+    expect_fill(t, index);
     t->events->step_ended(t->listener, index);
 }

@@ -169,6 +169,10 @@ struct step_record {
     int exit_code;
     const char *output;
     bool endless; /* true if the command still ran at the end, as `watch` does */
+    const struct call_client *client; /* of its command */
+    const struct step_expect *expect; /* the step's, with its placeholders filled in */
+    size_t judgements;                /* how many of its firings were judged */
+    size_t failures;                  /* how many of those were commands that failed */
     bool judged;
     bool met;
     const char *got;

@@ -30,6 +30,7 @@
     X(EXIT, "exit", "a member ended with an error that a fault can explain")                     \
     X(NOT_JUDGED, "not-judged", "a rule was not judged, because the run lacks its precondition") \
     X(SPLIT_BRAIN, "split-brain", "two clusters served side by side")                            \
+    X(UNTESTED, "untested", "a step or expectation was not fully put to the test")               \
     X(SETTLE, "settle", "no progress was demanded after the timeline")
 
 enum caveat_kind {

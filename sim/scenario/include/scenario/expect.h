@@ -29,7 +29,7 @@ struct figure_expect {
     enum figure_kind kind;
     size_t group; /* see figure.h */
     struct compare compare;
-    /* The figure is first rounded down to a multiple of this: 99.97% meets "== 99.9%". */
+    /* For == and !=, the figure is rounded down to a multiple of this: 99.97% meets "== 99.9%". */
     int64_t step;
     const char *text; /* the comparison as it stands in the file */
 };

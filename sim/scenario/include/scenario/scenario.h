@@ -117,6 +117,9 @@ struct scenario {
     const struct tree *root;     /* the file, with the values of this case */
     const struct tree **expects; /* the items of `expect`, with the values of this case */
     size_t expect_count;
+    /* The first expectation and other step whose `if` is true in no case; line 0: there is none. */
+    struct position unused_expectation;
+    struct position unused_step;
     struct step *steps;
     size_t step_count;
     bool until_given;

@@ -50,6 +50,7 @@ struct text_list {
 struct step_expect {
     bool present;
     struct position at;
+    bool has_placeholders; /* in its texts, such as ${n1.id} */
     bool ok;
     /* texts of which the last line of stderr has to contain at least one */
     struct text_list errors;

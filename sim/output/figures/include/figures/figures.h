@@ -26,14 +26,14 @@
  *              of the newest configuration's voters that run and know no later term.
  * watch-delay  For a group with `watch` and no random kinds: the time from the answer to one of its
  *              puts until a client first has the event; 0 if the event came first. If the client
- *              began to watch after the answer, it counts from then. Events that have not come by
- *              the end of the timeline are left out.
+ *              began to watch after the answer, it counts from then. An event that has not come
+ *              by the end of the timeline counts if it is later by then than all that came.
  * losses       How often a client of a group with `hold` lost its lease, lock or leadership, as the
- *              client sees it.
+ *              client sees it. Missing if nobody held it during the interval.
  * time-without-holder, longest-without-holder
  *              The sum and the longest of the times from such a loss until any client held it
  *              again. With leases, those of the group's worst client. The time before it is first
- *              held only counts if it never is.
+ *              held only counts if a fault began or a request failed in it, or if it never is.
  *
  * A figure without data, such as the latency of a group that sent nothing, is missing, not 0. */
 #ifndef FIGURES_FIGURES_H
@@ -67,6 +67,8 @@ void figures_fini(struct figures *figures);
 /* Returns NULL if the figure is missing. */
 const struct figure *figures_find(const struct figures *figures, enum figure_kind kind,
                                   size_t group);
+/* True if the clients of the group send what the figure is made of. */
+bool figure_fits_group(const struct scenario *s, enum figure_kind kind, size_t group);
 /* Returns the index of a percentile among `count` sorted values, by nearest rank. */
 size_t figures_rank(size_t count, size_t percent);
 

@@ -52,11 +52,25 @@ static void test_clients_use_a_learner_that_a_step_promotes(void **state)
     play(&f, ADD_LEARNER "  - {at: 4s, ctl: 'member promote ${n2.id}', expect: ok}\n");
     const struct journal *journal = f.run->journal;
     size_t answered = 0;
-    for (size_t i = 0; i < journal->ops.count; i++) {
-        answered += journal->ops.items[i].member == journal->members[1].id;
+    for (size_t i = 0; i < journal->calls.calls.count; i++) {
+        const struct call *call = &journal->calls.calls.items[i];
+        answered +=
+            call->end == CALL_END_OK && journal_find_endpoint(journal, call->route->endpoint) == 1;
     }
     assert_true(answered > 10);
     teardown(&f);
+}
+
+static void test_expected_output_gets_the_values_of_members_and_steps(void **state)
+{
+    (void)state;
+    assert_passes(THREE "timeline:\n"
+                        "  - {at: 1s, ctl: lease grant 60, as: grant}\n"
+                        "  - {ctl: lease list, expect: {contains: '${grant.lease}'}}\n"
+                        "  - {ctl: 'member add n4 --peer-urls=${n4.peer}', expect: {contains: "
+                        "['${n4.id}', 'n1=${n1.peer}']}}\n"
+                        "  - {ctl: put a, stdin: '${db.url}'}\n"
+                        "  - {ctl: get a, expect: {stdout: \"a\\n${db.url}\\n\"}}\n");
 }
 
 int main(void)
@@ -66,6 +80,7 @@ int main(void)
         cmocka_unit_test(test_input_calls_and_keys_get_the_values_of_members_and_cases),
         cmocka_unit_test(test_clients_leave_out_a_learner_that_a_step_has_added),
         cmocka_unit_test(test_clients_use_a_learner_that_a_step_promotes),
+        cmocka_unit_test(test_expected_output_gets_the_values_of_members_and_steps),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

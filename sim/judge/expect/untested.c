@@ -1,0 +1,105 @@
+/* Finds expectations and steps that a run has not put to the test. */
+#include "impl.h"
+
+void note_untested(struct journal *journal, struct position at, const char *text)
+{
+    rule_excused_as(journal, RULE_EXPECT_TESTED, EXCUSE_PARTLY_TESTED,
+                    journal_text(journal, "line %d: %s", at.line, text), 1);
+}
+
+static void fail_untested(struct journal *journal, struct position at, const char *text)
+{
+    struct buf out = {.mem = journal->mem};
+    failure_add_place(journal, at, &out);
+    buf_printf(&out, "this expectation has tested nothing: %s", text);
+    rule_broken(journal, RULE_EXPECT_TESTED,
+                (struct breach){.text = buf_cstr(&out), .place = failure_place(journal, at)});
+}
+
+/* True if a member has answered a call of the step's command. */
+static bool was_answered(const struct journal *journal, const struct call_client *client)
+{
+    for (size_t i = 0; i < journal->calls.messages.count; i++) {
+        const struct call_message *message = &journal->calls.messages.items[i];
+        if (message->received && message->at_ns <= journal->end_ns &&
+            journal->calls.calls.items[message->call].route->client == client) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void judge_command(struct journal *journal, const struct step *step,
+                          const struct step_record *st)
+{
+    const struct step_expect *e = &step->expect;
+    bool silent = e->stdout_text != NULL && *e->stdout_text == '\0';
+    if (st->endless && silent && !was_answered(journal, st->client)) {
+        fail_untested(journal, step->at, "the command printed nothing because no member answered");
+    } else if (st->failures > 0 && e->errors.count == 0 && e->exit.op == COMPARE_NONE &&
+               e->outcome == OUTCOME_NONE) {
+        if (silent) {
+            fail_untested(journal, step->at,
+                          "the command printed nothing because it failed; if that is right, expect "
+                          "its `error` or `exit` too");
+        } else if (e->took.present && e->took.low == 0) {
+            note_untested(journal, step->at, "`took` was met by a command that failed");
+        }
+    }
+}
+
+static void judge_recurring(struct journal *journal, const struct step *step,
+                            const struct step_record *st)
+{
+    const char *why = st->firings == 0 ? "the condition of the step was never true"
+                                       : "the step had not finished once when the run ended";
+    if (step->expect.present && st->judgements == 0) {
+        fail_untested(journal, step->at, why);
+    } else if (st->firings == 0 && step->action.kind != ACTION_WAIT) {
+        note_untested(journal, step->at, why);
+    }
+}
+
+static bool is_empty(const struct end_expect *e)
+{
+    return e->leader == END_LEADER_UNASKED && e->voters.op == COMPARE_NONE &&
+           e->quorum.op == COMPARE_NONE && e->ops_ok.op == COMPARE_NONE &&
+           e->oracle_may.op == COMPARE_NONE && e->role_count + e->key_count + e->figures.count == 0;
+}
+
+void judge_untested(const struct facts *facts)
+{
+    struct journal *journal = facts->journal;
+    const struct scenario *s = journal->s;
+    for (size_t i = 0; i < s->step_count; i++) {
+        const struct step *step = &s->steps[i];
+        if (step->drawn) {
+            continue;
+        }
+        if (step->trigger.each || step->trigger.kind == TRIGGER_EVERY) {
+            judge_recurring(journal, step, &journal->steps[i]);
+        }
+        if (step->action.kind == ACTION_CTL && step->expect.present) {
+            judge_command(journal, step, &journal->steps[i]);
+        }
+    }
+    for (size_t i = 0; i < s->interval_count; i++) {
+        if (journal_point_ns(journal, &s->intervals[i].to) > journal->end_ns + MS_NS) {
+            note_untested(journal, s->intervals[i].at, "the interval ends after the timeline");
+        }
+    }
+    for (size_t i = 0; i < s->end_count; i++) {
+        if (is_empty(&s->ends[i])) {
+            note_untested(journal, s->ends[i].at, "nothing is expected here");
+        }
+    }
+    if (s->unused_expectation.line != 0) {
+        fail_untested(journal, s->unused_expectation, "its `if` is true in no case of `vary`");
+    }
+    if (s->unused_step.line != 0) {
+        note_untested(journal, s->unused_step, "this `if` is true in no case of `vary`");
+    }
+    if (journal->failures.count == 0 && s->expect_count > 0) {
+        rule_held(journal, RULE_EXPECT_TESTED);
+    }
+}

@@ -170,3 +170,8 @@ set(SCENARIO tests/broken/scenarios/lease-beside-a-paused-follower.yaml)
 # A leader ends leases only while all members answer it.
 plant(expiry_needs_all "lease/late" 1
     lease/leases.c "bool pauses = alarms_any" "bool all = true;\n    for (size_t i = 0; i < server->members.count; i++) {\n        member_id_t id = server->members.members[i]->id;\n        all = all && (id == server->id || peers_up_since(&server->peers, id) >= 0);\n    }\n    bool pauses = !all || alarms_any")
+set(MODULE peer)
+set(SCENARIO tests/broken/scenarios/removal-beside-a-crash.yaml)
+# The strict reconfiguration check counts a voter whose link is down.
+plant(strict_counts_crashed "answer/member" 1
+    dial.c "    peer->up_since_ns = -1;" " ")

@@ -46,15 +46,18 @@ struct following {
     struct recovery recoveries[SCENARIO_MEMBERS_MAX];
     size_t offices[SCENARIO_MEMBERS_MAX]; /* 1 + the index of its open office; 0: it has none */
     struct long_deletions deletions;
-    struct link_pair *pairs; /* see pair_of */
-    bool disturbed;          /* true during facts_disturbed */
-    bool short_memory;       /* true if a member keeps only a few entries of its log in memory */
-    uint64_t misaddressed;   /* the members that were given a peer URL other than their own */
-    size_t calls_seen;       /* by addresses_update */
-    int64_t transfer_ns;     /* until then a leader may wait for a transfer to another member */
-    int64_t busy_ns;         /* the longest turn that a fault in force causes */
-    int64_t slow_until_ns;   /* when the last turn of an ended fault is over */
-    index_t grown;           /* the leader's last index at the newest moment of `growth` */
+    struct periods *cuts;                  /* see cuts_of */
+    uint64_t cut_to[SCENARIO_MEMBERS_MAX]; /* the members to which each could not send at last */
+    uint64_t sent_bytes;                   /* by all clients; 0: not counted yet */
+    struct link_pair *pairs;               /* see pair_of */
+    bool disturbed;                        /* true during facts_disturbed */
+    bool short_memory;     /* true if a member keeps only a few entries of its log in memory */
+    uint64_t misaddressed; /* the members that were given a peer URL other than their own */
+    size_t calls_seen;     /* by addresses_update */
+    int64_t transfer_ns;   /* until then a leader may wait for a transfer to another member */
+    int64_t busy_ns;       /* the longest turn that a fault in force causes */
+    int64_t slow_until_ns; /* when the last turn of an ended fault is over */
+    index_t grown;         /* the leader's last index at the newest moment of `growth` */
 };
 
 /* oracle_input.c */
@@ -90,6 +93,9 @@ void samples_doubt_unreached(struct journal *journal);
 
 /* alarms.c */
 void alarms_find(struct facts *facts);
+
+/* links.c */
+void links_survey(struct facts *facts);
 
 /* states.c */
 void states_survey(struct facts *facts);

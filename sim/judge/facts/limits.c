@@ -23,6 +23,8 @@ struct limits limits_of(const struct oracle_timeouts *t)
         .ping_ns = election_ns / 3,
         .slow_turn_ns = t->election_least_ns / 3,
         .replace_ns = 2 * election_ns,
+        .link_silent_ns = election_ns + election_ns / 3, /* it looks with each ping */
+        .pings_pause_ns = 3500 * MS_NS,
         .dial_ns = SEC_NS + 2 * election_ns,
         .healthy_ns = 5 * SEC_NS,
         .retransmit_ns = SEC_NS,

@@ -162,6 +162,7 @@ void facts_survey(struct facts *facts)
     struct journal *journal = facts->journal;
     struct oracle_view *view = &facts->following->view;
     states_survey(facts);
+    links_survey(facts);
     view->count = journal->member_count;
     view->newest = journal->newest;
     view->pre_vote = journal->oracle.pre_vote;

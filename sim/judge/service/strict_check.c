@@ -77,7 +77,8 @@ static bool had_link(const struct change *c, member_id_t id, int64_t age_ns)
            journal->s->dns.count == 0;
 }
 
-/* False if the link to the voter cannot be old enough, because one of the two has just started. */
+/* False if the link to the voter cannot be old enough, because one of the two has just started, or
+ * the member has noticed that the voter was absent. */
 static bool may_be_connected(const struct change *c, member_id_t id)
 {
     int64_t own_ns = boot_ns(c, c->self, c->call->sent_ns, false);
@@ -95,6 +96,12 @@ static bool may_be_connected(const struct change *c, member_id_t id)
         return id == c->self;
     }
     since_ns = own_ns != INT64_MAX && own_ns > since_ns ? own_ns : since_ns;
+    int64_t link_ns =
+        other != SIZE_MAX ? facts_link_since_ns(c->facts, c->member, other, c->call->sent_ns) : 0;
+    if (link_ns > c->until_ns) {
+        return false;
+    }
+    since_ns = link_ns > since_ns ? link_ns : since_ns;
     int64_t age_ns = c->until_ns - since_ns +
                      facts_jumps_ns(c->facts, c->member, since_ns, c->until_ns, INT64_MAX);
     return limits_with_drift_ns(age_ns) > c->facts->limits.healthy_ns;

@@ -22,6 +22,8 @@ struct limits {
     int64_t ping_ns;        /* between pings; until the next one, a lost message can break a link */
     int64_t slow_turn_ns;   /* longer turns delay pings so much that links break, as in a pause */
     int64_t replace_ns;     /* members replace a link that is silent */
+    int64_t link_silent_ns; /* the side that has dialled drops a link that is silent */
+    int64_t pings_pause_ns; /* it may add this in a large cluster */
     int64_t dial_ns;        /* a dial without an answer is given up, and the next one succeeds */
     int64_t healthy_ns;     /* the age of a link that the strict reconfiguration check needs */
     int64_t retransmit_ns;  /* after a fault, the connections of clients have sent all again */

@@ -49,6 +49,13 @@ bool facts_disks_worked(const struct facts *facts, int64_t from_ns, int64_t to_n
  * false if that is not known. */
 bool facts_tell_quorum(const struct facts *facts, int64_t time_ns, struct buf *out);
 
+/* links.c; not for members that are polled */
+/* Returns the earliest time since which a member can believe, at `time_ns` or later, that its link
+ * to the other one is up. It lies after `time_ns` if the member knows then that the link is down.
+ */
+int64_t facts_link_since_ns(const struct facts *facts, size_t member, size_t other,
+                            int64_t time_ns);
+
 /* calm.c */
 /* Returns the times of the timeline in which the cluster had one leader, and no member or client a
  * fault. Then no member lags. They live as long as the run. */

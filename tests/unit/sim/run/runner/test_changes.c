@@ -140,6 +140,19 @@ static void test_a_removal_leaves_a_started_and_connected_quorum(void **state)
     passed(LAX, "true", DOWN, "member remove ${n3.id}", "");
 }
 
+static void test_a_voter_is_not_connected_once_its_absence_was_noticed(void **state)
+{
+    (void)state;
+    passed(LAX, "true", "{at: 19900ms, crash: n3},", LEARNER("n5"), WRONG);
+    passed(LAX, "true", "{at: 19s, power-off: n3},", LEARNER("n5"), "");
+    passed(LAX, "true", "{at: 18s, power-off: n3},", LEARNER("n5"), WRONG);
+    passed(LAX, "true", "{at: 16s, pause: n3, for: 1s},", LEARNER("n5"), "");
+    passed(LAX, "true", "{at: 16s, pause: n3, for: 2s},", LEARNER("n5"), WRONG);
+    passed(LAX, "true", "{at: 10s, partition: {isolate: n3}, for: 4s},", LEARNER("n5"), "");
+    passed(LAX, "true", "{at: 10s, partition: {isolate: n3}, for: 6s},", LEARNER("n5"), WRONG);
+    passed(LAX, "true", DOWN, "member remove ${n2.id}", WRONG);
+}
+
 static void test_the_number_of_learners_is_limited_exactly(void **state)
 {
     (void)state;
@@ -201,6 +214,7 @@ int main(void)
         cmocka_unit_test(test_an_absent_learner_does_not_make_a_cluster_unhealthy),
         cmocka_unit_test(test_an_addition_needs_old_links_to_all_voters),
         cmocka_unit_test(test_a_removal_leaves_a_started_and_connected_quorum),
+        cmocka_unit_test(test_a_voter_is_not_connected_once_its_absence_was_noticed),
         cmocka_unit_test(test_the_number_of_learners_is_limited_exactly),
         cmocka_unit_test(test_a_peer_url_exists_only_if_another_member_has_it),
         cmocka_unit_test(test_the_peer_url_of_a_machine_is_valid),

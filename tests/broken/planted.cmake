@@ -175,3 +175,8 @@ set(SCENARIO tests/broken/scenarios/removal-beside-a-crash.yaml)
 # The strict reconfiguration check counts a voter whose link is down.
 plant(strict_counts_crashed "answer/member" 1
     dial.c "    peer->up_since_ns = -1;" " ")
+set(MODULE peer)
+set(SCENARIO tests/broken/scenarios/member-moves.yaml)
+# A member goes on dialling the old address of one that has moved.
+plant(old_address_dialled "answer/member" 1
+    peers.c "same_addresses(peer, addresses, count)) {" "(same_addresses(peer, addresses, count) || count == 1)) {")

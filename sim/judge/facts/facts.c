@@ -75,5 +75,6 @@ void facts_end_timeline(struct facts *facts)
 void facts_finish(struct facts *facts)
 {
     states_finish(facts);
+    addresses_finish(facts);
     alarms_find(facts);
 }

@@ -38,6 +38,12 @@ struct long_deletions {
     ARRAY(size_t) ranges; /* the calls that delete or compare a range */
 };
 
+/* The peer URLs that the cluster has of a member. */
+struct address {
+    const void *update; /* the last MemberUpdateRequest for it; NULL: there was none */
+    size_t call;        /* its index */
+};
+
 /* What is only needed while the run goes on. */
 struct following {
     struct oracle_view view;
@@ -49,15 +55,16 @@ struct following {
     struct periods *cuts;                  /* see cuts_of */
     uint64_t cut_to[SCENARIO_MEMBERS_MAX]; /* the members to which each could not send at last */
     uint64_t sent_bytes;                   /* by all clients; 0: not counted yet */
-    struct link_pair *pairs;               /* see pair_of */
-    bool disturbed;                        /* true during facts_disturbed */
-    bool short_memory;     /* true if a member keeps only a few entries of its log in memory */
-    uint64_t misaddressed; /* the members that were given a peer URL other than their own */
-    size_t calls_seen;     /* by addresses_update */
-    int64_t transfer_ns;   /* until then a leader may wait for a transfer to another member */
-    int64_t busy_ns;       /* the longest turn that a fault in force causes */
-    int64_t slow_until_ns; /* when the last turn of an ended fault is over */
-    index_t grown;         /* the leader's last index at the newest moment of `growth` */
+    struct address addresses[SCENARIO_MEMBERS_MAX];
+    struct link_pair *pairs; /* see pair_of */
+    bool disturbed;          /* true during facts_disturbed */
+    bool short_memory;       /* true if a member keeps only a few entries of its log in memory */
+    uint64_t misaddressed;   /* the members of which the cluster has no URL that works */
+    size_t calls_seen;       /* by addresses_update */
+    int64_t transfer_ns;     /* until then a leader may wait for a transfer to another member */
+    int64_t busy_ns;         /* the longest turn that a fault in force causes */
+    int64_t slow_until_ns;   /* when the last turn of an ended fault is over */
+    index_t grown;           /* the leader's last index at the newest moment of `growth` */
 };
 
 /* oracle_input.c */
@@ -82,6 +89,8 @@ void prompt_observed(struct facts *facts, const struct member_view *m, const str
 /* addresses.c */
 /* To be called when a member has applied a membership change. */
 void addresses_update(struct facts *facts);
+void addresses_survey(struct facts *facts);
+void addresses_finish(struct facts *facts);
 
 /* faults.c */
 /* Returns until when the connections of clients may stay silent because of a fault. */

@@ -163,6 +163,9 @@ void facts_survey(struct facts *facts)
     struct oracle_view *view = &facts->following->view;
     states_survey(facts);
     links_survey(facts);
+    if (facts_follow_leader(facts)) {
+        addresses_survey(facts);
+    }
     view->count = journal->member_count;
     view->newest = journal->newest;
     view->pre_vote = journal->oracle.pre_vote;

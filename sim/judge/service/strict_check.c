@@ -50,13 +50,21 @@ static bool has_booted(const struct change *c, member_id_t id)
     return boot_ns(c, id, c->until_ns, true) != INT64_MAX;
 }
 
+/* True if the member may have lacked an address of the other one since this time. */
+static bool may_lack_address(const struct change *c, member_id_t id, int64_t from_ns)
+{
+    size_t other = journal_find_ever(c->journal, id);
+    return other == SIZE_MAX || c->journal->s->dns.count > 0 ||
+           periods_meet(&c->facts->members[other].misaddressed, from_ns, c->until_ns);
+}
+
 /* True if both members served clients in the quorum of *must* from `before_ns` before the call, and
  * for the oracle's bound before that. */
 static bool was_linked(const struct change *c, member_id_t id, int64_t before_ns)
 {
     int64_t from_ns = c->call->sent_ns - before_ns - facts_lag_ns(c->facts, c->call->end_ns) -
                       c->journal->oracle.bound_ns;
-    return c->journal->s->dns.count == 0 && !c->facts->readdressed &&
+    return !may_lack_address(c, id, from_ns) &&
            facts_both_present(c->facts, c->member, id, from_ns, c->until_ns);
 }
 
@@ -73,8 +81,7 @@ static bool had_link(const struct change *c, member_id_t id, int64_t age_ns)
     const struct prompt_time *own = prompt_during(c->facts, c->member, from_ns, c->until_ns);
     return own != NULL && other != SIZE_MAX && (own->leader == c->member || own->leader == other) &&
            prompt_during(c->facts, other, from_ns, c->until_ns) != NULL &&
-           boot_ns(c, id, from_ns, true) != INT64_MAX && !c->facts->readdressed &&
-           journal->s->dns.count == 0;
+           boot_ns(c, id, from_ns, true) != INT64_MAX && !may_lack_address(c, id, from_ns);
 }
 
 /* False if the link to the voter cannot be old enough, because one of the two has just started, or

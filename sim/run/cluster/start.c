@@ -97,6 +97,7 @@ static void reset(struct member *m)
             m->spec->name, m->view->id, journal_time(journal, journal_now(journal))};
     }
     m->view->running = true;
+    m->view->moved_to = m->address;
     m->booting = true;
     m->begun = (struct obs_event){0};
     m->started_ns = cluster_now(m->cluster);

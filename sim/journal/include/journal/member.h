@@ -20,6 +20,7 @@ struct member_view {
     uint32_t node;  /* number of the member in trace lines; 0: it can never run */
     member_id_t id; /* the member's ID; 0: not known yet */
     size_t epoch;   /* index in cluster.epochs of the cluster epoch to which the member belongs */
+    const char *moved_to; /* the address at which it listens for members; NULL: its first one */
     bool running;
     /* true if the disk has the data of another cluster's member, whose events are not observed */
     bool foreign;

@@ -31,9 +31,10 @@ struct office {
 struct member_facts {
     ARRAY(struct prompt_time) prompt;
     struct periods paused;
-    struct periods leaving;  /* it ran, and was told to stop or was no member any more */
-    struct periods bad_disk; /* its disk had a fault, or had lost durable data */
-    struct periods stalled;  /* it was paused, its turns were very slow, or its clock jumped */
+    struct periods leaving;      /* it ran, and was told to stop or was no member any more */
+    struct periods bad_disk;     /* its disk had a fault, or had lost durable data */
+    struct periods stalled;      /* it was paused, its turns were very slow, or its clock jumped */
+    struct periods misaddressed; /* the cluster had no URL at which it listened */
     /* Valid after facts_finish. */
     struct periods down; /* includes the times with the process of another cluster */
     struct periods learner;
@@ -73,7 +74,6 @@ struct facts {
     ARRAY(struct office) offices;
     struct periods changes; /* when leaders have applied or refused a membership change */
     struct periods growth;  /* when the log of the leader had grown by a sixteenth */
-    bool readdressed;       /* true if a member was ever given a peer URL other than its own */
     /* Valid after facts_finish. */
     ARRAY(struct raised_alarm) alarms;
     struct periods corrupt; /* the alarm CORRUPT can have been in force; no lease ends then */

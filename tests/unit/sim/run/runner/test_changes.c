@@ -153,6 +153,22 @@ static void test_a_voter_is_not_connected_once_its_absence_was_noticed(void **st
     passed(LAX, "true", DOWN, "member remove ${n2.id}", WRONG);
 }
 
+static void test_a_wrong_address_explains_a_refusal_only_until_it_is_corrected(void **state)
+{
+    (void)state;
+#define UPDATED(at, host) ADDED(at, "member update ${n3.id} --peer-urls=http://" host ":2380")
+#define MOVED             "{at: 2s, stop: n3}, {at: 3s, start: {member: n3, address: 10.0.1.3}},"
+#define ABSENT            ADDED("500ms", LEARNER("n4"))
+    refused(STRICT, ABSENT UPDATED("1s", "10.0.1.3"), ADD("n2"), ERR_ETCD_UNHEALTHY, "");
+    refused(STRICT, ABSENT MOVED, ADD("n2"), ERR_ETCD_UNHEALTHY, "");
+    refused(STRICT, ABSENT UPDATED("1s", "10.0.1.3") MOVED, ADD("n2"), ERR_ETCD_UNHEALTHY, WRONG);
+    refused(STRICT, ABSENT MOVED UPDATED("4s", "10.0.1.3"), ADD("n2"), ERR_ETCD_UNHEALTHY, WRONG);
+    refused(STRICT, ABSENT UPDATED("1s", "10.0.1.3") UPDATED("4s", "10.0.0.3"), ADD("n2"),
+            ERR_ETCD_UNHEALTHY, WRONG);
+    refused(STRICT, ABSENT UPDATED("1s", "10.0.1.3") UPDATED("16s", "10.0.0.3"), ADD("n2"),
+            ERR_ETCD_UNHEALTHY, "");
+}
+
 static void test_the_number_of_learners_is_limited_exactly(void **state)
 {
     (void)state;
@@ -215,6 +231,7 @@ int main(void)
         cmocka_unit_test(test_an_addition_needs_old_links_to_all_voters),
         cmocka_unit_test(test_a_removal_leaves_a_started_and_connected_quorum),
         cmocka_unit_test(test_a_voter_is_not_connected_once_its_absence_was_noticed),
+        cmocka_unit_test(test_a_wrong_address_explains_a_refusal_only_until_it_is_corrected),
         cmocka_unit_test(test_the_number_of_learners_is_limited_exactly),
         cmocka_unit_test(test_a_peer_url_exists_only_if_another_member_has_it),
         cmocka_unit_test(test_the_peer_url_of_a_machine_is_valid),

@@ -129,6 +129,7 @@ void judge_timeline(struct judge *judge)
 void judge_run(struct judge *judge)
 {
     facts_finish(judge->facts);
+    judge_promotions(judge->service);
     call_listed(judge->facts, after_run, sizeof(after_run) / sizeof(after_run[0]));
     rules_end(judge->facts->journal);
 }

@@ -180,3 +180,8 @@ set(SCENARIO tests/broken/scenarios/member-moves.yaml)
 # A member goes on dialling the old address of one that has moved.
 plant(old_address_dialled "answer/member" 1
     peers.c "same_addresses(peer, addresses, count)) {" "(same_addresses(peer, addresses, count) || count == 1)) {")
+set(MODULE server)
+set(SCENARIO tests/broken/scenarios/learner-crashes-before-its-promotion.yaml)
+# The leader promotes a learner automatically although it has no link to it.
+plant(promotes_without_link "config/promotion" 1
+    upkeep/promotion.c "peers_up_since(&server->peers, member->id) >= 0" "server->term > 0")

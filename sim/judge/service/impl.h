@@ -22,6 +22,23 @@ struct accepted {
     bool needs_level; /* it is a transaction, and some initial member has not served yet */
 };
 
+/* Entries that a leader has appended while it had learners. */
+struct proposal {
+    index_t first;
+    index_t last;
+    term_t term;
+    size_t leader;
+    int64_t time_ns;
+    uint64_t behind;     /* the learners that certainly had not caught up */
+    bool after_transfer; /* true if the leader may have tried to hand over in this term */
+};
+
+struct promotion {
+    member_id_t id;
+    size_t member;
+    struct proposal by;
+};
+
 /* What the judges remember of a member. */
 struct judged_member {
     bool unheard; /* true while the member is leader but no quorum can reach it */
@@ -30,13 +47,20 @@ struct judged_member {
     /* since when it is removed and could learn that from the leader; NOT_YET_NS: it is not */
     int64_t removed_ns;
     bool has_campaigned; /* since its process started */
+    /* For promotions.c. */
+    struct oracle_config config; /* the one that it has reported last */
+    term_t applied_term;         /* of the entry that it has applied last */
+    index_t durable;
+    index_t longest; /* the highest last index that its log ever had */
 };
 
 struct service_judges {
     struct journal *journal;
     struct facts *facts;
     struct judged_member notes[SCENARIO_MEMBERS_MAX];
-    ARRAY(struct accepted) accepted; /* in the order of time */
+    ARRAY(struct accepted) accepted;  /* in the order of time */
+    ARRAY(struct proposal) proposals; /* those that may not be applied yet */
+    ARRAY(struct promotion) promotions;
 };
 
 /* leader_deadline.c */
@@ -50,6 +74,10 @@ void deadline_observed(struct service_judges *judges, const struct member_view *
 /* stable_leader.c */
 void stable_leader_observed(struct service_judges *judges, const struct member_view *m,
                             const struct obs_event *e);
+
+/* promotions.c */
+void promotions_observed(struct service_judges *judges, const struct member_view *m,
+                         const struct obs_event *e);
 
 /* connections.c */
 /* True if the run shows why a call of `load` has lost its connection; with `stops`, why its member

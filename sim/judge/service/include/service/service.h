@@ -23,6 +23,10 @@ void step_down_update(struct service_judges *judges);
 void step_down_end(struct service_judges *judges, const struct member_view *m);
 void judge_step_downs(struct service_judges *judges);
 
+/* promotions.c */
+/* To be called after facts_finish. */
+void judge_promotions(const struct service_judges *judges);
+
 /* exits.c */
 void judge_exit(struct journal *journal, const struct member_view *m, bool expected);
 

@@ -1,0 +1,154 @@
+/* Judges the promotions that no client has asked for. A leader promotes a learner by itself only if
+ * that runs and has caught up; otherwise the new voter may cost the quorum. */
+#include "impl.h"
+#include "pb/rpc.pb-c.h"
+
+/* Returns the learners that cannot have nine tenths of the leader's durable log. */
+static uint64_t find_behind(const struct service_judges *judges, const struct member_view *leader)
+{
+    index_t durable = judges->notes[leader->index].durable;
+    uint64_t set = 0;
+    for (size_t i = 0; i < leader->config.learner_count; i++) {
+        size_t k = journal_find_member(judges->journal, leader->config.learners[i]);
+        bool behind = k != SIZE_MAX && judges->notes[k].longest + durable / 10 < durable;
+        set |= behind ? bit(k) : 0;
+    }
+    return set;
+}
+
+static void note_proposal(struct service_judges *judges, const struct member_view *m,
+                          const struct obs_event *e)
+{
+    const struct member_facts *known = &judges->facts->members[m->index];
+    size_t done = 0;
+    while (done < judges->proposals.count && judges->proposals.items[done].last <= m->applied) {
+        done++;
+    }
+    if (2 * done > judges->proposals.count) {
+        judges->proposals.count -= done;
+        memmove(judges->proposals.items, judges->proposals.items + done,
+                judges->proposals.count * sizeof(struct proposal));
+    }
+    *PUSH(judges->journal, judges->proposals) = (struct proposal){
+        .first = e->append.first,
+        .last = m->last,
+        .term = m->term,
+        .leader = m->index,
+        .time_ns = journal_now(judges->journal),
+        .behind = find_behind(judges, m),
+        .after_transfer = known->transfer_term == m->term || known->had_disk_fault};
+}
+
+/* Notes a promotion when the first member applies it. */
+static void note_config(struct service_judges *judges, const struct member_view *m,
+                        const struct obs_event *e)
+{
+    const struct judged_member *note = &judges->notes[m->index];
+    for (size_t n = judges->proposals.count; n-- > 0 && !e->config.restored;) {
+        const struct proposal *p = &judges->proposals.items[n];
+        if (p->first > e->config.index || p->last < e->config.index ||
+            p->term != note->applied_term) {
+            continue;
+        }
+        for (size_t i = 0; i < note->config.learner_count; i++) {
+            member_id_t id = note->config.learners[i];
+            size_t count = judges->promotions.count;
+            size_t k = journal_find_member(judges->journal, id);
+            if (config_votes(&m->config, id) && k != SIZE_MAX &&
+                (count == 0 || judges->promotions.items[count - 1].id != id)) {
+                *PUSH(judges->journal, judges->promotions) = (struct promotion){id, k, *p};
+            }
+        }
+    }
+}
+
+void promotions_observed(struct service_judges *judges, const struct member_view *m,
+                         const struct obs_event *e)
+{
+    struct judged_member *note = &judges->notes[m->index];
+    note->longest = m->last > note->longest ? m->last : note->longest;
+    if (e->kind == OBS_BOOT) {
+        note->durable = 0;
+    } else if (e->kind == OBS_PERSISTED) {
+        note->durable = e->persisted.index;
+    } else if (e->kind == OBS_TRUNCATE && note->durable > m->last) {
+        note->durable = m->last;
+    } else if (e->kind == OBS_APPLY) {
+        note->applied_term = e->apply.term;
+    } else if (e->kind == OBS_APPEND && e->append.by_leader && m->config.learner_count > 0) {
+        note_proposal(judges, m, e);
+    } else if (e->kind == OBS_CONFIG) {
+        note_config(judges, m, e);
+        note->config = m->config;
+    }
+}
+
+/* True if a call of MemberPromote can have caused the promotion. */
+static bool was_asked_for(struct journal *journal, const struct promotion *promotion)
+{
+    struct buf scratch = {.mem = journal->mem};
+    bool asked = has_other_clients(journal);
+    for (size_t i = 0; i < journal->calls.calls.count && !asked; i++) {
+        const struct call *call = &journal->calls.calls.items[i];
+        if (call->method != METHOD_MEMBER_PROMOTE || call->sent_ns > promotion->by.time_ns ||
+            (call->end == CALL_END_ERROR && call->end_ns < promotion->by.time_ns &&
+             load_outcome_of(call_bytes_read(call->answer, &scratch)) == LOAD_REFUSED)) {
+            continue;
+        }
+        Etcdserverpb__MemberPromoteRequest *request = call_request(call, journal->mem);
+        asked = request->id == promotion->id;
+        pb_free(journal->mem, &request->base);
+    }
+    buf_fini(&scratch);
+    return asked;
+}
+
+/* A leader proposes in the turn in which it decides. While it hands over, the proposal waits for up
+ * to the request timeout, and may go to the next leader. */
+static bool may_have_waited(const struct facts *facts, const struct proposal *by)
+{
+    int64_t from_ns = by->time_ns - limits_with_drift_ns(facts->limits.request_timeout_ns) -
+                      facts_lag_ns(facts, by->time_ns);
+    bool waited = by->after_transfer;
+    for (size_t i = 0; i < facts->offices.count; i++) {
+        const struct office *office = &facts->offices.items[i];
+        waited = waited || (office->term == by->term && office->from_ns >= from_ns);
+    }
+    return waited;
+}
+
+static const char *mistake_of(const struct facts *facts, const struct promotion *promotion)
+{
+    const struct proposal *by = &promotion->by;
+    if (facts_link_since_ns(facts, by->leader, promotion->member, by->time_ns) > by->time_ns) {
+        return "had no link to it";
+    }
+    return (by->behind & bit(promotion->member)) != 0 ? "had a much longer log" : NULL;
+}
+
+void judge_promotions(const struct service_judges *judges)
+{
+    struct journal *journal = judges->journal;
+    for (size_t i = 0; i < judges->promotions.count && journal->failures.count == 0; i++) {
+        const struct promotion *promotion = &judges->promotions.items[i];
+        if (was_asked_for(journal, promotion)) {
+            continue;
+        }
+        const char *mistake = mistake_of(judges->facts, promotion);
+        if (mistake == NULL) {
+            rule_held(journal, RULE_PROMOTION);
+            continue;
+        }
+        if (may_have_waited(judges->facts, &promotion->by)) {
+            rule_excused(journal, RULE_PROMOTION, EXCUSE_EARLIER_DECISION);
+            continue;
+        }
+        struct buf text = {.mem = journal->mem};
+        buf_printf(&text, "%s promoted %s by itself at ",
+                   journal->members[promotion->by.leader].spec->name,
+                   journal->members[promotion->member].spec->name);
+        format_time(journal, promotion->by.time_ns, &text);
+        buf_printf(&text, ", although it %s", mistake);
+        rule_broken(journal, RULE_PROMOTION, (struct breach){.details = buf_cstr(&text)});
+    }
+}

@@ -185,3 +185,9 @@ set(SCENARIO tests/broken/scenarios/learner-crashes-before-its-promotion.yaml)
 # The leader promotes a learner automatically although it has no link to it.
 plant(promotes_without_link "config/promotion" 1
     upkeep/promotion.c "peers_up_since(&server->peers, member->id) >= 0" "server->term > 0")
+set(MODULE server)
+set(SCENARIO tests/broken/scenarios/voter-returns-with-an-empty-disk.yaml)
+# All logs have the same ID, and their starts are not compared, so nobody notices an emptied disk.
+plant(emptied_disk_accepted "config/emptied-disk" 1
+    boot/boot.c "    server->instance = boot->instance;" "    server->instance = 1;"
+    boot/boot.c "{server->instance, server->boot, rng_u64(&processes)}" "{server->instance, 1, 0 * rng_u64(&processes)}")

@@ -39,6 +39,18 @@ struct promotion {
     struct proposal by;
 };
 
+/* What a member has had on its disk. */
+struct data_dir {
+    uint64_t boot; /* number of its last start */
+    size_t epoch;
+    index_t applied; /* the last entry that it has applied with its present log */
+    /* The entry by which it has first published itself with this ID, and its epoch. */
+    member_id_t id;
+    index_t published;
+    size_t published_in;
+    uint64_t witnesses; /* the members that had that entry when it started with a new log */
+};
+
 /* What the judges remember of a member. */
 struct judged_member {
     bool unheard; /* true while the member is leader but no quorum can reach it */
@@ -47,6 +59,7 @@ struct judged_member {
     /* since when it is removed and could learn that from the leader; NOT_YET_NS: it is not */
     int64_t removed_ns;
     bool has_campaigned; /* since its process started */
+    struct data_dir dir;
     /* For promotions.c. */
     struct oracle_config config; /* the one that it has reported last */
     term_t applied_term;         /* of the entry that it has applied last */
@@ -78,6 +91,10 @@ void stable_leader_observed(struct service_judges *judges, const struct member_v
 /* promotions.c */
 void promotions_observed(struct service_judges *judges, const struct member_view *m,
                          const struct obs_event *e);
+
+/* data_dirs.c */
+void data_dirs_observed(struct service_judges *judges, const struct member_view *m,
+                        const struct obs_event *e);
 
 /* connections.c */
 /* True if the run shows why a call of `load` has lost its connection; with `stops`, why its member

@@ -17,6 +17,7 @@ void service_observed(struct service_judges *judges, const struct member_view *m
 {
     stable_leader_observed(judges, m, e);
     deadline_observed(judges, m, e);
+    data_dirs_observed(judges, m, e);
     promotions_observed(judges, m, e);
 }
 

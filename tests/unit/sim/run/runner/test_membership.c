@@ -68,11 +68,45 @@ static void test_a_learner_is_promoted_automatically_only_with_most_of_the_log(v
            "had a much longer log");
 }
 
+static void (*observe)(struct observer *observer, const struct obs_event *event);
+static struct run *observed_run;
+
+/* Shows the judges, but not Raft's rules, a first start with an empty log after the real one. */
+static void observe_as_emptied(struct observer *observer, const struct obs_event *e)
+{
+    observe(observer, e);
+    if (e->kind == OBS_BOOT) {
+        const struct obs_event first = {.kind = OBS_BOOT, .member = e->member, .boot.boot = 1};
+        judge_observed(observed_run->judge, &observed_run->journal->members[2], &first);
+    }
+}
+
+static void empty_disk(struct engine_event *event)
+{
+    observed_run = run_of(event);
+    struct observer *observer_of_n3 = &observed_run->timeline->members[2].observer;
+    observe = observer_of_n3->event;
+    observer_of_n3->event = observe_as_emptied;
+}
+
+static void test_a_member_with_an_emptied_disk_does_not_serve_again(void **state)
+{
+    (void)state;
+#define THREE "members: [n1, n2, n3]\nleader: n1\n"
+    expect(THREE "timeline: [{at: 1s, crash: n3, for: 1s}]\n", SEC_NS, empty_disk,
+           "config/emptied-disk", "n3 has started with a new log and serves clients");
+    BROKEN(RULE_EMPTIED_DISK);
+    expect(THREE "timeline: [{at: 1s, crash: n3}, {at: 2s, start: {member: n3, dir: empty}, "
+                 "expect: {exit: 1, within: 5s}}]\n",
+           0, NULL, "", "the log of this member is gone");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_a_learner_is_promoted_automatically_only_while_it_has_a_link),
         cmocka_unit_test(test_a_learner_is_promoted_automatically_only_with_most_of_the_log),
+        cmocka_unit_test(test_a_member_with_an_emptied_disk_does_not_serve_again),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,0 +1,70 @@
+/* Judges what becomes of a member whose data directory the operator has changed. */
+#include "impl.h"
+
+/* Emptied disks ---------------------------------------------------------------------------------*/
+
+/* The member may no longer have what it has applied. */
+static void forget(struct service_judges *judges, size_t member)
+{
+    judges->notes[member].dir.applied = 0;
+    for (size_t i = 0; i < judges->journal->member_count; i++) {
+        judges->notes[i].dir.witnesses &= ~bit(member);
+    }
+}
+
+static void note_boot(struct service_judges *judges, const struct member_view *m,
+                      const struct obs_event *e)
+{
+    struct data_dir *dir = &judges->notes[m->index].dir;
+    bool is_other_log = e->boot.boot <= dir->boot || m->wiped;
+    if (is_other_log || m->on_damaged_disk || m->epoch != dir->epoch) {
+        forget(judges, m->index);
+    }
+    if (m->id != dir->id || e->boot.last >= dir->published) {
+        dir->witnesses = 0;
+    } else if (e->boot.boot == 1) {
+        for (size_t i = 0; i < judges->journal->member_count; i++) {
+            const struct data_dir *other = &judges->notes[i].dir;
+            bool knows = other->epoch == dir->published_in && other->applied >= dir->published;
+            dir->witnesses |= knows ? bit(i) : 0;
+        }
+    }
+    dir->boot = e->boot.boot;
+    dir->epoch = m->epoch;
+}
+
+static void judge_publication(struct service_judges *judges, const struct member_view *m)
+{
+    struct journal *journal = judges->journal;
+    struct data_dir *dir = &judges->notes[m->index].dir;
+    size_t leader = journal_find_member(journal, m->leader);
+    if (leader != SIZE_MAX && (dir->witnesses & bit(leader)) != 0 &&
+        !journal->members[leader].copied) {
+        const char *details = journal_text(
+            journal,
+            "%s has started with a new log and serves clients, although its leader %s has "
+            "entry %llu, by which it joined with an earlier log",
+            m->spec->name, journal->members[leader].spec->name, (unsigned long long)dir->published);
+        rule_broken(journal, RULE_EMPTIED_DISK, (struct breach){.details = details});
+    } else if (m->id != dir->id || m->epoch != dir->published_in || dir->witnesses != 0) {
+        dir->id = m->id;
+        dir->published = m->applied + 1; /* a member reports it before it applies the entry */
+        dir->published_in = m->epoch;
+    }
+    dir->witnesses = 0;
+}
+
+void data_dirs_observed(struct service_judges *judges, const struct member_view *m,
+                        const struct obs_event *e)
+{
+    struct data_dir *dir = &judges->notes[m->index].dir;
+    if (e->kind == OBS_APPLY && m->applied > dir->applied && !m->on_damaged_disk) {
+        dir->applied = m->applied;
+    } else if (e->kind == OBS_BOOT) {
+        note_boot(judges, m, e);
+    } else if (e->kind == OBS_PUBLISHED) {
+        judge_publication(judges, m);
+    } else if (e->kind == OBS_EXIT && dir->witnesses != 0) {
+        rule_held(judges->journal, RULE_EMPTIED_DISK);
+    }
+}

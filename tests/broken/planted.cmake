@@ -191,3 +191,8 @@ set(SCENARIO tests/broken/scenarios/voter-returns-with-an-empty-disk.yaml)
 plant(emptied_disk_accepted "config/emptied-disk" 1
     boot/boot.c "    server->instance = boot->instance;" "    server->instance = 1;"
     boot/boot.c "{server->instance, server->boot, rng_u64(&processes)}" "{server->instance, 1, 0 * rng_u64(&processes)}")
+set(MODULE server)
+set(SCENARIO tests/broken/scenarios/survivor-is-forced.yaml)
+# --force-new-cluster removes only the voters.
+plant(forced_keeps_learner "config/forced-alone" 1
+    boot/force.c "        if (id == server->id) {" "        if (id == server->id || f->members.members[i]->is_learner) {")

@@ -1,7 +1,6 @@
-/* Judges what becomes of a member whose data directory the operator has changed. */
+/* Judges what becomes of a member whose data directory the operator has emptied, or forced to
+ * begin a new cluster. */
 #include "impl.h"
-
-/* Emptied disks ---------------------------------------------------------------------------------*/
 
 /* The member may no longer have what it has applied. */
 static void forget(struct service_judges *judges, size_t member)
@@ -29,6 +28,9 @@ static void note_boot(struct service_judges *judges, const struct member_view *m
             dir->witnesses |= knows ? bit(i) : 0;
         }
     }
+    /* The flag means nothing for a log in which no entry is known to be committed. */
+    dir->must_be_alone = m->forced && e->boot.commit > 0 && (dir->applied > 0 || dir->begins_epoch);
+    dir->begins_epoch = false;
     dir->boot = e->boot.boot;
     dir->epoch = m->epoch;
 }
@@ -60,11 +62,35 @@ void data_dirs_observed(struct service_judges *judges, const struct member_view 
     struct data_dir *dir = &judges->notes[m->index].dir;
     if (e->kind == OBS_APPLY && m->applied > dir->applied && !m->on_damaged_disk) {
         dir->applied = m->applied;
+    } else if (e->kind == OBS_EPOCH) {
+        dir->begins_epoch = true;
     } else if (e->kind == OBS_BOOT) {
         note_boot(judges, m, e);
     } else if (e->kind == OBS_PUBLISHED) {
         judge_publication(judges, m);
     } else if (e->kind == OBS_EXIT && dir->witnesses != 0) {
         rule_held(judges->journal, RULE_EMPTIED_DISK);
+    }
+}
+
+void data_dirs_update(struct service_judges *judges)
+{
+    struct journal *journal = judges->journal;
+    for (size_t i = 0; i < journal->member_count; i++) {
+        const struct member_view *m = &journal->members[i];
+        struct data_dir *dir = &judges->notes[i].dir;
+        if (!dir->must_be_alone || m->replaying) {
+            continue;
+        }
+        dir->must_be_alone = false;
+        if (m->config.voter_count == 1 && m->config.learner_count == 0 &&
+            config_votes(&m->config, m->id)) {
+            rule_held(journal, RULE_FORCED_ALONE);
+            continue;
+        }
+        const char *details =
+            journal_text(journal, "%s has applied its log, and has %zu voters and %zu learners",
+                         m->spec->name, m->config.voter_count, m->config.learner_count);
+        rule_broken(journal, RULE_FORCED_ALONE, (struct breach){.details = details});
     }
 }

@@ -49,6 +49,8 @@ struct data_dir {
     index_t published;
     size_t published_in;
     uint64_t witnesses; /* the members that had that entry when it started with a new log */
+    bool begins_epoch;  /* true if the log with which it is starting does */
+    bool must_be_alone; /* once it has applied that log */
 };
 
 /* What the judges remember of a member. */
@@ -93,6 +95,7 @@ void promotions_observed(struct service_judges *judges, const struct member_view
                          const struct obs_event *e);
 
 /* data_dirs.c */
+void data_dirs_update(struct service_judges *judges);
 void data_dirs_observed(struct service_judges *judges, const struct member_view *m,
                         const struct obs_event *e);
 

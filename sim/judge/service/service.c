@@ -30,5 +30,6 @@ void service_after_look(struct service_judges *judges)
 {
     elections_update(judges->facts);
     removed_update(judges);
+    data_dirs_update(judges);
     deadline_update(judges);
 }

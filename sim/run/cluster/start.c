@@ -210,6 +210,7 @@ bool member_start(struct member *m, const struct flag_list *own)
             vars[var_count++] = m->settings[i];
         }
     }
+    m->view->forced = strcmp(setting_of(m, &c, "force-new-cluster", "", "false"), "true") == 0;
     machine_power(m->host, true);
     member_note_disk(m);
     m->disk_failed = machine_disk_totals(m->host).failures;

@@ -101,12 +101,31 @@ static void test_a_member_with_an_emptied_disk_does_not_serve_again(void **state
            0, NULL, "", "the log of this member is gone");
 }
 
+/* The process that has just started seems to have the flag. */
+static void force(struct engine_event *event)
+{
+    run_of(event)->journal->members[0].forced = true;
+}
+
+static void test_a_forced_cluster_has_one_member(void **state)
+{
+    (void)state;
+#define SURVIVOR(flags) \
+    THREE "timeline: [{at: 1s, crash: all}, {at: 2s, start: {member: n1, flags: {" flags "}}}]\n"
+    expect(SURVIVOR("force-new-cluster: true"), 0, NULL, "", "begins a new cluster epoch");
+    expect(SURVIVOR("force-new-cluster: false"), 2 * SEC_NS + 1, force, "config/forced-alone",
+           "has 3 voters and 0 learners");
+    BROKEN(RULE_FORCED_ALONE);
+    expect(THREE "flags: {force-new-cluster: true}\n", 0, NULL, "", "");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_a_learner_is_promoted_automatically_only_while_it_has_a_link),
         cmocka_unit_test(test_a_learner_is_promoted_automatically_only_with_most_of_the_log),
         cmocka_unit_test(test_a_member_with_an_emptied_disk_does_not_serve_again),
+        cmocka_unit_test(test_a_forced_cluster_has_one_member),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

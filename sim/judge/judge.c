@@ -52,6 +52,7 @@ static const struct listed after_run[] = {
     {judge_strict_check, UNLESS_FAILED, RULE_STRICT_CHECK},
     {judge_unanswered, UNLESS_FAILED, RULE_CALL_PROMPT},
     {judge_split_brain, UNLESS_FAILED, RULE_ONE_CLUSTER},
+    {judge_reconnects, UNLESS_FAILED, RULE_RECONNECTS},
     {judge_missed_faults, ALWAYS, RULE_STEP},
     {judge_vacuous, UNLESS_FAILED, RULE_SOME_SUCCESS},
     {judge_untested, UNLESS_FAILED, RULE_EXPECT_TESTED},

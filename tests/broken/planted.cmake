@@ -196,3 +196,8 @@ set(SCENARIO tests/broken/scenarios/survivor-is-forced.yaml)
 # --force-new-cluster removes only the voters.
 plant(forced_keeps_learner "config/forced-alone" 1
     boot/force.c "        if (id == server->id) {" "        if (id == server->id || f->members.members[i]->is_learner) {")
+set(MODULE client)
+set(SCENARIO tests/broken/scenarios/client-outlives-a-restart.yaml)
+# After two failed attempts, a client waits for the longest back-off.
+plant(longest_backoff_at_once "client/reconnects" 1
+    policy.c "failures == 0 ? wait : jitter(wait, 5, rng)" "failures == 0 ? wait : jitter(POLICY_BACKOFF_MAX_NS, 5, rng)")

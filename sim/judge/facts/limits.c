@@ -30,6 +30,11 @@ struct limits limits_of(const struct oracle_timeouts *t)
         .retransmit_ns = SEC_NS,
         .client_ping_ns = 6 * SEC_NS,
 
+        .backoff_first_ns = 1200 * MS_NS,
+        .backoff_most_ns = 144 * SEC_NS,
+        .connect_timeout_ns = 20 * SEC_NS,
+        .unhealthy_ns = 3 * SEC_NS,
+
         .release_ns = election_ns * 4 / 3,
         .steady_ns = 2 * election_ns,
         /* A leader checks once in each election timeout, so it may take two of them. */

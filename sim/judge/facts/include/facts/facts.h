@@ -30,6 +30,7 @@ struct office {
 
 struct member_facts {
     ARRAY(struct prompt_time) prompt;
+    struct periods closed; /* it served no clients */
     struct periods paused;
     struct periods leaving;      /* it ran, and was told to stop or was no member any more */
     struct periods bad_disk;     /* its disk had a fault, or had lost durable data */

@@ -29,6 +29,12 @@ struct limits {
     int64_t retransmit_ns;  /* after a fault, the connections of clients have sent all again */
     int64_t client_ping_ns; /* a client of `load` closes a connection whose ping has no answer */
 
+    /* The client library (core/client/policy.h) */
+    int64_t backoff_first_ns; /* the wait after the first failed attempts to connect */
+    int64_t backoff_most_ns;
+    int64_t connect_timeout_ns;
+    int64_t unhealthy_ns; /* the balancer `single` avoids an endpoint at which a call has failed */
+
     /* Leaders */
     int64_t release_ns;   /* after a pause or a fault of a disk, broken links are noticed, and a
                              transfer that the leader has begun because of its disk has ended */

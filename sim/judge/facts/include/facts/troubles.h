@@ -56,6 +56,11 @@ bool facts_tell_quorum(const struct facts *facts, int64_t time_ns, struct buf *o
 int64_t facts_link_since_ns(const struct facts *facts, size_t member, size_t other,
                             int64_t time_ns);
 
+/* dials.c; not for members that are polled */
+/* Returns the times of the timeline in which the member accepts clients, and has done so for longer
+ * than any of them waits between two attempts. They live as long as the run. */
+struct periods facts_connected(const struct facts *facts, size_t member);
+
 /* calm.c */
 /* Returns the times of the timeline in which the cluster had one leader, and no member or client a
  * fault. Then no member lags. They live as long as the run. */

@@ -35,6 +35,7 @@ void judge_admission(const struct facts *facts);
 void judge_broken_calls(const struct facts *facts);
 void judge_member_answers(const struct facts *facts);
 void judge_predictions(const struct facts *facts);
+void judge_reconnects(const struct facts *facts);
 void judge_refusals(const struct facts *facts);
 void judge_stable_leaders(const struct facts *facts);
 void judge_strict_check(const struct facts *facts);

@@ -201,3 +201,8 @@ set(SCENARIO tests/broken/scenarios/client-outlives-a-restart.yaml)
 # After two failed attempts, a client waits for the longest back-off.
 plant(longest_backoff_at_once "client/reconnects" 1
     policy.c "failures == 0 ? wait : jitter(wait, 5, rng)" "failures == 0 ? wait : jitter(POLICY_BACKOFF_MAX_NS, 5, rng)")
+set(MODULE raft)
+set(SCENARIO tests/broken/scenarios/short-cut-with-short-timeouts.yaml)
+# A leader checks its quorum once in a second, whatever its election timeout is.
+plant(quorum_checked_each_second "election/check-quorum" 1
+    tick.c "r->quorum_due_ns = r->now_ns + r->config.election_ns;" "r->quorum_due_ns = r->now_ns + 1000000000;")

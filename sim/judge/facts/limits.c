@@ -37,8 +37,9 @@ struct limits limits_of(const struct oracle_timeouts *t)
 
         .release_ns = election_ns * 4 / 3,
         .steady_ns = 2 * election_ns,
-        /* A leader checks once in each election timeout, so it may take two of them. */
-        .step_down_ns = 3 * election_ns + SEC_NS + t->round_trip_ns,
+        /* A leader checks once in each election timeout, so it may take two of them. A new
+         * voter counts as heard until the next check. */
+        .step_down_ns = 3 * election_ns + write_ns,
         .hand_over_ns = election_ns / 2,
         .transfer_ns = election_ns,
         /* The leader waits for three election timeouts, and then decides at its next tick. */

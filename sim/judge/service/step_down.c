@@ -1,19 +1,9 @@
 /* Checks that a leader steps down when it receives nothing from a quorum (thesis 6.2, check-quorum;
- * always on). This needs the true state of the links, which sim/judge/raft does not have. A leader
- * checks once in each election timeout, so it may take two of them to step down. The limit adds a
- * third one, a second and a round trip, for messages in flight. Faults of links, clocks and
- * processors can need more time, so a leader that met one is not judged. */
+ * always on). This needs the true state of the links, which sim/judge/raft does not have. */
 #include "impl.h"
 
-#include "base/duration.h"
-
-/* True if messages may have arrived late, or the leader may have been slow, since this time. */
-static bool met_slowness(const struct facts *facts, int64_t from_ns)
-{
-    int64_t now_ns = journal_now(facts->journal);
-    return facts_meet(facts, DELAYS_MESSAGES, from_ns - facts_lag_ns(facts, now_ns), now_ns) ||
-           facts_meet(facts, SHIFTS_CLOCK | SLOWS_MEMBER, from_ns, now_ns);
-}
+/* Two checks of the quorum, and the turns in which a message is sent and read, may each be late. */
+#define LATE_STAGES 4
 
 static bool may_hear(const struct service_judges *judges, size_t leader, size_t k)
 {
@@ -50,7 +40,10 @@ void step_down_end(struct service_judges *judges, const struct member_view *m)
         }
         return;
     }
-    if (met_slowness(judges->facts, note->unheard_ns)) {
+    int64_t late_ns = facts_backlog_ns(judges->facts, note->unheard_ns,
+                                       journal_now(judges->journal), LATE_STAGES);
+    if (journal_now(judges->journal) - note->unheard_ns - late_ns <=
+        judges->facts->limits.step_down_ns) {
         rule_excused(judges->journal, RULE_CHECK_QUORUM, EXCUSE_SLOW_LEADER);
         return;
     }

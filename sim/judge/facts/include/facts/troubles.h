@@ -14,6 +14,9 @@ bool facts_hit(const struct facts *facts, size_t member, unsigned effects, int64
 bool facts_had(const struct facts *facts, unsigned effects, int64_t time_ns);
 /* Returns for how long after its end a fault that has begun by this time can delay messages. */
 int64_t facts_lag_ns(const struct facts *facts, int64_t time_ns);
+/* Returns how much longer the faults between these times can make something take that has so many
+ * stages, each of which waits for a message or a turn. */
+int64_t facts_backlog_ns(const struct facts *facts, int64_t from_ns, int64_t to_ns, int stages);
 /* True if a fault may have delayed the bytes between a client and the member in this time. */
 bool facts_client_fault(const struct facts *facts, size_t member, int64_t from_ns, int64_t to_ns);
 /* Returns the sum of the forward jumps of a member's clock that were shorter than `below_ns`. */

@@ -76,7 +76,7 @@ static void test_an_election_must_end_by_its_limit_without_any_client(void **sta
     BROKEN(RULE_ELECTION_ENDS);
 }
 
-static void test_a_leader_without_a_quorum_is_excused_only_by_faults_of_that_time(void **state)
+static void test_a_leader_without_a_quorum_is_excused_only_by_the_delays_of_that_time(void **state)
 {
     (void)state;
 #define CUT_OFF(fault)                                                                             \
@@ -86,7 +86,11 @@ static void test_a_leader_without_a_quorum_is_excused_only_by_faults_of_that_tim
            "election/check-quorum", "n1 leads");
     BROKEN(RULE_CHECK_QUORUM);
     BEYOND(EXCUSE_SLOW_LEADER);
-    expect(CUT_OFF("{at: 0s, link: n2 -> n1, delay: 100ms, for: 1950ms}"), bit(0), "",
+    expect(CUT_OFF("{at: 0s, link: n2 -> n1, delay: 600ms, for: 1950ms}"), bit(0),
+           "election/check-quorum", "n1 leads");
+    expect(CUT_OFF("{at: 0s, clock: {member: n1, offset: 1m}}"), bit(0), "election/check-quorum",
+           "n1 leads");
+    expect(CUT_OFF("{at: 0s, link: n2 -> n1, delay: 800ms, for: 1950ms}"), bit(0), "",
            "caveat     a slow leader");
     EXCUSED(EXCUSE_SLOW_LEADER);
     expect(CUT_OFF("{at: 3s, cpu: {member: n1, slow: 1s}}"), bit(0), "",
@@ -127,7 +131,7 @@ int main(void)
         cmocka_unit_test(test_faults_that_hit_no_member_are_named),
         cmocka_unit_test(test_a_settle_phase_that_demands_nothing_is_named),
         cmocka_unit_test(test_an_election_must_end_by_its_limit_without_any_client),
-        cmocka_unit_test(test_a_leader_without_a_quorum_is_excused_only_by_faults_of_that_time),
+        cmocka_unit_test(test_a_leader_without_a_quorum_is_excused_only_by_the_delays_of_that_time),
         cmocka_unit_test(test_a_removed_member_must_end_once_it_reaches_the_leader),
         cmocka_unit_test(test_a_transfer_must_succeed_only_if_its_target_has_no_fault),
     };

@@ -6,6 +6,7 @@ about: |
 members: [n1, n2, n3]
 leader: n1
 timeline:
+  - {at: 0s, ctl: put a 1}
   - {at: 1s, crash: n3}
   - {at: 2s, ctl: "member remove ${n2.id}", via: n1}
 until: 5s

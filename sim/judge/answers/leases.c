@@ -261,14 +261,25 @@ static const struct grant *last_grant(const struct lease *lease, struct span spa
     return NULL;
 }
 
+/* True if each life of the lease that can overlap the span is late. */
+static bool all_are_late(const struct audit *a, const struct lease *lease, struct span span)
+{
+    for (size_t i = 0; i < lease->grants.count; i++) {
+        const struct grant *grant = &lease->grants.items[i];
+        if (overlaps(grant, span, span) && !is_late(a, lease, grant, time_of(a, span.from))) {
+            return false;
+        }
+    }
+    return true;
+}
+
 void lease_exists(struct audit *a, const struct exchange *x, int64_t id, struct span span)
 {
     const struct lease *lease = lease_of(a, id);
     const struct grant *grant = last_grant(lease, span);
     if (lease_may_exist(a, id, span)) {
         audit_held(a, RULE_LEASE_ENDED);
-        a->verdict->late_lease |=
-            grant != NULL && !a->other_writers && is_late(a, lease, grant, time_of(a, span.from));
+        a->verdict->late_lease |= !a->other_writers && all_are_late(a, lease, span);
         return;
     }
     unsigned long long hex = (unsigned long long)id;

@@ -18,12 +18,26 @@ static struct office *office_of(const struct facts *facts, size_t member)
     return number != 0 ? &facts->offices.items[number - 1] : NULL;
 }
 
+static void end_office(struct facts *facts, struct office *office)
+{
+    office->to_ns = journal_now(facts->journal);
+    facts->following->offices[office->member] = 0;
+}
+
+/* An office also ends when a later term has a leader, although a paused member does not know that.
+ */
 static void look_at_office(struct facts *facts, const struct member_view *m)
 {
-    struct office *office = office_of(facts, m->index);
-    if (office != NULL && (!m->running || m->role != OBS_LEADER || m->term != office->term)) {
-        office->to_ns = journal_now(facts->journal);
-        facts->following->offices[m->index] = 0;
+    struct office *own = office_of(facts, m->index);
+    bool leads = m->running && m->role == OBS_LEADER;
+    if (own != NULL && (!leads || m->term != own->term)) {
+        end_office(facts, own);
+    }
+    for (size_t i = 0; i < facts->journal->member_count && leads; i++) {
+        struct office *other = office_of(facts, i);
+        if (other != NULL && other->epoch == m->epoch && other->term < m->term) {
+            end_office(facts, other);
+        }
     }
 }
 

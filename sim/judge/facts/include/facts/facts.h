@@ -19,7 +19,8 @@ struct prompt_time {
     int64_t delay_ns; /* time limit for a write */
 };
 
-/* A time in which a member led, from the first entry of its term that it has applied. */
+/* A time in which a member led, from the first entry of its term that it has applied until the
+ * next election. */
 struct office {
     int64_t from_ns;
     int64_t to_ns; /* NOT_YET_NS: it has not ended */

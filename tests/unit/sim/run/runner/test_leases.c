@@ -159,6 +159,8 @@ static void test_a_new_leader_has_the_time_to_live_and_an_election_timeout(void 
 #define TWICE "{at: 1s, transfer: n2}, {at: 2s, transfer: n1},"
     assert_int_equal(lateness(TWICE, "7s"), IN_TIME);
     assert_int_equal(lateness(TWICE, "7500ms"), OVERDUE);
+#define REPLACED "{at: 1s, pause: n1, for: 4s}, {at: 5100ms, transfer: n1},"
+    assert_int_equal(lateness(REPLACED, "9s"), IN_TIME);
 }
 
 static void test_a_slow_leader_lengthens_a_lease_by_the_time_of_its_fault(void **state)

@@ -74,7 +74,19 @@ static void test_a_lease_may_end_early_after_several_short_jumps_of_a_clock(void
           true);
     go(&f);
     assert_int_equal(run_summary(f.run).verdict, VERDICT_PASS);
-    assert_true(ended_lease(f.run)->mod < ended_lease(f.run)->create);
+    int64_t gone_ns = ended_lease(f.run)->return_ns;
+    int64_t expires_ns = 0;
+    int64_t ttl_ns = 0;
+    for (const struct call *call = f.run->journal->calls.calls.items; call->sent_ns < gone_ns;
+         call++) {
+        if (call->method == METHOD_LEASE_GRANT) {
+            Etcdserverpb__LeaseGrantResponse *granted = call_response(call, f.run->journal->mem);
+            ttl_ns = granted->ttl * SEC_NS;
+        }
+        bool renews = call->method == METHOD_LEASE_GRANT || call->method == METHOD_LEASE_KEEP_ALIVE;
+        expires_ns = renews ? call->sent_ns + ttl_ns : expires_ns;
+    }
+    assert_true(gone_ns < expires_ns);
     teardown(&f);
 }
 

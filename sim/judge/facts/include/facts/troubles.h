@@ -39,7 +39,7 @@ struct moment {
 struct moment facts_at(const struct facts *facts, int64_t time_ns);
 /* Returns the ID that a member had at this time; 0: it is not known. */
 member_id_t facts_id_at(const struct facts *facts, size_t member, int64_t time_ns);
-/* True if the member served clients all this time, and no processor was slow. */
+/* True if the member served clients all this time, and its processor was not slow. */
 bool facts_unhindered(const struct facts *facts, size_t member, int64_t from_ns, int64_t to_ns);
 /* True if all members of the cluster served clients in the quorum of *must* all this time. */
 bool facts_all_present(const struct facts *facts, int64_t from_ns, int64_t to_ns);

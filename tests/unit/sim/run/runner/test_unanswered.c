@@ -151,6 +151,9 @@ static void test_a_member_without_a_quorum_answers_from_its_own_state_at_once(vo
     expect(ALONE, "get a --consistency=s", WAITS(RANGE, 400), "");
     expect(ALONE, "member list", WAITS(MEMBER_LIST, 700), WRONG);
     expect(ALONE, "get a", WAITS(RANGE, 700), "");
+#define SLOW(n) ", {at: 5s, cpu: {member: " n ", slow: 1ms}, for: 1s}"
+    expect(ALONE SLOW("n2"), "member list", WAITS(MEMBER_LIST, 700), "");
+    expect(ALONE SLOW("n3"), "member list", WAITS(MEMBER_LIST, 700), WRONG);
     expect(ALONE ", {at: 5200ms, pause: n2, for: 1s}", "member list", WAITS(MEMBER_LIST, 700), "");
     expect(ALONE ", " HANGS("3500ms", "n2"), "member list", WAITS(MEMBER_LIST, 700), "");
     EXCUSED(EXCUSE_CLIENT_LINK);

@@ -91,7 +91,8 @@ bool facts_client_fault(const struct facts *facts, size_t member, int64_t from_n
     for (size_t i = 0; i < journal->faults.count; i++) {
         const struct fault *fault = &journal->faults.items[i];
         bool hits = (fault->client_links & bit(member)) != 0 ||
-                    (journal->s->tcp_backoff && (fault->effects & SILENCES_HOST) != 0);
+                    (journal->s->tcp_backoff && (fault->effects & SILENCES_HOST) != 0 &&
+                     (fault->victims & bit(member)) != 0);
         if (hits && fault->from_ns <= to_ns &&
             from_ns - fault_silence_end_ns(journal, fault) <= facts->limits.retransmit_ns) {
             return true;

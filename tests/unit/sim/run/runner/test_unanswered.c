@@ -15,6 +15,7 @@ struct forgery {
 };
 
 static struct forgery forgery;
+static const char *machines = "";
 static bool has_caveat; /* true if the last run has named a late call */
 
 static void forge(struct engine_event *event)
@@ -42,8 +43,8 @@ static void expect(const char *steps, const char *command, struct forgery how,
     char text[1024];
     fmt(text, sizeof(text),
         "version: 1\nscenario: t\nmembers: [n1, n2, n3]\nleader: n1\nuntil: 16s\n"
-        "timeline: [{at: 0s, ctl: put a 1}, {at: 5s, ctl: '%s', via: n2}, %s]\n",
-        command, steps);
+        "timeline: [{at: 0s, ctl: put a 1}, {at: 5s, ctl: '%s', via: n2}, %s]\n%s",
+        command, steps, machines);
     setup(&f, text, false);
     forgery = how;
     f.event.run = forge;
@@ -89,6 +90,10 @@ static void test_a_fault_of_the_links_to_clients_excuses_only_its_member(void **
     expect(HANGS("3500ms", "n2"), "get a", WAITS(RANGE, 2000), "");
     expect(HANGS("2500ms", "n2"), "get a", WAITS(RANGE, 2000), WRONG);
     expect(HANGS("3500ms", "n3"), "get a", WAITS(RANGE, 2000), WRONG);
+    machines = "machines: {tcp-backoff: true}\n";
+    expect("{at: 2s, power-off: n2, for: 1s}", "get a", WAITS(RANGE, 2000), "");
+    expect("{at: 2s, power-off: n3, for: 1s}", "get a", WAITS(RANGE, 2000), WRONG);
+    machines = "";
 }
 
 static void test_a_limited_rate_excuses_only_later_calls(void **state)

@@ -1,10 +1,14 @@
 /* Which effects of faults were in force when. */
 #include "impl.h"
 
+static int64_t end_of(const struct fault *fault)
+{
+    return fault->once ? fault->from_ns : fault->to_ns != NEVER_NS ? fault->to_ns : NOT_YET_NS;
+}
+
 static bool meets(const struct fault *fault, unsigned effects, int64_t from_ns, int64_t to_ns)
 {
-    return (fault->effects & effects) != 0 && fault->from_ns <= to_ns &&
-           (fault->to_ns == NEVER_NS || fault->to_ns >= from_ns);
+    return (fault->effects & effects) != 0 && fault->from_ns <= to_ns && end_of(fault) >= from_ns;
 }
 
 bool facts_meet(const struct facts *facts, unsigned effects, int64_t from_ns, int64_t to_ns)
@@ -52,13 +56,14 @@ int64_t facts_lag_ns(const struct facts *facts, int64_t time_ns)
 
 int64_t fault_silence_end_ns(const struct journal *journal, const struct fault *fault)
 {
-    if (fault->to_ns == NEVER_NS) {
+    int64_t end_ns = end_of(fault);
+    if (end_ns == NOT_YET_NS) {
         return INT64_MAX / 2;
     }
     /* Waits between retransmissions double, so they last at most as long as the cut. */
     bool backs_off = journal->s->tcp_backoff &&
                      (fault->effects & (CUTS_LINKS | DELAYS_MESSAGES | SILENCES_HOST)) != 0;
-    return fault->to_ns + (backs_off ? fault->to_ns - fault->from_ns + TCP_BACKOFF_FIRST_NS : 0);
+    return end_ns + (backs_off ? end_ns - fault->from_ns + TCP_BACKOFF_FIRST_NS : 0);
 }
 
 int64_t facts_backlog_ns(const struct facts *facts, int64_t from_ns, int64_t to_ns, int stages)

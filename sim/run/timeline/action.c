@@ -101,6 +101,7 @@ static struct fault *note_fault(struct timeline *t, size_t index, const char *ta
     struct fault *fault =
         journal_add_fault(t->journal, step_name(t, index), action_rows[a->kind].key, target);
     fault->effects = action_effects(a);
+    fault->once = action_end_of(a) == ENDS_AT_ONCE;
     fault->lag_ns = action_lag_ns(a);
     st->fault = t->journal->faults.count - 1;
     st->fault_count = 1;

@@ -123,6 +123,7 @@ struct fault {
     int64_t from_ns;
     int64_t to_ns;         /* when the fault ended; NEVER_NS: not yet */
     uint64_t client_links; /* the members whose links to clients it may affect */
+    bool once;             /* true if it happens in a moment and has no end, as a jump of a clock */
     unsigned effects;      /* a set of enum effect */
     uint64_t victims;      /* the members that it hits; 0 for a fault of links */
     int64_t lag_ns;        /* for how long after its end it can still delay a message */

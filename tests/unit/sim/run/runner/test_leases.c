@@ -208,15 +208,15 @@ test_late_leases_are_judged_again_once_a_put_succeeds_after_the_alarm_corrupt(vo
     teardown(&f);
 }
 
-/* Returns when the limits of time apply again after a partition from 1 s to 4 s. */
-static int64_t calm_after_cut_ns(const char *backoff)
+/* Returns when the limits of time apply again after the fault, less the oracle's bound. */
+static int64_t calm_after_ns(const char *fault, const char *backoff)
 {
     struct fixture f;
     char text[256];
     fmt(text, sizeof(text),
         "version: 1\nscenario: t\nmembers: 3\nleader: n1\nuntil: 20s\nmachines: {tcp-backoff: %s}\n"
-        "timeline: [{at: 0s, ctl: put a 1}, {at: 1s, partition: {isolate: n3}, for: 3s}]\n",
-        backoff);
+        "timeline: [{at: 0s, ctl: put a 1}, %s]\n",
+        backoff, fault);
     setup(&f, text, false);
     go(&f);
     struct journal *journal = f.run->journal;
@@ -230,8 +230,15 @@ static int64_t calm_after_cut_ns(const char *backoff)
 static void test_backoff_excuses_late_streams_only_for_the_length_of_the_cut(void **state)
 {
     (void)state;
-    assert_int_equal(calm_after_cut_ns("false"), 4 * SEC_NS);
-    assert_int_equal(calm_after_cut_ns("true"), 7 * SEC_NS + TCP_BACKOFF_FIRST_NS);
+#define CUT "{at: 1s, partition: {isolate: n3}, for: 3s}"
+    assert_int_equal(calm_after_ns(CUT, "false"), 4 * SEC_NS);
+    assert_int_equal(calm_after_ns(CUT, "true"), 7 * SEC_NS + TCP_BACKOFF_FIRST_NS);
+}
+
+static void test_one_jump_of_a_clock_excuses_late_streams_only_for_the_bound(void **state)
+{
+    (void)state;
+    assert_int_equal(calm_after_ns("{at: 1s, clock: {member: n3, jump: 1s}}", "false"), SEC_NS);
 }
 
 int main(void)
@@ -247,6 +254,7 @@ int main(void)
         cmocka_unit_test(
             test_late_leases_are_judged_again_once_a_put_succeeds_after_the_alarm_corrupt),
         cmocka_unit_test(test_backoff_excuses_late_streams_only_for_the_length_of_the_cut),
+        cmocka_unit_test(test_one_jump_of_a_clock_excuses_late_streams_only_for_the_bound),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

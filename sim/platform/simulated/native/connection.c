@@ -6,7 +6,6 @@
 #include "base/turn.h"
 #include "socket.h"
 
-#define DNS_PORT      53
 #define LINGER_MAX_NS (60 * SEC_NS) /* until a closed connection gives up its unsent bytes */
 
 static struct stub_message *post(struct connection *connection, enum stub_kind kind, size_t len)
@@ -136,20 +135,21 @@ static void await_answer(struct connection *connection)
     }
 }
 
-static void answer_query(struct env_timer *timer)
+/* Answers all queries that wait, because resolvers ask for IPv4 and IPv6 together. */
+static void answer_queries(struct env_timer *timer)
 {
     struct connection *connection = timer->data;
     struct buf answer = {.mem = connection->received.mem};
-    struct slice query = {NULL, 0};
-    first_query(connection, &query);
-    name_server_answer(connection->native, query, &answer);
-    buf_add_u8(&connection->received, (uint8_t)(answer.len >> 8));
-    buf_add_u8(&connection->received, (uint8_t)answer.len);
-    buf_add_slice(&connection->received, buf_slice(&answer));
+    for (struct slice query; first_query(connection, &query);) {
+        buf_clear(&answer);
+        name_server_answer(connection->native, query, &answer);
+        buf_add_u8(&connection->received, (uint8_t)(answer.len >> 8));
+        buf_add_u8(&connection->received, (uint8_t)answer.len);
+        buf_add_slice(&connection->received, buf_slice(&answer));
+        buf_consume(&connection->queries, 2 + query.len);
+    }
     buf_fini(&answer);
-    buf_consume(&connection->queries, 2 + query.len);
     pass_on(connection);
-    await_answer(connection);
 }
 
 /* Sending -------------------------------------------------------------------------------------- */
@@ -241,9 +241,9 @@ void connection_adopt(struct connection *connection, int64_t id)
 void connection_open(struct connection *connection, uint32_t address, uint16_t port)
 {
     char name[ENV_ADDRESS_MAX];
-    if (address == STUB_NAME_SERVER && port == DNS_PORT) {
+    if (address == STUB_NAME_SERVER && port == STUB_NAME_PORT) {
         connection->to_name_server = true;
-        connection->timer.fire = answer_query;
+        connection->timer.fire = answer_queries;
         post(connection, STUB_OPENED, 0);
     } else {
         address_name(connection->native, address, name);

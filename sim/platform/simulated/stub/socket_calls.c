@@ -1,4 +1,4 @@
-/* The arguments of the system calls for sockets. The machine has only TCP over IPv4. */
+/* The arguments of the system calls for sockets. The machine has only IPv4. */
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 
@@ -9,11 +9,16 @@ static long open_socket(int family, int type, int protocol)
     if (family != AF_INET) {
         return -EAFNOSUPPORT;
     }
-    if ((type & ~(SOCK_NONBLOCK | SOCK_CLOEXEC)) != SOCK_STREAM ||
-        (protocol != 0 && protocol != IPPROTO_TCP)) {
+    int kind = type & ~(SOCK_NONBLOCK | SOCK_CLOEXEC);
+    if ((kind != SOCK_STREAM && kind != SOCK_DGRAM) ||
+        (protocol != 0 && protocol != (kind == SOCK_STREAM ? IPPROTO_TCP : IPPROTO_UDP))) {
         return -EPROTONOSUPPORT;
     }
-    return tcp_open(type);
+    long fd = tcp_open(type);
+    if (fd >= 0) {
+        tcp_socket_of(file_of(fd))->is_datagram = kind == SOCK_DGRAM;
+    }
+    return fd;
 }
 
 static long with_address(long (*call)(struct socket *, struct endpoint), struct socket *socket,
@@ -61,9 +66,9 @@ static long get_option(struct socket *socket, int level, int name, void *out, so
     if (level == SOL_SOCKET) {
         switch (name) {
         case SO_ERROR: value = -tcp_take_error(socket); break;
-        case SO_TYPE: value = SOCK_STREAM; break;
+        case SO_TYPE: value = socket->is_datagram ? SOCK_DGRAM : SOCK_STREAM; break;
         case SO_DOMAIN: value = AF_INET; break;
-        case SO_PROTOCOL: value = IPPROTO_TCP; break;
+        case SO_PROTOCOL: value = socket->is_datagram ? IPPROTO_UDP : IPPROTO_TCP; break;
         case SO_ACCEPTCONN: value = socket->state == SOCKET_LISTENS; break;
         case SO_SNDBUF:
         case SO_RCVBUF: value = STUB_SOCKET_BYTES; break;
@@ -81,7 +86,7 @@ static long transfer_message(struct socket *socket, bool sends, struct msghdr *m
     if (sends) {
         return tcp_write(socket, message->msg_iov, (int)message->msg_iovlen, flags);
     }
-    message->msg_namelen = 0;
+    put_address(message->msg_name, &message->msg_namelen, socket->remote);
     message->msg_controllen = 0;
     message->msg_flags = 0;
     return tcp_read(socket, message->msg_iov, (int)message->msg_iovlen, flags);
@@ -108,9 +113,7 @@ static long call_on(struct socket *socket, long number, const long *args)
     case SYS_setsockopt: return args[1] == IPPROTO_TCP && args[2] == TCP_INQ ? -ENOPROTOOPT : 0;
     case SYS_sendto: return tcp_write(socket, &bytes, 1, (int)args[3]);
     case SYS_recvfrom:
-        if (args[4] != 0) {
-            *(socklen_t *)args[5] = 0;
-        }
+        put_address((void *)args[4], (void *)args[5], socket->remote);
         return tcp_read(socket, &bytes, 1, (int)args[3]);
     default: return transfer_message(socket, number == SYS_sendmsg, pointer, (int)args[2]);
     }

@@ -13,7 +13,7 @@
 
 static struct socket sockets[STUB_FILES_MAX]; /* by the index of the file */
 
-static struct stub_message *post(struct socket *socket, enum stub_kind kind, size_t len)
+struct stub_message *tcp_post(struct socket *socket, enum stub_kind kind, size_t len)
 {
     struct stub_message *message = mail_post(kind, len);
     message->args[0] = socket->id;
@@ -35,6 +35,9 @@ int tcp_take_error(struct socket *socket)
 
 long tcp_read(struct socket *socket, const struct iovec *parts, int count, int flags)
 {
+    if (socket->is_datagram) {
+        return datagram_read(socket, parts, count, flags);
+    }
     if (socket->state == SOCKET_NEW || socket->state == SOCKET_LISTENS) {
         return -ENOTCONN;
     }
@@ -47,13 +50,16 @@ long tcp_read(struct socket *socket, const struct iovec *parts, int count, int f
     }
     size_t len = queue_take(&socket->unread, parts, count, (flags & MSG_PEEK) != 0);
     if ((flags & MSG_PEEK) == 0) {
-        post(socket, STUB_READ, 0)->args[1] = (int64_t)len;
+        tcp_post(socket, STUB_READ, 0)->args[1] = (int64_t)len;
     }
     return (long)len;
 }
 
 long tcp_write(struct socket *socket, const struct iovec *parts, int count, int flags)
 {
+    if (socket->is_datagram) {
+        return datagram_write(socket, parts, count);
+    }
     if (socket->error != 0) {
         return tcp_take_error(socket);
     }
@@ -67,7 +73,7 @@ long tcp_write(struct socket *socket, const struct iovec *parts, int count, int 
         return file_would_block(socket->file, flags);
     }
     size_t len = MIN(parts_len(parts, count), STUB_SOCKET_BYTES - socket->unsent);
-    parts_gather(post(socket, STUB_WRITE, len)->payload, parts, len);
+    parts_gather(tcp_post(socket, STUB_WRITE, len)->payload, parts, len);
     socket->unsent += len;
     return (long)len;
 }
@@ -102,7 +108,7 @@ static void socket_close(struct file *file)
 {
     struct socket *socket = file->data;
     if (socket->is_known) {
-        post(socket, STUB_CLOSE, 0);
+        tcp_post(socket, STUB_CLOSE, 0);
     }
     socket->file = NULL;
 }
@@ -145,7 +151,10 @@ static long finish_listening(const long *args, const struct stub_message *answer
 
 static long start_listening(struct socket *socket)
 {
-    struct stub_message *request = post(socket, STUB_LISTEN, 0);
+    if (socket->is_datagram) {
+        call_missing("with UDP");
+    }
+    struct stub_message *request = tcp_post(socket, STUB_LISTEN, 0);
     request->args[1] = socket->local.address;
     request->args[2] = socket->local.port;
     socket->state = SOCKET_LISTENS;
@@ -183,8 +192,28 @@ static uint32_t address_toward(uint32_t remote)
     return remote >> 24 == IN_LOOPBACKNET ? INADDR_LOOPBACK : SHARED->start.address;
 }
 
+void tcp_set_remote(struct socket *socket, struct endpoint remote)
+{
+    remote.address = remote.address != INADDR_ANY ? remote.address : INADDR_LOOPBACK;
+    socket->remote = remote;
+    socket->local.address = address_toward(remote.address);
+    socket->local.port = socket->local.port != 0 ? socket->local.port : free_port();
+}
+
+void tcp_post_connect(struct socket *socket)
+{
+    struct stub_message *message = tcp_post(socket, STUB_CONNECT, 0);
+    message->args[1] = socket->remote.address;
+    message->args[2] = socket->remote.port;
+    message->args[3] = socket->local.port;
+    socket->is_known = true;
+}
+
 long tcp_connect(struct socket *socket, struct endpoint remote)
 {
+    if (socket->is_datagram) {
+        return datagram_connect(socket, remote);
+    }
     bool waits = (socket->file->flags & O_NONBLOCK) == 0;
     switch (socket->state) {
     case SOCKET_NEW: break;
@@ -193,16 +222,9 @@ long tcp_connect(struct socket *socket, struct endpoint remote)
     case SOCKET_OPEN: return current->again ? 0 : -EISCONN;
     case SOCKET_BROKEN: return socket->error != 0 ? tcp_take_error(socket) : -ECONNABORTED;
     }
-    remote.address = remote.address != INADDR_ANY ? remote.address : INADDR_LOOPBACK;
-    socket->remote = remote;
-    socket->local.address = address_toward(remote.address);
-    socket->local.port = socket->local.port != 0 ? socket->local.port : free_port();
+    tcp_set_remote(socket, remote);
     socket->state = SOCKET_CONNECTS;
-    socket->is_known = true;
-    struct stub_message *message = post(socket, STUB_CONNECT, 0);
-    message->args[1] = remote.address;
-    message->args[2] = remote.port;
-    message->args[3] = socket->local.port;
+    tcp_post_connect(socket);
     return waits ? wait_for_files(0) : -EINPROGRESS;
 }
 
@@ -227,7 +249,7 @@ long tcp_accept(struct socket *listener, int flags)
     }
     socket->state = SOCKET_OPEN;
     socket->is_known = true;
-    post(socket, STUB_ACCEPT, 0)->args[1] = listener->id;
+    tcp_post(socket, STUB_ACCEPT, 0)->args[1] = listener->id;
     return fd;
 }
 
@@ -238,7 +260,7 @@ long tcp_shut(struct socket *socket, int how)
     }
     if (how != SHUT_RD && !socket->is_shut) {
         socket->is_shut = true;
-        post(socket, STUB_SHUTDOWN, 0);
+        tcp_post(socket, STUB_SHUTDOWN, 0);
     }
     socket->has_eof = socket->has_eof || how != SHUT_WR;
     file_changed(socket->file);

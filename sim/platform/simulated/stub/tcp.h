@@ -22,6 +22,7 @@ struct socket {
     struct file *file; /* NULL: it is closed */
     int64_t id;
     enum socket_state state;
+    bool is_datagram;
     bool is_known; /* to the supervisor */
     bool has_eof;  /* the peer sends no more */
     bool is_shut;  /* the program sends no more */
@@ -47,5 +48,14 @@ long tcp_write(struct socket *socket, const struct iovec *parts, int count, int 
 long tcp_shut(struct socket *socket, int how);
 /* Returns the socket's error and clears it. */
 int tcp_take_error(struct socket *socket);
+struct stub_message *tcp_post(struct socket *socket, enum stub_kind kind, size_t len);
+/* The two halves of a connect: choosing the addresses, and telling the supervisor. */
+void tcp_set_remote(struct socket *socket, struct endpoint remote);
+void tcp_post_connect(struct socket *socket);
+
+/* datagrams.c */
+long datagram_connect(struct socket *socket, struct endpoint remote);
+long datagram_write(struct socket *socket, const struct iovec *parts, int count);
+long datagram_read(struct socket *socket, const struct iovec *parts, int count, int flags);
 
 #endif

@@ -22,8 +22,10 @@
 #define STUB_TEXT_MAX    (128 << 10) /* bytes of all arguments and environment variables */
 /* Bytes of a connection that the stub holds unread, and that it may write ahead of STUB_CREDIT. */
 #define STUB_SOCKET_BYTES (256 << 10)
-/* 127.0.0.53. The supervisor answers TCP connections to its port 53 from the simulated DNS. */
+/* 127.0.0.53. The supervisor answers connections to this address and port from the simulated DNS.
+ */
 #define STUB_NAME_SERVER 0x7f000035
+#define STUB_NAME_PORT   53
 
 /* A socket's ID modulo STUB_FILES_MAX is unique among the open sockets of a process. Addresses are
  * IPv4, as numbers. Errors are negative values of errno. */

@@ -1,7 +1,7 @@
 /* Cases with TCP and host names. */
 #include <arpa/inet.h>
 #include <netdb.h>
-#include <signal.h>
+#include <resolv.h>
 
 #include "guest.h"
 
@@ -97,9 +97,39 @@ static void look_up(char **args)
     }
 }
 
+static void find_servers(char **args)
+{
+    uint8_t answer[2048];
+    char name[256];
+    CHECK(res_init() == 0);
+    if (strcmp(args[1], "udp") == 0) {
+        _res.options &= ~(unsigned long)RES_USEVC;
+    }
+    int len = res_query(args[0], ns_c_in, ns_t_srv, answer, sizeof(answer));
+    CHECK(len > NS_HFIXEDSZ);
+    const uint8_t *end = answer + len;
+    const uint8_t *at = answer + NS_HFIXEDSZ;
+    at += dn_skipname(at, end) + NS_QFIXEDSZ;
+    for (int left = answer[7]; left > 0; left--) {
+        at += dn_skipname(at, end) + NS_RRFIXEDSZ;
+        CHECK(dn_expand(answer, end, at + 6, name, sizeof(name)) == (at[-2] << 8 | at[-1]) - 6);
+        printf("%s:%d\n", name, at[4] << 8 | at[5]);
+        at += at[-2] << 8 | at[-1];
+    }
+    CHECK(at == end);
+}
+
+static void send_datagram(char **args)
+{
+    struct sockaddr_in address;
+    int fd = socket(AF_INET, SOCK_DGRAM, 0);
+    (void)args;
+    CHECK(resolve("10.0.0.2", &address));
+    CHECK(connect(fd, (struct sockaddr *)&address, sizeof(address)) == 0 &&
+          send(fd, "x", 1, 0) == 1);
+}
+
 const struct guest_case socket_cases[] = {
-    {"receive", receive},
-    {"send", send_bytes},
-    {"look-up", look_up},
-    {NULL, NULL},
+    {"datagram", send_datagram}, {"servers", find_servers}, {"receive", receive},
+    {"send", send_bytes},        {"look-up", look_up},      {NULL, NULL},
 };

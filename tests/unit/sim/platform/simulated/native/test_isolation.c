@@ -71,6 +71,7 @@ static void test_missing_call_is_named(void **state)
     (void)state;
     assert_unsupported("call 283",
                        "the simulator lacks the system call timerfd_create, in call_by_number");
+    assert_unsupported("datagram", "the simulator lacks the system call sendto (with UDP)");
     assert_unsupported("fork", "the simulator lacks the system call clone (for a child process)");
     assert_string_equal(run_alone(first, "call 334").output, "result -38\n"); /* rseq is optional */
 }
@@ -85,7 +86,7 @@ static void test_calls_of_other_conventions_do_not_reach_the_kernel(void **state
     assert_true(outcome.fault == NODE_UNSUPPORTED || outcome.exit_code == -SIGSEGV);
 }
 
-static void test_only_tcp_over_ipv4_exists(void **state)
+static void test_other_kinds_of_sockets_do_not_exist(void **state)
 {
     (void)state;
     assert_passes("other-sockets");
@@ -161,6 +162,31 @@ static void test_process_that_is_killed_from_outside_is_no_crash_of_the_program(
     fixture_fini(&f);
 }
 
+static pid_t stopped;
+
+static void continue_stopped(int signal)
+{
+    (void)signal;
+    kill(stopped, SIGCONT);
+}
+
+/* The process gets no processor for five times the limit, as on a very busy machine. */
+static void test_starved_process_is_not_stuck(void **state)
+{
+    struct fixture f;
+    (void)state;
+    fixture_init(&f, (struct setup){.options.stuck_ns = 100 * MS_NS});
+    struct node *node = start_guest(&f, f.hosts[0], "sleep");
+    run_for(&f, SEC_NS);
+    stopped = real_child();
+    assert_true(stopped > 0 && kill(stopped, SIGSTOP) == 0);
+    assert_true(signal(SIGALRM, continue_stopped) != SIG_ERR);
+    ualarm(500000, 0);
+    run_for(&f, 20 * SEC_NS);
+    assert_printed(node, "100 100\n");
+    fixture_fini(&f);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -168,11 +194,12 @@ int main(void)
         cmocka_unit_test(test_script_is_refused),
         cmocka_unit_test(test_missing_call_is_named),
         cmocka_unit_test(test_calls_of_other_conventions_do_not_reach_the_kernel),
-        cmocka_unit_test(test_only_tcp_over_ipv4_exists),
+        cmocka_unit_test(test_other_kinds_of_sockets_do_not_exist),
         cmocka_unit_test(test_listening_process_has_no_real_descriptor),
         cmocka_unit_test(test_end_of_a_world_leaves_no_process_and_frees_the_processors),
         cmocka_unit_test(test_killed_supervisor_leaves_no_process),
         cmocka_unit_test(test_process_that_is_killed_from_outside_is_no_crash_of_the_program),
+        cmocka_unit_test(test_starved_process_is_not_stuck),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -113,6 +113,18 @@ static void test_look_ups_follow_the_records_and_their_delay(void **state)
     assert_printed(node, "10.0.0.2 after 000 ms\n10.0.7.7 after 200 ms\nnone after 200 ms\n");
 }
 
+static void test_servers_of_a_service_are_found(void **state)
+{
+    static const struct env_service servers[] = {{"a.example", 2380}, {"b.far.example", 80}};
+    struct fixture *f = *state;
+    net_dns_services(world_net(f->world), "_db._tcp.example", servers, 2);
+    struct node *node = start_guest(f, f->hosts[0], "servers _db._tcp.example tcp");
+    struct node *by_udp = start_guest(f, f->hosts[0], "servers _db._tcp.example udp");
+    run_for(f, SEC_NS);
+    assert_printed(by_udp, "a.example:2380\nb.far.example:80\n");
+    assert_printed(node, "a.example:2380\nb.far.example:80\n");
+}
+
 static void test_host_that_has_only_a_name_is_reached(void **state)
 {
     struct fixture *f = *state;
@@ -188,6 +200,7 @@ int main(void)
         TEST(test_errors_of_bind_and_connect),
         TEST(test_loopback_address_stays_on_its_host),
         TEST(test_look_ups_follow_the_records_and_their_delay),
+        TEST(test_servers_of_a_service_are_found),
         TEST(test_host_that_has_only_a_name_is_reached),
         TEST(test_tap_sees_bytes_when_they_are_read_and_changes_no_hash),
     };

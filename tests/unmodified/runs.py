@@ -7,6 +7,7 @@ import errno
 import json
 import os
 import re
+import resource
 import shlex
 import shutil
 import sqlite3
@@ -31,6 +32,10 @@ def forbid_seccomp():
     rules = ctypes.c_void_p(library.seccomp_init(allow))
     assert library.seccomp_rule_add(rules, fail, library.seccomp_syscall_resolve_name(b"seccomp"), 0) == 0
     assert library.seccomp_load(rules) == 0
+
+
+def limit(which, mebibytes):
+    return lambda: resource.setrlimit(which, (mebibytes << 20, mebibytes << 20))
 
 
 def trace_hash(said):
@@ -140,6 +145,13 @@ class Limits(Case):
         said = self.quorate("run", self.scenario(), *ON, code=2, preexec_fn=forbid_seccomp)
         self.assertRegex(said, r"cannot run in the simulator: .*seccomp")
         self.quorate("run", self.scenario(), preexec_fn=forbid_seccomp)
+
+    def test_the_program_never_learns_that_the_real_machine_lacks_memory(self):
+        unlimited = trace_hash(self.quorate("run", self.scenario(), *ON))
+        for mebibytes in range(40, 110, 6):  # the stack of a thread has 8
+            done = subprocess.run([QUORATE, "run", "own.yaml", *ON], cwd=self.dir, text=True, stdout=subprocess.PIPE,
+                                  stderr=subprocess.STDOUT, preexec_fn=limit(resource.RLIMIT_DATA, mebibytes))
+            self.assertRegex(done.stdout, rf"the real machine refuses memory|trace-hash: {unlimited}")
 
     def test_a_missing_call_is_undecided(self):
         said = self.quorate("run", self.scenario(members="[forks]"), "--on", f"sim:etcd={COUNTING}", code=6)

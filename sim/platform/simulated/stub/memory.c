@@ -108,7 +108,7 @@ static long unmap(uint64_t at, uint64_t len)
         return -EINVAL;
     }
     files_unmap(at, page_up(len));
-    return REAL(munmap, at, len);
+    return require_memory(REAL(munmap, at, len));
 }
 
 static long remap(uint64_t at, uint64_t len, uint64_t new_len, int flags)
@@ -127,6 +127,15 @@ static long remap(uint64_t at, uint64_t len, uint64_t new_len, int flags)
     }
     return require_memory(
         REAL(mremap, at, len, new_len, MREMAP_MAYMOVE | MREMAP_FIXED, fresh_address(new_len)));
+}
+
+/* ENOMEM has two meanings here: a part of the range is not mapped, or a limit is reached. */
+static long protect(uint64_t at, uint64_t len, long prot)
+{
+    long result = is_programs(at, len) ? REAL(mprotect, at, len, prot) : -ENOMEM;
+    bool is_mapped =
+        result == -ENOMEM && is_programs(at, len) && REAL(madvise, at, len, MADV_NORMAL) == 0;
+    return is_mapped ? require_memory(result) : result;
 }
 
 static long set_heap_end(uint64_t end)
@@ -171,7 +180,7 @@ long memory_call(long number, const long *args)
     case SYS_mmap: return map(at, len, (int)args[2], (int)args[3], args[4], args[5]);
     case SYS_munmap: return unmap(at, len);
     case SYS_mremap: return remap(at, len, (uint64_t)args[2], (int)args[3]);
-    case SYS_mprotect: return is_programs(at, len) ? REAL(mprotect, at, len, args[2]) : -ENOMEM;
+    case SYS_mprotect: return protect(at, len, args[2]);
     case SYS_madvise: return advise(at, len, (int)args[2]);
     case SYS_mincore: return get_residence(at, len, (uint8_t *)args[2]);
     case SYS_brk: return set_heap_end(at);

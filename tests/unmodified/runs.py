@@ -152,6 +152,8 @@ class Limits(Case):
             done = subprocess.run([QUORATE, "run", "own.yaml", *ON], cwd=self.dir, text=True, stdout=subprocess.PIPE,
                                   stderr=subprocess.STDOUT, preexec_fn=limit(resource.RLIMIT_DATA, mebibytes))
             self.assertRegex(done.stdout, rf"the real machine refuses memory|trace-hash: {unlimited}")
+        said = self.quorate("run", self.scenario(), *ON, code=6, preexec_fn=limit(resource.RLIMIT_AS, 6000))
+        self.assertRegex(said, r"(?s)this machine failed.*fingerprint: machine/error")
 
     def test_a_missing_call_is_undecided(self):
         said = self.quorate("run", self.scenario(members="[forks]"), "--on", f"sim:etcd={COUNTING}", code=6)

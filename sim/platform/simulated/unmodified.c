@@ -136,9 +136,11 @@ static void on_member_ended(struct node *node, void *data)
     if (t->poller != NULL) {
         node_crash(simulated_node(t->poller));
     }
-    if (node_fault(node) == NODE_STUCK || node_fault(node) == NODE_UNSUPPORTED) {
+    if (node_state(node) == NODE_ABORTED) { /* each such fault is one of the supervisor */
+        enum node_fault fault = node_fault(node) == NODE_STUCK ? NODE_STUCK : NODE_UNSUPPORTED;
         buf_printf(&text, "%s: %s", t->task.name, node_fault_text(node));
-        end_in_trouble(sim, node_fault_name(node_fault(node)), buf_cstr(&text));
+        end_in_trouble(sim, native_machine_failed(sim->program) ? NULL : node_fault_name(fault),
+                       buf_cstr(&text));
     } else {
         simulated_report_end(
             t, polling_exit_code(node_exit_code(node), node_output(node, ENV_STDERR)));

@@ -14,6 +14,7 @@ static void post_answer(void *data)
     const char *trouble = filesystem_trouble(native->files->fs);
     if (trouble != NULL) {
         size_t size = strlen(trouble) + 1;
+        native->program->machine_failed = true;
         memcpy(native_post(native, STUB_FILE_TROUBLE, size)->payload, trouble, size);
         return;
     }

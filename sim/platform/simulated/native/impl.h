@@ -23,6 +23,7 @@ struct native_program {
     size_t input_count;
     size_t input_cap;
     uint64_t connections; /* number of connections so far */
+    bool machine_failed;
 };
 
 /* The real process in which a stub runs. */

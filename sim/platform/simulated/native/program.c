@@ -141,6 +141,11 @@ size_t native_program_inputs(const struct native_program *program, const char *c
     return program->input_count;
 }
 
+bool native_machine_failed(const struct native_program *program)
+{
+    return program->machine_failed;
+}
+
 static void explain_place(const struct native_program *program, const struct stub_shared *shared,
                           struct buf *out)
 {

@@ -137,7 +137,10 @@ static _Noreturn void give_up(struct native *native, enum turn_result result)
     struct turn *turn = turn_enter(NULL);
     program_explain(native->program, &native->child, result, &text);
     turn_leave(turn);
-    bool is_stuck = result == TURN_STUCK || native->child.shared->state == STUB_SPINS;
+    const struct stub_shared *shared = native->child.shared;
+    bool is_stuck = result == TURN_STUCK || shared->state == STUB_SPINS;
+    native->program->machine_failed |=
+        result == TURN_DIED || (shared->state == STUB_BROKEN && shared->code < 0);
     node_abort(native->node, is_stuck ? NODE_STUCK : NODE_UNSUPPORTED, buf_cstr(&text));
 }
 
@@ -148,6 +151,7 @@ void native_require_start(struct native *native, int error)
         struct turn *turn = turn_enter(NULL);
         fmt(text, sizeof(text), "the real process cannot be started: %s", strerror(error));
         turn_leave(turn);
+        native->program->machine_failed = true;
         node_abort(native->node, NODE_UNSUPPORTED, text);
     }
 }

@@ -58,6 +58,9 @@ void native_program_free(struct native_program *program);
 /* Sets *paths to the files of the real machine that its processes have opened so far, and returns
  * their number. The program is the first, and its libraries follow. */
 size_t native_program_inputs(const struct native_program *program, const char *const **paths);
+/* True if one of its processes has ended as NODE_UNSUPPORTED because the real machine has killed it
+ * or refused it something, such as memory. The same run may succeed at another time. */
+bool native_machine_failed(const struct native_program *program);
 
 /* Starts the program like node_start; start->program is not used. The program sees start->args[0]
  * and never its real path. Its environment is start->vars, and variables that hide the processor.

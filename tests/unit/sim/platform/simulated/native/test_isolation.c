@@ -159,6 +159,7 @@ static void test_process_that_is_killed_from_outside_is_no_crash_of_the_program(
     assert_int_equal(node_fault(node), NODE_UNSUPPORTED);
     assert_string_equal(node_fault_text(node),
                         "the real process was ended from outside, by signal 9");
+    assert_true(native_machine_failed(f.program));
     fixture_fini(&f);
 }
 

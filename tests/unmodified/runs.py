@@ -166,6 +166,11 @@ class Faults(Case):
                              "after: 3s, ctl: put a 1, via: n2, expect: ok", members=THREE, head="leader: n1")
         self.assertNotIn("panic", self.quorate("run", file, *ON, "--trace"))
 
+    def test_a_member_with_a_loopback_address_is_followed(self):
+        self.quorate("run", self.scenario("ctl: put a 1", members='{n1: {client: "127.0.0.1:2379", peer: "127.0.0.1:2380"}}'), *ON)
+        both = 'start: {member: n1, flags: {listen-client-urls: "http://127.0.0.1:2379,http://10.0.0.1:2379"}}'
+        self.quorate("run", self.scenario("stop: n1", both), *ON)
+
     def test_a_member_is_followed_without_its_status(self):
         """After a refused removal the poller asks as it does where Status needs a login."""
         file = self.scenario("stop: n3", 'after: 6s, ctl: "member remove ${n1.id}", via: n1, expect: {exit: 1}',

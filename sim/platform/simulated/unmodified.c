@@ -69,12 +69,22 @@ static struct slice flag_value(const struct node_start *start, const char *prefi
     return slice_str("");
 }
 
-/* Reads the first URL of a flag. */
+/* True for an address that only the program's own sockets have. */
+static bool is_loopback(const struct task *task, const char *host)
+{
+    return (strcmp(host, "localhost") == 0 || slice_starts_with(slice_str(host), "127.")) &&
+           strcmp(host, task->machine->address) != 0;
+}
+
+/* Reads the first URL of a flag that the poller can reach, or else the last. */
 static bool listen_url(const struct task *task, const struct node_start *start, const char *prefix,
                        struct url *url)
 {
     struct slice urls = flag_value(start, prefix);
-    bool valid = url_parse(slice_cut(&urls, ','), url) == 0;
+    bool valid;
+    do {
+        valid = url_parse(slice_cut(&urls, ','), url) == 0;
+    } while (valid && urls.len > 0 && is_loopback(task, url->host));
     if (valid && strcmp(url->host, "0.0.0.0") == 0) {
         fmt(url->host, sizeof(url->host), "%s", task->machine->address);
     }

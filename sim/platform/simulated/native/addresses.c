@@ -52,13 +52,15 @@ void address_name(struct native *native, uint32_t number, char name[ENV_ADDRESS_
     struct host *host = node_host(native->node);
     if (number - MADE_UP_FIRST < native->names.count) {
         fmt(name, ENV_ADDRESS_MAX, "%s", native->names.items[number - MADE_UP_FIRST]);
-    } else if (number >> 24 == LOOPBACK >> 24) {
+        return;
+    }
+    address_text(number, name, ENV_ADDRESS_MAX);
+    /* A scenario may give a host an address of the loopback range, which is then like any other. */
+    if (number >> 24 == LOOPBACK >> 24 && host_by_address(host_world(host), name) == NULL) {
         fmt(name, ENV_ADDRESS_MAX, LOOPBACK_NAME, host_name(host));
         if (host_by_address(host_world(host), name) == NULL) {
             int rc = host_address_add(host, name);
             ASSERT(rc == 0);
         }
-    } else {
-        address_text(number, name, ENV_ADDRESS_MAX);
     }
 }

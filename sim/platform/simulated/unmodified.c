@@ -29,7 +29,10 @@ void unmodified_open(struct simulated *sim, const struct target *target)
     polling_init(&sim->polling, sim->platform.engine, target->etcd);
     sim->program = native_program_open(sim->platform.mem, target->path, &options, why, sizeof(why));
     if (sim->program == NULL) {
-        end_in_trouble(sim, node_fault_name(NODE_UNSUPPORTED), why);
+        struct buf text = {.mem = sim->platform.mem};
+        buf_printf(&text, "cannot run %s: %s", target->path, why);
+        end_in_trouble(sim, node_fault_name(NODE_UNSUPPORTED), buf_cstr(&text));
+        buf_fini(&text);
     }
 }
 

@@ -100,7 +100,7 @@ struct native_program *native_program_open(struct mem *mem, const char *path,
 {
     const char *reason = native_unavailable() != NULL ? native_unavailable() : check_file(path);
     if (reason != NULL) {
-        fmt(why, why_size, "cannot run %s: %s", path, reason);
+        fmt(why, why_size, "%s", reason);
         return NULL;
     }
     struct native_program *program = mem_zalloc(mem, 1, sizeof(*program));

@@ -39,6 +39,8 @@ static void map_segment(long fd, const Elf64_Phdr *segment, uint64_t base)
     }
     uint64_t mapped_end = at - skew;
     if (segment->p_filesz > 0) {
+        uint8_t last; /* without it, an access to the mapping would raise SIGBUS */
+        read_exactly(fd, &last, 1, segment->p_offset + segment->p_filesz - 1);
         long result = REAL(mmap, at - skew, segment->p_filesz + skew, prot, MAP_PRIVATE | MAP_FIXED,
                            fd, segment->p_offset - skew);
         if (result < 0) {

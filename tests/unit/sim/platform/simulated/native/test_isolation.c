@@ -41,7 +41,7 @@ static void test_nothing_starts_without_the_filter(void **state)
         assert_int_equal(seccomp_rule_add(filter, SCMP_ACT_ERRNO(ENOSYS), SCMP_SYS(seccomp), 0), 0);
         assert_int_equal(seccomp_load(filter), 0);
         assert_null(native_program_open(NULL, GUEST, &first.options, why, sizeof(why)));
-        assert_string_equal(why, "cannot run " GUEST ": the kernel refuses a seccomp filter: "
+        assert_string_equal(why, "the kernel refuses a seccomp filter: "
                                  "Function not implemented");
         _exit(0);
     }

@@ -26,8 +26,11 @@ static void state_process(const struct journal *journal, const struct member_vie
                : !m->running    ? "does not run"
                : m->paused      ? "paused"
                                 : "running");
+    if (m->ever_started && !journal_is_polled(journal)) {
+        buf_printf(out, ", boot %llu", U(r->boot));
+    }
     if (m->ever_started) {
-        buf_printf(out, ", boot %llu, ID %llx, %s", U(r->boot), U(m->id),
+        buf_printf(out, ", ID %llx, %s", U(m->id),
                    m->published ? "serves clients" : "does not serve clients");
     }
     buf_add_str(out, "\n");
@@ -151,8 +154,10 @@ bool output_member_state(const struct journal *journal, const char *member, stru
         state_raft(journal, m, out);
     }
     state_links(journal, m, out);
-    if (m->ever_started) {
+    if (m->ever_started && !journal_is_polled(journal)) {
         state_requests(journal, m, out);
+    }
+    if (m->ever_started) {
         state_lines(journal, m, out);
     }
     if (journal->platform.stacks != NULL) {

@@ -102,12 +102,13 @@ class Commands(Case):
         self.assertRegex(trace, r"(?s)^ *-[0-2]\.\d+ +#1 .*\n +1\.\d+ +#\d+ +n1 +end +crashed")
         state = self.quorate("replay", "--db", "r.db", "own/1", "--state", "n1", "--until", "500ms")
         self.assertRegex(state, r"(?s)n1 at 0.500s.*goroutine \d+ .*raftNode\)\.start")
+        self.assertNotRegex(state, "boot 0|0 requests")
         self.assertIn("differ", self.quorate("diff", "--db", "r.db", "own/1", "own/2", code=1))
         self.assertIn("plays the same", self.quorate("record", "--db", "r.db", "own/1", "-o", "again.yaml"))
         self.quorate("report", "--db", "r.db", "own/1", "-o", "pages")
         page, = (name for name in os.listdir(os.path.join(self.dir, "pages")) if name.endswith(".html"))
         with open(os.path.join(self.dir, "pages", page)) as text:
-            self.assertIn("--on sim:etcd", text.read())
+            self.assertRegex(text.read(), "(?s)--on sim:etcd.*Computing takes no virtual time")
 
     def test_a_campaign_stores_failures_that_replay_repeats(self):
         said = self.quorate("campaign", DIVERGES, *ON, "--seeds", "1..2", "--jobs", "2", "--db", "r.db", code=1)

@@ -166,6 +166,7 @@ static void read_command(struct reading *g)
     while (next(g)) {
         if (*text(g, 0) != '\0') {
             s->clock = slice_starts_with(slice_str(text(g, 0)), "sim:") ? s->clock : "real";
+            s->unmodified = true;
             buf_add_str(&out, " --on ");
             text_shell_word(&out, text(g, 0));
         }

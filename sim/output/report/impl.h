@@ -53,6 +53,7 @@ struct summary {
     const char *reason;
     const char *trace_hash;
     const char *clock;   /* "simulated", or "real" for a run on real processes */
+    bool unmodified;     /* true for a run of an unmodified program, in either kind of time */
     const char *command; /* the shell command that repeats the run */
     int64_t events;
     int64_t ops;

@@ -237,6 +237,7 @@ static void end_member(struct timeline *t, struct member *m, enum action_kind ki
     } else if (kind == ACTION_STOP) {
         t->notes[m->index].waiting_stop = index;
         t->steps[index].pending++;
+        step_limit_stop(t, index);
         member_stop(m);
     } else if (kind == ACTION_CRASH) {
         member_crash(m);

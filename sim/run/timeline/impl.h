@@ -57,6 +57,8 @@ void step_finish(struct timeline *t, size_t index);
 void step_undone(struct timeline *t, size_t index);
 /* Leaves out a step of a recorded run that makes no sense any more, and says so in the output. */
 void step_skip(struct timeline *t, size_t index);
+/* Limits the time for which a timeline without `until` waits for the members that a step stops. */
+void step_limit_stop(struct timeline *t, size_t index);
 /* Records the final result of the command, process or condition of a step, to be judged. */
 void step_conclude(struct timeline *t, size_t index);
 

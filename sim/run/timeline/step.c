@@ -2,7 +2,10 @@
 #include "impl.h"
 
 #include "base/assert.h"
+#include "base/duration.h"
 #include "base/hash.h"
+
+#define STOP_NS (300 * SEC_NS)
 
 /* True if the step can fire more than once, with `every` or `each`. */
 static bool recurs(const struct timeline *t, size_t index)
@@ -63,11 +66,37 @@ static void on_trigger(struct engine_event *event)
     }
 }
 
+void step_limit_stop(struct timeline *t, size_t index)
+{
+    if (t->journal->until_ns == INT64_MAX && t->journal->options.console == NULL) {
+        engine_set(t->engine, &t->steps[index].late, journal_now(t->journal) + STOP_NS);
+    }
+}
+
+/* Ends the timeline, unless another step is still due: that may resume the member, for example. */
+static void stop_is_late(struct timeline *t, size_t index)
+{
+    for (size_t i = 0; i < t->s->step_count; i++) {
+        if (engine_is_set(&t->steps[i].trigger) || engine_is_set(&t->steps[i].undo)) {
+            step_limit_stop(t, index);
+            return;
+        }
+    }
+    t->steps[index].record->got = "the process still runs, minutes after SIGTERM";
+    t->journal->stopping = true;
+}
+
 static void on_late(struct engine_event *event)
 {
     struct step_state *st = container_of(event, struct step_state, late);
     struct timeline *t = st->timeline;
     if (t->journal->phase != RUN_TIMELINE) {
+        return;
+    }
+    if (st->record->phase != STEP_WATCHED && t->s->steps[st->index].action.kind == ACTION_STOP) {
+        if (st->pending > 0 && t->journal->until_ns == INT64_MAX) {
+            stop_is_late(t, st->index);
+        }
         return;
     }
     if (st->record->phase == STEP_WATCHED && t->s->steps[st->index].drawn) {

@@ -86,6 +86,14 @@ static void test_heal_cancels_a_crash_that_waits_for_its_place(void **state)
     assert_passes(TRAP "  - {at: 1001ms, heal: trap}\nexpect: [{at: end, leader: n1}]\n");
 }
 
+static void test_timeline_without_until_does_not_wait_for_a_stop_for_ever(void **state)
+{
+    (void)state;
+    assert_ends(CLUSTER "timeline: [{at: 1s, pause: n2}, {stop: n2}]\n", VERDICT_UNMET,
+                "the process still runs");
+    assert_passes(CLUSTER "timeline: [{at: 1s, pause: n2, for: 6m}, {stop: n2}]\n");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -96,6 +104,7 @@ int main(void)
         cmocka_unit_test(test_leadership_goes_to_a_follower),
         cmocka_unit_test(test_bound_of_the_oracle_covers_the_timeouts_of_restarts),
         cmocka_unit_test(test_heal_cancels_a_crash_that_waits_for_its_place),
+        cmocka_unit_test(test_timeline_without_until_does_not_wait_for_a_stop_for_ever),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -209,6 +209,10 @@ bool target_accepts(const struct target *target, const struct flag *flag, struct
                    flag->name);
         return false;
     }
+    if (strstr(flag->name, "auto-tls") != NULL) {
+        buf_printf(why, "--%s: a member with TLS cannot be polled", flag->name);
+        return false;
+    }
     if (strcmp(flag->name, "force-new-cluster") == 0) {
         buf_add_str(why, "--force-new-cluster: polling does not show which writes it keeps");
         return false;

@@ -69,7 +69,9 @@ static struct record_event *event_at(struct journal *journal, uint64_t event)
 void record_line(struct journal *journal, const struct engine_line *line)
 {
     struct record_event *event = event_at(journal, line->event);
-    bool quiet = is_quiet(line->kind);
+    /* etcd logs each step of an election, which would push the votes themselves off the page. */
+    bool quiet =
+        is_quiet(line->kind) || slice_starts_with(slice_str(line->text), "{\"level\":\"info\"");
     event->cause = line->cause;
     if (event->kind == NULL || (!quiet && event->line == 0)) {
         event->kind = line->kind;

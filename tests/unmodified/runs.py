@@ -93,6 +93,26 @@ class Repeats(Case):
         self.assertRegex(self.quorate("replay", "--db", "r.db", *ON), r"differ:\n  libc.so.6: checksum 0\w+ then, \w+ now\n$")
 
 
+class Elections(Case):
+    def test_steps_wait_for_a_candidate_and_its_election_is_judged(self):
+        file = self.scenario("crash: n1", "when: role(n2) == candidate or role(n3) == candidate, within: 9s",
+                             "when: term(n2) > 2 and term(n3) > 2, within: 10ms", "after: 1s, ctl: put a 1, expect: ok",
+                             members=THREE, head="leader: n1")
+        said = self.quorate("campaign", file, *ON, "--seeds", "1", "--rules")
+        for rule in "one-leader", "votes", "one-vote", "leader-completeness", "leader-is-voter", "known-leader", "up-to-date":
+            self.assertRegex(said, rf"election/{rule} +1 ")
+
+    def test_a_leader_without_a_committed_entry_is_found_with_the_votes_that_made_it(self):
+        file = self.scenario("ctl: put a 1, expect: ok", f"power-off: {THREE}, for: 1s", members=THREE,
+                             head="flags: {unsafe-no-fsync: true}\nuntil: 6s")
+        self.assertRegex(self.quorate("run", file, *ON, code=1),
+                         r"(?s)FAIL  election: leader-completeness.* vote +for (n\d) .* \1 +role +leader")
+
+    def test_a_server_whose_messages_cannot_be_read_lists_the_rules_as_not_judged(self):
+        said = json.loads(self.quorate("run", self.scenario("ctl: put a 1"), "--on", "sim:quorated", "--json"))
+        self.assertIn("election/one-leader", json.dumps(said["not_judged"]))
+
+
 class Commands(Case):
     def test_a_stored_run_is_traced_stopped_compared_and_recorded(self):
         file = self.scenario("ctl: put a 1", "after: 1s, crash: n1, for: 100ms", "after: 3s, ctl: get a")

@@ -78,6 +78,10 @@ void trace_observed(struct timeline *t, const struct member *m, const struct obs
     buf_init(&out, t->mem);
     switch (e->kind) {
     case OBS_BOOT:
+        if (journal_is_polled(t->journal)) {
+            buf_printf(&out, "member %llx is first seen", U(e->member));
+            break;
+        }
         buf_printf(&out, "member %llx boot %llu term %llu log %llu..%llu commit %llu vote ",
                    U(e->member), U(e->boot.boot), U(e->boot.term), U(e->boot.first),
                    U(e->boot.last), U(e->boot.commit));

@@ -128,12 +128,17 @@ static int check_own(struct checking *c, struct slice text)
     struct history *h = history_new(c->r.mem);
     struct box_limits limits = box_limits_default();
     struct clients_verdict v;
-    if (history_read(h, text, &c->r.reason, &c->r.warnings) != 0) {
+    int ambiguous = history_read(h, text, &c->r.reason, &c->r.warnings);
+    if (ambiguous < 0) {
         history_free(h);
         return ERR_INVALID;
     }
     limits.steps = c->steps_max > 0 ? c->steps_max : limits.steps;
     clients_check(h, &limits, &v);
+    if (ambiguous && v.result == HISTORY_VIOLATED) {
+        v.result = HISTORY_UNDECIDED;
+        buf_add_str(&c->r.reason, "the form is ambiguous; as it was read:\n");
+    }
     c->r.format = "Quorate";
     c->r.requests = history_count(h);
     c->r.unknown = v.unknown;

@@ -15,7 +15,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     struct buf warnings = {.mem = mem};
     int err = history_read(h, slice_of(data, size), &mistake, &warnings);
     buf_fini(&warnings);
-    ASSERT((err == 0) == (mistake.len == 0));
+    ASSERT((err >= 0) == (mistake.len == 0));
     const struct box_limits limits = {.steps = 20000, .states = 1000, .wants = 10000};
     struct clients_verdict verdict;
     clients_check(h, &limits, &verdict);

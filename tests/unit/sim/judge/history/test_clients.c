@@ -427,9 +427,6 @@ static void test_malformed_lines_are_reported_with_their_number(void **state)
          "line 1: a get with an end shows its keys in kvs, not in value"},
         {GET "'kvs':[{'key':'x'}]}",
          "line 1: a key in kvs has no value; gets of keys alone are not judged"},
-        {GET "'value':'2','expected':'1'}",
-         "line 1: value is ambiguous in a get with expected: what it found, or what it would have "
-         "put; add kvs with what it found"},
         {"{'op':'put','key':'x','call':1}\n" GET "'value':''}",
          "line 2: value is ambiguous as \"\" in a get, because a put writes \"\"; show the key in "
          "kvs, or none"},

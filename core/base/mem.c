@@ -42,6 +42,7 @@ char *mem_strdup(struct mem *mem, const char *s, size_t len)
 #define LARGE_MAX   ((UINT64_C(1) << 56) - sizeof(struct large))
 #define CHUNK_MIN   16384
 #define CHUNK_MAX   1048576
+#define NO_MEMORY   "the system has no memory left"
 
 struct block {
     uint64_t class : 8; /* size class; CLASS_COUNT for a large block */
@@ -102,30 +103,36 @@ static unsigned class_of(size_t asked)
     return 16 + (top - 8) * 16 + sixteenth;
 }
 
-/* Ends the turn because there is not enough memory. Without a turn, writes how much memory was
- * needed, and aborts. */
-static _Noreturn void give_up(const struct mem_pool *pool, size_t size, const char *what)
+/* Writes how much memory was needed, and ends the process. */
+static _Noreturn void give_up(uint64_t used, size_t size, const char *what)
+{
+    char text[256];
+    size_t len = fmt(text, sizeof(text),
+                     "out of memory: %s: %llu KiB more were requested, with %llu MiB in use; "
+                     "smaller values, fewer requests or a shorter run need less\n",
+                     what, (unsigned long long)(size >> 10), (unsigned long long)(used >> 20));
+    long rc = syscall(SYS_write, 2, text, len < sizeof(text) ? len : sizeof(text) - 1);
+    (void)rc;
+    for (;;) {
+        syscall(SYS_exit_group, MEM_EXIT_CODE);
+    }
+}
+
+/* Ends the turn of the node that has asked for too much; without one, the process. */
+static _Noreturn void refuse(const struct mem_pool *pool, size_t size, const char *what)
 {
     struct turn *turn = turn_current;
-    char text[256];
     if (turn != NULL) {
         turn->fail(turn, TURN_MEMORY, what, __FILE__, __LINE__, NULL);
     }
-    size_t len =
-        fmt(text, sizeof(text),
-            "out of memory: %s: %llu KiB more were requested, with %llu MiB in use; "
-            "smaller values, fewer requests or a shorter run need less\n",
-            what, (unsigned long long)(size >> 10), (unsigned long long)(pool->mem.bytes >> 20));
-    long rc = syscall(SYS_write, 2, text, len < sizeof(text) ? len : sizeof(text) - 1);
-    (void)rc;
-    abort();
+    give_up(pool->mem.bytes, size, what);
 }
 
 static void account(struct mem_pool *pool, size_t size)
 {
     struct mem *mem = &pool->mem;
     if (size > mem->bytes_max || mem->bytes > mem->bytes_max - size) {
-        give_up(pool, size, "memory limit reached");
+        refuse(pool, size, "memory limit reached");
     }
     mem->bytes += size;
     mem->count++;
@@ -143,7 +150,7 @@ static void *cut_block(struct mem_pool *pool, size_t size)
         }
         struct chunk *chunk = malloc(bytes);
         if (chunk == NULL) {
-            give_up(pool, size, "the system has no memory left");
+            give_up(pool->mem.bytes, size, NO_MEMORY);
         }
         chunk->next = pool->chunks;
         pool->chunks = chunk;
@@ -187,11 +194,11 @@ static struct block *take_small(struct mem_pool *pool, size_t size)
 static struct block *take_large(struct mem_pool *pool, size_t size)
 {
     if (size >= LARGE_MAX) {
-        give_up(pool, size, "impossible size of an allocation");
+        refuse(pool, size, "impossible size of an allocation");
     }
     struct large *large = malloc(sizeof(*large) + size);
     if (large == NULL) {
-        give_up(pool, size, "the system has no memory left");
+        give_up(pool->mem.bytes, size, NO_MEMORY);
     }
     list_push_back(&pool->large, &large->link);
     large->block.class = CLASS_COUNT;
@@ -275,7 +282,7 @@ static void *resize_large(struct mem_pool *pool, struct block *block, size_t siz
     list_remove(&large->link);
     large = realloc(large, sizeof(*large) + size);
     if (large == NULL) {
-        give_up(pool, size, "the system has no memory left");
+        give_up(pool->mem.bytes, size, NO_MEMORY);
     }
     list_push_back(&pool->large, &large->link);
     uint8_t *bytes = (uint8_t *)(&large->block + 1);
@@ -311,7 +318,7 @@ struct mem_pool *mem_pool_new(uint64_t bytes_max, int fill)
 {
     struct mem_pool *pool = calloc(1, sizeof(*pool));
     if (pool == NULL) {
-        abort();
+        give_up(0, sizeof(*pool), NO_MEMORY);
     }
     pool->mem.ops = &pool_ops;
     pool->mem.bytes_max = bytes_max;

@@ -7,6 +7,7 @@
  * uv_async_send. Name look-ups, TLS handshakes and long computations stay in libuv's pool, so that
  * they delay no write. */
 #include <errno.h>
+#include <stdio.h>
 #include <sys/eventfd.h>
 #include <unistd.h>
 
@@ -88,7 +89,15 @@ void disk_threads_init(struct disk_threads *threads, uv_loop_t *loop)
     must(uv_poll_init(loop, &threads->poll, threads->event));
     must(uv_poll_start(&threads->poll, UV_READABLE, on_event));
     for (size_t i = 0; i < DISK_THREADS; i++) {
-        must(uv_thread_create(&threads->threads[i], run_thread, threads));
+        int status = uv_thread_create(&threads->threads[i], run_thread, threads);
+        if (status != 0) {
+            dprintf(
+                STDERR_FILENO,
+                "pthread_create failed: %s; raise the limit of threads (ulimit -u, TasksMax= in "
+                "a systemd unit)\n",
+                uv_strerror(status));
+            _exit(1);
+        }
     }
 }
 

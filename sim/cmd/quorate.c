@@ -2,6 +2,7 @@
  * and prints help. */
 #include "cmd.h"
 #include "command.h"
+#include "inherited.h"
 
 #include <string.h>
 
@@ -91,6 +92,7 @@ static int run_command(int count, char **words)
 
 int main(int argc, char **argv)
 {
+    inherited_reset();
     if (argc < 2) {
         program_help(commands, COMMAND_COUNT, stderr);
         return EXIT_INVALID;

@@ -15,7 +15,8 @@
 #include "base/duration.h"
 #include "child/procfs.h"
 
-#define PIPE_BYTES (1 << 20) /* so that a child does not wait for a busy runner */
+#define PIPE_BYTES       (1 << 20) /* so that a child does not wait for a busy runner */
+#define LOOP_DESCRIPTORS 12
 
 struct child {
     struct child_options options;
@@ -372,8 +373,12 @@ int child_run(const char *const *args, const char *hidden, int64_t limit_ns, str
                                           .output = on_collected,
                                           .ended = on_collected_all,
                                           .data = &c};
-    int err = uv_loop_init(&loop);
-    ASSERT(err == 0);
+    /* libuv aborts if it cannot open its first few descriptors. */
+    int err = sysconf(_SC_OPEN_MAX) < LOOP_DESCRIPTORS ? -EMFILE : uv_loop_init(&loop);
+    if (err != 0) {
+        buf_printf(output, "%s: %s\n", args[0], strerror(-err));
+        return c.code;
+    }
     err = child_start(&loop, &options, &c.child);
     if (err == 0) {
         uv_timer_init(&loop, &c.limit);

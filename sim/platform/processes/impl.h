@@ -113,4 +113,9 @@ void guest_signal(struct real_task *t, enum task_signal signal);
 void starvation_init(struct processes *p);
 void starvation_sample(struct processes *p);
 
+/* shortages.c: these set platform.trouble if a line of a member, or its end, shows a limit of this
+ * machine. A negative `code` is a signal. */
+void shortages_read(struct real_task *t, const char *line);
+void shortages_ended(struct real_task *t, int code);
+
 #endif

@@ -89,6 +89,9 @@ static void end_line(struct real_task *t)
     size_t from = out->len;
     addresses_to_scenario(&p->addresses, buf_slice(&t->line), out);
     buf_clear(&t->line);
+    if (!t->external) {
+        shortages_read(t, buf_cstr(out) + from);
+    }
     if (!p->finished && engine_traced(&p->engine)) {
         loop_enter(p);
         /* engine_trace would shorten the line. */
@@ -124,6 +127,7 @@ static void on_ended(void *data, int code, int64_t cpu_ns)
     list_remove(&t->link);
     loop_retire(t);
     if (!t->external) {
+        shortages_ended(t, code);
         p->servers_cpu_ns += cpu_ns;
         m->paused = false;
         syncs_detach(&m->syncs);

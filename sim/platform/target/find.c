@@ -93,6 +93,9 @@ static int read_version(struct target *target, const char *kind, struct buf *why
     if (code != 0 || number == NULL) {
         buf_printf(why, "%s is not %s: --version ends with code %d and prints \"%.*s\"",
                    target->path, kind, code, (int)strcspn(text, "\n"), text);
+        buf_add_str(why, code != 0
+                             ? "\nif it is, a limit of this machine may stop it: see `ulimit -a`"
+                             : "");
         return ERR_NOT_FOUND;
     }
     number += strlen(mark);

@@ -247,7 +247,7 @@ void job_crashed(struct mem *mem, const struct scenario *s, const struct pool_re
     memset(out, 0, sizeof(*out));
     out->fingerprint = mem_strdup(mem, buf_cstr(&text), text.len);
     out->reason = mem_strdup(mem, buf_cstr(&how), how.len);
-    set_broken(out, RULE_WORKER_SURVIVES);
+    set_broken(out, memory.len > 0 ? RULE_WORKER_MEMORY : RULE_WORKER_SURVIVES);
     out->sum.members = s->member_count;
     set_texts(out);
     buf_fini(&how);

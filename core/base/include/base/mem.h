@@ -3,12 +3,15 @@
  * All memory of a node comes from its `struct mem`, so that its use is counted and limited, and the
  * memory of a crashed node can be freed as a whole. An allocation never returns NULL: at the limit,
  * the node's turn ends (TURN_MEMORY). Sizes in data from outside are checked against smaller limits
- * before (base/limits.h). */
+ * before (base/limits.h). If the system has no memory left, no node is to blame: the process says
+ * so and ends with MEM_EXIT_CODE. */
 #ifndef BASE_MEM_H
 #define BASE_MEM_H
 
 #include <stddef.h>
 #include <stdint.h>
+
+#define MEM_EXIT_CODE 6
 
 struct mem;
 

@@ -15,6 +15,7 @@
 
 #include "base/mem.h"
 #include "impl.h"
+#include "support/evidence.h"
 
 enum {
     ECHO,  /* the worker answers with the tag and its process ID */
@@ -152,6 +153,9 @@ static void test_run_without_memory_says_what_was_too_large(void **state)
     assert_true(result.crashed);
     job_crashed(mem_pool_mem(memory), &s, &result, &outcome);
     assert_string_equal(outcome.fingerprint, "process/out-of-memory/big");
+    assert_int_equal(outcome.sum.verdict, VERDICT_UNDECIDED);
+    evidence_note(&outcome.sum.tally);
+    BROKEN(RULE_WORKER_MEMORY);
     assert_non_null(strstr(outcome.reason, "out of memory: memory limit reached: 1073741824 KiB "
                                            "more were requested, with "));
     assert_non_null(strstr(outcome.reason, "a shorter run need less"));

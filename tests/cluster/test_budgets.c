@@ -185,6 +185,7 @@ static void check_beside_a_paused_client(const Etcdserverpb__RangeRequest *range
         run_for(10 * US_NS);
     }
     node_pause(paused.node);
+    passed_begin(&passed, cluster.world, "server.range_sorted_again");
     run_for(5 * SEC_NS);
     assert_in_range(paused.answers, 0, 16);
     begin(&other);
@@ -227,6 +228,7 @@ static void test_a_client_that_does_not_read_gives_up_its_memory_for_sorting(voi
     serve("--max-txn-ops=17000");
     put_keys(17000);
     check_beside_a_paused_client(&range);
+    assert_true(passed.count > 0);
     finish();
 }
 

@@ -96,7 +96,9 @@ def check_several_paths(machine, ca, ctl):
 
     certificates.Authority(machine.directory, "retired")
     ca.intermediate("upper", "basicConstraints=CA:TRUE")
-    ca.intermediate("issuer", "basicConstraints=CA:TRUE").issue("leaf", LOCAL)
+    issuer = ca.intermediate("issuer", "basicConstraints=CA:TRUE")
+    issuer.issue("leaf", LOCAL)
+    ca.issue_expired_twin("expired", issuer)
     certify("by-retired", "retired")
     certify("for-code", "ca", "extendedKeyUsage=codeSigning")
     certify("by-upper", "upper")
@@ -104,10 +106,15 @@ def check_several_paths(machine, ca, ctl):
     shutil.copy(f"{machine.directory}/leaf.key", f"{machine.directory}/client.key")
     member = start(machine, "paths")
     for chain, want in (("issuer by-retired", True), ("by-retired issuer", True), ("by-retired retired issuer", True),
-                        ("for-code issuer", True), ("upper-by-retired by-retired by-upper upper", True),
+                        ("for-code issuer", True), ("expired issuer", True), ("expired", False),
+                        ("upper-by-retired by-retired by-upper upper", True),
                         ("by-retired retired", False), ("by-retired for-code by-upper upper-by-retired", False)):
         machine.shell("cat leaf.crt " + " ".join(name + ".crt" for name in chain.split()) + " >client.crt")
         assert admits(member, "client") == want, (machine.server, chain)
+    machine.kill(member.name, cluster.SIGNALS["KILL"])
+    machine.shell("cat expired.crt ca.crt >outdated.crt; cat leaf.crt issuer.crt >client.crt")
+    member = start(machine, "outdated", "--trusted-ca-file=outdated.crt")
+    assert admits(member, "client") and not admits(member, "leaf"), machine.server
     machine.kill(member.name, cluster.SIGNALS["KILL"])
     if machine.server != "etcd":
         machine.shell("cat leaf.crt by-retired.crt issuer.crt >chain.crt")

@@ -43,6 +43,14 @@ class Authority:
         for kind in ("key", "crt"):
             os.replace(f"{new}.{kind}", os.path.join(self.directory, f"{name}.{kind}"))
 
+    def issue_expired_twin(self, name, of):
+        """Writes NAME.crt, an expired certificate with the subject and the key of the authority `of`."""
+        new = os.path.join(self.directory, name)
+        with open(new + ".ext", "w", encoding="utf-8") as file:
+            file.write("basicConstraints=CA:TRUE\n")
+        self._openssl("req", "-new", "-key", of.path + ".key", "-subj", "/CN=" + of.name, "-out", new + ".csr")
+        self._issue_expired(new)
+
     def _issue_expired(self, new):
         with open(new + ".cnf", "w", encoding="utf-8") as file:
             file.write(f"[ca]\ndefault_ca=own\n[own]\ndatabase={new}.db\nserial={new}.serial\nnew_certs_dir={self.directory}\n"

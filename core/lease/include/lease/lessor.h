@@ -81,7 +81,7 @@ static inline bool lease_needs_reset(const struct lease *lease)
  * needs no reset. */
 void lessor_renew(struct lessor *lessor, struct lease *lease, int64_t now_ns);
 /* Gives a lease that has not expired its whole time to live again, on this leader alone: unlike
- * lessor_renew, it promises nothing about later leaders, so a checkpoint may remain. */
+ * lessor_renew, it has no effect under later leaders, so a checkpoint may remain. */
 void lessor_prolong(struct lessor *lessor, struct lease *lease, int64_t now_ns);
 static inline bool lease_is_expired(const struct lease *lease, int64_t now_ns)
 {

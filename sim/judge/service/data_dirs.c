@@ -41,7 +41,7 @@ static void judge_publication(struct service_judges *judges, const struct member
     struct data_dir *dir = &judges->notes[m->index].dir;
     size_t leader = journal_find_member(journal, m->leader);
     if (leader != SIZE_MAX && (dir->witnesses & bit(leader)) != 0 &&
-        !journal->members[leader].copied) {
+        m->epoch == dir->published_in && !journal->members[leader].copied) {
         const char *details = journal_text(
             journal,
             "%s has started with a new log and serves clients, although its leader %s has "
@@ -60,6 +60,11 @@ void data_dirs_observed(struct service_judges *judges, const struct member_view 
                         const struct obs_event *e)
 {
     struct data_dir *dir = &judges->notes[m->index].dir;
+    if (e->kind == OBS_APPLY && m->epoch != dir->epoch) {
+        /* The process has moved to the epoch of a quorum with replaced disks. */
+        forget(judges, m->index);
+        dir->epoch = m->epoch;
+    }
     if (e->kind == OBS_APPLY && m->applied > dir->applied && !m->on_damaged_disk) {
         dir->applied = m->applied;
     } else if (e->kind == OBS_EPOCH) {

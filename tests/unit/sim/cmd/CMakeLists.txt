@@ -1,5 +1,5 @@
 quorate_tests(LIBS rules base PkgConfig::SQLITE)
-foreach(test annotate input run campaign replay report history installed help plan shrink first_version figures rules limits)
+foreach(test annotate input run campaign replay report history installed help plan shrink first_version figures rules limits real_clusters)
     target_compile_definitions(unit.sim.cmd.${test} PRIVATE
         QUORATE_BIN="$<TARGET_FILE:quorate>" SCENARIOS="${CMAKE_SOURCE_DIR}/scenarios")
     add_dependencies(unit.sim.cmd.${test} quorate)
@@ -10,6 +10,7 @@ target_sources(unit.sim.cmd.progress PRIVATE ${CMAKE_SOURCE_DIR}/sim/cmd/progres
 target_include_directories(unit.sim.cmd.progress PRIVATE ${CMAKE_SOURCE_DIR}/sim/cmd)
 target_link_libraries(unit.sim.cmd.progress PRIVATE runner)
 add_dependencies(unit.sim.cmd.rules quorated quoratectl)
+add_dependencies(unit.sim.cmd.real_clusters quorated quoratectl)
 add_dependencies(unit.sim.cmd.limits quorated quoratectl)
 # The sanitizers reserve more addresses than its `ulimit -v` allows.
 set_property(TEST unit.sim.cmd.limits APPEND PROPERTY LABELS release-only)

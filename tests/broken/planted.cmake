@@ -177,7 +177,7 @@ plant(strict_counts_crashed "answer/member" 1
     dial.c "    peer->up_since_ns = -1;" " ")
 set(MODULE peer)
 set(SCENARIO tests/broken/scenarios/member-moves.yaml)
-# A member goes on dialling the old address of one that has moved.
+# A member keeps dialling the old address of one that has moved.
 plant(old_address_dialled "answer/member" 1
     peers.c "same_addresses(peer, addresses, count)) {" "(same_addresses(peer, addresses, count) || count == 1)) {")
 set(MODULE server)
@@ -187,7 +187,7 @@ plant(promotes_without_link "config/promotion" 1
     upkeep/promotion.c "peers_up_since(&server->peers, member->id) >= 0" "server->term > 0")
 set(MODULE server)
 set(SCENARIO tests/broken/scenarios/voter-returns-with-an-empty-disk.yaml)
-# All logs have the same ID, and their starts are not compared, so nobody notices an emptied disk.
+# All logs have the same ID, and their starts are not compared, so no peer notices an emptied disk.
 plant(emptied_disk_accepted "config/emptied-disk" 1
     boot/boot.c "    server->instance = boot->instance;" "    server->instance = 1;"
     boot/boot.c "{server->instance, server->boot, rng_u64(&processes)}" "{server->instance, 1, 0 * rng_u64(&processes)}")

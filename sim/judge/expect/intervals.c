@@ -73,21 +73,6 @@ static void judge_ops(struct interval_judging *j, bool lasting)
     }
 }
 
-/* Returns the first time during the request at which writes could not succeed, or else the time of
- * its call. */
-static int64_t time_to_explain(const struct journal *journal, const struct op *op)
-{
-    int64_t end_ns = op->return_ns != NEVER_NS ? op->return_ns : journal->end_ns;
-    for (size_t i = 0; i < journal->oracle.samples.count; i++) {
-        const struct oracle_sample *sample = &journal->oracle.samples.items[i];
-        if (sample->time_ns > op->call_ns && sample->time_ns < end_ns &&
-            sample->answer.writes == ORACLE_NEVER) {
-            return sample->time_ns;
-        }
-    }
-    return op->call_ns;
-}
-
 static void fail_interval(struct interval_judging *j)
 {
     struct journal *journal = j->journal;
@@ -120,7 +105,7 @@ static void fail_interval(struct interval_judging *j)
             : journal_text(journal, "each request called inside is acknowledged within %s", bound));
     failure_add_line(&text, "got", buf_cstr(&got));
     bool served = j->e->demand[j->service] == DEMAND_CANNOT;
-    failure_add_why(journal, served ? op->call_ns : time_to_explain(journal, op), &text);
+    failure_add_why(journal, served ? op->call_ns : failure_time_to_explain(journal, op), &text);
     rule_broken(journal, RULE_EXPECT_DURING,
                 (struct breach){.text = buf_cstr(&text),
                                 .name = scenario_service_name(j->service),

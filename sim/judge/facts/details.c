@@ -27,3 +27,16 @@ void failure_add_why(struct journal *journal, int64_t time_ns, struct buf *out)
     format_quorum(journal, sample, &why);
     failure_add_line(out, "why", buf_cstr(&why));
 }
+
+int64_t failure_time_to_explain(const struct journal *journal, const struct op *op)
+{
+    int64_t end_ns = op->return_ns != NEVER_NS ? op->return_ns : journal->end_ns;
+    for (size_t i = 0; i < journal->oracle.samples.count; i++) {
+        const struct oracle_sample *sample = &journal->oracle.samples.items[i];
+        if (sample->time_ns > op->call_ns && sample->time_ns < end_ns &&
+            sample->answer.writes == ORACLE_NEVER) {
+            return sample->time_ns;
+        }
+    }
+    return op->call_ns;
+}

@@ -44,7 +44,7 @@ struct address {
     size_t call;        /* its index */
 };
 
-/* What is only needed while the run goes on. */
+/* The state from which the facts are derived during the run. */
 struct following {
     struct oracle_view view;
     struct oracle_sum writes_sum; /* see oracle_input_sum */

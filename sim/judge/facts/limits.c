@@ -26,6 +26,7 @@ struct limits limits_of(const struct oracle_timeouts *t)
         .link_silent_ns = election_ns + election_ns / 3, /* it looks with each ping */
         .pings_pause_ns = 3500 * MS_NS,
         .dial_ns = SEC_NS + 2 * election_ns,
+        .dial_fixed_ns = SEC_NS,
         .healthy_ns = 5 * SEC_NS,
         .retransmit_ns = SEC_NS,
         .client_ping_ns = 6 * SEC_NS,

@@ -214,7 +214,7 @@ static enum oracle_now present_writes(const struct oracle_view *view)
 }
 
 /* Records the answer of the oracle. If some members have left the prompt ones, and the others are
- * still a quorum, the time of *must* goes on. */
+ * still a quorum, the time of *must* is not interrupted. */
 static void note_answer(struct facts *facts, struct oracle_present p)
 {
     const struct journal *journal = facts->journal;

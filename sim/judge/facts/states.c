@@ -66,7 +66,7 @@ void states_observed(struct facts *facts, const struct member_view *m, const str
     if (e->kind == OBS_ROLE) {
         look_at_office(facts, m);
     } else if (e->kind == OBS_APPLY && m->role == OBS_LEADER && e->apply.term == m->term &&
-               office_of(facts, m->index) == NULL) {
+               facts->following->offices[m->index] == 0) {
         *PUSH(facts->journal, facts->offices) =
             (struct office){now_ns, NOT_YET_NS, m->index, m->term, m->epoch};
         facts->following->offices[m->index] = facts->offices.count;

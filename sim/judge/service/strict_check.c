@@ -73,7 +73,7 @@ static bool had_link(const struct change *c, member_id_t id, int64_t age_ns)
 {
     const struct journal *journal = c->journal;
     size_t other = journal_find_member(journal, id);
-    if (id == c->self || was_linked(c, id, SEC_NS + age_ns)) {
+    if (id == c->self || was_linked(c, id, c->facts->limits.dial_fixed_ns + age_ns)) {
         return true;
     }
     int64_t from_ns = c->call->sent_ns - age_ns - facts_lag_ns(c->facts, c->call->end_ns) -

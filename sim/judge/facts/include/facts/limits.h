@@ -25,6 +25,7 @@ struct limits {
     int64_t link_silent_ns; /* the side that has dialled drops a link that is silent */
     int64_t pings_pause_ns; /* it may add this in a large cluster */
     int64_t dial_ns;        /* a dial without an answer is given up, and the next one succeeds */
+    int64_t dial_fixed_ns;  /* the part of it that does not depend on the election timeout */
     int64_t healthy_ns;     /* the age of a link that the strict reconfiguration check needs */
     int64_t retransmit_ns;  /* after a fault, the connections of clients have sent all again */
     int64_t client_ping_ns; /* a client of `load` closes a connection whose ping has no answer */

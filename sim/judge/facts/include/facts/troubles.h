@@ -53,8 +53,8 @@ bool facts_disks_worked(const struct facts *facts, int64_t from_ns, int64_t to_n
 bool facts_tell_quorum(const struct facts *facts, int64_t time_ns, struct buf *out);
 
 /* links.c; not for members that are polled */
-/* Returns the earliest time since which a member can believe, at `time_ns` or later, that its link
- * to the other one is up. It lies after `time_ns` if the member knows then that the link is down.
+/* Returns the earliest time at which the link can have come up that a member has to the other one
+ * at `time_ns`. The result is later than `time_ns` if the member has noticed that the link is down.
  */
 int64_t facts_link_since_ns(const struct facts *facts, size_t member, size_t other,
                             int64_t time_ns);

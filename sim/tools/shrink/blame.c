@@ -8,9 +8,11 @@
 
 /* If fewer seeds than this fail with all steps, none may fail without a step although the step does
  * not matter: with 3 failures the probability is exp(-3) = 5 %. */
-#define FEW_FAIL    3
-#define MOMENTS_MAX 14
-#define FINEST_NS   (2 * MS_NS) /* shorter intervals between moments are not divided */
+#define FEW_FAIL 3
+/* Runs of an unmodified server are costly, so those with a wrong answer end so long after it. */
+#define AFTER_FAILURE_NS (2 * SEC_NS)
+#define MOMENTS_MAX      14
+#define FINEST_NS        (2 * MS_NS) /* shorter intervals between moments are not divided */
 
 struct blaming {
     struct blame *blame;
@@ -206,6 +208,11 @@ int blame_run(struct blame *blame, const struct scenario *s, const struct run_op
         draft_init(&b.whole, &b.sh.best);
     } else {
         take_as_given(&b, s, options);
+    }
+    if (shrink.target != NULL && shrink.target->simulated && scenario_draws_faults(s) &&
+        shrink.verdict == VERDICT_UNSAFE &&
+        draft_end_at(&b.whole, b.sh.failure_ns + AFTER_FAILURE_NS)) {
+        b.whole.s.settle = false;
     }
     /* A passing run needs more events than the failing one, which stopped at its failure. */
     b.sh.best.events += VARIED_EVENTS;

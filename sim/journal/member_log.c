@@ -8,8 +8,7 @@ static bool is_frame(const struct json_reader *r)
     return json_text_is(r, "level") || json_text_is(r, "ts") || json_text_is(r, "stacktrace");
 }
 
-/* Appends a line of the log; a line that is not JSON as it is. */
-static void add_line(struct slice line, struct buf *out)
+void logged_line(struct slice line, struct buf *out)
 {
     struct json_reader r;
     size_t start = out->len;
@@ -60,7 +59,7 @@ const char *logged_last(struct mem *mem, const struct member_view *m, size_t lin
         struct slice line = slice_cut(&text, '\n');
         if (!slice_eq(line, before) && !is_routine_of_etcd(line)) {
             buf_add_str(&out, out.len > 0 ? "\n" : "");
-            add_line(line, &out);
+            logged_line(line, &out);
         }
         before = line;
     }

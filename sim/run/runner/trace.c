@@ -25,6 +25,21 @@ static bool is_noise(const struct run *run, const struct task *node, const struc
            (journal_is_unmodified(run->journal) && strcmp(line->kind, "timer") == 0);
 }
 
+/* Pages show only the beginning of a recorded line, so that of a log begins with its message. */
+static void record(struct run *run, struct engine_line line)
+{
+    struct buf words = {.mem = run->mem};
+    for (size_t i = run->journal->platform.node_names.count; i < line.node; i++) {
+        *PUSH(run, run->journal->platform.node_names) = run->platform->tasks.items[i]->name;
+    }
+    if (journal_is_unmodified(run->journal) && strcmp(line.kind, "log") == 0) {
+        logged_line(slice_str(line.text), &words);
+        line.text = buf_cstr(&words);
+    }
+    record_line(run->journal, &line);
+    buf_fini(&words);
+}
+
 void trace_line(struct engine_sink *sink, const struct engine_line *line)
 {
     struct run *run = container_of(sink, struct run, engine_sink);
@@ -39,10 +54,7 @@ void trace_line(struct engine_sink *sink, const struct engine_line *line)
         return;
     }
     if (run->journal->record != NULL) {
-        for (size_t i = run->journal->platform.node_names.count; i < line->node; i++) {
-            *PUSH(run, run->journal->platform.node_names) = run->platform->tasks.items[i]->name;
-        }
-        record_line(run->journal, line);
+        record(run, *line);
     }
     if (run->journal->options.keeps_trace) {
         struct buf kept = {.mem = run->mem};

@@ -182,6 +182,8 @@ struct slice last_lines_of(struct slice text, size_t lines);
 /* Returns the lines of a member's error output that say why it ended, at most PRINTED_LINES: the
  * first of a panic of Go, whose stacks follow its message; etcd's fatal error; else the last. */
 struct slice reason_for_end(struct slice printed);
+/* Appends a line of a member's log in words; one that is not JSON as it is. */
+void logged_line(struct slice line, struct buf *out);
 /* Returns the last lines that a member has logged, in words. */
 const char *logged_last(struct mem *mem, const struct member_view *m, size_t lines);
 

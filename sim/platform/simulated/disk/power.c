@@ -5,6 +5,8 @@
 #include "env/env.h"
 #include "impl.h"
 
+#define PAGE_BYTES 4096
+
 static bool is_change(const struct disk_req *req)
 {
     switch (req->op) {
@@ -35,6 +37,13 @@ static void settle(struct disk_req *req, bool power)
         }
         if (fate == 1 && req->op == DISK_WRITE && req->len > 0) {
             uint64_t keep = rng_below(&draw, req->len);
+            if (req->disk->options.whole_pages && !req->appends) {
+                uint64_t end = (req->offset + keep) / PAGE_BYTES * PAGE_BYTES;
+                if (end <= req->offset) {
+                    return;
+                }
+                keep = end - req->offset;
+            }
             req->len = 0;
             for (size_t i = 0; i < req->slice_count; i++) {
                 uint64_t part = req->slices[i].len < keep ? req->slices[i].len : keep;

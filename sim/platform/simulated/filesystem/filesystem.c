@@ -51,6 +51,7 @@ struct filesystem *filesystem_new(const struct filesystem_options *options)
     buf_init(&fs->payload, fs->mem);
     buf_init(&fs->synced, fs->mem);
     disk_options(fs->disk)->journal = true;
+    disk_options(fs->disk)->whole_pages = true;
     disk_options(fs->disk)->write_back_ns = WRITE_BACK_NS;
     return fs;
 }

@@ -63,6 +63,9 @@ struct disk_options {
     /* The file system has a journal, like ext4 and XFS: changes of names become durable in their
      * order, and also by the sync of a file to which they refer, or of any directory. */
     bool journal;
+    /* A killed process leaves only whole pages of an unfinished write, as on Linux. Otherwise the
+     * write may end at any byte. */
+    bool whole_pages;
     /* How long the kernel keeps a write from the drive unless a sync of its file begins. A power
      * failure drops such a write, except with the shares of a DISK_FAULT_POWER. */
     int64_t write_back_ns;

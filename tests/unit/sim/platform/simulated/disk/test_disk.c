@@ -216,6 +216,28 @@ static void test_outstanding_write_of_a_crash_is_done_cut_or_dropped(void **stat
     assert_true(seen[0] > 0 && seen[1] > 0 && seen[2] > 0);
 }
 
+static void test_with_whole_pages_a_crash_cuts_a_write_only_between_pages(void **state)
+{
+    struct fixture *f = *state;
+    static const char bytes[9000] = {1};
+    const struct slice text = slice_of(bytes, sizeof(bytes));
+    unsigned cut = 0;
+    disk_options(f->disk)->whole_pages = true;
+    for (int i = 0; i < 60; i++) {
+        disk_wipe(f->disk);
+        struct disk_req *write = ask(f, DISK_WRITE);
+        write->handle = open_file(f, "log");
+        write->offset = 100;
+        disk_slices(write, &text, 1);
+        disk_submit(write);
+        disk_process_end(f->disk, 1, false);
+        assert_int_equal(on_path(f, DISK_STAT, "log", NULL), 0);
+        assert_true(f->size == 9100 || f->size % 4096 == 0);
+        cut += f->size == 4096 || f->size == 8192;
+    }
+    assert_true(cut > 0);
+}
+
 static void test_write_beyond_capacity_is_refused(void **state)
 {
     struct fixture *f = *state;
@@ -289,6 +311,7 @@ int main(void)
         CASE(test_removed_file_may_come_back),
         CASE(test_process_crash_keeps_completed_writes),
         CASE(test_outstanding_write_of_a_crash_is_done_cut_or_dropped),
+        CASE(test_with_whole_pages_a_crash_cuts_a_write_only_between_pages),
         CASE(test_write_beyond_capacity_is_refused),
         CASE(test_lock_is_held_until_the_process_ends),
         CASE(test_stall_delays_requests),

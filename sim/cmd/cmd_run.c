@@ -1,7 +1,7 @@
 /* `quorate run SCENARIO`: runs a scenario once, or twice to compare the results, and prints a
  * story, JSON or a trace. With --db, the results go to a database. Without it, only a failed run is
  * stored: it is repeated with all events recorded, which gives the same run because runs are
- * deterministic. A run on real processes cannot be repeated, and is stored as it was. */
+ * deterministic. A run on an unmodified server keeps its trace, and is stored as it was. */
 #define _DEFAULT_SOURCE
 #include "cmd.h"
 #include "command.h"
@@ -114,7 +114,9 @@ static int run_plain(struct running *c, struct run **out)
     buf_init(&scratch, c->mem);
     struct run_options options = options_of(c);
     options.sink = c->trace ? &print.sink : NULL;
-    options.record = c->trace;
+    /* Beside an unmodified server a trace costs little, and a repetition much. */
+    options.keeps_trace = c->target != NULL && c->target->simulated && !c->part.asked;
+    options.record = c->trace || options.keeps_trace;
     *out = run_new(c->s, &options);
     run_go(*out);
     run_meter_end(&c->meter);
@@ -133,7 +135,7 @@ static void keep_failure(struct running *c, struct run **run, struct buf *told)
         cmd_say(stderr, "quorate: " FAILURES ": %s\n", strerror(errno));
         return;
     }
-    if (target_is_real(c->target)) {
+    if (c->target != NULL) {
         struct buf why = {.mem = c->mem};
         if (run_store(*run, BUILD_ID, buf_cstr(&path), &why) != 0) {
             cmd_say(stderr, "quorate: %s\n", buf_cstr(&why));

@@ -8,12 +8,29 @@ static const char *copy(struct mem *mem, struct slice text)
     return mem_strdup(mem, text.len > 0 ? (const char *)text.ptr : "", text.len);
 }
 
+/* Cuts off the first flag. A comma that no name of a flag follows belongs to its value. */
+static struct slice cut_flag(struct slice *rest)
+{
+    const char *text = (const char *)rest->ptr;
+    size_t len = strcspn(text, ",");
+    while (text[len] == ',') {
+        const char *next = text + len + 1;
+        size_t name = strspn(next, "abcdefghijklmnopqrstuvwxyz0123456789-");
+        if (name > 0 && strchr("=,", next[name]) != NULL) {
+            break;
+        }
+        len += 1 + strcspn(next, ",");
+    }
+    *rest = slice_str(text + len + (text[len] == ','));
+    return slice_of(text, len);
+}
+
 static int read_flags(struct target *target, const char *given, struct buf *why)
 {
     struct slice rest = slice_str(given != NULL ? given : "");
     target->flags.items = mem_zalloc(why->mem, rest.len + 1, sizeof(struct flag));
     while (rest.len > 0) {
-        struct slice value = slice_cut(&rest, ',');
+        struct slice value = cut_flag(&rest);
         const char *name = copy(why->mem, slice_cut(&value, '='));
         struct flag *flag = &target->flags.items[target->flags.count++];
         flag->name = name + strspn(name, "-");

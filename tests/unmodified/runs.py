@@ -75,7 +75,8 @@ class Repeats(Case):
         self.assertEqual(trace_hash(again), trace_hash(said))
 
     def test_a_failure_is_stored_and_each_printed_command_repeats_it(self):
-        said = self.quorate("run", DIVERGES, *ON, "--seed", "3", "--flag", "snapshot-count=500", code=1)
+        said = self.quorate("run", DIVERGES, *ON, "--seed", "3", "--flag", "snapshot-count=500",
+                            "--flag", "cors=http://a:1,http://b:2", code=1)
         self.assertEqual(trace_hash(self.printed(said, "again:", 1)), trace_hash(said))
         self.assertRegex(self.printed(said, "logs:", 1), r"(?s)n2 +log .*elected leader.*the same run as recorded")
 

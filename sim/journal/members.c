@@ -41,7 +41,7 @@ size_t journal_leader(const struct journal *journal)
     size_t leader = SIZE_MAX;
     for (size_t i = 0; i < journal->member_count; i++) {
         const struct member_view *m = &journal->members[i];
-        if (m->running && m->role == OBS_LEADER && m->epoch == epoch_newest(journal) &&
+        if (m->running && m->role == OBS_LEADER && m->epoch == journal->epoch &&
             (leader == SIZE_MAX || m->term > journal->members[leader].term)) {
             leader = i;
         }

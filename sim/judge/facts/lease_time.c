@@ -97,7 +97,7 @@ bool facts_lease_is_overdue(const struct facts *facts, const struct idle_lease *
         const struct office *office = &facts->offices.items[i];
         int64_t from_ns = expiry_ns(facts, office, &facts->members[office->member].stalled, lease);
         int64_t to_ns = office->to_ns < time_ns ? office->to_ns : time_ns;
-        if (office->epoch == epoch_newest(journal) && from_ns < to_ns &&
+        if (office->epoch == journal->epoch && from_ns < to_ns &&
             had_time_to_end(facts, office, lease, from_ns, to_ns)) {
             return true;
         }

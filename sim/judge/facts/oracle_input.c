@@ -25,7 +25,7 @@ static void view_member(struct facts *facts, size_t i)
     o->replaying = m->replaying;
     o->fetching = m->fetching;
     o->behind = !m->fetching && facts->journal->commit_max > m->applied + BEHIND_ENTRIES;
-    if (m->epoch == epoch_newest(facts->journal)) {
+    if (m->epoch == facts->journal->epoch) {
         o->config = m->config;
     } else {
         o->config = (struct oracle_config){0};

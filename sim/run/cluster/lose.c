@@ -32,7 +32,7 @@ static bool others_are_undamaged(const struct cluster *cluster, size_t member, s
  * member's place in the check of the current epoch. */
 static const struct check_place *with_damage(struct cluster *cluster, size_t member)
 {
-    const struct epoch *newest = &cluster->journal->epochs.items[epoch_newest(cluster->journal)];
+    const struct epoch *newest = &cluster->journal->epochs.items[cluster->journal->epoch];
     for (size_t i = 0; i < cluster->member_count; i++) {
         const struct member *m = &cluster->members[i];
         for (size_t e = 0; e < cluster->journal->epochs.count && m->host != NULL; e++) {

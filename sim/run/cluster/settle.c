@@ -30,7 +30,7 @@ static uint64_t able(const struct cluster *cluster, const struct oracle_config *
         size_t k = journal_find_member(cluster->journal, config->voters[i]);
         const struct member *m = k != SIZE_MAX ? &cluster->members[k] : NULL;
         if (m != NULL && m->host != NULL && !m->view->wiped && !member_has_old_data(m) &&
-            !may_lack_data(m) && m->view->epoch == epoch_newest(cluster->journal) &&
+            !may_lack_data(m) && m->view->epoch == cluster->journal->epoch &&
             (m->view->ever_started || m->view->added) &&
             config_has(&cluster->journal->newest, m->view->id)) {
             set |= bit(k);

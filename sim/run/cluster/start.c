@@ -107,7 +107,7 @@ static void reset(struct member *m)
     m->view->paused = false;
     m->view->published = false;
     if (m->epoch_id == 0 || m->view->wiped) {
-        m->view->epoch = epoch_newest(m->cluster->journal);
+        m->view->epoch = m->cluster->journal->epoch;
     }
     m->view->replaying = true;
     m->view->fetching = true;

@@ -103,11 +103,6 @@ struct journal {
     struct stored_record stored;
 };
 
-static inline size_t epoch_newest(const struct journal *journal)
-{
-    return journal->epoch;
-}
-
 static inline int64_t journal_now(const struct journal *journal)
 {
     return journal->engine->now_ns;

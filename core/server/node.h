@@ -117,6 +117,9 @@ struct server {
     uint64_t cluster_id;
     member_id_t id;
     uint64_t boot;
+    /* Marks the entries that this process proposes. The boot number would not do, because a member
+     * that starts on an old copy of its directory uses a number again. */
+    uint64_t entry_boot;
     uint32_t instance; /* log ID of this member; see storage_boot */
     uint64_t seq;      /* number of the last request since this start */
 

@@ -9,6 +9,7 @@
  *   no log, state existing: join.c finds this member's ID, log created without entries -> run */
 #include "boot/boot.h"
 #include "base/assert.h"
+#include "base/hash.h"
 #include "base/probe.h"
 #include "discovery/discovery.h"
 #include "log/consensus.h"
@@ -255,6 +256,7 @@ static void begin(struct server *server, const struct storage_boot *boot, bool f
     server->cluster_id = boot->meta.cluster_id;
     server->id = boot->meta.member_id;
     server->boot = boot->boot;
+    server->entry_boot = hash64_mix(boot->boot, (uint64_t)env_wall_ns(server->env));
     server->instance = boot->instance;
     membership_set_cluster_id(&server->members, server->cluster_id);
     server->members_hash = membership_hash(&server->members);

@@ -146,7 +146,7 @@ bool leases_is_revoking(struct server *server, int64_t id)
 void leases_put_head(struct server *server, enum entry_kind kind, struct buf *out)
 {
     const struct entry_head head = {
-        .kind = kind, .origin = server->id, .boot = server->boot, .seq = ++server->seq};
+        .kind = kind, .origin = server->id, .boot = server->entry_boot, .seq = ++server->seq};
     entry_put_head(out, &head);
 }
 

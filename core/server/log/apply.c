@@ -195,7 +195,7 @@ static void apply_normal(struct server *server, struct slice payload, term_t ter
     if (request != NULL) {
         request_free(request);
     }
-    if (published && head.origin == server->id && head.boot == server->boot) {
+    if (published && head.origin == server->id && head.boot == server->entry_boot) {
         publish_applied(server);
     }
 }

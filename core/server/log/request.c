@@ -46,7 +46,7 @@ struct request *request_new(struct server *server, enum entry_kind kind, struct 
     struct request *request = mem_zalloc(server->env->mem, 1, sizeof(*request));
     request->server = server;
     request->head = (struct entry_head){
-        .kind = kind, .origin = server->id, .boot = server->boot, .seq = ++server->seq};
+        .kind = kind, .origin = server->id, .boot = server->entry_boot, .seq = ++server->seq};
     request->call = call;
     request->own = call == NULL;
     request->level = entry_level(kind);
@@ -237,7 +237,7 @@ void request_submit(struct request *request, int64_t deadline_ns)
 
 struct request *request_take(struct server *server, const struct entry_head *head)
 {
-    if (head->origin != server->id || head->boot != server->boot) {
+    if (head->origin != server->id || head->boot != server->entry_boot) {
         return NULL;
     }
     struct request *request = map_get(&server->waiting, head->seq);

@@ -6,9 +6,10 @@
  * Version 2 is for requests of users who logged in (see struct auth_who). It needs feature level 1,
  * like the entry that enables authentication.
  *
- * origin, boot and seq identify the request that waits for the entry: the member's ID, its boot
- * number and a counter. The body of a client's write is the client's protobuf message. The context
- * of a conf entry has the same form, with kind ENTRY_CONF and a body from core/membership. */
+ * origin, boot and seq identify the request that waits for the entry: the member's ID, a number for
+ * its process, and a counter. The body of a client's write is the client's protobuf message. The
+ * context of a conf entry has the same form, with kind ENTRY_CONF and a body from core/membership.
+ */
 #ifndef STATE_ENTRY_H
 #define STATE_ENTRY_H
 

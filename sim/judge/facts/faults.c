@@ -106,6 +106,25 @@ bool facts_client_fault(const struct facts *facts, size_t member, int64_t from_n
     return false;
 }
 
+int64_t facts_unread_since_ns(const struct facts *facts, size_t member, int64_t time_ns)
+{
+    const struct journal *journal = facts->journal;
+    int64_t since_ns = time_ns;
+    for (bool moved = true; moved;) {
+        moved = false;
+        for (size_t i = 0; i < journal->faults.count; i++) {
+            const struct fault *fault = &journal->faults.items[i];
+            if ((fault->victims & bit(member)) != 0 &&
+                meets(fault, PAUSES_MEMBER | SLOWS_MEMBER, since_ns - facts->limits.catch_up_ns,
+                      since_ns - 1)) {
+                since_ns = fault->from_ns;
+                moved = true;
+            }
+        }
+    }
+    return since_ns;
+}
+
 int64_t facts_jumps_ns(const struct facts *facts, size_t member, int64_t from_ns, int64_t to_ns,
                        int64_t below_ns)
 {

@@ -29,6 +29,7 @@ struct limits limits_of(const struct oracle_timeouts *t)
         .dial_fixed_ns = SEC_NS,
         .healthy_ns = 5 * SEC_NS,
         .retransmit_ns = SEC_NS,
+        .catch_up_ns = SEC_NS,
         .client_ping_ns = 6 * SEC_NS,
 
         .backoff_first_ns = 1200 * MS_NS,

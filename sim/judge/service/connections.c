@@ -36,12 +36,12 @@ static bool was_ending(const struct facts *facts, size_t member, int64_t from_ns
            !has_answered(facts->journal, member, to_ns, exit_ns);
 }
 
-/* True if a fault may have reset the connection. Its client learns that at once, unless the link
- * has a further fault. */
+/* True if a fault may have reset the connection. A reset comes with the bytes that it hits, so it
+ * waits for a further fault of the link, and until the member has read those before them. */
 static bool was_reset(const struct facts *facts, const struct call *call, size_t member)
 {
-    int64_t since_ns =
-        call->end_ns - facts->limits.round_trip_ns - facts_lag_ns(facts, call->end_ns);
+    int64_t since_ns = facts_unread_since_ns(facts, member, call->end_ns) - facts->limits.write_ns -
+                       facts_lag_ns(facts, call->end_ns);
     return facts_hit(facts, member, BREAKS_CONNECTIONS, call->dialled_ns, call->end_ns) &&
            facts_client_fault(facts, member, since_ns, call->end_ns);
 }

@@ -28,6 +28,7 @@ struct limits {
     int64_t dial_fixed_ns;  /* the part of it that does not depend on the election timeout */
     int64_t healthy_ns;     /* the age of a link that the strict reconfiguration check needs */
     int64_t retransmit_ns;  /* after a fault, the connections of clients have sent all again */
+    int64_t catch_up_ns;    /* after a pause or slow turns, a member has read what has piled up */
     int64_t client_ping_ns; /* a client of `load` closes a connection whose ping has no answer */
 
     /* The client library (core/client/policy.h) */

@@ -19,6 +19,9 @@ int64_t facts_lag_ns(const struct facts *facts, int64_t time_ns);
 int64_t facts_backlog_ns(const struct facts *facts, int64_t from_ns, int64_t to_ns, int stages);
 /* True if a fault may have delayed the bytes between a client and the member in this time. */
 bool facts_client_fault(const struct facts *facts, size_t member, int64_t from_ns, int64_t to_ns);
+/* Returns since when the bytes can have waited that a member reads at this time: since the
+ * beginning of the pauses and slow turns that reach up to it. */
+int64_t facts_unread_since_ns(const struct facts *facts, size_t member, int64_t time_ns);
 /* Returns the sum of the forward jumps of a member's clock that were shorter than `below_ns`. */
 int64_t facts_jumps_ns(const struct facts *facts, size_t member, int64_t from_ns, int64_t to_ns,
                        int64_t below_ns);

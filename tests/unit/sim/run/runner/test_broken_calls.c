@@ -122,6 +122,18 @@ static void test_a_connection_is_lost_only_for_a_cause_that_hits_it(void **state
     expect("{at: 1s, link: n2 <-> n2, clients: true, reset: 0.01%, for: 3s}", closed, NULL);
 }
 
+static void test_a_reset_waits_until_a_paused_member_reads_again(void **state)
+{
+    (void)state;
+    struct forgery closed = {METHOD_WATCH, GRPC_UNAVAILABLE, "transport is closing", 7 * SEC_NS};
+#define RESETS "{at: 3s, link: n2 <-> n2, clients: true, reset: 0.01%, for: 1s}, "
+    expect(RESETS "{at: 3500ms, pause: n2, for: 3499ms}", closed, NULL);
+    expect(RESETS "{at: 3500ms, pause: n2, for: 2s}", closed, "keeps the connections");
+    expect(RESETS "{at: 3500ms, pause: n2, for: 2s}, {at: 5s, cpu: {member: n2, slow: 5ms}}",
+           closed, NULL);
+    expect(RESETS "{at: 5500ms, pause: n2, for: 1499ms}", closed, "keeps the connections");
+}
+
 static void test_a_member_says_that_it_stops_only_if_it_does(void **state)
 {
     (void)state;
@@ -169,6 +181,7 @@ int main(void)
         cmocka_unit_test(test_an_answer_in_pieces_is_given_up_with_an_error_of_the_api),
         cmocka_unit_test(test_a_watch_does_not_end_without_an_error),
         cmocka_unit_test(test_a_connection_is_lost_only_for_a_cause_that_hits_it),
+        cmocka_unit_test(test_a_reset_waits_until_a_paused_member_reads_again),
         cmocka_unit_test(test_a_member_says_that_it_stops_only_if_it_does),
         cmocka_unit_test(test_a_ping_may_be_missed_only_after_a_long_fault_or_with_a_short_timeout),
         cmocka_unit_test(test_a_member_may_close_the_connection_of_a_client_that_does_not_read),

@@ -122,7 +122,7 @@ def sign(claims):
 
 
 def check_early_renewals(member):
-    """Renewals wait until the member has the revision of the users that their token names."""
+    """With --auth-strict, renewals wait until the member has the revision of the users that their token names."""
     root = member.login("root")
     revision = json.loads(base64.urlsafe_b64decode(root.split(".")[1] + "=="))["revision"]
     clients = {user: member.connect() for user in ("late", "absent")}
@@ -147,6 +147,8 @@ def signed_tokens(machine):
                          (f'"exp":{now - 1}', 401), (f'"nbf":{now + 900}', 401), (f'"iat":{now + 900}', 401),
                          ('"nbf":"0"', 401), (r'"n\u0062f":9e9', 401), ('"username":"absent"', 401)):
         assert member.ask("/v3/kv/range", {"key": "aw=="}, token=sign(claims))[0] == want, claims
+    member.stop()
+    assert member.start("--auth-token=jwt,sign-method=HS256,priv-key=secret", "--auth-strict")
     check_early_renewals(member)
     return member
 

@@ -66,6 +66,25 @@ int64_t fault_silence_end_ns(const struct journal *journal, const struct fault *
     return end_ns + (backs_off ? end_ns - fault->from_ns + TCP_BACKOFF_FIRST_NS : 0);
 }
 
+int64_t faults_slowness_ns(const struct journal *journal, size_t member, uint64_t turns,
+                           int64_t from_ns, int64_t to_ns)
+{
+    int64_t sum_ns = 0;
+    for (size_t i = 0; i < journal->faults.count; i++) {
+        const struct fault *fault = &journal->faults.items[i];
+        if ((fault->victims & bit(member)) == 0 || fault->lag_ns == 0 ||
+            !meets(fault, SLOWS_MEMBER, from_ns - fault->lag_ns, to_ns)) {
+            continue;
+        }
+        /* The turn in which the fault ends is still slow. */
+        int64_t lasted_ns = (end_of(fault) < to_ns ? end_of(fault) : to_ns) + fault->lag_ns -
+                            (fault->from_ns > from_ns ? fault->from_ns : from_ns);
+        bool all_slow = turns <= (uint64_t)(lasted_ns / fault->lag_ns);
+        sum_ns += all_slow ? (int64_t)turns * fault->lag_ns : lasted_ns;
+    }
+    return sum_ns;
+}
+
 int64_t facts_backlog_ns(const struct facts *facts, int64_t from_ns, int64_t to_ns, int stages)
 {
     const struct journal *journal = facts->journal;

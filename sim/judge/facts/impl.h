@@ -93,6 +93,10 @@ void addresses_survey(struct facts *facts);
 void addresses_finish(struct facts *facts);
 
 /* faults.c */
+/* Returns how much time a slow processor can have added to so many turns of a member between the
+ * times. */
+int64_t faults_slowness_ns(const struct journal *journal, size_t member, uint64_t turns,
+                           int64_t from_ns, int64_t to_ns);
 /* Returns until when the connections of clients may stay silent because of a fault. */
 int64_t fault_silence_end_ns(const struct journal *journal, const struct fault *fault);
 

@@ -74,7 +74,7 @@ static bool had_time_to_end(const struct facts *facts, const struct office *offi
         if (end_ns - begin_ns < needed_ns) {
             continue;
         }
-        needed_ns += facts_deletion_ns(facts, begin_ns);
+        needed_ns += facts_deletion_ns(facts, office->member, begin_ns, end_ns);
         for (size_t i = periods_first_until(&facts->corrupt, begin_ns);
              i < facts->corrupt.count && facts->corrupt.items[i].from_ns - needed_ns <= begin_ns;
              i++) {

@@ -54,12 +54,16 @@ static bool add_call(struct long_deletions *d, const struct call *call, struct m
     return has_range;
 }
 
-static int64_t turns_ns(uint64_t keys, uint64_t at_once)
+/* Returns how long a member needs for so many turns, by what is known of its faults between the
+ * times. */
+static int64_t turns_ns(const struct journal *journal, size_t member, uint64_t turns,
+                        int64_t from_ns, int64_t to_ns)
 {
-    return (int64_t)(keys / (at_once > 0 ? at_once : 1)) * TURN_NS;
+    return (int64_t)turns * TURN_NS + faults_slowness_ns(journal, member, turns, from_ns, to_ns);
 }
 
-int64_t facts_deletion_ns(const struct facts *facts, int64_t accepted_ns)
+int64_t facts_deletion_ns(const struct facts *facts, size_t member, int64_t accepted_ns,
+                          int64_t until_ns)
 {
     struct journal *journal = facts->journal;
     struct long_deletions *d = &facts->following->deletions;
@@ -73,12 +77,18 @@ int64_t facts_deletion_ns(const struct facts *facts, int64_t accepted_ns)
             *PUSH(journal, d->ranges) = d->calls_seen;
         }
     }
-    int64_t all_ns = turns_ns(d->key_count, at_once);
-    for (size_t i = d->ranges.count; i-- > 0;) {
+    at_once = at_once > 0 ? at_once : 1;
+    uint64_t turns = d->key_count / at_once;
+    for (size_t i = d->ranges.count; turns > 0 && i-- > 0;) {
         const struct call *call = &journal->calls.calls.items[d->ranges.items[i]];
-        if (call->sent_order != CALL_NONE && call->end_ns >= accepted_ns - all_ns) {
-            return all_ns;
+        /* A faster member may have answered the call. */
+        if (call->sent_order != CALL_NONE &&
+            (call->end_ns >= accepted_ns ||
+             accepted_ns - call->end_ns <=
+                 turns_ns(journal, member, turns, call->end_ns, accepted_ns))) {
+            return turns_ns(journal, member, turns, accepted_ns, until_ns);
         }
     }
-    return turns_ns(d->leased_count, at_once); /* a lease may end at any time */
+    /* A lease may end at any time. */
+    return turns_ns(journal, member, d->leased_count / at_once, accepted_ns, until_ns);
 }

@@ -18,7 +18,8 @@ struct accepted {
     int64_t delay_ns; /* time limit for the answer */
     int64_t end_ns;   /* deadline of the client or the member, after which the write is refused */
     uint64_t set;
-    bool extended;    /* delay_ns includes the time for a large deletion or the feature level */
+    int64_t extra_ns; /* time beyond delay_ns for a large deletion and the feature level */
+    bool extended;    /* it has needed that time */
     bool needs_level; /* it is a transaction, and some initial member has not served yet */
 };
 

@@ -13,7 +13,7 @@ static void fail_write(struct service_judges *judges, const struct accepted *a, 
     struct buf text;
     char within[32];
     buf_init(&text, judges->journal->mem);
-    duration_format(within, sizeof(within), a->delay_ns);
+    duration_format(within, sizeof(within), a->delay_ns + a->extra_ns);
     const char *first = journal_text(judges->journal, "%s %s a write that MUST pass",
                                      judges->journal->members[a->member].spec->name, what);
     buf_add_str(&text, "accepted ");
@@ -24,22 +24,29 @@ static void fail_write(struct service_judges *judges, const struct accepted *a, 
                 (struct breach){.what = first, .details = buf_cstr(&text)});
 }
 
+static bool is_late(const struct accepted *a, int64_t now_ns)
+{
+    return now_ns - a->call_ns > a->delay_ns + a->extra_ns;
+}
+
 void deadline_check(struct service_judges *judges)
 {
+    int64_t now_ns = journal_now(judges->journal);
     for (size_t i = 0; i < judges->accepted.count; i++) {
         struct accepted *a = &judges->accepted.items[i];
-        if (journal_now(judges->journal) - a->call_ns > a->delay_ns && !a->extended) {
-            a->delay_ns += facts_deletion_ns(judges->facts, a->call_ns) +
-                           (a->needs_level ? judges->facts->limits.level_ns : 0);
-            a->extended = true;
-            if (journal_now(judges->journal) - a->call_ns <= a->delay_ns) {
-                rule_excused(judges->journal, RULE_WRITE_DEADLINE,
-                             a->needs_level ? EXCUSE_FEATURE_LEVEL : EXCUSE_LARGE_DELETION);
-            }
+        if (!is_late(a, now_ns)) {
+            continue;
         }
-        if (journal_now(judges->journal) - a->call_ns > a->delay_ns) {
+        /* The extra time grows for as long as a slow processor delays a deletion. */
+        a->extra_ns = facts_deletion_ns(judges->facts, a->member, a->call_ns, now_ns) +
+                      (a->needs_level ? judges->facts->limits.level_ns : 0);
+        if (is_late(a, now_ns)) {
             fail_write(judges, a, "has not answered");
             judges->accepted.count = 0;
+        } else if (!a->extended) {
+            a->extended = true;
+            rule_excused(judges->journal, RULE_WRITE_DEADLINE,
+                         a->needs_level ? EXCUSE_FEATURE_LEVEL : EXCUSE_LARGE_DELETION);
         }
     }
 }

@@ -143,6 +143,24 @@ static bool is_late(const struct waiting *w, const struct call *call)
     return due_ns < call->end_ns && due_ns < time->to_ns && due_ns < w->journal->end_ns;
 }
 
+/* True if a member answers the call from its own state, without a leader. */
+static bool is_local(struct journal *journal, const struct call *call)
+{
+    if (call->route->user != NULL) {
+        return false; /* the member may not have applied the login yet */
+    }
+    return call->method == METHOD_STATUS || call->method == METHOD_MEMBER_LIST ||
+           call->method == METHOD_LEASE_LEASES || call_is_serializable_range(call, journal->mem);
+}
+
+/* Returns how long the call may wait until its member has applied a large deletion. */
+static int64_t deletion_ns(const struct waiting *w, const struct call *call, size_t member)
+{
+    return is_local(w->journal, call)
+               ? 0
+               : facts_deletion_ns(w->facts, member, call->sent_ns, call->end_ns);
+}
+
 /* Returns when a prompt member had to answer the call, if it did not; otherwise NOT_YET_NS. */
 static int64_t missed_when_prompt(struct waiting *w, const struct call *call, size_t member)
 {
@@ -155,7 +173,7 @@ static int64_t missed_when_prompt(struct waiting *w, const struct call *call, si
     if (call->end_ns <= due_ns || may_wait(w, call)) {
         return NOT_YET_NS;
     }
-    due_ns += transfer_ns(w, call);
+    due_ns += transfer_ns(w, call) + deletion_ns(w, call, member);
     if (call->end_ns <= due_ns || due_ns >= time->to_ns || due_ns >= w->journal->end_ns) {
         return NOT_YET_NS;
     }
@@ -194,17 +212,7 @@ static int64_t missed_at_timeout(struct waiting *w, const struct call *call, siz
     return is_overdue(w, call, member, due_ns) ? due_ns : NOT_YET_NS;
 }
 
-/* True if a member answers the call from its own state, without a leader. */
-static bool is_local(struct journal *journal, const struct call *call)
-{
-    if (call->route->user != NULL) {
-        return false; /* the member may not have applied the login yet */
-    }
-    return call->method == METHOD_STATUS || call->method == METHOD_MEMBER_LIST ||
-           call->method == METHOD_LEASE_LEASES || call_is_serializable_range(call, journal->mem);
-}
-
-/* Returns when the member had to answer such a call, if it did not; otherwise NOT_YET_NS. */
+/* Returns when the member had to answer a local call, if it did not; otherwise NOT_YET_NS. */
 static int64_t missed_locally(struct waiting *w, const struct call *call, size_t member)
 {
     int64_t due_ns = call->sent_ns + w->limits->ask_again_ns + w->limits->write_ns;
@@ -293,7 +301,11 @@ static bool judge_call(struct waiting *w, const struct call *call)
 /* Returns why a call that was late at a prompt member has not failed the run. */
 static enum excuse_name excuse_of(struct waiting *w, const struct call *call)
 {
-    return may_wait(w, call) ? EXCUSE_CALL_WAITS
+    size_t member = journal_find_endpoint(w->journal, call->route->endpoint);
+    const struct prompt_time *time = prompt_during(w->facts, member, call->sent_ns, call->sent_ns);
+    bool behind_deletion =
+        call->end_ns <= call->sent_ns + bound_ns(w, time) + deletion_ns(w, call, member);
+    return may_wait(w, call) || behind_deletion ? EXCUSE_CALL_WAITS
            : is_change(call->method) && met_other_change(w, call, call->end_ns)
                ? EXCUSE_CHANGE_IN_LOG
                : EXCUSE_SLOW_PATH;

@@ -329,6 +329,31 @@ static void test_deletion_of_a_range_excuses_a_write_only_for_its_turns(void **s
     expect_behind("{at: 2950ms, ctl: del a}", 150, "oracle/must/answer");
 }
 
+/* 100 keys are deleted in as many turns, each of which takes up to 10 ms longer on a slow member.
+ * n2 accepts the write at 3 s. Without a deletion, it would have 20 slow turns. */
+static void expect_behind_slow(const char *fault, int64_t after_ms, const char *fingerprint)
+{
+    char text[512];
+    fmt(text, sizeof(text),
+        "version: 1\nscenario: t\nmembers: [n1, n2, n3]\nleader: n1\nflags: {max-turn-keys: 1}\n"
+        "load: {mix: {put: 1}, keys: {count: 1}, rate: 50/s open}\nuntil: 5s\ntimeline:\n"
+        "  - {at: 0s, repeat: {times: 100, steps: [{ctl: 'put d${round} x'}]}}\n"
+        "  - {at: 2990ms, %s}\n  - {at: 2990ms, ctl: del d --prefix}\n",
+        fault);
+    answer_after_ns = after_ms * MS_NS;
+    expect_with(text, answer_late, fingerprint);
+}
+
+static void test_slow_processor_lengthens_a_deletion_only_there_and_while_it_lasts(void **state)
+{
+    (void)state;
+    expect_behind_slow("cpu: {member: all, slow: 10ms}", 1150, "");
+    expect_behind_slow("cpu: {member: all, slow: 10ms}", 1350, "oracle/must/answer");
+    expect_behind_slow("cpu: {member: n3, slow: 10ms}", 400, "oracle/must/answer");
+    expect_behind_slow("cpu: {member: n2, slow: 10ms}, for: 300ms", 450, "");
+    expect_behind_slow("cpu: {member: n2, slow: 10ms}, for: 300ms", 650, "oracle/must/answer");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -347,6 +372,7 @@ int main(void)
         cmocka_unit_test(test_writes_are_not_predicted_while_the_leader_hands_over),
         cmocka_unit_test(test_wrong_peer_urls_excuse_only_the_link_between_two_such_members),
         cmocka_unit_test(test_deletion_of_a_range_excuses_a_write_only_for_its_turns),
+        cmocka_unit_test(test_slow_processor_lengthens_a_deletion_only_there_and_while_it_lasts),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

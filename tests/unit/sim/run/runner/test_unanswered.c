@@ -177,6 +177,23 @@ static void test_a_new_leader_answers_what_it_got_without_a_leader(void **state)
     expect(ELECTION, "put b 1", (struct forgery){METHOD_PUT, 2500, 7000, 0}, "");
 }
 
+/* Slow turns of 10 ms raise the limit to about 1.4 s, and 100 such turns of a deletion by 1 s. */
+static void test_a_call_waits_only_for_the_turns_of_a_deletion_on_its_member(void **state)
+{
+    (void)state;
+#define DELETION_BESIDE(slow)                                             \
+    "{at: 0s, repeat: {times: 100, steps: [{ctl: 'put d${round} x'}]}}, " \
+    "{at: 4s, cpu: {member: " slow ", slow: 10ms}, for: 5s}, "            \
+    "{at: 4990ms, ctl: del d --prefix, via: n1}"
+    machines = "flags: {max-turn-keys: 1}\n";
+    expect(DELETION_BESIDE("n2"), "get a", WAITS(RANGE, 2200), "");
+    assert_true(has_caveat);
+    expect(DELETION_BESIDE("n2"), "get a", WAITS(RANGE, 2600), WRONG);
+    expect(DELETION_BESIDE("n3"), "get a", WAITS(RANGE, 2200), WRONG);
+    expect(DELETION_BESIDE("n2"), "get a --consistency s", WAITS(RANGE, 2200), WRONG);
+    machines = "";
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -190,6 +207,7 @@ int main(void)
         cmocka_unit_test(test_a_member_without_a_quorum_answers_by_its_request_timeout),
         cmocka_unit_test(test_a_new_leader_answers_what_it_got_without_a_leader),
         cmocka_unit_test(test_a_member_without_a_quorum_answers_from_its_own_state_at_once),
+        cmocka_unit_test(test_a_call_waits_only_for_the_turns_of_a_deletion_on_its_member),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -193,6 +193,13 @@ void connection_shut(struct connection *connection)
     }
 }
 
+void connection_keep_alive(struct connection *connection, int64_t idle_ns, int64_t interval_ns)
+{
+    if (connection->error == 0 && !connection->to_name_server) {
+        node_keep_alive(&connection->stream, idle_ns, interval_ns);
+    }
+}
+
 /* Opening and closing -------------------------------------------------------------------------- */
 
 static void on_opened(struct env_stream *stream, int status)

@@ -35,6 +35,7 @@ void connection_write(struct connection *connection, struct slice bytes);
 void connection_read(struct connection *connection, size_t len);
 /* The program sends no more. */
 void connection_shut(struct connection *connection);
+void connection_keep_alive(struct connection *connection, int64_t idle_ns, int64_t interval_ns);
 /* Closes it as soon as the written bytes are sent, and frees it then. */
 void connection_close(struct connection *connection);
 void connection_tap_end(struct connection *connection);

@@ -1,6 +1,7 @@
 /* Carries out the stub's messages about sockets, and holds the program's listeners. */
 #include <errno.h>
 
+#include "base/duration.h"
 #include "base/fmt.h"
 #include "socket.h"
 
@@ -102,6 +103,9 @@ static void use_connection(struct connection *connection, const struct stub_mess
     case STUB_WRITE: connection_write(connection, slice_of(message->payload, message->len)); break;
     case STUB_READ: connection_read(connection, (size_t)message->args[1]); break;
     case STUB_SHUTDOWN: connection_shut(connection); break;
+    case STUB_PROBES:
+        connection_keep_alive(connection, message->args[1] * SEC_NS, message->args[2] * SEC_NS);
+        break;
     case STUB_CLOSE: connection_close(connection); break;
     default: break;
     }

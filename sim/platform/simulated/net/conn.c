@@ -26,6 +26,7 @@ static void end_fini(struct net_end *end)
     engine_cancel(engine, &end->opened);
     engine_cancel(engine, &end->drained);
     engine_cancel(engine, &end->failed);
+    engine_cancel(engine, &end->probe);
     pipe_clear(&end->out, true);
 }
 
@@ -139,6 +140,7 @@ static void forget_end(struct net_end *end)
     engine_cancel(engine, &end->opened);
     engine_cancel(engine, &end->drained);
     engine_cancel(engine, &end->failed);
+    engine_cancel(engine, &end->probe);
 }
 
 void net_close(struct net_end *end)

@@ -144,6 +144,11 @@ struct net_end {
     struct engine_event drained;
     struct engine_event failed;
     struct pipe out;
+    /* The following fields belong to keep-alive. */
+    int64_t idle_ns;
+    int64_t interval_ns;
+    int64_t heard_ns; /* when bytes or the answer to a probe have last arrived */
+    struct engine_event probe;
 };
 
 struct conn {

@@ -356,6 +356,7 @@ static void deliver(struct pipe *pipe, struct segment *segment)
     struct slice bytes = slice_of(segment->bytes + segment->at, len);
     list_remove(&segment->link);
     segment->at += (uint32_t)len;
+    to->heard_ns = net->engine->now_ns;
     net->counts.bytes_delivered += len;
     engine_digest_bytes(net->engine, bytes.ptr, bytes.len);
     if (engine_traced(net->engine)) {

@@ -4,6 +4,11 @@
 
 #include "tcp.h"
 
+/* The defaults and the limit of Linux for keep-alive. */
+#define KEEP_IDLE_S     7200
+#define KEEP_INTERVAL_S 75
+#define KEEP_MAX_S      32767
+
 static long open_socket(int family, int type, int protocol)
 {
     if (family != AF_INET) {
@@ -78,6 +83,30 @@ static long get_option(struct socket *socket, int level, int name, void *out, so
     return put_value(out, len, &value, MIN(*len, sizeof(value)));
 }
 
+/* Only the options of keep-alive have an effect, and only on an open connection, which is where Go
+ * sets them. A program that has set TCP_INQ would rely on its messages. */
+static long set_option(struct socket *socket, int level, int name, const int *value, socklen_t len)
+{
+    int *option = level == SOL_SOCKET && name == SO_KEEPALIVE     ? &socket->keeps_alive
+                  : level == IPPROTO_TCP && name == TCP_KEEPIDLE  ? &socket->idle_s
+                  : level == IPPROTO_TCP && name == TCP_KEEPINTVL ? &socket->interval_s
+                                                                  : NULL;
+    if (option == NULL) {
+        return level == IPPROTO_TCP && name == TCP_INQ ? -ENOPROTOOPT : 0;
+    }
+    if (len < sizeof(*value) || (level == IPPROTO_TCP && (*value < 1 || *value > KEEP_MAX_S))) {
+        return -EINVAL;
+    }
+    *option = *value;
+    if (socket->state == SOCKET_OPEN && !socket->is_datagram) {
+        struct stub_message *message = tcp_post(socket, STUB_PROBES, 0);
+        int idle_s = socket->idle_s != 0 ? socket->idle_s : KEEP_IDLE_S;
+        message->args[1] = socket->keeps_alive != 0 ? idle_s : 0;
+        message->args[2] = socket->interval_s != 0 ? socket->interval_s : KEEP_INTERVAL_S;
+    }
+    return 0;
+}
+
 static long transfer_message(struct socket *socket, bool sends, struct msghdr *message, int flags)
 {
     if (message->msg_iovlen > UIO_MAXIOV) {
@@ -109,8 +138,8 @@ static long call_on(struct socket *socket, long number, const long *args)
                                             : -ENOTCONN;
     case SYS_getsockopt:
         return get_option(socket, (int)args[1], (int)args[2], (void *)args[3], (void *)args[4]);
-    /* Options have no effect. A program that has set TCP_INQ would rely on its messages. */
-    case SYS_setsockopt: return args[1] == IPPROTO_TCP && args[2] == TCP_INQ ? -ENOPROTOOPT : 0;
+    case SYS_setsockopt:
+        return set_option(socket, (int)args[1], (int)args[2], (void *)args[3], (socklen_t)args[4]);
     case SYS_sendto: return tcp_write(socket, &bytes, 1, (int)args[3]);
     case SYS_recvfrom:
         put_address((void *)args[4], (void *)args[5], socket->remote);

@@ -27,6 +27,10 @@ struct socket {
     bool has_eof;  /* the peer sends no more */
     bool is_shut;  /* the program sends no more */
     int error;     /* negative; 0: none, or the program has got it */
+    /* The options SO_KEEPALIVE, TCP_KEEPIDLE and TCP_KEEPINTVL; 0: not set. */
+    int keeps_alive;
+    int idle_s;
+    int interval_s;
     struct endpoint local;
     struct endpoint remote;
     size_t unsent; /* bytes written for which no STUB_CREDIT has come */

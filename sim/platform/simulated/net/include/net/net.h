@@ -150,6 +150,9 @@ void net_flush(struct net *net);
 size_t net_queued(const struct net_end *end);
 void net_read(struct net_end *end, bool on);
 void net_end_side(struct net_end *end);
+/* Probes the peer after `idle_ns` of silence (0: never), and again after each `interval_ns` without
+ * an answer. If the peer's machine no longer knows the stream, it fails with ERR_CONN_RESET. */
+void net_keep_alive(struct net_end *end, int64_t idle_ns, int64_t interval_ns);
 /* Closes the connection and frees this end. The peer gets an orderly end of the stream, or a reset
  * if received bytes were not read or written bytes could not be sent. */
 void net_close(struct net_end *end);

@@ -41,6 +41,7 @@ enum stub_kind {
     STUB_READ,     /* socket, number of bytes that the program has read */
     STUB_SHUTDOWN, /* socket; it sends no more bytes */
     STUB_CLOSE,    /* socket */
+    STUB_PROBES, /* socket, seconds before the first keep-alive probe (0: none), and between two */
     /* From the supervisor. */
     STUB_ANSWER,   /* for `thread`: the result, and whatever else the request defines */
     STUB_SIGNAL,   /* number of the signal */

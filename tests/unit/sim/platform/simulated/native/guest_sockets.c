@@ -1,6 +1,7 @@
 /* Cases with TCP and host names. */
 #include <arpa/inet.h>
 #include <netdb.h>
+#include <netinet/tcp.h>
 #include <resolv.h>
 
 #include "guest.h"
@@ -129,7 +130,29 @@ static void send_datagram(char **args)
           send(fd, "x", 1, 0) == 1);
 }
 
+/* Argument: the host. Waits for a byte, with keep-alive after 4 s. */
+static void await_byte(char **args)
+{
+    struct sockaddr_in address;
+    char byte;
+    int fd = socket(AF_INET, SOCK_STREAM, 0);
+    usleep(100000);
+    int64_t start_ns = read_ns(CLOCK_MONOTONIC);
+    CHECK(resolve(args[0], &address));
+    CHECK(connect(fd, (struct sockaddr *)&address, sizeof(address)) == 0);
+    CHECK(setsockopt(fd, SOL_SOCKET, SO_KEEPALIVE, &(int){1}, sizeof(int)) == 0);
+    CHECK(setsockopt(fd, IPPROTO_TCP, TCP_KEEPIDLE, &(int){4}, sizeof(int)) == 0);
+    CHECK(read(fd, &byte, 1) < 0);
+    const char *error = strerror(errno);
+    printf("%s after %d s\n", error, (int)((read_ns(CLOCK_MONOTONIC) - start_ns) / 1000000000));
+}
+
 const struct guest_case socket_cases[] = {
-    {"datagram", send_datagram}, {"servers", find_servers}, {"receive", receive},
-    {"send", send_bytes},        {"look-up", look_up},      {NULL, NULL},
+    {"datagram", send_datagram},
+    {"servers", find_servers},
+    {"receive", receive},
+    {"send", send_bytes},
+    {"look-up", look_up},
+    {"await", await_byte},
+    {NULL, NULL},
 };

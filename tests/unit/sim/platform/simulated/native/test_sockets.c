@@ -70,6 +70,19 @@ static void test_power_failure_of_the_reader_is_silence(void **state)
     assert_int_equal(node_state(writer), NODE_RUNNING);
 }
 
+static void test_keep_alive_finds_a_connection_that_a_power_failure_has_ended(void **state)
+{
+    struct fixture *f = *state;
+    start_guest(f, f->hosts[0], "receive 10.0.0.1 0");
+    struct node *reader = start_guest(f, f->hosts[1], "await 10.0.0.1");
+    run_for(f, 5 * SEC_NS);
+    host_power_off(f->hosts[0]);
+    run_for(f, SEC_NS);
+    host_power_on(f->hosts[0]);
+    run_for(f, 10 * SEC_NS);
+    assert_printed(reader, "Connection reset by peer after 8 s\n");
+}
+
 static void test_errors_of_bind_and_connect(void **state)
 {
     struct fixture *f = *state;
@@ -197,6 +210,7 @@ int main(void)
         TEST(test_cut_link_delays_a_connection),
         TEST(test_crash_of_the_reader_resets_the_connection),
         TEST(test_power_failure_of_the_reader_is_silence),
+        TEST(test_keep_alive_finds_a_connection_that_a_power_failure_has_ended),
         TEST(test_errors_of_bind_and_connect),
         TEST(test_loopback_address_stays_on_its_host),
         TEST(test_look_ups_follow_the_records_and_their_delay),

@@ -280,6 +280,28 @@ static void test_peer_notices_power_failure_only_when_the_machine_is_back(void *
     assert_int_equal(f->client.failed, ERR_CONN_RESET);
 }
 
+static void test_keep_alive_tells_a_reader_of_a_power_failure(void **state)
+{
+    struct fixture *f = *state;
+    net_pair(f, false);
+    net_keep_alive(f->client.end, 30 * SEC_NS, 10 * SEC_NS);
+    net_run_for(f, 100 * SEC_NS);
+    net_say(f, &f->server, "last");
+    net_run_for(f, SEC_NS);
+    net_expect_text(&f->client, "last");
+    net_vanish(f->server.end);
+    net_run_for(f, 28 * SEC_NS);
+    assert_int_equal(f->client.failed, 0);
+    net_listener_close(f->listener);
+    net_machine_up(f->net, f->machine[1], false);
+    net_run_for(f, 5 * SEC_NS); /* the first probe gets no answer */
+    net_machine_up(f->net, f->machine[1], true);
+    net_run_for(f, 5 * SEC_NS);
+    assert_int_equal(f->client.failed, 0);
+    net_run_for(f, 2 * SEC_NS);
+    assert_int_equal(f->client.failed, ERR_CONN_RESET);
+}
+
 static void test_rate_limits_bytes(void **state)
 {
     struct fixture *f = *state;
@@ -316,6 +338,7 @@ int main(void)
         NET_CASE(test_connect_hangs_in_a_partition_and_opens_after_it),
         NET_CASE(test_one_way_partition_only_closes_the_window),
         NET_CASE(test_peer_notices_power_failure_only_when_the_machine_is_back),
+        NET_CASE(test_keep_alive_tells_a_reader_of_a_power_failure),
         NET_CASE(test_rate_limits_bytes),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

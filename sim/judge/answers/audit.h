@@ -33,11 +33,12 @@ enum role {
     ROLE_WRITER,  /* the call made the revision */
 };
 
-/* Errors of elections, which base/err.h does not have. */
+/* Errors of elections and of stock etcd, which base/err.h does not have. */
 enum {
     ELECTION_NOT_LEADER = 1,
     ELECTION_NO_LEADER,
-    ELECTION_NO_KEY
+    ELECTION_NO_KEY,
+    AUTH_REVISION_OLD
 };
 
 /* A call with what the judge needs to know about it without unpacking it. */

@@ -43,6 +43,7 @@ static const int auth_errors[] = {ERR_ETCD_AUTH_FAILED,
                                   ERR_ETCD_NO_ROOT_USER,
                                   ERR_ETCD_NO_ROOT_ROLE,
                                   ERR_ETCD_NO_PASSWORD,
+                                  AUTH_REVISION_OLD,
                                   0};
 /* Whether a member may refuse for these reasons is a question of availability. */
 static const int refusals[] = {ERR_ETCD_NO_SPACE,    ERR_ETCD_TOO_MANY, ERR_ETCD_LEARNER_RPC,
@@ -51,7 +52,8 @@ static const int refusals[] = {ERR_ETCD_NO_SPACE,    ERR_ETCD_TOO_MANY, ERR_ETCD
 static const char *text_of(int error)
 {
     static const char *const texts[] = {"no error", "election: not leader", "election: no leader",
-                                        "\"leader\" field must be provided"};
+                                        "\"leader\" field must be provided",
+                                        "etcdserver: revision of auth store is old"};
     return error < 0 ? err_text(error) : texts[error];
 }
 
@@ -98,7 +100,9 @@ void audit_classify(struct audit *a, struct exchange *x)
     x->outcome = OUTCOME_FAILED;
     x->error = (int16_t)error;
     /* The services Lock and Election pass errors on without their status. */
-    enum grpc_status status = error < 0 ? err_grpc(error) : GRPC_UNKNOWN;
+    enum grpc_status status = error < 0                    ? err_grpc(error)
+                              : error == AUTH_REVISION_OLD ? GRPC_INVALID_ARGUMENT
+                                                           : GRPC_UNKNOWN;
     bool passed_on = call->method >= METHOD_LOCK && call->method <= METHOD_RESIGN;
     if (call->status != status && !(passed_on && call->status == GRPC_UNKNOWN)) {
         audit_fail(a, RULE_WRONG_ERROR, x, NULL, "an error has the gRPC status %d instead of %d",

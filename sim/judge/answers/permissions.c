@@ -214,6 +214,19 @@ static void narrow(struct audit *a, struct question *q)
     expand(a);
 }
 
+/* True if users or roles may have changed between the login and `order`. */
+static bool may_have_changed_since(struct audit *a, const struct exchange *login, uint32_t order)
+{
+    struct span span = audit_span_between(a, login->call->sent_order, order);
+    for (size_t i = a->permissions->sent.count; i-- > 0;) {
+        const struct exchange *change = a->permissions->sent.items[i];
+        if (change->call->sent_order < order && !precedes(audit_span(a, change), span)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 bool audit_may_reject_token(struct audit *a, const struct exchange *x, uint32_t order)
 {
     const struct exchange *login = exchange_at(a, x->call->route->login);
@@ -223,14 +236,7 @@ bool audit_may_reject_token(struct audit *a, const struct exchange *x, uint32_t 
         time_of(a, order) - login->call->sent_ns >= a->facts->token_ttl_ns) {
         return true;
     }
-    struct span span = audit_span_between(a, login->call->sent_order, order);
-    for (size_t i = a->permissions->sent.count; i-- > 0;) {
-        const struct exchange *change = a->permissions->sent.items[i];
-        if (change->call->sent_order < order && !precedes(audit_span(a, change), span)) {
-            return true;
-        }
-    }
-    return false;
+    return may_have_changed_since(a, login, order);
 }
 
 static void count_answer(struct audit *a, const struct exchange *x)
@@ -245,9 +251,27 @@ static void count_answer(struct audit *a, const struct exchange *x)
     }
 }
 
+/* etcd refuses a request if users or roles have changed since it accepted the token; for a signed
+ * token, since the login. */
+static void check_old_revision(struct audit *a, const struct exchange *x)
+{
+    const struct exchange *login = exchange_at(a, x->call->route->login);
+    if (a->facts->etcd && login != NULL && may_have_changed_since(a, login, x->call->end_order)) {
+        audit_excused(a, RULE_AUTH_REFUSED, EXCUSE_TOKEN_LOST);
+    } else {
+        audit_fail(
+            a, RULE_AUTH_REFUSED, x, login,
+            "only etcd gives this error, and only if users or roles have changed since the login");
+    }
+}
+
 static void check_answer(struct audit *a, const struct exchange *x, const struct exchange *change)
 {
     struct question q = {.x = x, .span = audit_span(a, x), .error = x->error};
+    if (x->error == AUTH_REVISION_OLD) {
+        check_old_revision(a, x);
+        return;
+    }
     /* A member that has not applied the login or `auth enable` ignores the token. */
     bool for_token = x->error == ERR_ETCD_AUTH_TOKEN || x->error == ERR_ETCD_USER_EMPTY;
     if (for_token && x->call->route->user != NULL &&

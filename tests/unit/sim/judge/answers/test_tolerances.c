@@ -62,6 +62,35 @@ LIMIT(a_token_is_ended_only_by_a_later_change, "auth: refused")
     refuse(METHOD_RANGE, A, ERR_ETCD_AUTH_TOKEN);
 }
 
+/* The status is that of ERR_ETCD_USER_EMPTY, InvalidArgument. */
+static void refuse_for_old_revision(void)
+{
+    ask(METHOD_RANGE, A);
+    report(METHOD_RANGE, CLIENT_FINISHED, slice_str("etcdserver: revision of auth store is old"),
+           ERR_ETCD_USER_EMPTY);
+}
+
+LIMIT(the_revision_of_a_token_is_old_only_after_a_later_change, "auth: refused")
+{
+    facts.etcd = true;
+    enable_auth();
+    log_in("root");
+    ok(METHOD_ROLE_ADD, "'name':'r'", 1, "");
+    if (wrong) {
+        log_in("root");
+    }
+    refuse_for_old_revision();
+}
+
+LIMIT(only_etcd_calls_the_revision_of_a_token_old, "auth: refused")
+{
+    facts.etcd = !wrong;
+    enable_auth();
+    log_in("root");
+    ok(METHOD_ROLE_ADD, "'name':'r'", 1, "");
+    refuse_for_old_revision();
+}
+
 LIMIT(a_member_refuses_by_an_old_state_only_for_an_election_timeout, "auth: refused")
 {
     enable_auth();
@@ -266,6 +295,8 @@ int main(void)
         cmocka_unit_test(test_a_token_is_rejected_only_after_its_time_to_live),
         cmocka_unit_test(test_a_token_is_lost_only_after_a_fault),
         cmocka_unit_test(test_a_token_is_ended_only_by_a_later_change),
+        cmocka_unit_test(test_the_revision_of_a_token_is_old_only_after_a_later_change),
+        cmocka_unit_test(test_only_etcd_calls_the_revision_of_a_token_old),
         cmocka_unit_test(test_a_member_refuses_by_an_old_state_only_for_an_election_timeout),
         cmocka_unit_test(test_only_requests_that_are_not_logged_are_refused_by_an_old_state),
         cmocka_unit_test(test_only_etcd_grants_leases_without_a_user),

@@ -39,8 +39,6 @@ struct env_var {
     const char *value;
 };
 
-/* The interface between a started node and its world. Everything it points to belongs to the world
- * and stays valid until the node has ended. */
 /* A cheap replacement of bcrypt. Its hashes are texts of the same form: 60 bytes, without a NUL.
  * The functions can be called in env_work. */
 struct env_passwords {
@@ -49,6 +47,8 @@ struct env_passwords {
     bool (*check)(struct slice password, const uint8_t hash[60], bool *fits);
 };
 
+/* The interface between a started node and its world. Everything it points to belongs to the world
+ * and stays valid until the node has ended. */
 struct env {
     const struct env_ops *ops;
     struct mem *mem;

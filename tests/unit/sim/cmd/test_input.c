@@ -78,10 +78,12 @@ static void test_killed_campaign_leaves_unfinished_reports(void **state)
     (void)state;
     write_file("a.yaml", HEAD "scenario: a\n" PASSING);
     assert_int_equal(quorate("campaign a.yaml --seeds 1 --junit killed.xml"), 0);
-    /* SIGXFSZ kills the campaign when its results file has grown to the limit. */
-    assert_true(shell("ulimit -c 0; ulimit -f 200; %s campaign a.yaml --seeds 1..99999 --jobs 1 "
-                      "--junit killed.xml --db killed.db; exit $?",
-                      QUORATE_BIN) > 128);
+    /* The campaign is killed when its results file has grown. */
+    assert_true(
+        shell("%s campaign a.yaml --seeds 1..99999 --jobs 1 --junit killed.xml --db killed.db & "
+              "while kill -0 $! && [ $(cat killed.db* | wc -c) -lt 200000 ]; do :; done; "
+              "kill -KILL $!; wait $!; exit $?",
+              QUORATE_BIN) > 128);
     assert_int_equal(shell("grep '<error type=\"unfinished\"' killed.xml"), 0);
     assert_int_equal(quorate("merge --verdict -o all.db killed.db"), 8);
     assert_says("shard 1 of 1: unfinished; some of its runs are missing\n");

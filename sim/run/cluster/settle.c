@@ -39,9 +39,27 @@ static uint64_t able(const struct cluster *cluster, const struct oracle_config *
     return set;
 }
 
+/* True if running voters know of the newest configuration, but none of them can be elected, because
+ * a running voter that does not know of it has a longer log. */
+static bool informed_voters_lag(const struct cluster *cluster)
+{
+    const struct oracle_config *newest = &cluster->journal->newest;
+    index_t informed = 0;
+    index_t others = 0;
+    for (size_t i = 0; i < cluster->member_count; i++) {
+        const struct member_view *m = cluster->members[i].view;
+        index_t *last = m->config.index >= newest->index ? &informed : &others;
+        if (m->running && config_votes(newest, m->id) && m->last > *last) {
+            *last = m->last;
+        }
+    }
+    return informed > 0 && others > informed;
+}
+
 /* Returns the number of removed voters of this configuration whose votes need no replacement. A
- * removed member votes until the others know of its removal, and only then ends with code 0. If it
- * was killed before, or its disk or process has a fault, its vote may be missing for good. */
+ * removed member votes until a voter knows of its removal, and only then ends with code 0. That
+ * voter can then lead without it, unless its log lags. If the removed member was killed before, or
+ * its disk or process has a fault, its vote may be missing for good. */
 static int released(const struct cluster *cluster, const struct oracle_config *config)
 {
     int count = 0;
@@ -53,7 +71,7 @@ static int released(const struct cluster *cluster, const struct oracle_config *c
         }
         bool votes = m->view->running && !m->view->paused && !m->view->wiped && !m->lacks_writes;
         bool ended = !m->view->running && m->view->ever_booted && !m->view->stopping &&
-                     m->node->exit_code == 0;
+                     m->node->exit_code == 0 && !informed_voters_lag(cluster);
         count += votes || ended;
     }
     return count;

@@ -207,6 +207,37 @@ static void test_removed_member_is_added_again_on_its_machine(void **state)
     assert_int_equal(journal_find_ever(f->cluster.journal, old), 2);
 }
 
+static void ignore_call(struct settle *settle, enum settle_stage stage)
+{
+    (void)settle;
+    (void)stage;
+}
+
+static void test_vote_of_an_ended_member_is_missed_only_if_the_informed_voter_lags(void **state)
+{
+    struct fixture *f = *state;
+    struct member_view *views = f->cluster.journal->members;
+    struct oracle_config old = views[0].config;
+    const char *const words[] = {
+        "member", "remove",
+        journal_text(f->cluster.journal, "%llx", (unsigned long long)views[2].id)};
+    f->busy = true;
+    assert_true(
+        cluster_command(&f->cluster, f->client, 3, words, 3, slice_str(""), client_ended, f));
+    wait_for_client(f);
+    run_for(f, 5 * SEC_NS);
+    assert_false(views[2].running);
+    /* n1 has not learned of the removal, and needs three votes of four; one voter never started. */
+    old.voters[old.voter_count++] = UINT64_MAX;
+    views[0].config = old;
+    f->settle = (struct settle){
+        .cluster = &f->cluster, .rng = &f->rng, .every_config = true, .call = ignore_call};
+    views[0].last = views[1].last + 1;
+    assert_false(settle_start(&f->settle));
+    views[0].last = views[1].last;
+    assert_true(settle_start(&f->settle));
+}
+
 static void test_member_with_the_last_copy_cannot_be_wiped(void **state)
 {
     struct fixture *f = *state;
@@ -305,6 +336,9 @@ int main(void)
                                         teardown),
         cmocka_unit_test_setup_teardown(test_removed_member_is_added_again_on_its_machine, setup,
                                         teardown),
+        cmocka_unit_test_setup_teardown(
+            test_vote_of_an_ended_member_is_missed_only_if_the_informed_voter_lags, setup,
+            teardown),
         cmocka_unit_test_setup_teardown(test_member_with_the_last_copy_cannot_be_wiped, setup,
                                         teardown),
         cmocka_unit_test_setup_teardown(test_settling_starts_and_heals_a_quorum, setup, teardown),

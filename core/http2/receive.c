@@ -219,7 +219,7 @@ static void on_ping(struct http2 *h, const uint8_t *opaque)
 static bool is_usual_reset(struct http2 *h, int32_t id)
 {
     const struct http2_stream *s = find(h, id);
-    return s != NULL && h->server &&
+    return s != NULL &&
            (s->responded || (uint16_t)(h->now_ns / MS_NS - s->began_ms) >= RESET_AGE_MS);
 }
 
@@ -232,7 +232,10 @@ static int on_frame_recv(nghttp2_session *ng, const nghttp2_frame *frame, void *
     case NGHTTP2_HEADERS:
     case NGHTTP2_DATA: return on_stream_frame(h, frame);
     case NGHTTP2_RST_STREAM:
-        if (!is_usual_reset(h, frame->hd.stream_id) && !bucket_take(&h->resets, h->now_ns)) {
+        /* Clients have no limit: a server resets each stream that it answers before the end of the
+         * request, and cannot open one. */
+        if (h->server && !is_usual_reset(h, frame->hd.stream_id) &&
+            !bucket_take(&h->resets, h->now_ns)) {
             PROBE("http2.reset_flood");
             session_fail(h, ERR_LIMIT, HTTP2_ENHANCE_YOUR_CALM);
         }

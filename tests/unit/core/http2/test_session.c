@@ -529,6 +529,37 @@ static void test_resets_after_an_answer_or_a_timeout_are_not_limited(void **stat
     }
 }
 
+static void answer_at_once(struct side *side, struct http2_stream *s)
+{
+    (void)side;
+    pair_respond(s, true);
+}
+
+static void reset_the_rest(struct side *side, struct http2_stream *s)
+{
+    (void)side;
+    http2_stream_reset(s, HTTP2_NO_ERROR);
+}
+
+/* Both sides reset a stream that is refused before the end of its request, such as a watch on a
+ * learner. */
+static void test_resets_after_early_answers_end_no_session(void **state)
+{
+    (void)state;
+    struct pair p;
+    pair_init(&p, SIZE_MAX, NULL);
+    p.server.on_request = answer_at_once;
+    p.client.on_end = reset_the_rest;
+    for (int i = 0; i < 10000; i++) {
+        pair_begin(&p, "/x", false);
+        pair_run(&p);
+        assert_int_equal(p.client.err, 0);
+        assert_int_equal(p.server.err, 0);
+    }
+    assert_int_equal(p.client.closes, 10000);
+    pair_fini(&p);
+}
+
 static void test_garbage_is_an_error_of_the_session(void **state)
 {
     (void)state;
@@ -755,6 +786,7 @@ int main(void)
         cmocka_unit_test(test_fields_of_an_earlier_request_excuse_no_malformed_one),
         cmocka_unit_test(test_rapid_resets_end_the_session),
         cmocka_unit_test(test_resets_after_an_answer_or_a_timeout_are_not_limited),
+        cmocka_unit_test(test_resets_after_early_answers_end_no_session),
         cmocka_unit_test(test_garbage_is_an_error_of_the_session),
         cmocka_unit_test(test_a_claimed_length_allocates_nothing),
         cmocka_unit_test(test_many_small_streams_stay_inside_the_budget),

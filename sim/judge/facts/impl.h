@@ -27,6 +27,15 @@ struct recovery {
     size_t caught; /* how often it has applied the entry `awaited` */
 };
 
+/* A transaction, or a deletion of a range. */
+struct long_write {
+    size_t call;
+    uint64_t steps;  /* its comparisons and operations */
+    uint64_t ranges; /* those of them that delete or compare a range */
+    uint64_t keys;   /* in these ranges, if `counted` */
+    bool counted;
+};
+
 /* The keys that clients have put, as sets of their hashes. Only filled when a write or a lease is
  * late. */
 struct long_deletions {
@@ -35,7 +44,9 @@ struct long_deletions {
     struct map leased;
     uint64_t key_count;
     uint64_t leased_count;
-    ARRAY(size_t) ranges; /* the calls that delete or compare a range */
+    struct buf names;        /* the bytes of all keys, one after the other */
+    ARRAY(size_t) name_ends; /* of each key in `names` */
+    ARRAY(struct long_write) writes;
 };
 
 /* The peer URLs that the cluster has of a member. */

@@ -76,9 +76,9 @@ struct periods facts_calm(const struct facts *facts);
 bool facts_settled(const struct facts *facts, struct period *settled);
 
 /* long_deletions.c */
-/* Returns how long a write that a member has accepted at this time may wait behind a deletion or
- * comparison of a range, or behind the end of a lease. A range counts as all keys that clients have
- * put, a lease as all that were put with any lease. A slow processor counts up to `until_ns`. */
+/* Returns how long a write that a member has accepted at this time may wait behind others: behind
+ * one range or lease, counted as all keys that clients have put (with any lease), or behind all
+ * unfinished writes, each with its steps and keys. A slow processor counts up to `until_ns`. */
 int64_t facts_deletion_ns(const struct facts *facts, size_t member, int64_t accepted_ns,
                           int64_t until_ns);
 

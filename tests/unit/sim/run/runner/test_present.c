@@ -354,6 +354,31 @@ static void test_slow_processor_lengthens_a_deletion_only_there_and_while_it_las
     expect_behind_slow("cpu: {member: n2, slow: 10ms}, for: 300ms", 650, "oracle/must/answer");
 }
 
+/* Two deletions are unfinished when n2 accepts the write at 3 s. The first has 100 keys and as many
+ * turns, each of which takes up to 5 ms longer. */
+static void expect_behind_two(const char *second, int64_t after_ms, const char *fingerprint)
+{
+    char text[512];
+    fmt(text, sizeof(text),
+        "version: 1\nscenario: t\nmembers: [n1, n2, n3]\nleader: n1\nflags: {max-turn-keys: 1}\n"
+        "load: {mix: {put: 1}, keys: {count: 1}, rate: 50/s open}\nuntil: 5s\ntimeline:\n"
+        "  - {at: 0s, repeat: {times: 100, steps: [{ctl: 'put d${round} x'}]}}\n"
+        "  - {at: 2900ms, cpu: {member: all, slow: 5ms}}\n"
+        "  - {at: 2900ms, ctl: del d --prefix}\n  - {%s}\n",
+        second);
+    answer_after_ns = after_ms * MS_NS;
+    expect_with(text, answer_late, fingerprint);
+}
+
+static void test_turns_of_the_deletions_before_a_write_add_up(void **state)
+{
+    (void)state;
+    expect_behind_two("at: 2930ms, ctl: del d --prefix", 1050, "");
+    expect_behind_two("at: 2930ms, ctl: del d --prefix", 1250, "oracle/must/answer");
+    expect_behind_two("at: 2930ms, ctl: del e --prefix", 750, "oracle/must/answer");
+    expect_behind_two("at: 3010ms, ctl: del d --prefix", 750, "oracle/must/answer");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -373,6 +398,7 @@ int main(void)
         cmocka_unit_test(test_wrong_peer_urls_excuse_only_the_link_between_two_such_members),
         cmocka_unit_test(test_deletion_of_a_range_excuses_a_write_only_for_its_turns),
         cmocka_unit_test(test_slow_processor_lengthens_a_deletion_only_there_and_while_it_lasts),
+        cmocka_unit_test(test_turns_of_the_deletions_before_a_write_add_up),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -27,7 +27,7 @@ hashes() {
         done
     done | xargs -0 -n 3 -P "$(nproc)" bash -c 'hash_of "$@"' hash_of | sort
     if [ "$(uname -m)" = x86_64 ]; then
-        hash_of "$programs" two-member-stall 1 --on sim:etcd
+        hash_of "$programs" "$source/scenarios/two-member-stall.yaml" 1 --on sim:etcd
     fi
 }
 

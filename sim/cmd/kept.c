@@ -66,7 +66,8 @@ int kept_choose_platform(struct kept *kept, struct platforms *platforms, struct 
     }
     bool own = platforms->on == NULL && *run->platform != '\0';
     platforms->on = own ? run->platform : platforms->on;
-    if (platforms->flags == NULL && *run->flags != '\0' && strcmp(platforms->on, "sim") != 0) {
+    bool built_in = platforms->on == NULL || strcmp(platforms->on, "sim") == 0;
+    if (platforms->flags == NULL && *run->flags != '\0' && !built_in) {
         platforms->flags = run->flags;
     }
     int err = platforms_open(platforms, 1, mem);

@@ -81,7 +81,7 @@ static bool parse(struct slice bytes, struct table *table)
         table->names = slice_from(bytes, word(bytes, format == 16 ? 2 : 3));
         table->text = format == 16 ? 0 : word(bytes, 2);
     }
-    return table->count > 0 && table->count <= FUNCTIONS_MAX &&
+    return table->index.ptr != NULL && table->count > 0 && table->count <= FUNCTIONS_MAX &&
            2 * table->count + 1 <= table->index.len / table->field_bytes &&
            name_of(table, 0) != NULL && name_of(table, table->count - 1) != NULL;
 }

@@ -63,9 +63,12 @@ static bool has_noticed(const struct facts *facts, size_t member, size_t other,
 {
     int64_t from_ns = absence->from_ns;
     int64_t way_ns = facts->limits.write_ns + facts_lag_ns(facts, time_ns);
+    /* After a recent cut or power failure, the member may still have its silent link to an earlier
+     * process. The end of the present one does not reset that. */
+    int64_t silent_from_ns = from_ns - silence_ns(facts, from_ns);
     bool reset = ended && !facts_meet(facts, DELAYS_MESSAGES, from_ns, from_ns + way_ns) &&
                  !periods_meet(cuts_of(facts, member, other), from_ns, from_ns + way_ns) &&
-                 !periods_meet(cuts_of(facts, other, member), from_ns, from_ns + way_ns);
+                 !periods_meet(cuts_of(facts, other, member), silent_from_ns, from_ns + way_ns);
     int64_t needed_ns = way_ns + (reset ? 0 : silence_ns(facts, from_ns));
     /* The link to a process that has ended stays silent after the next start. */
     int64_t until_ns = ended || absence->to_ns > time_ns ? time_ns : absence->to_ns;

@@ -128,7 +128,7 @@ static void check_complete(struct check *c, const struct sender *s, const struct
 {
     const struct last_entry *last = election_campaign(e, s->id);
     if (last == NULL) {
-        return; /* it was the only voter, and asked nobody */
+        return; /* the only voter sends no request for votes */
     }
     c->tested[RULE_LEADER_COMPLETE]++;
     for (size_t i = c->messages->elections.count; i-- > 0;) {

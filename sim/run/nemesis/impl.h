@@ -50,6 +50,14 @@ static inline bool nemesis_explores(const struct nemesis *nemesis)
     return nemesis->scenario->swarm && !journal_is_unmodified(nemesis->journal);
 }
 
+/* swarm.c */
+/* Sets a flag of all members, unless the scenario has a value for it. */
+void swarm_set_flag(struct nemesis *nemesis, const char *name, const char *value);
+
+/* traits.c */
+/* Draws the traits of the run, and appends their names. */
+void traits_draw(struct nemesis *nemesis, struct rng *rng, struct buf *names);
+
 /* nemesis.c */
 /* Adds a step that does not fire yet, and sets *index to its number. The pointer stays valid. */
 struct step *nemesis_step(struct nemesis *nemesis, enum nemesis_kind kind, enum action_kind action,

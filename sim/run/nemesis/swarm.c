@@ -132,10 +132,9 @@ static bool is_given(const struct scenario *s, const char *name)
     return given;
 }
 
-/* Sets a flag of all members, unless the scenario has a value for it. */
-static void set_flag(struct nemesis *nemesis, struct scenario *s, const char *name,
-                     const char *value)
+void swarm_set_flag(struct nemesis *nemesis, const char *name, const char *value)
 {
+    struct scenario *s = nemesis->scenario;
     struct flag_list *flags = &s->flags;
     if (is_given(s, name)) {
         return;
@@ -148,9 +147,9 @@ static void set_flag(struct nemesis *nemesis, struct scenario *s, const char *na
     *flags = (struct flag_list){items, flags->count + 1};
 }
 
-static void set_number(struct nemesis *nemesis, struct scenario *s, const char *name, int64_t value)
+static void set_number(struct nemesis *nemesis, const char *name, int64_t value)
 {
-    set_flag(nemesis, s, name, journal_text(nemesis->journal, "%lld", (long long)value));
+    swarm_set_flag(nemesis, name, journal_text(nemesis->journal, "%lld", (long long)value));
 }
 
 /* Draws the timeouts of the members, unless the scenario sets them. Faults follow each other as
@@ -161,8 +160,8 @@ static void draw_timeouts(struct nemesis *nemesis, struct rng *rng, struct scena
     if (is_given(s, "election-timeout") || is_given(s, "heartbeat-interval")) {
         return;
     }
-    set_number(nemesis, s, "election-timeout", election_ms);
-    set_number(nemesis, s, "heartbeat-interval", election_ms / 10);
+    set_number(nemesis, "election-timeout", election_ms);
+    set_number(nemesis, "heartbeat-interval", election_ms / 10);
     for (size_t i = 0; i < NEMESIS_KINDS; i++) {
         struct nemesis_spec *spec = &s->nemesis[i];
         spec->mean_ns = spec->mean_ns * election_ms / ELECTION_MS;
@@ -183,27 +182,27 @@ static void draw_upkeep(struct nemesis *nemesis, struct rng *rng, struct scenari
     const char *const kept[] = {"0", "0", etcd ? "2s" : "200ms", "2s"};
     static const char *const compared[] = {"0s", "0s", "500ms"};
     int64_t keys = ONE_OF(rng, 1, 4, 4000, 4000);
-    set_number(nemesis, s, "max-turn-keys", s->nemesis[NEMESIS_CPU].mean_ns != 0 ? 4000 : keys);
-    set_number(nemesis, s, "experimental-compaction-batch-limit", ONE_OF(rng, 1, 20, 1000));
-    set_flag(nemesis, s, "auto-compaction-retention", kept[rng_below(rng, 4)]);
-    set_flag(nemesis, s, "experimental-corrupt-check-time", compared[rng_below(rng, 3)]);
-    set_number(nemesis, s, "quota-backend-bytes", ONE_OF(rng, 0, 0, 0, 65536));
+    set_number(nemesis, "max-turn-keys", s->nemesis[NEMESIS_CPU].mean_ns != 0 ? 4000 : keys);
+    set_number(nemesis, "experimental-compaction-batch-limit", ONE_OF(rng, 1, 20, 1000));
+    swarm_set_flag(nemesis, "auto-compaction-retention", kept[rng_below(rng, 4)]);
+    swarm_set_flag(nemesis, "experimental-corrupt-check-time", compared[rng_below(rng, 3)]);
+    set_number(nemesis, "quota-backend-bytes", ONE_OF(rng, 0, 0, 0, 65536));
 }
 
 /* Draws limits and intervals of the API, whose defaults no short run reaches. */
-static void draw_limits(struct nemesis *nemesis, struct rng *rng, struct scenario *s)
+static void draw_limits(struct nemesis *nemesis, struct rng *rng)
 {
-    set_number(nemesis, s, "max-txn-ops", ONE_OF(rng, 3, 128, 128, 128));
-    set_number(nemesis, s, "max-request-bytes", ONE_OF(rng, 1024, 8192, 1572864, 1572864));
-    set_number(nemesis, s, "auth-token-ttl", ONE_OF(rng, 1, 300, 300));
-    set_flag(nemesis, s, "experimental-watch-progress-notify-interval",
-             rng_chance(rng, 500000) ? "200ms" : "10m");
-    set_flag(nemesis, s, "experimental-initial-corrupt-check",
-             rng_chance(rng, 250000) ? "true" : "false");
+    set_number(nemesis, "max-txn-ops", ONE_OF(rng, 3, 128, 128, 128));
+    set_number(nemesis, "max-request-bytes", ONE_OF(rng, 1024, 8192, 1572864, 1572864));
+    set_number(nemesis, "auth-token-ttl", ONE_OF(rng, 1, 300, 300));
+    swarm_set_flag(nemesis, "experimental-watch-progress-notify-interval",
+                   rng_chance(rng, 500000) ? "200ms" : "10m");
+    swarm_set_flag(nemesis, "experimental-initial-corrupt-check",
+                   rng_chance(rng, 250000) ? "true" : "false");
 }
 
 /* Draws the features of the API that are off by default. */
-static void draw_features(struct nemesis *nemesis, struct rng *rng, struct scenario *s)
+static void draw_features(struct nemesis *nemesis, struct rng *rng)
 {
     static const char *const tokens[] = {"jwt,sign-method=RS256,priv-key=jwt.key",
                                          "jwt,sign-method=ES256,priv-key=jwt.key,ttl=2s"};
@@ -212,30 +211,30 @@ static void draw_features(struct nemesis *nemesis, struct rng *rng, struct scena
     bool checkpoints = rng_chance(rng, 333333);
     const char *interval = rng_chance(rng, 500000) ? "300ms" : "1s";
     if (token < sizeof(tokens) / sizeof(tokens[0])) {
-        set_flag(nemesis, s, "auth-token", tokens[token]);
+        swarm_set_flag(nemesis, "auth-token", tokens[token]);
     }
     if (strict) {
-        set_flag(nemesis, s, "auth-strict", "true");
+        swarm_set_flag(nemesis, "auth-strict", "true");
     }
     if (checkpoints) {
-        set_flag(nemesis, s, "experimental-enable-lease-checkpoint", "true");
-        set_flag(nemesis, s, "experimental-lease-checkpoint-interval", interval);
+        swarm_set_flag(nemesis, "experimental-enable-lease-checkpoint", "true");
+        swarm_set_flag(nemesis, "experimental-lease-checkpoint-interval", interval);
     }
 }
 
 /* Draws the other options that the scenario leaves open. Small limits make logs differ more often,
  * and followers need snapshots. */
-static void draw_options(struct nemesis *nemesis, struct rng *rng, struct scenario *s, bool storm)
+static void draw_options(struct nemesis *nemesis, struct rng *rng, bool storm)
 {
     bool pre_vote = !rng_chance(rng, storm ? 600000 : 250000);
     bool strict = !rng_chance(rng, storm ? 800000 : 500000);
-    set_number(nemesis, s, "max-append-entries", ONE_OF(rng, 1, 2, 4, 1024, 1024));
-    set_number(nemesis, s, "snapshot-count", ONE_OF(rng, 10, 40, 100, 1000));
-    set_number(nemesis, s, "experimental-snapshot-catchup-entries", ONE_OF(rng, 1, 5, 20, 5000));
-    set_number(nemesis, s, "wal-segment-bytes", ONE_OF(rng, 4096, 65536, 67108864));
-    set_number(nemesis, s, "log-memory-bytes", ONE_OF(rng, 1, 4096, 2097152));
-    set_flag(nemesis, s, "pre-vote", pre_vote ? "true" : "false");
-    set_flag(nemesis, s, "strict-reconfig-check", strict ? "true" : "false");
+    set_number(nemesis, "max-append-entries", ONE_OF(rng, 1, 2, 4, 1024, 1024));
+    set_number(nemesis, "snapshot-count", ONE_OF(rng, 10, 40, 100, 1000));
+    set_number(nemesis, "experimental-snapshot-catchup-entries", ONE_OF(rng, 1, 5, 20, 5000));
+    set_number(nemesis, "wal-segment-bytes", ONE_OF(rng, 4096, 65536, 67108864));
+    set_number(nemesis, "log-memory-bytes", ONE_OF(rng, 1, 4096, 2097152));
+    swarm_set_flag(nemesis, "pre-vote", pre_vote ? "true" : "false");
+    swarm_set_flag(nemesis, "strict-reconfig-check", strict ? "true" : "false");
 }
 
 static void draw_requests(struct nemesis *nemesis, struct rng *rng, struct scenario *s)
@@ -347,20 +346,20 @@ static void draw_swarm(struct nemesis *nemesis, struct rng *rng, struct scenario
     }
     draw_joins(nemesis, rng, &s->nemesis[NEMESIS_MEMBERSHIP]);
     draw_timeouts(nemesis, rng, s, storm);
-    draw_options(nemesis, rng, s, storm);
+    draw_options(nemesis, rng, storm);
     s->latency_max_ns =
         storm ? ONE_OF(rng, 3, 15) * MS_NS : ONE_OF(rng, 450 * US_NS, MS_NS, 3 * MS_NS, 15 * MS_NS);
     s->sync_max_ns = ONE_OF(rng, MS_NS, 2 * MS_NS, 10 * MS_NS, 40 * MS_NS);
-    s->tcp_backoff = rng_below(rng, 8) == 0 || s->tcp_backoff;
+    traits_draw(nemesis, rng, &(struct buf){.mem = nemesis->mem});
     if (operated) {
         draw_upkeep(nemesis, rng, s);
     }
     if (!journal_is_unmodified(nemesis->journal)) {
-        set_flag(nemesis, s, "self-check", "true");
+        swarm_set_flag(nemesis, "self-check", "true");
     }
     if (operated && !journal_is_unmodified(nemesis->journal)) {
-        draw_limits(nemesis, rng, s);
-        draw_features(nemesis, rng, s);
+        draw_limits(nemesis, rng);
+        draw_features(nemesis, rng);
     }
 }
 
@@ -372,6 +371,7 @@ struct nemesis *nemesis_new(struct journal *journal, const struct scenario *s)
     struct rng rng = rng_stream(nemesis->journal->options.seed, "scenario.draw", 0);
     struct scenario *drawn = mem_zalloc(nemesis->mem, 1, sizeof(*drawn));
     *drawn = *s;
+    nemesis->scenario = drawn;
     drawn->members = mem_zalloc(nemesis->mem, SCENARIO_MEMBERS_MAX, sizeof(s->members[0]));
     memcpy(drawn->members, s->members, s->member_count * sizeof(s->members[0]));
     if (s->listed_least != 0) {
@@ -392,7 +392,6 @@ struct nemesis *nemesis_new(struct journal *journal, const struct scenario *s)
         memcpy(drawn->steps, s->steps, s->step_count * sizeof(s->steps[0]));
     }
 
-    nemesis->scenario = drawn;
     journal->step_limit = limit;
     journal->s = drawn;
     journal->draws = true;

@@ -1,0 +1,34 @@
+/* Traits: what only some runs with `swarm` have, such as a way in which the cluster begins or in
+ * which clients connect. Each row of the table is drawn on its own. */
+#include "impl.h"
+
+struct trait {
+    const char *name;
+    uint32_t one_in; /* of so many runs has the trait */
+    bool unmodified; /* true: also with an unmodified server */
+    /* Changes the run's scenario. Returns false, without a change, if the trait does not fit it. */
+    bool (*draw)(struct nemesis *nemesis, struct rng *rng, struct scenario *s);
+};
+
+static bool draw_tcp_backoff(struct nemesis *nemesis, struct rng *rng, struct scenario *s)
+{
+    (void)nemesis;
+    (void)rng;
+    s->tcp_backoff = true;
+    return true;
+}
+
+static const struct trait traits[] = {
+    {.name = "tcp-backoff", .one_in = 8, .unmodified = true, .draw = draw_tcp_backoff},
+};
+
+void traits_draw(struct nemesis *nemesis, struct rng *rng, struct buf *names)
+{
+    for (const struct trait *t = traits; t < traits + sizeof(traits) / sizeof(traits[0]); t++) {
+        bool possible = t->unmodified || !journal_is_unmodified(nemesis->journal);
+        if (possible && rng_below(rng, t->one_in) == 0 &&
+            t->draw(nemesis, rng, nemesis->scenario)) {
+            buf_printf(names, "%s%s", names->len > 0 ? ", " : "", t->name);
+        }
+    }
+}

@@ -5,6 +5,13 @@ Makes small mechanical changes at random places of the server, one at a time: a 
 one, a statement removed. Runs a campaign on each until a run fails. A change on a line that none of the seeds of the
 coverage executes is not run. Many changes that are not found do no harm that a client could notice. Read them, and enter
 those into tests/mutants/unnoticeable with the reason: the second share leaves them out, unless they are found after all.
+
+With --bugs it runs the benchmark instead: the bugs in tests/mutants/bugs, each modelled on a corrected bug of another
+system. Use the set `practice` to improve the search, and `held-out` only to measure it. A seed that the unchanged program
+fails too does not count. To study one bug:
+
+  ./dev mutants --bugs NAME --keep DIR --no-run
+  DIR/NAME/quorate campaign scenarios/nightly.yaml --seeds 1..100
 """
 
 import argparse
@@ -23,6 +30,8 @@ import tempfile
 import textwrap
 from typing import Iterator
 
+import benchmark
+import bugs
 import exclusions
 import programs
 import sites
@@ -93,7 +102,7 @@ def is_reached(coverage: Coverage, mutant: Mutant) -> bool:
 class Measurement:
     def __init__(self, options: argparse.Namespace) -> None:
         self.options = options
-        self.builder = programs.Builder(SOURCE, options.build.resolve())
+        self.builder = programs.Builder(options.build.resolve())
         self.scenario = options.scenario.resolve()
         self.files = {str(file.relative_to(SOURCE)): file.read_text(encoding="utf-8")
                       for module in MODULES for file in sorted((SOURCE / module).glob("*.c"))}
@@ -184,21 +193,35 @@ def main() -> None:
     parser = argparse.ArgumentParser(prog="./dev mutants", description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--sample", type=int, default=1, metavar="SEED", help="the seed that chooses the changes (1)")
     parser.add_argument("--count", type=int, default=100, metavar="N", help="number of changes (100)")
-    parser.add_argument("--seconds", type=float, default=45, metavar="N", help="CPU seconds for each (45)")
+    parser.add_argument("--seconds", type=float, metavar="N", help="CPU seconds for each (45; with --bugs 30)")
     parser.add_argument("--seeds", type=int, default=300, metavar="N", help="seeds for the coverage, and at most for a change (300)")
     parser.add_argument("--first-seed", type=int, default=1, metavar="N", help="the first of these seeds (1)")
     parser.add_argument("--no-planted", action="store_true", help="leave out the bugs of tests/broken/planted.cmake")
     parser.add_argument("--only", nargs="+", metavar="NAME", help="run only these changes, by their number, or planted bugs")
     parser.add_argument("--lines", action="store_true", help="list the lines that no seed executes")
-    parser.add_argument("--scenario", type=pathlib.Path, default=SOURCE / "scenarios/nightly.yaml", metavar="FILE")
+    parser.add_argument("--scenario", type=pathlib.Path, default=SOURCE / "scenarios/nightly.yaml", metavar="FILE", help="(nightly)")
     parser.add_argument("--build", type=pathlib.Path, default=SOURCE / "build", metavar="DIR", help="a release build with quorate")
     parser.add_argument("--jobs", type=int, default=len(os.sched_getaffinity(0)), metavar="N", help="campaigns at once (one for each processor)")
     parser.add_argument("--json", action="store_true", help="print one JSON object a line")
+    parser.add_argument("--bugs", nargs="*", metavar="NAME",
+                        help="run the benchmark, on these sets, bugs, files or folders (all sets), with as many seeds as fit into the time")
+    parser.add_argument("--keep", type=pathlib.Path, metavar="DIR", help="with --bugs: leave each program and its results in DIR/NAME")
+    parser.add_argument("--no-run", action="store_true", help="with --keep: only build the programs")
     options = parser.parse_args()
+    if options.seconds is None:
+        options.seconds = 45 if options.bugs is None else 30
+    if (options.keep and options.bugs is None) or (options.no_run and not options.keep):
+        parser.error("--no-run needs --keep, and --keep needs --bugs")
     if options.count < 0 or options.seconds <= 0 or min(options.seeds, options.jobs) < 1:
         parser.error("--seconds, --seeds and --jobs are more than 0, and --count is 0 or more")
     if not options.scenario.is_file() or not (options.build / "bin/quorate").is_file():
         parser.error(f"{options.scenario} and {options.build / 'bin/quorate'} have to exist")
+    if options.bugs is not None:
+        try:
+            benchmark.Benchmark(options).run(bugs.select(options.bugs))
+        except ValueError as error:
+            raise SystemExit(f"mutants: {error}") from error
+        return
     measurement = Measurement(options)
     measurement.tell_coverage()
     compiling = filter(measurement.compiles, mechanical(measurement.files, options.sample))

@@ -29,13 +29,16 @@ class Result:
     cpu_seconds: float
     runs: int
     failure: str  # verdict and fingerprint of the first failed run; "": all passed
+    seed: int = 0  # of that run
 
 
 class Builder:
     """Knows the commands with which a build folder compiles and links."""
 
-    def __init__(self, source: pathlib.Path, build: pathlib.Path) -> None:
-        self.source, self.build = source, build
+    def __init__(self, build: pathlib.Path) -> None:
+        cache = (build / "CMakeCache.txt").read_text(encoding="utf-8")
+        self.source = pathlib.Path(cache.partition("\nCMAKE_HOME_DIRECTORY:INTERNAL=")[2].partition("\n")[0])
+        self.build = build
         entries = json.loads((build / "compile_commands.json").read_text(encoding="utf-8"))
         self.compile_words = {entry["file"]: shlex.split(entry["command"]) for entry in entries}
         commands = subprocess.run(["ninja", "-C", build, "-t", "commands", "quorate"], check=True, capture_output=True, text=True)
@@ -102,9 +105,11 @@ def cpu_seconds(pid: int) -> float:
     return sum(map(int, fields[11:15])) / os.sysconf("SC_CLK_TCK") + sum(cpu_seconds(int(child)) for child in children)
 
 
-def campaign(program: pathlib.Path, scenario: pathlib.Path, seeds: range, seconds: float) -> Result:
-    """Runs these seeds in their order until one fails or the CPU time is over."""
-    results = program.with_name(f"from-{seeds[0]}.db")
+def campaign(program: pathlib.Path, scenario: pathlib.Path, seeds: range, seconds: float,
+             results: pathlib.Path | None = None) -> Result:
+    """Runs these seeds in their order until one fails or the CPU time is over. The results file is beside the program by default."""
+    results = results or program.with_name(f"from-{seeds[0]}.db")
+    results.unlink(missing_ok=True)
     words = [str(program), "campaign", str(scenario), "--seeds", f"{seeds[0]}..{seeds[-1]}", "--jobs", "1", "--max-failures", "1",
              "--max-events", str(EVENTS_MAX), "--db", str(results)]
     pid = os.posix_spawn(program, words, os.environ,
@@ -119,8 +124,8 @@ def campaign(program: pathlib.Path, scenario: pathlib.Path, seeds: range, second
         time.sleep(0.1)
     with contextlib.closing(sqlite3.connect(results)) as db:
         runs = db.execute("SELECT count(*) FROM run").fetchone()[0]
-        failed = db.execute("SELECT verdict || ' ' || fingerprint FROM run WHERE verdict <> 'pass' ORDER BY seed").fetchone()
-    return Result(usage.ru_utime + usage.ru_stime, runs, failed[0] if failed else "")
+        failed = db.execute("SELECT verdict || ' ' || fingerprint, seed FROM run WHERE verdict <> 'pass' ORDER BY seed").fetchone()
+    return Result(usage.ru_utime + usage.ru_stime, runs, *(failed or ("", 0)))
 
 
 def campaign_without(program: pathlib.Path, scenario: pathlib.Path, seeds: range, left_out: list[int], seconds: float) -> Result:
@@ -129,5 +134,20 @@ def campaign_without(program: pathlib.Path, scenario: pathlib.Path, seeds: range
     for first, end in zip([seeds.start, *(seed + 1 for seed in left_out)], [*left_out, seeds.stop]):
         if first < end and not total.failure and total.cpu_seconds < seconds:
             part = campaign(program, scenario, range(first, end), seconds - total.cpu_seconds)
-            total = Result(total.cpu_seconds + part.cpu_seconds, total.runs + part.runs, part.failure)
+            total = Result(total.cpu_seconds + part.cpu_seconds, total.runs + part.runs, part.failure, part.seed)
+    return total
+
+
+def first_own_failure(run: Callable[[range, float], Result], fails_unchanged: Callable[[int], bool], seeds: range,
+                      seconds: float) -> Result:
+    """Continues a campaign after each failed seed that the unchanged program fails too. All its runs count as time."""
+    total = Result(0, 0, "")
+    while seeds and total.cpu_seconds < seconds:
+        part = run(seeds, seconds - total.cpu_seconds)
+        total = Result(total.cpu_seconds + part.cpu_seconds, total.runs + part.runs, "")
+        if not part.failure:
+            break
+        if not fails_unchanged(part.seed):
+            return dataclasses.replace(total, failure=part.failure, seed=part.seed)
+        seeds = range(part.seed + 1, seeds.stop)
     return total

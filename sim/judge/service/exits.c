@@ -1,10 +1,19 @@
 /* Judges members that end by themselves. */
 #include "impl.h"
 
+/* etcd means a removed member to stop, and its own tests accept any exit code then. If the member
+ * learns of its removal before it serves clients, newer versions report that stop as an error. */
+static bool stopped_as_removed(const struct journal *journal, const struct member_view *m,
+                               const char *why)
+{
+    return m->exit_code == 1 && !config_has(&journal->newest, m->id) &&
+           strstr(why, "listener failed") != NULL && strstr(why, "server is stopping") != NULL;
+}
+
 /* Records a failure if a member exited by itself without a valid reason. Exit code 0 is always
  * valid, for example after the member was removed. An error is valid if the member has never booted
- * (it could not join), if a step expects the exit, or if its disk had a fault and the member
- * printed an error message. */
+ * (it could not join), if a step expects the exit, if its disk had a fault and the member
+ * printed an error message, or if it is an etcd that has stopped because it was removed. */
 void judge_exit(struct journal *journal, const struct member_view *m, bool expected)
 {
     int code = m->exit_code;
@@ -13,10 +22,12 @@ void judge_exit(struct journal *journal, const struct member_view *m, bool expec
      * also start another member with a copy of its directory. */
     bool refused = journal->draws ? m->wiped || m->copied : m->wiped && *why != '\0';
     bool explained = refused || (*why != '\0' && m->disk_explains_end);
+    bool removed = stopped_as_removed(journal, m, why);
     if (code == 0 || expected) {
         rule_held(journal, RULE_NODE_EXIT);
-    } else if (!m->ever_booted || explained) {
+    } else if (!m->ever_booted || explained || removed) {
         enum excuse_name excuse = !m->ever_booted ? EXCUSE_NEVER_JOINED
+                                  : removed       ? EXCUSE_REMOVED_AT_START
                                   : refused       ? EXCUSE_DATA_REPLACED
                                                   : EXCUSE_DISK_FAULT;
         const char *text =

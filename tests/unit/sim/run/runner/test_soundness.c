@@ -130,6 +130,28 @@ static void test_only_a_replaced_disk_under_random_faults_explains_an_exit(void 
     BEYOND(EXCUSE_DATA_REPLACED);
 }
 
+/* Judges an exit of n3 with the last line that etcd 3.5.30 has after such a stop. */
+static void end_like_a_stopped_etcd(struct engine_event *event)
+{
+    struct journal *journal = run_of(event)->journal;
+    struct member_view ended = journal->members[2];
+    ended.exit_code = 1;
+    ended.last_lines =
+        "{\"level\":\"fatal\",\"msg\":\"listener failed\",\"error\":\"server is stopping\"}";
+    judge_exit(journal, &ended, false);
+}
+
+static void test_only_a_removed_etcd_may_report_its_stop_as_an_error(void **state)
+{
+    (void)state;
+#define SHORT HEAD "until: 4s\nsettle: none\n"
+    play_changed(SHORT "timeline: [{at: 0s, ctl: 'member remove ${n3.id}'}]\n", 3 * SEC_NS,
+                 end_like_a_stopped_etcd, "");
+    EXCUSED(EXCUSE_REMOVED_AT_START);
+    play_changed(SHORT, 3 * SEC_NS, end_like_a_stopped_etcd, "node/exit");
+    BEYOND(EXCUSE_REMOVED_AT_START);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -141,6 +163,7 @@ int main(void)
         cmocka_unit_test(test_a_wait_for_a_processor_explains_only_a_failure),
         cmocka_unit_test(test_only_a_member_that_never_joined_may_fail_to_start),
         cmocka_unit_test(test_only_a_replaced_disk_under_random_faults_explains_an_exit),
+        cmocka_unit_test(test_only_a_removed_etcd_may_report_its_stop_as_an_error),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

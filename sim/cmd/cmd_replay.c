@@ -263,7 +263,7 @@ static int replay(struct replay *r)
                                  .timed = r->from_given,
                                  .from_ns = r->from_ns};
     buf_init(&scratch, r->mem);
-    if (r->platforms.on != NULL && (*r->kept.run.checksums == '\0' ||
+    if (r->platforms.on != NULL && (*r->kept.run.platform == '\0' || kept_is_real(&r->kept) ||
                                     !slice_starts_with(slice_str(r->platforms.on), "sim:"))) {
         cmd_say(stderr,
                 "quorate: --on only names the program of a run on sim:etcd or sim:quorated; "
@@ -330,6 +330,11 @@ static const struct option options[] = {
      .value = "sim:etcd=PATH",
      .at = offsetof(struct replay, platforms.on),
      .text = "where the program of a run on sim:etcd or sim:quorated is now"},
+    {.name = "--program",
+     .value = "NAME=PATH",
+     .list = true,
+     .at = offsetof(struct replay, platforms.programs),
+     .text = "likewise for its further servers"},
     {.name = "--trace",
      .at = offsetof(struct replay, trace),
      .text = "print every event with its cause"},

@@ -28,6 +28,10 @@ int kept_open(const char *path, const char *id, struct mem *mem, struct kept *ke
             buf_add_str(&why, " --on ");
             text_shell_word(&why, kept->run.platform);
         }
+        if (*kept->run.programs != '\0') {
+            buf_add_str(&why, " --program ");
+            text_shell_word(&why, kept->run.programs);
+        }
         if (*kept->run.flags != '\0') {
             buf_add_str(&why, " --flag ");
             text_shell_word(&why, kept->run.flags);
@@ -54,6 +58,23 @@ bool kept_is_real(const struct kept *kept)
     return *kept->run.platform != '\0' && !target_names_simulator(kept->run.platform);
 }
 
+static void add_changed_files(const struct kept *kept, struct mem *mem, struct buf *out)
+{
+    target_changed_files(kept->target, kept->s, kept->run.server, kept->run.checksums, out);
+    for (struct slice rest = slice_str(kept->run.program_files); rest.len > 0;) {
+        struct slice line = slice_cut(&rest, '\n');
+        const char *fields[3];
+        for (size_t i = 0; i < 3; i++) {
+            struct slice field = slice_cut(&line, i < 2 ? '=' : '\n');
+            fields[i] = mem_strdup(mem, field.len > 0 ? (const char *)field.ptr : "", field.len);
+        }
+        const struct target *program = target_program(kept->target, fields[0]);
+        if (program != NULL) {
+            target_changed_files(program, kept->s, fields[1], fields[2], out);
+        }
+    }
+}
+
 int kept_choose_platform(struct kept *kept, struct platforms *platforms, struct mem *mem)
 {
     struct store_run *run = &kept->run;
@@ -70,7 +91,15 @@ int kept_choose_platform(struct kept *kept, struct platforms *platforms, struct 
     if (platforms->flags == NULL && *run->flags != '\0' && !built_in) {
         platforms->flags = run->flags;
     }
+    if (platforms->programs == NULL && *run->programs != '\0' && !built_in &&
+        target_names_simulator(platforms->on)) {
+        platforms->programs = run->programs;
+    }
     int err = platforms_open(platforms, 1, mem);
+    if (err != 0 && platforms->programs == run->programs) {
+        cmd_say(stderr, "the run had --program %s; give that option with the present paths\n",
+                run->programs);
+    }
     if (err != 0 && own && !kept_is_real(kept)) {
         cmd_say(stderr, "the run was on simulated %s; name that program: --on %.*s=PATH\n",
                 run->server, (int)strcspn(run->platform, "="), run->platform);
@@ -78,7 +107,7 @@ int kept_choose_platform(struct kept *kept, struct platforms *platforms, struct 
     kept->target = err == 0 ? platforms->targets[0] : NULL;
     if (kept->target != NULL && kept->target->simulated) {
         buf_add_str(&changed, run->changed_libraries != NULL ? run->changed_libraries : "");
-        target_changed_files(kept->target, run->server, run->checksums, &changed);
+        add_changed_files(kept, mem, &changed);
         run->changed_libraries = changed.len > 0 ? buf_cstr(&changed) : NULL;
     }
     return err;

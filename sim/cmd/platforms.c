@@ -35,11 +35,34 @@ static int read_flags(struct target *target, const char *given, struct buf *why)
         struct flag *flag = &target->flags.items[target->flags.count++];
         flag->name = name + strspn(name, "-");
         flag->value = value.len > 0 ? copy(why->mem, value) : "true";
-        if (!target_accepts(target, flag, why)) {
-            return ERR_USAGE;
+        for (size_t i = 0; i <= target->program_count; i++) {
+            if (!target_accepts(i == 0 ? target : &target->programs[i - 1], flag, why)) {
+                return ERR_USAGE;
+            }
         }
     }
     return 0;
+}
+
+/* Cuts off the first NAME=PATH. A comma that no name follows belongs to the path. */
+static struct slice cut_program(struct slice *rest)
+{
+    const char *text = (const char *)rest->ptr;
+    size_t len = strcspn(text, ",");
+    while (text[len] == ',' && text[len + 1 + strcspn(text + len + 1, "=/,")] != '=') {
+        len += 1 + strcspn(text + len + 1, ",");
+    }
+    *rest = slice_str(text + len + (text[len] == ','));
+    return slice_of(text, len);
+}
+
+static int read_programs(struct target *target, const char *given, struct buf *why)
+{
+    int err = 0;
+    for (struct slice rest = slice_str(given != NULL ? given : ""); rest.len > 0 && err == 0;) {
+        err = target_add_program(target, cut_program(&rest), why);
+    }
+    return err;
 }
 
 int platforms_open(struct platforms *platforms, size_t max, struct mem *mem)
@@ -56,6 +79,7 @@ int platforms_open(struct platforms *platforms, size_t max, struct mem *mem)
             return ERR_USAGE;
         }
         if (target != NULL && (run_find_target(name, target, &why) != 0 ||
+                               read_programs(target, platforms->programs, &why) != 0 ||
                                read_flags(target, platforms->flags, &why) != 0)) {
             cmd_say(stderr, "quorate: %s\n", buf_cstr(&why));
             return ERR_USAGE;
@@ -68,6 +92,11 @@ int platforms_open(struct platforms *platforms, size_t max, struct mem *mem)
                         "`flags` of the scenario\n");
         return ERR_USAGE;
     }
+    if (platforms->programs != NULL && !unmodified) {
+        cmd_say(stderr, "quorate: --program needs a platform such as sim:etcd, sim:quorated or "
+                        "etcd; sim has only its built-in server\n");
+        return ERR_USAGE;
+    }
     return 0;
 }
 
@@ -76,8 +105,9 @@ bool platforms_accept(const struct platforms *platforms, const struct scenario *
     for (size_t i = 0; i < platforms->count; i++) {
         const struct target *target = platforms->targets[i];
         struct buf lines = {.mem = mem};
-        if (target != NULL && target_refusals(target, s, &lines) > 0) {
-            buf_printf(&lines, "%s cannot run on %s; nothing was run\n", s->name, target->title);
+        if (target_refusals(target, s, &lines) > 0) {
+            buf_printf(&lines, "%s cannot run on %s; nothing was run\n", s->name,
+                       target != NULL ? target->title : "sim");
             cmd_show(stderr, &lines);
             return false;
         }

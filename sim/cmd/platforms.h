@@ -1,4 +1,4 @@
-/* The options --on and --flag, which choose where a scenario runs. */
+/* The options --on, --program and --flag, which choose where a scenario runs. */
 #ifndef CMD_PLATFORMS_H
 #define CMD_PLATFORMS_H
 
@@ -7,8 +7,9 @@
 #define PLATFORMS_MAX 8
 
 struct platforms {
-    const char *on;    /* the value of --on; NULL: sim */
-    const char *flags; /* the values of --flag, joined by commas; NULL: none */
+    const char *on;       /* the value of --on; NULL: sim */
+    const char *flags;    /* the values of --flag, joined by commas; NULL: none */
+    const char *programs; /* likewise for --program */
     const struct target *targets[PLATFORMS_MAX]; /* NULL stands for the built-in server */
     size_t count;
 };
@@ -19,17 +20,24 @@ int platforms_open(struct platforms *platforms, size_t max, struct mem *mem) MUS
 /* True if the scenario can run on all platforms. Otherwise says why on stderr. */
 bool platforms_accept(const struct platforms *platforms, const struct scenario *s, struct mem *mem);
 
-#define PLATFORM_OPTIONS(type, field)                                                             \
-    {.name = "--on",                                                                              \
-     .value = "PLATFORM",                                                                         \
-     .list = true,                                                                                \
-     .at = offsetof(type, field.on),                                                              \
-     .text = "where the members run: sim (the default); sim:etcd or sim:quorated, the\n"          \
-             "unmodified program in the simulator; etcd or quorated, as real processes.\n"        \
-             "=PATH names the program, as in sim:etcd=/opt/etcd/etcd"},                           \
-    {                                                                                             \
-        .name = "--flag", .value = "NAME=VALUE", .list = true, .at = offsetof(type, field.flags), \
-        .text = "not on sim: a further flag for all members, such as unsafe-no-fsync=true"        \
+#define PLATFORM_OPTIONS(type, field)                                                              \
+    {.name = "--on",                                                                               \
+     .value = "PLATFORM",                                                                          \
+     .list = true,                                                                                 \
+     .at = offsetof(type, field.on),                                                               \
+     .text = "where the members run: sim (the default); sim:etcd or sim:quorated, the\n"           \
+             "unmodified program in the simulator; etcd or quorated, as real processes.\n"         \
+             "=PATH names the program, as in sim:etcd=/opt/etcd/etcd"},                            \
+        {.name = "--program",                                                                      \
+         .value = "NAME=PATH",                                                                     \
+         .list = true,                                                                             \
+         .at = offsetof(type, field.programs),                                                     \
+         .text =                                                                                   \
+             "not on sim: a further server, such as new=/opt/etcd-3.6/etcd. Steps start it with\n" \
+             "`program: NAME`, and that of --on with `program: first`"},                           \
+    {                                                                                              \
+        .name = "--flag", .value = "NAME=VALUE", .list = true, .at = offsetof(type, field.flags),  \
+        .text = "not on sim: a further flag for all members, such as unsafe-no-fsync=true"         \
     }
 
 #endif

@@ -51,7 +51,7 @@ static FILE *spawn(const struct twice_run *a, bool other, uint64_t events, bool 
     char answer[64];
     int ends[2];
     char limit[48];
-    char *argv[15];
+    char *argv[17];
     char only[128];
     int n = 0;
     fmt(seed, sizeof(seed), "--seed=%llu", (unsigned long long)a->seed);
@@ -82,6 +82,11 @@ static FILE *spawn(const struct twice_run *a, bool other, uint64_t events, bool 
         argv[n++] = "--flag";
         argv[n++] = flags;
     }
+    char *programs = a->on != NULL && a->programs != NULL ? strdup(a->programs) : NULL;
+    if (programs != NULL) {
+        argv[n++] = "--program";
+        argv[n++] = programs;
+    }
     char trace_word[] = "--trace";
     if (trace) {
         argv[n++] = trace_word;
@@ -104,6 +109,7 @@ static FILE *spawn(const struct twice_run *a, bool other, uint64_t events, bool 
         close(ends[1]);
         out = *pid > 0 ? fdopen(ends[0], "r") : NULL;
     }
+    free(programs);
     free(flags);
     free(on);
     free(path);

@@ -32,8 +32,9 @@ struct twice_run {
     uint64_t seed;
     int64_t until_ns;
     uint64_t events_limit; /* maximum number of events; 0: the default */
-    const char *on;        /* the values of --on and --flag; NULL: none */
+    const char *on;        /* the values of --on, --flag and --program; NULL: none */
     const char *flags;
+    const char *programs;
 };
 
 /* Repeats the run in another process and appends the result to `out`. Returns 0 if both runs are

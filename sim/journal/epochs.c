@@ -59,6 +59,9 @@ size_t epoch_rival(const struct journal *journal, size_t epoch)
 revision_t epoch_shared(const struct journal *journal, size_t epoch)
 {
     const struct epoch *e = &journal->epochs.items[epoch];
+    if (e->polled) {
+        return e->first > e->bump ? e->first - e->bump : 0;
+    }
     revision_t here = check_revision(e->check, e->kept);
     return here > e->bump ? here - e->bump
                           : check_revision(journal->epochs.items[e->parent].check, e->kept);
@@ -78,6 +81,9 @@ static revision_t written(const struct journal *journal, size_t epoch)
 
 uint64_t epoch_lost(const struct journal *journal, size_t epoch)
 {
+    if (journal->epochs.items[epoch].polled && journal->epochs.items[epoch].first == 0) {
+        return 0; /* it has never served */
+    }
     revision_t kept = shared(journal, epoch);
     revision_t lost = written(journal, epoch) - kept;
     /* The revisions that a restore has skipped are no writes. */
@@ -89,9 +95,24 @@ uint64_t epoch_lost(const struct journal *journal, size_t epoch)
     return lost > 0 ? (uint64_t)lost : 0;
 }
 
+void epoch_words_start(const struct journal *journal, size_t epoch, struct buf *out)
+{
+    const struct epoch *e = &journal->epochs.items[epoch];
+    if (!e->polled) {
+        buf_printf(out, " after entry %llu", (unsigned long long)e->kept);
+    } else if (e->first != 0) {
+        buf_printf(out, " after revision %lld%s", (long long)epoch_shared(journal, epoch),
+                   e->first_in_doubt ? " or earlier" : "");
+    }
+}
+
 void epoch_words_lost(const struct journal *journal, size_t epoch, struct buf *out)
 {
     uint64_t lost = epoch_lost(journal, epoch);
+    if (journal->epochs.items[epoch].polled && journal->epochs.items[epoch].first == 0) {
+        buf_add_str(out, "not known, because it never served clients");
+        return;
+    }
     if (lost == 0) {
         buf_add_str(out, "nothing");
         return;

@@ -155,9 +155,9 @@ static const struct answers_epoch *epochs_of(struct journal *journal)
     struct answers_epoch *epochs = mem_zalloc(journal->mem, journal->epochs.count, sizeof(*epochs));
     for (size_t i = 1; i < journal->epochs.count; i++) {
         const struct epoch *epoch = &journal->epochs.items[i];
-        revision_t kept = epoch_shared(journal, i);
+        revision_t kept = epoch->first_in_doubt ? 0 : epoch_shared(journal, i);
         /* An epoch without any entry of its parent begins with the empty state. */
-        bool empty = epoch->kept == 0;
+        bool empty = epoch->kept == 0 && !epoch->polled;
         epochs[i] = (struct answers_epoch){.parent = empty ? 0 : epoch->parent,
                                            .kept = empty || kept > 0 ? kept : -1,
                                            .began_ns = epoch->time_ns,
@@ -227,7 +227,12 @@ static bool is_auth_strict(const struct journal *journal)
     static const char name[] = "auth-strict";
     const char *text;
     if (journal_is_etcd(journal)) {
-        return etcd_is_strict(journal->options.target->version);
+        const struct target *target = journal->options.target;
+        bool strict = etcd_is_strict(target->version);
+        for (size_t i = 0; i < target->program_count; i++) {
+            strict = strict && etcd_is_strict(target->programs[i].version);
+        }
+        return strict;
     }
     for (size_t i = 0; (text = flag_next(journal, name, &i)) != NULL;) {
         if (strcmp(text, "true") != 0) {

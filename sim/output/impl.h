@@ -58,6 +58,10 @@ void print_rows(struct printing *t);
 void print_lanes(struct printing *t);
 
 /* platform_notes.c */
+/* These two write the further servers of --program, if there are any: as lines, or as the key
+ * "programs" and its value. */
+void print_programs(const struct target *target, struct buf *out);
+void json_programs(const struct target *target, struct json *j);
 void print_platform_notes(const struct journal *journal, struct buf *out);
 
 #endif

@@ -1,6 +1,7 @@
 /* What a user must know about the platform to read the figures of a run. */
 #include "impl.h"
 
+#include "base/json.h"
 #include "scenario/etcd_differs.h"
 
 #define TITLE_COLUMNS 11
@@ -23,6 +24,37 @@ void output_etcd_note(unsigned differences, struct buf *out)
     text_wrap(out, buf_cstr(&text), TITLE_COLUMNS, PRINT_WIDTH - TITLE_COLUMNS);
     buf_printf(out, "%-*s", TITLE_COLUMNS, "on etcd:");
     buf_fini(&text);
+}
+
+void print_programs(const struct target *target, struct buf *out)
+{
+    for (size_t i = 0; target != NULL && i < target->program_count; i++) {
+        const struct target *program = &target->programs[i];
+        buf_printf(out, "program %s: %s (%s)\n", program->label, program->version, program->path);
+    }
+}
+
+void json_programs(const struct target *target, struct json *j)
+{
+    if (target->program_count == 0) {
+        return;
+    }
+    json_key(j, "programs");
+    json_array(j);
+    for (size_t i = 0; i < target->program_count; i++) {
+        const struct target *program = &target->programs[i];
+        json_object(j);
+        json_key(j, "name");
+        json_cstr(j, program->label);
+        json_key(j, "path");
+        json_cstr(j, strchr(program->name, '=') + 1);
+        json_key(j, "server");
+        json_cstr(j, program->version);
+        json_key(j, "checksums");
+        json_cstr(j, program->checksums);
+        json_object_end(j);
+    }
+    json_array_end(j);
 }
 
 void print_platform_notes(const struct journal *journal, struct buf *out)

@@ -22,6 +22,7 @@ static void print_header(struct printing *t, const char *build)
         buf_printf(t->out, "on %s (%s), in virtual time\n", journal->options.target->title,
                    journal->options.target->path);
     }
+    print_programs(journal->options.target, t->out);
     duration_format(bound, sizeof(bound), journal->oracle.bound_ns);
     duration_format(part, sizeof(part), journal->oracle.timeouts.election_ns);
     buf_printf(t->out,
@@ -104,8 +105,9 @@ static void print_epochs(struct printing *t)
         if (epoch->origin == EPOCH_FOUNDED) {
             buf_printf(t->out, "epoch      another cluster, founded by %s; ", name);
         } else {
-            buf_printf(t->out, "epoch      begun by %s after entry %llu; ", name,
-                       (unsigned long long)epoch->kept);
+            buf_printf(t->out, "epoch      begun by %s", name);
+            epoch_words_start(journal, i, t->out);
+            buf_add_str(t->out, "; ");
         }
         if (epoch->served || epoch->origin == EPOCH_DECREED) {
             buf_add_str(t->out, "lost: ");
@@ -307,6 +309,7 @@ void output_json(const struct journal *journal, const char *build, struct buf *o
         json_cstr(&j, sum.target->name);
         json_key(&j, "server");
         json_cstr(&j, sum.target->version);
+        json_programs(sum.target, &j);
         json_key(&j, "unchecked");
         write_unchecked(journal, &text);
         json_str(&j, buf_slice(&text));

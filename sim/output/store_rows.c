@@ -271,10 +271,9 @@ static void write_knobs(const struct run_summary *sum, struct buf *out)
         json_cstr(&j, sum->target->version);
         json_key(&j, "flags");
         json_cstr(&j, buf_cstr(&flags));
-    }
-    if (sum->target != NULL && sum->target->simulated) {
         json_key(&j, "checksums");
         json_cstr(&j, sum->target->checksums);
+        json_programs(sum->target, &j);
     }
     json_object_end(&j);
 }

@@ -154,6 +154,7 @@ static const struct key_rule start_keys[] = {
     {"data", read_start_data, "text", "Path of the data directory"},
     {"address", read_start_address, "text", "Where it listens for other members from now on"},
     {"peer", read_start_peer, "text", "The peer address that it takes for its own"},
+    {"program", action_program, "text", "The server from now on: a name of --program, or first"},
     {"flags", read_start_flags, "flags", "Flags for this start"},
 };
 

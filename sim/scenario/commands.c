@@ -26,22 +26,49 @@ static void resolve_words(struct parser *p, struct ctl_action *ctl)
 
 /* Reads the command as quoratectl will. Returns why quoratectl refuses it, or NULL. The values of
  * placeholders are not known yet; a digit stands for each. */
-static const char *read_line(struct parser *p, const struct ctl_action *ctl, struct ctl_line *line)
+static const char *read_line(struct mem *mem, const struct ctl_action *ctl, struct ctl_line *line)
 {
-    const char **words = mem_zalloc(p->mem, ctl->word_count + 1, sizeof(words[0]));
-    struct buf error = {.mem = p->mem};
+    const char **words = mem_zalloc(mem, ctl->word_count + 1, sizeof(words[0]));
+    struct buf error = {.mem = mem};
     for (size_t i = 0; i < ctl->word_count; i++) {
-        struct buf word = {.mem = p->mem};
+        struct buf word = {.mem = mem};
         for (size_t k = 0; k < ctl->words[i].count; k++) {
             const struct word_part *part = &ctl->words[i].parts[k];
             buf_add_str(&word, part->kind == PART_TEXT ? part->text : "1");
         }
         words[i] = buf_cstr(&word);
         for (size_t k = 0; k < ctl->use_count; k++) {
-            words[i] = scenario_replace(p->mem, words[i], ctl->uses[k].text, "1");
+            words[i] = scenario_replace(mem, words[i], ctl->uses[k].text, "1");
         }
     }
     return ctl_line_read(words, ctl->word_count, line, &error) != 0 ? buf_cstr(&error) : NULL;
+}
+
+static bool word_is(const struct ctl_action *ctl, size_t i, const char *text)
+{
+    return i < ctl->word_count && ctl->words[i].count == 1 &&
+           ctl->words[i].parts[0].kind == PART_TEXT &&
+           strcmp(ctl->words[i].parts[0].text, text) == 0;
+}
+
+enum tool_command scenario_tool_command(const struct ctl_action *ctl, struct mem *mem)
+{
+    struct ctl_line line;
+    bool may_restore = false;
+    if (word_is(ctl, 0, "migrate") || word_is(ctl, 0, "downgrade")) {
+        return word_is(ctl, 0, "migrate") ? TOOL_MIGRATE : TOOL_DOWNGRADE;
+    }
+    for (size_t i = 0; i < ctl->word_count; i++) {
+        may_restore = may_restore || word_is(ctl, i, "restore");
+    }
+    if (!may_restore) {
+        return TOOL_NONE;
+    }
+    /* The tool may have options that quoratectl lacks. */
+    bool restores = read_line(mem, ctl, &line) == NULL
+                        ? strcmp(line.subcommand, "restore") == 0
+                        : word_is(ctl, 0, "snapshot") && word_is(ctl, 1, "restore");
+    return restores ? TOOL_RESTORE : TOOL_NONE;
 }
 
 static bool expects_failure(const struct step *step)
@@ -113,7 +140,12 @@ void action_ctl(struct parser *p, void *into, const struct tree *t)
         return;
     }
     struct ctl_line line;
-    r->refusal = read_line(p, ctl, &line);
+    r->refusal = read_line(p->mem, ctl, &line);
+    enum tool_command tool = scenario_tool_command(ctl, p->mem);
+    if (r->refusal != NULL && tool != TOOL_NONE &&
+        (tool != TOOL_RESTORE || strstr(r->refusal, "--initial-memory-map-size") != NULL)) {
+        r->refusal = NULL; /* only the tools of etcd have this; they are asked before a run */
+    }
     r->refusal = r->refusal != NULL ? r->refusal : name_for_id(p, &line);
     if (strcmp(line.name, "member") == 0 && strcmp(line.subcommand, "add") == 0 &&
         line.argument != NULL) {

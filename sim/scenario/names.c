@@ -116,8 +116,12 @@ static void add_heal(const struct scenario *s, const struct action *a, struct bu
     buf_printf(buf, "heal %s", label);
 }
 
-static void add_flags(const struct flag_list *flags, struct buf *buf)
+static void add_command_line(const struct action *a, struct buf *buf)
 {
+    const struct flag_list *flags = &a->flags;
+    if (a->program != NULL) {
+        buf_printf(buf, " on program %s", a->program);
+    }
     for (size_t i = 0; i < flags->count; i++) {
         buf_printf(buf, " --%s=%s", flags->items[i].name, flags->items[i].value);
     }
@@ -145,7 +149,7 @@ static void add_start(const struct scenario *s, const struct action *a, struct b
     if (a->address != NULL) {
         buf_printf(buf, " at %s", a->peer_url != NULL ? a->peer_url : a->address);
     }
-    add_flags(&a->flags, buf);
+    add_command_line(a, buf);
 }
 
 static void add_restart(const struct scenario *s, const struct action *a, struct buf *buf)
@@ -155,7 +159,7 @@ static void add_restart(const struct scenario *s, const struct action *a, struct
     if (a->kind != ACTION_STOP) {
         buf_printf(buf, " by %s", action_rows[a->kind].key);
     }
-    add_flags(&a->flags, buf);
+    add_command_line(a, buf);
 }
 
 static void add_disk(const struct scenario *s, const struct action *a, struct buf *buf)

@@ -38,6 +38,7 @@ static const struct key_rule restart_keys[] = {
     {"by", read_by, "=stop | =crash | =power-off", "How they end"},
     {"down", IN_ACTION(restart.down_ns), "duration", "How long each is away"},
     {"pause", read_pause, "duration", "Time from one member's return to the next restart"},
+    {"program", action_program, "text", "The server from now on: a name of --program, or first"},
     {"flags", read_flags, "flags", "Flags for this start"},
 };
 

@@ -20,6 +20,7 @@ KEEP(within)
 KEEP(via)
 KEEP(host)
 KEEP(input)
+KEEP(program)
 KEEP(keep)
 KEEP(expect)
 
@@ -226,6 +227,7 @@ static void judge_companions(struct parser *p, struct step_reading *r)
         value_any_text(p, r->input, "`stdin`", &a->ctl.input);
         results_read(p, r->input);
     }
+    command_program_read(p, r);
     if (r->keep != NULL) {
         static const char *const kept[] = {"clients"};
         if (a->kind != ACTION_PARTITION) {
@@ -273,6 +275,7 @@ static const struct key_rule own_keys[] = {
     {"via", keep_via, "texts", "The members that the command asks"},
     {"host", keep_host, "text", "The machine or site where the command runs"},
     {"stdin", keep_input, "text", "Input of the command"},
+    {"program", keep_program, "text", "The server whose tool runs the command"},
     {"start", action_start, "texts | start", "Starts members"},
     {"stop", action_stop, "texts", "Stops members with SIGTERM"},
     {"restart", action_restart, "texts | restart", "Stops members together and starts them again"},

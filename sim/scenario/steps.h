@@ -18,6 +18,7 @@ struct step_reading {
     const struct tree *via;
     const struct tree *host;
     const struct tree *input;
+    const struct tree *program;
     const struct tree *keep;
     const struct tree *expect;
     /* the first key of the step that is only allowed with `link`; NULL: none */
@@ -47,6 +48,11 @@ void action_compact(struct parser *p, void *into, const struct tree *t);
 
 /* calls.c: requests of the API. */
 void action_calls(struct parser *p, void *into, const struct tree *t);
+
+/* programs.c */
+void action_program(struct parser *p, void *into, const struct tree *t);
+/* Reads the `program` of a step, which only some commands may have. */
+void command_program_read(struct parser *p, struct step_reading *r);
 
 /* restart.c */
 void action_restart(struct parser *p, void *into, const struct tree *t);

@@ -4,6 +4,19 @@
 
 #include "base/text.h"
 
+const struct target *target_program(const struct target *target, const char *label)
+{
+    if (label == NULL || strcmp(label, PROGRAM_FIRST) == 0) {
+        return target;
+    }
+    for (size_t i = 0; target != NULL && i < target->program_count; i++) {
+        if (strcmp(target->programs[i].label, label) == 0) {
+            return &target->programs[i];
+        }
+    }
+    return NULL;
+}
+
 void target_add_options(const struct target *target, struct buf *out)
 {
     if (target == NULL) {
@@ -11,6 +24,10 @@ void target_add_options(const struct target *target, struct buf *out)
     }
     buf_add_str(out, " --on ");
     text_shell_word(out, target->name);
+    for (size_t i = 0; i < target->program_count; i++) {
+        buf_printf(out, " --program %s=", target->programs[i].label);
+        text_shell_word(out, strchr(target->programs[i].name, '=') + 1);
+    }
     for (size_t i = 0; i < target->flags.count; i++) {
         buf_printf(out, " --flag %s=", target->flags.items[i].name);
         text_shell_word(out, target->flags.items[i].value);
@@ -22,5 +39,8 @@ void target_add_id(const struct target *target, struct buf *out)
     if (target != NULL) {
         buf_printf(out, "+%s%s-%s", target->simulated ? "sim-" : "",
                    target->etcd ? "etcd" : "quorated", strchr(target->version, ' ') + 1);
+    }
+    for (size_t i = 0; target != NULL && i < target->program_count; i++) {
+        buf_printf(out, "+%s", strchr(target->programs[i].version, ' ') + 1);
     }
 }

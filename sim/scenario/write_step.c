@@ -256,14 +256,14 @@ static bool add_action(const struct writer *w, const struct step *step)
     case ACTION_CTL:
         if (source == NULL ||
             (tree_get(source, "ctl") != NULL && a->ctl.host == NULL && a->ctl.input == NULL &&
-             tree_get(source, "ctl")->kind != TREE_LIST)) {
+             a->program == NULL && tree_get(source, "ctl")->kind != TREE_LIST)) {
             add_ctl(w, a);
             return true;
         }
         return false;
     case ACTION_START:
         if ((a->flags.count == 0 || source == NULL) && a->data == NULL && a->address == NULL &&
-            a->dir != DIR_HOST) {
+            a->dir != DIR_HOST && a->program == NULL) {
             add_start(w, a);
             return true;
         }

@@ -74,7 +74,8 @@ static void judge_lost(struct journal *journal, size_t step)
             continue;
         }
         entered = true;
-        if (scenario_compare(lost, (int64_t)epoch_lost(journal, i))) {
+        bool known = !journal->epochs.items[i].polled || journal->epochs.items[i].first != 0;
+        if (known && scenario_compare(lost, (int64_t)epoch_lost(journal, i))) {
             rule_held(journal, RULE_EPOCH_LOST);
         } else {
             fail(journal, i, lost->at, expected);

@@ -83,6 +83,8 @@ static void read_run(sqlite3_stmt *query, struct mem *mem, struct store_run *run
     run->flags = column_copy(query, 13, mem);
     run->server = column_copy(query, 14, mem);
     run->checksums = column_copy(query, 15, mem);
+    run->programs = column_copy(query, 16, mem);
+    run->program_files = column_copy(query, 17, mem);
 }
 
 /* Executes a query with one parameter. Sets *number to the first run. Returns ERR_NOT_FOUND if
@@ -120,6 +122,11 @@ int store_pick(sqlite3 *db, const char *wanted, int64_t *number)
     return err;
 }
 
+/* Joins an expression over the fields of all further programs. */
+#define FIELD(name) "json_extract(p.value, '$." name "')"
+#define PROGRAMS(expression, separator) \
+    "(SELECT group_concat(" expression ", " separator ") FROM json_each(" KNOB("programs") ") p)"
+
 /* Reads the row of the run that `id` names. */
 static int find_run(sqlite3 *db, const char *id, struct mem *mem, struct store_run *run,
                     struct buf *why)
@@ -128,7 +135,11 @@ static int find_run(sqlite3 *db, const char *id, struct mem *mem, struct store_r
     static const char sql[] =
         "SELECT run, id, scenario, seed, build, path, text, verdict, trace_hash, " KNOB("until_ns")
         ", (SELECT count(*) FROM event WHERE event.run = run.run), events, " KNOB("platform")
-        ", " KNOB("flags") ", " KNOB("server") ", " KNOB("checksums") " FROM run WHERE run = ?1";
+        ", " KNOB("flags") ", " KNOB("server") ", " KNOB("checksums")
+        ", " PROGRAMS(FIELD("name") " || '=' || " FIELD("path"), "','")
+        ", " PROGRAMS(FIELD("name") " || '=' || " FIELD("server") " || '=' || " FIELD("checksums"),
+                      "char(10)")
+        " FROM run WHERE run = ?1";
     /* clang-format on */
     const char *wanted = id != NULL ? id : "";
     sqlite3_stmt *query = NULL;

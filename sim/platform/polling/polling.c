@@ -63,6 +63,16 @@ static void end_waits(struct polling *polling)
     }
 }
 
+static struct newest_config *newest_of(const struct polled_process *process)
+{
+    struct polling *polling = process->polling;
+    size_t epoch = process->epoch != NULL ? *process->epoch : 0;
+    while (polling->newest.count <= epoch) {
+        (void)ARRAY_PUSH(polling->engine->mem, polling->newest);
+    }
+    return &polling->newest.items[epoch];
+}
+
 /* Runs after a poll, and when a process that is not being asked is hurried. */
 static void on_answer(struct engine_event *event)
 {
@@ -73,7 +83,7 @@ static void on_answer(struct engine_event *event)
     process->asking = false;
     if (result == POLL_DONE) {
         process->fresh_ns = process->asked_ns;
-        view_update(&process->view, &polling->newest, state);
+        view_update(&process->view, newest_of(process), state);
         end_waits(polling);
     }
     if (process->poller != NULL && (result == POLL_AGAIN || process->hurried)) {
@@ -104,6 +114,7 @@ void polling_add(struct polling *polling, struct polled_process *process,
     *process =
         (struct polled_process){.wake = process->wake,
                                 .is_quiet = process->is_quiet,
+                                .epoch = process->epoch,
                                 .view.observer = observer,
                                 .polling = polling,
                                 .poller = poller_new(polling->engine->mem, ports, on_done, process),

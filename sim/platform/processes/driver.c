@@ -58,6 +58,9 @@ static bool start(struct task *task, const struct task_start *how)
     }
     buf_clear(&t->output[0]);
     buf_clear(&t->output[1]);
+    if (how->tool != NULL) {
+        return tool_start(t, how);
+    }
     if (how->program == NULL) {
         return program_start(t, how);
     }

@@ -34,6 +34,7 @@ struct real_task {
     /* A child process. */
     struct child *child;
     struct buf line; /* the output after the last newline */
+    int errors;      /* of a tool: the file that has its standard error */
     bool external;
     bool killed;
     struct procfs_waits *waits; /* at the last look */
@@ -104,6 +105,9 @@ bool program_start(struct real_task *t, const struct task_start *start);
 void program_signal(struct real_task *t, enum task_signal signal);
 uint32_t program_dialler(struct proxy *proxy, const struct sockaddr_in *from,
                          const struct sockaddr_in *to);
+
+/* tool.c: etcdutl and the like. Signals go through program_signal. */
+bool tool_start(struct real_task *t, const struct task_start *start);
 
 /* guest.c: clients inside of the runner */
 void guest_start(struct real_task *t, const struct task_start *start);

@@ -50,7 +50,7 @@ static const char *translate(struct command_line *c, struct slice name, struct s
 
 static void add_server_args(struct command_line *c, const struct task_start *start)
 {
-    const struct target *target = c->p->options.target;
+    const struct target *target = start->server != NULL ? start->server : c->p->options.target;
     size_t count = 0;
     const char **args = target_arguments(target, start->args, start->arg_count, c->mem, &count);
     *ARRAY_PUSH(c->mem, c->args) = target->path;
@@ -236,6 +236,7 @@ bool program_start(struct real_task *t, const struct task_start *start)
         list_push_back(&p->children, &t->link);
     }
     if (started && !start->external) {
+        t->polled.epoch = start->epoch;
         attach(t, &c, start->observer);
     }
     mem_pool_free(pool);

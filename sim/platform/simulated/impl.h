@@ -8,13 +8,18 @@
 #include "polling/polling.h"
 #include "simulated/simulated.h"
 
+struct opened_program {
+    const char *path;
+    struct native_program *program;
+};
+
 struct simulated {
     struct platform platform;
     struct world *world;
     struct world_sink sink;
     /* With an unmodified program as the server. */
-    const struct target *target; /* NULL: members are the built-in server */
-    struct native_program *program;
+    const struct target *target;           /* NULL: members are the built-in server */
+    ARRAY(struct opened_program) programs; /* servers and their tools */
     struct polling polling;
     struct native_tap tap;
     bool detached; /* the run is over: ends of processes are not reported */
@@ -39,6 +44,7 @@ struct signs {
 struct simulated_task {
     struct task task;
     struct node *node;
+    struct native_program *program; /* of its last process, if that was a server or a tool */
     /* A member that is an unmodified program. */
     struct polled_process polled;
     struct task *poller; /* NULL: the task was never such a member */
@@ -62,8 +68,8 @@ static inline struct simulated *simulated_of(const struct task *task)
 void simulated_report_end(struct simulated_task *t, int exit_code);
 
 /* messages.c */
-/* Returns the tap that passes on the Raft messages of members that are stock etcd. */
-struct native_tap *messages_tap(struct simulated *sim);
+/* Sets sim->tap, which passes on the Raft messages of members that are stock etcd. */
+void messages_tap(struct simulated *sim);
 
 /* quiet.c */
 void quiet_begin(struct simulated_task *t, int64_t election_ns);

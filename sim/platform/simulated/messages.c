@@ -75,9 +75,8 @@ static void on_ended(struct native_tap *tap, struct native_connection *c)
     }
 }
 
-struct native_tap *messages_tap(struct simulated *sim)
+void messages_tap(struct simulated *sim)
 {
     sim->platform.reads_messages = true;
     sim->tap = (struct native_tap){on_wrote, on_read, on_ended};
-    return &sim->tap;
 }

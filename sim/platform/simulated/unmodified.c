@@ -19,27 +19,46 @@ static void end_in_trouble(struct simulated *sim, const char *kind, const char *
     }
 }
 
+/* Opens a program at its first use. Returns NULL and ends the run if it cannot run. */
+static struct native_program *program_at(struct simulated *sim, const char *path, bool server)
+{
+    const struct native_options options = {.tap = server && sim->target->etcd ? &sim->tap : NULL};
+    struct mem *mem = sim->platform.mem;
+    char why[WHY_MAX];
+    for (size_t i = 0; i < sim->programs.count; i++) {
+        if (strcmp(sim->programs.items[i].path, path) == 0) {
+            return sim->programs.items[i].program;
+        }
+    }
+    struct native_program *program = native_program_open(mem, path, &options, why, sizeof(why));
+    if (program == NULL) {
+        struct buf text = {.mem = mem};
+        buf_printf(&text, "cannot run %s: %s", path, why);
+        end_in_trouble(sim, node_fault_name(NODE_UNSUPPORTED), buf_cstr(&text));
+        buf_fini(&text);
+    } else {
+        *ARRAY_PUSH(mem, sim->programs) =
+            (struct opened_program){mem_strdup(mem, path, strlen(path)), program};
+    }
+    return program;
+}
+
 void unmodified_open(struct simulated *sim, const struct target *target)
 {
-    const struct native_options options = {.tap = target->etcd ? messages_tap(sim) : NULL};
-    char why[WHY_MAX];
     sim->target = target;
     sim->platform.reports_all_events = false;
     sim->platform.slack_ns = SLACK_NS;
     polling_init(&sim->polling, sim->platform.engine, target->etcd);
-    sim->program = native_program_open(sim->platform.mem, target->path, &options, why, sizeof(why));
-    if (sim->program == NULL) {
-        struct buf text = {.mem = sim->platform.mem};
-        buf_printf(&text, "cannot run %s: %s", target->path, why);
-        end_in_trouble(sim, node_fault_name(NODE_UNSUPPORTED), buf_cstr(&text));
-        buf_fini(&text);
+    if (target->etcd) {
+        messages_tap(sim);
     }
+    (void)program_at(sim, target->path, true);
 }
 
 void unmodified_free(struct simulated *sim)
 {
-    if (sim->program != NULL) {
-        native_program_free(sim->program);
+    for (size_t i = 0; i < sim->programs.count; i++) {
+        native_program_free(sim->programs.items[i].program);
     }
 }
 
@@ -135,9 +154,9 @@ static void start_poller(struct simulated_task *t, const struct node_start *memb
                 member->observer);
 }
 
-/* Members ---------------------------------------------------------------------------------------*/
+/* Members and tools -----------------------------------------------------------------------------*/
 
-static void on_member_ended(struct node *node, void *data)
+static void on_program_ended(struct node *node, void *data)
 {
     struct simulated_task *t = data;
     struct simulated *sim = simulated_of(&t->task);
@@ -152,7 +171,7 @@ static void on_member_ended(struct node *node, void *data)
     if (node_state(node) == NODE_ABORTED) { /* each such fault is one of the supervisor */
         enum node_fault fault = node_fault(node) == NODE_STUCK ? NODE_STUCK : NODE_UNSUPPORTED;
         buf_printf(&text, "%s: %s", t->task.name, node_fault_text(node));
-        end_in_trouble(sim, native_machine_failed(sim->program) ? NULL : node_fault_name(fault),
+        end_in_trouble(sim, native_machine_failed(t->program) ? NULL : node_fault_name(fault),
                        buf_cstr(&text));
     } else {
         simulated_report_end(
@@ -161,21 +180,30 @@ static void on_member_ended(struct node *node, void *data)
     buf_fini(&text);
 }
 
-static bool start_member(struct simulated_task *t, const struct node_start *built_in)
+static bool start_member(struct simulated_task *t, const struct target *server,
+                         const struct node_start *built_in)
 {
     struct simulated *sim = simulated_of(&t->task);
     struct node_start start = *built_in;
-    const char **args = target_arguments(sim->target, built_in->args, built_in->arg_count,
+    const char **args = target_arguments(server, built_in->args, built_in->arg_count,
                                          sim->platform.mem, &start.arg_count);
     start.args = args;
     start.observer = NULL;
-    start.ended = on_member_ended;
-    bool started = sim->program != NULL && native_start(t->node, sim->program, &start) == 0;
+    start.ended = on_program_ended;
+    t->program = program_at(sim, server->path, true);
+    bool started = t->program != NULL && native_start(t->node, t->program, &start) == 0;
     if (started) {
         start_poller(t, built_in);
     }
     mem_free(sim->platform.mem, args);
     return started;
+}
+
+static bool start_tool(struct simulated_task *t, const char *path, struct node_start *start)
+{
+    start->ended = on_program_ended;
+    t->program = program_at(simulated_of(&t->task), path, false);
+    return t->program != NULL && native_start(t->node, t->program, start) == 0;
 }
 
 bool unmodified_stacks(struct task *task, struct buf *out)
@@ -222,10 +250,15 @@ static void on_client_ended(struct node *node, void *data)
 bool unmodified_start(struct simulated_task *t, const struct task_start *start,
                       struct node_start *node)
 {
+    if (start->tool != NULL) {
+        return start_tool(t, start->tool, node);
+    }
     /* A server without an observer is no member, but a service such as discovery. */
     if (start->program == NULL && start->observer != NULL) {
         t->message = start->message;
-        return start_member(t, node);
+        t->polled.epoch = start->epoch;
+        return start_member(
+            t, start->server != NULL ? start->server : simulated_of(&t->task)->target, node);
     }
     t->observer = start->observer;
     t->relay = (struct observer){.event = relay_event, .call = relay_call};

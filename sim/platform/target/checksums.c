@@ -1,4 +1,4 @@
-/* The checksums of a program and its libraries, which are inputs of a simulated run. */
+/* The checksums of a program, its libraries and its tools, which are inputs of a simulated run. */
 #include <fcntl.h>
 #include <sys/mman.h>
 #include <sys/stat.h>
@@ -55,14 +55,24 @@ static struct slice checksum_in(const char *checksums, struct slice name)
     return slice_str("not used");
 }
 
-void target_changed_files(const struct target *target, const char *version, const char *checksums,
-                          struct buf *out)
+static bool uses_tools(const struct scenario *s, struct mem *mem)
+{
+    for (size_t i = 0; i < s->step_count; i++) {
+        if (scenario_tool_command(&s->steps[i].action.ctl, mem) != TOOL_NONE) {
+            return true;
+        }
+    }
+    return false;
+}
+
+void target_changed_files(const struct target *target, const struct scenario *s,
+                          const char *version, const char *checksums, struct buf *out)
 {
     for (struct slice rest = slice_str(checksums); rest.len > 0;) {
         struct slice then = slice_cut(&rest, ',');
         struct slice name = slice_cut(&then, '=');
         struct slice now = checksum_in(target->checksums, name);
-        if (slice_eq(then, now)) {
+        if (slice_eq(then, now) || (tools_have_name(name) && !uses_tools(s, out->mem))) {
             continue;
         }
         buf_add_str(out, out->len > 0 ? "\n  " : "  ");

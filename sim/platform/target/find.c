@@ -6,26 +6,13 @@
 #include "base/text.h"
 #include "child/child.h"
 #include "impl.h"
+#include "scenario/name.h"
 
-#define SIMULATED "sim:"
-#define ANSWER_NS (30 * SEC_NS) /* time limit for --version */
+#define SIMULATED     "sim:"
+#define ASK_WORDS_MAX 4
+#define ANSWER_NS     (30 * SEC_NS) /* time limit for --version */
 
-/* Flags that scenarios set to reach rare code of quorated sooner. A scenario keeps its meaning
- * without them, so they are left out for a server that does not have them. */
-static const char *const tuning[] = {"experimental-snapshot-catchup-entries",
-                                     "experimental-compaction-batch-limit",
-                                     "experimental-corrupt-check-time",
-                                     "experimental-lease-checkpoint-interval",
-                                     "log-memory-bytes",
-                                     "max-append-entries",
-                                     "max-learners",
-                                     "max-turn-keys",
-                                     "self-check",
-                                     "wal-segment-bytes"};
-#define TUNING_COUNT (sizeof(tuning) / sizeof(tuning[0]))
-
-/* Returns the absolute path of the program in this directory; NULL: it is not there. */
-static const char *program_in(struct mem *mem, struct slice dir, const char *name)
+const char *program_in(struct mem *mem, struct slice dir, const char *name)
 {
     char here[PATH_MAX];
     struct buf path = {.mem = mem};
@@ -56,18 +43,17 @@ static const char *search(struct mem *mem, const char *name)
 static int ask_real(const char *path, const char *const *args, struct buf *output,
                     struct buf *files)
 {
-    const char *const words[] = {path, args[1], args[2], NULL};
-    (void)files;
-    return child_run(words, "ETCD_", ANSWER_NS, output);
+    const char *words[ASK_WORDS_MAX + 1] = {path};
+    for (size_t i = 1; i < ASK_WORDS_MAX && args[i] != NULL; i++) {
+        words[i] = args[i];
+    }
+    if (files != NULL) {
+        buf_printf(files, "%s\n", path);
+    }
+    return child_run(words, "ETCD", ANSWER_NS, output);
 }
 
-static const char *kind_of(const struct target *target)
-{
-    return target->etcd ? "etcd" : "quorated";
-}
-
-/* Runs the program with one or two arguments. Returns its exit code, and its output in *text. */
-static int ask(const struct target *target, const char *first, const char *second,
+int ask_server(const struct target *target, const char *first, const char *second,
                struct buf *files, struct mem *mem, const char **text)
 {
     const char *const args[] = {kind_of(target), first, second, NULL};
@@ -83,7 +69,7 @@ static int read_version(struct target *target, const char *kind, struct buf *why
     struct buf version = {.mem = why->mem};
     const char *text = NULL;
     struct buf files = {.mem = why->mem};
-    int code = ask(target, "--version", NULL, &files, why->mem, &text);
+    int code = ask_server(target, "--version", NULL, &files, why->mem, &text);
     const char *number = strstr(text, mark);
     if (code == TARGET_CANNOT_RUN) {
         buf_printf(why, "%s cannot run in the simulator: %s\n--on %s runs it on real processes",
@@ -102,6 +88,7 @@ static int read_version(struct target *target, const char *kind, struct buf *why
     buf_printf(&version, "simulated %s %.*s", kind, (int)strcspn(number, "\n"), number);
     target->version = strchr(buf_cstr(&version), ' ') + 1;
     target->title = target->simulated ? buf_cstr(&version) : target->version;
+    tools_list(target, &files);
     target->checksums = checksums_of(buf_slice(&files), why->mem);
     if (target->etcd && strverscmp(target->version, "etcd 3.4") < 0) {
         buf_printf(why, "%s is %s, which does not report its applied index; use 3.4 or later",
@@ -124,6 +111,8 @@ int target_find(const char *name, target_ask_fn *ask_simulated, struct target *t
     const char *given = strchr(name, '=');
     const char *kind = mem_strdup(why->mem, program, strcspn(program, "="));
     *target = (struct target){.name = name,
+                              .label = PROGRAM_FIRST,
+                              .help = "",
                               .etcd = strcmp(kind, "etcd") == 0,
                               .simulated = simulated,
                               .ask = simulated ? ask_simulated : ask_real,
@@ -148,88 +137,40 @@ int target_find(const char *name, target_ask_fn *ask_simulated, struct target *t
         return ERR_NOT_FOUND;
     }
     if (target->etcd) {
-        const char *help = NULL;
-        (void)ask(target, "--help", NULL, NULL, why->mem, &help);
-        for (size_t i = 0; i < TUNING_COUNT; i++) {
-            const char *at = strstr(help, tuning[i]);
-            bool known = at != NULL && at >= help + 2 && at[-2] == '-';
-            target->ignored |= known ? 0 : UINT32_C(1) << i;
-        }
+        (void)ask_server(target, "--help", NULL, NULL, why->mem, &target->help);
     }
     return 0;
 }
 
-bool target_ignores(const struct target *target, struct slice flag)
+int target_add_program(struct target *target, struct slice given, struct buf *why)
 {
-    for (size_t i = 0; i < TUNING_COUNT; i++) {
-        if (slice_eq_str(flag, tuning[i])) {
-            return (target->ignored >> i & 1) != 0;
-        }
+    struct slice path = given;
+    struct slice label = slice_cut(&path, '=');
+    const char *name = mem_strdup(why->mem, (const char *)label.ptr, label.len);
+    struct buf platform = {.mem = why->mem};
+    struct target program;
+    if (path.len == 0 || !scenario_name_is_valid(label)) {
+        buf_printf(why, "--program takes a name and a path, as in new=/opt/etcd/etcd; not \"%.*s\"",
+                   (int)given.len, (const char *)given.ptr);
+        return ERR_USAGE;
     }
-    return false;
-}
-
-const char **target_arguments(const struct target *target, const char *const *args,
-                              size_t arg_count, struct mem *mem, size_t *count)
-{
-    const char **own = mem_zalloc(mem, arg_count + 3, sizeof(own[0]));
-    *count = 0;
-    own[(*count)++] = kind_of(target);
-    if (target->etcd) {
-        /* Scenarios assume the defaults of quorated and etcd 3.5. A later flag overrides these. */
-        own[(*count)++] = "--pre-vote=true";
-        own[(*count)++] = "--logger=zap";
+    if (target_program(target, name) != NULL) {
+        buf_printf(why, "--program %s: %s", name,
+                   target_program(target, name) == target ? "that name means the server of --on"
+                                                          : "that name is given twice");
+        return ERR_USAGE;
     }
-    for (size_t i = 1; i < arg_count; i++) {
-        /* The log is all that such a member tells of its reasons, so it logs as by default. */
-        if (strcmp(args[i], "--log-level=error") != 0 &&
-            !target_ignores(target, slice_of(args[i] + 2, strcspn(args[i] + 2, "=")))) {
-            own[(*count)++] = args[i];
-        }
+    buf_printf(&platform, "%.*s=%.*s", (int)strcspn(target->name, "="), target->name, (int)path.len,
+               (const char *)path.ptr);
+    size_t before = why->len;
+    buf_printf(why, "--program %s: ", name);
+    if (target_find(buf_cstr(&platform), target->ask, &program, why) != 0) {
+        return ERR_NOT_FOUND;
     }
-    return own;
-}
-
-/* True if the flag could lead a server to an address or a file outside of the run. */
-static bool leads_outside(const char *name)
-{
-    static const char *const parts[] = {"url", "addr", "discovery", "proxy",      "tracing",
-                                        "tls", "file", "-dir",      "log-output", "="};
-    for (size_t i = 0; i < sizeof(parts) / sizeof(parts[0]); i++) {
-        if (strstr(name, parts[i]) != NULL) {
-            return true;
-        }
-    }
-    return false;
-}
-
-bool target_accepts(const struct target *target, const struct flag *flag, struct buf *why)
-{
-    struct buf arg = {.mem = why->mem};
-    const char *text = NULL;
-    if (!target->simulated && leads_outside(flag->name)) {
-        buf_printf(why, "--%s: the run itself chooses the addresses and files of members",
-                   flag->name);
-        return false;
-    }
-    if (strstr(flag->name, "auto-tls") != NULL) {
-        buf_printf(why, "--%s: a member with TLS cannot be polled", flag->name);
-        return false;
-    }
-    if (strcmp(flag->name, "force-new-cluster") == 0) {
-        buf_add_str(why, "--force-new-cluster: polling does not show which writes it keeps");
-        return false;
-    }
-    buf_printf(&arg, "\n--%s=%s\n", flag->name, flag->value);
-    if (target_ignores(target, slice_str(flag->name)) ||
-        strstr(buf_cstr(target->accepted), buf_cstr(&arg)) != NULL) {
-        return true;
-    }
-    const char *word = mem_strdup(why->mem, buf_cstr(&arg) + 1, arg.len - 2);
-    if (ask(target, "--version", word, NULL, why->mem, &text) == 0) {
-        buf_add_slice(target->accepted, buf_slice(&arg));
-        return true;
-    }
-    buf_printf(why, "%s refuses the flag: %.*s", target->version, (int)strcspn(text, "\n"), text);
-    return false;
+    why->len = before;
+    program.label = name;
+    target->programs =
+        mem_resize(why->mem, target->programs, (target->program_count + 1) * sizeof(program));
+    target->programs[target->program_count++] = program;
+    return 0;
 }

@@ -4,6 +4,29 @@
 
 #include "target/target.h"
 
+static inline const char *kind_of(const struct target *target)
+{
+    return target->etcd ? "etcd" : "quorated";
+}
+
+/* find.c */
+/* Returns the absolute path of the program in this directory; NULL: it is not there. */
+const char *program_in(struct mem *mem, struct slice dir, const char *name);
+/* Runs the server with one or two arguments. Returns its exit code, and its output in *text. */
+int ask_server(const struct target *target, const char *first, const char *second,
+               struct buf *files, struct mem *mem, const char **text);
+
+/* flags.c */
+/* True if a text of --help lists the flag. */
+bool help_has_flag(const char *help, struct slice name);
+
+/* tools.c */
+/* Appends the paths of the tools that lie beside the server, one a line. */
+void tools_list(const struct target *target, struct buf *out);
+bool tools_have_name(struct slice name);
+/* Returns false and appends the reason if the server has no tool that takes this command. */
+bool tools_accept(const struct target *target, const struct ctl_action *ctl, struct buf *why);
+
 /* checksums.c */
 /* Returns target.checksums for these files, one a line. The first is the program. */
 const char *checksums_of(struct slice paths, struct mem *mem);

@@ -1,6 +1,6 @@
 /* The parts of the scenario language that cannot be done to an unmodified program, with the
  * reasons. Some need the program's insides; more need the simulator. */
-#include "target/target.h"
+#include "impl.h"
 
 #define BIT(n)     (UINT32_C(1) << (n))
 
@@ -32,12 +32,46 @@ __attribute__((format(printf, 3, 4))) static void refuse(struct checking *c, str
     c->count++;
 }
 
-static void check_flags(struct checking *c, const struct flag_list *flags)
+static void check_flags_of(struct checking *c, const struct target *program,
+                           const struct flag_list *flags)
 {
     for (size_t i = 0; i < flags->count; i++) {
         struct buf why = {.mem = c->out->mem};
-        if (!target_accepts(c->target, &flags->items[i], &why)) {
+        if (!target_accepts(program, &flags->items[i], &why)) {
             refuse(c, flags->items[i].at, "%s", buf_cstr(&why));
+        }
+    }
+}
+
+/* Checks the flags for each server that members may run. */
+static void check_flags(struct checking *c, const struct flag_list *flags)
+{
+    check_flags_of(c, c->target, flags);
+    for (size_t i = 0; i < c->s->step_count && flags->count > 0; i++) {
+        const struct action *a = &c->s->steps[i].action;
+        const struct target *program = target_program(c->target, a->program);
+        if (a->kind != ACTION_CTL && program != NULL && program != c->target) {
+            check_flags_of(c, program, flags);
+        }
+    }
+}
+
+/* Checks that the servers and tools are there which the steps need. */
+static void check_programs(struct checking *c)
+{
+    const char *missing = "";
+    for (size_t i = 0; i < c->s->step_count; i++) {
+        const struct action *a = &c->s->steps[i].action;
+        const struct target *program = target_program(c->target, a->program);
+        struct buf why = {.mem = c->out->mem};
+        if (program != NULL || a->program == NULL || strcmp(a->program, PROGRAM_FIRST) == 0) {
+            if (!tools_accept(program, &a->ctl, &why)) {
+                refuse(c, a->at, "%s", buf_cstr(&why));
+            }
+        } else if (strcmp(a->program, missing) != 0) {
+            missing = a->program;
+            refuse(c, a->at, "the program `%s` was not given: %s--program %s=PATH", missing,
+                   c->target == NULL ? "--on sim:etcd " : "", missing);
         }
     }
 }
@@ -101,10 +135,14 @@ static void check_disk(struct checking *c, const struct disk_action *disk)
     }
 }
 
+bool target_path_leads_outside(const char *word)
+{
+    return word[0] == '/' || strstr(word, "=/") != NULL || strstr(word, "..") != NULL;
+}
+
 static void check_path(struct checking *c, struct position at, const char *path)
 {
-    bool outside = path[0] == '/' || strstr(path, "=/") != NULL || strstr(path, "..") != NULL;
-    if (outside && !c->target->simulated) {
+    if (target_path_leads_outside(path) && !c->target->simulated) {
         refuse(c, at, "\"%s\" may lie outside of the run's directory; use a relative path", path);
     }
 }
@@ -122,14 +160,12 @@ static bool has_word(const struct ctl_action *ctl, const char *word)
 
 static void check_command(struct checking *c, const struct action *a)
 {
-    bool snapshot = has_word(&a->ctl, "snapshot");
-    if (snapshot && has_word(&a->ctl, "restore")) {
-        refuse(c, a->at, "`snapshot restore`: polling does not show which writes it keeps");
-    }
+    bool has_paths = has_word(&a->ctl, "snapshot") || has_word(&a->ctl, "defrag") ||
+                     has_word(&a->ctl, "migrate");
     if (c->target->etcd && has_word(&a->ctl, "--auto-promote")) {
         refuse(c, a->at, "--auto-promote: etcd does not promote learners by itself");
     }
-    for (size_t i = 0; i < a->ctl.word_count && (snapshot || has_word(&a->ctl, "defrag")); i++) {
+    for (size_t i = 0; i < a->ctl.word_count && has_paths; i++) {
         for (size_t k = 0; k < a->ctl.words[i].count; k++) {
             if (a->ctl.words[i].parts[k].kind == PART_TEXT) {
                 check_path(c, a->at, a->ctl.words[i].parts[k].text);
@@ -180,7 +216,11 @@ static void check_real_action(struct checking *c, const struct action *a)
 
 static void check_action(struct checking *c, const struct action *a)
 {
-    check_flags(c, &a->flags);
+    if (a->program == NULL) {
+        check_flags(c, &a->flags);
+    } else if (target_program(c->target, a->program) != NULL) {
+        check_flags_of(c, target_program(c->target, a->program), &a->flags);
+    }
     if (a->kind == ACTION_CTL) {
         check_command(c, a);
     } else if (a->kind == ACTION_START) {
@@ -196,6 +236,10 @@ static void check_action(struct checking *c, const struct action *a)
 size_t target_refusals(const struct target *target, const struct scenario *s, struct buf *out)
 {
     struct checking c = {target, s, out, 0};
+    check_programs(&c);
+    if (target == NULL) {
+        return c.count;
+    }
     bool real = !target->simulated;
     if (real && s->discovery > 0) {
         refuse(&c, s->members[0].at, "`discovery`: no discovery service runs beside real members");

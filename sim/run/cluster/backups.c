@@ -19,19 +19,24 @@ static const char *value_of(const char *const *words, size_t count, const char *
 }
 
 void cluster_note_command(struct cluster *cluster, const struct ctl_line *line,
-                          const char *const *words, size_t count, const struct machine *host,
+                          const char *const *words, size_t count, const struct task *node,
                           const struct call_client *client)
 {
     if (strcmp(line->name, "snapshot") != 0 || line->argument == NULL) {
         return;
     }
-    struct backup_command command = {.host = host, .file = line->argument, .client = client};
+    struct backup_command command = {
+        .node = node, .time_ns = cluster_now(cluster), .file = line->argument, .client = client};
     if (strcmp(line->subcommand, "restore") == 0) {
         command.dir = value_of(words, count, "--data-dir");
         if (*command.dir == '\0') {
+            const char *name = value_of(words, count, "--name");
             command.dir =
-                journal_text(cluster->journal, "%s.etcd", value_of(words, count, "--name"));
+                journal_text(cluster->journal, "%s.etcd", *name != '\0' ? name : "default");
         }
+        command.token = value_of(words, count, "--initial-cluster-token");
+        command.token = *command.token != '\0' ? command.token : "etcd-cluster";
+        command.initial_cluster = value_of(words, count, "--initial-cluster");
         command.bump = strtoll(value_of(words, count, "--bump-revision"), NULL, 0);
     }
     *PUSH(cluster, cluster->backups) = command;
@@ -62,16 +67,16 @@ static const struct call *saved_by(const struct journal *journal, const struct b
     return NULL;
 }
 
-size_t backup_epoch(const struct member *m)
+size_t backup_epoch(const struct member *m, const struct backup_command *restore)
 {
     const struct journal *journal = m->cluster->journal;
-    const struct backup_command *restore = backup_restored_for(m);
     const struct call *found = NULL;
     bool named = false;
     for (const struct backup_command *c = m->cluster->backups.items; restore != NULL && c < restore;
          c++) {
         const struct call *call = saved_by(journal, c);
-        bool same = c->host == restore->host && strcmp(c->file, restore->file) == 0;
+        bool same =
+            c->node->machine == restore->node->machine && strcmp(c->file, restore->file) == 0;
         if (call != NULL && (same || !named)) {
             found = call;
             named = same;

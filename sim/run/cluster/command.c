@@ -7,7 +7,7 @@
 
 #define WORDS_MAX 128
 
-static void add_endpoints(const struct cluster *cluster, uint64_t via, struct buf *out)
+void cluster_add_endpoints(const struct cluster *cluster, uint64_t via, struct buf *out)
 {
     buf_add_str(out, "--endpoints=");
     size_t start = out->len;
@@ -28,7 +28,7 @@ bool cluster_start_command(const struct cluster *cluster, struct task *node, uin
     struct buf text = {.mem = cluster->mem};
     if (start.program != NULL || (ctl_line_read(start.args, start.arg_count, &line, &text) == 0 &&
                                   *line.name != '\0' && !line.has_endpoints)) {
-        add_endpoints(cluster, via, &text);
+        cluster_add_endpoints(cluster, via, &text);
         args[arg_count++] = buf_cstr(&text);
     }
     for (size_t i = 0; i < start.arg_count && i < WORDS_MAX; i++) {

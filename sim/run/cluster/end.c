@@ -69,6 +69,7 @@ void member_replace_disk(struct member *m, const struct image *image)
     m->view->foreign = false;
     m->loaded_ns = cluster_now(m->cluster);
     m->source = SIZE_MAX;
+    m->source_host = NULL;
     m->data_id = image != NULL ? UINT64_MAX : 0;
     /* What the earlier disk has lost says nothing about this one. */
     m->view->on_damaged_disk = false;
@@ -92,6 +93,7 @@ void member_copy_disk(struct member *m, struct machine *from)
 {
     struct image *image = machine_disk_save(from);
     member_replace_disk(m, image);
+    m->source_host = from;
     platform_free_image(from->platform, image);
 }
 

@@ -122,6 +122,7 @@ void epoch_observed(struct member *m, const struct obs_event *e)
     case OBS_APPLY:
     case OBS_SNAPSHOT:
         epoch->revision = m->view->revision > epoch->revision ? m->view->revision : epoch->revision;
+        decree_observed(m, epoch);
         return;
     case OBS_CONFIG:
         if (m->view->config.index >= epoch->newest.index) {
@@ -148,6 +149,7 @@ void member_disk_came_from(struct member *m, const struct member *from, int64_t 
     /* A disk that has not been used since it was loaded is still that of its own source. */
     bool unused = from != m && from->started_ns < from->loaded_ns && time_ns >= from->loaded_ns;
     m->source = unused ? from->source : from->index;
+    m->source_host = unused && from->source_host != NULL ? from->source_host : from->host;
     m->source_ns = unused ? from->source_ns : time_ns;
 }
 

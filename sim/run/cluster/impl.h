@@ -35,13 +35,24 @@ void epoch_observed(struct member *m, const struct obs_event *e);
 /* backups.c */
 /* Returns the command that has restored the member's data directory; NULL: there is none. */
 const struct backup_command *backup_restored_for(const struct member *m);
-/* Returns the epoch of the backup from which that was restored. */
-size_t backup_epoch(const struct member *m);
+/* Returns the epoch of the backup that this command has restored. */
+size_t backup_epoch(const struct member *m, const struct backup_command *restore);
+
+/* decrees.c */
+/* Returns the epoch of a polled member that has started with --force-new-cluster or on a restored
+ * directory, and begins it if it is new; SIZE_MAX: it has done neither. `used_in` is the epoch in
+ * which its directory was last used, or SIZE_MAX. */
+size_t decree_epoch(struct member *m, size_t used_in);
+/* To be called when a member of the epoch has reported its revision. */
+void decree_observed(const struct member *m, struct epoch *epoch);
 
 /* lineage.c */
 /* Assigns the member to a cluster epoch, and creates the epoch if this event begins it. To be
  * called with each event of a member before the event is checked. */
 void epoch_route(struct member *m, const struct obs_event *e);
+/* Returns a number that is equal for members that found the same cluster: as its ID does, it
+ * depends on the token and the peer URLs, but not on their order or names. */
+uint64_t epoch_signature(const char *token, const char *initial_cluster);
 /* Assigns a member that will only be polled, by its disk and the values of these flags. To be
  * called when its process has started. epoch_guess_failed follows if it ends before it has created
  * a log. */

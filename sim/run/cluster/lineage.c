@@ -76,7 +76,7 @@ static size_t begin_decreed(struct member *m, const struct obs_event *e, size_t 
     if (parent == SIZE_MAX) {
         /* A restored log begins after its backup. Any other new log is of an unknown cluster. */
         kept = e->boot.first - 1;
-        parent = kept > 0 ? backup_epoch(m) : cluster->journal->epoch;
+        parent = kept > 0 ? backup_epoch(m, backup_restored_for(m)) : cluster->journal->epoch;
     }
     struct check *check = check_fork(epoch_at(cluster, parent)->check, kept > 0 ? e->member : 0,
                                      kept, m->begun.epoch.last);
@@ -264,9 +264,7 @@ static void route_election(struct member *m, const struct obs_event *e)
 /* Members that do not report their logs
  * -----------------------------------------------------------*/
 
-/* Returns a number that is equal for members that found the same cluster: as its ID does, it
- * depends on the token and the peer URLs, but not on their order or names. */
-static uint64_t signature(const char *token, const char *initial_cluster)
+uint64_t epoch_signature(const char *token, const char *initial_cluster)
 {
     uint64_t sum = hash64(token, strlen(token), 0);
     for (struct slice rest = slice_str(initial_cluster); rest.len > 0;) {
@@ -308,7 +306,13 @@ void epoch_guess(struct member *m, const char *state, const char *token,
     struct cluster *cluster = m->cluster;
     struct obs_event boot = {.kind = OBS_BOOT, .member = m->view->id};
     boot.boot.log = (uint32_t)hash64(m->data, strlen(m->data), 0) | 1;
-    m->founds = strcmp(state, "existing") != 0 && epoch_of_log(m, boot.boot.log) == SIZE_MAX;
+    size_t used_in = epoch_of_log(m, boot.boot.log);
+    size_t decreed = decree_epoch(m, used_in);
+    m->founds = strcmp(state, "existing") != 0 && used_in == SIZE_MAX && decreed == SIZE_MAX;
+    if (decreed != SIZE_MAX) {
+        epoch_enter(m, m->view->id, boot.boot.log, decreed);
+        return;
+    }
     m->founders = 1;
     for (const char *c = initial_cluster; *c != '\0'; c++) {
         m->founders += *c == ',';
@@ -318,7 +322,7 @@ void epoch_guess(struct member *m, const char *state, const char *token,
         return;
     }
     /* Of equal clusters, the one that was founded last is meant. */
-    uint64_t id = signature(token, initial_cluster);
+    uint64_t id = epoch_signature(token, initial_cluster);
     size_t index = cluster->journal->epochs.count;
     while (index > 0 && epoch_at(cluster, index - 1)->cluster != id &&
            epoch_at(cluster, index - 1)->cluster != 0) {

@@ -17,7 +17,12 @@ static const char *flags_left_out(const struct run *run, const struct scenario *
     struct buf text = {.mem = run->mem};
     for (size_t i = 0; i < s->flags.count; i++) {
         const char *name = s->flags.items[i].name;
-        if (target_ignores(run->journal->options.target, slice_str(name))) {
+        const struct target *target = run->journal->options.target;
+        bool ignored = target_ignores(target, slice_str(name));
+        for (size_t k = 0; k < target->program_count; k++) {
+            ignored = ignored || target_ignores(&target->programs[k], slice_str(name));
+        }
+        if (ignored) {
             buf_printf(&text, "%s --%s", text.len == 0 ? "flags that this server lacks:" : "",
                        name);
         }

@@ -202,6 +202,8 @@ void ctl_do(struct timeline *t, size_t index)
     struct buf refusal = {.mem = t->mem};
     bool runs = ctl_line_read(words, count, &st->line, &refusal) == 0 && *st->line.name != '\0';
     buf_fini(&refusal);
+    enum tool_command tool = tool_of_step(t, index, words, count);
+    runs = runs || tool != TOOL_NONE;
     op.kind = runs ? st->line.name : ctl->script != NULL ? "calls" : "help";
     op.usual = op.usual && ctl->script == NULL && !st->line.has_endpoints;
     st->record->op = journal_add_op(t->journal, op);
@@ -221,14 +223,17 @@ void ctl_do(struct timeline *t, size_t index)
                                      .data = st};
     st->client = client;
     st->record->client = client;
-    if (runs) {
-        cluster_note_command(&t->cluster, &st->line, words, count, host, client);
-    }
     st->node = task_new(host, name);
+    if (runs) {
+        cluster_note_command(&t->cluster, &st->line, words, count, st->node, client);
+    }
     uint64_t via = ctl->via.count > 0 ? whos_resolve(t, &ctl->via) : ctl_default_members(t);
-    if (!cluster_start_command(&t->cluster, st->node, via, start)) {
+    const char *obstacle = tool != TOOL_NONE ? tool_obstacle(t, index, tool, &start) : NULL;
+    if (obstacle != NULL ||
+        !(tool != TOOL_NONE ? tool_launch(t, index, tool, via, start)
+                            : cluster_start_command(&t->cluster, st->node, via, start))) {
         st->node = NULL;
-        st->record->got = "its host has no power";
+        st->record->got = obstacle != NULL ? obstacle : "its host has no power";
         step_conclude(t, index);
     }
 }

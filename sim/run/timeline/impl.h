@@ -200,4 +200,15 @@ void loads_begin(struct timeline *t);
 /* Ends the clients of `load`. To be called at the end of the timeline. */
 void loads_end(struct timeline *t);
 
+/* tool.c: the tools of an unmodified server */
+/* Returns which command of a tool the step is, with these words, and completes its `line`. */
+enum tool_command tool_of_step(struct timeline *t, size_t index, const char *const *words,
+                               size_t count);
+/* Returns why the tool must not start; NULL: it may. */
+const char *tool_obstacle(struct timeline *t, size_t index, enum tool_command tool,
+                          const struct task_start *start);
+/* Like cluster_start_command, on the node of the step. */
+bool tool_launch(struct timeline *t, size_t index, enum tool_command tool, uint64_t via,
+                 struct task_start start);
+
 #endif

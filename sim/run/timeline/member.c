@@ -53,6 +53,9 @@ bool timeline_start_member(struct timeline *t, struct member *m, const struct ac
     for (size_t i = 0; action != NULL && i < action->flags.count; i++) {
         add_flag(t, &flags, action->flags.items[i].name, action->flags.items[i].value);
     }
+    if (action != NULL && action->program != NULL) {
+        m->server = target_program(t->journal->options.target, action->program);
+    }
     disk_starts(t, m);
     size_t epochs = t->journal->epochs.count;
     bool started = member_start(m, &flags);

@@ -103,9 +103,12 @@ void epoch_tell(struct timeline *t, const struct member *m, size_t index)
         buf_add_str(&text, "founds another cluster");
     } else if (epoch->origin == EPOCH_REWOUND) {
         buf_add_str(&text, "begins a new cluster epoch: a quorum has emptied disks or old copies");
+    } else if (epoch->polled) {
+        buf_add_str(&text, "begins a new cluster epoch");
     } else {
-        buf_printf(&text, "begins a new cluster epoch after entry %llu; lost: ",
-                   (unsigned long long)epoch->kept);
+        buf_add_str(&text, "begins a new cluster epoch");
+        epoch_words_start(t->journal, index, &text);
+        buf_add_str(&text, "; lost: ");
         epoch_words_lost(t->journal, index, &text);
     }
     journal_add_row(t->journal, ROW_PLAIN, m->spec->name, buf_cstr(&text));

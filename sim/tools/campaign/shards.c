@@ -16,6 +16,11 @@ static uint64_t identity(const struct campaign *c)
     if (target != NULL) {
         /* The path in the platform's name may differ between the machines of a campaign. */
         hash = hash64(target->version, strlen(target->version), hash + target_is_real(target));
+        for (size_t i = 0; i < target->program_count; i++) {
+            const struct target *program = &target->programs[i];
+            hash = hash64(program->label, strlen(program->label), hash);
+            hash = hash64(program->version, strlen(program->version), hash);
+        }
         for (size_t i = 0; i < target->flags.count; i++) {
             const struct flag *flag = &target->flags.items[i];
             hash = hash64(flag->name, strlen(flag->name), hash);

@@ -449,8 +449,8 @@ void campaign_tell_not_run(const struct campaign *c, struct buf *out)
 {
     struct slice before = {NULL, 0};
     if (c->not_run.len > 0) {
-        ASSERT(c->options.target != NULL);
-        buf_printf(out, "\nNOT run on %s\n", c->options.target->title);
+        buf_printf(out, "\nNOT run on %s\n",
+                   c->options.target != NULL ? c->options.target->title : "sim");
     }
     for (struct slice rest = buf_slice(&c->not_run); rest.len > 0;) {
         struct slice reason = slice_cut(&rest, '\n');

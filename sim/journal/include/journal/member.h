@@ -95,8 +95,14 @@ struct epoch {
     size_t parent;
     size_t member; /* index of the member that began the epoch; SIZE_MAX: the first epoch */
     int64_t time_ns;
-    index_t kept;        /* entries up to this index are the same as in the parent epoch */
-    revision_t bump;     /* what `snapshot restore` has added to the revision after `kept` */
+    index_t kept;    /* entries up to this index are the same as in the parent epoch */
+    revision_t bump; /* what `snapshot restore` has added to the revision after `kept` */
+    /* A polled epoch has no `kept`. It has begun at the revision `first` (0: not known yet), which
+     * a poll has shown at first_ns. With `first_in_doubt` it may have begun at an earlier one. */
+    bool polled;
+    bool first_in_doubt;
+    revision_t first;
+    int64_t first_ns;
     revision_t revision; /* the highest that a member has reported */
     bool led;            /* true once it has had a leader */
     bool served;         /* true once a member has served clients */
@@ -152,6 +158,11 @@ size_t epoch_of_machine(const struct journal *journal, size_t index, int64_t tim
 /* Returns the last revision up to which an epoch has the same writes as its parent; 0: it was
  * founded, or that is not known. */
 revision_t epoch_shared(const struct journal *journal, size_t epoch);
+/* Corrects the first and the highest revisions of polled epochs by the answers to clients, which
+ * may have written between two polls. To be called before judges ask for them. */
+void epochs_correct(struct journal *journal);
+/* Appends where an epoch leaves its parent: " after entry 7", " after revision 5", or nothing. */
+void epoch_words_start(const struct journal *journal, size_t epoch, struct buf *out);
 /* True if a member of another epoch than the current one runs. It may answer requests. */
 bool epochs_overlap(const struct journal *journal);
 /* Returns an earlier epoch that has acknowledged a write or a linearizable read after this one

@@ -17,6 +17,7 @@
 
 struct dns_record;
 struct etcd_message;
+struct target;
 struct image; /* the saved contents of a disk */
 
 /* A host with an address, a disk, clocks and power. It lives as long as its platform. */
@@ -54,6 +55,9 @@ struct task {
 struct task_start {
     const struct env_program *program; /* a client; NULL: the server under test */
     bool external; /* instead the program args[0] of this machine; only on real processes */
+    const struct target *server; /* which unmodified server; NULL: the first */
+    /* Instead a tool of such a server, by its path. It works on the files of the machine. */
+    const char *tool;
     const char *const *args; /* args[0] is the name of the program */
     size_t arg_count;
     const struct env_var *vars;
@@ -61,6 +65,9 @@ struct task_start {
     struct slice input;
     /* Makes a server a member: receives its events, and its errors are logged to stderr. */
     struct observer *observer;
+    /* Of a polled member: the number of its cluster epoch, which the caller keeps up to date.
+     * Indexes of logs are compared only within an epoch. */
+    const size_t *epoch;
     /* With platform.reads_messages: receives each Raft message that the member sends or receives,
      * before the events that follow from it. */
     void (*message)(struct observer *observer, const struct etcd_message *message, bool sent);

@@ -6,6 +6,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "base/mem.h"
 #include "fault/fault.h"
 #include "scenario/effect.h"
 #include "scenario/value.h"
@@ -155,6 +156,19 @@ struct ctl_action {
     size_t use_count;
 };
 
+/* The commands for which an unmodified server's own tool runs in the place of quoratectl. */
+enum tool_command {
+    TOOL_NONE,
+    TOOL_RESTORE, /* snapshot restore */
+    TOOL_MIGRATE, /* only etcd has this one and the next */
+    TOOL_DOWNGRADE
+};
+
+enum tool_command scenario_tool_command(const struct ctl_action *ctl, struct mem *mem);
+
+/* The name by which a scenario means the server of --on. */
+#define PROGRAM_FIRST "first"
+
 enum start_dir {
     DIR_OWN,
     DIR_EMPTY,
@@ -188,7 +202,10 @@ struct action {
     size_t dir_of; /* index of the member (DIR_MEMBER) or of the step (DIR_HOST, DIR_SAVED) */
     struct restart_action restart;
     struct flag_list flags; /* start, restart: flags that override those of the member */
-    const char *data;       /* start: new path of the data directory; NULL: unchanged */
+    /* start, restart: the server that the members run from now on; ctl: the one whose tool is used.
+     * It is PROGRAM_FIRST or a name of --program. NULL: unchanged; for ctl the first. */
+    const char *program;
+    const char *data; /* start: new path of the data directory; NULL: unchanged */
     /* start: new address on which the member listens for other members; NULL: unchanged */
     const char *address;
     const char

@@ -17,16 +17,24 @@ struct target {
     const char *path;    /* absolute */
     const char *version; /* such as "etcd 3.4.23" */
     const char *title;   /* the version; in the simulator "simulated etcd 3.4.23" */
-    /* In the simulator: "program=CHECKSUM,LIBRARY=CHECKSUM,…". Otherwise "". */
+    /* "program=CHECKSUM,FILE=CHECKSUM,…"; the files are its tools, and in the simulator its
+     * libraries. */
     const char *checksums;
     target_ask_fn *ask;
     struct buf *accepted; /* the flags that the program is known to accept, each in a line */
     bool etcd;
     bool simulated;         /* its processes run on simulated hosts, in virtual time */
     struct flag_list flags; /* for all members, after those of the scenario; the caller sets them */
-    uint32_t ignored;       /* the tuning flags that the program does not have */
+    const char *help;       /* what etcd prints for --help; "" for quorated */
     int seccomp_err;        /* negative errno if the system does not let syncs be intercepted */
+    /* The further servers of --program. They are of the same kind, and run on the same platform. */
+    struct target *programs;
+    size_t program_count;
+    const char *label; /* its name in scenarios: PROGRAM_FIRST, or that of --program */
 };
+
+/* Returns the server that scenarios mean by this name; with NULL the first. NULL: there is none. */
+const struct target *target_program(const struct target *target, const char *label);
 
 /* True if runs take real time, so that a seed does not repeat them. */
 static inline bool target_is_real(const struct target *target)
@@ -34,12 +42,12 @@ static inline bool target_is_real(const struct target *target)
     return target != NULL && !target->simulated;
 }
 
-/* Appends the options that choose this target, " --on etcd --flag …", for a shell; NULL: nothing.
+/* Appends the options that choose this target, " --on etcd --program … --flag …", for a shell;
+ * NULL: nothing.
  */
 void target_add_options(const struct target *target, struct buf *out);
 /* Appends what tells runs on this target from others in their IDs, such as "+etcd-3.4.23" or
- * "+sim-etcd-3.4.23"; NULL: nothing.
- */
+ * "+sim-etcd-3.4.23+3.5.30"; NULL: nothing. */
 void target_add_id(const struct target *target, struct buf *out);
 
 #endif

@@ -24,7 +24,9 @@ struct store_run {
     const char *platform;
     const char *flags;
     const char *server;
-    const char *checksums; /* of that server's files, if it ran in the simulator; else "" */
+    const char *checksums;     /* of that server's files; may be "" */
+    const char *programs;      /* the values of --program, joined by commas */
+    const char *program_files; /* a line NAME=VERSION=CHECKSUMS for each of them */
     /* time of the timeline at which an option ended the run; INT64_MAX: none did */
     int64_t until_ns;
     uint64_t events; /* number of the run's rows in table `event` */

@@ -32,6 +32,7 @@ struct polled_process {
     /* True if its state has not changed since the last poll, as far as the platform can tell. It is
      * then asked only once a second. May be NULL. */
     bool (*is_quiet)(struct polled_process *process);
+    const size_t *epoch; /* as in struct task_start */
     bool paused;
     /* May be read. */
     struct view view;
@@ -53,7 +54,7 @@ struct polling {
     struct engine *engine;
     bool etcd;
     struct engine_event tick;
-    struct newest_config newest;
+    ARRAY(struct newest_config) newest; /* of each cluster epoch */
     struct list processes;
     struct list waits;
     ARRAY(member_id_t) leaving; /* the members whose removal a client has requested */

@@ -7,7 +7,8 @@
  *   guest.c       clients inside of the runner       starvation.c  waits for a processor
  *   loop.c        the engine in real time            workdir.c     directories and their removal
  *   addresses.c   scenario addresses and ports       proxy.c, links.c   connections and faults
- *   syncs.c       intercepted syncs                  durable.c     what a power failure leaves */
+ *   syncs.c       intercepted syncs                  durable.c     what a power failure leaves
+ *   tool.c        the tools of a server */
 #ifndef PROCESSES_PROCESSES_H
 #define PROCESSES_PROCESSES_H
 

@@ -11,22 +11,28 @@ bool target_names_simulator(const char *name);
  * texts are allocated from why->mem. */
 int target_find(const char *name, target_ask_fn *ask_simulated, struct target *target,
                 struct buf *why) MUST_CHECK;
-/* Appends a line for each file that differs from those with which a run was stored. The last line
- * has no newline. */
-void target_changed_files(const struct target *target, const char *version, const char *checksums,
-                          struct buf *out);
+/* Adds a further server, given as NAME=PATH. Errors and texts are as for target_find. */
+int target_add_program(struct target *target, struct slice given, struct buf *why) MUST_CHECK;
+/* Returns the path of the server's tool for this command; NULL: there is none. */
+const char *target_tool(const struct target *target, enum tool_command command, struct mem *mem);
+/* Appends a line for each file that differs from those with which a run of `s` was stored. The last
+ * line has no newline. */
+void target_changed_files(const struct target *target, const struct scenario *s,
+                          const char *version, const char *checksums, struct buf *out);
 /* True if the flag only tunes sizes inside of quorated, and is not passed to this program. */
 bool target_ignores(const struct target *target, struct slice flag);
 /* Returns the command line for this program, given that for the built-in server. It ends with NULL,
- * and borrows the texts of `args`. */
+ * and borrows the texts of `args`, except those that this version spells in another way. */
 const char **target_arguments(const struct target *target, const char *const *args,
                               size_t arg_count, struct mem *mem, size_t *count);
 /* Returns false and appends the reason if members cannot be started with this flag. */
 bool target_accepts(const struct target *target, const struct flag *flag, struct buf *why);
 
 /* Appends a line `PATH:LINE:COLUMN: reason` for each part of the scenario that cannot be done to
- * this target, and returns their number. */
+ * this target, and returns their number. The target may be NULL. */
 size_t target_refusals(const struct target *target, const struct scenario *s, struct buf *out);
+/* True if a word of a command may name a file outside of its working directory. */
+bool target_path_leads_outside(const char *word);
 /* Removes the kinds of random faults that cannot be done. Appends their names to `removed`. */
 void target_limit_nemesis(const struct target *target, struct scenario *s, struct buf *removed);
 

@@ -15,7 +15,8 @@
  *   join.c     settings of members that join         tend.c     planned starts
  *   lose.c     which members can be lost             settle.c   healing, quorums, agreement
  *   listed.c   IDs of bootstrap members              lineage.c  the epoch of a member
- *   backups.c  of which epoch a backup is */
+ *   backups.c  of which epoch a backup is            decrees.c  forced and restored polled members
+ */
 #ifndef CLUSTER_CLUSTER_H
 #define CLUSTER_CLUSTER_H
 
@@ -57,7 +58,8 @@ struct member {
     struct task *node;
     /* address on which the member listens for other members; NULL: that of its URLs */
     const char *address;
-    const char *data; /* path of the member's data directory */
+    const struct target *server; /* the unmodified program that it runs; NULL: the first */
+    const char *data;            /* path of the member's data directory */
     /* ID that the newest `member add` of the member's URL has given; 0: the URL was not added */
     member_id_t added_id;
     bool joined; /* true if a process has had the ID `added_id` */
@@ -74,7 +76,8 @@ struct member {
     int64_t loaded_ns;
     size_t source;
     int64_t source_ns;
-    bool booting; /* the process has not reported its boot yet */
+    const struct machine *source_host; /* the machine whose disk that was; NULL: none */
+    bool booting;                      /* the process has not reported its boot yet */
     index_t boot_commit;
     index_t fetch_target;
     int64_t start_ns; /* time at which cluster_tend starts the member; NOT_PLANNED_NS: never */
@@ -118,11 +121,14 @@ struct listed {
 
 /* A command `snapshot save` or `snapshot restore`. */
 struct backup_command {
-    const struct machine *host;
+    const struct task *node;
+    int64_t time_ns;
     const struct call_client *client;
     const char *file;
     const char *dir; /* that it restores into; NULL: it does not restore */
     revision_t bump;
+    const char *token; /* the values of --initial-cluster-token and --initial-cluster */
+    const char *initial_cluster;
 };
 
 struct cluster {
@@ -231,7 +237,7 @@ void member_check_amnesia(struct member *m);
 /* To be called with each command of a step. Its texts must live as long as the run. */
 struct ctl_line;
 void cluster_note_command(struct cluster *cluster, const struct ctl_line *line,
-                          const char *const *words, size_t count, const struct machine *host,
+                          const char *const *words, size_t count, const struct task *node,
                           const struct call_client *client);
 
 /* join.c: settings of a joining member, which are given to it as environment variables ----------*/
@@ -291,6 +297,8 @@ bool cluster_can_add(const struct cluster *cluster);
 
 /* command.c: commands of quoratectl -------------------------------------------------------------*/
 
+/* Appends the flag --endpoints with the members in `via`. */
+void cluster_add_endpoints(const struct cluster *cluster, uint64_t via, struct buf *out);
 /* Starts quoratectl with these arguments on a node. quoratectl sends its request to the members in
  * `via`, unless the arguments contain --endpoints. Returns false if the machine has no power. */
 bool cluster_command(const struct cluster *cluster, struct task *node, uint64_t via,

@@ -1,0 +1,185 @@
+/* The command line of an unmodified server: which flags it gets, and how its version spells them.
+ */
+#include "impl.h"
+
+#define COUNT(table) (sizeof(table) / sizeof((table)[0]))
+#define OLD          "experimental-"
+#define GATES        "feature-gates"
+
+/* Flags that scenarios set to reach rare code of quorated sooner. A scenario keeps its meaning
+ * without them, so they are left out for a server that does not have them. */
+static const char *const tuning[] = {OLD "snapshot-catchup-entries",
+                                     OLD "compaction-batch-limit",
+                                     OLD "corrupt-check-time",
+                                     OLD "lease-checkpoint-interval",
+                                     "log-memory-bytes",
+                                     "max-append-entries",
+                                     "max-learners",
+                                     "max-turn-keys",
+                                     "self-check",
+                                     "wal-segment-bytes"};
+
+/* The flags that etcd first had with the prefix OLD. Version 3.5 has dropped the prefix of the
+ * first one. 3.6 has done so for the others or has made them keys of --feature-gates, and 3.7 no
+ * longer takes the old names. */
+static const struct renamed {
+    const char *name; /* without the prefix */
+    const char *gate; /* NULL: it is still a flag */
+} renamed[] = {
+    {"backend-bbolt-freelist-type", NULL},
+    {"bootstrap-defrag-threshold-megabytes", NULL},
+    {"compact-hash-check-enabled", "CompactHashCheck"},
+    {"compact-hash-check-time", NULL},
+    {"compaction-batch-limit", NULL},
+    {"compaction-sleep-interval", NULL},
+    {"corrupt-check-time", NULL},
+    {"distributed-tracing-address", NULL},
+    {"distributed-tracing-instance-id", NULL},
+    {"distributed-tracing-sampling-rate", NULL},
+    {"distributed-tracing-service-name", NULL},
+    {"downgrade-check-time", NULL},
+    {"enable-distributed-tracing", NULL},
+    {"enable-lease-checkpoint", "LeaseCheckpoint"},
+    {"enable-lease-checkpoint-persist", "LeaseCheckpointPersist"},
+    {"initial-corrupt-check", "InitialCorruptCheck"},
+    {"max-learners", NULL},
+    {"memory-mlock", NULL},
+    {"peer-skip-client-san-verification", NULL},
+    {"set-member-localaddr", "SetMemberLocalAddr"},
+    {"snapshot-catchup-entries", NULL},
+    {"stop-grpc-service-on-defrag", "StopGRPCServiceOnDefrag"},
+    {"txn-mode-write-with-shared-buffer", "TxnModeWriteWithSharedBuffer"},
+    {"warning-apply-duration", NULL},
+    {"warning-unary-request-duration", NULL},
+    {"watch-progress-notify-interval", NULL},
+};
+
+static bool help_has(const char *help, const char *prefix, struct slice name)
+{
+    for (const char *at = strstr(help, prefix); at != NULL; at = strstr(at + 1, prefix)) {
+        const char *rest = at + strlen(prefix);
+        if (strncmp(rest, (const char *)name.ptr, name.len) == 0 &&
+            strchr(" =[\t\n", rest[name.len]) != NULL) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool help_has_flag(const char *help, struct slice name)
+{
+    return help_has(help, " --", name);
+}
+
+/* Returns the row of a flag of etcd, in either spelling; NULL: it has only one. */
+static const struct renamed *renamed_as(const struct target *target, struct slice name)
+{
+    name = slice_starts_with(name, OLD) ? slice_from(name, strlen(OLD)) : name;
+    for (size_t i = 0; i < COUNT(renamed) && target->etcd; i++) {
+        if (slice_eq_str(name, renamed[i].name)) {
+            return &renamed[i];
+        }
+    }
+    return NULL;
+}
+
+static bool has_new_spelling(const struct target *target, const struct renamed *row)
+{
+    return help_has_flag(target->help, slice_str(row->gate != NULL ? GATES : row->name));
+}
+
+/* Returns "--NAME=VALUE" as this server spells it. etcd adds up several --feature-gates. */
+static const char *spelled(const struct target *target, const char *arg, struct mem *mem)
+{
+    struct slice value = slice_str(arg + 2);
+    const struct renamed *row = renamed_as(target, slice_cut(&value, '='));
+    struct buf own = {.mem = mem};
+    if (row == NULL) {
+        return arg;
+    }
+    if (!has_new_spelling(target, row)) {
+        buf_printf(&own, "--" OLD "%s=", row->name);
+    } else if (row->gate != NULL) {
+        buf_printf(&own, "--" GATES "=%s=", row->gate);
+    } else {
+        buf_printf(&own, "--%s=", row->name);
+    }
+    buf_add_slice(&own, value);
+    return buf_cstr(&own);
+}
+
+bool target_ignores(const struct target *target, struct slice flag)
+{
+    const struct renamed *row = renamed_as(target, flag);
+    bool tunes = false;
+    for (size_t i = 0; i < COUNT(tuning) && target->etcd; i++) {
+        tunes = tunes || slice_eq_str(flag, tuning[i]);
+    }
+    if (!tunes || row == NULL) {
+        return tunes && !help_has_flag(target->help, flag);
+    }
+    return !has_new_spelling(target, row) &&
+           !help_has(target->help, " --" OLD, slice_str(row->name));
+}
+
+const char **target_arguments(const struct target *target, const char *const *args,
+                              size_t arg_count, struct mem *mem, size_t *count)
+{
+    const char **own = mem_zalloc(mem, arg_count + 3, sizeof(own[0]));
+    *count = 0;
+    own[(*count)++] = kind_of(target);
+    if (target->etcd) {
+        /* Scenarios assume the defaults of quorated and etcd 3.5. A later flag overrides these. */
+        own[(*count)++] = "--pre-vote=true";
+        own[(*count)++] = "--logger=zap";
+    }
+    for (size_t i = 1; i < arg_count; i++) {
+        /* The log is all that such a member tells of its reasons, so it logs as by default. */
+        if (strcmp(args[i], "--log-level=error") != 0 &&
+            !target_ignores(target, slice_of(args[i] + 2, strcspn(args[i] + 2, "=")))) {
+            own[(*count)++] = spelled(target, args[i], mem);
+        }
+    }
+    return own;
+}
+
+/* True if the flag could lead a server to an address or a file outside of the run. */
+static bool leads_outside(const char *name)
+{
+    static const char *const parts[] = {"url", "addr", "discovery", "proxy",      "tracing",
+                                        "tls", "file", "-dir",      "log-output", "="};
+    for (size_t i = 0; i < COUNT(parts); i++) {
+        if (strstr(name, parts[i]) != NULL) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool target_accepts(const struct target *target, const struct flag *flag, struct buf *why)
+{
+    struct buf arg = {.mem = why->mem};
+    const char *text = NULL;
+    if (!target->simulated && leads_outside(flag->name)) {
+        buf_printf(why, "--%s: the run itself chooses the addresses and files of members",
+                   flag->name);
+        return false;
+    }
+    if (strstr(flag->name, "auto-tls") != NULL) {
+        buf_printf(why, "--%s: a member with TLS cannot be polled", flag->name);
+        return false;
+    }
+    buf_printf(&arg, "\n--%s=%s\n", flag->name, flag->value);
+    if (target_ignores(target, slice_str(flag->name)) ||
+        strstr(buf_cstr(target->accepted), buf_cstr(&arg)) != NULL) {
+        return true;
+    }
+    const char *word = mem_strdup(why->mem, buf_cstr(&arg) + 1, arg.len - 2);
+    if (ask_server(target, "--version", spelled(target, word, why->mem), NULL, why->mem, &text) ==
+        0) {
+        buf_add_slice(target->accepted, buf_slice(&arg));
+        return true;
+    }
+    buf_printf(why, "%s refuses the flag: %.*s", target->version, (int)strcspn(text, "\n"), text);
+    return false;
+}

@@ -1,0 +1,133 @@
+/* The tools that come with a server, such as etcdutl. They are taken from the server's directory,
+ * because one from PATH may be of another version. */
+#include <limits.h>
+#include <stdlib.h>
+
+#include "impl.h"
+
+static const char *const names[] = {"etcdctl", "etcdutl", "quoratectl"};
+#define NAMES (sizeof(names) / sizeof(names[0]))
+
+static const char *const commands[][2] = {[TOOL_RESTORE] = {"snapshot", "restore"},
+                                          [TOOL_MIGRATE] = {"migrate"},
+                                          [TOOL_DOWNGRADE] = {"downgrade"}};
+
+static struct slice directory_of(const char *path)
+{
+    return slice_of(path, (size_t)(strrchr(path, '/') - path));
+}
+
+/* The server may be a symbolic link into the directory of its release, which then comes first. */
+static const char *beside(const struct target *target, const char *name, struct mem *mem)
+{
+    char real[PATH_MAX];
+    const char *found =
+        realpath(target->path, real) != NULL ? program_in(mem, directory_of(real), name) : NULL;
+    return found != NULL ? found : program_in(mem, directory_of(target->path), name);
+}
+
+void tools_list(const struct target *target, struct buf *out)
+{
+    for (size_t i = 0; i < NAMES; i++) {
+        bool own = slice_starts_with(slice_str(names[i]), "etcd") == target->etcd;
+        const char *path = own ? beside(target, names[i], out->mem) : NULL;
+        if (path != NULL) {
+            buf_printf(out, "%s\n", path);
+        }
+    }
+}
+
+bool tools_have_name(struct slice name)
+{
+    bool found = false;
+    for (size_t i = 0; i < NAMES; i++) {
+        found = found || slice_eq_str(name, names[i]);
+    }
+    return found;
+}
+
+/* etcdutl has come with 3.5, whose etcdctl still restores, too. */
+static const char *name_for(const struct target *target, enum tool_command command, struct mem *mem)
+{
+    if (!target->etcd) {
+        return "quoratectl";
+    }
+    bool moved =
+        strverscmp(target->version, "etcd 3.6") >= 0 ||
+        (strverscmp(target->version, "etcd 3.5") >= 0 && beside(target, "etcdutl", mem) != NULL);
+    return moved && command != TOOL_DOWNGRADE ? "etcdutl" : "etcdctl";
+}
+
+const char *target_tool(const struct target *target, enum tool_command command, struct mem *mem)
+{
+    return beside(target, name_for(target, command, mem), mem);
+}
+
+/* Returns the help of the tool for a command; NULL: it has appended why there is none. */
+static const char *help_of(const struct target *target, enum tool_command command, struct buf *why)
+{
+    const char *const *words = commands[command];
+    const char *name = name_for(target, command, why->mem);
+    const char *path = target_tool(target, command, why->mem);
+    const char *const args[] = {name, words[0], words[1] != NULL ? words[1] : "--help",
+                                words[1] != NULL ? "--help" : NULL, NULL};
+    struct buf help = {.mem = why->mem};
+    if (path == NULL) {
+        buf_printf(why, "this command needs the %s of %s; put it beside %s", name, target->version,
+                   target->path);
+        return NULL;
+    }
+    if (target->ask(path, args, &help, NULL) != 0) {
+        buf_printf(why, "%s does not run this command: %.*s", path,
+                   (int)strcspn(buf_cstr(&help), "\n"), buf_cstr(&help));
+        return NULL;
+    }
+    return buf_cstr(&help);
+}
+
+/* True unless the word is an option that the tool lacks. */
+static bool accept_word(const struct target *target, enum tool_command command, const char *help,
+                        const char *word, struct buf *why)
+{
+    if (word[0] != '-') {
+        return true;
+    }
+    struct slice name = slice_of(word + 2, word[1] == '-' ? strcspn(word + 2, "=") : 0);
+    if (command == TOOL_DOWNGRADE) {
+        buf_printf(why, "%s: `downgrade` takes no options here; `via` chooses its members", word);
+        return false;
+    }
+    if (name.len == 0 || help_has_flag(help, name)) {
+        return true;
+    }
+    buf_printf(why, "the %s of %s has no --%.*s", name_for(target, command, why->mem),
+               target->version, (int)name.len, (const char *)name.ptr);
+    if (target->etcd &&
+        (slice_eq_str(name, "bump-revision") || slice_eq_str(name, "mark-compacted"))) {
+        buf_add_str(why, "; 3.4.27 and 3.5.10 are the first that have it");
+    }
+    return false;
+}
+
+bool tools_accept(const struct target *target, const struct ctl_action *ctl, struct buf *why)
+{
+    enum tool_command command = scenario_tool_command(ctl, why->mem);
+    if (command == TOOL_NONE || (target == NULL && command == TOOL_RESTORE)) {
+        return true;
+    }
+    if (command != TOOL_RESTORE &&
+        (target == NULL || !target->etcd || strverscmp(target->version, "etcd 3.6") < 0)) {
+        buf_printf(
+            why, "`%s` needs etcd 3.6 or later, not %s; the step's `program` says whose tool runs",
+            commands[command][0], target != NULL ? target->version : "quorated");
+        return false;
+    }
+    const char *help = help_of(target, command, why);
+    bool accepted = help != NULL;
+    for (size_t i = 0; i < ctl->word_count && accepted; i++) {
+        const struct word *w = &ctl->words[i];
+        accepted = w->count == 0 || w->parts[0].kind != PART_TEXT ||
+                   accept_word(target, command, help, w->parts[0].text, why);
+    }
+    return accepted;
+}

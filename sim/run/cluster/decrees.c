@@ -1,0 +1,87 @@
+/* The cluster epochs that polled members begin by --force-new-cluster or from a backup.
+ *
+ * Such a member does not report how much of its log it keeps. Its flags and the commands of the
+ * run tell that an epoch begins, and its first poll tells the revision at which that is. */
+#include "impl.h"
+
+/* Returns the path without "./" at its beginning and slashes at its ends. The disk of a simulated
+ * machine is its root and its working directory. */
+static struct slice plain_path(const char *text)
+{
+    while (*text == '/' || (text[0] == '.' && text[1] == '/')) {
+        text++;
+    }
+    struct slice path = slice_str(text);
+    while (path.len > 0 && path.ptr[path.len - 1] == '/') {
+        path.len--;
+    }
+    return path;
+}
+
+/* Returns the command that has written the member's data directory; NULL: none has. */
+static const struct backup_command *restore_of(const struct member *m)
+{
+    for (size_t i = m->cluster->backups.count; i-- > 0;) {
+        const struct backup_command *c = &m->cluster->backups.items[i];
+        const struct machine *disk = c->time_ns >= m->loaded_ns ? m->host : m->source_host;
+        if (c->dir != NULL && c->node->machine == disk && c->node->state == TASK_EXITED &&
+            c->node->exit_code == 0 && slice_eq(plain_path(c->dir), plain_path(m->data))) {
+            return c;
+        }
+    }
+    return NULL;
+}
+
+/* Returns the newest epoch that was restored with these flags, unless the member has served in it
+ * and nobody runs there any more: then the cluster is restored a second time. */
+static size_t restored_with(const struct member *m, uint64_t signature)
+{
+    const struct cluster *cluster = m->cluster;
+    size_t index = cluster->journal->epochs.count - 1;
+    while (index > 0 && (epoch_at(cluster, index)->origin != EPOCH_DECREED ||
+                         epoch_at(cluster, index)->cluster != signature)) {
+        index--;
+    }
+    bool joins = (epoch_at(cluster, index)->published & bit(m->index)) == 0;
+    for (size_t i = 0; i < cluster->member_count; i++) {
+        const struct member_view *other = cluster->members[i].view;
+        joins = joins || (i != m->index && other->running && other->epoch == index);
+    }
+    return index > 0 && joins ? index : SIZE_MAX;
+}
+
+size_t decree_epoch(struct member *m, size_t used_in)
+{
+    struct cluster *cluster = m->cluster;
+    const struct backup_command *restore = used_in == SIZE_MAX ? restore_of(m) : NULL;
+    if (restore == NULL && (used_in == SIZE_MAX || !m->view->forced)) {
+        return SIZE_MAX;
+    }
+    /* A forced member is alone, so its epoch gets a signature that nobody else has. */
+    uint64_t id = cluster->journal->epochs.count;
+    uint64_t signature =
+        m->view->forced ? 2 * id : epoch_signature(restore->token, restore->initial_cluster);
+    size_t index = restored_with(m, signature);
+    if (index != SIZE_MAX) {
+        return index;
+    }
+    return epoch_begin(
+        m, (struct epoch){.origin = EPOCH_DECREED,
+                          .cluster = signature,
+                          .id = id,
+                          .parent = restore != NULL ? backup_epoch(m, restore) : used_in,
+                          .polled = true,
+                          .bump = restore != NULL ? restore->bump : 0,
+                          .check = check_new(cluster->mem)});
+}
+
+void decree_observed(const struct member *m, struct epoch *epoch)
+{
+    /* etcd answers only after it has applied its log. quorated also answers before. */
+    bool replayed = journal_is_etcd(m->cluster->journal) ||
+                    (m->view->applied > 0 && m->view->applied >= m->view->commit);
+    if (epoch->polled && epoch->first == 0 && replayed) {
+        epoch->first = m->view->revision;
+        epoch->first_ns = cluster_now(m->cluster);
+    }
+}

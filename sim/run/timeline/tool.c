@@ -1,0 +1,85 @@
+/* Commands for which an unmodified server's own tool runs in the place of quoratectl. */
+#include "impl.h"
+#include "journal/command.h"
+#include "target/target.h"
+
+#define ADDED_WORDS 3
+
+static const char *path_of(struct timeline *t, size_t index, enum tool_command tool)
+{
+    const struct target *server =
+        target_program(t->journal->options.target, t->s->steps[index].action.program);
+    return server != NULL ? target_tool(server, tool, t->mem) : NULL;
+}
+
+enum tool_command tool_of_step(struct timeline *t, size_t index, const char *const *words,
+                               size_t count)
+{
+    struct ctl_line *line = &t->steps[index].line;
+    enum tool_command tool = journal_is_unmodified(t->journal)
+                                 ? scenario_tool_command(&t->s->steps[index].action.ctl, t->mem)
+                                 : TOOL_NONE;
+    if (tool != TOOL_NONE && (tool != TOOL_RESTORE || line->argument == NULL)) {
+        /* quoratectl cannot read this line. */
+        *line = (struct ctl_line){.name = words[0],
+                                  .subcommand = count > 1 ? words[1] : "",
+                                  .argument = count > 2 ? words[2] : NULL};
+    }
+    return tool;
+}
+
+const char *tool_obstacle(struct timeline *t, size_t index, enum tool_command tool,
+                          const struct task_start *start)
+{
+    /* The results of earlier steps were not known when the paths were checked before the run. */
+    for (size_t i = 0; i < start->arg_count && journal_is_real(t->journal); i++) {
+        if (target_path_leads_outside(start->args[i])) {
+            return journal_text(t->journal, "\"%s\" may lie outside of the run's directory",
+                                start->args[i]);
+        }
+    }
+    return path_of(t, index, tool) == NULL ? "the server's tool is not beside it" : NULL;
+}
+
+static bool has_flag(const struct task_start *start, const char *flag)
+{
+    size_t len = strcspn(flag, "=");
+    for (size_t i = 0; i < start->arg_count; i++) {
+        if (strncmp(start->args[i], flag, len) == 0 && strchr("=", start->args[i][len]) != NULL) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool tool_launch(struct timeline *t, size_t index, enum tool_command tool, uint64_t via,
+                 struct task_start start)
+{
+    /* The defaults are written out, because a platform may have to translate their addresses. */
+    static const char *const defaults[] = {"--initial-advertise-peer-urls=http://localhost:2380",
+                                           "--initial-cluster=default=http://localhost:2380"};
+    const char **args = mem_zalloc(t->mem, start.arg_count + ADDED_WORDS, sizeof(args[0]));
+    size_t count = 0;
+    start.tool = path_of(t, index, tool);
+    args[count++] = strrchr(start.tool, '/') + 1;
+    if (tool == TOOL_DOWNGRADE) {
+        struct buf endpoints = {.mem = t->mem};
+        const char *password = root_password(&t->journal->calls, 0, t->mem);
+        cluster_add_endpoints(&t->cluster, via, &endpoints);
+        args[count++] = buf_cstr(&endpoints);
+        if (password != NULL) {
+            args[count++] = journal_text(t->journal, "--user=root:%s", password);
+        }
+    }
+    memcpy(args + count, start.args, start.arg_count * sizeof(args[0]));
+    count += start.arg_count;
+    for (size_t i = 0; i < 2 && tool == TOOL_RESTORE; i++) {
+        if (!has_flag(&start, defaults[i])) {
+            args[count++] = defaults[i];
+        }
+    }
+    start.args = args;
+    start.arg_count = count;
+    start.observer = NULL;
+    return task_start(t->steps[index].node, &start);
+}

@@ -1,11 +1,10 @@
 version: 1
 scenario: nightly
 about: |
-  Everything at once, within what a cluster must survive: crashes, power failures, partitions, bad links and
-  disks, and changes of the membership. Each seed leaves out some kinds of faults or concentrates on a few, and draws
-  the number of members, latencies and requests. For campaigns over many seeds.
+  All that a cluster must survive: crashes, power failures, partitions, bad links and disks, and changes of the
+  membership. Most seeds draw a few kinds of requests and faults, some nearly all. For campaigns over many seeds.
 members: 1..7
-swarm: true
+swarm: {wide: 2, narrow: 30, calm: 8, storm: 54, long: 6}
 flags: {max-learners: 3, bcrypt-cost: 4}
 load:
   - clients: 4
@@ -26,6 +25,7 @@ load:
   - mix: {random-auth: 2, random-alarm: 1, random-bulk: 1, random-txn: 7}
     keys: {count: 4}
     rate: 1/s
+  - {mix: all, keys: 4, rate: 1/s}
 nemesis:
   crash: {mean-every: 3s, for: 10ms..4s,
           aim: &events [election, campaign, vote, write, commit, change, snapshot, truncate, start, request, command, overlap]}

@@ -24,6 +24,7 @@ struct run_summary journal_summary(const struct journal *journal)
                               .fingerprint = "",
                               .target = journal->options.target,
                               .reason = "",
+                              .drawn = journal->drawn,
                               .trace_hash = journal->engine->hash,
                               .events = journal->engine->event,
                               .sim_ns = journal_now(journal),

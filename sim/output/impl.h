@@ -17,6 +17,8 @@ struct printing {
 
 /* figures.c */
 void print_figures(const struct journal *journal, struct buf *out);
+/* Adds the members of an object that say what the seed has drawn with `swarm`. */
+void json_drawn(const struct run_drawn *drawn, struct json *j);
 /* Writes the key "figures" and its value. */
 void json_figures(const struct journal *journal, struct json *j);
 

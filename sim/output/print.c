@@ -55,6 +55,17 @@ static void print_list(struct printing *t, const char *title, const char *text)
     }
 }
 
+static void print_drawn(struct printing *t)
+{
+    const struct run_drawn *drawn = &t->journal->drawn;
+    if (drawn->focus != FOCUS_NONE) {
+        buf_clear(&t->scratch);
+        buf_printf(&t->scratch, "%s: %s", scenario_focuses[drawn->focus], drawn->text);
+        print_list(t, "focus", buf_cstr(&t->scratch));
+        print_list(t, "flags", drawn->flags);
+    }
+}
+
 /* Names what a run on an unmodified server has not done. */
 static void print_left_out(struct printing *t)
 {
@@ -224,6 +235,7 @@ void output_print(const struct journal *journal, const char *build, bool story, 
     struct run_summary sum = journal_summary(journal);
     buf_init(&t.scratch, journal->mem);
     print_header(&t, build);
+    print_drawn(&t);
     print_rows(&t);
     print_lanes(&t);
     print_sums(&t);
@@ -246,6 +258,19 @@ void output_print(const struct journal *journal, const char *build, bool story, 
     buf_printf(out, "(%lld.%02llds simulated in %lld.%02llds)\n", (long long)(sim / 100),
                (long long)(sim % 100), (long long)(wall / 100), (long long)(wall % 100));
     buf_fini(&t.scratch);
+}
+
+void json_drawn(const struct run_drawn *drawn, struct json *j)
+{
+    if (drawn->focus == FOCUS_NONE) {
+        return;
+    }
+    json_key(j, "focus");
+    json_cstr(j, scenario_focuses[drawn->focus]);
+    json_key(j, "drawn");
+    json_cstr(j, drawn->text);
+    json_key(j, "drawn_flags");
+    json_cstr(j, drawn->flags);
 }
 
 static void json_shares(const struct run_summary *sum, struct json *j)
@@ -321,6 +346,7 @@ void output_json(const struct journal *journal, const char *build, struct buf *o
         json_str(&j, buf_slice(&text));
         buf_clear(&text);
     }
+    json_drawn(&sum.drawn, &j);
     json_key(&j, "verdict");
     json_cstr(&j, verdict_name(sum.verdict));
     json_key(&j, "fingerprint");

@@ -256,6 +256,7 @@ static void write_knobs(const struct run_summary *sum, struct buf *out)
     struct json j;
     json_init(&j, out);
     json_object(&j);
+    json_drawn(&sum->drawn, &j);
     if (sum->until_ns > 0 && sum->until_ns != INT64_MAX) {
         json_key(&j, "until_ns");
         json_i64(&j, sum->until_ns);

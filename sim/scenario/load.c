@@ -71,6 +71,12 @@ static void read_mix(struct parser *p, void *into, const struct tree *t)
     struct load_spec *load = into;
     uint64_t sum = 0;
     size_t before = p->m->count;
+    if (t->kind == TREE_SCALAR && strcmp(t->text, "all") == 0) {
+        for (size_t i = 0; i < LOAD_OPS; i++) {
+            load->mix[i] = 1;
+        }
+        return;
+    }
     load_op_rules(rules, MIX_FORM, NULL);
     if (!MAP_READ(p, t, "`mix`", rules, load)) {
         return;
@@ -335,7 +341,7 @@ static const char *usual_name(struct parser *p, size_t number)
 
 static const struct key_rule load_keys[] = {
     {"clients", read_clients, "1..64", "Number of clients"},
-    {"mix", read_mix, "mix", "Shares of the kinds of requests"},
+    {"mix", read_mix, "mix | =all", "Shares of the kinds of requests"},
     {"keys", read_keys, "1..100000 | keys", "How many keys the group uses"},
     {"values", read_values, "size", "Size of values, or a range"},
     {"rate", read_rate, "frequency", "Requests of the whole group"},

@@ -289,6 +289,24 @@ void nemesis_schema(struct json *j)
     SCHEMA_TABLE(j, "nemesis", "", all);
 }
 
+void scenario_nemesis_words(const struct scenario *s, enum nemesis_kind kind, struct buf *out)
+{
+    const struct kind *row = &kinds[kind];
+    uint32_t set = s->nemesis[kind].variants;
+    const char *separator = " (";
+    buf_add_str(out, row->name);
+    if (set == all_of(row->variants, row->variant_count)) {
+        return;
+    }
+    for (size_t i = 0; i < row->variant_count; i++) {
+        if ((set >> row->variants[i].number & 1) != 0) {
+            buf_printf(out, "%s%s", separator, row->variants[i].name);
+            separator = " ";
+        }
+    }
+    buf_add_str(out, ")");
+}
+
 bool scenario_draws_faults(const struct scenario *s)
 {
     bool draws = s->swarm || s->listed_least != 0;

@@ -102,14 +102,6 @@ static void read_probe(struct parser *p, void *into, const struct tree *t)
     }
 }
 
-static void read_swarm(struct parser *p, void *into, const struct tree *t)
-{
-    (void)into;
-    value_bool(p, t, "`swarm`", &p->s->swarm);
-    /* Steps that add learners have the position of `swarm` in messages. */
-    p->s->nemesis[NEMESIS_MEMBERSHIP].at = t->at;
-}
-
 static void read_until(struct parser *p, void *into, const struct tree *t)
 {
     (void)into;
@@ -202,7 +194,8 @@ static const struct key_rule root_keys[] = {
      "Cases: the values that replace ${NAME}"},
     {"load", read_later, "load | [load]", "Groups of clients"},
     {"nemesis", read_later, "nemesis", "Random faults"},
-    {"swarm", read_swarm, "bool", "Each seed draws which faults and flags it uses"},
+    {"swarm", swarm_read, "bool | swarm",
+     "Each seed draws which faults, requests and flags it uses"},
     {"budget", read_budget, "=survivable | =none",
      "Whether faults may destroy the last copy of an entry"},
     {"discovery", read_discovery, "1..64", "So many members meet at a discovery service"},

@@ -229,6 +229,9 @@ void dns_title(const struct dns_list *list, struct buf *title);
 void load_op_rules(struct key_rule *rules, const char *form, const char *text);
 void load_read(struct parser *p, const struct tree *t);
 
+/* swarm.c */
+void swarm_read(struct parser *p, void *into, const struct tree *t);
+
 /* nemesis.c: random faults */
 void nemesis_read(struct parser *p, const struct tree *t);
 

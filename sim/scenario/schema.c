@@ -209,6 +209,7 @@ void scenario_schema(struct buf *out)
     origin_schema(&j);
     load_schema(&j);
     nemesis_schema(&j);
+    swarm_schema(&j);
     steps_schema(&j);
     actions_schema(&j);
     restart_schema(&j);

@@ -31,6 +31,7 @@ void flags_schema(struct json *j);
 void origin_schema(struct json *j);
 void load_schema(struct json *j);
 void nemesis_schema(struct json *j);
+void swarm_schema(struct json *j);
 void steps_schema(struct json *j);
 void actions_schema(struct json *j);
 void restart_schema(struct json *j);

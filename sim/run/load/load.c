@@ -73,6 +73,9 @@ struct load {
     struct slice wanted; /* the requests that were not sent yet */
     struct load_wanted next;
     int64_t interval_ns;
+    int64_t sending_ns; /* after each such time the client sends nothing for silent_ns */
+    int64_t silent_ns;
+    int64_t silence_ns; /* when the next silence begins */
     int64_t timeout_ns;
     uint64_t retries;
     int64_t retry_pause_ns;
@@ -606,6 +609,16 @@ static void next_wanted(struct load *load)
     }
 }
 
+/* Sets the timer to next_ns, after moving that beyond the silences before it. */
+static void await_next(struct load *load)
+{
+    while (load->silent_ns > 0 && load->next_ns >= load->silence_ns) {
+        load->next_ns += load->silent_ns;
+        load->silence_ns += load->silent_ns + load->sending_ns;
+    }
+    env_timer_set(load->env, &load->timer, load->next_ns);
+}
+
 static void on_interval(struct env_timer *timer)
 {
     struct load *load = timer->data;
@@ -619,7 +632,7 @@ static void on_interval(struct env_timer *timer)
         next_wanted(load);
     } else if (load->count == 0 || load->calls < load->count) {
         load->next_ns += load->interval_ns;
-        env_timer_set(load->env, timer, load->next_ns);
+        await_next(load);
     }
 }
 
@@ -667,6 +680,8 @@ static int read_args(struct load *load)
     load->name = argument(env, "name");
     load->key = argument(env, "key");
     load->interval_ns = (int64_t)argument_number(env, "interval-ns", 0);
+    load->sending_ns = (int64_t)argument_number(env, "sending-ns", 0);
+    load->silent_ns = (int64_t)argument_number(env, "silent-ns", 0);
     load->timeout_ns = (int64_t)argument_number(env, "timeout-ns", 5 * SEC_NS);
     load->retries = argument_number(env, "retries", 0);
     load->retry_pause_ns = (int64_t)argument_number(env, "retry-pause-ns", 0);
@@ -713,6 +728,7 @@ static void start(struct env *env)
     load->timer.fire = on_interval;
     load->timer.data = load;
     load->next_ns = env_now_ns(env);
+    load->silence_ns = load->next_ns + load->sending_ns;
     if (load->recorded) {
         next_wanted(load);
         return;
@@ -726,7 +742,7 @@ static void start(struct env *env)
          * start together would always send at the same time. */
         load->next_ns += rng_range(&load->draws, 0, load->interval_ns);
     }
-    env_timer_set(env, &load->timer, load->next_ns);
+    await_next(load);
 }
 
 const struct env_program load_program = {.name = "load", .start = start};

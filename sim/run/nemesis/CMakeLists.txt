@@ -1,1 +1,1 @@
-quorate_module(nemesis DEPS timeline)
+quorate_module(nemesis DEPS timeline target)

@@ -5,7 +5,9 @@
 #include "nemesis/nemesis.h"
 
 /* User and password of the operator who enables authentication. */
-#define OPERATOR "root:" LOAD_ROOT_PASSWORD
+#define OPERATOR     "root:" LOAD_ROOT_PASSWORD
+
+#define LEARNERS_MAX 2 /* maximum number of learners that a seed adds at the beginning */
 
 /* The set of membership changes in which no member joins. */
 #define CHANGES_WITHOUT_JOIN                                                                       \
@@ -40,6 +42,10 @@ struct nemesis {
     size_t learners; /* number of learners that are added when the timeline begins */
     size_t change;   /* the last step of the newest membership change; SIZE_MAX: none so far */
     size_t disable;  /* the newest step that disables authentication; SIZE_MAX: none so far */
+    /* Faults begin for attack_ns, then none for respite_ns, and so on; respite_ns 0: always. */
+    int64_t attack_ns;
+    int64_t respite_ns;
+    bool has_large_values;  /* true if the focus has values of several KiB */
     int64_t event_ns[AIMS]; /* when any member last had each of these events; 0: never */
     ARRAY(struct method_count) methods;
 };
@@ -50,13 +56,43 @@ static inline bool nemesis_explores(const struct nemesis *nemesis)
     return nemesis->scenario->swarm && !journal_is_unmodified(nemesis->journal);
 }
 
-/* swarm.c */
+/* sets.c */
+/* Returns an element of the set, which must not be empty. */
+size_t draw_element(struct rng *rng, uint64_t set);
+/* Removes each element with a chance of a third, but keeps at least one. */
+uint64_t draw_most(struct rng *rng, uint64_t set);
+/* Returns so many of the elements, or all if there are fewer. */
+uint64_t draw_few(struct rng *rng, uint64_t set, size_t count);
+/* Likewise, of the elements whose weight is not 0, and in proportion to it. */
+uint64_t draw_weighted(struct rng *rng, const uint64_t *weights, size_t elements, size_t count);
+
+/* focus.c */
+enum focus_kind focus_choose(const struct nemesis *nemesis, struct rng *rng);
+/* Draws the number of members for a focus, or for a run without one. */
+size_t focus_members(enum focus_kind focus, struct rng *rng, size_t least, size_t most);
+/* Draws the faults, requests, timeouts and length for the focus of the run. */
+void focus_draw(struct nemesis *nemesis, struct rng *rng);
+
+/* requests.c */
+/* True if the group has one of the kinds `random-…` or `kubernetes`. */
+bool has_random_requests(const struct load_spec *load);
+/* Leaves out some clients, keys and kinds of requests of each group. */
+void requests_thin_out(struct nemesis *nemesis, struct rng *rng);
+/* Replaces the groups by one with a few of their kinds, which take about the CPU time of so many
+ * puts in the run. Its clients are silent for most of each period, unless that is 0. */
+void requests_narrow(struct nemesis *nemesis, struct rng *rng, uint64_t puts, int64_t period_ns);
+
+/* flags.c */
+/* True if the scenario has a value of this flag, for all members or for one. */
+bool swarm_has_flag(const struct scenario *s, const char *name);
+/* Draws the flags that are still open. */
+void flags_draw(struct nemesis *nemesis);
 /* Sets a flag of all members, unless the scenario has a value for it. */
 void swarm_set_flag(struct nemesis *nemesis, const char *name, const char *value);
 
 /* traits.c */
 /* Draws the traits of the run, and appends their names. */
-void traits_draw(struct nemesis *nemesis, struct rng *rng, struct buf *names);
+void traits_draw(struct nemesis *nemesis, struct buf *names);
 
 /* nemesis.c */
 /* Adds a step that does not fire yet, and sets *index to its number. The pointer stays valid. */

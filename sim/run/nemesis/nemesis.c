@@ -59,11 +59,7 @@ void nemesis_name_all(struct nemesis *nemesis, struct who_list *list, uint64_t s
 
 size_t nemesis_pick(struct nemesis *nemesis, uint64_t set)
 {
-    uint64_t nth = rng_below(&nemesis->rng, (uint64_t)__builtin_popcountll(set));
-    while (nth-- > 0) {
-        set &= set - 1;
-    }
-    return (size_t)__builtin_ctzll(set);
+    return draw_element(&nemesis->rng, set);
 }
 
 size_t nemesis_victim(struct nemesis *nemesis, const struct attack *attack)
@@ -208,11 +204,18 @@ static bool is_spared(struct nemesis *nemesis, enum nemesis_kind kind)
            rng_chance(&nemesis->rng, SPARED_PPM);
 }
 
+static bool is_respite(const struct nemesis *nemesis)
+{
+    int64_t now_ns = journal_time(nemesis->journal, journal_now(nemesis->journal));
+    return nemesis->respite_ns > 0 &&
+           now_ns % (nemesis->attack_ns + nemesis->respite_ns) >= nemesis->attack_ns;
+}
+
 /* Begins a fault of this kind, unless no member runs or the scenario has no room for more steps. */
 static void begin(struct nemesis *nemesis, struct attack *attack)
 {
     size_t steps = nemesis->scenario->step_count;
-    if (journal_running(nemesis->journal) == 0 || !has_room(nemesis) ||
+    if (journal_running(nemesis->journal) == 0 || !has_room(nemesis) || is_respite(nemesis) ||
         is_spared(nemesis, attack->kind)) {
         return;
     }

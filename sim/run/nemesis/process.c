@@ -94,7 +94,7 @@ static struct range length_of(const struct nemesis *nemesis, enum nemesis_kind k
     for (size_t i = 0; i < journal->member_count; i++) {
         voters += (left & bit(i)) != 0 && config_votes(&journal->newest, journal->members[i].id);
     }
-    if (nemesis->scenario->swarm && kind != NEMESIS_PAUSE &&
+    if (nemesis->scenario->swarm && kind != NEMESIS_PAUSE && journal->drawn.focus != FOCUS_LONG &&
         voters < oracle_quorum(journal->newest.voter_count)) {
         length.high = length.low + (length.high - length.low) / 8;
     }
@@ -289,6 +289,10 @@ void attack_clock(struct nemesis *nemesis, struct attack *attack)
     if (rng_chance(rng, 500000) || !(clock->has_drift || clock->has_offset)) {
         clock->jump_ns = either_way(rng, worst->jump_ns / MS_NS) * MS_NS;
         clock->forward_ns = rng_range(rng, 0, worst->forward_ns / MS_NS) * MS_NS;
+    }
+    if (!clock->has_drift && !clock->has_offset && clock->jump_ns == 0 && clock->forward_ns == 0) {
+        /* A step that does nothing could not be written into a recorded run. */
+        *clock = *worst;
     }
     if (clock->has_drift || clock->has_offset) {
         step->duration = spec->duration;

@@ -22,12 +22,13 @@ static const struct trait traits[] = {
     {.name = "tcp-backoff", .one_in = 8, .unmodified = true, .draw = draw_tcp_backoff},
 };
 
-void traits_draw(struct nemesis *nemesis, struct rng *rng, struct buf *names)
+void traits_draw(struct nemesis *nemesis, struct buf *names)
 {
     for (const struct trait *t = traits; t < traits + sizeof(traits) / sizeof(traits[0]); t++) {
+        struct rng rng = rng_stream(nemesis->journal->options.seed, t->name, 0);
         bool possible = t->unmodified || !journal_is_unmodified(nemesis->journal);
-        if (possible && rng_below(rng, t->one_in) == 0 &&
-            t->draw(nemesis, rng, nemesis->scenario)) {
+        if (possible && rng_below(&rng, t->one_in) == 0 &&
+            t->draw(nemesis, &rng, nemesis->scenario)) {
             buf_printf(names, "%s%s", names->len > 0 ? ", " : "", t->name);
         }
     }

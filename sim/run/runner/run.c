@@ -134,7 +134,7 @@ struct run *run_new(const struct scenario *s, const struct run_options *options)
     run->journal->zero_ns += learners_warm_up_ns(run->s);
     run->journal->zero_ns += s->site_count > 0 && !s->cold ? run->journal->oracle.bound_ns : 0;
     run->journal->zero_ns += journal_is_polled(run->journal) && !s->cold ? POLLED_WARM_UP_NS : 0;
-    run->journal->until_ns = s->until_given ? run->journal->zero_ns + s->until_ns : INT64_MAX;
+    run->journal->until_ns = s->until_given ? run->journal->zero_ns + run->s->until_ns : INT64_MAX;
     run->engine_sink.line = trace_line;
     run->journal->record =
         options->record && !journal_is_real(run->journal) ? record_new(run->journal) : NULL;

@@ -111,6 +111,10 @@ static void add_request_arguments(struct timeline *t, const struct probe *client
     *PUSH(t, *args) = journal_text(j, "--interval-ns=%lld", (long long)interval);
     *PUSH(t, *args) = journal_text(j, "--calling=%s", load->open ? "open" : "paced");
     *PUSH(t, *args) = journal_text(j, "--session=%s", load->fresh ? "fresh" : "lasting");
+    if (load->silent_ns > 0) {
+        *PUSH(t, *args) = journal_text(j, "--sending-ns=%lld", (long long)load->sending_ns);
+        *PUSH(t, *args) = journal_text(j, "--silent-ns=%lld", (long long)load->silent_ns);
+    }
     if (load->retries > 0) {
         *PUSH(t, *args) = journal_text(j, "--retries=%llu", (unsigned long long)load->retries);
         *PUSH(t, *args) = journal_text(j, "--retry-pause-ns=%lld", (long long)load->retry_pause_ns);

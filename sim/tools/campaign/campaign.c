@@ -59,6 +59,9 @@ void campaign_free(struct campaign *c)
     mem_free(c->mem, c->kinds.items);
     mem_free(c->mem, c->pending.items);
     mem_free(c->mem, c->hits);
+    for (size_t i = 0; i < FOCUS_KINDS; i++) {
+        mem_free(c->mem, c->focuses[i].hits);
+    }
     buf_fini(&c->not_stored);
     buf_fini(&c->not_run);
     mem_free(c->mem, c);

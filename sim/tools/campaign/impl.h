@@ -7,6 +7,7 @@
  *   tally.c      sums by scenario and by fingerprint
  *   known.c      lists of known failures and unreached probes
  *   probes.c     how often rare branches were reached
+ *   focus.c      what the runs of each focus cost and reached
  *   shards.c     which shards of a campaign have ended, and how
  *   tell.c       the summary on the terminal
  *   json.c       the summary as JSON
@@ -28,6 +29,8 @@ struct run_result {
         sum; /* its texts are `fingerprint` and `reason`; it owns those of `further` */
     char *fingerprint;
     char *reason;
+    char *drawn; /* the texts of sum.drawn */
+    char *drawn_flags;
     char *stored_id; /* under which the worker has stored the run; NULL or "": it has not */
     /* how often each of the probe_count() probes was reached; NULL: unknown, because the run
      * crashed */
@@ -70,6 +73,15 @@ struct part {
     int64_t wall_ns;
     int64_t slowest_ns;
     uint64_t steps_fired; /* bit i is set if some run reached step i */
+};
+
+/* Sums over the runs with one kind of focus. */
+struct focus_sums {
+    uint64_t runs;
+    uint64_t failed;
+    uint64_t ops;
+    int64_t cpu_ns;
+    uint64_t *hits; /* of each probe; NULL: there was no run */
 };
 
 struct failed_run {
@@ -145,6 +157,7 @@ struct campaign {
     stored_here; /* in a worker: hashes of the fingerprints of runs that it stored */
     int64_t wall_ns;
     uint64_t *hits;
+    struct focus_sums focuses[FOCUS_KINDS];
     enum verdict worst;
 };
 
@@ -200,7 +213,15 @@ bool known_has(struct slice known, const struct scenario *s, const struct run_fa
 /* Appends the entries of --known that matched no failure, or that name a line of a scenario. */
 void known_tell(const struct campaign *c, struct buf *out);
 
+/* focus.c: sums by kind of focus */
+void focus_add(struct campaign *c, const struct run_result *o);
+void focus_tell(const struct campaign *c, struct buf *out);
+void focus_json(const struct campaign *c, struct json *j);
+
 /* probes.c: counts of reached probes */
+/* Returns how many probes have a count in `hits`. Sets *alone to the number of those that no other
+ * run of the campaign has reached. */
+size_t probes_reached(const struct campaign *c, const uint64_t *hits, size_t *alone);
 /* True if a completed campaign never reached a probe that is not on the list of unreached
  * probes. */
 bool probes_fail(const struct campaign *c);

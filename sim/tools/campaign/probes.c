@@ -26,7 +26,7 @@ static int compare_names(const void *a, const void *b, void *ctx)
 
 /* Returns the names of all probes with their counts, sorted by name, because the order of the
  * places in the code depends on the linker. */
-static struct names names_new(const struct campaign *c)
+static struct names names_new(const struct campaign *c, const uint64_t *hits)
 {
     const struct probe_site *sites = probe_sites();
     struct names all = {mem_alloc(c->mem, (probe_count() + 1) * sizeof(struct named)), 0};
@@ -34,7 +34,7 @@ static struct names names_new(const struct campaign *c)
     for (size_t i = 0; i < probe_count(); i++) {
         /* The program has real sockets only for runs on real processes, which count no probes. */
         if (strstr(sites[i].file, "core/uv/") == NULL) {
-            all.items[sites_count++] = (struct named){slice_str(sites[i].name), c->hits[i]};
+            all.items[sites_count++] = (struct named){slice_str(sites[i].name), hits[i]};
         }
     }
     sort_stable(all.items, sites_count, sizeof(struct named), compare_names, NULL, c->mem);
@@ -47,6 +47,21 @@ static struct names names_new(const struct campaign *c)
         }
     }
     return all;
+}
+
+size_t probes_reached(const struct campaign *c, const uint64_t *hits, size_t *alone)
+{
+    struct names own = names_new(c, hits);
+    struct names all = names_new(c, c->hits);
+    size_t reached = 0;
+    *alone = 0;
+    for (size_t i = 0; i < own.count; i++) {
+        reached += own.items[i].hits > 0;
+        *alone += own.items[i].hits > 0 && own.items[i].hits == all.items[i].hits;
+    }
+    mem_free(c->mem, own.items);
+    mem_free(c->mem, all.items);
+    return reached;
 }
 
 /* Returns the probe's name at the beginning of a line of the list; sets *reason to the rest. */
@@ -83,7 +98,7 @@ int campaign_check_unreached(const struct campaign *c, struct buf *mistakes)
     struct slice text = c->options.unreached;
     struct slice line;
     struct slice reason;
-    struct names all = names_new(c);
+    struct names all = names_new(c, c->hits);
     int err = 0;
     while (list_line(&text, &line)) {
         struct slice name = split(line, &reason);
@@ -123,7 +138,7 @@ void probes_add_missing(const struct campaign *c, struct buf *out)
     if (c->options.unreached_path == NULL || !probes_judged(c)) {
         return;
     }
-    struct names all = names_new(c);
+    struct names all = names_new(c, c->hits);
     for (size_t i = 0; i < all.count; i++) {
         if (is_missing(c, &all.items[i])) {
             buf_add_str(out, " ");
@@ -164,7 +179,7 @@ static void tell_each(const struct campaign *c, const struct names *all, struct 
 
 void probes_tell(const struct campaign *c, struct buf *out)
 {
-    struct names all = names_new(c);
+    struct names all = names_new(c, c->hits);
     size_t reached = 0;
     size_t excused = 0;
     for (size_t i = 0; i < all.count; i++) {

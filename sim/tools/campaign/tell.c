@@ -498,6 +498,7 @@ void campaign_tell(struct campaign *c, bool verbose, struct buf *out)
                    (unsigned long long)c->options.shards);
     }
     tell_table(c, verbose, out);
+    focus_tell(c, out);
     tell_kinds(c, verbose, out);
     campaign_tell_not_run(c, out);
     tell_worth(c, out);

@@ -4,6 +4,7 @@
 
 #include "base/slice.h"
 #include "rules/rule.h"
+#include "scenario/focus.h"
 #include "scenario/target.h"
 
 struct run;
@@ -92,6 +93,13 @@ struct run_failure {
     const char *reason;
 };
 
+/* What the seed has drawn with `swarm`. */
+struct run_drawn {
+    enum focus_kind focus; /* FOCUS_NONE: nothing, and the texts are NULL */
+    const char *text;      /* the length, the kinds of requests and faults, and the traits */
+    const char *flags;     /* of the members, as on a command line */
+};
+
 struct run_summary {
     const struct target *target; /* that of the options */
     enum verdict verdict;
@@ -105,6 +113,7 @@ struct run_summary {
     /* The other safety rules that a run on real processes has broken. */
     struct run_failure further[RUN_FURTHER_MAX];
     size_t further_count;
+    struct run_drawn drawn;
     uint64_t trace_hash;
     uint64_t events;
     uint64_t ops;

@@ -65,6 +65,10 @@ struct load_spec {
      * answer */
     uint64_t rate;
     int64_t rate_ns;
+    /* Clients send for sending_ns, then nothing for silent_ns, and so on; silent_ns 0: always. Only
+     * a focus sets these. */
+    int64_t sending_ns;
+    int64_t silent_ns;
     int64_t timeout_ns; /* of each attempt; 0: by default */
     uint64_t retries;   /* further attempts after a request has failed with an unknown outcome */
     int64_t retry_pause_ns;

@@ -20,6 +20,7 @@
 #include "base/mem.h"
 #include "base/slice.h"
 #include "scenario/expect.h"
+#include "scenario/focus.h"
 #include "scenario/load.h"
 #include "scenario/nemesis.h"
 #include "scenario/step.h"
@@ -109,6 +110,8 @@ struct scenario {
     struct nemesis_spec nemesis[NEMESIS_KINDS];
     /* true: the seed leaves out some kinds of faults, and draws latencies and requests */
     bool swarm;
+    uint32_t focus_shares[FOCUS_KINDS]; /* with `swarm`: how often a seed draws each focus */
+    bool focused; /* `swarm` has the shares, so a focus may replace the clients and the length */
     struct origin from;
     /* `machines`: how long a message or a sync takes at most without faults; 0: by default */
     int64_t latency_max_ns;
@@ -200,6 +203,8 @@ const char *scenario_outcome_name(enum outcome outcome);
 const char *scenario_compare_name(enum compare_op op);
 bool scenario_compare(const struct compare *c, int64_t value);
 
+/* Appends the key of a kind of random fault, and its variants if the scenario has only some. */
+void scenario_nemesis_words(const struct scenario *s, enum nemesis_kind kind, struct buf *out);
 /* True if the seed chooses faults, flags or the number of members. */
 bool scenario_draws_faults(const struct scenario *s);
 

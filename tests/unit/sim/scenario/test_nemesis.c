@@ -68,6 +68,19 @@ static void test_mistakes_in_nemesis_are_reported(void **state)
         "forward\n");
 }
 
+static void test_mistakes_in_swarm_are_reported(void **state)
+{
+    (void)state;
+    assert_mistakes(
+        HEAD "swarm: {everything: 1}\n",
+        "t.yaml:5:9: unknown key \"everything\"; known here: wide, narrow, calm, storm, long\n");
+    assert_mistakes(HEAD "swarm: {wide: 0}\n",
+                    "t.yaml:5:8: `swarm` asks for no focus, for instance {narrow: 3, storm: 1}\n");
+    assert_mistakes(HEAD "swarm: {wide: 1}\ntimeline: [{at: 1s, crash: n1}]\n",
+                    "t.yaml:5:8: a focus replaces the clients and the length of a run; with "
+                    "`timeline` or `expect`, write `swarm: true`\n");
+}
+
 static void test_a_step_can_only_name_members_that_exist_with_every_seed(void **state)
 {
     static const char head[] = "version: 1\nscenario: t\nuntil: 10s\n";
@@ -92,6 +105,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_each_kind_of_fault_has_its_rate_length_and_variants),
         cmocka_unit_test(test_mistakes_in_nemesis_are_reported),
+        cmocka_unit_test(test_mistakes_in_swarm_are_reported),
         cmocka_unit_test(test_a_step_can_only_name_members_that_exist_with_every_seed),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,0 +1,135 @@
+/* The flags of the members that a seed draws with `swarm`. Small limits and short intervals make
+ * the paths common that a short run with the defaults never takes. */
+#include "impl.h"
+
+struct flag_draw {
+    const char *name;
+    /* The values, separated by blanks; each is as likely as the others. "-" leaves the flag out. */
+    const char *values;
+    const char *narrow; /* those of runs with few kinds of requests; NULL: the same */
+    const char *storm;  /* likewise, of storms */
+    bool (*applies)(const struct nemesis *nemesis); /* NULL: in every run */
+};
+
+/* True if the scenario has an operator (`commands`), who also disarms alarms. */
+static bool is_operated(const struct nemesis *nemesis)
+{
+    return nemesis->journal->given->nemesis[NEMESIS_COMMANDS].mean_ns != 0;
+}
+
+static bool is_operated_built_in(const struct nemesis *nemesis)
+{
+    return is_operated(nemesis) && nemesis_explores(nemesis);
+}
+
+/* etcd panics if its start takes longer than the retention of its automatic compaction. */
+static bool is_operated_etcd(const struct nemesis *nemesis)
+{
+    return is_operated(nemesis) && journal_is_etcd(nemesis->journal);
+}
+
+static bool is_operated_quorate(const struct nemesis *nemesis)
+{
+    return is_operated(nemesis) && !journal_is_etcd(nemesis->journal);
+}
+
+/* With few keys in a turn, deletions, transactions and large reads take several turns. On a slow
+ * processor each takes so long that writes would wait longer than the oracle allows. */
+static bool has_quick_turns(const struct nemesis *nemesis)
+{
+    return is_operated(nemesis) && nemesis->scenario->nemesis[NEMESIS_CPU].mean_ns == 0;
+}
+
+/* False if a low limit for the size of requests would refuse most of those of a focus. */
+static bool has_small_requests(const struct nemesis *nemesis)
+{
+    return is_operated_built_in(nemesis) && !nemesis->has_large_values;
+}
+
+static const struct flag_draw draws[] = {
+    {"pre-vote", "false true true true", .storm = "false false false true true"},
+    {"strict-reconfig-check", "false true", .storm = "false false false false true"},
+    {"max-append-entries", .values = "1 2 4 1024 1024"},
+    {"snapshot-count", "10 40 100 1000", .narrow = "5 10 10 20 40 1000"},
+    {"experimental-snapshot-catchup-entries", "1 5 20 5000", .narrow = "1 1 1 5 20 5000"},
+    {"wal-segment-bytes", .values = "4096 65536 67108864"},
+    {"log-memory-bytes", .values = "1 4096 2097152"},
+    {"self-check", "true", .applies = nemesis_explores},
+
+    {"max-turn-keys", "1 4 - -", .applies = has_quick_turns},
+    {"experimental-compaction-batch-limit", "1 20 -", .applies = is_operated},
+    {"auto-compaction-retention", "- - 200ms 2s", .applies = is_operated_quorate},
+    {"auto-compaction-retention", "- 2s", .applies = is_operated_etcd},
+    {"experimental-corrupt-check-time", "- - 500ms", .applies = is_operated},
+    {"quota-backend-bytes", "- - - 65536", .narrow = "- - - - - - 16384 65536",
+     .applies = is_operated},
+
+    {"max-txn-ops", "3 - - -", .narrow = "3 - - - - - - -", .applies = is_operated_built_in},
+    {"max-request-bytes", "1024 8192 - -", .applies = has_small_requests},
+    {"auth-token-ttl", "1 - -", .applies = is_operated_built_in},
+    {"auth-token",
+     "jwt,sign-method=RS256,priv-key=jwt.key jwt,sign-method=ES256,priv-key=jwt.key,ttl=2s - - - -",
+     .applies = is_operated_built_in},
+    {"auth-strict", "true - - -", .applies = is_operated_built_in},
+    {"experimental-watch-progress-notify-interval", "200ms -", .applies = is_operated_built_in},
+    {"experimental-initial-corrupt-check", "true - - -", .applies = is_operated_built_in},
+    {"experimental-enable-lease-checkpoint", "true - -", .applies = is_operated_built_in},
+    {"experimental-lease-checkpoint-interval", "300ms 1s", .applies = is_operated_built_in},
+};
+
+static bool has_flag(const struct flag_list *flags, const char *name)
+{
+    for (size_t i = 0; i < flags->count; i++) {
+        if (strcmp(flags->items[i].name, name) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool swarm_has_flag(const struct scenario *s, const char *name)
+{
+    bool given = has_flag(&s->flags, name);
+    for (size_t i = 0; i < s->member_count; i++) {
+        given = given || has_flag(&s->members[i].flags, name);
+    }
+    return given;
+}
+
+void swarm_set_flag(struct nemesis *nemesis, const char *name, const char *value)
+{
+    struct flag_list *flags = &nemesis->scenario->flags;
+    if (swarm_has_flag(nemesis->scenario, name)) {
+        return;
+    }
+    struct flag *items = mem_zalloc(nemesis->mem, flags->count + 1, sizeof(items[0]));
+    for (size_t i = 0; i < flags->count; i++) {
+        items[i] = flags->items[i];
+    }
+    items[flags->count] = (struct flag){.name = name, .value = value};
+    *flags = (struct flag_list){items, flags->count + 1};
+}
+
+static struct slice draw_word(struct rng *rng, const char *words)
+{
+    struct slice word = {NULL, 0};
+    uint64_t seen = 0;
+    for (struct slice rest = slice_str(words); rest.len > 0;) {
+        struct slice next = slice_cut(&rest, ' ');
+        word = rng_below(rng, ++seen) == 0 ? next : word;
+    }
+    return word;
+}
+
+void flags_draw(struct nemesis *nemesis)
+{
+    enum focus_kind focus = nemesis->journal->drawn.focus;
+    for (const struct flag_draw *d = draws; d < draws + sizeof(draws) / sizeof(draws[0]); d++) {
+        struct rng rng = rng_stream(nemesis->journal->options.seed, d->name, 0);
+        const char *own = focus == FOCUS_WIDE ? NULL : focus == FOCUS_STORM ? d->storm : d->narrow;
+        struct slice value = draw_word(&rng, own != NULL ? own : d->values);
+        if ((d->applies == NULL || d->applies(nemesis)) && !slice_eq_str(value, "-")) {
+            swarm_set_flag(nemesis, d->name, journal_copy(nemesis->journal, value));
+        }
+    }
+}

@@ -1,0 +1,177 @@
+/* The clients of a run with `swarm`: all groups of the scenario with some of their requests, or a
+ * group of its own with a few kinds. */
+#include "impl.h"
+
+#include "base/duration.h"
+
+#define LIFE_CYCLE_COST 12
+#define BYTES_PER_COST  2048
+#define SMALL_BYTES     1024
+
+/* About how many puts take the CPU time of one request. Other kinds are life cycles. */
+static const struct {
+    const char *name;
+    uint32_t cost;
+} costs[] = {{"put", 1},           {"get", 1},           {"get-serializable", 1},
+             {"delete", 1},        {"list", 1},          {"clear", 1},
+             {"txn", 1},           {"random-range", 1},  {"random-put", 1},
+             {"random-delete", 1}, {"random-txn", 2},    {"random-compact", 3},
+             {"kubernetes", 5},    {"random-users", 20}, {"random-maintenance", 5},
+             {"random-auth", 50},  {"random-bulk", 120}};
+
+static uint32_t cost_of(size_t op)
+{
+    for (size_t i = 0; i < sizeof(costs) / sizeof(costs[0]); i++) {
+        if (strcmp(costs[i].name, scenario_load_ops[op]) == 0) {
+            return costs[i].cost;
+        }
+    }
+    return LIFE_CYCLE_COST;
+}
+
+static size_t op_named(const char *name)
+{
+    size_t op = 0;
+    while (strcmp(scenario_load_ops[op], name) != 0) {
+        op++;
+    }
+    return op;
+}
+
+static uint64_t ops_of(const struct load_spec *load)
+{
+    _Static_assert(LOAD_OPS <= 64, "a set of kinds of requests has 64 bits");
+    uint64_t ops = 0;
+    for (size_t op = 0; op < LOAD_OPS && load->hold == HOLD_NOTHING; op++) {
+        ops |= load->mix[op] != 0 ? bit(op) : 0;
+    }
+    return ops;
+}
+
+bool has_random_requests(const struct load_spec *load)
+{
+    return ops_of(load) >> LOAD_OP_SEEDED != 0;
+}
+
+void requests_thin_out(struct nemesis *nemesis, struct rng *rng)
+{
+    struct scenario *s = nemesis->scenario;
+    struct load_spec *loads = mem_zalloc(nemesis->mem, s->load_count + 1, sizeof(loads[0]));
+    for (size_t i = 0; i < s->load_count; i++) {
+        struct load_spec *load = &loads[i];
+        *load = s->loads[i];
+        /* Without puts, most rules about the other requests would have nothing to compare. */
+        uint64_t ops = draw_most(rng, ops_of(load)) | bit(LOAD_OP_PUT);
+        for (size_t op = 0; op < LOAD_OPS; op++) {
+            load->mix[op] = (ops & bit(op)) != 0 ? load->mix[op] : 0;
+        }
+        load->clients = (size_t)rng_range(rng, 1, (int64_t)load->clients);
+        load->keys = (uint64_t)rng_range(rng, 1, (int64_t)load->keys);
+    }
+    s->loads = loads;
+}
+
+/* Draws a few of the kinds. A life cycle has more paths than a single request, and so is drawn more
+ * often. */
+static uint64_t draw_kinds(struct rng *rng, uint64_t given)
+{
+    uint64_t weights[LOAD_OPS];
+    for (size_t op = 0; op < LOAD_OPS; op++) {
+        uint64_t weight = (cost_of(op) > 1 ? 2 : 1) * (op >= LOAD_OP_SEEDED ? 2 : 1);
+        weights[op] = (given & bit(op)) != 0 ? weight : 0;
+    }
+    return draw_weighted(rng, weights, LOAD_OPS, (size_t)ONE_OF(rng, 1, 2, 2, 3, 3, 4));
+}
+
+/* Gives each kind about the same CPU time, and adds writes and reads, which give the kinds
+ * something to work on and show what they have done. Sets the rate to `puts_per_s` of that time. */
+static void draw_mix(struct rng *rng, struct load_spec *load, uint64_t given, uint64_t puts_per_s)
+{
+    uint64_t kinds = draw_kinds(rng, given);
+    bool plain = kinds >> LOAD_OP_SEEDED == 0;
+    uint64_t beside = plain ? bit(LOAD_OP_PUT) | bit(LOAD_OP_GET)
+                            : bit(op_named("random-put")) | bit(op_named("random-range"));
+    uint32_t beside_share = (uint32_t)ONE_OF(rng, 60, 200, 600);
+    uint64_t requests = 0;
+    uint64_t cost = 0;
+    for (size_t op = 0; op < LOAD_OPS; op++) {
+        load->mix[op] = (kinds & bit(op)) != 0            ? 1000 / cost_of(op)
+                        : (beside & given & bit(op)) != 0 ? beside_share
+                                                          : 0;
+        requests += load->mix[op];
+        cost += (uint64_t)load->mix[op] * cost_of(op);
+    }
+    cost += cost * load->value_max / 2 / BYTES_PER_COST;
+    load->rate_ns = 100 * SEC_NS;
+    load->rate = 100 * puts_per_s * requests / cost + 1;
+}
+
+/* Has the clients send all their requests in a part of the time. In bursts, requests race with each
+ * other; between them, no write repairs what a fault has left. */
+static void draw_silences(struct rng *rng, struct load_spec *load, int64_t period_ns)
+{
+    int64_t denser = ONE_OF(rng, 2, 5, 20);
+    load->sending_ns = period_ns / denser;
+    load->silent_ns = period_ns - load->sending_ns;
+    load->rate *= (uint64_t)denser;
+}
+
+/* Returns a group that only reads, and goes on while the others are silent. */
+static struct load_spec readers(const struct load_spec *like, uint64_t given, int64_t until_ns)
+{
+    struct load_spec load = {.name = "readers",
+                             .clients = 1,
+                             .keys = 1,
+                             .rate = 30,
+                             .rate_ns = until_ns,
+                             .open = true,
+                             .endpoints = like->endpoints,
+                             .at = like->at};
+    load.mix[LOAD_OP_GET] = 2;
+    load.mix[LOAD_OP_SERIALIZABLE] = 1;
+    load.mix[op_named("random-range")] = (given & bit(op_named("random-range"))) != 0;
+    return load;
+}
+
+static void draw_sizes(struct nemesis *nemesis, struct rng *rng, struct load_spec *load)
+{
+    load->clients = (size_t)ONE_OF(rng, 1, 2, 2, 3, 4);
+    load->keys = (uint64_t)ONE_OF(rng, 1, 2, 2, 4, 4, 12);
+    load->value_min = 10;
+    load->value_max = (uint64_t)ONE_OF(rng, 20, 20, 100, 100, 100, 1024, 1024, 6000, 40000);
+    load->open = rng_below(rng, 5) != 0;
+    nemesis->has_large_values = load->value_max > SMALL_BYTES;
+}
+
+void requests_narrow(struct nemesis *nemesis, struct rng *rng, uint64_t puts, int64_t period_ns)
+{
+    struct scenario *s = nemesis->scenario;
+    struct load_spec *loads = mem_zalloc(nemesis->mem, s->load_count + 2, sizeof(loads[0]));
+    uint64_t given = 0;
+    size_t count = 0;
+    for (size_t i = 0; i < s->load_count; i++) {
+        if (given == 0 && ops_of(&s->loads[i]) != 0) {
+            loads[count++] = s->loads[i];
+        }
+        given |= ops_of(&s->loads[i]);
+    }
+    if (given != 0) {
+        loads[0].name = "focus";
+        loads[0].recorded = false;
+        draw_sizes(nemesis, rng, &loads[0]);
+        draw_mix(rng, &loads[0], given, puts * SEC_NS / (uint64_t)s->until_ns + 1);
+        if (period_ns > 0) {
+            draw_silences(rng, &loads[0], period_ns);
+        }
+        if (rng_chance(rng, 666667)) {
+            loads[count++] = readers(&loads[0], given, s->until_ns);
+        }
+    }
+    for (size_t i = 0; i < s->load_count; i++) {
+        if (s->loads[i].hold != HOLD_NOTHING && (given == 0 || rng_below(rng, 6) == 0)) {
+            loads[count++] = s->loads[i];
+        }
+    }
+    s->loads = loads;
+    s->load_count = count;
+}

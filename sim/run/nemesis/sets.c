@@ -1,0 +1,48 @@
+/* Random parts of sets, whose elements are the bits of a number. */
+#include "impl.h"
+
+size_t draw_element(struct rng *rng, uint64_t set)
+{
+    uint64_t nth = rng_below(rng, (uint64_t)__builtin_popcountll(set));
+    while (nth-- > 0) {
+        set &= set - 1;
+    }
+    return (size_t)__builtin_ctzll(set);
+}
+
+uint64_t draw_most(struct rng *rng, uint64_t set)
+{
+    uint64_t kept = 0;
+    for (uint64_t rest = set; rest != 0; rest &= rest - 1) {
+        kept |= rng_chance(rng, 666667) ? rest & -rest : 0;
+    }
+    return kept != 0 || set == 0 ? kept : bit(draw_element(rng, set));
+}
+
+uint64_t draw_few(struct rng *rng, uint64_t set, size_t count)
+{
+    uint64_t kept = 0;
+    for (; count > 0 && kept != set; count--) {
+        kept |= bit(draw_element(rng, set & ~kept));
+    }
+    return kept;
+}
+
+uint64_t draw_weighted(struct rng *rng, const uint64_t *weights, size_t elements, size_t count)
+{
+    uint64_t kept = 0;
+    uint64_t left = 0;
+    for (size_t i = 0; i < elements; i++) {
+        left += weights[i];
+    }
+    for (; count > 0 && left > 0; count--) {
+        uint64_t at = rng_below(rng, left);
+        size_t i = 0;
+        for (; (kept & bit(i)) != 0 || at >= weights[i]; i++) {
+            at -= (kept & bit(i)) != 0 ? 0 : weights[i];
+        }
+        kept |= bit(i);
+        left -= weights[i];
+    }
+    return kept;
+}

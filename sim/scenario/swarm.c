@@ -1,0 +1,74 @@
+/* Reads `swarm`: true, or how often a seed draws each kind of focus. */
+#include "schema.h"
+
+#define SHARE_MAX 1000
+#define RULES     (FOCUS_KINDS - FOCUS_WIDE)
+
+const char *const scenario_focuses[FOCUS_KINDS] = {"", "wide", "narrow", "calm", "storm", "long"};
+
+/* Does nothing when map_read calls it: swarm_read reads the shares afterwards. */
+static void read_later(struct parser *p, void *into, const struct tree *t)
+{
+    (void)p;
+    (void)into;
+    (void)t;
+}
+
+static void focus_rules(struct key_rule *rules)
+{
+    for (size_t i = 0; i < RULES; i++) {
+        rules[i] = (struct key_rule){scenario_focuses[FOCUS_WIDE + i], read_later, "0..1000",
+                                     "Share of the seeds with this focus"};
+    }
+}
+
+static void read_shares(struct parser *p, const struct tree *t)
+{
+    struct key_rule rules[RULES];
+    size_t before = p->m->count;
+    uint64_t sum = 0;
+    focus_rules(rules);
+    if (!MAP_READ(p, t, "`swarm`", rules, NULL)) {
+        return;
+    }
+    for (size_t kind = FOCUS_WIDE; kind < FOCUS_KINDS; kind++) {
+        const struct tree *given = tree_get(t, scenario_focuses[kind]);
+        uint64_t share = 0;
+        if (given != NULL) {
+            value_number(p, given, "a share of `swarm`", 0, SHARE_MAX, &share);
+        }
+        p->s->focus_shares[kind] = (uint32_t)share;
+        sum += share;
+    }
+    if (sum == 0 && p->m->count == before) {
+        mistake_add(p->m, t->at, "`swarm` asks for no focus, for instance {narrow: 3, storm: 1}");
+    }
+    if (tree_get(p->s->root, "timeline") != NULL || tree_get(p->s->root, "expect") != NULL) {
+        mistake_add(p->m, t->at,
+                    "a focus replaces the clients and the length of a run; with `timeline` or "
+                    "`expect`, write `swarm: true`");
+    }
+}
+
+void swarm_read(struct parser *p, void *into, const struct tree *t)
+{
+    struct scenario *s = p->s;
+    (void)into;
+    /* Steps that add learners have the position of `swarm` in messages. */
+    s->nemesis[NEMESIS_MEMBERSHIP].at = t->at;
+    if (t->kind == TREE_MAP) {
+        s->swarm = s->focused = true;
+        read_shares(p, t);
+        return;
+    }
+    value_bool(p, t, "`swarm`", &s->swarm);
+    s->focus_shares[FOCUS_WIDE] = 2;
+    s->focus_shares[FOCUS_STORM] = 1;
+}
+
+void swarm_schema(struct json *j)
+{
+    struct key_rule rules[RULES];
+    focus_rules(rules);
+    SCHEMA_TABLE(j, "swarm", "", rules);
+}

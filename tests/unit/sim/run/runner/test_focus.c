@@ -1,0 +1,176 @@
+/* What a seed draws with the kinds of focus of `swarm`. */
+#include "played.h"
+
+#define FAULTS                                                                        \
+    "nemesis: {crash: {mean-every: 3s, for: 1s}, pause: {mean-every: 3s, for: 1s},\n" \
+    "          partition: {mean-every: 3s, for: 1s, kinds: [isolate]},\n"             \
+    "          clock: {mean-every: 3s, offset: 1s}, cpu: {mean-every: 3s, slow: 1ms}}\n"
+#define WITH(shares, mix) \
+    HEAD "members: 3\nuntil: 20s\nswarm: " shares "\nload: {mix: " mix ", rate: 10/s}\n" FAULTS
+
+/* Creates the run of a seed, which has drawn its focus but not begun. */
+static void draw(struct fixture *f, const char *text, uint64_t seed)
+{
+    const struct run_options options = run_options_default(seed);
+    setup(f, text, false);
+    run_free(f->run);
+    f->run = run_new(f->s, &options);
+}
+
+static uint64_t requests_of(const struct load_spec *load)
+{
+    uint64_t set = 0;
+    for (size_t op = 0; op < LOAD_OPS; op++) {
+        set |= load->mix[op] != 0 ? bit(op) : 0;
+    }
+    return set;
+}
+
+static uint64_t faults_of(const struct scenario *s)
+{
+    uint64_t set = 0;
+    for (size_t i = 0; i < NEMESIS_KINDS; i++) {
+        set |= s->nemesis[i].mean_ns != 0 ? bit(i) : 0;
+    }
+    return set;
+}
+
+static void test_each_narrow_run_has_few_kinds_and_all_together_have_every_kind(void **state)
+{
+    struct fixture f;
+    uint64_t requests = 0;
+    uint64_t faults = 0;
+    uint64_t given = 0;
+    (void)state;
+    for (uint64_t seed = 1; seed <= 300; seed++) {
+        draw(&f, WITH("{narrow: 1}", "all"), seed);
+        const struct scenario *s = f.run->s;
+        assert_in_range(__builtin_popcountll(requests_of(&s->loads[0])), 1, 6);
+        assert_in_range(__builtin_popcountll(faults_of(s)), 1, 3);
+        assert_in_range(s->until_ns, 5 * SEC_NS, 12 * SEC_NS);
+        requests |= requests_of(&s->loads[0]);
+        faults |= faults_of(s);
+        given = faults_of(f.s);
+        teardown(&f);
+    }
+    assert_int_equal(requests, bit(LOAD_OPS) - 1);
+    assert_int_equal(faults, given);
+}
+
+static void test_a_focus_sends_no_writes_that_the_scenario_lacks(void **state)
+{
+    struct fixture f;
+    const uint64_t allowed = bit(LOAD_OP_GET) | bit(LOAD_OP_SERIALIZABLE) | bit(LOAD_OP_LIST);
+    (void)state;
+    for (uint64_t seed = 1; seed <= 30; seed++) {
+        draw(&f, WITH("{narrow: 1, calm: 1, storm: 1, long: 1}", "{get: 1, list: 1}"), seed);
+        for (size_t i = 0; i < f.run->s->load_count; i++) {
+            assert_int_equal(requests_of(&f.run->s->loads[i]) & ~allowed, 0);
+        }
+        teardown(&f);
+    }
+}
+
+static void test_seeds_draw_each_focus_by_its_share(void **state)
+{
+    struct fixture f;
+    size_t runs[FOCUS_KINDS] = {0};
+    (void)state;
+    for (uint64_t seed = 1; seed <= 200; seed++) {
+        draw(&f, WITH("{calm: 1, storm: 3}", "{put: 1}"), seed);
+        enum focus_kind focus = f.run->journal->drawn.focus;
+        runs[focus]++;
+        assert_true(focus != FOCUS_CALM || faults_of(f.run->s) == 0);
+        teardown(&f);
+    }
+    assert_in_range(runs[FOCUS_CALM], 30, 70);
+    assert_int_equal(runs[FOCUS_CALM] + runs[FOCUS_STORM], 200);
+}
+
+static void test_swarm_without_shares_keeps_the_clients_and_the_length(void **state)
+{
+    struct fixture f;
+    (void)state;
+    for (uint64_t seed = 1; seed <= 20; seed++) {
+        draw(&f, WITH("true", "{put: 1}"), seed);
+        assert_int_equal(f.run->s->until_ns, 20 * SEC_NS);
+        assert_int_equal(f.run->s->load_count, 1);
+        assert_string_equal(f.run->s->loads[0].name, "load-1");
+        teardown(&f);
+    }
+}
+
+/* Returns the longest time in which the first group has sent nothing. */
+static int64_t longest_silence_ns(const struct journal *journal)
+{
+    int64_t last_ns = journal->zero_ns;
+    int64_t longest_ns = 0;
+    for (size_t i = 0; i < journal->ops.count; i++) {
+        const struct op *op = &journal->ops.items[i];
+        if (op->load && op->group == 0) {
+            longest_ns = op->call_ns - last_ns > longest_ns ? op->call_ns - last_ns : longest_ns;
+            last_ns = op->call_ns;
+        }
+    }
+    return longest_ns;
+}
+
+static void test_long_runs_have_long_faults_and_silent_clients(void **state)
+{
+    struct fixture f;
+    int64_t fault_ns = 0;
+    int64_t silence_ns = 0;
+    (void)state;
+    for (uint64_t seed = 1; seed <= 8; seed++) {
+        draw(&f, WITH("{long: 1}", "{put: 1}"), seed);
+        go(&f);
+        const struct journal *journal = f.run->journal;
+        assert_int_equal(run_summary(f.run).verdict, VERDICT_PASS);
+        for (size_t i = 0; i < f.run->s->step_count; i++) {
+            int64_t length_ns = journal->steps[i].length_ns;
+            fault_ns = length_ns > fault_ns ? length_ns : fault_ns;
+        }
+        if (f.run->s->loads[0].open && longest_silence_ns(journal) > silence_ns) {
+            silence_ns = longest_silence_ns(journal);
+        }
+        teardown(&f);
+    }
+    assert_true(fault_ns > 20 * SEC_NS);
+    assert_true(silence_ns > 10 * SEC_NS);
+}
+
+static void test_a_run_shows_its_focus_and_is_recorded_with_what_it_drew(void **state)
+{
+    struct fixture f;
+    struct fixture again;
+    (void)state;
+    for (uint64_t seed = 1; seed <= 6; seed++) {
+        draw(&f, WITH("{narrow: 1}", "{put: 1}"), seed);
+        go(&f);
+        struct buf text = {.mem = mem_pool_mem(f.pool)};
+        run_tell(f.run, "test", false, &text);
+        assert_non_null(strstr(buf_cstr(&text), "\nfocus      narrow: length "));
+        assert_non_null(strstr(buf_cstr(&text), "\nflags      --election-timeout="));
+        buf_clear(&text);
+        run_write(f.run, "test", &text);
+        draw(&again, buf_cstr(&text), seed);
+        go(&again);
+        assert_int_equal(run_summary(again.run).timeline_ns, run_summary(f.run).timeline_ns);
+        assert_int_equal(run_summary(again.run).ops_ok, run_summary(f.run).ops_ok);
+        teardown(&again);
+        teardown(&f);
+    }
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_each_narrow_run_has_few_kinds_and_all_together_have_every_kind),
+        cmocka_unit_test(test_a_focus_sends_no_writes_that_the_scenario_lacks),
+        cmocka_unit_test(test_seeds_draw_each_focus_by_its_share),
+        cmocka_unit_test(test_swarm_without_shares_keeps_the_clients_and_the_length),
+        cmocka_unit_test(test_long_runs_have_long_faults_and_silent_clients),
+        cmocka_unit_test(test_a_run_shows_its_focus_and_is_recorded_with_what_it_drew),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -15,6 +15,7 @@ static const struct {
     [FIGURE_WITHOUT_LEADER] = {2, SEC_NS},  [FIGURE_SERVED] = {1, SHARE_WHOLE * 15 / 100},
     [FIGURE_LATENCY_P50] = {2, 50 * MS_NS}, [FIGURE_WATCH_DELAY_P99] = {2, SEC_NS},
     [FIGURE_HOLD_LOSSES] = {2, 0},          [FIGURE_WITHOUT_HOLDER] = {2, SEC_NS},
+    [FIGURE_WATCH_STALENESS] = {2, SEC_NS},
 };
 
 /* One outcome on all platforms. */

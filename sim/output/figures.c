@@ -32,6 +32,8 @@ static void print_group(const struct figures *figures, size_t group, struct buf 
                  {FIGURE_LATENCY_P99, ", p99 "},
                  {FIGURE_WRITE_OUTAGE, ", write outage "},
                  {FIGURE_WATCH_DELAY_P99, ", watch delay p99 "},
+                 {FIGURE_WATCH_STALENESS, ", watch staleness "},
+                 {FIGURE_MISSED_EVENTS, ", missed events "},
                  {FIGURE_HOLD_LOSSES, ", losses "},
                  {FIGURE_WITHOUT_HOLDER, ", without a holder "},
                  {FIGURE_HOLDER_GAP, ", longest "}};

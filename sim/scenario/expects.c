@@ -277,6 +277,8 @@ FIGURE_KEY(elections, FIGURE_ELECTIONS)
 FIGURE_KEY(without_leader, FIGURE_WITHOUT_LEADER)
 FIGURE_KEY(watch_delay_p99, FIGURE_WATCH_DELAY_P99)
 FIGURE_KEY(watch_delay_max, FIGURE_WATCH_DELAY_MAX)
+FIGURE_KEY(watch_staleness, FIGURE_WATCH_STALENESS)
+FIGURE_KEY(missed_events, FIGURE_MISSED_EVENTS)
 FIGURE_KEY(losses, FIGURE_HOLD_LOSSES)
 FIGURE_KEY(without_holder, FIGURE_WITHOUT_HOLDER)
 FIGURE_KEY(holder_gap, FIGURE_HOLDER_GAP)
@@ -446,6 +448,10 @@ static const struct key_rule expectation_keys[] = {
     {"watch-delay-p99", read_watch_delay_p99, "span | {span}",
      "Time from the answer to a put until its watch event"},
     {"watch-delay-max", read_watch_delay_max, "span | {span}", "The longest such time"},
+    {"watch-staleness", read_watch_staleness, "span | {span}",
+     "The longest time for which a client with `hold: watch` lacked a put"},
+    {"missed-events", read_missed_events, "comparison | {comparison}",
+     "How many puts its watch has skipped"},
     {"losses", read_losses, "comparison | {comparison}", "How often clients lost what they hold"},
     {"time-without-holder", read_without_holder, "span | {span}",
      "Time in which no client held it"},

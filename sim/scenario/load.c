@@ -12,10 +12,12 @@
 #define RATE_MAX       100000
 #define PERIOD_MAX_NS  (1440 * MIN_NS)
 #define TTL_NS         (10 * SEC_NS)
+#define RECORD_TTL_NS  (15 * SEC_NS)
 #define RETRIES_MAX    1000
 #define RETRY_PAUSE_NS (100 * MS_NS)
 
-const char *const scenario_holds[HOLD_KINDS] = {"", "lease", "lock", "leadership"};
+const char *const scenario_holds[HOLD_KINDS] = {"", "lease", "lock", "leadership", "watch"};
+const char *const scenario_renewals[RENEWAL_KINDS] = {"call", "stream", "write"};
 
 const char *const scenario_load_ops[LOAD_OPS] = {"put",
                                                  "get",
@@ -254,6 +256,41 @@ static void read_renew(struct parser *p, void *into, const struct tree *t)
     }
 }
 
+static void read_renew_by(struct parser *p, void *into, const struct tree *t)
+{
+    int choice = value_choice(p, t, "`renew-by`", scenario_renewals, RENEWAL_KINDS);
+    ((struct load_spec *)into)->renew_by = choice < 0 ? RENEW_BY_CALL : (enum renewal)choice;
+}
+
+static void read_needs_leader(struct parser *p, void *into, const struct tree *t)
+{
+    value_bool(p, t, "`require-leader`", &((struct load_spec *)into)->needs_leader);
+}
+
+/* Checks the times of a group that renews something, and sets their defaults. With writes, these
+ * have the proportions of Kubernetes: 15 s, a deadline of 10 s, and 2 s. */
+static void check_renewals(struct parser *p, struct load_spec *load, const struct tree *t)
+{
+    const struct tree *renew = tree_get(t, "renew");
+    bool writes = load->renew_by == RENEW_BY_WRITE;
+    load->ttl_ns = load->ttl_ns > 0 ? load->ttl_ns : writes ? RECORD_TTL_NS : TTL_NS;
+    if (load->renew_ns == 0) {
+        load->renew_ns = (writes ? load->ttl_ns / 15 * 2 : load->ttl_ns / 3) / MS_NS * MS_NS;
+    } else if (load->renew_ns >= load->ttl_ns) {
+        mistake_add(p->m, tree_get(t, "ttl") != NULL ? tree_get(t, "ttl")->at : renew->at,
+                    "`renew` has to be shorter than `ttl`");
+    } else if (writes && load->renew_ns > load->ttl_ns / 3) {
+        mistake_add(
+            p->m, renew->at,
+            "with `renew-by: write`, `renew` is at most a third of `ttl`: a holder gives up "
+            "two thirds of `ttl` later, and others take over after `ttl`");
+    }
+    if (load->renew_by == RENEW_BY_STREAM && load->timeout_ns > 0) {
+        mistake_add(p->m, tree_get(t, "timeout")->at,
+                    "a stream of renewals has no `timeout`; use `renew-by: call` for one");
+    }
+}
+
 /* Checks that the group either holds something or sends requests, and sets the defaults of `hold`.
  */
 static void check_hold(struct parser *p, struct load_spec *load, const struct tree *t)
@@ -261,6 +298,11 @@ static void check_hold(struct parser *p, struct load_spec *load, const struct tr
     static const char *const of_requests[] = {"mix",     "keys",    "values",  "rate",
                                               "session", "retries", "requests"};
     const struct tree *lease = tree_get(t, tree_get(t, "ttl") != NULL ? "ttl" : "renew");
+    lease = lease != NULL ? lease : tree_get(t, "renew-by");
+    if (load->hold != HOLD_WATCH && tree_get(t, "require-leader") != NULL) {
+        mistake_add(p->m, tree_get(t, "require-leader")->at,
+                    "`require-leader` belongs to `hold: watch`");
+    }
     if (load->hold == HOLD_NOTHING) {
         if (lease != NULL) {
             mistake_add(p->m, lease->at,
@@ -270,16 +312,15 @@ static void check_hold(struct parser *p, struct load_spec *load, const struct tr
     }
     for (size_t i = 0; i < sizeof(of_requests) / sizeof(of_requests[0]); i++) {
         if (tree_get(t, of_requests[i]) != NULL) {
-            mistake_add(
-                p->m, tree_get(t, of_requests[i])->at,
-                "a group with `hold` only renews its lease; `%s` belongs into another group",
-                of_requests[i]);
+            mistake_add(p->m, tree_get(t, of_requests[i])->at,
+                        "a group with `hold` only %s; `%s` belongs into another group",
+                        load->hold == HOLD_WATCH ? "watches" : "renews its lease", of_requests[i]);
         }
     }
-    load->ttl_ns = load->ttl_ns > 0 ? load->ttl_ns : TTL_NS;
-    load->renew_ns = load->renew_ns > 0 ? load->renew_ns : load->ttl_ns / 3 / MS_NS * MS_NS;
-    if (load->renew_ns >= load->ttl_ns && lease != NULL) {
-        mistake_add(p->m, lease->at, "`renew` has to be shorter than `ttl`");
+    if (load->hold != HOLD_WATCH) {
+        check_renewals(p, load, t);
+    } else if (lease != NULL) {
+        mistake_add(p->m, lease->at, "a watch has no `ttl`, `renew` or `renew-by`");
     }
 }
 
@@ -356,6 +397,9 @@ static const struct key_rule load_keys[] = {
     {"hold", read_hold, "hold", "What the clients hold instead of sending requests"},
     {"ttl", read_ttl, "duration", "Time to live of the holder's lease"},
     {"renew", read_renew, "duration", "Interval of its renewals"},
+    {"renew-by", read_renew_by, "=call | =stream | =write",
+     "A call for each renewal, one stream as in Go, or writes as in Kubernetes"},
+    {"require-leader", read_needs_leader, "bool", "A member without a leader ends the watch"},
     {"requests", requests_read, "[request]", "Each request, as in a recorded run"},
 };
 

@@ -293,6 +293,10 @@ static void add_load(const struct scenario *s, const struct load_spec *load, str
         buf_printf(out, "    hold: %s\n", scenario_holds[load->hold]);
         add_time(out, "ttl", load->ttl_ns);
         add_time(out, "renew", load->renew_ns);
+        if (load->renew_by != RENEW_BY_CALL) {
+            buf_printf(out, "    renew-by: %s\n", scenario_renewals[load->renew_by]);
+        }
+        buf_add_str(out, load->needs_leader ? "    require-leader: true\n" : "");
     } else {
         buf_printf(out, "    keys: {count: %llu", (unsigned long long)load->keys);
         if (load->zipf_tenths > 0 && !load->recorded) {

@@ -28,6 +28,7 @@ struct figures figures_during(const struct journal *journal, int64_t from_ns, in
         measure_requests(&m, group);
         measure_write_outage(&m, group);
         measure_watch_delay(&m, group);
+        measure_watch_staleness(&m, group);
         measure_holding(&m, group);
     }
     return m.figures;
@@ -83,9 +84,12 @@ bool figure_fits_group(const struct scenario *s, enum figure_kind kind, size_t g
     case FIGURE_WATCH_DELAY_MAX:
         return load != NULL && sends(load, LOAD_OP_WATCH, LOAD_OP_WATCH + 1) &&
                sends(load, LOAD_OP_PUT, LOAD_OP_PUT + 1) && !sends(load, LOAD_OP_SEEDED, LOAD_OPS);
+    case FIGURE_WATCH_STALENESS:
+    case FIGURE_MISSED_EVENTS: return load != NULL && load->hold == HOLD_WATCH;
     case FIGURE_HOLD_LOSSES:
     case FIGURE_WITHOUT_HOLDER:
-    case FIGURE_HOLDER_GAP: return load != NULL && load->hold != HOLD_NOTHING;
+    case FIGURE_HOLDER_GAP:
+        return load != NULL && load->hold != HOLD_NOTHING && load->hold != HOLD_WATCH;
     default: return false;
     }
 }

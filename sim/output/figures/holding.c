@@ -12,8 +12,10 @@ static bool competes(const struct scenario *s, const struct hold_change *c, size
                      size_t number)
 {
     enum hold_kind kind = s->loads[group].hold;
+    bool writes = s->loads[group].renew_by == RENEW_BY_WRITE;
     return kind == HOLD_LEASE ? c->group == group && c->number == number
-                              : s->loads[c->group].hold == kind;
+                              : s->loads[c->group].hold == kind &&
+                                    (s->loads[c->group].renew_by == RENEW_BY_WRITE) == writes;
 }
 
 static void add_gap(const struct measuring *m, struct gaps *gaps, int64_t from_ns, int64_t to_ns)
@@ -69,7 +71,8 @@ void measure_holding(struct measuring *m, size_t group)
     const struct journal *journal = m->journal;
     struct gaps worst = {0};
     int64_t losses = 0;
-    if (group >= journal->s->load_count || journal->s->loads[group].hold == HOLD_NOTHING) {
+    if (group >= journal->s->load_count ||
+        !figure_fits_group(journal->s, FIGURE_HOLD_LOSSES, group)) {
         return;
     }
     for (size_t i = 0; i < journal->holds.count; i++) {

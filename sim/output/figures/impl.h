@@ -44,6 +44,9 @@ void measure_write_outage(struct measuring *m, size_t group);
 /* watch_delay.c */
 void measure_watch_delay(struct measuring *m, size_t group);
 
+/* watch_staleness.c */
+void measure_watch_staleness(struct measuring *m, size_t group);
+
 /* holding.c */
 void measure_holding(struct measuring *m, size_t group);
 

@@ -42,3 +42,15 @@ int arguments_client(const struct env *env, struct client_config *config)
     }
     return config->endpoint_count > 0 && config->balancer != BALANCERS ? 0 : ERR_USAGE;
 }
+
+void arguments_shuffle(struct env *env, struct client_config *config)
+{
+    struct rng rng = env_random(env, "endpoints");
+    struct slice *shuffled = mem_zalloc(env->mem, config->endpoint_count + 1, sizeof(*shuffled));
+    for (size_t i = 0; i < config->endpoint_count; i++) {
+        size_t place = (size_t)rng_below(&rng, i + 1);
+        shuffled[i] = shuffled[place];
+        shuffled[place] = config->endpoints[i];
+    }
+    config->endpoints = shuffled;
+}

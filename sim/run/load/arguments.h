@@ -11,4 +11,8 @@ uint64_t argument_number(const struct env *env, const char *name, uint64_t other
  * endpoint or the balancer is unknown. */
 int arguments_client(const struct env *env, struct client_config *config) MUST_CHECK;
 
+/* Puts the endpoints into a random order. Otherwise the long streams of all clients that start
+ * together would have the same member, which gRPC avoids by beginning at a random one. */
+void arguments_shuffle(struct env *env, struct client_config *config);
+
 #endif

@@ -2,16 +2,17 @@
 
 #include "arguments.h"
 #include "base/assert.h"
-#include "base/duration.h"
-#include "load/load.h"
+#include "holder_lines.h"
 #include "pb/election.pb-c.h"
 #include "pb/lock.pb-c.h"
 #include "pb/rpc.pb-c.h"
 
-#define RETRY_NS (500 * MS_NS) /* after a failed request, as in etcd's client */
+/* etcd's client for Go looks at this interval whether a lease has outlived its last answer. */
+#define DEADLINE_TICK_NS SEC_NS
 
 struct holder {
     struct env *env;
+    struct holder_lines lines;
     struct client *client;
     const char *name;
     const char *key;
@@ -19,10 +20,12 @@ struct holder {
     int64_t ttl_s;
     int64_t renew_ns;
     int64_t timeout_ns;
+    bool streams;
+    int64_t started_ns;
 
     int64_t lease; /* 0: none */
     bool held;
-    uint64_t requests;
+    int64_t due_ns;          /* of the next renewal on the stream */
     int64_t sent_ns;         /* of the newest request */
     int64_t renewed_s;       /* time to live in the answer to it; -1: no answer yet */
     struct client_call call; /* grants or renews */
@@ -32,28 +35,10 @@ struct holder {
     struct env_timer expiry;
 };
 
-__attribute__((format(printf, 2, 3))) static void say(struct holder *h, const char *format, ...)
-{
-    struct buf line = {.mem = h->env->mem};
-    va_list args;
-    va_start(args, format);
-    buf_vprintf(&line, format, args);
-    va_end(args);
-    buf_add_u8(&line, '\n');
-    env_print(h->env, ENV_STDOUT, buf_slice(&line));
-    buf_fini(&line);
-}
-
-static void say_done(struct holder *h, enum load_outcome outcome, const char *error)
-{
-    say(h, "done %llu %s 0 0 0 0 0 %s", (unsigned long long)h->requests, load_outcome_name(outcome),
-        error);
-}
-
 static void hold(struct holder *h)
 {
     h->held = true;
-    say(h, HOLDER_HELD);
+    holder_say(&h->lines, HOLDER_HELD);
 }
 
 static void on_revoked(struct client_call *call)
@@ -65,11 +50,9 @@ static void on_revoked(struct client_call *call)
 static void give_up(struct holder *h, const char *why, int64_t pause_ns)
 {
     Etcdserverpb__LeaseRevokeRequest revoke;
-    if (h->call.state != CALL_IDLE) {
-        say_done(h, LOAD_UNKNOWN, err_text(ERR_DEADLINE));
-    }
+    holder_say_done(&h->lines, LOAD_UNKNOWN, err_text(ERR_DEADLINE));
     if (h->held) {
-        say(h, HOLDER_LOST "%s", why);
+        holder_say(&h->lines, HOLDER_LOST "%s", why);
     }
     client_cancel(&h->call);
     client_cancel(&h->wait);
@@ -122,14 +105,14 @@ static void acquire(struct holder *h)
 
 static void succeed(struct holder *h, int64_t ttl_s)
 {
-    say_done(h, LOAD_OK, "");
+    holder_say_done(&h->lines, LOAD_OK, "");
     env_timer_set(h->env, &h->expiry, h->sent_ns + ttl_s * SEC_NS);
     env_timer_set(h->env, &h->next, h->sent_ns + h->renew_ns);
 }
 
 static void fail(struct holder *h)
 {
-    say_done(h, load_outcome_of(buf_slice(&h->call.text)), buf_cstr(&h->call.text));
+    holder_say_result(&h->lines, &h->call);
     env_timer_set(h->env, &h->next, h->sent_ns + (h->renew_ns < RETRY_NS ? h->renew_ns : RETRY_NS));
 }
 
@@ -143,6 +126,10 @@ static void on_granted(struct client_call *call)
     }
     h->lease = answer->id;
     succeed(h, answer->ttl);
+    if (h->streams) {
+        h->due_ns = env_now_ns(h->env);
+        env_timer_set(h->env, &h->next, h->due_ns);
+    }
     if (env_now_ns(h->env) < h->sent_ns + answer->ttl * SEC_NS) {
         acquire(h);
     }
@@ -159,17 +146,70 @@ static void on_renewal(struct client_call *call, struct slice bytes)
     }
 }
 
+static void end_lease(struct holder *h)
+{
+    holder_say_done(&h->lines, LOAD_REFUSED, err_text(ERR_ETCD_LEASE_NOT_FOUND));
+    give_up(h, "the cluster has ended the lease", 0);
+}
+
 static void on_renewed(struct client_call *call)
 {
     struct holder *h = call->data;
     if (h->renewed_s > 0) {
         succeed(h, h->renewed_s);
     } else if (h->renewed_s == 0) {
-        say_done(h, LOAD_REFUSED, err_text(ERR_ETCD_LEASE_NOT_FOUND));
-        give_up(h, "the cluster has ended the lease", 0);
+        end_lease(h);
     } else {
         fail(h);
     }
+}
+
+/* As in etcd's client for Go, the time to live counts from the answer. */
+static void on_streamed(struct client_call *call, struct slice bytes)
+{
+    struct holder *h = call->data;
+    int64_t now_ns = env_now_ns(h->env);
+    h->renewed_s = -1;
+    on_renewal(call, bytes);
+    if (h->renewed_s > 0) {
+        int64_t ticks = (now_ns + h->renewed_s * SEC_NS - h->started_ns) / DEADLINE_TICK_NS + 1;
+        holder_say_done(&h->lines, LOAD_OK, "");
+        h->due_ns = now_ns + h->renew_ns;
+        env_timer_set(h->env, &h->expiry, h->started_ns + ticks * DEADLINE_TICK_NS);
+    } else if (h->renewed_s == 0) {
+        end_lease(h);
+    }
+}
+
+static void on_stream_ended(struct client_call *call)
+{
+    struct holder *h = call->data;
+    holder_say_result(&h->lines, call);
+    env_timer_set(h->env, &h->next, env_now_ns(h->env) + RETRY_NS);
+}
+
+/* Repeats a renewal that is due until it is answered. The stream has no deadline, so the client
+ * stays with its member until that ends the stream, or the connection breaks. */
+static void tend_stream(struct holder *h)
+{
+    Etcdserverpb__LeaseKeepAliveRequest renew = ETCDSERVERPB__LEASE_KEEP_ALIVE_REQUEST__INIT;
+    int64_t now_ns = env_now_ns(h->env);
+    renew.id = h->lease;
+    env_timer_set(h->env, &h->next, now_ns + (h->renew_ns < RETRY_NS ? h->renew_ns : RETRY_NS));
+    if (now_ns < h->due_ns) {
+        return;
+    }
+    if (!h->lines.waiting) {
+        holder_say_call(&h->lines, "renew", h->key);
+    }
+    if (h->call.state != CALL_IDLE) {
+        (void)client_send(&h->call, &renew.base);
+        return;
+    }
+    h->call.done = on_stream_ended;
+    h->call.message = on_streamed;
+    h->call.talks = h->call.needs_leader = true;
+    client_start(h->client, &h->call, &client_lease_keep_alive, &renew.base, INT64_MAX);
 }
 
 static void send_next(struct env_timer *timer)
@@ -178,8 +218,12 @@ static void send_next(struct env_timer *timer)
     Etcdserverpb__LeaseGrantRequest grant;
     Etcdserverpb__LeaseKeepAliveRequest renew;
     bool renews = h->lease != 0;
-    say(h, "call %llu %s %s ", (unsigned long long)++h->requests, renews ? "renew" : "grant",
-        h->key);
+    if (renews && h->streams) {
+        tend_stream(h);
+        return;
+    }
+    holder_say_call(&h->lines, renews ? "renew" : "grant", h->key);
+    h->call.talks = h->call.needs_leader = false;
     h->sent_ns = env_now_ns(h->env);
     h->renewed_s = -1;
     h->call.done = renews ? on_renewed : on_granted;
@@ -197,6 +241,9 @@ static void start(struct env *env)
     struct holder *h = mem_alloc(env->mem, sizeof(*h));
     struct client_config config;
     *h = (struct holder){.env = env,
+                         .lines.env = env,
+                         .streams = argument_number(env, "stream", 0) != 0,
+                         .started_ns = env_now_ns(env),
                          .name = argument(env, "name"),
                          .key = argument(env, "key"),
                          .what = argument(env, "hold"),
@@ -209,6 +256,9 @@ static void start(struct env *env)
                          .next = {.fire = send_next, .data = h},
                          .expiry = {.fire = on_expiry, .data = h}};
     int err = arguments_client(env, &config);
+    if (h->streams) {
+        arguments_shuffle(env, &config);
+    }
     err = err != 0 ? err : client_new(env, &config, &h->client);
     ASSERT(err == 0 && h->name != NULL && h->key != NULL && h->what != NULL && h->renew_ns > 0);
     send_next(&h->next);

@@ -1,18 +1,45 @@
-/* The clients of `load` that hold a lease, a lock or a leadership. */
+/* The clients of `load` that hold a lease, a lock, a leadership or a watch. */
 #include "impl.h"
 
 #include "load/holder.h"
 
+const struct env_program *holder_program_of(const struct load_spec *load)
+{
+    return load->hold == HOLD_WATCH           ? &watch_holder_program
+           : load->renew_by == RENEW_BY_WRITE ? &record_holder_program
+                                              : &holder_program;
+}
+
+static const char *key_of(struct timeline *t, const struct probe *client)
+{
+    const struct load_spec *load = &t->s->loads[client->group];
+    if (load->renew_by != RENEW_BY_WRITE) {
+        return journal_text(t->journal, "held-%s", scenario_holds[load->hold]);
+    }
+    return load->hold == HOLD_LEASE
+               ? journal_text(t->journal, "record-lease/%s", client->name)
+               : journal_text(t->journal, "record-%s", scenario_holds[load->hold]);
+}
+
 void holder_add_arguments(struct timeline *t, const struct probe *client, struct arguments *args)
 {
     const struct load_spec *load = &t->s->loads[client->group];
+    if (load->hold == HOLD_WATCH) {
+        *PUSH(t, *args) = client_timeout_flag(t, load->timeout_ns);
+        *PUSH(t, *args) = "--key=" LOAD_KEY_PREFIX;
+        *PUSH(t, *args) = journal_text(t->journal, "--needs-leader=%d", load->needs_leader);
+        return;
+    }
     /* By default a renewal that gets no answer leaves time for another one. */
     int64_t third_ns = load->ttl_ns / 3 < OP_TIMEOUT_NS ? load->ttl_ns / 3 : OP_TIMEOUT_NS;
     *PUSH(t, *args) = client_timeout_flag(t, load->timeout_ns > 0 ? load->timeout_ns : third_ns);
     *PUSH(t, *args) = journal_text(t->journal, "--hold=%s", scenario_holds[load->hold]);
-    *PUSH(t, *args) = journal_text(t->journal, "--key=held-%s", scenario_holds[load->hold]);
+    *PUSH(t, *args) = journal_text(t->journal, "--key=%s", key_of(t, client));
     *PUSH(t, *args) = journal_text(t->journal, "--ttl-s=%lld", (long long)(load->ttl_ns / SEC_NS));
     *PUSH(t, *args) = journal_text(t->journal, "--renew-ns=%lld", (long long)load->renew_ns);
+    if (load->renew_by == RENEW_BY_STREAM) {
+        *PUSH(t, *args) = "--stream=1";
+    }
 }
 
 void holder_printed(struct timeline *t, const struct probe *client, struct slice line)

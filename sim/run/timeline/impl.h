@@ -190,6 +190,7 @@ struct arguments {
     size_t count;
     size_t cap;
 };
+const struct env_program *holder_program_of(const struct load_spec *load);
 void holder_add_arguments(struct timeline *t, const struct probe *client, struct arguments *args);
 /* Records a line of the client that is about no request. */
 void holder_printed(struct timeline *t, const struct probe *client, struct slice line);

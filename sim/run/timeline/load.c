@@ -4,7 +4,6 @@
 
 #include "base/assert.h"
 #include "base/duration.h"
-#include "load/holder.h"
 
 #define ADDRESSES 250
 
@@ -102,7 +101,7 @@ static void add_request_arguments(struct timeline *t, const struct probe *client
         load->rate > 0 ? (int64_t)load->clients * load->rate_ns / (int64_t)load->rate : 0;
     *PUSH(t, *args) = mix_of(t, load);
     *PUSH(t, *args) = client_timeout_flag(t, load->timeout_ns);
-    *PUSH(t, *args) = journal_text(j, "--key=load-%zu", client->group + 1);
+    *PUSH(t, *args) = journal_text(j, "--key=" LOAD_KEY_PREFIX "%zu", client->group + 1);
     *PUSH(t, *args) = journal_text(j, "--keys=%llu", (unsigned long long)load->keys);
     *PUSH(t, *args) = journal_text(j, "--zipf-tenths=%u", load->zipf_tenths);
     *PUSH(t, *args) = journal_text(j, "--value-bytes=%llu", (unsigned long long)load->value_min);
@@ -141,7 +140,7 @@ static void client_begin(struct timeline *t, struct probe *client)
         *PUSH(t, args) = requests_of(t, load, client->number);
     }
     struct task_start start = {
-        .program = holds ? &holder_program : &load_program,
+        .program = holds ? holder_program_of(load) : &load_program,
         .args = args.items,
         .arg_count = args.count,
         .observer = &call_log_client(&t->journal->calls, client->name, SOURCE_LOAD)->observer,

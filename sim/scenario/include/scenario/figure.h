@@ -36,6 +36,8 @@ enum figure_scope {
     X(LATENCY_MAX, "latency-max", UNIT_DURATION, OF_GROUP, 1)                        \
     X(WATCH_DELAY_P99, "watch-delay-p99", UNIT_DURATION, OF_GROUP, 1)                \
     X(WATCH_DELAY_MAX, "watch-delay-max", UNIT_DURATION, OF_GROUP, 1)                \
+    X(WATCH_STALENESS, "watch-staleness", UNIT_DURATION, OF_GROUP, 1)                \
+    X(MISSED_EVENTS, "missed-events", UNIT_COUNT, OF_GROUP, 1)                       \
     X(HOLD_LOSSES, "losses", UNIT_COUNT, OF_GROUP, 1)                                \
     X(WITHOUT_HOLDER, "time-without-holder", UNIT_DURATION, OF_GROUP, 1)             \
     X(HOLDER_GAP, "longest-without-holder", UNIT_DURATION, OF_GROUP, 1)

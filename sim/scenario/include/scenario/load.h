@@ -46,7 +46,18 @@ enum hold_kind {
     HOLD_LEASE, /* each client has its own */
     HOLD_LOCK,  /* the clients of all groups compete for one */
     HOLD_LEADERSHIP,
+    HOLD_WATCH, /* on the keys of all groups */
     HOLD_KINDS
+};
+
+/* The keys of each group begin with this and its number. */
+#define LOAD_KEY_PREFIX "load-"
+
+enum renewal {
+    RENEW_BY_CALL,   /* each renewal of the lease is a call of its own */
+    RENEW_BY_STREAM, /* as etcd's client for Go */
+    RENEW_BY_WRITE,  /* as Kubernetes, without a lease */
+    RENEWAL_KINDS
 };
 
 /* A group of clients. Each has its own machine. */
@@ -75,7 +86,9 @@ struct load_spec {
     enum hold_kind hold;
     int64_t ttl_ns; /* of the lease with which it is held */
     int64_t renew_ns;
-    bool site_given; /* true: faults of the site's links also affect the clients */
+    enum renewal renew_by;
+    bool needs_leader; /* HOLD_WATCH: a member without a leader ends the watch */
+    bool site_given;   /* true: faults of the site's links also affect the clients */
     size_t site;
     bool open;            /* clients send at this rate even if answers are late */
     bool fresh;           /* each request uses a new client, which has no open connections */

@@ -178,8 +178,9 @@ const char *scenario_replace(struct mem *mem, const char *text, const char *old,
 const char *scenario_packed_number(struct mem *mem, uint64_t number);
 #define PACKED_NUMBER_BYTES 10
 
-/* The values of `hold`. */
+/* The values of `hold` and `renew-by`. */
 extern const char *const scenario_holds[HOLD_KINDS];
+extern const char *const scenario_renewals[RENEWAL_KINDS];
 /* The names of requests, as in `mix`. */
 extern const char *const scenario_load_ops[LOAD_OPS];
 /* Appends the name by which steps and the random draws of faults refer to a step: its label, or

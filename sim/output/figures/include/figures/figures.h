@@ -28,12 +28,17 @@
  *              puts until a client first has the event; 0 if the event came first. If the client
  *              began to watch after the answer, it counts from then. An event that has not come
  *              by the end of the timeline counts if it is later by then than all that came.
- * losses       How often a client of a group with `hold` lost its lease, lock or leadership, as the
- *              client sees it. Missing if nobody held it during the interval.
- * time-without-holder, longest-without-holder
- *              The sum and the longest of the times from such a loss until any client held it
- *              again. With leases, those of the group's worst client. The time before it is first
- *              held only counts if a fault began or a request failed in it, or if it never is.
+ * watch-staleness
+ *              For a group with `hold: watch`: the longest time from the answer to a put on the
+ * keys of any group until a client had that put or a later write of its key, by an event or by
+ * reading all keys again; at most until the end of the timeline. missed-events The puts that the
+ * watch of the group's worst client has skipped: it is past their revision without their event, and
+ * has not read all keys again instead. losses       How often a client of a group with `hold` lost
+ * its lease, lock or leadership, as the client sees it. Missing if nobody held it during the
+ * interval. time-without-holder, longest-without-holder The sum and the longest of the times from
+ * such a loss until any client held it again. With leases, those of the group's worst client. The
+ * time before it is first held only counts if a fault began or a request failed in it, or if it
+ * never is.
  *
  * A figure without data, such as the latency of a group that sent nothing, is missing, not 0. */
 #ifndef FIGURES_FIGURES_H

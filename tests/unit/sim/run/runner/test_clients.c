@@ -141,6 +141,95 @@ static void test_time_before_a_watch_and_repeated_events_are_no_delay(void **sta
                   "until: 6s\nexpect: [{at: end, watch-delay-max: \"< 200ms\"}]\n");
 }
 
+/* Its member is paused, and the other two go on. */
+static void test_stream_of_renewals_stays_with_a_member_that_does_not_answer(void **state)
+{
+    (void)state;
+    assert_passes(CLUSTER "load:\n"
+                          "  - {name: go, clients: 6, hold: lease, ttl: 6s, renew-by: stream}\n"
+                          "  - {name: calls, clients: 6, hold: lease, ttl: 6s, timeout: 500ms}\n"
+                          "timeline: [{at: 3s, pause: n2, for: 10s}]\nuntil: 20s\nexpect:\n"
+                          "  - {at: end, losses: {go: \">= 1\", calls: 0}}\n"
+                          "  - {at: end, losses: {go: \"< 12\"}}\n");
+}
+
+static void test_stream_of_renewals_is_one_call_until_its_member_ends(void **state)
+{
+    struct fixture f;
+    (void)state;
+    play(&f, CLUSTER "load: {hold: lock, ttl: 6s, renew-by: stream, endpoints: n2}\n"
+                     "timeline: [{at: 9s, crash: n2, for: 100ms}]\nuntil: 30s\n"
+                     "expect: [{at: end, losses: 0}]\n");
+    assert_int_equal(count_calls(f.run->journal, METHOD_LEASE_KEEP_ALIVE), 2);
+    teardown(&f);
+}
+
+/* Renewals of a lease need no disk. */
+static void test_renewals_by_writes_need_the_disks_of_a_quorum(void **state)
+{
+    (void)state;
+    assert_passes(CLUSTER "load:\n"
+                          "  - {name: kube, hold: lease, ttl: 3s, renew-by: write}\n"
+                          "  - {name: go, hold: lease, ttl: 3s, renew-by: stream}\n"
+                          "timeline: [{at: 3s, disk: {member: followers, stall: true}, for: 5s}]\n"
+                          "flags: {election-timeout: 10s, heartbeat-interval: 1s}\n"
+                          "until: 20s\nexpect: [{at: end, losses: {kube: 1}}]\n");
+}
+
+static void test_record_is_taken_over_after_its_time_to_live(void **state)
+{
+    struct fixture f;
+    (void)state;
+    play(&f, CLUSTER "sites: {a: [n1, n2, n3], near: , far: }\n"
+                     "round-trip: {a <-> near: 1ms, a <-> far: 50ms, near <-> far: 50ms}\n"
+                     "load: [{name: first, site: near, hold: leadership, renew-by: write},\n"
+                     "       {name: second, site: far, hold: leadership, renew-by: write}]\n"
+                     "timeline: [{at: 5s, partition: {isolate: near}}]\nuntil: 40s\nexpect:\n"
+                     "  - {at: end, losses: {first: 1, second: 0}}\n"
+                     "  - {during: 0s .. 16s, losses: {first: 0}}\n"
+                     "  - {at: end, longest-without-holder: \">= 3s\"}\n"
+                     "  - {at: end, longest-without-holder: \"< 12s\"}\n");
+    assert_int_equal(count_calls(f.run->journal, METHOD_LEASE_GRANT), 0);
+    teardown(&f);
+}
+
+static void
+test_watch_on_a_member_that_is_cut_off_is_stale_unless_it_requires_a_leader(void **state)
+{
+    (void)state;
+    assert_passes(
+        CLUSTER "load:\n"
+                "  - {name: app, mix: {put: 1}, rate: 10/s, endpoints: n1}\n"
+                "  - {name: plain, hold: watch, clients: 24}\n"
+                "  - {name: careful, hold: watch, clients: 9, require-leader: true, timeout: 1s}\n"
+                "timeline: [{at: 5s, partition: {isolate: n3}, keep: clients, for: 20s}]\n"
+                "until: 30s\nexpect:\n"
+                "  - {during: 1s .. 4s, watch-staleness: \"< 20ms\"}\n"
+                "  - {at: end, watch-staleness: {plain: \"> 19s\", careful: \"< 12s\"}}\n"
+                "  - {at: end, watch-staleness: {plain: \"< 23s\"}, missed-events: 0}\n");
+}
+
+#define RESTORE(flags)                                                                    \
+    HEAD "members: 1\nload: {hold: watch}\ntimeline:\n"                                   \
+         "  - {at: 1s, ctl: snapshot save b.db, host: vault, expect: ok}\n"               \
+         "  - {calls: [{Put: {key: load-a, value: x}, times: 3}]}\n"                      \
+         "  - {at: 2s, power-off: n1}\n"                                                  \
+         "  - {host: vault, ctl: \"snapshot restore b.db --name n1 --data-dir d " flags   \
+         " --initial-advertise-peer-urls ${n1.peer} --initial-cluster n1=${n1.peer}\"}\n" \
+         "  - {start: {member: n1, dir: vault, data: d}, expect: {lost: 3}}\n"            \
+         "  - {at: 10s, calls: [{Put: {key: load-b, value: x}, times: 3}]}\n"             \
+         "  - {at: 14s, ctl: put load-b y}\nuntil: 20s\n"
+
+static void test_watch_misses_the_revisions_that_a_restored_cluster_uses_again(void **state)
+{
+    (void)state;
+    assert_passes(RESTORE("") "expect: [{at: end, missed-events: 3, watch-staleness: \"> 3.9s\"},\n"
+                              "         {at: end, watch-staleness: \"< 4.1s\"}]\n");
+    /* The client finds the restored member when its back-off is over. */
+    assert_passes(RESTORE("--bump-revision 1000 --mark-compacted") //
+                  "expect: [{at: end, missed-events: 0, watch-staleness: \"< 3s\"}]\n");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -154,6 +243,13 @@ int main(void)
         cmocka_unit_test(test_what_was_never_held_counts_as_without_holder),
         cmocka_unit_test(test_watch_delay_lasts_from_the_answer_to_the_event),
         cmocka_unit_test(test_time_before_a_watch_and_repeated_events_are_no_delay),
+        cmocka_unit_test(test_stream_of_renewals_stays_with_a_member_that_does_not_answer),
+        cmocka_unit_test(test_stream_of_renewals_is_one_call_until_its_member_ends),
+        cmocka_unit_test(test_renewals_by_writes_need_the_disks_of_a_quorum),
+        cmocka_unit_test(test_record_is_taken_over_after_its_time_to_live),
+        cmocka_unit_test(
+            test_watch_on_a_member_that_is_cut_off_is_stale_unless_it_requires_a_leader),
+        cmocka_unit_test(test_watch_misses_the_revisions_that_a_restored_cluster_uses_again),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -85,6 +85,13 @@ void platform_free(struct platform *platform)
     platform->driver->free(platform);
 }
 
+void platform_checksums(const struct platform *platform, struct buf *out)
+{
+    if (platform->driver->checksums != NULL) {
+        platform->driver->checksums(platform, out);
+    }
+}
+
 void platform_set_dns(struct platform *platform, const struct dns_record *record)
 {
     if (platform->driver->set_dns != NULL) {

@@ -22,7 +22,8 @@ struct simulated {
     ARRAY(struct opened_program) programs; /* servers and their tools */
     struct polling polling;
     struct native_tap tap;
-    bool detached; /* the run is over: ends of processes are not reported */
+    struct native_program *applications; /* NULL: none was started */
+    bool detached;                       /* the run is over: ends of processes are not reported */
 };
 
 struct simulated_machine {
@@ -44,6 +45,7 @@ struct signs {
 struct simulated_task {
     struct task task;
     struct node *node;
+    bool is_application;
     struct native_program *program; /* of its last process, if that was a server or a tool */
     /* A member that is an unmodified program. */
     struct polled_process polled;
@@ -67,6 +69,10 @@ static inline struct simulated *simulated_of(const struct task *task)
 /* Reports how the process of the task has ended, with this exit code. */
 void simulated_report_end(struct simulated_task *t, int exit_code);
 
+/* applications.c */
+bool applications_start(struct simulated_task *t, struct node_start *node);
+void applications_checksums(const struct platform *platform, struct buf *out);
+
 /* messages.c */
 /* Sets sim->tap, which passes on the Raft messages of members that are stock etcd. */
 void messages_tap(struct simulated *sim);
@@ -80,6 +86,9 @@ bool quiet_member(struct polled_process *polled);
 /* unmodified.c */
 void unmodified_open(struct simulated *sim, const struct target *target);
 void unmodified_free(struct simulated *sim);
+/* End the run because a program cannot be started, or its supervisor has aborted its node. */
+void unmodified_refuse(struct simulated *sim, const char *program, const char *why);
+void unmodified_give_up(const struct simulated_task *t, const struct native_program *program);
 /* `node` is how the task would start beside built-in members. */
 bool unmodified_start(struct simulated_task *t, const struct task_start *start,
                       struct node_start *node);

@@ -78,6 +78,7 @@ static void on_output(struct world_sink *sink, struct node *node, enum env_outpu
     struct simulated *sim = container_of(sink, struct simulated, sink);
     struct task *task = sim->platform.tasks.items[node_number(node) - 1];
     if (to == ENV_STDOUT && task->printed != NULL) {
+        text.len -= ((const struct simulated_task *)task)->is_application; /* its newline */
         task->printed(task, text, task->data);
     }
 }
@@ -102,6 +103,10 @@ static bool sim_start(struct task *task, const struct task_start *start)
                               .observer = start->observer,
                               .ended = on_ended,
                               .data = task};
+    ((struct simulated_task *)task)->is_application = start->external;
+    if (start->external) {
+        return applications_start((struct simulated_task *)task, &node);
+    }
     if (simulated_of(task)->target != NULL) {
         return unmodified_start((struct simulated_task *)task, start, &node);
     }
@@ -356,6 +361,7 @@ static const struct platform_driver driver = {
     .disk_load = sim_disk_load,
     .free_image = sim_free_image,
     .stacks = unmodified_stacks,
+    .checksums = applications_checksums,
 };
 
 struct platform *simulated_new(struct mem *mem, const struct simulated_options *options)

@@ -19,6 +19,14 @@ static void end_in_trouble(struct simulated *sim, const char *kind, const char *
     }
 }
 
+void unmodified_refuse(struct simulated *sim, const char *program, const char *why)
+{
+    struct buf text = {.mem = sim->platform.mem};
+    buf_printf(&text, "cannot run %s: %s", program, why);
+    end_in_trouble(sim, node_fault_name(NODE_UNSUPPORTED), buf_cstr(&text));
+    buf_fini(&text);
+}
+
 /* Opens a program at its first use. Returns NULL and ends the run if it cannot run. */
 static struct native_program *program_at(struct simulated *sim, const char *path, bool server)
 {
@@ -32,15 +40,26 @@ static struct native_program *program_at(struct simulated *sim, const char *path
     }
     struct native_program *program = native_program_open(mem, path, &options, why, sizeof(why));
     if (program == NULL) {
-        struct buf text = {.mem = mem};
-        buf_printf(&text, "cannot run %s: %s", path, why);
-        end_in_trouble(sim, node_fault_name(NODE_UNSUPPORTED), buf_cstr(&text));
-        buf_fini(&text);
+        unmodified_refuse(sim, path, why);
     } else {
         *ARRAY_PUSH(mem, sim->programs) =
             (struct opened_program){mem_strdup(mem, path, strlen(path)), program};
     }
     return program;
+}
+
+void unmodified_give_up(const struct simulated_task *t, const struct native_program *program)
+{
+    struct simulated *sim = simulated_of(&t->task);
+    struct buf text = {.mem = sim->platform.mem};
+    enum node_fault fault = node_fault(t->node) == NODE_STUCK ? NODE_STUCK : NODE_UNSUPPORTED;
+    buf_printf(&text, "%s: %s", t->task.name, node_fault_text(t->node));
+    if (sim->platform.trouble == NULL) {
+        sim->platform.is_application_trouble = t->is_application;
+    }
+    end_in_trouble(sim, native_machine_failed(program) ? NULL : node_fault_name(fault),
+                   buf_cstr(&text));
+    buf_fini(&text);
 }
 
 void unmodified_open(struct simulated *sim, const struct target *target)
@@ -57,6 +76,9 @@ void unmodified_open(struct simulated *sim, const struct target *target)
 
 void unmodified_free(struct simulated *sim)
 {
+    if (sim->applications != NULL) {
+        native_program_free(sim->applications);
+    }
     for (size_t i = 0; i < sim->programs.count; i++) {
         native_program_free(sim->programs.items[i].program);
     }
@@ -160,7 +182,6 @@ static void on_program_ended(struct node *node, void *data)
 {
     struct simulated_task *t = data;
     struct simulated *sim = simulated_of(&t->task);
-    struct buf text = {.mem = sim->platform.mem};
     polling_remove(&t->polled);
     if (sim->detached) {
         return;
@@ -169,15 +190,11 @@ static void on_program_ended(struct node *node, void *data)
         node_crash(simulated_node(t->poller));
     }
     if (node_state(node) == NODE_ABORTED) { /* each such fault is one of the supervisor */
-        enum node_fault fault = node_fault(node) == NODE_STUCK ? NODE_STUCK : NODE_UNSUPPORTED;
-        buf_printf(&text, "%s: %s", t->task.name, node_fault_text(node));
-        end_in_trouble(sim, native_machine_failed(t->program) ? NULL : node_fault_name(fault),
-                       buf_cstr(&text));
+        unmodified_give_up(t, t->program);
     } else {
         simulated_report_end(
             t, polling_exit_code(node_exit_code(node), node_output(node, ENV_STDERR)));
     }
-    buf_fini(&text);
 }
 
 static bool start_member(struct simulated_task *t, const struct target *server,
@@ -209,7 +226,7 @@ static bool start_tool(struct simulated_task *t, const char *path, struct node_s
 bool unmodified_stacks(struct task *task, struct buf *out)
 {
     simulated_of(task)->detached = true;
-    return simulated_of(task)->target != NULL && native_stacks(simulated_node(task), out);
+    return native_stacks(simulated_node(task), out);
 }
 
 /* Clients ---------------------------------------------------------------------------------------*/

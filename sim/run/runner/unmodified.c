@@ -85,10 +85,16 @@ void unmodified_judge(struct run *run)
         rule_broken(journal, RULE_MACHINE_WORKS, (struct breach){.text = text});
         return;
     }
-    const char *text = journal_text(journal,
-                                    "%s\nthis is a limit of the simulator and says nothing about "
-                                    "%s; real processes do not have it",
-                                    platform->trouble, journal->options.target->version);
+    const char *text =
+        platform->is_application_trouble
+            ? journal_text(journal,
+                           "%s\nthis is a limit of the simulator and says nothing about the "
+                           "application; run it on real processes, with --on etcd or --on quorated",
+                           platform->trouble)
+            : journal_text(journal,
+                           "%s\nthis is a limit of the simulator and says nothing about "
+                           "%s; real processes do not have it",
+                           platform->trouble, journal->options.target->version);
     rule_broken(journal, RULE_SIMULATOR_ABLE,
                 (struct breach){.text = text, .name = platform->trouble_kind});
 }

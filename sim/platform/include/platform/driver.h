@@ -50,6 +50,7 @@ struct platform_driver {
                        uint64_t len);
     void (*disk_spare)(struct machine *machine);
     bool (*stacks)(struct task *task, struct buf *out);
+    void (*checksums)(const struct platform *platform, struct buf *out);
     /* This is NULL in the simulator. */
     void (*real_url)(struct platform *platform, const char *url, struct buf *out);
 };

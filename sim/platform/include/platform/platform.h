@@ -54,7 +54,7 @@ struct task {
 
 struct task_start {
     const struct env_program *program; /* a client; NULL: the server under test */
-    bool external; /* instead the program args[0] of this machine; only on real processes */
+    bool external; /* instead the program args[0] of this machine, which is searched in PATH */
     const struct target *server; /* which unmodified server; NULL: the first */
     /* Instead a tool of such a server, by its path. It works on the files of the machine. */
     const char *tool;
@@ -112,6 +112,7 @@ struct platform {
      */
     const char *trouble;
     const char *trouble_kind;
+    bool is_application_trouble; /* an external program has met the limit, and no member */
     ARRAY(struct machine *) machines;
     ARRAY(struct task *) tasks;
     const struct task *aborted; /* the first task that was aborted; NULL: none */
@@ -126,6 +127,9 @@ void platform_finish(struct platform *platform);
 void platform_free(struct platform *platform);
 /* Appends the URLs that processes really use for a list of the scenario's URLs. */
 void platform_real_url(struct platform *platform, const char *url, struct buf *out);
+/* Appends a line CHECKSUM NAME for each file of the real machine that external programs have used
+ * in the simulator. These are inputs of the run. */
+void platform_checksums(const struct platform *platform, struct buf *out);
 void platform_set_dns(struct platform *platform, const struct dns_record *record);
 
 /* Machines --------------------------------------------------------------------------------------*/

@@ -21,6 +21,16 @@ bool disk_status(const struct disk *disk, const char *path, struct disk_status *
     return inode != NULL;
 }
 
+void disk_add_directory(struct disk *disk, const char *name)
+{
+    if (names_entry(disk->root, name, false) == NULL) {
+        struct entry *entry = names_entry(disk->root, name, true);
+        entry->now = entry->durable = inode_new(disk, true);
+        inode_hold(entry->now);
+        inode_hold(entry->durable);
+    }
+}
+
 struct disk_status disk_handle_status(const struct disk_handle *handle)
 {
     return status_of(handle->inode);

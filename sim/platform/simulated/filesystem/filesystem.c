@@ -44,7 +44,7 @@ struct filesystem *filesystem_new(const struct filesystem_options *options)
     fs->options = *options;
     fs->mem = options->mem;
     fs->disk = options->disk;
-    fs->working_dir = mem_strdup(fs->mem, "/", 1);
+    fs->first_dir = options->user_files != NULL ? USER_FOLDER : "/";
     fmt(text, sizeof(text), "/usr/bin/%s", options->program);
     fs->program = mem_strdup(fs->mem, text, strlen(text));
     list_init(&fs->calls);
@@ -53,6 +53,10 @@ struct filesystem *filesystem_new(const struct filesystem_options *options)
     disk_options(fs->disk)->journal = true;
     disk_options(fs->disk)->whole_pages = true;
     disk_options(fs->disk)->write_back_ns = WRITE_BACK_NS;
+    if (options->user_files != NULL) {
+        disk_add_directory(fs->disk, &USER_HOME[1]);
+        disk_add_directory(fs->disk, "tmp");
+    }
     return fs;
 }
 
@@ -110,7 +114,7 @@ struct open_file *open_file_add(struct filesystem *fs, const char *path, int fla
     return file;
 }
 
-static struct open_file *file_numbered(const struct filesystem *fs, int64_t number)
+struct open_file *open_file_numbered(const struct filesystem *fs, int64_t number)
 {
     return number > 0 && (uint64_t)number <= fs->files.count ? fs->files.items[number - 1] : NULL;
 }
@@ -246,7 +250,7 @@ static int64_t begin(struct call *call)
         err = path_resolve(fs, call->file, slice_cut(&rest, '\0'), &call->path);
     }
     if (kinds[kind].paths > 1 && err == 0) {
-        err = path_resolve(fs, file_numbered(fs, message->args[1]), slice_cut(&rest, '\0'),
+        err = path_resolve(fs, open_file_numbered(fs, message->args[1]), slice_cut(&rest, '\0'),
                            &call->path_to);
     }
     return err != 0 ? err : kinds[kind].run(call);
@@ -255,7 +259,7 @@ static int64_t begin(struct call *call)
 const struct filesystem_answer *filesystem_call(struct filesystem *fs,
                                                 const struct stub_message *message)
 {
-    struct open_file *file = file_numbered(fs, message->args[0]);
+    struct open_file *file = open_file_numbered(fs, message->args[0]);
     if (message->kind == STUB_FILE_CLOSE) {
         release(file);
         return NULL;

@@ -3,7 +3,7 @@
  *   filesystem.c  calls and open files          data.c     reads, writes, syncs, sizes and locks
  *   paths.c       what a path refers to         names.c    open, create, remove, rename
  *   inputs.c      read-only files               status.c   stat, statfs, listings
- *   window.c      mappings
+ *   window.c      mappings                      user_*.c   the real files of applications
  */
 #ifndef FILESYSTEM_IMPL_H
 #define FILESYSTEM_IMPL_H
@@ -12,10 +12,12 @@
 #include <sys/stat.h>
 
 #include "base/array.h"
+#include "base/map.h"
 #include "disk/kernel.h"
 #include "filesystem/filesystem.h"
 
 #define FILE_BYTES_MAX (INT64_C(1) << 36)
+#define FILE_SECONDS   1700000000 /* the time of every file */
 #define PROGRAM_LINK   "/proc/self/exe"
 
 /* Results of a call's function that the program never sees. */
@@ -30,13 +32,37 @@ enum source {
     SOURCE_RANDOM
 };
 
+/* A path of user_files.h. */
+struct user_file {
+    const char *seen;
+    const char *real; /* without links; NULL: there is no such file */
+    const char *name; /* the path by which an application reaches `real` */
+    uint32_t type;
+    uint64_t size;
+    bool is_link;
+    bool is_executable;
+    bool is_used;
+};
+
+struct user_files {
+    struct mem_pool *pool;
+    struct mem *mem;
+    const char *folder;           /* the real working folder; "" for the root */
+    const char *search_path;      /* for applications */
+    ARRAY(const char *) searched; /* the real directories behind USER_PROGRAMS */
+    ARRAY(const char *) shown;    /* within hidden directories */
+    struct map known;             /* struct user_file, by the hash of `seen` */
+    ARRAY(struct user_file *) used;
+};
+
 /* A file or directory. */
 struct object {
     enum source source;
     uint32_t type; /* S_IFREG, S_IFDIR or S_IFCHR */
     uint64_t inode;
     uint64_t size;
-    const char *text; /* the content; for SOURCE_REAL the real path */
+    const char *text;            /* the content; for SOURCE_REAL the real path */
+    struct user_file *user_file; /* NULL: it is none */
 };
 
 struct open_file {
@@ -75,8 +101,8 @@ struct filesystem {
     struct filesystem_options options;
     struct mem *mem;
     struct disk *disk;
-    char *program; /* the target of PROGRAM_LINK */
-    char *working_dir;
+    char *program;         /* the target of PROGRAM_LINK */
+    const char *first_dir; /* the working directory of a process that has not changed it */
     ARRAY(struct open_file *) files; /* the file with number n is at n - 1; NULL: closed */
     ARRAY(char *) real_paths;        /* of the real files that were seen, to number them */
     struct list calls;
@@ -94,6 +120,8 @@ int64_t call_submit(struct call *call, struct disk_req *req,
                     int64_t (*then)(struct call *call, struct disk_req *req));
 struct open_file *open_file_add(struct filesystem *fs, const char *path, int flags,
                                 const struct object *object);
+/* Returns NULL if no file with this number is open. */
+struct open_file *open_file_numbered(const struct filesystem *fs, int64_t number);
 /* Notes that a real system call has failed, with errno. Returns -EIO. */
 int filesystem_refused(struct filesystem *fs, const char *what);
 
@@ -106,7 +134,7 @@ bool path_is_within(const char *path, const char *dir);
 int path_find(struct filesystem *fs, const char *path, struct object *object);
 /* Returns 0 if a file with this path could be created. */
 int path_check_parent(struct filesystem *fs, const char *path);
-/* Updates the paths of the open files and of the working directory after a rename. */
+/* Updates the paths of the open files after a rename. */
 void paths_move(struct filesystem *fs, const char *from, const char *to);
 
 /* inputs.c */
@@ -116,6 +144,19 @@ int input_find(struct filesystem *fs, const char *path, struct object *object);
 int64_t input_read(struct open_file *file, int64_t offset, uint8_t *into, size_t len);
 /* Calls `each` for the names in a directory, in byte order. */
 void input_list(struct open_file *dir, void (*each)(struct open_file *dir, const char *name));
+
+/* user_files.c */
+/* True if the path belongs to those of user_files.h, whether or not there is such a file. */
+bool is_user_path(struct filesystem *fs, const char *path);
+int user_path_find(struct filesystem *fs, const char *path, struct object *object);
+/* Appends the name of the file for people, which is the same in every folder. */
+void user_file_title(const struct user_file *file, struct buf *out);
+
+/* user_content.c */
+/* Notes that the run depends on the content of the file. */
+void user_file_use(struct user_files *files, struct user_file *file);
+/* Changes bytes that were read from the file, if they depend on when it was installed. */
+void user_file_adapt(const struct user_file *file, int64_t offset, uint8_t *bytes, size_t len);
 
 /* The calls of stub/files.h. */
 int64_t call_open(struct call *call);

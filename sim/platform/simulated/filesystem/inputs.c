@@ -83,8 +83,8 @@ int input_find(struct filesystem *fs, const char *path, struct object *object)
 {
     for (size_t i = 0; i < COUNT(fixed); i++) {
         if (strcmp(path, fixed[i].path) == 0) {
-            *object = (struct object){fixed[i].source, fixed[i].type, 1 + i, strlen(fixed[i].text),
-                                      fixed[i].text};
+            *object = (struct object){fixed[i].source,       fixed[i].type, 1 + i,
+                                      strlen(fixed[i].text), fixed[i].text, NULL};
             return 0;
         }
     }
@@ -95,7 +95,10 @@ int64_t input_read(struct open_file *file, int64_t offset, uint8_t *into, size_t
 {
     if (file->object.source == SOURCE_REAL) {
         ssize_t got = pread(file->fd, into, len, offset);
-        return got >= 0 ? got : filesystem_refused(file->fs, "read a library");
+        if (got > 0 && file->object.user_file != NULL) {
+            user_file_adapt(file->object.user_file, offset, into, (size_t)got);
+        }
+        return got >= 0 ? got : filesystem_refused(file->fs, "read a file");
     }
     if (file->object.source == SOURCE_TEXT) {
         struct slice rest = slice_from(slice_str(file->object.text), (size_t)offset);
@@ -122,7 +125,7 @@ static void list_real(struct open_file *dir, void (*each)(struct open_file *dir,
     struct dirent **entries = NULL;
     int count = scandir(dir->object.text, &entries, NULL, by_name);
     if (count < 0) {
-        (void)filesystem_refused(dir->fs, "list a directory of libraries");
+        (void)filesystem_refused(dir->fs, "list a directory");
     }
     for (int i = 0; i < count; i++) {
         if (strcmp(entries[i]->d_name, ".") != 0 && strcmp(entries[i]->d_name, "..") != 0) {

@@ -60,9 +60,14 @@ int64_t call_open(struct call *call)
     if (object.source == SOURCE_DISK && object.type == S_IFREG) {
         return open_on_disk(call, flags);
     }
+    int fd = object.source == SOURCE_REAL ? open(object.text, O_RDONLY | O_CLOEXEC) : -1;
+    if (object.source == SOURCE_REAL && fd < 0) {
+        return errno == EACCES ? -EACCES : filesystem_refused(call->fs, "open a file");
+    }
     struct open_file *file = open_file_add(call->fs, call->path, flags, &object);
-    if (object.source == SOURCE_REAL && (file->fd = open(object.text, O_RDONLY | O_CLOEXEC)) < 0) {
-        return filesystem_refused(call->fs, "open a library");
+    file->fd = fd;
+    if (object.user_file != NULL) {
+        user_file_use(call->fs->options.user_files, object.user_file);
     }
     return file->number;
 }
@@ -80,7 +85,7 @@ int64_t call_make_dir(struct call *call)
 static int find_removable(struct filesystem *fs, const char *path, struct object *object)
 {
     int err = path_find(fs, path, object);
-    return err != 0 ? err : is_input(path) ? -EROFS : path[1] == '\0' ? -EBUSY : 0;
+    return err != 0 ? err : object->source != SOURCE_DISK ? -EROFS : path[1] == '\0' ? -EBUSY : 0;
 }
 
 int64_t call_remove(struct call *call)
@@ -133,14 +138,12 @@ int64_t call_change_dir(struct call *call)
     if (err != 0 || object.type != S_IFDIR) {
         return err != 0 ? err : -ENOTDIR;
     }
-    mem_free(call->fs->mem, call->fs->working_dir);
-    call->fs->working_dir = call->path;
-    call->path = NULL;
-    return 0;
+    return open_file_add(call->fs, call->path, O_RDONLY, &object)->number;
 }
 
 int64_t call_working_dir(struct call *call)
 {
-    buf_add(&call->payload, call->fs->working_dir, strlen(call->fs->working_dir) + 1);
+    const char *path = call->file != NULL ? call->file->path : call->fs->first_dir;
+    buf_add(&call->payload, path, strlen(path) + 1);
     return (int64_t)call->payload.len;
 }

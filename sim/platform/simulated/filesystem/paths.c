@@ -1,5 +1,5 @@
-/* Makes paths absolute, and finds what they refer to. There are no links, so ".." is resolved in
- * the text. */
+/* Makes paths absolute, and finds what they refer to. ".." is resolved in the text, also
+ * after a link. */
 #include <limits.h>
 
 #include "impl.h"
@@ -21,7 +21,7 @@ int path_resolve(struct filesystem *fs, const struct open_file *dir, struct slic
     struct buf whole = {.mem = fs->mem};
     int err = 0;
     if (!slice_starts_with(name, "/")) {
-        const char *start = dir != NULL ? dir->path : fs->working_dir;
+        const char *start = dir != NULL ? dir->path : fs->first_dir;
         err = dir != NULL && dir->object.type != S_IFDIR && name.len > 0 ? -ENOTDIR : 0;
         buf_add_str(&whole, start[1] != '\0' ? start : "");
     }
@@ -61,6 +61,9 @@ static int find_parent(const struct filesystem *fs, const char *path)
 int path_find(struct filesystem *fs, const char *path, struct object *object)
 {
     struct disk_status status;
+    if (is_user_path(fs, path)) {
+        return user_path_find(fs, path, object);
+    }
     if (is_input(path)) {
         return input_find(fs, path, object);
     }
@@ -76,7 +79,7 @@ int path_find(struct filesystem *fs, const char *path, struct object *object)
 
 int path_check_parent(struct filesystem *fs, const char *path)
 {
-    return is_input(path) ? -EROFS : find_parent(fs, path);
+    return is_user_path(fs, path) || is_input(path) ? -EROFS : find_parent(fs, path);
 }
 
 /* Returns false if the path is not within `from`. */
@@ -95,7 +98,6 @@ static bool move(struct mem *mem, char **path, const char *from, const char *to)
 
 void paths_move(struct filesystem *fs, const char *from, const char *to)
 {
-    (void)move(fs->mem, &fs->working_dir, from, to);
     for (size_t i = 0; i < fs->files.count; i++) {
         struct open_file *file = fs->files.items[i];
         if (file != NULL && move(fs->mem, &file->path, from, to) && file->handle != NULL) {

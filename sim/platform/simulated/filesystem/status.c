@@ -7,9 +7,8 @@
 #include "base/fmt.h"
 #include "impl.h"
 
-#define BLOCK_BYTES  4096
-#define OWNER        1000
-#define FILE_SECONDS 1700000000 /* the time of every file */
+#define BLOCK_BYTES 4096
+#define OWNER       1000
 
 /* Finds the file of a call with a path. An open file may have lost its name. */
 static int find(struct call *call, struct object *object)
@@ -26,10 +25,18 @@ static int find(struct call *call, struct object *object)
     return 0;
 }
 
+static bool is_link(const struct object *object)
+{
+    return object->user_file != NULL && object->user_file->is_link;
+}
+
 static uint32_t permissions(const struct object *object)
 {
     if (object->source == SOURCE_DISK) {
         return object->type == S_IFDIR ? 0700 : 0600;
+    }
+    if (object->user_file != NULL && !object->user_file->is_executable) {
+        return 0444;
     }
     return object->type == S_IFCHR ? 0666 : 0555;
 }
@@ -42,6 +49,10 @@ static int64_t describe(struct call *call, struct disk_req *req)
     (void)req;
     if (err != 0) {
         return err;
+    }
+    if (call->message->args[2] != 0 && is_link(&object)) {
+        object.type = S_IFLNK;
+        object.size = strlen(object.user_file->name);
     }
     memset(&status, 0, sizeof(status));
     status.st_dev = object.source == SOURCE_DISK ? 1 : 2;
@@ -110,7 +121,11 @@ int64_t call_read_link(struct call *call)
         return (int64_t)call->payload.len;
     }
     int err = find(call, &object);
-    return err != 0 ? err : -EINVAL;
+    if (err != 0 || !is_link(&object)) {
+        return err != 0 ? err : -EINVAL;
+    }
+    buf_add_str(&call->payload, object.user_file->name);
+    return (int64_t)call->payload.len;
 }
 
 /* Listings. The position of a directory is an offset into its records. */
@@ -127,7 +142,7 @@ static void add_record(struct open_file *dir, const char *name)
         record.d_ino = object.inode;
         record.d_off = (off64_t)(dir->listing.len + len);
         record.d_reclen = (unsigned short)len;
-        record.d_type = (unsigned char)IFTODT(object.type);
+        record.d_type = (unsigned char)IFTODT(is_link(&object) ? S_IFLNK : object.type);
         fmt(record.d_name, sizeof(record.d_name), "%s", name);
         buf_add(&dir->listing, &record, len);
     }

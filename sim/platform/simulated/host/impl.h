@@ -159,6 +159,7 @@ struct process {
     size_t open_max;
     struct rng secrets; /* random stream for env_secret; its key is 0 before the first call */
     bool log_to_stderr;
+    size_t output_kept;
     bool output_to_sink;
     void (*ended)(struct node *node, void *data);
     void *ended_data;

@@ -136,6 +136,7 @@ static struct process *process_new(struct node *node, const struct node_start *s
     process->open_max = start->open_max != 0 ? start->open_max : SIZE_MAX;
     process->log_to_stderr = start->log_to_stderr;
     process->output_to_sink = start->output_to_sink;
+    process->output_kept = start->output_kept;
     process->program = start->program;
     process->ended = start->ended;
     process->ended_data = start->data;

@@ -91,7 +91,11 @@ static void sim_print(struct env *env, enum env_output to, struct slice text)
     struct world_sink *sink = process->world->sink;
     ASSERT(to == ENV_STDOUT || to == ENV_STDERR);
     if (!process->output_to_sink) {
-        buf_add_slice(&process->node->output[to], text);
+        struct buf *kept = &process->node->output[to];
+        buf_add_slice(kept, text);
+        if (process->output_kept != 0 && kept->len > 2 * process->output_kept) {
+            buf_consume(kept, kept->len - process->output_kept);
+        }
     }
     if (sink != NULL && sink->output != NULL) {
         struct turn *before = turn_enter(NULL);

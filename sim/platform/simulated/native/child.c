@@ -1,4 +1,5 @@
-/* The real process of a stub: its start, the handing over of turns, and its end. */
+/* The real processes of a stub: the start of the first, the handing over of turns, and their end.
+ * All are children of this process, in one group. */
 #define _GNU_SOURCE /* for memfd_create and syscall */
 #include <errno.h>
 #include <fcntl.h>
@@ -91,6 +92,7 @@ int child_spawn(struct child *child)
     core_share(child);
     child->shared->turn = 1;
     int error = write(image, stub_image, size) == (ssize_t)size ? spawn(child, image) : ENOMEM;
+    child->pid = error == 0 ? child->pid : 0;
     close(image);
     close(child->shared_fd);
     child->shared_fd = 0;
@@ -108,21 +110,33 @@ static int64_t cpu_ns(const struct child *child)
 {
     clockid_t clock;
     struct timespec used;
-    if (clock_getcpuclockid(child->pid, &clock) != 0 || clock_gettime(clock, &used) != 0) {
+    if (clock_getcpuclockid(child->shared->running.real_id, &clock) != 0 ||
+        clock_gettime(clock, &used) != 0) {
         return 0;
     }
     return used.tv_sec * SEC_NS + used.tv_nsec;
 }
 
+/* Reaps the processes that the stub has told to exit. Returns true if one has ended in another way.
+ * That one is left for child_end, so that the ID of the group stays in use. */
 static bool has_died(struct child *child)
 {
-    int status = 0;
-    if (waitpid(child->pid, &status, WNOHANG) == 0) {
-        return false;
+    for (;;) {
+        siginfo_t info = {0};
+        if (waitid(P_PGID, (id_t)child->pid, &info, WEXITED | WNOHANG | WNOWAIT) != 0) {
+            child->pid = 0; /* SIGCHLD is ignored, and none is left */
+            return true;
+        }
+        if (info.si_pid == 0) {
+            return false;
+        }
+        if (info.si_code != CLD_EXITED || info.si_status != 0 || info.si_pid == child->pid) {
+            child->signal = info.si_code != CLD_EXITED ? info.si_status : 0;
+            return true;
+        }
+        (void)waitpid(info.si_pid, NULL, 0);
+        child->reaped++;
     }
-    child->pid = 0;
-    child->signal = WIFSIGNALED(status) ? WTERMSIG(status) : 0;
-    return true;
 }
 
 enum turn_result child_await(struct child *child, int64_t stuck_ns)
@@ -147,14 +161,14 @@ enum turn_result child_await(struct child *child, int64_t stuck_ns)
             return TURN_STUCK;
         }
     }
-    return TURN_RETURNED;
+    return child->reaped < shared->real_exits && has_died(child) ? TURN_DIED : TURN_RETURNED;
 }
 
 void child_end(struct child *child)
 {
     if (child->pid != 0) {
-        kill(child->pid, SIGKILL);
-        while (waitpid(child->pid, NULL, 0) < 0 && errno == EINTR) {
+        kill(-child->pid, SIGKILL);
+        while (waitpid(-child->pid, NULL, 0) > 0 || errno == EINTR) {
         }
     }
     core_release();

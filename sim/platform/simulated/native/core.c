@@ -5,6 +5,7 @@
  * processor, because that is idle, the stubs follow. So runs side by side spread out. */
 #define _GNU_SOURCE /* for sched_getcpu and sched_setaffinity */
 #include <sched.h>
+#include <unistd.h>
 
 #include "impl.h"
 
@@ -21,6 +22,16 @@ static void bind_to(pid_t pid, int core)
     CPU_ZERO(&set);
     CPU_SET(core, &set);
     sched_setaffinity(pid, sizeof(set), &set);
+}
+
+static void bind_all(const struct child *child)
+{
+    for (size_t i = 0; i <= STUB_PROCESSES_MAX; i++) {
+        pid_t pid = child->shared->real_ids[i];
+        if (pid > 0 && getpgid(pid) == child->pid) { /* the program can overwrite the list */
+            bind_to(pid, bound);
+        }
+    }
 }
 
 void core_release(void)
@@ -40,7 +51,7 @@ void core_share(struct child *child)
         bind_to(0, bound);
     }
     if (child->core != bound && child->pid != 0) {
-        bind_to(child->pid, bound);
+        bind_all(child);
     }
     child->core = bound; /* a new process inherits it */
     if (child->pid != 0 && ++turns % BOUND_TURNS == 0) {

@@ -20,9 +20,12 @@ static void post_answer(void *data)
     }
     struct stub_message *message =
         native_answer(native, answer->thread, answer->result, answer->payload.len);
-    if (answer->kind == STUB_FILE_WRITE) {
-        native->rested_ns = 0; /* the write has cut the last turn short */
+    /* A write has cut the last turn short. An interpreter makes thousands of calls when it starts.
+     */
+    if (answer->kind == STUB_FILE_WRITE || native->program->user_files != NULL) {
+        native->rested_ns = 0;
     }
+    message->args[STUB_ASKED] = answer->kind;
     message->args[STUB_ECHO] = answer->echo;
     if (answer->payload.len > 0) {
         memcpy(message->payload, answer->payload.ptr, answer->payload.len);
@@ -48,10 +51,16 @@ void native_files_start(struct native *native)
         .random =
             engine_rng(engine, "urandom", (uint64_t)node << 32 | node_incarnation(native->node)),
         .program = native->env->arg_count > 0 ? native->env->args[0] : "program",
+        .user_files = native->program->user_files,
         .answered = answered,
         .data = native};
     native->files = mem_zalloc(native->env->mem, 1, sizeof(*native->files));
     native->files->fs = filesystem_new(&options);
+}
+
+struct filesystem *native_filesystem(const struct native *native)
+{
+    return native->files->fs;
 }
 
 void native_files_receive(struct native *native, const struct stub_message *message)

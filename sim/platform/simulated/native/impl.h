@@ -8,17 +8,15 @@
 #include "base/array.h"
 #include "base/list.h"
 #include "base/map.h"
+#include "filesystem/filesystem.h"
 #include "native/native.h"
 #include "stub/protocol.h"
 
 struct native_program {
     struct mem *mem;
-    char *path;
     struct native_options options;
-    uint64_t points[STUB_POINTS_MAX];
-    uint32_t point_count;
-    bool is_go;
-    uint64_t go_ticks;
+    struct user_files *user_files;      /* NULL: it is one program, and no application */
+    ARRAY(struct stub_program *) files; /* that its processes have run, by their numbers */
     char **inputs;
     size_t input_count;
     size_t input_cap;
@@ -26,13 +24,14 @@ struct native_program {
     bool machine_failed;
 };
 
-/* The real process in which a stub runs. */
+/* The real process in which a stub starts. Its ID is that of the group of all that it makes. */
 struct child {
     pid_t pid; /* 0: there is none */
     struct stub_shared *shared;
-    int shared_fd; /* open only between child_prepare and child_spawn; else 0 */
-    int core;      /* the processor to which it is bound; -1: none */
-    int signal;    /* by which it has ended without being killed here */
+    int shared_fd;   /* open only between child_prepare and child_spawn; else 0 */
+    int core;        /* the processor to which it is bound; -1: none */
+    uint64_t reaped; /* number of real processes that have exited and were waited for */
+    int signal;      /* by which it has ended without being killed here */
 };
 
 /* The supervisor of one process. It lies in the node's memory, env->mem, which is freed as a whole
@@ -45,7 +44,7 @@ struct native {
     struct env_timer timer;
     int64_t rested_ns;  /* no message starts a turn before this time */
     struct buf inbox;   /* messages for the next turn */
-    struct buf line[3]; /* for the trace: the unfinished line of each enum env_output */
+    struct buf line[3]; /* the unfinished line of each enum env_output */
     struct buf input;   /* standard input that the program has not read */
     struct map sockets; /* the connections, by the IDs of their sockets */
     struct map listeners;
@@ -70,7 +69,7 @@ int child_spawn(struct child *child);
 void child_resume(struct child *child);
 /* Waits for the end of the turn. */
 enum turn_result child_await(struct child *child, int64_t stuck_ns);
-/* Kills the process and frees the memory, as far as they exist. */
+/* Kills the processes and frees the memory, as far as they exist. */
 void child_end(struct child *child);
 
 /* core.c */
@@ -80,10 +79,30 @@ void core_share(struct child *child);
 void core_release(void);
 
 /* program.c */
+/* Returns the description of an ELF file; NULL if the stub cannot load it. */
+const struct stub_program *program_file(struct native_program *program, const char *path);
 void program_note_input(struct native_program *program, struct slice path);
 /* Appends why the stub has ended without an exit of the program, or has not returned. */
 void program_explain(const struct native_program *program, const struct child *child,
                      enum turn_result result, struct buf *out);
+
+/* exec.c */
+struct exec {
+    const struct stub_program *program;
+    const char *name;
+    /* For a script: the arguments that replace the first one. Each ends in NUL. */
+    struct buf words;
+    uint32_t word_count;
+};
+/* Finds the first program of an application as execvp would. Returns 0 or a negative errno. */
+int exec_find_first(struct native *native, struct exec *exec);
+void exec_describe(const struct exec *exec, struct stub_program *program);
+void exec_answer(struct native *native, const struct stub_message *request);
+
+/* printing.c */
+void printing_add(struct native *native, enum env_output to, struct slice text);
+/* Ends the lines that the program has left unfinished at its exit. */
+void printing_end(struct native *native);
 
 /* sockets.c */
 void sockets_receive(struct native *native, const struct stub_message *message);
@@ -117,6 +136,7 @@ struct stub_message *native_answer(struct native *native, uint32_t thread, int64
 /* The file system. */
 /* Called in the first turn, before the stub starts. */
 void native_files_start(struct native *native);
+struct filesystem *native_filesystem(const struct native *native);
 /* Receives a message of a kind from STUB_FILES on, which is valid until the function returns. */
 void native_files_receive(struct native *native, const struct stub_message *message);
 /* Called outside of turns when the process has ended, to release what is not in env->mem. */

@@ -70,28 +70,55 @@ static const char *check_file(const char *path)
     bool is_whole = fread(&header, sizeof(header), 1, file) == 1;
     (void)fclose(file);
     if (!is_whole || memcmp(header.e_ident, ELFMAG, SELFMAG) != 0) {
-        return "it is no ELF program; scripts cannot run in the simulator";
+        return "it is no ELF program; scripts cannot run as members in the simulator";
     }
     bool fits = header.e_ident[EI_CLASS] == ELFCLASS64 && header.e_machine == EM_X86_64 &&
                 (header.e_type == ET_EXEC || header.e_type == ET_DYN);
     return fits ? NULL : "it is no program for x86-64";
 }
 
-static void find_points(struct native_program *program)
+static void find_points(struct stub_program *file)
 {
     static const char *const names[] = {"runtime.selectgo", "runtime.chansend", "runtime.chanrecv"};
-    const struct symbols *symbols = symbols_of(program->path);
+    const struct symbols *symbols = symbols_of(file->path);
     if (symbols == NULL || symbols_go_format(symbols) == 0) {
         return;
     }
-    program->is_go = true;
-    program->go_ticks = symbols_address(symbols, "runtime.cputicks");
+    file->is_go = true;
+    file->go_ticks = symbols_address(symbols, "runtime.cputicks");
     for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
         uint64_t address = symbols_address(symbols, names[i]);
         if (address != 0) {
-            program->points[program->point_count++] = address;
+            file->points[file->point_count++] = address;
         }
     }
+}
+
+const struct stub_program *program_file(struct native_program *program, const char *path)
+{
+    for (size_t i = 0; i < program->files.count; i++) {
+        if (strcmp(program->files.items[i]->path, path) == 0) {
+            return program->files.items[i];
+        }
+    }
+    if (check_file(path) != NULL) {
+        return NULL;
+    }
+    struct stub_program *file = mem_zalloc(program->mem, 1, sizeof(*file));
+    fmt(file->path, sizeof(file->path), "%s", path);
+    file->number = (uint32_t)program->files.count;
+    find_points(file);
+    *ARRAY_PUSH(program->mem, program->files) = file;
+    return file;
+}
+
+static struct native_program *program_new(struct mem *mem, const struct native_options *options)
+{
+    struct native_program *program = mem_zalloc(mem, 1, sizeof(*program));
+    program->mem = mem;
+    program->options = *options;
+    program->options.stuck_ns = options->stuck_ns != 0 ? options->stuck_ns : STUCK_NS;
+    return program;
 }
 
 struct native_program *native_program_open(struct mem *mem, const char *path,
@@ -103,14 +130,32 @@ struct native_program *native_program_open(struct mem *mem, const char *path,
         fmt(why, why_size, "%s", reason);
         return NULL;
     }
-    struct native_program *program = mem_zalloc(mem, 1, sizeof(*program));
-    program->mem = mem;
-    program->path = mem_strdup(mem, path, strlen(path));
-    program->options = *options;
-    program->options.stuck_ns = options->stuck_ns != 0 ? options->stuck_ns : STUCK_NS;
+    struct native_program *program = program_new(mem, options);
     program_note_input(program, slice_str(path));
-    find_points(program);
+    if (program_file(program, path) == NULL) {
+        fmt(why, why_size, "it has changed while it was read");
+        native_program_free(program);
+        return NULL;
+    }
     return program;
+}
+
+struct native_program *native_applications_open(struct mem *mem,
+                                                const struct native_options *options, char *why,
+                                                size_t why_size)
+{
+    if (native_unavailable() != NULL) {
+        fmt(why, why_size, "%s", native_unavailable());
+        return NULL;
+    }
+    struct native_program *program = program_new(mem, options);
+    program->user_files = user_files_new();
+    return program;
+}
+
+void native_applications_checksums(const struct native_program *applications, struct buf *out)
+{
+    user_files_checksums(applications->user_files, out);
 }
 
 void native_program_free(struct native_program *program)
@@ -118,8 +163,14 @@ void native_program_free(struct native_program *program)
     for (size_t i = 0; i < program->input_count; i++) {
         mem_free(program->mem, program->inputs[i]);
     }
+    for (size_t i = 0; i < program->files.count; i++) {
+        mem_free(program->mem, program->files.items[i]);
+    }
+    if (program->user_files != NULL) {
+        user_files_free(program->user_files);
+    }
     mem_free(program->mem, program->inputs);
-    mem_free(program->mem, program->path);
+    mem_free(program->mem, program->files.items);
     mem_free(program->mem, program);
 }
 
@@ -149,12 +200,19 @@ bool native_machine_failed(const struct native_program *program)
 static void explain_place(const struct native_program *program, const struct stub_shared *shared,
                           struct buf *out)
 {
-    const struct symbols *symbols = symbols_of(program->path);
-    const char *name = symbols != NULL ? symbols_name(symbols, shared->place - shared->base) : NULL;
+    const struct stub_running *running = &shared->running;
+    const char *path =
+        running->program < program->files.count ? program->files.items[running->program]->path : "";
+    const struct symbols *symbols = symbols_of(path);
+    const char *name =
+        symbols != NULL ? symbols_name(symbols, shared->place - running->base) : NULL;
     if (name != NULL) {
         buf_printf(out, ", in %s", name);
     } else {
         buf_printf(out, ", at the address 0x%llx", (unsigned long long)shared->place);
+    }
+    if (program->user_files != NULL) {
+        buf_printf(out, " of %s", path);
     }
 }
 

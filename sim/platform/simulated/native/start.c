@@ -1,7 +1,14 @@
 /* Starts a process: its arguments, environment and random streams. */
+#include <errno.h>
+
 #include "base/fmt.h"
 #include "base/turn.h"
 #include "impl.h"
+
+#define OUTPUT_KEPT (1 << 20) /* bytes */
+/* The exit codes of a shell. */
+#define NOT_FOUND      127
+#define NOT_EXECUTABLE 126
 
 /* Variables that every program gets. They turn off the features of the processor that the stub's
  * `cpuid` does not show, so that libraries choose the same code where it cannot be trapped. A value
@@ -57,15 +64,33 @@ static uint32_t add_vars(const struct env *env, struct buf *text)
     return count;
 }
 
-static void set_text(struct native *native, struct stub_start *start)
+/* Appends a variable unless the caller has set it, and returns the number of those appended. */
+static uint32_t add_default(const struct env *env, const char *name, const char *value,
+                            struct buf *text)
+{
+    if (env_var(env, name) != NULL) {
+        return 0;
+    }
+    buf_printf(text, "%s=%s", name, value);
+    buf_add_u8(text, 0);
+    return 1;
+}
+
+static void set_text(struct native *native, const struct exec *exec, struct stub_start *start)
 {
     const struct env *env = native->env;
     struct buf text = {.mem = env->mem};
-    for (size_t i = 0; i < env->arg_count; i++) {
+    const struct user_files *user_files = native->program->user_files;
+    buf_add_slice(&text, buf_slice(&exec->words));
+    start->arg_count = exec->word_count;
+    for (size_t i = exec->word_count > 0; i < env->arg_count; i++, start->arg_count++) {
         buf_add(&text, env->args[i], strlen(env->args[i]) + 1);
     }
-    start->arg_count = (uint32_t)env->arg_count;
     start->var_count = add_vars(env, &text);
+    if (user_files != NULL) {
+        start->var_count += add_default(env, "PATH", user_files_search_path(user_files), &text);
+        start->var_count += add_default(env, "HOME", USER_HOME, &text);
+    }
     if (text.len > sizeof(start->text)) {
         node_abort(native->node, NODE_UNSUPPORTED,
                    "the arguments and the environment have more than 128 KiB");
@@ -75,17 +100,14 @@ static void set_text(struct native *native, struct stub_start *start)
     buf_fini(&text);
 }
 
-static void describe(struct native *native, struct stub_start *start)
+static void describe(struct native *native, const struct exec *exec, struct stub_start *start)
 {
     const struct native_program *program = native->program;
     const struct host *host = node_host(native->node);
-    fmt(start->path, sizeof(start->path), "%s", program->path);
+    exec_describe(exec, &start->program);
+    start->is_application = program->user_files != NULL;
     fmt(start->host_name, sizeof(start->host_name), "%s", host_name(host));
-    set_text(native, start);
-    memcpy(start->points, program->points, sizeof(start->points));
-    start->point_count = program->point_count;
-    start->is_go = program->is_go;
-    start->go_ticks = program->go_ticks;
+    set_text(native, exec, start);
     start->address = address_number(native, host_address(host));
     start->clock_ns = env_now_ns(native->env);
     start->schedule_key = env_random(native->env, "native.schedule").key;
@@ -103,15 +125,40 @@ static void on_timer(struct env_timer *timer)
     (void)timer; /* the end of the turn does the work */
 }
 
+/* Returns false if the node has ended, because there is no such program. */
+static bool find_program(struct native *native, struct exec *exec)
+{
+    if (native->program->user_files == NULL) {
+        exec->program = native->program->files.items[0];
+        return true;
+    }
+    struct buf text = {.mem = native->env->mem};
+    struct turn *turn = turn_enter(NULL);
+    int err = exec_find_first(native, exec);
+    if (err != 0) {
+        buf_printf(&text, "cannot run %s: %s\n", native->env->args[0], strerror(-err));
+    }
+    turn_leave(turn);
+    if (err != 0) {
+        printing_add(native, ENV_STDERR, buf_slice(&text));
+        env_exit(native->env, err == -ENOENT ? NOT_FOUND : NOT_EXECUTABLE, false);
+    }
+    return err == 0;
+}
+
 static void begin(struct env *env)
 {
     struct native *native = node_attached(node_of(env));
+    struct exec exec = {.name = "", .words = {.mem = env->mem}};
+    native_files_start(native);
+    if (!find_program(native, &exec)) {
+        return;
+    }
     struct turn *turn = turn_enter(NULL);
     int error = child_prepare(&native->child);
     turn_leave(turn);
     native_require_start(native, error);
-    describe(native, &native->child.shared->start);
-    native_files_start(native);
+    describe(native, &exec, &native->child.shared->start);
     native->timer.fire = on_timer;
     env_at_stop(env, on_stop, native);
     env_at_turn_end(env, native_advance, native);
@@ -130,6 +177,7 @@ int native_start(struct node *node, struct native_program *program, const struct
     static const struct env_program supervisor = {"an unmodified program", begin};
     struct node_start own = *start;
     own.program = &supervisor;
+    own.output_kept = OUTPUT_KEPT;
     int rc = node_start(node, &own);
     if (rc != 0) {
         return rc;

@@ -12,9 +12,8 @@
 #define RUN_AHEAD_NS (250 * US_NS)
 /* Messages that arrive this soon after the start of a turn share the next one. A real process is
  * busy for about as long, and handles them together, too. */
-#define REST_NS      (200 * US_NS)
-#define STACKS_NS    (10 * SEC_NS) /* of the stub's clock, in which a program prints its stacks */
-#define LINE_MAX_LEN 4096
+#define REST_NS   (200 * US_NS)
+#define STACKS_NS (10 * SEC_NS) /* of the stub's clock, in which a program prints its stacks */
 
 static struct engine *engine_of(const struct native *native)
 {
@@ -76,28 +75,6 @@ static const struct stub_message *next_message(const struct stub_shared *shared,
     return message;
 }
 
-static void trace_lines(struct native *native, struct buf *line, struct slice text)
-{
-    for (size_t i = 0; i < text.len; i++) {
-        if (text.ptr[i] == '\n') {
-            engine_trace(engine_of(native), node_number(native->node), "log", "%s", buf_cstr(line));
-            buf_clear(line);
-        } else if (line->len < LINE_MAX_LEN) {
-            buf_add_u8(line, text.ptr[i]);
-        }
-    }
-}
-
-static void print(struct native *native, enum env_output to, struct slice text)
-{
-    env_print(native->env, to, text);
-    if (engine_traced(engine_of(native))) {
-        struct turn *turn = turn_enter(NULL);
-        trace_lines(native, &native->line[to], text);
-        turn_leave(turn);
-    }
-}
-
 static void give_input(struct native *native, const struct stub_message *request)
 {
     size_t wanted = (size_t)request->args[0];
@@ -119,9 +96,11 @@ static void empty_outbox(struct native *native)
         if (message->kind >= STUB_FILES) {
             native_files_receive(native, message);
         } else if (message->kind == STUB_PRINT) {
-            print(native, message->args[0] == 1 ? ENV_STDOUT : ENV_STDERR, payload);
+            printing_add(native, message->args[0] == 1 ? ENV_STDOUT : ENV_STDERR, payload);
         } else if (message->kind == STUB_STDIN) {
             give_input(native, message);
+        } else if (message->kind == STUB_EXEC) {
+            exec_answer(native, message);
         } else if (message->kind == STUB_INPUT) {
             program_note_input(native->program, payload);
         } else {
@@ -207,6 +186,7 @@ void native_advance(void *data)
         } else if (shared->state == STUB_RUNS) {
             run_stub(native, now_ns);
         } else if (shared->state == STUB_EXITED) {
+            printing_end(native);
             env_exit(native->env, (int)shared->code, false);
             return;
         } else {

@@ -22,4 +22,4 @@ target_compile_definitions(quorate-stub PRIVATE _GNU_SOURCE)
 target_compile_options(quorate-stub PRIVATE -O2 -ffreestanding -fno-pie -fno-lto -fno-stack-protector
                        -U_FORTIFY_SOURCE -fcf-protection=none -mgeneral-regs-only)
 target_link_options(quorate-stub PRIVATE -nostdlib -static -fuse-ld=bfd -Wl,-z,noexecstack
-                    -Wl,-Ttext-segment=0x70000000)
+                    -Wl,-Ttext-segment=0x70000000 -Wl,-Tdata=0x71000000)

@@ -59,18 +59,17 @@ _Noreturn void boot(const long *stack)
         REAL(getppid, 0) != SHARED->start.supervisor) {
         REAL(exit_group, 1);
     }
+    spaces_start();
     REAL(prctl, PR_SET_NAME, "quorate-stub");
     close_inherited();
     traps_install((auxiliary(stack, AT_HWCAP2) & HAS_FSGSBASE) != 0);
     processor_hide();
     filter_install();
-    if (SHARED->start.path[0] == '\0') {
+    if (SHARED->start.program.path[0] == '\0') {
         stub_end(STUB_EXITED, 0);
     }
-    uint64_t entry;
-    uint64_t first_stack;
-    loader_load(&entry, &first_stack);
+    processes_start();
+    exec_begin();
     console_open();
-    threads_start(entry, first_stack);
     schedule(false);
 }

@@ -1,4 +1,6 @@
 /* The course of a system call, from its first try to its result, and the hash of all calls. */
+#include <sys/mman.h>
+
 #include "base/hash.h"
 #include "parts.h"
 #include "thread.h"
@@ -60,7 +62,8 @@ static bool is_optional(long number)
     case SYS_io_uring_setup:
     case SYS_epoll_pwait2:
     case SYS_pidfd_open:
-    case SYS_close_range:
+    case SYS_pkey_alloc:
+    case SYS_timer_create:
     case SYS_statx:
     case SYS_faccessat2:
     case SYS_copy_file_range:
@@ -74,8 +77,9 @@ static long dispatch(long number, const long *args)
 {
     /* the most frequent calls first */
     static long (*const parts[])(long number, const long *args) = {
-        futex_call,  polling_call, clocks_call,  descriptors_call, threads_call, signals_call,
-        memory_call, sockets_call, machine_call, pipes_call,       files_call,
+        futex_call,   polling_call, clocks_call,  descriptors_call, threads_call,
+        signals_call, memory_call,  sockets_call, processes_call,   machine_call,
+        pipes_call,   select_call,  alarms_call,  exec_call,        files_call,
     };
     for (size_t i = 0; i < sizeof(parts) / sizeof(parts[0]); i++) {
         long result = parts[i](number, args);
@@ -99,16 +103,26 @@ static void begin(long *args)
     outbox_before = SHARED->outbox_len;
 }
 
+/* True if the result of a call can differ with the user's folders, and rarely matters. */
+static bool depends_on_folders(long number)
+{
+    return number == SYS_mmap || number == SYS_getdents64 || number == SYS_readlink ||
+           number == SYS_readlinkat;
+}
+
 static void complete(long number, long result)
 {
     struct thread *thread = current;
     thread->in_call = thread->is_monitor = thread->again = thread->wants_io = false;
     thread->futex = NULL;
-    thread->cycle_place = 0;
+    thread->cycle_place = thread->awaited = 0;
     if (number != SYS_rt_sigreturn) { /* which has restored all registers */
         thread->registers[REG_RAX] = result;
     }
     thread->yields = number == SYS_sched_yield ? thread->yields : 0;
+    if (SHARED->start.is_application && depends_on_folders(number)) {
+        result = MIN(result, 0);
+    }
     /* Arguments are left out, because the unused ones hold whatever was computed before. */
     hash_add((uint64_t)SHARED->clock_ns ^ (uint64_t)thread->id << 52);
     hash_add((uint64_t)result ^ (uint64_t)number << 52);
@@ -119,7 +133,9 @@ static void complete(long number, long result)
 static void interrupt(long number)
 {
     bool polls = number == SYS_epoll_wait || number == SYS_epoll_pwait || number == SYS_poll ||
-                 number == SYS_ppoll || number == SYS_pause;
+                 number == SYS_ppoll || number == SYS_select || number == SYS_pselect6 ||
+                 number == SYS_pause || number == SYS_rt_sigsuspend ||
+                 number == SYS_rt_sigtimedwait;
     if (signal_restarts() && current->deadline_ns == STUB_NEVER && !polls) {
         current->registers[REG_RIP] -= SYSCALL_BYTES;
         complete(number, number);
@@ -135,7 +151,7 @@ static void conclude(long number, long result)
         complete(number, result);
     } else if (current->state == THREAD_ASKS) {
         current->again = true;
-    } else if ((current->pending & ~current->blocked) != 0 && number != SYS_sched_yield) {
+    } else if (signal_next() != 0 && number != SYS_sched_yield) {
         interrupt(number);
     } else {
         current->again = true;
@@ -155,13 +171,29 @@ void call_try(void)
     conclude(number, dispatch(number, args));
 }
 
+bool call_try_unseen(void)
+{
+    long args[6];
+    long number = current->registers[REG_RAX];
+    bool is_anonymous = number == SYS_mmap && (current->registers[REG_R10] & MAP_ANONYMOUS) != 0;
+    if (!SHARED->start.is_application ||
+        !(is_anonymous || number == SYS_brk || number == SYS_munmap || number == SYS_mremap ||
+          number == SYS_mprotect || number == SYS_madvise)) {
+        return false;
+    }
+    begin(args);
+    current->registers[REG_RAX] = memory_call(number, args);
+    is_calling = false;
+    return true;
+}
+
 void call_answer(const struct stub_message *answer)
 {
     long args[6];
+    long number = current->registers[REG_RAX];
     begin(args);
     current->state = THREAD_READY;
-    conclude(current->registers[REG_RAX],
-             current->finish != NULL ? current->finish(args, answer) : answer->args[0]);
+    conclude(number, current->finish != NULL ? current->finish(args, answer) : answer->args[0]);
 }
 
 bool call_fault(void)

@@ -65,10 +65,10 @@ static long sleep_until(const struct timespec *time, int64_t base_ns, struct tim
         }
         wait_limit(MAX(0, clock_ns_of(time) - base_ns) + SLACK_NS);
     }
-    if ((current->pending & ~current->blocked) != 0) {
+    if (signal_next() != 0) {
         put_time(rest, MAX(0, current->deadline_ns - SHARED->clock_ns));
     }
-    bool is_monitor = SHARED->start.is_go && clock_ns_of(time) >= MONITOR_MIN_NS && base_ns == 0;
+    bool is_monitor = space->program.is_go && clock_ns_of(time) >= MONITOR_MIN_NS && base_ns == 0;
     return is_monitor ? wait_as_monitor(0) : wait_until_limit(0);
 }
 

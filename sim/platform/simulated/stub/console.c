@@ -4,6 +4,9 @@
 
 #include "parts.h"
 
+/* An application needs time to print, so that its output in a second has a limit. */
+#define PRINT_NS_PER_BYTE 1000
+
 static long finish_read(const long *args, const struct stub_message *answer)
 {
     memcpy((void *)answer->args[1], answer->payload, answer->len);
@@ -34,6 +37,7 @@ static long print(struct file *file, const struct iovec *parts, int count)
     message->args[0] = (int64_t)file->data;
     parts_gather(message->payload, parts, len);
     hash_add_bytes(message->payload, len);
+    SHARED->clock_ns += SHARED->start.is_application ? (int64_t)len * PRINT_NS_PER_BYTE : 0;
     return (long)len;
 }
 

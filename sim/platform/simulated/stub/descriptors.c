@@ -1,5 +1,6 @@
-/* The table of descriptors, and the calls that work on every kind of file. */
+/* The tables of descriptors, and the calls that work on every kind of file. */
 #include <fcntl.h>
+#include <linux/close_range.h>
 #include <sys/ioctl.h>
 #include <sys/socket.h>
 
@@ -9,19 +10,21 @@
 #define CHANGEABLE_FLAGS (O_APPEND | O_NONBLOCK)
 
 static struct file files[STUB_FILES_MAX];
-static struct {
-    struct file *file; /* NULL: the descriptor is not open */
-    bool close_on_exec;
-} descriptors[STUB_FILES_MAX];
+
+static struct descriptor *descriptor_of(long fd)
+{
+    return &current->process->descriptors[(uint32_t)fd];
+}
 
 struct file *file_of(long fd)
 {
-    return (uint32_t)fd < STUB_FILES_MAX ? descriptors[(uint32_t)fd].file : NULL;
+    uint16_t file = (uint32_t)fd < STUB_FILES_MAX ? descriptor_of(fd)->file : 0;
+    return file != 0 ? &files[file - 1] : NULL;
 }
 
 static long free_descriptor(long from)
 {
-    while (from < STUB_FILES_MAX && descriptors[from].file != NULL) {
+    while (from < STUB_FILES_MAX && descriptor_of(from)->file != 0) {
         from++;
     }
     return from < STUB_FILES_MAX ? from : -EMFILE;
@@ -29,47 +32,115 @@ static long free_descriptor(long from)
 
 static long attach(long fd, struct file *file, bool close_on_exec)
 {
+    struct process *process = current->process;
     if (fd >= 0) {
-        descriptors[fd].file = file;
-        descriptors[fd].close_on_exec = close_on_exec;
-        file->references++;
+        *descriptor_of(fd) = (struct descriptor){(uint16_t)(file->index + 1), close_on_exec};
+        process->descriptors_end = MAX(process->descriptors_end, (uint32_t)fd + 1);
+        file_hold(file);
     }
     return fd;
 }
 
-long file_open(const struct file_ops *ops, int flags, void *data)
+struct file *file_new(const struct file_ops *ops, int flags, void *data)
 {
-    long fd = free_descriptor(0);
-    if (fd < 0) {
-        return fd;
-    }
     struct file *file = files;
     while (file->ops != NULL) {
-        file++;
+        if (++file == files + STUB_FILES_MAX) {
+            return NULL;
+        }
     }
     *file = (struct file){.ops = ops,
                           .flags = flags & ~(O_CLOEXEC | O_CREAT | O_EXCL | O_TRUNC),
                           .index = (uint32_t)(file - files),
+                          .references = 1,
                           .changes = 1,
                           .data = data};
-    return attach(fd, file, (flags & O_CLOEXEC) != 0);
+    return file;
 }
 
-long file_close(long fd)
+void file_hold(struct file *file)
 {
-    struct file *file = file_of(fd);
-    if (file == NULL) {
-        return -EBADF;
+    if (file != NULL) {
+        file->references++;
     }
-    descriptors[(uint32_t)fd].file = NULL;
-    if (--file->references == 0) {
+}
+
+void file_release(struct file *file)
+{
+    if (file != NULL && --file->references == 0) {
         polling_forget(file);
         if (file->ops->close != NULL) {
             file->ops->close(file);
         }
         file->ops = NULL;
     }
+}
+
+long file_open(const struct file_ops *ops, int flags, void *data)
+{
+    long fd = free_descriptor(0);
+    struct file *file = fd >= 0 ? file_new(ops, flags, data) : NULL;
+    if (file == NULL) {
+        return fd < 0 ? fd : -ENFILE;
+    }
+    attach(fd, file, (flags & O_CLOEXEC) != 0);
+    file_release(file);
+    return fd;
+}
+
+long file_duplicate(long fd, int flags)
+{
+    struct file *file = file_of(fd);
+    return file != NULL ? attach(free_descriptor(0), file, (flags & O_CLOEXEC) != 0) : -EBADF;
+}
+
+static void detach(struct descriptor *descriptor)
+{
+    if (descriptor->file != 0) {
+        file_release(&files[descriptor->file - 1]);
+        descriptor->file = 0;
+    }
+}
+
+long file_close(long fd)
+{
+    if (file_of(fd) == NULL) {
+        return -EBADF;
+    }
+    detach(descriptor_of(fd));
     return 0;
+}
+
+static long close_between(uint32_t first, uint32_t last, int flags)
+{
+    for (uint32_t fd = first; fd <= last && fd < current->process->descriptors_end; fd++) {
+        if ((flags & CLOSE_RANGE_CLOEXEC) != 0) {
+            descriptor_of(fd)->close_on_exec = true;
+        } else {
+            detach(descriptor_of(fd));
+        }
+    }
+    return first <= last ? 0 : -EINVAL;
+}
+
+void descriptors_inherit(struct process *child, const struct process *parent)
+{
+    child->descriptors_end = parent->descriptors_end;
+    for (uint32_t fd = 0; fd < parent->descriptors_end; fd++) {
+        child->descriptors[fd] = parent->descriptors[fd];
+        if (child->descriptors[fd].file != 0) {
+            file_hold(&files[child->descriptors[fd].file - 1]);
+        }
+    }
+}
+
+void descriptors_close(struct process *process, bool all)
+{
+    for (uint32_t fd = 0; fd < process->descriptors_end; fd++) {
+        if (all || process->descriptors[fd].close_on_exec) {
+            detach(&process->descriptors[fd]);
+        }
+    }
 }
 
 long file_would_block(const struct file *file, int flags)
@@ -135,8 +206,8 @@ static long control(long fd, int command, long arg)
     case F_DUPFD:
     case F_DUPFD_CLOEXEC:
         return attach(free_descriptor((uint32_t)arg), file, command == F_DUPFD_CLOEXEC);
-    case F_GETFD: return descriptors[(uint32_t)fd].close_on_exec ? FD_CLOEXEC : 0;
-    case F_SETFD: descriptors[(uint32_t)fd].close_on_exec = (arg & FD_CLOEXEC) != 0; return 0;
+    case F_GETFD: return descriptor_of(fd)->close_on_exec ? FD_CLOEXEC : 0;
+    case F_SETFD: descriptor_of(fd)->close_on_exec = (arg & FD_CLOEXEC) != 0; return 0;
     case F_GETFL: return file->flags;
     case F_SETFL:
         file->flags = (file->flags & ~CHANGEABLE_FLAGS) | ((int)arg & CHANGEABLE_FLAGS);
@@ -145,15 +216,21 @@ static long control(long fd, int command, long arg)
     }
 }
 
-static long control_device(long fd, uint32_t request, const int *arg)
+static long control_device(long fd, uint32_t request, int *arg)
 {
-    const struct file *file = file_of(fd);
+    struct file *file = file_of(fd);
     if (file == NULL) {
         return -EBADF;
     }
     switch (request) {
     case FIONBIO:
         return control(fd, F_SETFL, (file->flags & ~O_NONBLOCK) | (*arg != 0 ? O_NONBLOCK : 0));
+    case FIONREAD:
+        if (file->ops->unread == NULL) {
+            return -ENOTTY;
+        }
+        *arg = (int)file->ops->unread(file);
+        return 0;
     case FIOCLEX: return control(fd, F_SETFD, FD_CLOEXEC);
     case FIONCLEX: return control(fd, F_SETFD, 0);
     default: return -ENOTTY;
@@ -169,7 +246,8 @@ long descriptors_call(long number, const long *args)
     case SYS_readv: return transfer(args[0], false, (void *)args[1], (int)args[2]);
     case SYS_writev: return transfer(args[0], true, (void *)args[1], (int)args[2]);
     case SYS_close: return file_close(args[0]);
-    case SYS_dup: return control(args[0], F_DUPFD, 0);
+    case SYS_close_range: return close_between((uint32_t)args[0], (uint32_t)args[1], (int)args[2]);
+    case SYS_dup: return file_duplicate(args[0], 0);
     case SYS_dup2: return duplicate_to(args[0], (int)args[1], 0);
     case SYS_dup3: return duplicate_to(args[0], (int)args[1], (int)args[2]);
     case SYS_fcntl: return control(args[0], (int)args[1], args[2]);

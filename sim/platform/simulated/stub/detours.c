@@ -3,30 +3,28 @@
 #include <sys/mman.h>
 
 #include "parts.h"
+#include "process.h"
 
 #define AREA_BYTES (2 * PAGE)
 #define JUMP_BYTES 5
 
-static uint8_t *next; /* NULL: the program gets no detours */
-static uint8_t *program;
-static uint8_t *program_end;
-
 void detours_allow(uint64_t from, uint64_t to)
 {
-    program = (uint8_t *)from;
-    program_end = (uint8_t *)MIN(to, from + INT32_MAX / 2);
-    next = memory_at(from - AREA_BYTES, AREA_BYTES);
+    space->program.code = (uint8_t *)from;
+    space->program.code_end = (uint8_t *)MIN(to, from + INT32_MAX / 2);
+    space->program.next_detour = memory_at(from - AREA_BYTES, AREA_BYTES);
 }
 
 bool detour_reaches(const uint8_t *code)
 {
-    return code >= program && code < program_end;
+    return code >= space->program.code && code < space->program.code_end;
 }
 
 bool detour_begin(struct detour *detour)
 {
+    const uint8_t *next = space->program.next_detour;
     detour->len = 0;
-    return next != NULL && next + sizeof(detour->code) <= program;
+    return next != NULL && next + sizeof(detour->code) <= space->program.code;
 }
 
 void detour_add(struct detour *detour, const void *code, size_t len)
@@ -37,6 +35,7 @@ void detour_add(struct detour *detour, const void *code, size_t len)
 
 void detour_add_relative(struct detour *detour, const char *opcode, const uint8_t *target)
 {
+    const uint8_t *next = space->program.next_detour;
     detour_add(detour, opcode, strlen(opcode));
     int32_t distance = (int32_t)(target - (next + detour->len + sizeof(distance)));
     detour_add(detour, &distance, sizeof(distance));
@@ -44,9 +43,10 @@ void detour_add_relative(struct detour *detour, const char *opcode, const uint8_
 
 void detour_install(const struct detour *detour, uint8_t *at)
 {
+    uint8_t *next = space->program.next_detour;
     uint8_t jump[JUMP_BYTES] = {0xe9};
     *(int32_t *)(jump + 1) = (int32_t)(next - (at + JUMP_BYTES));
     memory_patch(next, detour->code, detour->len);
     memory_patch(at, jump, sizeof(jump));
-    next += detour->len;
+    space->program.next_detour += detour->len;
 }

@@ -15,7 +15,9 @@ struct stub_message *file_post(uint32_t kind, long number, size_t len)
 
 void file_give(long to, const void *bytes, size_t len)
 {
-    hash_add_bytes(bytes, len);
+    if (!SHARED->start.is_application) {
+        hash_add_bytes(bytes, len);
+    }
     memcpy((void *)to, bytes, len);
 }
 
@@ -174,6 +176,24 @@ long file_adopt(long number, int flags)
         (void)file_post(STUB_FILE_CLOSE, number, 0);
     }
     return fd;
+}
+
+struct file *file_adopt_unnamed(long number)
+{
+    struct file *file = file_new(&ops, O_RDONLY, (void *)number);
+    if (file == NULL) {
+        (void)file_post(STUB_FILE_CLOSE, number, 0);
+    }
+    return file;
+}
+
+void files_discard(const struct stub_message *answer)
+{
+    int64_t kind = answer->args[STUB_ASKED];
+    if (answer->args[0] > 0 &&
+        (kind == STUB_FILE_OPEN || kind == STUB_FILE_CHANGE_DIR || kind == STUB_FILE_MAP)) {
+        (void)file_post(STUB_FILE_CLOSE, answer->args[0], 0);
+    }
 }
 
 long file_number(const struct file *file)

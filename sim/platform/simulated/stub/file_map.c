@@ -4,25 +4,39 @@
 #include <sys/mman.h>
 
 #include "file.h"
+#include "process.h"
 
 #define MAPPINGS_MAX 1024
 
-/* The mappings of files on the disk. Each keeps its file open until it is unmapped as a whole. */
+/* The mappings of files on the disk. Each keeps its file open until it is unmapped as a whole, in
+ * the space that has made it. */
 static struct {
     uint64_t at;
     uint64_t len;
     long number;
+    const struct space *owner;
 } mappings[MAPPINGS_MAX];
 static size_t mapping_count;
 
-void files_unmap(uint64_t at, uint64_t len)
+static void unmap_in(const struct space *owner, uint64_t at, uint64_t len)
 {
     for (size_t i = mapping_count; i-- > 0;) {
-        if (mappings[i].at >= at && mappings[i].at + mappings[i].len <= at + page_up(len)) {
+        if (mappings[i].owner == owner && mappings[i].at >= at &&
+            mappings[i].at + mappings[i].len <= at + page_up(len)) {
             (void)file_post(STUB_FILE_CLOSE, mappings[i].number, 0);
             mappings[i] = mappings[--mapping_count];
         }
     }
+}
+
+void files_unmap(uint64_t at, uint64_t len)
+{
+    unmap_in(space, at, len);
+}
+
+void files_unmap_space(const struct space *owner)
+{
+    unmap_in(owner, 0, OWN_AT);
 }
 
 static long map_real(const char *path, uint64_t at, const long *args)
@@ -58,6 +72,7 @@ static long map_answered(const long *args, const struct stub_message *answer)
     } else if (result < 0) {
         (void)file_post(STUB_FILE_CLOSE, number, 0);
     } else {
+        mappings[mapping_count].owner = space;
         mappings[mapping_count].at = at;
         mappings[mapping_count].len = (uint64_t)args[1];
         mappings[mapping_count++].number = number;

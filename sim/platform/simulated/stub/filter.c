@@ -1,10 +1,13 @@
 /* The seccomp filter. It turns every system call into SIGSYS, except some that `gate` makes. None
- * of those can create a socket or a process, or open a file for writing. */
+ * of those can create a socket, run a program or open a file for writing. A new process keeps the
+ * filter, and is a child of the supervisor. */
 #include <asm/prctl.h>
 #include <fcntl.h>
 #include <linux/audit.h>
 #include <linux/filter.h>
 #include <linux/seccomp.h>
+#include <sched.h>
+#include <signal.h>
 #include <sys/prctl.h>
 
 #include "parts.h"
@@ -41,8 +44,16 @@ void filter_install(void)
         ALLOW(readlinkat),
         ALLOW(getdents64),
         ALLOW(close),
-        BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, SYS_prctl, 0, 4),
+        ALLOW(getppid),
+        ALLOW(setitimer),
+        ALLOW(exit_group),
+        BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, SYS_clone, 0, 4),
         LOAD(args[0], 0),
+        REQUIRE(REAL_FORK_FLAGS),
+        RETURN(ALLOW),
+        BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, SYS_prctl, 0, 5),
+        LOAD(args[0], 0),
+        BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, PR_SET_PDEATHSIG, 2, 0),
         REQUIRE(PR_SET_TSC),
         RETURN(ALLOW),
         REQUIRE(SYS_openat),

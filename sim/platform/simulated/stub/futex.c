@@ -1,4 +1,5 @@
-/* Futexes. Waiters are woken in the order in which they came. */
+/* Futexes. Waiters are woken in the order in which they came. A futex belongs to one address
+ * space, also if its memory is shared. */
 #include <linux/futex.h>
 
 #include "thread.h"
@@ -9,7 +10,8 @@ static struct thread *first_waiter(const uint32_t *word, uint32_t bits)
 {
     struct thread *first = NULL;
     for (struct thread *thread = threads; thread < threads_end; thread++) {
-        if (thread->futex == word && (thread->futex_bits & bits) != 0 &&
+        if (thread->futex == word && thread->process->space == space &&
+            (thread->futex_bits & bits) != 0 &&
             (first == NULL || thread->futex_ticket < first->futex_ticket)) {
             first = thread;
         }

@@ -3,21 +3,24 @@
 #ifndef STUB_LAYOUT_H
 #define STUB_LAYOUT_H
 
-/* From SHARED_AT to STUB_END the memory is the stub's. CMakeLists.txt links it to STUB_AT. */
-#define SHARED_AT   0x60000000
-#define STUB_AT     0x70000000
-#define STUB_END    0x80000000
+/* From SHARED_AT to STUB_END the memory is the stub's. CMakeLists.txt links it to STUB_AT, and its
+ * variables to VARIABLES_AT. */
+#define SHARED_AT        0x60000000
+#define STUB_AT          0x70000000
+#define VARIABLES_AT     0x71000000
+#define STUB_END         0x80000000
 
-#define HINTS_END   0x100000000000 /* below this, the program gets the addresses that it suggests */
-#define PROGRAM_AT  0x300000000000 /* for a position-independent program */
-#define LINKER_AT   0x304000000000
-#define VDSO_AT     0x308000000000
-#define STACK_END   0x30c000000000
-#define HEAP_AT     0x310000000000 /* for brk */
-#define MAPS_AT     0x320000000000
-#define OWN_AT      0x400000000000 /* from here on the memory is the stub's again */
+#define HINTS_END        0x100000000000 /* below this, the program gets the addresses that it suggests */
+#define PROGRAM_AT       0x300000000000 /* for a position-independent program */
+#define LINKER_AT        0x304000000000
+#define VDSO_AT          0x308000000000
+#define STACK_END        0x30c000000000
+#define HEAP_AT          0x310000000000 /* for brk */
+#define MAPS_AT          0x320000000000
+#define OWN_AT           0x400000000000 /* from here on the memory is the stub's again */
 
-#define STACK_BYTES (8 << 20)
+#define STACK_BYTES      (8 << 20)
+#define STUB_STACK_BYTES (256 << 10) /* below STUB_END */
 
 /* Fields of struct stub_shared. */
 #define CLOCK_AT       SHARED_AT

@@ -4,6 +4,7 @@
 #include <sys/mman.h>
 
 #include "parts.h"
+#include "process.h"
 
 #define SEGMENTS_MAX 64
 #define RANDOM_BYTES 16
@@ -143,7 +144,8 @@ static uint64_t write_stack(const struct image *program, const struct image *lin
 
 static void adapt_go(const struct image *program)
 {
-    const struct stub_start *start = &SHARED->start;
+    const struct stub_program *start = &SHARED->start.program;
+    space->program.is_go = true;
     detours_allow(program->lowest, program->code_end);
     for (uint32_t i = 0; i < start->point_count; i++) {
         point_add((uint8_t *)(program->base + start->points[i]));
@@ -153,19 +155,22 @@ static void adapt_go(const struct image *program)
     }
 }
 
-void loader_load(uint64_t *entry, uint64_t *stack)
+uint64_t loader_load(uint64_t *entry, uint64_t *stack)
 {
-    static struct image program;
-    static struct image linker;
-    load(SHARED->start.path, PROGRAM_AT, &program);
-    SHARED->base = program.base;
+    struct image program = {0};
+    struct image linker = {0};
+    load(SHARED->start.program.path, PROGRAM_AT, &program);
+    space->running.program = SHARED->start.program.number;
+    space->running.base = program.base;
+    SHARED->running = space->running;
     if (program.linker[0] != '\0') {
         load(program.linker, LINKER_AT, &linker);
     }
-    if (SHARED->start.is_go) {
+    if (SHARED->start.program.is_go) {
         adapt_go(&program);
     }
     vdso_install();
     *entry = program.linker[0] != '\0' ? linker.entry : program.entry;
     *stack = write_stack(&program, &linker);
+    return program.code_end - program.lowest;
 }

@@ -1,7 +1,9 @@
-/* What the program learns about its machine, its process and its user: the same everywhere. */
+/* What the program learns about its machine and its user: the same everywhere. */
+#include <linux/capability.h>
 #include <sys/prctl.h>
 #include <sys/resource.h>
 #include <sys/sysinfo.h>
+#include <sys/times.h>
 #include <sys/utsname.h>
 
 #include "base/duration.h"
@@ -47,19 +49,63 @@ static long get_random(void *bytes, size_t len)
     return (long)len;
 }
 
+static long get_users(const long *places)
+{
+    for (int i = 0; i < 3; i++) {
+        *(uint32_t *)places[i] = USER;
+    }
+    return 0;
+}
+
+/* A process can only keep its user and its group; -1 keeps them, too. */
+static long set_users(const long *ids, int count)
+{
+    for (int i = 0; i < count; i++) {
+        if ((int)ids[i] != USER && (int)ids[i] != -1) {
+            return -EPERM;
+        }
+    }
+    return 0;
+}
+
+static long get_capabilities(struct __user_cap_header_struct *header,
+                             struct __user_cap_data_struct *sets)
+{
+    if (sets != NULL) {
+        memset(sets, 0, (header->version == _LINUX_CAPABILITY_VERSION_1 ? 1 : 2) * sizeof(*sets));
+    } else {
+        header->version = _LINUX_CAPABILITY_VERSION_3;
+    }
+    return 0;
+}
+
+static long get_times(struct tms *times)
+{
+    if (times != NULL) {
+        memset(times, 0, sizeof(*times));
+    }
+    return SHARED->clock_ns / (10 * MS_NS);
+}
+
 long machine_call(long number, const long *args)
 {
     switch (number) {
     case SYS_getrandom: return get_random((void *)args[0], (size_t)args[1]);
-    case SYS_getpid:
-    case SYS_getpgrp:
-    case SYS_getpgid:
-    case SYS_getsid: return PID;
-    case SYS_getppid: return 1;
     case SYS_getuid:
     case SYS_geteuid:
     case SYS_getgid:
     case SYS_getegid: return USER;
+    case SYS_getresuid:
+    case SYS_getresgid: return get_users(args);
+    case SYS_setuid:
+    case SYS_setgid: return set_users(args, 1);
+    case SYS_setreuid:
+    case SYS_setregid: return set_users(args, 2);
+    case SYS_setresuid:
+    case SYS_setresgid: return set_users(args, 3);
+    case SYS_setgroups: return -EPERM;
+    case SYS_capget: return get_capabilities((void *)args[0], (void *)args[1]);
+    case SYS_times: return get_times((void *)args[0]);
     case SYS_getpriority: return 20; /* stands for a nice value of 0 */
     case SYS_uname: return get_names((void *)args[0]);
     case SYS_sysinfo: return get_system((void *)args[0]);

@@ -52,13 +52,13 @@ _Noreturn void stub_end(enum stub_state state, long code)
     }
 }
 
-static void answer_thread(const struct stub_message *answer)
+static void answer_thread(struct thread *thread, const struct stub_message *answer)
 {
     struct thread *before = current;
-    current = thread_find(answer->thread);
-    if (current == NULL || current->state != THREAD_ASKS) {
+    if (thread->state != THREAD_ASKS) {
         stub_fail("no thread waits for an answer of the supervisor", 0);
     }
+    current = thread;
     call_answer(answer);
     current = before;
 }
@@ -67,12 +67,19 @@ void mail_receive(void)
 {
     while (inbox_read < SHARED->inbox_len) {
         const struct stub_message *message = (const void *)(SHARED->inbox + inbox_read);
+        struct thread *asker = message->kind == STUB_ANSWER ? thread_find(message->thread) : NULL;
+        if (asker != NULL && asker->process->space != space) {
+            space_enter(asker->process->space);
+            continue;
+        }
         /* before the message is carried out, which a bad pointer of the program may cut short */
         inbox_read += stub_message_size(message->len);
-        if (message->kind == STUB_ANSWER) {
-            answer_thread(message);
+        if (asker != NULL) {
+            answer_thread(asker, message);
+        } else if (message->kind == STUB_ANSWER) {
+            files_discard(message);
         } else if (message->kind == STUB_SIGNAL) {
-            signal_send(NULL, (int)message->args[0]);
+            processes_signal((int)message->args[0]);
         } else if (message->kind >= STUB_FILES) {
             files_receive(message);
         } else {

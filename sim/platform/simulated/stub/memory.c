@@ -3,13 +3,14 @@
 #include <sys/mman.h>
 
 #include "parts.h"
+#include "process.h"
 
 #define HUGE_PAGE   (UINT64_C(2) << 20)
 #define MAPPING_MAX (UINT64_C(1) << 40)
 #define LOWEST      0x10000 /* many kernels refuse lower addresses */
 #define ANONYMOUS   (MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE)
-
-static uint64_t heap_end = HEAP_AT;
+/* The stub's own memory in an application: enough for 2,000 sockets and pipes at a time. */
+#define SHARED_OWN_BYTES (UINT64_C(1) << 30)
 
 /* The program must not learn that the real machine lacks memory, or it would act differently. */
 static long require_memory(long result)
@@ -33,7 +34,28 @@ void *memory_own(size_t len)
 {
     static uint64_t next = OWN_AT;
     next += page_up(len);
-    return memory_at(next - page_up(len), len);
+    if (!SHARED->start.is_application) {
+        return memory_at(next - page_up(len), len);
+    }
+    if (next > OWN_AT + SHARED_OWN_BYTES) {
+        stub_fail("the application has more than 2,000 sockets and pipes at a time", 0);
+    }
+    return (void *)(next - page_up(len));
+}
+
+void memory_share_own(void)
+{
+    require_memory(REAL(mmap, OWN_AT, SHARED_OWN_BYTES, PROT_READ | PROT_WRITE,
+                        MAP_SHARED | MAP_ANONYMOUS | MAP_NORESERVE | MAP_FIXED, -1, 0));
+}
+
+void memory_clear(void)
+{
+    long result = REAL(munmap, LOWEST, SHARED_AT - LOWEST);
+    result = result != 0 ? result : REAL(munmap, STUB_END, OWN_AT - STUB_END);
+    if (result != 0) {
+        stub_fail("the memory of the program cannot be unmapped", result);
+    }
 }
 
 void memory_patch(uint8_t *code, const void *bytes, size_t len)
@@ -57,11 +79,10 @@ static bool is_programs(uint64_t at, uint64_t len)
 
 static uint64_t fresh_address(uint64_t len)
 {
-    static uint64_t next = MAPS_AT;
     uint64_t alignment = len >= HUGE_PAGE ? HUGE_PAGE : PAGE;
-    uint64_t at = (next + alignment - 1) & ~(alignment - 1);
-    next = at + page_up(len);
-    if (next > OWN_AT) {
+    uint64_t at = (MAPS_AT + space->program.maps_bytes + alignment - 1) & ~(alignment - 1);
+    space->program.maps_bytes = at + page_up(len) - MAPS_AT;
+    if (at + page_up(len) > OWN_AT) {
         stub_fail("the program has used up its addresses", 0);
     }
     return at;
@@ -140,6 +161,7 @@ static long protect(uint64_t at, uint64_t len, long prot)
 
 static long set_heap_end(uint64_t end)
 {
+    uint64_t heap_end = HEAP_AT + space->program.heap_bytes;
     if (end < HEAP_AT || end >= MAPS_AT) {
         return (long)heap_end;
     }
@@ -148,7 +170,7 @@ static long set_heap_end(uint64_t end)
     } else if (page_up(end) < page_up(heap_end)) {
         REAL(munmap, page_up(end), page_up(heap_end) - page_up(end));
     }
-    heap_end = end;
+    space->program.heap_bytes = end - HEAP_AT;
     return (long)end;
 }
 

@@ -22,8 +22,9 @@ extern const uint8_t point_code[], point_code_end[];
 extern const uint8_t ticks_code[], ticks_code_end[];
 extern const uint8_t shortcut_code[], shortcut_code_end[];
 
-/* loader.c: loads the program, and sets where its first thread starts. */
-void loader_load(uint64_t *entry, uint64_t *stack);
+/* loader.c: loads the program, and sets where its first thread starts. Returns the size of the
+ * program up to the end of its instructions. */
+uint64_t loader_load(uint64_t *entry, uint64_t *stack);
 
 /* detours.c */
 struct detour {
@@ -55,6 +56,10 @@ void filter_install(void);
 void memory_patch(uint8_t *code, const void *bytes, size_t len);
 /* Maps zeroed, writable pages at this address. */
 void *memory_at(uint64_t at, uint64_t len);
+/* Makes the memory that memory_own will return common to all real processes. */
+void memory_share_own(void);
+/* Unmaps all memory of the program. */
+void memory_clear(void);
 long memory_call(long number, const long *args);
 
 /* processor.c */
@@ -73,6 +78,8 @@ void console_open(void);
 /* descriptors.c */
 long descriptors_call(long number, const long *args);
 long file_close(long fd);
+/* Returns a new descriptor for the file of `fd`. `flags` are those of open. */
+long file_duplicate(long fd, int flags);
 /* Returns what a read or write gives that cannot go on now; `flags` are those of recv and send. */
 long file_would_block(const struct file *file, int flags);
 /* Returns the sum of the lengths, at most STUB_PAYLOAD_MAX. */
@@ -83,8 +90,13 @@ void parts_scatter(const struct iovec *parts, const void *from, size_t len);
 
 /* polling.c */
 long polling_call(long number, const long *args);
+/* Returns the events of poll that hold now. */
+uint32_t polling_events(struct file *file);
 /* Removes a file that is closed from all epoll instances. */
 void polling_forget(struct file *file);
+
+/* select.c */
+long select_call(long number, const long *args);
 
 /* queue.c: up to STUB_SOCKET_BYTES bytes that wait for their reader. Zeroed, it is empty. */
 struct queue {
@@ -100,6 +112,10 @@ size_t queue_take(struct queue *queue, const struct iovec *parts, int count, boo
 /* pipes.c: pipes, pairs of sockets, and eventfd. */
 long pipes_call(long number, const long *args);
 bool is_socket_pair(const struct file *file);
+/* For an end of such a pair. `flags` are those of recv and send. */
+long pair_read(struct file *file, const struct iovec *parts, int count, int flags);
+long pair_write(struct file *file, const struct iovec *parts, int count, int flags);
+long pair_shut(struct file *file, int how);
 
 /* tcp.c and socket_calls.c */
 void tcp_receive(const struct stub_message *message);

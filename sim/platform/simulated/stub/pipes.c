@@ -1,5 +1,5 @@
-/* Files by which the threads of one process signal each other: pipes, pairs of sockets, and
- * eventfd. The supervisor knows nothing of them. */
+/* Files by which the threads and processes of a program reach each other: pipes, pairs of sockets,
+ * and eventfd. The supervisor knows nothing of them. */
 #include <fcntl.h>
 #include <linux/limits.h>
 #include <poll.h>
@@ -16,6 +16,7 @@
 static struct end {
     struct queue unread;
     struct file *peer; /* NULL: the other end is closed */
+    bool has_eof;      /* a shutdown has ended the direction toward this end */
 } ends[STUB_FILES_MAX];
 
 static size_t room(const struct end *end)
@@ -23,28 +24,30 @@ static size_t room(const struct end *end)
     return PIPE_BYTES - ends[end->peer->index].unread.len;
 }
 
-static long pipe_read(struct file *file, const struct iovec *parts, int count)
+long pair_read(struct file *file, const struct iovec *parts, int count, int flags)
 {
     struct end *end = &ends[file->index];
     if (end->unread.len == 0) {
-        return end->peer == NULL ? 0 : file_would_block(file, 0);
+        return end->peer == NULL || end->has_eof ? 0 : file_would_block(file, flags);
     }
     if (end->peer != NULL && end->unread.len > PIPE_BYTES - PIPE_BUF) {
         file_changed(end->peer);
     }
-    return (long)queue_take(&end->unread, parts, count, false);
+    return (long)queue_take(&end->unread, parts, count, (flags & MSG_PEEK) != 0);
 }
 
-static long pipe_write(struct file *file, const struct iovec *parts, int count)
+long pair_write(struct file *file, const struct iovec *parts, int count, int flags)
 {
     const struct end *end = &ends[file->index];
-    if (end->peer == NULL) {
-        signal_send(current, SIGPIPE);
+    if (end->peer == NULL || ends[end->peer->index].has_eof) {
+        if ((flags & MSG_NOSIGNAL) == 0) {
+            signal_send(current, SIGPIPE);
+        }
         return -EPIPE;
     }
     size_t len = parts_len(parts, count);
     if (room(end) < MIN(len, PIPE_BUF)) {
-        return file_would_block(file, 0);
+        return file_would_block(file, flags);
     }
     struct queue *queue = &ends[end->peer->index].unread;
     len = MIN(len, room(end));
@@ -54,10 +57,38 @@ static long pipe_write(struct file *file, const struct iovec *parts, int count)
     return (long)len;
 }
 
+long pair_shut(struct file *file, int how)
+{
+    struct end *end = &ends[file->index];
+    end->has_eof = end->has_eof || how != SHUT_WR;
+    file_changed(file);
+    if (end->peer != NULL && how != SHUT_RD) {
+        ends[end->peer->index].has_eof = true;
+        file_changed(end->peer);
+    }
+    return 0;
+}
+
+static long pipe_read(struct file *file, const struct iovec *parts, int count)
+{
+    return pair_read(file, parts, count, 0);
+}
+
+static long pipe_write(struct file *file, const struct iovec *parts, int count)
+{
+    return pair_write(file, parts, count, 0);
+}
+
+static size_t pipe_unread(struct file *file)
+{
+    return ends[file->index].unread.len;
+}
+
 static uint32_t pipe_ready(struct file *file)
 {
     const struct end *end = &ends[file->index];
     uint32_t events = end->unread.len > 0 ? POLLIN : 0;
+    events |= is_socket_pair(file) && (end->has_eof || end->peer == NULL) ? POLLIN | POLLRDHUP : 0;
     if (end->peer == NULL) {
         return events | ((file->flags & O_ACCMODE) == O_WRONLY ? POLLOUT | POLLERR : POLLHUP);
     }
@@ -72,12 +103,13 @@ static void pipe_close(struct file *file)
         file_changed(end->peer);
     }
     end->peer = NULL;
+    end->has_eof = false;
     end->unread.len = 0;
 }
 
 bool is_socket_pair(const struct file *file)
 {
-    return file->ops->read == pipe_read && (file->flags & O_ACCMODE) == O_RDWR;
+    return file->ops->read == pipe_read && file->ops->mode == S_IFSOCK;
 }
 
 static long open_pair(int *fds, int flags, bool is_pipe)
@@ -86,10 +118,18 @@ static long open_pair(int *fds, int flags, bool is_pipe)
                                              .read = pipe_read,
                                              .write = pipe_write,
                                              .ready = pipe_ready,
+                                             .unread = pipe_unread,
                                              .close = pipe_close};
+    static const struct file_ops pair_ops = {.mode = S_IFSOCK,
+                                             .read = pipe_read,
+                                             .write = pipe_write,
+                                             .ready = pipe_ready,
+                                             .unread = pipe_unread,
+                                             .close = pipe_close};
+    const struct file_ops *ops = is_pipe ? &pipe_ops : &pair_ops;
     flags &= O_NONBLOCK | O_CLOEXEC;
-    long first = file_open(&pipe_ops, flags | (is_pipe ? O_RDONLY : O_RDWR), NULL);
-    long second = file_open(&pipe_ops, flags | (is_pipe ? O_WRONLY : O_RDWR), NULL);
+    long first = file_open(ops, flags | (is_pipe ? O_RDONLY : O_RDWR), NULL);
+    long second = file_open(ops, flags | (is_pipe ? O_WRONLY : O_RDWR), NULL);
     if (second < 0) {
         file_close(first);
         return second;

@@ -6,7 +6,7 @@
 #include "parts.h"
 #include "thread.h"
 
-#define INSTANCES_MAX 64
+#define INSTANCES_MAX 256
 #define ALWAYS        (POLLHUP | POLLERR) /* events that need not be asked for */
 
 struct watch {
@@ -140,6 +140,14 @@ static long await_events(struct file *epoll, struct epoll_event *out, int most, 
     return count > 0 ? count : wait_for_files(0);
 }
 
+uint32_t polling_events(struct file *file)
+{
+    if (file->ops == &instance_ops) {
+        call_missing("for an epoll instance");
+    }
+    return file->ops->ready != NULL ? file->ops->ready(file) : POLLIN | POLLOUT;
+}
+
 static long await_descriptors(struct pollfd *polled, uint32_t count, int64_t timeout_ns)
 {
     long ready = 0;
@@ -147,23 +155,13 @@ static long await_descriptors(struct pollfd *polled, uint32_t count, int64_t tim
         struct file *file = file_of(one->fd);
         if (file == NULL) {
             one->revents = one->fd < 0 ? 0 : POLLNVAL;
-        } else if (file->ops == &instance_ops) {
-            call_missing("for an epoll instance");
         } else {
-            uint32_t events = file->ops->ready != NULL ? file->ops->ready(file) : POLLIN | POLLOUT;
-            one->revents = (short)(events & ((uint32_t)one->events | ALWAYS));
+            one->revents = (short)(polling_events(file) & ((uint32_t)one->events | ALWAYS));
         }
         ready += one->revents != 0;
     }
     wait_limit(timeout_ns);
     return ready > 0 ? ready : wait_for_files(0);
-}
-
-static void refuse_mask(long mask)
-{
-    if (mask != 0) {
-        call_missing("with a signal mask");
-    }
 }
 
 long polling_call(long number, const long *args)
@@ -175,12 +173,12 @@ long polling_call(long number, const long *args)
         return change_watch(file_of(args[0]), (int)args[1], (int)args[2], (void *)args[3]);
     case SYS_epoll_wait:
     case SYS_epoll_pwait:
-        refuse_mask(number == SYS_epoll_pwait ? args[4] : 0);
+        signal_block_during_call(number == SYS_epoll_pwait ? (void *)args[4] : NULL);
         return await_events(file_of(args[0]), (void *)args[1], (int)args[2], (int)args[3]);
     case SYS_poll:
         return await_descriptors((void *)args[0], (uint32_t)args[1], (int)args[2] * MS_NS);
     case SYS_ppoll:
-        refuse_mask(args[3]);
+        signal_block_during_call((void *)args[3]);
         return await_descriptors((void *)args[0], (uint32_t)args[1],
                                  args[2] != 0 ? clock_ns_of((void *)args[2]) : -1);
     default: return CALL_UNKNOWN;

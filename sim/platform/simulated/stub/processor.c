@@ -21,12 +21,13 @@
 #define TICKS_SEARCH 48 /* bytes of runtime.cputicks that contain its `rdtsc` */
 
 static uint32_t real_features;
-static bool has_replaced_ticks;
 
 void processor_hide(void)
 {
     uint32_t unused[3];
-    __cpuid(1, unused[0], unused[1], real_features, unused[2]);
+    if (real_features == 0) { /* later the instruction may be trapped */
+        __cpuid(1, unused[0], unused[1], real_features, unused[2]);
+    }
     long result = REAL(prctl, PR_SET_TSC, PR_TSC_SIGSEGV);
     if (result != 0) {
         stub_fail("the kernel cannot trap the time stamp counter", result);
@@ -38,21 +39,20 @@ void processor_hide(void)
 
 void processor_replace_ticks(uint8_t *function)
 {
-    for (size_t i = 0; i < TICKS_SEARCH && !has_replaced_ticks; i++) {
+    for (size_t i = 0; i < TICKS_SEARCH && !space->program.has_replaced_ticks; i++) {
         if (function[i] == 0x0f && function[i + 1] == 0x31) {
             memory_patch(function, ticks_code, (size_t)(ticks_code_end - ticks_code));
-            has_replaced_ticks = true;
+            space->program.has_replaced_ticks = true;
         }
     }
 }
 
 void processor_end_traps(void)
 {
-    static bool have_ended;
-    if (!have_ended) {
-        have_ended = true;
+    if (!space->program.have_traps_ended) {
+        space->program.have_traps_ended = true;
         REAL(arch_prctl, ARCH_SET_CPUID, 1);
-        REAL(prctl, PR_SET_TSC, has_replaced_ticks ? PR_TSC_ENABLE : PR_TSC_SIGSEGV);
+        REAL(prctl, PR_SET_TSC, space->program.has_replaced_ticks ? PR_TSC_ENABLE : PR_TSC_SIGSEGV);
     }
 }
 

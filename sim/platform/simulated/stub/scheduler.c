@@ -58,19 +58,24 @@ void file_changed(struct file *file)
     files_changed = true;
 }
 
+static bool can_run(const struct thread *thread)
+{
+    return thread->state == THREAD_READY && !thread->process->is_stopped;
+}
+
 /* Wakes the threads whose wait may be over. Returns the number of ready threads, and sets *next_ns
  * to the first deadline of the others. */
 static uint32_t wake_threads(int64_t *next_ns)
 {
     uint32_t ready = 0;
     int64_t monitor_delay_ns = MONITOR_IDLE_NS;
+    *next_ns = alarms_fire();
     for (struct thread *thread = threads; thread < threads_end; thread++) {
         if (thread->state == THREAD_ASKS ||
             (thread->state == THREAD_READY && !thread->is_monitor)) {
             monitor_delay_ns = MONITOR_BUSY_NS;
         }
     }
-    *next_ns = STUB_NEVER;
     for (struct thread *thread = threads; thread < threads_end; thread++) {
         if (thread->state == THREAD_WAITS) {
             int64_t deadline_ns = thread->deadline_ns + (thread->is_monitor ? monitor_delay_ns : 0);
@@ -80,7 +85,7 @@ static uint32_t wake_threads(int64_t *next_ns)
                 *next_ns = MIN(*next_ns, deadline_ns);
             }
         }
-        ready += thread->state == THREAD_READY;
+        ready += can_run(thread);
     }
     files_changed = false;
     return ready;
@@ -91,7 +96,7 @@ static struct thread *draw_thread(uint32_t count)
 {
     uint64_t skipped = count > 1 ? schedule_draw(count) : 0;
     struct thread *thread = threads;
-    while (thread->state != THREAD_READY || thread == current || skipped-- > 0) {
+    while (!can_run(thread) || thread == current || skipped-- > 0) {
         thread++;
     }
     return thread;
@@ -119,16 +124,23 @@ _Noreturn void schedule(bool preempt)
     for (bool chosen = false;; chosen = true) {
         int64_t next_ns;
         uint32_t ready = await_ready(&next_ns);
-        if (current->state != THREAD_READY) {
+        if (!can_run(current)) {
             current = draw_thread(ready);
         } else if (!chosen && ready > 1 && (preempt || schedule_draw(SWITCH_ONE_IN) == 0)) {
             current = draw_thread(ready - 1);
+        }
+        if (current->process->space != space) {
+            space_enter(current->process->space);
+            continue;
         }
         if (current->in_call) {
             call_try();
             continue;
         }
         signal_deliver();
+        if (!can_run(current)) {
+            continue;
+        }
         SHARED->slice_end_ns = MIN(next_ns, SHARED->horizon_ns);
         if (ready > 1) {
             int64_t slice_ns = (int64_t)schedule_draw(SLICE_READS * CLOCK_READ_NS);

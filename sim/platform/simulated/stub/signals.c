@@ -2,26 +2,16 @@
  * instruction that real time has chosen. */
 #include "thread.h"
 
-#define SIGNALS        64
-#define BIT(signal)    (UINT64_C(1) << ((signal)-1))
 #define RED_ZONE       128
 #define DIRECTION_FLAG 0x400
-#define UNBLOCKABLE    (BIT(SIGKILL) | BIT(SIGSTOP))
-/* Signals that do nothing by default. Those that would stop the process are among them. */
-#define HARMLESS                                                                               \
-    (BIT(SIGCHLD) | BIT(SIGURG) | BIT(SIGWINCH) | BIT(SIGCONT) | BIT(SIGSTOP) | BIT(SIGTSTP) | \
-     BIT(SIGTTIN) | BIT(SIGTTOU))
+/* Signals that do nothing by default. Those of terminals, which would stop the process, are among
+ * them. */
+#define HARMLESS                                                                             \
+    (SIGNAL_BIT(SIGCHLD) | SIGNAL_BIT(SIGURG) | SIGNAL_BIT(SIGWINCH) | SIGNAL_BIT(SIGCONT) | \
+     SIGNAL_BIT(SIGTSTP) | SIGNAL_BIT(SIGTTIN) | SIGNAL_BIT(SIGTTOU))
 
 #define HANDLER_DEFAULT 0
 #define HANDLER_IGNORE  1
-
-/* As rt_sigaction takes it. */
-struct action {
-    uint64_t handler;
-    uint64_t flags;
-    uint64_t restorer;
-    uint64_t blocked;
-};
 
 /* What Linux puts on the stack of a handler. From `flags` on it is a ucontext_t. */
 struct frame {
@@ -34,42 +24,87 @@ struct frame {
     siginfo_t info;
 };
 
-static struct action actions[SIGNALS + 1];
 static volatile bool is_writing_frame;
 
-static bool is_ignored(int signal)
+static bool is_ignored(const struct process *process, int signal)
 {
-    uint64_t handler = actions[signal].handler;
-    return handler == HANDLER_IGNORE || (handler == HANDLER_DEFAULT && (BIT(signal) & HARMLESS));
+    uint64_t handler = process->heritage.actions[signal].handler;
+    return handler == HANDLER_IGNORE ||
+           (handler == HANDLER_DEFAULT && (SIGNAL_BIT(signal) & HARMLESS) != 0);
 }
 
-/* Returns the first thread that does not block the signal, or else the first one. */
-static struct thread *receiver(int signal)
+/* Returns the first thread that awaits the signal or does not block it; NULL if there is none. */
+static struct thread *receiver(const struct process *process, int signal)
 {
-    struct thread *first = NULL;
     for (struct thread *thread = threads; thread < threads_end; thread++) {
-        if (thread->state != THREAD_FREE && (thread->blocked & BIT(signal)) == 0) {
+        if (thread->state != THREAD_FREE && thread->process == process &&
+            (thread->blocked & ~thread->awaited & SIGNAL_BIT(signal)) == 0) {
             return thread;
         }
-        first = first == NULL && thread->state != THREAD_FREE ? thread : first;
     }
-    return first;
+    return NULL;
+}
+
+/* `thread` is NULL if all threads block the signal. */
+static void send(struct process *process, struct thread *thread, int signal, struct origin origin)
+{
+    uint64_t bit = SIGNAL_BIT(signal);
+    if (signal == SIGSTOP || signal == SIGCONT) {
+        process_set_stopped(process, signal == SIGSTOP);
+    }
+    bool is_blocked = thread == NULL || (thread->blocked & bit) != 0;
+    if (signal == SIGSTOP || (!is_blocked && is_ignored(process, signal))) {
+        return;
+    }
+    if (!is_blocked && process->heritage.actions[signal].handler == HANDLER_DEFAULT) {
+        process_end(process, -signal);
+        return;
+    }
+    process->origins[signal] = origin;
+    *(thread != NULL ? &thread->pending : &process->pending) |= bit;
+    if (thread != NULL && thread->state == THREAD_WAITS &&
+        (!is_blocked || (thread->awaited & bit) != 0)) {
+        thread->state = THREAD_READY;
+    }
 }
 
 void signal_send(struct thread *thread, int signal)
 {
-    thread = thread != NULL ? thread : receiver(signal);
-    if (thread == NULL || is_ignored(signal)) {
-        return;
+    send(thread->process, thread, signal, (struct origin){SI_TKILL, current->process->id, 0});
+}
+
+void signal_send_process(struct process *process, int signal, struct origin origin)
+{
+    if (process->state == PROCESS_RUNS) {
+        send(process, receiver(process, signal), signal, origin);
     }
-    bool is_blocked = (thread->blocked & BIT(signal)) != 0;
-    if (!is_blocked && actions[signal].handler == HANDLER_DEFAULT) {
-        stub_end(STUB_EXITED, -signal);
+}
+
+void signals_forget_handlers(struct process *process)
+{
+    for (struct action *action = process->heritage.actions;
+         action <= process->heritage.actions + SIGNALS; action++) {
+        *action = (struct action){.handler = action->handler == HANDLER_IGNORE};
     }
-    thread->pending |= BIT(signal);
-    if (thread->state == THREAD_WAITS && !is_blocked) {
-        thread->state = THREAD_READY;
+}
+
+void signal_block_during_call(const uint64_t *blocked)
+{
+    if (blocked != NULL && !current->has_blocked_before) {
+        current->blocked_before = current->blocked;
+        current->blocked = *blocked & ~UNBLOCKABLE;
+        current->has_blocked_before = true;
     }
+}
+
+void signal_describe(siginfo_t *info, int signal, struct origin origin)
+{
+    memset(info, 0, sizeof(*info));
+    info->si_signo = signal;
+    info->si_code = origin.code;
+    info->si_pid = (pid_t)origin.sender;
+    info->si_uid = origin.sender != 0 ? USER : 0;
+    info->si_status = origin.status;
 }
 
 static bool is_on_signal_stack(void)
@@ -78,8 +113,7 @@ static bool is_on_signal_stack(void)
            current->signal_stack_size;
 }
 
-/* Sets each field alone, so that no padding of the stub reaches the program. */
-static void get_signal_stack(stack_t *stack)
+void signal_get_stack(stack_t *stack)
 {
     stack->ss_sp = (void *)current->signal_stack;
     stack->ss_size = current->signal_stack_size;
@@ -87,13 +121,14 @@ static void get_signal_stack(stack_t *stack)
     stack->ss_flags |= current->signal_stack_size == 0 ? SS_DISABLE : 0;
 }
 
-/* Returns the frame, in which the caller completes `info`. */
-static struct frame *enter_handler(int signal, int code)
+/* Returns the frame; NULL if there is no handler, so that the process has ended. */
+static struct frame *enter_handler(int signal, struct origin origin)
 {
-    struct action *action = &actions[signal];
+    struct action *action = &current->process->heritage.actions[signal];
     greg_t *registers = current->registers;
-    if (action->handler <= HANDLER_IGNORE) {
-        stub_end(STUB_EXITED, -signal);
+    if (action->handler <= HANDLER_IGNORE || (current->blocked & SIGNAL_BIT(signal)) != 0) {
+        process_end(current->process, -signal);
+        return NULL;
     }
     uint64_t top = (uint64_t)registers[REG_RSP] - RED_ZONE;
     if ((action->flags & SA_ONSTACK) && current->signal_stack_size > 0 && !is_on_signal_stack()) {
@@ -106,11 +141,10 @@ static struct frame *enter_handler(int signal, int code)
     frame->machine.fpregs = memcpy((void *)vectors, current->vectors, XSAVE_BYTES);
     is_writing_frame = false;
     memcpy(frame->machine.gregs, registers, sizeof(current->registers));
-    get_signal_stack(&frame->stack);
+    signal_get_stack(&frame->stack);
     frame->restorer = action->restorer;
-    frame->blocked = current->blocked;
-    frame->info.si_signo = signal;
-    frame->info.si_code = code;
+    frame->blocked = current->has_blocked_before ? current->blocked_before : current->blocked;
+    signal_describe(&frame->info, signal, origin);
     registers[REG_RSP] = (greg_t)frame;
     registers[REG_RIP] = (greg_t)action->handler;
     registers[REG_RDI] = signal;
@@ -118,7 +152,7 @@ static struct frame *enter_handler(int signal, int code)
     registers[REG_RDX] = (greg_t)&frame->flags;
     registers[REG_RAX] = 0;
     registers[REG_EFL] &= ~DIRECTION_FLAG;
-    current->blocked |= action->blocked | ((action->flags & SA_NODEFER) ? 0 : BIT(signal));
+    current->blocked |= action->blocked | ((action->flags & SA_NODEFER) ? 0 : SIGNAL_BIT(signal));
     if ((action->flags & SA_RESETHAND) != 0) {
         action->handler = HANDLER_DEFAULT;
     }
@@ -126,7 +160,7 @@ static struct frame *enter_handler(int signal, int code)
     return frame;
 }
 
-static long leave_handler(void)
+long signal_return(void)
 {
     const struct frame *frame = (const struct frame *)(current->registers[REG_RSP] - 8);
     memcpy(current->vectors, frame->machine.fpregs, XSAVE_BYTES);
@@ -135,124 +169,56 @@ static long leave_handler(void)
     return 0;
 }
 
-static int next_signal(void)
+static void take(int signal)
 {
-    return __builtin_ffsll((long long)(current->pending & ~current->blocked));
+    uint64_t bit = SIGNAL_BIT(signal);
+    *((current->pending & bit) != 0 ? &current->pending : &current->process->pending) &= ~bit;
+}
+
+int signal_next(void)
+{
+    for (;;) {
+        uint64_t pending = (current->pending | current->process->pending) & ~current->blocked;
+        int signal = __builtin_ffsll((long long)pending);
+        if (signal == 0 || !is_ignored(current->process, signal)) {
+            return signal;
+        }
+        take(signal);
+    }
 }
 
 void signal_deliver(void)
 {
-    int signal = next_signal();
-    if (signal == 0) {
-        return;
+    int signal = signal_next();
+    if (signal != 0) {
+        take(signal);
+        enter_handler(signal, current->process->origins[signal]);
+    } else if (current->has_blocked_before) {
+        current->blocked = current->blocked_before;
     }
-    current->pending &= ~BIT(signal);
-    if (!is_ignored(signal)) {
-        struct frame *frame = enter_handler(signal, SI_TKILL);
-        frame->info.si_pid = PID;
-        frame->info.si_uid = USER;
-    }
+    current->has_blocked_before = false;
 }
 
 void signal_fault(int signal, int code, void *address)
 {
-    if ((current->blocked & BIT(signal)) != 0) {
-        stub_end(STUB_EXITED, -signal);
-    }
     SHARED->clock_ns += CALL_NS;
-    enter_handler(signal, code)->info.si_addr = address;
+    struct frame *frame = enter_handler(signal, (struct origin){.code = code});
+    if (frame != NULL) {
+        frame->info.si_addr = address;
+    }
 }
 
-void signal_check_frame(void)
+bool signal_check_frame(void)
 {
-    if (is_writing_frame) {
-        stub_end(STUB_EXITED, -SIGSEGV);
+    bool was_writing = is_writing_frame;
+    is_writing_frame = false;
+    if (was_writing) {
+        process_end(current->process, -SIGSEGV);
     }
+    return was_writing;
 }
 
 bool signal_restarts(void)
 {
-    return (actions[next_signal()].flags & SA_RESTART) != 0;
-}
-
-static long set_action(int signal, const struct action *action, struct action *old)
-{
-    if (signal < 1 || signal > SIGNALS || (action != NULL && (BIT(signal) & UNBLOCKABLE) != 0)) {
-        return -EINVAL;
-    }
-    const struct action before = actions[signal];
-    if (action != NULL) {
-        actions[signal] = *action;
-        actions[signal].blocked &= ~UNBLOCKABLE;
-    }
-    if (old != NULL) {
-        *old = before;
-    }
-    return 0;
-}
-
-static long set_blocked(int how, const uint64_t *set, uint64_t *old)
-{
-    uint64_t before = current->blocked;
-    if (set != NULL) {
-        switch (how) {
-        case SIG_BLOCK: current->blocked |= *set; break;
-        case SIG_UNBLOCK: current->blocked &= ~*set; break;
-        case SIG_SETMASK: current->blocked = *set; break;
-        default: return -EINVAL;
-        }
-        current->blocked &= ~UNBLOCKABLE;
-    }
-    if (old != NULL) {
-        *old = before;
-    }
-    return 0;
-}
-
-static long set_signal_stack(const stack_t *stack, stack_t *old)
-{
-    uint64_t start = current->signal_stack;
-    uint64_t size = current->signal_stack_size;
-    if (stack != NULL) {
-        bool disable = (stack->ss_flags & SS_DISABLE) != 0;
-        start = disable ? 0 : (uint64_t)stack->ss_sp;
-        size = disable ? 0 : stack->ss_size;
-    }
-    if (old != NULL) {
-        get_signal_stack(old);
-    }
-    current->signal_stack = start;
-    current->signal_stack_size = size;
-    return 0;
-}
-
-/* A `thread` of 0 stands for the process. */
-static long kill_thread(int process, int thread, int signal)
-{
-    if (signal < 0 || signal > SIGNALS) {
-        return -EINVAL;
-    }
-    if ((process != PID && process != 0) || (thread != 0 && thread_find(thread) == NULL)) {
-        return -ESRCH;
-    }
-    if (signal != 0) {
-        signal_send(thread_find(thread), signal);
-    }
-    return 0;
-}
-
-long signals_call(long number, const long *args)
-{
-    switch (number) {
-    case SYS_rt_sigaction: return set_action((int)args[0], (void *)args[1], (void *)args[2]);
-    case SYS_rt_sigprocmask: return set_blocked((int)args[0], (void *)args[1], (void *)args[2]);
-    case SYS_rt_sigpending: *(uint64_t *)args[0] = current->pending; return 0;
-    case SYS_rt_sigreturn: return leave_handler();
-    case SYS_sigaltstack: return set_signal_stack((void *)args[0], (void *)args[1]);
-    case SYS_kill: return kill_thread((int)args[0], 0, (int)args[1]);
-    case SYS_tkill: return kill_thread(PID, (int)args[0], (int)args[1]);
-    case SYS_tgkill: return kill_thread((int)args[0], (int)args[1], (int)args[2]);
-    case SYS_pause: return CALL_BLOCKS;
-    default: return CALL_UNKNOWN;
-    }
+    return (current->process->heritage.actions[signal_next()].flags & SA_RESTART) != 0;
 }

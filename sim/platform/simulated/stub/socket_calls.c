@@ -148,6 +148,46 @@ static long call_on(struct socket *socket, long number, const long *args)
     }
 }
 
+static long transfer_on_pair(struct file *file, bool sends, struct msghdr *message, int flags)
+{
+    if (message->msg_iovlen > UIO_MAXIOV) {
+        return -EMSGSIZE;
+    }
+    if (sends && message->msg_controllen > 0) {
+        call_missing("with descriptors");
+    }
+    if (sends) {
+        return pair_write(file, message->msg_iov, (int)message->msg_iovlen, flags);
+    }
+    message->msg_namelen = 0;
+    message->msg_controllen = 0;
+    message->msg_flags = 0;
+    return pair_read(file, message->msg_iov, (int)message->msg_iovlen, flags);
+}
+
+static long call_on_pair(struct file *file, long number, const long *args)
+{
+    static const sa_family_t unnamed = AF_UNIX;
+    void *pointer = (void *)args[1];
+    const struct iovec bytes = {pointer, (size_t)args[2]};
+    int option = (int)args[2] == SO_TYPE ? SOCK_STREAM : (int)args[2] == SO_DOMAIN ? AF_UNIX : 0;
+    switch (number) {
+    case SYS_shutdown: return pair_shut(file, (int)args[1]);
+    case SYS_getsockname:
+    case SYS_getpeername: return put_value(pointer, (void *)args[2], &unnamed, sizeof(unnamed));
+    case SYS_getsockopt:
+        return put_value((void *)args[3], (void *)args[4], &option, sizeof(option));
+    case SYS_setsockopt: return 0;
+    case SYS_sendto: return pair_write(file, &bytes, 1, (int)args[3]);
+    case SYS_recvfrom:
+        put_value((void *)args[4], (void *)args[5], &unnamed, 0);
+        return pair_read(file, &bytes, 1, (int)args[3]);
+    case SYS_sendmsg:
+    case SYS_recvmsg: return transfer_on_pair(file, number == SYS_sendmsg, pointer, (int)args[2]);
+    default: return -EINVAL;
+    }
+}
+
 long sockets_call(long number, const long *args)
 {
     if (number == SYS_socket) {
@@ -157,13 +197,13 @@ long sockets_call(long number, const long *args)
     if ((!takes_socket && number != SYS_accept4) || number == SYS_socketpair) {
         return CALL_UNKNOWN;
     }
-    const struct file *file = file_of(args[0]);
+    struct file *file = file_of(args[0]);
     struct socket *socket = tcp_socket_of(file);
     if (file == NULL) {
         return -EBADF;
     }
     if (socket == NULL && is_socket_pair(file)) {
-        call_missing("on a pair of sockets");
+        return call_on_pair(file, number, args);
     }
     return socket != NULL ? call_on(socket, number, args) : -ENOTSOCK;
 }

@@ -18,7 +18,7 @@
 
 #define SHARED    ((struct stub_shared *)SHARED_AT)
 #define PAGE      4096
-#define PID       100  /* of every process */
+#define PID       100  /* of the first process */
 #define USER      1000 /* the ID of its user and of its group */
 
 #define MIN(a, b) ((a) < (b) ? (a) : (b))
@@ -40,6 +40,9 @@ int strcmp(const char *a, const char *b);
 bool text_begins(const char *text, const char *prefix);
 
 /* The real kernel ------------------------------------------------------------------------------ */
+
+/* The only flags with which the stub can make a real process: a child of the supervisor. */
+#define REAL_FORK_FLAGS (CLONE_PARENT | SIGCHLD)
 
 /* The only way to the real kernel. filter.c lists the calls that pass; any other ends the process.
  * REAL(openat, dir, path, flags) fills in the number and the missing arguments. */
@@ -94,6 +97,8 @@ struct file_ops {
     /* Returns the events of poll that hold now. NULL: the file is always ready, and epoll refuses
      * it. */
     uint32_t (*ready)(struct file *file);
+    /* Returns the number of bytes that wait for a read. */
+    size_t (*unread)(struct file *file);
     /* Maps the file at the address, which is chosen and replaces what is there. Returns the
      * address. */
     long (*map)(struct file *file, uint64_t at, uint64_t len, int prot, int flags, int64_t offset);
@@ -117,6 +122,11 @@ struct file {
 /* Opens a file with the lowest free descriptor, and returns that or -EMFILE. `flags` are those of
  * open. */
 long file_open(const struct file_ops *ops, int flags, void *data);
+/* Returns a file that has no descriptor and one reference; NULL if there are too many. */
+struct file *file_new(const struct file_ops *ops, int flags, void *data);
+/* Add and remove a reference; the file is closed with its last one. Both ignore NULL. */
+void file_hold(struct file *file);
+void file_release(struct file *file);
 /* Returns the file of a descriptor; NULL if it is not open. */
 struct file *file_of(long fd);
 
@@ -127,6 +137,8 @@ struct file *file_of(long fd);
 long files_call(long number, const long *args);
 /* Receives a message of a kind from STUB_FILES on. */
 void files_receive(const struct stub_message *message);
+/* Receives an answer whose thread has ended. */
+void files_discard(const struct stub_message *answer);
 /* Called before the program unmaps or replaces a range of its memory. */
 void files_unmap(uint64_t at, uint64_t len);
 

@@ -104,6 +104,11 @@ static uint32_t socket_ready(struct file *file)
     }
 }
 
+static size_t socket_unread(struct file *file)
+{
+    return ((const struct socket *)file->data)->unread.len;
+}
+
 static void socket_close(struct file *file)
 {
     struct socket *socket = file->data;
@@ -117,6 +122,7 @@ static const struct file_ops socket_ops = {.mode = S_IFSOCK,
                                            .read = socket_read,
                                            .write = socket_write,
                                            .ready = socket_ready,
+                                           .unread = socket_unread,
                                            .close = socket_close};
 
 struct socket *tcp_socket_of(const struct file *file)

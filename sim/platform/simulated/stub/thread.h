@@ -8,7 +8,7 @@
 #include <ucontext.h>
 
 #include "base/duration.h"
-#include "stub.h"
+#include "process.h"
 
 #define THREADS_MAX 1024
 #define REGISTERS   (REG_EFL + 1)
@@ -19,12 +19,14 @@ enum thread_state {
     THREAD_FREE,
     THREAD_READY,
     THREAD_WAITS, /* for its deadline, a futex, a descriptor or a signal */
-    THREAD_ASKS   /* waits for an answer of the supervisor */
+    THREAD_ASKS,  /* waits for an answer of the supervisor */
+    THREAD_LENDS  /* waits until the child of its vfork has no more use for its memory */
 };
 
 struct thread {
     enum thread_state state;
     uint32_t id;
+    struct process *process;
     /* The system call in which it waits. That is tried again whenever the thread is woken. */
     bool in_call;
     bool again;      /* the call was tried before */
@@ -43,6 +45,9 @@ struct thread {
     /* Sets of signals; signal n is bit n - 1. */
     uint64_t blocked;
     uint64_t pending;
+    uint64_t awaited;        /* by sigtimedwait */
+    uint64_t blocked_before; /* the present call, if that has a set of its own */
+    bool has_blocked_before;
     uint64_t signal_stack;
     uint64_t signal_stack_size; /* 0: it has none */
     uint64_t fs;
@@ -54,7 +59,15 @@ struct thread {
 extern struct thread threads[THREADS_MAX];
 extern struct thread *threads_end; /* all threads from here on are free */
 extern struct thread *current;
-void threads_start(uint64_t entry, uint64_t stack);
+/* Returns the ID that the next thread will get. */
+uint32_t thread_next_id(void);
+struct thread *thread_new(struct process *process);
+/* Returns a copy of `current`, whose call returns 0. A `stack` of 0 keeps the stack pointer. */
+struct thread *thread_copy(struct process *process, long stack);
+/* Ends all threads of the process but `kept`, which may be NULL. */
+void threads_end_others(const struct process *process, const struct thread *kept);
+/* Has the threads of the process try again the calls in which they wait. */
+void threads_wake(const struct process *process);
 /* Returns the thread with this ID; NULL if there is none. */
 struct thread *thread_find(long id);
 long threads_call(long number, const long *args);
@@ -83,6 +96,10 @@ uint64_t schedule_draw(uint64_t below);
 /* calls.c */
 /* Tries the system call of `current`, for the first time or again. */
 void call_try(void);
+/* Carries out the call of `current` if it only manages the memory of an application. Such a call
+ * takes no time and is not hashed, so that the run does not depend on the sizes of things that the
+ * application merely holds, such as the listing of a folder. */
+bool call_try_unseen(void);
 /* Gives `current` the answer for which it waits. */
 void call_answer(const struct stub_message *answer);
 /* Ends the present call after an access to bad memory; returns false if there is no such call. */
@@ -98,17 +115,39 @@ bool mail_is_full(void);
 _Noreturn void stub_end(enum stub_state state, long code);
 
 /* signals.c */
-/* Sends a signal to a thread; NULL: to the process. */
+#define SIGNAL_BIT(signal) (UINT64_C(1) << ((signal)-1))
+#define UNBLOCKABLE        (SIGNAL_BIT(SIGKILL) | SIGNAL_BIT(SIGSTOP))
+/* Send a signal; to a thread, as from the process of `current`. Either may end the receiver, and so
+ * free `current`. */
 void signal_send(struct thread *thread, int signal);
+void signal_send_process(struct process *process, int signal, struct origin origin);
+/* Returns the signal that `current` gets when it leaves the stub; 0: none. */
+int signal_next(void);
+/* Lets `current` block only these signals until its call has ended. NULL changes nothing. */
+void signal_block_during_call(const uint64_t *blocked);
+void signal_describe(siginfo_t *info, int signal, struct origin origin);
+/* Sets each field alone, so that no padding of the stub reaches the program. */
+void signal_get_stack(stack_t *stack);
+/* Carries out rt_sigreturn. */
+long signal_return(void);
+void signals_forget_handlers(struct process *process);
 /* Has `current` continue in the handler of a pending signal, if there is one. */
 void signal_deliver(void);
 /* Likewise for a signal that its last instruction has caused. */
 void signal_fault(int signal, int code, void *address);
-/* Called after an access to bad memory. If that was the stack of a handler, the process ends. */
-void signal_check_frame(void);
+/* Called after an access to bad memory. If that was the stack of a handler, it ends the process
+ * and returns true. */
+bool signal_check_frame(void);
 /* True if the handler of the next signal of `current` was set with SA_RESTART. */
 bool signal_restarts(void);
+
+/* signal_calls.c */
 long signals_call(long number, const long *args);
+
+/* alarms.c */
+/* Sends the signals that are due, and returns the time of the next one. */
+int64_t alarms_fire(void);
+long alarms_call(long number, const long *args);
 
 /* clocks.c */
 /* Returns a time of the program in nanoseconds, at most STUB_NEVER; -1 if it is malformed. */
@@ -118,6 +157,8 @@ long clocks_call(long number, const long *args);
 
 /* traps.c */
 void traps_install(bool has_fsgsbase);
+/* Starts the timer of cycle_tick, which a new real process does not inherit. */
+void traps_start_ticks(void);
 _Noreturn void trap_resume(struct thread *thread);
 
 /* cycles.c */

@@ -5,18 +5,20 @@
 
 #include "thread.h"
 
-#define PROCESSORS    2 /* with one, Go would hardly ever change the order of its goroutines */
-#define MXCSR_AT      24
-#define MXCSR_DEFAULT 0x1f80
-#define FLAGS_DEFAULT 0x202
+#define PROCESSORS 2 /* with one, Go would hardly ever change the order of its goroutines */
 
 struct thread threads[THREADS_MAX];
 struct thread *threads_end = threads;
 struct thread *current;
+static uint32_t next_id = PID;
 
-static struct thread *thread_new(void)
+uint32_t thread_next_id(void)
 {
-    static uint32_t next_id = PID;
+    return next_id;
+}
+
+struct thread *thread_new(struct process *process)
+{
     struct thread *thread = threads;
     while (thread < threads_end && thread->state != THREAD_FREE) {
         thread++;
@@ -28,16 +30,47 @@ static struct thread *thread_new(void)
     memset(thread, 0, sizeof(*thread));
     thread->state = THREAD_READY;
     thread->id = next_id++;
+    thread->process = process;
     return thread;
 }
 
-void threads_start(uint64_t entry, uint64_t stack)
+struct thread *thread_copy(struct process *process, long stack)
 {
-    current = thread_new();
-    current->registers[REG_RIP] = (greg_t)entry;
-    current->registers[REG_RSP] = (greg_t)stack;
-    current->registers[REG_EFL] = FLAGS_DEFAULT;
-    *(uint32_t *)(current->vectors + MXCSR_AT) = MXCSR_DEFAULT;
+    struct thread *thread = thread_new(process);
+    memcpy(thread->registers, current->registers, sizeof(thread->registers));
+    memcpy(thread->vectors, current->vectors, sizeof(thread->vectors));
+    thread->registers[REG_RAX] = 0;
+    thread->registers[REG_RSP] = stack != 0 ? stack : current->registers[REG_RSP];
+    thread->blocked = current->blocked;
+    thread->fs = current->fs;
+    return thread;
+}
+
+static void thread_free(struct thread *thread)
+{
+    thread->state = THREAD_FREE;
+    thread->futex = NULL;
+    while (threads_end > threads && threads_end[-1].state == THREAD_FREE) {
+        threads_end--;
+    }
+}
+
+void threads_end_others(const struct process *process, const struct thread *kept)
+{
+    for (struct thread *thread = threads; thread < threads_end; thread++) {
+        if (thread->process == process && thread != kept) {
+            thread_free(thread);
+        }
+    }
+}
+
+void threads_wake(const struct process *process)
+{
+    for (struct thread *thread = threads; thread < threads_end; thread++) {
+        if (thread->process == process && thread->state == THREAD_WAITS && thread->in_call) {
+            thread->state = THREAD_READY;
+        }
+    }
 }
 
 struct thread *thread_find(long id)
@@ -53,14 +86,9 @@ struct thread *thread_find(long id)
 static long clone_thread(long flags, long stack, uint32_t *parent_id, uint32_t *child_id, long tls)
 {
     if ((flags & CLONE_THREAD) == 0) {
-        call_missing("for a child process");
+        return process_clone(flags, stack, parent_id, child_id);
     }
-    struct thread *thread = thread_new();
-    memcpy(thread->registers, current->registers, sizeof(thread->registers));
-    memcpy(thread->vectors, current->vectors, sizeof(thread->vectors));
-    thread->registers[REG_RAX] = 0;
-    thread->registers[REG_RSP] = stack;
-    thread->blocked = current->blocked;
+    struct thread *thread = thread_copy(current->process, stack);
     thread->fs = (flags & CLONE_SETTLS) != 0 ? (uint64_t)tls : current->fs;
     thread->clear_id = (flags & CLONE_CHILD_CLEARTID) != 0 ? child_id : NULL;
     if ((flags & CLONE_PARENT_SETTID) != 0) {
@@ -78,13 +106,13 @@ static long exit_thread(long status)
         *current->clear_id = 0;
         futex_wake(current->clear_id, THREADS_MAX, FUTEX_BITSET_MATCH_ANY);
     }
-    current->state = THREAD_FREE;
-    while (threads_end > threads && threads_end[-1].state == THREAD_FREE) {
-        threads_end--;
+    thread_free(current);
+    for (const struct thread *other = threads; other < threads_end; other++) {
+        if (other->state != THREAD_FREE && other->process == current->process) {
+            return 0;
+        }
     }
-    if (threads_end == threads) {
-        stub_end(STUB_EXITED, status & 0xff);
-    }
+    process_end(current->process, (int)(status & 0xff));
     return 0;
 }
 
@@ -138,7 +166,6 @@ long threads_call(long number, const long *args)
     case SYS_clone:
         return clone_thread(args[0], args[1], (uint32_t *)args[2], (uint32_t *)args[3], args[4]);
     case SYS_exit: return exit_thread(args[0]);
-    case SYS_exit_group: stub_end(STUB_EXITED, args[0] & 0xff);
     case SYS_gettid: return current->id;
     case SYS_set_tid_address: current->clear_id = (uint32_t *)args[0]; return current->id;
     case SYS_arch_prctl: return set_segment(args[0], args[1]);

@@ -21,7 +21,6 @@
 
 static uint32_t components; /* of COMPONENTS_ALL, those that the processor has */
 static bool can_write_fs;
-static uint64_t loaded_fs;
 uint8_t *trap_stack_end;
 
 static void save(struct thread *thread, const ucontext_t *context)
@@ -42,12 +41,12 @@ static void save(struct thread *thread, const ucontext_t *context)
 
 _Noreturn void trap_resume(struct thread *thread)
 {
-    if (thread->fs != loaded_fs && can_write_fs) {
+    if (thread->fs != space->loaded_fs && can_write_fs) {
         __asm__ volatile("wrfsbase %0" : : "r"(thread->fs));
-    } else if (thread->fs != loaded_fs) {
+    } else if (thread->fs != space->loaded_fs) {
         REAL(arch_prctl, ARCH_SET_FS, thread->fs);
     }
-    loaded_fs = thread->fs;
+    space->loaded_fs = thread->fs;
     enter_thread(thread->registers, thread->vectors, components);
 }
 
@@ -57,6 +56,9 @@ static _Noreturn void on_call(void)
     registers[REG_R11] = registers[REG_EFL];
     if (registers[REG_RAX] == SYS_SLICE) {
         schedule(true);
+    }
+    if (call_try_unseen()) {
+        trap_resume(current);
     }
     SHARED->clock_ns += CALL_NS;
     current->in_call = true;
@@ -92,8 +94,7 @@ static void on_trap(int signal, siginfo_t *info, void *data)
         if (signal == SIGSYS) {
             stub_fail("the filter has refused a system call of the stub", 0);
         }
-        signal_check_frame();
-        if ((signal != SIGSEGV && signal != SIGBUS) || !call_fault()) {
+        if (!signal_check_frame() && ((signal != SIGSEGV && signal != SIGBUS) || !call_fault())) {
             stub_fail("the stub has crashed", 0);
         }
         schedule(false);
@@ -129,15 +130,21 @@ static void catch_signal(int signal, void (*handler)(int, siginfo_t *, void *), 
     }
 }
 
+void traps_start_ticks(void)
+{
+    const struct itimerval ticks = {{0, TICK_US}, {0, TICK_US}};
+    REAL(setitimer, ITIMER_VIRTUAL, &ticks, NULL);
+}
+
 void traps_install(bool has_fsgsbase)
 {
     static const int traps[] = {SIGSYS, SIGSEGV, SIGBUS, SIGFPE, SIGILL, SIGTRAP};
-    static _Alignas(16) uint8_t stack[256 << 10];
-    const stack_t own = {.ss_sp = stack, .ss_size = sizeof(stack)};
-    const struct itimerval ticks = {{0, TICK_US}, {0, TICK_US}};
+    /* Unlike the variables, each real process has a stack of its own. */
+    uint8_t *stack = memory_at(STUB_END - STUB_STACK_BYTES, STUB_STACK_BYTES);
+    const stack_t own = {.ss_sp = stack, .ss_size = STUB_STACK_BYTES};
     const uint64_t none = 0;
     can_write_fs = has_fsgsbase;
-    trap_stack_end = stack + sizeof(stack);
+    trap_stack_end = stack + STUB_STACK_BYTES;
     SHARED->entry = (uint64_t)enter_stub;
     __asm__("xgetbv" : "=a"(components) : "c"(0) : "edx");
     components &= COMPONENTS_ALL;
@@ -147,5 +154,5 @@ void traps_install(bool has_fsgsbase)
     }
     catch_signal(SIGVTALRM, cycle_tick, 0);
     REAL(rt_sigprocmask, SIG_SETMASK, &none, NULL, sizeof(none));
-    REAL(setitimer, ITIMER_VIRTUAL, &ticks, NULL);
+    traps_start_ticks();
 }

@@ -13,6 +13,8 @@ struct disk_status {
 
 /* Returns false if there is no file or directory with this path. */
 bool disk_status(const struct disk *disk, const char *path, struct disk_status *status);
+/* Adds a durable directory to the root, unless that has this name already. */
+void disk_add_directory(struct disk *disk, const char *name);
 struct disk_status disk_handle_status(const struct disk_handle *handle);
 /* Changes the path by which faults select the handle's requests, after its file was renamed. */
 void disk_handle_rename(struct disk_handle *handle, const char *path);

@@ -6,19 +6,22 @@
  * on the disk:
  *
  *   /lib, /lib64, /usr/lib, /usr/lib64  those of the real machine, for the dynamic linker
- *   /etc                                fixed texts: hosts, nsswitch.conf, resolv.conf, passwd,
- * group /dev                                null, zero, and random and urandom from the seed /proc,
- * /sys, the rest of /usr       empty, except for the link /proc/self/exe
+ *   /etc                                fixed texts, such as hosts, resolv.conf and passwd
+ *   /dev                                null, zero, and random and urandom from the seed
+ *   /proc, /sys, the rest of /usr       empty, except for the link /proc/self/exe
  *
- * Nothing else of the real machine can be seen, and nothing is written to it. Times, owners and
+ * An application also reads those of user_files.h, and starts in the user's working folder. Nothing
+ * else of the real machine can be seen, and nothing is written to it. Times, owners and
  * modes are constants, inodes are numbered by the run, and directories are sorted.
  *
- * Not modelled: links, modes and times of files, locks of byte ranges, and shared mappings that can
- * be written. The module knows the disk and the engine, not nodes. It makes real system calls. */
+ * Not modelled: links on the disk, modes and times of files, locks of byte ranges, and shared
+ * mappings that can be written. The module knows the disk and the engine, not nodes. It makes real
+ * system calls. */
 #ifndef FILESYSTEM_FILESYSTEM_H
 #define FILESYSTEM_FILESYSTEM_H
 
 #include "disk/disk.h"
+#include "filesystem/user_files.h"
 #include "stub/files.h"
 
 struct filesystem;
@@ -37,8 +40,9 @@ struct filesystem_options {
     struct mem *mem;   /* has to be freed as a whole, after disk_process_end */
     struct disk *disk; /* it gets Linux's `journal` and `write_back_ns` */
     uint32_t node;
-    struct rng random;   /* for /dev/urandom */
-    const char *program; /* the name of the program; it is copied */
+    struct rng random;             /* for /dev/urandom */
+    const char *program;           /* the name of the program; it is copied */
+    struct user_files *user_files; /* NULL: the program is no application */
     /* Receives the answers that filesystem_call does not return. It may end the process. */
     void (*answered)(void *data, const struct filesystem_answer *answer);
     void *data;
@@ -52,6 +56,15 @@ void filesystem_drop(struct filesystem *fs);
  * if that comes later, or if the call has none. */
 const struct filesystem_answer *filesystem_call(struct filesystem *fs,
                                                 const struct stub_message *message);
+/* A file that an application can run. The texts live as long as its user_files. */
+struct filesystem_program {
+    const char *real;
+    const char *name; /* the path that the application sees, without links */
+};
+/* Finds the file at a path, which starts from the open directory with this number as in
+ * stub/files.h. Returns 0 or a negative errno. Files on the disk cannot be run. */
+int filesystem_find_program(struct filesystem *fs, int64_t dir, const char *name,
+                            struct filesystem_program *program);
 /* Returns what the real machine has refused, so that the process cannot go on; NULL: nothing. */
 const char *filesystem_trouble(const struct filesystem *fs);
 

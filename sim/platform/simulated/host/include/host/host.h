@@ -167,7 +167,8 @@ struct node_start {
     size_t open_max;
     /* true: what the process prints goes only to the sink, and node_output is empty */
     bool output_to_sink;
-    bool never_busy; /* the process is not delayed by its host's processor, however slow */
+    size_t output_kept; /* node_output may lose all but this many of its last bytes; 0: none */
+    bool never_busy;    /* the process is not delayed by its host's processor, however slow */
     enum log_level log_level;
     /* receives the events that the program reports; it has to live longer than the process; NULL:
      * none */

@@ -4,7 +4,8 @@
  * module, is an ordinary program of the node: it gives the stub turns, and carries out its requests
  * through env. So everything in host/host.h applies: node_stop sends a signal; node_crash,
  * node_crash_at_sync, node_pause, clocks and power work as for other nodes; stdout and stderr are
- * the node's output, and lines of the kind "log" in a trace; node_exit_code is the program's.
+ * the node's output, and lines of the kind "log" in a trace; node_exit_code is the program's. Of a
+ * long output only the end is kept.
  *
  * A program that computes without end, or needs what the stub does not have, ends as NODE_ABORTED
  * with the fault NODE_STUCK or NODE_UNSUPPORTED, and node_fault_text names the function or call.
@@ -53,6 +54,16 @@ struct native_program;
 struct native_program *native_program_open(struct mem *mem, const char *path,
                                            const struct native_options *options, char *why,
                                            size_t why_size);
+/* Likewise for all applications of the user. Each start names its own program or script in args[0],
+ * which is searched in PATH; if that fails the exit code is 127 or 126, as in a shell. An
+ * application can start processes, and reads the files of filesystem/user_files.h. Its stdout and
+ * stderr both go to ENV_STDOUT, one line at a time. node_stop sends the signal to all of its
+ * processes, and the node ends with the last of them; otherwise it ends with the first. */
+struct native_program *native_applications_open(struct mem *mem,
+                                                const struct native_options *options, char *why,
+                                                size_t why_size);
+/* Appends a line CHECKSUM NAME for each real file that applications have opened or run. */
+void native_applications_checksums(const struct native_program *applications, struct buf *out);
 /* Call this after world_forget or world_free. */
 void native_program_free(struct native_program *program);
 /* Sets *paths to the files of the real machine that its processes have opened so far, and returns

@@ -2,8 +2,8 @@
  *
  * The supervisor has all state of an open file, and the stub only its number, which is not 0. The
  * first argument is always such a number. If the payload is a path, with its NUL, the number is
- * that of the directory from which a relative path starts, or 0 for the working directory. An empty
- * path means that file itself. Flags, structures and results are those of Linux. */
+ * that of the directory from which a relative path starts, or 0 for the first working directory. An
+ * empty path means that file itself. Flags, structures and results are those of Linux. */
 #ifndef STUB_FILES_H
 #define STUB_FILES_H
 
@@ -11,7 +11,8 @@
 
 #define STUB_AT_POSITION (-1) /* as an offset: the position of the file, which then moves */
 /* The index of an argument that the answer repeats, such as the address of a buffer. */
-#define STUB_ECHO 5
+#define STUB_ECHO  5
+#define STUB_ASKED 4 /* the index at which an answer has the kind of its request */
 
 /* The comments list the further arguments, the payload, and after a colon the answer. */
 enum stub_file_kind {
@@ -28,14 +29,14 @@ enum stub_file_kind {
      * to end the mapping */
     STUB_FILE_MAP,
     STUB_FILE_LIST,        /* length: the records of getdents64 */
-    STUB_FILE_STAT,        /* path: struct stat */
+    STUB_FILE_STAT,        /* unused, whether a link stands for itself, path: struct stat */
     STUB_FILE_SPACE,       /* path: struct statfs */
     STUB_FILE_ACCESS,      /* mode, path */
     STUB_FILE_READ_LINK,   /* path: the target */
     STUB_FILE_MAKE_DIR,    /* path */
     STUB_FILE_REMOVE,      /* whether it is a directory, path */
     STUB_FILE_RENAME,      /* directory of the new path, flags, the old and the new path */
-    STUB_FILE_CHANGE_DIR,  /* path */
+    STUB_FILE_CHANGE_DIR,  /* path: the number of the directory, which is then open */
     STUB_FILE_WORKING_DIR, /* : the path */
     STUB_FILE_TROUBLE      /* from the supervisor: the payload says why the process cannot go on */
 };

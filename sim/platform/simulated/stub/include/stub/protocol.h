@@ -12,14 +12,15 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#define STUB_SHARED_FD   3 /* the descriptor of the shared memory when the stub starts */
-#define STUB_NEVER       (INT64_MAX / 2)
-#define STUB_PAYLOAD_MAX (4 << 20)  /* bytes that one system call may send, or get in one answer */
-#define STUB_MAIL_BYTES  (16 << 20) /* size of the inbox and of the outbox */
-#define STUB_FILES_MAX   16384      /* descriptors of a process */
-#define STUB_POINTS_MAX  16
-#define STUB_PATH_MAX    4096
-#define STUB_TEXT_MAX    (128 << 10) /* bytes of all arguments and environment variables */
+#define STUB_SHARED_FD     3 /* the descriptor of the shared memory when the stub starts */
+#define STUB_NEVER         (INT64_MAX / 2)
+#define STUB_PAYLOAD_MAX   (4 << 20) /* bytes that one system call may send, or get in one answer */
+#define STUB_MAIL_BYTES    (16 << 20) /* size of the inbox and of the outbox */
+#define STUB_FILES_MAX     16384      /* descriptors of a process, and open files of all */
+#define STUB_PROCESSES_MAX 256
+#define STUB_POINTS_MAX    16
+#define STUB_PATH_MAX      4096
+#define STUB_TEXT_MAX      (128 << 10) /* bytes of all arguments and environment variables */
 /* Bytes of a connection that the stub holds unread, and that it may write ahead of STUB_CREDIT. */
 #define STUB_SOCKET_BYTES (256 << 10)
 /* 127.0.0.53. The supervisor answers connections to this address and port from the simulated DNS.
@@ -42,9 +43,12 @@ enum stub_kind {
     STUB_SHUTDOWN, /* socket; it sends no more bytes */
     STUB_CLOSE,    /* socket */
     STUB_PROBES, /* socket, seconds before the first keep-alive probe (0: none), and between two */
+    /* A directory and a path as in stub/files.h. The answer is a struct stub_program. For a script,
+     * the arguments follow that replace the first one, and the result is their number. */
+    STUB_EXEC,
     /* From the supervisor. */
     STUB_ANSWER,   /* for `thread`: the result, and whatever else the request defines */
-    STUB_SIGNAL,   /* number of the signal */
+    STUB_SIGNAL,   /* number of the signal, for all processes */
     STUB_INCOMING, /* listening socket, address and port of the peer */
     STUB_OPENED,   /* socket */
     STUB_DATA,     /* socket; the payload is the bytes */
@@ -77,24 +81,39 @@ enum stub_state {
     STUB_BROKEN   /* the stub cannot go on: see `why`, and `code` if that is an error */
 };
 
-/* What the supervisor sets before the stub starts. */
+/* An ELF file to load. */
+struct stub_program {
+    char path[STUB_PATH_MAX]; /* on the real machine */
+    char name[STUB_PATH_MAX]; /* the path that an application sees */
+    uint32_t number;          /* by which the supervisor knows it */
+    /* Entries of Go functions at which a thread can lose its turn, as addresses of the ELF file. */
+    uint64_t points[STUB_POINTS_MAX];
+    uint32_t point_count;
+    bool is_go;
+    uint64_t go_ticks; /* address of runtime.cputicks in the ELF file; 0: none */
+};
+
+/* The real process that has the turn. */
+struct stub_running {
+    int32_t real_id;
+    uint32_t program; /* its number */
+    uint64_t base;    /* what was added to the addresses of the ELF file */
+};
+
+/* What the supervisor sets before the stub starts. The stub uses `program` and the text again for
+ * each exec. */
 struct stub_start {
-    /* The program on the real machine, which never sees this path. Empty: the stub only tests
-     * whether it can run here, and exits. */
-    char path[STUB_PATH_MAX];
-    int32_t supervisor; /* its process ID */
+    /* With an empty path the stub only tests whether it can run here, and exits. */
+    struct stub_program program;
+    bool is_application; /* it may start processes, and reads the user's files */
+    int32_t supervisor;  /* its process ID */
     int64_t clock_ns;
     uint32_t arg_count;
     uint32_t var_count;
     uint32_t text_len;
     char
         text[STUB_TEXT_MAX]; /* the arguments, then NAME=VALUE of each variable; each ends in NUL */
-    /* Entries of Go functions at which a thread can lose its turn, as addresses of the ELF file. */
-    uint64_t points[STUB_POINTS_MAX];
-    uint32_t point_count;
-    bool is_go;
-    uint64_t go_ticks; /* address of runtime.cputicks in the ELF file; 0: none */
-    uint32_t address;  /* of the host */
+    uint32_t address;        /* of the host */
     char host_name[64];
     uint64_t schedule_key; /* keys of the stub's two random streams */
     uint64_t bytes_key;
@@ -120,7 +139,9 @@ struct stub_shared {
     int64_t sent_ns; /* the clock at the last message in the outbox */
     uint64_t outbox_len;
     uint64_t hash; /* of all calls of the program so far, with their results and bytes */
-    uint64_t base; /* what was added to the addresses of the ELF file */
+    struct stub_running running;
+    int32_t real_ids[STUB_PROCESSES_MAX + 1]; /* of all real processes; 0: none */
+    uint64_t real_exits;                      /* number of those that were told to exit */
     /* Where the running thread was last seen: at a missing call, or computing without any call. */
     uint64_t place;
     char why[128];

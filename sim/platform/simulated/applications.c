@@ -1,0 +1,43 @@
+/* The user's programs, beside members of either kind. */
+#include "impl.h"
+
+#define WHY_MAX 512
+
+static void on_ended(struct node *node, void *data)
+{
+    struct simulated_task *t = data;
+    struct simulated *sim = simulated_of(&t->task);
+    if (sim->detached) {
+        return;
+    }
+    if (node_state(node) == NODE_ABORTED) {
+        unmodified_give_up(t, sim->applications);
+    } else {
+        simulated_report_end(t, node_exit_code(node));
+    }
+}
+
+bool applications_start(struct simulated_task *t, struct node_start *node)
+{
+    struct simulated *sim = simulated_of(&t->task);
+    const struct native_options options = {.tap = NULL};
+    char why[WHY_MAX];
+    if (sim->applications == NULL) {
+        sim->applications = native_applications_open(sim->platform.mem, &options, why, sizeof(why));
+    }
+    if (sim->applications == NULL) {
+        sim->platform.is_application_trouble = true;
+        unmodified_refuse(sim, node->args[0], why);
+        return false;
+    }
+    node->ended = on_ended;
+    return native_start(t->node, sim->applications, node) == 0;
+}
+
+void applications_checksums(const struct platform *platform, struct buf *out)
+{
+    const struct simulated *sim = (const struct simulated *)platform;
+    if (sim->applications != NULL) {
+        native_applications_checksums(sim->applications, out);
+    }
+}

@@ -1,0 +1,34 @@
+/* The files of the real machine that applications can read, and the names by which they see them.
+ *
+ *   /up/up/up/here  the working folder, wherever it is. Its parents are the three above it
+ *   /path/NAME      a link to the program that the user's PATH finds for NAME
+ *   /usr, /opt, …   each directory of the root that the simulated disk does not have, except
+ *                   /data, /dev, /etc, /proc, /run, /sys, /tmp and /var
+ *
+ * Within /data, /etc, /run, /tmp and /var, only what a command line or a link names is seen. So the
+ * names do not depend on the user, the folder or the environment, and files that an application has
+ * written on real processes are not found again. */
+#ifndef FILESYSTEM_USER_FILES_H
+#define FILESYSTEM_USER_FILES_H
+
+#include "base/mem.h"
+#include "base/slice.h"
+
+#define USER_FOLDER   "/up/up/up/here"
+#define USER_PROGRAMS "/path"
+#define USER_HOME     "/data" /* on the simulated disk, like /tmp */
+
+/* For all applications of one world. It looks at each path once. */
+struct user_files;
+
+/* Takes the working folder and PATH from this process. */
+struct user_files *user_files_new(void);
+void user_files_free(struct user_files *files);
+/* Shows the absolute paths that occur in the text, with the directories that hold them. */
+void user_files_show(struct user_files *files, const char *text);
+/* Returns the value of PATH for applications. */
+const char *user_files_search_path(const struct user_files *files);
+/* Appends a line CHECKSUM NAME for each file that applications have opened or run. */
+void user_files_checksums(const struct user_files *files, struct buf *out);
+
+#endif

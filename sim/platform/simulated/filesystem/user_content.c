@@ -1,0 +1,103 @@
+/* The content of the user's files: which of them applications have used, and their checksums.
+ *
+ * A compiled module of Python holds the time of its source, and is compiled again if the source has
+ * another one. All files have one time here, so a module that is up to date shows that time, too.
+ */
+#include <fcntl.h>
+#include <limits.h>
+#include <sys/mman.h>
+#include <unistd.h>
+
+#include "base/fmt.h"
+#include "base/hash.h"
+#include "impl.h"
+
+/* The header of a compiled module (PEP 552). */
+#define MODULE_FLAGS_AT     4
+#define MODULE_TIME_AT      8
+#define MODULE_HEADER_BYTES 16
+#define MODULE_FOLDER       "/__pycache__/"
+
+void user_file_use(struct user_files *files, struct user_file *file)
+{
+    if (!file->is_used && file->type == S_IFREG) {
+        file->is_used = true;
+        *ARRAY_PUSH(files->mem, files->used) = file;
+    }
+}
+
+/* Returns the place of MODULE_FOLDER in the real path; NULL if the file is no compiled module. */
+static const char *module_folder(const struct user_file *file)
+{
+    const char *suffix = strrchr(file->real, '.');
+    return suffix != NULL && strcmp(suffix, ".pyc") == 0 && file->size >= MODULE_HEADER_BYTES
+               ? strstr(file->real, MODULE_FOLDER)
+               : NULL;
+}
+
+void user_file_adapt(const struct user_file *file, int64_t offset, uint8_t *bytes, size_t len)
+{
+    const char *folder = module_folder(file);
+    char source[PATH_MAX];
+    struct stat status;
+    if (folder == NULL || offset != 0 || len < MODULE_HEADER_BYTES ||
+        load_u32(bytes + MODULE_FLAGS_AT) != 0) {
+        return;
+    }
+    const char *name = folder + strlen(MODULE_FOLDER);
+    fmt(source, sizeof(source), "%.*s/%.*s.py", (int)(folder - file->real), file->real,
+        (int)strcspn(name, "."), name);
+    bool is_current =
+        stat(source, &status) == 0 && load_u32(bytes + MODULE_TIME_AT) == (uint32_t)status.st_mtime;
+    store_u32(bytes + MODULE_TIME_AT, is_current ? FILE_SECONDS : 0);
+}
+
+/* Returns 0 for a file that is empty or cannot be read. */
+static uint64_t checksum_of(const struct user_file *file)
+{
+    struct stat status;
+    uint8_t *bytes = MAP_FAILED;
+    uint64_t checksum = 0;
+    size_t skipped = module_folder(file) != NULL ? MODULE_HEADER_BYTES : 0;
+    int fd = open(file->real, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
+    if (fd >= 0 && fstat(fd, &status) == 0 && (size_t)status.st_size > skipped) {
+        bytes = mmap(NULL, (size_t)status.st_size, PROT_READ, MAP_PRIVATE, fd, 0);
+    }
+    if (bytes != MAP_FAILED) {
+        checksum = hash64(bytes + skipped, (size_t)status.st_size - skipped, 0);
+        (void)munmap(bytes, (size_t)status.st_size);
+    }
+    if (fd >= 0) {
+        (void)close(fd);
+    }
+    return checksum;
+}
+
+void user_files_checksums(const struct user_files *files, struct buf *out)
+{
+    for (size_t i = 0; i < files->used.count; i++) {
+        buf_printf(out, "%016llx ", (unsigned long long)checksum_of(files->used.items[i]));
+        user_file_title(files->used.items[i], out);
+        buf_add_str(out, "\n");
+    }
+}
+
+int filesystem_find_program(struct filesystem *fs, int64_t dir, const char *name,
+                            struct filesystem_program *program)
+{
+    struct object object;
+    char *path;
+    int err = path_resolve(fs, open_file_numbered(fs, dir), slice_str(name), &path);
+    err = err != 0 ? err : path_find(fs, path, &object);
+    mem_free(fs->mem, path);
+    if (err != 0) {
+        return err;
+    }
+    struct user_file *file = object.user_file;
+    if (file == NULL || file->type != S_IFREG || !file->is_executable) {
+        return -EACCES;
+    }
+    user_file_use(fs->options.user_files, file);
+    *program = (struct filesystem_program){file->real, file->name};
+    return 0;
+}

@@ -1,0 +1,141 @@
+/* Finds what an application wants to run: a program, or the interpreter of a script. These
+ * functions make real system calls. */
+#define _GNU_SOURCE /* for O_CLOEXEC */
+#include <errno.h>
+#include <fcntl.h>
+#include <unistd.h>
+
+#include "base/fmt.h"
+#include "base/turn.h"
+#include "impl.h"
+
+#define FIRST_LINE_MAX 256 /* as in Linux */
+#define SCRIPTS_MAX    4   /* interpreters that are scripts themselves */
+#define BLANKS         " \t"
+#define SHELL          "/bin/sh"
+
+/* Returns the rest of the first line after "#!", without blanks at its ends; NULL if the file is no
+ * script. */
+static char *read_interpreter(const char *real, char line[FIRST_LINE_MAX])
+{
+    int fd = open(real, O_RDONLY | O_CLOEXEC);
+    ssize_t got = fd >= 0 ? read(fd, line, FIRST_LINE_MAX - 1) : 0;
+    if (fd >= 0) {
+        (void)close(fd);
+    }
+    if (got < 2 || line[0] != '#' || line[1] != '!') {
+        return NULL;
+    }
+    line[got] = '\0';
+    size_t len = strcspn(line, "\n");
+    while (strchr(BLANKS, line[len - 1]) != NULL) {
+        len--;
+    }
+    line[len] = '\0';
+    return line + 2 + strspn(line + 2, BLANKS);
+}
+
+static void add_word(struct exec *exec, const char *word)
+{
+    buf_add(&exec->words, word, strlen(word) + 1);
+    exec->word_count++;
+}
+
+/* `scripts` is the number of scripts that have led to this path. */
+// NOLINTNEXTLINE(misc-no-recursion): at most SCRIPTS_MAX deep
+static int find(struct native *native, int64_t dir, const char *path, int scripts,
+                struct exec *exec)
+{
+    struct filesystem_program found;
+    char line[FIRST_LINE_MAX];
+    int err = filesystem_find_program(native_filesystem(native), dir, path, &found);
+    if (err != 0) {
+        return err;
+    }
+    char *interpreter = read_interpreter(found.real, line);
+    if (interpreter == NULL) {
+        exec->program = program_file(native->program, found.real);
+        exec->name = found.name;
+        if (scripts > 0) {
+            add_word(exec, path);
+        }
+        return exec->program != NULL ? 0 : -ENOEXEC;
+    }
+    if (scripts == SCRIPTS_MAX || *interpreter == '\0') {
+        return scripts == SCRIPTS_MAX ? -ELOOP : -ENOEXEC;
+    }
+    char *end = interpreter + strcspn(interpreter, BLANKS);
+    const char *option = end + strspn(end, BLANKS);
+    bool has_option = *option != '\0';
+    *end = '\0';
+    user_files_show(native->program->user_files, interpreter);
+    err = find(native, dir, interpreter, scripts + 1, exec);
+    if (has_option) {
+        add_word(exec, option);
+    }
+    /* A script of PATH finds its neighbours only by its own name. */
+    add_word(exec, slice_starts_with(slice_str(path), USER_PROGRAMS "/") ? found.name : path);
+    return err;
+}
+
+static int find_in_path(struct native *native, const char *name, char *path, struct exec *exec)
+{
+    const char *own = env_var(native->env, "PATH");
+    struct slice dirs =
+        slice_str(own != NULL ? own : user_files_search_path(native->program->user_files));
+    int err = -ENOENT;
+    while (err == -ENOENT && dirs.len > 0) {
+        struct slice dir = slice_cut(&dirs, ':');
+        fmt(path, STUB_PATH_MAX, "%.*s/%s", (int)dir.len, (const char *)dir.ptr, name);
+        buf_clear(&exec->words);
+        exec->word_count = 0;
+        err = find(native, 0, path, 0, exec);
+    }
+    return err;
+}
+
+int exec_find_first(struct native *native, struct exec *exec)
+{
+    const struct env *env = native->env;
+    char path[STUB_PATH_MAX];
+    for (size_t i = 0; i < env->arg_count; i++) {
+        user_files_show(native->program->user_files, env->args[i]);
+    }
+    fmt(path, sizeof(path), "%s", env->args[0]);
+    int err = strchr(path, '/') != NULL ? find(native, 0, path, 0, exec)
+                                        : find_in_path(native, env->args[0], path, exec);
+    if (err == -ENOEXEC && exec->word_count == 0) {
+        err = find(native, 0, SHELL, 1, exec);
+        add_word(exec, path);
+    }
+    return err;
+}
+
+void exec_describe(const struct exec *exec, struct stub_program *program)
+{
+    *program = *exec->program;
+    fmt(program->name, sizeof(program->name), "%s", exec->name);
+}
+
+void exec_answer(struct native *native, const struct stub_message *request)
+{
+    struct exec exec = {.words = {.mem = native->env->mem}};
+    char path[STUB_PATH_MAX];
+    fmt(path, sizeof(path), "%.*s", (int)request->len, (const char *)request->payload);
+    struct turn *turn = turn_enter(NULL);
+    int err = native->program->user_files != NULL ? find(native, request->args[0], path, 0, &exec)
+                                                  : -ENOSYS;
+    turn_leave(turn);
+    if (err != 0) {
+        native_answer(native, request->thread, err, 0);
+    } else {
+        struct stub_message *answer = native_answer(native, request->thread, exec.word_count,
+                                                    sizeof(struct stub_program) + exec.words.len);
+        exec_describe(&exec, (struct stub_program *)answer->payload);
+        if (exec.words.len > 0) {
+            memcpy(answer->payload + sizeof(struct stub_program), exec.words.ptr, exec.words.len);
+        }
+    }
+    native->rested_ns = 0;
+    buf_fini(&exec.words);
+}

@@ -1,0 +1,45 @@
+/* What a program prints: the output of its node, and lines of the trace. */
+#include "base/turn.h"
+#include "impl.h"
+
+#define LINE_MAX_LEN 4096
+
+static void end_line(struct native *native, struct buf *line)
+{
+    struct engine *engine = world_engine(host_world(node_host(native->node)));
+    struct turn *turn = turn_enter(NULL);
+    engine_trace(engine, node_number(native->node), "log", "%s", buf_cstr(line));
+    turn_leave(turn);
+    if (native->program->user_files != NULL) {
+        buf_add_u8(line, '\n');
+        env_print(native->env, ENV_STDOUT, buf_slice(line));
+    }
+    buf_clear(line);
+}
+
+void printing_add(struct native *native, enum env_output to, struct slice text)
+{
+    struct buf *line = &native->line[to];
+    if (native->program->user_files == NULL) {
+        env_print(native->env, to, text);
+        if (!engine_traced(world_engine(host_world(node_host(native->node))))) {
+            return;
+        }
+    }
+    for (size_t i = 0; i < text.len; i++) {
+        if (text.ptr[i] == '\n') {
+            end_line(native, line);
+        } else if (line->len < LINE_MAX_LEN) {
+            buf_add_u8(line, text.ptr[i]);
+        }
+    }
+}
+
+void printing_end(struct native *native)
+{
+    for (enum env_output to = ENV_STDOUT; to <= ENV_STDERR; to++) {
+        if (native->line[to].len > 0) {
+            end_line(native, &native->line[to]);
+        }
+    }
+}

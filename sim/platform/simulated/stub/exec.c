@@ -1,0 +1,96 @@
+/* Replaces the program of a process. The supervisor finds its file, and the interpreter of a
+ * script. */
+#include "file.h"
+#include "parts.h"
+#include "thread.h"
+
+#define MXCSR_AT      24
+#define MXCSR_DEFAULT 0x1f80
+#define FLAGS_DEFAULT 0x202
+
+/* Starts take about as long as on a real machine. Otherwise a script that runs a program again and
+ * again would start many more of them, each at its real cost. */
+#define START_NS          MS_NS
+#define START_NS_PER_BYTE 1
+
+/* Returns the size of the program's instructions. */
+static uint64_t load(void)
+{
+    const struct stub_program *program = &SHARED->start.program;
+    uint64_t entry;
+    uint64_t stack;
+    uint64_t code_bytes = loader_load(&entry, &stack);
+    memcpy(current->process->heritage.program, program->name, strlen(program->name) + 1);
+    memset(current->registers, 0, sizeof(current->registers));
+    memset(current->vectors, 0, sizeof(current->vectors));
+    current->registers[REG_RIP] = (greg_t)entry;
+    current->registers[REG_RSP] = (greg_t)stack;
+    current->registers[REG_EFL] = FLAGS_DEFAULT;
+    *(uint32_t *)(current->vectors + MXCSR_AT) = MXCSR_DEFAULT;
+    current->fs = current->signal_stack = current->signal_stack_size = 0;
+    current->clear_id = NULL;
+    return code_bytes;
+}
+
+void exec_begin(void)
+{
+    uint64_t code_bytes = load();
+    if (SHARED->start.is_application) {
+        current->state = THREAD_WAITS;
+        current->deadline_ns =
+            SHARED->clock_ns + START_NS + (int64_t)code_bytes * START_NS_PER_BYTE;
+    }
+}
+
+/* Appends the strings of a list to the text of the next start. Returns their number, or -E2BIG. */
+static long add_strings(const char *const *list)
+{
+    struct stub_start *start = &SHARED->start;
+    long count = 0;
+    for (; list != NULL && list[count] != NULL; count++) {
+        size_t size = strlen(list[count]) + 1;
+        if (size > sizeof(start->text) - start->text_len) {
+            return -E2BIG;
+        }
+        memcpy(start->text + start->text_len, list[count], size);
+        start->text_len += (uint32_t)size;
+    }
+    return count;
+}
+
+static long replace_program(const long *args, const struct stub_message *answer)
+{
+    struct stub_start *start = &SHARED->start;
+    struct process *process = current->process;
+    const char *const *words = (const char *const *)args[1];
+    long added = answer->args[0];
+    if (added < 0) {
+        return added;
+    }
+    start->text_len = (uint32_t)(answer->len - sizeof(start->program));
+    memcpy(start->text, answer->payload + sizeof(start->program), start->text_len);
+    long arg_count = add_strings(added > 0 && words != NULL && *words != NULL ? words + 1 : words);
+    long var_count = add_strings((const char *const *)args[2]);
+    if (arg_count < 0 || var_count < 0) {
+        return -E2BIG;
+    }
+    start->arg_count = (uint32_t)(added + arg_count);
+    start->var_count = (uint32_t)var_count;
+    memcpy(&start->program, answer->payload, sizeof(start->program));
+    threads_end_others(process, current);
+    descriptors_close(process, false);
+    signals_forget_handlers(process);
+    space_renew();
+    process->space = space;
+    process_release_lender(process);
+    exec_begin();
+    return 0;
+}
+
+long exec_call(long number, const long *args)
+{
+    if (number != SYS_execve || !SHARED->start.is_application) {
+        return CALL_UNKNOWN;
+    }
+    return file_ask_about_path(STUB_EXEC, args[0], replace_program);
+}

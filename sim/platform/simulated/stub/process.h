@@ -1,0 +1,130 @@
+/* The processes of a program, and their address spaces.
+ *
+ * Each address space is a real process. All of them share the stub's variables, so there is one
+ * table of threads, one of open files, and one scheduler. Only one real process runs at a time: it
+ * wakes another one when a thread of that has its turn, because only there the thread's memory can
+ * be reached. Only an application has more than one process. */
+#ifndef STUB_PROCESS_H
+#define STUB_PROCESS_H
+
+#include "stub.h"
+
+#define SIGNALS 64
+
+struct space {
+    uint32_t id;
+    uint32_t futex; /* 0: the entry is free; see spaces.c */
+    uint32_t users; /* processes; more than one only between vfork and exec */
+    struct stub_running running;
+    uint64_t loaded_fs;
+    /* The rest is zero before a program is loaded. */
+    struct space_program {
+        bool is_go;
+        uint64_t heap_bytes;  /* after HEAP_AT */
+        uint64_t maps_bytes;  /* after MAPS_AT */
+        uint8_t *next_detour; /* NULL: the program gets no detours */
+        uint8_t *code;
+        uint8_t *code_end;
+        bool has_replaced_ticks;
+        bool have_traps_ended;
+    } program;
+};
+
+/* As rt_sigaction takes it. */
+struct action {
+    uint64_t handler;
+    uint64_t flags;
+    uint64_t restorer;
+    uint64_t blocked;
+};
+
+/* Where a signal comes from, as in siginfo_t. */
+struct origin {
+    int code;
+    uint32_t sender;
+    int status; /* of SIGCHLD */
+};
+
+struct descriptor {
+    uint16_t file; /* its index plus 1; 0: the descriptor is not open */
+    bool close_on_exec;
+};
+
+enum process_state {
+    PROCESS_FREE,
+    PROCESS_RUNS,
+    PROCESS_ENDED /* its parent has not waited for it yet */
+};
+
+struct process {
+    enum process_state state;
+    uint32_t id;
+    uint32_t group;
+    uint32_t session;
+    struct process *parent; /* NULL: that has ended, or this is the first process */
+    struct space *space;
+    uint32_t lender; /* ID of the thread that waits after its vfork; 0: none */
+    bool is_stopped;
+    bool has_report;
+    struct origin report; /* for wait: how it has ended, or that it was stopped or continued */
+    uint64_t pending;     /* signals that all threads have blocked; signal n is bit n - 1 */
+    int64_t alarm_ns;     /* 0: no SIGALRM is due */
+    int64_t alarm_interval_ns;
+    struct origin origins[SIGNALS + 1];
+    /* A child gets copies of the rest. */
+    struct process_heritage {
+        struct action actions[SIGNALS + 1];
+        struct file *working_dir; /* NULL: the first one */
+        int umask;
+        char program[STUB_PATH_MAX]; /* the target of /proc/self/exe */
+    } heritage;
+    uint32_t descriptors_end; /* none from here on is open */
+    struct descriptor descriptors[STUB_FILES_MAX];
+};
+
+/* spaces.c */
+extern struct space *space; /* the one that runs */
+/* Called before any variable of the stub changes. */
+void spaces_start(void);
+/* Lets the real process of another space go on. Returns when this one runs again. */
+void space_enter(struct space *other);
+/* Returns a copy of the running space, without users. */
+struct space *space_copy(void);
+/* Gives a user of the running space an empty one instead, which then runs. */
+void space_renew(void);
+/* Takes one user from a space. It ends with the last one. */
+void space_leave(struct space *left);
+
+/* processes.c */
+extern struct process processes[STUB_PROCESSES_MAX];
+extern struct process *processes_end; /* all processes from here on are free */
+/* Creates the first process and its thread, which becomes `current`. */
+void processes_start(void);
+/* Carries out a clone without CLONE_THREAD. */
+long process_clone(long flags, long stack, uint32_t *parent_id, uint32_t *child_id);
+/* `code` is the exit status, or minus a signal. This may free `current`. */
+void process_end(struct process *process, int code);
+/* Stops or continues all of its threads. */
+void process_set_stopped(struct process *process, bool is_stopped);
+/* Lets the parent go on that has lent the process its memory by vfork. */
+void process_release_lender(struct process *process);
+/* Sends a signal of the supervisor to all processes. The program then ends with the last one. */
+void processes_signal(int signal);
+/* True if a `pid` of kill or wait4 stands for the process. */
+bool process_matches(const struct process *process, int pid);
+long processes_call(long number, const long *args);
+
+/* exec.c */
+/* Loads SHARED->start.program into the running space, and lets `current` begin it. */
+void exec_begin(void);
+long exec_call(long number, const long *args);
+
+/* descriptors.c */
+void descriptors_inherit(struct process *child, const struct process *parent);
+/* Closes all descriptors, or only those with FD_CLOEXEC. */
+void descriptors_close(struct process *process, bool all);
+
+/* file_map.c: ends the mappings of files that the space has made. */
+void files_unmap_space(const struct space *owner);
+
+#endif

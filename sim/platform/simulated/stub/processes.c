@@ -1,0 +1,318 @@
+/* Creates and ends processes, and reports both to their parents. */
+#include <sched.h>
+#include <sys/resource.h>
+#include <sys/wait.h>
+
+#include "parts.h"
+#include "thread.h"
+
+#define FORK_NS       (100 * US_NS)
+#define UMASK_DEFAULT 022
+#define KNOWN_FLAGS                                                                \
+    (CSIGNAL | CLONE_VM | CLONE_VFORK | CLONE_PARENT_SETTID | CLONE_CHILD_SETTID | \
+     CLONE_CHILD_CLEARTID)
+
+struct process processes[STUB_PROCESSES_MAX];
+struct process *processes_end = processes;
+static bool is_stopping; /* the supervisor has sent a signal */
+static int first_code;
+
+static struct process *process_new(struct space *own)
+{
+    struct process *process = processes;
+    while (process < processes_end && process->state != PROCESS_FREE) {
+        process++;
+    }
+    if (process == processes + STUB_PROCESSES_MAX) {
+        stub_fail("the program has more than 256 processes", 0);
+    }
+    processes_end = MAX(processes_end, process + 1);
+    memset(process, 0, offsetof(struct process, heritage));
+    process->state = PROCESS_RUNS;
+    process->space = own;
+    own->users++;
+    return process;
+}
+
+static void process_free(struct process *process)
+{
+    process->state = PROCESS_FREE;
+    while (processes_end > processes && processes_end[-1].state == PROCESS_FREE) {
+        processes_end--;
+    }
+}
+
+void processes_start(void)
+{
+    struct process *first = process_new(space);
+    current = thread_new(first);
+    first->id = first->group = first->session = current->id;
+    first->heritage.umask = UMASK_DEFAULT;
+}
+
+/* The copy has the ID at `child_id`, unless that is NULL. */
+static struct space *copy_with_id(uint32_t *child_id, uint32_t id)
+{
+    if (child_id == NULL) {
+        return space_copy();
+    }
+    uint32_t before = *child_id;
+    *(volatile uint32_t *)child_id = id;
+    struct space *copy = space_copy();
+    *child_id = before;
+    return copy;
+}
+
+long process_clone(long flags, long stack, uint32_t *parent_id, uint32_t *child_id)
+{
+    struct process *parent = current->process;
+    bool shares = (flags & CLONE_VM) != 0;
+    if (!SHARED->start.is_application) {
+        call_missing("for a child process");
+    }
+    if ((flags & ~KNOWN_FLAGS) != 0 || (shares && (flags & CLONE_VFORK) == 0)) {
+        call_missing("for a process with a namespace, or one that shares more than vfork does");
+    }
+    uint32_t id = thread_next_id();
+    if ((flags & CLONE_PARENT_SETTID) != 0) {
+        *parent_id = id;
+    }
+    struct process *child = process_new(
+        shares ? space : copy_with_id(flags & CLONE_CHILD_SETTID ? child_id : NULL, id));
+    child->id = id;
+    child->group = parent->group;
+    child->session = parent->session;
+    child->parent = parent;
+    memcpy(&child->heritage, &parent->heritage, sizeof(child->heritage));
+    file_hold(child->heritage.working_dir);
+    descriptors_inherit(child, parent);
+    struct thread *thread = thread_copy(child, stack);
+    thread->signal_stack = current->signal_stack;
+    thread->signal_stack_size = current->signal_stack_size;
+    if ((flags & CLONE_VFORK) != 0) {
+        child->lender = current->id;
+        current->state = THREAD_LENDS;
+    }
+    SHARED->clock_ns += FORK_NS;
+    return id;
+}
+
+void process_release_lender(struct process *process)
+{
+    struct thread *lender = thread_find(process->lender);
+    if (lender != NULL) {
+        lender->state = THREAD_READY;
+    }
+    process->lender = 0;
+}
+
+/* Tells the parent of a change. `code` is one of CLD_EXITED and its relatives. */
+static void report(struct process *process, int code, int status)
+{
+    struct process *parent = process->parent;
+    bool has_ended = process->state == PROCESS_ENDED;
+    process->report = (struct origin){code, process->id, status};
+    process->has_report = true;
+    const struct action *action = parent != NULL ? &parent->heritage.actions[SIGCHLD] : NULL;
+    if (has_ended && (action == NULL || action->handler == (uint64_t)SIG_IGN ||
+                      (action->flags & SA_NOCLDWAIT) != 0)) {
+        process_free(process);
+    }
+    if (action == NULL) {
+        return;
+    }
+    threads_wake(parent);
+    if (has_ended || (action->flags & SA_NOCLDSTOP) == 0) {
+        signal_send_process(parent, SIGCHLD, process->report);
+    }
+}
+
+/* The program ends with its first process; after a signal of the supervisor, with its last. */
+static void end_program_if_over(const struct process *ended, int code)
+{
+    first_code = ended->id == PID ? code : first_code;
+    bool is_over = is_stopping || ended->id == PID;
+    for (const struct process *other = processes; is_stopping && other < processes_end; other++) {
+        is_over = is_over && (other == ended || other->state != PROCESS_RUNS);
+    }
+    if (is_over) {
+        stub_end(STUB_EXITED, first_code);
+    }
+}
+
+void process_end(struct process *process, int code)
+{
+    end_program_if_over(process, code);
+    process->state = PROCESS_ENDED;
+    process->alarm_ns = 0;
+    threads_end_others(process, NULL);
+    descriptors_close(process, true);
+    file_release(process->heritage.working_dir);
+    space_leave(process->space);
+    process_release_lender(process);
+    for (struct process *child = processes; child < processes_end; child++) {
+        if (child->state != PROCESS_FREE && child->parent == process) {
+            child->parent = NULL;
+            if (child->state == PROCESS_ENDED) {
+                process_free(child);
+            }
+        }
+    }
+    report(process, code < 0 ? CLD_KILLED : CLD_EXITED, code < 0 ? -code : code);
+}
+
+void process_set_stopped(struct process *process, bool is_stopped)
+{
+    if (process->is_stopped != is_stopped) {
+        process->is_stopped = is_stopped;
+        report(process, is_stopped ? CLD_STOPPED : CLD_CONTINUED, is_stopped ? SIGSTOP : SIGCONT);
+    }
+}
+
+void processes_signal(int signal)
+{
+    is_stopping = true;
+    for (struct process *process = processes; process < processes_end; process++) {
+        signal_send_process(process, signal, (struct origin){.code = SI_USER, .sender = 1});
+    }
+}
+
+bool process_matches(const struct process *process, int pid)
+{
+    if (process->state == PROCESS_FREE) {
+        return false;
+    }
+    if (pid > 0 || pid == -1) {
+        return pid == -1 || process->id == (uint32_t)pid;
+    }
+    return process->group == (pid == 0 ? current->process->group : -(uint32_t)pid);
+}
+
+/* Waiting ---------------------------------------------------------------------------------------*/
+
+static int option_for(const struct origin *change)
+{
+    return change->code == CLD_STOPPED     ? WSTOPPED
+           : change->code == CLD_CONTINUED ? WCONTINUED
+                                           : WEXITED;
+}
+
+/* Returns the ID of a child and sets *change, or returns what else wait4 would. */
+static long await_child(int pid, int options, struct origin *change, struct rusage *usage)
+{
+    bool has_any = false;
+    for (struct process *child = processes; child < processes_end; child++) {
+        if (!process_matches(child, pid) || child->parent != current->process) {
+            continue;
+        }
+        has_any = true;
+        if (child->has_report && (options & option_for(&child->report)) != 0) {
+            if (usage != NULL) {
+                memset(usage, 0, sizeof(*usage));
+            }
+            *change = child->report;
+            child->has_report = (options & WNOWAIT) != 0;
+            if (!child->has_report && child->state == PROCESS_ENDED) {
+                process_free(child);
+            }
+            return change->sender;
+        }
+    }
+    return !has_any ? -ECHILD : (options & WNOHANG) != 0 ? 0 : CALL_BLOCKS;
+}
+
+static long wait_for_status(int pid, int *status, int options, struct rusage *usage)
+{
+    struct origin change = {0};
+    long result = await_child(pid, options | WEXITED, &change, usage);
+    if (result > 0 && status != NULL) {
+        switch (change.code) {
+        case CLD_EXITED: *status = W_EXITCODE(change.status, 0); break;
+        case CLD_KILLED: *status = change.status; break;
+        case CLD_STOPPED: *status = W_STOPCODE(change.status); break;
+        default: *status = UINT16_MAX; break;
+        }
+    }
+    return result;
+}
+
+static long wait_for_info(int type, int id, siginfo_t *info, int options, struct rusage *usage)
+{
+    struct origin change = {0};
+    if (type != P_ALL && type != P_PID && type != P_PGID) {
+        return -EINVAL;
+    }
+    long result = await_child(type == P_ALL   ? -1
+                              : type == P_PID ? id
+                                              : -id,
+                              options, &change, usage);
+    if (result >= 0 && info != NULL) {
+        signal_describe(info, result > 0 ? SIGCHLD : 0, change);
+    }
+    return MIN(result, 0);
+}
+
+/* Groups and sessions ---------------------------------------------------------------------------*/
+
+/* An ID of 0 stands for the calling process. */
+static struct process *process_find(int id)
+{
+    for (struct process *process = processes; id > 0 && process < processes_end; process++) {
+        if (process_matches(process, id)) {
+            return process;
+        }
+    }
+    return id == 0 ? current->process : NULL;
+}
+
+static long set_group(struct process *process, int group)
+{
+    if (process == NULL || (process != current->process && process->parent != current->process)) {
+        return -ESRCH;
+    }
+    if (group < 0 || process->session == process->id) {
+        return group < 0 ? -EINVAL : -EPERM;
+    }
+    process->group = group != 0 ? (uint32_t)group : process->id;
+    return 0;
+}
+
+static long begin_session(struct process *process)
+{
+    if (process->group == process->id) {
+        return -EPERM;
+    }
+    process->group = process->session = process->id;
+    return process->id;
+}
+
+static long get_group(const struct process *process, bool of_session)
+{
+    if (process == NULL) {
+        return -ESRCH;
+    }
+    return of_session ? process->session : process->group;
+}
+
+long processes_call(long number, const long *args)
+{
+    struct process *own = current->process;
+    switch (number) {
+    case SYS_fork: return process_clone(SIGCHLD, 0, NULL, NULL);
+    case SYS_vfork: return process_clone(SIGCHLD | CLONE_VM | CLONE_VFORK, 0, NULL, NULL);
+    case SYS_exit_group: process_end(own, (int)(args[0] & 0xff)); return 0;
+    case SYS_wait4:
+        return wait_for_status((int)args[0], (void *)args[1], (int)args[2], (void *)args[3]);
+    case SYS_waitid:
+        return wait_for_info((int)args[0], (int)args[1], (void *)args[2], (int)args[3],
+                             (void *)args[4]);
+    case SYS_getpid: return own->id;
+    case SYS_getppid: return own->parent != NULL ? own->parent->id : 1;
+    case SYS_getpgrp: return own->group;
+    case SYS_getpgid:
+    case SYS_getsid: return get_group(process_find((int)args[0]), number == SYS_getsid);
+    case SYS_setpgid: return set_group(process_find((int)args[0]), (int)args[1]);
+    case SYS_setsid: return begin_session(own);
+    default: return CALL_UNKNOWN;
+    }
+}

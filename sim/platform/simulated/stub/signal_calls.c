@@ -1,0 +1,135 @@
+/* The system calls that send, block and await signals, and set their handlers. */
+#include "thread.h"
+
+static long set_action(int signal, const struct action *action, struct action *old)
+{
+    struct action *actions = current->process->heritage.actions;
+    if (signal < 1 || signal > SIGNALS ||
+        (action != NULL && (SIGNAL_BIT(signal) & UNBLOCKABLE) != 0)) {
+        return -EINVAL;
+    }
+    const struct action before = actions[signal];
+    if (action != NULL) {
+        actions[signal] = *action;
+        actions[signal].blocked &= ~UNBLOCKABLE;
+    }
+    if (old != NULL) {
+        *old = before;
+    }
+    return 0;
+}
+
+static long set_blocked(int how, const uint64_t *set, uint64_t *old)
+{
+    uint64_t before = current->blocked;
+    if (set != NULL) {
+        switch (how) {
+        case SIG_BLOCK: current->blocked |= *set; break;
+        case SIG_UNBLOCK: current->blocked &= ~*set; break;
+        case SIG_SETMASK: current->blocked = *set; break;
+        default: return -EINVAL;
+        }
+        current->blocked &= ~UNBLOCKABLE;
+    }
+    if (old != NULL) {
+        *old = before;
+    }
+    return 0;
+}
+
+static long set_signal_stack(const stack_t *stack, stack_t *old)
+{
+    uint64_t start = current->signal_stack;
+    uint64_t size = current->signal_stack_size;
+    if (stack != NULL) {
+        bool disable = (stack->ss_flags & SS_DISABLE) != 0;
+        start = disable ? 0 : (uint64_t)stack->ss_sp;
+        size = disable ? 0 : stack->ss_size;
+    }
+    if (old != NULL) {
+        signal_get_stack(old);
+    }
+    current->signal_stack = start;
+    current->signal_stack_size = size;
+    return 0;
+}
+
+/* A `process` of 0 stands for any. */
+static long kill_thread(int process, int id, int signal)
+{
+    struct thread *thread = thread_find(id);
+    if (signal < 0 || signal > SIGNALS) {
+        return -EINVAL;
+    }
+    if (thread == NULL || (process != 0 && thread->process->id != (uint32_t)process)) {
+        return -ESRCH;
+    }
+    if (signal != 0) {
+        signal_send(thread, signal);
+    }
+    return 0;
+}
+
+static long kill_processes(int pid, int signal)
+{
+    struct process *own = current->process;
+    const struct origin origin = {SI_USER, own->id, 0};
+    bool includes_own = pid != -1 && process_matches(own, pid);
+    long result = includes_own ? 0 : -ESRCH;
+    if (signal < 0 || signal > SIGNALS) {
+        return -EINVAL;
+    }
+    for (struct process *other = processes; other < processes_end; other++) {
+        if (other != own && process_matches(other, pid)) {
+            result = 0;
+            if (signal != 0) {
+                signal_send_process(other, signal, origin);
+            }
+        }
+    }
+    if (includes_own && signal != 0) {
+        signal_send_process(own, signal, origin);
+    }
+    return result;
+}
+
+static long await_signal(uint64_t set, siginfo_t *info, const struct timespec *limit)
+{
+    struct process *process = current->process;
+    int signal = __builtin_ffsll((long long)((current->pending | process->pending) & set));
+    if (limit != NULL && clock_ns_of(limit) < 0) {
+        return -EINVAL;
+    }
+    if (signal == 0) {
+        current->awaited = set;
+        wait_limit(limit != NULL ? clock_ns_of(limit) : -1);
+        return wait_until_limit(-EAGAIN);
+    }
+    if (info != NULL) {
+        signal_describe(info, signal, process->origins[signal]);
+    }
+    current->pending &= ~SIGNAL_BIT(signal);
+    process->pending &= ~SIGNAL_BIT(signal);
+    return signal;
+}
+
+long signals_call(long number, const long *args)
+{
+    switch (number) {
+    case SYS_rt_sigaction: return set_action((int)args[0], (void *)args[1], (void *)args[2]);
+    case SYS_rt_sigprocmask: return set_blocked((int)args[0], (void *)args[1], (void *)args[2]);
+    case SYS_rt_sigpending:
+        *(uint64_t *)args[0] = current->pending | current->process->pending;
+        return 0;
+    case SYS_rt_sigreturn: return signal_return();
+    case SYS_sigaltstack: return set_signal_stack((void *)args[0], (void *)args[1]);
+    case SYS_kill: return kill_processes((int)args[0], (int)args[1]);
+    case SYS_tkill: return kill_thread(0, (int)args[0], (int)args[1]);
+    case SYS_tgkill: return kill_thread((int)args[0], (int)args[1], (int)args[2]);
+    case SYS_rt_sigtimedwait:
+        return await_signal(*(uint64_t *)args[0], (void *)args[1], (void *)args[2]);
+    case SYS_rt_sigsuspend: signal_block_during_call((void *)args[0]); return CALL_BLOCKS;
+    case SYS_pause: return CALL_BLOCKS;
+    default: return CALL_UNKNOWN;
+    }
+}

@@ -1,0 +1,171 @@
+/* The real processes of address spaces: their start, the handing over between them, and their end.
+ *
+ * All are children of the supervisor, and members of the process group of the first. So they die
+ * with the supervisor, and it kills and reaps them together. */
+#include <linux/futex.h>
+#include <sched.h>
+#include <sys/mman.h>
+#include <sys/prctl.h>
+
+#include "parts.h"
+#include "thread.h"
+
+/* The futex of a space is its ID while it waits, and has this bit too while it runs. Any other
+ * value tells its real process to exit, because the entry may be in use again by then. */
+#define RUNS UINT32_C(0x80000000)
+
+extern uint8_t data_end[] __asm__("_edata"), variables_end[] __asm__("_end");
+
+struct space *space;
+static struct space spaces[STUB_PROCESSES_MAX + 1];
+static int32_t first_real_id;
+
+static struct space *space_new(void)
+{
+    static uint32_t made;
+    struct space *new = spaces;
+    while (new->futex != 0) {
+        if (++new == spaces + sizeof(spaces) / sizeof(spaces[0])) {
+            stub_fail("the program has too many processes", 0);
+        }
+    }
+    memset(new, 0, sizeof(*new));
+    new->id = ++made;
+    return new;
+}
+
+static void set_running(struct space *next)
+{
+    space = next;
+    SHARED->running = next->running;
+    __atomic_store_n(&next->futex, next->id | RUNS, __ATOMIC_SEQ_CST);
+}
+
+static void set_real_id(struct space *owner, int32_t id)
+{
+    owner->running.real_id = id;
+    SHARED->real_ids[owner - spaces] = id;
+}
+
+static void share_variables(void)
+{
+    size_t len = page_up((uint64_t)variables_end - VARIABLES_AT);
+    long result = REAL(mmap, 0, len, PROT_READ | PROT_WRITE,
+                       MAP_SHARED | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
+    if (result >= 0) {
+        memcpy((void *)result, (void *)VARIABLES_AT, (uint64_t)data_end - VARIABLES_AT);
+        result = REAL(mremap, result, len, len, MREMAP_MAYMOVE | MREMAP_FIXED, VARIABLES_AT);
+    }
+    if (result < 0) {
+        stub_fail("the real machine refuses memory to the program", result);
+    }
+}
+
+void spaces_start(void)
+{
+    if (SHARED->start.is_application) {
+        share_variables();
+        memory_share_own();
+    }
+    struct space *first = space_new();
+    first_real_id = (int32_t)REAL(getpid, 0);
+    set_real_id(first, first_real_id);
+    set_running(first);
+}
+
+/* Another real process runs meanwhile, so this touches no other variable of the stub. The first
+ * real process never exits: its ID, which is that of the group, must not be used again. */
+static void await_entry(uint32_t *futex, uint32_t id, bool is_first)
+{
+    for (uint32_t value; (value = __atomic_load_n(futex, __ATOMIC_SEQ_CST)) != (id | RUNS);) {
+        if (value == id) {
+            REAL(futex, futex, FUTEX_WAIT, value);
+        } else if (is_first) {
+            REAL(futex, &value, FUTEX_WAIT_PRIVATE, value);
+        } else {
+            REAL(exit_group, 0);
+        }
+    }
+}
+
+static void space_free(struct space *ended)
+{
+    set_real_id(ended, 0);
+    SHARED->real_exits++;
+    __atomic_store_n(&ended->futex, 0, __ATOMIC_SEQ_CST);
+    REAL(futex, &ended->futex, FUTEX_WAKE, INT32_MAX);
+}
+
+void space_enter(struct space *other)
+{
+    struct space *own = space;
+    uint32_t id = own->id;
+    bool is_first = own->running.real_id == first_real_id;
+    own->futex = id;
+    if (own->users == 0) {
+        space_free(own);
+    }
+    set_running(other);
+    REAL(futex, &other->futex, FUTEX_WAKE, INT32_MAX);
+    await_entry(&own->futex, id, is_first);
+}
+
+void space_leave(struct space *left)
+{
+    if (--left->users > 0) {
+        return;
+    }
+    files_unmap_space(left);
+    if (left != space) {
+        space_free(left);
+    }
+}
+
+/* Gives the space a new real process, with a copy of the memory of this one. */
+static void fork_for(struct space *owner)
+{
+    uint32_t id = owner->futex = owner->id;
+    int32_t supervisor = SHARED->start.supervisor;
+    long result = REAL(clone, REAL_FORK_FLAGS);
+    if (result < 0) {
+        stub_fail("the real machine refuses another process", result);
+    }
+    if (result > 0) {
+        set_real_id(owner, (int32_t)result);
+        return;
+    }
+    if (REAL(prctl, PR_SET_PDEATHSIG, SIGKILL) != 0 || REAL(getppid, 0) != supervisor) {
+        REAL(exit_group, 1);
+    }
+    traps_start_ticks();
+    await_entry(&owner->futex, id, false);
+    schedule(false);
+}
+
+struct space *space_copy(void)
+{
+    struct space *copy = space_new();
+    copy->running = space->running;
+    copy->loaded_fs = space->loaded_fs;
+    copy->program = space->program;
+    fork_for(copy);
+    return copy;
+}
+
+void space_renew(void)
+{
+    if (space->users > 1) {
+        /* The others get the copy, so that this real process can finish the call. */
+        struct space *own = space_new();
+        own->users = 1;
+        own->loaded_fs = space->loaded_fs;
+        set_real_id(own, space->running.real_id);
+        space->users--;
+        fork_for(space);
+        set_running(own);
+    }
+    files_unmap_space(space);
+    memory_clear();
+    memset(&space->program, 0, sizeof(space->program));
+    processor_hide();
+}

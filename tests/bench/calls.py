@@ -49,9 +49,13 @@ CALLS = [
 ]
 
 
-def grant(cluster):
-    body = json.dumps({"ID": LEASE, "TTL": 100000}).encode()
-    urllib.request.urlopen(f"http://{cluster.leader}/v3/lease/grant", data=body).close()
+def prepare(build, cluster):
+    """Writes the keys and grants the lease that the calls need; with TLS, what the first two need."""
+    cluster.etcdctl("--endpoints=" + cluster.leader, "put", "k" * 16, "v" * VALUE_BYTES)
+    if cluster.tls is None:
+        sizes.put(build, cluster, RANGE_KEYS, RANGE_KEYS, VALUE_BYTES)
+        body = json.dumps({"ID": LEASE, "TTL": 100000}).encode()
+        urllib.request.urlopen(f"http://{cluster.leader}/v3/lease/grant", data=body).close()
 
 
 def write_message(file, message):
@@ -125,10 +129,7 @@ def calls(build, etcd, runs, scale, tls=None):
     with tempfile.TemporaryDirectory() as folder:
         file = os.path.join(folder, "message")
         for cluster in (ours, theirs):
-            cluster.etcdctl("--endpoints=" + cluster.leader, "put", "k" * 16, "v" * VALUE_BYTES)
-            if tls is None:
-                sizes.put(build, cluster, RANGE_KEYS, RANGE_KEYS, VALUE_BYTES)
-                grant(cluster)
+            prepare(build, cluster)
         for call in CALLS if tls is None else CALLS[:2]:
             write_message(file, call[2])
             compare(ours, theirs, file, call, runs, scale)

@@ -58,8 +58,12 @@ def new_connections(build, etcd, runs, folder):
         cluster.stop()
 
 
+def make_certificates(folder):
+    certificates.Authority(folder, "ca").issue("node", "IP:127.0.0.1")
+
+
 def tls(build, etcd, runs, scale):
     with tempfile.TemporaryDirectory() as folder:
-        certificates.Authority(folder, "ca").issue("node", "IP:127.0.0.1")
+        make_certificates(folder)
         calls.calls(build, etcd, runs, scale, folder)
         new_connections(build, etcd, runs, folder)

@@ -261,4 +261,16 @@ static inline void add_preface(struct buf *out)
     "a"
 #define BLOCK_LEN 6
 
+static inline void open_raw(struct side *side)
+{
+    struct buf wire;
+    side_init(side, true, NULL);
+    buf_init(&wire, mem_pool_mem(side->pool));
+    add_preface(&wire);
+    assert_int_equal(http2_recv(side->h, SEC_NS, buf_slice(&wire)), 0);
+    buf_clear(&wire);
+    http2_send(side->h, &wire, SIZE_MAX);
+    buf_fini(&wire);
+}
+
 #endif

@@ -42,7 +42,8 @@ size_t epoch_rival(const struct journal *journal, size_t epoch)
         bool of_keys = call->method == METHOD_PUT || call->method == METHOD_DELETE_RANGE ||
                        call->method == METHOD_TXN || call->method == METHOD_RANGE;
         if (!of_keys || call->end != CALL_END_OK ||
-            call->end_ns < journal->epochs.items[epoch].served_ns) {
+            call->end_ns < journal->epochs.items[epoch].served_ns ||
+            call->end_ns <= journal->epochs.items[epoch].time_ns) {
             continue;
         }
         size_t by = epoch_of_machine(journal, journal_find_endpoint(journal, call->route->endpoint),
@@ -82,7 +83,7 @@ static revision_t written(const struct journal *journal, size_t epoch)
 uint64_t epoch_lost(const struct journal *journal, size_t epoch)
 {
     if (journal->epochs.items[epoch].polled && journal->epochs.items[epoch].first == 0) {
-        return 0; /* it has never served */
+        return 0;
     }
     revision_t kept = shared(journal, epoch);
     revision_t lost = written(journal, epoch) - kept;
@@ -110,7 +111,7 @@ void epoch_words_lost(const struct journal *journal, size_t epoch, struct buf *o
 {
     uint64_t lost = epoch_lost(journal, epoch);
     if (journal->epochs.items[epoch].polled && journal->epochs.items[epoch].first == 0) {
-        buf_add_str(out, "not known, because it never served clients");
+        buf_add_str(out, "not known, because no poll has reached it");
         return;
     }
     if (lost == 0) {

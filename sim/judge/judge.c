@@ -91,6 +91,9 @@ void judge_observed(struct judge *judge, const struct member_view *m, const stru
     if (facts_follow_leader(judge->facts)) {
         service_observed(judge->service, m, e);
     }
+    if (e->kind == OBS_ROLE) {
+        judge_epochs_apart(judge->facts->journal, m);
+    }
 }
 
 static void look(struct judge *judge, bool faults)

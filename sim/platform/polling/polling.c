@@ -51,7 +51,10 @@ static void end_waits(struct polling *polling)
     int64_t oldest_ns = INT64_MAX;
     list_each (it, &polling->processes) {
         const struct polled_process *process = container_of(it, struct polled_process, link);
-        if (process->view.last.id != 0 && !process->paused && process->fresh_ns < oldest_ns) {
+        /* The first answer of a further cluster tells what it has kept. */
+        bool awaited =
+            process->view.last.id != 0 || (process->epoch != NULL && *process->epoch != 0);
+        if (awaited && !process->paused && process->fresh_ns < oldest_ns) {
             oldest_ns = process->fresh_ns;
         }
     }

@@ -27,6 +27,9 @@ void judge_step_downs(struct service_judges *judges);
 /* To be called after facts_finish. */
 void judge_promotions(const struct service_judges *judges);
 
+/* epochs_apart.c: to be called when the role or the leader of a member has changed. */
+void judge_epochs_apart(struct journal *journal, const struct member_view *m);
+
 /* exits.c */
 void judge_exit(struct journal *journal, const struct member_view *m, bool expected);
 

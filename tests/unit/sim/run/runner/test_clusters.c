@@ -1,4 +1,5 @@
 /* Runs with more than one cluster: founded by mistake or anew, forced, or restored. */
+#include "changed.h"
 #include "played.h"
 
 #define LOAD                                                                                    \
@@ -203,6 +204,27 @@ static void test_transaction_waits_for_the_level_of_a_cluster_that_lacks_a_membe
     teardown(&f);
 }
 
+/* Lets the forced member n1 follow n2 of the old cluster, as one of etcd may. */
+static void follow_the_old_leader(struct engine_event *event)
+{
+    struct journal *journal = run_of(event)->journal;
+    struct member_view *n1 = &journal->members[0];
+    journal->epochs.items[n1->epoch].polled = true;
+    n1->leader = journal->members[1].id;
+    n1->term = journal->members[1].term;
+    judge_epochs_apart(journal, n1);
+}
+
+static void test_a_forced_member_must_not_follow_the_old_leader(void **state)
+{
+    (void)state;
+    play_changed(HEAD "members: 3\nleader: n2\nuntil: 6s\ntimeline:\n"
+                      "  - {at: 1s, partition: {isolate: n1}}\n"
+                      "  - {restart: {member: n1, " FORCE "}}\n",
+                 4 * SEC_NS, follow_the_old_leader, "epoch/apart");
+    BROKEN(RULE_EPOCHS_APART);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -212,6 +234,7 @@ int main(void)
         cmocka_unit_test(test_copies_begin_an_epoch_only_if_they_lack_committed_entries),
         cmocka_unit_test(test_single_emptied_member_stays_in_its_cluster_and_is_refused),
         cmocka_unit_test(test_two_clusters_that_serve_are_a_split_brain),
+        cmocka_unit_test(test_a_forced_member_must_not_follow_the_old_leader),
         cmocka_unit_test(test_old_cluster_is_current_again_when_the_forced_one_is_given_up),
         cmocka_unit_test(test_one_backup_can_be_restored_twice),
         cmocka_unit_test(test_restored_cluster_continues_the_one_that_was_saved),

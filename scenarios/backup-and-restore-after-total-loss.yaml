@@ -18,7 +18,7 @@ timeline:
   - {at: 10s, host: vault, ctl: "snapshot restore backup.db --name n1 --data-dir n1.etcd --initial-cluster-token again --initial-advertise-peer-urls ${n1.peer} --initial-cluster n1=${n1.peer},n2=${n2.peer},n3=${n3.peer}", expect: {stdout: ""}}
   - {host: vault, ctl: "snapshot restore backup.db --name n2 --data-dir n2.etcd --initial-cluster-token again --initial-advertise-peer-urls ${n2.peer} --initial-cluster n1=${n1.peer},n2=${n2.peer},n3=${n3.peer}", expect: ok}
   - {host: vault, ctl: "snapshot restore backup.db --name n3 --data-dir n3.etcd --initial-cluster-token again --initial-advertise-peer-urls ${n3.peer} --initial-cluster n1=${n1.peer},n2=${n2.peer},n3=${n3.peer}", expect: ok}
-  - {host: vault, ctl: "snapshot restore backup.db --name n3 --data-dir n3.etcd --initial-advertise-peer-urls ${n3.peer} --initial-cluster n3=${n3.peer}", expect: {error: 'data-dir "n3.etcd" exists', exit: 1}}
+  - {host: vault, ctl: "snapshot restore backup.db --name n3 --data-dir n3.etcd --initial-advertise-peer-urls ${n3.peer} --initial-cluster n3=${n3.peer}", expect: {error: ['data-dir "n3.etcd" exists', 'data-dir "n3.etcd" not empty'], exit: 1}}
   - {at: 12s, start: {member: n1, dir: vault, data: n1.etcd}, expect: {lost: ">= 7"}}
   - {start: {member: n2, dir: vault, data: n2.etcd}}
   - {start: {member: n3, dir: vault, data: n3.etcd}, as: restored}

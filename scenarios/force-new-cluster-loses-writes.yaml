@@ -15,7 +15,7 @@ timeline:
   - {at: 4s, ctl: put second lost, via: n1, expect: ok}
   - {at: 8s, power-off: [n1, n2], as: lost}
   - {heal: cut}
-  - {at: 9s, stop: n3}
+  - {at: 9s, crash: n3}
   - {at: 10s, start: {member: n3, flags: {force-new-cluster: true}}, expect: {lost: ">= 8"}, as: forced}
   - {after: forced + 6s, ctl: get first, via: n3, expect: {stdout: "first\nkept\n"}}
   - {ctl: get second, via: n3, expect: {stdout: ""}}

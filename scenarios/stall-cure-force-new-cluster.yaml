@@ -14,7 +14,7 @@ timeline:
   - {when: leader == none, within: 5s}
   - {after: 100ms, ctl: put color red, expect: {error: context deadline exceeded, outcome: unknown}}
   - {at: 10s, ctl: "member remove ${infra2.id}", expect: {error: context deadline exceeded}}
-  - {at: 16s, stop: node01}
+  - {at: 16s, crash: node01}
   - {at: 17s, start: {member: node01, flags: {force-new-cluster: true}}, expect: {lost: 0}, as: forced}
   - {after: forced + 5s, ctl: get color, expect: {stdout: "color\nblue\n"}}
   - {at: 24s, ctl: put color green, expect: ok}

@@ -13,7 +13,7 @@ timeline:
   - {when: leader == none, within: 5s}
   - {at: 6s, ctl: put color red, expect: {error: context deadline exceeded, outcome: unknown}}
   - {at: 12s, ctl: snapshot save rescue.db, host: node01, expect: ok}
-  - {at: 13s, stop: node01}
+  - {at: 13s, crash: node01}
   - {at: 14s, host: node01, ctl: "snapshot restore rescue.db --name node01 --data-dir rescued --initial-advertise-peer-urls ${node01.peer} --initial-cluster node01=${node01.peer} --initial-cluster-token rescued", expect: ok}
   - {at: 15s, start: {member: node01, data: rescued}, expect: {lost: 0}, as: cured}
   - {after: cured + 5s, ctl: get color, expect: {stdout: "color\nblue\n"}}

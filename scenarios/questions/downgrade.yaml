@@ -1,0 +1,17 @@
+version: 1
+scenario: downgrade
+about: >
+  How does a cluster of etcd 3.6 return to 3.5 without losing a write? Run it with `--on sim:etcd=OLD --program new=NEW`. After the
+  upgrade, `downgrade enable` lowers the version of the cluster, and each member rewrites its data for it. Then the members get the
+  old version one after the other, which costs as much as the upgrade. For other versions, change the number in the commands.
+members: 3
+load: {name: app, clients: 2, mix: {put: 1, get: 1}, rate: 20/s open, timeout: 500ms, retries: 20}
+timeline:
+  - {at: 1s, rolling-restart: {member: all, program: new, pause: 1s}}
+  - {after: 10s, ctl: put after written, expect: ok}
+  - {ctl: downgrade validate 3.5, program: new, expect: {contains: validate success}}
+  - {ctl: downgrade enable 3.5, program: new, expect: {contains: enable success}}
+  - {after: 10s, rolling-restart: {member: all, program: first, pause: 1s}}
+  - {after: 6s}
+expect:
+  - {at: end, keys: {after: written}, served: 100%}

@@ -170,7 +170,9 @@ static void on_call(struct observer *observer, const struct client_event *event)
     } else if (event->kind == CLIENT_MESSAGE_IN || event->kind == CLIENT_MESSAGE_OUT) {
         add_message(log, *latest, event);
     } else if (event->kind == CLIENT_PAUSED) {
-        log->calls.items[*latest].resumed_ns = INT64_MAX;
+        struct call *call = &log->calls.items[*latest];
+        call->paused_ns = call->resumed_ns == 0 ? log->now_ns(log->data) : call->paused_ns;
+        call->resumed_ns = INT64_MAX;
     } else if (event->kind == CLIENT_RESUMED) {
         int64_t *resumed_ns = &log->calls.items[*latest].resumed_ns;
         *resumed_ns = *resumed_ns == INT64_MAX ? log->now_ns(log->data) : *resumed_ns;

@@ -1,201 +1,297 @@
-/* Reads `calls`: requests of etcd's API with the field names of its .proto files, and pauses
- * between them. The result is the input of the client in load/script.h. */
-#include "base/varint.h"
+/* Reads and writes `calls`: requests of etcd's API, and pauses between them. Reading also gives the
+ * input of the client in load/script.h. */
+#include "call_request.h"
 #include "load/script.h"
 #include "schema.h"
 #include "steps.h"
+#include "write.h"
 
 #define TIMES_MAX    100000
-#define RESULT_MARK  UINT64_C(0xD6E8FEB866590000)
-#define ONLY_NUMBERS "`calls` takes a step's lease or revision, in a field that is a number"
+#define STREAMS_MAX  1000
+#define WINDOW_LEAST 65535
+#define WINDOW_MAX   (1U << 30)
+#define TITLE_BYTES  100 /* further methods are not named */
 
-static void pack_message(struct parser *p, const struct tree *t,
-                         const ProtobufCMessageDescriptor *type, struct buf *out);
-
-static int64_t read_integer(struct parser *p, const struct tree *t,
-                            const ProtobufCFieldDescriptor *field)
+static void read_wait(struct parser *p, void *into, const struct tree *t)
 {
-    const char *text = NULL;
-    int64_t number = 0;
-    bool truth = false;
-    if (field->type == PROTOBUF_C_TYPE_BOOL) {
-        return value_bool(p, t, field->name, &truth) && truth;
-    }
-    if (field->type == PROTOBUF_C_TYPE_ENUM) {
-        const ProtobufCEnumDescriptor *type = field->descriptor;
-        const char **names = mem_zalloc(p->mem, type->n_values, sizeof(names[0]));
-        for (unsigned i = 0; i < type->n_values; i++) {
-            names[i] = type->values[i].name;
-        }
-        int choice = value_choice(p, t, field->name, names, type->n_values);
-        return choice >= 0 ? type->values[choice].value : 0;
-    }
-    if (value_text(p, t, field->name, &text) && slice_to_i64(slice_str(text), &number) != 0) {
-        mistake_add(p->m, t->at, "%s is a whole number, not \"%s\"", field->name, text);
-    }
-    return number;
+    bool waits = true;
+    value_bool(p, t, "`wait`", &waits);
+    ((struct call_item *)into)->unawaited = !waits;
 }
 
-/* If the value is a placeholder such as ${grant.lease}, packs a number that stands for it. */
-static bool pack_result(struct parser *p, const struct tree *t, struct buf *out)
+static void read_via(struct parser *p, void *into, const struct tree *t)
 {
-    bool braces = t->len > 3 && strncmp(t->text, "${", 2) == 0 && t->text[t->len - 1] == '}';
-    struct result_use *use =
-        braces ? result_read(p, mem_strdup(p->mem, t->text + 2, t->len - 3), t->at) : NULL;
-    if (use == NULL) {
-        return false;
-    }
-    if (use->field == RESULT_VALUE || use->field == RESULT_OUTPUT) {
-        mistake_add(p->m, t->at, ONLY_NUMBERS);
-    }
-    /* A number with its highest bit has the full length. */
-    uint64_t mark = RESULT_MARK + p->s->steps[p->step].action.ctl.use_count;
-    use->packed = scenario_packed_number(p->mem, mark);
-    buf_add_varint(out, mark);
-    return true;
-}
-
-static void pack_field(struct parser *p, const struct tree *t,
-                       const ProtobufCFieldDescriptor *field, struct buf *out)
-{
-    struct buf inner = {.mem = p->mem};
-    const char *text = NULL;
-    if (field->type == PROTOBUF_C_TYPE_MESSAGE) {
-        pack_message(p, t, field->descriptor, &inner);
-    } else if (field->type != PROTOBUF_C_TYPE_BYTES) {
-        buf_add_varint(out, field->id << 3 | PROTOBUF_C_WIRE_TYPE_VARINT);
-        if (!pack_result(p, t, out)) {
-            buf_add_varint(out, (uint64_t)read_integer(p, t, field));
-        }
+    struct who who;
+    if (!value_who(p, t, &who)) {
         return;
-    } else if (value_any_text(p, t, field->name, &text)) {
-        size_t uses = p->s->steps[p->step].action.ctl.use_count;
-        uint64_t ids[SCENARIO_MEMBERS_MAX];
-        memset(ids, 1, sizeof(ids));
-        text = scenario_fill_members(p->s, NULL, text, p->mem);
-        if (scenario_fill_members(p->s, ids, text, p->mem) != text) {
-            mistake_add(p->m, t->at,
-                        "`calls` takes ${MEMBER.peer} and ${MEMBER.client}, but no ID");
-        }
-        buf_add_str(&inner, text);
-        results_read(p, t);
-        if (p->s->steps[p->step].action.ctl.use_count > uses) {
-            mistake_add(p->m, t->at, ONLY_NUMBERS);
-        }
     }
-    buf_add_varint(out, field->id << 3 | PROTOBUF_C_WIRE_TYPE_LENGTH_PREFIXED);
-    buf_add_varint(out, inner.len);
-    buf_add_slice(out, buf_slice(&inner));
-    buf_fini(&inner);
+    if (who.kind != WHO_MEMBER) {
+        mistake_add(p->m, t->at,
+                    "`via` of one call is the name of a member; that of its step can be a role");
+        return;
+    }
+    ((struct call_item *)into)->via = p->s->members[who.member].name;
 }
 
-static void pack_message(struct parser *p, const struct tree *t,
-                         const ProtobufCMessageDescriptor *type, struct buf *out)
+static void read_user(struct parser *p, void *into, const struct tree *t)
 {
-    const char **names = mem_zalloc(p->mem, type->n_fields + 1, sizeof(names[0]));
-    for (unsigned i = 0; i < type->n_fields; i++) {
-        names[i] = type->fields[i].name;
+    const char **user = &((struct call_item *)into)->user;
+    if (value_text(p, t, "`user`", user) &&
+        (strchr(*user, ':') == NULL || **user == ':' || strchr(*user, '\n') != NULL)) {
+        mistake_add(p->m, t->at, "`user` is a name and a password, such as \"root:secret\"");
     }
-    if (t->kind != TREE_MAP && t->kind != TREE_NULL) {
-        mistake_add(p->m, t->at, "a %s is a map of its fields, not %s", type->short_name,
-                    tree_kind_name(t));
-    }
-    for (size_t i = 0; i < t->count && t->kind == TREE_MAP; i++) {
-        const struct tree *value = t->items[i];
-        unsigned k = 0;
-        while (k < type->n_fields && strcmp(names[k], t->keys[i]->text) != 0) {
-            k++;
-        }
-        if (k == type->n_fields) {
-            unknown_word(p, t->keys[i]->at, "field", t->keys[i]->text, names, type->n_fields);
-            continue;
-        }
-        bool list = type->fields[k].label == PROTOBUF_C_LABEL_REPEATED && value->kind == TREE_LIST;
-        for (size_t n = 0; n < (list ? value->count : 1); n++) {
-            pack_field(p, list ? value->items[n] : value, &type->fields[k], out);
-        }
-    }
-    mem_free(p->mem, names);
 }
 
-static void read_call(struct parser *p, const struct tree *t, struct buf *script, struct buf *title)
+static void read_timeout(struct parser *p, void *into, const struct tree *t)
 {
-    const struct tree *repeats = t->kind == TREE_MAP ? tree_get(t, "times") : NULL;
-    const struct tree *width = t->kind == TREE_MAP ? tree_get(t, "at-once") : NULL;
-    uint64_t at_once = 1;
+    int64_t *timeout_ns = &((struct call_item *)into)->timeout_ns;
+    if (value_duration(p, t, "`timeout`", timeout_ns) && *timeout_ns == 0) {
+        mistake_add(p->m, t->at, "`timeout` is longer than 0s");
+    }
+}
+
+static const struct key_rule options[] = {
+    {"times", NUMBER(IN(struct call_item, times), 1, TIMES_MAX), "1..100000",
+     "How often the request is sent"},
+    {"at-once", NUMBER(IN(struct call_item, at_once), 1, SCRIPT_AT_ONCE_MAX), "1..100",
+     "How many are open together"},
+    {"wait", read_wait, "bool", "With false, the list goes on without the answer"},
+    {"timeout", read_timeout, "duration", "How long the client waits for the answer"},
+    {"via", read_via, "text", "The member that gets this call"},
+    {"user", read_user, "text", "Name and password with which the client logs in"},
+    {"needs-leader", IN(struct call_item, needs_leader), "bool",
+     "Only a member that knows a leader may serve the call"},
+    {"stream", NUMBER(IN(struct call_item, stream), 1, STREAMS_MAX), "1..1000",
+     "Which of several streams of the method"},
+    {"window", NUMBER(IN(struct call_item, window), WINDOW_LEAST, WINDOW_MAX), "65535..1073741824",
+     "Bytes that the member may send ahead"}};
+#define OPTIONS (sizeof(options) / sizeof(options[0]))
+
+static bool is_option(const char *key)
+{
+    for (size_t i = 0; i < OPTIONS; i++) {
+        if (strcmp(key, options[i].name) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Does nothing when map_read calls it: read_call reads the request afterwards. */
+static void read_later(struct parser *p, void *into, const struct tree *t)
+{
+    (void)p;
+    (void)into;
+    (void)t;
+}
+
+/* Reads the method and the options of a call. Returns the index of the method, and sets *request;
+ * -1 after a mistake. */
+static int read_method(struct parser *p, const struct tree *t, struct call_item *item,
+                       const struct tree **request)
+{
+    struct key_rule rules[OPTIONS + 1];
     const char *names[SCRIPT_METHODS];
-    struct buf packed = {.mem = p->mem};
-    uint64_t times = 1;
-    if (t->kind != TREE_MAP || t->count != 1U + (repeats != NULL) + (width != NULL)) {
+    size_t others = 0;
+    size_t at = 0;
+    for (size_t i = 0; t->kind == TREE_MAP && i < t->count; i++) {
+        at = is_option(t->keys[i]->text) || others++ > 0 ? at : i;
+    }
+    if (others != 1) {
         mistake_add(p->m, t->at,
                     "an item of `calls` is a pause, such as 1s, or one method with its request, "
-                    "such as {Put: {key: a, value: b}, times: 3}");
-        return;
+                    "such as {Put: {key: a, value: b}, times: 3}; its other keys are %s",
+                    key_names(p, options, OPTIONS, "and"));
+        return -1;
     }
     for (size_t i = 0; i < SCRIPT_METHODS; i++) {
         names[i] = script_method_name(i);
     }
-    size_t at = 0;
-    while (strcmp(t->keys[at]->text, "times") == 0 || strcmp(t->keys[at]->text, "at-once") == 0) {
-        if (++at == t->count) {
-            return; /* a key is there twice, which tree.c has reported */
-        }
-    }
     int method = value_choice(p, t->keys[at], "a method", names, SCRIPT_METHODS);
-    if (method < 0 ||
-        (width != NULL && !value_number(p, width, "`at-once`", 1, SCRIPT_AT_ONCE_MAX, &at_once)) ||
-        (repeats != NULL && !value_number(p, repeats, "`times`", 1, TIMES_MAX, &times))) {
+    if (method >= 0) {
+        memcpy(rules, options, sizeof(options));
+        rules[OPTIONS] = (struct key_rule){names[method], read_later};
+        MAP_READ(p, t, "a call", rules, item);
+        item->method = names[method];
+        item->streams = method < SCRIPT_STREAMS;
+        *request = t->items[at];
+    }
+    return method;
+}
+
+static void check_options(struct parser *p, const struct tree *t, const struct call_item *item)
+{
+    if (item->streams && (item->unawaited || item->timeout_ns > 0)) {
+        mistake_add(p->m, t->at,
+                    "%s is a stream, which has no `wait` or `timeout`; {%s: close} ends it",
+                    item->method, item->method);
+    } else if (!item->streams && item->stream > 0) {
+        mistake_add(p->m, t->at, "%s has one answer, and so no `stream`", item->method);
+    } else if (item->unawaited && (item->at_once > 0 || item->times > SCRIPT_AT_ONCE_MAX)) {
+        mistake_add(p->m, t->at,
+                    "with `wait: false` all `times` are sent at once, and these are at most %d",
+                    SCRIPT_AT_ONCE_MAX);
+    }
+}
+
+static void add_options(const struct scenario *s, const struct call_item *item, struct buf *script)
+{
+    if (item->timeout_ns > 0) {
+        buf_printf(script, " timeout=%lld", (long long)item->timeout_ns);
+    }
+    buf_add_str(script, item->unawaited ? " unawaited" : "");
+    buf_add_str(script, item->needs_leader ? " needs-leader" : "");
+    if (item->stream > 0) {
+        buf_printf(script, " stream=%llu", (unsigned long long)item->stream);
+    }
+    if (item->window > 0) {
+        buf_printf(script, " window=%llu", (unsigned long long)item->window);
+    }
+    if (item->via != NULL) {
+        buf_printf(script, " via=%s", s->members[member_spec_find(s, item->via)].client_url);
+    }
+    if (item->user != NULL) {
+        buf_printf(script, " user=%s", item->user);
+    }
+}
+
+static void read_call(struct parser *p, const struct tree *t, struct call_item *item,
+                      struct buf *script)
+{
+    const struct tree *request = NULL;
+    struct buf fields = {.mem = p->mem};
+    int method = read_method(p, t, item, &request);
+    if (method < 0) {
         return;
     }
-    pack_message(p, t->items[at], script_methods[method]->request, &packed);
-    buf_printf(script, "%s %llu %llu ", names[method], (unsigned long long)times,
-               (unsigned long long)at_once);
-    for (size_t i = 0; i < packed.len; i++) {
-        buf_printf(script, "%02x", packed.ptr[i]);
+    check_options(p, t, item);
+    buf_printf(script, "%s %llu %llu ", item->method, (unsigned long long)call_item_times(item),
+               (unsigned long long)(item->at_once > 0 ? item->at_once : 1));
+    if (item->streams && request->kind == TREE_SCALAR) {
+        (void)value_choice(p, request, "what is done to a stream", script_controls,
+                           SCRIPT_CONTROLS);
+        buf_add_str(script, request->text);
+    } else {
+        call_request_read(p, request, script_methods[method]->request, script);
     }
+    add_options(p->s, item, script);
     buf_add_str(script, "\n");
-    buf_add_str(title, title->len > 0 ? ", " : "");
-    if (times > 1) {
-        buf_printf(title, "%llu x ", (unsigned long long)times);
+    write_tree(&fields, request);
+    item->fields = fields.len > 0 ? buf_cstr(&fields) : "{}";
+}
+
+static const char *title_of(const struct ctl_action *ctl, struct mem *mem)
+{
+    struct buf title = {.mem = mem};
+    size_t more = 0;
+    for (size_t i = 0; i < ctl->call_count; i++) {
+        const struct call_item *item = &ctl->calls[i];
+        if (!call_item_sends(item) || (title.len > TITLE_BYTES && ++more > 0)) {
+            continue;
+        }
+        buf_add_str(&title, title.len > 0 ? ", " : "");
+        if (item->times > 1) {
+            buf_printf(&title, "%llu x ", (unsigned long long)item->times);
+        }
+        buf_add_str(&title, item->method);
     }
-    buf_add_str(title, names[method]);
-    buf_fini(&packed);
+    if (more > 0) {
+        buf_printf(&title, " and %zu more", more);
+    }
+    return buf_cstr(&title);
 }
 
 void action_calls(struct parser *p, void *into, const struct tree *t)
 {
     struct step_reading *r = into;
+    struct ctl_action *ctl = &r->step->action.ctl;
     struct buf script = {.mem = p->mem};
-    struct buf title = {.mem = p->mem};
+    size_t count = t->kind == TREE_LIST ? t->count : 1;
     size_t before = p->m->count;
     if (!action_begin(p, r, t, ACTION_CTL, "calls")) {
         return;
     }
-    for (size_t i = 0; i < (t->kind == TREE_LIST ? t->count : 1); i++) {
-        const struct tree *item = t->kind == TREE_LIST ? t->items[i] : t;
+    ctl->calls = mem_zalloc(p->mem, count + 1, sizeof(ctl->calls[0]));
+    for (size_t i = 0; i < count; i++) {
+        const struct tree *written = t->kind == TREE_LIST ? t->items[i] : t;
+        struct call_item *item = &ctl->calls[ctl->call_count];
         int64_t wait_ns = 0;
-        if (item->kind != TREE_SCALAR) {
-            read_call(p, item, &script, &title);
-        } else if (value_duration(p, item, "a pause in `calls`", &wait_ns)) {
+        if (written->kind != TREE_SCALAR) {
+            read_call(p, written, item, &script);
+            ctl->call_count++;
+        } else if (value_duration(p, written, "a pause in `calls`", &wait_ns)) {
             buf_printf(&script, "wait %lld\n", (long long)wait_ns);
+            item->pause_ns += wait_ns < INT64_MAX - item->pause_ns ? wait_ns : 0;
         }
     }
-    if (title.len == 0 && p->m->count == before) {
+    ctl->call_count += ctl->calls[ctl->call_count].pause_ns > 0 ? 1 : 0;
+    ctl->text = title_of(ctl, p->mem);
+    ctl->script = buf_cstr(&script);
+    if (*ctl->text == '\0' && p->m->count == before) {
         mistake_add(p->m, t->at, "`calls` needs a request, such as {Put: {key: a, value: b}}");
     }
-    r->step->action.ctl.text = buf_cstr(&title);
-    r->step->action.ctl.script = buf_cstr(&script);
+}
+
+static void write_count(struct buf *out, const char *key, uint64_t count, uint64_t usual)
+{
+    if (count > usual) {
+        buf_printf(out, ", %s: %llu", key, (unsigned long long)count);
+    }
+}
+
+static void write_call(const struct call_item *item, struct buf *out)
+{
+    buf_printf(out, "{%s: %s", item->method, item->fields);
+    write_count(out, "stream", item->stream, 1);
+    write_count(out, "times", item->times, 1);
+    write_count(out, "at-once", item->at_once, 1);
+    if (item->via != NULL) {
+        buf_printf(out, ", via: %s", item->via);
+    }
+    if (item->user != NULL) {
+        buf_add_str(out, ", user: ");
+        write_text(out, item->user);
+    }
+    if (item->timeout_ns > 0) {
+        buf_add_str(out, ", timeout: ");
+        write_duration(out, item->timeout_ns);
+    }
+    write_count(out, "window", item->window, 0);
+    buf_add_str(out, item->needs_leader ? ", needs-leader: true" : "");
+    buf_add_str(out, item->unawaited ? ", wait: false}" : "}");
+}
+
+void write_calls(const struct ctl_action *ctl, struct buf *out)
+{
+    buf_add_str(out, "calls: ");
+    if (ctl->call_count == 1 && ctl->calls[0].pause_ns == 0 && ctl->calls[0].method != NULL) {
+        write_call(&ctl->calls[0], out);
+        return;
+    }
+    buf_add_str(out, "[\n");
+    for (size_t i = 0; i < ctl->call_count; i++) {
+        if (ctl->calls[i].pause_ns > 0) {
+            buf_add_str(out, "      ");
+            write_duration(out, ctl->calls[i].pause_ns);
+            buf_add_str(out, ",\n");
+        }
+        if (ctl->calls[i].method != NULL) {
+            buf_add_str(out, "      ");
+            write_call(&ctl->calls[i], out);
+            buf_add_str(out, ",\n");
+        }
+    }
+    buf_add_str(out, "    ]");
 }
 
 void calls_schema(struct json *j)
 {
-    static const struct key_rule counts[] = {
-        {"times", NULL, "1..100000", "How often the request is sent"},
-        {"at-once", NULL, "1..100", "How many are open together"}};
     struct key_rule methods[SCRIPT_METHODS];
     for (size_t i = 0; i < SCRIPT_METHODS; i++) {
-        methods[i] = (struct key_rule){script_method_name(i), NULL, "nothing | {any}",
-                                       script_methods[i]->request->name};
+        const char *form =
+            i < SCRIPT_STREAMS ? "nothing | {any} | =close | =stall | =read" : "nothing | {any}";
+        methods[i] =
+            (struct key_rule){script_method_name(i), NULL, form, script_methods[i]->request->name};
     }
-    schema_tables(j, "call", "", methods, SCRIPT_METHODS, counts, 2);
+    schema_tables(j, "call", "", methods, SCRIPT_METHODS, options, OPTIONS);
 }

@@ -28,8 +28,9 @@ struct parser {
     struct mem *mem;
     /* index of the step that is being read; members added by earlier steps are known */
     size_t step;
-    bool disk; /* true while the keys of `disk` are being read */
-    int round; /* round of `repeat` to which labels refer; 0: the last one */
+    bool disk;        /* true while the keys of `disk` are being read */
+    int round;        /* round of `repeat` to which labels refer; 0: the last one */
+    uint64_t padding; /* sum of `bytes` in all `calls` so far */
 };
 
 /* The type of a field chooses the function that reads its value. */

@@ -17,6 +17,8 @@ void write_whos(const struct scenario *s, const struct who_list *list, struct bu
 void write_flags(struct buf *out, const struct flag_list *flags);
 /* Writes `sites` with the first `member_count` members, and `round-trip`. */
 void write_sites(const struct scenario *s, size_t member_count, struct buf *out);
+/* Writes the key `calls` with its value. */
+void write_calls(const struct ctl_action *ctl, struct buf *out);
 void write_steps(const struct scenario *s, const int64_t *fired_ns, struct buf *out);
 
 #endif

@@ -219,8 +219,16 @@ static void add_start(const struct writer *w, const struct action *a)
 
 static void add_ctl(const struct writer *w, const struct action *a)
 {
-    buf_add_str(w->out, "ctl: ");
-    write_text(w->out, a->ctl.text);
+    if (a->ctl.call_count > 0) {
+        write_calls(&a->ctl, w->out);
+    } else {
+        buf_add_str(w->out, "ctl: ");
+        write_text(w->out, a->ctl.text);
+    }
+    if (a->ctl.host != NULL) {
+        buf_add_str(w->out, ", host: ");
+        write_text(w->out, a->ctl.host);
+    }
     if (a->ctl.via.count > 0) {
         buf_add_str(w->out, ", via: ");
         write_whos(w->s, &a->ctl.via, w->out);
@@ -254,7 +262,7 @@ static bool add_action(const struct writer *w, const struct step *step)
         }
         return true;
     case ACTION_CTL:
-        if (source == NULL ||
+        if (source == NULL || a->ctl.call_count > 0 ||
             (tree_get(source, "ctl") != NULL && a->ctl.host == NULL && a->ctl.input == NULL &&
              a->program == NULL && tree_get(source, "ctl")->kind != TREE_LIST)) {
             add_ctl(w, a);

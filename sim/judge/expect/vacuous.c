@@ -11,6 +11,23 @@ struct asked {
     size_t acknowledged;
 };
 
+/* True if a member has answered one of the `calls` of a step. The step as a whole is only
+ * acknowledged if it has ended, and all of them were. */
+static bool has_answer(const struct journal *journal, size_t step)
+{
+    const struct call_client *client = journal->steps[step].client;
+    const struct call_log *log = &journal->calls;
+    if (client == NULL || journal->s->steps[step].action.ctl.script == NULL) {
+        return false;
+    }
+    for (size_t i = client->calls_before; i < log->calls.count; i++) {
+        if (log->calls.items[i].route->client == client && log->calls.items[i].end == CALL_END_OK) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static struct asked count_requests(const struct journal *journal)
 {
     struct asked asked = {0};
@@ -21,6 +38,9 @@ static struct asked count_requests(const struct journal *journal)
             asked.by_clients += op->key != NULL ? 1 : 0;
             asked.acknowledged += op->return_ns != NEVER_NS && op->outcome == LOAD_OK ? 1 : 0;
         }
+    }
+    for (size_t i = 0; i < journal->s->step_count && asked.acknowledged == 0; i++) {
+        asked.acknowledged += has_answer(journal, i) ? 1 : 0;
     }
     return asked;
 }

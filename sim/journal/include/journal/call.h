@@ -137,6 +137,7 @@ struct call {
     /* The client of a stream reads since this time. 0: it never stopped; INT64_MAX: it has stopped.
      */
     int64_t resumed_ns;
+    int64_t paused_ns;      /* when it first stopped */
     uint32_t sent_order;    /* CALL_NONE: the call was not sent */
     uint32_t end_order;     /* CALL_NONE with CALL_END_NONE */
     uint32_t previous;      /* index of the attempt that this one repeats, or CALL_NONE */

@@ -8,6 +8,7 @@
 
 #include "base/mem.h"
 #include "fault/fault.h"
+#include "scenario/calls.h"
 #include "scenario/effect.h"
 #include "scenario/value.h"
 
@@ -152,6 +153,8 @@ struct ctl_action {
     /* `calls`: the input of the client of load/script.h, which runs instead of quoratectl; or NULL
      */
     const char *script;
+    struct call_item *calls; /* the same, as they are written */
+    size_t call_count;
     struct result_use *uses;
     size_t use_count;
 };

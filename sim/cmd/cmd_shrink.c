@@ -289,10 +289,11 @@ const struct command command_shrink = {
     .operands_max = 1,
     .text = "Removes faults, requests, clients and members from a failing run, and shortens\n"
             "its times, as long as it still fails in the same way: same checker, rule and\n"
-            "place. Then makes faults stronger, repeats them or aims them at events, until\n"
-            "most seeds fail. Prints what happens in the small run, how many fresh seeds\n"
-            "fail, and how many CI should run. The file belongs into scenarios/regress once\n"
-            "the bug is fixed.",
+            "place. What random clients have sent is written as `calls`, and loses single\n"
+            "calls and fields. Then makes faults stronger, repeats them or aims them at\n"
+            "events, until most seeds fail. Prints what happens in the small run, how many\n"
+            "fresh seeds fail, and how many CI should run. The file belongs into\n"
+            "scenarios/regress once the bug is fixed.",
     .options = options,
     .exits = exits,
     .examples = "quorate shrink nightly --seed 88 -o small.yaml\n"

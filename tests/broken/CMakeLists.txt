@@ -68,3 +68,7 @@ foreach(name ${PLANTED})
     set_tests_properties(broken.planted.${name} PROPERTIES PASS_REGULAR_EXPRESSION "  1  (unsafe|stalled|aborted)  (${rules})")
     set_tests_properties(broken.planted.${name} PROPERTIES LABELS "release-only;slow" TIMEOUT 300 ${COMPUTES})
 endforeach()
+# `shrink` leaves a few readable calls of a random client's failure, and the correct program passes them.
+add_test(NAME broken.shrunk COMMAND ${LOW_PRIORITY} ${CMAKE_CURRENT_SOURCE_DIR}/shrunk.py
+         $<TARGET_FILE:quorate> $<TARGET_FILE:quorate_txn_compares_creation>)
+set_tests_properties(broken.shrunk PROPERTIES LABELS "release-only;slow" TIMEOUT 300 ${COMPUTES})

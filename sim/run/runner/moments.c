@@ -19,3 +19,8 @@ int64_t run_failure_time(const struct run *run)
 {
     return journal_time(run->journal, journal_worst_failure(run->journal)->time_ns);
 }
+
+const struct journal *run_journal(const struct run *run)
+{
+    return run->journal;
+}

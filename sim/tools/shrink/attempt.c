@@ -9,6 +9,10 @@
  * demanded; about 0.2 s of CPU time */
 #define ATTEMPT_EVENTS 100000
 #define SEEDS_FACTOR   8
+/* A scenario is steady if so many seeds fail, among them the first, before two have passed. */
+#define STEADY_FAILS            5
+#define UNMODIFIED_STEADY_FAILS 2
+#define STEADY_SEEDS            1000000 /* the first of those seeds */
 
 bool is_over(const struct shrinking *sh)
 {
@@ -36,6 +40,9 @@ struct shrink_size size_of(const struct scenario *s)
         size.clients += s->loads[i].clients;
         size.rate += s->loads[i].recorded ? 0 : s->loads[i].rate;
     }
+    for (size_t i = 0; i < s->step_count; i++) {
+        size.requests += requests_in(&s->steps[i]);
+    }
     return size;
 }
 
@@ -60,6 +67,7 @@ void attempt_take(struct shrinking *sh, const struct run *run)
     sh->best.fired_ns = mem_zalloc(shrink->mem, s->step_count + 1, sizeof(int64_t));
     run_fired(run, sh->best.fired_ns, s->step_count);
     past_note(sh, run);
+    calls_note(sh, run);
     struct run_summary sum = run_summary(run);
     sh->best.events = sum.events;
     shrink->seed = s->from.seed;
@@ -147,8 +155,46 @@ static void try_seed(struct shrinking *sh, void *data, size_t index, struct tall
                                               : attempt_play(sh, a->s, seed, tally);
 }
 
+static void try_until_pass(struct shrinking *sh, void *data, size_t index, struct tally *tally)
+{
+    const struct attempt *a = data;
+    tally->ends_batch = !attempt_play(sh, a->s, STEADY_SEEDS + a->done + index, tally);
+}
+
+bool attempt_is_steady(struct shrinking *sh, const struct scenario *s, uint64_t *seed)
+{
+    struct tally tallies[STEADY_FAILS];
+    size_t needed = sh->shrink->target != NULL ? UNMODIFIED_STEADY_FAILS : STEADY_FAILS;
+    size_t fails = 0;
+    /* The first seed runs alone, because most changes end with it. */
+    for (size_t passes = 0; fails < needed && passes <= (fails > 0 ? 1 : 0) && !is_over(sh);) {
+        struct attempt a = {s, sh->steady_seeds};
+        size_t count = workers_try(sh, try_until_pass, &a, fails > 0 ? needed - fails : 1, tallies);
+        sh->steady_seeds += count;
+        for (size_t i = 0; i < count; i++) {
+            *seed = tallies[i].seed != 0 ? tallies[i].seed : *seed;
+            fails += tallies[i].seed != 0 ? 1 : 0;
+            passes += tallies[i].seed != 0 ? 0 : 1;
+        }
+    }
+    return fails == needed;
+}
+
+static bool attempt_steadily(struct shrinking *sh, const struct draft *d)
+{
+    struct tally tally = {0};
+    uint64_t seed = 0;
+    struct scenario *s = draft_read(d, sh->shrink->mem);
+    bool same = s != NULL && attempt_is_steady(sh, s, &seed) && take_if_alike(sh, s, seed, &tally);
+    scenario_free(s);
+    return same;
+}
+
 bool attempt(struct shrinking *sh, const struct draft *d, uint64_t seeds)
 {
+    if (sh->steady) {
+        return attempt_steadily(sh, d);
+    }
     struct scenario *s = draft_read(d, sh->shrink->mem);
     struct attempt a = {.s = s};
     struct tally tallies[TRIALS_MAX];
@@ -164,4 +210,30 @@ bool attempt(struct shrinking *sh, const struct draft *d, uint64_t seeds)
         last.ends_batch && (sh->shrink->jobs == 1 || take_if_alike(sh, s, last.seed, &last));
     scenario_free(s);
     return same;
+}
+
+bool without(struct shrinking *sh, remover remove, size_t from, size_t to, uint64_t seeds)
+{
+    struct draft d;
+    draft_init(&d, &sh->best);
+    bool smaller = remove(&d, from, to) && attempt(sh, &d, seeds);
+    draft_fini(&d);
+    return smaller;
+}
+
+bool thin_out(struct shrinking *sh, remover remove, size_t (*count)(const struct scenario *),
+              size_t parts)
+{
+    bool any = false;
+    size_t all = count(sh->best.s);
+    for (size_t size = all; size > 0 && size >= all / parts; size /= 2) {
+        for (size_t from = 0; from < count(sh->best.s) && !is_over(sh);) {
+            if (without(sh, remove, from, from + size, sh->shrink->seeds)) {
+                any = true;
+            } else {
+                from += size;
+            }
+        }
+    }
+    return any;
 }

@@ -3,8 +3,6 @@
 
 #include "impl.h"
 
-#define DRAFT_MEMORY_MAX (UINT64_C(1) << 30)
-
 void *draft_dup(struct draft *d, const void *items, size_t count, size_t size)
 {
     void *copy = mem_zalloc(d->mem, count + 1, size);
@@ -21,6 +19,12 @@ void draft_copy(struct draft *d, const struct draft *from)
     d->pool = mem_pool_new(DRAFT_MEMORY_MAX, -1);
     d->mem = mem_pool_mem(d->pool);
     s->steps = draft_dup(d, s->steps, s->step_count, sizeof(s->steps[0]));
+    for (size_t i = 0; i < s->step_count; i++) {
+        struct ctl_action *ctl = &s->steps[i].action.ctl;
+        if (ctl->call_count > 0) {
+            ctl->calls = draft_dup(d, ctl->calls, ctl->call_count, sizeof(ctl->calls[0]));
+        }
+    }
     s->members = draft_dup(d, s->members, s->member_count, sizeof(s->members[0]));
     s->loads = draft_dup(d, s->loads, s->load_count, sizeof(s->loads[0]));
     for (size_t i = 0; i < s->load_count; i++) {

@@ -173,6 +173,10 @@ static bool renumber_step(struct draft *d, struct step *step, const size_t *now)
         if (now[i] == GONE && names_member(&a->ctl, &d->s.members[i], i)) {
             return false;
         }
+        for (size_t k = 0; k < a->ctl.call_count && now[i] == GONE; k++) {
+            const char **via = &a->ctl.calls[k].via;
+            *via = *via != NULL && strcmp(*via, d->s.members[i].name) == 0 ? NULL : *via;
+        }
     }
     a->dir_of = a->dir == DIR_MEMBER ? now[a->dir_of] : a->dir_of;
     if (a->dir == DIR_MEMBER && a->dir_of == GONE) {
@@ -279,13 +283,17 @@ bool draft_calm(struct draft *d)
     return changes;
 }
 
-void draft_remove_flag(struct draft *d, size_t flag)
+bool draft_remove_flags(struct draft *d, size_t from, size_t to)
 {
     struct flag_list *flags = &d->s.flags;
+    to = to < flags->count ? to : flags->count;
+    if (from >= to) {
+        return false;
+    }
     flags->items = draft_dup(d, flags->items, flags->count, sizeof(flags->items[0]));
-    flags->count--;
-    memmove(&flags->items[flag], &flags->items[flag + 1],
-            (flags->count - flag) * sizeof(flags->items[0]));
+    memmove(&flags->items[from], &flags->items[to], (flags->count - to) * sizeof(flags->items[0]));
+    flags->count -= to - from;
+    return true;
 }
 
 bool draft_end_at(struct draft *d, int64_t until_ns)

@@ -11,7 +11,13 @@
 #define SEARCH_SEEDS 1000
 #define REMOVED      INT64_MIN /* as the time at which a step of a draft fires */
 /* The limit for the events of a run that lasts longer than the failing one is derived from this. */
-#define VARIED_EVENTS 100000
+#define VARIED_EVENTS    100000
+#define DRAFT_MEMORY_MAX (UINT64_C(1) << 30)
+
+struct call_list {
+    struct call_item *items;
+    size_t count;
+};
 
 /* The smallest failing run so far. */
 struct best {
@@ -21,6 +27,9 @@ struct best {
     struct run_past *pasts; /* the cluster when each step fired */
     /* where its last parts begin, the shortest part first */
     struct run_past recent[RECENT_PARTS];
+    size_t first_leader;         /* SIZE_MAX: none */
+    struct call_list transcript; /* the calls of `load` */
+    struct mem_pool *pool;       /* of the transcript */
 };
 
 struct shrinking {
@@ -30,10 +39,13 @@ struct shrinking {
     int64_t failure_ns; /* when the first run failed */
     /* the broken rule or the reason of the failure, for the key `about` of the file */
     const char *about;
-    bool idle;       /* no request of the first run was acknowledged */
-    bool varied;     /* `strengthen` has changed the file */
-    uint64_t events; /* of all runs so far */
-    int64_t end_ns;  /* of the present stage, by workers_clock_ns */
+    bool idle;   /* no request of the first run was acknowledged */
+    bool varied; /* `strengthen` has changed the file */
+    /* Nearly all seeds fail, and a change is only kept if they still do. */
+    bool steady;
+    uint64_t steady_seeds; /* number of seeds that have tested this */
+    uint64_t events;       /* of all runs so far */
+    int64_t end_ns;        /* of the present stage, by workers_clock_ns */
     int64_t clock_offset_ns;
     int64_t helpers_ns; /* CPU time of other workers that the clock does not show */
 };
@@ -93,7 +105,8 @@ bool draft_remove_member(struct draft *d, size_t member);
 /* Gives all messages the same short delay, and likewise all syncs, so that fewer things depend on
  * chance. */
 bool draft_calm(struct draft *d);
-void draft_remove_flag(struct draft *d, size_t flag);
+/* Removes flags that apply to all members. */
+bool draft_remove_flags(struct draft *d, size_t from, size_t to);
 bool draft_end_at(struct draft *d, int64_t until_ns);
 /* Removes all steps and requests before this moment, and lets the run begin there, with a new
  * cluster that has the same voters and leader. */
@@ -111,12 +124,99 @@ bool draft_follow(struct draft *d, size_t step);
 bool draft_hasten(struct draft *d, size_t step);
 size_t draft_requests(const struct scenario *s);
 
+/* transcript.c, call_notes.c --------------------------------------------------------------------*/
+
+/* Returns the calls of the clients of `load` in the order of their times, without pauses. */
+struct call_list transcript_of(const struct run *run, struct mem *mem);
+/* Sets `seen` in the calls of the smallest failing run, its first leader and its transcript. */
+void calls_note(struct shrinking *sh, const struct run *run);
+
+/* call_steps.c ----------------------------------------------------------------------------------*/
+
+/* Ways to send the calls of a transcript, from the most readable to the most exact. */
+enum manner {
+    MANNER_SIMPLE,      /* each after the answer to the one before, unless that took long */
+    MANNER_ROUTED,      /* likewise, but to the same member as in the run, as in those below */
+    MANNER_OVERLAPPING, /* calls overlap that did so */
+    MANNER_TIMED,       /* each at its time, whatever is answered */
+    MANNERS
+};
+
+/* Replaces the groups of `load` that send requests by steps with their calls. */
+bool draft_transcribe(struct draft *d, const struct best *best, enum manner manner);
+/* Divides a list of calls where other steps happen. */
+bool draft_split_calls(struct draft *d, size_t step);
+/* Appends the calls of the next step to those of this one. */
+bool draft_join_calls(struct draft *d, size_t step);
+int64_t rounded_pause(int64_t pause_ns);
+
+/* call_edit.c -----------------------------------------------------------------------------------*/
+
+/* What a call may do without. */
+enum detail {
+    DETAIL_WINDOW,
+    DETAIL_NEEDS_LEADER,
+    DETAIL_VIA,
+    DETAIL_USER,
+    DETAIL_UNAWAITED,
+    DETAIL_TIMEOUT,
+    DETAIL_STREAM,
+    DETAIL_SHORT_PAUSE,
+    DETAIL_PAUSE,
+    DETAILS
+};
+
+/* These count the items and fields to which the ranges below refer. */
+size_t count_calls(const struct scenario *s);
+size_t count_fields(const struct scenario *s);
+/* Returns NULL if there are not so many. */
+struct call_item *draft_call(struct draft *d, size_t number);
+/* Returns how many requests the `calls` of a step send. */
+size_t requests_in(const struct step *step);
+bool has_request(const struct call_item *items, size_t count);
+/* Removes calls, and lowers the revisions in the others by those that they have made. */
+bool draft_remove_calls(struct draft *d, size_t from, size_t to);
+bool draft_remove_method(struct draft *d, const char *method);
+/* Leaves the revisions as they are. Returns false if draft_remove_calls does that, too. */
+bool draft_remove_calls_only(struct draft *d, size_t from, size_t to);
+/* Replaces the calls from the first write on by that write, as many `times` as they have written.
+ */
+bool draft_fold_calls(struct draft *d, size_t from, size_t to);
+bool draft_drop_detail(struct draft *d, enum detail detail, size_t from, size_t to);
+/* Rounds pauses and timeouts up to one digit. */
+bool draft_round_pauses(struct draft *d, size_t from, size_t to);
+/* Makes large values short. */
+bool draft_unpad(struct draft *d, size_t from, size_t to);
+/* Replaces equal calls that follow each other by one with `times`. */
+bool draft_merge_calls(struct draft *d, size_t from, size_t to);
+/* These take a range of one. */
+bool draft_halve_times(struct draft *d, size_t from, size_t to);
+bool draft_halve_pause(struct draft *d, size_t from, size_t to);
+bool draft_remove_field(struct draft *d, size_t from, size_t to);
+
+/* calls.c ---------------------------------------------------------------------------------------*/
+
+/* The functions with a result return true if the smallest failing run has changed. */
+bool has_seeded_requests(const struct scenario *s);
+/* Replaces the requests with a seed by plain puts, or else all requests by `calls`. */
+bool calls_write_down(struct shrinking *sh, uint64_t seeds);
+/* Replaces plain requests by `calls`, too, if nearly all seeds fail with both. Otherwise they are
+ * more useful to `strengthen`, which can have their clients go on. */
+bool calls_write_down_plain(struct shrinking *sh);
+/* Removes calls in ranges down to one of `parts`. Once few are left, also single ones and fields.
+ */
+bool calls_thin_out(struct shrinking *sh, size_t parts);
+/* Makes the calls that are left easy to read. */
+void calls_tidy(struct shrinking *sh);
+
 /* attempt.c -------------------------------------------------------------------------------------*/
 
-/* Runs the draft with several seeds. If it fails in the same way as the first run, makes it the
- * smallest failing run and returns true. */
+/* Runs the draft with several seeds. If one fails in the same way as the first run, or with
+ * `steady` nearly all do, makes it the smallest failing run and returns true. */
 bool attempt(struct shrinking *sh, const struct draft *d, uint64_t seeds);
-/* Likewise with this seed. */
+/* True if nearly all fresh seeds of the scenario fail. Sets *seed to one of them. */
+bool attempt_is_steady(struct shrinking *sh, const struct scenario *s, uint64_t *seed);
+/* Like `attempt`, with this seed. */
 bool attempt_once(struct shrinking *sh, const struct draft *d, uint64_t seed);
 /* Returns the number of seeds with which a change is tried: more than `seeds` if a run takes little
  * time. */
@@ -134,6 +234,16 @@ void attempt_take(struct shrinking *sh, const struct run *run);
 bool breaks(const struct run_summary *sum, const char *fingerprint);
 struct shrink_size size_of(const struct scenario *s);
 bool is_over(const struct shrinking *sh);
+
+typedef bool (*remover)(struct draft *d, size_t from, size_t to);
+
+/* Removes a range of steps or requests from a copy of the smallest run, and tries the copy. Returns
+ * true if it still fails in the same way. */
+bool without(struct shrinking *sh, remover remove, size_t from, size_t to, uint64_t seeds);
+/* Removes ranges of steps or requests: first half of them at a time, at last one of `parts` (delta
+ * debugging, Zeller and Hildebrandt 2002). */
+bool thin_out(struct shrinking *sh, remover remove, size_t (*count)(const struct scenario *),
+              size_t parts);
 
 /* workers.c -------------------------------------------------------------------------------------*/
 

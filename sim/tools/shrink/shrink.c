@@ -15,55 +15,24 @@
 #define UNMODIFIED_FINISH_NS (30 * SEC_NS)
 #define AFTER_FAILURE_NS     (200 * MS_NS)
 /* The limit of time has so many parts. The first ones are for the leaps, and the stages that make
- * the run smaller end with the part SMALLER_PARTS; with LONG_PARTS if MANY_STEPS are left then. */
+ * the run smaller end with the part SMALLER_PARTS; with LONG_PARTS if much is left then. */
 #define TIME_PARTS    10
 #define LEAP_PARTS    2
 #define SMALLER_PARTS 5
 #define LONG_PARTS    7
 #define MANY_STEPS    12
+#define MANY_REQUESTS 20
 
 const char *shrink_stage_name(enum shrink_stage stage)
 {
-    static const char *const names[SHRINK_STAGES] = {"delays",  "requests", "steps",
+    static const char *const names[SHRINK_STAGES] = {"delays",  "requests", "calls", "steps",
                                                      "members", "times",    "rate"};
     return names[stage];
-}
-
-typedef bool (*remover)(struct draft *d, size_t from, size_t to);
-
-/* Removes a range of steps or requests from a copy of the smallest run, and tries the copy. Returns
- * true if it still fails in the same way. */
-static bool without(struct shrinking *sh, remover remove, size_t from, size_t to, uint64_t seeds)
-{
-    struct draft d;
-    draft_init(&d, &sh->best);
-    bool smaller = remove(&d, from, to) && attempt(sh, &d, seeds);
-    draft_fini(&d);
-    return smaller;
 }
 
 static size_t count_steps(const struct scenario *s)
 {
     return s->step_count;
-}
-
-/* Removes ranges of steps or requests: first half of them at a time, at last
- * single ones (delta debugging, Zeller and Hildebrandt 2002). */
-static bool thin_out(struct shrinking *sh, remover remove, size_t (*count)(const struct scenario *),
-                     size_t parts)
-{
-    bool any = false;
-    size_t all = count(sh->best.s);
-    for (size_t size = all; size > 0 && size >= all / parts; size /= 2) {
-        for (size_t from = 0; from < count(sh->best.s) && !is_over(sh);) {
-            if (without(sh, remove, from, from + size, sh->shrink->seeds)) {
-                any = true;
-            } else {
-                from += size;
-            }
-        }
-    }
-    return any;
 }
 
 /* Keeps only the requests of these groups and kinds, if the run still fails then. */
@@ -167,17 +136,9 @@ static bool drop_members(struct shrinking *sh)
     return any;
 }
 
-/* Removes each flag that applies to all members, if the run still fails without it. */
-static void drop_flags(struct shrinking *sh)
+static size_t count_flags(const struct scenario *s)
 {
-    sh->shrink->stage = SHRINK_MEMBERS;
-    for (size_t i = sh->best.s->flags.count; i-- > 0 && !is_over(sh);) {
-        struct draft d;
-        draft_init(&d, &sh->best);
-        draft_remove_flag(&d, i);
-        attempt(sh, &d, sh->shrink->seeds);
-        draft_fini(&d);
-    }
+    return s->flags.count;
 }
 
 /* Prepares the file for scenarios/regress: the run gets a settle phase again, which it reaches and
@@ -205,34 +166,76 @@ static void finish(struct shrinking *sh)
     draft_fini(&d);
 }
 
-static void make_smaller(struct shrinking *sh)
+/* A list of calls often fails with each seed. Removing a call or a pause that it needs for that
+ * would leave a race, which only some seeds lose. */
+static void check_steadiness(struct shrinking *sh)
+{
+    uint64_t seed = 0;
+    if (!sh->steady && count_calls(sh->best.s) > 0 && sh->shrink->verdict != VERDICT_UNMET) {
+        sh->steady = attempt_is_steady(sh, sh->best.s, &seed);
+    }
+}
+
+static bool is_large(const struct shrinking *sh)
+{
+    return sh->best.s->step_count > MANY_STEPS ||
+           (count_calls(sh->best.s) > 0 && size_of(sh->best.s).requests > MANY_REQUESTS);
+}
+
+/* The first rounds remove large parts of everything, because later runs then take less time. */
+static void remove_parts(struct shrinking *sh, bool steadily)
+{
+    struct shrink *shrink = sh->shrink;
+    size_t parts = FIRST_PARTS;
+    for (int round = 0; round < ROUNDS_MAX && !is_over(sh); round++, parts *= FIRST_PARTS) {
+        size_t all = draft_requests(sh->best.s) + count_calls(sh->best.s) + sh->best.s->step_count;
+        shrink->stage = SHRINK_REQUESTS;
+        bool any = thin_out(sh, draft_remove_requests, draft_requests, parts);
+        any = calls_write_down(sh, shrink->seeds) || any;
+        if (steadily) {
+            check_steadiness(sh);
+        }
+        shrink->stage = SHRINK_STEPS;
+        any = thin_out(sh, draft_remove_steps, count_steps, parts) || any;
+        any = drop_members(sh) || any;
+        any = calls_thin_out(sh, parts) || any;
+        cut_end(sh);
+        calm(sh);
+        if (!any && parts > all && !calls_write_down(sh, 4 * shrink->seeds)) {
+            break;
+        }
+    }
+}
+
+/* The last `tidy_ns` of the time are for flags, pauses and times. Returns false if the time was
+ * over before the end. */
+static bool make_smaller(struct shrinking *sh, int64_t tidy_ns)
 {
     struct shrink *shrink = sh->shrink;
     cut_end(sh);
     calm(sh);
     shrink->stage = SHRINK_REQUESTS;
     drop_kinds(sh);
-    /* The first rounds remove large parts of everything, because later runs then take less time. */
-    size_t parts = FIRST_PARTS;
-    for (int round = 0; round < ROUNDS_MAX && !is_over(sh); round++, parts *= FIRST_PARTS) {
-        size_t all = draft_requests(sh->best.s) + sh->best.s->step_count;
-        shrink->stage = SHRINK_REQUESTS;
-        bool any = thin_out(sh, draft_remove_requests, draft_requests, parts);
-        shrink->stage = SHRINK_STEPS;
-        any = thin_out(sh, draft_remove_steps, count_steps, parts) || any;
-        any = drop_members(sh) || any;
-        cut_end(sh);
-        calm(sh);
-        if (!any && parts > all) {
-            break;
-        }
+    sh->end_ns -= tidy_ns;
+    remove_parts(sh, true);
+    if (sh->steady && is_large(sh)) {
+        sh->steady = false;
+        remove_parts(sh, false);
     }
-    drop_flags(sh);
+    if (calls_write_down_plain(sh)) {
+        remove_parts(sh, true);
+    }
+    bool complete = !is_over(sh);
+    sh->end_ns += tidy_ns;
+    shrink->stage = SHRINK_MEMBERS;
+    thin_out(sh, draft_remove_flags, count_flags, SIZE_MAX);
+    calls_tidy(sh);
     shrink->stage = SHRINK_TIMES;
     times_shorten(sh);
     times_anchor(sh);
     times_shorten(sh); /* again, because steps that follow each other can now move together */
     thin_out(sh, draft_remove_steps, count_steps, SIZE_MAX); /* some are not needed any more */
+    return complete && !is_over(sh);
 }
 
 static void reduce(struct shrinking *sh, int64_t time_ns)
@@ -245,11 +248,11 @@ static void reduce(struct shrinking *sh, int64_t time_ns)
     leap_down(sh);
     bool leaped = !is_over(sh);
     sh->end_ns = end_ns - (TIME_PARTS - SMALLER_PARTS) * part_ns;
-    make_smaller(sh);
-    shrink->complete = leaped && !is_over(sh);
-    if (is_over(sh) && sh->best.s->step_count > MANY_STEPS) {
+    bool complete = make_smaller(sh, part_ns / 2);
+    shrink->complete = leaped && complete;
+    if (!complete && (is_large(sh) || has_seeded_requests(sh->best.s))) {
         sh->end_ns = end_ns - (TIME_PARTS - LONG_PARTS) * part_ns;
-        make_smaller(sh);
+        make_smaller(sh, part_ns / 2);
     }
     sh->end_ns = end_ns + finish_ns;
     finish(sh);
@@ -349,6 +352,10 @@ void shrinking_end(struct shrinking *sh)
 {
     scenario_free(sh->best.s);
     sh->best.s = NULL;
+    if (sh->best.pool != NULL) {
+        mem_pool_free(sh->best.pool);
+        sh->best.pool = NULL;
+    }
 }
 
 /* Checks that the run still fails in the same way when it is repeated from its file. */
@@ -369,12 +376,15 @@ static void explain(struct shrinking *sh)
 {
     struct shrink *shrink = sh->shrink;
     struct buf *out = &shrink->why_not;
+    if (has_seeded_requests(sh->best.s)) {
+        buf_add_str(out, "random requests stay as seeds: written as `calls` they did not fail\n");
+    }
     if (!shrink->complete) {
         buf_printf(out, "not smaller: the %stime was over (--time allows more)\n",
                    shrink->target != NULL ? "" : "CPU ");
         return;
     }
-    if (sh->varied) {
+    if (sh->varied || sh->steady) {
         buf_add_str(out, "not smaller: the smaller files that were tried fail with fewer seeds\n");
     } else if (shrink->now.steps > 0 || shrink->now.requests > 0) {
         buf_printf(out, "not smaller: without any one of these %s, none of %llu seeds fails\n",
@@ -425,7 +435,8 @@ static void reduce_coarsely(struct shrinking *sh)
     shrink->seeds = 1;
     cut_end(sh);
     for (size_t parts = 2; !is_over(sh); parts *= FIRST_PARTS) {
-        bool last = parts > draft_requests(sh->best.s) + sh->best.s->step_count;
+        bool last =
+            parts > draft_requests(sh->best.s) + count_calls(sh->best.s) + sh->best.s->step_count;
         shrink->seeds = last ? seeds : 1;
         shrink->stage = SHRINK_STEPS;
         thin_out(sh, draft_remove_steps, count_steps, parts);
@@ -436,6 +447,8 @@ static void reduce_coarsely(struct shrinking *sh)
         drop_members(sh);
         shrink->stage = SHRINK_REQUESTS;
         thin_out(sh, draft_remove_requests, draft_requests, parts);
+        last = !calls_write_down(sh, shrink->seeds) && last;
+        calls_thin_out(sh, parts);
         if (last) {
             break;
         }

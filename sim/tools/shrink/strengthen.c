@@ -32,6 +32,15 @@ struct climb {
     uint64_t seed;      /* the next seed that no run has had */
 };
 
+static size_t requests_of(const struct draft *d)
+{
+    size_t requests = draft_requests(&d->s);
+    for (size_t i = 0; i < d->s.step_count; i++) {
+        requests += d->fired_ns[i] != REMOVED ? requests_in(&d->s.steps[i]) : 0;
+    }
+    return requests;
+}
+
 static double size_of_draft(const struct draft *d)
 {
     const struct scenario *s = &d->s;
@@ -41,7 +50,7 @@ static double size_of_draft(const struct draft *d)
             details += s->loads[i].mix[op] > 0 ? 1 : 0;
         }
     }
-    return FILE_COST + (double)draft_steps(d) + REQUEST_COST * (double)draft_requests(s) +
+    return FILE_COST + (double)draft_steps(d) + REQUEST_COST * (double)requests_of(d) +
            GROUP_COST * (double)s->load_count + DETAIL_COST * (double)details;
 }
 
@@ -187,6 +196,7 @@ static void publish(struct shrinking *sh, struct climb *c)
     shrink->seed = c->tally.seed;
     shrink->now = size_of(s);
     shrink->now.steps = draft_steps(d);
+    shrink->now.requests = requests_of(d);
     shrink->now.rounds = shrink->now.steps > 0 ? d->rounds : 1;
     scenario_free(sh->best.s);
     sh->best.s = s;

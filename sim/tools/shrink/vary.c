@@ -99,6 +99,9 @@ static void change_victim(struct draft *d, size_t step, struct rng *rng)
     one.items[0].member = rng_below(rng, d->s.listed_count);
     if (a->kind == ACTION_CTL) {
         a->ctl.via = one;
+        for (size_t i = 0; i < a->ctl.call_count; i++) {
+            a->ctl.calls[i].via = NULL;
+        }
     } else if (a->kind == ACTION_PARTITION || (away && rng_below(rng, 2) == 0)) {
         isolate(d, a, one);
     } else if (away) {
@@ -110,7 +113,10 @@ static void change_victim(struct draft *d, size_t step, struct rng *rng)
 static void make_impatient(struct draft *d, struct ctl_action *ctl)
 {
     struct buf text = {.mem = d->mem};
-    if (strstr(ctl->text, "--command-timeout") == NULL) {
+    for (size_t i = 0; i < ctl->call_count; i++) {
+        ctl->calls[i].timeout_ns = ctl->calls[i].streams ? 0 : 200 * MS_NS;
+    }
+    if (ctl->call_count == 0 && strstr(ctl->text, "--command-timeout") == NULL) {
         buf_printf(&text, "--command-timeout=200ms %s", ctl->text);
         ctl->text = buf_cstr(&text);
     }
@@ -145,6 +151,25 @@ static void make_stronger(struct draft *d, size_t step, struct rng *rng)
     }
 }
 
+/* Changes when, where or how often one of the `calls` is sent. */
+static void change_call(struct draft *d, struct rng *rng)
+{
+    size_t number = rng_below(rng, count_calls(&d->s));
+    struct call_item *item = draft_call(d, number);
+    bool unary = item->method != NULL && !item->streams;
+    switch (rng_below(rng, 8)) {
+    case 0: draft_remove_calls(d, number, number + 1); break;
+    case 1: item->unawaited = unary && !item->unawaited; break;
+    case 2: item->via = d->s.members[rng_below(rng, d->s.listed_count)].name; break;
+    case 3:
+        item->times = call_item_times(item) * (uint64_t)ONE_OF(rng, 2, 3, 5);
+        item->at_once = unary && !item->unawaited && rng_below(rng, 2) == 0 ? item->times : 0;
+        break;
+    case 4: item->timeout_ns = unary ? other_time(rng, item->timeout_ns) : 0; break;
+    default: item->pause_ns = other_time(rng, item->pause_ns); break;
+    }
+}
+
 /* Changes of the whole file ---------------------------------------------------------------------*/
 
 static void change_machines(struct draft *d, struct rng *rng)
@@ -168,7 +193,8 @@ static void change_end(struct draft *d, struct rng *rng)
 static void remove_detail(struct draft *d, struct rng *rng)
 {
     if (d->s.flags.count > 0 && rng_below(rng, 3) > 0) {
-        draft_remove_flag(d, rng_below(rng, d->s.flags.count));
+        size_t flag = rng_below(rng, d->s.flags.count);
+        draft_remove_flags(d, flag, flag + 1);
     } else {
         draft_remove_member(d, rng_below(rng, d->s.listed_count));
     }
@@ -181,13 +207,19 @@ static void toggle_probe(struct draft *d, struct rng *rng)
     d->s.probe.put_ns = d->s.probe.put_ns == 0 ? PROBE_NS : 0;
 }
 
-static void change_requests(struct draft *d, struct rng *rng)
+/* Gives a scenario without clients one that sends nothing yet. */
+static void add_writer(struct scenario *s)
 {
-    struct scenario *s = &d->s;
     if (s->load_count == 0) {
         s->loads[s->load_count++] =
             (struct load_spec){.name = "writer", .clients = 1, .keys = 1, .recorded = true};
     }
+}
+
+static void change_requests(struct draft *d, struct rng *rng)
+{
+    struct scenario *s = &d->s;
+    add_writer(s);
     size_t group = rng_below(rng, s->load_count);
     struct load_spec *load = &s->loads[group];
     size_t op = rng_below(rng, LOAD_OPS);
@@ -212,6 +244,9 @@ static void keep_busy(struct draft *d, struct rng *rng)
     bool busy = d->s.probe.put_ns != 0;
     d->s.until_ns =
         until_ns > d->s.until_ns || d->s.until_ns > 20 * SEC_NS ? until_ns : d->s.until_ns;
+    if (count_calls(&d->s) > 0 && rng_below(rng, 2) == 0) {
+        add_writer(&d->s);
+    }
     for (size_t i = 0; i < d->s.load_count; i++) {
         if (d->s.loads[i].recorded && rng_below(rng, 4) > 0) {
             recur_requests(d, i, (uint64_t)ONE_OF(rng, 5, 10, 20, 50));
@@ -268,6 +303,13 @@ static void add_member(struct draft *d, struct rng *rng)
     }
 }
 
+/* Steps and calls that name a member then meet it in the same role with each seed. */
+static void choose_leader(struct draft *d, struct rng *rng)
+{
+    d->s.leader = rng_below(rng, d->s.listed_count);
+    d->s.leader_given = true;
+}
+
 struct change {
     void (*of_step)(struct draft *d, size_t step, struct rng *rng);
     void (*of_file)(struct draft *d, struct rng *rng);
@@ -284,7 +326,8 @@ static const struct change changes[] = {
     {.of_step = make_stronger, .weight = 2},   {.of_file = change_end, .weight = 2},
     {.of_file = remove_detail, .weight = 2},   {.of_file = change_requests, .weight = 4},
     {.of_file = repeat_in_order, .weight = 3}, {.of_file = repeat_apart, .weight = 6},
-    {.of_file = add_member, .weight = 1},      {.of_file = toggle_probe, .weight = 1}};
+    {.of_file = add_member, .weight = 1},      {.of_file = toggle_probe, .weight = 1},
+    {.of_file = choose_leader, .weight = 1}};
 
 static const struct change *draw_change(struct rng *rng, size_t count)
 {
@@ -306,7 +349,9 @@ void vary(const struct shrinking *sh, struct draft *d, struct rng *rng)
         const struct change *change =
             draw_change(rng, gentle ? GENTLE : sizeof(changes) / sizeof(changes[0]));
         size_t step = any_step(d, rng);
-        if (change->of_file != NULL) {
+        if (!gentle && count_calls(&d->s) > 0 && rng_below(rng, 4) == 0) {
+            change_call(d, rng);
+        } else if (change->of_file != NULL) {
             change->of_file(d, rng);
         } else if (step != SIZE_MAX) {
             change->of_step(d, step, rng);

@@ -12,5 +12,7 @@ void run_diverge(struct run *run, int64_t from_ns, uint64_t variant);
 int64_t run_step_fired(const struct run *run, size_t step);
 /* Returns when a failed run failed; for a wrong answer, when the client got it. */
 int64_t run_failure_time(const struct run *run);
+/* Returns all that has happened. It lives as long as the run. */
+const struct journal *run_journal(const struct run *run);
 
 #endif

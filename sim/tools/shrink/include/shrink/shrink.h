@@ -13,6 +13,10 @@
  *   leap.c    small random parts of a long run  vary.c        by these changes
  *   blame.c   which steps and moments matter    recur.c       and these
  *
+ * The requests of random clients are seeds, which nobody can read. So their calls are written down
+ * as `calls` steps (transcript.c, call_steps.c), and calls.c removes single calls, fields and
+ * pauses (call_edit.c, fields.c) with the help of what they did in the last run (call_notes.c).
+ *
  * This module knows the runner and the scenario language, and prints nothing. */
 #ifndef SHRINK_SHRINK_H
 #define SHRINK_SHRINK_H
@@ -29,8 +33,8 @@ struct shrink_size {
     size_t steps;
     size_t rounds; /* how often `repeat` plays the steps; 1: there is no `repeat` */
     size_t clients;
-    size_t requests;
-    uint64_t rate; /* requests per second that clients draw beside those */
+    size_t requests; /* of `load` and `calls`, each as often as its `times` */
+    uint64_t rate;   /* requests per second that clients draw beside those */
     size_t members;
     int64_t length_ns;
 };
@@ -39,6 +43,7 @@ struct shrink_size {
 enum shrink_stage {
     SHRINK_DELAYS,
     SHRINK_REQUESTS,
+    SHRINK_CALLS,
     SHRINK_STEPS,
     SHRINK_MEMBERS,
     SHRINK_TIMES,

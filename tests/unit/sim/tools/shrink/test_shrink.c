@@ -118,7 +118,8 @@ static void test_two_faults_among_many_random_ones_are_found(void **state)
     struct shrink shrink = shrink_failing(&f, 4);
     assert_int_equal(shrink.verdict, VERDICT_UNSAFE);
     assert_in_range(shrink.first.steps, 40, 100);
-    assert_int_equal(shrink.now.steps, 2);
+    assert_int_equal(shrink.now.steps, 3); /* with the write that is lost */
+    assert_non_null(strstr(buf_cstr(&shrink.text), "calls: {Put: "));
     assert_in_range(shrink.runs, 1, 8000);
     teardown(&f);
 }

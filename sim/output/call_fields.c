@@ -1,0 +1,147 @@
+#include "output/call_fields.h"
+
+#define PADDING_LEAST 8 /* fewer dots are written out */
+
+static bool is_shown(uint8_t c)
+{
+    return c >= ' ' && c <= '~';
+}
+
+static bool is_letter(uint8_t c)
+{
+    return (c | 0x20) >= 'a' && (c | 0x20) <= 'z';
+}
+
+/* Writes a text, in quotes unless it is a word that YAML does not take for anything else. */
+static void add_text(struct buf *out, struct slice text)
+{
+    bool plain = text.len > 0 && is_letter(text.ptr[0]) && !slice_eq_str(text, "null");
+    for (size_t i = 0; i < text.len && plain; i++) {
+        plain = is_letter(text.ptr[i]) || (text.ptr[i] >= '-' && text.ptr[i] <= '9');
+    }
+    buf_add_str(out, plain ? "" : "\"");
+    for (size_t i = 0; i < text.len; i++) {
+        uint8_t c = text.ptr[i];
+        if (c < ' ' || c == 0x7F) {
+            buf_printf(out, "\\x%02x", c);
+        } else {
+            buf_add_str(out, c == '"' || c == '\\' ? "\\" : "");
+            buf_add_u8(out, c);
+        }
+    }
+    buf_add_str(out, plain ? "" : "\"");
+}
+
+static void add_bytes(struct buf *out, struct slice bytes)
+{
+    size_t end = bytes.len;
+    size_t text = 0;
+    while (end > 0 && bytes.ptr[end - 1] == '.') {
+        end--;
+    }
+    end = bytes.len - end >= PADDING_LEAST ? end : bytes.len;
+    /* A dollar sign could begin a placeholder. */
+    while (text < end && is_shown(bytes.ptr[text]) && bytes.ptr[text] != '$') {
+        text++;
+    }
+    if (text == bytes.len) {
+        add_text(out, bytes);
+        return;
+    }
+    buf_add_str(out, text > 0 ? "{text: " : "{");
+    if (text > 0) {
+        add_text(out, slice_of(bytes.ptr, text));
+    }
+    if (end > text) {
+        buf_add_str(out, text > 0 ? ", hex: \"" : "hex: \"");
+        for (size_t i = text; i < end; i++) {
+            buf_printf(out, "%02x", bytes.ptr[i]);
+        }
+        buf_add_u8(out, '"');
+    }
+    if (end < bytes.len) {
+        buf_printf(out, "%sbytes: %zu", end > 0 ? ", " : "", bytes.len);
+    }
+    buf_add_u8(out, '}');
+}
+
+static void add_enum(struct buf *out, const ProtobufCFieldDescriptor *field, int32_t number)
+{
+    const ProtobufCEnumValue *named =
+        protobuf_c_enum_descriptor_get_value(field->descriptor, number);
+    if (named != NULL) {
+        buf_add_str(out, named->name);
+    } else {
+        buf_printf(out, "%d", number);
+    }
+}
+
+static void add_value(struct buf *out, const ProtobufCFieldDescriptor *field, const void *value)
+{
+    switch (field->type) {
+    case PROTOBUF_C_TYPE_MESSAGE: output_fields(*(ProtobufCMessage *const *)value, out); break;
+    case PROTOBUF_C_TYPE_BYTES:
+        add_bytes(out, pb_slice(*(const ProtobufCBinaryData *)value));
+        break;
+    case PROTOBUF_C_TYPE_STRING: add_text(out, slice_str(*(const char *const *)value)); break;
+    case PROTOBUF_C_TYPE_ENUM: add_enum(out, field, *(const int32_t *)value); break;
+    case PROTOBUF_C_TYPE_BOOL:
+        buf_add_str(out, *(const int32_t *)value != 0 ? "true" : "false");
+        break;
+    case PROTOBUF_C_TYPE_INT64: buf_printf(out, "%lld", (long long)*(const int64_t *)value); break;
+    case PROTOBUF_C_TYPE_UINT64:
+        buf_printf(out, "%llu", (unsigned long long)*(const uint64_t *)value);
+        break;
+    default: buf_printf(out, "%u", *(const uint32_t *)value); break;
+    }
+}
+
+static size_t size_of(const ProtobufCFieldDescriptor *field)
+{
+    switch (field->type) {
+    case PROTOBUF_C_TYPE_INT64:
+    case PROTOBUF_C_TYPE_UINT64: return sizeof(int64_t);
+    case PROTOBUF_C_TYPE_BYTES: return sizeof(ProtobufCBinaryData);
+    case PROTOBUF_C_TYPE_STRING:
+    case PROTOBUF_C_TYPE_MESSAGE: return sizeof(void *);
+    default: return sizeof(int32_t);
+    }
+}
+
+static bool is_default(const ProtobufCFieldDescriptor *field, const void *value)
+{
+    static const uint8_t zeros[sizeof(int64_t)];
+    switch (field->type) {
+    case PROTOBUF_C_TYPE_BYTES: return ((const ProtobufCBinaryData *)value)->len == 0;
+    case PROTOBUF_C_TYPE_STRING: return **(const char *const *)value == '\0';
+    default: return memcmp(value, zeros, size_of(field)) == 0;
+    }
+}
+
+void output_fields(const ProtobufCMessage *message, struct buf *out)
+{
+    const char *separator = "";
+    buf_add_u8(out, '{');
+    for (unsigned i = 0; i < message->descriptor->n_fields; i++) {
+        const ProtobufCFieldDescriptor *field = &message->descriptor->fields[i];
+        const void *values = (const char *)message + field->offset;
+        const void *quantifier = (const char *)message + field->quantifier_offset;
+        bool list = field->label == PROTOBUF_C_LABEL_REPEATED;
+        bool oneof = (field->flags & PROTOBUF_C_FIELD_FLAG_ONEOF) != 0;
+        size_t count = list    ? *(const size_t *)quantifier
+                       : oneof ? *(const uint32_t *)quantifier == field->id
+                               : !is_default(field, values);
+        if (count == 0) {
+            continue;
+        }
+        values = list ? *(const void *const *)values : values;
+        buf_printf(out, "%s%s: %s", separator, field->name, list ? "[" : "");
+        for (size_t k = 0; k < count; k++) {
+            buf_add_str(out, k > 0 ? ", " : "");
+            add_value(out, field, (const char *)values + k * size_of(field));
+        }
+        buf_add_str(out, list ? "]" : "");
+        separator = ", ";
+    }
+    buf_add_u8(out, '}');
+}

@@ -5,7 +5,10 @@
 #include "base/duration.h"
 #include "base/hash.h"
 
-#define STOP_NS (300 * SEC_NS)
+/* How long a timeline without `until` waits for a member that it stops, and for any other step,
+ * which may have to outlast a lease. */
+#define STOP_NS       (300 * SEC_NS)
+#define STANDSTILL_NS (60 * MIN_NS)
 
 /* True if the step can fire more than once, with `every` or `each`. */
 static bool recurs(const struct timeline *t, size_t index)
@@ -73,14 +76,50 @@ void step_limit_stop(struct timeline *t, size_t index)
     }
 }
 
-/* Ends the timeline, unless another step is still due: that may resume the member, for example. */
-static void stop_is_late(struct timeline *t, size_t index)
+/* True if the time of a step, or of the end of its fault, is still to come. */
+static bool is_any_due(const struct timeline *t)
 {
     for (size_t i = 0; i < t->s->step_count; i++) {
         if (engine_is_set(&t->steps[i].trigger) || engine_is_set(&t->steps[i].undo)) {
-            step_limit_stop(t, index);
-            return;
+            return true;
         }
+    }
+    return false;
+}
+
+/* Called whenever the timeline has made progress. */
+static void limit_standstill(struct timeline *t)
+{
+    if (t->journal->until_ns == INT64_MAX && t->journal->options.console == NULL) {
+        engine_set(t->engine, &t->standstill, journal_now(t->journal) + STANDSTILL_NS);
+    }
+}
+
+static void on_standstill(struct engine_event *event)
+{
+    struct timeline *t = container_of(event, struct timeline, standstill);
+    bool has_limit = is_any_due(t);
+    if (t->journal->phase != RUN_TIMELINE) {
+        return;
+    }
+    for (size_t i = 0; i < t->s->step_count; i++) {
+        has_limit = has_limit || engine_is_set(&t->steps[i].late);
+    }
+    if (has_limit) {
+        limit_standstill(t);
+        return;
+    }
+    journal_add_row(t->journal, ROW_PLAIN, "timeline",
+                    "ends after an hour without a step; `until` allows more");
+    t->journal->stopping = true;
+}
+
+/* Ends the timeline, unless another step is still due: that may resume the member, for example. */
+static void stop_is_late(struct timeline *t, size_t index)
+{
+    if (is_any_due(t)) {
+        step_limit_stop(t, index);
+        return;
     }
     t->steps[index].record->got = "the process still runs, minutes after SIGTERM";
     t->journal->stopping = true;
@@ -181,6 +220,8 @@ void steps_begin(struct timeline *t)
             set_next(t, i);
         }
     }
+    t->standstill = (struct engine_event){.run = on_standstill, .kind = ENGINE_STEP};
+    limit_standstill(t);
     watch_next(t, 0);
 }
 
@@ -214,6 +255,7 @@ void step_fire(struct timeline *t, size_t index)
     /* `each`: the events before this firing do not count any more */
     t->changed = t->changed || t->s->steps[index].trigger.each;
     trace_step(t, index);
+    limit_standstill(t);
     if (t->s->steps[index].action.restart.kind == RESTART_NONE) {
         watch_next(t, index + 1);
     }
@@ -265,6 +307,7 @@ void step_finish(struct timeline *t, size_t index)
     }
     st->record->phase = STEP_FINISHED;
     st->record->finished_ns = journal_now(t->journal);
+    limit_standstill(t);
     trigger_dependents(t, index, POINT_STEP);
     watch_next(t, index + 1); /* after a restart, which takes its time */
     if (step->trigger.kind == TRIGGER_WHEN && step->action.kind != ACTION_CTL &&
@@ -284,6 +327,7 @@ void step_undone(struct timeline *t, size_t index)
 {
     struct step_state *st = &t->steps[index];
     st->record->ended_ns = journal_now(t->journal);
+    limit_standstill(t);
     trigger_dependents(t, index, POINT_STEP_END);
     step_over(t, index);
 }

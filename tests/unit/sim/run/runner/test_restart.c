@@ -94,6 +94,15 @@ static void test_timeline_without_until_does_not_wait_for_a_stop_for_ever(void *
     assert_passes(CLUSTER "timeline: [{at: 1s, pause: n2, for: 6m}, {stop: n2}]\n");
 }
 
+static void test_timeline_without_until_does_not_wait_for_any_step_for_ever(void **state)
+{
+    (void)state;
+    assert_ends(HEAD "members: 1\ntimeline: [{at: 1s, ctl: lock a}, {ctl: put a b}]\n",
+                VERDICT_UNMET, "after an hour without a step");
+    assert_passes(
+        HEAD "members: 1\ntimeline: [{at: 1s, crash: n1, for: 61m}, {at: 62m, ctl: put a b}]\n");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -105,6 +114,7 @@ int main(void)
         cmocka_unit_test(test_bound_of_the_oracle_covers_the_timeouts_of_restarts),
         cmocka_unit_test(test_heal_cancels_a_crash_that_waits_for_its_place),
         cmocka_unit_test(test_timeline_without_until_does_not_wait_for_a_stop_for_ever),
+        cmocka_unit_test(test_timeline_without_until_does_not_wait_for_any_step_for_ever),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

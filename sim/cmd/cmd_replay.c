@@ -93,14 +93,15 @@ static int compare(const struct replay *r, const struct run *run)
     char hash[17];
     fmt(hash, sizeof(hash), "%016llx", (unsigned long long)sum.trace_hash);
     if (r->until_ns != INT64_MAX && r->until_ns != r->kept.run.until_ns) {
-        if (r->kept.target != NULL) {
+        if (r->kept.target != NULL || r->kept.has_other_files) {
             kept_tell_libraries(&r->kept);
         }
         return verdict_exit(sum.verdict);
     }
     if (strcmp(hash, r->kept.run.trace_hash) == 0) {
         cmd_say(stdout, "replay:  the same run as recorded, %s\n", r->kept.run.id);
-        if (r->kept.target != NULL && r->kept.run.changed_libraries != NULL) {
+        if ((r->kept.target != NULL || r->kept.has_other_files) &&
+            r->kept.run.changed_libraries != NULL) {
             cmd_say(stdout, "although these differ:\n%s\n", r->kept.run.changed_libraries);
         }
         return verdict_exit(sum.verdict);
@@ -296,6 +297,7 @@ static int replay(struct replay *r)
         cmd_say(stderr, "quorate: none of the %llu lines is of these members, kinds and times\n",
                 (unsigned long long)print.seen);
     }
+    kept_compare_files(&r->kept, r->db, run, options.until_ns == r->kept.run.until_ns, r->mem);
     int code = tell(r, run);
     run_free(run);
     return code;

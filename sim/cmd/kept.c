@@ -121,7 +121,10 @@ void kept_close(struct kept *kept)
 
 void kept_tell_libraries(const struct kept *kept)
 {
-    if (kept->run.changed_libraries != NULL) {
+    if (kept->has_other_files) {
+        cmd_say(stdout, "these files differ from those of the recorded run:\n%s\n",
+                kept->run.changed_libraries);
+    } else if (kept->run.changed_libraries != NULL) {
         cmd_say(stdout,
                 "recorded with other %slibraries; repeat it on a system that has them:\n%s\n",
                 kept->target != NULL ? "programs or " : "", kept->run.changed_libraries);

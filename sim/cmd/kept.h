@@ -12,6 +12,7 @@ struct kept {
     struct scenario *s;
     const struct target *target; /* set by kept_choose_platform; NULL: the built-in server */
     bool same_build;
+    bool has_other_files; /* set by kept_compare_files */
 };
 
 /* Finds a run and parses its scenario. Returns 0, or a negative error after a message on stderr.
@@ -25,6 +26,10 @@ int kept_choose_platform(struct kept *kept, struct platforms *platforms,
                          struct mem *mem) MUST_CHECK;
 void kept_close(struct kept *kept);
 enum verdict kept_verdict(const struct kept *kept);
+/* Adds to run.changed_libraries the files of applications that differ in a repetition of the run.
+ * `is_whole` is false if that has ended earlier. */
+void kept_compare_files(struct kept *kept, const char *db, const struct run *run, bool is_whole,
+                        struct mem *mem);
 /* Prints the libraries that have changed since the run was recorded, if any have. */
 void kept_tell_libraries(const struct kept *kept);
 /* Returns options that repeat the run exactly. */

@@ -64,9 +64,21 @@ void run_tell_json(const struct run *run, const char *build, struct buf *out)
     output_json(run->journal, build, out);
 }
 
+void run_checksums(const struct run *run, struct buf *out)
+{
+    platform_checksums(run->platform, out);
+}
+
 void run_save(const struct run *run, const char *build, struct store *store, int64_t number)
 {
+    struct buf files = {.mem = run->mem};
     output_save(run->journal, build, store, number);
+    run_checksums(run, &files);
+    if (files.len > 0) {
+        STORE_ROW(store, STORE_ARTIFACT, store_int(number), store_text("files"),
+                  store_slice(buf_slice(&files)));
+    }
+    buf_fini(&files);
 }
 
 void run_outcomes(const struct run *run, struct buf *out)

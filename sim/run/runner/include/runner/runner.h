@@ -92,6 +92,8 @@ bool run_tell_state(const struct run *run, const char *member, struct buf *out);
 void run_tell(const struct run *run, const char *build, bool story, struct buf *out);
 /* Writes the summary as one JSON object and a newline. */
 void run_tell_json(const struct run *run, const char *build, struct buf *out);
+/* Appends a line CHECKSUM NAME for each file that applications have used in the simulator. */
+void run_checksums(const struct run *run, struct buf *out);
 /* Stores everything except the lines of the trace. `number` is the one that store_begin has
  * returned. */
 void run_save(const struct run *run, const char *build, struct store *store, int64_t number);

@@ -86,8 +86,13 @@ static void add_server(struct buf *out, const struct env_service *server, size_t
 }
 
 /* Returns the address of the name; NULL if it has neither a record nor a host. */
-static const char *find_address(const struct net *net, const char *name)
+static const char *find_address(const struct native *native, const char *name)
 {
+    const struct net *net = net_of(native);
+    const struct host *own = node_host(native->node);
+    if (native->program->user_files != NULL && strcmp(name, host_name(own)) == 0) {
+        return host_address(own); /* applications look their own host up */
+    }
     const char *address = net_dns_address(net, name);
     return address != name || net_resolve(net, name) != 0 ? address : NULL;
 }
@@ -97,7 +102,7 @@ void name_server_answer(struct native *native, struct slice query, struct buf *a
     struct question question;
     const struct env_service *servers;
     read_question(query, &question);
-    const char *address = find_address(net_of(native), question.name);
+    const char *address = find_address(native, question.name);
     size_t server_count = net_dns_find(net_of(native), question.name, &servers);
     unsigned error = address == NULL && server_count == 0 ? NO_SUCH_NAME : 0;
     address = question.type == TYPE_A ? address : NULL;

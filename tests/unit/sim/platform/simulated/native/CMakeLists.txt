@@ -3,7 +3,8 @@ if(NOT QUORATE_NATIVE)
 endif()
 
 add_compile_definitions(_GNU_SOURCE)
-add_executable(native_guest guest.c guest_machine.c guest_loops.c guest_threads.c guest_sockets.c)
+add_executable(native_guest guest.c guest_machine.c guest_loops.c guest_threads.c guest_sockets.c
+               guest_processes.c)
 add_executable(native_go_guest go_guest.c)
 guest_programs(native_guest native_go_guest)
 set_target_properties(native_go_guest PROPERTIES LINK_OPTIONS "-pthread;-no-pie")

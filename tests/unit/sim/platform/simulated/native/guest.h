@@ -25,7 +25,8 @@ struct guest_case {
     void (*run)(char **args);
 };
 
-extern const struct guest_case machine_cases[], loop_cases[], thread_cases[], socket_cases[];
+extern const struct guest_case machine_cases[], loop_cases[], thread_cases[], socket_cases[],
+    process_cases[];
 
 static inline int64_t read_ns(clockid_t clock)
 {

@@ -7,8 +7,12 @@ void fixture_init(struct fixture *f, struct setup setup)
     const struct world_options options = world_options_default(setup.seed);
     char why[256] = "";
     f->pool = mem_pool_new(UINT64_MAX, -1);
-    f->program = native_program_open(mem_pool_mem(f->pool), setup.path != NULL ? setup.path : GUEST,
-                                     &setup.options, why, sizeof(why));
+    f->is_application = setup.is_application;
+    f->program =
+        setup.is_application
+            ? native_applications_open(mem_pool_mem(f->pool), &setup.options, why, sizeof(why))
+            : native_program_open(mem_pool_mem(f->pool), setup.path != NULL ? setup.path : GUEST,
+                                  &setup.options, why, sizeof(why));
     assert_string_equal(why, "");
     f->world = world_new(&options);
     assert_int_equal(host_new(f->world, "one", "10.0.0.1", &f->hosts[0]), 0);
@@ -22,8 +26,21 @@ void fixture_fini(struct fixture *f)
     mem_pool_free(f->pool);
 }
 
+static struct node *start_application(struct fixture *f, struct host *host, const char *line)
+{
+    const char *args[] = {"sh", "-c", line, GUEST}; /* the last shows the file, wherever it is */
+    const struct env_var guest = {"GUEST", GUEST};
+    const struct node_start start = {.args = args, .arg_count = 4, .vars = &guest, .var_count = 1};
+    struct node *node = node_new(host, line);
+    assert_int_equal(native_start(node, f->program, &start), 0);
+    return node;
+}
+
 struct node *start_guest(struct fixture *f, struct host *host, const char *command)
 {
+    if (f->is_application) {
+        return start_application(f, host, command);
+    }
     const char *args[8] = {"guest"};
     struct node_start start = {.args = args, .arg_count = 1, .input = slice_str("some input")};
     for (struct slice rest = slice_str(command); rest.len > 0;) {
@@ -69,6 +86,14 @@ struct outcome run_alone(struct setup setup, const char *command)
     copy_output(node, outcome.output, sizeof(outcome.output));
     fixture_fini(&f);
     return outcome;
+}
+
+void assert_line_prints(const char *line, const char *text)
+{
+    struct outcome outcome = run_alone((struct setup){.seed = 1, .is_application = true}, line);
+    assert_string_equal(outcome.fault_text, "");
+    assert_string_equal(outcome.output, text);
+    assert_int_equal(outcome.exit_code, 0);
 }
 
 void assert_passes(const char *command)

@@ -16,6 +16,7 @@ struct setup {
     uint64_t seed;
     const char *path; /* NULL: GUEST */
     struct native_options options;
+    bool is_application; /* a command is then a line for /bin/sh, in which $GUEST is GUEST */
 };
 
 struct fixture {
@@ -23,6 +24,7 @@ struct fixture {
     struct mem_pool *pool;
     struct native_program *program;
     struct host *hosts[2];
+    bool is_application;
 };
 
 /* What a case has done that ran alone until its end. */
@@ -43,6 +45,8 @@ void run_for(struct fixture *f, int64_t ns);
 void assert_printed(const struct node *node, const char *text);
 
 struct outcome run_alone(struct setup setup, const char *command);
+/* Runs a line of the shell as an application, which has to print the text and to exit with 0. */
+void assert_line_prints(const char *line, const char *text);
 /* For cases that check their results themselves. */
 void assert_passes(const char *command);
 

@@ -15,17 +15,32 @@
 
 static const struct setup first = {.seed = 1};
 
-/* Returns the only real child of this process; 0 if it has none. */
-static pid_t real_child(void)
+/* Returns the number of real children of this process, and sets *newest unless that is NULL. */
+static size_t real_children(pid_t *newest)
 {
     char path[64];
-    char text[64] = "";
+    char text[4096] = "";
+    size_t count = 0;
     fmt(path, sizeof(path), "/proc/self/task/%d/children", (int)getpid());
     FILE *file = fopen(path, "r");
     assert_non_null(file);
     bool has_any = fgets(text, sizeof(text), file) != NULL;
     assert_int_equal(fclose(file), 0);
-    return has_any ? (pid_t)strtol(text, NULL, 10) : 0;
+    for (char *rest = text; has_any && *rest != '\0'; rest++, count++) {
+        pid_t pid = (pid_t)strtol(rest, &rest, 10);
+        if (newest != NULL) {
+            *newest = pid;
+        }
+    }
+    return count;
+}
+
+/* Returns the only real child of this process; 0 if it has none. */
+static pid_t real_child(void)
+{
+    pid_t pid = 0;
+    assert_true(real_children(&pid) <= 1);
+    return pid;
 }
 
 /* Runs first, because the answer of native_unavailable is kept. */
@@ -146,6 +161,74 @@ static void test_killed_supervisor_leaves_no_process(void **state)
     assert_true(WIFSIGNALED(status) && WTERMSIG(status) == SIGKILL);
 }
 
+#define TREE "sh -c 'sleep 100 & sleep 100' & (sleep 100; true) | cat"
+
+static const struct setup application = {.seed = 1, .is_application = true};
+
+static void test_crash_of_an_application_leaves_none_of_its_processes(void **state)
+{
+    struct fixture f;
+    (void)state;
+    fixture_init(&f, application);
+    struct node *node = start_guest(&f, f.hosts[0], TREE);
+    run_for(&f, SEC_NS);
+    assert_true(real_children(NULL) >= 5);
+    node_crash(node);
+    assert_int_equal(real_children(NULL), 0);
+    fixture_fini(&f);
+}
+
+static void test_killed_supervisor_leaves_no_process_of_an_application(void **state)
+{
+    int status;
+    int killed = 0;
+    (void)state;
+    assert_int_equal(prctl(PR_SET_CHILD_SUBREAPER, 1), 0);
+    pid_t supervisor = fork();
+    if (supervisor == 0) {
+        struct fixture f;
+        fixture_init(&f, application);
+        start_guest(&f, f.hosts[0], TREE);
+        run_for(&f, SEC_NS);
+        _exit(raise(SIGKILL));
+    }
+    assert_int_equal(waitpid(supervisor, &status, 0), supervisor);
+    while (wait(&status) > 0) { /* this ends only when no process is left */
+        killed += WIFSIGNALED(status) && WTERMSIG(status) == SIGKILL;
+    }
+    assert_true(killed >= 5);
+}
+
+static void test_ended_processes_of_an_application_do_not_pile_up(void **state)
+{
+    struct fixture f;
+    (void)state;
+    fixture_init(&f, application);
+    struct node *node =
+        start_guest(&f, f.hosts[0], "for i in $(seq 300); do (exit); done; echo over; sleep 100");
+    run_for(&f, 10 * SEC_NS);
+    assert_printed(node, "over\n");
+    assert_true(real_children(NULL) < 100); /* some may still be exiting on a busy machine */
+    fixture_fini(&f);
+}
+
+static void test_child_that_is_killed_from_outside_is_no_crash_of_the_application(void **state)
+{
+    struct fixture f;
+    pid_t newest = 0;
+    (void)state;
+    fixture_init(&f, application);
+    struct node *node = start_guest(&f, f.hosts[0], "sleep 5 & wait");
+    run_for(&f, SEC_NS);
+    assert_int_equal(real_children(&newest), 2);
+    assert_int_equal(kill(newest, SIGKILL), 0);
+    run_for(&f, 20 * SEC_NS);
+    assert_string_equal(node_fault_text(node),
+                        "the real process was ended from outside, by signal 9");
+    assert_true(native_machine_failed(f.program));
+    fixture_fini(&f);
+}
+
 static void test_process_that_is_killed_from_outside_is_no_crash_of_the_program(void **state)
 {
     struct fixture f;
@@ -199,6 +282,10 @@ int main(void)
         cmocka_unit_test(test_listening_process_has_no_real_descriptor),
         cmocka_unit_test(test_end_of_a_world_leaves_no_process_and_frees_the_processors),
         cmocka_unit_test(test_killed_supervisor_leaves_no_process),
+        cmocka_unit_test(test_crash_of_an_application_leaves_none_of_its_processes),
+        cmocka_unit_test(test_killed_supervisor_leaves_no_process_of_an_application),
+        cmocka_unit_test(test_ended_processes_of_an_application_do_not_pile_up),
+        cmocka_unit_test(test_child_that_is_killed_from_outside_is_no_crash_of_the_application),
         cmocka_unit_test(test_process_that_is_killed_from_outside_is_no_crash_of_the_program),
         cmocka_unit_test(test_starved_process_is_not_stuck),
     };

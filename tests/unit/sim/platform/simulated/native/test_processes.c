@@ -1,0 +1,154 @@
+/* Applications with several processes. */
+#include <signal.h>
+
+#include "native_fixture.h"
+
+static const struct setup application = {.seed = 1, .is_application = true};
+
+static void test_child_has_a_copy_of_the_memory(void **state)
+{
+    (void)state;
+    assert_line_prints("$GUEST fork-memory", "");
+}
+
+static void test_spawn_reports_errors_and_passes_descriptors_and_variables(void **state)
+{
+    (void)state;
+    assert_line_prints("$GUEST spawn", "");
+}
+
+static void test_signals_stop_kill_and_report_children(void **state)
+{
+    (void)state;
+    assert_line_prints("$GUEST signal-children", "");
+}
+
+static void test_select_waits_for_a_pair_of_sockets(void **state)
+{
+    (void)state;
+    assert_line_prints("$GUEST pair", "");
+}
+
+#define SCRIPT                                                                                  \
+    "trap \"echo trapped\" USR1; kill -USR1 $$; echo $(seq 30000 | sort -rn | head -n 1); "     \
+    "sleep 99 & kill $!; wait $! 2>/dev/null; echo $?; sleep 7 & sleep 3 & wait; date -u +%T; " \
+    "(cd /tmp; echo a >f; cat f); timeout 1 sleep 9; echo $?; printf end >/dev/stderr"
+#define SCRIPT_OUTPUT "trapped\n30000\n143\n00:00:07\na\n124\nend\n"
+
+static void test_scripts_of_both_shells_run_in_virtual_time(void **state)
+{
+    (void)state;
+    assert_line_prints("dash -c '" SCRIPT "'", SCRIPT_OUTPUT);
+    assert_line_prints("bash -c 'cat <(echo first); " SCRIPT "'", "first\n" SCRIPT_OUTPUT);
+}
+
+static void test_crash_of_a_child_ends_only_that(void **state)
+{
+    (void)state;
+    assert_line_prints("exec 2>/dev/null; $GUEST crash memory; echo $?", "139\n");
+}
+
+static void test_python_has_threads_sockets_asyncio_and_children(void **state)
+{
+    (void)state;
+    assert_line_prints(
+        "/usr/bin/python3 -c '\n"
+        "import asyncio, socket, subprocess, threading\n"
+        "listener = socket.create_server((socket.gethostname(), 80))\n"
+        "threading.Thread(target=lambda: listener.accept()[0].send(b\"hello\")).start()\n"
+        "async def main():\n"
+        "    reader, _ = await asyncio.open_connection(\"10.0.0.1\", 80)\n"
+        "    child = await asyncio.create_subprocess_exec(\"tr\", \"h\", \"j\", stdin=-1, "
+        "stdout=-1)\n"
+        "    print(await child.communicate(await reader.read()))\n"
+        "asyncio.run(main())\n"
+        "print(subprocess.run(\"exit 3\", shell=True).returncode)'",
+        "(b'jello', None)\n3\n");
+}
+
+static void test_application_ends_with_its_first_process(void **state)
+{
+    (void)state;
+    struct outcome outcome = run_alone(application, "(sleep 2; echo late) & sleep 1; exit 9");
+    assert_string_equal(outcome.output, "");
+    assert_int_equal(outcome.exit_code, 9);
+}
+
+static void test_stop_reaches_all_processes_and_waits_for_them(void **state)
+{
+    struct fixture f;
+    (void)state;
+    fixture_init(&f, application);
+    struct node *node = start_guest(
+        &f, f.hosts[0], "(trap 'sleep 2; echo stopped; exit' TERM; sleep 99 & wait) & wait");
+    run_for(&f, SEC_NS);
+    node_stop(node, SIGTERM);
+    run_for(&f, SEC_NS);
+    assert_int_equal(node_state(node), NODE_RUNNING);
+    run_for(&f, 2 * SEC_NS);
+    assert_printed(node, "stopped\n");
+    assert_int_equal(node_exit_code(node), -SIGTERM);
+    fixture_fini(&f);
+}
+
+static void test_pause_holds_all_processes(void **state)
+{
+    struct fixture f;
+    (void)state;
+    fixture_init(&f, application);
+    struct node *node = start_guest(&f, f.hosts[0], "(sleep 2; date -u +%T) & wait");
+    run_for(&f, SEC_NS);
+    node_pause(node);
+    run_for(&f, 8 * SEC_NS);
+    node_resume(node);
+    run_for(&f, SEC_NS);
+    assert_printed(node, "00:00:09\n");
+    fixture_fini(&f);
+}
+
+static void test_limits_name_the_program_of_the_child(void **state)
+{
+    (void)state;
+    struct outcome outcome = run_alone(application, "$GUEST call 283 & wait");
+    assert_int_equal(outcome.fault, NODE_UNSUPPORTED);
+    assert_non_null(strstr(outcome.fault_text, "timerfd_create, in call_by_number of /"));
+    struct setup impatient = application;
+    impatient.options.stuck_ns = 100 * MS_NS;
+    outcome = run_alone(impatient, "bash -c 'i=0; while ((++i)); do :; done' & wait");
+    assert_int_equal(outcome.fault, NODE_STUCK);
+    assert_non_null(strstr(outcome.fault_text, "/bash"));
+    outcome = run_alone(application, "while :; do sleep 99 & done");
+    assert_string_equal(outcome.fault_text, "the program has more than 256 processes");
+}
+
+static void test_only_the_end_of_a_long_output_is_kept(void **state)
+{
+    struct fixture f;
+    (void)state;
+    fixture_init(&f, application);
+    struct node *node = start_guest(&f, f.hosts[0], "seq -f %0999g 5000; echo last");
+    run_for(&f, 100 * SEC_NS);
+    struct slice kept = node_output(node, ENV_STDOUT);
+    assert_in_range(kept.len, 1 << 20, 2 << 20);
+    assert_true(slice_eq_str(slice_from(kept, kept.len - 10), "5000\nlast\n"));
+    fixture_fini(&f);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_child_has_a_copy_of_the_memory),
+        cmocka_unit_test(test_spawn_reports_errors_and_passes_descriptors_and_variables),
+        cmocka_unit_test(test_signals_stop_kill_and_report_children),
+        cmocka_unit_test(test_select_waits_for_a_pair_of_sockets),
+        cmocka_unit_test(test_scripts_of_both_shells_run_in_virtual_time),
+        cmocka_unit_test(test_crash_of_a_child_ends_only_that),
+        cmocka_unit_test(test_python_has_threads_sockets_asyncio_and_children),
+        cmocka_unit_test(test_application_ends_with_its_first_process),
+        cmocka_unit_test(test_stop_reaches_all_processes_and_waits_for_them),
+        cmocka_unit_test(test_pause_holds_all_processes),
+        cmocka_unit_test(test_limits_name_the_program_of_the_child),
+        cmocka_unit_test(test_only_the_end_of_a_long_output_is_kept),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

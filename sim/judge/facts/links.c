@@ -2,8 +2,6 @@
  * side resets it, or is silent for too long (core/peer/dial.c). */
 #include "impl.h"
 
-/* In larger clusters the pings between followers pause. */
-#define PINGS_PAUSE_ABOVE 7
 /* A link that was found narrow stays so for this time, and gets extra time for a large record. */
 #define NARROW_NS           MIN_NS
 #define NARROW_BYTES_SECOND (32 * 1024)

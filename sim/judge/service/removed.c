@@ -14,6 +14,14 @@ static bool can_learn_removal(const struct journal *journal, const struct member
            journal->s->dns.count == 0;
 }
 
+/* True if the member may notice late that its link to the leader is broken: it has not heard of
+ * that leader, and in a large cluster it seldom pings the others. */
+static bool seldom_pings(const struct member_view *m, const struct member_view *leader)
+{
+    return m->config.voter_count + m->config.learner_count > PINGS_PAUSE_ABOVE && m->leader != 0 &&
+           m->leader != leader->id;
+}
+
 void removed_update(struct service_judges *judges)
 {
     struct journal *journal = judges->journal;
@@ -29,8 +37,12 @@ void removed_update(struct service_judges *judges)
             note->removed_ns = NOT_YET_NS;
             continue;
         }
-        note->removed_ns = note->removed_ns == NOT_YET_NS ? now_ns : note->removed_ns;
-        int64_t due_ns = note->removed_ns + journal->oracle.bound_ns;
+        if (note->removed_ns == NOT_YET_NS) {
+            note->removed_ns = now_ns;
+            note->seldom_pings = seldom_pings(m, &journal->members[leader]);
+        }
+        int64_t due_ns = note->removed_ns + journal->oracle.bound_ns +
+                         (note->seldom_pings ? judges->facts->limits.pings_pause_ns : 0);
         if (now_ns < due_ns) {
             facts_due_at(judges->facts, due_ns);
             continue;

@@ -5,6 +5,9 @@
 
 #include "oracle/oracle.h"
 
+/* In clusters with more members, the pings between followers pause. */
+#define PINGS_PAUSE_ABOVE 7
+
 struct limits {
     /* Requests */
     int64_t write_ns;           /* the messages and syncs of a write without faults */

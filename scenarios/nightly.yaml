@@ -4,7 +4,7 @@ about: |
   All that a cluster must survive: crashes, power failures, partitions, bad links and disks, and changes of the
   membership. Most seeds draw a few kinds of requests and faults, some nearly all. For campaigns over many seeds.
 members: 1..7
-swarm: {wide: 2, narrow: 30, calm: 8, storm: 54, long: 6}
+swarm: {wide: 1, narrow: 36, calm: 10, storm: 46, long: 7}
 flags: {max-learners: 3, bcrypt-cost: 4}
 load:
   - clients: 4

@@ -46,7 +46,8 @@ static const struct variant disks[] = {
     {"short-reads", DISK_FAULT_SHORT}, {"fail", DISK_FAULT_FAIL},
     {"rot", DISK_FAULT_CORRUPT},       {"flip", DISK_FAULT_FLIP},
     {"stale", DISK_FAULT_STALE},       {"misdirect", DISK_FAULT_MISDIRECT},
-    {"lie", DISK_FAULT_FALSE_SYNC}};
+    {"lie", DISK_FAULT_FALSE_SYNC},    {"full", DISK_FAULT_FULL},
+    {"rate", DISK_FAULT_RATE}};
 static const struct variant changes[] = {{"add", DRAW_ADD},
                                          {"add-learner", DRAW_ADD_LEARNER},
                                          {"never-start", DRAW_NEVER_START},

@@ -170,6 +170,8 @@ static void add_disk_fault(const struct writer *w, const struct disk_fault *faul
         buf_printf(out, "{op: %s, count: %llu}", disk_op_name(fault->op),
                    (unsigned long long)fault->count);
         break;
+    case DISK_FAULT_FULL: buf_printf(out, "%lluB", (unsigned long long)fault->bytes); break;
+    case DISK_FAULT_RATE: buf_printf(out, "%lluB/s", (unsigned long long)fault->bytes); break;
     case DISK_FAULT_CORRUPT:
         buf_printf(out, "{bytes: %llu}", (unsigned long long)fault->bytes);
         break;

@@ -7,7 +7,7 @@ struct flag_draw {
     /* The values, separated by blanks; each is as likely as the others. "-" leaves the flag out. */
     const char *values;
     const char *narrow; /* those of runs with few kinds of requests; NULL: the same */
-    const char *storm;  /* likewise, of storms */
+    const char *storm;  /* those of storms; NULL: as in other such runs */
     bool (*applies)(const struct nemesis *nemesis); /* NULL: in every run */
 };
 
@@ -48,7 +48,7 @@ static bool has_small_requests(const struct nemesis *nemesis)
 
 static const struct flag_draw draws[] = {
     {"pre-vote", "false true true true", .storm = "false false false true true"},
-    {"strict-reconfig-check", "false true", .storm = "false false false false true"},
+    {"strict-reconfig-check", "false true", .storm = "false false true"},
     {"max-append-entries", .values = "1 2 4 1024 1024"},
     {"snapshot-count", "10 40 100 1000", .narrow = "5 10 10 20 40 1000"},
     {"experimental-snapshot-catchup-entries", "1 5 20 5000", .narrow = "1 1 1 5 20 5000"},
@@ -57,7 +57,7 @@ static const struct flag_draw draws[] = {
     {"self-check", "true", .applies = nemesis_explores},
 
     {"max-turn-keys", "1 4 - -", .applies = has_quick_turns},
-    {"experimental-compaction-batch-limit", "1 20 -", .applies = is_operated},
+    {"experimental-compaction-batch-limit", "1 20 -", .narrow = "1 1 4 -", .applies = is_operated},
     {"auto-compaction-retention", "- - 200ms 2s", .applies = is_operated_quorate},
     {"auto-compaction-retention", "- 2s", .applies = is_operated_etcd},
     {"experimental-corrupt-check-time", "- - 500ms", .applies = is_operated},
@@ -126,8 +126,10 @@ void flags_draw(struct nemesis *nemesis)
     enum focus_kind focus = nemesis->journal->drawn.focus;
     for (const struct flag_draw *d = draws; d < draws + sizeof(draws) / sizeof(draws[0]); d++) {
         struct rng rng = rng_stream(nemesis->journal->options.seed, d->name, 0);
-        const char *own = focus == FOCUS_WIDE ? NULL : focus == FOCUS_STORM ? d->storm : d->narrow;
-        struct slice value = draw_word(&rng, own != NULL ? own : d->values);
+        const char *values = focus == FOCUS_STORM && d->storm != NULL   ? d->storm
+                             : focus != FOCUS_WIDE && d->narrow != NULL ? d->narrow
+                                                                        : d->values;
+        struct slice value = draw_word(&rng, values);
         if ((d->applies == NULL || d->applies(nemesis)) && !slice_eq_str(value, "-")) {
             swarm_set_flag(nemesis, d->name, journal_copy(nemesis->journal, value));
         }

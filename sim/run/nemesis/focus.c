@@ -10,10 +10,11 @@
 #include "base/duration.h"
 
 /* Changes that take one command, and so can follow each other fastest. */
-#define CHANGES_PLAIN (1U << DRAW_ADD | 1U << DRAW_PROMOTE | 1U << DRAW_REMOVE)
-#define QUIET_ONE_IN  4 /* of the wide runs */
-#define MEAN_LEAST_NS (10 * MS_NS)
-#define ELECTION_MS   1000 /* the members' election timeout by default */
+#define CHANGES_PLAIN  (1U << DRAW_ADD | 1U << DRAW_PROMOTE | 1U << DRAW_REMOVE)
+#define QUIET_ONE_IN   4 /* of the wide runs */
+#define STORM_ROUND_NS (5 * SEC_NS)
+#define MEAN_LEAST_NS  (10 * MS_NS)
+#define ELECTION_MS    1000 /* the members' election timeout by default */
 
 static int64_t at_least(int64_t least, int64_t value)
 {
@@ -67,6 +68,15 @@ static void keep_kinds(struct scenario *s, uint64_t kinds)
     for (size_t i = 0; i < NEMESIS_KINDS; i++) {
         s->nemesis[i].mean_ns = (kinds & bit(i)) != 0 ? s->nemesis[i].mean_ns : 0;
     }
+}
+
+/* Has faults come in so many rounds, and begin only in this share of each. In the rest the cluster
+ * recovers while its clients go on; most limits of time are judged only then. */
+static void set_rounds(struct nemesis *nemesis, int64_t rounds, int64_t per_cent)
+{
+    int64_t round_ns = nemesis->scenario->until_ns / rounds;
+    nemesis->attack_ns = round_ns / 100 * per_cent;
+    nemesis->respite_ns = round_ns - nemesis->attack_ns;
 }
 
 /* Wide runs -------------------------------------------------------------------------------------*/
@@ -144,6 +154,7 @@ static void draw_storm(struct nemesis *nemesis, struct rng *rng, struct scenario
 {
     if (s->focused) {
         set_length(s, rng_range(rng, 25, 100));
+        set_rounds(nemesis, s->until_ns / STORM_ROUND_NS + 1, ONE_OF(rng, 40, 100));
         int64_t period_ns = ONE_OF(rng, 0, 0, SEC_NS);
         requests_narrow(nemesis, rng, (uint64_t)ONE_OF(rng, 60, 150, 300), period_ns);
     } else {
@@ -153,7 +164,7 @@ static void draw_storm(struct nemesis *nemesis, struct rng *rng, struct scenario
         }
     }
     draw_storm_faults(rng, s);
-    set_timeouts(nemesis, 250, ONE_OF(rng, 5, 5, 10));
+    set_timeouts(nemesis, 250, 5);
     draw_latencies(rng, s);
     s->latency_max_ns = ONE_OF(rng, 3, 15) * MS_NS;
     nemesis->learners = (size_t)rng_below(rng, LEARNERS_MAX + 1);
@@ -161,19 +172,35 @@ static void draw_storm(struct nemesis *nemesis, struct rng *rng, struct scenario
 
 /* Runs with a few kinds -------------------------------------------------------------------------*/
 
+/* Leaves out some effects of the faults of links. A delay that loses nothing has other results than
+ * one beside losses, which break the connection. */
+static void thin_out_links(struct rng *rng, struct nemesis_spec *spec)
+{
+    uint32_t *shares[] = {&spec->worst.loss_ppm, &spec->worst.duplicate_ppm,
+                          &spec->worst.reorder_ppm, &spec->worst.reset_ppm};
+    bool delays = spec->worst.delay_max_ns > 0;
+    for (size_t i = 0; i < sizeof(shares) / sizeof(shares[0]) && delays; i++) {
+        *shares[i] = rng_chance(rng, 500000) ? *shares[i] : 0;
+    }
+}
+
 /* Keeps so many kinds of faults, each with a few of its variants and aims. The more frequent a kind
- * is in the scenario, the more often it is kept. */
+ * is in the scenario, and the more variants it has, the more often it is kept. */
 static void keep_few_faults(struct rng *rng, struct scenario *s, size_t count)
 {
     uint64_t weights[NEMESIS_KINDS];
     for (size_t i = 0; i < NEMESIS_KINDS; i++) {
         int64_t mean_ns = s->nemesis[i].mean_ns;
-        weights[i] = mean_ns != 0 ? (uint64_t)at_least(1, 60 * MIN_NS / mean_ns) : 0;
+        int64_t variety = 16 + __builtin_popcount(s->nemesis[i].variants);
+        weights[i] = mean_ns != 0 ? (uint64_t)at_least(1, variety * MIN_NS / mean_ns) : 0;
     }
     keep_kinds(s, draw_weighted(rng, weights, NEMESIS_KINDS, count));
+    thin_out_links(rng, &s->nemesis[NEMESIS_LINK]);
     for (size_t i = 0; i < NEMESIS_KINDS; i++) {
         struct nemesis_spec *spec = &s->nemesis[i];
-        spec->variants = (uint32_t)draw_few(rng, spec->variants, (size_t)ONE_OF(rng, 1, 2, 2, 4));
+        int64_t all = __builtin_popcount(spec->variants);
+        int64_t few = ONE_OF(rng, 1, 2, all / 4 + 1, all / 2 + 1);
+        spec->variants = (uint32_t)draw_few(rng, spec->variants, (size_t)few);
         spec->aims = (uint32_t)draw_few(rng, spec->aims, (size_t)ONE_OF(rng, 0, 1, 2, 4));
     }
 }
@@ -183,8 +210,6 @@ static size_t draw_few_learners(struct rng *rng)
     return (size_t)ONE_OF(rng, 0, 0, 0, 0, 0, 1, 1, LEARNERS_MAX);
 }
 
-/* Faults come in rounds, between which the cluster has time to recover while its clients go on.
- * Most limits of time are judged only then. */
 static void draw_narrow(struct nemesis *nemesis, struct rng *rng, struct scenario *s)
 {
     set_length(s, rng_range(rng, 25, 60));
@@ -202,9 +227,8 @@ static void draw_narrow(struct nemesis *nemesis, struct rng *rng, struct scenari
     set_timeouts(nemesis, quick ? ONE_OF(rng, 250, 250, 400) : ONE_OF(rng, 400, 600), 5);
     draw_latencies(rng, s);
     nemesis->learners = draw_few_learners(rng);
-    int64_t round_ns = s->until_ns / ONE_OF(rng, 1, 1, 2, 3);
-    nemesis->attack_ns = round_ns / 100 * ONE_OF(rng, 40, 60, 100);
-    nemesis->respite_ns = round_ns - nemesis->attack_ns;
+    int64_t rounds = ONE_OF(rng, 1, 1, 2, 3);
+    set_rounds(nemesis, rounds, ONE_OF(rng, 40, 60, 100));
 }
 
 static void draw_calm(struct nemesis *nemesis, struct rng *rng, struct scenario *s)
@@ -250,9 +274,9 @@ static const struct {
     /* The numbers of members, as digits, each as likely as the others; NULL: any in the range. */
     const char *members;
 } focuses[FOCUS_KINDS] = {
-    [FOCUS_WIDE] = {draw_wide, NULL},         [FOCUS_NARROW] = {draw_narrow, "1233333345"},
-    [FOCUS_CALM] = {draw_calm, "11233"},      [FOCUS_STORM] = {draw_storm, NULL},
-    [FOCUS_LONG] = {draw_long, "1233333345"},
+    [FOCUS_WIDE] = {draw_wide, NULL},          [FOCUS_NARROW] = {draw_narrow, "11233333345"},
+    [FOCUS_CALM] = {draw_calm, "11233"},       [FOCUS_STORM] = {draw_storm, "12333344455567"},
+    [FOCUS_LONG] = {draw_long, "11233333345"},
 };
 
 enum focus_kind focus_choose(const struct nemesis *nemesis, struct rng *rng)

@@ -45,6 +45,8 @@ struct nemesis {
     /* Faults begin for attack_ns, then none for respite_ns, and so on; respite_ns 0: always. */
     int64_t attack_ns;
     int64_t respite_ns;
+    size_t target;          /* the member that a fault or command has named last */
+    uint32_t again_ppm;     /* chance that the next one names it too, if it can */
     bool has_large_values;  /* true if the focus has values of several KiB */
     int64_t event_ns[AIMS]; /* when any member last had each of these events; 0: never */
     ARRAY(struct method_count) methods;
@@ -105,6 +107,8 @@ void nemesis_name(struct nemesis *nemesis, struct who_list *list, size_t member)
 void nemesis_name_all(struct nemesis *nemesis, struct who_list *list, uint64_t set);
 /* Returns a random member of the set, which must not be empty. */
 size_t nemesis_pick(struct nemesis *nemesis, uint64_t set);
+/* Likewise, for the member that a fault hits or that a command is about. */
+size_t nemesis_target(struct nemesis *nemesis, uint64_t set);
 /* Returns the member at which the fault is aimed; without an aim a random member, often the
  * leader. */
 size_t nemesis_victim(struct nemesis *nemesis, const struct attack *attack);

@@ -254,9 +254,9 @@ static size_t draw(struct nemesis *nemesis, enum nemesis_change change)
     case DRAW_PROMOTE:
         learners |= rng_chance(&nemesis->rng, MISTAKE_PPM) ? others : 0;
         learners |= mistaken(nemesis);
-        return learners == 0
-                   ? SIZE_MAX
-                   : draw_command(nemesis, "promote", nemesis_pick(nemesis, learners), SIZE_MAX, 0);
+        return learners == 0 ? SIZE_MAX
+                             : draw_command(nemesis, "promote", nemesis_target(nemesis, learners),
+                                            SIZE_MAX, 0);
     case DRAW_RACE: return learners == 0 ? SIZE_MAX : draw_race(nemesis, learners);
     case DRAW_OTHER_URL: {
         others |= learners;
@@ -265,11 +265,12 @@ static size_t draw(struct nemesis *nemesis, enum nemesis_change change)
         }
         /* Compilers evaluate arguments in different orders, so only one of them may draw. */
         bool more = rng_chance(&nemesis->rng, 666667);
-        return draw_update(nemesis, nemesis_pick(nemesis, others), more);
+        return draw_update(nemesis, nemesis_target(nemesis, others), more);
     }
     case DRAW_UPDATE:
         others |= learners | mistaken(nemesis);
-        return others == 0 ? SIZE_MAX : draw_update(nemesis, nemesis_pick(nemesis, others), false);
+        return others == 0 ? SIZE_MAX
+                           : draw_update(nemesis, nemesis_target(nemesis, others), false);
     case DRAW_REMOVE_LEADER:
     case DRAW_REMOVE_CUT:
         victims &= leader != SIZE_MAX ? bit(leader) : 0;
@@ -282,15 +283,15 @@ static size_t draw(struct nemesis *nemesis, enum nemesis_change change)
         victims |= mistaken(nemesis);
         return victims == 0
                    ? SIZE_MAX
-                   : draw_command(nemesis, "remove", nemesis_pick(nemesis, victims), SIZE_MAX, 0);
+                   : draw_command(nemesis, "remove", nemesis_target(nemesis, victims), SIZE_MAX, 0);
     case DRAW_REMOVE_UNHEARD:
-        return victims == 0 ? SIZE_MAX : draw_unheard(nemesis, nemesis_pick(nemesis, victims));
+        return victims == 0 ? SIZE_MAX : draw_unheard(nemesis, nemesis_target(nemesis, victims));
     case DRAW_REPLACE:
-        return others == 0 ? SIZE_MAX : draw_replacement(nemesis, nemesis_pick(nemesis, others));
+        return others == 0 ? SIZE_MAX : draw_replacement(nemesis, nemesis_target(nemesis, others));
     case DRAW_TRANSFER:
         others |= rng_chance(&nemesis->rng, MISTAKE_PPM) ? learners : 0;
         return others == 0 ? SIZE_MAX
-                           : draw_command(nemesis, "move-leader", nemesis_pick(nemesis, others),
+                           : draw_command(nemesis, "move-leader", nemesis_target(nemesis, others),
                                           SIZE_MAX, 0);
     case DRAW_CHANGES: break;
     }

@@ -62,16 +62,31 @@ size_t nemesis_pick(struct nemesis *nemesis, uint64_t set)
     return draw_element(&nemesis->rng, set);
 }
 
+static bool is_target_again(struct nemesis *nemesis, uint64_t set)
+{
+    return nemesis->again_ppm > 0 && (set & bit(nemesis->target)) != 0 &&
+           rng_chance(&nemesis->rng, nemesis->again_ppm);
+}
+
+size_t nemesis_target(struct nemesis *nemesis, uint64_t set)
+{
+    nemesis->target = is_target_again(nemesis, set) ? nemesis->target : nemesis_pick(nemesis, set);
+    return nemesis->target;
+}
+
 size_t nemesis_victim(struct nemesis *nemesis, const struct attack *attack)
 {
     uint64_t running = journal_running(nemesis->journal);
     size_t leader = journal_leader(nemesis->journal);
     bool leads = rng_chance(&nemesis->rng, 333333);
     size_t victim = nemesis_pick(nemesis, running);
-    if (attack->victim != SIZE_MAX && nemesis->journal->members[attack->victim].running) {
-        return attack->victim;
+    bool aimed = attack->victim != SIZE_MAX && nemesis->journal->members[attack->victim].running;
+    /* A command has two members at which a fault can be aimed: the leader, and the one it names. */
+    if ((!aimed || attack->cue.event == AIM_COMMAND) && is_target_again(nemesis, running)) {
+        return nemesis->target;
     }
-    return leads && leader != SIZE_MAX ? leader : victim;
+    nemesis->target = aimed ? attack->victim : leads && leader != SIZE_MAX ? leader : victim;
+    return nemesis->target;
 }
 
 int64_t nemesis_paced(const struct nemesis *nemesis, int64_t time_ns)
@@ -95,7 +110,7 @@ static void attack_links(struct nemesis *nemesis)
     const struct net_fault *worst = &spec->worst;
     uint64_t running = journal_running(nemesis->journal);
     bool everywhere = rng_chance(rng, 500000);
-    size_t victim = nemesis_pick(nemesis, running);
+    size_t victim = nemesis_target(nemesis, running);
     size_t index;
     struct step *step = nemesis_step(nemesis, NEMESIS_LINK, ACTION_LINK, &index);
     struct action *a = &step->action;
@@ -154,6 +169,8 @@ static struct disk_fault draw_disk_fault(struct rng *rng, enum disk_fault_kind k
         fault.op = ops[rng_below(rng, sizeof(ops) / sizeof(ops[0]))];
         fault.count = 1;
         break;
+    case DISK_FAULT_FULL: fault.bytes = (uint64_t)ONE_OF(rng, 4, 32, 128, 512) * 1024; break;
+    case DISK_FAULT_RATE: fault.bytes = (uint64_t)ONE_OF(rng, 64, 256, 1024) * 1024; break;
     case DISK_FAULT_CORRUPT: fault.bytes = few; break;
     case DISK_FAULT_FLIP:
         fault.bytes = few;
@@ -179,7 +196,7 @@ static void attack_disk(struct nemesis *nemesis, const struct attack *attack)
     }
     struct step *step = nemesis_step(nemesis, NEMESIS_DISK, ACTION_DISK, &index);
     step->duration = spec->duration;
-    nemesis_name(nemesis, &step->action.who, nemesis_pick(nemesis, set));
+    nemesis_name(nemesis, &step->action.who, nemesis_target(nemesis, set));
     step->action.disk.faults[kind] = (struct disk_fault_spec){
         .present = true, .at = spec->at, .fault = draw_disk_fault(&nemesis->rng, kind)};
     if (kind == DISK_FAULT_FAIL && journal_is_real(nemesis->journal)) {

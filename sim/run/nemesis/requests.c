@@ -8,25 +8,41 @@
 #define BYTES_PER_COST  2048
 #define SMALL_BYTES     1024
 
-/* About how many puts take the CPU time of one request. Other kinds are life cycles. */
-static const struct {
+struct kind {
     const char *name;
-    uint32_t cost;
-} costs[] = {{"put", 1},           {"get", 1},           {"get-serializable", 1},
-             {"delete", 1},        {"list", 1},          {"clear", 1},
-             {"txn", 1},           {"random-range", 1},  {"random-put", 1},
-             {"random-delete", 1}, {"random-txn", 2},    {"random-compact", 3},
-             {"kubernetes", 5},    {"random-users", 20}, {"random-maintenance", 5},
-             {"random-auth", 50},  {"random-bulk", 120}};
+    uint32_t cost; /* about how many puts take the CPU time of one request */
+    bool looks;    /* it changes no key */
+};
 
-static uint32_t cost_of(size_t op)
+/* A kind without a row is taken for a life cycle that writes. */
+static const struct kind kinds[] = {
+    {"put", .cost = 1},
+    {"get", .cost = 1, .looks = true},
+    {"get-serializable", .cost = 1, .looks = true},
+    {"delete", .cost = 1},
+    {"list", .cost = 1},
+    {"clear", .cost = 1},
+    {"txn", .cost = 1},
+    {"random-range", .cost = 1, .looks = true},
+    {"random-put", .cost = 1},
+    {"random-delete", .cost = 1},
+    {"random-txn", .cost = 2},
+    {"random-compact", .cost = 3},
+    {"random-users", .cost = 20},
+    {"random-auth", .cost = 50},
+    {"random-maintenance", .cost = 4, .looks = true},
+    {"kubernetes", .cost = 5},
+    {"random-bulk", .cost = 120},
+};
+
+static struct kind kind_of(size_t op)
 {
-    for (size_t i = 0; i < sizeof(costs) / sizeof(costs[0]); i++) {
-        if (strcmp(costs[i].name, scenario_load_ops[op]) == 0) {
-            return costs[i].cost;
+    for (size_t i = 0; i < sizeof(kinds) / sizeof(kinds[0]); i++) {
+        if (strcmp(kinds[i].name, scenario_load_ops[op]) == 0) {
+            return kinds[i];
         }
     }
-    return LIFE_CYCLE_COST;
+    return (struct kind){scenario_load_ops[op], .cost = LIFE_CYCLE_COST};
 }
 
 static size_t op_named(const char *name)
@@ -77,7 +93,7 @@ static uint64_t draw_kinds(struct rng *rng, uint64_t given)
 {
     uint64_t weights[LOAD_OPS];
     for (size_t op = 0; op < LOAD_OPS; op++) {
-        uint64_t weight = (cost_of(op) > 1 ? 2 : 1) * (op >= LOAD_OP_SEEDED ? 2 : 1);
+        uint64_t weight = (kind_of(op).cost > 1 ? 2 : 1) * (op >= LOAD_OP_SEEDED ? 2 : 1);
         weights[op] = (given & bit(op)) != 0 ? weight : 0;
     }
     return draw_weighted(rng, weights, LOAD_OPS, (size_t)ONE_OF(rng, 1, 2, 2, 3, 3, 4));
@@ -87,19 +103,19 @@ static uint64_t draw_kinds(struct rng *rng, uint64_t given)
  * something to work on and show what they have done. Sets the rate to `puts_per_s` of that time. */
 static void draw_mix(struct rng *rng, struct load_spec *load, uint64_t given, uint64_t puts_per_s)
 {
-    uint64_t kinds = draw_kinds(rng, given);
-    bool plain = kinds >> LOAD_OP_SEEDED == 0;
+    uint64_t few = draw_kinds(rng, given);
+    bool plain = few >> LOAD_OP_SEEDED == 0;
     uint64_t beside = plain ? bit(LOAD_OP_PUT) | bit(LOAD_OP_GET)
                             : bit(op_named("random-put")) | bit(op_named("random-range"));
     uint32_t beside_share = (uint32_t)ONE_OF(rng, 60, 200, 600);
     uint64_t requests = 0;
     uint64_t cost = 0;
     for (size_t op = 0; op < LOAD_OPS; op++) {
-        load->mix[op] = (kinds & bit(op)) != 0            ? 1000 / cost_of(op)
+        load->mix[op] = (few & bit(op)) != 0              ? 1000 / kind_of(op).cost
                         : (beside & given & bit(op)) != 0 ? beside_share
                                                           : 0;
         requests += load->mix[op];
-        cost += (uint64_t)load->mix[op] * cost_of(op);
+        cost += (uint64_t)load->mix[op] * kind_of(op).cost;
     }
     cost += cost * load->value_max / 2 / BYTES_PER_COST;
     load->rate_ns = 100 * SEC_NS;
@@ -110,26 +126,35 @@ static void draw_mix(struct rng *rng, struct load_spec *load, uint64_t given, ui
  * other; between them, no write repairs what a fault has left. */
 static void draw_silences(struct rng *rng, struct load_spec *load, int64_t period_ns)
 {
-    int64_t denser = ONE_OF(rng, 2, 5, 20);
+    int64_t denser = ONE_OF(rng, 2, 5, 20, 100);
     load->sending_ns = period_ns / denser;
     load->silent_ns = period_ns - load->sending_ns;
     load->rate *= (uint64_t)denser;
 }
 
-/* Returns a group that only reads, and goes on while the others are silent. */
-static struct load_spec readers(const struct load_spec *like, uint64_t given, int64_t until_ns)
+/* Returns a group that sends one or two of the kinds that only look, also while the others are
+ * silent. Its mix is empty if the scenario has no such kind. */
+static struct load_spec draw_readers(struct rng *rng, const struct load_spec *like, uint64_t given,
+                                     uint64_t puts, int64_t until_ns)
 {
     struct load_spec load = {.name = "readers",
                              .clients = 1,
                              .keys = 1,
-                             .rate = 30,
                              .rate_ns = until_ns,
                              .open = true,
                              .endpoints = like->endpoints,
                              .at = like->at};
-    load.mix[LOAD_OP_GET] = 2;
-    load.mix[LOAD_OP_SERIALIZABLE] = 1;
-    load.mix[op_named("random-range")] = (given & bit(op_named("random-range"))) != 0;
+    uint64_t looking = 0;
+    uint64_t cost = 1;
+    for (size_t op = 0; op < LOAD_OPS; op++) {
+        looking |= kind_of(op).looks ? given & bit(op) : 0;
+    }
+    looking = draw_few(rng, looking, (size_t)ONE_OF(rng, 1, 2));
+    for (size_t op = 0; op < LOAD_OPS; op++) {
+        load.mix[op] = (looking & bit(op)) != 0;
+        cost = load.mix[op] != 0 && kind_of(op).cost > cost ? kind_of(op).cost : cost;
+    }
+    load.rate = puts / cost + 1;
     return load;
 }
 
@@ -163,9 +188,9 @@ void requests_narrow(struct nemesis *nemesis, struct rng *rng, uint64_t puts, in
         if (period_ns > 0) {
             draw_silences(rng, &loads[0], period_ns);
         }
-        if (rng_chance(rng, 666667)) {
-            loads[count++] = readers(&loads[0], given, s->until_ns);
-        }
+        loads[count] =
+            draw_readers(rng, &loads[0], given, (uint64_t)ONE_OF(rng, 40, 100, 200), s->until_ns);
+        count += rng_chance(rng, 666667) && ops_of(&loads[count]) != 0;
     }
     for (size_t i = 0; i < s->load_count; i++) {
         if (s->loads[i].hold != HOLD_NOTHING && (given == 0 || rng_below(rng, 6) == 0)) {

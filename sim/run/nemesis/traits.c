@@ -18,7 +18,33 @@ static bool draw_tcp_backoff(struct nemesis *nemesis, struct rng *rng, struct sc
     return true;
 }
 
+/* Has faults and commands often name the member that the one before has named, so that a member is
+ * hit while it recovers, and a command is about a member with a fault. */
+static bool draw_same_target(struct nemesis *nemesis, struct rng *rng, struct scenario *s)
+{
+    (void)s;
+    if (nemesis->journal->drawn.focus == FOCUS_CALM) {
+        return false;
+    }
+    nemesis->again_ppm = (uint32_t)ONE_OF(rng, 400000, 700000);
+    return true;
+}
+
+/* Has the faults of links also limit their bandwidth. */
+static bool draw_narrow_links(struct nemesis *nemesis, struct rng *rng, struct scenario *s)
+{
+    struct nemesis_spec *spec = &s->nemesis[NEMESIS_LINK];
+    (void)nemesis;
+    if (!s->focused || spec->mean_ns == 0 || spec->worst.bytes_per_second != 0) {
+        return false;
+    }
+    spec->worst.bytes_per_second = (uint64_t)ONE_OF(rng, 16, 64) * 1024;
+    return true;
+}
+
 static const struct trait traits[] = {
+    {.name = "narrow-links", .one_in = 8, .draw = draw_narrow_links},
+    {.name = "same-target", .one_in = 2, .unmodified = true, .draw = draw_same_target},
     {.name = "tcp-backoff", .one_in = 8, .unmodified = true, .draw = draw_tcp_backoff},
 };
 

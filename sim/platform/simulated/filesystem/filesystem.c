@@ -155,6 +155,7 @@ static struct filesystem_answer *settle(struct call *call, int64_t result)
                                             .thread = call->message->thread,
                                             .result = result,
                                             .echo = call->message->args[STUB_ECHO],
+                                            .inode = call->inode,
                                             .payload = buf_slice(&fs->payload)};
     if (call->moves) {
         call->file->is_moving = false;

@@ -90,6 +90,7 @@ struct call {
     char *path;             /* absolute, without ".", ".." and repeated slashes */
     char *path_to;
     struct buf payload; /* of the answer */
+    uint64_t inode;     /* of the answer */
     bool moves;         /* it has set `is_moving` of its file */
     /* Returns the result after a request has succeeded. NULL: the result is 0. */
     int64_t (*then)(struct call *call, struct disk_req *req);

@@ -12,6 +12,7 @@ static int64_t opened(struct call *call, struct disk_req *req)
     struct open_file *file =
         open_file_add(call->fs, call->path, (int)call->message->args[1], &object);
     file->handle = req->opened;
+    call->inode = disk_handle_status(file->handle).number;
     return file->number;
 }
 

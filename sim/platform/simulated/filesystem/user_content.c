@@ -94,6 +94,9 @@ int filesystem_find_program(struct filesystem *fs, int64_t dir, const char *name
         return err;
     }
     struct user_file *file = object.user_file;
+    if (object.source == SOURCE_DISK && object.type == S_IFREG) {
+        return -EXDEV;
+    }
     if (file == NULL || file->type != S_IFREG || !file->is_executable) {
         return -EACCES;
     }

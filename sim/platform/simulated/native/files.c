@@ -25,6 +25,7 @@ static void post_answer(void *data)
     if (answer->kind == STUB_FILE_WRITE || native->program->user_files != NULL) {
         native->rested_ns = 0;
     }
+    message->args[STUB_INODE] = (int64_t)answer->inode;
     message->args[STUB_ASKED] = answer->kind;
     message->args[STUB_ECHO] = answer->echo;
     if (answer->payload.len > 0) {

@@ -113,6 +113,8 @@ static bool depends_on_folders(long number)
 static void complete(long number, long result)
 {
     struct thread *thread = current;
+    result = thread->written > 0 ? (long)thread->written : result;
+    thread->written = 0;
     thread->in_call = thread->is_monitor = thread->again = thread->wants_io = false;
     thread->futex = NULL;
     thread->cycle_place = thread->awaited = 0;
@@ -136,7 +138,8 @@ static void interrupt(long number)
                  number == SYS_ppoll || number == SYS_select || number == SYS_pselect6 ||
                  number == SYS_pause || number == SYS_rt_sigsuspend ||
                  number == SYS_rt_sigtimedwait;
-    if (signal_restarts() && current->deadline_ns == STUB_NEVER && !polls) {
+    if (signal_restarts() && current->deadline_ns == STUB_NEVER && !polls &&
+        current->written == 0) {
         current->registers[REG_RIP] -= SYSCALL_BYTES;
         complete(number, number);
     } else {

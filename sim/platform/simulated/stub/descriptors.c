@@ -94,9 +94,10 @@ long file_duplicate(long fd, int flags)
     return file != NULL ? attach(free_descriptor(0), file, (flags & O_CLOEXEC) != 0) : -EBADF;
 }
 
-static void detach(struct descriptor *descriptor)
+static void detach(const struct process *process, struct descriptor *descriptor)
 {
     if (descriptor->file != 0) {
+        range_locks_drop(process, &files[descriptor->file - 1]);
         file_release(&files[descriptor->file - 1]);
         descriptor->file = 0;
     }
@@ -107,7 +108,7 @@ long file_close(long fd)
     if (file_of(fd) == NULL) {
         return -EBADF;
     }
-    detach(descriptor_of(fd));
+    detach(current->process, descriptor_of(fd));
     return 0;
 }
 
@@ -117,7 +118,7 @@ static long close_between(uint32_t first, uint32_t last, int flags)
         if ((flags & CLOSE_RANGE_CLOEXEC) != 0) {
             descriptor_of(fd)->close_on_exec = true;
         } else {
-            detach(descriptor_of(fd));
+            detach(current->process, descriptor_of(fd));
         }
     }
     return first <= last ? 0 : -EINVAL;
@@ -138,14 +139,20 @@ void descriptors_close(struct process *process, bool all)
 {
     for (uint32_t fd = 0; fd < process->descriptors_end; fd++) {
         if (all || process->descriptors[fd].close_on_exec) {
-            detach(&process->descriptors[fd]);
+            detach(process, &process->descriptors[fd]);
         }
     }
 }
 
 long file_would_block(const struct file *file, int flags)
 {
-    return (file->flags & O_NONBLOCK) || (flags & MSG_DONTWAIT) ? -EAGAIN : wait_for_files(0);
+    return (file->flags & O_NONBLOCK) || (flags & MSG_DONTWAIT) ? -EAGAIN : wait_for_files(-EAGAIN);
+}
+
+long file_wrote(const struct file *file, int flags, size_t len, size_t left)
+{
+    current->written += len;
+    return len < left ? file_would_block(file, flags) : 0;
 }
 
 size_t parts_len(const struct iovec *parts, int count)
@@ -157,11 +164,20 @@ size_t parts_len(const struct iovec *parts, int count)
     return len;
 }
 
+void parts_gather_from(void *to, const struct iovec *parts, size_t skipped, size_t len)
+{
+    for (size_t at = 0; at < len; parts++) {
+        size_t start = MIN(skipped, parts->iov_len);
+        size_t taken = MIN(parts->iov_len - start, len - at);
+        memcpy((uint8_t *)to + at, (const uint8_t *)parts->iov_base + start, taken);
+        skipped -= start;
+        at += taken;
+    }
+}
+
 void parts_gather(void *to, const struct iovec *parts, size_t len)
 {
-    for (size_t at = 0; at < len; at += parts++->iov_len) {
-        memcpy((uint8_t *)to + at, parts->iov_base, MIN(parts->iov_len, len - at));
-    }
+    parts_gather_from(to, parts, 0, len);
 }
 
 void parts_scatter(const struct iovec *parts, const void *from, size_t len)

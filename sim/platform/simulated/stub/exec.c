@@ -64,6 +64,9 @@ static long replace_program(const long *args, const struct stub_message *answer)
     struct process *process = current->process;
     const char *const *words = (const char *const *)args[1];
     long added = answer->args[0];
+    if (added == -EXDEV) {
+        call_missing("of a file on the simulated disk");
+    }
     if (added < 0) {
         return added;
     }

@@ -3,6 +3,8 @@
 #ifndef STUB_FILE_H
 #define STUB_FILE_H
 
+#include <fcntl.h>
+
 #include "stub.h"
 #include "stub/files.h"
 
@@ -27,6 +29,9 @@ long file_data_call(long number, const long *args);
 /* Sends a request with the path at `text`, and waits for the answer as mail_await does. */
 long file_ask_about_path(uint32_t kind, long text,
                          long (*finish)(const long *args, const struct stub_message *answer));
+
+/* range_locks.c: carries out F_GETLK, F_SETLK or F_SETLKW. */
+long range_lock(struct file *file, int command, struct flock *lock);
 
 /* file_map.c */
 long file_map(struct file *file, uint64_t at, uint64_t len, int prot, int flags, int64_t offset);

@@ -124,7 +124,7 @@ static long lock_by_flock(long number, int operation)
 
 static long control(struct file *file, int command, long arg)
 {
-    const struct flock *lock = (const struct flock *)arg;
+    struct flock *lock = (struct flock *)arg;
     int flags;
     switch (command) {
     case F_GETLK: flags = STUB_LOCK_BY_PROCESS | STUB_LOCK_TEST; break;
@@ -137,6 +137,9 @@ static long control(struct file *file, int command, long arg)
     }
     if (lock->l_type != F_RDLCK && lock->l_type != F_WRLCK && lock->l_type != F_UNLCK) {
         return -EINVAL;
+    }
+    if (SHARED->start.is_application && (flags & STUB_LOCK_BY_PROCESS) != 0) {
+        return range_lock(file, command, lock);
     }
     if (lock->l_whence != SEEK_SET || lock->l_start != 0 || lock->l_len != 0) {
         call_missing("a lock of a part of a file");

@@ -83,8 +83,12 @@ long file_ask_about_path(uint32_t kind, long text,
 static long opened(const long *args, const struct stub_message *answer)
 {
     (void)args;
-    return answer->args[0] < 0 ? answer->args[0]
-                               : file_adopt(answer->args[0], (int)answer->args[STUB_ECHO]);
+    long number = answer->args[0];
+    long fd = number < 0 ? number : file_adopt(number, (int)answer->args[STUB_ECHO]);
+    if (fd >= 0) {
+        file_of(fd)->inode = (uint64_t)answer->args[STUB_INODE];
+    }
+    return fd;
 }
 
 /* Returns the descriptor that a path such as /dev/stderr or /dev/fd/63 stands for; -1: none. */
@@ -113,6 +117,9 @@ static long descriptor_named(const char *text)
 static long open_path(struct path path, int flags)
 {
     long fd = descriptor_named(path.text);
+    if ((flags & O_CREAT) != 0 && text_begins(path.text, "/dev/shm/")) {
+        call_missing("for shared memory in /dev/shm");
+    }
     return fd >= 0 ? file_duplicate(fd, flags) : ask(STUB_FILE_OPEN, path, flags, opened);
 }
 

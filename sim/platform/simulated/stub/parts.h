@@ -82,10 +82,14 @@ long file_close(long fd);
 long file_duplicate(long fd, int flags);
 /* Returns what a read or write gives that cannot go on now; `flags` are those of recv and send. */
 long file_would_block(const struct file *file, int flags);
+/* Notes that a write has taken `len` of the `left` bytes, and lets it wait for room for the others.
+ * The result of a call that has written anything is the number of those bytes. */
+long file_wrote(const struct file *file, int flags, size_t len, size_t left);
 /* Returns the sum of the lengths, at most STUB_PAYLOAD_MAX. */
 size_t parts_len(const struct iovec *parts, int count);
 /* Copies the first `len` bytes of the parts. */
 void parts_gather(void *to, const struct iovec *parts, size_t len);
+void parts_gather_from(void *to, const struct iovec *parts, size_t skipped, size_t len);
 void parts_scatter(const struct iovec *parts, const void *from, size_t len);
 
 /* polling.c */
@@ -120,5 +124,12 @@ long pair_shut(struct file *file, int how);
 /* tcp.c and socket_calls.c */
 void tcp_receive(const struct stub_message *message);
 long sockets_call(long number, const long *args);
+/* Copies an address or option to the program, as far as `*len` allows, unless `out` is NULL. */
+long socket_put_value(void *out, uint32_t *len, const void *value, uint32_t size);
+
+/* local_sockets.c */
+long local_socket_open(int type);
+/* Carries out a call for sockets on any file that is no TCP socket. */
+long local_socket_call(struct file *file, long number, const long *args);
 
 #endif

@@ -45,16 +45,16 @@ long pair_write(struct file *file, const struct iovec *parts, int count, int fla
         }
         return -EPIPE;
     }
-    size_t len = parts_len(parts, count);
-    if (room(end) < MIN(len, PIPE_BUF)) {
+    size_t left = parts_len(parts, count) - current->written;
+    if (room(end) < MIN(left, PIPE_BUF)) {
         return file_would_block(file, flags);
     }
     struct queue *queue = &ends[end->peer->index].unread;
-    len = MIN(len, room(end));
-    parts_gather(queue_room(queue, len), parts, len);
+    size_t len = MIN(left, room(end));
+    parts_gather_from(queue_room(queue, len), parts, current->written, len);
     queue->len += len;
     file_changed(end->peer);
-    return (long)len;
+    return file_wrote(file, flags, len, left);
 }
 
 long pair_shut(struct file *file, int how)

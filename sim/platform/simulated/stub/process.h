@@ -124,6 +124,9 @@ void descriptors_inherit(struct process *child, const struct process *parent);
 /* Closes all descriptors, or only those with FD_CLOEXEC. */
 void descriptors_close(struct process *process, bool all);
 
+/* range_locks.c: ends the locks of the process on the file, of which it closes a descriptor. */
+void range_locks_drop(const struct process *owner, struct file *file);
+
 /* file_map.c: ends the mappings of files that the space has made. */
 void files_unmap_space(const struct space *owner);
 

@@ -1,16 +1,19 @@
 /* The arguments of the system calls for sockets. The machine has only IPv4. */
 #include <netinet/in.h>
 #include <netinet/tcp.h>
+#include <sys/time.h>
 
 #include "tcp.h"
+#include "thread.h"
 
-/* The defaults and the limit of Linux for keep-alive. */
-#define KEEP_IDLE_S     7200
-#define KEEP_INTERVAL_S 75
-#define KEEP_MAX_S      32767
+/* The limit of Linux for keep-alive. */
+#define KEEP_MAX_S 32767
 
 static long open_socket(int family, int type, int protocol)
 {
+    if (family == AF_UNIX && SHARED->start.is_application) {
+        return local_socket_open(type);
+    }
     if (family != AF_INET) {
         return -EAFNOSUPPORT;
     }
@@ -39,7 +42,7 @@ static long with_address(long (*call)(struct socket *, struct endpoint), struct 
                                           __builtin_bswap16(address->sin_port)});
 }
 
-static long put_value(void *out, socklen_t *len, const void *value, socklen_t size)
+long socket_put_value(void *out, socklen_t *len, const void *value, socklen_t size)
 {
     if (out != NULL) {
         memcpy(out, value, MIN(*len, size));
@@ -53,7 +56,7 @@ static long put_address(void *out, socklen_t *len, struct endpoint endpoint)
     const struct sockaddr_in address = {.sin_family = AF_INET,
                                         .sin_port = __builtin_bswap16(endpoint.port),
                                         .sin_addr = {__builtin_bswap32(endpoint.address)}};
-    return put_value(out, len, &address, sizeof(address));
+    return socket_put_value(out, len, &address, sizeof(address));
 }
 
 static long accept_connection(struct socket *listener, void *address, socklen_t *len, int flags)
@@ -65,9 +68,33 @@ static long accept_connection(struct socket *listener, void *address, socklen_t 
     return fd;
 }
 
+/* Returns the place of an option that has no effect, which libraries read to see that it was set;
+ * NULL if the socket has too many. */
+static int *kept_option(struct socket *socket, int level, int name)
+{
+    for (struct kept_option *one = socket->options; one < socket->options + OPTIONS_MAX; one++) {
+        if (one->name == 0 || (one->level == level && one->name == name)) {
+            one->level = level;
+            one->name = name;
+            return &one->value;
+        }
+    }
+    return NULL;
+}
+
+static int *keep_alive_option(struct socket *socket, int level, int name)
+{
+    return level == SOL_SOCKET && name == SO_KEEPALIVE     ? &socket->keeps_alive
+           : level == IPPROTO_TCP && name == TCP_KEEPIDLE  ? &socket->idle_s
+           : level == IPPROTO_TCP && name == TCP_KEEPINTVL ? &socket->interval_s
+                                                           : NULL;
+}
+
 static long get_option(struct socket *socket, int level, int name, void *out, socklen_t *len)
 {
-    int value = 0;
+    const int *option = keep_alive_option(socket, level, name);
+    option = option != NULL ? option : kept_option(socket, level, name);
+    int value = option != NULL ? *option : 0;
     if (level == SOL_SOCKET) {
         switch (name) {
         case SO_ERROR: value = -tcp_take_error(socket); break;
@@ -80,29 +107,44 @@ static long get_option(struct socket *socket, int level, int name, void *out, so
         default: break;
         }
     }
-    return put_value(out, len, &value, MIN(*len, sizeof(value)));
+    return socket_put_value(out, len, &value, MIN(*len, sizeof(value)));
 }
 
-/* Only the options of keep-alive have an effect, and only on an open connection, which is where Go
- * sets them. A program that has set TCP_INQ would rely on its messages. */
+static long set_timeout(int64_t *timeout_ns, const struct timeval *time, socklen_t len)
+{
+    if (len < sizeof(*time) || time->tv_usec < 0 || time->tv_usec >= SEC_NS / US_NS) {
+        return len < sizeof(*time) ? -EINVAL : -EDOM;
+    }
+    *timeout_ns = MAX(0, clock_ns_of(&(struct timespec){time->tv_sec, time->tv_usec * US_NS}));
+    return 0;
+}
+
+/* Only timeouts and the options of keep-alive have an effect. A program that has set TCP_INQ would
+ * rely on its messages. */
 static long set_option(struct socket *socket, int level, int name, const int *value, socklen_t len)
 {
-    int *option = level == SOL_SOCKET && name == SO_KEEPALIVE     ? &socket->keeps_alive
-                  : level == IPPROTO_TCP && name == TCP_KEEPIDLE  ? &socket->idle_s
-                  : level == IPPROTO_TCP && name == TCP_KEEPINTVL ? &socket->interval_s
-                                                                  : NULL;
+    int *option = keep_alive_option(socket, level, name);
+    if (level == SOL_SOCKET && (name == SO_RCVTIMEO || name == SO_SNDTIMEO)) {
+        return set_timeout(name == SO_RCVTIMEO ? &socket->read_timeout_ns
+                                               : &socket->write_timeout_ns,
+                           (const void *)value, len);
+    }
+    if (level == IPPROTO_TCP && name == TCP_INQ) {
+        return -ENOPROTOOPT;
+    }
     if (option == NULL) {
-        return level == IPPROTO_TCP && name == TCP_INQ ? -ENOPROTOOPT : 0;
+        option = len >= sizeof(*value) ? kept_option(socket, level, name) : NULL;
+        if (option != NULL) {
+            *option = *value;
+        }
+        return 0;
     }
     if (len < sizeof(*value) || (level == IPPROTO_TCP && (*value < 1 || *value > KEEP_MAX_S))) {
         return -EINVAL;
     }
     *option = *value;
     if (socket->state == SOCKET_OPEN && !socket->is_datagram) {
-        struct stub_message *message = tcp_post(socket, STUB_PROBES, 0);
-        int idle_s = socket->idle_s != 0 ? socket->idle_s : KEEP_IDLE_S;
-        message->args[1] = socket->keeps_alive != 0 ? idle_s : 0;
-        message->args[2] = socket->interval_s != 0 ? socket->interval_s : KEEP_INTERVAL_S;
+        tcp_post_probes(socket);
     }
     return 0;
 }
@@ -148,46 +190,6 @@ static long call_on(struct socket *socket, long number, const long *args)
     }
 }
 
-static long transfer_on_pair(struct file *file, bool sends, struct msghdr *message, int flags)
-{
-    if (message->msg_iovlen > UIO_MAXIOV) {
-        return -EMSGSIZE;
-    }
-    if (sends && message->msg_controllen > 0) {
-        call_missing("with descriptors");
-    }
-    if (sends) {
-        return pair_write(file, message->msg_iov, (int)message->msg_iovlen, flags);
-    }
-    message->msg_namelen = 0;
-    message->msg_controllen = 0;
-    message->msg_flags = 0;
-    return pair_read(file, message->msg_iov, (int)message->msg_iovlen, flags);
-}
-
-static long call_on_pair(struct file *file, long number, const long *args)
-{
-    static const sa_family_t unnamed = AF_UNIX;
-    void *pointer = (void *)args[1];
-    const struct iovec bytes = {pointer, (size_t)args[2]};
-    int option = (int)args[2] == SO_TYPE ? SOCK_STREAM : (int)args[2] == SO_DOMAIN ? AF_UNIX : 0;
-    switch (number) {
-    case SYS_shutdown: return pair_shut(file, (int)args[1]);
-    case SYS_getsockname:
-    case SYS_getpeername: return put_value(pointer, (void *)args[2], &unnamed, sizeof(unnamed));
-    case SYS_getsockopt:
-        return put_value((void *)args[3], (void *)args[4], &option, sizeof(option));
-    case SYS_setsockopt: return 0;
-    case SYS_sendto: return pair_write(file, &bytes, 1, (int)args[3]);
-    case SYS_recvfrom:
-        put_value((void *)args[4], (void *)args[5], &unnamed, 0);
-        return pair_read(file, &bytes, 1, (int)args[3]);
-    case SYS_sendmsg:
-    case SYS_recvmsg: return transfer_on_pair(file, number == SYS_sendmsg, pointer, (int)args[2]);
-    default: return -EINVAL;
-    }
-}
-
 long sockets_call(long number, const long *args)
 {
     if (number == SYS_socket) {
@@ -202,8 +204,5 @@ long sockets_call(long number, const long *args)
     if (file == NULL) {
         return -EBADF;
     }
-    if (socket == NULL && is_socket_pair(file)) {
-        return call_on_pair(file, number, args);
-    }
-    return socket != NULL ? call_on(socket, number, args) : -ENOTSOCK;
+    return socket != NULL ? call_on(socket, number, args) : local_socket_call(file, number, args);
 }

@@ -116,6 +116,7 @@ struct file {
     uint32_t references;
     uint32_t watchers; /* number of epoll instances that watch it */
     uint64_t changes;  /* counts what makes an edge for EPOLLET */
+    uint64_t inode;    /* of a regular file on the disk; else 0 */
     void *data;        /* for the owner of `ops` */
 };
 

@@ -10,6 +10,9 @@
 
 #define FIRST_PORT 32768
 #define PORTS      28000
+/* The defaults of Linux. */
+#define KEEP_IDLE_S     7200
+#define KEEP_INTERVAL_S 75
 
 static struct socket sockets[STUB_FILES_MAX]; /* by the index of the file */
 
@@ -18,6 +21,14 @@ struct stub_message *tcp_post(struct socket *socket, enum stub_kind kind, size_t
     struct stub_message *message = mail_post(kind, len);
     message->args[0] = socket->id;
     return message;
+}
+
+void tcp_post_probes(struct socket *socket)
+{
+    struct stub_message *message = tcp_post(socket, STUB_PROBES, 0);
+    int idle_s = socket->idle_s != 0 ? socket->idle_s : KEEP_IDLE_S;
+    message->args[1] = socket->keeps_alive != 0 ? idle_s : 0;
+    message->args[2] = socket->interval_s != 0 ? socket->interval_s : KEEP_INTERVAL_S;
 }
 
 static uint16_t free_port(void)
@@ -41,6 +52,7 @@ long tcp_read(struct socket *socket, const struct iovec *parts, int count, int f
     if (socket->state == SOCKET_NEW || socket->state == SOCKET_LISTENS) {
         return -ENOTCONN;
     }
+    wait_limit(socket->read_timeout_ns != 0 ? socket->read_timeout_ns : -1);
     if (socket->unread.len == 0) {
         if (socket->has_eof) {
             return 0;
@@ -60,6 +72,9 @@ long tcp_write(struct socket *socket, const struct iovec *parts, int count, int 
     if (socket->is_datagram) {
         return datagram_write(socket, parts, count);
     }
+    if (current->written > 0 && (socket->state != SOCKET_OPEN || socket->is_shut)) {
+        return 0; /* the next call gets the error */
+    }
     if (socket->error != 0) {
         return tcp_take_error(socket);
     }
@@ -69,13 +84,15 @@ long tcp_write(struct socket *socket, const struct iovec *parts, int count, int 
         }
         return -EPIPE;
     }
+    wait_limit(socket->write_timeout_ns != 0 ? socket->write_timeout_ns : -1);
     if (socket->state == SOCKET_CONNECTS || socket->unsent == STUB_SOCKET_BYTES) {
         return file_would_block(socket->file, flags);
     }
-    size_t len = MIN(parts_len(parts, count), STUB_SOCKET_BYTES - socket->unsent);
-    parts_gather(tcp_post(socket, STUB_WRITE, len)->payload, parts, len);
+    size_t left = parts_len(parts, count) - current->written;
+    size_t len = MIN(left, STUB_SOCKET_BYTES - socket->unsent);
+    parts_gather_from(tcp_post(socket, STUB_WRITE, len)->payload, parts, current->written, len);
     socket->unsent += len;
-    return (long)len;
+    return file_wrote(socket->file, flags, len, left);
 }
 
 static long socket_read(struct file *file, const struct iovec *parts, int count)
@@ -240,6 +257,7 @@ long tcp_accept(struct socket *listener, int flags)
         return -EINVAL;
     }
     if (listener->unread.len == 0) {
+        wait_limit(listener->read_timeout_ns != 0 ? listener->read_timeout_ns : -1);
         return file_would_block(listener->file, 0);
     }
     long fd = tcp_open(flags);
@@ -288,7 +306,12 @@ void tcp_receive(const struct stub_message *message)
     const struct endpoint remote = {(uint32_t)message->args[1], (uint16_t)message->args[2]};
     switch (message->kind) {
     case STUB_INCOMING: add_unread(socket, &remote, sizeof(remote)); break;
-    case STUB_OPENED: socket->state = SOCKET_OPEN; break;
+    case STUB_OPENED:
+        socket->state = SOCKET_OPEN;
+        if (socket->keeps_alive != 0 && !socket->is_datagram) {
+            tcp_post_probes(socket);
+        }
+        break;
     case STUB_DATA: add_unread(socket, message->payload, message->len); break;
     case STUB_CREDIT: socket->unsent -= (size_t)message->args[1]; break;
     case STUB_EOF: socket->has_eof = true; break;

@@ -5,6 +5,8 @@
 
 #include "parts.h"
 
+#define OPTIONS_MAX 12
+
 struct endpoint {
     uint32_t address;
     uint16_t port; /* 0: none yet */
@@ -31,6 +33,13 @@ struct socket {
     int keeps_alive;
     int idle_s;
     int interval_s;
+    int64_t read_timeout_ns; /* 0: none */
+    int64_t write_timeout_ns;
+    struct kept_option {
+        int level;
+        int name; /* 0: the entry is free */
+        int value;
+    } options[OPTIONS_MAX];
     struct endpoint local;
     struct endpoint remote;
     size_t unsent; /* bytes written for which no STUB_CREDIT has come */
@@ -53,6 +62,8 @@ long tcp_shut(struct socket *socket, int how);
 /* Returns the socket's error and clears it. */
 int tcp_take_error(struct socket *socket);
 struct stub_message *tcp_post(struct socket *socket, enum stub_kind kind, size_t len);
+/* Tells the supervisor the options of keep-alive. */
+void tcp_post_probes(struct socket *socket);
 /* The two halves of a connect: choosing the addresses, and telling the supervisor. */
 void tcp_set_remote(struct socket *socket, struct endpoint remote);
 void tcp_post_connect(struct socket *socket);

@@ -33,6 +33,7 @@ struct thread {
     bool wants_io;   /* any change of a file wakes the thread */
     bool is_monitor; /* see wait_as_monitor */
     int64_t deadline_ns;
+    size_t written;  /* by the earlier tries of the call */
     uint32_t *futex; /* NULL: it waits for none, or was woken */
     uint32_t futex_bits;
     uint64_t futex_ticket; /* the thread with the least one is woken first */

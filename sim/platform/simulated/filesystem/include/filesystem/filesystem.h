@@ -14,9 +14,9 @@
  * else of the real machine can be seen, and nothing is written to it. Times, owners and
  * modes are constants, inodes are numbered by the run, and directories are sorted.
  *
- * Not modelled: links on the disk, modes and times of files, locks of byte ranges, and shared
- * mappings that can be written. The module knows the disk and the engine, not nodes. It makes real
- * system calls. */
+ * Not modelled: links on the disk, modes and times of files, locks of byte ranges (which the stub
+ * has for applications), and shared mappings that can be written. The module knows the disk and the
+ * engine, not nodes. It makes real system calls. */
 #ifndef FILESYSTEM_FILESYSTEM_H
 #define FILESYSTEM_FILESYSTEM_H
 
@@ -31,7 +31,8 @@ struct filesystem_answer {
     enum stub_file_kind kind;
     uint32_t thread;
     int64_t result;
-    int64_t echo; /* args[STUB_ECHO] of the call */
+    int64_t echo;   /* args[STUB_ECHO] of the call */
+    uint64_t inode; /* of the regular file on the disk that the call has opened; else 0 */
     struct slice payload;
     const char *synced; /* the path of the file that the call has synced or failed to; or NULL */
 };
@@ -62,7 +63,8 @@ struct filesystem_program {
     const char *name; /* the path that the application sees, without links */
 };
 /* Finds the file at a path, which starts from the open directory with this number as in
- * stub/files.h. Returns 0 or a negative errno. Files on the disk cannot be run. */
+ * stub/files.h. Returns 0 or a negative errno. A file on the disk cannot be run, and gives -EXDEV.
+ */
 int filesystem_find_program(struct filesystem *fs, int64_t dir, const char *name,
                             struct filesystem_program *program);
 /* Returns what the real machine has refused, so that the process cannot go on; NULL: nothing. */

@@ -13,6 +13,9 @@
 /* The index of an argument that the answer repeats, such as the address of a buffer. */
 #define STUB_ECHO  5
 #define STUB_ASKED 4 /* the index at which an answer has the kind of its request */
+#define STUB_INODE                                                                \
+    3 /* and at which that to an open has the inode of a regular file on the disk \
+       */
 
 /* The comments list the further arguments, the payload, and after a colon the answer. */
 enum stub_file_kind {

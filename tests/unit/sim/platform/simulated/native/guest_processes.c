@@ -5,6 +5,7 @@
 #include <sys/mman.h>
 #include <sys/select.h>
 #include <sys/socket.h>
+#include <sys/uio.h>
 #include <sys/wait.h>
 
 #include "guest.h"
@@ -12,7 +13,7 @@
 static int status_of(pid_t child, int options)
 {
     int status = -1;
-    CHECK(waitpid(child, &status, options) == child);
+    CHECK(waitpid(child, &status, options) > 0);
     return status;
 }
 
@@ -102,7 +103,52 @@ static void talk_over_a_pair(char **args)
     CHECK(send(ends[0], "bye", 3, 0) == 3 && wait(&status) > 0 && WEXITSTATUS(status) == 3);
 }
 
+static void write_more_than_a_pipe_holds(char **args)
+{
+    static uint32_t words[100000];
+    int ends[2];
+    (void)args;
+    CHECK(pipe(ends) == 0);
+    if (fork() == 0) {
+        for (uint32_t i = 0; i < sizeof(words) / sizeof(words[0]); i++) {
+            words[i] = i;
+        }
+        const struct iovec parts[] = {{words, 70000}, {(char *)words + 70000, 330000}};
+        _exit(writev(ends[1], parts, 2) != sizeof(words));
+    }
+    CHECK(close(ends[1]) == 0 && fread(words, sizeof(words), 1, fdopen(ends[0], "r")) == 1);
+    for (uint32_t i = 0; i < sizeof(words) / sizeof(words[0]); i++) {
+        CHECK(words[i] == i);
+    }
+    CHECK(status_of(-1, 0) == 0);
+}
+
+static int lock(int fd, int command, short type, off_t from, off_t len)
+{
+    return fcntl(fd, command, &(struct flock){.l_type = type, .l_start = from, .l_len = len});
+}
+
+static void lock_ranges(char **args)
+{
+    int fd = open("/tmp/file", O_RDWR | O_CREAT, 0600);
+    (void)args;
+    CHECK(lock(fd, F_SETLK, F_WRLCK, 0, 30) == 0 && lock(fd, F_SETLK, F_UNLCK, 10, 10) == 0);
+    if (fork() == 0) {
+        int64_t before_ns = read_ns(CLOCK_MONOTONIC);
+        CHECK(lock(fd, F_SETLK, F_WRLCK, 10, 10) == 0 && lock(fd, F_SETLK, F_RDLCK, 9, 1) == -1);
+        CHECK(lock(fd, F_SETLK, F_RDLCK, 29, 0) == -1 && lock(fd, F_SETLKW, F_WRLCK, 0, 0) == 0);
+        _exit((read_ns(CLOCK_MONOTONIC) - before_ns + 500 * MS) / (1000 * MS) != 2);
+    }
+    CHECK(sleep(2) == 0 && close(open("/tmp/file", O_RDONLY)) == 0); /* which ends its locks */
+    CHECK(status_of(-1, 0) == 0 && lock(fd, F_SETLK, F_WRLCK, 0, 0) == 0);
+}
+
 const struct guest_case process_cases[] = {
-    {"fork-memory", fork_memory}, {"spawn", spawn}, {"signal-children", signal_children},
-    {"pair", talk_over_a_pair},   {NULL, NULL},
+    {"fork-memory", fork_memory},
+    {"spawn", spawn},
+    {"signal-children", signal_children},
+    {"pair", talk_over_a_pair},
+    {"long-write", write_more_than_a_pipe_holds},
+    {"locks", lock_ranges},
+    {NULL, NULL},
 };

@@ -29,6 +29,18 @@ static void test_select_waits_for_a_pair_of_sockets(void **state)
     assert_line_prints("$GUEST pair", "");
 }
 
+static void test_blocking_write_waits_until_all_is_written(void **state)
+{
+    (void)state;
+    assert_line_prints("$GUEST long-write", "");
+}
+
+static void test_processes_lock_parts_of_files_against_each_other(void **state)
+{
+    (void)state;
+    assert_line_prints("$GUEST locks", "");
+}
+
 #define SCRIPT                                                                                  \
     "trap \"echo trapped\" USR1; kill -USR1 $$; echo $(seq 30000 | sort -rn | head -n 1); "     \
     "sleep 99 & kill $!; wait $! 2>/dev/null; echo $?; sleep 7 & sleep 3 & wait; date -u +%T; " \
@@ -64,6 +76,48 @@ static void test_python_has_threads_sockets_asyncio_and_children(void **state)
         "asyncio.run(main())\n"
         "print(subprocess.run(\"exit 3\", shell=True).returncode)'",
         "(b'jello', None)\n3\n");
+}
+
+static void test_sockets_keep_their_options_and_time_out(void **state)
+{
+    (void)state;
+    assert_line_prints("/usr/bin/python3 -c '\n"
+                       "import socket as s, struct, time\n"
+                       "listener = s.create_server((\"\", 80))\n"
+                       "c = s.create_connection((\"10.0.0.1\", 80))\n"
+                       "c.setsockopt(s.IPPROTO_TCP, s.TCP_NODELAY, 1)\n"
+                       "c.setsockopt(s.SOL_SOCKET, s.SO_RCVTIMEO, struct.pack(\"qq\", 3, 0))\n"
+                       "try: c.recv(1)\n"
+                       "except BlockingIOError: print(int(time.time()) % 60)\n"
+                       "print(c.getsockopt(s.IPPROTO_TCP, s.TCP_NODELAY), "
+                       "s.socket(s.AF_UNIX).connect_ex(\"/dev/log\"))'",
+                       "3\n1 2\n");
+}
+
+static void test_etcdctl_and_the_python_client_reach_an_etcd(void **state)
+{
+    (void)state;
+    assert_line_prints("cd; etcd --heartbeat-interval 10 --election-timeout 100 2>log & sleep 1; "
+                       "etcdctl lock name -- sh -c 'sleep 1; etcdctl put key value'; "
+                       "/usr/bin/python3 -c 'import etcd3; print(etcd3.client().get(\"key\")[0])'",
+                       "OK\nb'value'\n");
+}
+
+static void assert_lacks(const char *line, const char *text)
+{
+    struct outcome outcome = run_alone(application, line);
+    assert_int_equal(outcome.fault, NODE_UNSUPPORTED);
+    assert_non_null(strstr(outcome.fault_text, text));
+}
+
+static void test_what_is_missing_is_no_error_of_the_application(void **state)
+{
+    (void)state;
+    assert_lacks("cd; echo >script; chmod +x script; ./script",
+                 "execve (of a file on the simulated");
+    assert_lacks("echo >/dev/shm/memory", "shared memory");
+    assert_lacks("/usr/bin/python3 -c 'import _socket as s; s.socket(s.AF_UNIX).bind(\"/tmp/a\")'",
+                 "bind (of a Unix socket)");
 }
 
 static void test_application_ends_with_its_first_process(void **state)
@@ -141,9 +195,14 @@ int main(void)
         cmocka_unit_test(test_spawn_reports_errors_and_passes_descriptors_and_variables),
         cmocka_unit_test(test_signals_stop_kill_and_report_children),
         cmocka_unit_test(test_select_waits_for_a_pair_of_sockets),
+        cmocka_unit_test(test_blocking_write_waits_until_all_is_written),
+        cmocka_unit_test(test_processes_lock_parts_of_files_against_each_other),
         cmocka_unit_test(test_scripts_of_both_shells_run_in_virtual_time),
         cmocka_unit_test(test_crash_of_a_child_ends_only_that),
         cmocka_unit_test(test_python_has_threads_sockets_asyncio_and_children),
+        cmocka_unit_test(test_sockets_keep_their_options_and_time_out),
+        cmocka_unit_test(test_etcdctl_and_the_python_client_reach_an_etcd),
+        cmocka_unit_test(test_what_is_missing_is_no_error_of_the_application),
         cmocka_unit_test(test_application_ends_with_its_first_process),
         cmocka_unit_test(test_stop_reaches_all_processes_and_waits_for_them),
         cmocka_unit_test(test_pause_holds_all_processes),

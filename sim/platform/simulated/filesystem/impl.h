@@ -47,7 +47,8 @@ struct user_file {
 struct user_files {
     struct mem_pool *pool;
     struct mem *mem;
-    const char *folder;           /* the real working folder; "" for the root */
+    const char *folder; /* the real working folder; "" for the root */
+    const char *home;
     const char *search_path;      /* for applications */
     ARRAY(const char *) searched; /* the real directories behind USER_PROGRAMS */
     ARRAY(const char *) shown;    /* within hidden directories */

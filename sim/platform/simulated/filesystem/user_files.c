@@ -156,6 +156,7 @@ struct user_files *user_files_new(void)
     map_init(&files->known, files->mem);
     bool has_folder = getcwd(folder, sizeof(folder)) != NULL;
     files->folder = copy(files, !has_folder ? NO_DIRECTORY : folder[1] != '\0' ? folder : "");
+    files->home = copy(files, getenv("HOME") != NULL ? getenv("HOME") : NO_DIRECTORY);
     read_search_path(files, search_path != NULL ? search_path : "/usr/local/bin:/usr/bin:/bin");
     show(files, "/etc/protocols");
     show(files, "/etc/services");
@@ -178,6 +179,10 @@ static void real_path(const struct user_files *files, const char *seen, char rea
     }
     if (path_is_within(seen, USER_PROGRAMS)) {
         search(files, seen + sizeof(USER_PROGRAMS), real);
+        return;
+    }
+    if (path_is_within(seen, USER_PYTHON)) {
+        fmt(real, PATH_MAX, "%s/.local%s", files->home, seen + strlen(USER_PYTHON));
         return;
     }
     fmt(dir, sizeof(dir), "%s", files->folder);

@@ -90,6 +90,7 @@ static void set_text(struct native *native, const struct exec *exec, struct stub
     if (user_files != NULL) {
         start->var_count += add_default(env, "PATH", user_files_search_path(user_files), &text);
         start->var_count += add_default(env, "HOME", USER_HOME, &text);
+        start->var_count += add_default(env, "PYTHONUSERBASE", USER_PYTHON, &text);
     }
     if (text.len > sizeof(start->text)) {
         node_abort(native->node, NODE_UNSUPPORTED,

@@ -2,6 +2,7 @@
  *
  *   /up/up/up/here  the working folder, wherever it is. Its parents are the three above it
  *   /path/NAME      a link to the program that the user's PATH finds for NAME
+ *   /python-user    ~/.local, where `pip install --user` puts packages
  *   /usr, /opt, …   each directory of the root that the simulated disk does not have, except
  *                   /data, /dev, /etc, /proc, /run, /sys, /tmp and /var
  *
@@ -16,12 +17,13 @@
 
 #define USER_FOLDER   "/up/up/up/here"
 #define USER_PROGRAMS "/path"
+#define USER_PYTHON   "/python-user"
 #define USER_HOME     "/data" /* on the simulated disk, like /tmp */
 
 /* For all applications of one world. It looks at each path once. */
 struct user_files;
 
-/* Takes the working folder and PATH from this process. */
+/* Takes the working folder, HOME and PATH from this process. */
 struct user_files *user_files_new(void);
 void user_files_free(struct user_files *files);
 /* Shows the absolute paths that occur in the text, with the directories that hold them. */

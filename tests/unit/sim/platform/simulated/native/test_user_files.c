@@ -142,6 +142,21 @@ static void test_hash_is_equal_in_another_folder_with_other_files_and_environmen
     assert_int_equal(other.hash, one.hash);
 }
 
+static void test_python_finds_a_virtual_environment_and_the_packages_of_the_user(void **state)
+{
+    char home[PATH_MAX];
+    (void)state;
+    enter("python");
+    assert_non_null(getcwd(home, sizeof(home)));
+    assert_int_equal(setenv("HOME", home, 1), 0);
+    really("d=$(python3 -m site --user-site); mkdir -p $d; echo 'print(1)' >$d/mine.py");
+    assert_line_prints("python3 -m mine", "1\n");
+    really("python3 -m venv --without-pip v; cd v/lib/*/site-packages; echo 'print(2)' >mine.py");
+    assert_int_equal(setenv("PATH", "v/bin:/usr/bin", 1), 0);
+    assert_line_prints("python3 -m mine", "2\n");
+    assert_int_equal(setenv("PATH", "/usr/bin:/bin", 1), 0);
+}
+
 static void test_checksums_name_the_files_that_were_used(void **state)
 {
     struct fixture f;
@@ -177,6 +192,7 @@ int main(void)
         cmocka_unit_test(test_scripts_name_their_interpreters),
         cmocka_unit_test(test_program_that_is_not_found_exits_as_in_a_shell),
         cmocka_unit_test(test_hash_is_equal_in_another_folder_with_other_files_and_environment),
+        cmocka_unit_test(test_python_finds_a_virtual_environment_and_the_packages_of_the_user),
         cmocka_unit_test(test_checksums_name_the_files_that_were_used),
     };
     return cmocka_run_group_tests(tests, make_root, remove_root);

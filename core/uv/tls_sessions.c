@@ -123,7 +123,7 @@ void tls_sessions_offer(struct tls_conn *conn)
     struct tls_sessions *of = &conn->tls->sessions;
     uv_mutex_lock(&of->lock);
     struct kept *kept = find(of, conn->server);
-    if (kept != NULL && is_over(kept)) {
+    if (kept != NULL && (is_over(kept) || conn->tls->options.never_resume)) {
         drop(of, kept);
     } else if (kept != NULL) {
         /* OpenSSL would use the session itself only once. */

@@ -139,6 +139,9 @@ void format_quorum(const struct journal *journal, const struct oracle_sample *sa
     uint64_t connected = best_connected(journal, sample, voters);
     add_names(journal, connected, out);
     buf_add_str(out, ".");
+    if (connected != 0 && (connected & sample->reached) == 0) {
+        buf_add_str(out, "\nNew clients cannot connect to them.");
+    }
     for (size_t i = 0; i < journal->member_count; i++) {
         if ((voters & ~connected & bit(i)) != 0) {
             add_absence(journal, sample, i, out);

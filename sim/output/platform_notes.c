@@ -57,12 +57,29 @@ void json_programs(const struct target *target, struct json *j)
     json_array_end(j);
 }
 
+static void print_tls_note(const struct journal *journal, struct buf *out)
+{
+    struct buf text = {.mem = journal->mem};
+    buf_add_str(&text, "with TLS, Raft's messages cannot be read, so roles and terms come from "
+                       "polling");
+    if (journal->given->tls != journal->s->tls) {
+        buf_add_str(&text, ". Only members use TLS in the simulator; on real processes, clients do "
+                           "too");
+    }
+    buf_printf(out, "%-*s", TITLE_COLUMNS, "note");
+    text_wrap(out, buf_cstr(&text), TITLE_COLUMNS, PRINT_WIDTH - TITLE_COLUMNS);
+    buf_fini(&text);
+}
+
 void print_platform_notes(const struct journal *journal, struct buf *out)
 {
     const struct scenario *s = journal->given;
     unsigned differences = journal_is_etcd(journal) ? 0 : etcd_differences(s);
     if (journal_is_unmodified(journal) && !journal_is_real(journal)) {
         output_computing_note(out);
+    }
+    if (s->tls != TLS_NOWHERE && !journal_is_real(journal)) {
+        print_tls_note(journal, out);
     }
     if (differences == 0 || journal_is_real(journal)) {
         return;

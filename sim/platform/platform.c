@@ -231,6 +231,12 @@ void task_trap_sync(struct task *task, const char *file, uint64_t n)
     task->machine->platform->driver->trap_sync(task, file, n);
 }
 
+const char *platform_give_file(struct platform *platform, struct machine *machine, const char *name,
+                               const char *text)
+{
+    return platform->driver->give_file(platform, machine, name, text);
+}
+
 void platform_real_url(struct platform *platform, const char *url, struct buf *out)
 {
     if (platform->driver->real_url != NULL) {

@@ -12,6 +12,11 @@ static bool clock_lasts(const struct action *a)
     return clock_action_lasts(&a->clock);
 }
 
+static bool tls_lasts(const struct action *a)
+{
+    return a->tls.change == TLS_EXPIRE;
+}
+
 static unsigned start_effects(const struct action *a)
 {
     return a->dir != DIR_OWN ? DAMAGES_DATA : 0;
@@ -93,6 +98,7 @@ const struct action_row action_rows[] = {
                     .effects = SLOWS_MEMBER,
                     .lag_ns = cpu_lag_ns},
     [ACTION_TRAP] = {.key = "crash", .end = ENDS_BY_HEAL, .effects = ENDS_PROCESS},
+    [ACTION_TLS] = {.key = "certificate", .end = ENDS_BY_HEAL, .lasts = tls_lasts},
 };
 _Static_assert(sizeof(action_rows) / sizeof(action_rows[0]) == ACTION_KINDS,
                "each kind of action needs a row");

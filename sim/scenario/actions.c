@@ -118,12 +118,12 @@ static void read_start_peer(struct parser *p, void *into, const struct tree *t)
     struct action *a = &((struct step_reading *)into)->step->action;
     struct buf text = {.mem = p->mem};
     struct url url;
-    if (endpoint_parse(slice_of(t->text, t->len), &url) != 0 || url.local || url.secure ||
-        !is_ipv4(url.host)) {
+    if (endpoint_parse(slice_of(t->text, t->len), &url) != 0 || url.local ||
+        (url.secure && p->s->tls == TLS_NOWHERE) || !is_ipv4(url.host)) {
         mistake_add(p->m, t->at, "`peer` is an address and a port, for instance 10.0.0.9:2380");
         return;
     }
-    buf_printf(&text, "http://%s:%d", url.host, (int)url.port);
+    buf_printf(&text, "%s://%s:%d", scenario_scheme(p->s, TLS_MEMBERS), url.host, (int)url.port);
     a->peer_url = buf_cstr(&text);
     a->address = mem_strdup(p->mem, url.host, strlen(url.host));
 }

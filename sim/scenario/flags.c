@@ -6,7 +6,7 @@
 
 #define NAMES_MAX 256
 
-#define NO_TLS    "the simulated network has no TLS"
+#define NO_TLS    "`tls: true` at the top of the file sets the flags for TLS"
 #define DISCOVERY "the scenario's `discovery: 3` runs a discovery service"
 #define NO_MEMBER "the process would print a text and end"
 

@@ -76,11 +76,11 @@ static const struct member_spec *member_at_host(const struct scenario *s, const 
     return NULL;
 }
 
-static char *format_url(struct parser *p, const char *host, uint16_t port)
+static char *format_url(struct parser *p, enum tls_scope scope, const char *host, uint16_t port)
 {
     struct buf url;
     buf_init(&url, p->mem);
-    buf_printf(&url, "http://%s:%d", host, (int)port);
+    buf_printf(&url, "%s://%s:%d", scenario_scheme(p->s, scope), host, (int)port);
     return mem_strdup(p->mem, (const char *)url.ptr, url.len);
 }
 
@@ -109,12 +109,12 @@ static void member_place(struct parser *p, struct member_spec *m)
         fmt(host, sizeof(host), "10.0.0.%d", (int)(m - p->s->members) + 1);
         m->host = mem_strdup(p->mem, host, strlen(host));
     }
-    m->peer_url = format_url(p, m->host, m->peer_port);
+    m->peer_url = format_url(p, TLS_MEMBERS, m->host, m->peer_port);
     if (m->dns_name != NULL) {
         m->listen_url = m->peer_url;
-        m->peer_url = format_url(p, m->dns_name, m->peer_port);
+        m->peer_url = format_url(p, TLS_MEMBERS, m->dns_name, m->peer_port);
     }
-    m->client_url = format_url(p, m->host, m->client_port);
+    m->client_url = format_url(p, TLS_ALL, m->host, m->client_port);
 }
 
 bool is_ipv4(const char *host)
@@ -158,8 +158,8 @@ static void read_address(struct parser *p, struct member_reading *r, const struc
                     what, text);
         return;
     }
-    if (url.secure) {
-        mistake_add(p->m, t->at, "the simulated network has no TLS; use http://");
+    if (url.secure && p->s->tls < (t == r->peer ? TLS_MEMBERS : TLS_ALL)) {
+        mistake_add(p->m, t->at, "https needs `tls: true` at the top of the file; or use http://");
         return;
     }
     if (r->spec->host != NULL && strcmp(r->spec->host, url.host) != 0) {
@@ -397,9 +397,15 @@ static void place_by_url(struct parser *p, struct member_spec *m, const struct c
         return;
     }
     const char *text = w->parts[0].text + skip;
-    if (url_parse(slice_str(text), &url) != 0 || url.local || url.secure || !is_ipv4(url.host)) {
+    if (url_parse(slice_str(text), &url) != 0 || url.local || !is_ipv4(url.host) ||
+        (url.secure && p->s->tls == TLS_NOWHERE)) {
         m->startable = false;
         return;
+    }
+    if (!url.secure && p->s->tls != TLS_NOWHERE) {
+        mistake_add(p->m, ctl->words[0].parts[0].at,
+                    "with `tls`, peer URLs begin with https://; ${%s.peer} is the usual one",
+                    m->name);
     }
     m->startable = member_at_host(p->s, url.host) == NULL;
     m->host = mem_strdup(p->mem, url.host, strlen(url.host));

@@ -210,6 +210,7 @@ const char *scenario_step_title(const struct scenario *s, size_t index, struct b
     case ACTION_LINK: add_link(s, a, buf); break;
     case ACTION_START: add_start(s, a, buf); break;
     case ACTION_DISK: add_disk(s, a, buf); break;
+    case ACTION_TLS: tls_title(s, a, buf); break;
     case ACTION_DNS: dns_title(&a->dns, buf); break;
     case ACTION_DISCOVERY: buf_add_str(buf, "crash of the discovery service"); break;
     case ACTION_CLOCK:

@@ -199,6 +199,7 @@ static const struct key_rule root_keys[] = {
     {"budget", read_budget, "=survivable | =none",
      "Whether faults may destroy the last copy of an entry"},
     {"discovery", read_discovery, "1..64", "So many members meet at a discovery service"},
+    {"tls", tls_read, "bool | =members", "Members and clients use TLS, or only members"},
     {"repeat", read_repeat, NULL, NULL},
     {"from", origin_read, "from", "The run that this file records"},
     {"machines", machines_read, "machines", "How fast machines are without faults"},

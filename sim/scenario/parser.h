@@ -262,6 +262,10 @@ bool clock_action_lasts(const struct clock_action *clock);
 bool clock_action_is_empty(const struct clock_action *clock);
 void machine_title(const struct action *a, struct buf *title);
 
+/* tls.c */
+void tls_read(struct parser *p, void *into, const struct tree *t);
+void tls_title(const struct scenario *s, const struct action *a, struct buf *title);
+
 /* names.c: functions that add a parameter of a fault to the title of a step. They add nothing if
  * its value is 0. */
 /* Adds a share, such as ", loss 10%". */

@@ -213,6 +213,7 @@ void scenario_schema(struct buf *out)
     steps_schema(&j);
     actions_schema(&j);
     restart_schema(&j);
+    tls_schema(&j);
     calls_schema(&j);
     network_schema(&j);
     disk_schema(&j);

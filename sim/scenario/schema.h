@@ -35,6 +35,7 @@ void swarm_schema(struct json *j);
 void steps_schema(struct json *j);
 void actions_schema(struct json *j);
 void restart_schema(struct json *j);
+void tls_schema(struct json *j);
 void calls_schema(struct json *j);
 void network_schema(struct json *j);
 void disk_schema(struct json *j);

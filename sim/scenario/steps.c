@@ -248,9 +248,10 @@ static void judge_companions(struct parser *p, struct step_reading *r)
         mistake_add(p->m, a->at, "`save-dir` needs `as`: the name by which a start finds it");
     }
     if (r->step->duration.present && action_end_of(a) == ENDS_AT_ONCE) {
-        mistake_add(p->m, r->step->duration.at,
-                    "`for` needs something that can be undone: a start, stop, crash, power-off, "
-                    "pause, partition, link, or a fault of a disk, clock or processor");
+        mistake_add(
+            p->m, r->step->duration.at,
+            "`for` needs something that can be undone: a start, stop, crash, power-off, "
+            "pause, partition, link, expire-certificate, or a fault of a disk, clock or processor");
     }
 }
 
@@ -300,6 +301,11 @@ static const struct key_rule own_keys[] = {
     {"discovery", action_discovery, "=down", "Crashes the discovery service"},
     {"clock", action_clock, "clock", "Faults of a clock"},
     {"cpu", action_cpu, "cpu", "A slow processor"},
+    {"renew-certificate", action_renew_certificate, "texts | renewal",
+     "Gives members or clients a new certificate"},
+    {"expire-certificate", action_expire_certificate, "texts",
+     "Gives members or clients a certificate that has expired"},
+    {"trust", action_trust, "trust", "Replaces the file of the authorities that they trust"},
     {"compact", action_compact, "text", "Compacts at a revision, such as newest - 100"},
     {"calls", action_calls, "call | [duration | call]", "Requests of the API, and pauses"},
 };

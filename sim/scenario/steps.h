@@ -58,6 +58,11 @@ void command_program_read(struct parser *p, struct step_reading *r);
 void action_restart(struct parser *p, void *into, const struct tree *t);
 void action_rolling_restart(struct parser *p, void *into, const struct tree *t);
 
+/* tls.c */
+void action_renew_certificate(struct parser *p, void *into, const struct tree *t);
+void action_expire_certificate(struct parser *p, void *into, const struct tree *t);
+void action_trust(struct parser *p, void *into, const struct tree *t);
+
 /* actions.c: actions on members, links and disks. */
 void action_start(struct parser *p, void *into, const struct tree *t);
 void action_stop(struct parser *p, void *into, const struct tree *t);

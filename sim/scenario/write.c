@@ -205,6 +205,9 @@ static void add_settings(const struct scenario *s, struct buf *out)
         }
         buf_add_str(out, "}\n");
     }
+    if (s->tls != TLS_NOWHERE) {
+        buf_printf(out, "tls: %s\n", tree_get(s->root, "tls")->text);
+    }
     if (s->flags.count > 0) {
         write_flags(out, &s->flags);
         buf_add_u8(out, '\n');

@@ -162,7 +162,7 @@ class Limits(Case):
         self.assertEqual(re.findall(r"own.yaml:(\d+):\d+: `(\w+)", said), [("9", "probe"), ("11", "dir")])
         self.assertIn("needs real processes", self.quorate("run", self.scenario(), *ON, "--", "true", code=2))
         self.assertIn("not defined: -colour", self.quorate("run", self.scenario(), *ON, "--flag", "colour=red", code=2))
-        self.assertIn("cannot be polled", self.quorate("run", self.scenario(), *ON, "--flag", "peer-auto-tls", code=2))
+        self.assertIn("`tls: true`", self.quorate("run", self.scenario(), *ON, "--flag", "peer-auto-tls", code=2))
 
     def test_without_seccomp_nothing_starts(self):
         said = self.quorate("run", self.scenario(), *ON, code=2, preexec_fn=forbid_seccomp)

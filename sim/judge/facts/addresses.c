@@ -14,7 +14,8 @@ static const char *own_url(const struct member_view *m, char text[URL_BYTES])
     if (m->moved_to == NULL || m->spec->listen_url != NULL) {
         return m->spec->peer_url;
     }
-    fmt(text, URL_BYTES, "http://%s:%d", m->moved_to, (int)m->spec->peer_port);
+    fmt(text, URL_BYTES, "%.*s://%s:%d", (int)strcspn(m->spec->peer_url, ":"), m->spec->peer_url,
+        m->moved_to, (int)m->spec->peer_port);
     return text;
 }
 

@@ -286,6 +286,7 @@ static const struct platform_driver driver = {
     .free_image = free_image,
     .trap_sync = trap_sync,
     .real_url = real_url,
+    .give_file = given_file_write,
     .disk_flush = disk_flush,
 };
 

@@ -7,8 +7,11 @@
 
 #include "base/hash.h"
 #include "base/url.h"
+#include "ctl/ctl.h"
 #include "env/ops.h"
 #include "impl.h"
+
+#define TLS_FLAGS 3
 
 struct guest {
     struct env_ops ops;
@@ -138,11 +141,31 @@ static void on_end(struct engine_event *event)
     end(t, TASK_EXITED, t->code);
 }
 
+/* Writes the flags for TLS that all clients have, and returns their number. */
+static size_t add_tls_flags(struct processes *p, const struct env_program *program,
+                            const char **args)
+{
+    const struct tls_files *files = &p->platform.client_files;
+    const struct env_var flags[TLS_FLAGS] = {
+        {"cacert", files->authorities},
+        {"cert", files->certificate},
+        {program == &ctl_program ? "key" : "key-file", files->key}};
+    size_t count = 0;
+    for (; count < TLS_FLAGS && files->key != NULL; count++) {
+        struct buf arg = {.mem = p->platform.mem};
+        buf_printf(&arg, "--%s=%s", flags[count].name, flags[count].value);
+        args[count] = buf_cstr(&arg);
+    }
+    return count;
+}
+
 /* Copies the arguments. Servers dial the URLs of --peer-urls, so these become real ones. */
-static const char *const *copy_args(struct processes *p, const struct task_start *start)
+static const char *const *copy_args(struct processes *p, const struct task_start *start,
+                                    size_t *count)
 {
     static const char flag[] = "--peer-urls=";
-    const char **args = mem_zalloc(p->platform.mem, start->arg_count + 1, sizeof(args[0]));
+    const char **args =
+        mem_zalloc(p->platform.mem, start->arg_count + TLS_FLAGS + 1, sizeof(args[0]));
     for (size_t i = 0; i < start->arg_count; i++) {
         struct slice given = slice_str(start->args[i]);
         struct buf arg = {.mem = p->platform.mem};
@@ -150,7 +173,8 @@ static const char *const *copy_args(struct processes *p, const struct task_start
         kept = i > 0 && strcmp(start->args[i - 1], "--peer-urls") == 0 ? 0 : kept;
         buf_add(&arg, given.ptr, kept);
         addresses_to_real(&p->addresses, slice_from(given, kept), SIDE_OUTER, &arg);
-        args[i] = buf_cstr(&arg);
+        args[(*count)++] = buf_cstr(&arg);
+        *count += i == 0 ? add_tls_flags(p, start->program, args + 1) : 0;
     }
     return args;
 }
@@ -170,9 +194,11 @@ void guest_start(struct real_task *t, const struct task_start *start)
     inet_ntop(AF_INET, &source, g->source, sizeof(g->source));
     buf_add_slice(&input, start->input);
     t->end.over.run = on_end;
+    size_t arg_count = 0;
+    const char *const *args = copy_args(p, start, &arg_count);
     t->node = uv_world_start(p->world, &(struct uv_node_options){.program = &program,
-                                                                 .args = copy_args(p, start),
-                                                                 .arg_count = start->arg_count,
+                                                                 .args = args,
+                                                                 .arg_count = arg_count,
                                                                  .root = machine_of(t)->dir,
                                                                  .address = g->source,
                                                                  .input = buf_slice(&input),

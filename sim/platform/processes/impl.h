@@ -113,6 +113,10 @@ bool tool_start(struct real_task *t, const struct task_start *start);
 void guest_start(struct real_task *t, const struct task_start *start);
 void guest_signal(struct real_task *t, enum task_signal signal);
 
+/* given_files.c */
+const char *given_file_write(struct platform *platform, struct machine *machine, const char *name,
+                             const char *text);
+
 /* starvation.c */
 void starvation_init(struct processes *p);
 void starvation_sample(struct processes *p);

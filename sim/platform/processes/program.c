@@ -14,6 +14,8 @@ struct command_line {
     ARRAY(const char *) vars;
     const struct address *peer; /* where a server listens */
     const struct address *client;
+    const struct address *polled_peer; /* where it does so without TLS */
+    const struct address *polled_client;
 };
 
 static bool holds_addresses(struct slice name)
@@ -29,6 +31,18 @@ static bool holds_addresses(struct slice name)
     return false;
 }
 
+/* Returns the first address of a list that has no TLS; NULL: none. */
+static const struct address *plain_address(struct addresses *addresses, struct slice urls)
+{
+    while (urls.len > 0) {
+        struct slice url = slice_cut(&urls, ',');
+        if (slice_starts_with(url, "http://")) {
+            return addresses_get(addresses, slice_from(url, strlen("http://")));
+        }
+    }
+    return NULL;
+}
+
 /* Returns "NAME=VALUE" for a flag or a variable. */
 static const char *translate(struct command_line *c, struct slice name, struct slice value)
 {
@@ -38,8 +52,10 @@ static const char *translate(struct command_line *c, struct slice name, struct s
     buf_add_str(&text, "=");
     if (slice_eq_str(name, "--listen-peer-urls")) {
         c->peer = addresses_to_real(addresses, value, SIDE_INNER, &text);
+        c->polled_peer = plain_address(addresses, value);
     } else if (slice_eq_str(name, "--listen-client-urls")) {
         c->client = addresses_to_real(addresses, value, SIDE_INNER, &text);
+        c->polled_client = plain_address(addresses, value);
     } else if (holds_addresses(name)) {
         addresses_to_real(addresses, value, SIDE_OUTER, &text);
     } else {
@@ -62,6 +78,17 @@ static void add_server_args(struct command_line *c, const struct task_start *sta
     }
 }
 
+static void add_tls_vars(struct command_line *c, const struct tls_files *files)
+{
+    const struct env_var vars[] = {{"ETCDCTL_CACERT", files->authorities},
+                                   {"ETCDCTL_CERT", files->certificate},
+                                   {"ETCDCTL_KEY", files->key}};
+    for (size_t i = 0; i < sizeof(vars) / sizeof(vars[0]) && files->key != NULL; i++) {
+        const char *text = translate(c, slice_str(vars[i].name), slice_str(vars[i].value));
+        *ARRAY_PUSH(c->mem, c->vars) = text;
+    }
+}
+
 static void fill(struct command_line *c, const struct task_start *start)
 {
     for (size_t i = 0; i < start->arg_count && start->external; i++) {
@@ -74,6 +101,9 @@ static void fill(struct command_line *c, const struct task_start *start)
         const struct env_var *var = &start->vars[i];
         const char *text = translate(c, slice_str(var->name), slice_str(var->value));
         *ARRAY_PUSH(c->mem, c->vars) = text;
+    }
+    if (start->external) {
+        add_tls_vars(c, &c->p->platform.client_files);
     }
     *ARRAY_PUSH(c->mem, c->args) = NULL;
     *ARRAY_PUSH(c->mem, c->vars) = NULL;
@@ -174,8 +204,8 @@ static void start_poller(struct real_task *t, const struct command_line *c,
                          struct observer *observer)
 {
     static const struct env_program program = {"poller", begin_poller};
-    const struct polled_ports ports = {LOOPBACK, LOOPBACK, c->client->ports[SIDE_INNER],
-                                       c->peer->ports[SIDE_INNER]};
+    const struct polled_ports ports = {LOOPBACK, LOOPBACK, c->polled_client->ports[SIDE_INNER],
+                                       c->polled_peer->ports[SIDE_INNER]};
     t->node = uv_world_start(c->p->world, &(struct uv_node_options){.program = &program,
                                                                     .output = ignore_output,
                                                                     .observer = &t->poller_handle,
@@ -203,7 +233,7 @@ static void attach(struct real_task *t, const struct command_line *c, struct obs
     loop_check(p, proxy_listen(&p->proxy, number, c->peer), "listen on " LOOPBACK);
     loop_check(p, proxy_listen(&p->proxy, number, c->client), "listen on " LOOPBACK);
     m->client_port = c->client->ports[SIDE_OUTER];
-    if (observer != NULL) {
+    if (observer != NULL && c->polled_peer != NULL && c->polled_client != NULL) {
         start_poller(t, c, observer);
     }
 }

@@ -145,6 +145,19 @@ static void sim_free(struct platform *platform)
     unmodified_free(&sim);
 }
 
+/* Only members have TLS in the simulator. */
+static const char *sim_give_file(struct platform *platform, struct machine *machine,
+                                 const char *name, const char *text)
+{
+    struct buf path = {.mem = platform->mem};
+    buf_printf(&path, "/etc/tls/%s", name);
+    if (machine != NULL) {
+        host_give_file(simulated_host(machine), buf_cstr(&path),
+                       mem_strdup(platform->mem, text, strlen(text)));
+    }
+    return buf_cstr(&path);
+}
+
 static void sim_set_dns(struct platform *platform, const struct dns_record *record)
 {
     struct net *net = net_of(platform);
@@ -337,6 +350,7 @@ static const struct platform_driver driver = {
     .finish = sim_finish,
     .free = sim_free,
     .set_dns = sim_set_dns,
+    .give_file = sim_give_file,
     .add_address = sim_add_address,
     .power = sim_power,
     .change_clock = sim_change_clock,
@@ -379,6 +393,7 @@ struct platform *simulated_new(struct mem *mem, const struct simulated_options *
     if (options->target != NULL) {
         unmodified_open((struct simulated *)platform, options->target);
     }
+    platform->reads_messages = platform->reads_messages && !options->tls;
     return platform;
 }
 

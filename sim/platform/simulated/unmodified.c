@@ -128,7 +128,7 @@ static bool listen_url(const struct task *task, const struct node_start *start, 
     bool valid;
     do {
         valid = url_parse(slice_cut(&urls, ','), url) == 0;
-    } while (valid && urls.len > 0 && is_loopback(task, url->host));
+    } while (valid && urls.len > 0 && (url->secure || is_loopback(task, url->host)));
     if (valid && strcmp(url->host, "0.0.0.0") == 0) {
         fmt(url->host, sizeof(url->host), "%s", task->machine->address);
     }

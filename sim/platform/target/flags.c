@@ -166,7 +166,7 @@ bool target_accepts(const struct target *target, const struct flag *flag, struct
         return false;
     }
     if (strstr(flag->name, "auto-tls") != NULL) {
-        buf_printf(why, "--%s: a member with TLS cannot be polled", flag->name);
+        buf_printf(why, "--%s: write `tls: true` into the scenario instead", flag->name);
         return false;
     }
     buf_printf(&arg, "\n--%s=%s\n", flag->name, flag->value);

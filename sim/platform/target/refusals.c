@@ -84,16 +84,16 @@ static void need_seccomp(struct checking *c, struct position at)
     }
 }
 
-static bool messages_are_read(const struct target *target)
+static bool messages_are_read(const struct target *target, const struct scenario *s)
 {
-    return target->simulated && target->etcd;
+    return target->simulated && target->etcd && s->tls == TLS_NOWHERE;
 }
 
 /* Returns the events of members that are seen, as bits of enum nemesis_aim. */
-static uint32_t aims_seen(const struct target *target)
+static uint32_t aims_seen(const struct target *target, const struct scenario *s)
 {
     return BIT(AIM_ELECTION) | BIT(AIM_COMMIT) | BIT(AIM_CHANGE) |
-           (messages_are_read(target) ? BIT(AIM_VOTE) | BIT(AIM_CAMPAIGN) : 0);
+           (messages_are_read(target, s) ? BIT(AIM_VOTE) | BIT(AIM_CAMPAIGN) : 0);
 }
 
 static void check_predicate(struct checking *c, const struct predicate *p)
@@ -103,12 +103,12 @@ static void check_predicate(struct checking *c, const struct predicate *p)
     }
     if (p->op == PRED_DISK_OPS && !c->target->simulated) {
         refuse(c, p->at, "`disk-ops`: only the syncs of a real process can be counted");
-    } else if (p->op == PRED_TERM && !messages_are_read(c->target)) {
+    } else if (p->op == PRED_TERM && !messages_are_read(c->target, c->s)) {
         refuse(c, p->at, "`term`: polling shows only the term of the last applied entry");
-    } else if (p->op == PRED_EVENT && (BIT(p->value) & aims_seen(c->target)) == 0) {
+    } else if (p->op == PRED_EVENT && (BIT(p->value) & aims_seen(c->target, c->s)) == 0) {
         refuse(c, p->at, "polling does not show %swrites to the log and snapshots",
-               messages_are_read(c->target) ? "" : "votes, ");
-    } else if (p->op == PRED_ROLE_NAME && !messages_are_read(c->target) &&
+               messages_are_read(c->target, c->s) ? "" : "votes, ");
+    } else if (p->op == PRED_ROLE_NAME && !messages_are_read(c->target, c->s) &&
                (p->value == ROLE_CANDIDATE || p->value == ROLE_PRE_CANDIDATE)) {
         refuse(c, p->at, "polling does not tell a candidate from a follower");
     }
@@ -233,10 +233,28 @@ static void check_action(struct checking *c, const struct action *a)
     }
 }
 
+static void check_tls(struct checking *c)
+{
+    if (c->target == NULL && c->s->tls != TLS_NOWHERE) {
+        refuse(c, c->s->tls_at,
+               "`tls`: the built-in server has none in the simulator; use --on sim:etcd, --on etcd "
+               "or --on quorated");
+    }
+    for (size_t i = 0; i < c->s->step_count && c->target != NULL && c->target->simulated; i++) {
+        const struct action *a = &c->s->steps[i].action;
+        if (a->kind == ACTION_TLS && a->tls.clients && a->tls.change == TLS_EXPIRE) {
+            refuse(
+                c, a->at,
+                "`clients` have no certificate in the simulator; use --on etcd or --on quorated");
+        }
+    }
+}
+
 size_t target_refusals(const struct target *target, const struct scenario *s, struct buf *out)
 {
     struct checking c = {target, s, out, 0};
     check_programs(&c);
+    check_tls(&c);
     if (target == NULL) {
         return c.count;
     }
@@ -317,6 +335,6 @@ void target_limit_nemesis(const struct target *target, struct scenario *s, struc
     keep(&n[NEMESIS_DISK], ~BIT(DISK_FAULT_FULL), "full disks", removed);
     keep(&n[NEMESIS_MEMBERSHIP], ~replaced, "replaced directories", removed);
     for (size_t i = 0; i < NEMESIS_KINDS; i++) {
-        n[i].aims &= aims_seen(target);
+        n[i].aims &= aims_seen(target, s);
     }
 }

@@ -107,4 +107,7 @@ void cluster_survey(struct cluster *cluster, const struct machine *client)
             survey_links(m, client);
         }
     }
+    if (client != NULL && cluster->tls != NULL) {
+        tls_survey(cluster);
+    }
 }

@@ -60,6 +60,14 @@ void epoch_guess(struct member *m, const char *state, const char *token,
                  const char *initial_cluster);
 void epoch_guess_failed(struct member *m);
 
+/* tls_files.c and tls_links.c; only with TLS */
+const struct tls_files *tls_member_files(const struct member *m);
+/* Returns the value of a flag --listen-…-urls, with a port for polling if it begins with https. */
+const char *tls_listen_urls(const struct member *m, const char *urls, bool of_peers);
+void tls_member_started(struct member *m);
+/* Takes the links that certificates break out of the views of the members. */
+void tls_survey(struct cluster *cluster);
+
 /* observe.c: the `message` of a member's struct task_start. */
 void member_message(struct observer *observer, const struct etcd_message *message, bool sent);
 

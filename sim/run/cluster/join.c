@@ -129,11 +129,11 @@ void member_added_by(struct member *m, const Etcdserverpb__MemberAddResponse *an
 /* Returns the member whose machine has the address in this URL; SIZE_MAX: none. */
 static size_t find_by_url(const struct cluster *cluster, struct slice url)
 {
-    static const char scheme[] = "http://";
+    const char *scheme = cluster->tls != NULL ? "https://" : "http://";
     if (!slice_starts_with(url, scheme)) {
         return SIZE_MAX;
     }
-    url = slice_from(url, sizeof(scheme) - 1);
+    url = slice_from(url, strlen(scheme));
     for (size_t i = 0; i < cluster->member_count; i++) {
         const char *host = cluster->members[i].spec->host;
         size_t len = host != NULL ? strlen(host) : 0;

@@ -3,6 +3,7 @@
 #include "base/duration.h"
 
 #define ENDPOINTS_MAX 64
+#define WHY_MAX       512
 
 const char *argument(const struct env *env, const char *name)
 {
@@ -26,13 +27,29 @@ uint64_t argument_number(const struct env *env, const char *name, uint64_t other
     return value;
 }
 
-int arguments_client(const struct env *env, struct client_config *config)
+struct env_tls *arguments_tls(struct env *env)
+{
+    /* etcd's clients resume no session, so they notice a bad certificate at their next connection.
+     */
+    const struct env_tls_options options = {.ca_file = argument(env, "cacert"),
+                                            .cert_file = argument(env, "cert"),
+                                            .key_file = argument(env, "key-file"),
+                                            .never_resume = true};
+    struct env_tls *tls = NULL;
+    char why[WHY_MAX];
+    bool opened =
+        options.ca_file != NULL && env_tls_new(env, &options, &tls, why, sizeof(why)) == 0;
+    return opened ? tls : NULL;
+}
+
+int arguments_client(struct env *env, struct client_config *config)
 {
     const char *balancer = argument(env, "balancer");
     const char *list = argument(env, "endpoints");
     struct slice *endpoints = mem_zalloc(env->mem, ENDPOINTS_MAX, sizeof(endpoints[0]));
     *config = (struct client_config){
         .endpoints = endpoints,
+        .tls = arguments_tls(env),
         .keepalive_time_ns = 2 * SEC_NS,
         .keepalive_timeout_ns = 6 * SEC_NS,
         .balancer = balancer != NULL ? client_balancer_of(slice_str(balancer)) : 0};

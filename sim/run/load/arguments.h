@@ -7,9 +7,12 @@
 /* Returns the value of the argument; NULL: it is not given. */
 const char *argument(const struct env *env, const char *name);
 uint64_t argument_number(const struct env *env, const char *name, uint64_t otherwise);
-/* Makes the settings of a client from --endpoints and --balancer. Returns ERR_USAGE if there is no
- * endpoint or the balancer is unknown. */
-int arguments_client(const struct env *env, struct client_config *config) MUST_CHECK;
+/* Returns the encryption for --cacert, --cert and --key-file; NULL without them, or if the files
+ * cannot be read: the client then contacts no endpoint with https. */
+struct env_tls *arguments_tls(struct env *env);
+/* Makes the settings of a client from these, --endpoints and --balancer. Returns ERR_USAGE if there
+ * is no endpoint or the balancer is unknown. */
+int arguments_client(struct env *env, struct client_config *config) MUST_CHECK;
 
 /* Puts the endpoints into a random order. Otherwise the long streams of all clients that start
  * together would have the same member, which gRPC avoids by beginning at a random one. */

@@ -693,7 +693,7 @@ static int read_args(struct load *load)
     load->wanted = slice_str(load->recorded ? argument(env, "requests") : "");
     load->fresh = session == NULL ? load->interval_ns > 0 : strcmp(session, "fresh") == 0;
     if (load->name == NULL || load->key == NULL ||
-        arguments_client(env, &load->actor.config) != 0) {
+        arguments_client(load->env, &load->actor.config) != 0) {
         return ERR_USAGE;
     }
     weigh_keys(load);

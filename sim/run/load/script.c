@@ -1,5 +1,6 @@
 #include "load/script.h"
 
+#include "arguments.h"
 #include "base/array.h"
 #include "base/duration.h"
 #include "base/json.h"
@@ -29,6 +30,7 @@ struct session {
 
 struct script {
     struct env *env;
+    struct env_tls *tls;
     struct env_input input;
     struct env_timer timer;
     struct buf text;
@@ -125,6 +127,7 @@ static struct client *open_client(struct script *s, const struct script_line *li
     struct slice name = slice_cut(&password, ':');
     struct client_config config = {.endpoints = line->via.len > 0 ? &line->via : s->endpoints.items,
                                    .endpoint_count = line->via.len > 0 ? 1 : s->endpoints.count,
+                                   .tls = s->tls,
                                    .window_bytes =
                                        line->window > 0 ? (uint32_t)line->window : WINDOW_BYTES};
     if (name.len > 0) {
@@ -273,8 +276,9 @@ static void on_input(struct env_input *input, struct slice bytes, bool end)
 static void start(struct env *env)
 {
     struct script *s = mem_alloc(env->mem, sizeof(*s));
-    struct slice list = slice_from(slice_str(env->args[1]), strlen("--endpoints="));
+    struct slice list = slice_str(argument(env, "endpoints"));
     *s = (struct script){.env = env,
+                         .tls = arguments_tls(env),
                          .input = {.read = on_input},
                          .timer = {.fire = advance, .data = s},
                          .text = {.mem = env->mem}};

@@ -49,16 +49,18 @@ static void add_spares(struct nemesis *nemesis, struct scenario *s)
         if (is_taken(s, name, host)) {
             continue;
         }
-        s->members[s->member_count++] = (struct member_spec){
-            .name = name,
-            .at = s->nemesis[NEMESIS_MEMBERSHIP].at,
-            .added_by = SIZE_MAX,
-            .startable = true,
-            .host = host,
-            .peer_port = SCENARIO_PEER_PORT,
-            .client_port = SCENARIO_CLIENT_PORT,
-            .peer_url = journal_text(nemesis->journal, "http://%s:2380", host),
-            .client_url = journal_text(nemesis->journal, "http://%s:2379", host)};
+        s->members[s->member_count++] =
+            (struct member_spec){.name = name,
+                                 .at = s->nemesis[NEMESIS_MEMBERSHIP].at,
+                                 .added_by = SIZE_MAX,
+                                 .startable = true,
+                                 .host = host,
+                                 .peer_port = SCENARIO_PEER_PORT,
+                                 .client_port = SCENARIO_CLIENT_PORT,
+                                 .peer_url = journal_text(nemesis->journal, "%s://%s:2380",
+                                                          scenario_scheme(s, TLS_MEMBERS), host),
+                                 .client_url = journal_text(nemesis->journal, "%s://%s:2379",
+                                                            scenario_scheme(s, TLS_ALL), host)};
         left--;
     }
 }

@@ -195,6 +195,11 @@ void console_begin(struct run *run)
     begin_file(c);
     real_add_endpoints(run->timeline, &endpoints);
     platform_real_url(run->platform, buf_cstr(&endpoints), &real);
+    const struct tls_files *files = &run->platform->client_files;
+    if (files->key != NULL) {
+        say(c, journal_text(run->journal, "ETCDCTL_CACERT=%s\nETCDCTL_CERT=%s\nETCDCTL_KEY=%s",
+                            files->authorities, files->certificate, files->key));
+    }
     say(c, journal_text(run->journal, "ETCDCTL_ENDPOINTS=%s\n" HELP, buf_cstr(&real)));
     engine_set(run->engine, &c->look, journal_now(run->journal));
 }

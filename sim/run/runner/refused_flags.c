@@ -86,7 +86,10 @@ static size_t try_flags(struct run *run, struct member *m, const struct action *
 static size_t check_flags(const struct scenario *s, bool all, struct buf *mistakes)
 {
     struct run_options options = run_options_default(1);
-    struct run *run = run_new(s, &options);
+    struct mem_pool *pool = mem_pool_new(UINT64_MAX, -1);
+    struct scenario plain = *s;
+    scenario_limit_tls(&plain, TLS_NOWHERE, mem_pool_mem(pool));
+    struct run *run = run_new(&plain, &options);
     size_t refused = 0;
     run->engine->watch = NULL;
     run->journal->phase = RUN_OVER; /* in this phase no event is judged */
@@ -105,6 +108,7 @@ static size_t check_flags(const struct scenario *s, bool all, struct buf *mistak
         }
     }
     run_free(run);
+    mem_pool_free(pool);
     return refused;
 }
 

@@ -119,7 +119,8 @@ struct run *run_new(const struct scenario *s, const struct run_options *options)
                                                 .memory_fill = options->memory_fill,
                                                 .latency_max_ns = run->s->latency_max_ns,
                                                 .sync_max_ns = run->s->sync_max_ns,
-                                                .tcp_backoff = run->s->tcp_backoff};
+                                                .tcp_backoff = run->s->tcp_backoff,
+                                                .tls = run->s->tls != TLS_NOWHERE};
     run->platform =
         journal_is_real(run->journal) ? real_platform(run) : simulated_new(mem, &simulated);
     run->engine = run->platform->engine;

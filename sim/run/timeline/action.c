@@ -467,6 +467,7 @@ static const struct play plays[] = {
     [ACTION_CLOCK] = {.begin = do_machine, .end = machine_end, .hits = hits_machine},
     [ACTION_CPU] = {.begin = do_machine, .end = machine_end, .hits = hits_machine},
     [ACTION_TRAP] = {.begin = do_end, .end = end_trap, .undo = undo_end, .hits = hits_process},
+    [ACTION_TLS] = {.begin = certificates_begin, .end = certificates_end, .hits = certificates_hit},
 };
 _Static_assert(sizeof(plays) / sizeof(plays[0]) == ACTION_KINDS, "each kind of action needs a row");
 

@@ -67,6 +67,7 @@ bool application_await(struct timeline *t)
     t->awaits_application = true;
     loads_end(t);
     (void)platform_heal_links(t->platform, NULL);
+    certificates_repair(t);
     for (size_t i = 0; i < t->member_count; i++) {
         if (t->journal->members[i].running) {
             member_heal(&t->members[i]);

@@ -123,6 +123,13 @@ void disk_starts(struct timeline *t, struct member *m);
  * false syncs if the other members could not replace it. */
 void disk_power_fails(struct timeline *t, struct member *m);
 
+/* tls.c */
+bool certificates_hit(const struct timeline *t, const struct action *a);
+void certificates_begin(struct timeline *t, size_t index);
+void certificates_end(struct timeline *t, size_t index);
+/* Ends what certificates do to links, after the timeline. Restarts members where that needs it. */
+void certificates_repair(struct timeline *t);
+
 /* machine.c */
 void machine_begin(struct timeline *t, size_t index);
 void machine_end(struct timeline *t, size_t index);

@@ -1,5 +1,6 @@
 /* The members of a run: starting their processes, and what the end of a process means for the steps
  * that wait for it. */
+#include "cluster/tls.h"
 #include "impl.h"
 
 /* True if a step expects a line in the log of the process that `action` starts (NULL: another
@@ -140,6 +141,7 @@ void members_make(struct timeline *t)
 {
     cluster_init(&t->cluster, t->journal, t->platform, t->s->members, t->s->member_count,
                  &t->s->flags);
+    cluster_tls_init(&t->cluster);
     t->cluster.observed = timeline_observed;
     t->cluster.violated = timeline_violated;
     t->cluster.ended = on_ended;

@@ -167,6 +167,7 @@ struct env_tls_options {
     bool client_auth;
     bool check_address; /* a client's certificate must be valid for the address it connects from */
     bool skip_verify;   /* do not check the certificate of a server */
+    bool never_resume;  /* check it at each connection, instead of resuming a session */
 };
 
 /* Reads the certificate files. Returns 0 and *tls, which belongs to the world and stays valid

@@ -90,7 +90,14 @@ struct starvation {
     const char *who;
 };
 
-/* Callers only read the fields. */
+/* The paths of the files with which a program uses TLS. */
+struct tls_files {
+    const char *authorities;
+    const char *certificate;
+    const char *key;
+};
+
+/* Callers only read the fields, except for `client_files`. */
 struct platform {
     const struct platform_driver *driver;
     struct mem *mem;
@@ -113,6 +120,8 @@ struct platform {
     const char *trouble;
     const char *trouble_kind;
     bool is_application_trouble; /* an external program has met the limit, and no member */
+    /* With these, all clients and applications on real processes use TLS; NULL: they do not. */
+    struct tls_files client_files;
     ARRAY(struct machine *) machines;
     ARRAY(struct task *) tasks;
     const struct task *aborted; /* the first task that was aborted; NULL: none */
@@ -130,6 +139,10 @@ void platform_real_url(struct platform *platform, const char *url, struct buf *o
 /* Appends a line CHECKSUM NAME for each file of the real machine that external programs have used
  * in the simulator. These are inputs of the run. */
 void platform_checksums(const struct platform *platform, struct buf *out);
+/* Creates or replaces, at once, a small file that programs of the machine can read (NULL: those of
+ * all clients), and returns its path. It is not on the machine's disk. The text is copied. */
+const char *platform_give_file(struct platform *platform, struct machine *machine, const char *name,
+                               const char *text);
 void platform_set_dns(struct platform *platform, const struct dns_record *record);
 
 /* Machines --------------------------------------------------------------------------------------*/

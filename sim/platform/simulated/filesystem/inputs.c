@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "base/hash.h"
 #include "impl.h"
 
 #define COUNT(array) (sizeof(array) / sizeof((array)[0]))
@@ -81,6 +82,16 @@ static int find_real(struct filesystem *fs, const char *path, struct object *obj
 
 int input_find(struct filesystem *fs, const char *path, struct object *object)
 {
+    const char *given =
+        fs->options.given != NULL ? fs->options.given(fs->options.data, path) : NULL;
+    if (given != NULL) { /* a replaced file has another inode */
+        *object = (struct object){.source = SOURCE_TEXT,
+                                  .type = S_IFREG,
+                                  .inode = hash64(given, strlen(given), 0) >> 1,
+                                  .size = strlen(given),
+                                  .text = given};
+        return 0;
+    }
     for (size_t i = 0; i < COUNT(fixed); i++) {
         if (strcmp(path, fixed[i].path) == 0) {
             *object = (struct object){fixed[i].source,       fixed[i].type, 1 + i,

@@ -54,6 +54,7 @@ struct host {
     /* difference between the wall clock and the monotonic clock, in nanoseconds */
     int64_t wall_offset_ns;
     struct cpu cpu;
+    struct env_var given[HOST_GIVEN_MAX]; /* paths and texts */
 };
 
 struct node {

@@ -40,6 +40,12 @@ static void answered(void *data, const struct filesystem_answer *answer)
     node_disk_done(native->node, answer->synced, post_answer, native);
 }
 
+static const char *given_file(void *data, const char *path)
+{
+    const struct native *native = data;
+    return host_given_file(node_host(native->node), path);
+}
+
 void native_files_start(struct native *native)
 {
     struct host *host = node_host(native->node);
@@ -54,6 +60,7 @@ void native_files_start(struct native *native)
         .program = native->env->arg_count > 0 ? native->env->args[0] : "program",
         .user_files = native->program->user_files,
         .answered = answered,
+        .given = given_file,
         .data = native};
     native->files = mem_zalloc(native->env->mem, 1, sizeof(*native->files));
     native->files->fs = filesystem_new(&options);

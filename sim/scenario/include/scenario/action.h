@@ -10,6 +10,7 @@
 #include "fault/fault.h"
 #include "scenario/calls.h"
 #include "scenario/effect.h"
+#include "scenario/tls.h"
 #include "scenario/value.h"
 
 /* A server of a service in DNS. */
@@ -53,9 +54,10 @@ enum action_kind {
     ACTION_DISCOVERY, /* the discovery service crashes */
     ACTION_CLOCK,
     ACTION_CPU,
-    ACTION_TRAP /* a member crashes at a place in the code */
+    ACTION_TRAP, /* a member crashes at a place in the code */
+    ACTION_TLS
 };
-#define ACTION_KINDS (ACTION_TRAP + 1)
+#define ACTION_KINDS (ACTION_TLS + 1)
 
 enum partition_kind {
     PARTITION_GROUPS,
@@ -217,6 +219,7 @@ struct action {
     struct link_action link;
     struct disk_action disk;
     struct clock_action clock;
+    struct tls_action tls;
     /* trap: the member crashes at its n-th call into the environment; 0: when it passes the probe
      */
     uint64_t crash_call;

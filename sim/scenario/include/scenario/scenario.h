@@ -100,6 +100,8 @@ struct scenario {
     bool leader_given;
     size_t leader; /* index of the member that leads when the timeline begins */
     bool cold;
+    enum tls_scope tls;
+    struct position tls_at;
     /* number of members that find each other through a discovery service; 0: there is none, and
      * the members know each other from the start */
     uint64_t discovery;

@@ -17,6 +17,7 @@ struct simulated_options {
     int64_t latency_max_ns; /* 0: the default */
     int64_t sync_max_ns;    /* 0: the default */
     bool tcp_backoff;
+    bool tls; /* members encrypt their messages */
 };
 
 /* `mem` is a pool, which the caller frees after platform_free. */

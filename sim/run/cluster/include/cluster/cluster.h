@@ -15,6 +15,7 @@
  *   join.c     settings of members that join         tend.c     planned starts
  *   lose.c     which members can be lost             settle.c   healing, quorums, agreement
  *   listed.c   IDs of bootstrap members              lineage.c  the epoch of a member
+ *   tls_files.c, tls_links.c  see tls.h
  *   backups.c  of which epoch a backup is            decrees.c  forced and restored polled members
  */
 #ifndef CLUSTER_CLUSTER_H
@@ -152,6 +153,7 @@ struct cluster {
      * after events of members. The user of the module sets it after faults, and clears it. */
     bool changed;
     bool detached; /* true: events and ends of members are ignored, because the run is over */
+    struct cluster_tls *tls; /* NULL: there is no TLS; see cluster/tls.h */
     ARRAY(struct backup_command) backups;
     ARRAY(struct listed) list; /* the members in the last output of `member list` */
 };

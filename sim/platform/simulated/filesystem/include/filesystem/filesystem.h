@@ -46,6 +46,9 @@ struct filesystem_options {
     struct user_files *user_files; /* NULL: the program is no application */
     /* Receives the answers that filesystem_call does not return. It may end the process. */
     void (*answered)(void *data, const struct filesystem_answer *answer);
+    /* Returns the text of a further file below /etc, which stays valid; NULL: there is none. May be
+     * NULL. */
+    const char *(*given)(void *data, const char *path);
     void *data;
 };
 

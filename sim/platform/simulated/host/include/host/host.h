@@ -107,6 +107,12 @@ const char *host_address(const struct host *host);
 uint32_t host_machine(const struct host *host);
 struct disk *host_disk(struct host *host);
 
+/* Adds or replaces a read-only file that unmodified programs see, and that is not on the disk. Both
+ * texts have to live as long as the world. host_given_file returns NULL if there is none. */
+#define HOST_GIVEN_MAX 3
+void host_give_file(struct host *host, const char *path, const char *text);
+const char *host_given_file(const struct host *host, const char *path);
+
 /* Cuts the power of the machine: every process on it ends at once, and the disk model decides which
  * unsynced writes remain. */
 void host_power_off(struct host *host);

@@ -1,0 +1,29 @@
+version: 1
+scenario: new-authority
+about: >
+  How do I replace the authority of my certificates without an outage? Run it with `--on etcd`, or with `--on sim:etcd`, where only
+  members use TLS. First all trust both authorities, then all get new certificates, then all drop the old authority. etcd reads
+  its authorities only when it starts, so the first and the last stage each need a rolling restart, and that is all it costs.
+  If the first restart is forgotten, or the certificates come first, new clients are refused at once, while open connections
+  hide the mistake. The first member that restarts cannot return, and the second takes the quorum with it until both have
+  elected a leader of their own.
+members: 3
+leader: n1
+tls: true
+vary:
+  order: [right, no-restart, certificates-first]
+load:
+  - {name: connected, mix: {put: 1}, rate: 10/s open, timeout: 1s}
+  - {name: connecting, mix: {put: 1}, rate: 5/s open, timeout: 1s, session: fresh}
+timeline:
+  - {at: 1s, if: order != certificates-first, trust: {member: [all, clients], authorities: [old, new]}}
+  - {if: order == right, rolling-restart: all}
+  - {after: 1s, renew-certificate: {member: [all, clients], authority: new}}
+  - {after: 3s, trust: {member: [all, clients], authorities: new}}
+  - {if: order == right, rolling-restart: all}
+  - {if: order != right, restart: n3}
+  - {if: order != right, after: 5s, restart: n2}
+  - {if: order != right, after: 5s, restart: n1}
+  - {after: 5s}
+expect:
+  - {at: end, if: order == right, longest-write-outage: "<= 3s", served: ">= 90%"}

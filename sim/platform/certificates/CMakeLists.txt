@@ -1,0 +1,1 @@
+quorate_module(certificates DEPS base LIBS PkgConfig::OPENSSL)

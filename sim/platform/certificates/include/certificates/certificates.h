@@ -1,0 +1,33 @@
+/* Makes keys and X.509 certificates for the machines of a run. Equal arguments give equal bytes, at
+ * any time and with any version of OpenSSL, so that a simulated run repeats. Whoever knows the seed
+ * knows the keys: they protect nothing.
+ *
+ * Keys are ECDSA on P-256, which all versions of etcd and all its clients accept. Certificates are
+ * valid from 2000 to 2099, which covers real and virtual clocks; expired ones ended in 2001. */
+#ifndef CERTIFICATES_CERTIFICATES_H
+#define CERTIFICATES_CERTIFICATES_H
+
+#include "base/mem.h"
+#include "base/rng.h"
+#include "base/slice.h"
+
+/* The owner of a key. */
+struct key_owner {
+    const char *name;  /* the common name */
+    struct rng secret; /* from which the key is drawn */
+};
+
+struct certificate {
+    const struct key_owner *subject;
+    const struct key_owner *issuer; /* the subject itself: the certificate of an authority */
+    uint64_t serial;
+    bool expired;
+    const char *const *hosts; /* the addresses and host names for which it is valid */
+    size_t host_count;
+};
+
+/* These append PEM. A certificate that is no authority's serves clients and servers. */
+void certificate_write(const struct certificate *certificate, struct buf *out);
+void key_write(const struct key_owner *owner, struct buf *out);
+
+#endif

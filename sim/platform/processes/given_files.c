@@ -1,0 +1,34 @@
+/* The files that a run gives to programs. They lie beside the directories of the machines, so no
+ * fault of a disk affects them. */
+#include <errno.h>
+#include <stdio.h>
+
+#include "impl.h"
+
+static int write_text(const char *path, const char *text)
+{
+    FILE *file = fopen(path, "we");
+    if (file == NULL) {
+        return -errno;
+    }
+    int err = fputs(text, file) < 0 ? -errno : 0;
+    return fclose(file) != 0 ? -errno : err;
+}
+
+const char *given_file_write(struct platform *platform, struct machine *machine, const char *name,
+                             const char *text)
+{
+    struct processes *p = (struct processes *)platform;
+    struct buf path = {.mem = platform->mem};
+    struct buf draft = {.mem = platform->mem};
+    buf_printf(&path, "%s/given-%u-%s", p->workdir.path,
+               machine != NULL ? machine_number(machine) : 0, name);
+    buf_printf(&draft, "%s.new", buf_cstr(&path));
+    if (platform->trouble == NULL) {
+        int err = write_text(buf_cstr(&draft), text);
+        err = err == 0 && rename(buf_cstr(&draft), buf_cstr(&path)) != 0 ? -errno : err;
+        loop_check(p, err, "write a file in TMPDIR");
+    }
+    buf_fini(&draft);
+    return buf_cstr(&path);
+}

@@ -1,0 +1,24 @@
+/* The certificates of members and clients, and which connections they allow. Each side of a
+ * connection checks the certificate of the other. */
+#ifndef CLUSTER_TLS_H
+#define CLUSTER_TLS_H
+
+#include "cluster/cluster.h"
+
+/* Members, and perhaps the clients, which all have the same files. */
+struct tls_owners {
+    uint64_t members;
+    bool clients;
+};
+
+/* Gives all machines their first files, if the scenario has TLS. No member may have started. */
+void cluster_tls_init(struct cluster *cluster);
+/* Replaces files as the action says; those of clients only if they use TLS. */
+void cluster_tls_change(struct cluster *cluster, struct tls_owners owners,
+                        const struct tls_action *action);
+/* If anybody could refuse a certificate, lets all trust both authorities, and gives all a valid
+ * certificate from the one that more processes trust. Returns the running members that only accept
+ * it after a restart. */
+uint64_t cluster_tls_repair(struct cluster *cluster);
+
+#endif

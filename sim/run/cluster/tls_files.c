@@ -1,0 +1,186 @@
+/* Writes the files for TLS, and names them in the flags of members. */
+#include "base/url.h"
+#include "certificates/certificates.h"
+#include "impl.h"
+#include "tls_state.h"
+
+#define BOTH ((1U << AUTHORITIES) - 1)
+/* Polling uses these ports without TLS, so that no certificate hides the state of a member. */
+#define POLLED_CLIENT_PORT 61379
+#define POLLED_PEER_PORT   61380
+
+static struct key_owner owner_of(const struct cluster *cluster, const char *name, uint64_t number)
+{
+    return (struct key_owner){name, engine_rng(cluster->platform->engine, "tls-key", number)};
+}
+
+static struct key_owner authority_of(const struct cluster *cluster, enum authority authority)
+{
+    return owner_of(cluster,
+                    journal_text(cluster->journal, "%s authority", scenario_authorities[authority]),
+                    authority);
+}
+
+struct hosts {
+    const char **items;
+    size_t count;
+    size_t cap;
+};
+
+/* A certificate names all addresses that its member ever has, and that of all real processes. */
+static struct hosts hosts_of(const struct member *m)
+{
+    const struct scenario *s = m->cluster->journal->s;
+    struct hosts hosts = {0};
+    *PUSH(m->cluster, hosts) = m->spec->host;
+    *PUSH(m->cluster, hosts) = "127.0.0.1";
+    if (m->spec->dns_name != NULL) {
+        *PUSH(m->cluster, hosts) = m->spec->dns_name;
+    }
+    for (size_t i = 0; i < s->step_count; i++) {
+        const struct action *a = &s->steps[i].action;
+        if (a->address != NULL && a->who.items[0].member == m->index) {
+            *PUSH(m->cluster, hosts) = a->address;
+        }
+    }
+    return hosts;
+}
+
+/* Writes the files of a member; NULL: of the clients. The key stays the same, so that no handshake
+ * finds a certificate and a key that do not belong together. */
+static void write_files(struct cluster *cluster, const struct member *m, bool issues)
+{
+    struct cluster_tls *tls = cluster->tls;
+    struct tls_party *party = m != NULL ? &tls->members[m->index] : &tls->clients;
+    const struct key_owner owner =
+        m != NULL ? owner_of(cluster, m->spec->name, AUTHORITIES + 1 + m->index)
+                  : owner_of(cluster, "client", AUTHORITIES);
+    struct machine *machine = m != NULL ? m->host : NULL;
+    struct buf text = {.mem = cluster->mem};
+    if (party->paths.key == NULL) {
+        key_write(&owner, &text);
+        party->paths.key =
+            platform_give_file(cluster->platform, machine, "key.pem", buf_cstr(&text));
+        buf_clear(&text);
+    }
+    if (issues) {
+        const struct key_owner signer = authority_of(cluster, party->signer);
+        const struct hosts hosts = m != NULL ? hosts_of(m) : (struct hosts){0};
+        certificate_write(&(struct certificate){&owner, &signer, ++tls->serial, party->expired,
+                                                hosts.items, hosts.count},
+                          &text);
+        party->paths.certificate =
+            platform_give_file(cluster->platform, machine, "cert.pem", buf_cstr(&text));
+        mem_free(cluster->mem, hosts.items);
+    } else {
+        for (enum authority a = 0; a < AUTHORITIES; a++) {
+            const struct key_owner self = authority_of(cluster, a);
+            if ((party->listed & 1U << a) != 0) {
+                certificate_write(&(struct certificate){&self, &self, 1, false, NULL, 0}, &text);
+            }
+        }
+        party->paths.authorities =
+            platform_give_file(cluster->platform, machine, "ca.pem", buf_cstr(&text));
+    }
+    buf_fini(&text);
+}
+
+static void change(struct cluster *cluster, const struct member *m, const struct tls_action *action)
+{
+    struct tls_party *party = m != NULL ? &cluster->tls->members[m->index] : &cluster->tls->clients;
+    if (action->change != TLS_TRUST) {
+        party->expired = action->change == TLS_EXPIRE;
+        if (action->authorities != 0) {
+            party->signer = (enum authority)__builtin_ctz(action->authorities);
+        }
+    } else if (m == NULL || !m->view->running || !journal_is_etcd(cluster->journal)) {
+        party->trusts = party->may_trust = party->listed = action->authorities;
+    } else {
+        party->listed = action->authorities;
+        party->trusts &= m->view->published ? BOTH : party->listed;
+        party->may_trust |= m->view->published ? 0 : party->listed;
+    }
+    write_files(cluster, m, action->change != TLS_TRUST);
+}
+
+void cluster_tls_change(struct cluster *cluster, struct tls_owners owners,
+                        const struct tls_action *action)
+{
+    tls_note_links(cluster);
+    for (size_t i = 0; i < cluster->member_count; i++) {
+        if ((owners.members & bit(i)) != 0 && cluster->members[i].host != NULL) {
+            change(cluster, &cluster->members[i], action);
+        }
+    }
+    if (owners.clients && cluster->journal->s->tls == TLS_ALL) {
+        change(cluster, NULL, action);
+    }
+    cluster->changed = true;
+}
+
+static void change_all(struct cluster *cluster, enum tls_change what, unsigned authorities)
+{
+    cluster_tls_change(cluster, (struct tls_owners){UINT64_MAX, true},
+                       &(struct tls_action){.change = what, .authorities = authorities});
+}
+
+void cluster_tls_init(struct cluster *cluster)
+{
+    if (cluster->journal->s->tls == TLS_NOWHERE) {
+        return;
+    }
+    cluster->tls = mem_zalloc(cluster->mem, 1, sizeof(*cluster->tls));
+    cluster->tls->serial = 1;
+    cluster->tls->fault = SIZE_MAX;
+    change_all(cluster, TLS_TRUST, 1U << AUTHORITY_OLD);
+    change_all(cluster, TLS_RENEW, 1U << AUTHORITY_OLD);
+    cluster->platform->client_files = cluster->tls->clients.paths;
+}
+
+uint64_t cluster_tls_repair(struct cluster *cluster)
+{
+    uint64_t lacking[AUTHORITIES] = {0};
+    if (cluster->tls == NULL || tls_is_sound(cluster)) {
+        return 0;
+    }
+    journal_add_row(cluster->journal, ROW_PLAIN, "settle", "repairs the certificates");
+    change_all(cluster, TLS_TRUST, BOTH);
+    for (size_t i = 0; i < cluster->member_count; i++) {
+        for (enum authority a = 0; a < AUTHORITIES && cluster->members[i].view->running; a++) {
+            lacking[a] |= (cluster->tls->members[i].trusts & 1U << a) == 0 ? bit(i) : 0;
+        }
+    }
+    enum authority signer =
+        __builtin_popcountll(lacking[AUTHORITY_NEW]) < __builtin_popcountll(lacking[AUTHORITY_OLD])
+            ? AUTHORITY_NEW
+            : AUTHORITY_OLD;
+    change_all(cluster, TLS_RENEW, 1U << signer);
+    return lacking[signer];
+}
+
+void tls_member_started(struct member *m)
+{
+    struct cluster_tls *tls = m->cluster->tls;
+    for (size_t i = 0; i < m->cluster->member_count; i++) {
+        tls->members[i].linked &= ~bit(m->index);
+    }
+    struct tls_party *party = &tls->members[m->index];
+    party->linked = 0;
+    party->trusts = party->may_trust = party->listed;
+}
+
+const char *tls_listen_urls(const struct member *m, const char *urls, bool of_peers)
+{
+    struct slice rest = slice_str(urls);
+    struct url first;
+    if (url_parse(slice_cut(&rest, ','), &first) != 0 || !first.secure) {
+        return urls;
+    }
+    return journal_text(m->cluster->journal, "%s,http://%s:%d", urls, m->spec->host,
+                        of_peers ? POLLED_PEER_PORT : POLLED_CLIENT_PORT);
+}
+
+const struct tls_files *tls_member_files(const struct member *m)
+{
+    return &m->cluster->tls->members[m->index].paths;
+}

@@ -1,0 +1,37 @@
+/* What tls_files.c and tls_links.c share. */
+#ifndef CLUSTER_TLS_STATE_H
+#define CLUSTER_TLS_STATE_H
+
+#include "cluster/tls.h"
+
+/* A member, or the clients. Sets of authorities have bit i for authority i. */
+struct tls_party {
+    /* Its files. */
+    struct tls_files paths;
+    enum authority signer;
+    bool expired;
+    unsigned listed;
+    /* The authorities that its process trusts for certain, and perhaps. etcd reads them once, at a
+     * moment of its start that cannot be seen. */
+    unsigned trusts;
+    unsigned may_trust;
+    uint64_t linked;            /* the members to whose processes it may still have a connection */
+    struct tls_owners refusers; /* of its certificate, as last shown */
+};
+
+struct cluster_tls {
+    struct tls_party members[SCENARIO_MEMBERS_MAX];
+    struct tls_party clients; /* without TLS its paths are NULL */
+    uint64_t serial;          /* of the newest certificate */
+    bool doubtful;            /* it counts in journal.bad_link_count */
+    size_t fault;             /* index in journal.faults of the one in force; SIZE_MAX: none */
+};
+
+/* tls_links.c */
+/* Notes which processes may connect now. To be called before a file changes. */
+void tls_note_links(struct cluster *cluster);
+/* True if the processes of all running members and the clients certainly accept each other, and
+ * those of other members would. */
+bool tls_is_sound(const struct cluster *cluster);
+
+#endif

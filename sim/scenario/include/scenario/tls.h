@@ -1,0 +1,46 @@
+/* TLS in a scenario: which connections have it, and what steps do to certificates. */
+#ifndef SCENARIO_TLS_H
+#define SCENARIO_TLS_H
+
+#include <stdbool.h>
+
+#include "base/mem.h"
+#include "scenario/value.h"
+
+enum tls_scope {
+    TLS_NOWHERE,
+    TLS_MEMBERS, /* between members */
+    TLS_ALL      /* also between clients and members */
+};
+
+/* At first, AUTHORITY_OLD has signed all certificates, and everybody trusts only that one. */
+enum authority {
+    AUTHORITY_OLD,
+    AUTHORITY_NEW,
+    AUTHORITIES
+};
+
+extern const char *const scenario_authorities[AUTHORITIES];
+
+enum tls_change {
+    TLS_RENEW,
+    TLS_EXPIRE,
+    TLS_TRUST
+};
+
+/* What a step does to the files of the members in action.who. */
+struct tls_action {
+    enum tls_change change;
+    bool clients; /* also to the files that all clients share */
+    /* TLS_TRUST: bit i is authority i. TLS_RENEW: the one that signs; none: the same as before. */
+    unsigned authorities;
+};
+
+struct scenario;
+
+/* Returns "https" if the scenario has TLS in this scope, else "http". */
+const char *scenario_scheme(const struct scenario *s, enum tls_scope scope);
+/* Takes TLS beyond this scope out of a copy of a scenario. Its members become copies in `mem`. */
+void scenario_limit_tls(struct scenario *s, enum tls_scope scope, struct mem *mem);
+
+#endif

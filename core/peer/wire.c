@@ -99,7 +99,7 @@ int wire_get_welcome(struct slice body, struct wire_welcome *welcome)
     welcome->start = get_start(&r);
     welcome->epoch = read_u64(&r);
     welcome->level = get_level(&r, version);
-    if (r.failed || r.len > 0 || refusal > PEER_WENT_BACK) {
+    if (r.failed || r.len > 0 || refusal > PEER_NOT_LISTED) {
         return ERR_PROTO;
     }
     welcome->refusal = (enum peer_refusal)refusal;

@@ -59,7 +59,8 @@ static enum peer_refusal judge_history(struct server *server, const struct peer_
     if (links_is_left_behind(server, hello->from, hello->epoch)) {
         PROBE("server.left_behind");
         links_tell_two_histories(server, hello->from, hello->epoch);
-        return PEER_LEFT_BEHIND;
+        return membership_find(&server->members, hello->from) != NULL ? PEER_LEFT_BEHIND
+                                                                      : PEER_NOT_LISTED;
     }
     return PEER_ACCEPTED;
 }

@@ -205,9 +205,10 @@ void links_refused(struct peers *peers, member_id_t by, enum peer_refusal why, u
         links_log_went_back(server);
         break;
     case PEER_LEFT_BEHIND:
+    case PEER_NOT_LISTED:
         if (links_is_published(server)) {
             links_tell_two_histories(server, by, epoch);
-        } else {
+        } else if (why == PEER_LEFT_BEHIND) {
             was_not_restored(server, by);
         }
         break;

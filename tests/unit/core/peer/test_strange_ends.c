@@ -166,7 +166,7 @@ static void answer(struct env_link *link, size_t n)
         case 1: bytes.len--; break;
         case 2: buf_add_u8(&bytes, 0); break;
         case 3: bytes.ptr[1] = WIRE_VERSION + 1; break;
-        default: bytes.ptr[2] = PEER_WENT_BACK + 1; break;
+        default: bytes.ptr[2] = PEER_NOT_LISTED + 1; break;
         }
     }
     send(link, &bytes);

@@ -108,6 +108,9 @@ static void on_timer(struct env_timer *timer)
     struct snapshot_receive *receive = timer->data;
     struct server *server = receive->server;
     int64_t patience = PATIENCE * server->config.election_ns;
+    if (receive->state == RECEIVE_OFFERED && !receive->ready) {
+        receive->heard_ns = env_now_ns(server->env); /* this member has asked for no piece */
+    }
     if (awaits_pieces(receive) && env_now_ns(server->env) - receive->heard_ns > patience) {
         PROBE("server.snapshot_sender_silent");
         LOG_REPEATED(server->env, WARN, 1, 0, "no member sends the rest of a snapshot",

@@ -87,6 +87,19 @@ static uint64_t draw(uint64_t set, struct rng *rng)
     return set & -set;
 }
 
+/* Returns the running voters that know the newest configuration. */
+static uint64_t informed_voters(const struct cluster *cluster)
+{
+    const struct oracle_config *newest = &cluster->journal->newest;
+    uint64_t set = 0;
+    for (size_t i = 0; i < cluster->member_count; i++) {
+        const struct member_view *m = cluster->members[i].view;
+        bool knows = m->running && m->config.index >= newest->index;
+        set |= knows && config_votes(newest, m->id) ? bit(i) : 0;
+    }
+    return set;
+}
+
 /* Adds random voters to the healed set until it is a quorum of this configuration. Returns false if
  * too few voters are able to run. */
 static bool make_quorum_of(struct settle *s, const struct oracle_config *config)
@@ -98,6 +111,14 @@ static bool make_quorum_of(struct settle *s, const struct oracle_config *config)
     }
     while (__builtin_popcountll(from & s->set) < quorum) {
         s->set |= draw(from & ~s->set, s->rng);
+    }
+    /* A removed member may end at any time. Only a healed voter that knows of the removal, or one
+     * more voter, then replaces its vote. */
+    uint64_t informed = informed_voters(s->cluster) & from;
+    uint64_t rest = informed != 0 ? informed : from & ~s->set;
+    if ((size_t)__builtin_popcountll(from & s->set) < oracle_quorum(config->voter_count) &&
+        (informed & s->set) == 0 && rest != 0) {
+        s->set |= draw(rest, s->rng);
     }
     return true;
 }

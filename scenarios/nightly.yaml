@@ -1,8 +1,9 @@
 version: 1
 scenario: nightly
 about: |
-  All that a cluster must survive: crashes, power failures, partitions, bad links and disks, and changes of the
-  membership. Most seeds draw a few kinds of requests and faults, some nearly all. For campaigns over many seeds.
+  All that a cluster must survive: crashes, power failures, partitions, bad links and disks, changes of the
+  membership, forced and restored clusters. Most seeds draw a few kinds of requests and faults, some nearly all.
+  For campaigns over many seeds.
 members: 1..7
 swarm: {wide: 1, narrow: 36, calm: 10, storm: 46, long: 7}
 flags: {max-learners: 3, bcrypt-cost: 4}
@@ -38,4 +39,5 @@ nemesis:
   cpu: {mean-every: 8s, for: 1s..8s, slow: 20ms}
   membership: {mean-every: 3s, aim: [election, change, snapshot, start, command]}
   commands: {mean-every: 3s, for: 100ms..2s, aim: [election, change, snapshot, start, request]}
+  recovery: {mean-every: 4s, aim: [change, snapshot, request]}
 until: 20s

@@ -266,6 +266,9 @@ void calls_send(struct client *client)
         if (call == NULL) {
             call = container_of(client->queued.next, struct client_call, link);
         }
+        if (!call->sent && client_is_ready(client, call->prefers)) {
+            endpoint = &client->endpoints[call->prefers - 1];
+        }
         struct conn *conn = endpoint->conn;
         int err = client_conn_start(conn, call);
         if (err != 0) {

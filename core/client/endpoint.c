@@ -73,6 +73,12 @@ void endpoint_leave(struct endpoint *endpoint)
     }
 }
 
+bool client_is_ready(const struct client *client, size_t number)
+{
+    return number > 0 && number <= client->endpoint_count &&
+           client->endpoints[number - 1].state == ENDPOINT_READY;
+}
+
 void client_explain(const struct client *client, struct buf *text)
 {
     for (size_t i = 0; i < client->endpoint_count; i++) {

@@ -4,6 +4,7 @@
 #include "auth/access.h"
 #include "base/assert.h"
 #include "base/hash.h"
+#include "env/state_hash.h"
 #include "lease/leases.h"
 #include "links/links.h"
 #include "node.h"
@@ -152,11 +153,11 @@ void observe_update(struct server *server, const struct raft_update *update)
 uint64_t server_state_hash(const struct server *server)
 {
     uint64_t hash = hash64_mix(mvcc_hash(server->mvcc), server->members_hash);
-    hash = hash64_mix(hash, alarms_hash(&server->alarms));
     uint64_t leases = leases_of(server)->lessor.hash;
     hash = leases == 0 ? hash : hash64_mix(hash, leases);
     uint64_t users = auth_hash(&access_of(server)->store);
-    return users == 0 ? hash : hash64_mix(hash, users);
+    hash = users == 0 ? hash : hash64_mix(hash, users);
+    return (hash & ~OBS_ALARM_BITS) | (alarms_hash(&server->alarms) & OBS_ALARM_BITS);
 }
 
 void observe_apply(struct server *server, index_t index, term_t term)

@@ -18,4 +18,7 @@ void judge_backups(const struct facts *facts);
 /* repeats.c */
 void judge_repeats(const struct facts *facts);
 
+/* resumed_watches.c */
+void judge_resumed_watches(const struct facts *facts);
+
 #endif

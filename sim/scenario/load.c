@@ -43,7 +43,11 @@ const char *const scenario_load_ops[LOAD_OPS] = {"put",
                                                  "random-maintenance",
                                                  "random-alarm",
                                                  "kubernetes",
-                                                 "random-bulk"};
+                                                 "random-bulk",
+                                                 "random-everywhere",
+                                                 "random-reset",
+                                                 "random-login",
+                                                 "random-resume"};
 
 static void read_clients(struct parser *p, void *into, const struct tree *t)
 {

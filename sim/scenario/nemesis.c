@@ -66,12 +66,14 @@ static const struct variant changes[] = {{"add", DRAW_ADD},
                                          {"transfer", DRAW_TRANSFER},
                                          {"update", DRAW_UPDATE},
                                          {"promote-race", DRAW_RACE},
-                                         {"other-url", DRAW_OTHER_URL}};
+                                         {"other-url", DRAW_OTHER_URL},
+                                         {"move", DRAW_MOVE}};
 static const struct variant commands[] = {{"compact", DRAW_COMPACT},
                                           {"defragment", DRAW_DEFRAGMENT},
                                           {"users", DRAW_USERS},
                                           {"authentication", DRAW_AUTHENTICATION},
                                           {"disarm", DRAW_DISARM}};
+static const struct variant recoveries[] = {{"force", DRAW_FORCE}, {"restore", DRAW_RESTORE}};
 static const struct variant aims[] = {
     {"election", AIM_ELECTION}, {"vote", AIM_VOTE},         {"write", AIM_WRITE},
     {"commit", AIM_COMMIT},     {"change", AIM_CHANGE},     {"snapshot", AIM_SNAPSHOT},
@@ -167,7 +169,8 @@ static const struct kind kinds[NEMESIS_KINDS] = {
     {"membership", change_keys, COUNT(change_keys), changes, COUNT(changes)},
     {"clock", NULL, 0, NULL, 0},
     {"cpu", NULL, 0, NULL, 0},
-    {"commands", attack_keys, COUNT(attack_keys), commands, COUNT(commands)}};
+    {"commands", attack_keys, COUNT(attack_keys), commands, COUNT(commands)},
+    {"recovery", change_keys, COUNT(change_keys), recoveries, COUNT(recoveries)}};
 
 /* Sets `rules` to the keys that describe the worst fault of this kind, which are keys of steps.
  * Returns their number. */

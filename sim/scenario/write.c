@@ -104,6 +104,34 @@ void write_flags(struct buf *out, const struct flag_list *flags)
     buf_add_u8(out, '}');
 }
 
+static void add_record(const struct dns_record *record, struct buf *out)
+{
+    write_text(out, record->name != NULL ? record->name : "delay");
+    buf_add_str(out, ": ");
+    if (record->name == NULL) {
+        write_duration(out, record->delay_ns);
+    } else if (record->servers != NULL) {
+        buf_add_u8(out, '[');
+        for (size_t i = 0; i < record->server_count; i++) {
+            buf_printf(out, "%s\"%s:%d\"", i > 0 ? ", " : "", record->servers[i].host,
+                       (int)record->servers[i].port);
+        }
+        buf_add_u8(out, ']');
+    } else {
+        buf_add_str(out, record->address != NULL ? record->address : "none");
+    }
+}
+
+void write_dns(const struct dns_list *dns, struct buf *out)
+{
+    buf_add_str(out, "dns: {");
+    for (size_t i = 0; i < dns->count; i++) {
+        buf_add_str(out, i > 0 ? ", " : "");
+        add_record(&dns->items[i], out);
+    }
+    buf_add_u8(out, '}');
+}
+
 /* True if the name alone is enough to write the member: everything else is what the parser gives to
  * the member with this index. */
 static bool is_usual(const struct member_spec *m, size_t place)
@@ -213,8 +241,7 @@ static void add_settings(const struct scenario *s, struct buf *out)
         buf_add_u8(out, '\n');
     }
     if (s->dns.count > 0) {
-        buf_add_str(out, "dns: ");
-        write_tree(out, tree_get(s->root, "dns"));
+        write_dns(&s->dns, out);
         buf_add_u8(out, '\n');
     }
     if (s->leader_given) {

@@ -14,6 +14,7 @@ void write_tree(struct buf *out, const struct tree *t);
 /* Writes members as a name or a list: "n1" or "[n1, leader]". */
 void write_whos(const struct scenario *s, const struct who_list *list, struct buf *out);
 /* Appends the key `flags` with its value. */
+void write_dns(const struct dns_list *dns, struct buf *out);
 void write_flags(struct buf *out, const struct flag_list *flags);
 /* Writes `sites` with the first `member_count` members, and `round-trip`. */
 void write_sites(const struct scenario *s, size_t member_count, struct buf *out);

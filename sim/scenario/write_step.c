@@ -195,28 +195,43 @@ static void add_disk(const struct writer *w, const struct action *a)
     buf_add_u8(w->out, '}');
 }
 
+static void add_dir(const struct writer *w, const struct action *a)
+{
+    buf_add_str(w->out, ", dir: ");
+    switch (a->dir) {
+    case DIR_OWN: buf_add_str(w->out, "own"); break;
+    case DIR_EMPTY: buf_add_str(w->out, "empty"); break;
+    case DIR_FOREIGN: buf_add_str(w->out, "foreign"); break;
+    case DIR_MEMBER: buf_add_str(w->out, w->s->members[a->dir_of].name); break;
+    case DIR_HOST: write_text(w->out, w->s->steps[a->dir_of].action.ctl.host); break;
+    case DIR_SAVED: scenario_step_name(w->s, a->dir_of, w->out); break;
+    }
+}
+
+/* Writes a text as the value of a key; nothing if it is NULL. */
+static void add_text(struct buf *out, const char *key, const char *text)
+{
+    if (text != NULL) {
+        buf_printf(out, ", %s: ", key);
+        write_text(out, text);
+    }
+}
+
 static void add_start(const struct writer *w, const struct action *a)
 {
-    bool plain = a->dir == DIR_OWN && a->flags.count == 0;
+    bool plain = a->dir == DIR_OWN && a->flags.count == 0 && a->data == NULL && a->address == NULL;
     buf_add_str(w->out, plain ? "start: " : "start: {member: ");
     write_whos(w->s, &a->who, w->out);
     if (a->flags.count > 0) {
         buf_add_str(w->out, ", ");
         write_flags(w->out, &a->flags);
     }
-    if (a->dir == DIR_OWN) {
-        buf_add_str(w->out, plain ? "" : "}");
-        return;
+    if (a->dir != DIR_OWN) {
+        add_dir(w, a);
     }
-    buf_add_str(w->out, ", dir: ");
-    if (a->dir == DIR_SAVED) {
-        scenario_step_name(w->s, a->dir_of, w->out);
-    } else {
-        buf_add_str(w->out, a->dir == DIR_EMPTY     ? "empty"
-                            : a->dir == DIR_FOREIGN ? "foreign"
-                                                    : w->s->members[a->dir_of].name);
-    }
-    buf_add_u8(w->out, '}');
+    add_text(w->out, "data", a->data);
+    add_text(w->out, "address", a->address);
+    buf_add_str(w->out, plain ? "" : "}");
 }
 
 static void add_ctl(const struct writer *w, const struct action *a)
@@ -272,12 +287,13 @@ static bool add_action(const struct writer *w, const struct step *step)
         }
         return false;
     case ACTION_START:
-        if ((a->flags.count == 0 || source == NULL) && a->data == NULL && a->address == NULL &&
-            a->dir != DIR_HOST && a->program == NULL) {
+        if (source == NULL || (a->flags.count == 0 && a->data == NULL && a->address == NULL &&
+                               a->dir != DIR_HOST && a->program == NULL)) {
             add_start(w, a);
             return true;
         }
         return false;
+    case ACTION_DNS: write_dns(&a->dns, w->out); return true;
     case ACTION_DISK:
         if (source == NULL) {
             add_disk(w, a);

@@ -309,7 +309,8 @@ static void place(struct audit *a, struct exchange *x)
 
 void audit_order(struct audit *a)
 {
-    add_revisions(a, 1);
+    /* The revision of a bump exists, whether or not an answer shows it. */
+    add_revisions(a, a->bumps.count > 0 ? a->bumps.items[0] : 1);
     a->newest = (int64_t)a->revisions.count - 1;
     add_revisions(a, a->newest + 2);
     struct revision *r = a->revisions.items;

@@ -31,6 +31,7 @@ struct permissions {
     struct change changes[CHANGES_MAX];
     ARRAY(const struct exchange *) sent; /* all changes */
     uint32_t known_until;                /* from this time on, the states are not known */
+    struct credentials credentials;
     bool ever_enabled;
 };
 
@@ -285,6 +286,8 @@ static void check_answer(struct audit *a, const struct exchange *x, const struct
         return;
     }
     audit_unpack(a, x, &q.u);
+    q.token_ended = x->error == 0 && is_kv(x) && x->role == ROLE_WRITER && !a->facts->etcd &&
+                    token_has_ended(a, &a->permissions->credentials, x);
     if (question_is_local(a, &q)) {
         q.span = audit_span_of_member(a, x);
     }
@@ -309,6 +312,7 @@ void audit_permissions(struct audit *a)
     AUDIT_EACH (x, a) {
         if (is_change(x)) {
             *ARRAY_PUSH(a->mem, p->sent) = x;
+            credentials_note(a, &p->credentials, x);
         }
     }
     for (uint32_t order = 1; order < a->orders && order < p->known_until && !a->stopped; order++) {

@@ -211,6 +211,8 @@ bool question_agrees(struct audit *a, struct question *q, const struct model_aut
     q->difference = NULL;
     if (is_auth(q->x)) {
         ask_auth(a, q, *auth);
+    } else if (q->token_ended && auth->enabled) {
+        q->expected = ERR_ETCD_AUTH_TOKEN;
     } else {
         q->expected = permit(a, q, auth);
     }

@@ -10,7 +10,8 @@ struct question {
     struct unpacked u;
     struct model_range watched; /* instead of `u`, for the creation of a watch */
     struct span span;
-    int error; /* of the answer */
+    int error;        /* of the answer */
+    bool token_ended; /* the call must fail if authentication is enabled */
     /* The results for the last state that was compared. */
     int expected;
     const char *difference;
@@ -19,5 +20,25 @@ struct question {
 bool question_agrees(struct audit *a, struct question *q, const struct model_auth *auth);
 /* True if the member decides the question when the call arrives, by its own state. */
 bool question_is_local(const struct audit *a, const struct question *q);
+
+/* tokens.c */
+
+/* A call that may have added or deleted a user, or changed a password. */
+struct credential {
+    const struct exchange *by;
+    const char *user;
+    const char *password; /* NULL: the user is deleted */
+};
+
+struct credentials {
+    struct credential *items;
+    size_t count;
+    size_t cap;
+};
+
+/* To be called with all changes of users and roles, in the order of their calls. */
+void credentials_note(struct audit *a, struct credentials *all, const struct exchange *change);
+/* True if the user of the call was certainly deleted or got a password between its login and it. */
+bool token_has_ended(struct audit *a, const struct credentials *all, const struct exchange *x);
 
 #endif

@@ -32,10 +32,20 @@ static bool step_enters(const struct journal *journal, size_t step, size_t epoch
     return false;
 }
 
+/* True if `nemesis` has drawn the step to force a cluster or to start a restored member. */
+static bool is_drawn_recovery(const struct step *step)
+{
+    static const struct member_spec nobody;
+    return step->drawn && (step->action.dir == DIR_HOST ||
+                           member_flag(&nobody, &step->action.flags, "force-new-cluster") != NULL);
+}
+
 static bool is_expected(const struct journal *journal, size_t epoch)
 {
     for (size_t i = 0; i < journal->s->step_count; i++) {
-        if (journal->s->steps[i].expect.lost.op != COMPARE_NONE && step_enters(journal, i, epoch)) {
+        const struct step *step = &journal->s->steps[i];
+        if ((step->expect.lost.op != COMPARE_NONE || is_drawn_recovery(step)) &&
+            step_enters(journal, i, epoch)) {
             return true;
         }
     }
@@ -96,6 +106,13 @@ void judge_lost_writes(const struct facts *facts)
     }
     for (size_t i = 1; i < journal->epochs.count; i++) {
         const struct epoch *epoch = &journal->epochs.items[i];
+        if (epoch->kept < epoch->owed) {
+            fail(journal, i, (struct position){0},
+                 journal_text(journal, "none up to entry %llu, which %s knew to be committed",
+                              (unsigned long long)epoch->owed,
+                              journal->members[epoch->member].spec->name));
+            continue;
+        }
         if (is_expected(journal, i) || (epoch->origin != EPOCH_DECREED && !epoch->served)) {
             continue;
         }

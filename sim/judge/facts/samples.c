@@ -55,6 +55,18 @@ bool facts_all_present(const struct facts *facts, int64_t from_ns, int64_t to_ns
     return false;
 }
 
+bool facts_may_lack_level(const struct facts *facts, int64_t time_ns)
+{
+    const struct journal *journal = facts->journal;
+    int64_t until_ns = 0;
+    for (size_t i = 0; i < journal->member_count; i++) {
+        int64_t own_ns = journal->members[i].older_until_ns;
+        until_ns = own_ns > until_ns ? own_ns : until_ns;
+    }
+    int64_t from_ns = time_ns - journal->oracle.bound_ns;
+    return until_ns != 0 && (until_ns > from_ns || !facts_all_present(facts, from_ns, time_ns));
+}
+
 bool facts_both_present(const struct facts *facts, size_t member, member_id_t other,
                         int64_t from_ns, int64_t to_ns)
 {

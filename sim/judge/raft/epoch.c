@@ -2,6 +2,7 @@
  * as far as that member kept its log. The check of the old epoch continues to judge the members
  * that still belong to it. */
 #include "base/map.h"
+#include "env/state_hash.h"
 #include "internal.h"
 
 static void *copy_items(struct mem *mem, const void *items, size_t count, size_t size)
@@ -106,6 +107,13 @@ void check_forget_state(struct check *c, index_t index)
 {
     if (index > 0 && index <= c->outcome_count) {
         c->outcomes[index - 1].by = NULL;
+    }
+}
+
+void check_drop_alarms(struct check *c, index_t index)
+{
+    if (index > 0 && index <= c->outcome_count) {
+        c->outcomes[index - 1].state_hash &= ~OBS_ALARM_BITS;
     }
 }
 

@@ -116,6 +116,14 @@ void deadline_observed(struct service_judges *judges, const struct member_view *
     } else if (e->kind == OBS_REQUEST && judges->journal->phase == RUN_TIMELINE &&
                leader->track.now == ORACLE_SOUND && (leader->track.set & bit(m->index)) != 0 &&
                is_write(e->request.method)) {
+        bool txn = strcmp(e->request.method, "Txn") == 0;
+        if (txn && facts_may_lack_level(judges->facts, now_ns)) {
+            rule_excused(judges->journal, RULE_WRITE_DEADLINE, EXCUSE_FEATURE_LEVEL);
+            return;
+        }
+        /* After an upgrade, the first transaction raises the level. */
+        bool settled = judges->journal->epochs.items[m->epoch].complete &&
+                       !(txn && flag_is_given(judges->journal, "max-feature-level"));
         *PUSH(judges->journal, judges->accepted) =
             (struct accepted){.member = m->index,
                               .id = e->request.id,
@@ -123,7 +131,6 @@ void deadline_observed(struct service_judges *judges, const struct member_view *
                               .delay_ns = leader->delay_ns,
                               .end_ns = now_ns + e->request.left_ns,
                               .set = leader->track.set,
-                              .needs_level = !judges->journal->epochs.items[m->epoch].complete &&
-                                             strcmp(e->request.method, "Txn") == 0};
+                              .needs_level = txn && !settled};
     }
 }

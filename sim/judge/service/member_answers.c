@@ -206,7 +206,7 @@ static bool may_repeat_id(const struct facts *facts, const struct call *call)
     Etcdserverpb__MemberAddRequest *add = call_request(call, journal->mem);
     int64_t from_ns = facts_had(facts, SHIFTS_CLOCK, NOT_YET_NS) ? 0 : call->sent_ns - SEC_NS;
     bool added = false;
-    bool removed = false;
+    bool removed = journal->epochs.count > 1; /* a new epoch removes members, too */
     for (size_t i = 0; i < journal->calls.calls.count; i++) {
         const struct call *other = &journal->calls.calls.items[i];
         bool answered = other->end == CALL_END_OK;

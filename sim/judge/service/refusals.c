@@ -142,7 +142,7 @@ static const char *mistake_of(struct refusing *r, const struct call *call, int e
     case ERR_ETCD_TOO_MANY:
         return must && !was_overloaded(r, call) ? "few requests were open" : NULL;
     case ERR_ETCD_NOT_CAPABLE:
-        return must && !flag_is_given(journal, "max-feature-level") &&
+        return must && !facts_may_lack_level(facts, call->sent_ns) &&
                        facts_all_present(facts, call->sent_ns, call->end_ns)
                    ? "all members run and have the same feature level"
                    : NULL;

@@ -303,6 +303,8 @@ static void limit_to_real(const struct target *target, struct scenario *s, struc
         keep(&n[NEMESIS_POWER_OFF], 0, "power-off (seccomp is forbidden)", removed);
         keep(&n[NEMESIS_DISK], 0, "disk (seccomp is forbidden)", removed);
     }
+    keep(&n[NEMESIS_MEMBERSHIP], ~BIT(DRAW_MOVE), "moves", removed);
+    keep(&n[NEMESIS_RECOVERY], 0, "recovery", removed);
     keep(&n[NEMESIS_CLOCK], 0, "clock", removed);
     keep(&n[NEMESIS_CPU], 0, "cpu", removed);
     keep(&n[NEMESIS_CRASH], BIT(CRASH_ONCE) | BIT(CRASH_LOOP), "crashes in the code", removed);
@@ -328,6 +330,11 @@ void target_limit_nemesis(const struct target *target, struct scenario *s, struc
     }
     if (!target->simulated) {
         limit_to_real(target, s, removed);
+    }
+    if (n[NEMESIS_RECOVERY].mean_ns != 0 &&
+        target_tool(target, TOOL_RESTORE, removed->mem) == NULL) {
+        keep(&n[NEMESIS_RECOVERY], ~BIT(DRAW_RESTORE), "restores (the server's tool is missing)",
+             removed);
     }
     keep(&n[NEMESIS_CRASH], ~BIT(CRASH_PROBE), "crashes at probes", removed);
     keep(&n[NEMESIS_DISK], allowed, "damaged data", removed);

@@ -126,7 +126,7 @@ void member_added_by(struct member *m, const Etcdserverpb__MemberAddResponse *an
     set_settings(m, buf_cstr(&own), buf_cstr(&all));
 }
 
-/* Returns the member whose machine has the address in this URL; SIZE_MAX: none. */
+/* Returns the member whose machine has the address or name in this URL; SIZE_MAX: none. */
 static size_t find_by_url(const struct cluster *cluster, struct slice url)
 {
     const char *scheme = cluster->tls != NULL ? "https://" : "http://";
@@ -135,7 +135,8 @@ static size_t find_by_url(const struct cluster *cluster, struct slice url)
     }
     url = slice_from(url, strlen(scheme));
     for (size_t i = 0; i < cluster->member_count; i++) {
-        const char *host = cluster->members[i].spec->host;
+        const struct member_spec *spec = cluster->members[i].spec;
+        const char *host = spec->dns_name != NULL ? spec->dns_name : spec->host;
         size_t len = host != NULL ? strlen(host) : 0;
         if (len > 0 && slice_starts_with(url, host) && url.len > len && url.ptr[len] == ':') {
             return i;

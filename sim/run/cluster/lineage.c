@@ -73,18 +73,24 @@ static size_t begin_decreed(struct member *m, const struct obs_event *e, size_t 
 {
     struct cluster *cluster = m->cluster;
     index_t kept = m->begun.epoch.kept;
-    if (parent == SIZE_MAX) {
+    bool restored = parent == SIZE_MAX;
+    bool whole = !restored && !m->view->on_damaged_disk && !m->view->wiped;
+    if (restored) {
         /* A restored log begins after its backup. Any other new log is of an unknown cluster. */
         kept = e->boot.first - 1;
         parent = kept > 0 ? backup_epoch(m, backup_restored_for(m)) : cluster->journal->epoch;
     }
     struct check *check = check_fork(epoch_at(cluster, parent)->check, kept > 0 ? e->member : 0,
                                      kept, m->begun.epoch.last);
+    if (restored) {
+        check_drop_alarms(check, kept);
+    }
     return epoch_begin(m, (struct epoch){.origin = EPOCH_DECREED,
                                          .cluster = e->boot.cluster,
                                          .id = m->begun.epoch.epoch,
                                          .parent = parent,
                                          .kept = kept,
+                                         .owed = whole ? m->commit_durable : 0,
                                          .commit_max = m->begun.epoch.last,
                                          .check = check});
 }

@@ -91,12 +91,17 @@ static void see(struct actor *actor, const void *message)
     }
 }
 
+void activity_see(struct activity *a, const void *response)
+{
+    a->acknowledged = true;
+    see(a->actor, response);
+}
+
 static void on_answer(struct client_call *call)
 {
     struct activity *a = call->data;
     if (call->response != NULL) {
-        a->acknowledged = true;
-        see(a->actor, call->response);
+        activity_see(a, call->response);
     }
     if (call->response != NULL && call->method == &client_lease_grant) {
         a->lease = ((const Etcdserverpb__LeaseGrantResponse *)activity_response(a))->id;
@@ -110,8 +115,7 @@ static void on_message(struct client_call *stream, struct slice bytes)
     struct mem *mem = a->actor->env->mem;
     ProtobufCMessage *message;
     if (pb_unpack(mem, stream->method->response, bytes, &pb_limits_response, &message) == 0) {
-        a->acknowledged = true;
-        see(a->actor, message);
+        activity_see(a, message);
         const Etcdserverpb__WatchResponse *response = (const Etcdserverpb__WatchResponse *)message;
         if (a->awaits_progress && response->watch_id == -1 && !response->created) {
             env_timer_set(a->actor->env, &a->timer, env_now_ns(a->actor->env));
@@ -128,6 +132,7 @@ static void on_stream_end(struct client_call *stream)
 static void on_timer(struct env_timer *timer)
 {
     struct activity *a = timer->data;
+    a->gathers = false;
     a->next(a);
 }
 
@@ -217,6 +222,9 @@ void activity_end(struct activity *a)
         buf_add_slice(&error, buf_slice(a->call.text.len > 0 ? &a->call.text : &a->stream.text));
         buf_add_str(&error, error.len == 0 ? "no answer" : "");
     }
+    struct buf report = {.mem = mem};
+    buf_add_slice(&report, a->report);
+    side_calls_end(a);
     client_cancel(&a->stream);
     client_call_fini(&a->stream);
     client_call_fini(&a->call);
@@ -227,6 +235,7 @@ void activity_end(struct activity *a)
         mem_free(mem, a->memory.items[i]);
     }
     mem_free(mem, a->memory.items);
-    a->done(a->data, buf_slice(&error));
+    a->done(a->data, buf_slice(&error), buf_slice(&report));
     buf_fini(&error);
+    buf_fini(&report);
 }

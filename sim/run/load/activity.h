@@ -16,7 +16,7 @@
 
 #define SEEN_KEYS   8
 #define SEEN_LEASES 4
-#define OWN_CLIENTS 2
+#define OWN_CLIENTS 6
 
 struct seen_key {
     struct buf key; /* empty: the slot is not used yet */
@@ -48,13 +48,20 @@ struct actor {
 struct activity;
 typedef void activity_step(struct activity *a);
 
+/* A call that runs beside the chain of steps. */
+struct side_call {
+    struct client_call call;
+    struct activity *activity;
+    bool answered; /* it has ended, or its stream has received a message */
+};
+
 struct activity {
     struct actor *actor;
     struct rng rng;
     uint64_t value_bytes;
     struct client *client; /* sends the next call */
     /* Called by activity_end. `error` is empty if a request was acknowledged. */
-    void (*done)(void *data, struct slice error);
+    void (*done)(void *data, struct slice error, struct slice report);
     void *data;
 
     void *state;    /* of the life cycle, from activity_alloc */
@@ -62,6 +69,7 @@ struct activity {
     int64_t lease;  /* the lease of the life cycle; 0: none */
     struct client_call call;
     struct client_call stream; /* runs beside the calls */
+    struct slice report;       /* for the judges: what the calls do not show */
 
     /* Private fields. */
     activity_step *next;
@@ -69,6 +77,8 @@ struct activity {
     bool acknowledged;
     bool eager;           /* see `rarely` */
     bool awaits_progress; /* `next` runs as soon as the stream reports its progress */
+    bool gathers;         /* `next` runs as soon as all side calls are answered */
+    ARRAY(struct side_call *) sides;
     struct client *own[OWN_CLIENTS];
     size_t own_count;
     ARRAY(void *) memory;
@@ -98,6 +108,9 @@ struct client *activity_connect(struct activity *a, const char *user, const char
 /* Returns such a client without a user, which members do not take for quoratectl. */
 struct client *activity_connect_as_other(struct activity *a);
 
+/* Remembers the revisions, keys and leases in a response. */
+void activity_see(struct activity *a, const void *response);
+
 /* These return memory that is valid until the activity ends. */
 void *activity_alloc(struct activity *a, size_t size);
 void *activity_message(struct activity *a, const ProtobufCMessageDescriptor *type);
@@ -107,6 +120,19 @@ ProtobufCBinaryData activity_text(struct activity *a, const char *format, ...)
 
 /* Returns a message of the package etcdserverpb with default values, such as put_request. */
 #define MESSAGE(a, type) activity_message((a), &etcdserverpb__##type##__descriptor)
+
+/* side_calls.c */
+
+/* Starts a call or stream of a->client that no step waits for. `endpoint` is its `prefers`. The
+ * result is valid until the activity ends, which cancels the call. */
+struct client_call *side_call(struct activity *a, size_t endpoint,
+                              const struct client_method *method, const void *request);
+/* Runs `next` when all side calls are answered, or after max_ns. */
+void side_calls_gather(struct activity *a, int64_t max_ns, activity_step *next);
+/* Cancels the side calls, and frees their results. */
+void side_calls_end(struct activity *a);
+/* Returns the number of a random endpoint to which a->client is connected; 0: there is none. */
+uint8_t draw_endpoint(struct activity *a);
 
 /* draw.c: values that collide. */
 
@@ -150,6 +176,10 @@ Etcdserverpb__RangeRequest *draw_read(struct activity *a);
 /* Sends a random Range, Put, DeleteRange or Txn. */
 void call_random_kv(struct activity *a, activity_step *next);
 
+/* random_auth.c */
+/* Has a->client, which logs in as root, disable authentication until that succeeds. Then ends. */
+void end_with_auth_disabled(struct activity *a);
+
 /* random_lease.c */
 void call_lease_grant(struct activity *a, activity_step *next);
 void call_lease_revoke(struct activity *a, activity_step *next);
@@ -171,6 +201,7 @@ void send_random_watch(struct activity *a);
 /* The first steps of the kinds. */
 activity_step random_range, random_put, random_delete, random_txn, random_compact, random_watch,
     random_lease, random_lock, random_election, random_users, random_auth, random_maintenance,
-    random_alarm, kubernetes_request, random_bulk;
+    random_alarm, kubernetes_request, random_bulk, random_everywhere, random_reset, random_login,
+    random_resume;
 
 #endif

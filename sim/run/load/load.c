@@ -58,6 +58,10 @@ static const struct {
     {"random-alarm", random_alarm},
     {"kubernetes", kubernetes_request},
     {"random-bulk", random_bulk},
+    {"random-everywhere", random_everywhere},
+    {"random-reset", random_reset},
+    {"random-login", random_login},
+    {"random-resume", random_resume},
 };
 
 struct load {
@@ -486,13 +490,13 @@ static void lease_done(struct load_lease *lease)
     end_request(r);
 }
 
-static void activity_done(void *data, struct slice error)
+static void activity_done(void *data, struct slice error, struct slice report)
 {
     struct request *r = data;
     struct load *load = r->load;
     buf_printf(&load->line, "done %llu %s 0 0 0 0 0 ", (unsigned long long)r->n,
                load_outcome_name(error.len == 0 ? LOAD_OK : load_outcome_of(error)));
-    buf_add_slice(&load->line, error);
+    buf_add_slice(&load->line, error.len == 0 ? report : error);
     buf_add_u8(&load->line, '\n');
     say(load);
     end_request(r);

@@ -181,6 +181,12 @@ static void disable(struct activity *a)
     activity_call(a, &client_auth_disable, MESSAGE(a, auth_disable_request), disabled);
 }
 
+void end_with_auth_disabled(struct activity *a)
+{
+    a->rounds = DISABLE_TRIES;
+    disable(a);
+}
+
 static char *draw_target(struct activity *a, char *own, const char *kind)
 {
     if (one_in(a, 10)) {
@@ -241,8 +247,7 @@ static void use_account(struct activity *a)
     struct account *s = a->state;
     if (a->rounds-- == 0) {
         a->client = s->root;
-        a->rounds = DISABLE_TRIES;
-        (s->enables ? disable : activity_end)(a);
+        (s->enables ? end_with_auth_disabled : activity_end)(a);
         return;
     }
     a->client = one_in(a, 12) ? s->anonymous : one_in(a, 12) ? s->root : s->client;

@@ -114,6 +114,8 @@ void nemesis_reported(struct nemesis *nemesis, const struct member *m, const str
         nemesis_observed(nemesis, m, AIM_TRUNCATE);
     } else if (e->kind == OBS_BOOT) {
         nemesis_observed(nemesis, m, AIM_START);
+    } else if (e->kind == OBS_PUBLISHED) {
+        beginning_published(nemesis);
     } else if (e->kind == OBS_READ) {
         nemesis_observed(nemesis, m, AIM_READ);
     }

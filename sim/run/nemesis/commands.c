@@ -5,7 +5,7 @@
 #include "base/assert.h"
 #include "base/duration.h"
 
-#define WORDS_MAX 8
+#define WORDS_MAX 10
 #define DISABLE   "--user=" OPERATOR " auth disable"
 #define NAMES     2 /* number of random users, and of random roles */
 

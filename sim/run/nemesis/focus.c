@@ -136,8 +136,9 @@ static void draw_storm_faults(struct rng *rng, struct scenario *s)
         bool central = i == NEMESIS_PARTITION || i == NEMESIS_MEMBERSHIP || i == NEMESIS_LINK;
         int64_t faster = i == NEMESIS_MEMBERSHIP ? ONE_OF(rng, 2, 4) : ONE_OF(rng, 1, 1, 2);
         int64_t mean_ns = at_least(MEAN_LEAST_NS, spec->mean_ns / faster);
-        spec->mean_ns =
-            spec->mean_ns != 0 && rng_chance(rng, central ? 850000 : 250000) ? mean_ns : 0;
+        /* A recovery leaves few members, between which little can go wrong. */
+        uint32_t ppm = central ? 850000 : i == NEMESIS_RECOVERY ? 50000 : 250000;
+        spec->mean_ns = spec->mean_ns != 0 && rng_chance(rng, ppm) ? mean_ns : 0;
         spec->duration.high =
             spec->duration.low + (spec->duration.high - spec->duration.low) / faster;
         uint32_t plain = i == NEMESIS_MEMBERSHIP ? spec->variants & CHANGES_PLAIN : 0;

@@ -13,7 +13,7 @@
 #define CHANGES_WITHOUT_JOIN                                                                       \
     (1U << DRAW_PROMOTE | 1U << DRAW_REMOVE | 1U << DRAW_REMOVE_LEADER |                           \
      1U << DRAW_REMOVE_UNHEARD | 1U << DRAW_REMOVE_CUT | 1U << DRAW_TRANSFER | 1U << DRAW_UPDATE | \
-     1U << DRAW_RACE | 1U << DRAW_OTHER_URL)
+     1U << DRAW_RACE | 1U << DRAW_OTHER_URL | 1U << DRAW_MOVE)
 
 /* Decides when the next fault of one kind begins. */
 struct attack {
@@ -45,9 +45,18 @@ struct nemesis {
     /* Faults begin for attack_ns, then none for respite_ns, and so on; respite_ns 0: always. */
     int64_t attack_ns;
     int64_t respite_ns;
-    size_t target;          /* the member that a fault or command has named last */
-    uint32_t again_ppm;     /* chance that the next one names it too, if it can */
-    bool has_large_values;  /* true if the focus has values of several KiB */
+    size_t target;         /* the member that a fault or command has named last */
+    uint32_t again_ppm;    /* chance that the next one names it too, if it can */
+    bool has_large_values; /* true if the focus has values of several KiB */
+    size_t recovery;       /* the last step that the newest recovery needs; SIZE_MAX: none so far */
+    size_t backup;         /* the step that saves the next backup to restore; SIZE_MAX: none */
+    bool older; /* the members begin with an older feature level, and not all serve clients yet */
+    struct {
+        uint64_t members; /* for which a move was drawn; while 0, the other fields are unset */
+        size_t member;    /* of the newest move with another URL */
+        size_t update;    /* its `member update` */
+        size_t last;      /* the last step of the newest move */
+    } move;
     int64_t event_ns[AIMS]; /* when any member last had each of these events; 0: never */
     ARRAY(struct method_count) methods;
 };
@@ -102,6 +111,9 @@ struct step *nemesis_step(struct nemesis *nemesis, enum nemesis_kind kind, enum 
                           size_t *index);
 /* Has the step fire this long after another step of the run has finished (SIZE_MAX: from now). */
 void nemesis_after(struct nemesis *nemesis, size_t index, size_t after, int64_t delay_ns);
+/* These take the number of a step, or SIZE_MAX for none. */
+bool nemesis_is_pending(const struct nemesis *nemesis, size_t index);
+bool nemesis_has_succeeded(const struct nemesis *nemesis, size_t command);
 /* Adds a member to a list of members that belongs to a step. */
 void nemesis_name(struct nemesis *nemesis, struct who_list *list, size_t member);
 void nemesis_name_all(struct nemesis *nemesis, struct who_list *list, uint64_t set);
@@ -143,6 +155,30 @@ void change_command(struct nemesis *nemesis, struct ctl_action *ctl, const char 
 /* Sends some commands to a single member, often the leader. So a leader that is cut off from the
  * other members receives membership changes, too. */
 void change_endpoint(struct nemesis *nemesis, struct ctl_action *ctl);
+
+/* move.c */
+/* Draws the move of one of the members; `by_url`: also if it needs another peer URL. Returns the
+ * last step; SIZE_MAX: that is not possible now. */
+size_t move_draw(struct nemesis *nemesis, uint64_t members, bool by_url);
+/* The only membership changes of the run are moves and transfers. */
+bool trait_moves(struct nemesis *nemesis, struct rng *rng, struct scenario *s);
+
+/* recovery.c */
+void recovery_draw(struct nemesis *nemesis, struct attack *attack);
+
+/* beginning.c */
+bool trait_names(struct nemesis *nemesis, struct rng *rng, struct scenario *s);
+bool trait_discovery(struct nemesis *nemesis, struct rng *rng, struct scenario *s);
+bool trait_cold(struct nemesis *nemesis, struct rng *rng, struct scenario *s);
+bool trait_older_level(struct nemesis *nemesis, struct rng *rng, struct scenario *s);
+/* Draws the first starts, if a trait has left them to the timeline. */
+void beginning_draw(struct nemesis *nemesis);
+/* To be called when a member begins to serve clients. */
+void beginning_published(struct nemesis *nemesis);
+
+/* clients.c */
+bool trait_balancers(struct nemesis *nemesis, struct rng *rng, struct scenario *s);
+bool trait_retries(struct nemesis *nemesis, struct rng *rng, struct scenario *s);
 
 /* join.c */
 /* Returns a machine that no member has used yet; SIZE_MAX: there is none. */

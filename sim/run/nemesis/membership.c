@@ -98,7 +98,7 @@ static bool can_change_urls(const struct nemesis *nemesis)
 {
     uint32_t variants = nemesis->scenario->nemesis[NEMESIS_MEMBERSHIP].variants;
     return (variants & ~CHANGES_WITHOUT_JOIN) == 0 && nemesis->learners == 0 &&
-           !journal_is_unmodified(nemesis->journal);
+           nemesis->scenario->nemesis[NEMESIS_RECOVERY].mean_ns == 0;
 }
 
 /* Returns the members of the newest configuration: voters, learners or both. */
@@ -259,16 +259,17 @@ static size_t draw(struct nemesis *nemesis, enum nemesis_change change)
                                             SIZE_MAX, 0);
     case DRAW_RACE: return learners == 0 ? SIZE_MAX : draw_race(nemesis, learners);
     case DRAW_OTHER_URL: {
-        others |= learners;
-        if (others == 0 || !can_change_urls(nemesis)) {
+        others = (others | learners) & ~nemesis->move.members;
+        if (others == 0 || !can_change_urls(nemesis) || journal_is_unmodified(nemesis->journal)) {
             return SIZE_MAX;
         }
         /* Compilers evaluate arguments in different orders, so only one of them may draw. */
         bool more = rng_chance(&nemesis->rng, 666667);
         return draw_update(nemesis, nemesis_target(nemesis, others), more);
     }
+    case DRAW_MOVE: return move_draw(nemesis, others | learners, can_change_urls(nemesis));
     case DRAW_UPDATE:
-        others |= learners | mistaken(nemesis);
+        others = (others | learners | mistaken(nemesis)) & ~nemesis->move.members;
         return others == 0 ? SIZE_MAX
                            : draw_update(nemesis, nemesis_target(nemesis, others), false);
     case DRAW_REMOVE_LEADER:

@@ -42,6 +42,17 @@ void nemesis_after(struct nemesis *nemesis, size_t index, size_t after, int64_t 
     engine_set(nemesis->journal->engine, &nemesis->timeline->steps[index].trigger, at);
 }
 
+bool nemesis_is_pending(const struct nemesis *nemesis, size_t index)
+{
+    return index != SIZE_MAX && nemesis->journal->steps[index].phase != STEP_FINISHED;
+}
+
+bool nemesis_has_succeeded(const struct nemesis *nemesis, size_t command)
+{
+    size_t op = command != SIZE_MAX ? nemesis->journal->steps[command].op : SIZE_MAX;
+    return op != SIZE_MAX && nemesis->journal->ops.items[op].outcome == LOAD_OK;
+}
+
 void nemesis_name(struct nemesis *nemesis, struct who_list *list, size_t member)
 {
     list->items = mem_resize(nemesis->mem, list->items, (list->count + 1) * sizeof(list->items[0]));
@@ -216,7 +227,8 @@ static bool is_spared(struct nemesis *nemesis, enum nemesis_kind kind)
 {
     const struct journal *journal = nemesis->journal;
     size_t samples = journal->oracle.samples.count;
-    return nemesis->scenario->swarm && kind != NEMESIS_COMMANDS && samples > 0 &&
+    return nemesis->scenario->swarm && kind != NEMESIS_COMMANDS && kind != NEMESIS_RECOVERY &&
+           samples > 0 &&
            journal->oracle.samples.items[samples - 1].answer.writes == ORACLE_NEVER &&
            rng_chance(&nemesis->rng, SPARED_PPM);
 }
@@ -233,7 +245,7 @@ static void begin(struct nemesis *nemesis, struct attack *attack)
 {
     size_t steps = nemesis->scenario->step_count;
     if (journal_running(nemesis->journal) == 0 || !has_room(nemesis) || is_respite(nemesis) ||
-        is_spared(nemesis, attack->kind)) {
+        nemesis->older || is_spared(nemesis, attack->kind)) {
         return;
     }
     switch (attack->kind) {
@@ -247,6 +259,7 @@ static void begin(struct nemesis *nemesis, struct attack *attack)
     case NEMESIS_CLOCK: attack_clock(nemesis, attack); break;
     case NEMESIS_CPU: attack_cpu(nemesis, attack); break;
     case NEMESIS_COMMANDS: command_draw(nemesis); break;
+    case NEMESIS_RECOVERY: recovery_draw(nemesis, attack); break;
     case NEMESIS_KINDS: UNREACHABLE();
     }
     if ((attack->kind == NEMESIS_MEMBERSHIP || attack->kind == NEMESIS_COMMANDS) &&
@@ -308,6 +321,8 @@ void nemesis_begin(struct nemesis *nemesis)
     nemesis->rng = engine_rng(nemesis->journal->engine, "nemesis", 0);
     nemesis->change = SIZE_MAX;
     nemesis->disable = SIZE_MAX;
+    nemesis->recovery = SIZE_MAX;
+    nemesis->backup = SIZE_MAX;
     for (size_t i = 0; i < NEMESIS_KINDS; i++) {
         struct attack *attack = &nemesis->attacks[i];
         *attack = (struct attack){
@@ -320,6 +335,7 @@ void nemesis_begin(struct nemesis *nemesis)
             set_due(attack);
         }
     }
+    beginning_draw(nemesis);
     learners_draw(nemesis);
 }
 

@@ -32,6 +32,9 @@ static const struct kind kinds[] = {
     {"random-auth", .cost = 50},
     {"random-maintenance", .cost = 4, .looks = true},
     {"kubernetes", .cost = 5},
+    {"random-reset", .cost = 80},
+    {"random-login", .cost = 60},
+    {"random-resume", .cost = 20},
     {"random-bulk", .cost = 120},
 };
 

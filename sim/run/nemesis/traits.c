@@ -46,6 +46,13 @@ static const struct trait traits[] = {
     {.name = "narrow-links", .one_in = 8, .draw = draw_narrow_links},
     {.name = "same-target", .one_in = 2, .unmodified = true, .draw = draw_same_target},
     {.name = "tcp-backoff", .one_in = 8, .unmodified = true, .draw = draw_tcp_backoff},
+    {.name = "balancers", .one_in = 4, .unmodified = true, .draw = trait_balancers},
+    {.name = "retries", .one_in = 10, .unmodified = true, .draw = trait_retries},
+    {.name = "names", .one_in = 12, .unmodified = true, .draw = trait_names},
+    {.name = "discovery", .one_in = 20, .unmodified = true, .draw = trait_discovery},
+    {.name = "cold", .one_in = 20, .unmodified = true, .draw = trait_cold},
+    {.name = "older-level", .one_in = 20, .draw = trait_older_level},
+    {.name = "moves", .one_in = 25, .unmodified = true, .draw = trait_moves},
 };
 
 void traits_draw(struct nemesis *nemesis, struct buf *names)

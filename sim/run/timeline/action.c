@@ -509,7 +509,7 @@ static bool makes_sense(struct timeline *t, size_t index)
         return one ? drawn_start_prepare(t, index)
                    : set != 0 && (set & journal_running(t->journal)) == 0;
     }
-    return (a->who.count == 0 || whos_resolve(t, &a->who) != 0) &&
+    return drawn_records_fit(t, &a->dns) && (a->who.count == 0 || whos_resolve(t, &a->who) != 0) &&
            (a->group_count == 0 || whos_resolve(t, &a->groups[0]) != 0 ||
             a->groups[0].items[0].kind == WHO_SITE);
 }

@@ -1,4 +1,4 @@
-/* Whether a start that the nemesis has drawn is still possible when its step fires. */
+/* Whether a start or a move that the nemesis has drawn is still possible when its step fires. */
 #include "impl.h"
 
 /* True if the cluster can do without the data on this machine: that of an earlier member if no
@@ -13,14 +13,50 @@ static bool can_lose_data(struct timeline *t, const struct member *m)
     return m->view->wiped || (!alone && cluster_can_wipe(&t->cluster, m->index));
 }
 
+/* True if a command has restored a backup into this directory. */
+static bool is_restored(const struct timeline *t, const char *dir)
+{
+    const char *flag = journal_text(t->journal, "--data-dir=%s ", dir);
+    for (size_t i = 0; i < t->s->step_count; i++) {
+        size_t op = t->journal->steps[i].op;
+        if (op != SIZE_MAX && t->journal->ops.items[op].outcome == LOAD_OK &&
+            strstr(t->s->steps[i].action.ctl.text, flag) != NULL) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool drawn_records_fit(const struct timeline *t, const struct dns_list *dns)
+{
+    const struct dns_record *record = dns->count == 1 ? &dns->items[0] : NULL;
+    for (size_t i = 0; i < t->member_count && record != NULL && record->address != NULL; i++) {
+        const struct member *m = &t->members[i];
+        if (m->spec->dns_name != NULL && strcmp(m->spec->dns_name, record->name) == 0 &&
+            strncmp(record->address, MOVED_PREFIX, strlen(MOVED_PREFIX)) == 0) {
+            return m->address != NULL;
+        }
+    }
+    return true;
+}
+
 bool drawn_start_prepare(struct timeline *t, size_t index)
 {
+    static const struct member_spec nobody;
     struct action *a = &t->s->steps[index].action;
     const struct member *m = &t->members[a->who.items[0].member];
     bool joins = !m->spec->listed && !m->view->ever_booted;
     if (m->view->running || (joins && !m->view->added) ||
         (joins && cluster_list_is_false(&t->cluster))) {
         return false;
+    }
+    if (m->view->ever_booted && member_flag(&nobody, &a->flags, "initial-cluster-state") != NULL) {
+        a->flags.count = 0; /* settings with a mistake were meant for the member's first start */
+    }
+    if (a->dir == DIR_HOST && a->data != NULL) {
+        /* The nemesis restores on the host of commands. Other hosts are those of written steps. */
+        return strcmp(t->s->steps[a->dir_of].action.ctl.host, CLIENT_HOST) != 0 ||
+               is_restored(t, a->data);
     }
     if (a->dir != DIR_OWN && !can_lose_data(t, m)) {
         a->dir = DIR_OWN; /* the member keeps its data */

@@ -44,6 +44,8 @@ void trace_observed(struct timeline *t, const struct member *m, const struct obs
 /* True if the `start` step still makes sense: the member was added and does not run, and may lose
  * its data if the step replaces it. */
 bool drawn_start_prepare(struct timeline *t, size_t index);
+/* False if the records would lead to the new address of a member that has not moved there. */
+bool drawn_records_fit(const struct timeline *t, const struct dns_list *dns);
 
 /* step.c */
 void steps_make(struct timeline *t, size_t room);

@@ -168,10 +168,11 @@ void probes_output(struct task *node, struct slice text, void *data)
     }
     ASSERT(line.n >= 1 && line.n <= client->ops.count);
     size_t index = client->ops.items[line.n - 1];
-    /* The answers of `list` and `watch` are kept completely, because the checks read each value in
-     * them. */
+    /* The answers of these kinds are kept completely, because the checks read each value in them.
+     */
     const char *kind = t->journal->ops.items[index].kind;
-    bool whole = strcmp(kind, "list") == 0 || strcmp(kind, "watch") == 0;
+    bool whole = strcmp(kind, "list") == 0 || strcmp(kind, "watch") == 0 ||
+                 strcmp(kind, "random-resume") == 0;
     journal_end_op(t->journal, index, line.outcome,
                    whole ? journal_copy(t->journal, line.text)
                          : journal_value(t->journal, line.text));

@@ -152,13 +152,17 @@ static void on_changed(struct task *node, void *data)
     }
 }
 
-/* Gives the leader its peer URL once more: a membership change that every cluster accepts. */
+/* Gives the leader the URL at which it listens: a membership change that every cluster accepts. */
 static void change_membership(struct timeline *t)
 {
     const struct member_view *m = &t->journal->members[journal_leader(t->journal)];
+    const char *url =
+        m->moved_to != NULL && m->spec->dns_name == NULL
+            ? journal_text(t->journal, "http://%s:%d", m->moved_to, (int)m->spec->peer_port)
+            : m->spec->peer_url;
     const char *words[] = {"member", "update",
                            journal_text(t->journal, "%llx", (unsigned long long)m->id),
-                           "--peer-urls", m->spec->peer_url};
+                           "--peer-urls", url};
     command(t, journal_text(t->journal, "settle-change-%zu", ++t->change_tries), words, 5,
             on_changed);
 }

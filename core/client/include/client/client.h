@@ -146,6 +146,9 @@ struct client_call {
     void (*message)(struct client_call *call, struct slice bytes);
     bool talks;        /* client_send may add messages to the request */
     bool needs_leader; /* only a member that knows a leader may serve the call */
+    /* Number of an endpoint, from 1, that gets the first attempt if it is ready; 0: the balancer
+     * decides. */
+    uint8_t prefers;
     void *data;
 
     /* The result, from `done` until client_call_fini. */
@@ -178,6 +181,8 @@ struct client_call {
 int client_new(struct env *env, const struct client_config *config,
                struct client **client) MUST_CHECK;
 
+/* True if the endpoint with this number, from 1, has a connection that takes calls. */
+bool client_is_ready(const struct client *client, size_t number);
 /* Appends a line for each endpoint that the client could not reach, with the reason. Failures of
  * TLS are part of the error text of the calls instead. */
 void client_unreached(const struct client *client, struct buf *text);

@@ -20,6 +20,7 @@ struct client_watch {
     void (*ended)(struct client_watch *watch, struct slice text,
                   const Etcdserverpb__WatchResponse *last);
     void *data;
+    bool created; /* read-only: a server has created the watch on the newest stream */
 
     /* Private fields, which only the watcher uses. */
     struct list link;
@@ -27,7 +28,6 @@ struct client_watch {
     Etcdserverpb__WatchCreateRequest request;
     struct buf bytes; /* key and range_end of `request` */
     int64_t id;
-    bool created; /* the server has created the watch on the stream that is open now */
 };
 
 /* Creates a watcher, which borrows the client. needs_leader: the stream ends with "etcdserver: no

@@ -21,6 +21,8 @@ struct member_view {
     member_id_t id; /* the member's ID; 0: not known yet */
     size_t epoch;   /* index in cluster.epochs of the cluster epoch to which the member belongs */
     const char *moved_to; /* the address at which it listens for members; NULL: its first one */
+    /* Until when it was started with --max-feature-level; INT64_MAX: also last time; 0: never. */
+    int64_t older_until_ns;
     bool running;
     /* true if the disk has the data of another cluster's member, whose events are not observed */
     bool foreign;
@@ -96,6 +98,7 @@ struct epoch {
     size_t member; /* index of the member that began the epoch; SIZE_MAX: the first epoch */
     int64_t time_ns;
     index_t kept;    /* entries up to this index are the same as in the parent epoch */
+    index_t owed;    /* forced: its member knew the entries up to this one to be committed */
     revision_t bump; /* what `snapshot restore` has added to the revision after `kept` */
     /* A polled epoch has no `kept`. It has begun at the revision `first` (0: not known yet), which
      * a poll has shown at first_ns. With `first_in_doubt` it may have begun at an earlier one. */

@@ -21,6 +21,7 @@ enum nemesis_kind {
     NEMESIS_CLOCK,
     NEMESIS_CPU,
     NEMESIS_COMMANDS,
+    NEMESIS_RECOVERY,
     NEMESIS_KINDS
 };
 
@@ -62,6 +63,7 @@ enum nemesis_change {
     DRAW_UPDATE,         /* a voter or learner gets its peer URL once more */
     DRAW_RACE,           /* two operators promote learners at the same time */
     DRAW_OTHER_URL,      /* a voter or learner gains or loses a second peer URL */
+    DRAW_MOVE,           /* a member restarts at another address */
     DRAW_CHANGES
 };
 
@@ -73,6 +75,13 @@ enum nemesis_command {
     DRAW_AUTHENTICATION, /* authentication is enabled, and disabled after `for` */
     DRAW_DISARM,         /* alarms are disarmed */
     DRAW_COMMANDS
+};
+
+/* Values of `kinds` of `recovery`: how an operator begins a new cluster after the loss of the old.
+ */
+enum nemesis_recovery {
+    DRAW_FORCE,
+    DRAW_RESTORE
 };
 
 /* Values of `aim`: events of a member at which a fault that hits it is likely to find bugs. */
@@ -99,8 +108,8 @@ struct nemesis_spec {
     int64_t mean_ns;       /* mean time between two faults; 0: there are none */
     struct range duration; /* `for`: how long a fault lasts, in ns */
     /* Set of the variants that may be drawn. Bit i is enum nemesis_crash, enum partition_kind, enum
-     * nemesis_cut, enum disk_fault_kind, enum nemesis_change or enum
-     * nemesis_command i. */
+     * nemesis_cut, enum disk_fault_kind, enum nemesis_change, enum
+     * nemesis_command or enum nemesis_recovery i. */
     uint32_t variants;
     uint32_t aims;             /* set of enum nemesis_aim; 0: faults hit at random times */
     struct net_fault worst;    /* `link`: the highest share and delay of each effect */

@@ -49,6 +49,9 @@ bool facts_all_present(const struct facts *facts, int64_t from_ns, int64_t to_ns
 /* The same for a member and the one with the ID `other`. */
 bool facts_both_present(const struct facts *facts, size_t member, member_id_t other,
                         int64_t from_ns, int64_t to_ns);
+/* True if a member may take another one for too old for a request at this time: one has or had an
+ * older feature level, and not all have been present since its upgrade. */
+bool facts_may_lack_level(const struct facts *facts, int64_t time_ns);
 /* True if the disks of all running members worked all this time. */
 bool facts_disks_worked(const struct facts *facts, int64_t from_ns, int64_t to_ns);
 /* Appends which voters counted for the quorum at this time, and why the others did not. Returns

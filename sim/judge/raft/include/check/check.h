@@ -94,6 +94,8 @@ struct check *check_fork(struct check *from, member_id_t survivor, index_t kept,
 bool check_names(const struct check *check, member_id_t id);
 /* Forgets the state after the entry at `index`, because a restore has changed its revision. */
 void check_forget_state(struct check *check, index_t index);
+/* Expects the state after that entry without its alarms, as a restored backup has it. */
+void check_drop_alarms(struct check *check, index_t index);
 /* Returns the last index up to which the log of the place's member has the entries that `check`
  * knows as committed. The place may be one of another check. */
 index_t check_common(const struct check *check, const struct check_place *place);

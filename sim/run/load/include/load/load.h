@@ -47,7 +47,11 @@
  * releases the lock with a second request, `unlock`, whose VALUE is the same ID.
  *
  * The kinds `random-…` and `kubernetes` may make many calls (activity.h). Their KEY ends with their
- * seed, and VALUE is the size of their values. They are ok if any call was acknowledged. */
+ * seed, and VALUE is the size of their values. They are ok if any call was acknowledged.
+ *
+ * The TEXT of `random-resume` has a part for each watch, which ends with ";": the prefix of its
+ * keys; the first and the last revision of which it must have all events; "dropped" if it has ended
+ * with its connection, or else "-"; and the revisions that it has received, in their order. */
 #ifndef LOAD_LOAD_H
 #define LOAD_LOAD_H
 
@@ -58,7 +62,7 @@
 #include "base/slice.h"
 #include "env/env.h"
 
-#define LOAD_KINDS    25
+#define LOAD_KINDS    29
 #define LOAD_SEED_MAX 999999999
 /* The password with which clients and the nemesis create the user root. */
 #define LOAD_ROOT_PASSWORD "secret"

@@ -62,6 +62,17 @@ LIMIT(a_token_is_ended_only_by_a_later_change, "auth: refused")
     refuse(METHOD_RANGE, A, ERR_ETCD_AUTH_TOKEN);
 }
 
+LIMIT(a_token_writes_only_until_its_user_gets_a_password, "auth: permitted")
+{
+    enable_auth();
+    log_in("root");
+    ok(METHOD_USER_CHANGE_PASSWORD, "'name':'root','password':'p'", 1, "");
+    if (!wrong) {
+        log_in("root");
+    }
+    ok(METHOD_PUT, A, 2, "");
+}
+
 /* The status is that of ERR_ETCD_USER_EMPTY, InvalidArgument. */
 static void refuse_for_old_revision(void)
 {
@@ -295,6 +306,7 @@ int main(void)
         cmocka_unit_test(test_a_token_is_rejected_only_after_its_time_to_live),
         cmocka_unit_test(test_a_token_is_lost_only_after_a_fault),
         cmocka_unit_test(test_a_token_is_ended_only_by_a_later_change),
+        cmocka_unit_test(test_a_token_writes_only_until_its_user_gets_a_password),
         cmocka_unit_test(test_the_revision_of_a_token_is_old_only_after_a_later_change),
         cmocka_unit_test(test_only_etcd_calls_the_revision_of_a_token_old),
         cmocka_unit_test(test_a_member_refuses_by_an_old_state_only_for_an_election_timeout),

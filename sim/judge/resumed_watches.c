@@ -1,0 +1,155 @@
+/* Judges what the watches of the client library pass on to their user, over all of their streams.
+ * Each stream by itself is judged with the answers. The reports are those of `random-resume`
+ * (load/load.h). */
+#include <stdlib.h>
+
+#include "impl.h"
+#include "pb/rpc.pb-c.h"
+
+struct known_event {
+    int64_t revision;
+    const char *key;
+};
+
+struct resumed {
+    struct journal *journal;
+    bool collected;
+    ARRAY(struct known_event) events; /* of the watched keys, by revision */
+};
+
+static void add_event(struct resumed *r, int64_t revision, ProtobufCBinaryData key)
+{
+    static const char part[] = "-followed/";
+    if (key.len > sizeof(part) &&
+        slice_starts_with(slice_from(pb_slice(key), key.len - sizeof(part)), part)) {
+        *PUSH(r->journal, r->events) =
+            (struct known_event){revision, journal_shared(r->journal, pb_slice(key))};
+    }
+}
+
+static void add_put(struct resumed *r, const struct call *call)
+{
+    struct mem *mem = r->journal->mem;
+    Etcdserverpb__PutRequest *put = call_request(call, mem);
+    Etcdserverpb__PutResponse *answer = call_response(call, mem);
+    if (answer != NULL) {
+        add_event(r, answer->header->revision, put->key);
+        pb_free(mem, &answer->base);
+    }
+    pb_free(mem, &put->base);
+}
+
+static void add_response(struct resumed *r, const struct call_message *message)
+{
+    struct mem *mem = r->journal->mem;
+    Etcdserverpb__WatchResponse *response = call_message_unpack(&r->journal->calls, message, mem);
+    for (size_t i = 0; response != NULL && i < response->n_events; i++) {
+        add_event(r, response->events[i]->kv->mod_revision, response->events[i]->kv->key);
+    }
+    pb_free(mem, (ProtobufCMessage *)response);
+}
+
+static int by_revision(const void *a, const void *b)
+{
+    const struct known_event *one = a;
+    const struct known_event *two = b;
+    return one->revision != two->revision ? (one->revision > two->revision ? 1 : -1)
+                                          : strcmp(one->key, two->key);
+}
+
+static void collect(struct resumed *r)
+{
+    const struct call_log *log = &r->journal->calls;
+    for (size_t i = 0; i < log->calls.count; i++) {
+        if (log->calls.items[i].method == METHOD_PUT && log->calls.items[i].end == CALL_END_OK) {
+            add_put(r, &log->calls.items[i]);
+        }
+    }
+    for (size_t i = 0; i < log->messages.count; i++) {
+        const struct call_message *message = &log->messages.items[i];
+        if (message->received && log->calls.items[message->call].method == METHOD_WATCH) {
+            add_response(r, message);
+        }
+    }
+    if (r->events.count > 0) {
+        qsort(r->events.items, r->events.count, sizeof(r->events.items[0]), by_revision);
+    }
+    r->collected = true;
+}
+
+/* Returns the first revision from `from` to `to` with an event of the prefix; 0: none is known. */
+static int64_t event_within(const struct resumed *r, struct slice prefix, int64_t from, int64_t to)
+{
+    size_t low = 0;
+    for (size_t high = r->events.count; low < high;) {
+        size_t middle = (low + high) / 2;
+        if (r->events.items[middle].revision < from) {
+            low = middle + 1;
+        } else {
+            high = middle;
+        }
+    }
+    for (; low < r->events.count && r->events.items[low].revision <= to; low++) {
+        if (strncmp(r->events.items[low].key, (const char *)prefix.ptr, prefix.len) == 0) {
+            return r->events.items[low].revision;
+        }
+    }
+    return 0;
+}
+
+static int64_t take_number(struct slice *text)
+{
+    uint64_t number = 0;
+    return slice_to_u64(slice_cut(text, ' '), &number) == 0 ? (int64_t)number : 0;
+}
+
+/* Returns what is wrong with the report of one watch, or NULL. */
+static const char *mistake_in(const struct resumed *r, struct slice prefix, struct slice report)
+{
+    int64_t first = take_number(&report);
+    int64_t through = take_number(&report);
+    if (slice_eq_str(slice_cut(&report, ' '), "dropped")) {
+        return "has ended with its connection";
+    }
+    for (int64_t last = 0; last <= through;) {
+        int64_t revision = report.len > 0 ? take_number(&report) : through + 1;
+        int64_t missed = event_within(r, prefix, last < first ? first : last + 1, revision - 1);
+        if (revision <= last) {
+            return journal_text(r->journal, "has received revision %lld after revision %lld",
+                                (long long)revision, (long long)last);
+        }
+        if (missed != 0) {
+            return journal_text(r->journal, "has missed the event of revision %lld",
+                                (long long)missed);
+        }
+        last = revision;
+    }
+    return NULL;
+}
+
+void judge_resumed_watches(const struct facts *facts)
+{
+    struct journal *journal = facts->journal;
+    struct resumed r = {.journal = journal};
+    for (size_t i = 0; i < journal->ops.count; i++) {
+        const struct op *op = &journal->ops.items[i];
+        if (op->outcome != LOAD_OK || strcmp(op->kind, "random-resume") != 0) {
+            continue;
+        }
+        if (!r.collected) {
+            collect(&r);
+        }
+        for (struct slice rest = slice_str(op->result); rest.len > 0;) {
+            struct slice report = slice_cut(&rest, ';');
+            struct slice prefix = slice_cut(&report, ' ');
+            const char *mistake = mistake_in(&r, prefix, report);
+            if (mistake != NULL) {
+                const char *text = journal_text(journal, "%s: the watch of %.*s %s", op->client,
+                                                (int)prefix.len, (const char *)prefix.ptr, mistake);
+                rule_broken(journal, RULE_RESUMES, (struct breach){.details = text, .op = op});
+                return;
+            }
+            rule_held(journal, RULE_RESUMES);
+        }
+    }
+}

@@ -1,0 +1,135 @@
+/* The life cycle of watches that the client library keeps for some seconds, while the client writes
+ * their keys. When a fault ends their stream, the library continues them at another member. The
+ * activity reports what each has received (load.h), because the calls show only the streams. */
+#include "activity.h"
+#include "client/watcher.h"
+
+#define WATCHES     3
+#define KEYS        3
+#define PAUSE_NS    (800 * MS_NS)
+#define PROGRESS_NS (300 * MS_NS)
+
+struct followed {
+    struct client_watch watch;
+    ProtobufCBinaryData prefix;
+    int64_t first; /* it must receive the events from this revision on; 0: not known yet */
+    int64_t through;
+    bool existed; /* a member had created it when the last write was sent */
+    bool dropped;
+    struct buf revisions;
+};
+
+struct resuming {
+    struct client_watcher *watcher;
+    struct followed watches[WATCHES];
+    size_t count;
+};
+
+static void received(struct client_watch *watch, const Etcdserverpb__WatchResponse *response)
+{
+    struct followed *f = watch->data;
+    int64_t last = response->n_events == 0 ? response->header->revision : 0;
+    for (size_t i = 0; i < response->n_events; i++) {
+        int64_t revision = response->events[i]->kv->mod_revision;
+        if (revision != last) {
+            buf_printf(&f->revisions, " %lld", (long long)revision);
+        }
+        last = revision;
+    }
+    f->through = last > f->through ? last : f->through;
+}
+
+static void ended(struct client_watch *watch, struct slice text,
+                  const Etcdserverpb__WatchResponse *last)
+{
+    struct followed *f = watch->data;
+    (void)last;
+    f->dropped = slice_eq_str(text, err_text(ERR_ETCD_STOPPED)) ||
+                 slice_starts_with(text, "rpc error: code = Unavailable desc = transport");
+}
+
+/* Begins a watch of one key or of all, from a revision or from now on. */
+static void begin_watch(struct activity *a, struct resuming *r)
+{
+    struct followed *f = &r->watches[r->count++];
+    Etcdserverpb__WatchCreateRequest *create = MESSAGE(a, watch_create_request);
+    int64_t past = a->actor->newest - ANY_OF(a, -1, 0, 5, 50);
+    f->prefix = one_in(a, 2) ? activity_text(a, "%s-followed/", a->actor->prefix)
+                             : activity_text(a, "%s-followed/%d", a->actor->prefix,
+                                             (int)rng_below(&a->rng, KEYS));
+    f->first = one_in(a, 2) && past > 0 ? past : 0;
+    f->revisions.mem = a->actor->env->mem;
+    f->watch = (struct client_watch){.received = received, .ended = ended, .data = f};
+    create->key = f->prefix;
+    create->range_end = prefix_end(a, f->prefix);
+    create->start_revision = f->first;
+    create->progress_notify = one_in(a, 2);
+    client_watch_begin(r->watcher, &f->watch, create);
+}
+
+static void report(struct activity *a)
+{
+    struct resuming *r = a->state;
+    struct buf text = {.mem = a->actor->env->mem};
+    client_watcher_free(r->watcher);
+    for (struct followed *f = r->watches; f < r->watches + r->count; f++) {
+        buf_printf(&text, "%s %lld %lld %s%s;", (const char *)f->prefix.data,
+                   (long long)(f->first != 0 ? f->first : f->through + 1), (long long)f->through,
+                   f->dropped ? "dropped" : "-", buf_cstr(&f->revisions));
+        buf_fini(&f->revisions);
+    }
+    a->report = pb_slice(activity_copy(a, buf_slice(&text)));
+    buf_fini(&text);
+    activity_end(a);
+}
+
+static void use_watches(struct activity *a);
+
+/* A watch without a revision must receive the writes that were sent after its creation. */
+static void written(struct activity *a)
+{
+    struct resuming *r = a->state;
+    const Etcdserverpb__PutResponse *put = activity_response(a);
+    for (struct followed *f = r->watches; f < r->watches + r->count && put != NULL; f++) {
+        f->first = f->first == 0 && f->existed ? put->header->revision : f->first;
+    }
+    activity_wait(a, PAUSE_NS, use_watches);
+}
+
+static void write_key(struct activity *a, struct resuming *r)
+{
+    Etcdserverpb__PutRequest *put = MESSAGE(a, put_request);
+    put->key = activity_text(a, "%s-followed/%d", a->actor->prefix, (int)rng_below(&a->rng, KEYS));
+    put->value = draw_value(a);
+    for (struct followed *f = r->watches; f < r->watches + r->count; f++) {
+        f->existed |= f->watch.created;
+    }
+    activity_call_within(a, &client_put, put, SEC_NS, written);
+}
+
+static void use_watches(struct activity *a)
+{
+    struct resuming *r = a->state;
+    struct env *env = a->actor->env;
+    if (a->rounds-- == 0) {
+        client_watcher_ask_progress(r->watcher);
+        a->next = report;
+        env_timer_set(env, &a->timer, env_now_ns(env) + PROGRESS_NS);
+        return;
+    }
+    if (r->count == 0 || (r->count < WATCHES && one_in(a, 4))) {
+        begin_watch(a, r);
+    } else if (one_in(a, 8)) {
+        client_watcher_ask_progress(r->watcher);
+    }
+    write_key(a, r);
+}
+
+void random_resume(struct activity *a)
+{
+    struct resuming *r = activity_alloc(a, sizeof(*r));
+    r->watcher = client_watcher_new(a->client, a->call.needs_leader);
+    a->state = r;
+    a->rounds = rng_range(&a->rng, 4, 16);
+    use_watches(a);
+}

@@ -1,0 +1,131 @@
+/* The random clients that choose their member, reset streams, race logins and resume watches. */
+#include "base/duration.h"
+#include "played.h"
+
+#define CLIENTS(kind, rate)                                                                     \
+    HEAD "members: [n1, n2, n3]\nleader: n1\nuntil: 8s\nload: {mix: {" kind ": 1}, rate: " rate \
+         "/s open}\n"
+
+static size_t count_calls(const struct fixture *f, bool (*wanted)(struct journal *, struct call *))
+{
+    struct journal *j = f->run->journal;
+    size_t count = 0;
+    for (size_t i = 0; i < j->calls.calls.count; i++) {
+        count +=
+            j->calls.calls.items[i].sent_order != CALL_NONE && wanted(j, &j->calls.calls.items[i]);
+    }
+    return count;
+}
+
+static bool grants_at(struct journal *j, const struct call *call, size_t member)
+{
+    return call->method == METHOD_LEASE_GRANT && call->sent_ns > j->zero_ns + 3 * SEC_NS &&
+           journal_find_endpoint(j, call->route->endpoint) == member;
+}
+
+static bool grants_at_n2(struct journal *j, struct call *call)
+{
+    return grants_at(j, call, 1);
+}
+
+static bool grants_at_n3(struct journal *j, struct call *call)
+{
+    return grants_at(j, call, 2);
+}
+
+static void test_life_cycles_go_to_the_member_that_is_cut_off(void **state)
+{
+    struct fixture f;
+    (void)state;
+    play(&f, CLIENTS("random-everywhere",
+                     "40") "timeline: [{at: 0s, partition: {isolate: n3}, keep: clients}]\n");
+    assert_true(count_calls(&f, grants_at_n3) > count_calls(&f, grants_at_n2) + 15);
+    teardown(&f);
+}
+
+static bool is_reset_unread(struct journal *j, struct call *call)
+{
+    (void)j;
+    return call->end == CALL_END_ABANDONED && call->resumed_ns != 0;
+}
+
+static void test_streams_are_reset_with_unread_data(void **state)
+{
+    struct fixture f;
+    (void)state;
+    play(&f, CLIENTS("random-reset", "4"));
+    assert_true(count_calls(&f, is_reset_unread) > 0);
+    teardown(&f);
+}
+
+static bool has_ended_token(struct journal *j, struct call *call)
+{
+    struct buf scratch = {.mem = j->mem};
+    return call->end == CALL_END_ERROR &&
+           slice_eq_str(call_bytes_read(call->answer, &scratch), err_text(ERR_ETCD_AUTH_TOKEN));
+}
+
+static void test_logins_lose_their_tokens_to_changes(void **state)
+{
+    struct fixture f;
+    (void)state;
+    play(&f, CLIENTS("random-login", "1"));
+    assert_true(count_calls(&f, has_ended_token) > 0);
+    teardown(&f);
+}
+
+#define RESUMING CLIENTS("random-resume", "3") "timeline: [{at: 2s, rolling-restart: all}]\n"
+
+static void test_watches_resume_after_restarts(void **state)
+{
+    struct fixture f;
+    (void)state;
+    play(&f, RESUMING);
+    assert_true(f.run->journal->tally.rules[RULE_RESUMES].held > 10);
+    teardown(&f);
+}
+
+static const char *forged_report;
+
+static void forge_report(struct engine_event *event)
+{
+    struct journal *j = container_of(event, struct fixture, event)->run->journal;
+    struct op *op = j->ops.items;
+    while (op->outcome != LOAD_OK) {
+        op++;
+    }
+    op->result = forged_report;
+}
+
+static void test_a_gap_a_repetition_and_a_dropped_watch_fail(void **state)
+{
+    static const char *const cases[][2] = {
+        {"load-1-followed/ 2 5 - 2 3 5;", "has missed the event of revision 4"},
+        {"load-1-followed/ 2 5 - 2 3 4;", "has missed the event of revision 5"},
+        {"load-1-followed/ 2 4 - 2 3 3 4;", "has received revision 3 after revision 3"},
+        {"load-1-followed/ 2 3 dropped 2 3;", "has ended with its connection"}};
+    (void)state;
+    for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+        struct fixture f;
+        setup(&f, RESUMING, false);
+        forged_report = cases[i][0];
+        f.event.run = forge_report;
+        engine_set(f.run->engine, &f.event, f.run->journal->zero_ns + 7 * SEC_NS);
+        go(&f);
+        assert_told(&f, cases[i][1]);
+        BROKEN(RULE_RESUMES);
+        teardown(&f);
+    }
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_life_cycles_go_to_the_member_that_is_cut_off),
+        cmocka_unit_test(test_streams_are_reset_with_unread_data),
+        cmocka_unit_test(test_logins_lose_their_tokens_to_changes),
+        cmocka_unit_test(test_watches_resume_after_restarts),
+        cmocka_unit_test(test_a_gap_a_repetition_and_a_dropped_watch_fail),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

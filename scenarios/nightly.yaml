@@ -27,6 +27,9 @@ load:
     keys: {count: 4}
     rate: 1/s
   - {mix: all, keys: 4, rate: 1/s}
+  - {hold: lease, ttl: 2s}
+  - {hold: leadership, clients: 2, ttl: 3s}
+  - {hold: watch}
 nemesis:
   crash: {mean-every: 3s, for: 10ms..4s,
           aim: &events [election, campaign, vote, write, commit, change, snapshot, truncate, start, request, command, overlap]}

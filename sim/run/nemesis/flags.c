@@ -54,6 +54,8 @@ static const struct flag_draw draws[] = {
     {"experimental-snapshot-catchup-entries", "1 5 20 5000", .narrow = "1 1 1 5 20 5000"},
     {"wal-segment-bytes", .values = "4096 65536 67108864"},
     {"log-memory-bytes", .values = "1 4096 2097152"},
+    {"initial-election-tick-advance", "false - - -", .applies = nemesis_explores},
+    {"grpc-keepalive-interval", "1s - - - - -", .applies = nemesis_explores},
     {"self-check", "true", .applies = nemesis_explores},
 
     {"max-turn-keys", "1 4 - -", .applies = has_quick_turns},

@@ -304,5 +304,6 @@ size_t focus_members(enum focus_kind focus, struct rng *rng, size_t least, size_
 
 void focus_draw(struct nemesis *nemesis, struct rng *rng)
 {
+    nemesis->given_kinds = kinds_of(nemesis->scenario);
     focuses[nemesis->journal->drawn.focus].draw(nemesis, rng, nemesis->scenario);
 }

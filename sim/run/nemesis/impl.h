@@ -57,6 +57,9 @@ struct nemesis {
         size_t update;    /* its `member update` */
         size_t last;      /* the last step of the newest move */
     } move;
+    uint64_t given_kinds; /* the kinds of faults before the focus has left some out */
+    int64_t restart_ns;   /* when all members restart, in the timeline; 0: never */
+    struct engine_event restart;
     int64_t event_ns[AIMS]; /* when any member last had each of these events; 0: never */
     ARRAY(struct method_count) methods;
 };
@@ -127,6 +130,16 @@ size_t nemesis_victim(struct nemesis *nemesis, const struct attack *attack);
 /* Returns a time that suits an election timeout of 1 s; with `swarm`, as much shorter as that is.
  */
 int64_t nemesis_paced(const struct nemesis *nemesis, int64_t time_ns);
+
+/* True if the scenario has room for the steps of one more fault. */
+bool nemesis_has_room(const struct nemesis *nemesis);
+
+/* restarts.c */
+/* Sometimes restarts the member soon after this step has begun a fault of its disk. */
+void restart_after_disk_fault(struct nemesis *nemesis, size_t member, size_t step);
+/* A trait: all members lose their power once, in the second half of the run. */
+bool draw_restart_of_all(struct nemesis *nemesis, struct rng *rng, struct scenario *s);
+void restarts_begin(struct nemesis *nemesis);
 
 /* aim.c */
 /* To be called when a command was drawn that begins now. */

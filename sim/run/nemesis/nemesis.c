@@ -207,16 +207,18 @@ static void attack_disk(struct nemesis *nemesis, const struct attack *attack)
     }
     struct step *step = nemesis_step(nemesis, NEMESIS_DISK, ACTION_DISK, &index);
     step->duration = spec->duration;
-    nemesis_name(nemesis, &step->action.who, nemesis_target(nemesis, set));
+    size_t member = nemesis_target(nemesis, set);
+    nemesis_name(nemesis, &step->action.who, member);
     step->action.disk.faults[kind] = (struct disk_fault_spec){
         .present = true, .at = spec->at, .fault = draw_disk_fault(&nemesis->rng, kind)};
     if (kind == DISK_FAULT_FAIL && journal_is_real(nemesis->journal)) {
         step->action.disk.faults[kind].fault.op = DISK_SYNC;
     }
     nemesis_after(nemesis, index, SIZE_MAX, 0);
+    restart_after_disk_fault(nemesis, member, index);
 }
 
-static bool has_room(const struct nemesis *nemesis)
+bool nemesis_has_room(const struct nemesis *nemesis)
 {
     return nemesis->scenario->step_count + STEPS_SPARE <= nemesis->journal->step_limit;
 }
@@ -244,8 +246,8 @@ static bool is_respite(const struct nemesis *nemesis)
 static void begin(struct nemesis *nemesis, struct attack *attack)
 {
     size_t steps = nemesis->scenario->step_count;
-    if (journal_running(nemesis->journal) == 0 || !has_room(nemesis) || is_respite(nemesis) ||
-        nemesis->older || is_spared(nemesis, attack->kind)) {
+    if (journal_running(nemesis->journal) == 0 || !nemesis_has_room(nemesis) ||
+        is_respite(nemesis) || nemesis->older || is_spared(nemesis, attack->kind)) {
         return;
     }
     switch (attack->kind) {
@@ -337,6 +339,7 @@ void nemesis_begin(struct nemesis *nemesis)
     }
     beginning_draw(nemesis);
     learners_draw(nemesis);
+    restarts_begin(nemesis);
 }
 
 void nemesis_ended(struct nemesis *nemesis, struct member *m)
@@ -357,7 +360,7 @@ void nemesis_ended(struct nemesis *nemesis, struct member *m)
         m->start_ns = journal_now(nemesis->journal) + 300 * MS_NS;
     }
     if (nemesis->scenario->from.given || nemesis->journal->phase != RUN_TIMELINE ||
-        !(belongs || again) || !has_room(nemesis)) {
+        !(belongs || again) || !nemesis_has_room(nemesis)) {
         return;
     }
     struct step *step = nemesis_step(nemesis, NEMESIS_MEMBERSHIP, ACTION_START, &index);

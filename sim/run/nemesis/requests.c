@@ -72,12 +72,22 @@ bool has_random_requests(const struct load_spec *load)
     return ops_of(load) >> LOAD_OP_SEEDED != 0;
 }
 
+/* Draws whether a run keeps a group with `hold`. */
+static bool keeps_holders(struct rng *rng)
+{
+    return rng_below(rng, 8) == 0;
+}
+
 void requests_thin_out(struct nemesis *nemesis, struct rng *rng)
 {
     struct scenario *s = nemesis->scenario;
     struct load_spec *loads = mem_zalloc(nemesis->mem, s->load_count + 1, sizeof(loads[0]));
+    size_t count = 0;
     for (size_t i = 0; i < s->load_count; i++) {
-        struct load_spec *load = &loads[i];
+        if (s->focused && s->loads[i].hold != HOLD_NOTHING && !keeps_holders(rng)) {
+            continue;
+        }
+        struct load_spec *load = &loads[count++];
         *load = s->loads[i];
         /* Without puts, most rules about the other requests would have nothing to compare. */
         uint64_t ops = draw_most(rng, ops_of(load)) | bit(LOAD_OP_PUT);
@@ -88,6 +98,7 @@ void requests_thin_out(struct nemesis *nemesis, struct rng *rng)
         load->keys = (uint64_t)rng_range(rng, 1, (int64_t)load->keys);
     }
     s->loads = loads;
+    s->load_count = count;
 }
 
 /* Draws a few of the kinds. A life cycle has more paths than a single request, and so is drawn more
@@ -96,7 +107,9 @@ static uint64_t draw_kinds(struct rng *rng, uint64_t given)
 {
     uint64_t weights[LOAD_OPS];
     for (size_t op = 0; op < LOAD_OPS; op++) {
-        uint64_t weight = (kind_of(op).cost > 1 ? 2 : 1) * (op >= LOAD_OP_SEEDED ? 2 : 1);
+        uint32_t cost = kind_of(op).cost;
+        uint64_t paths = cost > LIFE_CYCLE_COST ? 3 : cost > 1 ? 2 : 1;
+        uint64_t weight = op >= LOAD_OP_SEEDED ? 2 * paths : paths;
         weights[op] = (given & bit(op)) != 0 ? weight : 0;
     }
     return draw_weighted(rng, weights, LOAD_OPS, (size_t)ONE_OF(rng, 1, 2, 2, 3, 3, 4));
@@ -164,9 +177,10 @@ static struct load_spec draw_readers(struct rng *rng, const struct load_spec *li
 static void draw_sizes(struct nemesis *nemesis, struct rng *rng, struct load_spec *load)
 {
     load->clients = (size_t)ONE_OF(rng, 1, 2, 2, 3, 4);
-    load->keys = (uint64_t)ONE_OF(rng, 1, 2, 2, 4, 4, 12);
+    load->keys = (uint64_t)ONE_OF(rng, 1, 2, 2, 4, 4, 12, 60);
     load->value_min = 10;
-    load->value_max = (uint64_t)ONE_OF(rng, 20, 20, 100, 100, 100, 1024, 1024, 6000, 40000);
+    load->value_max =
+        (uint64_t)ONE_OF(rng, 20, 20, 100, 100, 100, 100, 1024, 1024, 6000, 6000, 40000, 300000);
     load->open = rng_below(rng, 5) != 0;
     nemesis->has_large_values = load->value_max > SMALL_BYTES;
 }
@@ -196,7 +210,7 @@ void requests_narrow(struct nemesis *nemesis, struct rng *rng, uint64_t puts, in
         count += rng_chance(rng, 666667) && ops_of(&loads[count]) != 0;
     }
     for (size_t i = 0; i < s->load_count; i++) {
-        if (s->loads[i].hold != HOLD_NOTHING && (given == 0 || rng_below(rng, 6) == 0)) {
+        if (s->loads[i].hold != HOLD_NOTHING && (given == 0 || keeps_holders(rng))) {
             loads[count++] = s->loads[i];
         }
     }

@@ -69,6 +69,7 @@ static void add_spares(struct nemesis *nemesis, struct scenario *s)
 static size_t steps_limit(const struct scenario *s)
 {
     int64_t limit = (int64_t)s->step_count + LEARNERS_MAX * STEPS_PER_CHANGE;
+    limit += s->focused ? STEPS_PER_KIND : 0; /* for traits */
     for (size_t i = 0; i < NEMESIS_KINDS; i++) {
         int64_t mean = s->nemesis[i].mean_ns;
         int64_t each = i == NEMESIS_MEMBERSHIP || i == NEMESIS_CRASH || i == NEMESIS_PARTITION ||

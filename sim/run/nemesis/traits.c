@@ -2,6 +2,10 @@
  * which clients connect. Each row of the table is drawn on its own. */
 #include "impl.h"
 
+#include "base/duration.h"
+
+#define PROBES 16 /* of each kind in a run */
+
 struct trait {
     const char *name;
     uint32_t one_in; /* of so many runs has the trait */
@@ -42,7 +46,55 @@ static bool draw_narrow_links(struct nemesis *nemesis, struct rng *rng, struct s
     return true;
 }
 
+/* Adds probes, whose requests have to succeed whenever the oracle says so. */
+static bool draw_probes(struct nemesis *nemesis, struct rng *rng, struct scenario *s)
+{
+    (void)nemesis;
+    if (!s->focused || s->probe.put_ns != 0 || s->probe.get_ns != 0) {
+        return false;
+    }
+    s->probe.get_ns = s->until_ns / PROBES / MS_NS * MS_NS + MS_NS;
+    s->probe.put_ns = rng_chance(rng, 500000) ? s->probe.get_ns : 0;
+    return true;
+}
+
+/* Returns the group of clients that the focus has made; NULL: there is none. */
+static struct load_spec *focus_group(const struct nemesis *nemesis, struct scenario *s)
+{
+    bool made = s->focused && nemesis->journal->drawn.focus != FOCUS_WIDE && s->load_count > 0;
+    return made && s->loads[0].hold == HOLD_NOTHING ? &s->loads[0] : NULL;
+}
+
+/* Clients give up while members still work on their requests, or wait until members have to end
+ * them. */
+static bool draw_client_timeout(struct nemesis *nemesis, struct rng *rng, struct scenario *s)
+{
+    struct load_spec *load = focus_group(nemesis, s);
+    if (load == NULL || load->timeout_ns != 0) {
+        return false;
+    }
+    load->timeout_ns = ONE_OF(rng, 300 * MS_NS, SEC_NS, 20 * SEC_NS, 20 * SEC_NS);
+    return true;
+}
+
+/* Each request opens and closes its connections, which costs as much as a few requests. */
+static bool draw_fresh_sessions(struct nemesis *nemesis, struct rng *rng, struct scenario *s)
+{
+    struct load_spec *load = focus_group(nemesis, s);
+    (void)rng;
+    if (load == NULL) {
+        return false;
+    }
+    load->fresh = true;
+    load->rate = load->rate / 3 + 1;
+    return true;
+}
+
 static const struct trait traits[] = {
+    {.name = "restart-of-all", .one_in = 4, .unmodified = true, .draw = draw_restart_of_all},
+    {.name = "probes", .one_in = 5, .unmodified = true, .draw = draw_probes},
+    {.name = "client-timeout", .one_in = 3, .unmodified = true, .draw = draw_client_timeout},
+    {.name = "fresh-sessions", .one_in = 12, .unmodified = true, .draw = draw_fresh_sessions},
     {.name = "narrow-links", .one_in = 8, .draw = draw_narrow_links},
     {.name = "same-target", .one_in = 2, .unmodified = true, .draw = draw_same_target},
     {.name = "tcp-backoff", .one_in = 8, .unmodified = true, .draw = draw_tcp_backoff},

@@ -368,6 +368,33 @@ static void test_unreached_probe_fails_unless_it_is_listed_with_a_reason(void **
     assert_says("nothing was run\n");
 }
 
+static void test_the_focus_of_runs_is_summed_up_and_stored(void **state)
+{
+    (void)state;
+    write_file("focus.yaml", "version: 1\nscenario: focus\nmembers: 1\nswarm: {calm: 1}\n"
+                             "load: {rate: 10/s}\nuntil: 4s\n");
+    assert_exit(0, "campaign focus.yaml --seeds 1..3 --db focus.db");
+    assert_says("\n  calm           3       0       100% ");
+    assert_null(strstr(output, "\n  storm "));
+    assert_exit(0, "campaign focus.yaml --seeds 1..3 --json");
+    assert_says("\"focuses\":[{\"focus\":\"calm\",\"runs\":3,\"failed\":0,");
+
+    sqlite3 *db = NULL;
+    sqlite3_stmt *query = NULL;
+    assert_int_equal(sqlite3_open("focus.db", &db), SQLITE_OK);
+    assert_int_equal(
+        sqlite3_prepare_v2(
+            db,
+            "SELECT count(*) FROM run WHERE knobs ->> 'focus' = 'calm' AND "
+            "knobs ->> 'drawn' LIKE 'length %' AND knobs ->> 'drawn_flags' LIKE '%--pre-vote=%'",
+            -1, &query, NULL),
+        SQLITE_OK);
+    assert_int_equal(sqlite3_step(query), SQLITE_ROW);
+    assert_int_equal(sqlite3_column_int(query, 0), 3);
+    sqlite3_finalize(query);
+    sqlite3_close(db);
+}
+
 static void test_no_line_is_wider_than_100_columns(void **state)
 {
     (void)state;
@@ -449,6 +476,7 @@ int main(void)
         cmocka_unit_test(test_unwritable_report_is_refused_before_the_first_run),
         cmocka_unit_test(test_junit_keeps_names_without_characters_that_xml_forbids),
         cmocka_unit_test(test_unreached_probe_fails_unless_it_is_listed_with_a_reason),
+        cmocka_unit_test(test_the_focus_of_runs_is_summed_up_and_stored),
         cmocka_unit_test(test_no_line_is_wider_than_100_columns),
         cmocka_unit_test(test_mistakes_are_refused_before_any_run),
     };

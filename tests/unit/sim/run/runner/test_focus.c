@@ -139,6 +139,29 @@ static void test_long_runs_have_long_faults_and_silent_clients(void **state)
     assert_true(silence_ns > 10 * SEC_NS);
 }
 
+static void test_some_calm_runs_restart_all_members_once(void **state)
+{
+    struct fixture f;
+    size_t runs = 0;
+    (void)state;
+    for (uint64_t seed = 1; seed <= 20 && runs == 0; seed++) {
+        draw(&f,
+             HEAD "members: 3\nuntil: 10s\nswarm: {calm: 1}\nload: {rate: 10/s}\n"
+                  "nemesis: {power-off: {mean-every: 1s}}\n",
+             seed);
+        go(&f);
+        size_t restarts = 0;
+        for (size_t i = 0; i < f.run->s->step_count; i++) {
+            const struct action *a = &f.run->s->steps[i].action;
+            restarts += a->kind == ACTION_POWER_OFF && a->who.count >= 3;
+        }
+        assert_int_equal(restarts, strstr(f.run->journal->drawn.text, "restart-of-all") != NULL);
+        runs += restarts;
+        teardown(&f);
+    }
+    assert_int_equal(runs, 1);
+}
+
 static void test_a_run_shows_its_focus_and_is_recorded_with_what_it_drew(void **state)
 {
     struct fixture f;
@@ -170,6 +193,7 @@ int main(void)
         cmocka_unit_test(test_seeds_draw_each_focus_by_its_share),
         cmocka_unit_test(test_swarm_without_shares_keeps_the_clients_and_the_length),
         cmocka_unit_test(test_long_runs_have_long_faults_and_silent_clients),
+        cmocka_unit_test(test_some_calm_runs_restart_all_members_once),
         cmocka_unit_test(test_a_run_shows_its_focus_and_is_recorded_with_what_it_drew),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

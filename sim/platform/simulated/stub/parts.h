@@ -16,6 +16,9 @@ void enter_stub(void);
 extern uint8_t *trap_stack_end;
 _Noreturn void trap_entered(const void *registers);
 
+/* From the linker: where the variables with initial values end, and where all do. */
+extern uint8_t data_end[] __asm__("_edata"), variables_end[] __asm__("_end");
+
 /* guest_code.S: instructions that are copied into the program's memory. */
 extern const uint8_t vdso_code[], vdso_gettimeofday[], vdso_code_end[];
 extern const uint8_t point_code[], point_code_end[];

@@ -14,8 +14,6 @@
  * value tells its real process to exit, because the entry may be in use again by then. */
 #define RUNS UINT32_C(0x80000000)
 
-extern uint8_t data_end[] __asm__("_edata"), variables_end[] __asm__("_end");
-
 struct space *space;
 static struct space spaces[STUB_PROCESSES_MAX + 1];
 static int32_t first_real_id;

@@ -98,7 +98,8 @@ static void talk_over_a_pair(char **args)
         int ready = select(ends[0] + 1, &readable, NULL, NULL, &(struct timeval){seconds, 0});
         CHECK(ready == (seconds == 3) && (FD_ISSET(ends[0], &readable) != 0) == ready);
     }
-    CHECK(recv(ends[0], text, sizeof(text), 0) == 2 && recv(ends[0], text, sizeof(text), 0) == 0);
+    CHECK(recv(ends[0], text, sizeof(text), 0) == 2);
+    CHECK(recv(ends[0], text, sizeof(text), 0) == 0);
     int status = 0;
     CHECK(send(ends[0], "bye", 3, 0) == 3 && wait(&status) > 0 && WEXITSTATUS(status) == 3);
 }

@@ -63,7 +63,6 @@ static bool is_optional(long number)
     case SYS_epoll_pwait2:
     case SYS_pidfd_open:
     case SYS_pkey_alloc:
-    case SYS_timer_create:
     case SYS_statx:
     case SYS_faccessat2:
     case SYS_copy_file_range:

@@ -83,6 +83,7 @@ static long replace_program(const long *args, const struct stub_message *answer)
     threads_end_others(process, current);
     descriptors_close(process, false);
     signals_forget_handlers(process);
+    memset(process->alarms + 1, 0, sizeof(process->alarms) - sizeof(process->alarms[0]));
     space_renew();
     process->space = space;
     process_release_lender(process);

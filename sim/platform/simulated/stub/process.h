@@ -9,7 +9,8 @@
 
 #include "stub.h"
 
-#define SIGNALS 64
+#define SIGNALS    64
+#define ALARMS_MAX 16
 
 struct space {
     uint32_t id;
@@ -42,7 +43,16 @@ struct action {
 struct origin {
     int code;
     uint32_t sender;
-    int status; /* of SIGCHLD */
+    int64_t status; /* of SIGCHLD; or the value of a timer */
+};
+
+/* See alarms.c. */
+struct alarm {
+    int64_t due_ns; /* 0: it is not set */
+    int64_t interval_ns;
+    int64_t value;
+    int signal; /* 0: timer_create has not made it */
+    int clock;
 };
 
 struct descriptor {
@@ -68,8 +78,8 @@ struct process {
     bool has_report;
     struct origin report; /* for wait: how it has ended, or that it was stopped or continued */
     uint64_t pending;     /* signals that all threads have blocked; signal n is bit n - 1 */
-    int64_t alarm_ns;     /* 0: no SIGALRM is due */
-    int64_t alarm_interval_ns;
+    struct alarm alarms[ALARMS_MAX];
+    size_t alarms_end; /* none from here on is set */
     struct origin origins[SIGNALS + 1];
     /* A child gets copies of the rest. */
     struct process_heritage {

@@ -144,7 +144,6 @@ void process_end(struct process *process, int code)
 {
     end_program_if_over(process, code);
     process->state = PROCESS_ENDED;
-    process->alarm_ns = 0;
     threads_end_others(process, NULL);
     descriptors_close(process, true);
     file_release(process->heritage.working_dir);
@@ -227,9 +226,9 @@ static long wait_for_status(int pid, int *status, int options, struct rusage *us
     long result = await_child(pid, options | WEXITED, &change, usage);
     if (result > 0 && status != NULL) {
         switch (change.code) {
-        case CLD_EXITED: *status = W_EXITCODE(change.status, 0); break;
-        case CLD_KILLED: *status = change.status; break;
-        case CLD_STOPPED: *status = W_STOPCODE(change.status); break;
+        case CLD_EXITED: *status = W_EXITCODE((int)change.status, 0); break;
+        case CLD_KILLED: *status = (int)change.status; break;
+        case CLD_STOPPED: *status = W_STOPCODE((int)change.status); break;
         default: *status = UINT16_MAX; break;
         }
     }

@@ -104,7 +104,7 @@ void signal_describe(siginfo_t *info, int signal, struct origin origin)
     info->si_code = origin.code;
     info->si_pid = (pid_t)origin.sender;
     info->si_uid = origin.sender != 0 ? USER : 0;
-    info->si_status = origin.status;
+    info->si_value.sival_ptr = (void *)origin.status; /* si_status is its lower half */
 }
 
 static bool is_on_signal_stack(void)

@@ -54,6 +54,12 @@ static void test_scripts_of_both_shells_run_in_virtual_time(void **state)
     assert_line_prints("bash -c 'cat <(echo first); " SCRIPT "'", "first\n" SCRIPT_OUTPUT);
 }
 
+static void test_timeout_keeps_fractions_of_a_second(void **state)
+{
+    (void)state;
+    assert_line_prints("timeout 0.3 sleep 3; date +%S.%1N", "00.3\n");
+}
+
 static void test_crash_of_a_child_ends_only_that(void **state)
 {
     (void)state;
@@ -198,6 +204,7 @@ int main(void)
         cmocka_unit_test(test_blocking_write_waits_until_all_is_written),
         cmocka_unit_test(test_processes_lock_parts_of_files_against_each_other),
         cmocka_unit_test(test_scripts_of_both_shells_run_in_virtual_time),
+        cmocka_unit_test(test_timeout_keeps_fractions_of_a_second),
         cmocka_unit_test(test_crash_of_a_child_ends_only_that),
         cmocka_unit_test(test_python_has_threads_sockets_asyncio_and_children),
         cmocka_unit_test(test_sockets_keep_their_options_and_time_out),

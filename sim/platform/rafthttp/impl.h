@@ -4,6 +4,7 @@
 #define RAFTHTTP_IMPL_H
 
 #include "rafthttp/connection.h"
+#include "rafthttp/http.h"
 
 #define HEAD_BYTES_MAX    ((size_t)16 << 10)
 #define MESSAGE_BYTES_MAX ((uint64_t)64 << 20)
@@ -15,33 +16,6 @@ bool etcd_message_decode(struct slice bytes, struct etcd_message *m);
 bool etcd_entry_decode(struct slice bytes, struct etcd_message *m);
 /* True if enum etcd_message_type names the type. */
 bool etcd_message_is_known(const struct etcd_message *m);
-
-/* http.c: the requests or the answers of a connection. Zeros at first, and `mem` of the buffers. */
-struct http_reader {
-    enum {
-        HTTP_IN_HEAD,
-        HTTP_IN_BODY,
-        HTTP_IN_CHUNK_SIZE,
-        HTTP_IN_CHUNK,
-        HTTP_IN_TRAILER,
-        HTTP_AT_END
-    } state;
-    struct buf head; /* complete from HTTP_HEAD until HTTP_END */
-    struct buf line;
-    uint64_t left; /* bytes of the body or the chunk */
-};
-
-enum http_part {
-    HTTP_NOTHING, /* more bytes are needed */
-    HTTP_HEAD,
-    HTTP_BODY,
-    HTTP_END
-};
-
-/* Returns the next part, or an error. For HTTP_BODY, *body is a piece of `in`. */
-int http_reader_next(struct http_reader *r, struct slice *in, struct slice *body);
-/* Returns the value of a field of the head, whose name is given in lower case; empty: none. */
-struct slice http_reader_field(const struct http_reader *r, const char *name);
 
 /* streams.c: the messages in a body. */
 enum frame_format {

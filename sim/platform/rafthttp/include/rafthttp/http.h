@@ -1,0 +1,34 @@
+/* Splits the bytes that one side of an HTTP/1.1 connection sends into heads and bodies. */
+#ifndef RAFTHTTP_HTTP_H
+#define RAFTHTTP_HTTP_H
+
+#include "base/slice.h"
+
+/* The requests or the answers of a connection. Zeros at first, and `mem` of the buffers. */
+struct http_reader {
+    enum {
+        HTTP_IN_HEAD,
+        HTTP_IN_BODY,
+        HTTP_IN_CHUNK_SIZE,
+        HTTP_IN_CHUNK,
+        HTTP_IN_TRAILER,
+        HTTP_AT_END
+    } state;
+    struct buf head; /* complete from HTTP_HEAD until HTTP_END */
+    struct buf line;
+    uint64_t left; /* bytes of the body or the chunk */
+};
+
+enum http_part {
+    HTTP_NOTHING, /* more bytes are needed */
+    HTTP_HEAD,
+    HTTP_BODY,
+    HTTP_END
+};
+
+/* Returns the next part, or an error. For HTTP_BODY, *body is a piece of `in`. */
+int http_reader_next(struct http_reader *r, struct slice *in, struct slice *body);
+/* Returns the value of a field of the head, whose name is given in lower case; empty: none. */
+struct slice http_reader_field(const struct http_reader *r, const char *name);
+
+#endif

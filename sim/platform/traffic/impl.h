@@ -1,0 +1,58 @@
+/* What the files of sim/platform/traffic share. Index 0 of a pair is for requests, 1 for answers.
+ */
+#ifndef TRAFFIC_IMPL_H
+#define TRAFFIC_IMPL_H
+
+#include <nghttp2/nghttp2.h>
+
+#include "base/list.h"
+#include "pb/pb.h"
+#include "rafthttp/http.h"
+#include "traffic/traffic.h"
+
+#define MESSAGE_BYTES_MAX ((size_t)64 << 10) /* of a longer message only the size is shown */
+#define NAME_BYTES        64
+
+/* A call, as its path names it. */
+struct api_call {
+    char name[NAME_BYTES];                      /* of the method, or else the path */
+    const ProtobufCMessageDescriptor *types[2]; /* NULL: the messages are not shown */
+};
+
+struct traffic {
+    struct mem *mem;
+    struct engine *engine;
+    uint32_t node;
+    const char *member;
+    enum {
+        TRAFFIC_NEW,
+        TRAFFIC_HTTP1,
+        TRAFFIC_HTTP2,
+        TRAFFIC_UNREADABLE
+    } kind;
+    bool began;         /* with a "P", which does not yet tell the kind */
+    struct buf held[2]; /* an incomplete frame of HTTP/2, or body of HTTP/1.1 */
+    /* HTTP/1.1 */
+    struct http_reader http[2];
+    struct api_call call;
+    /* HTTP/2 */
+    size_t preface_left;
+    nghttp2_hd_inflater *inflaters[2];
+    struct list streams;
+};
+
+/* traffic.c */
+void traffic_tell(struct traffic *t, bool answer, const struct api_call *call, struct slice words);
+
+/* frames.c: returns false if the bytes are not HTTP/2. */
+bool frames_read(struct traffic *t, bool answer, struct slice bytes);
+void frames_free(struct traffic *t);
+
+/* words.c */
+/* Takes a path of gRPC or of the JSON API. */
+void api_call_find(struct api_call *call, struct slice path);
+/* These append the fields of a message, such as `key="a" lease=7`. */
+void words_of_protobuf(const ProtobufCMessageDescriptor *type, struct slice bytes, struct buf *out);
+void words_of_json(const ProtobufCMessageDescriptor *type, struct slice text, struct buf *out);
+
+#endif

@@ -1,0 +1,22 @@
+/* Reads the bytes of one connection from an application to a member, and writes its requests and
+ * their answers into the trace, as lines of the kinds "request" and "answer".
+ *
+ * It knows gRPC and etcd's JSON API, and cannot read TLS. It only looks: a connection that it does
+ * not understand goes on. Messages of the Auth service are not shown, because they have passwords.
+ */
+#ifndef TRAFFIC_TRAFFIC_H
+#define TRAFFIC_TRAFFIC_H
+
+#include "base/slice.h"
+
+struct engine;
+struct traffic;
+
+/* The lines belong to `node`. `member` is a name, which has to live as long as the result. */
+struct traffic *traffic_new(struct mem *mem, struct engine *engine, uint32_t node,
+                            const char *member);
+void traffic_free(struct traffic *traffic);
+/* Reads the next bytes that the application has sent, or with `answer` received. */
+void traffic_read(struct traffic *traffic, bool answer, struct slice bytes);
+
+#endif

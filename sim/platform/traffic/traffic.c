@@ -1,0 +1,113 @@
+/* Tells the protocols apart, and reads HTTP/1.1. */
+#include "base/text.h"
+#include "engine/engine.h"
+#include "impl.h"
+
+struct traffic *traffic_new(struct mem *mem, struct engine *engine, uint32_t node,
+                            const char *member)
+{
+    struct traffic *t = mem_alloc(mem, sizeof(*t));
+    *t = (struct traffic){.mem = mem,
+                          .engine = engine,
+                          .node = node,
+                          .member = member,
+                          .preface_left = NGHTTP2_CLIENT_MAGIC_LEN};
+    list_init(&t->streams);
+    for (size_t i = 0; i < 2; i++) {
+        buf_init(&t->held[i], mem);
+        buf_init(&t->http[i].head, mem);
+        buf_init(&t->http[i].line, mem);
+    }
+    return t;
+}
+
+void traffic_free(struct traffic *t)
+{
+    frames_free(t);
+    for (size_t i = 0; i < 2; i++) {
+        buf_fini(&t->held[i]);
+        buf_fini(&t->http[i].head);
+        buf_fini(&t->http[i].line);
+    }
+    mem_free(t->mem, t);
+}
+
+void traffic_tell(struct traffic *t, bool answer, const struct api_call *call, struct slice words)
+{
+    struct buf line = {.mem = t->mem};
+    buf_printf(&line, "%s %s: ", answer ? "from" : "to", t->member);
+    text_printable(&line, slice_str(call->name));
+    buf_add_str(&line, words.len > 0 ? " " : "");
+    while (words.len > 0) {
+        text_printable(&line, slice_cut(&words, '\n'));
+    }
+    engine_trace(t->engine, t->node, answer ? "answer" : "request", "%s", buf_cstr(&line));
+    buf_fini(&line);
+}
+
+/* Tells of the body so far. */
+static void tell_body(struct traffic *t, bool answer)
+{
+    struct slice head = buf_slice(&t->http[answer].head);
+    struct slice body = text_trim(buf_slice(&t->held[answer]));
+    struct buf words = {.mem = t->mem};
+    (void)text_word(&head);
+    struct slice status = text_word(&head);
+    if (answer && !slice_eq_str(status, "200")) {
+        buf_printf(&words, "HTTP %.*s ", (int)status.len, (const char *)status.ptr);
+        buf_add(&words, body.ptr, body.len < 200 ? body.len : 200);
+    } else if (t->held[answer].len > MESSAGE_BYTES_MAX) {
+        buf_add_str(&words, "(a long message)");
+    } else if (t->call.types[answer] != NULL) {
+        words_of_json(t->call.types[answer], body, &words);
+    }
+    traffic_tell(t, answer, &t->call, buf_slice(&words));
+    buf_fini(&words);
+    buf_clear(&t->held[answer]);
+}
+
+static bool read_http(struct traffic *t, bool answer, struct slice bytes)
+{
+    struct http_reader *r = &t->http[answer];
+    struct buf *held = &t->held[answer];
+    struct slice body;
+    int part;
+    while ((part = http_reader_next(r, &bytes, &body)) > 0) {
+        if (part == HTTP_HEAD && !answer) {
+            struct slice head = buf_slice(&r->head);
+            (void)text_word(&head);
+            api_call_find(&t->call, text_word(&head));
+        } else if (part == HTTP_BODY) {
+            buf_add(held, body.ptr, held->len <= MESSAGE_BYTES_MAX ? body.len : 0);
+        }
+        /* The answer to a stream has a line for each message, and may never end. */
+        bool line = part == HTTP_BODY && answer && body.len > 0 && body.ptr[body.len - 1] == '\n';
+        bool empty = part == HTTP_HEAD && r->state == HTTP_AT_END;
+        if (line || empty || (r->state == HTTP_AT_END && held->len > 0)) {
+            tell_body(t, answer);
+        }
+    }
+    return part == HTTP_NOTHING;
+}
+
+void traffic_read(struct traffic *t, bool answer, struct slice bytes)
+{
+    if (t->kind == TRAFFIC_UNREADABLE || bytes.len == 0) {
+        return;
+    }
+    /* Only a server of HTTP/2 sends before its client, whose first bytes are "PRI". */
+    if (t->kind == TRAFFIC_NEW && !answer && !t->began && bytes.ptr[0] == 'P') {
+        t->began = true;
+        traffic_read(t, answer, slice_from(bytes, 1));
+        return;
+    }
+    if (t->kind == TRAFFIC_NEW) {
+        t->kind = answer || (t->began && bytes.ptr[0] == 'R') ? TRAFFIC_HTTP2 : TRAFFIC_HTTP1;
+        traffic_read(t, false, slice_str(t->began ? "P" : ""));
+    }
+    if (!(t->kind == TRAFFIC_HTTP2 ? frames_read : read_http)(t, answer, bytes)) {
+        t->kind = TRAFFIC_UNREADABLE;
+        engine_trace(t->engine, t->node, "request",
+                     "to %s: the connection cannot be read; it may be encrypted", t->member);
+    }
+}

@@ -1,0 +1,111 @@
+/* The lines that the bytes of a connection become. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include <cmocka.h>
+
+#include "engine/engine.h"
+#include "traffic/traffic.h"
+
+#define BYTES(text)                               \
+    {                                             \
+        (const uint8_t *)(text), sizeof(text) - 1 \
+    }
+
+/* A put of a=b with padding, its answer, and a range that fails. Paths are literals of HPACK. */
+static const struct slice grpc[] = {
+    BYTES("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"
+          "\0\0\x16\x01\x04\0\0\0\x01\x04\x14/etcdserverpb.KV/Put"
+          "\0\0\x0e\x00\x09\0\0\0\x01\x02\0\0\0\0\x06\x0a\x01\x61\x12\x01\x62\0\0"
+          "\0\0\x18\x01\x04\0\0\0\x03\x04\x16/etcdserverpb.KV/Range"),
+    BYTES("\0\0\x09\x00\x00\0\0\0\x01\0\0\0\0\x04\x0a\x02\x18\x07"
+          "\0\0\x10\x01\x05\0\0\0\x03\0\x0bgrpc-status\x02\x31\x34")};
+static const struct slice json[] = {
+    BYTES("POST /v3/lease/keepalive HTTP/1.1\r\nContent-Length: 10\r\n\r\n{\"ID\": 12}"
+          "POST /v3/auth/authenticate HTTP/1.1\r\nContent-Length: 21\r\n\r\n"
+          "{\"password\":\"secret\"}"),
+    BYTES("HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n"
+          "11\r\n{\"token\":\"mine\"}\n\r\n0\r\n\r\n")};
+
+struct lines {
+    struct engine_sink sink;
+    struct buf text;
+};
+
+static void on_line(struct engine_sink *sink, const struct engine_line *line)
+{
+    buf_printf(&((struct lines *)sink)->text, "%s %s\n", line->kind, line->text);
+}
+
+/* Reads both sides in pieces of this size, and checks the lines unless `expected` is NULL. */
+static void read_sides(const struct slice *sides, size_t piece, const char *expected)
+{
+    struct mem_pool *pool = mem_pool_new(UINT64_C(1) << 26, 0xA5);
+    struct lines lines = {{on_line}, {.mem = mem_pool_mem(pool)}};
+    struct engine engine;
+    engine_init(&engine, mem_pool_mem(pool), 1);
+    engine.sink = &lines.sink;
+    struct traffic *traffic = traffic_new(mem_pool_mem(pool), &engine, 1, "n1");
+    for (size_t side = 0; side < 2; side++) {
+        for (struct slice rest = sides[side]; rest.len > 0; rest = slice_from(rest, piece)) {
+            traffic_read(traffic, side == 1,
+                         slice_of(rest.ptr, rest.len < piece ? rest.len : piece));
+        }
+    }
+    if (expected != NULL) {
+        assert_string_equal(buf_cstr(&lines.text), expected);
+    }
+    traffic_free(traffic);
+    mem_pool_free(pool);
+}
+
+static void test_lines_do_not_depend_on_how_the_bytes_are_split(void **state)
+{
+    (void)state;
+    for (size_t piece = 1; piece < 200; piece++) {
+        read_sides(grpc, piece,
+                   "request to n1: Put key=\"a\" value=\"b\"\n"
+                   "answer from n1: Put revision=7\n"
+                   "answer from n1: Range failed with status 14\n");
+        read_sides(json, piece,
+                   "request to n1: LeaseKeepAlive ID=12\n"
+                   "request to n1: /v3/auth/authenticate\n"
+                   "answer from n1: /v3/auth/authenticate\n");
+    }
+}
+
+static void test_an_encrypted_connection_gets_one_line(void **state)
+{
+    static const struct slice tls[] = {BYTES("\x16\x03\x01\x02\x00\x01"), BYTES("\x16\x03\x03")};
+    (void)state;
+    read_sides(tls, 2, "request to n1: the connection cannot be read; it may be encrypted\n");
+}
+
+static void test_changed_bytes_do_no_harm(void **state)
+{
+    struct rng rng = rng_stream(1, "traffic", 0);
+    (void)state;
+    for (int round = 0; round < 5000; round++) {
+        const struct slice *given = round % 2 == 0 ? grpc : json;
+        uint8_t bytes[2][256];
+        struct slice sides[2];
+        for (size_t i = 0; i < 2; i++) {
+            memcpy(bytes[i], given[i].ptr, given[i].len);
+            bytes[i][rng_below(&rng, given[i].len)] = (uint8_t)rng_below(&rng, 256);
+            sides[i] = slice_of(bytes[i], given[i].len);
+        }
+        read_sides(sides, 1 + rng_below(&rng, 100), NULL);
+    }
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_lines_do_not_depend_on_how_the_bytes_are_split),
+        cmocka_unit_test(test_an_encrypted_connection_gets_one_line),
+        cmocka_unit_test(test_changed_bytes_do_no_harm),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -11,7 +11,7 @@ CREATE TABLE IF NOT EXISTS run ( -- one run of one scenario with one seed
     build        TEXT NOT NULL, -- commit of the program, "-dirty" behind it if files were changed
     path         TEXT NOT NULL, -- the scenario file as it was named
     text         TEXT NOT NULL, -- the whole scenario; '' in the summary of a run that passed in a campaign
-    knobs        TEXT NOT NULL, -- JSON object: what the seed drew (focus, drawn, drawn_flags) or a flag set; for real processes platform, server and flags
+    knobs        TEXT NOT NULL, -- JSON object: what the seed drew (focus, drawn, drawn_flags) or a flag set; for real processes platform, server and flags; apps and command, which are only shown and never started
     verdict      TEXT NOT NULL, -- pass, stopped, unsafe, stalled, nondeterministic, aborted, undecided, unmet
     fingerprint  TEXT NOT NULL, -- checker/rule/place, the same for the same kind of failure; '' if none
     reason       TEXT NOT NULL, -- the failure in words; '' if none
@@ -167,6 +167,14 @@ CREATE TABLE IF NOT EXISTS excuse ( -- the excuses that a run has used
     run          INTEGER NOT NULL, -- run.run
     id           TEXT NOT NULL,    -- as in `quorate explain`
     cases        INTEGER NOT NULL  -- how often
+);
+
+CREATE TABLE IF NOT EXISTS instance ( -- each line that an instance of an application printed, and each change of its state
+    run          INTEGER NOT NULL, -- run.run
+    time_ns      INTEGER NOT NULL, -- when
+    name         TEXT NOT NULL,    -- such as worker.2; app for the command after `--`
+    state        TEXT NOT NULL,    -- from then on: down, starting, ready, leader, paused
+    line         TEXT              -- NULL: the state changed without a line
 );
 
 CREATE TABLE IF NOT EXISTS shard ( -- a campaign, or the part of it that --shard chose

@@ -215,7 +215,7 @@ static int run(const struct command *command, int count, char **words)
 {
     struct blaming b = {.seeds = 20, .jobs = cmd_processors(SHRINK_JOBS_MAX)};
     int code = EXIT_INVALID;
-    int named = command_parse(command, &b, count, words);
+    int named = app_options_parse(command, &b, &b.subject.platforms.apps, count, words);
     if (named < 0) {
         return EXIT_INVALID;
     }

@@ -171,6 +171,11 @@ static int go(struct running *running, struct campaign *c, int count, char **pat
     int lists = campaign_check_unreached(c, &mistakes);
     err = err != 0 ? err : lists;
     cmd_show(stderr, &mistakes);
+    uint32_t used = 0;
+    for (size_t i = 0; campaign_scenario(c, i) != NULL; i++) {
+        used |= app_options_used(&running->platforms.apps, campaign_scenario(c, i));
+    }
+    app_options_warn(&running->platforms.apps, err == 0 ? used : UINT32_MAX);
     if (check_files(running) != 0) {
         return EXIT_INVALID;
     }
@@ -207,6 +212,7 @@ static int choose_platform(const struct command *command, struct running *r, str
         return ERR_USAGE;
     }
     r->line.options.target = r->platforms.targets[0];
+    r->line.options.apps = r->platforms.apps;
     if (r->line.options.target == NULL && !r->line.seeds_given) {
         cmd_say(stderr, "quorate: `campaign` needs --seeds A..B\n");
         command_usage(command, stderr);
@@ -235,7 +241,7 @@ static int run(const struct command *command, int count, char **words)
     int code = EXIT_INVALID;
     buf_init(&running.known, mem);
     buf_init(&running.unreached, mem);
-    int paths = command_parse(command, &running, count, words);
+    int paths = app_options_parse(command, &running, &running.platforms.apps, count, words);
     if (paths >= 0 && choose_platform(command, &running, mem) == 0) {
         running.line.options.known = buf_slice(&running.known);
         running.line.options.unreached = buf_slice(&running.unreached);
@@ -334,7 +340,8 @@ const struct command command_campaign = {
     .text = "Runs every scenario file, and the .yaml and .yml files below each folder, with\n"
             "every seed in worker processes, and groups the failures by fingerprint. One run\n"
             "in a hundred is made twice to find nondeterminism. The exit code is that of the\n"
-            "worst verdict.",
+            "worst verdict. A file that the platform cannot play, or whose programs are not\n"
+            "given, is listed as not run. A command after `--` runs beside each scenario.",
     .options = options,
     .exits = exits_of_verdicts,
     .examples = "quorate campaign scenarios --seeds 1..100 --db night.db --junit night.xml\n"

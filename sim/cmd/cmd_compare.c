@@ -78,6 +78,7 @@ static bool prepare(struct comparing *c, size_t platform, int count, char **path
     struct buf found = {.mem = c->mem};
     bool good = true;
     options.target = c->platforms.targets[platform];
+    options.apps = c->platforms.apps;
     options.sink = &c->meter.sink;
     options.only_summaries = options.db == NULL;
     c->campaigns[platform] = campaign_new(c->mem, &options);
@@ -104,13 +105,16 @@ static void add_sides(struct comparing *c, int count, char **paths)
         buf_printf(&title, "   during %s", c->during);
     }
     buf_printf(&title, "   build %s", BUILD_ID);
-    c->comparison = comparison_new(c->mem, buf_cstr(&title));
+    c->comparison = comparison_new(c->mem, buf_cstr(&title), &c->platforms.apps);
+    uint32_t used = 0;
     for (size_t i = 0; campaign_scenario(c->campaigns[0], i) != NULL; i++) {
         for (size_t k = 0; k < c->platforms.count; k++) {
             comparison_add_side(c->comparison, campaign_scenario(c->campaigns[k], i),
                                 c->platforms.targets[k]);
         }
+        used |= app_options_used(&c->platforms.apps, campaign_scenario(c->campaigns[0], i));
     }
+    app_options_warn(&c->platforms.apps, used);
 }
 
 /* Runs the campaigns, until a signal or an error ends one. Returns the worst verdict. */
@@ -178,7 +182,9 @@ static void add_notes(const struct comparing *c, int count, char **paths, struct
             text_shell_word(out, c->during);
             buf_add_str(out, " ");
         }
-        buf_add_str(out, "--on sim:etcd\n");
+        buf_add_str(out, "--on sim:etcd");
+        app_commands_add_options(&c->platforms.apps, NULL, out);
+        buf_add_str(out, "\n");
     }
 }
 
@@ -222,7 +228,7 @@ static int run(const struct command *command, int count, char **words)
     struct mem_pool *pool = mem_pool_new(UINT64_C(4) << 30, -1);
     struct comparing c = {.line = campaign_line_default(), .mem = mem_pool_mem(pool)};
     int code = EXIT_INVALID;
-    int paths = command_parse(command, &c, count, words);
+    int paths = app_options_parse(command, &c, &c.platforms.apps, count, words);
     if (paths >= 0 && platforms_open(&c.platforms, PLATFORMS_MAX, c.mem) == 0) {
         code = go(&c, paths, words);
     }

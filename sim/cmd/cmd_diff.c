@@ -24,6 +24,7 @@ enum diff_exit {
 };
 
 struct diff {
+    struct app_commands apps;
     const char *db;
 };
 
@@ -69,7 +70,8 @@ static void on_line(struct run_sink *sink, const struct run_line *line)
 
 /* Reads the trace of a run from the results file, or repeats the run if the file does not have all
  * of it. */
-static int side_read(struct side *side, const char *db, const char *id, struct mem *mem)
+static int side_read(struct side *side, const char *db, const char *id,
+                     const struct app_commands *apps, struct mem *mem)
 {
     side->mem = mem;
     int err = kept_open(db, id, mem, &side->kept);
@@ -103,7 +105,7 @@ static int side_read(struct side *side, const char *db, const char *id, struct m
         side->lines = NULL;
         side->count = 0;
     }
-    err = kept_choose_platform(&side->kept, &(struct platforms){.on = NULL}, mem);
+    err = kept_choose_platform(&side->kept, &(struct platforms){.apps = *apps}, mem);
     if (err != 0) {
         return err;
     }
@@ -338,15 +340,15 @@ static int tell_difference(struct side *a, struct side *b)
 
 static int run(const struct command *command, int count, char **words)
 {
-    struct diff d = {NULL};
+    struct diff d = {.db = NULL};
     struct side sides[2] = {{.count = 0}, {.count = 0}};
     int code = EXIT_INVALID;
-    if (command_parse(command, &d, count, words) < 0) {
+    if (app_options_parse(command, &d, &d.apps, count, words) < 0) {
         return EXIT_INVALID;
     }
     struct mem_pool *pool = mem_pool_new(UINT64_C(1) << 34, -1);
-    if (side_read(&sides[0], d.db, words[0], mem_pool_mem(pool)) == 0 &&
-        side_read(&sides[1], d.db, words[1], mem_pool_mem(pool)) == 0) {
+    if (side_read(&sides[0], d.db, words[0], &d.apps, mem_pool_mem(pool)) == 0 &&
+        side_read(&sides[1], d.db, words[1], &d.apps, mem_pool_mem(pool)) == 0) {
         code = tell_difference(&sides[0], &sides[1]);
     }
     kept_close(&sides[0].kept);
@@ -360,6 +362,7 @@ static const struct option options[] = {{.name = "--db",
                                          .needed = true,
                                          .at = offsetof(struct diff, db),
                                          .text = "the results file that has both runs"},
+                                        APP_OPTIONS(struct diff, apps),
                                         {.name = NULL}};
 
 static const struct exit_code exits[] = {

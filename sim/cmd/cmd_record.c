@@ -91,6 +91,7 @@ static void tell(const struct recording *r, const struct result *o, bool same)
         if (same && *o->fingerprint != '\0' && r->out != NULL) {
             text_shell_path(&out, r->out);
             target_add_options(r->subject.platforms.targets[0], &out);
+            app_commands_add_options(&r->subject.platforms.apps, r->subject.s, &out);
             cmd_say(stderr, "quorate shrink %s    # makes it small\n", buf_cstr(&out));
         }
         return;
@@ -143,7 +144,7 @@ static int run(const struct command *command, int count, char **words)
 {
     struct recording r = {0};
     int code = EXIT_INVALID;
-    int named = command_parse(command, &r, count, words);
+    int named = app_options_parse(command, &r, &r.subject.platforms.apps, count, words);
     if (named < 0) {
         return EXIT_INVALID;
     }

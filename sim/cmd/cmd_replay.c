@@ -112,6 +112,13 @@ static int compare(const struct replay *r, const struct run *run)
         kept_tell_libraries(&r->kept);
         return verdict_exit(sum.verdict);
     }
+    struct buf apps = {.mem = r->mem};
+    app_commands_add_options(&r->kept.apps, r->kept.s, &apps);
+    if (strcmp(buf_cstr(&apps), r->kept.run.apps) != 0) {
+        cmd_say(stdout, "recorded with other programs:%s\n",
+                *r->kept.run.apps != '\0' ? r->kept.run.apps : " none");
+        return verdict_exit(sum.verdict);
+    }
     return r->kept.same_build ? verdict_exit(VERDICT_NONDETERMINISTIC) : verdict_exit(sum.verdict);
 }
 
@@ -307,7 +314,7 @@ static int run(const struct command *command, int count, char **words)
 {
     struct replay r = {.until_ns = INT64_MAX};
     int code = EXIT_INVALID;
-    int named = command_parse(command, &r, count, words);
+    int named = app_options_parse(command, &r, &r.platforms.apps, count, words);
     if (named < 0) {
         return EXIT_INVALID;
     }
@@ -337,6 +344,7 @@ static const struct option options[] = {
      .list = true,
      .at = offsetof(struct replay, platforms.programs),
      .text = "likewise for its further servers"},
+    APP_OPTIONS(struct replay, platforms.apps),
     {.name = "--trace",
      .at = offsetof(struct replay, trace),
      .text = "print every event with its cause"},

@@ -50,8 +50,6 @@ struct running {
     struct platforms platforms;
     const struct target *target; /* of the present run; NULL: the built-in server */
     struct disagreements disagreements;
-    const char *const *application; /* the words after `--`; NULL: none */
-    int64_t wait_ns;
     bool interactive;
     struct scenario *s;
     struct mem_pool *pool;
@@ -84,8 +82,7 @@ static struct run_options options_of(struct running *c)
     o.events_limit = c->events_limit;
     o.keep_bytes = c->keep_bytes;
     o.target = c->target;
-    o.application = c->application;
-    o.application_wait_ns = c->wait_ns;
+    o.apps = c->platforms.apps;
     o.console = c->interactive ? &console : NULL;
     c->meter.real = target_is_real(c->target);
     return o;
@@ -242,11 +239,11 @@ static int run_scenario(struct running *c)
         if (c->meter.shown) {
             progress_write("repeating the run in another process");
         }
-        err = twice_compare(&(struct twice_run){c->path, c->s->case_name, c->seed, c->until_ns,
-                                                c->events_limit,
-                                                c->target != NULL ? c->target->name : NULL,
-                                                c->platforms.flags, c->platforms.programs},
-                            sum.trace_hash, sum.events, &twice);
+        err = twice_compare(
+            &(struct twice_run){c->path, c->s->case_name, c->seed, c->until_ns, c->events_limit,
+                                c->target != NULL ? c->target->name : NULL, c->platforms.flags,
+                                c->platforms.programs, &c->platforms.apps},
+            sum.trace_hash, sum.events, &twice);
         run_meter_end(&c->meter);
         if (err == ERR_CORRUPT) {
             run_differs(run, buf_cstr(&twice));
@@ -383,14 +380,17 @@ static int run_cases(struct running *c, struct scenario *first)
 {
     int worst = EXIT_PASS;
     bool found = false;
+    uint32_t used = 0;
     size_t count = 0;
     for (const struct scenario *s = first; s != NULL; s = s->next) {
         bool chosen = c->only == NULL || subject_is_case(s, c->only);
         if (chosen && !platforms_accept(&c->platforms, s, c->mem)) {
             return EXIT_INVALID;
         }
+        used |= app_options_used(&c->platforms.apps, s);
         count++;
     }
+    app_options_warn(&c->platforms.apps, c->part.asked ? UINT32_MAX : used);
     c->brief = count > CASES_TOLD && c->platforms.on == NULL && c->only == NULL && !c->story &&
                !c->trace && !c->json;
     for (struct scenario *s = first; s != NULL; s = s->next) {
@@ -414,35 +414,14 @@ static int run_cases(struct running *c, struct scenario *first)
     return worst;
 }
 
-/* Takes the words after `SCENARIO … --` as the application, and returns how many words are left. In
- * `run -- FILE` the word is the scenario. */
-static int take_application(struct running *c, const struct command *command, int count,
-                            char **words)
-{
-    bool named = false;
-    for (int i = 0; i < count; i++) {
-        if (strcmp(words[i], "--") == 0) {
-            c->application = named && i + 1 < count ? (const char *const *)&words[i + 1] : NULL;
-            return named ? i : count;
-        }
-        named = named || words[i][0] != '-';
-        const struct option *o = command->options;
-        while (o->name != NULL && strcmp(o->name, words[i]) != 0) {
-            o++;
-        }
-        i += o->value != NULL;
-    }
-    return count;
-}
-
 static int open_platforms(struct running *c)
 {
     int err = platforms_open(&c->platforms, c->interactive ? 1 : PLATFORMS_MAX, c->mem);
     for (size_t i = 0; i < c->platforms.count && err == 0; i++) {
         bool real = target_is_real(c->platforms.targets[i]);
-        if (!real && (c->application != NULL || c->interactive)) {
-            cmd_say(stderr, "quorate: %s needs real processes: --on quorated or --on etcd\n",
-                    c->interactive ? "--interactive" : "a command after `--`");
+        if (!real && c->interactive) {
+            cmd_say(stderr,
+                    "quorate: --interactive needs real processes: --on quorated or --on etcd\n");
             err = ERR_USAGE;
         } else if (real && c->twice) {
             cmd_say(stderr, "quorate: --twice needs the simulator: on real processes a seed "
@@ -463,9 +442,7 @@ static int run(const struct command *command, int count, char **words)
     size_t wrong = 0;
     int code = EXIT_INVALID;
     c.part.fill = -1;
-    c.wait_ns = 10 * MIN_NS;
-    count = take_application(&c, command, count, words);
-    if (command_parse(command, &c, count, words) < 0) {
+    if (app_options_parse(command, &c, &c.platforms.apps, count, words) < 0) {
         return EXIT_INVALID;
     }
     c.path = words[0];
@@ -517,11 +494,6 @@ static const struct option options[] = {
     {.name = "--interactive",
      .at = offsetof(struct running, interactive),
      .text = "on real processes: also play the steps that you type, until `quit`"},
-    {.name = "--wait",
-     .value = "TIME",
-     .time = true,
-     .at = offsetof(struct running, wait_ns),
-     .text = "how long a command after `--` may go on after the timeline; 10m without it"},
     {.name = "--until",
      .value = "TIME",
      .take = take_until,
@@ -567,14 +539,16 @@ const struct command command_run = {
             "With --on sim:etcd the members are an unmodified etcd, and the seed still\n"
             "repeats the run. With --on etcd they are real processes; a seed then repeats the\n"
             "faults, not the timing. With several platforms, separated by commas, their\n"
-            "outcomes and figures are compared. On real processes a command after `--` runs\n"
-            "beside the timeline, with the endpoints in ETCDCTL_ENDPOINTS; the run passes\n"
-            "only if it ends with code 0.",
+            "outcomes and figures are compared.\n\n"
+            "--app gives an application under `apps` its program. A command after `--` runs\n"
+            "once beside the timeline; the run passes only if it ends with code 0. Both get\n"
+            "the endpoints in ETCDCTL_ENDPOINTS.",
     .options = options,
     .exits = exits_of_verdicts,
     .examples = "quorate run scenarios/two-member-stall.yaml --seed 7\n"
                 "quorate run scenarios/two-member-stall.yaml --db results.db\n"
                 "quorate run two-member-stall --on sim:etcd --seed 7\n"
                 "quorate run two-member-stall --on sim,quorated,etcd\n"
+                "quorate run one-leader.yaml --app worker='python3 worker.py'\n"
                 "quorate run leader-crash --on etcd -- pytest",
     .run = run};

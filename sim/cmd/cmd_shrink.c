@@ -89,17 +89,21 @@ static void add_commands(struct buf *out, const struct shrinker *s)
     buf_add_str(out, "\nquorate run ");
     text_shell_path(out, s->out);
     target_add_options(shrink->target, out);
+    app_commands_add_options(&shrink->apps, s->subject.s, out);
     buf_printf(out, "      # plays it; %s\nquorate blame ",
                shrink->verdict == VERDICT_UNMET ? "check that its expectation still makes sense"
                                                 : "it passes once the bug is fixed");
     text_shell_path(out, s->out);
     target_add_options(shrink->target, out);
+    app_commands_add_options(&shrink->apps, s->subject.s, out);
     buf_add_str(out, "    # counts how often it fails without each step\n");
     if (shrink->failing > 0) {
         buf_add_str(out, "quorate campaign ");
         text_shell_path(out, s->out);
         target_add_options(shrink->target, out);
-        buf_printf(out, " --seeds 1..%llu    # for CI\n", (unsigned long long)shrink->ci_seeds);
+        buf_printf(out, " --seeds 1..%llu", (unsigned long long)shrink->ci_seeds);
+        app_commands_add_options(&shrink->apps, s->subject.s, out);
+        buf_add_str(out, "    # for CI\n");
     }
 }
 
@@ -118,8 +122,8 @@ static void tell(const struct shrinker *s)
                    (unsigned long long)shrink->failing, SHRINK_REAL_RUNS, shrink->target->version);
     } else {
         buf_printf(&out, "%s; %llu of %llu fresh seeds fail, too\n",
-                   shrink->target == NULL ? " of CPU time" : "",
-                   (unsigned long long)shrink->failing, (unsigned long long)shrink->fresh);
+                   shrink->unmodified ? "" : " of CPU time", (unsigned long long)shrink->failing,
+                   (unsigned long long)shrink->fresh);
         buf_printf(&out, "verified twice, trace-hash %016llx\n",
                    (unsigned long long)shrink->trace_hash);
     }
@@ -233,7 +237,7 @@ static int run(const struct command *command, int count, char **words)
 {
     struct shrinker s = {.seeds = 4, .jobs = cmd_processors(SHRINK_JOBS_MAX)};
     int code = EXIT_INVALID;
-    int named = command_parse(command, &s, count, words);
+    int named = app_options_parse(command, &s, &s.subject.platforms.apps, count, words);
     if (named < 0) {
         return EXIT_INVALID;
     }

@@ -65,7 +65,7 @@ static int take(const struct option *o, void *into, const char *value)
 {
     void *at = (char *)into + o->at;
     if (o->take != NULL) {
-        return o->take(into, value);
+        return o->take(at, value);
     }
     if (value == NULL) {
         *(bool *)at = true;

@@ -24,9 +24,9 @@ struct option {
     bool repeats;
     /* options that leave this one without effect, separated by blanks; it then gets a warning */
     const char *ignored_with;
-    /* Parses the value. Returns 0, or ERR_USAGE after a message on stderr. If `take` is NULL, the
-     * value is stored at offset `at`: as a `bool` if the option has no value, otherwise as a `const
-     * char *`. */
+    /* Parses the value into what is at offset `at`. Returns 0, or ERR_USAGE after a message on
+     * stderr. If `take` is NULL, the value is stored there: as a `bool` if the option has no value,
+     * otherwise as a `const char *`. */
     int (*take)(void *into, const char *value);
     size_t at;    /* offset of the value in the struct that command_parse fills in */
     uint64_t max; /* not 0: the value is a number from 1 to `max`, stored as a `uint64_t` */

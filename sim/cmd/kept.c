@@ -36,6 +36,7 @@ int kept_open(const char *path, const char *id, struct mem *mem, struct kept *ke
             buf_add_str(&why, " --flag ");
             text_shell_word(&why, kept->run.flags);
         }
+        buf_add_str(&why, kept->run.apps);
         cmd_say(stderr, "quorate: %s: only its summary was kept; run it again: %s\n", kept->run.id,
                 buf_cstr(&why));
         return ERR_NOT_FOUND;
@@ -85,6 +86,15 @@ int kept_choose_platform(struct kept *kept, struct platforms *platforms, struct 
                 run->platform);
         return ERR_USAGE;
     }
+    if (app_commands_missing(&platforms->apps, kept->s, &changed) > 0 ||
+        (run->had_command && platforms->apps.beside == NULL)) {
+        cmd_say(stderr,
+                "quorate: a results file starts no program. If you trust those of this run, add to "
+                "the command:\n%s\n",
+                *run->apps != '\0' ? run->apps : " --app NAME=COMMAND");
+        return ERR_USAGE;
+    }
+    kept->apps = platforms->apps;
     bool own = platforms->on == NULL && *run->platform != '\0';
     platforms->on = own ? run->platform : platforms->on;
     bool built_in = platforms->on == NULL || strcmp(platforms->on, "sim") == 0;
@@ -135,6 +145,7 @@ struct run_options kept_options(const struct kept *kept)
 {
     struct run_options options = run_options_default(kept->run.seed);
     options.target = kept->target;
+    options.apps = kept->apps;
     options.until_ns = kept->run.until_ns;
     /* The recorded run may have had a higher limit of events than the default, so a run that had
      * finished is repeated without a limit. A run that had reached its limit is repeated up to the

@@ -11,6 +11,7 @@ struct kept {
     struct store_run run;
     struct scenario *s;
     const struct target *target; /* set by kept_choose_platform; NULL: the built-in server */
+    struct app_commands apps;    /* likewise, from the command line */
     bool same_build;
     bool has_other_files; /* set by kept_compare_files */
 };

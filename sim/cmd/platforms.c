@@ -102,6 +102,12 @@ int platforms_open(struct platforms *platforms, size_t max, struct mem *mem)
 
 bool platforms_accept(const struct platforms *platforms, const struct scenario *s, struct mem *mem)
 {
+    struct buf missing = {.mem = mem};
+    if (app_commands_missing(&platforms->apps, s, &missing) > 0) {
+        buf_add_str(&missing, "nothing was run\n");
+        cmd_show(stderr, &missing);
+        return false;
+    }
     for (size_t i = 0; i < platforms->count; i++) {
         const struct target *target = platforms->targets[i];
         struct buf lines = {.mem = mem};

@@ -2,6 +2,7 @@
 #ifndef CMD_PLATFORMS_H
 #define CMD_PLATFORMS_H
 
+#include "app_options.h"
 #include "target/target.h"
 
 #define PLATFORMS_MAX 8
@@ -12,6 +13,7 @@ struct platforms {
     const char *programs; /* likewise for --program */
     const struct target *targets[PLATFORMS_MAX]; /* NULL stands for the built-in server */
     size_t count;
+    struct app_commands apps;
 };
 
 /* Finds the programs of at most `max` platforms. Returns 0, or an error after a message on stderr.
@@ -28,6 +30,7 @@ bool platforms_accept(const struct platforms *platforms, const struct scenario *
      .text = "where the members run: sim (the default); sim:etcd or sim:quorated, the\n"           \
              "unmodified program in the simulator; etcd or quorated, as real processes.\n"         \
              "=PATH names the program, as in sim:etcd=/opt/etcd/etcd"},                            \
+        APP_OPTIONS(type, field.apps),                                                             \
         {.name = "--program",                                                                      \
          .value = "NAME=PATH",                                                                     \
          .list = true,                                                                             \

@@ -112,6 +112,10 @@ int subject_open(struct subject *subject, const char *word, struct mem *mem)
     if (err == 0 && subject->db != NULL && subject->kept.target != NULL && !subject->stored) {
         kept_tell_libraries(&subject->kept);
     }
+    if (err == 0) {
+        app_options_warn(&subject->platforms.apps,
+                         app_options_used(&subject->platforms.apps, subject->s));
+    }
     return err == 0 && !platforms_accept(&subject->platforms, subject->s, mem) ? ERR_USAGE : err;
 }
 
@@ -120,6 +124,7 @@ struct run_options subject_options(const struct subject *subject)
     struct run_options options =
         subject->db != NULL ? kept_options(&subject->kept) : run_options_default(subject->seed);
     options.target = subject->platforms.targets[0];
+    options.apps = subject->platforms.apps;
     return options;
 }
 

@@ -41,6 +41,35 @@ void twice_answer(uint64_t hash, uint64_t events)
     cmd_say(stdout, "%016llx %llu\n", (unsigned long long)hash, (unsigned long long)events);
 }
 
+__attribute__((format(printf, 2, 3))) static char *word_of(struct mem *mem, const char *format, ...)
+{
+    struct buf text = {.mem = mem};
+    va_list args;
+    va_start(args, format);
+    buf_vprintf(&text, format, args);
+    va_end(args);
+    (void)buf_cstr(&text);
+    return (char *)text.ptr;
+}
+
+/* Writes the last words: the scenario and its programs. */
+static void add_programs(const struct twice_run *a, struct mem *mem, char **argv)
+{
+    const struct app_commands *apps = a->apps;
+    for (const struct app_command *c = apps->named; c < apps->named + apps->count; c++) {
+        *argv++ =
+            word_of(mem, "--app=%.*s=%s", (int)c->name.len, (const char *)c->name.ptr, c->line);
+    }
+    if (apps->wait_ns != 0) {
+        *argv++ = word_of(mem, "--wait=%lldns", (long long)apps->wait_ns);
+    }
+    *argv++ = word_of(mem, "%s%s", a->path[0] == '-' ? "./" : "", a->path);
+    *argv++ = apps->beside != NULL ? word_of(mem, "--") : NULL;
+    for (size_t i = 0; apps->beside != NULL && apps->beside[i] != NULL; i++) {
+        *argv++ = word_of(mem, "%s", apps->beside[i]);
+    }
+}
+
 /* Starts this program again with these options, and returns its output. With `other`, the process
  * has other heap addresses and other bytes in fresh memory; that is its only difference from a
  * process without `other`. */
@@ -51,14 +80,18 @@ static FILE *spawn(const struct twice_run *a, bool other, uint64_t events, bool 
     char answer[64];
     int ends[2];
     char limit[48];
-    char *argv[17];
+    struct mem_pool *pool = mem_pool_new(UINT64_C(1) << 30, -1);
+    size_t beside = 0;
+    while (a->apps->beside != NULL && a->apps->beside[beside] != NULL) {
+        beside++;
+    }
+    char **argv = mem_zalloc(mem_pool_mem(pool), 64 + beside, sizeof(argv[0]));
     char only[128];
     int n = 0;
     fmt(seed, sizeof(seed), "--seed=%llu", (unsigned long long)a->seed);
     fmt(until, sizeof(until), "--until=%lldns", (long long)a->until_ns);
     fmt(answer, sizeof(answer), "--answer=%llu,%d,%d", (unsigned long long)events,
         other ? SHIFT_BYTES : 0, other ? FILL : -1);
-    char *path = strdup(a->path);
     char *const words[] = {"quorate", "run", seed, answer};
     for (size_t i = 0; i < sizeof(words) / sizeof(words[0]); i++) {
         argv[n++] = words[i];
@@ -91,10 +124,7 @@ static FILE *spawn(const struct twice_run *a, bool other, uint64_t events, bool 
     if (trace) {
         argv[n++] = trace_word;
     }
-    char end_word[] = "--";
-    argv[n++] = end_word;
-    argv[n++] = path;
-    argv[n] = NULL;
+    add_programs(a, mem_pool_mem(pool), argv + n);
     FILE *out = NULL;
     (void)fflush(NULL);
     if (pipe(ends) == 0) {
@@ -112,7 +142,7 @@ static FILE *spawn(const struct twice_run *a, bool other, uint64_t events, bool 
     free(programs);
     free(flags);
     free(on);
-    free(path);
+    mem_pool_free(pool);
     return out;
 }
 

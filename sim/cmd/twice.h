@@ -10,6 +10,7 @@
 
 #include "base/err.h"
 #include "base/slice.h"
+#include "scenario/app.h"
 
 /* Options of a process that twice.c starts. They are passed by the internal option `--answer`. */
 struct twice_part {
@@ -35,6 +36,7 @@ struct twice_run {
     const char *on;        /* the values of --on, --flag and --program; NULL: none */
     const char *flags;
     const char *programs;
+    const struct app_commands *apps;
 };
 
 /* Repeats the run in another process and appends the result to `out`. Returns 0 if both runs are

@@ -23,6 +23,7 @@ struct run_summary journal_summary(const struct journal *journal)
     struct run_summary sum = {.verdict = journal->cut_short ? VERDICT_STOPPED : VERDICT_PASS,
                               .fingerprint = "",
                               .target = journal->options.target,
+                              .apps = journal->options.apps,
                               .reason = "",
                               .drawn = journal->drawn,
                               .trace_hash = journal->engine->hash,

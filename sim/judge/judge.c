@@ -57,6 +57,7 @@ static const struct listed after_run[] = {
     {judge_missed_faults, ALWAYS, RULE_STEP},
     {judge_vacuous, UNLESS_FAILED, RULE_SOME_SUCCESS},
     {judge_untested, UNLESS_FAILED, RULE_EXPECT_TESTED},
+    {judge_applications, UNLESS_FAILED, RULE_APPLICATION_TESTED},
 };
 
 static void call_listed(const struct facts *facts, const struct listed *list, size_t count)

@@ -400,25 +400,26 @@ static void page_commands(const struct journal *journal, const struct failure *f
         buf_printf(out, " --max-events %llu", (unsigned long long)journal->options.events_limit);
     }
     target_add_options(journal->options.target, out);
-    for (const char *const *word = journal->options.application; word != NULL && *word != NULL;
-         word++) {
-        buf_add_str(out, word == journal->options.application ? " -- " : " ");
-        text_shell_word(out, *word);
-    }
+    app_commands_add_options(&journal->options.apps, journal->s, out);
     buf_add_u8(out, '\n');
     if (journal->stored.path == NULL) {
         return;
     }
-    buf_printf(out, "%s quorate replay --db ",
-               journal_is_unmodified(journal) ? "logs:   " : "stop at:");
+    bool logs = journal_is_unmodified(journal) || journal_has_applications(journal);
+    buf_printf(out, "%s quorate replay --db ", logs ? "logs:   " : "stop at:");
     text_shell_word(out, journal->stored.path);
     buf_add_u8(out, ' ');
     text_shell_word(out, journal->stored.id);
-    if (journal_is_unmodified(journal)) {
-        buf_add_str(out, " --kinds log\n");
+    if (logs) {
+        buf_add_str(out, journal_has_applications(journal) ? " --kinds log,request,answer"
+                                                           : " --kinds log");
     } else {
-        buf_printf(out, " --break %llu\n", (unsigned long long)f->event);
+        buf_printf(out, " --break %llu", (unsigned long long)f->event);
     }
+    if (!journal_is_real(journal)) {
+        app_commands_add_options(&journal->options.apps, journal->s, out);
+    }
+    buf_add_u8(out, '\n');
 }
 
 void print_failure_page(const struct journal *journal, struct buf *out)

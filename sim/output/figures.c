@@ -35,6 +35,9 @@ static void print_group(const struct figures *figures, size_t group, struct buf 
                  {FIGURE_WATCH_STALENESS, ", watch staleness "},
                  {FIGURE_MISSED_EVENTS, ", missed events "},
                  {FIGURE_HOLD_LOSSES, ", losses "},
+                 {FIGURE_MOST_LEADERS, "most leaders "},
+                 {FIGURE_SEVERAL_LEADERS, ", several for "},
+                 {FIGURE_LEADER_CHANGES, ", changes "},
                  {FIGURE_WITHOUT_HOLDER, ", without a holder "},
                  {FIGURE_HOLDER_GAP, ", longest "}};
     for (size_t i = 0; i < sizeof(parts) / sizeof(parts[0]); i++) {
@@ -76,7 +79,8 @@ void print_figures(const struct journal *journal, struct buf *out)
     }
     print_cluster(&figures, out);
     for (size_t group = 0; group < scenario_group_count(journal->s); group++) {
-        if (figures_find(&figures, FIGURE_REQUESTS, group) != NULL) {
+        if (figures_find(&figures, FIGURE_REQUESTS, group) != NULL ||
+            figures_find(&figures, FIGURE_MOST_LEADERS, group) != NULL) {
             buf_clear(&line);
             buf_printf(&line, "%s: ", scenario_group_name(journal->s, group));
             print_group(&figures, group, &line);

@@ -16,6 +16,12 @@ struct printing {
 };
 
 /* figures.c */
+/* applications.c */
+void print_hidden_lines(const struct journal *journal, struct buf *out);
+/* Adds keys to an open object. */
+void json_app_commands(const struct scenario *s, const struct app_commands *apps, struct json *j);
+void save_instances(const struct journal *journal, struct store *store, int64_t number);
+
 void print_figures(const struct journal *journal, struct buf *out);
 /* Adds the members of an object that say what the seed has drawn with `swarm`. */
 void json_drawn(const struct run_drawn *drawn, struct json *j);

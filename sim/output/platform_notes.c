@@ -92,5 +92,7 @@ void print_platform_notes(const struct journal *journal, struct buf *out)
         buf_add_str(out, " --case ");
         text_shell_word(out, s->case_name);
     }
-    buf_add_str(out, " --on sim:etcd\n");
+    buf_add_str(out, " --on sim:etcd");
+    app_commands_add_options(&journal->options.apps, s, out);
+    buf_add_str(out, "\n");
 }

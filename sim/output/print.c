@@ -241,6 +241,9 @@ void output_print(const struct journal *journal, const char *build, bool story, 
     print_sums(&t);
     print_settle(&t);
     print_figures(journal, out);
+    if (!story) {
+        print_hidden_lines(journal, out);
+    }
     print_platform_notes(journal, out);
     print_caveats(&t);
     if (sum.verdict == VERDICT_PASS) {

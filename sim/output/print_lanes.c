@@ -37,6 +37,10 @@ static struct lanes lanes_of(const struct journal *journal)
         int columns = (int)print_columns(slice_str(journal->members[i].spec->name));
         lanes.name = columns > lanes.name ? columns : lanes.name;
     }
+    for (size_t i = 0; i < journal->s->instance_count; i++) {
+        int columns = (int)strlen(journal->s->instances[i].name);
+        lanes.name = columns > lanes.name ? columns : lanes.name;
+    }
     lanes.name = lanes.name < NAME_MAX ? lanes.name : NAME_MAX;
     return lanes;
 }
@@ -114,6 +118,29 @@ static void print_member(struct printing *t, const struct lanes *lanes, size_t m
     print_lane(t, lanes, journal->members[member].spec->name, lane);
 }
 
+static void print_instance(struct printing *t, const struct lanes *lanes, size_t instance)
+{
+    static const char letters[] = {[INSTANCE_DOWN] = 'x',
+                                   [INSTANCE_STARTING] = 's',
+                                   [INSTANCE_READY] = 'r',
+                                   [INSTANCE_LEADING] = 'L',
+                                   [INSTANCE_PAUSED] = 'p'};
+    const struct journal *journal = t->journal;
+    const struct instance_event *events = journal->instance_events.items;
+    char lane[LANE_MAX + 1] = "";
+    char letter = '-';
+    for (size_t i = 0, k = 0; i < lanes->count; i++) {
+        int64_t at = journal->zero_ns + (int64_t)i * lanes->step_ns + lanes->step_ns / 2;
+        for (; k < journal->instance_events.count && events[k].time_ns <= at; k++) {
+            if (events[k].instance == instance) {
+                letter = letters[events[k].state];
+            }
+        }
+        lane[i] = letter;
+    }
+    print_lane(t, lanes, journal->instances[instance].name, lane);
+}
+
 static void print_predicted(struct printing *t, const struct lanes *lanes)
 {
     static const char letters[] = {
@@ -180,12 +207,19 @@ void print_lanes(struct printing *t)
             print_member(t, &lanes, i);
         }
     }
+    for (size_t i = 0; i < journal->s->instance_count; i++) {
+        print_instance(t, &lanes, i);
+    }
     print_predicted(t, &lanes);
     print_observed(t, &lanes);
     buf_printf(t->out,
                "  %*s L leader, f follower, c candidate, l learner, x down, "
                "- never started, . not there yet\n",
                NAME_MIN, "");
+    if (journal->s->instance_count > 0) {
+        buf_printf(t->out, "  %*s instances: L leader, r ready, s starting, p paused\n", NAME_MIN,
+                   "");
+    }
     char within[32];
     duration_format(within, sizeof(within), lanes.step_ns);
     buf_printf(t->out,

@@ -250,7 +250,7 @@ static void save_metrics(struct saving *s)
     save_metric(s, "left-out.requests", first_op(s->journal));
 }
 
-static void write_knobs(const struct run_summary *sum, struct buf *out)
+static void write_knobs(const struct scenario *sc, const struct run_summary *sum, struct buf *out)
 {
     struct buf flags = {.mem = out->mem};
     struct json j;
@@ -276,6 +276,7 @@ static void write_knobs(const struct run_summary *sum, struct buf *out)
         json_cstr(&j, sum->target->checksums);
         json_programs(sum->target, &j);
     }
+    json_app_commands(sc, &sum->apps, &j);
     json_object_end(&j);
 }
 
@@ -289,12 +290,12 @@ void run_save_summary(const struct scenario *sc, uint64_t seed, const char *buil
                       const struct run_summary *sum, bool whole, struct store *store,
                       int64_t number)
 {
-    struct mem_pool *pool = mem_pool_new(UINT64_C(1) << 20, -1);
+    struct mem_pool *pool = mem_pool_new(UINT64_C(1) << 26, -1);
     char hash[17];
     fmt(hash, sizeof(hash), "%016llx", (unsigned long long)sum->trace_hash);
     struct buf knobs;
     buf_init(&knobs, mem_pool_mem(pool));
-    write_knobs(sum, &knobs);
+    write_knobs(sc, sum, &knobs);
     STORE_ROW(store, STORE_RUN, store_int(number), store_text(store_id(store)),
               store_text(sc->name), store_int((int64_t)seed), store_text(build),
               store_text(sc->path), whole ? store_slice(sc->text) : store_text(""),
@@ -330,6 +331,7 @@ void output_save(const struct journal *journal, const char *build, struct store 
     save_ops(&s);
     save_faults(&s);
     save_roles(&s);
+    save_instances(journal, store, number);
     save_configs(&s);
     save_track(&s, &journal->oracle.predicted, SERVICE_WRITES);
     save_track(&s, &journal->oracle.predicted, SERVICE_LINEARIZABLE);

@@ -112,13 +112,16 @@ enum action_end action_end_of(const struct action *a)
 unsigned action_effects(const struct action *a)
 {
     const struct action_row *row = &action_rows[a->kind];
+    if (action_spares_members(a)) {
+        return 0;
+    }
     return row->effects | (row->further_effects != NULL ? row->further_effects(a) : 0);
 }
 
 int64_t action_lag_ns(const struct action *a)
 {
     const struct action_row *row = &action_rows[a->kind];
-    return row->lag_ns != NULL ? row->lag_ns(a) : 0;
+    return row->lag_ns != NULL && !action_spares_members(a) ? row->lag_ns(a) : 0;
 }
 
 const char *action_failure_name(const struct action *a)

@@ -29,10 +29,11 @@ static void read_start_member(struct parser *p, void *into, const struct tree *t
 {
     struct step_reading *r = into;
     struct who_list *list = &r->step->action.who;
-    value_whos(p, t, list);
+    value_hosts(p, t, list);
     for (size_t i = 0; i < list->count; i++) {
         const struct who *who = &list->items[i];
-        if (who->kind != WHO_MEMBER && who->kind != WHO_SITE && who->kind != WHO_ALL) {
+        if (who->kind != WHO_MEMBER && who->kind != WHO_SITE && who->kind != WHO_ALL &&
+            who->kind != WHO_INSTANCE && who->kind != WHO_APP) {
             mistake_add(p->m, who->at,
                         "`start` takes names of members or sites, or `all`; to start a member that "
                         "was chosen by its role, give that step a `for`");
@@ -187,7 +188,7 @@ static void read_victims(struct parser *p, struct step_reading *r, const struct 
                          enum action_kind kind, const char *name)
 {
     if (action_begin(p, r, t, kind, name)) {
-        value_whos(p, t, &r->step->action.who);
+        value_hosts(p, t, &r->step->action.who);
     }
 }
 
@@ -282,10 +283,12 @@ void action_exit(struct parser *p, void *into, const struct tree *t)
 {
     struct step_reading *r = into;
     struct who who;
-    if (!action_begin(p, r, t, ACTION_EXIT, "exit") || !value_who(p, t, &who)) {
+    const char *text;
+    if (!action_begin(p, r, t, ACTION_EXIT, "exit") || !value_text(p, t, "a member", &text) ||
+        !host_at(p, text, t->at, &who)) {
         return;
     }
-    if (who.kind != WHO_MEMBER) {
+    if (who.kind != WHO_MEMBER && !who_is_instance(&who)) {
         mistake_add(p->m, t->at, "`exit` takes one member's name: the one that ends by itself");
         return;
     }

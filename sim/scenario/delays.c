@@ -53,7 +53,7 @@ int64_t scenario_pure_delay_ns(const struct action *a)
     bool pure = a->kind == ACTION_LINK && !a->link.clients && !a->link.reset_now && !f->hang &&
                 f->loss_ppm == 0 && f->duplicate_ppm == 0 && f->reorder_ppm == 0 &&
                 f->reset_ppm == 0 && f->bytes_per_second == 0;
-    return pure ? f->delay_max_ns : 0;
+    return pure && !action_spares_members(a) ? f->delay_max_ns : 0;
 }
 
 void known_delay_find(struct scenario *s)

@@ -282,6 +282,9 @@ FIGURE_KEY(missed_events, FIGURE_MISSED_EVENTS)
 FIGURE_KEY(losses, FIGURE_HOLD_LOSSES)
 FIGURE_KEY(without_holder, FIGURE_WITHOUT_HOLDER)
 FIGURE_KEY(holder_gap, FIGURE_HOLDER_GAP)
+FIGURE_KEY(most_leaders, FIGURE_MOST_LEADERS)
+FIGURE_KEY(several_leaders, FIGURE_SEVERAL_LEADERS)
+FIGURE_KEY(leader_changes, FIGURE_LEADER_CHANGES)
 
 static void read_latency(struct parser *p, void *into, const struct tree *t)
 {
@@ -456,6 +459,12 @@ static const struct key_rule expectation_keys[] = {
     {"time-without-holder", read_without_holder, "span | {span}",
      "Time in which no client held it"},
     {"longest-without-holder", read_holder_gap, "span | {span}", "The longest such time"},
+    {"most-leaders", read_most_leaders, "comparison | {comparison}",
+     "Most instances of an application that led at once"},
+    {"time-with-several-leaders", read_several_leaders, "span | {span}",
+     "Time in which more than one led"},
+    {"leader-changes", read_leader_changes, "comparison | {comparison}",
+     "How often another instance began to lead"},
     {"keys", read_keys, "{nothing | text}", "Values of keys; without one: absent"},
 };
 

@@ -12,13 +12,22 @@ static const char *const probe_names[] = {"probe-put", "probe-get", "probe-get-s
 
 size_t scenario_group_count(const struct scenario *s)
 {
-    return s->load_count + PROBES;
+    return s->load_count + PROBES + s->app_count;
+}
+
+const struct app_spec *scenario_group_app(const struct scenario *s, size_t group)
+{
+    size_t first = s->load_count + PROBES;
+    return group >= first && group - first < s->app_count ? &s->apps[group - first] : NULL;
 }
 
 const char *scenario_group_name(const struct scenario *s, size_t group)
 {
     if (group == GROUP_CLUSTER) {
         return "";
+    }
+    if (scenario_group_app(s, group) != NULL) {
+        return scenario_group_app(s, group)->name;
     }
     return group < s->load_count ? s->loads[group].name : probe_names[group - s->load_count];
 }

@@ -8,7 +8,7 @@ static bool find_group(const struct scenario *s, const char *name, size_t *group
     for (*group = 0; *group < scenario_group_count(s); (*group)++) {
         if (strcmp(scenario_group_name(s, *group), name) == 0) {
             size_t probe = *group - s->load_count;
-            return *group < s->load_count ||
+            return *group < s->load_count || scenario_group_app(s, *group) != NULL ||
                    (probe < sizeof(probe_ns) / sizeof(probe_ns[0]) && probe_ns[probe] != 0);
         }
     }
@@ -20,8 +20,30 @@ static bool read_group(struct parser *p, const struct tree *key, size_t *group)
     if (find_group(p->s, key->text, group)) {
         return true;
     }
-    mistake_add(p->m, key->at, "no group of `load` has the name \"%s\"", key->text);
+    mistake_add(p->m, key->at, "no group of `load` %shas the name \"%s\"",
+                p->s->app_count > 0 ? "and no application " : "", key->text);
     return false;
+}
+
+/* Reports a figure that only applications have, or that they do not have. */
+static bool fits_scope(struct parser *p, enum figure_kind kind, size_t group, struct position at)
+{
+    const struct figure_type *type = &figure_types[kind];
+    const struct app_spec *app = scenario_group_app(p->s, group);
+    if (app != NULL && (type->scopes & OF_APP) != 0) {
+        return app_has_leaders(p, (size_t)(app - p->s->apps), at);
+    }
+    if (app != NULL) {
+        mistake_add(p->m, at, "`%s` is a figure of `load`, not of an application", type->name);
+        return false;
+    }
+    if (type->scopes == OF_APP && (group != GROUP_EACH || p->s->app_count == 0)) {
+        mistake_add(p->m, at,
+                    "`%s` is a figure of `apps`; for the members write elections: \"<= 1\"",
+                    type->name);
+        return false;
+    }
+    return true;
 }
 
 /* Returns the scalar without the comparison operator at its start. Without one, *op is
@@ -101,7 +123,7 @@ static void add(struct parser *p, struct figure_expects *list, enum figure_kind 
     struct figure_expect e = {.kind = kind, .group = group, .step = 1, .text = t->text};
     struct buf what = {.mem = p->mem};
     buf_printf(&what, "`%s`", figure_types[kind].name);
-    if (read_comparison(p, t, buf_cstr(&what), &e)) {
+    if (fits_scope(p, kind, group, t->at) && read_comparison(p, t, buf_cstr(&what), &e)) {
         list->items = mem_resize(p->mem, list->items, (list->count + 1) * sizeof(e));
         list->items[list->count++] = e;
     }
@@ -113,7 +135,7 @@ void figure_expect_read(struct parser *p, struct figure_expects *list, enum figu
 {
     unsigned scopes = figure_types[kind].scopes;
     size_t group;
-    if (t->kind != TREE_MAP || t->count == 0 || (scopes & OF_GROUP) == 0) {
+    if (t->kind != TREE_MAP || t->count == 0 || (scopes & (OF_GROUP | OF_APP)) == 0) {
         add(p, list, kind, (scopes & OF_CLUSTER) != 0 ? GROUP_CLUSTER : GROUP_EACH, t);
         return;
     }

@@ -14,6 +14,12 @@ static const struct {
     {"a scenario", " duration ", "until: 60s"},
     {"a scenario", " latency rtt regions zones ",
      "sites: {east: [n1, n2], west: [n3]} and round-trip: {east <-> west: 80ms}"},
+    {"a scenario", " app application applications ", "apps: {worker: {instances: 3}}"},
+    {"an application", " command cmd run exec program args image ",
+     "it on the command line, --app NAME=COMMAND: a scenario never names a program"},
+    {"an application", " replicas count ", "instances: 3"},
+    {"an application", " site sites ",
+     "sites: {east: [n1, worker.1], west: [n2, worker.2]}, at the top of the file"},
     {"a member", " site zone region ",
      "sites: {east: [n1, n2], west: [n3]}, at the top of the file"},
     {"a step", " kill ", "crash: leader"},
@@ -37,7 +43,6 @@ static const struct {
     {"`mix`", " read reads write writes ", "{get: 9, put: 1}"},
     {"an expectation", " availability ", "served: \">= 99.9%\""},
     {"an expectation", " downtime outage ", "longest-write-outage: \"<= 5s\""},
-    {"an expectation", " leader-changes ", "elections: \"<= 1\""},
     {"an expectation", " p50 p99 ", "latency: {p99: \"<= 100ms\"}"},
 };
 

@@ -57,8 +57,13 @@ static void read_jump(struct parser *p, void *into, const struct tree *t)
     read_signed(p, t, "`jump`", &clock_of(into)->jump_ns);
 }
 
+static void read_member(struct parser *p, void *into, const struct tree *t)
+{
+    value_hosts(p, t, &((struct step_reading *)into)->step->action.who);
+}
+
 const struct key_rule clock_keys[] = {
-    {"member", IN_ACTION(who), "texts", "Whose clock"},
+    {"member", read_member, "texts", "Whose clock"},
     {"offset", read_offset, "signed | 0..0", "The wall clock is wrong by this"},
     {"drift", read_drift, "text", "Both clocks run fast or slow, such as 200ppm"},
     {"jump", read_jump, "signed | 0..0", "The wall clock jumps"},
@@ -101,7 +106,7 @@ static void read_slow(struct parser *p, void *into, const struct tree *t)
 }
 
 const struct key_rule cpu_keys[] = {
-    {"member", IN_ACTION(who), "texts", "Whose processor"},
+    {"member", read_member, "texts", "Whose processor"},
     {"slow", read_slow, "duration", "Busy for up to this long after each turn"},
 };
 const size_t cpu_key_count = sizeof(cpu_keys) / sizeof(cpu_keys[0]);
@@ -186,7 +191,7 @@ void scenario_step_source(const struct scenario *s, struct step *step, struct me
     buf_init(&text, mem);
     buf_printf(&text, "%s: {member: [", action_rows[a->kind].key);
     for (size_t i = 0; i < a->who.count; i++) {
-        buf_printf(&text, "%s%s", i > 0 ? ", " : "", s->members[a->who.items[i].member].name);
+        buf_printf(&text, "%s%s", i > 0 ? ", " : "", scenario_who_name(s, &a->who.items[i]));
     }
     buf_add_str(&text, "]");
     if (a->kind == ACTION_CLOCK) {

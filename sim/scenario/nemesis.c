@@ -137,6 +137,42 @@ static void read_variants(struct parser *p, void *into, const struct tree *t)
     read_set(p, t, "`kinds`", r->kind->variants, r->kind->variant_count, &r->spec->variants);
 }
 
+/* Reads `hits`: `members`, applications and instances. */
+static void read_hits(struct parser *p, void *into, const struct tree *t)
+{
+    struct nemesis_spec *spec = ((struct nemesis_reading *)into)->spec;
+    size_t count = t->kind == TREE_LIST ? t->count : 1;
+    spec->spares_members = true;
+    spec->instances = 0;
+    if (count == 0) {
+        mistake_add(p->m, t->at, "`hits` names nothing; leave it out for all");
+    }
+    for (size_t i = 0; i < count; i++) {
+        const struct tree *item = t->kind == TREE_LIST ? t->items[i] : t;
+        struct who who = {.kind = WHO_ALL};
+        const char *text;
+        if (!value_text(p, item, "`hits`", &text) ||
+            (app_named_by(p->s, text) >= 0 && !host_at(p, text, item->at, &who))) {
+            continue;
+        }
+        if (strcmp(text, "members") == 0) {
+            spec->spares_members = false;
+        } else if (who.kind == WHO_APP || who.kind == WHO_INSTANCE) {
+            spec->instances |= who.kind == WHO_APP ? app_instances(&p->s->apps[who.member])
+                                                   : UINT64_C(1) << who.member;
+        } else {
+            mistake_add(p->m, item->at,
+                        "`hits` takes `members`, and names of applications or instances");
+        }
+    }
+}
+
+/* True if faults of this kind can hit instances of applications. */
+static bool hits_instances(enum nemesis_kind number)
+{
+    return number <= NEMESIS_LINK || number == NEMESIS_CLOCK || number == NEMESIS_CPU;
+}
+
 #define MEAN_KEY                                                            \
     {                                                                       \
         "mean-every", read_mean, "duration", "Mean time between two faults" \
@@ -194,7 +230,12 @@ static size_t keys_of(enum nemesis_kind number, struct key_rule *rules)
     const struct kind *kind = &kinds[number];
     size_t count = kind->keys != NULL ? kind->key_count : 2;
     memcpy(rules, kind->keys != NULL ? kind->keys : attack_keys, count * sizeof(rules[0]));
-    return count + (kind->keys != NULL ? 0 : add_worst_keys(number, rules + count));
+    count += kind->keys != NULL ? 0 : add_worst_keys(number, rules + count);
+    if (hits_instances(number)) {
+        rules[count++] = (struct key_rule){"hits", read_hits, "texts",
+                                           "`members`, applications or instances; default: all"};
+    }
+    return count;
 }
 
 static void read_kind(struct parser *p, enum nemesis_kind number, const struct tree *t)
@@ -207,6 +248,9 @@ static void read_kind(struct parser *p, enum nemesis_kind number, const struct t
     *r.spec = (struct nemesis_spec){.at = t->at,
                                     .duration = {true, 500 * MS_NS, 5 * SEC_NS, t->at},
                                     .variants = all_of(kind->variants, kind->variant_count)};
+    for (size_t i = 0; i < p->s->app_count && hits_instances(number); i++) {
+        r.spec->instances |= app_instances(&p->s->apps[i]);
+    }
     if (!map_read(p, t, kind->name, rules, count, &r)) {
         return;
     }
@@ -222,7 +266,7 @@ static void read_kind(struct parser *p, enum nemesis_kind number, const struct t
         (number == NEMESIS_CLOCK && clock_action_is_empty(&r.spec->clock)) ||
         (number == NEMESIS_CPU && r.spec->cpu_slow_ns == 0)) {
         mistake_add(p->m, t->at, "`%s` does not say what is wrong at worst: %s", kind->name,
-                    key_names(p, rules + 2, count - (number == NEMESIS_LINK ? 3 : 2), "or"));
+                    key_names(p, rules + 2, count - (number == NEMESIS_LINK ? 4 : 3), "or"));
     }
 }
 

@@ -6,7 +6,7 @@ static void read_isolate(struct parser *p, void *into, const struct tree *t)
 {
     struct action *a = into;
     a->partition = PARTITION_ISOLATE;
-    value_whos(p, t, &a->groups[0]);
+    value_hosts(p, t, &a->groups[0]);
 }
 
 static void read_bridge(struct parser *p, void *into, const struct tree *t)
@@ -42,7 +42,7 @@ static void side_read(struct parser *p, const struct tree *t, size_t from, size_
             last--;
         }
         const char *word = mem_strdup(p->mem, t->text + from, last - from);
-        if (who_at(p, word, tree_at(t, from), &who)) {
+        if (host_at(p, word, tree_at(t, from), &who)) {
             who_add(p, list, who);
         }
     }
@@ -98,7 +98,7 @@ void partition_read(struct parser *p, struct action *a, const struct tree *t)
                     "[[n1], [n2, n3]], or one of isolate, bridge, ring: {isolate: n1}");
     } else {
         for (size_t i = 0; i < groups; i++) {
-            value_whos(p, t->items[i], &a->groups[i]);
+            value_hosts(p, t->items[i], &a->groups[i]);
         }
     }
 }

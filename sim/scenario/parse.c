@@ -193,6 +193,8 @@ static const struct key_rule root_keys[] = {
     {"vary", read_later, "{text | [text] | {nothing | {any}}}",
      "Cases: the values that replace ${NAME}"},
     {"load", read_later, "load | [load]", "Groups of clients"},
+    {"apps", read_later, "{nothing | application}",
+     "Your own programs; the command line names them with --app"},
     {"nemesis", read_later, "nemesis", "Random faults"},
     {"swarm", swarm_read, "bool | swarm",
      "Each seed draws which faults, requests and flags it uses"},
@@ -241,6 +243,9 @@ static void read_root(struct parser *p, struct expansion *e, const struct tree *
         }
         learners_check(p);
     }
+    if (tree_get(root, "apps") != NULL) {
+        apps_read(p, tree_get(root, "apps"));
+    }
     if (sites != NULL) {
         sites_read(p, sites);
     }
@@ -262,6 +267,8 @@ static void read_root(struct parser *p, struct expansion *e, const struct tree *
     if (sites != NULL) {
         sites_check(p, sites);
     }
+    apps_read_endpoints(p, tree_get(root, "apps"));
+    apps_check_names(p);
     known_delay_find(p->s);
     placeholders_fill_flags(p);
     origin_read_learners(p, tree_get(root, "from"));

@@ -152,6 +152,25 @@ const char *known_members(struct parser *p);
 /* Appends a reference to members to a list, which is allocated in the scenario's memory. */
 void who_add(struct parser *p, struct who_list *list, struct who who);
 
+/* apps.c */
+void apps_read(struct parser *p, const struct tree *t);
+/* These two are called when all members are known. */
+void apps_read_endpoints(struct parser *p, const struct tree *apps);
+void apps_check_names(struct parser *p);
+
+/* instances.c */
+/* Like who_at and value_whos, but they also accept instances of applications. */
+bool host_at(struct parser *p, const char *word, struct position at, struct who *out);
+bool value_hosts(struct parser *p, const struct tree *t, struct who_list *out);
+/* Returns the index of the application with whose name the word begins; -1: there is none. */
+int app_named_by(const struct scenario *s, const char *word);
+/* Reports a mistake and returns false if the application has no `leads`. */
+bool app_has_leaders(struct parser *p, size_t app, struct position at);
+/* Puts the instances that the name means into the site. Returns false if it means none. */
+bool instances_place(struct parser *p, const struct tree *name, size_t site);
+/* Reports what a step cannot do to the instances that it names. */
+void instances_check_step(struct parser *p, const struct step *step);
+
 /* delays.c: sets known_delay_ns, when all steps were read */
 void known_delay_find(struct scenario *s);
 

@@ -18,12 +18,13 @@
 #define DEPTH_MAX      32
 #define NODES_MAX      256
 #define ROLE_COUNT     5
-#define FUNCTION_COUNT 12
+#define FUNCTION_COUNT 14
 
 enum type {
     TYPE_BAD,
     TYPE_TRUTH,
     TYPE_MEMBER,
+    TYPE_INSTANCE,
     TYPE_ROLE,
     TYPE_NUMBER
 };
@@ -114,7 +115,7 @@ static enum type type_of(const struct predicate *n)
         return TYPE_BAD;
     }
     switch (n->op) {
-    case PRED_MEMBER:
+    case PRED_MEMBER: return who_is_instance(&n->who) ? TYPE_INSTANCE : TYPE_MEMBER;
     case PRED_NOBODY: return TYPE_MEMBER;
     case PRED_ROLE:
     case PRED_ROLE_NAME: return TYPE_ROLE;
@@ -124,6 +125,7 @@ static enum type type_of(const struct predicate *n)
     case PRED_APPLIED:
     case PRED_VOTERS:
     case PRED_QUORUM:
+    case PRED_LEADERS:
     case PRED_DISK_OPS:
     case PRED_PLUS:
     case PRED_MINUS: return TYPE_NUMBER;
@@ -133,7 +135,8 @@ static enum type type_of(const struct predicate *n)
 
 static const char *type_name(enum type type)
 {
-    static const char *const names[] = {"?", "a truth", "a member", "a role", "a number"};
+    static const char *const names[] = {"?",           "a truth", "a member",
+                                        "an instance", "a role",  "a number"};
     return names[type];
 }
 
@@ -145,6 +148,18 @@ static int role_find(const char *word)
         }
     }
     return -1;
+}
+
+/* Checks the argument of `ready` or `leaders`. */
+static void check_instances(struct lexer *x, const struct predicate *n)
+{
+    const struct who *who = &n->who;
+    if (!who_is_instance(who)) {
+        fail(x, x->i, "an application of `apps`, or one of its instances, is meant here");
+    } else if (n->op == PRED_LEADERS) {
+        size_t app = who->kind == WHO_INSTANCE ? x->p->s->instances[who->member].app : who->member;
+        x->failed = !app_has_leaders(x->p, app, who->at) || x->failed;
+    }
 }
 
 /* Reads the argument of a function, such as `role(n2)` or `stable(5s)`: members or a duration. */
@@ -161,13 +176,17 @@ static void parse_argument(struct lexer *x, struct predicate *n)
              n->op == PRED_STABLE ? "a duration is missing here" : "a member is missing here");
         return;
     }
-    bool good = n->op == PRED_STABLE
-                    ? duration_at(x->p, x->t, x->i, len, "stable's argument", &n->value)
-                    : who_at(x->p, word, tree_at(x->t, x->i), &n->who);
+    bool of_apps = n->op == PRED_READY || n->op == PRED_LEADERS;
+    bool good =
+        n->op == PRED_STABLE ? duration_at(x->p, x->t, x->i, len, "stable's argument", &n->value)
+        : of_apps || n->op == PRED_RUNNING ? host_at(x->p, word, tree_at(x->t, x->i), &n->who)
+                                           : who_at(x->p, word, tree_at(x->t, x->i), &n->who);
     x->failed = x->failed || !good;
-    if (good && n->op != PRED_STABLE && n->op != PRED_APPLIED && n->op != PRED_RUNNING &&
-        n->op != PRED_JOINED && n->who.kind != WHO_MEMBER && n->who.kind != WHO_LEADER &&
-        n->who.kind != WHO_FOLLOWER) {
+    if (good && of_apps) {
+        check_instances(x, n);
+    } else if (good && n->op != PRED_STABLE && n->op != PRED_APPLIED && n->op != PRED_RUNNING &&
+               n->op != PRED_JOINED && n->who.kind != WHO_MEMBER && n->who.kind != WHO_LEADER &&
+               n->who.kind != WHO_FOLLOWER) {
         fail(x, x->i, "one member is meant here: a name, `leader` or `follower`");
     }
     x->i += len;
@@ -189,6 +208,8 @@ static struct predicate *parse_name(struct lexer *x, const char *word, size_t le
                                    {"running", PRED_RUNNING, 0},
                                    {"joined", PRED_JOINED, 0},
                                    {"stable", PRED_STABLE, 0},
+                                   {"ready", PRED_READY, 0},
+                                   {"leaders", PRED_LEADERS, 0},
                                    {"disk-ops", PRED_DISK_OPS, 0},
                                    {"election", PRED_EVENT, AIM_ELECTION},
                                    {"vote", PRED_EVENT, AIM_VOTE},
@@ -203,7 +224,9 @@ static struct predicate *parse_name(struct lexer *x, const char *word, size_t le
                      {"config.pending", PRED_PENDING}};
     size_t start = x->i;
     for (size_t i = 0; i < FUNCTION_COUNT; i++) {
-        if (strcmp(word, functions[i].name) == 0) {
+        /* A member may be named `ready` or `leaders`. */
+        bool of_apps = functions[i].op == PRED_READY || functions[i].op == PRED_LEADERS;
+        if (strcmp(word, functions[i].name) == 0 && (!of_apps || x->t->text[start + len] == '(')) {
             struct predicate *n = node(x, functions[i].op, start);
             n->value = functions[i].event;
             x->i += len;
@@ -237,7 +260,7 @@ static struct predicate *parse_name(struct lexer *x, const char *word, size_t le
         n->op = PRED_ROLE_NAME;
         n->value = role_find(word);
     } else {
-        x->failed = !who_at(x->p, word, n->at, &n->who) || x->failed;
+        x->failed = !host_at(x->p, word, n->at, &n->who) || x->failed;
     }
     return n;
 }
@@ -311,6 +334,13 @@ static void settle_types(struct predicate *a, struct predicate *b)
     }
 }
 
+/* True if `a` is an instance and `b` is `none` or a site. */
+static bool locates_instance(const struct predicate *a, const struct predicate *b)
+{
+    return type_of(a) == TYPE_INSTANCE &&
+           (b->op == PRED_NOBODY || (b->op == PRED_MEMBER && b->who.kind == WHO_SITE));
+}
+
 static struct predicate *parse_truth(struct lexer *x)
 {
     size_t start = x->i;
@@ -339,7 +369,8 @@ static struct predicate *parse_truth(struct lexer *x)
     }
     settle_types(a, b);
     settle_types(b, a);
-    if (type_of(a) != type_of(b) || type_of(a) == TYPE_TRUTH) {
+    bool alike = type_of(a) == type_of(b) || locates_instance(a, b) || locates_instance(b, a);
+    if (!alike || type_of(a) == TYPE_TRUTH) {
         char text[128];
         fmt(text, sizeof(text), "%s cannot be compared with %s", type_name(type_of(a)),
             type_name(type_of(b)));

@@ -9,7 +9,7 @@ static struct action *action_of(void *into)
 
 static void read_member(struct parser *p, void *into, const struct tree *t)
 {
-    value_whos(p, t, &action_of(into)->who);
+    value_hosts(p, t, &action_of(into)->who);
 }
 
 static void read_by(struct parser *p, void *into, const struct tree *t)

@@ -208,6 +208,7 @@ void scenario_schema(struct buf *out)
     flags_schema(&j);
     origin_schema(&j);
     load_schema(&j);
+    apps_schema(&j);
     nemesis_schema(&j);
     swarm_schema(&j);
     steps_schema(&j);

@@ -30,6 +30,7 @@ void members_schema(struct json *j);
 void flags_schema(struct json *j);
 void origin_schema(struct json *j);
 void load_schema(struct json *j);
+void apps_schema(struct json *j);
 void nemesis_schema(struct json *j);
 void swarm_schema(struct json *j);
 void steps_schema(struct json *j);

@@ -107,7 +107,7 @@ void sites_check(struct parser *p, const struct tree *t)
             const struct position at = name->at;
             const char *text;
             size_t site = 0;
-            if (!value_text(p, name, "a member of a site", &text)) {
+            if (!value_text(p, name, "a member of a site", &text) || instances_place(p, name, i)) {
                 continue;
             }
             if (member_spec_find(p->s, text) < 0) {
@@ -195,6 +195,12 @@ void write_sites(const struct scenario *s, size_t member_count, struct buf *out)
         for (size_t k = 0; k < member_count; k++) {
             if (s->members[k].site == i) {
                 buf_printf(out, "%s%s", separator, s->members[k].name);
+                separator = ", ";
+            }
+        }
+        for (size_t k = 0; k < s->instance_count; k++) {
+            if (s->instances[k].site_given && s->instances[k].site == i) {
+                buf_printf(out, "%s%s", separator, s->instances[k].name);
                 separator = ", ";
             }
         }

@@ -327,6 +327,7 @@ static void read_step(struct parser *p, const struct tree *t, const struct key_r
         step_expect_read(p, &r.step->expect, r.expect, r.step->action.kind);
     }
     command_check(p, &r);
+    instances_check_step(p, r.step);
     r.step->drawn = p->s->from.given && r.expect == NULL && !r.step->expect.present;
     if (r.action == NULL && r.at == NULL && r.after == NULL && r.when == NULL && r.every == NULL &&
         r.step->label == NULL && p->m->count == before) {

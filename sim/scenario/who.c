@@ -8,6 +8,9 @@ static const char *const roles[] = {
 
 const char *scenario_who_name(const struct scenario *s, const struct who *who)
 {
+    if (who_is_instance(who)) {
+        return who->kind == WHO_INSTANCE ? s->instances[who->member].name : who->word;
+    }
     return who->kind == WHO_MEMBER ? s->members[who->member].name
            : who->kind == WHO_SITE ? s->sites[who->member].name
                                    : roles[who->kind];
@@ -32,6 +35,14 @@ static void unknown_member(struct parser *p, const char *word, struct position a
     struct buf more = {.mem = p->mem};
     for (size_t i = 0; i < p->s->site_count; i++) {
         buf_printf(&more, "%s%s", i > 0 ? ", " : "; sites: ", p->s->sites[i].name);
+    }
+    for (size_t i = 0; i < p->s->app_count; i++) {
+        buf_printf(&more, "%s%s", i > 0 ? ", " : "; applications: ", p->s->apps[i].name);
+    }
+    if (app_named_by(p->s, word) >= 0) {
+        mistake_add(p->m, at, "\"%s\" belongs to an application; only members can stand here",
+                    word);
+        return;
     }
     const char *role = mistake_guess(word, roles + WHO_LEADER, WHO_FOLLOWERS);
     if (strchr(word, ',') != NULL) {
@@ -93,7 +104,7 @@ void who_add(struct parser *p, struct who_list *list, struct who who)
     list->items[list->count++] = who;
 }
 
-bool value_whos(struct parser *p, const struct tree *t, struct who_list *out)
+static bool read_list(struct parser *p, const struct tree *t, bool instances, struct who_list *out)
 {
     size_t count = t->kind == TREE_LIST ? t->count : 1;
     bool good = true;
@@ -107,11 +118,24 @@ bool value_whos(struct parser *p, const struct tree *t, struct who_list *out)
     }
     for (size_t i = 0; i < count; i++) {
         struct who who;
-        if (value_who(p, t->kind == TREE_LIST ? t->items[i] : t, &who)) {
+        const struct tree *item = t->kind == TREE_LIST ? t->items[i] : t;
+        const char *text;
+        if (value_text(p, item, "a member", &text) &&
+            (instances ? host_at : who_at)(p, text, item->at, &who)) {
             who_add(p, out, who);
         } else {
             good = false;
         }
     }
     return good;
+}
+
+bool value_whos(struct parser *p, const struct tree *t, struct who_list *out)
+{
+    return read_list(p, t, false, out);
+}
+
+bool value_hosts(struct parser *p, const struct tree *t, struct who_list *out)
+{
+    return read_list(p, t, true, out);
 }

@@ -244,6 +244,11 @@ static void add_settings(const struct scenario *s, struct buf *out)
         write_dns(&s->dns, out);
         buf_add_u8(out, '\n');
     }
+    if (s->app_count > 0) {
+        buf_add_str(out, "apps: ");
+        write_tree(out, tree_get(s->root, "apps"));
+        buf_add_u8(out, '\n');
+    }
     if (s->leader_given) {
         buf_printf(out, "leader: %s\n", s->members[s->leader].name);
     }

@@ -64,7 +64,7 @@ class Commands(Case):
                             (["--on", "consul"], "is no platform"),
                             (["--on", "etcd", "--flag", "colour=red"], "not defined: -colour"),
                             (["--on", "etcd", "--flag", "wal-dir=wal"], "the run itself chooses"),
-                            (["--", "true"], "needs real processes")):
+                            (["--interactive"], "needs real processes")):
             self.assertIn(text, self.quorate("run", file, *words, code=2))
 
     def test_without_seccomp_only_faults_of_disks_are_refused(self):

@@ -160,7 +160,7 @@ class Limits(Case):
                              "crash: {member: n1, probe: raft.stale_leader}", "disk: {member: n1, lie: true}", "start: {member: n1, dir: foreign}")
         said = self.quorate("run", file, *ON, code=2)
         self.assertEqual(re.findall(r"own.yaml:(\d+):\d+: `(\w+)", said), [("9", "probe"), ("11", "dir")])
-        self.assertIn("needs real processes", self.quorate("run", self.scenario(), *ON, "--", "true", code=2))
+        self.assertIn("needs real processes", self.quorate("run", self.scenario(), *ON, "--interactive", code=2))
         self.assertIn("not defined: -colour", self.quorate("run", self.scenario(), *ON, "--flag", "colour=red", code=2))
         self.assertIn("`tls: true`", self.quorate("run", self.scenario(), *ON, "--flag", "peer-auto-tls", code=2))
 

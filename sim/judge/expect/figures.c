@@ -6,6 +6,8 @@ struct figure_judging {
     struct journal *journal;
     struct figures figures;
     const char *during; /* the interval as it stands in the file; NULL: the whole timeline */
+    int64_t from_ns;
+    int64_t to_ns;
 };
 
 static const char *subject_of(struct journal *journal, enum figure_kind kind, size_t group)
@@ -49,6 +51,17 @@ static void judge_value(struct figure_judging *j, const struct figure_expect *e,
         figure_write(e->kind, value, &got);
     }
     failure_add_line(&text, "got", buf_cstr(&got));
+    buf_clear(&got);
+    figures_explain_leaders(j->journal, &(struct figure){e->kind, group, value}, j->from_ns,
+                            j->to_ns, &got);
+    if (got.len > 0) {
+        failure_add_line(&text, "why", buf_cstr(&got));
+    }
+    /* Otherwise `shrink` would turn a run with two leaders into one with none. */
+    if (e->kind == FIGURE_MOST_LEADERS && value == 0) {
+        subject =
+            journal_text(j->journal, "no leader of %s", scenario_group_name(j->journal->s, group));
+    }
     rule_broken(j->journal, RULE_EXPECT_FIGURE,
                 (struct breach){.text = buf_cstr(&text),
                                 .name = subject,
@@ -111,7 +124,8 @@ static void judge_list(struct journal *journal, const struct figure_expects *lis
     if (list->count == 0) {
         return;
     }
-    struct figure_judging j = {journal, figures_during(journal, from_ns, to_ns), during};
+    struct figure_judging j = {journal, figures_during(journal, from_ns, to_ns), during, from_ns,
+                               to_ns};
     for (size_t i = 0; i < list->count; i++) {
         judge_one(&j, &list->items[i]);
     }

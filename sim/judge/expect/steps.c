@@ -175,6 +175,9 @@ void judge_step(struct journal *journal, size_t index)
         st->failures += code != 0;
         st->met = !step->expect.present ||
                   ctl_is_met(journal, st->expect, &journal->ops.items[st->op], code, st->output);
+    } else if (step->action.kind == ACTION_EXIT && action_names_instances(&step->action)) {
+        st->met = *st->got == '\0' && scenario_compare(&st->expect->exit, st->exit_code);
+        st->got = *st->got != '\0' ? st->got : journal_text(journal, "exit %d", st->exit_code);
     } else if (step->action.kind == ACTION_EXIT) {
         st->met = start_is_met(journal, index);
     } else if (step->action.kind == ACTION_START) {

@@ -84,7 +84,7 @@ static bool judged_members(const struct journal *journal)
             return true;
         }
     }
-    return journal->s->end_count > 0;
+    return journal->s->end_count > 0 || journal_has_applications(journal);
 }
 
 /* Fails the run if it ended before an `every` step has fired once. */

@@ -25,6 +25,10 @@ struct figures figures_during(const struct journal *journal, int64_t from_ns, in
     measure_write_outage(&m, GROUP_CLUSTER);
     measure_leadership(&m);
     for (size_t group = 0; group < scenario_group_count(journal->s); group++) {
+        if (scenario_group_app(journal->s, group) != NULL) {
+            measure_leaders(&m, group);
+            continue;
+        }
         measure_requests(&m, group);
         measure_write_outage(&m, group);
         measure_watch_delay(&m, group);
@@ -72,6 +76,10 @@ static bool sends(const struct load_spec *load, size_t first, size_t end)
 
 bool figure_fits_group(const struct scenario *s, enum figure_kind kind, size_t group)
 {
+    const struct app_spec *app = scenario_group_app(s, group);
+    if (app != NULL) {
+        return (figure_types[kind].scopes & OF_APP) != 0 && app->patterns[SIGN_LEADS] != NULL;
+    }
     const int64_t probe_ns[] = {s->probe.put_ns, s->probe.get_ns, s->probe.serializable_ns};
     const struct load_spec *load = group < s->load_count ? &s->loads[group] : NULL;
     bool probes = load == NULL && probe_ns[group - s->load_count] != 0;

@@ -50,6 +50,9 @@ void measure_watch_staleness(struct measuring *m, size_t group);
 /* holding.c */
 void measure_holding(struct measuring *m, size_t group);
 
+/* leaders.c: the group has to be an application. */
+void measure_leaders(struct measuring *m, size_t group);
+
 /* leadership.c */
 /* From `time_ns` on, this member leads a quorum; SIZE_MAX: none does. */
 struct reign {

@@ -185,6 +185,7 @@ static void read_command(struct reading *g)
         buf_printf(&out, " --max-events %lld", (long long)s->events);
     }
     buf_add_str(&out, strcmp(s->verdict, "nondeterministic") == 0 ? " --twice" : "");
+    store_add_apps(g->file->db, g->r->number, &out);
     s->command = buf_cstr(&out);
 }
 
@@ -468,6 +469,7 @@ int report_load(struct report_file *file, int64_t run, struct report **out, stru
     }
     r->name = file_name(r->mem, r->sum.id);
     find_window(r);
+    instances_read(file, r);
     lanes_make(r);
     contradiction_draw(file, r);
     if (clients_read(file, r) != 0 || latency_draw(file, r) != 0) {

@@ -5,6 +5,7 @@
  *   pick.c       finds the requested run
  *   lanes.c      states of members and numbers of voters over time
  *   clients.c    how the requests of the clients of `load` ended, over time
+ *   instances.c  states and lines of the instances of applications
  *   marks.c      faults, commands and violations, with places for their labels
  *   layout.c     positions of everything on the figure
  *   script.c     the figure as a gnuplot script
@@ -215,13 +216,15 @@ struct report {
     ARRAY(struct violation_row) violations;
     ARRAY(struct change) changes;
     ARRAY(struct lane) lanes;
+    ARRAY(struct lane) instances; /* of applications; those that are ready count as followers */
     ARRAY(struct count_span) counts;
     ARRAY(struct band) bands;
     ARRAY(struct client_group) clients;
-    struct buf latency;       /* a section of the page */
-    struct buf figure_list;   /* another one */
-    struct buf contradiction; /* another one; empty if no answer is wrong */
-    int64_t bin_ns;           /* length of the interval of a client_bin */
+    struct buf latency;        /* a section of the page */
+    struct buf figure_list;    /* another one */
+    struct buf instance_lines; /* another one; empty without applications */
+    struct buf contradiction;  /* another one; empty if no answer is wrong */
+    int64_t bin_ns;            /* length of the interval of a client_bin */
 };
 
 /* pick.c: appends the runs whose IDs begin with `wanted` (NULL: all), newest first, one per line.
@@ -234,6 +237,12 @@ int clients_read(struct report_file *file, struct report *r) MUST_CHECK;
 
 /* contradiction.c: draws r->contradiction. */
 void contradiction_draw(struct report_file *file, struct report *r);
+
+/* instances.c: reads r->instances and writes r->instance_lines. The faults, from_ns and to_ns must
+ * be known. */
+void instances_read(struct report_file *file, struct report *r);
+/* Returns NULL if no instance has this name. */
+const struct lane *instance_lane(const struct report *r, struct slice name);
 
 /* electing.c: marks the elections in r->bands. */
 void electing_read(struct report_file *file, struct report *r);

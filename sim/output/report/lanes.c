@@ -53,11 +53,14 @@ static const char *next_name(const char *list, size_t *len)
     return *len > 0 ? list : NULL;
 }
 
-static void collect(struct report *r, const char *list, int64_t time_ns)
+/* With `hosts`, the list may also have instances of applications, which have lanes of their own. */
+static void collect(struct report *r, const char *list, int64_t time_ns, bool hosts)
 {
     size_t len = 0;
     for (const char *at = list; (at = next_name(at, &len)) != NULL; at += len) {
-        (void)lane_of(r, at, len, time_ns);
+        if (!hosts || instance_lane(r, slice_of(at, len)) == NULL) {
+            (void)lane_of(r, at, len, time_ns);
+        }
     }
 }
 
@@ -188,6 +191,9 @@ static void take(struct walk *w, const struct change *c)
     case CHANGE_PAUSE:
     case CHANGE_RESUME:
         for (const char *at = c->member; (at = next_name(at, &len)) != NULL; at += len) {
+            if (instance_lane(w->r, slice_of(at, len)) != NULL) {
+                continue;
+            }
             struct now *now = &w->now[lane_of(w->r, at, len, 0)];
             if (c->kind == CHANGE_START) {
                 take_start(now);
@@ -239,10 +245,10 @@ void lanes_make(struct report *r)
         if (c->kind == CHANGE_ROLE) {
             (void)lane_of(r, c->member, strlen(c->member), c->time_ns);
         } else if (c->kind == CHANGE_CONFIG) {
-            collect(r, c->voters, c->time_ns);
-            collect(r, c->learners, c->time_ns);
+            collect(r, c->voters, c->time_ns, false);
+            collect(r, c->learners, c->time_ns, false);
         } else {
-            collect(r, c->member, c->time_ns);
+            collect(r, c->member, c->time_ns, true);
         }
     }
     sort_stable(r->lanes.items, r->lanes.count, sizeof(r->lanes.items[0]), compare_lanes, NULL,

@@ -111,6 +111,29 @@ static void lay_lanes(struct figure *f)
     }
 }
 
+static void lay_instances(struct figure *f)
+{
+    if (f->r->instances.count > 0) {
+        heading(f, "Applications");
+    }
+    for (size_t i = 0; i < f->r->instances.count; i++) {
+        const struct lane *lane = &f->r->instances.items[i];
+        figure_put(&f->names, FIGURE_LEFT - 10, f->y + LANE_HEIGHT / 2,
+                   text_fit_name(f->r->mem, lane->name, FONT_SIZE, FIGURE_LEFT - 30));
+        /* Other states are drawn over "ready", because short ones get a width that can be seen. */
+        for (size_t n = 0; n < 2 * lane->spans.count; n++) {
+            const struct lane_span *s = &lane->spans.items[n % lane->spans.count];
+            const char *style = lane_state_name(s->state);
+            if ((s->state == LANE_FOLLOWER) == (n < lane->spans.count) && s->to_ns > s->from_ns) {
+                put_box(&f->lanes, s->from_ns, s->to_ns, f->y, LANE_HEIGHT, style);
+                (void)put_inside(f, s->from_ns, s->to_ns, f->y + LANE_HEIGHT / 2, style,
+                                 s->state == LANE_FOLLOWER ? "ready" : lane_words(s->state));
+            }
+        }
+        f->y += LANE_PITCH;
+    }
+}
+
 static void lay_counts(struct figure *f)
 {
     static const char *const keys[] = {"voters", "quorum", "voters up"};
@@ -322,6 +345,7 @@ void figure_init(struct figure *f, const struct report *r)
     marks_violations(r, &f->violations);
     f->top = *r->sum.reason != '\0' ? 88 : 68;
     f->y = f->top;
+    lay_instances(f);
     lay_lanes(f);
     lay_counts(f);
     lay_bands(f);

@@ -371,6 +371,7 @@ void report_page(const struct report *report, struct slice svg, struct buf *out)
     if (report->changes.count > 0) {
         buf_add_slice(out, buf_slice(&report->latency));
         write_violations(&p);
+        buf_add_slice(out, buf_slice(&report->instance_lines));
         write_shares(&p);
         write_steps(&p);
         write_ops(&p);

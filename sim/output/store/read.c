@@ -85,6 +85,7 @@ static void read_run(sqlite3_stmt *query, struct mem *mem, struct store_run *run
     run->checksums = column_copy(query, 15, mem);
     run->programs = column_copy(query, 16, mem);
     run->program_files = column_copy(query, 17, mem);
+    run->had_command = sqlite3_column_type(query, 18) != SQLITE_NULL;
 }
 
 /* Executes a query with one parameter. Sets *number to the first run. Returns ERR_NOT_FOUND if
@@ -139,7 +140,7 @@ static int find_run(sqlite3 *db, const char *id, struct mem *mem, struct store_r
         ", " PROGRAMS(FIELD("name") " || '=' || " FIELD("path"), "','")
         ", " PROGRAMS(FIELD("name") " || '=' || " FIELD("server") " || '=' || " FIELD("checksums"),
                       "char(10)")
-        " FROM run WHERE run = ?1";
+        ", " KNOB("command") " FROM run WHERE run = ?1";
     /* clang-format on */
     const char *wanted = id != NULL ? id : "";
     sqlite3_stmt *query = NULL;
@@ -160,6 +161,9 @@ static int find_run(sqlite3 *db, const char *id, struct mem *mem, struct store_r
     } else {
         read_run(query, mem, run);
         run->changed_libraries = store_libraries_changed(db, number, mem);
+        struct buf apps = {.mem = mem};
+        store_add_apps(db, number, &apps);
+        run->apps = buf_cstr(&apps);
     }
     sqlite3_finalize(query);
     return err;

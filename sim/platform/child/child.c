@@ -17,6 +17,7 @@
 
 #define PIPE_BYTES       (1 << 20) /* so that a child does not wait for a busy runner */
 #define LOOP_DESCRIPTORS 12
+#define DESCENDANTS_MAX  1024
 
 struct child {
     struct child_options options;
@@ -328,6 +329,33 @@ void child_signal(const struct child *child, int signal)
     if (kill(-child->pid, signal) != 0) {
         (void)kill(child->pid, signal); /* the child has left its group */
     }
+}
+
+void child_signal_all(const struct child *child, int signal)
+{
+    pid_t all[DESCENDANTS_MAX];
+    child_signal(child, signal);
+    size_t count = procfs_descendants(child->supervisor, all, DESCENDANTS_MAX);
+    for (size_t i = 0; i < count; i++) {
+        (void)kill(all[i], signal);
+    }
+}
+
+bool child_has_socket(const struct child *child, uint32_t inode)
+{
+    pid_t all[DESCENDANTS_MAX];
+    size_t count = procfs_descendants(child->supervisor, all, DESCENDANTS_MAX);
+    bool found = false;
+    while (count > 0 && !found) {
+        found = procfs_has_socket(all[--count], inode);
+    }
+    return found;
+}
+
+void child_wait_for_end(const struct child *child, int64_t limit_ns)
+{
+    struct pollfd readable = {.fd = child->socket, .events = POLLIN};
+    (void)poll(&readable, 1, limit_ns > 0 ? (int)(limit_ns / MS_NS) : 0);
 }
 
 void child_kill(struct child *child)

@@ -55,6 +55,39 @@ size_t procfs_children(pid_t parent, pid_t *children, size_t max)
     return count;
 }
 
+/* Like procfs_children, but quick if the kernel lists the children of each thread. */
+static size_t listed_children(pid_t parent, pid_t *children, size_t max)
+{
+    char text[8192];
+    size_t count = 0;
+    if (access("/proc/thread-self/children", R_OK) != 0) {
+        return procfs_children(parent, children, max);
+    }
+    DIR *dir = open_dir(parent, "task");
+    while (dir != NULL && read_next(dir, "children", text, sizeof(text)) != 0) {
+        for (char *at = text; count < max && strchr(at + (*at == ' '), ' ') != NULL;) {
+            children[count] = (pid_t)strtol(at, &at, 10);
+            if (children[count] <= 0) {
+                break;
+            }
+            count++;
+        }
+    }
+    if (dir != NULL) {
+        (void)closedir(dir);
+    }
+    return count;
+}
+
+size_t procfs_descendants(pid_t root, pid_t *found, size_t max)
+{
+    size_t count = listed_children(root, found, max);
+    for (size_t i = 0; i < count; i++) {
+        count += listed_children(found[i], found + count, max - count);
+    }
+    return count;
+}
+
 int64_t procfs_waited_ns(pid_t pid, struct procfs_waits *waits)
 {
     char text[96]; /* "RAN WAITED SLICES" */

@@ -233,6 +233,7 @@ static void finish(struct platform *platform)
     }
     p->finished = true;
     starvation_sample(p);
+    external_finish(p);
     while (!list_empty(&p->children)) {
         child_kill(container_of(p->children.next, struct real_task, link)->child);
     }
@@ -333,6 +334,7 @@ struct platform *processes_new(const struct processes_options *options)
     starvation_init(p);
     proxy_init(&p->proxy, p->loop, mem);
     p->proxy.dialler = program_dialler;
+    p->proxy.look = external_look;
     p->proxy.is_on = is_on;
     return &p->platform;
 }

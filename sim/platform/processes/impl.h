@@ -9,6 +9,7 @@
 #include "processes/processes.h"
 #include "proxy.h"
 #include "syncs.h"
+#include "traffic/traffic.h"
 #include "uv_world/uv_world.h"
 #include "workdir.h"
 
@@ -37,6 +38,7 @@ struct real_task {
     int errors;      /* of a tool: the file that has its standard error */
     bool external;
     bool killed;
+    bool stopped;               /* it has got SIGTERM */
     struct procfs_waits *waits; /* at the last look */
     struct polled_process polled;
     struct env *poller; /* the env of `node`; NULL: it has not started yet */
@@ -104,7 +106,18 @@ void loop_retire(struct real_task *t);
 bool program_start(struct real_task *t, const struct task_start *start);
 void program_signal(struct real_task *t, enum task_signal signal);
 uint32_t program_dialler(struct proxy *proxy, const struct sockaddr_in *from,
-                         const struct sockaddr_in *to);
+                         const struct sockaddr_in *to, struct traffic **traffic);
+
+/* external.c */
+/* Appends the real value of a variable that says where a program is; false for other names. */
+bool external_translate(struct real_machine *m, struct slice name, struct buf *out);
+/* Like proxy.dialler, for a connection to the client port of a member. */
+uint32_t external_dialler(struct processes *p, const struct sockaddr_in *from,
+                          const struct sockaddr_in *to, const struct machine *member,
+                          struct traffic **traffic);
+void external_look(struct proxy *proxy, struct traffic *traffic, bool answer, struct slice bytes);
+/* Asks the programs that still run to end, and waits a moment. */
+void external_finish(struct processes *p);
 
 /* tool.c: etcdutl and the like. Signals go through program_signal. */
 bool tool_start(struct real_task *t, const struct task_start *start);

@@ -9,6 +9,7 @@
 /* The arguments and variables of a process, with real addresses. */
 struct command_line {
     struct processes *p;
+    struct real_machine *machine;
     struct mem *mem;
     ARRAY(const char *) args;
     ARRAY(const char *) vars;
@@ -58,7 +59,7 @@ static const char *translate(struct command_line *c, struct slice name, struct s
         c->polled_client = plain_address(addresses, value);
     } else if (holds_addresses(name)) {
         addresses_to_real(addresses, value, SIDE_OUTER, &text);
-    } else {
+    } else if (!external_translate(c->machine, name, &text)) {
         buf_add_slice(&text, value);
     }
     return buf_cstr(&text);
@@ -129,6 +130,10 @@ static void end_line(struct real_task *t)
                                          t->task.number,   "log",           buf_cstr(out) + from};
         p->engine.sink->line(p->engine.sink, &line);
     }
+    if (t->task.printed != NULL && t->external && !p->finished) {
+        loop_enter(p);
+        t->task.printed(&t->task, slice_from(buf_slice(out), from), t->task.data);
+    }
     buf_add_str(out, "\n");
 }
 
@@ -153,19 +158,19 @@ static void on_ended(void *data, int code, int64_t cpu_ns)
         end_line(t);
     }
     t->child = NULL;
+    m->paused = false;
     polling_remove(&t->polled);
     list_remove(&t->link);
     loop_retire(t);
     if (!t->external) {
         shortages_ended(t, code);
         p->servers_cpu_ns += cpu_ns;
-        m->paused = false;
         syncs_detach(&m->syncs);
         if (!m->off) { /* a machine without power does not even refuse connections */
             proxy_unlisten(&p->proxy, machine_number(&m->machine));
         }
-        proxy_resume(&p->proxy);
     }
+    proxy_resume(&p->proxy);
     if (!p->finished) {
         loop_enter(p);
         task_ended(&t->task, t->killed ? TASK_KILLED : TASK_EXITED,
@@ -242,7 +247,7 @@ bool program_start(struct real_task *t, const struct task_start *start)
 {
     struct processes *p = processes_of(t->task.machine);
     struct mem_pool *pool = mem_pool_new(UINT64_MAX, -1);
-    struct command_line c = {.p = p, .mem = mem_pool_mem(pool)};
+    struct command_line c = {.p = p, .machine = machine_of(t), .mem = mem_pool_mem(pool)};
     fill(&c, start);
     struct child_options options = {.args = c.args.items,
                                     .vars = c.vars.items,
@@ -257,6 +262,7 @@ bool program_start(struct real_task *t, const struct task_start *start)
     }
     t->external = start->external;
     t->killed = false;
+    t->stopped = false;
     t->waits = t->waits != NULL ? t->waits : mem_alloc(p->platform.mem, sizeof(*t->waits));
     t->waits->count = 0;
     bool started = loop_check(p, p->addresses.err, "reserve a port on " LOOPBACK) &&
@@ -276,7 +282,10 @@ bool program_start(struct real_task *t, const struct task_start *start)
 void program_signal(struct real_task *t, enum task_signal signal)
 {
     switch (signal) {
-    case SIGNAL_STOP: child_signal(t->child, SIGTERM); break;
+    case SIGNAL_STOP:
+        t->stopped = true;
+        child_signal(t->child, SIGTERM);
+        break;
     case SIGNAL_KILL:
         t->killed = true;
         child_kill(t->child);
@@ -287,25 +296,14 @@ void program_signal(struct real_task *t, enum task_signal signal)
         machine_of(t)->paused = signal == SIGNAL_PAUSE;
         t->polled.paused = signal == SIGNAL_PAUSE;
         proxy_resume(&processes_of(t->task.machine)->proxy);
-        child_signal(t->child, signal == SIGNAL_PAUSE ? SIGSTOP : SIGCONT);
+        (t->external ? child_signal_all : child_signal)(t->child,
+                                                        signal == SIGNAL_PAUSE ? SIGSTOP : SIGCONT);
         break;
     }
 }
 
-/* True if the process has the socket, or with depth > 0 one of its descendants. */
-static bool owns(pid_t pid, uint32_t inode, int depth)
-{
-    pid_t children[16];
-    bool found = procfs_has_socket(pid, inode);
-    size_t count = !found && depth > 0 ? procfs_children(pid, children, 16) : 0;
-    for (size_t i = 0; i < count && !found; i++) {
-        found = owns(children[i], inode, depth - 1);
-    }
-    return found;
-}
-
 uint32_t program_dialler(struct proxy *proxy, const struct sockaddr_in *from,
-                         const struct sockaddr_in *to)
+                         const struct sockaddr_in *to, struct traffic **traffic)
 {
     struct processes *p = container_of(proxy, struct processes, proxy);
     uint32_t number = ntohl(from->sin_addr.s_addr) - CLIENT_SOURCES;
@@ -315,17 +313,16 @@ uint32_t program_dialler(struct proxy *proxy, const struct sockaddr_in *from,
     for (size_t i = 0; i < p->platform.machines.count; i++) {
         const struct real_machine *m = (struct real_machine *)p->platform.machines.items[i];
         if (m->client_port == ntohs(to->sin_port)) {
-            const struct machine *outside =
-                p->options.outside != NULL ? machine_find(&p->platform, p->options.outside) : NULL;
-            return outside != NULL ? machine_number(outside) : 0;
+            return external_dialler(p, from, to, &m->machine, traffic);
         }
     }
     /* The second round is for a server that was started by a script. */
     uint32_t inode = procfs_socket_inode(from, to);
-    for (int depth = 0; depth <= 2 && inode != 0; depth += 2) {
+    for (int round = 0; round < 2 && inode != 0; round++) {
         list_each (it, &p->children) {
             const struct real_task *t = container_of(it, struct real_task, link);
-            if (!t->external && owns(child_pid(t->child), inode, depth)) {
+            if (!t->external && (round == 0 ? procfs_has_socket(child_pid(t->child), inode)
+                                            : child_has_socket(t->child, inode))) {
                 return machine_number(t->task.machine);
             }
         }

@@ -1,6 +1,7 @@
 #include "proxy.h"
 
 #include "base/duration.h"
+#include "traffic/traffic.h"
 
 /* A sender is not read while so many of its bytes are held, like the window of TCP. */
 #define WINDOW_BYTES (256 * 1024)
@@ -48,6 +49,7 @@ struct connection {
     struct half server;
     uv_connect_t connect;
     uv_timer_t timer;
+    struct traffic *traffic; /* NULL: the bytes are not read */
     uint16_t port;
     bool dialled;
     bool connected;
@@ -69,6 +71,9 @@ static void on_closed(uv_handle_t *handle)
 {
     struct connection *c = handle->data;
     if (--c->closing == 0) {
+        if (c->traffic != NULL) {
+            traffic_free(c->traffic);
+        }
         mem_free(c->proxy->mem, c);
     }
 }
@@ -128,6 +133,9 @@ static void on_read(uv_stream_t *stream, ssize_t len, const uv_buf_t *buf)
             close_connection(c, true);
             return;
         }
+        if (c->traffic != NULL && half == &c->client) {
+            c->proxy->look(c->proxy, c->traffic, false, slice_of(buf->base, (size_t)len));
+        }
         struct chunk *chunk = mem_alloc(c->proxy->mem, sizeof(*chunk) + (size_t)len);
         chunk->from = half;
         chunk->arrival_ns = arrival_ns;
@@ -161,6 +169,10 @@ static void write_chunk(struct chunk *chunk)
 {
     uv_stream_t *to = (uv_stream_t *)&chunk->from->other->tcp;
     uv_buf_t buf = uv_buf_init(chunk->bytes, (unsigned)chunk->len);
+    struct connection *c = chunk->from->connection;
+    if (c->traffic != NULL && chunk->from == &c->server) {
+        c->proxy->look(c->proxy, c->traffic, true, slice_of(chunk->bytes, chunk->len));
+    }
     int status = uv_try_write(to, &buf, 1);
     if (status == UV_EAGAIN || (status >= 0 && (size_t)status < chunk->len)) {
         size_t sent = status > 0 ? (size_t)status : 0;
@@ -298,7 +310,7 @@ static void on_connection(uv_stream_t *stream, int status)
     c->server.machine = listener->machine;
     if (uv_accept(stream, (uv_stream_t *)&c->client.tcp) == 0 &&
         uv_tcp_getpeername(&c->client.tcp, (struct sockaddr *)&from, &len) == 0) {
-        c->client.machine = proxy->dialler(proxy, &from, &to);
+        c->client.machine = proxy->dialler(proxy, &from, &to, &c->traffic);
     }
     if (c->client.machine == 0) {
         close_connection(c, true);

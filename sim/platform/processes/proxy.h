@@ -2,9 +2,7 @@
  *
  * Faults apply by the direction of the bytes, not of the dial: etcd sends on connections that
  * the receiver has opened. A cut holds bytes, and also the end of a stream, and never drops a part
- * of them. A new connection reaches the server only when both directions are open. No payload is
- * read.
- */
+ * of them. A new connection reaches the server only when both directions are open. */
 #ifndef PROCESSES_PROXY_H
 #define PROCESSES_PROXY_H
 
@@ -15,13 +13,17 @@
 #include "base/list.h"
 #include "links.h"
 
+struct traffic;
+
 struct proxy {
     uv_loop_t *loop;
     struct mem *mem;
     struct links links;
-    /* Returns the machine that has opened this connection; 0: the connection is reset. */
+    /* Returns the machine that has opened this connection; 0: the connection is reset. If it sets
+     * *traffic, the proxy owns that, and `look` gets what the dialler sends and receives. */
     uint32_t (*dialler)(struct proxy *proxy, const struct sockaddr_in *from,
-                        const struct sockaddr_in *to);
+                        const struct sockaddr_in *to, struct traffic **traffic);
+    void (*look)(struct proxy *proxy, struct traffic *traffic, bool answer, struct slice bytes);
     /* True if the machine can send and receive: it has power, and is not paused. */
     bool (*is_on)(struct proxy *proxy, uint32_t machine);
     int err; /* negative errno of the last lack of descriptors or ports; 0: none */
@@ -30,7 +32,7 @@ struct proxy {
     char scratch[65536];
 };
 
-/* The caller sets `dialler` and `is_on` afterwards. */
+/* The caller sets `dialler`, `look` and `is_on` afterwards. */
 void proxy_init(struct proxy *proxy, uv_loop_t *loop, struct mem *mem);
 /* Closes all sockets. The loop has to run once more before `mem` is freed. */
 void proxy_fini(struct proxy *proxy);

@@ -1,1 +1,1 @@
-quorate_module(simulated DEPS platform target LIBS host native polling rafthttp scenario server)
+quorate_module(simulated DEPS platform target LIBS host native polling rafthttp traffic scenario server)

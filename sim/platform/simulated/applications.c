@@ -20,7 +20,7 @@ static void on_ended(struct node *node, void *data)
 bool applications_start(struct simulated_task *t, struct node_start *node)
 {
     struct simulated *sim = simulated_of(&t->task);
-    const struct native_options options = {.tap = NULL};
+    const struct native_options options = {.tap = app_requests_tap(sim)};
     char why[WHY_MAX];
     if (sim->applications == NULL) {
         sim->applications = native_applications_open(sim->platform.mem, &options, why, sizeof(why));
@@ -32,6 +32,16 @@ bool applications_start(struct simulated_task *t, struct node_start *node)
     }
     node->ended = on_ended;
     return native_start(t->node, sim->applications, node) == 0;
+}
+
+void applications_end_line(struct simulated_task *t)
+{
+    struct slice line = native_unfinished_line(t->node);
+    if (line.len > 0 && t->task.printed != NULL) {
+        engine_trace(simulated_of(&t->task)->platform.engine, t->task.number, "log", "%.*s",
+                     (int)line.len, (const char *)line.ptr);
+        t->task.printed(&t->task, line, t->task.data);
+    }
 }
 
 void applications_checksums(const struct platform *platform, struct buf *out)

@@ -22,6 +22,7 @@ struct simulated {
     ARRAY(struct opened_program) programs; /* servers and their tools */
     struct polling polling;
     struct native_tap tap;
+    struct native_tap applications_tap;
     struct native_program *applications; /* NULL: none was started */
     bool detached;                       /* the run is over: ends of processes are not reported */
 };
@@ -69,8 +70,13 @@ static inline struct simulated *simulated_of(const struct task *task)
 /* Reports how the process of the task has ended, with this exit code. */
 void simulated_report_end(struct simulated_task *t, int exit_code);
 
+/* app_requests.c */
+struct native_tap *app_requests_tap(struct simulated *sim);
+
 /* applications.c */
 bool applications_start(struct simulated_task *t, struct node_start *node);
+/* Passes on the unfinished line of a process that is about to be killed. */
+void applications_end_line(struct simulated_task *t);
 void applications_checksums(const struct platform *platform, struct buf *out);
 
 /* messages.c */

@@ -214,6 +214,9 @@ static void sim_slow_cpu(struct machine *machine, int64_t busy_ns)
 
 static void sim_signal(struct task *task, enum task_signal signal)
 {
+    if (signal == SIGNAL_KILL && ((struct simulated_task *)task)->is_application) {
+        applications_end_line((struct simulated_task *)task);
+    }
     unmodified_signal((struct simulated_task *)task, signal);
     switch (signal) {
     case SIGNAL_STOP: node_stop(simulated_node(task), 15); break;

@@ -187,6 +187,21 @@ static void check_start(struct checking *c, const struct action *a)
     }
 }
 
+static void check_between_instances(struct checking *c, const struct action *a)
+{
+    bool only = a->group_count > 1;
+    for (size_t i = 0; i < a->group_count; i++) {
+        for (size_t k = 0; k < a->groups[i].count; k++) {
+            only = only && who_is_instance(&a->groups[i].items[k]);
+        }
+    }
+    if (only) {
+        refuse(c, a->at,
+               "real instances reach each other directly; only their links to members "
+               "can have faults");
+    }
+}
+
 static void check_real_action(struct checking *c, const struct action *a)
 {
     const struct net_fault *link = &a->link.fault;
@@ -198,7 +213,9 @@ static void check_real_action(struct checking *c, const struct action *a)
         refuse(c, a->at, "`clock`: real processes share this machine's clocks");
         break;
     case ACTION_CPU: refuse(c, a->at, "`cpu`: a real process can only be paused"); break;
+    case ACTION_PARTITION: check_between_instances(c, a); break;
     case ACTION_LINK:
+        check_between_instances(c, a);
         if (link->loss_ppm != 0 || link->duplicate_ppm != 0 || link->reorder_ppm != 0) {
             refuse(c, a->at, "`loss`, `duplicate`, `reorder`: the proxy sees streams, not packets");
         }

@@ -133,6 +133,11 @@ int64_t nemesis_paced(const struct nemesis *nemesis, int64_t time_ns);
 
 /* True if the scenario has room for the steps of one more fault. */
 bool nemesis_has_room(const struct nemesis *nemesis);
+void attack_links(struct nemesis *nemesis);
+
+/* instances.c */
+/* May draw the fault for an instance of an application. Returns false if members are to get it. */
+bool attack_instance(struct nemesis *nemesis, struct attack *attack);
 
 /* restarts.c */
 /* Sometimes restarts the member soon after this step has begun a fault of its disk. */

@@ -114,7 +114,7 @@ static uint32_t draw_share(struct rng *rng, uint32_t worst)
     return worst > PER_CENT_PPM ? share / PER_CENT_PPM * PER_CENT_PPM : share;
 }
 
-static void attack_links(struct nemesis *nemesis)
+void attack_links(struct nemesis *nemesis)
 {
     const struct nemesis_spec *spec = &nemesis->scenario->nemesis[NEMESIS_LINK];
     struct rng *rng = &nemesis->rng;
@@ -247,7 +247,8 @@ static void begin(struct nemesis *nemesis, struct attack *attack)
 {
     size_t steps = nemesis->scenario->step_count;
     if (journal_running(nemesis->journal) == 0 || !nemesis_has_room(nemesis) ||
-        is_respite(nemesis) || nemesis->older || is_spared(nemesis, attack->kind)) {
+        is_respite(nemesis) || nemesis->older || is_spared(nemesis, attack->kind) ||
+        attack_instance(nemesis, attack)) {
         return;
     }
     switch (attack->kind) {

@@ -40,7 +40,13 @@ static void begin_file(struct console *c)
         buf_add_str(&c->file, i == s->listed_count ? "]\nspares: [" : i > 0 ? ", " : "");
         buf_add_str(&c->file, s->members[i].name);
     }
-    buf_add_str(&c->file, "]\ntimeline:\n");
+    buf_add_str(&c->file, s->app_count > 0 ? "]\napps:\n" : "]\n");
+    for (size_t i = 0; i < s->app_count; i++) {
+        buf_printf(&c->file, "  %s: {instances: %llu%s}\n", s->apps[i].name,
+                   (unsigned long long)s->apps[i].count,
+                   s->apps[i].patterns[SIGN_LEADS] != NULL ? ", leads: any" : "");
+    }
+    buf_add_str(&c->file, "timeline:\n");
 }
 
 /* Returns the file with the new step; NULL after a message. */

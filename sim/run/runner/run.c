@@ -161,6 +161,7 @@ void run_free(struct run *run)
     run->journal->phase = RUN_OVER;
     timeline_free_images(run->timeline);
     platform_free(run->platform);
+    instances_free(run->timeline);
     cluster_fini(&run->timeline->cluster);
     console_free(run->console);
     mem_pool_free(run->pool);
@@ -334,6 +335,19 @@ static void warm_up_until_ready(struct run *run)
     run_diverge(run, run->diverge_ns, run->diverge_variant);
 }
 
+static void finish_applications(struct run *run)
+{
+    struct journal *journal = run->journal;
+    bool passed = journal->failures.count == 0 && !journal->cut_short;
+    int64_t wait_ns = passed ? application_await(run->timeline) : 0;
+    if (wait_ns > 0) {
+        journal->stopping = false;
+        run_loop(run, journal->end_ns + wait_ns);
+    }
+    application_end(run->timeline);
+    instances_survey(run->timeline);
+}
+
 void run_go(struct run *run)
 {
     int64_t wall = clock_ns(CLOCK_MONOTONIC);
@@ -372,12 +386,7 @@ void run_go(struct run *run)
             rule_broken(run->journal, RULE_SETTLE, (struct breach){.text = text});
         }
     }
-    if (run->journal->failures.count == 0 && !run->journal->cut_short &&
-        application_await(run->timeline)) {
-        run->journal->stopping = false;
-        run_loop(run, run->journal->end_ns + run->journal->options.application_wait_ns);
-        application_judge(run->timeline);
-    }
+    finish_applications(run);
     run->journal->phase = RUN_OVER;
     finish_platform(run);
     judge_run(run->judge);

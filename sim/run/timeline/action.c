@@ -60,8 +60,8 @@ uint64_t who_resolve(const struct timeline *t, const struct who *who)
     case WHO_FOLLOWER: return followers & -followers;
     case WHO_FOLLOWERS: return followers;
     case WHO_SITE: return site_members(t, who->member) & members_present(t, false);
+    default: return 0; /* instances of applications */
     }
-    UNREACHABLE();
 }
 
 uint64_t whos_resolve(const struct timeline *t, const struct who_list *list)
@@ -183,6 +183,7 @@ static uint64_t starters(const struct timeline *t, const struct who_list *list)
         const struct who *who = &list->items[i];
         set |= who->kind == WHO_MEMBER ? bit(who->member)
                : who->kind == WHO_SITE ? site_members(t, who->member) & down
+               : who_is_instance(who)  ? 0
                                        : down;
     }
     return set;
@@ -480,6 +481,7 @@ static void end_action(struct timeline *t, size_t index)
         struct fault *fault = &t->journal->faults.items[st->fault + i];
         fault->to_ns = fault->to_ns == NEVER_NS ? journal_now(t->journal) : fault->to_ns;
     }
+    instance_step_end(t, index);
     if (play->end != NULL) {
         play->end(t, index);
     }
@@ -503,6 +505,9 @@ static void do_heal(struct timeline *t, size_t index)
 static bool makes_sense(struct timeline *t, size_t index)
 {
     const struct action *a = &t->s->steps[index].action;
+    if (instance_step_victims(t, a) != 0) {
+        return true;
+    }
     if (a->kind == ACTION_START) {
         bool one = a->who.count == 1 && a->who.items[0].kind == WHO_MEMBER;
         uint64_t set = starters(t, &a->who);
@@ -511,7 +516,13 @@ static bool makes_sense(struct timeline *t, size_t index)
     }
     return drawn_records_fit(t, &a->dns) && (a->who.count == 0 || whos_resolve(t, &a->who) != 0) &&
            (a->group_count == 0 || whos_resolve(t, &a->groups[0]) != 0 ||
+            instances_resolve(t, &a->groups[0], true) != 0 ||
             a->groups[0].items[0].kind == WHO_SITE);
+}
+
+static uint64_t members_meant(const struct timeline *t, const struct action *a)
+{
+    return a->kind == ACTION_START ? starters(t, &a->who) : whos_resolve(t, &a->who);
 }
 
 /* Returns the title of a step for the output. If the step names members by their role, as in "crash
@@ -522,13 +533,22 @@ static const char *title_now(struct timeline *t, size_t index, struct buf *title
     const char *text = scenario_step_title(t->s, index, title);
     bool by_role = false;
     for (size_t i = 0; i < a->who.count; i++) {
-        by_role = by_role || a->who.items[i].kind != WHO_MEMBER;
+        by_role =
+            by_role || (a->who.items[i].kind != WHO_MEMBER && a->who.items[i].kind != WHO_INSTANCE);
+    }
+    uint64_t instances = instance_step_victims(t, a);
+    for (size_t i = 0; i < a->group_count; i++) {
+        for (size_t k = 0; k < a->groups[i].count; k++) {
+            const struct who *who = &a->groups[i].items[k];
+            by_role = by_role || who->kind > WHO_APP;
+            instances |= who->kind > WHO_APP ? instance_resolve(t, who) : 0;
+        }
     }
     if (!by_role) {
         return text;
     }
-    uint64_t set = a->kind == ACTION_START ? starters(t, &a->who) : whos_resolve(t, &a->who);
-    return journal_text(t->journal, "%s (%s)", text, set != 0 ? members_named(t, set) : "nobody");
+    const char *names = hosts_named(t, members_meant(t, a), instances);
+    return journal_text(t->journal, "%s (%s)", text, *names != '\0' ? names : "nobody");
 }
 
 void action_do(struct timeline *t, size_t index)
@@ -541,11 +561,18 @@ void action_do(struct timeline *t, size_t index)
         step_skip(t, index);
         return;
     }
-    t->journal->steps[index].misses += play->hits != NULL && !play->hits(t, a);
+    bool of_instances = instance_step_applies(t, a);
+    bool of_members = !of_instances || members_meant(t, a) != 0;
+    t->journal->steps[index].misses += of_members && play->hits != NULL && !play->hits(t, a);
     if (a->kind != ACTION_WAIT && a->kind != ACTION_CTL) {
         journal_add_row(t->journal, ROW_PLAIN, "step", title_now(t, index, &title));
     }
-    play->begin(t, index);
+    if (of_instances) {
+        instance_step_begin(t, index, !of_members);
+    }
+    if (of_members) {
+        play->begin(t, index);
+    }
 }
 
 void action_undo(struct timeline *t, size_t index)

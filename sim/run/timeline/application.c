@@ -1,29 +1,36 @@
-/* The user's application: a program that runs beside the timeline, on the machine of the commands.
+/* The command after `--`: a program that runs beside the timeline, on the machine of the commands.
  */
 #include "base/duration.h"
-#include "impl.h"
+#include "instances.h"
 #include "journal/judging.h"
 
-#define SHOWN_LINES 20
-
-static void on_ended(struct task *task, void *data)
+static void show_output(struct app_process *process, struct row *row)
 {
-    struct timeline *t = data;
-    const char *output =
-        journal_copy(t->journal, last_lines_of(task_output(task, ENV_STDOUT), SHOWN_LINES));
-    const char *how = task->exit_code >= 0
-                          ? journal_text(t->journal, "with code %d", task->exit_code)
-                          : journal_text(t->journal, "by signal %d", -task->exit_code);
+    const char *output = app_process_tail(process);
+    row->detail = *output != '\0' ? output : NULL;
+}
+
+static void on_ended(struct app_process *process)
+{
+    struct timeline *t = process->timeline;
+    const char *how = app_process_end_words(process);
     bool early = t->journal->phase == RUN_TIMELINE && t->steps_left > 0;
+    if (process->task->state == TASK_KILLED) {
+        return; /* by application_end */
+    }
+    process->view->state = INSTANCE_DOWN;
+    process->view->ended_ns = journal_now(t->journal);
+    app_process_note(process, NULL);
     struct row *row = journal_add_row(
-        t->journal, ROW_PLAIN, task->name,
+        t->journal, ROW_PLAIN, process->view->name,
         journal_text(t->journal, "ends %s%s", how, early ? ", before the last step" : ""));
-    if (task->exit_code != 0) {
-        const char *text = journal_text(t->journal, "the application ended %s\n%s", how, output);
+    if (process->task->exit_code != 0) {
+        const char *text = journal_text(t->journal, "the application ended %s\n%s", how,
+                                        app_process_tail(process));
         rule_broken(t->journal, RULE_APPLICATION_EXIT, (struct breach){.text = text});
     } else {
         rule_held(t->journal, RULE_APPLICATION_EXIT);
-        row->detail = *output != '\0' ? output : row->detail;
+        show_output(process, row);
     }
     rule_held(t->journal, RULE_APPLICATION_ENDS);
     t->journal->stopping = t->journal->stopping || t->awaits_application;
@@ -38,29 +45,30 @@ void real_add_endpoints(const struct timeline *t, struct buf *out)
 
 void application_begin(struct timeline *t)
 {
-    struct buf endpoints = {.mem = t->mem};
-    real_add_endpoints(t, &endpoints);
-    const struct env_var var = {"ETCDCTL_ENDPOINTS", buf_cstr(&endpoints)};
-    struct task_start start = {.external = true,
-                               .args = t->journal->options.application,
-                               .vars = &var,
-                               .var_count = 1,
-                               .ended = on_ended,
-                               .data = t};
-    while (start.args[start.arg_count] != NULL) {
-        start.arg_count++;
-    }
-    t->application = task_new(t->client_host, "app");
-    if (task_start(t->application, &start)) {
+    const char *const *args = t->journal->options.apps.beside;
+    const struct env_var dir = {"QUORATE_DIR", TASK_OWN_DIR};
+    struct app_process *process = mem_alloc(t->mem, sizeof(*process));
+    app_process_init(process, t, t->journal->instance_count++, t->client_host, "app");
+    process->ended = on_ended;
+    t->application = process;
+    if (app_process_start(process, args, NULL, &dir, 1)) {
+        process->view->state = INSTANCE_READY;
+        app_process_note(process, NULL);
         journal_add_row(t->journal, ROW_PLAIN, "app",
-                        journal_text(t->journal, "starts: %s", start.args[0]));
+                        journal_text(t->journal, "starts: %s", args[0]));
     }
 }
 
-bool application_await(struct timeline *t)
+static bool still_runs(const struct timeline *t)
 {
-    if (t->application == NULL || t->application->state != TASK_RUNNING) {
-        return false;
+    return t->application != NULL && t->application->task->state == TASK_RUNNING;
+}
+
+int64_t application_await(struct timeline *t)
+{
+    int64_t wait_ns = t->journal->options.apps.wait_ns;
+    if (!still_runs(t)) {
+        return 0;
     }
     /* The application may use any member, so all faults end. */
     t->journal->phase = RUN_SETTLING;
@@ -73,17 +81,26 @@ bool application_await(struct timeline *t)
             member_heal(&t->members[i]);
         }
     }
-    return true;
+    return wait_ns != 0 ? wait_ns : APP_WAIT_NS;
 }
 
-void application_judge(struct timeline *t)
+void application_end(struct timeline *t)
 {
+    struct journal *journal = t->journal;
+    int64_t wait_ns = journal->options.apps.wait_ns;
     char limit[32];
-    if (t->application->state == TASK_RUNNING && t->journal->failures.count == 0) {
-        duration_format(limit, sizeof(limit), t->journal->options.application_wait_ns);
-        const char *text = journal_text(
-            t->journal, "the application still ran %s after the timeline; --wait allows more",
-            limit);
-        rule_broken(t->journal, RULE_APPLICATION_ENDS, (struct breach){.text = text});
+    if (!still_runs(t)) {
+        return;
     }
+    task_signal(t->application->task, SIGNAL_KILL); /* this also passes on an unfinished line */
+    struct row *row = journal_add_row(journal, ROW_PLAIN, "app", "still runs, and is killed");
+    if (!t->awaits_application || journal->failures.count > 0 || journal->cut_short) {
+        show_output(t->application, row);
+        return;
+    }
+    duration_format(limit, sizeof(limit), wait_ns != 0 ? wait_ns : APP_WAIT_NS);
+    const char *text = journal_text(
+        journal, "the application still ran %s after the timeline; --wait allows more\n%s", limit,
+        app_process_tail(t->application));
+    rule_broken(journal, RULE_APPLICATION_ENDS, (struct breach){.text = text});
 }

@@ -84,6 +84,8 @@ static int64_t value_of(const struct timeline *t, const struct predicate *p)
     case PRED_APPLIED: return number_of(t, p);
     case PRED_VOTERS: return (int64_t)t->journal->newest.voter_count;
     case PRED_QUORUM: return (int64_t)oracle_quorum(t->journal->newest.voter_count);
+    case PRED_LEADERS:
+        return __builtin_popcountll(instance_resolve(t, &p->who) & instances_leading(t));
     case PRED_DISK_OPS: return disk_ops_of(t, &p->who);
     case PRED_PLUS: return value_of(t, p->a) + value_of(t, p->b);
     case PRED_MINUS: return value_of(t, p->a) - value_of(t, p->b);
@@ -116,8 +118,16 @@ static bool is_stable(struct timeline *t, int64_t length_ns)
     return false;
 }
 
+static bool instances_within(const struct timeline *t, const struct who *who, uint64_t set)
+{
+    return instance_resolve(t, who) != 0 && (instance_resolve(t, who) & ~set) == 0;
+}
+
 static bool all_run(const struct timeline *t, const struct who *who)
 {
+    if (who_is_instance(who)) {
+        return instances_within(t, who, instances_running(t));
+    }
     uint64_t set = who_resolve(t, who);
     for (size_t i = 0; i < t->member_count; i++) {
         if ((set & bit(i)) != 0 && !t->journal->members[i].running) {
@@ -145,6 +155,13 @@ bool members_have_joined(const struct timeline *t, uint64_t set)
  * one. */
 static bool comparison_holds(const struct timeline *t, const struct predicate *p)
 {
+    if ((p->a->op == PRED_MEMBER && who_is_instance(&p->a->who)) ||
+        (p->b->op == PRED_MEMBER && who_is_instance(&p->b->who))) {
+        uint64_t a = instance_resolve(t, &p->a->who); /* `none` has no instance */
+        uint64_t b = instance_resolve(t, &p->b->who);
+        bool none = p->a->op == PRED_NOBODY || p->b->op == PRED_NOBODY;
+        return (none ? a == b : (a & b) != 0) == (p->compare == COMPARE_EQ);
+    }
     if (p->a->op == PRED_MEMBER && p->b->op == PRED_MEMBER) {
         uint64_t a = who_resolve(t, &p->a->who);
         uint64_t b = who_resolve(t, &p->b->who);
@@ -185,6 +202,7 @@ bool predicate_holds(struct timeline *t, const struct predicate *p, int64_t sinc
                                                              : who_resolve(t, &p->who));
     case PRED_STABLE: return is_stable(t, p->value);
     case PRED_RUNNING: return all_run(t, &p->who);
+    case PRED_READY: return instances_within(t, &p->who, instances_ready(t));
     case PRED_PENDING: return is_pending(t);
     case PRED_EVENT: return has_happened(t, p, since_ns);
     default: UNREACHABLE();
@@ -211,6 +229,7 @@ void predicates_look(struct timeline *t)
         struct step_state *st = &t->steps[i];
         const struct trigger *trigger = &t->s->steps[i].trigger;
         restart_look(t, i);
+        instance_step_look(t, i);
         if (trigger->each && (st->record->phase == STEP_WATCHED || st->record->firings > 0)) {
             /* A step with `each` fires whenever its condition changes from false to true. */
             int64_t since_ns = st->record->firings > 0 ? st->record->fired_ns : st->watched_ns;

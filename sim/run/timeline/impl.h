@@ -24,6 +24,32 @@ void polled_warm_up(struct engine_event *event);
 /* application.c */
 void application_begin(struct timeline *t);
 
+/* instance.c */
+void instances_make(struct timeline *t);
+void instances_begin(struct timeline *t);
+/* Asks all instances to end. To be called after the timeline. */
+void instances_stop(struct timeline *t);
+struct machine *instance_machine(const struct timeline *t, size_t index);
+
+/* instance_sets.c */
+uint64_t instances_ready(const struct timeline *t);
+uint64_t instances_leading(const struct timeline *t);
+/* Without `sites`, only the instances that the list names itself. */
+uint64_t instances_resolve(const struct timeline *t, const struct who_list *list, bool sites);
+/* Returns the names of these members and instances, such as "n1, worker.2". */
+const char *hosts_named(struct timeline *t, uint64_t members, uint64_t instances);
+
+/* instance_steps.c */
+/* True if the action is about processes or machines, and may hit instances. */
+bool instance_step_applies(const struct timeline *t, const struct action *a);
+uint64_t instance_step_victims(const struct timeline *t, const struct action *a);
+/* With `alone`, the step hits no member, and finishes when it is done with its instances. */
+void instance_step_begin(struct timeline *t, size_t index, bool alone);
+/* Undoes what the step has done to instances, if anything. */
+void instance_step_end(struct timeline *t, size_t index);
+/* Goes on with a rolling restart whose instance is ready. */
+void instance_step_look(struct timeline *t, size_t index);
+
 /* member.c */
 void members_make(struct timeline *t);
 
@@ -133,6 +159,9 @@ void certificates_end(struct timeline *t, size_t index);
 void certificates_repair(struct timeline *t);
 
 /* machine.c */
+/* `offset_ns` is how far steps have moved the machine's wall clock. */
+void clock_fault_begin(struct machine *host, const struct clock_action *clock, int64_t *offset_ns);
+void clock_fault_end(struct machine *host, const struct clock_action *clock, int64_t *offset_ns);
 void machine_begin(struct timeline *t, size_t index);
 void machine_end(struct timeline *t, size_t index);
 
@@ -205,6 +234,8 @@ void holder_add_arguments(struct timeline *t, const struct probe *client, struct
 void holder_printed(struct timeline *t, const struct probe *client, struct slice line);
 
 /* load.c */
+/* Returns the client URLs of these members, joined by commas; of an empty list, of all voters. */
+const char *endpoints_of(struct timeline *t, const struct who_list *endpoints);
 void loads_make(struct timeline *t);
 void loads_begin(struct timeline *t);
 /* Ends the clients of `load`. To be called at the end of the timeline. */

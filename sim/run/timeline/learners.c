@@ -82,7 +82,7 @@ void learners_find_staying(struct timeline *t)
     const struct run_options *options = &t->journal->options;
     for (size_t i = 0; i < t->member_count; i++) {
         t->journal->members[i].left_out = options->console == NULL &&
-                                          options->application == NULL &&
+                                          !journal_has_applications(t->journal) &&
                                           scenario_stays_learner(t->s, i);
     }
 }

@@ -32,13 +32,13 @@ void loads_make(struct timeline *t)
     }
 }
 
-static const char *endpoints_of(struct timeline *t, const struct load_spec *load)
+const char *endpoints_of(struct timeline *t, const struct who_list *endpoints)
 {
     struct buf text;
-    uint64_t set = whos_placed(t, &load->endpoints);
+    uint64_t set = whos_placed(t, endpoints);
     uint64_t named = 0;
-    for (size_t i = 0; i < load->endpoints.count; i++) {
-        const struct who *who = &load->endpoints.items[i];
+    for (size_t i = 0; i < endpoints->count; i++) {
+        const struct who *who = &endpoints->items[i];
         named |= who->kind == WHO_MEMBER ? bit(who->member) : 0;
     }
     /* A site without voters has nothing else to offer. */
@@ -46,7 +46,7 @@ static const char *endpoints_of(struct timeline *t, const struct load_spec *load
     for (size_t i = 0; i < t->member_count; i++) {
         voters |= t->members[i].spec->startable && !t->members[i].view->left_out ? bit(i) : 0;
     }
-    set = load->endpoints.count == 0 ? voters : (set & voters) != 0 ? named | (set & voters) : set;
+    set = endpoints->count == 0 ? voters : (set & voters) != 0 ? named | (set & voters) : set;
     buf_init(&text, t->mem);
     for (size_t i = 0; i < t->member_count; i++) {
         const struct member_spec *spec = t->members[i].spec;
@@ -132,7 +132,7 @@ static void client_begin(struct timeline *t, struct probe *client)
     } else {
         add_request_arguments(t, client, &args);
     }
-    *PUSH(t, args) = journal_text(t->journal, "--endpoints=%s", endpoints_of(t, load));
+    *PUSH(t, args) = journal_text(t->journal, "--endpoints=%s", endpoints_of(t, &load->endpoints));
     if (load->balancer != NULL) {
         *PUSH(t, args) = journal_text(t->journal, "--balancer=%s", load->balancer);
     }

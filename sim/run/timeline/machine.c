@@ -2,27 +2,28 @@
  * fired last. */
 #include "impl.h"
 
-static void set_offset(struct timeline *t, const struct member *m, int64_t offset_ns)
-{
-    struct note *note = &t->notes[m->index];
-    machine_change_clock(m->host, CLOCK_WALL_JUMP, offset_ns - note->wall_offset_ns);
-    note->wall_offset_ns = offset_ns;
-}
-
-static void set_clock(struct timeline *t, struct member *m, const struct clock_action *clock)
+void clock_fault_begin(struct machine *host, const struct clock_action *clock, int64_t *offset_ns)
 {
     if (clock->has_offset) {
-        set_offset(t, m, clock->offset_ns);
+        machine_change_clock(host, CLOCK_WALL_JUMP, clock->offset_ns - *offset_ns);
+        *offset_ns = clock->offset_ns;
     }
     if (clock->has_drift) {
-        machine_change_clock(m->host, CLOCK_DRIFT, clock->drift_ppm);
+        machine_change_clock(host, CLOCK_DRIFT, clock->drift_ppm);
     }
     if (clock->jump_ns != 0) {
-        machine_change_clock(m->host, CLOCK_WALL_JUMP, clock->jump_ns);
+        machine_change_clock(host, CLOCK_WALL_JUMP, clock->jump_ns);
     }
     if (clock->forward_ns != 0) {
-        machine_change_clock(m->host, CLOCK_FORWARD, clock->forward_ns);
+        machine_change_clock(host, CLOCK_FORWARD, clock->forward_ns);
     }
+}
+
+void clock_fault_end(struct machine *host, const struct clock_action *clock, int64_t *offset_ns)
+{
+    const struct clock_action right = {.has_offset = clock->has_offset,
+                                       .has_drift = clock->has_drift};
+    clock_fault_begin(host, &right, offset_ns);
 }
 
 static void tell_oracle(struct timeline *t)
@@ -49,7 +50,7 @@ void machine_begin(struct timeline *t, size_t index)
             machine_slow_cpu(m->host, a->cpu_slow_ns);
             t->journal->members[i].cpu_slow_ns = a->cpu_slow_ns;
         } else {
-            set_clock(t, m, &a->clock);
+            clock_fault_begin(m->host, &a->clock, &t->notes[i].wall_offset_ns);
         }
     }
     tell_oracle(t);
@@ -67,12 +68,7 @@ void machine_end(struct timeline *t, size_t index)
             machine_slow_cpu(m->host, CPU_NORMAL);
             t->journal->members[i].cpu_slow_ns = 0;
         }
-        if (a->clock.has_offset) {
-            set_offset(t, m, 0);
-        }
-        if (a->clock.has_drift) {
-            machine_change_clock(m->host, CLOCK_DRIFT, 0);
-        }
+        clock_fault_end(m->host, &a->clock, &t->notes[i].wall_offset_ns);
     }
     tell_oracle(t);
 }

@@ -11,11 +11,31 @@ static bool is_member(const struct timeline *t, const struct machine *machine)
     return false;
 }
 
+static bool is_instance(const struct timeline *t, const struct machine *machine)
+{
+    for (size_t i = 0; i < t->s->instance_count; i++) {
+        if (instance_machine(t, i) == machine) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static void add_fault(struct timeline *t, struct machine *from, struct machine *to,
                       const char *label, const struct net_fault *fault)
 {
     machine_link_fault(from, to, label, fault);
-    t->links_hit += is_member(t, from) || is_member(t, to);
+    t->links_hit +=
+        is_member(t, from) || is_member(t, to) || (is_instance(t, from) && is_instance(t, to));
+}
+
+static void set_instances(struct timeline *t, uint32_t *group, uint64_t set, uint32_t number)
+{
+    for (size_t i = 0; i < t->s->instance_count; i++) {
+        if ((set & bit(i)) != 0) {
+            group[instance_machine(t, i)->index] = number;
+        }
+    }
 }
 
 static void set_group(struct timeline *t, uint32_t *group, uint64_t set, uint32_t number)
@@ -98,6 +118,9 @@ static void cut_groups(struct timeline *t, size_t index, const char *label)
             set_site_clients(t, group, &a->groups[i], (uint32_t)i + 1);
         }
     }
+    for (size_t i = 0; i < a->group_count; i++) {
+        set_instances(t, group, instances_resolve(t, &a->groups[i], false), (uint32_t)i + 1);
+    }
     separate(t, label, group);
 }
 
@@ -123,6 +146,9 @@ static void cut_isolated(struct timeline *t, size_t index, const char *label)
             set_site_clients(t, group, &one, a->keep_clients ? 0 : next);
             next++;
         }
+    }
+    for (size_t i = 0; i < t->s->instance_count; i++) {
+        set_instances(t, group, instances_resolve(t, &a->groups[0], false) & bit(i), next++);
     }
     separate(t, label, group);
 }
@@ -170,6 +196,54 @@ static void fault_site_clients(struct timeline *t, const char *label, const stru
     }
 }
 
+/* Marks the machines on one side of the step's arrow with `mark`. Instances that are only there
+ * with their site get it shifted by two, because fault_site_clients has their links to members. */
+static void mark_side(struct timeline *t, const struct action *a, const struct who_list *side,
+                      uint32_t mark, uint32_t *marks)
+{
+    uint64_t members = whos_placed(t, side);
+    uint64_t named = instances_resolve(t, side, false);
+    uint64_t all = instances_resolve(t, side, !a->keep_clients);
+    for (size_t i = 0; i < t->member_count; i++) {
+        if ((members & bit(i)) != 0 && t->members[i].host != NULL) {
+            marks[t->members[i].host->index] |= mark;
+        }
+    }
+    for (size_t i = 0; i < t->s->instance_count; i++) {
+        marks[instance_machine(t, i)->index] |= (named & bit(i)) != 0 ? mark
+                                                : (all & bit(i)) != 0 ? mark << 2
+                                                                      : 0;
+    }
+}
+
+/* Adds the fault to the links of the step's arrow that begin or end at an instance. */
+static void fault_instances(struct timeline *t, const char *label, const struct action *a,
+                            const struct net_fault *fault)
+{
+    size_t count = t->s->instance_count > 0 ? t->platform->machines.count : 0;
+    uint32_t *marks = mem_zalloc(t->mem, t->platform->machines.count, sizeof(marks[0]));
+    mark_side(t, a, &a->groups[0], 1, marks);
+    mark_side(t, a, &a->groups[1], 2, marks);
+    for (size_t n = 0; n < count * count; n++) {
+        struct machine *from = t->platform->machines.items[n / count];
+        struct machine *to = t->platform->machines.items[n % count];
+        uint32_t here = marks[from->index];
+        uint32_t there = marks[to->index];
+        if (here == 0 || there == 0 || from == to || (is_member(t, from) && is_member(t, to))) {
+            continue;
+        }
+        here |= is_member(t, to) ? 0 : here >> 2;
+        there |= is_member(t, from) ? 0 : there >> 2;
+        if ((here & there >> 1 & 1) != 0 || (a->link.both && (here >> 1 & there & 1) != 0)) {
+            add_fault(t, from, to, label, fault);
+            if (a->link.reset_now) {
+                machine_link_reset(from, to);
+            }
+        }
+    }
+    mem_free(t->mem, marks);
+}
+
 /* Adds the fault to the links that the step's arrow names. */
 static void fault_arrow(struct timeline *t, const char *label, const struct action *a,
                         const struct net_fault *fault)
@@ -185,6 +259,7 @@ static void fault_arrow(struct timeline *t, const char *label, const struct acti
     if (!a->keep_clients) {
         fault_site_clients(t, label, a, fault);
     }
+    fault_instances(t, label, a, fault);
 }
 
 /* Splits the running members into two halves that are only connected through the bridge, a member
@@ -234,7 +309,8 @@ static const char *targets(struct timeline *t, const struct action *a)
     buf_init(&target, t->mem);
     for (size_t i = 0; i < a->group_count; i++) {
         buf_printf(&target, "%s%s", i > 0 ? " | " : "",
-                   members_named(t, whos_resolve(t, &a->groups[i])));
+                   hosts_named(t, whos_resolve(t, &a->groups[i]),
+                               instances_resolve(t, &a->groups[i], !a->keep_clients)));
     }
     return buf_cstr(&target);
 }
@@ -268,15 +344,18 @@ static void reset_links(struct timeline *t, uint64_t from, uint64_t to)
     }
 }
 
-/* Adds the fault to the links between these members and the clients of `load`, in both directions.
- */
+/* Adds the fault to the links between these members and the clients of `load` or instances, in both
+ * directions. */
 static void fault_clients(struct timeline *t, const char *label, uint64_t set,
                           const struct link_action *link, const struct net_fault *fault)
 {
     for (size_t i = 0; i < t->member_count; i++) {
-        for (size_t k = 0; k < t->clients.count && t->members[i].host != NULL; k++) {
+        for (size_t k = 0;
+             k < t->clients.count + t->s->instance_count && t->members[i].host != NULL; k++) {
             struct machine *member = t->members[i].host;
-            struct machine *client = t->clients.items[k].node->machine;
+            struct machine *client = k < t->clients.count
+                                         ? t->clients.items[k].node->machine
+                                         : instance_machine(t, k - t->clients.count);
             if ((set & bit(i)) == 0) {
                 continue;
             }
@@ -344,8 +423,9 @@ const char *network_link(struct timeline *t, size_t index, const char *label)
     if (link->reset_now) {
         reset_links(t, from, to);
     }
-    t->journal->bad_link_count += fault.known ? 0 : 1;
-    t->steps[index].bad_links += fault.known ? 0 : 1;
+    size_t bad = fault.known || action_spares_members(a) ? 0 : 1;
+    t->journal->bad_link_count += bad;
+    t->steps[index].bad_links += bad;
     t->cluster.changed = true;
     return target;
 }
@@ -353,6 +433,9 @@ const char *network_link(struct timeline *t, size_t index, const char *label)
 uint64_t network_client_links(struct timeline *t, const struct action *a)
 {
     uint64_t set = 0;
+    if (action_spares_members(a)) {
+        return 0;
+    }
     if (a->kind == ACTION_LINK && a->link.clients) {
         return whos_placed(t, &a->groups[0]) | whos_placed(t, &a->groups[1]);
     }

@@ -199,6 +199,7 @@ void settle_begin(struct timeline *t)
     t->journal->phase = RUN_SETTLING;
     loads_end(t);
     certificates_repair(t);
+    instances_stop(t);
     if (t->s->site_count > 0) {
         probes_end(t); /* while they write, a distant member is always behind */
     }

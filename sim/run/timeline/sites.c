@@ -27,6 +27,13 @@ static size_t *sites_of_machines(struct timeline *t)
             *PUSH(t, t->site_clients) = (struct site_client){client->node->machine, load->site};
         }
     }
+    for (size_t i = 0; i < t->s->instance_count; i++) {
+        const struct instance_spec *spec = &t->s->instances[i];
+        sites[instance_machine(t, i)->index] = spec->site;
+        if (spec->site_given) {
+            *PUSH(t, t->site_clients) = (struct site_client){instance_machine(t, i), spec->site};
+        }
+    }
     for (size_t i = 0; i < t->s->site_count; i++) {
         struct machine *host = machine_find(t->platform, t->s->sites[i].name);
         if (host != NULL && host != t->client_host) {
@@ -43,8 +50,9 @@ void sites_make(struct timeline *t)
         return;
     }
     const size_t *sites = sites_of_machines(t);
-    for (size_t i = 0; i < t->member_count; i++) {
-        struct machine *member = t->members[i].host;
+    for (size_t i = 0; i < t->member_count + t->s->instance_count; i++) {
+        struct machine *member =
+            i < t->member_count ? t->members[i].host : instance_machine(t, i - t->member_count);
         for (size_t k = 0; k < t->platform->machines.count && member != NULL; k++) {
             struct machine *other = t->platform->machines.items[k];
             const struct range *time = &t->s->sites[sites[member->index]].round_trip[sites[k]];

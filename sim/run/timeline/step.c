@@ -358,6 +358,8 @@ void step_conclude(struct timeline *t, size_t index)
     if (kind == ACTION_CTL && st->node != NULL) {
         st->record->exit_code = st->node->exit_code;
         st->record->output = journal_copy(t->journal, task_output(st->node, ENV_STDOUT));
+    } else if (action_names_instances(&step->action)) {
+        engine_cancel(t->engine, &st->late);
     } else if (st->record->fired_ns != NEVER_NS &&
                (kind == ACTION_EXIT || (kind == ACTION_START && step->expect.present))) {
         const struct member *m = &t->members[step->action.who.items[0].member];

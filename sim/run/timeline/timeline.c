@@ -16,7 +16,7 @@ struct timeline *timeline_new(struct journal *journal, struct platform *platform
     t->leader_known = SIZE_MAX;
     dns_apply(t, &t->s->dns);
     members_make(t);
-
+    instances_make(t);
     ctl_hosts_make(t);
     discovery_service_make(t);
     probes_make(t);

@@ -46,11 +46,12 @@ static void begin_timeline(struct timeline *t)
     }
     probes_begin(t);
     loads_begin(t);
+    instances_begin(t);
     steps_begin(t);
     if (t->journal->draws) {
         t->events->draws_begin(t->listener);
     }
-    if (t->journal->options.application != NULL) {
+    if (t->journal->options.apps.beside != NULL) {
         application_begin(t);
     }
     if (t->journal->options.console != NULL) {

@@ -71,7 +71,7 @@ static void add_note(const struct campaign *c, const struct kind *k, size_t part
     buf_printf(&title, "%s: %s, %llu of %llu seeds", s->name, verdict_name(k->verdict),
                (unsigned long long)count, (unsigned long long)c->parts.items[part].runs);
     buf_printf(&text, "%s\nfingerprint: %s\nagain: ", first->reason, k->fingerprint);
-    tell_command(c, first, &text);
+    tell_command(c, first, "", &text);
     struct note note = {.verdict = k->verdict,
                         .fingerprint = k->fingerprint,
                         .title = buf_cstr(&title),

@@ -236,6 +236,7 @@ static void read_outcome(struct campaign *c, const struct pool_result *result, s
     if (result->crashed || job_read(c->mem, result->answer, o) != 0) {
         job_crashed(c->mem, s, result, o);
         o->sum.target = c->options.target;
+        o->sum.apps = c->options.apps;
     }
 }
 
@@ -402,7 +403,7 @@ static int run_all(struct campaign *c, struct buf *why)
 int campaign_go(struct campaign *c, struct buf *why)
 {
     if (c->parts.count == 0) {
-        buf_add_str(why, "no scenario can run on this platform");
+        buf_add_str(why, "no scenario can run on this platform with these programs");
         campaign_tell_not_run(c, why);
         return ERR_INVALID;
     }

@@ -37,7 +37,8 @@ static int read_file(const char *path, struct buf *into)
 static void add_case(struct campaign *c, struct scenario *s)
 {
     struct buf lines = {.mem = c->mem};
-    if (target_refusals(c->options.target, s, &lines) == 0) {
+    if (app_commands_missing(&c->options.apps, s, &lines) == 0 &&
+        target_refusals(c->options.target, s, &lines) == 0) {
         ARRAY_PUSH(c->mem, c->parts)->s = s;
     } else {
         const char *reasons = buf_cstr(&lines);

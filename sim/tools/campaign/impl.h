@@ -197,7 +197,8 @@ bool run_is_shorter(const struct failed_run *a, const struct failed_run *b);
 
 /* tell.c: the summary */
 /* Appends the command that repeats a run, for a shell. */
-void tell_command(const struct campaign *c, const struct failed_run *run, struct buf *out);
+void tell_command(const struct campaign *c, const struct failed_run *run, const char *option,
+                  struct buf *out);
 /* Appends a line that says what has ended the campaign early, and how many runs were not done. */
 void tell_stopped(const struct campaign *c, struct buf *out);
 

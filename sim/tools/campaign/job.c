@@ -30,6 +30,7 @@ static struct run_options options_of(const struct campaign *c, uint64_t number)
     struct run_options options = run_options_default(number_seed(c, number));
     options.events_limit = c->options.events_limit;
     options.target = c->options.target;
+    options.apps = c->options.apps;
     return options;
 }
 

@@ -50,7 +50,7 @@ static void add_scenarios(const struct campaign *c, struct json *j)
 static void add_kind(const struct campaign *c, const struct kind *k, struct json *j)
 {
     struct buf command = {.mem = c->mem};
-    tell_command(c, &k->runs.items[k->shortest], &command);
+    tell_command(c, &k->runs.items[k->shortest], "", &command);
     json_object(j);
     add_text(j, "verdict", verdict_name(k->verdict));
     add_text(j, "fingerprint", k->fingerprint);

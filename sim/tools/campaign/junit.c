@@ -57,7 +57,7 @@ static void add_failure(const struct campaign *c, size_t part, struct buf *out)
     buf_add_str(out, "\">\n");
     struct buf command;
     buf_init(&command, c->mem);
-    tell_command(c, first, &command);
+    tell_command(c, first, "", &command);
     xml_escape(out, buf_slice(&command));
     buf_fini(&command);
     add_text(out, "   # build ");

@@ -270,12 +270,15 @@ void campaign_command(const struct scenario *s, uint64_t seed, const struct targ
     target_add_options(target, out);
 }
 
-void tell_command(const struct campaign *c, const struct failed_run *run, struct buf *out)
+void tell_command(const struct campaign *c, const struct failed_run *run, const char *option,
+                  struct buf *out)
 {
     campaign_command(c->parts.items[run->part].s, run->seed, c->options.target, out);
     if (c->options.events_limit > 0) {
         buf_printf(out, " --max-events %llu", (unsigned long long)c->options.events_limit);
     }
+    buf_add_str(out, option);
+    app_commands_add_options(&c->options.apps, c->parts.items[run->part].s, out);
 }
 
 static void tell_kind(const struct campaign *c, const struct kind *k, size_t n, bool verbose,
@@ -293,8 +296,8 @@ static void tell_kind(const struct campaign *c, const struct kind *k, size_t n, 
     }
     tell_reason(k, out);
     buf_add_str(out, "     ");
-    tell_command(c, best, out);
-    buf_add_str(out, k->verdict == VERDICT_NONDETERMINISTIC ? " --twice\n" : " --story\n");
+    tell_command(c, best, k->verdict == VERDICT_NONDETERMINISTIC ? " --twice" : " --story", out);
+    buf_add_str(out, "\n");
     for (size_t i = 0; i < k->runs.count; i++) {
         const struct failed_run *run = &k->runs.items[i];
         if (run->stored_id != NULL && (whole == NULL || run == best)) {
@@ -309,7 +312,11 @@ static void tell_kind(const struct campaign *c, const struct kind *k, size_t n, 
         text_shell_word(out, buf_cstr(&path));
         buf_add_str(out, " ");
         text_shell_word(out, whole->stored_id);
-        buf_add_str(out, " --trace\n");
+        buf_add_str(out, " --trace");
+        if (!target_is_real(c->options.target)) {
+            app_commands_add_options(&c->options.apps, c->parts.items[whole->part].s, out);
+        }
+        buf_add_str(out, "\n");
         buf_fini(&path);
     }
 }

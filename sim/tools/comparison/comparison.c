@@ -4,11 +4,13 @@
 #include "base/assert.h"
 #include "base/sort.h"
 
-struct comparison *comparison_new(struct mem *mem, const char *title)
+struct comparison *comparison_new(struct mem *mem, const char *title,
+                                  const struct app_commands *apps)
 {
     struct comparison *c = mem_zalloc(mem, 1, sizeof(*c));
     c->mem = mem;
     c->title = title;
+    c->apps = apps;
     return c;
 }
 

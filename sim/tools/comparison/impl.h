@@ -37,6 +37,7 @@ struct subject {
 
 struct comparison {
     struct mem *mem;
+    const struct app_commands *apps;
     const char *title;
     ARRAY(struct side) sides;
     ARRAY(struct subject) subjects; /* those of the cluster first, then by group */

@@ -112,6 +112,7 @@ static void write_command(const struct comparison *c, struct buf *out)
     if (chosen != NULL) {
         buf_add_str(out, "\nto see one run: ");
         campaign_command(chosen->s, run.seed, chosen->target, out);
+        app_commands_add_options(c->apps, chosen->s, out);
         buf_add_str(out, "\n");
     }
 }

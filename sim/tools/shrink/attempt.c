@@ -79,6 +79,7 @@ struct run *attempt_new(const struct shrinking *sh, const struct scenario *s, ui
 {
     struct run_options options = run_options_default(seed);
     options.target = sh->shrink->target;
+    options.apps = sh->shrink->apps;
     options.events_limit = 2 * sh->best.events + EVENTS_SPARE;
     return run_new(s, &options);
 }
@@ -128,7 +129,7 @@ uint64_t attempt_seeds(const struct shrinking *sh, uint64_t seeds)
 {
     uint64_t cheap = ATTEMPT_EVENTS / (sh->best.events + 1);
     cheap = cheap < SEEDS_FACTOR * seeds ? cheap : SEEDS_FACTOR * seeds;
-    return cheap > seeds && sh->shrink->target == NULL ? cheap : seeds;
+    return cheap > seeds && !sh->shrink->unmodified ? cheap : seeds;
 }
 
 bool attempt_once(struct shrinking *sh, const struct draft *d, uint64_t seed)

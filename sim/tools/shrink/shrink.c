@@ -243,7 +243,7 @@ static void reduce(struct shrinking *sh, int64_t time_ns)
     struct shrink *shrink = sh->shrink;
     int64_t end_ns = sh->end_ns;
     int64_t part_ns = time_ns / TIME_PARTS;
-    int64_t finish_ns = shrink->target != NULL ? UNMODIFIED_FINISH_NS : FINISH_NS;
+    int64_t finish_ns = shrink->unmodified ? UNMODIFIED_FINISH_NS : FINISH_NS;
     sh->end_ns = end_ns - (TIME_PARTS - LEAP_PARTS) * part_ns;
     leap_down(sh);
     bool leaped = !is_over(sh);
@@ -309,6 +309,9 @@ int shrinking_begin(struct shrinking *sh, const struct scenario *s,
 {
     struct shrink *shrink = sh->shrink;
     shrink->target = options->target;
+    shrink->apps = options->apps;
+    shrink->unmodified =
+        options->target != NULL || options->apps.beside != NULL || s->app_count > 0;
     shrink->jobs = shrink->jobs == 0 || target_is_real(shrink->target) ? 1 : shrink->jobs;
     sh->clock_offset_ns = -workers_clock_ns(sh);
     sh->end_ns = shrink->limit_ns;
@@ -381,7 +384,7 @@ static void explain(struct shrinking *sh)
     }
     if (!shrink->complete) {
         buf_printf(out, "not smaller: the %stime was over (--time allows more)\n",
-                   shrink->target != NULL ? "" : "CPU ");
+                   shrink->unmodified ? "" : "CPU ");
         return;
     }
     if (sh->varied || sh->steady) {
@@ -408,6 +411,7 @@ static int verify(struct shrinking *sh, struct buf *why)
     for (int i = 0; i < 2; i++) {
         struct run_options options = run_options_default(shrink->seed);
         options.target = shrink->target;
+        options.apps = shrink->apps;
         options.record = i == 1;
         struct run *run = play(sh->best.s, &options);
         struct run_summary sum = run_summary(run);
@@ -516,7 +520,7 @@ int shrink_run(struct shrink *shrink, const struct scenario *s, const struct run
         reduce_by_rate(&sh);
         explain(&sh);
     } else if (err == 0) {
-        if (shrink->target != NULL) {
+        if (shrink->unmodified) {
             reduce_in_two_stages(&sh);
         } else {
             reduce(&sh, shrink->limit_ns);

@@ -97,6 +97,9 @@ static void change_victim(struct draft *d, size_t step, struct rng *rng)
     one.items[0].kind = (enum who_kind)ONE_OF(rng, WHO_LEADER, WHO_LEADER, WHO_LEADER, WHO_MEMBER,
                                               WHO_OTHERS, WHO_ALL);
     one.items[0].member = rng_below(rng, d->s.listed_count);
+    if (action_names_instances(a)) {
+        return;
+    }
     if (a->kind == ACTION_CTL) {
         a->ctl.via = one;
         for (size_t i = 0; i < a->ctl.call_count; i++) {

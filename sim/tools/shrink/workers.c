@@ -23,7 +23,7 @@ struct batch {
 static int64_t own_clock_ns(const struct shrinking *sh)
 {
     struct timespec now;
-    clock_gettime(sh->shrink->target != NULL ? CLOCK_MONOTONIC : CLOCK_PROCESS_CPUTIME_ID, &now);
+    clock_gettime(sh->shrink->unmodified ? CLOCK_MONOTONIC : CLOCK_PROCESS_CPUTIME_ID, &now);
     return now.tv_sec * SEC_NS + now.tv_nsec;
 }
 

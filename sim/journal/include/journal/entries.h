@@ -129,6 +129,12 @@ struct fault {
     int64_t lag_ns;        /* for how long after its end it can still delay a message */
 };
 
+/* False for the start of a process and for the settle phase, which are listed with the faults. */
+static inline bool fault_harms(const struct fault *fault)
+{
+    return strcmp(fault->kind, "start") != 0 && strcmp(fault->kind, "settle") != 0;
+}
+
 struct failure {
     const struct rule *row; /* in the table of rules */
     enum verdict verdict;

@@ -9,6 +9,7 @@
 #include "base/map.h"
 #include "journal/causes.h"
 #include "journal/entries.h"
+#include "journal/instance.h"
 #include "journal/prediction.h"
 #include "rules/rule.h"
 
@@ -83,6 +84,9 @@ struct journal {
     struct step_record *steps; /* one for each step of the scenario */
     ARRAY(struct fault) faults;
     ARRAY(struct hold_change) holds;
+    struct instance_view *instances; /* those of the scenario, then the command after `--` */
+    size_t instance_count;
+    ARRAY(struct instance_event) instance_events;
     ARRAY(struct clock_jump) jumps;
     /* number of `link` faults in force; while there are any, requests need not succeed */
     size_t bad_link_count;
@@ -139,6 +143,11 @@ static inline bool journal_sees_elections(const struct journal *journal)
 {
     const bool *reads_messages = journal->platform.reads_messages;
     return !journal_is_polled(journal) || (reads_messages != NULL && *reads_messages);
+}
+
+static inline bool journal_has_applications(const struct journal *journal)
+{
+    return journal->options.apps.beside != NULL || journal->s->app_count > 0;
 }
 
 /* True if the run takes real time, so that its seed does not repeat it. */

@@ -50,11 +50,8 @@ struct run_console {
 struct run_options {
     /* the unmodified server, which has accepted the scenario; NULL: the built-in one */
     const struct target *target;
-    /* On real processes: a command that runs beside the timeline (it ends with NULL), how long it
-     * may go on afterwards, and the console. They may be NULL. */
-    const char *const *application;
-    int64_t application_wait_ns;
-    const struct run_console *console;
+    struct app_commands apps;          /* it must have each application of the scenario */
+    const struct run_console *console; /* on real processes; NULL: none */
     uint64_t seed;
     /* number of events after which the run ends as unfinished; 0: run_events_limit() */
     uint64_t events_limit;
@@ -102,6 +99,7 @@ struct run_drawn {
 
 struct run_summary {
     const struct target *target; /* that of the options */
+    struct app_commands apps;    /* likewise */
     enum verdict verdict;
     const struct rule *rule; /* that was broken; NULL if nothing failed */
     /* identifies the kind of failure: runs that fail in the same way have the same one; "" if

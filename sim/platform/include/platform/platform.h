@@ -46,11 +46,15 @@ struct task {
     int exit_code;          /* of the last process; minus the signal's number if one ended it */
     const char *fault;      /* TASK_ABORTED: the kind of fault in a word */
     const char *fault_text; /* and its description */
+    uint64_t connections;   /* that its external programs have opened to members */
     /* The callbacks of the newest start. */
     void (*printed)(struct task *task, struct slice text, void *data);
     void (*ended)(struct task *task, void *data);
     void *data;
 };
+
+/* In the value of QUORATE_DIR: the writable directory of an external program on its machine. */
+#define TASK_OWN_DIR "/data"
 
 struct task_start {
     const struct env_program *program; /* a client; NULL: the server under test */
@@ -71,7 +75,8 @@ struct task_start {
     /* With platform.reads_messages: receives each Raft message that the member sends or receives,
      * before the events that follow from it. */
     void (*message)(struct observer *observer, const struct etcd_message *message, bool sent);
-    /* Receives each write to stdout, which task_output then does not keep. May be NULL. */
+    /* Receives each write to stdout, which task_output then need not keep; of an external program
+     * each line of stdout and stderr, without its newline. May be NULL. */
     void (*printed)(struct task *task, struct slice text, void *data);
     void (*ended)(struct task *task, void *data); /* may be NULL */
     void *data;

@@ -43,3 +43,9 @@ void printing_end(struct native *native)
         }
     }
 }
+
+struct slice native_unfinished_line(struct node *node)
+{
+    const struct native *native = node_attached(node);
+    return native != NULL ? buf_slice(&native->line[ENV_STDOUT]) : slice_str("");
+}

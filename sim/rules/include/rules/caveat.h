@@ -31,6 +31,7 @@
     X(NOT_JUDGED, "not-judged", "a rule was not judged, because the run lacks its precondition") \
     X(SPLIT_BRAIN, "split-brain", "two clusters served side by side")                            \
     X(UNTESTED, "untested", "a step or expectation was not fully put to the test")               \
+    X(APPLICATION, "application", "an application was not fully put to the test")                \
     X(SETTLE, "settle", "no progress was demanded after the timeline")
 
 enum caveat_kind {

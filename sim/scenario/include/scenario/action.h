@@ -265,5 +265,8 @@ unsigned action_effects(const struct action *a);
 /* Returns for how long after its end the action can still delay a message. */
 int64_t action_lag_ns(const struct action *a);
 const char *action_failure_name(const struct action *a);
+bool action_names_instances(const struct action *a);
+/* True if the action hits only instances of applications, or their links. */
+bool action_spares_members(const struct action *a);
 
 #endif

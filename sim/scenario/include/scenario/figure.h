@@ -20,7 +20,8 @@ enum figure_unit {
 /* What a figure is computed for. */
 enum figure_scope {
     OF_CLUSTER = 1,
-    OF_GROUP = 2
+    OF_GROUP = 2,
+    OF_APP = 4
 };
 
 /* X(NAME, name, unit, scopes, worse), in the order of the output. `worse` is 1 if a higher value is
@@ -39,8 +40,11 @@ enum figure_scope {
     X(WATCH_STALENESS, "watch-staleness", UNIT_DURATION, OF_GROUP, 1)                \
     X(MISSED_EVENTS, "missed-events", UNIT_COUNT, OF_GROUP, 1)                       \
     X(HOLD_LOSSES, "losses", UNIT_COUNT, OF_GROUP, 1)                                \
-    X(WITHOUT_HOLDER, "time-without-holder", UNIT_DURATION, OF_GROUP, 1)             \
-    X(HOLDER_GAP, "longest-without-holder", UNIT_DURATION, OF_GROUP, 1)
+    X(MOST_LEADERS, "most-leaders", UNIT_COUNT, OF_APP, 1)                           \
+    X(SEVERAL_LEADERS, "time-with-several-leaders", UNIT_DURATION, OF_APP, 1)        \
+    X(LEADER_CHANGES, "leader-changes", UNIT_COUNT, OF_APP, 1)                       \
+    X(WITHOUT_HOLDER, "time-without-holder", UNIT_DURATION, OF_GROUP | OF_APP, 1)    \
+    X(HOLDER_GAP, "longest-without-holder", UNIT_DURATION, OF_GROUP | OF_APP, 1)
 
 enum figure_kind {
 #define X(NAME, name, unit, scopes, worse) FIGURE_##NAME,
@@ -59,14 +63,17 @@ struct figure_type {
 extern const struct figure_type figure_types[FIGURE_KIND_COUNT];
 
 /* Groups of clients have numbers: first those of `load` in the order of the file, then the three
- * clients of `probe`. These two values are no groups. */
+ * clients of `probe`, then the applications. These two values are no groups. */
 #define GROUP_CLUSTER SIZE_MAX
 #define GROUP_EACH    (SIZE_MAX - 1) /* in an expectation: each group that has the figure */
 
+struct app_spec;
 struct scenario;
 
 size_t scenario_group_count(const struct scenario *s);
 /* Returns the name of a group, such as "load-1" or "probe-put"; "" for GROUP_CLUSTER. */
 const char *scenario_group_name(const struct scenario *s, size_t group);
+/* Returns the application that the group is; NULL: it is none. */
+const struct app_spec *scenario_group_app(const struct scenario *s, size_t group);
 
 #endif

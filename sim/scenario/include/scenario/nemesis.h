@@ -111,6 +111,8 @@ struct nemesis_spec {
      * nemesis_cut, enum disk_fault_kind, enum nemesis_change, enum
      * nemesis_command or enum nemesis_recovery i. */
     uint32_t variants;
+    bool spares_members;       /* `hits` names only applications */
+    uint64_t instances;        /* the set of those that the faults may hit */
     uint32_t aims;             /* set of enum nemesis_aim; 0: faults hit at random times */
     struct net_fault worst;    /* `link`: the highest share and delay of each effect */
     bool resets;               /* `link`: a fault may break the connections when it begins */

@@ -19,6 +19,7 @@ enum predicate_op {
     PRED_STABLE,  /* true if leader and configuration have not changed for `value` ns */
     PRED_RUNNING, /* true if all members of `who` run */
     PRED_JOINED,  /* true if all members of `who` follow the leader, have caught up and serve */
+    PRED_READY,   /* true if all instances of `who` run and have said that they are ready */
     PRED_PENDING, /* true if a running member has not applied the newest configuration */
     /* true if the event `value` (enum nemesis_aim) of the member `who` has happened since the step
      * began to wait */
@@ -36,6 +37,7 @@ enum predicate_op {
     PRED_APPLIED, /* the applied index of the member `who`; of several members the lowest */
     PRED_VOTERS,  /* number of voters in the newest active configuration */
     PRED_QUORUM,
+    PRED_LEADERS, /* number of the instances of `who` that lead */
     /* number of requests to the disk of the member `who` since time 0 of the timeline */
     PRED_DISK_OPS,
     PRED_PLUS, /* the sum of `a` and `b` */

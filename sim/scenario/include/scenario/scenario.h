@@ -19,6 +19,7 @@
 #include "base/err.h"
 #include "base/mem.h"
 #include "base/slice.h"
+#include "scenario/app.h"
 #include "scenario/expect.h"
 #include "scenario/focus.h"
 #include "scenario/load.h"
@@ -109,6 +110,10 @@ struct scenario {
     struct probe_spec probe;
     struct load_spec *loads;
     size_t load_count;
+    struct app_spec *apps;
+    size_t app_count;
+    struct instance_spec *instances; /* of all applications, in their order */
+    size_t instance_count;
     struct nemesis_spec nemesis[NEMESIS_KINDS];
     /* true: the seed leaves out some kinds of faults, and draws latencies and requests */
     bool swarm;

@@ -26,14 +26,26 @@ enum who_kind {
     WHO_ALL,       /* all members that are running */
     WHO_FOLLOWER,  /* the first of WHO_FOLLOWERS in file order */
     WHO_FOLLOWERS, /* the running voters except the leader */
-    WHO_SITE
+    WHO_SITE,
+    /* The following kinds are instances of applications, and no members. */
+    WHO_INSTANCE,
+    WHO_APP,          /* all its instances */
+    WHO_APP_LEADER,   /* of those that lead, the one that began last */
+    WHO_APP_FOLLOWER, /* the first of WHO_APP_FOLLOWERS */
+    WHO_APP_FOLLOWERS /* those that run and do not lead */
 };
 
 struct who {
     enum who_kind kind;
-    size_t member; /* index into scenario.members; WHO_SITE: into scenario.sites */
+    size_t member; /* index into the scenario's members, sites, instances or applications */
     struct position at;
+    const char *word; /* from WHO_APP on: as the file has it */
 };
+
+static inline bool who_is_instance(const struct who *who)
+{
+    return who->kind >= WHO_INSTANCE;
+}
 
 struct who_list {
     struct who *items;

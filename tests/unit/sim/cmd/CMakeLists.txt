@@ -1,5 +1,5 @@
 quorate_tests(LIBS rules base PkgConfig::SQLITE)
-foreach(test annotate input run campaign replay report history installed help plan shrink first_version figures rules limits real_clusters)
+foreach(test annotate applications input run campaign replay report history installed help plan shrink first_version figures rules limits real_clusters)
     target_compile_definitions(unit.sim.cmd.${test} PRIVATE
         QUORATE_BIN="$<TARGET_FILE:quorate>" SCENARIOS="${CMAKE_SOURCE_DIR}/scenarios")
     add_dependencies(unit.sim.cmd.${test} quorate)
@@ -14,3 +14,6 @@ add_dependencies(unit.sim.cmd.real_clusters quorated quoratectl)
 add_dependencies(unit.sim.cmd.limits quorated quoratectl)
 # The sanitizers reserve more addresses than its `ulimit -v` allows.
 set_property(TEST unit.sim.cmd.limits APPEND PROPERTY LABELS release-only)
+if(NOT CMAKE_SYSTEM_PROCESSOR STREQUAL x86_64)
+    set_tests_properties(unit.sim.cmd.applications PROPERTIES DISABLED ON) # its programs run in the simulator
+endif()

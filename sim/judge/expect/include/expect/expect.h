@@ -25,6 +25,9 @@ void judge_figures(const struct facts *facts);
 void judge_lost_writes(const struct facts *facts);
 void judge_split_brain(const struct facts *facts);
 
+/* applications.c */
+void judge_applications(const struct facts *facts);
+
 /* untested.c */
 void judge_untested(const struct facts *facts);
 

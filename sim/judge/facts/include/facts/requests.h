@@ -10,7 +10,7 @@ const struct op *op_of_call(const struct journal *journal, const struct call *ca
 /* True if the cluster has clients whose calls are not in the journal. */
 static inline bool has_other_clients(const struct journal *journal)
 {
-    return journal->options.application != NULL || journal->options.console;
+    return journal_has_applications(journal) || journal->options.console;
 }
 
 static inline bool is_change(enum call_method method)

@@ -30,15 +30,23 @@
  *              by the end of the timeline counts if it is later by then than all that came.
  * watch-staleness
  *              For a group with `hold: watch`: the longest time from the answer to a put on the
- * keys of any group until a client had that put or a later write of its key, by an event or by
- * reading all keys again; at most until the end of the timeline. missed-events The puts that the
- * watch of the group's worst client has skipped: it is past their revision without their event, and
- * has not read all keys again instead. losses       How often a client of a group with `hold` lost
- * its lease, lock or leadership, as the client sees it. Missing if nobody held it during the
- * interval. time-without-holder, longest-without-holder The sum and the longest of the times from
- * such a loss until any client held it again. With leases, those of the group's worst client. The
- * time before it is first held only counts if a fault began or a request failed in it, or if it
- * never is.
+ *              keys of any group until a client had that put or a later write of its key, by an
+ *              event or by reading all keys again; at most until the end of the timeline.
+ * missed-events
+ *              The puts that the watch of the group's worst client has skipped: it is past their
+ *              revision without their event, and has not read all keys again instead.
+ * losses       How often a client of a group with `hold` lost its lease, lock or leadership, as the
+ *              client sees it. Missing if nobody held it during the interval.
+ * time-without-holder, longest-without-holder
+ *              The sum and the longest of the times from such a loss until any client held it
+ *              again. With leases, those of the group's worst client. The time before it is first
+ *              held only counts if a fault began or a request failed in it, or if it never is.
+ *              Of an application with `leads`, they are the times in which no instance led.
+ * most-leaders, time-with-several-leaders
+ *              The most instances of an application that led at once, and the time in which more
+ *              than one did. On real processes less than 20 ms do not count.
+ * leader-changes
+ *              How often an instance began to lead that was not the last one to do so.
  *
  * A figure without data, such as the latency of a group that sent nothing, is missing, not 0. */
 #ifndef FIGURES_FIGURES_H
@@ -81,6 +89,12 @@ size_t figures_rank(size_t count, size_t percent);
 /* Appends a line for each group of which many requests have failed, with the most frequent cause.
  * `figures` are those of the whole run. */
 void figures_explain(const struct journal *journal, const struct figures *figures, struct buf *out);
+
+/* leaders.c */
+/* For a figure of an application, appends which instances led in the longest time that counts for
+ * it between these engine times. Otherwise appends nothing. */
+void figures_explain_leaders(const struct journal *journal, const struct figure *figure,
+                             int64_t from_ns, int64_t to_ns, struct buf *out);
 
 /* text.c */
 /* Appends a value for people, with three or four digits: "1.20s", "84.3ms", "99.98%". A share is

@@ -27,6 +27,8 @@ struct store_run {
     const char *checksums;     /* of that server's files; may be "" */
     const char *programs;      /* the values of --program, joined by commas */
     const char *program_files; /* a line NAME=VERSION=CHECKSUMS for each of them */
+    const char *apps;          /* the text of store_add_apps */
+    bool had_command;          /* true if a command after `--` ran beside it */
     /* time of the timeline at which an option ended the run; INT64_MAX: none did */
     int64_t until_ns;
     uint64_t events; /* number of the run's rows in table `event` */
@@ -53,6 +55,9 @@ int store_read_lines(const char *path, const struct store_run *run, struct mem *
 struct slice store_read_artifact(const char *path, const struct store_run *run, const char *name,
                                  struct mem *mem);
 
+/* Appends the options that named the user's programs for a run, for a shell. They may end with `--
+ * COMMAND`, so no other option can follow. */
+void store_add_apps(struct sqlite3 *db, int64_t run, struct buf *out);
 /* Appends the shell command that runs the scenario file of a stored run again. */
 void store_run_command(const char *path, const char *scenario, uint64_t seed, struct buf *out);
 

@@ -44,6 +44,7 @@ enum store_table {
     STORE_LIBRARY, /* written by store_begin */
     STORE_RULE,
     STORE_EXCUSE,
+    STORE_INSTANCE,
     STORE_TABLE_COUNT
 };
 

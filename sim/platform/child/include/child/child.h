@@ -42,6 +42,12 @@ pid_t child_pid(const struct child *child);
 int child_take_descriptor(struct child *child);
 /* Sends the signal to the child's process group. */
 void child_signal(const struct child *child, int signal);
+/* Sends it to every descendant, also to those in other groups. */
+void child_signal_all(const struct child *child, int signal);
+/* True if the child or a descendant has the socket. */
+bool child_has_socket(const struct child *child, uint32_t inode);
+/* Waits at most this long for the end of the child. Calls no callback. */
+void child_wait_for_end(const struct child *child, int64_t limit_ns);
 /* Kills the child and calls `ended` before it returns. */
 void child_kill(struct child *child);
 

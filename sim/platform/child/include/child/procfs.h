@@ -20,6 +20,8 @@ struct procfs_waits {
 
 /* Finds at most `max` children of a process, and returns their number. Reads all of /proc. */
 size_t procfs_children(pid_t parent, pid_t *children, size_t max);
+/* Likewise for all its descendants, each after its parent. */
+size_t procfs_descendants(pid_t root, pid_t *found, size_t max);
 /* Returns the longest time that one thread of the process has waited for a processor since the last
  * call with these `waits`. Threads wait at the same time, so their sum would say too much. */
 int64_t procfs_waited_ns(pid_t pid, struct procfs_waits *waits);

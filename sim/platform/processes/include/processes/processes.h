@@ -8,7 +8,7 @@
  *   loop.c        the engine in real time            workdir.c     directories and their removal
  *   addresses.c   scenario addresses and ports       proxy.c, links.c   connections and faults
  *   syncs.c       intercepted syncs                  durable.c     what a power failure leaves
- *   tool.c        the tools of a server */
+ *   tool.c        the tools of a server              external.c    the user's own programs */
 #ifndef PROCESSES_PROCESSES_H
 #define PROCESSES_PROCESSES_H
 

@@ -7,6 +7,8 @@
 #include "ctl/ctl.h"
 #include "journal/journal.h"
 
+struct app_process;
+struct instance;
 struct timeline;
 
 #define PROBE_COUNT  3
@@ -39,6 +41,18 @@ struct restart_state {
     struct engine_event next;
 };
 
+/* What a step does to instances of applications. */
+struct instance_step {
+    bool alone;    /* true if it hits no member, so that it finishes by its instances */
+    uint64_t away; /* the instances that have its fault now */
+    uint64_t left; /* in a restart: those whose turn is still to come */
+    size_t pending;
+    size_t fault; /* index in journal.faults */
+    bool has_code;
+    bool awaits_ready;
+    struct engine_event next;
+};
+
 /* The timers of a step, and what it needs to end its fault. */
 struct step_state {
     struct step_record *record;
@@ -46,6 +60,7 @@ struct step_state {
     struct engine_event late; /* set for the end of the step's time limit, `within` */
     struct engine_event undo;
     struct restart_state restart;
+    struct instance_step instances;
     /* `link` steps whose delay the oracle allows for: the members on both sides while it lasts */
     uint64_t delayed[2];
     size_t bad_links; /* its share of journal.bad_link_count */
@@ -151,7 +166,8 @@ struct timeline {
         ledger_due;            /* when all leases of clients have ended and the keys are read */
     int64_t warm_up_ready_ns;  /* when the warm-up of real processes may end; 0: not known yet */
     bool warm_up_transferring; /* true while a command moves the leader in it */
-    struct task *application;
+    struct instance *instances;
+    struct app_process *application; /* the command after `--`; NULL: it has not started */
     bool awaits_application;
 };
 
@@ -164,9 +180,21 @@ int64_t learners_warm_up_ns(const struct scenario *s);
 
 /* application.c */
 void real_add_endpoints(const struct timeline *t, struct buf *out);
-/* Returns false if no application runs. Otherwise the event loop stops when it ends. */
-bool application_await(struct timeline *t);
-void application_judge(struct timeline *t);
+/* Returns how long after the timeline the command after `--` may end; 0: none runs. The event loop
+ * stops when it ends. */
+int64_t application_await(struct timeline *t);
+/* Kills the command if it still runs, which is a failure after application_await. */
+void application_end(struct timeline *t);
+
+/* instance.c */
+/* Completes the views of the instances. To be called at the end of the run. */
+void instances_survey(struct timeline *t);
+void instances_free(struct timeline *t);
+
+/* instance_sets.c */
+uint64_t instances_running(const struct timeline *t);
+/* Returns the instances that a word means; of a site, those that the file has placed there. */
+uint64_t instance_resolve(const struct timeline *t, const struct who *who);
 
 /* member.c */
 /* Starts the member's process. Flags in `action` (NULL: none) override the member's other flags.

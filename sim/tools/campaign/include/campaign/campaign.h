@@ -59,6 +59,7 @@ struct campaign_options {
     /* the server for real processes; NULL: the simulator. Such runs are not repeated: each failed
      * one is stored at once. */
     const struct target *target;
+    struct app_commands apps;
     uint64_t seed_first;
     uint64_t seed_last; /* the last seed to run */
     size_t jobs;        /* number of worker processes */
@@ -144,7 +145,7 @@ void campaign_junit(struct campaign *c, struct buf *out);
  * Actions reads in a job's output, and as GitLab's Code Quality report (JSON). */
 void campaign_github(struct campaign *c, struct buf *out);
 void campaign_gitlab(const struct campaign *c, struct buf *out);
-/* Appends the command that repeats a run, for a shell. */
+/* Appends the command that repeats a run, for a shell. app_commands_add_options completes it. */
 void campaign_command(const struct scenario *s, uint64_t seed, const struct target *target,
                       struct buf *out);
 /* Appends a number with spaces between thousands: "8 400". */

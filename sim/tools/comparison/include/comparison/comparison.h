@@ -13,7 +13,8 @@ struct comparison;
 
 /* `title` says which runs are compared. It, the scenarios and the targets have to live as long as
  * the comparison, which is freed with the pool of `mem`. */
-struct comparison *comparison_new(struct mem *mem, const char *title);
+struct comparison *comparison_new(struct mem *mem, const char *title,
+                                  const struct app_commands *apps);
 /* Adds a side. They are shown in this order. `target` is NULL for the simulator. */
 void comparison_add_side(struct comparison *c, const struct scenario *s,
                          const struct target *target);

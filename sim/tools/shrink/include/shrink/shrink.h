@@ -69,6 +69,10 @@ struct shrink {
     /* The server of a run on real processes, or NULL. With it, times are wall times, only steps and
      * requests are removed, and `fresh` is SHRINK_REAL_RUNS runs. */
     const struct target *target;
+    struct app_commands apps; /* those of the options */
+    /* True if runs have processes of a server or of applications: they are slow, and times are wall
+     * times. */
+    bool unmodified;
     struct shrink_size first;
     struct shrink_size now;
     enum shrink_stage stage;

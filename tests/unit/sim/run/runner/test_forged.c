@@ -35,7 +35,7 @@ static void add_revisions(struct engine_event *event)
     Etcdserverpb__PutResponse *response = call_response(call, journal->mem);
     response->header->revision = 40000000;
     replace_answer(journal, call, response);
-    journal->options.application = application;
+    journal->options.apps.beside = application;
 }
 
 static void test_a_run_whose_answers_cannot_be_ordered_is_undecided(void **state)

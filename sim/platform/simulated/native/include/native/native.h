@@ -79,6 +79,9 @@ bool native_machine_failed(const struct native_program *program);
 int native_start(struct node *node, struct native_program *program,
                  const struct node_start *start) MUST_CHECK;
 
+/* Returns what a running application has printed since its last newline. */
+struct slice native_unfinished_line(struct node *node);
+
 /* Appends the stacks of all goroutines of a running or paused Go program to `out`, as it prints
  * them on SIGQUIT. No time passes. This kills the process, so the run should end here. Returns
  * false if the node has no such process, or that printed nothing. Call it outside of turns. */

@@ -1,0 +1,124 @@
+/* The options --app and `-- COMMAND`, which name the user's own programs. */
+#define _DEFAULT_SOURCE
+#include "app_options.h"
+
+#include <stdlib.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/fmt.h"
+#include "base/text.h"
+#include "campaign/campaign.h"
+#include "cmd.h"
+
+static bool is_executable(const char *path)
+{
+    struct stat about;
+    return stat(path, &about) == 0 && S_ISREG(about.st_mode) && access(path, X_OK) == 0;
+}
+
+static bool is_program(struct slice word)
+{
+    const char *folders = getenv("PATH");
+    char path[4096];
+    if (slice_find(word, '/') >= 0) {
+        fmt(path, sizeof(path), "%.*s", (int)word.len, (const char *)word.ptr);
+        return is_executable(path);
+    }
+    for (struct slice rest = slice_str(folders != NULL ? folders : "/bin:/usr/bin");
+         rest.len > 0;) {
+        struct slice folder = slice_cut(&rest, ':');
+        folder = folder.len > 0 ? folder : slice_str(".");
+        fmt(path, sizeof(path), "%.*s/%.*s", (int)folder.len, (const char *)folder.ptr,
+            (int)word.len, (const char *)word.ptr);
+        if (is_executable(path)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+int app_options_take(void *into, const char *value)
+{
+    struct app_commands *apps = into;
+    size_t len = strcspn(value, "= ");
+    struct slice rest = text_trim(slice_str(value + len + (value[len] == '=')));
+    const struct app_command command = {slice_of(value, len), (const char *)rest.ptr};
+    if (len == 0 || value[len] != '=' || rest.len == 0) {
+        return option_refuse("--app", "NAME=COMMAND, as in worker='python3 worker.py'", value);
+    }
+    for (size_t i = 0; i < apps->count; i++) {
+        if (slice_eq(apps->named[i].name, command.name)) {
+            cmd_say(stderr, "quorate: --app %.*s is given twice\n", (int)len, value);
+            return ERR_USAGE;
+        }
+    }
+    if (apps->count == APP_COMMANDS_MAX) {
+        cmd_say(stderr, "quorate: --app is given more than %d times\n", APP_COMMANDS_MAX);
+        return ERR_USAGE;
+    }
+    struct slice program = text_word(&rest);
+    if (!app_line_needs_shell(command.line) && !is_program(program)) {
+        cmd_say(stderr, "quorate: --app %.*s: \"%.*s\" is %s\n", (int)len, value, (int)program.len,
+                (const char *)program.ptr,
+                slice_find(program, '/') >= 0
+                    ? "no executable file"
+                    : "no program in PATH; one in this folder begins with ./");
+        return ERR_USAGE;
+    }
+    apps->named[apps->count++] = command;
+    return 0;
+}
+
+/* `--` also ends the options, as in `run -- FILE`. `named`: an operand has come before it. */
+static bool begins_command(const struct command *command, bool named, const char *word)
+{
+    struct stat about;
+    if (!named) {
+        return command->operands_min == 0 && campaign_yaml_ending(word) == 0 &&
+               is_program(slice_str(word));
+    }
+    bool folder = stat(word, &about) == 0 && S_ISDIR(about.st_mode) && !is_program(slice_str(word));
+    return command->operands_max == 1 || (campaign_yaml_ending(word) == 0 && !folder);
+}
+
+int app_options_parse(const struct command *command, void *into, struct app_commands *apps,
+                      int count, char **words)
+{
+    bool named = false;
+    int i = 0;
+    for (; i < count && strcmp(words[i], "--") != 0; i++) {
+        const struct option *o = command->options;
+        named = named || words[i][0] != '-';
+        while (o->name != NULL && strcmp(o->name, words[i]) != 0) {
+            o++;
+        }
+        i += o->value != NULL;
+    }
+    if (i + 1 < count && begins_command(command, named, words[i + 1])) {
+        apps->beside = (const char *const *)&words[i + 1];
+        count = i;
+    }
+    return command_parse(command, into, count, words);
+}
+
+uint32_t app_options_used(const struct app_commands *apps, const struct scenario *s)
+{
+    uint32_t used = 0;
+    for (size_t i = 0; i < apps->count; i++) {
+        for (size_t k = 0; k < s->app_count; k++) {
+            used |= slice_eq_str(apps->named[i].name, s->apps[k].name) ? UINT32_C(1) << i : 0;
+        }
+    }
+    return used;
+}
+
+void app_options_warn(const struct app_commands *apps, uint32_t used)
+{
+    for (size_t i = 0; i < apps->count; i++) {
+        if ((used & UINT32_C(1) << i) == 0) {
+            cmd_warn("--app %.*s is ignored: no scenario that is run has this name under `apps`",
+                     (int)apps->named[i].name.len, (const char *)apps->named[i].name.ptr);
+        }
+    }
+}

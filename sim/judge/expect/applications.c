@@ -1,0 +1,105 @@
+/* Finds applications that a run has not put to the test. */
+#include "impl.h"
+
+/* What holds for any of some instances. */
+struct together {
+    bool started;
+    bool ready;
+    bool led;
+    bool connected;
+    int64_t ended_ns; /* when the last one ended by itself; NEVER_NS: one ran to the end */
+};
+
+static struct together together_of(const struct instance_view *views, size_t count)
+{
+    struct together all = {.ended_ns = NEVER_NS};
+    bool runs = false;
+    for (const struct instance_view *v = views; v < views + count; v++) {
+        all.started = all.started || v->ever_started;
+        all.ready = all.ready || v->ever_ready;
+        all.led = all.led || v->ever_led;
+        all.connected = all.connected || v->connected;
+        all.ended_ns = v->ended_ns > all.ended_ns ? v->ended_ns : all.ended_ns;
+        runs = runs || v->state != INSTANCE_DOWN;
+    }
+    all.ended_ns = runs ? NEVER_NS : all.ended_ns;
+    return all;
+}
+
+static void excuse(struct journal *journal, const char *text)
+{
+    rule_excused_as(journal, RULE_APPLICATION_TESTED, EXCUSE_APPLICATION_PARTLY, text, 1);
+}
+
+/* Returns true after a caveat if faults began when the application had ended. */
+static bool missed_faults(struct journal *journal, const char *name, int64_t ended_ns)
+{
+    size_t all = 0;
+    size_t later = 0;
+    struct buf at = {.mem = journal->mem};
+    for (size_t i = 0; i < journal->faults.count && ended_ns != NEVER_NS; i++) {
+        const struct fault *fault = &journal->faults.items[i];
+        all += fault_harms(fault);
+        later += fault_harms(fault) && fault->from_ns > ended_ns;
+    }
+    if (later == 0) {
+        return false;
+    }
+    format_time(journal, ended_ns, &at);
+    excuse(journal,
+           journal_text(journal, "%s ended at %ss, before %s", name, buf_cstr(&at),
+                        later == all ? "the first fault"
+                                     : journal_text(journal, "%zu of the %zu faults", later, all)));
+    return true;
+}
+
+static void judge_use(struct journal *journal, const char *name, const struct together *all)
+{
+    if (missed_faults(journal, name, all->ended_ns)) {
+        return;
+    }
+    if (all->connected) {
+        rule_held(journal, RULE_APPLICATION_TESTED);
+    } else {
+        excuse(journal, journal_text(journal, "%s never connected to a member", name));
+    }
+}
+
+static void judge_app(struct journal *journal, const struct app_spec *app)
+{
+    const struct instance_view *views = &journal->instances[app->first];
+    const struct together all = together_of(views, app->count);
+    if (!all.ready) {
+        struct buf text = {.mem = journal->mem};
+        failure_add_place(journal, app->at, &text);
+        buf_printf(&text, "no instance of %s %s", app->name,
+                   all.started ? "printed a line that matches `ready`; does it flush its output?"
+                               : "was started");
+        rule_broken(journal, RULE_APPLICATION_TESTED,
+                    (struct breach){.text = buf_cstr(&text), .place = app->name});
+        return;
+    }
+    for (const struct instance_view *v = views; v < views + app->count; v++) {
+        if (!v->ever_ready) {
+            excuse(journal, journal_text(journal, "%s was never %s", v->name,
+                                         v->ever_started ? "ready" : "started"));
+        }
+    }
+    if (app->patterns[SIGN_LEADS] != NULL && !all.led) {
+        excuse(journal, journal_text(journal, "no line of %s matched `leads`", app->name));
+    }
+    judge_use(journal, app->name, &all);
+}
+
+void judge_applications(const struct facts *facts)
+{
+    struct journal *journal = facts->journal;
+    const struct scenario *s = journal->s;
+    for (size_t i = 0; i < s->app_count; i++) {
+        judge_app(journal, &s->apps[i]);
+    }
+    if (journal->instance_count > s->instance_count) {
+        const struct together all = together_of(&journal->instances[s->instance_count], 1);
+        judge_use(journal, "the application", &all);
+    }
+}

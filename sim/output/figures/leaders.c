@@ -1,0 +1,143 @@
+/* The figures of applications: how many of their instances led, and when none did. */
+#include "impl.h"
+
+/* Real processes write into pipes of their own, so lines within this time may be read in another
+ * order than they were printed. */
+#define REAL_ORDER_NS (20 * MS_NS)
+
+/* A time in which the same instances lead. */
+struct lead {
+    int64_t from_ns;
+    int64_t to_ns;
+    uint64_t set;
+};
+
+struct leads {
+    struct lead *items;
+    size_t count;
+    size_t cap;
+};
+
+/* Divides the timeline. The caller frees the items. */
+static struct leads leads_of(const struct journal *journal, const struct app_spec *app)
+{
+    struct leads leads = {0};
+    struct lead now = {journal->zero_ns, journal->end_ns, 0};
+    for (size_t i = 0; i < journal->instance_events.count; i++) {
+        const struct instance_event *e = &journal->instance_events.items[i];
+        if (e->instance - app->first >= app->count || e->time_ns >= journal->end_ns) {
+            continue;
+        }
+        uint64_t set =
+            e->state == INSTANCE_LEADING ? now.set | bit(e->instance) : now.set & ~bit(e->instance);
+        if (set != now.set && e->time_ns > now.from_ns) {
+            *ARRAY_PUSH(journal->mem, leads) = (struct lead){now.from_ns, e->time_ns, now.set};
+            now.from_ns = e->time_ns;
+        }
+        now.set = set;
+    }
+    *ARRAY_PUSH(journal->mem, leads) = now;
+    return leads;
+}
+
+static int64_t leaders_in(const struct journal *journal, const struct lead *lead)
+{
+    int64_t count = __builtin_popcountll(lead->set);
+    bool unsure = journal_is_real(journal) && lead->to_ns - lead->from_ns < REAL_ORDER_NS;
+    return count > 1 && unsure ? count - 1 : count;
+}
+
+/* True if the time before the first leader is more than the start of the program. */
+static bool was_hindered(const struct journal *journal, const struct lead *first)
+{
+    bool hindered = first->to_ns == journal->end_ns;
+    for (size_t i = 0; i < journal->faults.count; i++) {
+        const struct fault *fault = &journal->faults.items[i];
+        hindered = hindered || (fault_harms(fault) && fault->from_ns < first->to_ns);
+    }
+    return hindered;
+}
+
+void measure_leaders(struct measuring *m, size_t group)
+{
+    const struct journal *journal = m->journal;
+    const struct app_spec *app = scenario_group_app(journal->s, group);
+    int64_t most = 0;
+    int64_t changes = 0;
+    int64_t several_ns = 0;
+    int64_t without_ns = 0;
+    int64_t longest_ns = 0;
+    uint64_t last = 0; /* the leader that began last */
+    if (app->patterns[SIGN_LEADS] == NULL) {
+        return;
+    }
+    struct leads leads = leads_of(journal, app);
+    for (size_t i = 0; i < leads.count; i++) {
+        const struct lead *lead = &leads.items[i];
+        int64_t length_ns = figure_overlap_ns(m, lead->from_ns, lead->to_ns);
+        int64_t count = length_ns > 0 ? leaders_in(journal, lead) : 0;
+        uint64_t new = lead->set & ~(i > 0 ? lead[-1].set : 0);
+        most = count > most ? count : most;
+        several_ns += count > 1 ? length_ns : 0;
+        changes += last != 0 && (new & ~last) != 0 && lead->from_ns >= m->from_ns &&
+                   lead->from_ns < m->to_ns;
+        last = new != 0 ? new : last;
+        if (lead->set == 0 && (i > 0 || was_hindered(journal, lead))) {
+            without_ns += length_ns;
+            longest_ns = length_ns > longest_ns ? length_ns : longest_ns;
+        }
+    }
+    mem_free(journal->mem, leads.items);
+    figure_add(m, FIGURE_MOST_LEADERS, group, most);
+    figure_add(m, FIGURE_SEVERAL_LEADERS, group, several_ns);
+    figure_add(m, FIGURE_LEADER_CHANGES, group, changes);
+    figure_add(m, FIGURE_WITHOUT_HOLDER, group, without_ns);
+    figure_add(m, FIGURE_HOLDER_GAP, group, longest_ns);
+}
+
+static void write_lead(const struct journal *journal, const struct lead *lead, struct buf *out)
+{
+    const char *joint = "";
+    buf_add_str(out, lead->set == 0 ? "no instance" : "");
+    for (size_t i = 0; i < journal->s->instance_count; i++) {
+        if ((lead->set & bit(i)) != 0) {
+            buf_printf(out, "%s%s", joint, journal->s->instances[i].name);
+            joint = " and ";
+        }
+    }
+    buf_add_str(out, " led from ");
+    format_time(journal, lead->from_ns, out);
+    buf_add_str(out, "s to ");
+    format_time(journal, lead->to_ns, out);
+    buf_add_str(out, "s");
+}
+
+void figures_explain_leaders(const struct journal *journal, const struct figure *figure,
+                             int64_t from_ns, int64_t to_ns, struct buf *out)
+{
+    const struct measuring m = {.journal = journal, .from_ns = from_ns, .to_ns = to_ns};
+    const struct app_spec *app = scenario_group_app(journal->s, figure->group);
+    bool of_gaps = figure->kind == FIGURE_WITHOUT_HOLDER || figure->kind == FIGURE_HOLDER_GAP ||
+                   (figure->kind == FIGURE_MOST_LEADERS && figure->value == 0);
+    const struct lead *worst = NULL;
+    int64_t worst_ns = 0;
+    if (app == NULL || figure->kind == FIGURE_LEADER_CHANGES) {
+        return;
+    }
+    struct leads leads = leads_of(journal, app);
+    for (const struct lead *lead = leads.items; lead < leads.items + leads.count; lead++) {
+        int64_t length_ns = figure_overlap_ns(&m, lead->from_ns, lead->to_ns);
+        int64_t least =
+            figure->kind == FIGURE_MOST_LEADERS && figure->value > 2 ? figure->value : 2;
+        bool fits = of_gaps ? lead->set == 0 && (lead > leads.items || was_hindered(journal, lead))
+                            : leaders_in(journal, lead) >= least;
+        if (fits && length_ns > worst_ns) {
+            worst = lead;
+            worst_ns = length_ns;
+        }
+    }
+    if (worst != NULL) {
+        write_lead(journal, worst, out);
+    }
+    mem_free(journal->mem, leads.items);
+}

@@ -1,0 +1,337 @@
+/* The instances of applications: their processes, and what their lines say about them. */
+#include "base/assert.h"
+#include "base/duration.h"
+#include "base/text.h"
+#include "instances.h"
+#include "journal/judging.h"
+
+/* A process that has not ended this long after SIGTERM is killed. */
+#define STOP_NS (10 * SEC_NS)
+/* A leader that was paused has this long to notice it and yield. */
+#define WAKING_NS SEC_NS
+
+static struct timeline *timeline_of(const struct instance *instance)
+{
+    return instance->process.timeline;
+}
+
+static void set_timer(struct instance *instance, struct engine_event *event, int64_t wait_ns,
+                      void (*run)(struct engine_event *event))
+{
+    event->run = run;
+    event->kind = ENGINE_STEP;
+    engine_set(timeline_of(instance)->engine, event,
+               journal_now(timeline_of(instance)->journal) + wait_ns);
+}
+
+/* States ----------------------------------------------------------------------------------------*/
+
+/* Brings the view up to date. Returns true if its state has changed. */
+static bool update_view(struct instance *instance)
+{
+    struct instance_view *view = instance->process.view;
+    enum instance_state before = view->state;
+    view->state = !instance_runs(instance)                               ? INSTANCE_DOWN
+                  : instance->paused                                     ? INSTANCE_PAUSED
+                  : instance->leads && !engine_is_set(&instance->waking) ? INSTANCE_LEADING
+                  : instance->ready                                      ? INSTANCE_READY
+                                                                         : INSTANCE_STARTING;
+    view->ever_ready = view->ever_ready || instance->ready;
+    view->ever_led = view->ever_led || instance->leads;
+    timeline_of(instance)->changed = true;
+    return view->state != before;
+}
+
+static void note_state(struct instance *instance)
+{
+    if (timeline_of(instance)->journal->phase == RUN_TIMELINE && update_view(instance)) {
+        app_process_note(&instance->process, NULL);
+    }
+}
+
+/* The instance has not yielded after its pause, so it has led since the end of that. */
+static void confirm_lead(struct instance *instance)
+{
+    struct timeline *t = timeline_of(instance);
+    engine_cancel(t->engine, &instance->waking);
+    for (size_t i = instance->resumed; i < t->journal->instance_events.count; i++) {
+        struct instance_event *e = &t->journal->instance_events.items[i];
+        e->state = &t->instances[e->instance] == instance ? INSTANCE_LEADING : e->state;
+    }
+}
+
+static void on_awake(struct engine_event *event)
+{
+    struct instance *instance = container_of(event, struct instance, waking);
+    if (timeline_of(instance)->journal->phase == RUN_TIMELINE) {
+        confirm_lead(instance);
+        (void)update_view(instance);
+    }
+}
+
+static bool says(const struct instance *instance, enum app_sign sign, const char *line)
+{
+    return instance->app->patterns[sign] != NULL &&
+           regexec(&instance->signs[sign], line, 0, NULL, 0) == 0;
+}
+
+static bool read_line(struct app_process *process, const char *line)
+{
+    struct instance *instance = container_of(process, struct instance, process);
+    struct timeline *t = process->timeline;
+    bool ready = instance->ready;
+    bool leads = instance->leads;
+    bool waking = engine_is_set(&instance->waking);
+    instance->ready = ready || says(instance, SIGN_READY, line);
+    if (leads && says(instance, SIGN_YIELDS, line)) {
+        instance->leads = false;
+        engine_cancel(t->engine, &instance->waking);
+    } else if ((!leads || waking) && says(instance, SIGN_LEADS, line) &&
+               !says(instance, SIGN_YIELDS, line)) {
+        instance->ready = instance->leads = true;
+        instance->led_since_ns = leads ? instance->led_since_ns : journal_now(t->journal);
+        if (waking) {
+            confirm_lead(instance);
+        }
+    }
+    if (ready == instance->ready && leads == instance->leads &&
+        waking == engine_is_set(&instance->waking)) {
+        return false;
+    }
+    (void)update_view(instance);
+    return true;
+}
+
+/* Processes -------------------------------------------------------------------------------------*/
+
+static void on_restart(struct engine_event *event)
+{
+    struct instance *instance = container_of(event, struct instance, due);
+    struct journal *journal = timeline_of(instance)->journal;
+    if (journal->phase == RUN_TIMELINE) {
+        journal_add_row(journal, ROW_PLAIN, instance->spec->name, "starts again");
+        instance_start(instance);
+    }
+}
+
+static void on_stop_overdue(struct engine_event *event)
+{
+    struct instance *instance = container_of(event, struct instance, due);
+    struct journal *journal = timeline_of(instance)->journal;
+    if (journal->phase == RUN_TIMELINE) {
+        journal_add_row(journal, ROW_PLAIN, instance->spec->name,
+                        "is killed, because it has not ended after SIGTERM");
+    }
+    task_signal(instance->process.task, SIGNAL_KILL);
+}
+
+static void judge_own_end(struct instance *instance, int code)
+{
+    struct app_process *process = &instance->process;
+    struct journal *journal = process->timeline->journal;
+    const struct app_spec *app = instance->app;
+    const char *how = app_process_end_words(process);
+    bool allowed =
+        app->exit.op != COMPARE_NONE ? scenario_compare(&app->exit, code) : app->restarts;
+    process->view->ended_ns = journal_now(journal);
+    journal_add_row(journal, ROW_PLAIN, instance->spec->name,
+                    journal_text(journal, "ends by itself, %s", how));
+    if (!allowed && instance->awaited_by == SIZE_MAX) {
+        const char *text = journal_text(
+            journal,
+            "%s ended by itself, %s\nif that is right, give the application `exit: %d`\n%s",
+            instance->spec->name, how, code, app_process_tail(process));
+        rule_broken(journal, RULE_INSTANCE_EXIT, (struct breach){.text = text, .place = app->name});
+        return;
+    }
+    rule_held(journal, RULE_INSTANCE_EXIT);
+    if (app->restarts) {
+        set_timer(instance, &instance->due, app->restart_ns, on_restart);
+    }
+}
+
+static void on_ended(struct app_process *process)
+{
+    struct instance *instance = container_of(process, struct instance, process);
+    struct timeline *t = process->timeline;
+    int code = process->task->exit_code;
+    size_t step = instance->awaited_by;
+    code = code >= 0 ? code : 128 - code;
+    engine_cancel(t->engine, &instance->due);
+    engine_cancel(t->engine, &instance->waking);
+    instance->ready = instance->leads = instance->paused = false;
+    if (t->journal->phase != RUN_TIMELINE) {
+        return;
+    }
+    note_state(instance);
+    if (!instance->doomed) {
+        judge_own_end(instance, code);
+    } else if (instance->starts_again) {
+        set_timer(instance, &instance->due, 0, on_restart);
+    }
+    instance->awaited_by = SIZE_MAX;
+    if (step != SIZE_MAX) {
+        instance_step_ended(t, step, code);
+    }
+}
+
+static const char *const *arguments_of(struct timeline *t, const char *line)
+{
+    struct arguments args = {0};
+    if (app_line_needs_shell(line)) {
+        *PUSH(t, args) = "/bin/sh";
+        *PUSH(t, args) = "-c";
+        *PUSH(t, args) = line;
+    }
+    for (struct slice rest = slice_str(args.count == 0 ? line : ""); rest.len > 0;) {
+        *PUSH(t, args) = journal_shared(t->journal, text_word(&rest));
+    }
+    *PUSH(t, args) = NULL;
+    return args.items;
+}
+
+void instance_start(struct instance *instance)
+{
+    struct timeline *t = timeline_of(instance);
+    const struct app_spec *app = instance->app;
+    const char *line = app_commands_find(&t->journal->options.apps, app->name);
+    const struct who_list *endpoints = &instance->spec->endpoints;
+    ARRAY(struct env_var) vars = {0};
+    ASSERT(line != NULL);
+    instance->starts_again = instance_runs(instance) && instance->doomed;
+    if (instance_runs(instance)) {
+        return;
+    }
+    *PUSH(t, vars) = (struct env_var){"QUORATE_INSTANCE",
+                                      journal_text(t->journal, "%zu", instance->spec->number)};
+    *PUSH(t, vars) = (struct env_var){"QUORATE_HOST", instance->machine->address};
+    *PUSH(t, vars) = (struct env_var){"QUORATE_DIR", TASK_OWN_DIR};
+    for (size_t i = 0; i < app->env.count; i++) {
+        *PUSH(t, vars) = (struct env_var){app->env.items[i].name, app->env.items[i].value};
+    }
+    engine_cancel(t->engine, &instance->due);
+    machine_power(instance->machine, true);
+    instance->doomed = false;
+    instance->ready =
+        app_process_start(&instance->process, arguments_of(t, line),
+                          endpoints->count > 0 ? endpoints : NULL, vars.items, vars.count) &&
+        app->patterns[SIGN_READY] == NULL;
+    note_state(instance);
+}
+
+void instance_hit(struct instance *instance, enum action_kind kind)
+{
+    struct timeline *t = timeline_of(instance);
+    struct task *task = instance->process.task;
+    if (kind == ACTION_PAUSE) {
+        task_signal(task, SIGNAL_PAUSE);
+        instance->paused = instance_runs(instance);
+        engine_cancel(t->engine, &instance->waking);
+        note_state(instance);
+        return;
+    }
+    engine_cancel(t->engine, &instance->due);
+    instance->doomed = true;
+    instance->starts_again = false;
+    if (kind == ACTION_POWER_OFF) {
+        machine_power(instance->machine, false);
+    } else if (kind == ACTION_CRASH) {
+        task_signal(task, SIGNAL_KILL);
+    } else if (instance_runs(instance)) {
+        set_timer(instance, &instance->due, STOP_NS, on_stop_overdue);
+        task_signal(task, SIGNAL_STOP);
+    }
+}
+
+void instance_resume(struct instance *instance)
+{
+    if (!instance->paused) {
+        return;
+    }
+    instance->paused = false;
+    instance->resumed = timeline_of(instance)->journal->instance_events.count;
+    if (instance->leads) {
+        set_timer(instance, &instance->waking, WAKING_NS, on_awake);
+    }
+    note_state(instance);
+    task_signal(instance->process.task, SIGNAL_RESUME);
+}
+
+/* All instances ---------------------------------------------------------------------------------*/
+
+static regex_t *compile_signs(struct timeline *t, const struct app_spec *app)
+{
+    regex_t *signs = mem_zalloc(t->mem, APP_SIGNS, sizeof(signs[0]));
+    for (size_t i = 0; i < APP_SIGNS; i++) {
+        int err = app->patterns[i] != NULL
+                      ? regcomp(&signs[i], app->patterns[i], REG_EXTENDED | REG_NOSUB)
+                      : 0;
+        ASSERT(err == 0);
+    }
+    return signs;
+}
+
+void instances_make(struct timeline *t)
+{
+    size_t count = t->s->instance_count;
+    /* The last view is for the command after `--`. */
+    t->journal->instances = mem_zalloc(t->mem, count + 1, sizeof(t->journal->instances[0]));
+    t->journal->instance_count = count;
+    t->instances = mem_zalloc(t->mem, count + 1, sizeof(t->instances[0]));
+    for (size_t i = 0; i < count; i++) {
+        struct instance *instance = &t->instances[i];
+        const struct instance_spec *spec = &t->s->instances[i];
+        const char *address = journal_text(t->journal, "10.254.255.%zu", i + 1);
+        instance->spec = spec;
+        instance->app = &t->s->apps[spec->app];
+        instance->signs = spec->number == 1 ? compile_signs(t, instance->app) : instance[-1].signs;
+        instance->machine = machine_new(t->platform, spec->name, address);
+        instance->awaited_by = SIZE_MAX;
+        app_process_init(&instance->process, t, i, instance->machine, spec->name);
+        instance->process.read = read_line;
+        instance->process.ended = on_ended;
+    }
+}
+
+void instances_free(struct timeline *t)
+{
+    for (size_t k = 0; k < t->s->app_count; k++) {
+        const struct app_spec *app = &t->s->apps[k];
+        for (size_t i = 0; i < APP_SIGNS; i++) {
+            if (app->patterns[i] != NULL) {
+                regfree(&t->instances[app->first].signs[i]);
+            }
+        }
+    }
+}
+
+void instances_begin(struct timeline *t)
+{
+    for (size_t i = 0; i < t->s->instance_count; i++) {
+        if (t->instances[i].spec->number <= t->instances[i].app->running) {
+            instance_start(&t->instances[i]);
+        }
+    }
+}
+
+void instances_stop(struct timeline *t)
+{
+    for (size_t i = 0; i < t->s->instance_count; i++) {
+        instance_resume(&t->instances[i]);
+        instance_hit(&t->instances[i], ACTION_STOP);
+    }
+}
+
+void instances_survey(struct timeline *t)
+{
+    for (size_t i = 0; i < t->journal->instance_count; i++) {
+        const struct app_process *process =
+            i < t->s->instance_count ? &t->instances[i].process : t->application;
+        process->view->connected = process->task->connections > 0;
+    }
+}
+
+struct machine *instance_machine(const struct timeline *t, size_t index)
+{
+    return t->instances[index].machine;
+}

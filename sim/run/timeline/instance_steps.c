@@ -1,0 +1,317 @@
+/* What steps do to the processes and machines of instances. A step that also hits members finishes
+ * by those, and its instances take their own time. */
+#include "instances.h"
+
+#include "base/duration.h"
+
+/* Without `until`, the run ends when a restarted instance has not been ready for so long. */
+#define PATIENCE_NS (2 * MIN_NS)
+
+static const struct action *action_of(const struct step_state *st)
+{
+    return &st->timeline->s->steps[st->index].action;
+}
+
+static void finish(struct step_state *st)
+{
+    if (st->instances.alone) {
+        step_finish(st->timeline, st->index);
+    }
+}
+
+static void wait_then(struct step_state *st, int64_t wait_ns,
+                      void (*run)(struct engine_event *event))
+{
+    st->instances.next.run = run;
+    st->instances.next.kind = ENGINE_STEP;
+    engine_set(st->timeline->engine, &st->instances.next,
+               journal_now(st->timeline->journal) + wait_ns);
+}
+
+static void tell(struct timeline *t, const char *verb, uint64_t set)
+{
+    if (set != 0) {
+        journal_add_row(t->journal, ROW_PLAIN, "step",
+                        journal_text(t->journal, "%s %s", verb, hosts_named(t, 0, set)));
+    }
+}
+
+static void each(struct timeline *t, uint64_t set, void (*act)(struct instance *instance))
+{
+    for (size_t i = 0; i < t->s->instance_count; i++) {
+        if ((set & bit(i)) != 0) {
+            act(&t->instances[i]);
+        }
+    }
+}
+
+/* The fault has no effects, because it excuses nothing that members do. */
+static void note_fault(struct step_state *st, uint64_t set)
+{
+    struct timeline *t = st->timeline;
+    st->instances.away = set;
+    st->instances.fault = t->journal->faults.count;
+    journal_add_fault(t->journal, step_name(t, st->index), action_rows[action_of(st)->kind].key,
+                      hosts_named(t, 0, set))
+        ->once = action_end_of(action_of(st)) == ENDS_AT_ONCE;
+}
+
+static void close_fault(struct step_state *st)
+{
+    struct journal *journal = st->timeline->journal;
+    struct fault *fault = &journal->faults.items[st->instances.fault];
+    fault->to_ns = fault->to_ns == NEVER_NS ? journal_now(journal) : fault->to_ns;
+}
+
+/* Ends of processes, and restarts ---------------------------------------------------------------*/
+
+static void give_up(struct engine_event *event)
+{
+    struct journal *journal =
+        container_of(event, struct step_state, instances.next)->timeline->journal;
+    journal->stopping =
+        journal->stopping || (journal->phase == RUN_TIMELINE && journal->until_ns == INT64_MAX);
+}
+
+static void bring_up(struct engine_event *event)
+{
+    struct step_state *st = container_of(event, struct step_state, instances.next);
+    struct timeline *t = st->timeline;
+    if (t->journal->phase != RUN_TIMELINE) {
+        return;
+    }
+    close_fault(st);
+    tell(t, "start", st->instances.away);
+    each(t, st->instances.away, instance_start);
+    if (action_of(st)->restart.kind != RESTART_ROLLING || !st->instances.alone ||
+        st->instances.away == 0) {
+        finish(st);
+        return;
+    }
+    st->record->got = journal_text(t->journal, "%s was not ready again when the run ended",
+                                   hosts_named(t, 0, st->instances.away));
+    st->instances.awaits_ready = true;
+    t->watched++;
+    wait_then(st, PATIENCE_NS, give_up);
+}
+
+static void count_down(struct step_state *st)
+{
+    const struct action *a = action_of(st);
+    if (--st->instances.pending > 0) {
+        return;
+    }
+    if (a->restart.kind != RESTART_NONE) {
+        wait_then(st, a->restart.down_ns, bring_up);
+        return;
+    }
+    finish(st);
+    if (a->kind == ACTION_EXIT) {
+        step_conclude(st->timeline, st->index);
+    }
+}
+
+void instance_step_ended(struct timeline *t, size_t index, int exit_code)
+{
+    struct step_state *st = &t->steps[index];
+    /* The first code that is not expected stays. */
+    if (!st->instances.has_code ||
+        scenario_compare(&t->s->steps[index].expect.exit, st->record->exit_code)) {
+        st->record->exit_code = exit_code;
+    }
+    st->instances.has_code = true;
+    count_down(st);
+}
+
+/* Has the step wait for the end of the instance, unless another step does. */
+static void await_end(struct step_state *st, struct instance *instance)
+{
+    if (instance_runs(instance) && instance->awaited_by == SIZE_MAX) {
+        instance->awaited_by = st->index;
+        st->instances.pending++;
+    }
+}
+
+static void hit(struct step_state *st, uint64_t set)
+{
+    struct timeline *t = st->timeline;
+    enum action_kind kind = action_of(st)->kind;
+    note_fault(st, set);
+    st->instances.pending = 1; /* so that the step cannot finish during the loop */
+    for (size_t i = 0; i < t->s->instance_count; i++) {
+        if ((set & bit(i)) != 0 && kind == ACTION_STOP) {
+            await_end(st, &t->instances[i]);
+        }
+        if ((set & bit(i)) != 0) {
+            instance_hit(&t->instances[i], kind);
+        }
+    }
+    count_down(st);
+}
+
+/* In a rolling restart, leaders come last. */
+static void take_down(struct engine_event *event)
+{
+    struct step_state *st = container_of(event, struct step_state, instances.next);
+    struct timeline *t = st->timeline;
+    uint64_t set = st->instances.left;
+    if (t->journal->phase != RUN_TIMELINE) {
+        return;
+    }
+    if (action_of(st)->restart.kind == RESTART_ROLLING) {
+        set = (set & ~instances_leading(t)) != 0 ? set & ~instances_leading(t) : set;
+        set &= -set;
+        tell(t, "restart", set);
+    }
+    st->instances.left &= ~set;
+    hit(st, set);
+}
+
+void instance_step_look(struct timeline *t, size_t index)
+{
+    struct step_state *st = &t->steps[index];
+    if (!st->instances.awaits_ready || (st->instances.away & ~instances_ready(t)) != 0) {
+        return;
+    }
+    st->instances.awaits_ready = false;
+    st->record->got = "";
+    t->watched--;
+    if (st->instances.left != 0) {
+        wait_then(st, action_of(st)->restart.pause_ns, take_down);
+    } else {
+        engine_cancel(t->engine, &st->instances.next);
+        finish(st);
+    }
+}
+
+static void await_exit(struct step_state *st, uint64_t set)
+{
+    struct timeline *t = st->timeline;
+    st->instances.pending = 1;
+    st->record->got = set == 0 ? "no instance has this role" : "";
+    engine_set(t->engine, &st->late,
+               journal_now(t->journal) + t->s->steps[st->index].expect.within_ns);
+    for (size_t i = 0; i < t->s->instance_count; i++) {
+        struct instance *instance = &t->instances[i];
+        int code = instance->process.task->exit_code;
+        if ((set & bit(i)) == 0) {
+            continue;
+        }
+        if (!instance->process.view->ever_started) {
+            st->record->got = "the instance was never started";
+        } else if (instance_runs(instance)) {
+            await_end(st, instance);
+        } else {
+            st->instances.pending++;
+            instance_step_ended(t, st->index, code >= 0 ? code : 128 - code);
+        }
+    }
+    count_down(st);
+}
+
+/* Clocks and processors -------------------------------------------------------------------------*/
+
+static void change_machines(struct step_state *st, bool begins)
+{
+    const struct action *a = action_of(st);
+    for (size_t i = 0; i < st->timeline->s->instance_count; i++) {
+        struct instance *instance = &st->timeline->instances[i];
+        if ((st->instances.away & bit(i)) == 0) {
+            continue;
+        }
+        if (a->kind == ACTION_CPU) {
+            machine_slow_cpu(instance->machine, begins ? a->cpu_slow_ns : CPU_NORMAL);
+        } else {
+            (begins ? clock_fault_begin : clock_fault_end)(instance->machine, &a->clock,
+                                                           &instance->wall_offset_ns);
+        }
+    }
+}
+
+/* Steps -----------------------------------------------------------------------------------------*/
+
+bool instance_step_applies(const struct timeline *t, const struct action *a)
+{
+    bool of_members = a->kind == ACTION_DISK || a->kind == ACTION_TRAP ||
+                      (a->restart.kind == RESTART_ROLLING && !action_names_instances(a));
+    return a->who.count > 0 && !of_members &&
+           (action_names_instances(a) || instances_resolve(t, &a->who, true) != 0);
+}
+
+uint64_t instance_step_victims(const struct timeline *t, const struct action *a)
+{
+    uint64_t set = instance_step_applies(t, a) ? instances_resolve(t, &a->who, true) : 0;
+    uint64_t stay = 0; /* those that run, and are not about to end */
+    for (size_t i = 0; i < t->s->instance_count; i++) {
+        stay |= instance_runs(&t->instances[i]) && !t->instances[i].doomed ? bit(i) : 0;
+    }
+    return a->kind == ACTION_START ? set & ~stay : set;
+}
+
+static void start(struct step_state *st, uint64_t set)
+{
+    struct timeline *t = st->timeline;
+    if (set == 0 && st->instances.alone) {
+        st->record->got = "it runs already; `running: 0` of an application leaves starts to steps";
+        st->record->finished_ns = journal_now(t->journal);
+        step_conclude(t, st->index);
+        return;
+    }
+    note_fault(st, set);
+    each(t, set, instance_start);
+    finish(st);
+}
+
+void instance_step_begin(struct timeline *t, size_t index, bool alone)
+{
+    struct step_state *st = &t->steps[index];
+    const struct action *a = action_of(st);
+    uint64_t set = instance_step_victims(t, a);
+    bool ends = a->kind != ACTION_START && a->kind != ACTION_EXIT && a->kind != ACTION_CLOCK &&
+                a->kind != ACTION_CPU;
+    st->instances.alone = alone;
+    st->instances.has_code = false;
+    st->instances.left = set;
+    st->record->misses += alone && a->kind != ACTION_START && a->kind != ACTION_EXIT &&
+                          (ends ? set & instances_running(t) : set) == 0;
+    if (ends) {
+        take_down(&st->instances.next);
+    } else if (a->kind == ACTION_START) {
+        start(st, set);
+    } else if (a->kind == ACTION_EXIT) {
+        await_exit(st, set);
+    } else {
+        note_fault(st, set);
+        change_machines(st, true);
+        finish(st);
+    }
+}
+
+static void stop(struct instance *instance)
+{
+    instance_hit(instance, ACTION_STOP);
+}
+
+void instance_step_end(struct timeline *t, size_t index)
+{
+    struct step_state *st = &t->steps[index];
+    enum action_kind kind = action_of(st)->kind;
+    uint64_t set = st->instances.away;
+    if (set == 0) {
+        return;
+    }
+    close_fault(st);
+    if (kind == ACTION_CLOCK || kind == ACTION_CPU) {
+        change_machines(st, false);
+    } else if (kind == ACTION_START) {
+        tell(t, "stop", set & instances_running(t));
+        each(t, set, stop);
+    } else if (kind == ACTION_PAUSE) {
+        tell(t, "resume", set & instances_running(t));
+        each(t, set, instance_resume);
+    } else {
+        tell(t, "start", set & ~instances_running(t));
+        each(t, set, instance_start);
+    }
+    st->instances.away = 0;
+}

@@ -1,0 +1,274 @@
+/* Reads `apps`: the applications of a scenario, and their instances. */
+#include <regex.h>
+#include <stdlib.h>
+
+#include "base/duration.h"
+#include "scenario/name.h"
+#include "schema.h"
+
+#define PATTERN_BYTES_MAX 256
+#define COPIES_MAX        1000 /* that the repetitions in a pattern may make of its parts */
+
+/* regcomp writes repetitions out, so nested ones need exponential memory. Returns an upper bound of
+ * the copies, or a little more than COPIES_MAX. */
+static uint64_t pattern_copies(const char *pattern)
+{
+    uint64_t copies = 1;
+    for (const char *at = pattern + 1; *at != '\0' && copies <= COPIES_MAX; at++) {
+        if (*at == '+' && strchr(")+*?}", at[-1]) != NULL) {
+            copies *= 2;
+        } else if (*at == '{' && at[-1] != '\\') {
+            char *end;
+            uint64_t least = strtoull(at + 1, &end, 10);
+            uint64_t most = *end == ',' ? strtoull(end + 1, NULL, 10) : 0;
+            most = most > least ? most : least;
+            copies *= most < COPIES_MAX ? most + 1 : COPIES_MAX + 1;
+        }
+    }
+    return copies;
+}
+
+/* Returns what is wrong with a pattern that regcomp would accept, or misread; NULL: nothing. */
+static const char *pattern_problem(const char *pattern)
+{
+    for (const char *at = pattern; *at != '\0'; at++) {
+        if (at[0] == '(' && at[1] == '?') {
+            return "`(?` does not exist here";
+        }
+        if (*at != '\\' || *++at == '\0') {
+            at -= *at == '\0';
+        } else if (*at == 'd' || *at == 'D') {
+            return "write [0-9] for \\d";
+        } else if (*at >= '1' && *at <= '9') {
+            return "it cannot refer to its groups";
+        }
+    }
+    return strlen(pattern) > PATTERN_BYTES_MAX    ? "it has more than 256 characters"
+           : pattern_copies(pattern) > COPIES_MAX ? "its repetitions are too many"
+                                                  : NULL;
+}
+
+static void read_pattern(struct parser *p, const struct tree *t, const char *what, const char **out)
+{
+    char refusal[128];
+    regex_t compiled;
+    if (!value_text(p, t, what, out)) {
+        return;
+    }
+    const char *problem = pattern_problem(*out);
+    int err = problem == NULL ? regcomp(&compiled, *out, REG_EXTENDED | REG_NOSUB) : 0;
+    if (err != 0) {
+        (void)regerror(err, &compiled, refusal, sizeof(refusal));
+        problem = refusal;
+    }
+    if (problem == NULL) {
+        regfree(&compiled);
+    } else {
+        mistake_add(p->m, t->at, "%s is a regular expression as for `grep -E`: %s", what, problem);
+    }
+}
+
+#define PATTERN_KEY(key, sign)                                                          \
+    static void read_##key(struct parser *p, void *into, const struct tree *t)          \
+    {                                                                                   \
+        read_pattern(p, t, "`" #key "`", &((struct app_spec *)into)->patterns[(sign)]); \
+    }
+PATTERN_KEY(ready, SIGN_READY)
+PATTERN_KEY(leads, SIGN_LEADS)
+PATTERN_KEY(yields, SIGN_YIELDS)
+
+static void read_exit(struct parser *p, void *into, const struct tree *t)
+{
+    struct compare *codes = &((struct app_spec *)into)->exit;
+    if (t->kind == TREE_SCALAR && strcmp(t->text, "any") == 0) {
+        *codes = (struct compare){COMPARE_GE, 0, t->at};
+    } else {
+        value_compare(p, t, "`exit`", 0, codes);
+    }
+}
+
+static void read_restart(struct parser *p, void *into, const struct tree *t)
+{
+    struct app_spec *app = into;
+    app->restarts = value_duration(p, t, "`restart`", &app->restart_ns);
+    if (app->restarts && app->restart_ns < 10 * MS_NS) {
+        mistake_add(p->m, t->at, "`restart` is 10ms or more");
+    }
+}
+
+/* Other names, such as PATH or LD_PRELOAD, would let a scenario choose what runs. */
+static void read_env(struct parser *p, void *into, const struct tree *t)
+{
+    struct flag_list *env = &((struct app_spec *)into)->env;
+    if (t->kind != TREE_MAP) {
+        mistake_add(p->m, t->at, "`env` is a map of variables, for instance {APP_TTL: 5}");
+        return;
+    }
+    env->items = mem_zalloc(p->mem, t->count + 1, sizeof(env->items[0]));
+    for (size_t i = 0; i < t->count; i++) {
+        const char *name = t->keys[i]->text;
+        struct flag *var = &env->items[env->count++];
+        *var = (struct flag){.name = name, .at = t->keys[i]->at};
+        value_any_text(p, t->items[i], "the value of a variable", &var->value);
+        if (strncmp(name, "APP_", 4) != 0 ||
+            name[strspn(name, "ABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_")] != '\0') {
+            mistake_add(p->m, var->at,
+                        "a variable of `env` is APP_ and capital letters, digits or `_`; set "
+                        "others in the command: --app 'NAME=%s=VALUE COMMAND'",
+                        name);
+        }
+    }
+}
+
+/* Does nothing when map_read calls it: the instances have to exist first. */
+static void read_later(struct parser *p, void *into, const struct tree *t)
+{
+    (void)p;
+    (void)into;
+    (void)t;
+}
+
+static const struct key_rule app_keys[] = {
+    {"instances", NUMBER(IN(struct app_spec, count), 1, SCENARIO_INSTANCES_MAX), "1..64",
+     "How many copies of the program run"},
+    {"running", NUMBER(IN(struct app_spec, running), 0, SCENARIO_INSTANCES_MAX), "0..64",
+     "How many of them start at 0s; steps start the others"},
+    {"ready", read_ready, "text", "A line of output that says: the instance has started"},
+    {"leads", read_leads, "text", "A line that says: it leads"},
+    {"yields", read_yields, "text", "A line that says: it no longer leads"},
+    {"endpoints", read_later, "texts | {texts}",
+     "The members in ETCDCTL_ENDPOINTS, for all instances or by their numbers"},
+    {"exit", read_exit, "comparison | =any", "Codes with which an instance may end by itself"},
+    {"restart", read_restart, "duration", "An instance that has ended starts again after this"},
+    {"env", read_env, "{text}", "Variables for the program; their names begin with APP_"},
+};
+
+static void read_endpoint_list(struct parser *p, const struct tree *t, struct who_list *list)
+{
+    if ((t->kind == TREE_SCALAR && strcmp(t->text, "all") == 0) || !value_whos(p, t, list)) {
+        return;
+    }
+    for (size_t i = 0; i < list->count; i++) {
+        struct who first = list->items[i];
+        if (!who_is_named(p->s, &first) || !p->s->members[first.member].startable) {
+            mistake_add(p->m, first.at, "`endpoints` is `all`, or names of members or their sites");
+        }
+    }
+}
+
+void apps_read_endpoints(struct parser *p, const struct tree *apps)
+{
+    for (size_t k = 0; k < p->s->app_count; k++) {
+        const struct app_spec *app = &p->s->apps[k];
+        const struct tree *t = tree_get(tree_get(apps, app->name), "endpoints");
+        struct instance_spec *instances = &p->s->instances[app->first];
+        if (t != NULL && t->kind != TREE_MAP) {
+            read_endpoint_list(p, t, &instances[0].endpoints);
+            for (size_t i = 1; i < app->count; i++) {
+                instances[i].endpoints = instances[0].endpoints;
+            }
+        }
+        for (size_t i = 0; t != NULL && t->kind == TREE_MAP && i < t->count; i++) {
+            uint64_t number = 0;
+            if (value_number(p, t->keys[i], "the number of an instance", 1, app->count, &number)) {
+                read_endpoint_list(p, t->items[i], &instances[number - 1].endpoints);
+            }
+        }
+    }
+}
+
+static void add_instances(struct parser *p, struct app_spec *app)
+{
+    struct scenario *s = p->s;
+    app->first = s->instance_count;
+    for (size_t number = 1; number <= app->count; number++) {
+        struct buf name = {.mem = p->mem};
+        buf_printf(&name, "%s.%zu", app->name, number);
+        s->instances[s->instance_count++] =
+            (struct instance_spec){.name = buf_cstr(&name), .app = s->app_count, .number = number};
+    }
+    s->apps[s->app_count++] = *app;
+}
+
+static void read_app(struct parser *p, const struct tree *key, const struct tree *t)
+{
+    struct app_spec app = {.name = key->text, .at = key->at, .count = 1, .running = UINT64_MAX};
+    if (!name_is_word(p, app.name, app.at) ||
+        (t->kind != TREE_NULL && !MAP_READ(p, t, "an application", app_keys, &app))) {
+        return;
+    }
+    if (app.running != UINT64_MAX && app.running > app.count) {
+        mistake_add(p->m, tree_get(t, "running")->at, "`running` is more than `instances`");
+    }
+    if (app.patterns[SIGN_YIELDS] != NULL && app.patterns[SIGN_LEADS] == NULL) {
+        mistake_add(p->m, tree_get(t, "yields")->at, "`yields` needs `leads`");
+    }
+    app.running = app.running < app.count ? app.running : app.count;
+    if (p->s->instance_count + app.count > SCENARIO_INSTANCES_MAX) {
+        mistake_add(p->m, app.at, "all applications together have at most %d instances",
+                    SCENARIO_INSTANCES_MAX);
+    } else {
+        add_instances(p, &app);
+    }
+}
+
+void apps_read(struct parser *p, const struct tree *t)
+{
+    if (t->kind != TREE_MAP || t->count == 0 || t->count > APP_COMMANDS_MAX) {
+        mistake_add(p->m, t->at,
+                    "`apps` is a map from up to %d names to their settings: {worker: {instances: "
+                    "3}}",
+                    APP_COMMANDS_MAX);
+        return;
+    }
+    p->s->apps = mem_zalloc(p->mem, t->count, sizeof(p->s->apps[0]));
+    p->s->instances = mem_zalloc(p->mem, SCENARIO_INSTANCES_MAX, sizeof(p->s->instances[0]));
+    for (size_t i = 0; i < t->count; i++) {
+        read_app(p, t->keys[i], t->items[i]);
+    }
+}
+
+/* True if the name is the application's, or could be that of one of its instances. */
+static bool collides(const struct app_spec *app, const char *name)
+{
+    size_t len = strlen(app->name);
+    return strncmp(name, app->name, len) == 0 && (name[len] == '\0' || name[len] == '.');
+}
+
+/* Returns what else has the name of the application; NULL: nothing. */
+static const char *namesake(const struct scenario *s, const struct app_spec *app)
+{
+    static const char *const words[] = {"follower", "followers", "members", "voters",   "quorum",
+                                        "client",   "config",    "learner", "candidate"};
+    const char *found = NULL;
+    for (size_t i = 0; i < sizeof(words) / sizeof(words[0]); i++) {
+        found = collides(app, words[i]) ? "a word of the language" : found;
+    }
+    for (size_t i = 0; i < s->member_count; i++) {
+        found = collides(app, s->members[i].name) ? "a member" : found;
+    }
+    for (size_t i = 0; i < s->site_count; i++) {
+        found = collides(app, s->sites[i].name) ? "a site" : found;
+    }
+    for (size_t i = 0; i < scenario_group_count(s) - s->app_count; i++) {
+        found = collides(app, scenario_group_name(s, i)) ? "a group of clients" : found;
+    }
+    return scenario_member_name_problem(app->name) != NULL ? "a word of the language" : found;
+}
+
+void apps_check_names(struct parser *p)
+{
+    for (size_t k = 0; k < p->s->app_count; k++) {
+        const struct app_spec *app = &p->s->apps[k];
+        const char *other = namesake(p->s, app);
+        if (other != NULL) {
+            mistake_add(p->m, app->at, "the name of application \"%s\" collides with %s", app->name,
+                        other);
+        }
+    }
+}
+
+void apps_schema(struct json *j)
+{
+    SCHEMA_TABLE(j, "application", "", app_keys);
+}

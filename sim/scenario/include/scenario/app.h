@@ -1,0 +1,80 @@
+/* Applications: the user's own programs, whose instances run on hosts of the scenario.
+ *
+ * A scenario describes an application, and never names its program. Only the command line does. */
+#ifndef SCENARIO_APP_H
+#define SCENARIO_APP_H
+
+#include "base/slice.h"
+#include "scenario/value.h"
+
+/* Sets of instances are 64 bits. This is the limit for all applications of a scenario together. */
+#define SCENARIO_INSTANCES_MAX 64
+
+/* What a line of an instance's output can say about it. */
+enum app_sign {
+    SIGN_READY,
+    SIGN_LEADS,
+    SIGN_YIELDS,
+    APP_SIGNS
+};
+
+struct app_spec {
+    const char *name;
+    struct position at;
+    size_t first; /* index of its first instance in scenario.instances; the others follow */
+    uint64_t count;
+    uint64_t running;                /* so many instances start at 0s; steps start the others */
+    const char *patterns[APP_SIGNS]; /* extended regular expressions of POSIX; NULL: none */
+    struct compare exit;             /* the codes with which an instance may end by itself */
+    bool restarts;                   /* such an instance starts again after restart_ns */
+    int64_t restart_ns;
+    struct flag_list env;
+};
+
+struct instance_spec {
+    const char *name; /* such as "worker.2" */
+    size_t app;
+    size_t number;             /* in its application, from 1 */
+    struct who_list endpoints; /* empty: all members */
+    bool site_given;
+    size_t site;
+};
+
+/* Returns the instances of an application as a set. */
+static inline uint64_t app_instances(const struct app_spec *app)
+{
+    return UINT64_MAX >> (64 - app->count) << app->first;
+}
+
+/* The programs that the command line names ------------------------------------------------------*/
+
+#define APP_COMMANDS_MAX 16
+#define APP_WAIT_NS      INT64_C(600000000000)
+
+struct app_command {
+    struct slice name;
+    const char *line; /* a command line for a shell */
+};
+
+struct app_commands {
+    struct app_command named[APP_COMMANDS_MAX]; /* --app NAME=COMMAND */
+    size_t count;
+    const char *const *beside; /* the words after `--`, which end with NULL; NULL: none */
+    int64_t wait_ns;           /* how long that may go on after the timeline; 0: APP_WAIT_NS */
+};
+
+struct scenario;
+
+/* Returns the command line of the application with this name; NULL: none was given. */
+const char *app_commands_find(const struct app_commands *commands, const char *name);
+/* Appends `PATH:LINE:COLUMN: text` for each application without a command. Returns their number. */
+size_t app_commands_missing(const struct app_commands *commands, const struct scenario *s,
+                            struct buf *out);
+/* Appends the options that give the scenario (NULL: any) its programs, for a shell. They may end
+ * with `-- COMMAND`, so no other option can follow. */
+void app_commands_add_options(const struct app_commands *commands, const struct scenario *s,
+                              struct buf *out);
+/* True if the line is more than words between blanks, so that a shell has to run it. */
+bool app_line_needs_shell(const char *line);
+
+#endif

@@ -1,4 +1,8 @@
-foreach(page README docs/figures docs/tutorial)
+set(pages README docs/figures docs/tutorial)
+if(CMAKE_SYSTEM_PROCESSOR STREQUAL x86_64)
+    list(APPEND pages docs/applications)
+endif()
+foreach(page ${pages})
     get_filename_component(name ${page} NAME)
     string(TOLOWER ${name} name)
     add_test(NAME manual.${name}

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Runs the examples of a page of the manual in an empty folder: examples.py QUORATE PAGE [--write]
+"""Runs the examples of a page of the manual in a folder that has only examples/: examples.py QUORATE PAGE [--write]
 
 A block ```yaml is written to SCENARIO.yaml. In a block ```console each line `$ COMMAND` is run, and must print the
 lines below it, where `...` stands for any lines. It must exit 0, unless it ends in `# exit N`.
@@ -9,6 +9,7 @@ Numbers, members, builds and hashes change with the code, so they may differ. --
 import os
 import pathlib
 import re
+import shutil
 import subprocess
 import sys
 import tempfile
@@ -50,6 +51,7 @@ def run_block(block):
 
 
 if __name__ == "__main__":
+    examples = pathlib.Path(__file__).resolve().parents[2] / "examples"
     os.environ["PATH"] = f"{pathlib.Path(sys.argv[1]).resolve().parent}:{os.environ['PATH']}"
     for variable in "GITLAB_CI", "GITHUB_ACTIONS":
         os.environ.pop(variable, None)
@@ -57,6 +59,7 @@ if __name__ == "__main__":
     assert "```console" in page.read_text(), "the page has no commands"
     with tempfile.TemporaryDirectory() as folder:
         os.chdir(folder)
+        shutil.copytree(examples, "examples")
         renewed = re.sub(r"^```(yaml|console)\n(.*?)^```", run_block, page.read_text(), flags=re.M | re.S)
     if sys.argv[3:] == ["--write"]:
         page.write_text(renewed)

@@ -1,0 +1,13 @@
+version: 1
+scenario: random-faults
+about: The workers of one-leader.yaml under random faults, which hit both them and the members.
+members: [n1, n2, n3]
+apps:
+  worker: {instances: 3, ready: "^started", leads: "^leading", yields: "^following"}
+nemesis:
+  crash: {mean-every: 15s, for: 1s..5s}
+  pause: {mean-every: 15s, for: 1s..10s}
+  partition: {mean-every: 10s, for: 1s..10s}
+until: 40s
+expect:
+  - {at: end, most-leaders: {worker: "<= 1"}}

@@ -1,0 +1,15 @@
+version: 1
+scenario: two-holders
+about: |
+  `etcdctl lock NAME COMMAND` lets its command run on when the lock's lease has ended. So a holder
+  that is cut off for longer than that works beside the next one. Run it with --app job=./holder.sh.
+members: [n1, n2, n3]
+apps:
+  job: {instances: 2, leads: "^working", yields: "^done"}
+timeline:
+  - {when: "leaders(job) == 1", within: 30s, as: locked}
+  - {after: locked + 1s, partition: {isolate: job.leader}, for: 6s}
+  - {when: "leaders(job) == 2", within: 10s}
+  - {when: "leaders(job) == 1", within: 15s}
+expect:
+  - {at: end, most-leaders: {job: 2}}

@@ -1,0 +1,43 @@
+"""How much faster than real time the simulator runs three instances of the Python worker in examples/leader."""
+
+import json
+import os
+import resource
+import statistics
+import subprocess
+import sys
+import tempfile
+import time
+
+EXAMPLE = os.path.join(os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__)))), "examples", "leader")
+TIMELINE_SECONDS = 40
+LEAST = 20  # times faster than real time, on sim
+
+
+def cpu_seconds():
+    return sum(resource.getrusage(resource.RUSAGE_CHILDREN)[:2])
+
+
+def run(quorate, platform, seed):
+    """Returns the wall time and the CPU time of a whole command, with its warm-up and settle phase."""
+    with tempfile.TemporaryDirectory() as work:
+        wall, cpu = time.monotonic(), cpu_seconds()
+        done = subprocess.run([quorate, "run", os.path.join(EXAMPLE, "one-leader.yaml"), "--on", platform, "--seed", str(seed),
+                               "--json", "--app", f"worker=python3 {EXAMPLE}/corrected.py"], cwd=work, stdout=subprocess.PIPE)
+        wall, cpu = time.monotonic() - wall, cpu_seconds() - cpu
+    if done.returncode != 0:
+        sys.exit(f"the worker fails on {platform} with seed {seed}: {json.loads(done.stdout)['reason']}")
+    return wall, cpu
+
+
+def applications(build, etcd, runs):
+    print(f"\nthree Python workers for {TIMELINE_SECONDS} s; seeds 1..{runs}")
+    print("  platform    wall, s: median  slowest   CPU, s   times faster than real time  (at least)")
+    speeds = {}
+    for name, platform in ("sim", "sim"), ("sim:etcd", f"sim:etcd={etcd}"):
+        walls, cpus = zip(*(run(os.path.join(build, "bin", "quorate"), platform, seed) for seed in range(1, runs + 1)))
+        speeds[name] = TIMELINE_SECONDS / statistics.median(walls)
+        print(f"  {name:10} {statistics.median(walls):16.2f} {max(walls):8.2f} {statistics.median(cpus):8.2f}"
+              f" {speeds[name]:29.1f} {LEAST if name == 'sim' else '':11}", flush=True)
+    if speeds["sim"] < LEAST:
+        sys.exit(f"applications on sim are less than {LEAST} times faster than real time")

@@ -100,8 +100,13 @@ static void was_not_restored(struct server *server, member_id_t by)
 
 /* True if this member's cluster seems to work: it has a leader, or was restored recently and may
  * still elect one. Then a refusal by a peer of another cluster epoch is no reason to stop. */
-static bool goes_on(const struct server *server)
+static bool goes_on(const struct server *server, uint64_t peer_epoch)
 {
+    /* A learner never campaigns, and so keeps the name of a leader that has removed it. */
+    if (peer_epoch == server->members.epoch && members_is_learner(server) &&
+        peers_up_since(&server->peers, server->leader) < 0) {
+        return false;
+    }
     int64_t leaderless_ns = env_now_ns(server->env) - server->leaderless_since_ns;
     bool begins = server->members.epoch != 0 && !links_is_published(server);
     return server->leader != 0 || (begins && leaderless_ns < PATIENCE * server->config.election_ns);
@@ -121,7 +126,7 @@ static void is_unknown_to(struct server *server, member_id_t by, enum peer_refus
     if (why == PEER_OTHER_LOG && links_is_published(server)) {
         /* The member list has this member with its present log, so no log was lost. */
         links_tell_two_histories(server, by, epoch);
-    } else if (epoch != 0 && goes_on(server)) {
+    } else if (epoch != 0 && goes_on(server, epoch)) {
         PROBE("server.refused_but_goes_on");
         if (newer) {
             links_tell_two_histories(server, by, epoch);

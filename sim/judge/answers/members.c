@@ -80,8 +80,8 @@ static void check_member(struct lists *l, const struct exchange *x, const Etcdse
         audit_variant(a, &l->variants, x, m->id, "autoPromote", m->autopromote ? "true" : "false",
                       1);
     }
-    /* A member has neither until it has started. */
-    if (*m->name != '\0') {
+    /* Until a member has published both, it has no name, or one that the others have given it. */
+    if (*m->name != '\0' && m->n_clienturls > 0) {
         audit_variant(a, &l->variants, x, m->id, "name", m->name, starts);
     }
     if (m->n_clienturls > 0) {

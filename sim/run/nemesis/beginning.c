@@ -53,7 +53,8 @@ bool trait_names(struct nemesis *nemesis, struct rng *rng, struct scenario *s)
         *add_record(nemesis, &s->dns) =
             (struct dns_record){.name = m->dns_name, .address = m->host};
     }
-    if (rng_chance(rng, 500000)) {
+    /* etcd 3.4.23 exits unless the domain also has records for TLS. */
+    if (rng_chance(rng, 500000) && !journal_is_etcd(nemesis->journal)) {
         list_in_dns(nemesis, s);
     }
     s->nemesis[NEMESIS_MEMBERSHIP].variants |=

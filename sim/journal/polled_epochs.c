@@ -60,6 +60,13 @@ static revision_t revision_of(const ProtobufCMessage *answer)
     return *header != NULL ? (*header)->revision : 0;
 }
 
+/* A client learns only after a while that the process at the end of its connection has ended. */
+static bool was_sent_to_an_earlier_process(const struct call *call, const struct epoch *e)
+{
+    return call->dialled_ns < e->time_ns && call->end == CALL_END_ERROR &&
+           call->status == GRPC_UNAVAILABLE && call->end_ns < e->first_ns;
+}
+
 void epochs_correct(struct journal *journal)
 {
     if (!journal_is_polled(journal) || journal->epochs.count == 1) {
@@ -90,6 +97,11 @@ void epochs_correct(struct journal *journal)
         if (writes == WRITES_ONCE && revision <= e->first) {
             e->first = revision - 1;
         }
-        e->first_in_doubt = e->first_in_doubt || writes == WRITES_MAYBE;
+        e->first_in_doubt = e->first_in_doubt ||
+                            (writes == WRITES_MAYBE && !was_sent_to_an_earlier_process(call, e));
+    }
+    for (size_t i = 0; i < journal->epochs.count; i++) {
+        struct epoch *e = &journal->epochs.items[i];
+        e->first_in_doubt = e->first_in_doubt && e->first != e->least;
     }
 }

@@ -132,6 +132,31 @@ static void read_stream(const struct journal *journal, const struct call *call, 
     }
 }
 
+void judge_find_epoch_starts(struct journal *journal)
+{
+    struct buf bytes = {.mem = journal->mem};
+    epochs_correct(journal);
+    for (size_t i = 0; i < journal->epochs.count; i++) {
+        struct epoch *e = &journal->epochs.items[i];
+        buf_clear(&bytes);
+        if (e->first_in_doubt && e->saved_by != 0) {
+            read_stream(journal, &journal->calls.calls.items[e->saved_by - 1], &bytes);
+        }
+        if (bytes.len <= HASH_BYTES || !bolt_is_database(buf_slice(&bytes))) {
+            continue;
+        }
+        struct backup b = {.mem = journal->mem,
+                           .bytes = slice_of(bytes.ptr, bytes.len - HASH_BYTES)};
+        if (restore(&b)) {
+            revision_t first = mvcc_revision(b.store) + e->bump;
+            e->first_in_doubt = first > e->first;
+            e->first = first < e->first ? first : e->first;
+            mvcc_free(b.store);
+        }
+    }
+    buf_fini(&bytes);
+}
+
 void judge_backups(const struct facts *facts)
 {
     struct journal *journal = facts->journal;

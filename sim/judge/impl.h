@@ -14,6 +14,9 @@ void judge_undecided(const struct facts *known);
 
 /* backups.c */
 void judge_backups(const struct facts *facts);
+/* Calls epochs_correct, and reads the backups of those epochs whose first revision stays in doubt.
+ */
+void judge_find_epoch_starts(struct journal *journal);
 
 /* repeats.c */
 void judge_repeats(const struct facts *facts);

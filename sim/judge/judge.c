@@ -129,14 +129,14 @@ void judge_timeline(struct judge *judge)
 {
     judge_step_downs(judge->service);
     facts_end_timeline(judge->facts);
-    epochs_correct(judge->facts->journal);
+    judge_find_epoch_starts(judge->facts->journal);
     call_listed(judge->facts, after_timeline, sizeof(after_timeline) / sizeof(after_timeline[0]));
 }
 
 void judge_run(struct judge *judge)
 {
     facts_finish(judge->facts);
-    epochs_correct(judge->facts->journal);
+    judge_find_epoch_starts(judge->facts->journal);
     judge_promotions(judge->service);
     call_listed(judge->facts, after_run, sizeof(after_run) / sizeof(after_run[0]));
     rules_end(judge->facts->journal);

@@ -67,21 +67,39 @@ static const struct call *saved_by(const struct journal *journal, const struct b
     return NULL;
 }
 
-size_t backup_epoch(const struct member *m, const struct backup_command *restore)
+/* Returns the call that has saved what the command restores. *named is false if no command has
+ * saved a file of that name there; the last backup is then taken. */
+static const struct call *find_backup(const struct member *m, const struct backup_command *restore,
+                                      bool *named)
 {
     const struct journal *journal = m->cluster->journal;
     const struct call *found = NULL;
-    bool named = false;
+    *named = false;
     for (const struct backup_command *c = m->cluster->backups.items; restore != NULL && c < restore;
          c++) {
         const struct call *call = saved_by(journal, c);
         bool same =
             c->node->machine == restore->node->machine && strcmp(c->file, restore->file) == 0;
-        if (call != NULL && (same || !named)) {
+        if (call != NULL && (same || !*named)) {
             found = call;
-            named = same;
+            *named = same;
         }
     }
+    return found;
+}
+
+uint32_t backup_saved_by(const struct member *m, const struct backup_command *restore)
+{
+    bool named;
+    const struct call *found = find_backup(m, restore, &named);
+    return named ? (uint32_t)(found - m->cluster->journal->calls.calls.items) + 1 : 0;
+}
+
+size_t backup_epoch(const struct member *m, const struct backup_command *restore)
+{
+    const struct journal *journal = m->cluster->journal;
+    bool named;
+    const struct call *found = find_backup(m, restore, &named);
     return found != NULL
                ? epoch_of_machine(journal, journal_find_endpoint(journal, found->route->endpoint),
                                   found->sent_ns)

@@ -2,7 +2,11 @@
  *
  * Such a member does not report how much of its log it keeps. Its flags and the commands of the
  * run tell that an epoch begins, and its first poll tells the revision at which that is. */
+#include "base/duration.h"
 #include "impl.h"
+
+/* etcd commits its database every 100 ms. */
+#define WRITTEN_NS (500 * MS_NS)
 
 /* Returns the path without "./" at its beginning and slashes at its ends. The disk of a simulated
  * machine is its root and its working directory. */
@@ -71,17 +75,34 @@ size_t decree_epoch(struct member *m, size_t used_in)
                           .id = id,
                           .parent = restore != NULL ? backup_epoch(m, restore) : used_in,
                           .polled = true,
+                          .least = restore == NULL && !m->view->wiped && !m->view->on_damaged_disk
+                                       ? m->left
+                                       : 0,
+                          .saved_by = restore != NULL ? backup_saved_by(m, restore) : 0,
                           .bump = restore != NULL ? restore->bump : 0,
                           .check = check_new(cluster->mem)});
 }
 
-void decree_observed(const struct member *m, struct epoch *epoch)
+void decree_note_end(struct member *m)
 {
+    bool written = journal_is_etcd(m->cluster->journal) && !m->booting && !m->view->paused &&
+                   machine_disk_is(m->host, DISK_IS_WELL) &&
+                   cluster_now(m->cluster) - m->shown_ns >= WRITTEN_NS;
+    m->left = written ? m->shown : 0;
+}
+
+void decree_observed(struct member *m, struct epoch *epoch)
+{
+    if (m->view->revision != m->shown) {
+        m->shown = m->view->revision;
+        m->shown_ns = cluster_now(m->cluster);
+    }
     /* etcd answers only after it has applied its log. quorated also answers before. */
     bool replayed = journal_is_etcd(m->cluster->journal) ||
                     (m->view->applied > 0 && m->view->applied >= m->view->commit);
     if (epoch->polled && epoch->first == 0 && replayed) {
         epoch->first = m->view->revision;
-        epoch->first_ns = cluster_now(m->cluster);
+        /* Nothing is written before there is a leader. */
+        epoch->first_ns = epoch->led ? cluster_now(m->cluster) : epoch->time_ns;
     }
 }

@@ -37,6 +37,8 @@ void epoch_observed(struct member *m, const struct obs_event *e);
 const struct backup_command *backup_restored_for(const struct member *m);
 /* Returns the epoch of the backup that this command has restored. */
 size_t backup_epoch(const struct member *m, const struct backup_command *restore);
+/* Returns epoch.saved_by for that backup. */
+uint32_t backup_saved_by(const struct member *m, const struct backup_command *restore);
 
 /* decrees.c */
 /* Returns the epoch of a polled member that has started with --force-new-cluster or on a restored
@@ -44,7 +46,9 @@ size_t backup_epoch(const struct member *m, const struct backup_command *restore
  * which its directory was last used, or SIZE_MAX. */
 size_t decree_epoch(struct member *m, size_t used_in);
 /* To be called when a member of the epoch has reported its revision. */
-void decree_observed(const struct member *m, struct epoch *epoch);
+void decree_observed(struct member *m, struct epoch *epoch);
+/* To be called when the process of a polled member has ended. */
+void decree_note_end(struct member *m);
 
 /* lineage.c */
 /* Assigns the member to a cluster epoch, and creates the epoch if this event begins it. To be

@@ -106,6 +106,8 @@ struct epoch {
     bool first_in_doubt;
     revision_t first;
     int64_t first_ns;
+    revision_t least;    /* forced: its member had this one on its disk; 0: not known */
+    uint32_t saved_by;   /* restored: index of the call that has saved its backup, plus 1; or 0 */
     revision_t revision; /* the highest that a member has reported */
     bool led;            /* true once it has had a leader */
     bool served;         /* true once a member has served clients */

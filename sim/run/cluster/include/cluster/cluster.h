@@ -79,6 +79,11 @@ struct member {
     int64_t source_ns;
     const struct machine *source_host; /* the machine whose disk that was; NULL: none */
     bool booting;                      /* the process has not reported its boot yet */
+    /* Polled: the last revision that it has shown, since when, and the one that its last process
+     * has certainly left on the disk (0: none is known). */
+    revision_t shown;
+    int64_t shown_ns;
+    revision_t left;
     index_t boot_commit;
     index_t fetch_target;
     int64_t start_ns; /* time at which cluster_tend starts the member; NOT_PLANNED_NS: never */

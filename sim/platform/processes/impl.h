@@ -104,6 +104,9 @@ void loop_retire(struct real_task *t);
 
 /* program.c: servers and external programs */
 bool program_start(struct real_task *t, const struct task_start *start);
+/* Writes the variables with which etcdctl uses TLS, and returns their number; 0: it does not. */
+#define TLS_VARS 3
+size_t program_tls_vars(const struct processes *p, struct mem *mem, const char **out);
 void program_signal(struct real_task *t, enum task_signal signal);
 uint32_t program_dialler(struct proxy *proxy, const struct sockaddr_in *from,
                          const struct sockaddr_in *to, struct traffic **traffic);

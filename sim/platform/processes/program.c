@@ -79,14 +79,27 @@ static void add_server_args(struct command_line *c, const struct task_start *sta
     }
 }
 
-static void add_tls_vars(struct command_line *c, const struct tls_files *files)
+size_t program_tls_vars(const struct processes *p, struct mem *mem, const char **out)
 {
-    const struct env_var vars[] = {{"ETCDCTL_CACERT", files->authorities},
-                                   {"ETCDCTL_CERT", files->certificate},
-                                   {"ETCDCTL_KEY", files->key}};
-    for (size_t i = 0; i < sizeof(vars) / sizeof(vars[0]) && files->key != NULL; i++) {
-        const char *text = translate(c, slice_str(vars[i].name), slice_str(vars[i].value));
-        *ARRAY_PUSH(c->mem, c->vars) = text;
+    const struct tls_files *files = &p->platform.client_files;
+    const struct env_var vars[TLS_VARS] = {{"ETCDCTL_CACERT", files->authorities},
+                                           {"ETCDCTL_CERT", files->certificate},
+                                           {"ETCDCTL_KEY", files->key}};
+    size_t count = 0;
+    for (; count < TLS_VARS && files->key != NULL; count++) {
+        struct buf text = {.mem = mem};
+        buf_printf(&text, "%s=%s", vars[count].name, vars[count].value);
+        out[count] = buf_cstr(&text);
+    }
+    return count;
+}
+
+static void add_tls_vars(struct command_line *c)
+{
+    const char *vars[TLS_VARS];
+    size_t count = program_tls_vars(c->p, c->mem, vars);
+    for (size_t i = 0; i < count; i++) {
+        *ARRAY_PUSH(c->mem, c->vars) = vars[i];
     }
 }
 
@@ -104,7 +117,7 @@ static void fill(struct command_line *c, const struct task_start *start)
         *ARRAY_PUSH(c->mem, c->vars) = text;
     }
     if (start->external) {
-        add_tls_vars(c, &c->p->platform.client_files);
+        add_tls_vars(c);
     }
     *ARRAY_PUSH(c->mem, c->args) = NULL;
     *ARRAY_PUSH(c->mem, c->vars) = NULL;

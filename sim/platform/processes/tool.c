@@ -83,7 +83,10 @@ static const char *const *real_args(struct processes *p, const struct task_start
 bool tool_start(struct real_task *t, const struct task_start *start)
 {
     struct processes *p = processes_of(t->task.machine);
+    const char *vars[TLS_VARS + 1] = {NULL};
+    (void)program_tls_vars(p, p->platform.mem, vars);
     const struct child_options options = {.args = real_args(p, start),
+                                          .vars = vars,
                                           .hidden = "ETCD", /* also ETCDCTL_ENDPOINTS */
                                           .dir = machine_of(t)->dir,
                                           .prepare = part_errors,

@@ -215,6 +215,19 @@ class Epochs(Case):
                              members=THREE, head="leader: n1\nexpect: [{at: end, voters: 1, leader: n3}]")
         self.quorate("run", file, *ON)
 
+    def test_the_start_of_an_epoch_is_known_although_locks_wait_for_it(self):
+        head = "load: [{mix: {put: 1}, rate: 20/s open, timeout: 1s}, {clients: 3, mix: {lock: 1, lease: 1}, rate: 10/s open}]"
+        for steps in (("after: 500ms, ctl: snapshot save b.db, host: vault, via: n1, expect: ok", "crash: all", restore(),
+                       "start: {member: n1, dir: vault, data: n1.etcd}, expect: {lost: '>= 0'}"),
+                      ("after: 500ms, crash: n2", "after: 1s, crash: n1", f"start: {{member: n1, {FORCE}}}, expect: {{lost: '>= 0'}}")):
+            said = self.quorate("run", self.scenario(*steps, "after: 3s", members="[n1, n2]", head=head), *ON)
+            self.assertRegex(said, r"begun by n1 after revision \d+; lost")
+
+    def test_the_examples_of_the_manual_pass(self):
+        for text in re.findall(r"(?s)```yaml\n(.*?)```", (SCENARIOS / "../docs/maintenance.md").read_text()):
+            (self.dir / "example.yaml").write_text(text)
+            self.quorate("run", "example.yaml", *ON, "--program", "new=" + shutil.which("etcd"))
+
     def test_a_restore_with_the_old_token_follows_an_old_member(self):
         self.assertRegex(self.quorate("run", SCENARIOS / "regress/restore-with-the-old-token.yaml", *ON, code=1),
                          r"(?s)follows n3, which belongs to an earlier cluster epoch.*fingerprint: epoch/apart")

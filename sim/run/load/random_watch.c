@@ -1,11 +1,13 @@
 /* The life cycle of a watch stream: watches with random options are created and canceled, also
  * twice, while the client writes and asks for progress. Some clients stop reading for a while. */
 #include "activity.h"
+#include "base/hash.h"
 
 /* More than the buffers between a member and a client hold. */
 #define FLOOD_BYTES ((uint64_t)384 * 1024)
 #define PROGRESS_NS (2 * SEC_NS)
 #define FLOOD_KEYS  3
+#define USUAL_BACK  128 /* revisions */
 #define IDS         4 /* chosen IDs are as small as those that a member assigns, so that they collide */
 
 void send_watch_create(struct activity *a, Etcdserverpb__WatchCreateRequest *create)
@@ -42,11 +44,24 @@ static void send_cancel(struct activity *a)
     activity_send(a, &client_watch, request);
 }
 
+/* The further back a revision is, the more events the watch gets, and the rarer it is drawn. So a
+ * watch costs no more in a long run than in a short one. */
+static int64_t draw_start(struct activity *a)
+{
+    int64_t revision = draw_revision(a);
+    int64_t back = a->actor->newest - revision;
+    if (revision <= 0 || revision < a->actor->compacted || back <= USUAL_BACK) {
+        return revision;
+    }
+    uint64_t chance = hash64_mix((uint64_t)revision, a->actor->values + (uint64_t)back);
+    return chance % (uint64_t)back < USUAL_BACK ? revision : a->actor->newest - back % USUAL_BACK;
+}
+
 static Etcdserverpb__WatchCreateRequest *draw_watch(struct activity *a)
 {
     Etcdserverpb__WatchCreateRequest *create = MESSAGE(a, watch_create_request);
     draw_range(a, false, &create->key, &create->range_end);
-    create->start_revision = one_in(a, 3) ? 0 : draw_revision(a);
+    create->start_revision = one_in(a, 3) ? 0 : draw_start(a);
     create->progress_notify = one_in(a, 3);
     create->prev_kv = one_in(a, 2);
     create->fragment = one_in(a, 3);

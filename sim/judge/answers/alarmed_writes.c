@@ -16,24 +16,6 @@ struct certainties {
     size_t cap;
 };
 
-/* Returns when the first request was sent that may clear the alarm after the call that showed it.
- */
-static uint32_t cleared_from(const struct alarm_changes *changes, const struct call *shown_by,
-                             const Etcdserverpb__AlarmMember *alarm)
-{
-    uint32_t first = CALL_NONE;
-    for (size_t i = 0; i < changes->count; i++) {
-        const struct call *call = changes->items[i].by->call;
-        const Etcdserverpb__AlarmRequest *request = changes->items[i].request;
-        bool earlier = call->end == CALL_END_OK && call->end_order < shown_by->sent_order;
-        if (request->action == DEACTIVATE && request->memberid == alarm->memberid &&
-            request->alarm == alarm->alarm && !earlier && call->sent_order < first) {
-            first = call->sent_order;
-        }
-    }
-    return first;
-}
-
 static int by_beginning(const void *a, const void *b, void *ctx)
 {
     const struct certainty *x = a;
@@ -57,9 +39,11 @@ static struct certainties find_times(struct audit *a, const struct alarm_changes
         const Etcdserverpb__AlarmResponse *response = call_response(x->call, a->scratch);
         for (size_t i = 0; i < response->n_alarms && request->action != DEACTIVATE; i++) {
             if ((int)response->alarms[i]->alarm == type) {
+                const struct alarm *alarm =
+                    alarm_find(changes, response->alarms[i]->memberid, type);
                 *ARRAY_PUSH(a->mem, times) =
                     (struct certainty){x->call->end_order > since ? x->call->end_order : since,
-                                       cleared_from(changes, x->call, response->alarms[i])};
+                                       alarm_first_after(&alarm->clears, x->call)};
             }
         }
     }

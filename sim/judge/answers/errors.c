@@ -240,9 +240,8 @@ static int op_error(struct audit *a, const struct exchange *x, const Etcdserverp
 static int leader_error(struct audit *a, const V3electionpb__LeaderRequest *request)
 {
     struct model_range rivals = model_rivals(a->scratch, pb_slice(request->name));
-    MODEL_EACH (key, &a->model, rivals) {
-        if (version_at(key, a->model.revision) != NULL &&
-            !(key_doubt(a, key, a->model.revision) & MAY_BE_GONE)) {
+    MODEL_EACH_AT (key, &a->model, rivals, a->model.revision) {
+        if (!(key_doubt(a, key, a->model.revision) & MAY_BE_GONE)) {
             return 0;
         }
     }

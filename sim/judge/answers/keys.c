@@ -30,6 +30,14 @@ static unsigned doubt_of(struct audit *a, struct model_key *key, int64_t revisio
     unsigned doubt = a->other_writers ? MAY_BE_PUT | MAY_BE_DELETED
                                       : pendings_doubt(a, key, sure_until(v), gap, deleter);
     if (v == NULL || v->base.version == 0) {
+        int64_t vacant = doubt & MAY_BE_PUT ? vacancy_last(a, key, revision) : 0;
+        if (vacant == gap) {
+            *deleter = NULL;
+            return 0;
+        }
+        if (vacant > sure_until(v) && !a->other_writers) {
+            doubt = pendings_doubt(a, key, vacant, gap, deleter);
+        }
         return doubt & MAY_BE_PUT ? doubt : 0;
     }
     if (undone || (v->open & OPEN_LEASE && key_of(key)->leased)) {
@@ -246,7 +254,9 @@ bool key_may_have_lease(struct audit *a, struct model_key *key, int64_t id, bool
             (v != NULL && v->open & OPEN_LEASE) || (v != NULL && v->base.lease == id) == attached) {
             return true;
         }
-        revision = changes > 0 ? key->versions.items[changes - 1]->revision - 1 : -1;
+        int64_t since = changes > 0 ? key->versions.items[changes - 1]->revision : 0;
+        int64_t vacant = v == NULL ? vacancy_last(a, key, revision) : 0;
+        revision = (vacant > since ? vacant : since) - 1;
     }
     return false;
 }

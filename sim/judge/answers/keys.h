@@ -88,6 +88,8 @@ struct pendings {
     ARRAY(uint32_t) unanswered;  /* the revisions that need such a cause */
     struct map unseen_deletions; /* lists, by the revision of `version` */
     size_t ranks;
+    ARRAY(struct vacancy *) vacancies;
+    struct map vacancies_by_range;
 };
 
 static inline struct key *key_of(struct model_key *key)
@@ -120,6 +122,12 @@ unsigned pendings_doubt(const struct audit *a, struct model_key *key, int64_t af
                         struct pending_call **deleter);
 /* True if the range may have keys whose names the judge does not know. */
 bool pendings_hide_keys(const struct audit *a, struct model_range range, int64_t revision);
+
+/* vacancies.c */
+/* Notes that the keys of a range that are absent in the model at a revision certainly were so. */
+void vacancy_add(struct audit *a, struct model_range range, int64_t revision);
+/* Returns the last gap up to a revision after which that was noted for the key; 0: none. */
+int64_t vacancy_last(const struct audit *a, const struct model_key *key, int64_t revision);
 
 /* keys.c. Functions with a call `x` take its answer as a fact, and fail if that is impossible. */
 unsigned key_doubt(struct audit *a, struct model_key *key, int64_t revision);

@@ -3,6 +3,10 @@
 #include "keys.h"
 #include "leases.h"
 
+/* The absent keys of a range with more keys than this are not visited if the view shows all others.
+ */
+#define LONG_RANGE_KEYS 32
+
 struct view view_of(const Etcdserverpb__RequestOp *op, const void *result)
 {
     if (result == NULL || op->request_case == OP_TXN) {
@@ -26,6 +30,7 @@ struct view view_of(const Etcdserverpb__RequestOp *op, const void *result)
 struct census {
     struct model_range range;
     int64_t revision;
+    bool sparse; /* absent keys are left out */
     size_t rank; /* the view shows the keys with a higher rank */
     int64_t certain;
     int64_t doubtful;         /* number of keys that may or may not exist */
@@ -39,9 +44,32 @@ static bool is_doubtful(const struct version *v, unsigned doubt)
     return doubt & (v != NULL ? MAY_BE_GONE : MAY_BE_PUT);
 }
 
+static struct model_key *first_of(struct audit *a, const struct census *c)
+{
+    return c->sparse ? model_first_at(&a->model, c->range, c->revision)
+                     : model_first(&a->model, c->range);
+}
+
+static struct model_key *next_of(const struct census *c, const struct model_key *key)
+{
+    return c->sparse ? model_next_at(key, c->range, c->revision) : model_next(key, c->range);
+}
+
+static bool is_long(struct audit *a, struct model_range range)
+{
+    size_t count = 0;
+    MODEL_EACH (key, &a->model, range) {
+        if (++count > LONG_RANGE_KEYS) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static void count_keys(struct audit *a, struct census *c)
 {
-    MODEL_EACH (key, &a->model, c->range) {
+    c->certain = c->doubtful = 0;
+    for (struct model_key *key = first_of(a, c); key != NULL; key = next_of(c, key)) {
         const struct version *v = version_at(key, c->revision);
         unsigned doubt = key_doubt(a, key, c->revision);
         if (is_doubtful(v, doubt)) {
@@ -111,14 +139,20 @@ bool view_learn(struct audit *a, const struct exchange *x, const Etcdserverpb__R
                        .revision = past ? read->revision : model_now(&a->model)};
     bool unbounded = pendings_hide_keys(a, c.range, c.revision);
     show_keys(a, x, view, &c);
+    c.sparse = c.range.end.len > 0 && is_long(a, c.range);
     count_keys(a, &c);
+    /* Only a view with more keys than the certain ones depends on absent keys that are in doubt. */
+    if (c.sparse && view->count != c.certain) {
+        c.sparse = false;
+        count_keys(a, &c);
+    }
     if (!a->stopped) {
         check_count(a, x, view, &c, unbounded);
     }
     bool none = view->count == c.certain;
     bool all = view->count == c.certain + c.doubtful && !unbounded;
     bool exact = none || all;
-    MODEL_EACH (key, &a->model, c.range) {
+    for (struct model_key *key = first_of(a, &c); key != NULL; key = next_of(&c, key)) {
         struct version *v = version_at(key, c.revision);
         unsigned doubt = key_doubt(a, key, c.revision);
         if (none && is_doubtful(v, doubt)) {
@@ -133,6 +167,9 @@ bool view_learn(struct audit *a, const struct exchange *x, const Etcdserverpb__R
                               past ? audit_span_of_revision(a, c.revision) : audit_span(a, x));
             }
         }
+    }
+    if (c.sparse) {
+        vacancy_add(a, c.range, c.revision);
     }
     bool selects = read != NULL && !read->count_only &&
                    (view->count > (int64_t)view->kv_count || read->keys_only);

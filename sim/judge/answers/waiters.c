@@ -28,19 +28,35 @@ static int64_t created_at(struct audit *a, struct model_key *key, int64_t revisi
     return v != NULL ? v->base.create : 0;
 }
 
-/* True if a key that is older than `own` at the revision `joined` may exist at a later one. */
+/* True if the key may be older than `own` at the revision `joined`, and may exist at a later one.
+ */
+static bool may_block(struct audit *a, struct model_key *key, struct model_key *own, int64_t joined,
+                      int64_t revision)
+{
+    int64_t own_created = created_at(a, own, joined);
+    int64_t created = key != own ? created_at(a, key, joined) : 0;
+    return created != 0 && (own_created <= 0 || created < own_created) &&
+           created_at(a, key, revision) != 0;
+}
+
+/* The keys that exist come first, because there are far fewer of them than deleted ones. */
 static bool may_be_blocked(struct audit *a, struct model_range rivals, struct model_key *own,
                            int64_t joined, int64_t revision)
 {
-    int64_t own_created = created_at(a, own, joined);
-    MODEL_EACH (key, &a->model, rivals) {
-        int64_t created = key != own ? created_at(a, key, joined) : 0;
-        if (created != 0 && (own_created <= 0 || created < own_created) &&
-            created_at(a, key, revision) != 0) {
+    if (pendings_hide_keys(a, rivals, revision)) {
+        return true;
+    }
+    MODEL_EACH_AT (key, &a->model, rivals, joined) {
+        if (may_block(a, key, own, joined, revision)) {
             return true;
         }
     }
-    return pendings_hide_keys(a, rivals, revision);
+    MODEL_EACH (key, &a->model, rivals) {
+        if (may_block(a, key, own, joined, revision)) {
+            return true;
+        }
+    }
+    return false;
 }
 
 static void check_claim(struct audit *a, const struct exchange *x)
@@ -77,9 +93,9 @@ static void check_claim(struct audit *a, const struct exchange *x)
 static const struct model_key *lasting_key(struct audit *a, struct model_range range, int64_t first,
                                            int64_t last)
 {
-    MODEL_EACH (key, &a->model, range) {
-        const struct version *v = version_at(key, first);
-        if (v != NULL && v == version_at(key, last) && !(key_doubt(a, key, last) & MAY_BE_GONE)) {
+    MODEL_EACH_AT (key, &a->model, range, first) {
+        if (version_at(key, first) == version_at(key, last) &&
+            !(key_doubt(a, key, last) & MAY_BE_GONE)) {
             return key;
         }
     }

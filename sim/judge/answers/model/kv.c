@@ -46,12 +46,11 @@ bool model_holds(struct model *m, const Etcdserverpb__Compare *compare)
 {
     static const struct model_version none = {0};
     bool found = false;
-    MODEL_EACH (key, m, MODEL_RANGE(compare)) {
-        const struct model_version *version = model_get(key, m->revision);
-        if (version != NULL && !holds_for(m, compare, version)) {
+    MODEL_EACH_AT (key, m, MODEL_RANGE(compare), m->revision) {
+        if (!holds_for(m, compare, model_get(key, m->revision))) {
             return false;
         }
-        found = found || version != NULL;
+        found = true;
     }
     return found || (compare->target != TARGET(VALUE) && holds_for(m, compare, &none));
 }
@@ -153,11 +152,11 @@ static void *range(struct model *m, const Etcdserverpb__RangeRequest *r)
     bool all = r->limit <= 0 || r->sort_order != ORDER(NONE) || r->min_mod_revision != 0 ||
                r->max_mod_revision != 0 || r->min_create_revision != 0 ||
                r->max_create_revision != 0;
-    MODEL_EACH (key, m, MODEL_RANGE(r)) {
-        const struct model_version *v =
-            model_get(key, r->revision > 0 ? r->revision : model_now(m));
-        out->count += v != NULL;
-        if (v != NULL && !r->count_only && (all || (int64_t)kvs.count <= r->limit) &&
+    int64_t revision = r->revision > 0 ? r->revision : model_now(m);
+    MODEL_EACH_AT (key, m, MODEL_RANGE(r), revision) {
+        const struct model_version *v = model_get(key, revision);
+        out->count++;
+        if (!r->count_only && (all || (int64_t)kvs.count <= r->limit) &&
             is_within(v->revision, r->min_mod_revision, r->max_mod_revision) &&
             is_within(v->create, r->min_create_revision, r->max_create_revision)) {
             *ARRAY_PUSH(m->scratch, kvs) = model_kv(m, v);
@@ -198,11 +197,9 @@ static void *delete_range(struct model *m, const Etcdserverpb__DeleteRangeReques
     Etcdserverpb__DeleteRangeResponse *out =
         model_message(m->scratch, &etcdserverpb__delete_range_response__descriptor);
     ARRAY(Mvccpb__KeyValue *) kvs = {0};
-    MODEL_EACH (key, m, MODEL_RANGE(r)) {
-        const struct model_version *old = model_get(key, model_now(m));
-        if (old == NULL) {
-            continue;
-        }
+    int64_t revision = model_now(m);
+    MODEL_EACH_AT (key, m, MODEL_RANGE(r), revision) {
+        const struct model_version *old = model_get(key, revision);
         if (r->prev_kv) {
             *ARRAY_PUSH(m->scratch, kvs) = model_kv(m, old);
         }

@@ -3,6 +3,7 @@
 #include "base/duration.h"
 #include "base/hash.h"
 #include "base/sort.h"
+#include "impl.h"
 
 #define TTL_MAX INT64_C(9000000000)
 
@@ -30,15 +31,16 @@ bool model_covers(struct model_range range, struct slice name)
     return slice_cmp(name, range.key) >= 0 && (endless || slice_cmp(name, range.end) < 0);
 }
 
-/* Returns the first key from `name` on, and for each level the link that leads past that place. */
-static struct model_key *seek(struct model *m, struct slice name, struct model_key ***links)
+struct model_key *model_seek(struct model *m, struct slice name, struct model_key **before)
 {
     struct model_key **next = m->first;
+    struct model_key *last = NULL;
     for (size_t level = MODEL_LEVELS; level-- > 0;) {
         while (next[level] != NULL && slice_cmp(next[level]->name, name) < 0) {
-            next = next[level]->next;
+            last = next[level];
+            next = last->next;
         }
-        links[level] = &next[level];
+        before[level] = last;
     }
     return next[0];
 }
@@ -50,8 +52,8 @@ static const uint8_t *keep(struct mem *mem, struct slice bytes)
 
 struct model_key *model_key(struct model *m, struct slice name)
 {
-    struct model_key **links[MODEL_LEVELS];
-    struct model_key *key = seek(m, name, links);
+    struct model_key *before[MODEL_LEVELS];
+    struct model_key *key = model_seek(m, name, before);
     if (key != NULL && slice_eq(key->name, name)) {
         return key;
     }
@@ -62,17 +64,22 @@ struct model_key *model_key(struct model *m, struct slice name)
     key = mem_zalloc(m->mem, 1, m->key_size);
     key->name = slice_of(keep(m->mem, name), name.len);
     key->next = mem_alloc(m->mem, levels * sizeof(struct model_key *));
+    key->lifetimes = mem_alloc(m->mem, levels * sizeof(key->lifetimes[0]));
+    key->levels = (uint8_t)levels;
     for (size_t level = 0; level < levels; level++) {
-        key->next[level] = *links[level];
-        *links[level] = key;
+        struct model_key **link =
+            before[level] != NULL ? &before[level]->next[level] : &m->first[level];
+        key->next[level] = *link;
+        *link = key;
     }
+    lifetimes_renew(m, key);
     return key;
 }
 
 struct model_key *model_first(struct model *m, struct model_range range)
 {
-    struct model_key **links[MODEL_LEVELS];
-    struct model_key *key = seek(m, range.key, links);
+    struct model_key *before[MODEL_LEVELS];
+    struct model_key *key = model_seek(m, range.key, before);
     return key != NULL && model_covers(range, key->name) ? key : NULL;
 }
 
@@ -114,6 +121,10 @@ struct model_version *model_insert(struct model *m, struct model_key *key, int64
     memmove(&key->versions.items[at + 1], &key->versions.items[at],
             (key->versions.count - 1 - at) * sizeof(struct model_version *));
     key->versions.items[at] = version;
+    if (!key->marked) {
+        key->marked = true;
+        *ARRAY_PUSH(m->mem, m->marked) = key;
+    }
     return version;
 }
 

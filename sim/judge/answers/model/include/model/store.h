@@ -35,12 +35,22 @@ struct model_version {
     uint32_t repetitions;
 };
 
+/* Outside of the revisions [first, end) a key does not exist. */
+struct model_lifetime {
+    int64_t first;
+    int64_t end;
+};
+
 struct model_key {
     struct slice name;
     ARRAY(struct model_version *) versions; /* by revision */
     /* The API leaves the order of keys open that a sort finds equal. The higher rank is first. */
     size_t rank;
     struct model_key **next; /* links of a skip list */
+    /* for each link: of this key and of all that the link skips */
+    struct model_lifetime *lifetimes;
+    uint8_t levels;
+    bool marked; /* it has versions that the lifetimes do not know yet */
 };
 
 struct model_lease {
@@ -65,6 +75,7 @@ struct model {
     ARRAY(struct model_version *) changes; /* in the order in which watches receive them */
     ARRAY(struct model_lease *) leases;
     struct model_key *first[MODEL_LEVELS];
+    ARRAY(struct model_key *) marked;
     struct map leases_by_id;
     struct map attached;
 };
@@ -83,6 +94,13 @@ struct model_key *model_next(const struct model_key *key, struct model_range ran
 #define MODEL_EACH(key, m, range)                                      \
     for (struct model_key *key = model_first(m, range); (key) != NULL; \
          (key) = model_next(key, range))
+/* These skip the keys that do not exist at a revision, in less time than visiting them takes. */
+struct model_key *model_first_at(struct model *m, struct model_range range, int64_t revision);
+struct model_key *model_next_at(const struct model_key *key, struct model_range range,
+                                int64_t revision);
+#define MODEL_EACH_AT(key, m, range, revision)                                      \
+    for (struct model_key *key = model_first_at(m, range, revision); (key) != NULL; \
+         (key) = model_next_at(key, range, revision))
 
 /* Returns the revision that the present request reads, which includes its own writes. */
 static inline int64_t model_now(const struct model *m)

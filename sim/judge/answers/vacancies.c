@@ -1,0 +1,73 @@
+/* Answers that have shown all keys of a long range.
+ *
+ * A put without an answer casts doubt on its key after each later gap, and the next such answer
+ * ends it again. Locks leave many of those keys, so the answer is noted once for the range, and not
+ * at each key that it does not show. */
+#include "base/hash.h"
+#include "keys.h"
+
+struct vacancy {
+    struct model_range range;
+    ARRAY(int64_t) gaps; /* ascending; the last gap before each answer */
+};
+
+static struct slice copy_of(struct audit *a, struct slice s)
+{
+    return slice_of(mem_strdup(a->mem, (const char *)s.ptr, s.len), s.len);
+}
+
+static struct vacancy *vacancy_of(struct audit *a, struct model_range range)
+{
+    struct pendings *all = a->pendings;
+    uint64_t hash = hash64(range.key.ptr, range.key.len, hash64(range.end.ptr, range.end.len, 0));
+    all->vacancies_by_range.mem = a->mem;
+    struct vacancy *v = map_get(&all->vacancies_by_range, hash);
+    if (v == NULL || !slice_eq(v->range.key, range.key) || !slice_eq(v->range.end, range.end)) {
+        v = mem_zalloc(a->mem, 1, sizeof(*v));
+        v->range = (struct model_range){copy_of(a, range.key), copy_of(a, range.end)};
+        (void)map_put(&all->vacancies_by_range, hash, v);
+        *ARRAY_PUSH(a->mem, all->vacancies) = v;
+    }
+    return v;
+}
+
+static size_t gaps_until(const struct vacancy *v, int64_t revision)
+{
+    size_t low = 0;
+    for (size_t high = v->gaps.count; low < high;) {
+        size_t middle = low + (high - low) / 2;
+        if (v->gaps.items[middle] <= revision) {
+            low = middle + 1;
+        } else {
+            high = middle;
+        }
+    }
+    return low;
+}
+
+void vacancy_add(struct audit *a, struct model_range range, int64_t revision)
+{
+    int64_t gap = revision_at(a, revision)->last_gap;
+    if (gap == 0) {
+        return;
+    }
+    struct vacancy *v = vacancy_of(a, range);
+    size_t at = gaps_until(v, gap);
+    if (at == 0 || v->gaps.items[at - 1] != gap) {
+        (void)ARRAY_PUSH(a->mem, v->gaps);
+        memmove(v->gaps.items + at + 1, v->gaps.items + at,
+                (v->gaps.count - 1 - at) * sizeof(v->gaps.items[0]));
+        v->gaps.items[at] = gap;
+    }
+}
+
+int64_t vacancy_last(const struct audit *a, const struct model_key *key, int64_t revision)
+{
+    int64_t last = 0;
+    for (size_t i = 0; i < a->pendings->vacancies.count; i++) {
+        const struct vacancy *v = a->pendings->vacancies.items[i];
+        size_t count = model_covers(v->range, key->name) ? gaps_until(v, revision) : 0;
+        last = count > 0 && v->gaps.items[count - 1] > last ? v->gaps.items[count - 1] : last;
+    }
+    return last;
+}

@@ -5,7 +5,8 @@
 #include "parts.h"
 #include "thread.h"
 
-#define SYSCALL_BYTES 2 /* length of the instruction */
+#define SYSCALL_BYTES 2   /* length of the instruction */
+#define FCHMODAT2     452 /* the number of a call that older headers lack */
 
 /* The call that is being carried out. */
 static bool is_calling;
@@ -65,6 +66,8 @@ static bool is_optional(long number)
     case SYS_pkey_alloc:
     case SYS_statx:
     case SYS_faccessat2:
+    case SYS_openat2:
+    case FCHMODAT2:
     case SYS_copy_file_range:
     case SYS_sendfile:
     case SYS_splice: return true;

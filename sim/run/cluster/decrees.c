@@ -37,7 +37,7 @@ static const struct backup_command *restore_of(const struct member *m)
 }
 
 /* Returns the newest epoch that was restored with these flags, unless the member has served in it
- * and nobody runs there any more: then the cluster is restored a second time. */
+ * and no member runs there any more: then the cluster is restored a second time. */
 static size_t restored_with(const struct member *m, uint64_t signature)
 {
     const struct cluster *cluster = m->cluster;
@@ -61,7 +61,7 @@ size_t decree_epoch(struct member *m, size_t used_in)
     if (restore == NULL && (used_in == SIZE_MAX || !m->view->forced)) {
         return SIZE_MAX;
     }
-    /* A forced member is alone, so its epoch gets a signature that nobody else has. */
+    /* A forced member is alone, so its epoch gets a unique signature. */
     uint64_t id = cluster->journal->epochs.count;
     uint64_t signature =
         m->view->forced ? 2 * id : epoch_signature(restore->token, restore->initial_cluster);

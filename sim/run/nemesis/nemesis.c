@@ -155,8 +155,10 @@ static uint64_t disks_to_harm(struct nemesis *nemesis, enum disk_fault_kind kind
 {
     uint64_t set = journal_running(nemesis->journal);
     for (size_t i = 0; i < nemesis->journal->member_count && disk_fault_is_silent(kind); i++) {
-        bool can =
-            nemesis->scenario->unbounded || cluster_can_lose(&nemesis->timeline->cluster, i, NULL);
+        /* The budget does not know what a cluster of another epoch can survive. */
+        bool current = nemesis->journal->members[i].epoch == nemesis->journal->epoch;
+        bool can = nemesis->scenario->unbounded ||
+                   (current && cluster_can_lose(&nemesis->timeline->cluster, i, NULL));
         set &= can ? UINT64_MAX : ~bit(i);
     }
     return set;

@@ -156,6 +156,12 @@ static void check_loss(struct audit *a, const struct exchange *x)
         !slice_eq_str(call_bytes_read(call->answer, &(struct buf){.mem = a->scratch}), lost)) {
         return;
     }
+    /* A call that may have put its key is part of every epoch, but only one has answered it. */
+    const struct answers_facts *facts = a->facts;
+    if (facts->epoch_count > 1 &&
+        facts->epoch_of(facts->data, 0, call->route->endpoint, call->end_ns) != a->epoch) {
+        return;
+    }
     struct unpacked u;
     audit_unpack(a, x, &u);
     if (u.op->request_put->lease == 0) {

@@ -163,6 +163,9 @@ static void take_created(struct client_watcher *watcher,
     watch->id = response->watch_id;
     watch->created = true;
     advance(watch, response);
+    if (watch->began != NULL) {
+        watch->began(watch);
+    }
 }
 
 static void take_progress(struct client_watcher *watcher,
@@ -309,6 +312,13 @@ void client_watch_begin(struct client_watcher *watcher, struct client_watch *wat
     watch->created = false;
     list_push_back(&watcher->watches, &watch->link);
     create_next(watcher);
+}
+
+void client_watcher_reopen(struct client_watcher *watcher)
+{
+    client_cancel(&watcher->call);
+    watcher->creating = NULL;
+    env_timer_set(watcher->env, &watcher->reopen, env_now_ns(watcher->env));
 }
 
 void client_watcher_pause(struct client_watcher *watcher, bool on)

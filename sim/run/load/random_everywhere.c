@@ -65,7 +65,7 @@ static void ask_about_lease(struct activity *a)
 
 static void change(struct activity *a);
 
-/* A slow member answers while the client goes on. */
+/* Only the last round waits for the answers. */
 static void ask(struct activity *a)
 {
     if (a->lease != 0 && !one_in(a, 3)) {

@@ -1,16 +1,19 @@
 /* The life cycle of watches that the client library keeps for some seconds, while the client writes
- * their keys. When a fault ends their stream, the library continues them at another member. The
- * activity reports what each has received (load.h), because the calls show only the streams. */
+ * their keys. When a fault ends their stream, or the client gives it up after any response, the
+ * library continues them at another member. The activity reports what each has received (load.h),
+ * because the calls show only the streams. */
 #include "activity.h"
 #include "client/watcher.h"
 
 #define WATCHES     3
+#define PREFIXES    16
 #define KEYS        3
 #define PAUSE_NS    (800 * MS_NS)
 #define PROGRESS_NS (300 * MS_NS)
 
 struct followed {
     struct client_watch watch;
+    struct activity *activity;
     ProtobufCBinaryData prefix;
     int64_t first; /* it must receive the events from this revision on; 0: not known yet */
     int64_t through;
@@ -21,9 +24,21 @@ struct followed {
 
 struct resuming {
     struct client_watcher *watcher;
+    const char *prefix; /* few activities share it, or their events would fill the connection */
     struct followed watches[WATCHES];
     size_t count;
+    int64_t cuts; /* how often the client may still give up its stream */
 };
+
+static void may_cut(struct client_watch *watch)
+{
+    struct activity *a = ((struct followed *)watch->data)->activity;
+    struct resuming *r = a->state;
+    if (r->cuts > 0 && one_in(a, 4)) {
+        r->cuts--;
+        client_watcher_reopen(r->watcher);
+    }
+}
 
 static void received(struct client_watch *watch, const Etcdserverpb__WatchResponse *response)
 {
@@ -37,6 +52,7 @@ static void received(struct client_watch *watch, const Etcdserverpb__WatchRespon
         last = revision;
     }
     f->through = last > f->through ? last : f->through;
+    may_cut(watch);
 }
 
 static void ended(struct client_watch *watch, struct slice text,
@@ -54,12 +70,14 @@ static void begin_watch(struct activity *a, struct resuming *r)
     struct followed *f = &r->watches[r->count++];
     Etcdserverpb__WatchCreateRequest *create = MESSAGE(a, watch_create_request);
     int64_t past = a->actor->newest - ANY_OF(a, -1, 0, 5, 50);
-    f->prefix = one_in(a, 2) ? activity_text(a, "%s-followed/", a->actor->prefix)
-                             : activity_text(a, "%s-followed/%d", a->actor->prefix,
-                                             (int)rng_below(&a->rng, KEYS));
+    f->prefix = one_in(a, 2)
+                    ? activity_text(a, "%s-followed/", r->prefix)
+                    : activity_text(a, "%s-followed/%d", r->prefix, (int)rng_below(&a->rng, KEYS));
     f->first = one_in(a, 2) && past > 0 ? past : 0;
     f->revisions.mem = a->actor->env->mem;
-    f->watch = (struct client_watch){.received = received, .ended = ended, .data = f};
+    f->activity = a;
+    f->watch =
+        (struct client_watch){.received = received, .ended = ended, .began = may_cut, .data = f};
     create->key = f->prefix;
     create->range_end = prefix_end(a, f->prefix);
     create->start_revision = f->first;
@@ -99,7 +117,7 @@ static void written(struct activity *a)
 static void write_key(struct activity *a, struct resuming *r)
 {
     Etcdserverpb__PutRequest *put = MESSAGE(a, put_request);
-    put->key = activity_text(a, "%s-followed/%d", a->actor->prefix, (int)rng_below(&a->rng, KEYS));
+    put->key = activity_text(a, "%s-followed/%d", r->prefix, (int)rng_below(&a->rng, KEYS));
     put->value = draw_value(a);
     for (struct followed *f = r->watches; f < r->watches + r->count; f++) {
         f->existed |= f->watch.created;
@@ -129,7 +147,11 @@ void random_resume(struct activity *a)
 {
     struct resuming *r = activity_alloc(a, sizeof(*r));
     r->watcher = client_watcher_new(a->client, a->call.needs_leader);
+    r->prefix =
+        (const char *)activity_text(a, "%s-%d", a->actor->prefix, (int)rng_below(&a->rng, PREFIXES))
+            .data;
     a->state = r;
     a->rounds = rng_range(&a->rng, 4, 16);
+    r->cuts = ANY_OF(a, 0, 1, 3, 8);
     use_watches(a);
 }

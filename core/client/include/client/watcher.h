@@ -19,6 +19,8 @@ struct client_watch {
      * the server's final response; NULL if the watch was refused or the stream has failed. */
     void (*ended)(struct client_watch *watch, struct slice text,
                   const Etcdserverpb__WatchResponse *last);
+    /* Called each time that a server has created the watch; may be NULL. */
+    void (*began)(struct client_watch *watch);
     void *data;
     bool created; /* read-only: a server has created the watch on the newest stream */
 
@@ -39,6 +41,9 @@ void client_watcher_free(struct client_watcher *watcher);
 /* Begins a watch. The request is copied; its watch_id and fragment are ignored. */
 void client_watch_begin(struct client_watcher *watcher, struct client_watch *watch,
                         const Etcdserverpb__WatchCreateRequest *request);
+/* Gives up the stream with all that is unread, and continues the watches on a new one. Allowed in
+ * the callbacks. */
+void client_watcher_reopen(struct client_watcher *watcher);
 /* Stops or resumes reading from the connection of the watches, as client_pause does for a call. */
 void client_watcher_pause(struct client_watcher *watcher, bool on);
 /* Asks the server for a progress notification, which every watch receives. */

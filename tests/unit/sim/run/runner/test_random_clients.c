@@ -100,10 +100,10 @@ static void forge_report(struct engine_event *event)
 static void test_a_gap_a_repetition_and_a_dropped_watch_fail(void **state)
 {
     static const char *const cases[][2] = {
-        {"load-1-followed/ 2 5 - 2 3 5;", "has missed the event of revision 4"},
-        {"load-1-followed/ 2 5 - 2 3 4;", "has missed the event of revision 5"},
-        {"load-1-followed/ 2 4 - 2 3 3 4;", "has received revision 3 after revision 3"},
-        {"load-1-followed/ 2 3 dropped 2 3;", "has ended with its connection"}};
+        {"load-1- 2 5 - 2 3 5;", "has missed the event of revision 4"},
+        {"load-1- 2 5 - 2 3 4;", "has missed the event of revision 5"},
+        {"load-1- 2 4 - 2 3 3 4;", "has received revision 3 after revision 3"},
+        {"load-1- 2 3 dropped 2 3;", "has ended with its connection"}};
     (void)state;
     for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
         struct fixture f;

@@ -14,7 +14,7 @@ vary:
   order: [right, no-restart, certificates-first]
 load:
   - {name: connected, mix: {put: 1}, rate: 10/s open, timeout: 1s}
-  - {name: connecting, mix: {put: 1}, rate: 5/s open, timeout: 1s, session: fresh}
+  - {name: connecting, mix: {put: 1}, rate: 2/s open, timeout: 1s, session: fresh}
 timeline:
   - {at: 1s, if: order != certificates-first, trust: {member: [all, clients], authorities: [old, new]}}
   - {if: order == right, rolling-restart: all}

@@ -106,7 +106,8 @@ class Real(Case):
         careless.write_text('#!/bin/sh\nfor word; do shift; case $word in --trusted-ca-file=*) ;; '
                             f'*) set -- "$@" "$word";; esac; done\nexec {Path(QUORATE).parent}/quorated "$@"\n')
         careless.chmod(0o755)
-        file = self.scenario("expire-certificate: clients", "after: 100ms, ctl: put a 1", "after: 1s", members=1)
+        file = self.scenario(f"ctl: put a 0 {PATIENT}", "expire-certificate: clients", "after: 100ms, ctl: put a 1",
+                             "after: 1s", members=1)
         said = self.quorate("run", file, "--on", f"quorated={careless}", code=1)
         self.assertIn("acknowledged though it CANNOT pass", said)
         self.quorate("run", file, "--on", "quorated")

@@ -542,7 +542,9 @@ const struct command command_run = {
             "outcomes and figures are compared.\n\n"
             "--app gives an application under `apps` its program. A command after `--` runs\n"
             "once beside the timeline; the run passes only if it ends with code 0. Both get\n"
-            "the endpoints in ETCDCTL_ENDPOINTS.",
+            "the endpoints in ETCDCTL_ENDPOINTS.\n\n"
+            "A scenario with `tls: true` needs --on sim:etcd, etcd or quorated. On real\n"
+            "processes, applications then get ETCDCTL_CACERT, ETCDCTL_CERT and ETCDCTL_KEY.",
     .options = options,
     .exits = exits_of_verdicts,
     .examples = "quorate run scenarios/two-member-stall.yaml --seed 7\n"

@@ -49,9 +49,13 @@ bool trait_names(struct nemesis *nemesis, struct rng *rng, struct scenario *s)
     for (struct member_spec *m = s->members; m < s->members + s->member_count; m++) {
         m->dns_name = journal_text(nemesis->journal, "%s." DOMAIN, m->name);
         m->listen_url = m->peer_url;
-        m->peer_url = journal_text(nemesis->journal, "http://%s:%d", m->dns_name, m->peer_port);
+        m->peer_url = journal_text(nemesis->journal, "%s://%s:%d", scenario_scheme(s, TLS_MEMBERS),
+                                   m->dns_name, m->peer_port);
         *add_record(nemesis, &s->dns) =
             (struct dns_record){.name = m->dns_name, .address = m->host};
+    }
+    if (s->tls != TLS_NOWHERE) {
+        return true; /* certificates name neither the domain nor the addresses of moves */
     }
     /* etcd 3.4.23 exits unless the domain also has records for TLS. */
     if (rng_chance(rng, 500000) && !journal_is_etcd(nemesis->journal)) {

@@ -260,6 +260,7 @@ static void on_done(struct client_call *call)
         (call->status == GRPC_UNAVAILABLE || call->status == GRPC_INTERNAL || slow_login) &&
         !slice_eq_str(text, err_text(ERR_ETCD_NO_LEADER));
     watcher->creating = NULL;
+    call->prefers = 0;
     if (!again) {
         end_all(watcher, text);
         return;
@@ -283,6 +284,11 @@ struct client_watcher *client_watcher_new(struct client *client, bool needs_lead
     watcher->reopen.data = watcher;
     list_init(&watcher->watches);
     return watcher;
+}
+
+void client_watcher_prefer(struct client_watcher *watcher, uint8_t endpoint)
+{
+    watcher->call.prefers = endpoint;
 }
 
 void client_watcher_free(struct client_watcher *watcher)

@@ -60,14 +60,9 @@ int arguments_client(struct env *env, struct client_config *config)
     return config->endpoint_count > 0 && config->balancer != BALANCERS ? 0 : ERR_USAGE;
 }
 
-void arguments_shuffle(struct env *env, struct client_config *config)
+uint8_t arguments_any_endpoint(struct env *env, const struct client_config *config)
 {
     struct rng rng = env_random(env, "endpoints");
-    struct slice *shuffled = mem_zalloc(env->mem, config->endpoint_count + 1, sizeof(*shuffled));
-    for (size_t i = 0; i < config->endpoint_count; i++) {
-        size_t place = (size_t)rng_below(&rng, i + 1);
-        shuffled[i] = shuffled[place];
-        shuffled[place] = config->endpoints[i];
-    }
-    config->endpoints = shuffled;
+    bool chooses = config->balancer == BALANCER_ROUND_ROBIN;
+    return chooses ? (uint8_t)(1 + rng_below(&rng, config->endpoint_count)) : 0;
 }

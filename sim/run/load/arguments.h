@@ -14,8 +14,8 @@ struct env_tls *arguments_tls(struct env *env);
  * is no endpoint or the balancer is unknown. */
 int arguments_client(struct env *env, struct client_config *config) MUST_CHECK;
 
-/* Puts the endpoints into a random order. Otherwise the long streams of all clients that start
- * together would have the same member, which gRPC avoids by beginning at a random one. */
-void arguments_shuffle(struct env *env, struct client_config *config);
+/* Returns a random value for client_call.prefers. By round robin, the long streams of clients that
+ * start together would all avoid the member that answers first; gRPC begins at a random one. */
+uint8_t arguments_any_endpoint(struct env *env, const struct client_config *config);
 
 #endif

@@ -21,6 +21,7 @@ struct holder {
     int64_t renew_ns;
     int64_t timeout_ns;
     bool streams;
+    uint8_t first_endpoint; /* preferred for the first stream; 0: that has begun */
     int64_t started_ns;
 
     int64_t lease; /* 0: none */
@@ -209,6 +210,8 @@ static void tend_stream(struct holder *h)
     h->call.done = on_stream_ended;
     h->call.message = on_streamed;
     h->call.talks = h->call.needs_leader = true;
+    h->call.prefers = h->first_endpoint;
+    h->first_endpoint = 0;
     client_start(h->client, &h->call, &client_lease_keep_alive, &renew.base, INT64_MAX);
 }
 
@@ -224,6 +227,7 @@ static void send_next(struct env_timer *timer)
     }
     holder_say_call(&h->lines, renews ? "renew" : "grant", h->key);
     h->call.talks = h->call.needs_leader = false;
+    h->call.prefers = 0;
     h->sent_ns = env_now_ns(h->env);
     h->renewed_s = -1;
     h->call.done = renews ? on_renewed : on_granted;
@@ -256,11 +260,9 @@ static void start(struct env *env)
                          .next = {.fire = send_next, .data = h},
                          .expiry = {.fire = on_expiry, .data = h}};
     int err = arguments_client(env, &config);
-    if (h->streams) {
-        arguments_shuffle(env, &config);
-    }
     err = err != 0 ? err : client_new(env, &config, &h->client);
     ASSERT(err == 0 && h->name != NULL && h->key != NULL && h->what != NULL && h->renew_ns > 0);
+    h->first_endpoint = h->streams ? arguments_any_endpoint(env, &config) : 0;
     send_next(&h->next);
 }
 

@@ -163,7 +163,6 @@ static void start(struct env *env)
                                 .next = {.fire = attempt, .data = h},
                                 .deadline = {.fire = on_deadline, .data = h}};
     int err = arguments_client(env, &config);
-    arguments_shuffle(env, &config);
     err = err != 0 ? err : client_new(env, &config, &h->client);
     ASSERT(err == 0 && h->name != NULL && h->key != NULL && h->renew_ns > 0);
     read_record(h);

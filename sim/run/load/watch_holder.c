@@ -14,6 +14,7 @@ struct watch_holder {
     struct buf end;
     int64_t timeout_ns;
     bool needs_leader;
+    uint8_t first_endpoint; /* preferred for the first watch; 0: that has begun */
 
     struct client_call list;
     struct client_watcher *watcher; /* NULL: there was no watch yet */
@@ -53,6 +54,8 @@ static void on_listed(struct client_call *call)
         client_watcher_free(h->watcher);
     }
     h->watcher = client_watcher_new(h->client, h->needs_leader);
+    client_watcher_prefer(h->watcher, h->first_endpoint);
+    h->first_endpoint = 0;
     h->watch = (struct client_watch){.received = on_events, .ended = on_watch_ended, .data = h};
     client_watch_begin(h->watcher, &h->watch, &request);
     holder_say(&h->lines, HOLDER_HELD);
@@ -82,10 +85,10 @@ static void start(struct env *env)
                                .list = {.done = on_listed, .data = h},
                                .next = {.fire = list, .data = h}};
     int err = arguments_client(env, &config);
-    arguments_shuffle(env, &config);
     err = err != 0 ? err : client_new(env, &config, &h->client);
     ASSERT(err == 0 && h->prefix != NULL);
     load_end_of(slice_str(h->prefix), &h->end);
+    h->first_endpoint = arguments_any_endpoint(env, &config);
     list(&h->next);
 }
 

@@ -38,6 +38,8 @@ struct client_watcher *client_watcher_new(struct client *client, bool needs_lead
 /* Ends all watches without calling `ended`. client_close ends them too, but calls `ended`; the
  * watcher may be freed after that. */
 void client_watcher_free(struct client_watcher *watcher);
+/* Sets client_call.prefers for the first stream. */
+void client_watcher_prefer(struct client_watcher *watcher, uint8_t endpoint);
 /* Begins a watch. The request is copied; its watch_id and fragment are ignored. */
 void client_watch_begin(struct client_watcher *watcher, struct client_watch *watch,
                         const Etcdserverpb__WatchCreateRequest *request);

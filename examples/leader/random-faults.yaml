@@ -7,7 +7,7 @@ apps:
 nemesis:
   crash: {mean-every: 15s, for: 1s..5s}
   pause: {mean-every: 15s, for: 1s..10s}
-  partition: {mean-every: 10s, for: 1s..10s}
-until: 40s
+  partition: {mean-every: 5s, for: 3s..12s}
+until: 30s
 expect:
   - {at: end, most-leaders: {worker: "<= 1"}}

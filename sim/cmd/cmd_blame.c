@@ -191,7 +191,7 @@ static int blame(struct blaming *b)
     buf_init(&why, b->blame.mem);
     b->blame.seeds = b->seeds;
     b->blame.jobs = b->jobs;
-    int64_t usual_ns = options.target != NULL ? UNMODIFIED_LIMIT_NS : LIMIT_NS;
+    int64_t usual_ns = run_has_processes(b->subject.s, &options) ? UNMODIFIED_LIMIT_NS : LIMIT_NS;
     b->blame.limit_ns = b->limit_ns != 0 ? b->limit_ns : usual_ns;
     b->blame.build = BUILD_ID;
     b->blame.progress = isatty(STDERR_FILENO) != 0 ? on_progress : NULL;
@@ -245,8 +245,8 @@ static const struct option options[] = {
      .value = "TIME",
      .time = true,
      .at = offsetof(struct blaming, limit_ns),
-     .text = "stop after this much CPU time of each worker; 120s without it. On sim:etcd\n"
-             "and real processes it is time by the clock: 10m"},
+     .text = "stop after this much CPU time of each worker; 120s without it. On sim:etcd,\n"
+             "on real processes and with applications it is time by the clock: 10m"},
     {.name = "--json",
      .at = offsetof(struct blaming, json),
      .text = "print one JSON object and nothing else"},

@@ -111,8 +111,8 @@ static int run_plain(struct running *c, struct run **out)
     buf_init(&scratch, c->mem);
     struct run_options options = options_of(c);
     options.sink = c->trace ? &print.sink : NULL;
-    /* Beside an unmodified server a trace costs little, and a repetition much. */
-    options.keeps_trace = c->target != NULL && c->target->simulated && !c->part.asked;
+    options.keeps_trace =
+        run_has_processes(c->s, &options) && !target_is_real(c->target) && !c->part.asked;
     options.record = c->trace || options.keeps_trace;
     *out = run_new(c->s, &options);
     run_go(*out);
@@ -132,7 +132,8 @@ static void keep_failure(struct running *c, struct run **run, struct buf *told)
         cmd_say(stderr, "quorate: " FAILURES ": %s\n", strerror(errno));
         return;
     }
-    if (c->target != NULL) {
+    if (run_has_processes(c->s,
+                          &(struct run_options){.target = c->target, .apps = c->platforms.apps})) {
         struct buf why = {.mem = c->mem};
         if (run_store(*run, BUILD_ID, buf_cstr(&path), &why) != 0) {
             cmd_say(stderr, "quorate: %s\n", buf_cstr(&why));

@@ -204,9 +204,9 @@ static int shrink(struct shrinker *s)
     buf_init(&why, s->shrink.mem);
     s->shrink.seeds = s->seeds;
     s->shrink.jobs = s->jobs;
-    int64_t usual_ns = options.target == NULL           ? LIMIT_NS
-                       : target_is_real(options.target) ? REAL_LIMIT_NS
-                                                        : UNMODIFIED_LIMIT_NS;
+    int64_t usual_ns = !run_has_processes(s->subject.s, &options) ? LIMIT_NS
+                       : target_is_real(options.target)           ? REAL_LIMIT_NS
+                                                                  : UNMODIFIED_LIMIT_NS;
     s->shrink.limit_ns = s->limit_ns != 0 ? s->limit_ns : usual_ns;
     s->shrink.build = BUILD_ID;
     s->shrink.path = s->out;
@@ -271,8 +271,8 @@ static const struct option options[] = {
      .value = "TIME",
      .time = true,
      .at = offsetof(struct shrinker, limit_ns),
-     .text = "stop after this much CPU time of each worker; 120s without it. On sim:etcd\n"
-             "and real processes it is time by the clock: 10m and 20m"},
+     .text = "stop after this much CPU time of each worker; 120s without it. On sim:etcd,\n"
+             "and with applications, it is time by the clock: 10m; on real processes 20m"},
     {.name = "--json",
      .at = offsetof(struct shrinker, json),
      .text = "print one JSON object, which also has the scenario"},

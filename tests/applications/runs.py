@@ -30,7 +30,7 @@ class Case(unittest.TestCase):
         self.dir.chmod(0o777)
         shutil.copy(HERE / "reach.sh", self.dir)
         programs = QUORATE.parent
-        if self.user is not None:  # who may not be able to read the build
+        if self.user is not None:  # that user may not be able to read the build
             programs = shutil.copytree(programs, self.dir / "bin")
         self.env = dict(os.environ, TMPDIR=str(self.dir), PATH=f"{programs}:{os.environ['PATH']}",
                         PYTHONDONTWRITEBYTECODE="1")
@@ -213,6 +213,16 @@ class Commands(Case):
         self.assertRegex(page, r"--app w=.* --wait 9s -- sh -c")
         self.assertRegex(page, r"(?s)Lines of the applications.*>up<.*>pause n1<.*>leading<.*>end of pause n1<")
 
+    def test_shrink_and_blame_find_the_fault_that_matters(self):
+        file = self.scenario(f"w: {{instances: 2, {SIGNS}}}", "at: 1s, pause: w.2, for: 1s", "at: 2s, crash: w.leader, for: 3s",
+                             "at: 3s, pause: n1, for: 1s",
+                             more="until: 6s\nexpect: [{at: end, longest-without-holder: '<= 2s'}]")
+        said = self.quorate("blame", file, "--seeds", "2", "--jobs", "1", "--json", "--app", FIRST_LEADS)
+        self.assertEqual([row["fails"] for row in json.loads(said)["rows"]], [2, 2, 0, 2])
+        said = self.quorate("shrink", file, "-o", "small.yaml", "--jobs", "1", "--app", FIRST_LEADS)
+        self.assertRegex(said, r"steps +3 -> 1\b")
+        self.assertIn("no instance led from", self.again(said, "run", code=7))
+
     def test_a_changed_program_is_no_nondeterminism(self):
         self.quorate("run", self.failing(), "--app", TURNS, "--db", "r.db", code=7)
         self.assertIn("NOT the run", self.quorate("replay", "--db", "r.db", "--app", FIRST_LEADS))
@@ -279,15 +289,11 @@ class Examples(Case):
                                 "--app", f"worker=python3 {program}", code=code)
             self.assertEqual(re.findall(r"worker: most leaders (\d)", said), ["2" if code else "1"] * 4)
 
-    def test_a_random_failure_shrinks_to_one_fault(self):
+    def test_random_faults_find_the_wrong_worker_and_its_seed_replays(self):
         self.example("leader")
         said = self.quorate("campaign", "random-faults.yaml", "--seeds", "1..20", "--max-failures", "1", "--jobs", "1",
                             "--app", "worker=python3 worker.py", code=7)
-        seed = re.search(r"--seed (\d+)", said)[1]
-        said = self.quorate("shrink", "random-faults.yaml", "--seed", seed, "-o", "small.yaml", "--time", "60s",
-                            "--app", "worker=python3 worker.py")
-        self.assertRegex(said, r"steps +\d+ -> 1\b")
-        self.assertIn("most leaders 2", self.again(said, "run", code=7))
+        self.assertIn("the same run as recorded", self.again(said, "replay", code=7))
 
     def test_etcdctl_lock_has_two_holders(self):
         self.example("lock")

@@ -84,7 +84,7 @@ static bool judged_members(const struct journal *journal)
             return true;
         }
     }
-    return journal->s->end_count > 0 || journal_has_applications(journal);
+    return journal->s->end_count > 0;
 }
 
 /* Fails the run if it ended before an `every` step has fired once. */
@@ -212,7 +212,8 @@ void judge_vacuous(const struct facts *facts)
         rule_broken(journal, RULE_ACKNOWLEDGED_SOME, (struct breach){.text = text});
         return;
     }
-    if (judged_requests(journal)) {
+    if (judged_requests(journal) ||
+        (journal_has_applications(journal) && journal->client_count == 0 && asked.called == 0)) {
         return;
     }
     if (has_drawn_faults(journal)) {

@@ -112,7 +112,8 @@ static void write_section(struct report *r, struct telling *all, size_t left_out
 {
     struct buf *out = &r->instance_lines;
     sort_stable(all->items, all->count, sizeof(all->items[0]), by_time, NULL, r->mem);
-    buf_add_str(out, "<h2>Lines of the applications</h2>\n<div class=\"wide\"><table>\n<tr><th "
+    buf_add_str(out, "<h2>Lines of the applications</h2>\n<div class=\"wide lines\" "
+                     "tabindex=\"0\"><table>\n<tr><th "
                      "class=\"n\">at, s</th><th>who</th><th>becomes</th>"
                      "<th style=\"width:70%\">line</th></tr>\n");
     for (size_t i = 0; i < all->count; i++) {

@@ -5,6 +5,11 @@
 #include "run.h"
 #include "simulated/simulated.h"
 
+bool run_has_processes(const struct scenario *s, const struct run_options *options)
+{
+    return options->target != NULL || options->apps.beside != NULL || s->app_count > 0;
+}
+
 int run_find_target(const char *name, struct target *target, struct buf *why)
 {
     int err = target_find(name, simulated_ask, target, why);

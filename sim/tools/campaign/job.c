@@ -116,11 +116,11 @@ void job_work(void *ctx, const struct pool_job *job, struct buf *out)
     struct buf reason;
     buf_init(&reason, out->mem);
     options.memory_fill = job->what == JOB_AGAIN ? FILL : -1;
-    /* Beside an unmodified server a trace costs little, and a repetition much. */
-    options.keeps_trace = options.target != NULL && options.target->simulated &&
+    const struct scenario *s = c->parts.items[number_part(c, job->tag)].s;
+    options.keeps_trace = run_has_processes(s, &options) && !target_is_real(options.target) &&
                           job->what == JOB_RUN && !c->options.only_summaries;
     options.record = options.keeps_trace;
-    struct run *run = run_new(c->parts.items[number_part(c, job->tag)].s, &options);
+    struct run *run = run_new(s, &options);
     run_go(run);
     struct run_summary sum = run_summary(run);
     run_reason(run, &reason);

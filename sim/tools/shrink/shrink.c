@@ -310,8 +310,7 @@ int shrinking_begin(struct shrinking *sh, const struct scenario *s,
     struct shrink *shrink = sh->shrink;
     shrink->target = options->target;
     shrink->apps = options->apps;
-    shrink->unmodified =
-        options->target != NULL || options->apps.beside != NULL || s->app_count > 0;
+    shrink->unmodified = run_has_processes(s, options);
     shrink->jobs = shrink->jobs == 0 || target_is_real(shrink->target) ? 1 : shrink->jobs;
     sh->clock_offset_ns = -workers_clock_ns(sh);
     sh->end_ns = shrink->limit_ns;

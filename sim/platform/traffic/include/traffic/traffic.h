@@ -1,8 +1,8 @@
 /* Reads the bytes of one connection from an application to a member, and writes its requests and
  * their answers into the trace, as lines of the kinds "request" and "answer".
  *
- * It knows gRPC and etcd's JSON API, and cannot read TLS. It only looks: a connection that it does
- * not understand goes on. Messages of the Auth service are not shown, because they have passwords.
+ * It knows gRPC and etcd's JSON API, and cannot read TLS. It never changes or ends a
+ * connection. Messages of the Auth service are not shown, because they have passwords.
  */
 #ifndef TRAFFIC_TRAFFIC_H
 #define TRAFFIC_TRAFFIC_H

@@ -34,6 +34,10 @@ struct run_options run_options_default(uint64_t seed);
  * cluster of 30 members stays below it; an endless storm of messages reaches it within minutes. */
 uint64_t run_events_limit(const struct scenario *s);
 
+/* True if the run has processes of an unmodified server or of applications. It then costs so much
+ * that a trace adds little, and a repetition is worth avoiding. */
+bool run_has_processes(const struct scenario *s, const struct run_options *options);
+
 /* Like target_find, and learns what this machine lets the target's platform do. */
 int run_find_target(const char *name, struct target *target, struct buf *why) MUST_CHECK;
 

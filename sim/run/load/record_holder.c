@@ -122,8 +122,8 @@ static void on_read(struct client_call *call)
     if (h->own || h->revision == 0 || env_now_ns(h->env) >= h->changed_ns + h->ttl_ns) {
         write_record(h);
     } else {
-        wait_for_next(
-            h); /* a holder that was replaced still believes in itself until its deadline */
+        /* A holder that was replaced counts as a holder until its deadline. */
+        wait_for_next(h);
     }
 }
 

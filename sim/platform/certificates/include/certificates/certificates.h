@@ -1,6 +1,5 @@
-/* Makes keys and X.509 certificates for the machines of a run. Equal arguments give equal bytes, at
- * any time and with any version of OpenSSL, so that a simulated run repeats. Whoever knows the seed
- * knows the keys: they protect nothing.
+/* Makes keys and X.509 certificates for the machines of a run. Equal arguments give equal bytes, so
+ * that a simulated run repeats. The keys follow from the seed, so they protect nothing.
  *
  * Keys are ECDSA on P-256, which all versions of etcd and all its clients accept. Certificates are
  * valid from 2000 to 2099, which covers real and virtual clocks; expired ones ended in 2001. */

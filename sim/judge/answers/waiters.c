@@ -146,21 +146,13 @@ static void check_withdrawal(struct audit *a, const struct exchange *x)
     }
 }
 
-/* A call with an unknown outcome counts as a possible write in every epoch, but was sent to one. */
-static bool was_sent_here(const struct audit *a, const struct call *call)
-{
-    const struct answers_facts *facts = a->facts;
-    return facts->epoch_count == 1 ||
-           facts->epoch_of(facts->data, 0, call->route->endpoint, call->sent_ns) == a->epoch;
-}
-
 /* A client is told that it has lost its place only if its key was deleted during the call. */
 static void check_loss(struct audit *a, const struct exchange *x)
 {
     const struct call *call = x->call;
     const char *lost =
         call->method == METHOD_LOCK ? "mutex: session is expired" : "election: not leader";
-    if (call->end != CALL_END_ERROR || !was_sent_here(a, call) ||
+    if (call->end != CALL_END_ERROR ||
         !slice_eq_str(call_bytes_read(call->answer, &(struct buf){.mem = a->scratch}), lost)) {
         return;
     }

@@ -348,6 +348,8 @@ void target_limit_nemesis(const struct target *target, struct scenario *s, struc
     if (!target->simulated) {
         limit_to_real(target, s, removed);
     }
+    /* etcd lets old members follow a forced cluster, and random faults start them again. */
+    keep(&n[NEMESIS_RECOVERY], ~BIT(DRAW_FORCE), "forced clusters", removed);
     if (n[NEMESIS_RECOVERY].mean_ns != 0 &&
         target_tool(target, TOOL_RESTORE, removed->mem) == NULL) {
         keep(&n[NEMESIS_RECOVERY], ~BIT(DRAW_RESTORE), "restores (the server's tool is missing)",

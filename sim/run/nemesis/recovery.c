@@ -18,9 +18,6 @@ static uint64_t sound_members(const struct nemesis *nemesis)
         bool sound = m->running && m->published && m->epoch == journal->epoch && !m->foreign &&
                      !m->on_damaged_disk && m->disk_is_well &&
                      !member_is_new(&nemesis->timeline->members[i]);
-        /* etcd panics if it is forced as a learner, or without knowing that it votes. */
-        sound = sound && (!journal_is_etcd(journal) ||
-                          (config_votes(&journal->newest, m->id) && m->role != OBS_LEARNER));
         set |= sound ? bit(i) : 0;
     }
     return set;
@@ -127,10 +124,10 @@ static const char *draw_restore_flags(struct nemesis *nemesis, uint64_t set)
                        spec->peer_url);
         }
     }
-    if (rng_chance(&nemesis->rng, 666667) || journal_is_etcd(nemesis->journal)) {
+    if (rng_chance(&nemesis->rng, 666667) || journal_is_unmodified(nemesis->journal)) {
         buf_printf(&text, " --initial-cluster-token=restored-%zu", nemesis->backup);
     }
-    if (rng_chance(&nemesis->rng, 333333) && !journal_is_etcd(nemesis->journal)) {
+    if (rng_chance(&nemesis->rng, 333333) && !journal_is_unmodified(nemesis->journal)) {
         buf_printf(&text, " --bump-revision=%lld --mark-compacted",
                    (long long)ONE_OF(&nemesis->rng, 1, 1000, 1000000000));
     }

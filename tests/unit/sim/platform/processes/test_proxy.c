@@ -27,9 +27,10 @@ static int server;
 static bool server_is_on;
 
 static uint32_t dialler(struct proxy *p, const struct sockaddr_in *from,
-                        const struct sockaddr_in *to)
+                        const struct sockaddr_in *to, struct traffic **traffic)
 {
     (void)p;
+    (void)traffic;
     assert_true(procfs_has_socket(getpid(), procfs_socket_inode(from, to)));
     return CLIENT;
 }

@@ -1,6 +1,5 @@
 """How much faster than real time the simulator runs three instances of the Python worker in examples/leader."""
 
-import json
 import os
 import resource
 import statistics
@@ -23,10 +22,10 @@ def run(quorate, platform, seed):
     with tempfile.TemporaryDirectory() as work:
         wall, cpu = time.monotonic(), cpu_seconds()
         done = subprocess.run([quorate, "run", os.path.join(EXAMPLE, "one-leader.yaml"), "--on", platform, "--seed", str(seed),
-                               "--json", "--app", f"worker=python3 {EXAMPLE}/corrected.py"], cwd=work, stdout=subprocess.PIPE)
+                               "--app", f"worker=python3 {EXAMPLE}/corrected.py"], cwd=work, stdout=subprocess.PIPE, text=True)
         wall, cpu = time.monotonic() - wall, cpu_seconds() - cpu
     if done.returncode != 0:
-        sys.exit(f"the worker fails on {platform} with seed {seed}: {json.loads(done.stdout)['reason']}")
+        sys.exit(f"the worker fails on {platform} with seed {seed}:\n{done.stdout}")
     return wall, cpu
 
 

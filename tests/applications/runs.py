@@ -43,6 +43,7 @@ class Case(unittest.TestCase):
 
     def example(self, name):
         shutil.copytree(HERE.parents[1] / "examples" / name, self.dir, dirs_exist_ok=True)
+        self.dir.chmod(0o777)
 
     def start(self, words, code):
         done = subprocess.run(words, cwd=self.dir, env=self.env, text=True, stdout=subprocess.PIPE, user=self.user,

@@ -36,7 +36,7 @@ struct alarm_changes {
 
 /* alarm_changes.c */
 struct alarm_changes alarm_changes_of(struct audit *a);
-/* Returns an alarm without changes if nobody has asked for this one. */
+/* Returns an alarm without changes if no request names this one. */
 const struct alarm *alarm_find(const struct alarm_changes *changes, uint64_t member, int type);
 /* True if another request of the list may have taken effect before the call `before`, and after the
  * call `after`, which may be NULL. */

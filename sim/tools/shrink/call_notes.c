@@ -75,7 +75,7 @@ static void note_step(const struct journal *journal, const struct step_record *r
                       const int64_t *made, struct ctl_action *ctl)
 {
     struct cursor c = {journal, record->client, record->client->calls_before};
-    int64_t free_ns = journal_time(journal, record->fired_ns); /* when the list goes on */
+    int64_t free_ns = journal_time(journal, record->fired_ns); /* when the next pause begins */
     for (size_t i = 0; i < ctl->call_count; i++) {
         struct call_item *item = &ctl->calls[i];
         struct call_seen *seen = &item->seen;

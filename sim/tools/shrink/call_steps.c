@@ -46,18 +46,19 @@ static void make_room(struct draft *d, size_t index, size_t at)
     }
 }
 
-/* Adds a step with these calls, among the others by the time of its first call. Returns its index.
- */
-static size_t insert_step(struct draft *d, const struct call_item *items, size_t count)
+/* Adds a step with these calls, among the others by its time. An `early` one begins with the
+ * timeline, and waits for the time of its first call. */
+static void insert_step(struct draft *d, const struct call_item *items, size_t count, bool early)
 {
     struct scenario *s = &d->s;
-    int64_t at_ns = items[0].seen.sent_ns > 0 ? items[0].seen.sent_ns / US_NS * US_NS : 0;
+    int64_t first_ns = items[0].seen.sent_ns > 0 ? items[0].seen.sent_ns / US_NS * US_NS : 0;
+    int64_t at_ns = early ? 0 : first_ns;
     struct step step = {.drawn = true,
                         .label = unused_label(d),
                         .trigger = {.kind = TRIGGER_AT, .point.offset_ns = at_ns},
                         .action = {.kind = ACTION_CTL, .ctl = {.text = "", .call_count = count}}};
     step.action.ctl.calls = draft_dup(d, items, count, sizeof(items[0]));
-    step.action.ctl.calls[0].pause_ns = 0;
+    step.action.ctl.calls[0].pause_ns = first_ns - at_ns;
     size_t at = s->step_count;
     while (at > 0 && (d->fired_ns[at - 1] > at_ns || d->fired_ns[at - 1] == REMOVED)) {
         at--;
@@ -72,7 +73,6 @@ static size_t insert_step(struct draft *d, const struct call_item *items, size_t
     s->steps[at] = step;
     d->fired_ns[at] = at_ns;
     s->step_count++;
-    return at;
 }
 
 /* True if the step is only a list of calls at a time, to which no other step refers. */
@@ -130,12 +130,12 @@ static size_t insert_steps(struct draft *d, const struct call_item *items, size_
         reach = own > reach ? own : reach;
         if (reach == i && call_item_sends(&items[i]) && has_request(items + first, i - first) &&
             fault_between(d, items[i - 1].seen.sent_ns, items[i].seen.sent_ns)) {
-            insert_step(d, items + first, i - first);
+            insert_step(d, items + first, i - first, false);
             first = i;
             steps++;
         }
     }
-    insert_step(d, items + first, count - first);
+    insert_step(d, items + first, count - first, false);
     return steps;
 }
 
@@ -187,7 +187,7 @@ bool draft_transcribe(struct draft *d, const struct best *best, enum manner mann
     const struct call_list *list = &best->transcript;
     struct scenario *s = &d->s;
     struct call_item *items = draft_dup(d, list->items, list->count, sizeof(items[0]));
-    int64_t free_ns = items[0].seen.sent_ns; /* when the list goes on */
+    int64_t free_ns = items[0].seen.sent_ns; /* when the next pause begins */
     for (size_t i = 0; i < list->count; i++) {
         struct call_item *item = &items[i];
         item->pause_ns = rounded_pause(item->seen.sent_ns - free_ns);
@@ -207,5 +207,10 @@ bool draft_transcribe(struct draft *d, const struct best *best, enum manner mann
         s->leader = best->first_leader;
         s->leader_given = !s->cold;
     }
-    return list->count > 0 && insert_steps(d, items, list->count) > 0;
+    if (list->count > 0 && manner >= MANNER_OVERLAPPING) {
+        insert_step(d, items, list->count, true);
+    } else if (list->count > 0) {
+        insert_steps(d, items, list->count);
+    }
+    return list->count > 0;
 }

@@ -137,7 +137,7 @@ void calls_note(struct shrinking *sh, const struct run *run);
 enum manner {
     MANNER_SIMPLE,      /* each after the answer to the one before, unless that took long */
     MANNER_ROUTED,      /* likewise, but to the same member as in the run, as in those below */
-    MANNER_OVERLAPPING, /* calls overlap that did so */
+    MANNER_OVERLAPPING, /* calls overlap that did so, on connections that precede all faults */
     MANNER_TIMED,       /* each at its time, whatever is answered */
     MANNERS
 };

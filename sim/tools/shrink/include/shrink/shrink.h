@@ -13,9 +13,10 @@
  *   leap.c    small random parts of a long run  vary.c        by these changes
  *   blame.c   which steps and moments matter    recur.c       and these
  *
- * The requests of random clients are seeds, which nobody can read. So their calls are written down
- * as `calls` steps (transcript.c, call_steps.c), and calls.c removes single calls, fields and
- * pauses (call_edit.c, fields.c) with the help of what they did in the last run (call_notes.c).
+ * The requests of random clients are seeds, which say nothing to a reader. So their calls are
+ * written down as `calls` steps (transcript.c, call_steps.c), and calls.c removes single calls,
+ * fields and pauses (call_edit.c, fields.c) with the help of what they did in the last run
+ * (call_notes.c).
  *
  * This module knows the runner and the scenario language, and prints nothing. */
 #ifndef SHRINK_SHRINK_H

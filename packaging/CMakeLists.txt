@@ -21,6 +21,8 @@ foreach(program quorate quorated quoratectl)
     install(FILES ${CMAKE_SOURCE_DIR}/LICENSE DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/${program}
             RENAME copyright COMPONENT ${program})
 endforeach()
+install(CODE "set(STRIP [[${CMAKE_STRIP}]])\nset(BINDIR [[${CMAKE_INSTALL_BINDIR}]])" SCRIPT tuned.cmake
+        COMPONENT quorate)
 add_custom_target(man_pages ALL DEPENDS ${pages})
 
 install(DIRECTORY ${CMAKE_SOURCE_DIR}/scenarios ${CMAKE_SOURCE_DIR}/examples

@@ -12,7 +12,7 @@ add_executable(quorate-stub ${sources})
 target_link_libraries(quorate-stub PRIVATE stub)
 target_include_directories(quorate-stub PRIVATE ${CMAKE_SOURCE_DIR}/core/base/include)
 get_target_property(options quorate-stub COMPILE_OPTIONS)
-list(FILTER options EXCLUDE REGEX "sanitize|coverage")
+list(FILTER options EXCLUDE REGEX "sanitize|coverage|profile")
 set_target_properties(quorate-stub PROPERTIES
     COMPILE_OPTIONS "${options}"
     LINK_OPTIONS ""

@@ -208,6 +208,17 @@ class Faults(Case):
         state = self.quorate("replay", "--db", "r.db", "--state", "n1")
         self.assertRegex(state, r"(?s)follower, leader n[23].*applied +\d+, revision 3")
 
+    def test_a_learner_is_followed_without_its_status(self):
+        """The removal reaches no member. A learner refuses the watch by which voters tell their revision."""
+        file = self.scenario('ctl: "member add n3 --learner --peer-urls=${n3.peer}", expect: ok', "start: n3",
+                             "after: 2s, crash: n2", 'ctl: "member remove ${n3.id} --command-timeout=100ms", via: n2',
+                             "start: n2", "after: 3s, ctl: put a 1, via: n1, expect: ok", "after: 1s",
+                             members="[n1, n2]", head="leader: n1")
+        self.quorate("run", file, *ON, "--db", "r.db")
+        leader, learner = (re.search(r"applied +(\d+)", self.quorate("replay", "--db", "r.db", "--state", name))[1]
+                           for name in ("n1", "n3"))
+        self.assertEqual(learner, leader)
+
     def test_only_the_jumps_of_its_clock_excuse_a_lease_that_etcd_ends_early(self):
         grant = "calls: [{LeaseGrant: {ID: 7, TTL: 5}}, {Put: {key: a, value: x, lease: 7}}]"
         file = self.scenario(grant, "clock: {member: n1, forward: 4s}", "after: 2s, ctl: get a, expect: {stdout: ''}")

@@ -208,7 +208,12 @@ static void on_vars(struct peer_fetch *fetched, int err, int status, struct slic
         return;
     }
     p->state = state;
-    ask_revision(p);
+    if (has_id(state.config.voters, state.id)) {
+        ask_revision(p);
+    } else {
+        p->needs_login = false; /* only Status has a learner's revision, so it is tried again */
+        ask_members(p);
+    }
 }
 
 static void ask_vars(struct poller *p)

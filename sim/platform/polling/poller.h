@@ -6,7 +6,8 @@
  * There are two states in which etcd cannot be asked for its Status: since 3.5.28 the call needs a
  * login if authentication is on, and all versions panic after they have applied their own removal.
  * The poller then reads the state of Raft from /debug/vars, and the revision from the first
- * response of a watch, which has it even if the watch is denied. That takes longer. */
+ * response of a watch, which has it even if the watch is denied. That takes longer. A learner
+ * refuses watches, so it keeps the revision of its last Status meanwhile. */
 #ifndef POLLING_POLLER_H
 #define POLLING_POLLER_H
 

@@ -45,9 +45,12 @@ static void print_candidate(const struct journal *journal, size_t member, struct
     const struct record_member *own = &journal->record->members[member];
     struct buf text;
     buf_init(&text, journal->mem);
-    buf_printf(&text, "%s needs %zu of %zu votes, with entry %llu of term %llu", m->spec->name,
-               oracle_quorum(m->config.voter_count), m->config.voter_count,
-               (unsigned long long)own->durable, (unsigned long long)own->durable_term);
+    buf_printf(&text, "%s needs %zu of %zu votes", m->spec->name,
+               oracle_quorum(m->config.voter_count), m->config.voter_count);
+    if (!journal_is_polled(journal)) {
+        buf_printf(&text, ", with entry %llu of term %llu", (unsigned long long)own->durable,
+                   (unsigned long long)own->durable_term);
+    }
     for (size_t i = 0; i < m->config.voter_count; i++) {
         print_refusal(journal, member, m->config.voters[i], &text);
     }
@@ -75,8 +78,10 @@ void print_failure_reasons(const struct journal *journal, bool later, struct buf
             buf_printf(out, "    %s came back without its data: its disk was emptied or replaced\n",
                        m->spec->name);
         }
-        if (m->running && leader == SIZE_MAX &&
-            (m->role == OBS_CANDIDATE || m->role == OBS_PRE_CANDIDATE)) {
+        if (m->running && m->stopping) {
+            buf_printf(out, "    %s was told to stop, and has not ended\n", m->spec->name);
+        } else if (m->running && leader == SIZE_MAX && m->config.voter_count > 0 &&
+                   (m->role == OBS_CANDIDATE || m->role == OBS_PRE_CANDIDATE)) {
             print_candidate(journal, i, out);
         }
         if (m->running && leader != SIZE_MAX && i != leader &&

@@ -55,12 +55,24 @@ static void test_a_member_with_an_empty_disk_and_its_last_words_are_shown(void *
     teardown(&f);
 }
 
+static void test_a_member_that_does_not_end_is_named(void **state)
+{
+    struct fixture f;
+    (void)state;
+    play(&f, "version: 1\nscenario: t\nmembers: [n1, n2, n3]\nleader: n1\nuntil: 4s\n"
+             "timeline: [{at: 1s, pause: n3}, {at: 2s, stop: n3}]\n"
+             "expect: [{at: end, leader: none}]\n");
+    assert_told(&f, "    n3 was told to stop, and has not ended\n");
+    teardown(&f);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_an_election_without_result_names_who_refuses_whom),
         cmocka_unit_test(test_a_follower_that_waits_for_a_snapshot_is_named),
         cmocka_unit_test(test_a_member_with_an_empty_disk_and_its_last_words_are_shown),
+        cmocka_unit_test(test_a_member_that_does_not_end_is_named),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -6,7 +6,7 @@
 static bool stopped_as_removed(const struct journal *journal, const struct member_view *m,
                                const char *why)
 {
-    return m->exit_code == 1 && !config_has(&journal->newest, m->id) &&
+    return m->exit_code == 1 && !config_has(&journal->newest, m->ended_as) &&
            strstr(why, "listener failed") != NULL && strstr(why, "server is stopping") != NULL;
 }
 

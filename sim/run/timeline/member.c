@@ -98,6 +98,8 @@ static void exited(struct timeline *t, struct member *m)
     trace_printed(t, m, reason_for_end(task_output(m->node, ENV_STDERR)));
     m->rejects_log = m->rejects_log || rejects_log(m, why);
     m->view->disk_explains_end = member_disk_explains_end(m);
+    bool earlier = member_has_old_data(m) && m->data_id != UINT64_MAX;
+    m->view->ended_as = earlier ? m->data_id : m->view->id;
     t->events->member_exited(t->listener, m, t->notes[m->index].waiting_exit != SIZE_MAX);
 }
 

@@ -61,6 +61,7 @@ struct member_view {
     int exit_code;
     const char *last_lines; /* of its error output */
     bool disk_explains_end;
+    member_id_t ended_as; /* `id`, or the ID of an earlier member whose data the machine had */
     /* Its disk and links, as of the last cluster_survey. platform.h explains the qualities. */
     bool disk_is_working;
     bool disk_is_sound;

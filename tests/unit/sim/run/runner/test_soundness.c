@@ -136,6 +136,7 @@ static void end_like_a_stopped_etcd(struct engine_event *event)
     struct journal *journal = run_of(event)->journal;
     struct member_view ended = journal->members[2];
     ended.exit_code = 1;
+    ended.ended_as = ended.ended_as != 0 ? ended.ended_as : ended.id;
     ended.last_lines =
         "{\"level\":\"fatal\",\"msg\":\"listener failed\",\"error\":\"server is stopping\"}";
     judge_exit(journal, &ended, false);
@@ -147,6 +148,13 @@ static void test_only_a_removed_etcd_may_report_its_stop_as_an_error(void **stat
 #define SHORT HEAD "until: 4s\nsettle: none\n"
     play_changed(SHORT "timeline: [{at: 0s, ctl: 'member remove ${n3.id}'}]\n", 3 * SEC_NS,
                  end_like_a_stopped_etcd, "");
+    EXCUSED(EXCUSE_REMOVED_AT_START);
+    /* n3 is added again, but starts with the data of the removed member. */
+    play_changed(SHORT "timeline:\n"
+                       "  - {at: 0s, ctl: 'member remove ${n3.id}', via: n1}\n"
+                       "  - {at: 1s, ctl: 'member add n3 --peer-urls=${n3.peer}', via: n1}\n"
+                       "  - {at: 2s, start: n3}\n",
+                 3 * SEC_NS, end_like_a_stopped_etcd, "");
     EXCUSED(EXCUSE_REMOVED_AT_START);
     play_changed(SHORT, 3 * SEC_NS, end_like_a_stopped_etcd, "node/exit");
     BEYOND(EXCUSE_REMOVED_AT_START);

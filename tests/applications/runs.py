@@ -126,6 +126,12 @@ class Steps(Case):
             file = self.scenario("w: {instances: 2}", f"exit: w, within: {within}, expect: {{exit: {code}}}")
             self.quorate("run", file, "--app", "w=sleep $QUORATE_INSTANCE; exit 3", code=verdict)
 
+    def test_an_exit_step_waits_although_a_stop_does(self):
+        app = "w=trap 'sleep 3; exit 4' TERM; sleep 99"
+        for code, within, verdict in ((0, "1s", 7), (0, "5s", 7), (4, "5s", 0)):
+            file = self.scenario("w: ", "at: 1s, stop: w", f"at: 2s, exit: w, within: {within}, expect: {{exit: {code}}}")
+            self.quorate("run", file, "--app", app, code=verdict)
+
     def test_conditions_wait_for_instances(self):
         conditions = ["ready(w)", "w.leader == w.1", "leaders(w) == 2 and w.leader == b", "leaders(w.1) == 0",
                       "w.leader == none"]
@@ -151,7 +157,11 @@ class Steps(Case):
         file = self.scenario("w: {instances: 2}", "at: 2s, crash: b", "at: 3s, start: b",
                              more="until: 5s\nsites: {a: [n1, w.1], b: w.2}\nround-trip: 2s")
         self.assertEqual(self.lines(file, "w=./reach.sh"), {"w.1": ["reaches 1"], "w.2": ["reaches", "reaches"]})
-        self.assertNotIn("hit no member", self.said)
+        self.assertNotIn("hit no", self.said)
+
+    def test_a_fault_that_hits_no_instance_is_a_caveat(self):
+        file = self.scenario(f"w: {{{SIGNS}}}", "at: 1s, crash: w.leader")
+        self.assertIn('"crash w.leader" hit no instance', self.quorate("run", file, "--app", "w=echo up; sleep 99"))
 
     def test_the_file_narrows_the_endpoints(self):
         file = self.scenario("w: {instances: 2, endpoints: {2: [n3, n1]}}", members=3)

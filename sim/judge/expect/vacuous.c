@@ -161,10 +161,11 @@ void judge_missed_faults(const struct facts *facts)
         const struct step *step = &journal->s->steps[i];
         size_t misses = journal->steps[i].misses;
         if (misses > 0) {
+            const char *whom = action_names_instances(&step->action) ? "instance" : "member";
             const char *text =
-                step->drawn ? "a random fault hit no member"
-                            : journal_text(journal, "line %d: \"%s\" hit no member", step->at.line,
-                                           scenario_step_title(journal->s, i, &title));
+                step->drawn ? journal_text(journal, "a random fault hit no %s", whom)
+                            : journal_text(journal, "line %d: \"%s\" hit no %s", step->at.line,
+                                           scenario_step_title(journal->s, i, &title), whom);
             rule_excused_as(journal, RULE_STEP, EXCUSE_NO_MEMBER, text, misses);
         }
     }

@@ -136,7 +136,7 @@ static void judge_own_end(struct instance *instance, int code)
     process->view->ended_ns = journal_now(journal);
     journal_add_row(journal, ROW_PLAIN, instance->spec->name,
                     journal_text(journal, "ends by itself, %s", how));
-    if (!allowed && instance->awaited_by == SIZE_MAX) {
+    if (!allowed && !instance_is_awaited(instance)) {
         const char *text = journal_text(
             journal,
             "%s ended by itself, %s\nif that is right, give the application `exit: %d`\n%s",
@@ -155,7 +155,6 @@ static void on_ended(struct app_process *process)
     struct instance *instance = container_of(process, struct instance, process);
     struct timeline *t = process->timeline;
     int code = process->task->exit_code;
-    size_t step = instance->awaited_by;
     code = code >= 0 ? code : 128 - code;
     engine_cancel(t->engine, &instance->due);
     engine_cancel(t->engine, &instance->waking);
@@ -169,10 +168,7 @@ static void on_ended(struct app_process *process)
     } else if (instance->starts_again) {
         set_timer(instance, &instance->due, 0, on_restart);
     }
-    instance->awaited_by = SIZE_MAX;
-    if (step != SIZE_MAX) {
-        instance_step_ended(t, step, code);
-    }
+    instance_tell_end(instance, code);
 }
 
 static const char *const *arguments_of(struct timeline *t, const char *line)
@@ -286,7 +282,6 @@ void instances_make(struct timeline *t)
         instance->app = &t->s->apps[spec->app];
         instance->signs = spec->number == 1 ? compile_signs(t, instance->app) : instance[-1].signs;
         instance->machine = machine_new(t->platform, spec->name, address);
-        instance->awaited_by = SIZE_MAX;
         app_process_init(&instance->process, t, i, instance->machine, spec->name);
         instance->process.read = read_line;
         instance->process.ended = on_ended;

@@ -111,23 +111,47 @@ static void count_down(struct step_state *st)
     }
 }
 
-void instance_step_ended(struct timeline *t, size_t index, int exit_code)
+static void count_end(struct step_state *st, int exit_code)
 {
-    struct step_state *st = &t->steps[index];
     /* The first code that is not expected stays. */
     if (!st->instances.has_code ||
-        scenario_compare(&t->s->steps[index].expect.exit, st->record->exit_code)) {
+        scenario_compare(&st->timeline->s->steps[st->index].expect.exit, st->record->exit_code)) {
         st->record->exit_code = exit_code;
     }
     st->instances.has_code = true;
     count_down(st);
 }
 
-/* Has the step wait for the end of the instance, unless another step does. */
-static void await_end(struct step_state *st, struct instance *instance)
+static uint64_t bit_of(const struct instance *instance)
 {
-    if (instance_runs(instance) && instance->awaited_by == SIZE_MAX) {
-        instance->awaited_by = st->index;
+    return bit((size_t)(instance - instance->process.timeline->instances));
+}
+
+bool instance_is_awaited(const struct instance *instance)
+{
+    const struct timeline *t = instance->process.timeline;
+    uint64_t awaited = 0;
+    for (size_t i = 0; i < t->s->step_count; i++) {
+        awaited |= t->steps[i].instances.awaited;
+    }
+    return (awaited & bit_of(instance)) != 0;
+}
+
+void instance_tell_end(const struct instance *instance, int exit_code)
+{
+    struct timeline *t = instance->process.timeline;
+    for (size_t i = 0; i < t->s->step_count; i++) {
+        if ((t->steps[i].instances.awaited & bit_of(instance)) != 0) {
+            t->steps[i].instances.awaited &= ~bit_of(instance);
+            count_end(&t->steps[i], exit_code);
+        }
+    }
+}
+
+static void await_end(struct step_state *st, const struct instance *instance)
+{
+    if (instance_runs(instance)) {
+        st->instances.awaited |= bit_of(instance);
         st->instances.pending++;
     }
 }
@@ -203,7 +227,7 @@ static void await_exit(struct step_state *st, uint64_t set)
             await_end(st, instance);
         } else {
             st->instances.pending++;
-            instance_step_ended(t, st->index, code >= 0 ? code : 128 - code);
+            count_end(st, code >= 0 ? code : 128 - code);
         }
     }
     count_down(st);
@@ -271,6 +295,7 @@ void instance_step_begin(struct timeline *t, size_t index, bool alone)
                 a->kind != ACTION_CPU;
     st->instances.alone = alone;
     st->instances.has_code = false;
+    st->instances.awaited = 0;
     st->instances.left = set;
     st->record->misses += alone && a->kind != ACTION_START && a->kind != ACTION_EXIT &&
                           (ends ? set & instances_running(t) : set) == 0;

@@ -34,7 +34,6 @@ struct instance {
     bool doomed;                /* a step has ended the process, or has asked it to end */
     bool starts_again;          /* as soon as it has ended */
     struct engine_event due;    /* its restart, or the SIGKILL after a SIGTERM */
-    size_t awaited_by;          /* index of the step that waits for its end; SIZE_MAX: none */
     int64_t wall_offset_ns;
 };
 
@@ -64,7 +63,9 @@ void instance_hit(struct instance *instance, enum action_kind kind);
 void instance_resume(struct instance *instance);
 
 /* instance_steps.c */
-/* To be called when an instance has ended for which the step waits. Signals count as in a shell. */
-void instance_step_ended(struct timeline *t, size_t index, int exit_code);
+/* True if a step waits for the end of the instance. */
+bool instance_is_awaited(const struct instance *instance);
+/* Tells these steps that it has ended. Signals count as in a shell. */
+void instance_tell_end(const struct instance *instance, int exit_code);
 
 #endif

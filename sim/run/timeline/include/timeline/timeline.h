@@ -43,9 +43,10 @@ struct restart_state {
 
 /* What a step does to instances of applications. */
 struct instance_step {
-    bool alone;    /* true if it hits no member, so that it finishes by its instances */
-    uint64_t away; /* the instances that have its fault now */
-    uint64_t left; /* in a restart: those whose turn is still to come */
+    bool alone;       /* true if it hits no member, so that it finishes by its instances */
+    uint64_t away;    /* the instances that have its fault now */
+    uint64_t left;    /* in a restart: those whose turn is still to come */
+    uint64_t awaited; /* those for whose end it waits */
     size_t pending;
     size_t fault; /* index in journal.faults */
     bool has_code;

@@ -96,6 +96,29 @@ static revision_t newest_revision(const struct timeline *t)
     return newest;
 }
 
+static bool knows_id(struct timeline *t, size_t index, const struct member *m)
+{
+    if (m->view->id == 0) {
+        t->journal->steps[index].got = journal_text(
+            t->journal, "${%s.id} is not known: it was neither added nor started", m->spec->name);
+    }
+    return m->view->id != 0;
+}
+
+/* True if the IDs of all members are known that the `calls` of a step name. */
+static bool knows_ids_of_calls(struct timeline *t, size_t index)
+{
+    const char *script = t->s->steps[index].action.ctl.script;
+    bool known = true;
+    for (size_t i = 0; i < t->member_count && script != NULL && known; i++) {
+        const struct member *m = &t->members[i];
+        known = m->view->id != 0 ||
+                strstr(script, journal_text(t->journal, "(${%s.id})", m->spec->name)) == NULL ||
+                knows_id(t, index, m);
+    }
+    return known;
+}
+
 /* Writes the command's arguments, with the present values of placeholders such as ${n1.id}. Returns
  * false if a value is not known. */
 static bool fill_words(struct timeline *t, size_t index, const char **words)
@@ -112,10 +135,7 @@ static bool fill_words(struct timeline *t, size_t index, const char **words)
             case PART_PEER: buf_add_str(&word, m->spec->peer_url); break;
             case PART_CLIENT: buf_add_str(&word, m->spec->client_url); break;
             case PART_ID:
-                if (m->view->id == 0) {
-                    t->journal->steps[index].got = journal_text(
-                        t->journal, "${%s.id} is not known: it was neither added nor started",
-                        m->spec->name);
+                if (!knows_id(t, index, m)) {
                     return false;
                 }
                 buf_printf(&word, "%llx", (unsigned long long)m->view->id);
@@ -190,8 +210,8 @@ void ctl_do(struct timeline *t, size_t index)
     }
     const char *input = ctl->script != NULL ? ctl->script : ctl->input != NULL ? ctl->input : "";
     input = members_fill(t, input);
-    if (!fill_words(t, index, words) || !results_fill(t, index, words, count) ||
-        !results_fill(t, index, &input, 1)) {
+    if (!fill_words(t, index, words) || !knows_ids_of_calls(t, index) ||
+        !results_fill(t, index, words, count) || !results_fill(t, index, &input, 1)) {
         if (t->s->steps[index].drawn) {
             step_skip(t, index);
         }

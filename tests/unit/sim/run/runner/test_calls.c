@@ -112,6 +112,13 @@ static void test_a_number_may_be_the_id_of_a_member(void **state)
     teardown(&f);
 }
 
+static void test_an_unknown_id_fails_the_step(void **state)
+{
+    (void)state;
+    assert_ends(CALLS("{Alarm: {memberID: '${n4.id}'}}") "}\nspares: [n4]\n", VERDICT_UNMET,
+                "${n4.id} is not known");
+}
+
 static void test_one_answer_makes_a_run_prove_something(void **state)
 {
     (void)state;
@@ -130,6 +137,7 @@ int main(void)
         cmocka_unit_test(test_streams_are_told_apart_by_their_number),
         cmocka_unit_test(test_a_user_logs_in_once),
         cmocka_unit_test(test_a_number_may_be_the_id_of_a_member),
+        cmocka_unit_test(test_an_unknown_id_fails_the_step),
         cmocka_unit_test(test_one_answer_makes_a_run_prove_something),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

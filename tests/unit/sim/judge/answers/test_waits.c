@@ -239,6 +239,27 @@ LIMIT(a_session_expires_only_if_its_key_was_deleted, "linearizability: wrong-err
     ok(METHOD_RANGE, LOCK_2, 5, wrong ? WAITING_KEY : "");
 }
 
+static size_t second_epoch_from_200s(const void *data, uint64_t member, const char *endpoint,
+                                     int64_t time_ns)
+{
+    (void)data;
+    (void)member;
+    (void)endpoint;
+    return time_ns >= 200 * SEC_NS;
+}
+
+/* The later epoch begins before the deletion, and so has the key in both forms. */
+LIMIT(an_expired_session_is_judged_in_the_epoch_that_reported_it, "linearizability: wrong-error")
+{
+    static const struct answers_epoch epochs[] = {{0}, {.kept = 3, .began_ns = 200 * SEC_NS}};
+    a_session_expires_only_if_its_key_was_deleted();
+    facts.epochs = epochs;
+    facts.epoch_count = 2;
+    facts.epoch_of = second_epoch_from_200s;
+    now = 200 * SEC_NS;
+    ok(METHOD_RANGE, LOCK_2, 3, WAITING_KEY);
+}
+
 static void observe_a_leader(void)
 {
     ok(METHOD_PUT, LOCK_1, 2, "");
@@ -328,6 +349,7 @@ int main(void)
         cmocka_unit_test(test_an_observer_misses_a_value_only_after_a_compaction),
         cmocka_unit_test(test_an_observer_gets_each_value_once),
         cmocka_unit_test(test_a_session_expires_only_if_its_key_was_deleted),
+        cmocka_unit_test(test_an_expired_session_is_judged_in_the_epoch_that_reported_it),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -54,10 +54,15 @@ static bool is_charged(const struct disk_action *disk)
     return charged;
 }
 
+static bool repeats(const struct step *step)
+{
+    return step->trigger.kind == TRIGGER_EVERY || step->trigger.each;
+}
+
 /* True if the step may skip members. */
 static bool recurs(const struct step *step)
 {
-    return step->trigger.kind == TRIGGER_EVERY || step->trigger.each || step->drawn;
+    return repeats(step) || step->drawn;
 }
 
 /* Counts the step's fault on this member's disk against the disk budget and writes the result to
@@ -69,6 +74,14 @@ static bool charge(struct timeline *t, size_t index, struct member *m)
     struct buf who;
     if (!is_charged(&step->action.disk) || journal_is_real(t->journal)) {
         return true;
+    }
+    /* The budget only knows the copies in the current epoch. Replacing the disk of an old member is
+     * the usual way to let it join. */
+    if (repeats(step) && !t->s->unbounded && !step->action.disk.wipe && !step->action.disk.clone &&
+        m->view->ever_booted && m->view->epoch != t->journal->epoch) {
+        journal_add_row(t->journal, ROW_PLAIN, m->spec->name,
+                        "skipped: it belongs to another cluster epoch");
+        return false;
     }
     buf_init(&who, t->mem);
     bool fits = m->booting ? cluster_can_forget(&t->cluster, m->index, &who)

@@ -92,6 +92,22 @@ static void test_damage_that_a_running_member_has_read_explains_its_end(void **s
     teardown(&f);
 }
 
+/* The forced member has all committed entries of its own epoch, but not those of n2 and n3. */
+static void test_recurring_damage_skips_members_of_another_epoch(void **state)
+{
+    struct fixture f;
+    (void)state;
+    play(&f,
+         HEAD "timeline:\n  - {at: 1s, partition: {isolate: n1}, keep: clients}\n  - {stop: n1}\n"
+              "  - {start: {member: n1, flags: {force-new-cluster: true}}, "
+              "expect: {lost: '>= 0'}}\n"
+              "  - {every: 5s, disk: {member: [n2, n3], lie: true, drop: 100%}}\n"
+              "  - {at: 7s, power-off: [n2, n3], for: 500ms}\n");
+    expect_verdict(&f, VERDICT_PASS);
+    assert_true(was_told(&f, "skipped: it belongs to another cluster epoch"));
+    teardown(&f);
+}
+
 static void test_without_a_budget_nothing_is_skipped(void **state)
 {
     struct fixture f;
@@ -187,6 +203,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_recurring_damage_beyond_the_budget_is_skipped),
         cmocka_unit_test(test_damage_that_a_running_member_has_read_explains_its_end),
+        cmocka_unit_test(test_recurring_damage_skips_members_of_another_epoch),
         cmocka_unit_test(test_without_a_budget_nothing_is_skipped),
         cmocka_unit_test(test_single_damage_beyond_the_budget_is_not_skipped),
         cmocka_unit_test(test_false_syncs_keep_data_that_no_quorum_has),

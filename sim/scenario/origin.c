@@ -17,6 +17,16 @@ static void read_delay(struct parser *p, void *into, const struct tree *t)
     value_duration(p, t, "`delay`", &p->s->known_delay_ns);
 }
 
+/* The file has no `nemesis`, so only the kinds of `recovery` are set, and not how often they come.
+ */
+static void read_recoveries(struct parser *p, void *into, const struct tree *t)
+{
+    bool drawn = false;
+    (void)into;
+    value_bool(p, t, "`recoveries`", &drawn);
+    p->s->nemesis[NEMESIS_RECOVERY].variants = drawn ? 1U << DRAW_FORCE | 1U << DRAW_RESTORE : 0;
+}
+
 static void read_later(struct parser *p, void *into, const struct tree *t)
 {
     (void)p;
@@ -32,6 +42,7 @@ static const struct key_rule origin_keys[] = {
     {"fails", IN(struct origin, fails), "text", "Fingerprint of its failure"},
     {"delay", read_delay, "duration", "Delay of links for which its oracle allowed"},
     {"learners", read_later, "texts", "The learners that its clients left out"},
+    {"recoveries", read_recoveries, "bool", "Its forced and restored clusters may lose writes"},
 };
 
 void origin_read(struct parser *p, void *into, const struct tree *t)

@@ -177,6 +177,20 @@ static void add_members(const struct scenario *s, const char *key, size_t from, 
     buf_printf(out, "%c\n", usual ? ']' : '}');
 }
 
+/* True if a step forces a cluster or starts a restored member, and `nemesis` may have drawn it. */
+static bool has_drawn_recovery(const struct scenario *s)
+{
+    bool found = false;
+    for (size_t i = 0; i < s->step_count; i++) {
+        const struct action *a = &s->steps[i].action;
+        found = found || a->dir == DIR_HOST;
+        for (size_t k = 0; k < a->flags.count; k++) {
+            found = found || strcmp(a->flags.items[k].name, "force-new-cluster") == 0;
+        }
+    }
+    return found && s->nemesis[NEMESIS_RECOVERY].variants != 0;
+}
+
 static void add_origin(const struct scenario *s, struct buf *out)
 {
     const struct origin *from = &s->from;
@@ -201,7 +215,7 @@ static void add_origin(const struct scenario *s, struct buf *out)
         }
     }
     buf_add_str(out, any ? "]" : "");
-    buf_add_str(out, "}\n");
+    buf_add_str(out, has_drawn_recovery(s) ? ", recoveries: true}\n" : "}\n");
 }
 
 /* Writes the interval of a kind of probe request; nothing if the probe sends no such requests. */

@@ -32,19 +32,21 @@ static bool step_enters(const struct journal *journal, size_t step, size_t epoch
     return false;
 }
 
-/* True if `nemesis` has drawn the step to force a cluster or to start a restored member. */
-static bool is_drawn_recovery(const struct step *step)
+/* True if `nemesis` has drawn the step to force a cluster or to start a restored member. In a
+ * recorded file the written steps count as drawn, too, so `from` says whether there were such. */
+static bool is_drawn_recovery(const struct scenario *s, const struct step *step)
 {
     static const struct member_spec nobody;
-    return step->drawn && (step->action.dir == DIR_HOST ||
-                           member_flag(&nobody, &step->action.flags, "force-new-cluster") != NULL);
+    return step->drawn && s->nemesis[NEMESIS_RECOVERY].variants != 0 &&
+           (step->action.dir == DIR_HOST ||
+            member_flag(&nobody, &step->action.flags, "force-new-cluster") != NULL);
 }
 
 static bool is_expected(const struct journal *journal, size_t epoch)
 {
     for (size_t i = 0; i < journal->s->step_count; i++) {
         const struct step *step = &journal->s->steps[i];
-        if ((step->expect.lost.op != COMPARE_NONE || is_drawn_recovery(step)) &&
+        if ((step->expect.lost.op != COMPARE_NONE || is_drawn_recovery(journal->s, step)) &&
             step_enters(journal, i, epoch)) {
             return true;
         }

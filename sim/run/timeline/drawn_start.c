@@ -50,12 +50,14 @@ bool drawn_start_prepare(struct timeline *t, size_t index)
         (joins && cluster_list_is_false(&t->cluster))) {
         return false;
     }
-    if (m->view->ever_booted && member_flag(&nobody, &a->flags, "initial-cluster-state") != NULL) {
+    const char *state = member_flag(&nobody, &a->flags, "initial-cluster-state");
+    if (m->view->ever_booted && state != NULL && strcmp(state, "new") == 0) {
         a->flags.count = 0; /* settings with a mistake were meant for the member's first start */
     }
     if (a->dir == DIR_HOST && a->data != NULL) {
         /* The nemesis restores on the host of commands. Other hosts are those of written steps. */
-        return strcmp(t->s->steps[a->dir_of].action.ctl.host, CLIENT_HOST) != 0 ||
+        return t->s->nemesis[NEMESIS_RECOVERY].variants == 0 ||
+               strcmp(t->s->steps[a->dir_of].action.ctl.host, CLIENT_HOST) != 0 ||
                is_restored(t, a->data);
     }
     if (a->dir != DIR_OWN && !can_lose_data(t, m)) {

@@ -80,6 +80,23 @@ static void test_forced_and_restored_clusters_lose_writes_and_serve(void **state
     play_until(RECOVERY("restore"), "", is_bumped);
 }
 
+static void test_a_written_loss_fails_in_the_recorded_file_too(void **state)
+{
+    struct fixture f;
+    (void)state;
+    play_to(&f,
+            HEAD "members: [n1, n2, n3]\nleader: n2\nuntil: 6s\ntimeline:\n"
+                 "  - {at: 1s, crash: n1}\n  - {at: 2s, ctl: put a 1, via: n2}\n"
+                 "  - {at: 3s, crash: [n2, n3]}\n"
+                 "  - {start: {member: n1, flags: {force-new-cluster: true, "
+                 "initial-cluster-state: existing}}}\n",
+            VERDICT_UNMET);
+    struct buf file = {.mem = mem_pool_mem(f.pool)};
+    run_write(f.run, "test", &file);
+    assert_ends(buf_cstr(&file), VERDICT_UNMET, "epoch/lost");
+    teardown(&f);
+}
+
 static bool have_two_moved(const struct journal *j)
 {
     return moved(j) >= 2;
@@ -196,6 +213,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_forced_and_restored_clusters_lose_writes_and_serve),
+        cmocka_unit_test(test_a_written_loss_fails_in_the_recorded_file_too),
         cmocka_unit_test(test_members_move_with_new_peer_urls),
         cmocka_unit_test(test_members_find_each_other_in_dns_and_move_there),
         cmocka_unit_test(test_members_meet_at_a_discovery_service_during_the_timeline),

@@ -95,6 +95,8 @@ void requests_thin_out(struct nemesis *nemesis, struct rng *rng);
 /* Replaces the groups by one with a few of their kinds, which take about the CPU time of so many
  * puts in the run. Its clients are silent for most of each period, unless that is 0. */
 void requests_narrow(struct nemesis *nemesis, struct rng *rng, uint64_t puts, int64_t period_ns);
+/* Raises the rate of the group, if its clients might send nothing in a run of this length. */
+void requests_keep_least_rate(struct load_spec *load, int64_t until_ns);
 
 /* flags.c */
 /* True if the scenario has a value of this flag, for all members or for one. */

@@ -7,6 +7,7 @@
 #define LIFE_CYCLE_COST 12
 #define BYTES_PER_COST  2048
 #define SMALL_BYTES     1024
+#define REQUESTS_MIN    2 /* of each client in a run, however costly they are */
 
 struct kind {
     const char *name;
@@ -138,6 +139,14 @@ static void draw_mix(struct rng *rng, struct load_spec *load, uint64_t given, ui
     load->rate = 100 * puts_per_s * requests / cost + 1;
 }
 
+void requests_keep_least_rate(struct load_spec *load, int64_t until_ns)
+{
+    int64_t denser = load->silent_ns > 0 ? 1 + load->silent_ns / load->sending_ns : 1;
+    uint64_t least =
+        REQUESTS_MIN * load->clients * (uint64_t)(denser * load->rate_ns) / (uint64_t)until_ns + 1;
+    load->rate = load->rate > least ? load->rate : least;
+}
+
 /* Has the clients send all their requests in a part of the time. In bursts, requests race with each
  * other; between them, no write repairs what a fault has left. */
 static void draw_silences(struct rng *rng, struct load_spec *load, int64_t period_ns)
@@ -205,6 +214,7 @@ void requests_narrow(struct nemesis *nemesis, struct rng *rng, uint64_t puts, in
         if (period_ns > 0) {
             draw_silences(rng, &loads[0], period_ns);
         }
+        requests_keep_least_rate(&loads[0], s->until_ns);
         loads[count] =
             draw_readers(rng, &loads[0], given, (uint64_t)ONE_OF(rng, 40, 100, 200), s->until_ns);
         count += rng_chance(rng, 666667) && ops_of(&loads[count]) != 0;

@@ -87,6 +87,7 @@ static bool draw_fresh_sessions(struct nemesis *nemesis, struct rng *rng, struct
     }
     load->fresh = true;
     load->rate = load->rate / 3 + 1;
+    requests_keep_least_rate(load, s->until_ns);
     return true;
 }
 

@@ -71,6 +71,19 @@ static void test_a_focus_sends_no_writes_that_the_scenario_lacks(void **state)
     }
 }
 
+static void test_each_client_has_time_for_two_requests_however_costly_they_are(void **state)
+{
+    struct fixture f;
+    (void)state;
+    for (uint64_t seed = 1; seed <= 100; seed++) {
+        draw(&f, WITH("{narrow: 1, storm: 1}", "{random-bulk: 1}"), seed);
+        const struct load_spec *load = &f.run->s->loads[0];
+        uint64_t requests = load->rate * (uint64_t)f.run->s->until_ns / (uint64_t)load->rate_ns;
+        assert_true(requests >= 2 * load->clients);
+        teardown(&f);
+    }
+}
+
 static void test_seeds_draw_each_focus_by_its_share(void **state)
 {
     struct fixture f;
@@ -190,6 +203,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_each_narrow_run_has_few_kinds_and_all_together_have_every_kind),
         cmocka_unit_test(test_a_focus_sends_no_writes_that_the_scenario_lacks),
+        cmocka_unit_test(test_each_client_has_time_for_two_requests_however_costly_they_are),
         cmocka_unit_test(test_seeds_draw_each_focus_by_its_share),
         cmocka_unit_test(test_swarm_without_shares_keeps_the_clients_and_the_length),
         cmocka_unit_test(test_long_runs_have_long_faults_and_silent_clients),

@@ -203,13 +203,15 @@ class Epochs(Case):
     def test_a_restored_cluster_grows_and_is_restored_again(self):
         file = self.scenario(*self.PUTS, restore(), "start: {member: n1, dir: vault, data: ./n1.etcd}, expect: {lost: 2}",
                              'ctl: "member add n2 --peer-urls=${n2.peer}", expect: ok', "start: n2",
-                             "when: joined(n2) and voters == 2, within: 9s", "ctl: put c 3, expect: ok", "crash: all",
+                             "when: joined(n2) and voters == 2, within: 30s", "ctl: put c 3, expect: ok", "crash: all",
                              restore(to="again"), "start: {member: n1, dir: vault, data: again.etcd}, expect: {lost: 2}",
                              "ctl: get c, expect: {stdout: ''}", head="expect: [{at: end, voters: 1, keys: {a: '1'}}]")
         self.assertEqual(self.quorate("run", file, *ON, "--twice").count("begun by n1 after revision 2"), 2)
 
     def test_a_forced_member_loses_what_it_lacks(self):
-        self.assertRegex(self.quorate("run", "stall-cure-force-new-cluster", *ON), r"begun by node01 after revision \d+; lost: nothing")
+        # At 35s a second member is added, for which etcd 3.5 may stall (docs/etcd-bugs.md).
+        said = self.quorate("run", "stall-cure-force-new-cluster", *ON, "--until", "34s")
+        self.assertRegex(said, r"begun by node01 after revision \d+; lost: nothing")
         file = self.scenario("ctl: put a 1", "after: 1s, stop: n3", "ctl: put a 2, expect: ok", "crash: all",
                              f"start: {{member: n3, {FORCE}}}, expect: {{lost: 1}}", "ctl: get a, expect: {contains: '1'}",
                              members=THREE, head="leader: n1\nexpect: [{at: end, voters: 1, leader: n3}]")

@@ -2,8 +2,6 @@
 #include "base/json.h"
 #include "impl.h"
 
-#define TITLE_COLUMNS 11
-
 void print_hidden_lines(const struct journal *journal, struct buf *out)
 {
     uint64_t hidden = 0;

@@ -3,8 +3,6 @@
 
 #include "base/json.h"
 
-#define TITLE_COLUMNS 11
-
 static void print_cluster(const struct figures *figures, struct buf *out)
 {
     const struct figure *outage = figures_find(figures, FIGURE_WRITE_OUTAGE, GROUP_CLUSTER);
@@ -49,12 +47,6 @@ static void print_group(const struct figures *figures, size_t group, struct buf 
     }
 }
 
-static void print_line(const char *title, const char *text, struct buf *out)
-{
-    buf_printf(out, "%-*s", TITLE_COLUMNS, title);
-    text_wrap(out, text, TITLE_COLUMNS, PRINT_WIDTH - TITLE_COLUMNS);
-}
-
 static void print_causes(const struct journal *journal, const struct figures *figures,
                          struct buf *out)
 {
@@ -64,7 +56,7 @@ static void print_causes(const struct journal *journal, const struct figures *fi
     for (struct slice rest = buf_slice(&causes); rest.len > 0;) {
         buf_clear(&line);
         text_printable(&line, slice_cut(&rest, '\n'));
-        print_line("why", buf_cstr(&line), out);
+        print_titled("why", buf_cstr(&line), out);
     }
     buf_fini(&causes);
     buf_fini(&line);
@@ -84,9 +76,10 @@ void print_figures(const struct journal *journal, struct buf *out)
             buf_clear(&line);
             buf_printf(&line, "%s: ", scenario_group_name(journal->s, group));
             print_group(&figures, group, &line);
-            print_line("", buf_cstr(&line), out);
+            print_titled("", buf_cstr(&line), out);
         }
     }
+    print_clusters(journal, out);
     print_causes(journal, &figures, out);
     buf_fini(&line);
     figures_fini(&figures);

@@ -6,12 +6,14 @@
 #include "journal/journal.h"
 #include "output/output.h"
 
-#define PRINT_WIDTH 100
+#define PRINT_WIDTH   100
+#define TITLE_COLUMNS 11
 
 struct printing {
     const struct journal *journal;
     struct buf *out;
     bool story;
+    bool has_cut; /* the output of a command was cut */
     struct buf scratch;
 };
 
@@ -27,6 +29,17 @@ void print_figures(const struct journal *journal, struct buf *out);
 void json_drawn(const struct run_drawn *drawn, struct json *j);
 /* Writes the key "figures" and its value. */
 void json_figures(const struct journal *journal, struct json *j);
+
+/* clusters.c */
+/* If clusters ran side by side, writes what that means for the figures, and how each has ended. */
+void print_clusters(const struct journal *journal, struct buf *out);
+
+/* commands.c */
+/* Returns what a command such as `watch` had printed when the timeline ended; NULL if the request
+ * is of another kind. */
+const char *command_endless_output(const struct journal *journal, size_t op);
+/* Writes the key "commands" and its value. */
+void json_commands(const struct journal *journal, struct json *j);
 
 /* failure_page.c */
 /* Writes the failure page; nothing if the run has not failed. The last requests and the events that
@@ -53,6 +66,8 @@ void print_failure_reasons(const struct journal *journal, bool later, struct buf
 
 /* Writes a duration, such as "3ms" or "5.000s". */
 void print_took(int64_t ns, struct buf *out);
+/* Writes a wrapped text below the table, with a title such as "note" in front. */
+void print_titled(const char *title, const char *text, struct buf *out);
 size_t print_columns(struct slice text);
 /* Writes a number in groups of three digits, such as "2 811". */
 void print_count(struct buf *out, uint64_t n);

@@ -4,8 +4,6 @@
 #include "base/json.h"
 #include "scenario/etcd_differs.h"
 
-#define TITLE_COLUMNS 11
-
 void output_computing_note(struct buf *out)
 {
     buf_printf(out, "%-*s", TITLE_COLUMNS, "note");
@@ -71,6 +69,22 @@ static void print_tls_note(const struct journal *journal, struct buf *out)
     buf_fini(&text);
 }
 
+static void print_slowed_note(const struct journal *journal, struct buf *out)
+{
+    struct buf text = {.mem = journal->mem};
+    for (size_t i = 0; i < journal->instance_count; i++) {
+        if (journal->instances[i].ever_slowed) {
+            buf_printf(&text, "%s%s", text.len > 0 ? ", " : "", journal->instances[i].name);
+        }
+    }
+    if (text.len > 0) {
+        buf_add_str(&text, " ran without sleeping, and meanwhile got a much slower processor: what "
+                           "depends on its speed may differ on real processes");
+        print_titled("note", buf_cstr(&text), out);
+    }
+    buf_fini(&text);
+}
+
 void print_platform_notes(const struct journal *journal, struct buf *out)
 {
     const struct scenario *s = journal->given;
@@ -81,6 +95,7 @@ void print_platform_notes(const struct journal *journal, struct buf *out)
     if (s->tls != TLS_NOWHERE && !journal_is_real(journal)) {
         print_tls_note(journal, out);
     }
+    print_slowed_note(journal, out);
     if (differences == 0 || journal_is_real(journal)) {
         return;
     }

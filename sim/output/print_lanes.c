@@ -95,8 +95,20 @@ static char ended_letter(const struct journal *journal, size_t member, int64_t a
     return learner ? 'l' : 'f';
 }
 
-/* Writes the line of a member: its role in the middle of the interval of each column. */
-static void print_member(struct printing *t, const struct lanes *lanes, size_t member)
+/* Returns the letter of a member that has never reported a role, as a proxy does not. */
+static char roleless_letter(const struct journal *journal, size_t member, int64_t at_ns,
+                            char unstarted)
+{
+    const struct oracle_sample *s = journal_sample_at(journal, at_ns);
+    if (s == NULL || (s->ever_started & bit(member)) == 0) {
+        return unstarted;
+    }
+    return ((s->running | s->paused) & bit(member)) != 0 ? 'u' : 'x';
+}
+
+/* Writes the line of a member: its role in the middle of the interval of each column. Returns true
+ * if it has the letter `u`. */
+static bool print_member(struct printing *t, const struct lanes *lanes, size_t member)
 {
     const struct journal *journal = t->journal;
     char lane[LANE_MAX + 1];
@@ -107,15 +119,21 @@ static void print_member(struct printing *t, const struct lanes *lanes, size_t m
             announced || (journal->members[member].added && journal->members[member].added_ns <= at)
                 ? '-'
                 : '.';
+        char unstarted = letter;
+        bool had_role = false;
         for (size_t r = 0; r < journal->roles.count && journal->roles.items[r].time_ns <= at; r++) {
             if (journal->roles.items[r].member == member) {
                 letter = role_letter(&journal->roles.items[r]);
+                had_role = had_role || letter != 'x';
             }
         }
-        lane[i] = letter == 'x' ? ended_letter(journal, member, at) : letter;
+        lane[i] = !had_role       ? roleless_letter(journal, member, at, unstarted)
+                  : letter == 'x' ? ended_letter(journal, member, at)
+                                  : letter;
     }
     lane[lanes->count] = '\0';
     print_lane(t, lanes, journal->members[member].spec->name, lane);
+    return strchr(lane, 'u') != NULL;
 }
 
 static void print_instance(struct printing *t, const struct lanes *lanes, size_t instance)
@@ -198,13 +216,14 @@ void print_lanes(struct printing *t)
 {
     const struct journal *journal = t->journal;
     struct lanes lanes = lanes_of(journal);
+    bool roleless = false;
     if (lanes.count == 0) {
         return;
     }
     print_scale(t, &lanes);
     for (size_t i = 0; i < journal->member_count; i++) {
         if (journal->members[i].spec->listed || journal->members[i].added) {
-            print_member(t, &lanes, i);
+            roleless |= print_member(t, &lanes, i);
         }
     }
     for (size_t i = 0; i < journal->s->instance_count; i++) {
@@ -216,6 +235,10 @@ void print_lanes(struct printing *t)
                "  %*s L leader, f follower, c candidate, l learner, x down, "
                "- never started, . not there yet\n",
                NAME_MIN, "");
+    if (roleless) {
+        buf_printf(t->out, "  %*s u up, but it has shown no role: it still starts, or is a proxy\n",
+                   NAME_MIN, "");
+    }
     if (journal->s->instance_count > 0) {
         buf_printf(t->out, "  %*s instances: L leader, r ready, s starting, p paused\n", NAME_MIN,
                    "");

@@ -68,8 +68,9 @@ static void print_row(struct printing *t, const struct row *row, const char *tex
     buf_fini(&line);
 }
 
-/* Appends the output of a command on one line, cut if it is long. The output "OK" is left out. */
-static void print_output(const char *output, struct buf *out)
+/* Appends the output of a command on one line. If it is long it is cut, or in a story gets as many
+ * lines as it needs. The output "OK" is left out. */
+static void print_output(struct printing *t, const char *output, struct buf *out)
 {
     size_t start = out->len;
     if (*output == '\0' || strcmp(output, "OK\n") == 0) {
@@ -77,9 +78,16 @@ static void print_output(const char *output, struct buf *out)
     }
     buf_add_str(out, "\"");
     for (const char *at = output; *at != '\0'; at++) {
-        if (out->len - start > PRINT_WIDTH - 30) {
-            buf_add_str(out, " ...");
-            break;
+        bool is_full = out->len - start > PRINT_WIDTH - 30 && strcmp(at, "\n") != 0;
+        if (is_full && t->story) {
+            out->len = start;
+            text_printable(out, slice_str(output));
+            return;
+        }
+        if (is_full) {
+            buf_add_str(out, t->has_cut ? " ...\"" : " ...\"\n(--story shows all of the output)");
+            t->has_cut = true;
+            return;
         }
         if (*at == '\n') {
             buf_add_str(out, at[1] != '\0' ? "\\n" : "");
@@ -88,18 +96,6 @@ static void print_output(const char *output, struct buf *out)
         }
     }
     buf_add_str(out, "\"");
-}
-
-/* Returns what a command such as `watch` had printed when the timeline ended; NULL if the request
- * is of another kind. */
-static const char *endless_output(const struct journal *journal, size_t op)
-{
-    for (size_t i = 0; i < journal->s->step_count; i++) {
-        if (journal->steps[i].op == op && journal->steps[i].endless) {
-            return journal->steps[i].output;
-        }
-    }
-    return NULL;
 }
 
 /* Writes the row of a command with its outcome and duration, such as "put color blue  ok  3ms". */
@@ -118,7 +114,7 @@ static void print_op(struct printing *t, const struct row *row)
     }
     const char *output = op->outcome == LOAD_OK ? op->result : NULL;
     if (op->return_ns == NEVER_NS) {
-        output = endless_output(t->journal, row->op);
+        output = command_endless_output(t->journal, row->op);
         buf_add_str(&text, output == NULL    ? "not answered"
                            : *output == '\0' ? "no output"
                                              : "still runs");
@@ -131,9 +127,12 @@ static void print_op(struct printing *t, const struct row *row)
         buf_printf(&detail, "%s\n", rest);
     }
     if (output != NULL) {
-        print_output(output, &detail);
+        print_output(t, output, &detail);
     } else {
         buf_add_str(&detail, op->result);
+    }
+    if (row->detail != NULL) {
+        buf_printf(&detail, "\n%s", row->detail);
     }
     print_row(t, row, buf_cstr(&text), buf_cstr(&detail));
     buf_fini(&text);

@@ -14,6 +14,12 @@ void print_took(int64_t ns, struct buf *out)
     }
 }
 
+void print_titled(const char *title, const char *text, struct buf *out)
+{
+    buf_printf(out, "%-*s", TITLE_COLUMNS, title);
+    text_wrap(out, text, TITLE_COLUMNS, PRINT_WIDTH - TITLE_COLUMNS);
+}
+
 size_t print_columns(struct slice text)
 {
     size_t count = 0;

@@ -191,6 +191,27 @@ static void explain_group(struct explaining *x, size_t group, struct buf *out)
     buf_add_str(out, "\n");
 }
 
+/* Says why the longest write outage is much shorter than a time without a leader. */
+static void explain_short_outage(const struct explaining *x, int64_t outage_ns, struct buf *out)
+{
+    const struct journal *journal = x->journal;
+    const struct measuring whole = {.from_ns = journal->zero_ns, .to_ns = journal->end_ns};
+    int64_t longest_ns = 0;
+    for (size_t i = 0; i < x->reigns.count; i++) {
+        const struct reign *reign = &x->reigns.items[i];
+        int64_t ns = figure_overlap_ns(&whole, reign->time_ns,
+                                       i + 1 < x->reigns.count ? reign[1].time_ns : INT64_MAX);
+        longest_ns = reign->leader == SIZE_MAX && ns > longest_ns ? ns : longest_ns;
+    }
+    /* With several clusters, another one may have served the writes. */
+    if (longest_ns > 2 * outage_ns + SEC_NS && journal->epochs.count == 1) {
+        buf_add_str(out, "the write outage is so short because no step or client of the scenario "
+                         "tried to write during most of ");
+        figure_write(FIGURE_WITHOUT_LEADER, longest_ns, out);
+        buf_add_str(out, " without a leader; `probe: {put: 500ms}` would measure it\n");
+    }
+}
+
 void figures_explain(const struct journal *journal, const struct figures *figures, struct buf *out)
 {
     struct explaining x = {.journal = journal, .reigns = reigns_of(journal)};
@@ -198,6 +219,8 @@ void figures_explain(const struct journal *journal, const struct figures *figure
         const struct figure *f = &figures->list.items[i];
         if (f->kind == FIGURE_SERVED && f->value <= SHARE_WHOLE - MANY_FAILED_PPM) {
             explain_group(&x, f->group, out);
+        } else if (f->kind == FIGURE_WRITE_OUTAGE && f->group == GROUP_CLUSTER) {
+            explain_short_outage(&x, f->value, out);
         }
     }
     mem_free(journal->mem, x.tallies.items);

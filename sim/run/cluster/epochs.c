@@ -56,6 +56,21 @@ static bool is_alive(const struct cluster *cluster, size_t index)
     return epoch->led && running >= oracle_quorum(epoch->newest.voter_count);
 }
 
+/* Adds a row that says why the numbers of the table change. */
+static void tell_change(struct cluster *cluster, size_t before)
+{
+    struct journal *journal = cluster->journal;
+    size_t member = epoch_at(cluster, journal->epoch)->member;
+    const char *text = member == SIZE_MAX
+                           ? "the first cluster is the current one again"
+                           : journal_text(journal, "the cluster of %s is now the current one",
+                                          journal->members[member].spec->name);
+    journal_add_row(journal, ROW_PLAIN, "cluster", text)->detail =
+        is_alive(cluster, before)
+            ? "The columns and `leader` follow it. The other cluster still has a quorum."
+            : "The columns and `leader` follow it. The other cluster has no working quorum.";
+}
+
 /* Of the epochs that are alive, the newest forced or restored one is current, because an operator
  * has chosen it; otherwise the oldest. While none is alive, nothing changes. */
 void epochs_choose(struct cluster *cluster)
@@ -68,7 +83,9 @@ void epochs_choose(struct cluster *cluster)
         }
     }
     if (best != SIZE_MAX && best != cluster->journal->epoch) {
+        size_t before = cluster->journal->epoch;
         make_current(cluster, best);
+        tell_change(cluster, before);
     }
 }
 

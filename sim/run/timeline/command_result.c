@@ -4,6 +4,8 @@
 #include "journal/command.h"
 #include "journal/judging.h"
 
+#define EARLY_NS (10 * MS_NS)
+
 /* Returns the service whose availability a command depends on; SERVICE_COUNT: none or several. */
 static enum service service_of(struct timeline *t, struct command_calls calls)
 {
@@ -77,6 +79,33 @@ static void add_member(struct timeline *t, const struct step_state *st, const st
     pb_free(t->mem, &answer->base);
 }
 
+/* A list of `calls` goes on after an error. If it has, its row says when the last error came. */
+static void tell_early_error(struct journal *journal, const struct step_state *st)
+{
+    const struct op *op = &journal->ops.items[st->record->op];
+    int64_t failed_ns = NEVER_NS;
+    for (size_t i = st->client->calls_before; i < journal->calls.calls.count; i++) {
+        const struct call *call = &journal->calls.calls.items[i];
+        if (call->route->client == st->client && call->end == CALL_END_ERROR &&
+            call->end_ns > failed_ns) {
+            failed_ns = call->end_ns;
+        }
+    }
+    if (failed_ns == NEVER_NS || op->return_ns - failed_ns < EARLY_NS) {
+        return;
+    }
+    struct buf text = {.mem = journal->mem};
+    size_t row = journal->rows.count - 1;
+    while (journal->rows.items[row].op != st->record->op) {
+        row--;
+    }
+    buf_add_str(&text, "a call failed at ");
+    format_time(journal, failed_ns, &text);
+    buf_add_str(&text, "; the list went on until ");
+    format_time(journal, op->return_ns, &text);
+    journal->rows.items[row].detail = buf_cstr(&text);
+}
+
 void command_ended(struct timeline *t, const struct step_state *st, const char *result)
 {
     struct command_calls calls = command_calls(st->client);
@@ -86,6 +115,9 @@ void command_ended(struct timeline *t, const struct step_state *st, const char *
     op->service = service_of(t, calls);
     journal_end_op(t->journal, st->record->op, code == 0 ? LOAD_OK : failed_outcome(t, calls, code),
                    result);
+    if (code != 0 && step->action.ctl.script != NULL) {
+        tell_early_error(t->journal, st);
+    }
     /* A member may end the call a little before the client's deadline. */
     int64_t patience_ns = st->line.timeout_ns;
     op->gave_up = op->outcome == LOAD_UNKNOWN &&

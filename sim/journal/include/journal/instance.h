@@ -20,6 +20,7 @@ struct instance_view {
     bool ever_started;
     bool ever_ready;
     bool ever_led;
+    bool ever_slowed;     /* by the simulator, because it never slept */
     bool connected;       /* true if it has opened a connection to a member; valid after the run */
     int64_t ended_ns;     /* when it ended by itself, if it has not run since; else NEVER_NS */
     uint64_t lines;       /* how many it has printed */

@@ -75,6 +75,74 @@ static void test_running_watch_is_shown_with_its_events(void **state)
     assert_says("watch b                                     no output ");
 }
 
+static void test_long_output_is_whole_in_the_story_and_in_json(void **state)
+{
+    (void)state;
+    write_file("t.yaml", "version: 1\nscenario: t\nmembers: [n1, n2, n3]\ntimeline:\n"
+                         "  - {at: 1s, ctl: member list}\n");
+    assert_int_equal(quorate("run t.yaml"), 0);
+    assert_says(" ...\"\n                   (--story shows all of the output)\n");
+    for (int json = 0; json <= 1; json++) {
+        assert_int_equal(quorate(json ? "run t.yaml --json" : "run t.yaml --story"), 0);
+        assert_says("n1, http://10.0.0.1:2380, http://10.0.0.1:2379, false");
+        assert_says("n2, http://10.0.0.2:2380, http://10.0.0.2:2379, false");
+        assert_says("n3, http://10.0.0.3:2380, http://10.0.0.3:2379, false");
+    }
+    assert_says("\"commands\":[{\"command\":\"member list\",\"time_ns\":1000000000,"
+                "\"outcome\":\"ok\",\"output\":\"");
+}
+
+static void test_broken_stream_is_shown_with_the_time_of_the_break(void **state)
+{
+    (void)state;
+    write_file("t.yaml", "version: 1\nscenario: t\nmembers: [n1]\nuntil: 10s\ntimeline:\n"
+                         "  - {at: 1s, calls: [{Watch: {create_request: {key: k}}}, 8s]}\n"
+                         "  - {at: 2s, ctl: put k 1, expect: ok}\n"
+                         "  - {at: 4s, crash: n1, for: 1s}\n");
+    assert_int_equal(quorate("run t.yaml"), 0);
+    assert_says("a call failed at 4.00");
+    assert_says("; the list went on until 9.00");
+}
+
+static void test_outage_that_nobody_measured_is_explained(void **state)
+{
+    (void)state;
+    for (int probed = 0; probed <= 1; probed++) {
+        char text[256];
+        snprintf(text, sizeof(text),
+                 "version: 1\nscenario: t\nmembers: [n1]\nuntil: 30s\n%stimeline:\n"
+                 "  - {at: 1s, ctl: put a 1}\n  - {at: 2s, crash: n1, for: 20s}\n",
+                 probed ? "probe: {put: 500ms}\n" : "");
+        write_file("t.yaml", text);
+        assert_int_equal(quorate("run t.yaml"), 0);
+        assert_int_equal(strstr(output, "the write outage is so short because") == NULL, probed);
+    }
+}
+
+static void test_clusters_that_run_side_by_side_are_told_apart(void **state)
+{
+    (void)state;
+    write_file("t.yaml", "version: 1\nscenario: t\nmembers: [n1]\nuntil: 10s\ntimeline:\n"
+                         "  - {at: 1s, ctl: put a 1}\n"
+                         "  - {at: 2s, ctl: 'member add n2 --peer-urls=${n2.peer}'}\n"
+                         "  - {start: {member: n2, flags: {initial-cluster: 'n2=${n2.peer}', "
+                         "initial-cluster-state: new, initial-cluster-token: other}}}\n"
+                         "  - {at: 8s, ctl: put a 2, via: n2}\n");
+    assert_int_equal(quorate("run t.yaml"), 7);
+    assert_says("the cluster of n2 is now the current one");
+    assert_says("\nclusters   the figures mix clusters that ran side by side");
+    assert_says("the first: runs on n1; no leader since ");
+    assert_says("; last acknowledged put at 1.0");
+    assert_says("that count as lost are still on n1\n");
+    assert_says(": runs on n2; led by n2; last acknowledged put");
+    /* A forced cluster that replaces the first one is what the figures are meant to follow. */
+    write_file("t.yaml", "version: 1\nscenario: t\nmembers: [n1, n2]\nuntil: 10s\ntimeline:\n"
+                         "  - {at: 1s, crash: all}\n"
+                         "  - {at: 2s, start: {member: n1, flags: {force-new-cluster: true}}}\n");
+    assert_int_equal(quorate("run t.yaml"), 0);
+    assert_null(strstr(output, "\nclusters "));
+}
+
 static void test_no_line_is_wider_than_100_columns(void **state)
 {
     (void)state;
@@ -431,6 +499,10 @@ int main(void)
         cmocka_unit_test(test_scenario_of_a_fixed_bug_passes),
         cmocka_unit_test(test_restarted_member_without_a_leader_is_not_drawn_as_down),
         cmocka_unit_test(test_running_watch_is_shown_with_its_events),
+        cmocka_unit_test(test_long_output_is_whole_in_the_story_and_in_json),
+        cmocka_unit_test(test_broken_stream_is_shown_with_the_time_of_the_break),
+        cmocka_unit_test(test_outage_that_nobody_measured_is_explained),
+        cmocka_unit_test(test_clusters_that_run_side_by_side_are_told_apart),
         cmocka_unit_test(test_no_line_is_wider_than_100_columns),
         cmocka_unit_test(test_false_expectation_is_unmet_with_place_and_values),
         cmocka_unit_test(test_a_false_interval_is_unmet),

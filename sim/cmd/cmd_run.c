@@ -13,6 +13,7 @@
 
 #include "base/duration.h"
 #include "base/mem.h"
+#include "base/text.h"
 #include "build.h"
 #include "disagreements.h"
 #include "installed.h"
@@ -68,6 +69,20 @@ static int console_save(const char *path, const struct buf *text)
 
 static const struct run_console console = {STDIN_FILENO, BUILD_ID, console_say, console_save};
 
+static void warn(const char *text)
+{
+    static const char prefix[] = "quorate: ";
+    if (isatty(STDERR_FILENO) == 1) {
+        progress_write("");
+    }
+    for (const char *rest = text, *line = text; rest != NULL; line = rest) {
+        size_t bytes = 0;
+        rest = text_break(line, COLUMNS - strlen(prefix), &bytes);
+        cmd_say(stderr, "%-*s%.*s\n", (int)strlen(prefix), line == text ? prefix : "", (int)bytes,
+                line);
+    }
+}
+
 /* Returns the options of a run that begins now. */
 static struct run_options options_of(struct running *c)
 {
@@ -76,6 +91,7 @@ static struct run_options options_of(struct running *c)
         c->json || c->trace || c->part.asked || c->interactive || isatty(STDERR_FILENO) != 1;
     run_meter_begin(&c->meter, c->mem, c->keeping ? "storing the failed run: " : "");
     o.progress = silent ? NULL : &c->meter.progress;
+    o.warn = c->part.asked ? NULL : warn;
     o.until_ns = c->until_ns;
     o.events_max = c->part.events_max;
     o.memory_fill = c->part.fill;

@@ -187,6 +187,35 @@ class Steps(Case):
         self.assertIn("plays the same", self.quorate("record", file, "--app", FIRST_LEADS, "-o", "recorded.yaml"))
         self.assertEqual(self.events("recorded.yaml", FIRST_LEADS), self.events(file, FIRST_LEADS))
 
+    def test_an_instance_is_slowed_only_while_it_never_sleeps(self):
+        (self.dir / "busy.py").write_text("""import os, sys, time
+def call_us():
+    began = time.monotonic()
+    for _ in range(100):
+        os.getppid()
+    return round((time.monotonic() - began) * 1e4)
+first, end = call_us(), time.monotonic() + 0.4
+exec("while time.monotonic() < end: " + sys.argv[1])
+second = call_us()
+time.sleep(0.02)
+print("took", first, second >= 100, call_us())
+""")
+        file = self.scenario("w: {exit: 0}", more="until: 2s")
+        for loop in "os.getppid()", "0":
+            self.assertEqual(self.lines(file, f"w=python3 busy.py '{loop}'"), {"w.1": ["took 2 True 2"]})
+            self.assertRegex(self.said, r"quorate: w\.1 is busy at 0\.\d+s of 2\.000s")
+            self.assertRegex(self.said, r"note +w\.1 ran without sleeping")
+        self.assertIn("the same in another process", self.quorate("run", file, "--twice", "--app", "w=python3 busy.py 0"))
+        self.assertEqual(self.lines(file, "w=python3 busy.py 'time.sleep(0.001)'"), {"w.1": ["took 2 False 2"]})
+        self.assertNotIn("sleep", self.said.split("again:")[0])
+
+    def test_a_member_that_runs_as_a_proxy_is_drawn_as_up(self):
+        (self.dir / "t.yaml").write_text("version: 1\nscenario: t\nmembers: [n1, n2]\ndiscovery: 1\nboot: cold\n"
+                                         "flags: {enable-v2: true}\nuntil: 5s\nsettle: none\ntimeline:\n"
+                                         "  - {at: 0s, start: n1}\n  - {at: 2500ms, ctl: put a 1, via: n1, expect: ok}\n"
+                                         "  - {at: 3s, start: n2}\n  - {at: 4s, crash: n2}\n")
+        self.assertRegex(self.quorate("run", "t.yaml", "--on", "sim:etcd"), r"n2 +-{30}u{10}x{10}\n.*(?s:.*)u up, but")
+
     def test_control_characters_of_lines_are_shown_as_text(self):
         said = self.quorate("run", self.scenario("w: {ready: up}"), "--app", r"w=printf '\001\033[2Jup\r\n'; sleep 99")
         self.assertIn(r"\x01\x1b[2Jup ", said)

@@ -17,10 +17,20 @@ static void on_ended(struct node *node, void *data)
     }
 }
 
+static void on_slowed(struct node *node, void *data)
+{
+    struct simulated *sim = data;
+    struct task *task = sim->platform.tasks.items[node_number(node) - 1];
+    if (!sim->detached && task->slowed != NULL) {
+        task->slowed(task, task->data);
+    }
+}
+
 bool applications_start(struct simulated_task *t, struct node_start *node)
 {
     struct simulated *sim = simulated_of(&t->task);
-    const struct native_options options = {.tap = app_requests_tap(sim)};
+    const struct native_options options = {
+        .tap = app_requests_tap(sim), .slowed = on_slowed, .data = sim};
     char why[WHY_MAX];
     if (sim->applications == NULL) {
         sim->applications = native_applications_open(sim->platform.mem, &options, why, sizeof(why));

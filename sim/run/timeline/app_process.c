@@ -70,6 +70,35 @@ static void on_line(struct task *task, struct slice line, void *data)
     view->lines_shown += changes;
 }
 
+static void on_slowed(struct task *task, void *data)
+{
+    struct app_process *process = data;
+    struct journal *journal = process->timeline->journal;
+    struct instance_view *view = process->view;
+    (void)task;
+    if (journal->phase == RUN_OVER) {
+        return;
+    }
+    journal_add_row(journal, ROW_PLAIN, view->name, "never sleeps, so the simulator slows it down");
+    if (!view->ever_slowed && journal->options.warn != NULL) {
+        struct buf text = {.mem = journal->mem};
+        buf_printf(&text, "%s is busy at ", view->name);
+        format_time(journal, journal_now(journal), &text);
+        buf_add_str(&text, "s");
+        if (journal->until_ns != INT64_MAX) {
+            buf_add_str(&text, " of ");
+            format_time(journal, journal->until_ns, &text);
+            buf_add_str(&text, "s");
+        }
+        buf_add_str(&text, ": it never sleeps, as in a loop of retries. The run goes on, but takes "
+                           "longer, and the instance is slowed down until it sleeps. Add a pause "
+                           "to that loop, or run it on real processes with --on etcd.");
+        journal->options.warn(buf_cstr(&text));
+        buf_fini(&text);
+    }
+    view->ever_slowed = true;
+}
+
 static void on_ended(struct task *task, void *data)
 {
     struct app_process *process = data;
@@ -99,6 +128,7 @@ bool app_process_start(struct app_process *process, const char *const *args,
                                .vars = all.items,
                                .var_count = all.count,
                                .printed = on_line,
+                               .slowed = on_slowed,
                                .ended = on_ended,
                                .data = process};
     while (args[start.arg_count] != NULL) {

@@ -51,6 +51,7 @@ struct native {
     struct list connections;
     ARRAY(char *) names; /* of hosts, for which addresses.c has made up addresses */
     struct files *files;
+    bool was_slowed; /* options.slowed has been called */
 };
 
 /* image.S: the stub's program file. It is empty in a build without QUORATE_NATIVE. */

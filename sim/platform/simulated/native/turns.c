@@ -135,6 +135,17 @@ void native_require_start(struct native *native, int error)
     }
 }
 
+static void report_slowdown(struct native *native)
+{
+    const struct native_options *options = &native->program->options;
+    if (native->child.shared->was_slowed && !native->was_slowed && options->slowed != NULL) {
+        struct turn *turn = turn_enter(NULL);
+        native->was_slowed = true;
+        options->slowed(native->node, options->data);
+        turn_leave(turn);
+    }
+}
+
 /* Runs the stub until it gives the turn back. The first turn starts it. */
 static void run_stub(struct native *native, int64_t now_ns)
 {
@@ -161,6 +172,7 @@ static void run_stub(struct native *native, int64_t now_ns)
         give_up(native, result);
     }
     engine_digest(engine_of(native), shared->hash);
+    report_slowdown(native);
 }
 
 /* Returns the time of the next thing to do: to carry out the outbox, a turn, or the end. */

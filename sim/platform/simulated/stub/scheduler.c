@@ -105,6 +105,7 @@ static struct thread *draw_thread(uint32_t count)
 /* Returns as soon as a thread is ready, like wake_threads. Turns may end meanwhile. */
 static uint32_t await_ready(int64_t *next_ns)
 {
+    busy_count_work();
     for (;;) {
         mail_receive();
         uint32_t ready = wake_threads(next_ns);
@@ -116,6 +117,7 @@ static uint32_t await_ready(int64_t *next_ns)
         } else {
             SHARED->clock_ns = wake_ns;
         }
+        busy_count_wait(ready == 0);
     }
 }
 
@@ -145,6 +147,9 @@ _Noreturn void schedule(bool preempt)
         if (ready > 1) {
             int64_t slice_ns = (int64_t)schedule_draw(SLICE_READS * CLOCK_READ_NS);
             SHARED->slice_end_ns = MIN(SHARED->slice_end_ns, SHARED->clock_ns + slice_ns);
+        }
+        if (busy_is_slowed()) { /* so that a loop which only reads the clock is slowed, too */
+            SHARED->slice_end_ns = MIN(SHARED->slice_end_ns, SHARED->clock_ns + CALL_NS);
         }
         trap_resume(current);
     }

@@ -77,6 +77,15 @@ long threads_call(long number, const long *args);
 long futex_wake(const uint32_t *word, long most, uint32_t bits);
 long futex_call(long number, const long *args);
 
+/* busy.c */
+/* The time since the last call of either counts as work, or as a wait: a sleep of all threads,
+ * or else a wait for the next turn. */
+void busy_count_work(void);
+void busy_count_wait(bool slept);
+bool busy_is_slowed(void);
+/* Lets the extra time pass that a call or a time slice takes while the application is slowed. */
+void busy_delay(void);
+
 /* scheduler.c */
 /* Runs the next thread. With `preempt` it is another one than `current`, if one is ready. */
 _Noreturn void schedule(bool preempt);

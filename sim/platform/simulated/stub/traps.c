@@ -55,12 +55,14 @@ static _Noreturn void on_call(void)
     greg_t *registers = current->registers;
     registers[REG_R11] = registers[REG_EFL];
     if (registers[REG_RAX] == SYS_SLICE) {
+        busy_delay();
         schedule(true);
     }
     if (call_try_unseen()) {
         trap_resume(current);
     }
     SHARED->clock_ns += CALL_NS;
+    busy_delay();
     current->in_call = true;
     call_try();
     schedule(false);

@@ -87,7 +87,7 @@ size_t figures_rank(size_t count, size_t percent);
 
 /* causes.c */
 /* Appends a line for each group of which many requests have failed, with the most frequent cause,
- * and one if nobody tried to write while there was no leader. `figures` are those of the whole run.
+ * and one if no write was tried while there was no leader. `figures` are those of the whole run.
  */
 void figures_explain(const struct journal *journal, const struct figures *figures, struct buf *out);
 

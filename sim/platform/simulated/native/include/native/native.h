@@ -44,6 +44,10 @@ struct native_options {
     /* CPU time that a thread may compute without a call or a read of the clock; 0: 10 s */
     int64_t stuck_ns;
     bool real_cpuid; /* true: acts as on a processor that cannot trap `cpuid` */
+    /* Called once for each start of an application that never sleeps, when its calls begin to take
+     * longer (stub/busy.c). It is called outside of turns, and may be NULL. */
+    void (*slowed)(struct node *node, void *data);
+    void *data;
 };
 
 /* A program file, for any number of processes in one world. */

@@ -23,6 +23,9 @@
 #define STUB_TEXT_MAX      (128 << 10) /* bytes of all arguments and environment variables */
 /* Bytes of a connection that the stub holds unread, and that it may write ahead of STUB_CREDIT. */
 #define STUB_SOCKET_BYTES (256 << 10)
+/* An application that has run this much longer than it has slept is slowed by this factor. */
+#define STUB_BUSY_NS  INT64_C(250000000)
+#define STUB_SLOWDOWN 50
 /* 127.0.0.53. The supervisor answers connections to this address and port from the simulated DNS.
  */
 #define STUB_NAME_SERVER 0x7f000035
@@ -138,7 +141,8 @@ struct stub_shared {
     int64_t wake_ns; /* when the process needs its next turn without a message; or STUB_NEVER */
     int64_t sent_ns; /* the clock at the last message in the outbox */
     uint64_t outbox_len;
-    uint64_t hash; /* of all calls of the program so far, with their results and bytes */
+    uint64_t hash;   /* of all calls of the program so far, with their results and bytes */
+    bool was_slowed; /* see STUB_BUSY_NS */
     struct stub_running running;
     int32_t real_ids[STUB_PROCESSES_MAX + 1]; /* of all real processes; 0: none */
     uint64_t real_exits;                      /* number of those that were told to exit */

@@ -85,6 +85,7 @@ class Steps(Case):
         for term, figures in (("0.5", (1, 0, 2, 75, 65)), ("1.5", (2, 10, 2, 55, 55)), ("99", (3, 80, 2, 0, 0))):
             file = self.scenario(f"w: {{instances: 3, {SIGNS}, env: {{APP_TERM: {term}}}}}")
             self.assertEqual(self.figures(file, TURNS), figures)
+        file = self.scenario(f"w: {{instances: 2, {SIGNS}}}", more="until: 10s\nexpect: [{at: end, most-leaders: 0}]")
         self.assertEqual(self.figures(file, "w=echo up; sleep 99"), (0, 0, 0, 100, 100))
 
     def test_an_expectation_about_an_interval_names_the_leaders(self):
@@ -161,7 +162,7 @@ class Steps(Case):
 
     def test_a_fault_that_hits_no_instance_is_a_caveat(self):
         file = self.scenario(f"w: {{{SIGNS}}}", "at: 1s, crash: w.leader")
-        self.assertIn('"crash w.leader" hit no instance', self.quorate("run", file, "--app", "w=echo up; sleep 99"))
+        self.assertIn('"crash w.leader" hit no instance', self.quorate("run", file, "--app", "w=echo up; sleep 99", code=6))
 
     def test_the_file_narrows_the_endpoints(self):
         file = self.scenario("w: {instances: 2, endpoints: {2: [n3, n1]}}", members=3)

@@ -65,18 +65,45 @@ static void judge_use(struct journal *journal, const char *name, const struct to
     }
 }
 
+/* True if the scenario expects that no instance leads in the whole run. */
+static bool expects_no_leader(const struct scenario *s, const struct app_spec *app)
+{
+    for (size_t i = 0; i < s->end_count; i++) {
+        const struct figure_expects *list = &s->ends[i].figures;
+        for (size_t k = 0; k < list->count; k++) {
+            const struct figure_expect *e = &list->items[k];
+            if (e->kind == FIGURE_MOST_LEADERS && !scenario_compare(&e->compare, 1) &&
+                (e->group == GROUP_EACH || scenario_group_app(s, e->group) == app)) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
+static void fail_untested(struct journal *journal, const struct app_spec *app, const char *what)
+{
+    struct buf text = {.mem = journal->mem};
+    failure_add_place(journal, app->at, &text);
+    buf_printf(&text, "no instance of %s %s", app->name, what);
+    rule_broken(journal, RULE_APPLICATION_TESTED,
+                (struct breach){.text = buf_cstr(&text), .place = app->name});
+}
+
 static void judge_app(struct journal *journal, const struct app_spec *app)
 {
     const struct instance_view *views = &journal->instances[app->first];
     const struct together all = together_of(views, app->count);
     if (!all.ready) {
-        struct buf text = {.mem = journal->mem};
-        failure_add_place(journal, app->at, &text);
-        buf_printf(&text, "no instance of %s %s", app->name,
-                   all.started ? "printed a line that matches `ready`; does it flush its output?"
-                               : "was started");
-        rule_broken(journal, RULE_APPLICATION_TESTED,
-                    (struct breach){.text = buf_cstr(&text), .place = app->name});
+        fail_untested(journal, app,
+                      all.started ? "printed a line that matches `ready`; does it flush its output?"
+                                  : "was started");
+        return;
+    }
+    if (app->patterns[SIGN_LEADS] != NULL && !all.led && !expects_no_leader(journal->s, app)) {
+        fail_untested(journal, app,
+                      "printed a line that matches `leads`; correct the pattern, or expect "
+                      "`most-leaders: 0`");
         return;
     }
     for (const struct instance_view *v = views; v < views + app->count; v++) {
@@ -84,9 +111,6 @@ static void judge_app(struct journal *journal, const struct app_spec *app)
             excuse(journal, journal_text(journal, "%s was never %s", v->name,
                                          v->ever_started ? "ready" : "started"));
         }
-    }
-    if (app->patterns[SIGN_LEADS] != NULL && !all.led) {
-        excuse(journal, journal_text(journal, "no line of %s matched `leads`", app->name));
     }
     judge_use(journal, app->name, &all);
 }

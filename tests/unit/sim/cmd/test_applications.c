@@ -35,11 +35,24 @@ static void test_some_instance_has_to_become_ready(void **state)
     BEYOND(EXCUSE_APPLICATION_PARTLY);
 }
 
+static void test_a_run_in_which_no_instance_leads_is_undecided_unless_that_is_expected(void **state)
+{
+#define LEADS HEAD "apps: {job: {instances: 2, leads: ^leeding}}\n"
+    (void)state;
+    write_file("t.yaml", LEADS "expect: [{at: end, most-leaders: {job: '<= 1'}}]\n");
+    assert_int_equal(quorate("run t.yaml --app 'job=echo leading; sleep 9'"), 6);
+    assert_says("no instance of job printed a line that matches `leads`");
+    write_file("t.yaml", LEADS "expect: [{at: end, most-leaders: {job: 0}}]\n");
+    assert_int_equal(quorate("run t.yaml --app 'job=echo leading; sleep 9'"), 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_an_instance_may_only_end_as_the_file_expects),
         cmocka_unit_test(test_some_instance_has_to_become_ready),
+        cmocka_unit_test(
+            test_a_run_in_which_no_instance_leads_is_undecided_unless_that_is_expected),
     };
     return cmocka_run_group_tests(tests, enter_folder, leave_folder);
 }

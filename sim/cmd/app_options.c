@@ -73,13 +73,12 @@ int app_options_take(void *into, const char *value)
 /* `--` also ends the options, as in `run -- FILE`. `named`: an operand has come before it. */
 static bool begins_command(const struct command *command, bool named, const char *word)
 {
-    struct stat about;
     if (!named) {
         return command->operands_min == 0 && campaign_yaml_ending(word) == 0 &&
                is_program(slice_str(word));
     }
-    bool folder = stat(word, &about) == 0 && S_ISDIR(about.st_mode) && !is_program(slice_str(word));
-    return command->operands_max == 1 || (campaign_yaml_ending(word) == 0 && !folder);
+    return command->operands_max == 1 ||
+           (campaign_yaml_ending(word) == 0 && is_program(slice_str(word)));
 }
 
 int app_options_parse(const struct command *command, void *into, struct app_commands *apps,

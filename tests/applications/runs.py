@@ -276,6 +276,7 @@ class Commands(Case):
         self.assertIn("<skipped", (self.dir / "j.xml").read_text())
         self.assertIn("2 scenarios", self.quorate("campaign", "given.yaml", "--seeds", "1..1", "--app", "w=sleep 99",
                                                   "--app", "v=sleep 99", "--", "other.yaml"))
+        self.assertIn("2 scenarios", self.quorate("campaign", "leader-crash", "--seeds", "1..1", "--", "two-member-stall"))
 
     def test_a_command_that_missed_faults_or_still_runs_is_shown(self):
         (self.dir / "t.yaml").write_text("version: 1\nscenario: t\nmembers: 1\nuntil: 5s\ntimeline:\n"

@@ -135,6 +135,7 @@ flags: {corrupt-check-time: 1h, initial-corrupt-check: true, enable-lease-checkp
                 ("ctl: downgrade enable 3.4", old, "needs etcd 3.6 or later, not etcd 3.5.30"),
                 ("ctl: downgrade cancel", (), "needs etcd 3.6 or later, not quorated"),
                 ("ctl: downgrade cancel --endpoints=127.0.0.1:1, program: new", old + new, "`via` chooses"),
+                ("ctl: 'downgrade enable ${n1.id}', program: new", old + new, "might be an option"),
                 ("ctl: snapshot restore b.db, program: new", old + new, "needs the etcdutl of etcd 3.7.1; put it beside"),
                 ("ctl: snapshot restore b.db --data-dir ../n1", old, "may lie outside"),
                 ("ctl: snapshot restore b.db --bump-revision 9 --mark-compacted", old, "has no --bump-revision; 3.4.27")):

@@ -126,6 +126,11 @@ bool tools_accept(const struct target *target, const struct ctl_action *ctl, str
     bool accepted = help != NULL;
     for (size_t i = 0; i < ctl->word_count && accepted; i++) {
         const struct word *w = &ctl->words[i];
+        if (command == TOOL_DOWNGRADE && w->count > 0 && w->parts[0].kind != PART_TEXT) {
+            buf_add_str(why,
+                        "a word of `downgrade` cannot begin with `${…}`, which might be an option");
+            return false;
+        }
         accepted = w->count == 0 || w->parts[0].kind != PART_TEXT ||
                    accept_word(target, command, help, w->parts[0].text, why);
     }

@@ -87,8 +87,9 @@ static bool lacks_space(struct journal *journal)
     return found;
 }
 
-/* True if the last write was refused because of the alarm CORRUPT, which a client of `load` or
- * `calls` has raised. The client would have disarmed it, but has ended with the timeline. */
+/* True if the last write was refused because of the alarm CORRUPT, which a client of `load` has
+ * raised. The client would have disarmed it, but has ended with the timeline. In a recorded file,
+ * `calls` stand for such clients. */
 static bool is_alarm_left(struct journal *journal)
 {
     const struct call_log *log = &journal->calls;
@@ -97,7 +98,8 @@ static bool is_alarm_left(struct journal *journal)
     for (size_t i = 0; i < log->calls.count; i++) {
         const struct call *call = &log->calls.items[i];
         enum call_source source = call->route->client->source;
-        raised = raised || (source != SOURCE_SETTLE && call_raises_corrupt(call, journal->mem));
+        bool random = source == SOURCE_LOAD || (source == SOURCE_COMMAND && journal->s->from.given);
+        raised = raised || (random && call_raises_corrupt(call, journal->mem));
         if (source == SOURCE_SETTLE && call->method != METHOD_AUTHENTICATE) {
             refused = call->status == GRPC_DATA_LOSS;
         }

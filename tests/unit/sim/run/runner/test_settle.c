@@ -87,6 +87,7 @@ static void test_only_an_alarm_of_the_load_is_disarmed(void **state)
     raiser = SOURCE_COMMAND;
     play_changed(ALARMS, SEC_NS, leave_alarm, WRONG);
     BEYOND(EXCUSE_DISARMED);
+    play_changed(ALARMS "from: {seed: 1}\n", SEC_NS, leave_alarm, "");
 }
 
 int main(void)

@@ -194,7 +194,7 @@ def main() -> None:
     parser.add_argument("--sample", type=int, default=1, metavar="SEED", help="the seed that chooses the changes (1)")
     parser.add_argument("--count", type=int, default=100, metavar="N", help="number of changes (100)")
     parser.add_argument("--seconds", type=float, metavar="N", help="CPU seconds for each (45; with --bugs 30)")
-    parser.add_argument("--seeds", type=int, default=300, metavar="N", help="seeds for the coverage, and at most for a change (300)")
+    parser.add_argument("--seeds", type=int, default=1200, metavar="N", help="seeds for the coverage, and at most for a change (1200)")
     parser.add_argument("--first-seed", type=int, default=1, metavar="N", help="the first of these seeds (1)")
     parser.add_argument("--no-planted", action="store_true", help="leave out the bugs of tests/broken/planted.cmake")
     parser.add_argument("--only", nargs="+", metavar="NAME", help="run only these changes, by their number, or planted bugs")

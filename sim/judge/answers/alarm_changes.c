@@ -55,7 +55,7 @@ struct alarm_changes alarm_changes_of(struct audit *a)
             continue;
         }
         size_t at = index_of(&changes, request->memberid, (int)request->alarm);
-        if (at == changes.count) {
+        if (at >= changes.count) {
             *ARRAY_PUSH(a->mem, changes) =
                 (struct alarm){.member = request->memberid, .type = (int)request->alarm};
         }

@@ -56,14 +56,14 @@ static bool add_span(struct report *r, const char *name, int64_t time_ns, enum l
     }
     struct lane *lane = known != NULL ? &r->instances.items[known - r->instances.items]
                                       : ARRAY_PUSH(r->mem, r->instances);
-    struct lane_span *last = known != NULL ? &lane->spans.items[lane->spans.count - 1] : NULL;
+    size_t count = lane->spans.count;
     lane->name = name;
-    if (last != NULL && last->state == state) {
+    if (count > 0 && lane->spans.items[count - 1].state == state) {
         return false;
     }
     time_ns = time_ns < r->from_ns ? r->from_ns : time_ns > r->to_ns ? r->to_ns : time_ns;
-    if (last != NULL) {
-        last->to_ns = time_ns;
+    if (count > 0) {
+        lane->spans.items[count - 1].to_ns = time_ns;
     }
     *ARRAY_PUSH(r->mem, lane->spans) = (struct lane_span){time_ns, r->to_ns, state, 0};
     return true;

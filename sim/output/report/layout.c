@@ -121,10 +121,11 @@ static void lay_instances(struct figure *f)
         figure_put(&f->names, FIGURE_LEFT - 10, f->y + LANE_HEIGHT / 2,
                    text_fit_name(f->r->mem, lane->name, FONT_SIZE, FIGURE_LEFT - 30));
         /* Other states are drawn over "ready", because short ones get a width that can be seen. */
-        for (size_t n = 0; n < 2 * lane->spans.count; n++) {
-            const struct lane_span *s = &lane->spans.items[n % lane->spans.count];
+        size_t count = lane->spans.count;
+        for (size_t n = 0; n < 2 * count; n++) {
+            const struct lane_span *s = &lane->spans.items[n < count ? n : n - count];
             const char *style = lane_state_name(s->state);
-            if ((s->state == LANE_FOLLOWER) == (n < lane->spans.count) && s->to_ns > s->from_ns) {
+            if ((s->state == LANE_FOLLOWER) == (n < count) && s->to_ns > s->from_ns) {
                 put_box(&f->lanes, s->from_ns, s->to_ns, f->y, LANE_HEIGHT, style);
                 (void)put_inside(f, s->from_ns, s->to_ns, f->y + LANE_HEIGHT / 2, style,
                                  s->state == LANE_FOLLOWER ? "ready" : lane_words(s->state));

@@ -151,12 +151,13 @@ struct user_files *user_files_new(void)
     struct mem_pool *pool = mem_pool_new(UINT64_MAX, -1);
     struct user_files *files = mem_zalloc(mem_pool_mem(pool), 1, sizeof(*files));
     const char *search_path = getenv("PATH");
+    const char *home = getenv("HOME");
     files->pool = pool;
     files->mem = mem_pool_mem(pool);
     map_init(&files->known, files->mem);
     bool has_folder = getcwd(folder, sizeof(folder)) != NULL;
     files->folder = copy(files, !has_folder ? NO_DIRECTORY : folder[1] != '\0' ? folder : "");
-    files->home = copy(files, getenv("HOME") != NULL ? getenv("HOME") : NO_DIRECTORY);
+    files->home = copy(files, home != NULL ? home : NO_DIRECTORY);
     read_search_path(files, search_path != NULL ? search_path : "/usr/local/bin:/usr/bin:/bin");
     show(files, "/etc/protocols");
     show(files, "/etc/services");

@@ -67,8 +67,9 @@ uint32_t external_dialler(struct processes *p, const struct sockaddr_in *from,
     bool instances = false;
     list_each (it, &p->children) {
         struct real_task *t = container_of(it, struct real_task, link);
-        beside = t->external && outside != NULL && t->task.machine == outside ? t : beside;
-        instances = instances || (t->external && t->task.machine != outside);
+        bool is_outside = outside != NULL && t->task.machine == outside;
+        beside = t->external && is_outside ? t : beside;
+        instances = instances || (t->external && !is_outside);
     }
     /* The socket is closed already. It may be that of an instance that is cut off. */
     if (owner == NULL && instances && procfs_socket_inode(from, to) == 0) {

@@ -105,7 +105,7 @@ static void test_a_number_may_be_the_id_of_a_member(void **state)
 {
     struct fixture f;
     (void)state;
-    play(&f, CALLS("{Alarm: {action: ACTIVATE, memberID: '${n2.id}', alarm: CORRUPT}}") "}\n");
+    play(&f, CALLS("{Alarm: {action: GET, memberID: '${n2.id}'}}") "}\n");
     Etcdserverpb__AlarmRequest *request =
         call_request(nth_call(&f, METHOD_ALARM, 0), f.run->journal->mem);
     assert_int_equal(request->memberid, f.run->journal->members[1].id);

@@ -55,7 +55,7 @@ static const struct key_rule options[] = {
      "How often the request is sent"},
     {"at-once", NUMBER(IN(struct call_item, at_once), 1, SCRIPT_AT_ONCE_MAX), "1..100",
      "How many are open together"},
-    {"wait", read_wait, "bool", "With false, the list goes on without the answer"},
+    {"wait", read_wait, "bool", "With false, the next call does not wait for this answer"},
     {"timeout", read_timeout, "duration", "How long the client waits for the answer"},
     {"via", read_via, "text", "The member that gets this call"},
     {"user", read_user, "text", "Name and password with which the client logs in"},

@@ -245,7 +245,7 @@ static void draw_calm(struct nemesis *nemesis, struct rng *rng, struct scenario 
 
 /* Each round begins with a few faults, which last so long that a member or a client which waits for
  * their end breaks a rule. The limits in facts/limits.h go up to 20 s, and the back-off of clients
- * to 144 s. The round goes on for as long again. */
+ * to 144 s. After the faults, the round leaves time for the cluster to recover. */
 static void draw_long(struct nemesis *nemesis, struct rng *rng, struct scenario *s)
 {
     bool cheap = !journal_is_unmodified(nemesis->journal);

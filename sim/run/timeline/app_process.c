@@ -90,9 +90,10 @@ static void on_slowed(struct task *task, void *data)
             format_time(journal, journal->until_ns, &text);
             buf_add_str(&text, "s");
         }
-        buf_add_str(&text, ": it never sleeps, as in a loop of retries. The run goes on, but takes "
-                           "longer, and the instance is slowed down until it sleeps. Add a pause "
-                           "to that loop, or run it on real processes with --on etcd.");
+        buf_add_str(&text,
+                    ": it never sleeps, as in a loop of retries. The run continues, but takes "
+                    "longer, and the instance is slowed down until it sleeps. Add a pause "
+                    "to that loop, or run it on real processes with --on etcd.");
         journal->options.warn(buf_cstr(&text));
         buf_fini(&text);
     }

@@ -79,7 +79,7 @@ static void add_member(struct timeline *t, const struct step_state *st, const st
     pb_free(t->mem, &answer->base);
 }
 
-/* A list of `calls` goes on after an error. If it has, its row says when the last error came. */
+/* If further `calls` were sent after an error, adds the time of the last error to the row. */
 static void tell_early_error(struct journal *journal, const struct step_state *st)
 {
     const struct op *op = &journal->ops.items[st->record->op];

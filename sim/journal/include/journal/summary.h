@@ -70,7 +70,7 @@ struct run_options {
     const char *stacks_of; /* the member whose stacks are taken at the end; NULL: none */
     struct run_sink *sink;
     struct run_progress *progress; /* NULL: none */
-    /* Receives what the user should read before the run has ended; NULL: nobody does. */
+    /* Receives warnings for the user while the run is in progress; NULL: they are dropped. */
     void (*warn)(const char *text);
 };
 

@@ -7,7 +7,7 @@
 
 /* Appends the fields that do not have their default value, as YAML on one line:
  * {key: a, value: {text: b, bytes: 100}, lease: 7}. Nothing is lost: dots at the end of a value
- * become `bytes`, and what is no plain text becomes `hex`. */
+ * become `bytes`, and binary values become `hex`. */
 void output_fields(const ProtobufCMessage *message, struct buf *out);
 
 #endif

@@ -26,18 +26,6 @@ static void value(struct json *json, const ProtobufCFieldDescriptor *field, cons
     }
 }
 
-static size_t width(ProtobufCType type)
-{
-    switch (type) {
-    case PROTOBUF_C_TYPE_INT64:
-    case PROTOBUF_C_TYPE_UINT64: return 8;
-    case PROTOBUF_C_TYPE_STRING:
-    case PROTOBUF_C_TYPE_MESSAGE: return sizeof(void *);
-    case PROTOBUF_C_TYPE_BYTES: return sizeof(ProtobufCBinaryData);
-    default: return 4;
-    }
-}
-
 static bool is_default(const ProtobufCFieldDescriptor *field, const void *p)
 {
     switch (field->type) {
@@ -95,7 +83,7 @@ static void field_of(struct json *json, const ProtobufCMessage *message,
     json_array(json);
     const uint8_t *items = *(const uint8_t *const *)p;
     for (size_t i = 0; i < count; i++) {
-        value(json, field, items + i * width(field->type));
+        value(json, field, items + i * pb_value_size(field->type));
     }
     json_array_end(json);
 }

@@ -97,7 +97,7 @@ static uint32_t wire_type_of(ProtobufCType type)
     }
 }
 
-static size_t element_size(ProtobufCType type)
+size_t pb_value_size(ProtobufCType type)
 {
     switch (type) {
     case PROTOBUF_C_TYPE_INT64:
@@ -174,13 +174,13 @@ static int scan_known(struct scan *s, const ProtobufCFieldDescriptor *d, const s
     if (is_packed(d, field)) {
         uint64_t count;
         int err = count_packed(d->type, field->value, &count);
-        return err != 0 ? err : keep(s, count * element_size(d->type));
+        return err != 0 ? err : keep(s, count * pb_value_size(d->type));
     }
     if (field->wire_type != wire_type_of(d->type)) {
         PROBE("pb.wrong_wire_type");
         return ERR_PROTO;
     }
-    int err = keep(s, repeated ? element_size(d->type) : 0);
+    int err = keep(s, repeated ? pb_value_size(d->type) : 0);
     if (err != 0) {
         return err;
     }

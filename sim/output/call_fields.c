@@ -96,25 +96,13 @@ static void add_value(struct buf *out, const ProtobufCFieldDescriptor *field, co
     }
 }
 
-static size_t size_of(const ProtobufCFieldDescriptor *field)
-{
-    switch (field->type) {
-    case PROTOBUF_C_TYPE_INT64:
-    case PROTOBUF_C_TYPE_UINT64: return sizeof(int64_t);
-    case PROTOBUF_C_TYPE_BYTES: return sizeof(ProtobufCBinaryData);
-    case PROTOBUF_C_TYPE_STRING:
-    case PROTOBUF_C_TYPE_MESSAGE: return sizeof(void *);
-    default: return sizeof(int32_t);
-    }
-}
-
 static bool is_default(const ProtobufCFieldDescriptor *field, const void *value)
 {
     static const uint8_t zeros[sizeof(int64_t)];
     switch (field->type) {
     case PROTOBUF_C_TYPE_BYTES: return ((const ProtobufCBinaryData *)value)->len == 0;
     case PROTOBUF_C_TYPE_STRING: return **(const char *const *)value == '\0';
-    default: return memcmp(value, zeros, size_of(field)) == 0;
+    default: return memcmp(value, zeros, pb_value_size(field->type)) == 0;
     }
 }
 
@@ -138,7 +126,7 @@ void output_fields(const ProtobufCMessage *message, struct buf *out)
         buf_printf(out, "%s%s: %s", separator, field->name, list ? "[" : "");
         for (size_t k = 0; k < count; k++) {
             buf_add_str(out, k > 0 ? ", " : "");
-            add_value(out, field, (const char *)values + k * size_of(field));
+            add_value(out, field, (const char *)values + k * pb_value_size(field->type));
         }
         buf_add_str(out, list ? "]" : "");
         separator = ", ";

@@ -3,18 +3,6 @@
 #define BYTES_SHOWN 40
 #define TEXT_SHOWN  360
 
-static size_t value_size(const ProtobufCFieldDescriptor *field)
-{
-    switch (field->type) {
-    case PROTOBUF_C_TYPE_INT64:
-    case PROTOBUF_C_TYPE_UINT64: return sizeof(int64_t);
-    case PROTOBUF_C_TYPE_BYTES: return sizeof(ProtobufCBinaryData);
-    case PROTOBUF_C_TYPE_STRING:
-    case PROTOBUF_C_TYPE_MESSAGE: return sizeof(void *);
-    default: return sizeof(int32_t);
-    }
-}
-
 /* Returns the values of a field, and sets their number. */
 static const char *values_of(const void *message, const ProtobufCFieldDescriptor *field,
                              size_t *count)
@@ -46,8 +34,8 @@ static struct slice text_of(const ProtobufCFieldDescriptor *field, const void *v
 
 static int64_t number_of(const ProtobufCFieldDescriptor *field, const void *value)
 {
-    return value_size(field) == sizeof(int64_t) ? *(const int64_t *)value
-                                                : *(const uint32_t *)value;
+    return pb_value_size(field->type) == sizeof(int64_t) ? *(const int64_t *)value
+                                                         : *(const uint32_t *)value;
 }
 
 const char *fields_quoted(struct mem *scratch, struct slice bytes)
@@ -102,7 +90,7 @@ static void add_field(struct buf *out, const void *message, const ProtobufCField
             break;
         }
         buf_add_str(out, i > 0 ? ", " : "");
-        add_value(out, field, values + i * value_size(field));
+        add_value(out, field, values + i * pb_value_size(field->type));
     }
     buf_add_str(out, list ? "]" : "");
 }
@@ -147,8 +135,8 @@ static const char *field_difference(struct mem *scratch, const ProtobufCFieldDes
     const char *found = values_of(got, field, &got_count);
     bool equal = count == got_count;
     for (size_t i = 0; equal && i < count; i++) {
-        const void *x = wanted + i * value_size(field);
-        const void *y = found + i * value_size(field);
+        const void *x = wanted + i * pb_value_size(field->type);
+        const void *y = found + i * pb_value_size(field->type);
         if (field->type != PROTOBUF_C_TYPE_MESSAGE) {
             equal = is_text(field) ? slice_eq(text_of(field, x), text_of(field, y))
                                    : number_of(field, x) == number_of(field, y);

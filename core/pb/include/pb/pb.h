@@ -70,6 +70,9 @@ void pb_pack(const ProtobufCMessage *message, struct buf *out);
 /* Returns the number of bytes that pb_pack would append. */
 size_t pb_packed_size(const ProtobufCMessage *message);
 
+/* Returns the number of bytes that a value of this type has in a struct or an array. */
+size_t pb_value_size(ProtobufCType type);
+
 static inline struct slice pb_slice(ProtobufCBinaryData data)
 {
     return slice_of(data.data, data.len);

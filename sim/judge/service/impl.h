@@ -62,6 +62,7 @@ struct judged_member {
     /* since when it is removed and could learn that from the leader; NOT_YET_NS: it is not */
     int64_t removed_ns;
     bool seldom_pings;   /* at that time */
+    bool end_extended;   /* it has outlived the oracle's bound for that reason */
     bool has_campaigned; /* since its process started */
     struct data_dir dir;
     /* For promotions.c. */

@@ -40,9 +40,16 @@ void removed_update(struct service_judges *judges)
         if (note->removed_ns == NOT_YET_NS) {
             note->removed_ns = now_ns;
             note->seldom_pings = seldom_pings(m, &journal->members[leader]);
+            note->end_extended = false;
         }
-        int64_t due_ns = note->removed_ns + journal->oracle.bound_ns +
-                         (note->seldom_pings ? judges->facts->limits.pings_pause_ns : 0);
+        int64_t due_ns = note->removed_ns + journal->oracle.bound_ns;
+        if (note->seldom_pings && now_ns >= due_ns) {
+            if (!note->end_extended) {
+                note->end_extended = true;
+                rule_excused(journal, RULE_REMOVED_ENDS, EXCUSE_PAUSED_PINGS);
+            }
+            due_ns += judges->facts->limits.pings_pause_ns;
+        }
         if (now_ns < due_ns) {
             facts_due_at(judges->facts, due_ns);
             continue;

@@ -32,6 +32,7 @@
     X(SPLIT_BRAIN, "split-brain", "two clusters served side by side")                            \
     X(UNTESTED, "untested", "a step or expectation was not fully put to the test")               \
     X(APPLICATION, "application", "an application was not fully put to the test")                \
+    X(LATE_END, "late-end", "a removed member of a large cluster got more time to end")          \
     X(SETTLE, "settle", "no progress was demanded after the timeline")
 
 enum caveat_kind {

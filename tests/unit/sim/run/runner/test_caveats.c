@@ -108,6 +108,21 @@ static void test_a_removed_member_must_end_once_it_reaches_the_leader(void **sta
     expect(REMOVAL(", {at: 5s, partition: n1 -> n3}"), bit(2), "", "verdict: pass");
 }
 
+static void test_a_removed_member_gets_more_time_only_under_a_new_leader_of_many(void **state)
+{
+    (void)state;
+#define MANY(members, transfer, until)                                                       \
+    "version: 1\nscenario: t\nmembers: " members "\nleader: n1\nsettle: none\nuntil: " until \
+    "\ntimeline: [" transfer "{at: 2s, ctl: 'member remove ${n3.id}', via: n2}]\n"
+#define NEW_LEADER "{at: 1500ms, ctl: 'move-leader ${n2.id}', via: n1}, "
+    expect(MANY("8", NEW_LEADER, "9500ms"), bit(2), "", "caveat     a removed member of a large");
+    EXCUSED(EXCUSE_PAUSED_PINGS);
+    expect(MANY("8", NEW_LEADER, "9800ms"), bit(2), "config/removed-ends", "n3 still runs");
+    BEYOND(EXCUSE_PAUSED_PINGS);
+    expect(MANY("8", "", "6500ms"), bit(2), "config/removed-ends", "n3 still runs");
+    expect(MANY("7", NEW_LEADER, "6500ms"), bit(2), "config/removed-ends", "n3 still runs");
+}
+
 static void test_a_transfer_must_succeed_only_if_its_target_has_no_fault(void **state)
 {
     (void)state;
@@ -133,6 +148,7 @@ int main(void)
         cmocka_unit_test(test_an_election_must_end_by_its_limit_without_any_client),
         cmocka_unit_test(test_a_leader_without_a_quorum_is_excused_only_by_the_delays_of_that_time),
         cmocka_unit_test(test_a_removed_member_must_end_once_it_reaches_the_leader),
+        cmocka_unit_test(test_a_removed_member_gets_more_time_only_under_a_new_leader_of_many),
         cmocka_unit_test(test_a_transfer_must_succeed_only_if_its_target_has_no_fault),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

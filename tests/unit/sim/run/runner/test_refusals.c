@@ -114,6 +114,11 @@ static void test_an_addition_is_not_found_only_in_the_second_of_a_removed_one(vo
 #define AND_REMOVAL(at) "{at: " at ", ctl: '" ADDITION "'}, {ctl: 'member remove ${n4.id}'},"
     expect("", AND_REMOVAL("18500ms"), ADDITION, ERR_ETCD_MEMBER_NOT_FOUND, "answer/member");
     expect("", AND_REMOVAL("19500ms"), ADDITION, ERR_ETCD_MEMBER_NOT_FOUND, "");
+#define AND_FORCE(at)                                            \
+    "{at: " at ", ctl: '" ADDITION "'}, {crash: [n1, n2, n3]}, " \
+    "{start: {member: n1, flags: {force-new-cluster: true}}, expect: {lost: 0}},"
+    expect("", AND_FORCE("18500ms"), ADDITION, ERR_ETCD_MEMBER_NOT_FOUND, "answer/member");
+    expect("", AND_FORCE("19200ms"), ADDITION, ERR_ETCD_MEMBER_NOT_FOUND, "");
 }
 
 int main(void)

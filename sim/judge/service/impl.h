@@ -20,7 +20,7 @@ struct accepted {
     uint64_t set;
     int64_t extra_ns; /* time beyond delay_ns for a large deletion and the feature level */
     bool extended;    /* it has needed that time */
-    bool needs_level; /* it is a transaction, and some initial member has not served yet */
+    int64_t level_ns; /* the part of that time which is for the feature level */
 };
 
 /* Entries that a leader has appended while it had learners. */

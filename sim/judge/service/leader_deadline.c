@@ -38,15 +38,14 @@ void deadline_check(struct service_judges *judges)
             continue;
         }
         /* The extra time grows for as long as a slow processor delays a deletion. */
-        a->extra_ns = facts_deletion_ns(judges->facts, a->member, a->call_ns, now_ns) +
-                      (a->needs_level ? judges->facts->limits.level_ns : 0);
+        a->extra_ns = facts_deletion_ns(judges->facts, a->member, a->call_ns, now_ns) + a->level_ns;
         if (is_late(a, now_ns)) {
             fail_write(judges, a, "has not answered");
             judges->accepted.count = 0;
         } else if (!a->extended) {
             a->extended = true;
             rule_excused(judges->journal, RULE_WRITE_DEADLINE,
-                         a->needs_level ? EXCUSE_FEATURE_LEVEL : EXCUSE_LARGE_DELETION);
+                         a->level_ns > 0 ? EXCUSE_FEATURE_LEVEL : EXCUSE_LARGE_DELETION);
         }
     }
 }
@@ -105,6 +104,17 @@ static bool is_write(const char *method)
            strcmp(method, "Txn") == 0;
 }
 
+/* Returns the time that a transaction may wait for a higher feature level. After an upgrade, the
+ * first one that needs the level has to write an entry for it. */
+static int64_t level_wait_ns(const struct service_judges *judges, const struct member_view *m)
+{
+    if (!judges->journal->epochs.items[m->epoch].complete) {
+        return judges->facts->limits.level_ns;
+    }
+    bool upgraded = flag_is_given(judges->journal, "max-feature-level");
+    return upgraded ? judges->facts->leader.delay_ns : 0;
+}
+
 void deadline_observed(struct service_judges *judges, const struct member_view *m,
                        const struct obs_event *e)
 {
@@ -121,9 +131,6 @@ void deadline_observed(struct service_judges *judges, const struct member_view *
             rule_excused(judges->journal, RULE_WRITE_DEADLINE, EXCUSE_FEATURE_LEVEL);
             return;
         }
-        /* After an upgrade, the first transaction raises the level. */
-        bool settled = judges->journal->epochs.items[m->epoch].complete &&
-                       !(txn && flag_is_given(judges->journal, "max-feature-level"));
         *PUSH(judges->journal, judges->accepted) =
             (struct accepted){.member = m->index,
                               .id = e->request.id,
@@ -131,6 +138,6 @@ void deadline_observed(struct service_judges *judges, const struct member_view *
                               .delay_ns = leader->delay_ns,
                               .end_ns = now_ns + e->request.left_ns,
                               .set = leader->track.set,
-                              .needs_level = txn && !settled};
+                              .level_ns = txn ? level_wait_ns(judges, m) : 0};
     }
 }

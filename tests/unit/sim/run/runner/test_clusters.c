@@ -225,6 +225,33 @@ static void test_a_forced_member_must_not_follow_the_old_leader(void **state)
     BROKEN(RULE_EPOCHS_APART);
 }
 
+/* Returns true if a write breaks its deadline in a run whose follower hangs from 15s on. */
+static bool misses_deadline(const char *text)
+{
+    struct fixture f;
+    setup(&f, text, false);
+    f.event.run = hang_follower;
+    engine_set(f.run->engine, &f.event, f.run->journal->zero_ns + 15 * SEC_NS);
+    go(&f);
+    bool missed = f.run->journal->tally.rules[RULE_WRITE_DEADLINE].broken > 0;
+    teardown(&f);
+    return missed;
+}
+
+static void test_transaction_has_a_deadline_again_once_all_members_are_upgraded(void **state)
+{
+    (void)state;
+#define OLDER(upgrade)                                                                           \
+    HEAD "members: 2\nboot: cold\nsettle: none\nuntil: 24s\nload: {rate: 50/s open, mix: {txn: " \
+         "1}}\n"                                                                                 \
+         "timeline: [{at: 0s, start: n1}, {at: 0s, start: {member: n2, flags: "                  \
+         "{max-feature-level: 0}}}" upgrade "]\n"
+    assert_false(misses_deadline(OLDER("")));
+    EXCUSED(EXCUSE_FEATURE_LEVEL);
+    assert_true(misses_deadline(OLDER(", {at: 4s, crash: n2}, {start: n2}")));
+    BEYOND(EXCUSE_FEATURE_LEVEL);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -241,6 +268,7 @@ int main(void)
         cmocka_unit_test(test_bumped_revisions_are_judged_and_are_no_lost_writes),
         cmocka_unit_test(test_revision_that_no_command_has_bumped_is_unsafe),
         cmocka_unit_test(test_transaction_waits_for_the_level_of_a_cluster_that_lacks_a_member),
+        cmocka_unit_test(test_transaction_has_a_deadline_again_once_all_members_are_upgraded),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

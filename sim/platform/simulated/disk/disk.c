@@ -217,7 +217,9 @@ static int carry_out(struct disk_req *req)
     disk->requests++;
     disk->counts.requests[req->op]++;
     if (status == 0) {
-        return disk_perform(req);
+        status = disk_perform(req);
+        disk->counts.failed += status == ERR_NO_SPACE;
+        return status;
     }
     disk->counts.failed++;
     if (req->op == DISK_CLOSE) {

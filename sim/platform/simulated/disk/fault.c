@@ -60,12 +60,13 @@ uint32_t disk_fault_add(struct disk *disk, const struct disk_fault *what)
     return fault->number;
 }
 
-/* Undoes the fault with this number, 0 for all faults: restores damaged bytes, and writes the data
- * that its false syncs did not write. */
+/* Undoes the fault with this number, 0 for all faults: restores damaged bytes, writes the data that
+ * its false syncs did not write, and misdirects no write that is still pending. */
 static void undo(struct disk *disk, uint32_t number)
 {
     list_each (it, &disk->inodes) {
         struct inode *inode = container_of(it, struct inode, link);
+        inode_end_misdirection(inode, number);
         inode_end_false_syncs(inode, number);
         damage_end(inode, number);
     }

@@ -293,6 +293,16 @@ void inode_end_false_syncs(struct inode *file, uint32_t fault)
     }
 }
 
+void inode_end_misdirection(struct inode *file, uint32_t fault)
+{
+    list_each (it, &file->pending) {
+        struct pending *p = container_of(it, struct pending, link);
+        if (fault == 0 || p->misdirected == fault) {
+            p->misdirected = 0;
+        }
+    }
+}
+
 void inode_clear(struct inode *file)
 {
     while (!list_empty(&file->pending)) {

@@ -275,6 +275,8 @@ void inode_lose(struct inode *file, uint64_t serial);
 void inode_sync_falsely(struct inode *file, uint64_t serial, uint32_t fault);
 /* Writes the data that false syncs of this fault did not write; 0: those of all faults. */
 void inode_end_false_syncs(struct inode *file, uint32_t fault);
+/* Lets pending writes that this fault would misdirect reach their own place; 0: of all faults. */
+void inode_end_misdirection(struct inode *file, uint32_t fault);
 /* Frees the file's bytes, pending changes and damage. Its size becomes 0. */
 void inode_clear(struct inode *file);
 void platter_write(struct inode *file, uint64_t offset, const uint8_t *bytes, size_t len);

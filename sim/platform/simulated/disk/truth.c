@@ -68,10 +68,23 @@ int disk_read_intact(const struct disk *disk, const char *path, uint64_t offset,
     return read_platter(disk, path, offset, into, count, false);
 }
 
+static bool has_misdirected_write(const struct inode *file)
+{
+    list_each (it, &file->pending) {
+        if (container_of(it, struct pending, link)->misdirected != 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* True if bytes are damaged, or will be when a pending write becomes durable. */
 static bool has_damage(const struct disk *disk)
 {
     list_each (it, &disk->inodes) {
-        if (!list_empty(&container_of(it, struct inode, link)->damages)) {
+        const struct inode *file = container_of(it, struct inode, link);
+        if (!list_empty(&file->damages) ||
+            (disk->counts.misdirected > 0 && has_misdirected_write(file))) {
             return true;
         }
     }

@@ -186,6 +186,20 @@ static void test_misdirected_write_keeps_old_bytes_and_damages_others(void **sta
     assert_true(disk_is_sound(f->disk));
 }
 
+static void test_end_of_misdirection_corrects_a_write_that_is_not_synced_yet(void **state)
+{
+    struct fixture *f = *state;
+    struct disk_handle *handle = synced_file(f, "0123456789");
+    uint32_t astray = begin(f, (struct disk_fault){.kind = DISK_FAULT_MISDIRECT, .count = 1});
+    assert_int_equal(write_at(f, handle, 0, "here", 4), 0);
+    assert_false(disk_is_sound(f->disk));
+    disk_fault_end(f->disk, astray);
+    assert_int_equal(write_and_sync(f, handle, 9, "x"), 0);
+    assert_true(disk_is_sound(f->disk));
+    power_cycle(f);
+    expect_read(f, "log", "here45678x");
+}
+
 /* Syncs --------------------------------------------------------------------------------------- */
 
 static void test_false_sync_makes_nothing_durable(void **state)
@@ -336,6 +350,7 @@ static void test_full_disk_refuses_writes_until_the_fault_ends(void **state)
     disk_fault_end(f->disk, full);
     assert_int_equal(write_at(f, handle, 12, "c", 1), 0);
     expect_read(f, "log", "0123456789abc");
+    assert_int_equal(disk_counts(f->disk)->failed, 1);
 }
 
 static int64_t time_of_write(struct fixture *f, struct disk_handle *handle, size_t len)
@@ -537,6 +552,7 @@ int main(void)
         CASE(test_damage_is_permanent_after_a_read_and_a_write),
         CASE(test_damage_that_was_only_read_ends_with_the_process),
         CASE(test_misdirected_write_keeps_old_bytes_and_damages_others),
+        CASE(test_end_of_misdirection_corrects_a_write_that_is_not_synced_yet),
         CASE(test_false_sync_makes_nothing_durable),
         CASE(test_end_of_false_syncs_writes_their_data),
         CASE(test_later_sync_makes_data_of_a_false_sync_durable),

@@ -7,6 +7,7 @@
 
 #include <cmocka.h>
 
+#include "rules/bugs.h"
 #include "rules/explain.h"
 #include "rules/table.h"
 
@@ -99,6 +100,51 @@ static void test_a_fingerprint_finds_the_rules_that_can_give_it(void **state)
     assert_int_equal(rules_choose_by_fingerprint("", &choice), 0);
 }
 
+static void test_a_bug_affects_each_release_line_until_its_own_fix(void **state)
+{
+    static const struct {
+        const char *version;
+        const char *fix;
+        enum bug_name bug;
+        bool affected;
+    } cases[] = {
+        {"etcd 3.4.41", "3.4.42", BUG_STALE_READ, true},
+        {"etcd 3.4.42", "3.4.42", BUG_STALE_READ, false},
+        {"etcd 3.5.9", "3.5.28", BUG_STALE_READ, true},
+        {"3.6.8", "3.6.9", BUG_STALE_READ, true},
+        {"etcd 3.7.0", "3.6.9", BUG_STALE_READ, false},
+        {"etcd 3.4.44", "3.5.0", BUG_LOCK_WITHOUT_LEASE, true},
+        {"etcd 3.6.14", "3.7.0", BUG_REFUSED_TRANSACTION, true},
+        {"etcd 3.7.0-rc.1", "3.7.0", BUG_REFUSED_TRANSACTION, false},
+        {"etcd 3.4.23", "3.6.0", BUG_OLD_PASSWORD, false},
+        {"etcd 3.5.30", "3.6.0", BUG_OLD_PASSWORD, true},
+        {"etcd 3.5.21", NULL, BUG_WATCH_FROM_NOW, false},
+        {"etcd 3.5.22", NULL, BUG_WATCH_FROM_NOW, true},
+        {"etcd 3.10.0", NULL, BUG_WATCH_FROM_NOW, true},
+        {"quorated 3.4.23", NULL, BUG_LAST_VOTER, false},
+        {NULL, NULL, BUG_LAST_VOTER, false},
+    };
+    (void)state;
+    for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+        const char *fix = bug_fix(bug_at(cases[i].bug), cases[i].version);
+        assert_int_equal(bug_affects(bug_at(cases[i].bug), cases[i].version), cases[i].affected);
+        assert_string_equal(fix != NULL ? fix : "", cases[i].fix != NULL ? cases[i].fix : "");
+    }
+}
+
+static void test_each_bug_has_its_own_name_and_its_evidence(void **state)
+{
+    (void)state;
+    for (size_t i = 0; i < BUG_COUNT; i++) {
+        assert_non_null(bug_at(i)->what);
+        assert_non_null(bug_at(i)->evidence);
+        assert_false(bug_is_called(bug_at(i), slice_str("0")));
+        for (size_t k = 0; k < BUG_COUNT; k++) {
+            assert_int_equal(bug_is_called(bug_at(k), slice_str(bug_at(i)->name)), k == i);
+        }
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -107,6 +153,8 @@ int main(void)
         cmocka_unit_test(test_each_excuse_has_a_rule_and_each_caveat_an_excuse),
         cmocka_unit_test(test_texts_fit_into_one_cell_of_the_manual),
         cmocka_unit_test(test_a_fingerprint_finds_the_rules_that_can_give_it),
+        cmocka_unit_test(test_a_bug_affects_each_release_line_until_its_own_fix),
+        cmocka_unit_test(test_each_bug_has_its_own_name_and_its_evidence),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

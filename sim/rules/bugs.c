@@ -1,0 +1,103 @@
+/* The rows of etcd's known bugs, and which versions have them. */
+#include "rules/bugs.h"
+
+#include "base/assert.h"
+
+static const struct bug bugs[BUG_COUNT] = {
+#define BUG(NAME, ID, ...)    [BUG_##NAME] = {.name = ID, __VA_ARGS__},
+#define HAZARD(NAME, ID, ...) BUG(NAME, ID, .hazard = true, __VA_ARGS__)
+#include "rules/table/etcd_bugs.def"
+};
+
+size_t bug_count(void)
+{
+    return BUG_COUNT;
+}
+
+const struct bug *bug_at(size_t number)
+{
+    ASSERT(number < BUG_COUNT);
+    return &bugs[number];
+}
+
+bool bug_is_called(const struct bug *bug, struct slice word)
+{
+    uint64_t number = 0;
+    return slice_eq_str(word, bug->name) || (slice_to_u64(word, &number) == 0 && number != 0 &&
+                                             (number == bug->issue || number == bug->pull));
+}
+
+struct version {
+    uint64_t line; /* 3005 for 3.5; 0: the text is no version of etcd */
+    uint64_t patch;
+};
+
+/* A version such as 3.7.0-rc.1 counts as the release that it precedes. */
+static struct version version_of(const char *text)
+{
+    struct slice rest = slice_str(text != NULL ? text : "");
+    uint64_t major = 0;
+    uint64_t minor = 0;
+    uint64_t patch = 0;
+    rest = slice_starts_with(rest, "etcd ") ? slice_from(rest, strlen("etcd ")) : rest;
+    rest = slice_cut(&rest, '-');
+    rest = slice_cut(&rest, '+');
+    bool valid = slice_to_u64(slice_cut(&rest, '.'), &major) == 0 &&
+                 slice_to_u64(slice_cut(&rest, '.'), &minor) == 0 &&
+                 slice_to_u64(rest, &patch) == 0;
+    return (struct version){valid ? major * 1000 + minor : 0, patch};
+}
+
+/* Returns the entry for this release line, or else the next one, or else the last; NULL: the list
+ * is empty. */
+static const char *entry_for(const char *const *list, struct version version)
+{
+    size_t i = 0;
+    while (i + 1 < BUG_LINES_MAX && list[i + 1] != NULL &&
+           version_of(list[i]).line < version.line) {
+        i++;
+    }
+    return list[i];
+}
+
+static bool has_reached(struct version version, const char *entry)
+{
+    const struct version first = version_of(entry);
+    return version.line != first.line ? version.line > first.line : version.patch >= first.patch;
+}
+
+bool bug_affects(const struct bug *bug, const char *version)
+{
+    const struct version number = version_of(version);
+    const char *since = entry_for(bug->since, number);
+    const char *fixed = entry_for(bug->fixed, number);
+    return number.line != 0 && (since == NULL || has_reached(number, since)) &&
+           (fixed == NULL || !has_reached(number, fixed));
+}
+
+const char *bug_fix(const struct bug *bug, const char *version)
+{
+    return entry_for(bug->fixed, version_of(version));
+}
+
+void bug_write_reference(const struct bug *bug, struct buf *out)
+{
+    if (bug->issue == 0 && bug->pull == 0) {
+        buf_add_str(out, "no issue found");
+        return;
+    }
+    buf_printf(out, "%s %u", bug->issue != 0 ? "issue" : "pull request",
+               bug->issue != 0 ? bug->issue : bug->pull);
+    if (bug->tracker != NULL) {
+        buf_printf(out, " of %s", bug->tracker);
+    }
+}
+
+void bug_write_url(const struct bug *bug, struct buf *out)
+{
+    if (bug->issue != 0 || bug->pull != 0) {
+        buf_printf(out, "https://github.com/%s/%s/%u",
+                   bug->tracker != NULL ? bug->tracker : "etcd-io/etcd",
+                   bug->issue != 0 ? "issues" : "pull", bug->issue != 0 ? bug->issue : bug->pull);
+    }
+}

@@ -10,9 +10,10 @@
 
 Both texts may have several lines, and `file:` may be repeated.
 
-The 40 bugs were chosen from the code of core alone, in rough proportion to the size of its modules, whether or not a
-simulated run executes that code. In the order of sha256("20261226" + NAME), the first 20 are the set `practice` and the
-others `held-out`. When core changes, adapt the texts of a bug; do not replace a bug because of its result.
+The bugs were chosen from the code of core alone, in rough proportion to the size of its modules, whether or not a
+simulated run executes that code. The set `practice` has those that were known while the search was developed. A set
+`held-out` has bugs that were not; it only measures the search, and its bugs move to `practice` before the search changes
+for their sake. When core changes, adapt the texts of a bug; do not replace a bug because of its result.
 """
 
 import dataclasses

@@ -20,7 +20,7 @@ def changed(text: str) -> dict[str, str]:
 
 class Files(unittest.TestCase):
     def test_every_bug_matches_the_source_exactly_once(self) -> None:
-        self.assertEqual(len(bugs.select(["practice"])), 20)
+        self.assertEqual(len(bugs.select(["practice"])), 40)
         for bug in bugs.select([]):
             with self.subTest(bug.name):
                 for path, text in bug.texts(SOURCE).items():

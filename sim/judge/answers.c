@@ -184,9 +184,13 @@ static void date_by_wrong_answer(const struct journal *journal, struct failure *
 {
     const struct record *record = journal->record;
     int64_t time_ns = INT64_MAX;
-    for (size_t i = 0; i < record->contradiction.calls.count; i++) {
-        const struct contradicting_call *call = &record->contradiction.calls.items[i];
+    for (size_t i = 0; i < journal->contradiction.calls.count; i++) {
+        const struct contradicting_call *call = &journal->contradiction.calls.items[i];
         time_ns = call->wrong ? call->answered_ns : time_ns;
+    }
+    if (record == NULL) {
+        failure->time_ns = time_ns < failure->time_ns ? time_ns : failure->time_ns;
+        return;
     }
     for (size_t i = record->lines.count; i-- > 0 && time_ns < failure->time_ns;) {
         if (record->lines.items[i].time_ns <= time_ns) {
@@ -292,10 +296,9 @@ static void check(const struct facts *known, struct answers_verdict *verdict)
                               ? op_of_call(journal, &journal->calls.calls.items[verdict->call])
                               : NULL;
     struct failure *failure = fail(journal, verdict->rule, verdict->text, op);
-    if (journal->record != NULL && verdict->call != CALL_NONE) {
-        answers_fewest(&journal->calls, &facts, verdict, journal->mem,
-                       &journal->record->contradiction);
-        journal->record->contradiction.failure = journal->failures.count - 1;
+    if ((journal->record != NULL || journal_is_real(journal)) && verdict->call != CALL_NONE) {
+        answers_fewest(&journal->calls, &facts, verdict, journal->mem, &journal->contradiction);
+        journal->contradiction.failure = journal->failures.count - 1;
         date_by_wrong_answer(journal, failure);
     }
     op = verdict->witness != CALL_NONE

@@ -2,6 +2,8 @@
 #include "base/json.h"
 #include "impl.h"
 
+#define STEP_CALLS_MAX 200
+
 const char *command_endless_output(const struct journal *journal, size_t op)
 {
     for (size_t i = 0; i < journal->s->step_count; i++) {
@@ -10,6 +12,51 @@ const char *command_endless_output(const struct journal *journal, size_t op)
         }
     }
     return NULL;
+}
+
+size_t command_next_call(const struct journal *journal, size_t op, size_t from)
+{
+    const struct call_client *client = NULL;
+    for (size_t i = 0; i < journal->s->step_count && client == NULL; i++) {
+        const struct action *action = &journal->s->steps[i].action;
+        bool has_calls = action->kind == ACTION_CTL && action->ctl.script != NULL;
+        client = has_calls && journal->steps[i].op == op ? journal->steps[i].client : NULL;
+    }
+    if (client == NULL) {
+        return SIZE_MAX;
+    }
+    int64_t end_ns = journal->ops.items[op].return_ns;
+    for (size_t i = from > client->calls_before ? from : client->calls_before;
+         i < journal->calls.calls.count; i++) {
+        const struct call *call = &journal->calls.calls.items[i];
+        if (end_ns != NEVER_NS && call->queued_ns > end_ns) {
+            break;
+        }
+        if (call->route->client == client && call->sent_order != CALL_NONE) {
+            return i;
+        }
+    }
+    return SIZE_MAX;
+}
+
+void commands_write_calls(const struct journal *journal, struct buf *out)
+{
+    for (size_t step = 0; step < journal->s->step_count; step++) {
+        size_t op = journal->steps[step].op;
+        size_t i = op != SIZE_MAX ? command_next_call(journal, op, 0) : SIZE_MAX;
+        for (size_t n = 0; i != SIZE_MAX && n < STEP_CALLS_MAX; n++) {
+            const struct call *call = &journal->calls.calls.items[i];
+            int64_t end_ns = call->end != CALL_END_NONE ? call->end_ns : journal->end_ns;
+            bool answered = call->end == CALL_END_OK || call->first_message != CALL_NONE;
+            buf_printf(out, "%zu\t%lld\t%lld\t%s\n", op + 1,
+                       (long long)journal_time(journal, call->sent_ns),
+                       (long long)journal_time(journal, end_ns),
+                       call->end == CALL_END_ERROR ? "refused"
+                       : answered                  ? "ok"
+                                                   : "unknown");
+            i = command_next_call(journal, op, i + 1);
+        }
+    }
 }
 
 static void json_command(const struct journal *journal, size_t index, struct json *j)

@@ -22,7 +22,7 @@ void page_text(const char *text, size_t indent, struct buf *out)
 
 static bool is_explained_by_calls(const struct journal *journal, const struct failure *f)
 {
-    const struct contradiction *c = &journal->record->contradiction;
+    const struct contradiction *c = &journal->contradiction;
     return c->fewest && &journal->failures.items[c->failure] == f;
 }
 
@@ -31,11 +31,11 @@ static void page_what(const struct journal *journal, const struct failure *f, st
     struct buf rendered;
     buf_init(&rendered, journal->mem);
     format_names(journal, f->text, &rendered);
-    if (journal->record != NULL && is_explained_by_calls(journal, f)) {
+    if (is_explained_by_calls(journal, f)) {
         /* The judge's objection and its calls give way to those that print_failure_calls shows. */
         const char *rule = strchr(buf_cstr(&rendered), '\n') + 1;
         rendered.len = (size_t)(rule - buf_cstr(&rendered)) + strcspn(rule, "\n");
-        buf_printf(&rendered, "\n%s", journal->record->contradiction.objection);
+        buf_printf(&rendered, "\n%s", journal->contradiction.objection);
     }
     const char *text = buf_cstr(&rendered);
     size_t first = strcspn(text, "\n");
@@ -434,10 +434,10 @@ void print_failure_page(const struct journal *journal, struct buf *out)
     }
     page_what(journal, f, out);
     page_others(journal, f, out);
+    if (is_explained_by_calls(journal, f)) {
+        print_failure_calls(journal, out);
+    }
     if (journal->record != NULL) {
-        if (is_explained_by_calls(journal, f)) {
-            print_failure_calls(journal, out);
-        }
         page_ops(journal, f, out);
         page_events(journal, f, out);
         page_states(journal, f, out);

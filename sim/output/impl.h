@@ -38,6 +38,12 @@ void print_clusters(const struct journal *journal, struct buf *out);
 /* Returns what a command such as `watch` had printed when the timeline ended; NULL if the request
  * is of another kind. */
 const char *command_endless_output(const struct journal *journal, size_t op);
+/* Returns the index of the next call, from `from` on, that a step with `calls` has sent as this
+ * request; SIZE_MAX if there is none, or if the request is of another kind. */
+size_t command_next_call(const struct journal *journal, size_t op, size_t from);
+/* Writes a line for each of the first calls of each step with `calls`, with tabs between: the
+ * number of its row in table `op`, the times of request and answer in ns, and the outcome. */
+void commands_write_calls(const struct journal *journal, struct buf *out);
 /* Writes the key "commands" and its value. */
 void json_commands(const struct journal *journal, struct json *j);
 

@@ -210,6 +210,22 @@ static void save_failures(struct saving *s)
     }
 }
 
+static void save_artifact(struct saving *s, const char *name,
+                          void (*write)(const struct journal *journal, struct buf *out))
+{
+    buf_clear(&s->text);
+    write(s->journal, &s->text);
+    if (s->text.len > 0) {
+        STORE_ROW(s->store, STORE_ARTIFACT, store_int(s->number), store_text(name),
+                  store_slice(buf_slice(&s->text)));
+    }
+}
+
+static void write_contradiction(const struct journal *journal, struct buf *out)
+{
+    contradiction_write(&journal->contradiction, journal->zero_ns, out);
+}
+
 static void save_probes(struct saving *s)
 {
     const struct probe_site *sites = probe_sites();
@@ -342,6 +358,8 @@ void output_save(const struct journal *journal, const char *build, struct store 
     save_observed(&s, SERVICE_LINEARIZABLE);
     save_observed(&s, SERVICE_SERIALIZABLE);
     save_failures(&s);
+    save_artifact(&s, "contradiction", write_contradiction);
+    save_artifact(&s, "step-calls", commands_write_calls);
     save_probes(&s);
     save_metrics(&s);
     store_rules_write(store, number, &journal->tally, true);

@@ -13,8 +13,9 @@
 #include "audit.h"
 #include "fields.h"
 
-#define CALLS_MAX 200000 /* a longer history is not searched */
-#define WORK_MAX  600000 /* number of calls in all histories that are judged */
+#define CALLS_MAX   200000 /* a longer history is not searched */
+#define EARLIER_MAX 4      /* messages of a stream that are told before its answer */
+#define WORK_MAX    600000 /* number of calls in all histories that are judged */
 
 struct search {
     const struct call_log *log;
@@ -23,7 +24,7 @@ struct search {
     struct answers_verdict last; /* of the smallest history so far */
     struct mem *mem;
     bool *kept;
-    uint32_t cut; /* the wrong call is known up to this order */
+    uint32_t *cuts; /* for each call: its answers are known up to this order */
     size_t work;
 };
 
@@ -31,7 +32,7 @@ struct search {
 static struct call part_of(const struct search *s, uint32_t index)
 {
     struct call call = s->log->calls.items[index];
-    bool cut = index == s->first->call && call.end_order > s->cut;
+    bool cut = call.end_order > s->cuts[index];
     call.first_message = call.last_message = CALL_NONE;
     if (!s->kept[index] || cut) {
         call.end = CALL_END_NONE;
@@ -54,7 +55,7 @@ static void add_message(const struct search *s, struct call_log *log, struct mem
     struct call *call = &log->calls.items[m.call];
     uint32_t index = (uint32_t)log->messages.count;
     if (call->sent_order == CALL_NONE || (m.received && !s->kept[m.call]) ||
-        (m.call == s->first->call && m.order > s->cut)) {
+        ((m.received || m.call == s->first->call) && m.order > s->cuts[m.call])) {
         return;
     }
     *(call->last_message != CALL_NONE ? &log->messages.items[call->last_message].next
@@ -111,21 +112,24 @@ static bool still_objects(struct search *s)
     return same;
 }
 
-/* Ends a wrong stream with the first message to which the judge objects. */
-static void cut_stream(struct search *s)
+/* Ends a stream with the last message that the objection needs. */
+static void cut_stream(struct search *s, uint32_t index)
 {
-    const struct call *call = &s->log->calls.items[s->first->call];
+    const struct call *call = &s->log->calls.items[index];
     uint32_t low = call->sent_order;
     uint32_t high = s->log->order;
-    while (call->first_message != CALL_NONE && low < high) {
-        s->cut = low + (high - low) / 2;
+    if (call->first_message == CALL_NONE) {
+        return;
+    }
+    while (low < high) {
+        s->cuts[index] = low + (high - low) / 2;
         if (still_objects(s)) {
-            high = s->cut;
+            high = s->cuts[index];
         } else {
-            low = s->cut + 1;
+            low = s->cuts[index] + 1;
         }
     }
-    s->cut = high;
+    s->cuts[index] = high;
 }
 
 /* Tries to leave out each `size` successive calls of the list. Returns how many are left. */
@@ -162,13 +166,16 @@ static void search(struct search *s)
     bool other_clients = s->facts.other_clients;
     s->facts.other_clients = true;
     s->facts.other_clients = other_clients || still_objects(s);
-    cut_stream(s);
+    cut_stream(s, s->first->call);
     size_t size = count;
     for (size_t before = SIZE_MAX;
          count > 0 && s->work < WORK_MAX && (size > 1 || count < before);) {
         size = size > 1 ? (size < count ? size + 1 : count + 1) / 2 : 1;
         before = size == 1 ? count : SIZE_MAX;
         count = leave_out(s, list, count, size);
+    }
+    for (size_t i = 0; i < count && s->work < WORK_MAX / 2; i++) {
+        cut_stream(s, list[i]);
     }
     mem_free(s->mem, list);
 }
@@ -182,6 +189,7 @@ static void describe_response(const struct search *s, void *response, struct mem
     struct buf text = {.mem = s->mem};
     const char *fields = response != NULL ? fields_text(scratch, response) : "malformed";
     if (header != NULL) {
+        fields = strcmp(fields, "{}") != 0 ? fields : "";
         buf_printf(&text, "revision %lld%s", (long long)header->revision,
                    *fields != '\0' ? ": " : "");
     }
@@ -191,6 +199,55 @@ static void describe_response(const struct search *s, void *response, struct mem
         const struct answers_start *start = &s->facts.starts[i];
         out->member = start->member == header->member_id ? start->name : out->member;
     }
+}
+
+/* Describes the last messages of a stream before the one with this order. */
+static void describe_earlier(const struct search *s, const struct call *call, uint32_t order,
+                             struct mem *scratch, struct contradicting_call *out)
+{
+    const struct call_message *messages = s->log->messages.items;
+    size_t left = 0;
+    for (uint32_t i = call->first_message; i != CALL_NONE; i = messages[i].next) {
+        left += messages[i].order < order;
+    }
+    for (uint32_t i = call->first_message; left > 0; i = messages[i].next) {
+        if (left-- > EARLIER_MAX) {
+            continue;
+        }
+        void *message = call_message_unpack(s->log, &messages[i], scratch);
+        const char *text = NULL;
+        if (messages[i].received || message == NULL) {
+            describe_response(s, message, scratch, out);
+            text = out->answer;
+        } else {
+            text = fields_text(scratch, message);
+            text = mem_strdup(s->mem, text, strlen(text));
+        }
+        *ARRAY_PUSH(s->mem, out->earlier) =
+            (struct contradicting_message){text, messages[i].at_ns, messages[i].received};
+    }
+    out->answer = "";
+}
+
+/* Returns the name of the member that has answered another call at this call's endpoint, or else
+ * the endpoint. An error has no header that names its member. */
+static const char *member_at(const struct search *s, const struct call *call, struct mem *scratch)
+{
+    const char *endpoint = call->route->endpoint != NULL ? call->route->endpoint : "";
+    struct contradicting_call named = {.member = endpoint};
+    const struct call *nearest = NULL;
+    for (const struct call *other = s->log->calls.items;
+         other < s->log->calls.items + s->log->calls.count && (nearest == NULL || other < call);
+         other++) {
+        if (other->end == CALL_END_OK && other->answer != NULL && other->route->endpoint != NULL &&
+            other->first_message == CALL_NONE && strcmp(other->route->endpoint, endpoint) == 0) {
+            nearest = other;
+        }
+    }
+    if (nearest != NULL) {
+        describe_response(s, call_response(nearest, scratch), scratch, &named);
+    }
+    return named.member;
 }
 
 static struct contradicting_call describe(const struct search *s, uint32_t index)
@@ -208,8 +265,6 @@ static struct contradicting_call describe(const struct search *s, uint32_t index
         buf_printf(&text, " as %s", fields_quoted(scratch, slice_str(call->route->user)));
     }
     struct contradicting_call out = {.client = call->route->client->name,
-                                     .member =
-                                         call->route->endpoint != NULL ? call->route->endpoint : "",
                                      .request = buf_cstr(&text),
                                      .answer = "",
                                      .sent_ns = call->sent_ns,
@@ -217,10 +272,11 @@ static struct contradicting_call describe(const struct search *s, uint32_t index
                                      .wrong = index == s->first->call};
     for (uint32_t i = call->first_message; i != CALL_NONE; i = s->log->messages.items[i].next) {
         const struct call_message *m = &s->log->messages.items[i];
-        last = m->received && (!out.wrong || m->order <= s->cut) ? m : last;
+        last = m->received && m->order <= s->cuts[index] ? m : last;
     }
     if (last != NULL && !(out.wrong && part.end == CALL_END_ERROR)) {
         out.answered_ns = last->at_ns;
+        describe_earlier(s, call, last->order, scratch, &out);
         describe_response(s, call_message_unpack(s->log, last, scratch), scratch, &out);
     } else if (part.end == CALL_END_OK) {
         out.answered_ns = call->end_ns;
@@ -228,8 +284,10 @@ static struct contradicting_call describe(const struct search *s, uint32_t index
     } else if (part.end == CALL_END_ERROR) {
         struct slice error = call_bytes_read(call->answer, &(struct buf){.mem = scratch});
         out.answered_ns = call->end_ns;
+        describe_earlier(s, call, call->end_order, scratch, &out);
         out.answer = mem_strdup(s->mem, (const char *)error.ptr, error.len);
     }
+    out.member = out.member != NULL ? out.member : member_at(s, call, scratch);
     mem_pool_free(pool);
     return out;
 }
@@ -258,27 +316,25 @@ void answers_fewest(const struct call_log *log, const struct answers_facts *fact
                          .last = *verdict,
                          .mem = mem,
                          .kept = mem_zalloc(mem, log->calls.count, sizeof(bool)),
-                         .cut = CALL_NONE};
+                         .cuts = mem_zalloc(mem, log->calls.count, sizeof(uint32_t))};
+    memset(s->cuts, 0xFF, log->calls.count * sizeof(uint32_t)); /* CALL_NONE */
     if (log->calls.count <= CALLS_MAX) {
         search(s);
     }
     *out = (struct contradiction){.among = log->calls.count,
                                   .fewest = log->calls.count <= CALLS_MAX && s->work < WORK_MAX};
+    uint32_t witness = out->fewest ? s->last.witness : verdict->witness;
     for (uint32_t i = 0; i < log->calls.count; i++) {
-        s->kept[i] = (out->fewest && s->kept[i]) || i == verdict->call ||
-                     (!out->fewest && i == verdict->witness);
+        s->kept[i] = (out->fewest && s->kept[i]) || i == verdict->call || i == witness;
         if (s->kept[i]) {
             struct contradicting_call call = describe(s, i);
-            size_t at = out->calls.count;
-            for (ARRAY_PUSH(mem, out->calls);
-                 at > 0 && out->calls.items[at - 1].sent_ns > call.sent_ns; at--) {
-                out->calls.items[at] = out->calls.items[at - 1];
-            }
-            out->calls.items[at] = call;
+            call.witness = i == witness;
+            contradiction_add(out, call, mem);
         }
     }
     out->objection =
         objection_of(out->fewest ? &s->last : verdict, out->fewest && !s->facts.other_clients, mem);
+    mem_free(mem, s->cuts);
     mem_free(mem, s->kept);
     mem_free(mem, s);
 }

@@ -2,6 +2,7 @@
  * the events that made them, so the log is built in the usual way. Their first numbers are the time
  * and the index of the call. */
 #include "answers/stored.h"
+#include "answers/fewest.h"
 
 #include "base/map.h"
 
@@ -248,7 +249,8 @@ static bool read_line(struct reading *r, struct slice word, struct slice line)
     return true;
 }
 
-int answers_judge_stored(struct slice text, struct mem *mem, struct answers_verdict *verdict)
+static int judge_stored(struct slice text, struct mem *mem, struct answers_verdict *verdict,
+                        struct buf *contradiction)
 {
     struct reading r = {.mem = mem, .first = {.mem = mem}, .second = {.mem = mem}};
     struct slice word = {NULL, 0};
@@ -271,6 +273,22 @@ int answers_judge_stored(struct slice text, struct mem *mem, struct answers_verd
     if (valid) {
         answers_judge(&r.log, &r.facts, verdict);
     }
+    if (valid && contradiction != NULL && verdict->rule != NULL && verdict->call != CALL_NONE) {
+        struct contradiction fewest;
+        answers_fewest(&r.log, &r.facts, verdict, mem, &fewest);
+        contradiction_write(&fewest, r.facts.zero_ns, contradiction);
+    }
     call_log_fini(&r.log);
     return valid ? 0 : ERR_FORMAT;
+}
+
+int answers_judge_stored(struct slice text, struct mem *mem, struct answers_verdict *verdict)
+{
+    return judge_stored(text, mem, verdict, NULL);
+}
+
+void answers_stored_contradiction(struct slice text, struct buf *out)
+{
+    (void)judge_stored(text, out->mem, mem_zalloc(out->mem, 1, sizeof(struct answers_verdict)),
+                       out);
 }

@@ -152,8 +152,6 @@ int run_store(struct run *run, const char *build, const char *path, struct buf *
         run_save(run, build, store, number);
         if (journal_is_real(run->journal)) {
             save_artifacts(run, build, store, number);
-        } else {
-            output_save_contradiction(run->journal, store, number);
         }
         err = store_end(store);
     }
@@ -206,7 +204,6 @@ int run_into(const struct scenario *s, const struct run_options *options, const 
     }
     if (err == 0) {
         run_save(*out, build, into.store, number);
-        output_save_contradiction((*out)->journal, into.store, number);
         err = store_end(into.store);
     }
     if (err == 0) {

@@ -6,7 +6,6 @@
 
 #include "base/array.h"
 #include "engine/engine.h"
-#include "journal/contradiction.h"
 #include "journal/member.h"
 
 /* maximum number of waiting requests that are recorded for each member; further ones are only
@@ -79,7 +78,6 @@ struct record {
     struct record_member *members;     /* one for each member, in the order of journal.members */
     ARRAY(struct record_state) states; /* each change, in the order of events */
     uint64_t states_from; /* number of the first event for which `states` has all members */
-    struct contradiction contradiction;
 };
 
 /* causes.c */

@@ -3,6 +3,14 @@
 #define JOURNAL_CONTRADICTION_H
 
 #include "base/array.h"
+#include "base/slice.h"
+
+/* A message of a stream before the one that is the call's answer. */
+struct contradicting_message {
+    const char *text;
+    int64_t at_ns;
+    bool received; /* true: a response of the server; false: a request of the client */
+};
 
 struct contradicting_call {
     const char *client;
@@ -12,6 +20,9 @@ struct contradicting_call {
     int64_t sent_ns;
     int64_t answered_ns; /* INT64_MAX: never */
     bool wrong;          /* the judge objects to this answer */
+    bool witness;        /* this is the call that the wrong answer contradicts */
+    bool cause;          /* members have diverged because of this call */
+    ARRAY(struct contradicting_message) earlier; /* the last few, the oldest first */
 };
 
 struct contradiction {
@@ -23,5 +34,11 @@ struct contradiction {
     bool fewest;
     const char *objection; /* what the model expected instead, given only these calls */
 };
+
+/* Appends the lines that report/wrong_answer.h describes, with times since `zero_ns`. Appends
+ * nothing if there are no calls. */
+void contradiction_write(const struct contradiction *c, int64_t zero_ns, struct buf *out);
+/* Adds a call at its place in the order of sending. */
+void contradiction_add(struct contradiction *c, struct contradicting_call call, struct mem *mem);
 
 #endif

@@ -8,6 +8,7 @@
 #include "base/bits.h"
 #include "base/map.h"
 #include "journal/causes.h"
+#include "journal/contradiction.h"
 #include "journal/entries.h"
 #include "journal/instance.h"
 #include "journal/prediction.h"
@@ -103,7 +104,8 @@ struct journal {
     ARRAY(struct caveat) caveats;
     struct rule_tally tally;
 
-    struct record *record; /* the recorded events; NULL: the run is not recorded */
+    struct record *record;              /* the recorded events; NULL: the run is not recorded */
+    struct contradiction contradiction; /* only of recorded runs, and of those on real processes */
     struct platform_record platform;
     struct stored_record stored;
 };

@@ -43,8 +43,6 @@ void run_save_figures(const struct scenario *s, const struct figures *figures, s
 
 /* outcomes.c */
 void output_outcomes(const struct journal *journal, struct buf *out);
-/* Stores the calls that prove an answer of a recorded run wrong, if there are any. */
-void output_save_contradiction(const struct journal *journal, struct store *store, int64_t number);
 
 /* Appends which figures of an unmodified program in the simulator mean nothing. */
 void output_computing_note(struct buf *out);

@@ -25,6 +25,9 @@ bool run_fails_alike(const char *fingerprint, const char *other)
 {
     const char *place = strstr(fingerprint, SCENARIO_PLACE_MARK);
     size_t len = place != NULL ? (size_t)(place - fingerprint) + strlen(SCENARIO_PLACE_MARK) : 0;
+    if (strcmp(fingerprint, "node/exit") == 0) {
+        len = strlen(fingerprint); /* earlier releases did not add the reason */
+    }
     return strcmp(fingerprint, other) == 0 || (len > 0 && strncmp(fingerprint, other, len) == 0);
 }
 

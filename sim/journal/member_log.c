@@ -2,6 +2,10 @@
 #include "base/json_read.h"
 #include "base/text.h"
 #include "journal/journal.h"
+#include "journal/last_words.h"
+
+#define PANIC_LINES  32 /* kept of a panic; its first frames may all be of the logger */
+#define FRAMES_SHOWN 5
 
 static bool is_frame(const struct json_reader *r)
 {
@@ -49,12 +53,70 @@ static bool is_routine_of_etcd(struct slice line)
     return slice_starts_with(line, "{\"level\":\"info\"") && text_find(line, "\"caller\":") >= 0;
 }
 
+/* etcd logs a stack with a fatal error or a panic; quorated does not. */
+static bool is_fatal_of_etcd(struct slice line)
+{
+    return (slice_starts_with(line, "{\"level\":\"fatal\"") ||
+            slice_starts_with(line, "{\"level\":\"panic\"")) &&
+           text_find(line, "\"stacktrace\":") >= 0;
+}
+
+/* Go's library of flags prints its usage after such a line. */
+static bool refuses_flag(struct slice line)
+{
+    return slice_starts_with(line, "flag provided but not defined: ") ||
+           slice_starts_with(line, "flag needs an argument: ") ||
+           (slice_starts_with(line, "invalid ") && text_find(line, " -") >= 0);
+}
+
+struct slice reason_for_end(struct slice printed)
+{
+    struct slice panic = last_words_panic(printed);
+    struct slice reason = slice_of("", 0);
+    struct slice rest = slice_of(printed.ptr, printed.len - panic.len);
+    while (rest.len > 0 && reason.len == 0) {
+        struct slice line = slice_cut(&rest, '\n');
+        reason = is_fatal_of_etcd(line) || (panic.len == 0 && refuses_flag(line)) ? line : reason;
+    }
+    if (panic.len == 0) {
+        return reason.len > 0 ? reason : last_lines_of(printed, PRINTED_LINES);
+    }
+    const uint8_t *from = reason.len > 0 ? reason.ptr : panic.ptr;
+    for (size_t i = 0; i < PANIC_LINES; i++) {
+        (void)slice_cut(&panic, '\n');
+    }
+    return last_lines_of(slice_of(from, (size_t)(printed.ptr + printed.len - from) - panic.len),
+                         SIZE_MAX);
+}
+
+static void add_crash(struct slice reason, size_t frames, struct buf *out)
+{
+    struct slice panic = last_words_panic(reason);
+    struct slice first = slice_cut(&reason, '\n');
+    struct buf stack = {.mem = out->mem};
+    if (is_fatal_of_etcd(first)) {
+        /* The line has the fields that the message of its panic lacks. */
+        buf_add_str(out, panic.len > 0 ? "panic: " : "");
+        logged_line(first, out);
+        last_words_logged_stack(first, &stack);
+    } else {
+        buf_add_slice(out, first);
+    }
+    last_words_frames(stack.len > 0 ? buf_slice(&stack) : reason, frames, out);
+    buf_fini(&stack);
+}
+
 const char *logged_last(struct mem *mem, const struct member_view *m, size_t lines)
 {
     struct buf out;
     struct slice before = slice_of("", 0);
-    struct slice text = last_lines_of(slice_str(m->last_lines), lines);
+    struct slice reason = reason_for_end(slice_str(m->last_lines));
+    struct slice text = last_lines_of(reason, lines);
     buf_init(&out, mem);
+    if (last_words_panic(reason).len > 0 || is_fatal_of_etcd(reason)) {
+        add_crash(reason, lines > FRAMES_SHOWN ? FRAMES_SHOWN : lines - 1, &out);
+        return buf_cstr(&out);
+    }
     while (text.len > 0) {
         struct slice line = slice_cut(&text, '\n');
         if (!slice_eq(line, before) && !is_routine_of_etcd(line)) {
@@ -64,24 +126,6 @@ const char *logged_last(struct mem *mem, const struct member_view *m, size_t lin
         before = line;
     }
     return buf_cstr(&out);
-}
-
-struct slice reason_for_end(struct slice printed)
-{
-    for (struct slice rest = printed; rest.len > 0; (void)slice_cut(&rest, '\n')) {
-        if (slice_starts_with(rest, "panic: ") || slice_starts_with(rest, "fatal error: ")) {
-            const uint8_t *from = rest.ptr;
-            size_t len = rest.len;
-            for (size_t i = 0; i < PRINTED_LINES; i++) {
-                (void)slice_cut(&rest, '\n');
-            }
-            return last_lines_of(slice_of(from, len - rest.len), PRINTED_LINES);
-        }
-    }
-    struct slice last = last_lines_of(printed, 1);
-    bool is_fatal_of_etcd =
-        slice_starts_with(last, "{\"level\":\"fatal\"") && text_find(last, "\"stacktrace\":") >= 0;
-    return is_fatal_of_etcd ? last : last_lines_of(printed, PRINTED_LINES);
 }
 
 struct slice last_lines_of(struct slice text, size_t lines)

@@ -2,7 +2,7 @@
  * waits for a snapshot, whose disk was emptied, and what a process has logged before it ended. */
 #include "impl.h"
 
-#define LOGGED_LINES 2
+#define LOGGED_LINES 3
 
 static const char *name_of(const struct journal *journal, size_t member)
 {

@@ -1,5 +1,6 @@
 /* Judges members that end by themselves. */
 #include "impl.h"
+#include "journal/last_words.h"
 
 /* etcd means a removed member to stop, and its own tests accept any exit code then. If the member
  * learns of its removal before it serves clients, newer versions report that stop as an error. */
@@ -37,6 +38,9 @@ void judge_exit(struct journal *journal, const struct member_view *m, bool expec
     } else {
         const char *text =
             journal_text(journal, "%s ended by itself with code %d\n%s", m->spec->name, code, why);
-        rule_broken(journal, RULE_NODE_EXIT, (struct breach){.text = text});
+        struct buf name = {.mem = journal->mem};
+        last_words_name(slice_str(m->last_lines), code, &name);
+        rule_broken(journal, RULE_NODE_EXIT,
+                    (struct breach){.text = text, .place = buf_cstr(&name)});
     }
 }

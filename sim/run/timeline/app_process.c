@@ -1,6 +1,7 @@
 /* Starts a process of one of the user's programs, and writes its lines into the journal. */
 #include "base/text.h"
 #include "instances.h"
+#include "journal/last_words.h"
 
 #define LINE_BYTES  4096 /* the rest of a longer line is only in the trace */
 #define SHOWN_BYTES 400
@@ -143,8 +144,17 @@ bool app_process_start(struct app_process *process, const char *const *args,
 
 const char *app_process_tail(struct app_process *process)
 {
-    return journal_copy(process->timeline->journal,
-                        last_lines_of(buf_slice(&process->tail), TAIL_LINES));
+    struct slice shown = last_lines_of(buf_slice(&process->tail), TAIL_LINES);
+    struct slice panic = last_words_panic(buf_slice(&process->tail));
+    /* Go prints the message of a panic before its stacks. Other languages end with it. */
+    if (process->task->exit_code == 2 && panic.len > 0 && panic.ptr < shown.ptr) {
+        struct slice rest = panic;
+        for (size_t i = 0; i < TAIL_LINES; i++) {
+            (void)slice_cut(&rest, '\n');
+        }
+        shown = last_lines_of(slice_of(panic.ptr, panic.len - rest.len), TAIL_LINES);
+    }
+    return journal_copy(process->timeline->journal, shown);
 }
 
 const char *app_process_end_words(struct app_process *process)

@@ -95,7 +95,7 @@ static void exited(struct timeline *t, struct member *m)
     struct row *row = journal_add_row(t->journal, ROW_PLAIN, m->spec->name,
                                       journal_text(t->journal, "exits by itself, code %d", code));
     row->detail = *why != '\0' ? why : NULL;
-    trace_printed(t, m, reason_for_end(task_output(m->node, ENV_STDERR)));
+    trace_printed(t, m, slice_str(why));
     m->rejects_log = m->rejects_log || rejects_log(m, why);
     m->view->disk_explains_end = member_disk_explains_end(m);
     bool earlier = member_has_old_data(m) && m->data_id != UINT64_MAX;

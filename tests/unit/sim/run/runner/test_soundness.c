@@ -1,5 +1,6 @@
 /* The rules about processes and about the run itself. */
 #include "changed.h"
+#include "journal/last_words.h"
 
 #include "base/assert.h"
 
@@ -160,10 +161,65 @@ static void test_only_a_removed_etcd_may_report_its_stop_as_an_error(void **stat
     BEYOND(EXCUSE_REMOVED_AT_START);
 }
 
+#define NIL_POINTER                                                             \
+    "panic: runtime error: invalid memory address or nil pointer dereference\n" \
+    "[signal SIGSEGV: segmentation violation code=0x1 addr=0x18 pc=0xb1]\n\n"   \
+    "goroutine 7 [running]:\nsync.(*RWMutex).RLock(...)\n\tsync/rwmutex.go:61\n"
+#define LOGGED_PANIC                                                                         \
+    "{\"level\":\"panic\",\"msg\":\"tocommit(12) is out of range [lastIndex(0)]. Was it?\"," \
+    "\"id\":7,\"stacktrace\":\"etcd/raft.(*raftLog).commitTo\\n\\tetcd/raft/log.go:237\"}\n" \
+    "panic: tocommit(12) is out of range [lastIndex(0)]. Was it?\n"
+
+static void test_an_exit_is_named_and_shown_by_its_message(void **state)
+{
+    static const char *const cases[][3] = {
+        {"x\npanic: removed all voters\n\ngoroutine 1 [running]:\n"
+         "go.etcd.io/raft/v3.(*raft).apply(0x0?, {0x1})\n\t/src/raft.go:15 +0x1f4\n",
+         "removed-all-voters", "panic: removed all voters\n  in raft.raft.apply (raft.go:15)"},
+        {NIL_POINTER "go.etcd.io/etcd/mvcc.(*store).Rev.func1()\n\tkv.go:7 +0x1\n",
+         "nil-pointer-in-mvcc.store.Rev", "dereference\n  in mvcc.store.Rev (kv.go:7)"},
+        {NIL_POINTER "go.etcd.io/etcd/server/v3/storage/mvcc.(*store).Rev.func2()\n\tkv.go:9\n",
+         "nil-pointer-in-mvcc.store.Rev", "(kv.go:9)"},
+        {"panic: runtime error: index out of range [3] with length 3\n\nmain.f()\n\tm.go:1\n",
+         "index-out-of-range-in-main.f", "with length 3"},
+        {LOGGED_PANIC, "tocommit-is-out-of-range-lastindex",
+         "Was it? (id: 7)\n  in raft.raftLog.commitTo (log.go:237)"},
+        {"{\"level\":\"fatal\",\"msg\":\"discovery failed\",\"error\":\"member 8e9e05c52164694d "
+         "of \\\"a b\\\" is in /tmp/x\",\"stacktrace\":\"\"}\n{\"level\":\"warn\",\"msg\":\"x\"}\n",
+         "discovery-failed-member-of-is-in", "discovery failed (error: member"},
+        {"flag provided but not defined: -x\nUsage:\n1\n2\n3\n4\n5\n6\n7\n8\n",
+         "flag-provided-but-not-defined-x", "not defined: -x"},
+        {"core/raft/tick.c:7: tick: assertion failed: r->term > 0\n",
+         "assertion-failed-r-term-in-tick", "tick.c:7"},
+        {"{\"level\":\"warn\",\"msg\":\"slow disk\"}\n", "code-2", "slow disk"},
+        {"", "code-2", ""}};
+    struct mem_pool *pool = mem_pool_new(UINT64_MAX, -1);
+    struct mem *mem = mem_pool_mem(pool);
+    (void)state;
+    for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+        struct buf name = {.mem = mem};
+        const struct member_view ended = {.last_lines = cases[i][0]};
+        last_words_name(slice_str(cases[i][0]), 2, &name);
+        assert_string_equal(buf_cstr(&name), cases[i][1]);
+        assert_non_null(strstr(logged_last(mem, &ended, PRINTED_LINES), cases[i][2]));
+    }
+    mem_pool_free(pool);
+}
+
+static void test_a_recorded_exit_without_a_reason_matches_every_reason(void **state)
+{
+    (void)state;
+    assert_true(run_fails_alike("node/exit", "node/exit/removed-all-voters"));
+    assert_false(run_fails_alike("node/exit/code-2", "node/exit/removed-all-voters"));
+    assert_false(run_fails_alike("node/exit", "node/stop"));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_a_failed_assertion_aborts_the_run),
+        cmocka_unit_test(test_an_exit_is_named_and_shown_by_its_message),
+        cmocka_unit_test(test_a_recorded_exit_without_a_reason_matches_every_reason),
         cmocka_unit_test(test_a_member_that_checks_itself_must_end_after_the_run),
         cmocka_unit_test(test_a_run_that_reaches_its_limit_of_events_is_unfinished),
         cmocka_unit_test(test_a_loop_of_events_at_one_instant_stalls_the_run),

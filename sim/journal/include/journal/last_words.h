@@ -1,0 +1,20 @@
+/* Reads what a process printed before it ended: panics and stacks of Go, fatal lines of logs, and
+ * failed assertions. */
+#ifndef JOURNAL_LAST_WORDS_H
+#define JOURNAL_LAST_WORDS_H
+
+#include "base/slice.h"
+
+/* Returns the output from its first panic or fatal error of Go on; empty if it has none. */
+struct slice last_words_panic(struct slice printed);
+/* Appends the first `most` functions of a stack of Go, each on a new line with its file and line.
+ * Those of the runtime and of loggers are left out. */
+void last_words_frames(struct slice stack, size_t most, struct buf *out);
+/* Appends the stack of a line of a JSON log, if it has one. */
+void last_words_logged_stack(struct slice line, struct buf *out);
+/* Appends a name for the reason of an exit, such as "removed-all-voters": the words of the message
+ * without numbers, IDs, paths and quoted texts. An error of Go's runtime is named with its
+ * function. Without a message the name is the exit code, or the signal if `code` is negative. */
+void last_words_name(struct slice printed, int code, struct buf *out);
+
+#endif

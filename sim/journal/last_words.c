@@ -1,0 +1,235 @@
+#include "journal/last_words.h"
+
+#include "base/json_read.h"
+#include "base/text.h"
+#include "journal/journal.h"
+
+#define NAME_WORDS 10
+
+static bool starts_with_one(struct slice text, const char *const *prefixes)
+{
+    while (*prefixes != NULL && !slice_starts_with(text, *prefixes)) {
+        prefixes++;
+    }
+    return *prefixes != NULL;
+}
+
+/* Returns what follows the last separator; the whole text if it has none. */
+static struct slice after_last(struct slice text, uint8_t separator)
+{
+    size_t from = text.len;
+    while (from > 0 && text.ptr[from - 1] != separator) {
+        from--;
+    }
+    return slice_from(text, from);
+}
+
+static bool is_digit(uint8_t c)
+{
+    return c >= '0' && c <= '9';
+}
+
+static bool is_letter(uint8_t c)
+{
+    return (c | 0x20) >= 'a' && (c | 0x20) <= 'z';
+}
+
+struct slice last_words_panic(struct slice printed)
+{
+    static const char *const marks[] = {"panic: ", "fatal error: ", NULL};
+    while (printed.len > 0 && !starts_with_one(printed, marks)) {
+        (void)slice_cut(&printed, '\n');
+    }
+    return printed;
+}
+
+/* Stacks ----------------------------------------------------------------------------------------*/
+
+/* A frame is a line with a function, and an indented one with its file. */
+struct frame {
+    struct slice function;
+    struct slice place;
+};
+
+static bool next_frame(struct slice *stack, struct frame *frame)
+{
+    static const char *const hidden[] = {"runtime.",    "runtime/", "panic(",     "go.uber.org/zap",
+                                         "log.",        "sync.",    "sync/",      "internal/",
+                                         "created by ", "\t",       "goroutine ", NULL};
+    while (stack->len > 0) {
+        struct slice line = slice_cut(stack, '\n');
+        if (slice_starts_with(*stack, "\t") && !slice_starts_with(*stack, "\tpanic: ") &&
+            !starts_with_one(line, hidden) && text_find(line, "Logger).") < 0) {
+            struct slice place = text_trim(slice_cut(stack, '\n'));
+            *frame = (struct frame){line, after_last(slice_cut(&place, ' '), '/')};
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Appends "raft.node.run" for "go.etcd.io/raft/v3.(*node).run.func1(0xc0)". Paths of packages and
+ * numbers of closures differ between versions. */
+static void add_function(struct slice function, struct buf *out)
+{
+    if (function.len > 0 && function.ptr[function.len - 1] == ')') {
+        size_t arguments = after_last(function, '(').len + 1;
+        function.len -= arguments <= function.len ? arguments : 0;
+    }
+    struct slice rest = after_last(function, '/');
+    struct slice folder = slice_of(function.ptr, function.len - rest.len);
+    struct slice package = slice_cut(&rest, '.');
+    if (package.len == 2 && package.ptr[0] == 'v' && is_digit(package.ptr[1]) && folder.len > 0) {
+        package = after_last(slice_of(folder.ptr, folder.len - 1), '/');
+    }
+    buf_add_slice(out, package);
+    while (rest.len > 0) {
+        struct slice part = slice_cut(&rest, '.');
+        if (part.len > 4 && slice_starts_with(part, "func") && is_digit(part.ptr[4])) {
+            break;
+        }
+        buf_add_u8(out, '.');
+        for (size_t i = 0; i < part.len; i++) {
+            if (is_letter(part.ptr[i]) || is_digit(part.ptr[i]) || part.ptr[i] == '_') {
+                buf_add_u8(out, part.ptr[i]);
+            }
+        }
+    }
+}
+
+void last_words_frames(struct slice stack, size_t most, struct buf *out)
+{
+    struct frame frame;
+    for (size_t i = 0; i < most && next_frame(&stack, &frame); i++) {
+        buf_add_str(out, "\n  in ");
+        add_function(frame.function, out);
+        buf_printf(out, " (%.*s)", (int)frame.place.len, (const char *)frame.place.ptr);
+    }
+}
+
+/* Appends a text field of a line of a JSON log. Returns false if the line has no such field. */
+static bool add_field(struct slice line, const char *key, struct buf *out)
+{
+    struct json_reader r;
+    json_reader_init(&r, line);
+    for (enum json_token t = json_next(&r); t != JSON_END && t != JSON_BAD; t = json_next(&r)) {
+        if (t == JSON_KEY && json_text_is(&r, key)) {
+            return json_next(&r) == JSON_STRING && json_text(&r, out) == 0;
+        }
+    }
+    return false;
+}
+
+void last_words_logged_stack(struct slice line, struct buf *out)
+{
+    (void)add_field(line, "stacktrace", out);
+}
+
+/* Names -----------------------------------------------------------------------------------------*/
+
+/* False for numbers and IDs. */
+static bool is_word(struct slice run)
+{
+    uint64_t id;
+    for (size_t i = 0; i < run.len; i++) {
+        if (is_digit(run.ptr[i])) {
+            return false;
+        }
+    }
+    return run.len > 0 && (run.len < 8 || slice_hex_to_u64(run, &id) != 0);
+}
+
+/* Appends the words of the first sentence in lower case, each after a hyphen. */
+static void add_words(struct slice message, struct buf *out)
+{
+    ptrdiff_t end = text_find(message, ". ");
+    size_t count = 0;
+    bool quoted = false;
+    message.len = end >= 0 ? (size_t)end : message.len;
+    while (message.len > 0) {
+        struct slice part = slice_cut(&message, ' ');
+        bool is_path = slice_find(part, '/') >= 0;
+        for (size_t from = 0, to = 0; to <= part.len; to++) {
+            if (to < part.len && (is_letter(part.ptr[to]) || is_digit(part.ptr[to]))) {
+                continue;
+            }
+            if (to > from && !quoted && !is_path && count < NAME_WORDS &&
+                is_word(slice_of(part.ptr + from, to - from))) {
+                buf_add_u8(out, '-');
+                for (count++; from < to; from++) {
+                    buf_add_u8(out, part.ptr[from] | 0x20);
+                }
+            }
+            quoted = quoted != (to < part.len && part.ptr[to] == '"');
+            from = to + 1;
+        }
+    }
+}
+
+static void name_panic(struct slice panic, struct buf *out)
+{
+    /* Any function can cause these, so the message alone does not tell two bugs apart. */
+    static const char *const of_runtime[] = {
+        "runtime error: ", "close of ",   "send on closed ",      "assignment to entry ",
+        "sync: ",          "concurrent ", "interface conversion", "fault",
+        "stack overflow",  NULL};
+    struct slice message = slice_cut(&panic, '\n');
+    struct frame frame;
+    message = slice_from(message, (size_t)text_find(message, ": ") + 2);
+    bool is_general = starts_with_one(message, of_runtime);
+    ptrdiff_t remark = text_find(message, is_general ? " [" : " [recovered");
+    message.len = remark >= 0 ? (size_t)remark : message.len;
+    if (text_find(message, "nil pointer dereference") >= 0) {
+        message = slice_str("nil pointer");
+    } else if (slice_starts_with(message, of_runtime[0])) {
+        message = slice_from(message, strlen(of_runtime[0]));
+    }
+    add_words(message, out);
+    if (is_general && next_frame(&panic, &frame)) {
+        buf_add_str(out, "-in-");
+        add_function(frame.function, out);
+    }
+}
+
+/* The line is "FILE:LINE: FUNCTION: assertion failed: CONDITION". */
+static void name_assertion(struct slice line, size_t mark, struct buf *out)
+{
+    add_words(slice_from(line, mark), out);
+    buf_add_str(out, "-in-");
+    buf_add_slice(out, after_last(slice_of(line.ptr, mark), ' '));
+}
+
+/* A line that is neither an error nor has one may be unrelated to the exit. */
+static void name_logged(struct slice line, struct buf *out)
+{
+    struct buf text = {.mem = out->mem};
+    (void)add_field(line, "msg", &text);
+    buf_add_u8(&text, ' ');
+    if (add_field(line, "error", &text) || text_find(line, "\"level\":\"fatal\"") >= 0 ||
+        text_find(line, "\"level\":\"error\"") >= 0) {
+        add_words(buf_slice(&text), out);
+    }
+    buf_fini(&text);
+}
+
+void last_words_name(struct slice printed, int code, struct buf *out)
+{
+    struct buf name = {.mem = out->mem};
+    struct slice panic = last_words_panic(printed);
+    struct slice line = last_lines_of(reason_for_end(printed), 1);
+    ptrdiff_t assertion = text_find(line, ": assertion failed: ");
+    if (panic.len > 0) {
+        name_panic(panic, &name);
+    } else if (slice_starts_with(line, "{")) {
+        name_logged(line, &name);
+    } else if (assertion >= 0) {
+        name_assertion(line, (size_t)assertion, &name);
+    } else {
+        add_words(line, &name);
+    }
+    if (name.len == 0) {
+        buf_printf(&name, "-%s-%d", code < 0 ? "signal" : "code", code < 0 ? -code : code);
+    }
+    buf_add_slice(out, slice_from(buf_slice(&name), 1));
+    buf_fini(&name);
+}

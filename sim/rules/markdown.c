@@ -11,7 +11,7 @@ static const char head[] =
     "both.\n\n"
     "Each case of a rule holds, is [excused](#excuses), or breaks the rule. A run that lacks one "
     "of the [preconditions](#preconditions) does not\n"
-    "judge the rule, and says so. [testbed.md](testbed.md) explains MUST, CANNOT and the oracle's "
+    "judge the rule, and says so. [output.md](output.md) explains MUST, CANNOT and the oracle's "
     "bound. \"Thesis\" is Diego Ongaro's\n"
     "*Consensus: Bridging Theory and Practice*.\n";
 

@@ -17,7 +17,7 @@ static void assert_query(const char *path, const char *sql, const char *expected
     assert_int_equal(sqlite3_open_v2(path, &db, SQLITE_OPEN_READONLY, NULL), SQLITE_OK);
     assert_int_equal(sqlite3_prepare_v2(db, sql, -1, &query, NULL), SQLITE_OK);
     assert_int_equal(sqlite3_step(query), SQLITE_ROW);
-    assert_string_equal(sqlite3_column_text(query, 0), expected);
+    assert_string_equal((const char *)sqlite3_column_text(query, 0), expected);
     sqlite3_finalize(query);
     sqlite3_close(db);
 }

@@ -470,7 +470,7 @@ static int run(const struct command *command, int count, char **words)
     buf_init(&found, c.mem);
     buf_init(&text, c.mem);
     buf_init(&mistakes, c.mem);
-    if (open_platforms(&c) != 0 || installed_find(c.path, &found) != 0) {
+    if (open_platforms(&c) != 0 || installed_find_file(c.path, &found) != 0) {
         goto out;
     }
     c.path = buf_cstr(&found);

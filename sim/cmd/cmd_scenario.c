@@ -22,7 +22,7 @@ static int check(const char *name)
     buf_init(&found, mem_pool_mem(pool));
     buf_init(&text, mem_pool_mem(pool));
     buf_init(&mistakes, mem_pool_mem(pool));
-    if (installed_find(name, &found) != 0) {
+    if (installed_find_file(name, &found) != 0) {
         goto out;
     }
     const char *path = buf_cstr(&found);
@@ -109,7 +109,7 @@ const struct command command_scenario_list = {
     .operands_min = 0,
     .operands_max = 1,
     .text = "Prints the names of scenarios, each with the first sentence of its description.\n"
-            "DIR is a folder with other scenario files.",
+            "DIR is one of their folders, such as etcd, or a folder with other files.",
     .options = list_options,
     .exits = exits,
     .examples = "quorate scenario list\nquorate run two-member-stall",

@@ -5,6 +5,7 @@
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/json.h"
@@ -15,7 +16,7 @@
 #include "scenario/scenario.h"
 
 #define SUFFIX       ".yaml"
-#define QUESTIONS    "questions/" /* a folder whose scenarios are listed and found like the others */
+#define IN_SOURCES   "scenarios/" /* how the manual's paths begin */
 #define ABOUT_COLUMN 40
 #define LINE_WIDTH   100
 
@@ -23,8 +24,11 @@
  * source tree after a build. */
 static const char *const folders[] = {"/../share/quorate/scenarios", "/../../scenarios"};
 
-/* Finds the folder of the scenarios that came with this program, without a slash at its end. */
-static int own_folder(struct buf *path)
+/* The folders below that one, in the order of the list. */
+static const char *const groups[] = {"questions/", "etcd/", "regress/"};
+#define GROUP_COUNT (sizeof(groups) / sizeof(groups[0]))
+
+int installed_folder(struct buf *path)
 {
     char program[4096];
     ssize_t len = readlink("/proc/self/exe", program, sizeof(program));
@@ -46,33 +50,77 @@ static int own_folder(struct buf *path)
     return ERR_NOT_FOUND;
 }
 
+static bool is_folder(const char *path)
+{
+    struct stat about;
+    return stat(path, &about) == 0 && S_ISDIR(about.st_mode);
+}
+
+/* Appends the place of a scenario or folder to `path`, the folder of the shipped scenarios. Returns
+ * false if there is none; `path` then names the file that was looked for. */
+static bool add_shipped(const char *name, struct buf *path)
+{
+    const char *ending = campaign_yaml_ending(name) > 0 ? "" : SUFFIX;
+    size_t len = path->len;
+    name += slice_starts_with(slice_str(name), IN_SOURCES) ? strlen(IN_SOURCES) : 0;
+    buf_printf(path, "/%s", name);
+    if (name[0] != '\0' && name[0] != '/' && name[0] != '.' && is_folder(buf_cstr(path))) {
+        return true;
+    }
+    for (size_t i = 0; i <= GROUP_COUNT; i++) {
+        path->len = len;
+        buf_printf(path, "/%s%s%s", i < GROUP_COUNT ? groups[i] : "", name, ending);
+        if (access(buf_cstr(path), F_OK) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
 int installed_find(const char *name, struct buf *path)
 {
-    buf_clear(path);
-    buf_add_str(path, name);
-    if (access(name, F_OK) == 0) {
-        return 0;
-    }
+    bool exists = access(name, F_OK) == 0;
     int reason = errno;
-    if (campaign_yaml_ending(name) == 0 && own_folder(path) == 0) {
-        size_t len = path->len;
-        buf_printf(path, "/" QUESTIONS "%s" SUFFIX, name);
-        if (access(buf_cstr(path), F_OK) == 0) {
+    bool as_path = slice_starts_with(slice_str(name), IN_SOURCES);
+    bool named = as_path || campaign_yaml_ending(name) == 0;
+    /* A release of etcd is unpacked as a folder with a program of that name. */
+    bool program = exists && !is_folder(name) && access(name, X_OK) == 0;
+    if ((!exists || program) && named && installed_folder(path) == 0) {
+        bool found = add_shipped(name, path);
+        if (found && as_path && !exists) {
+            cmd_say(stderr, "quorate: %s is not in this folder; using %s\n", name, buf_cstr(path));
+        }
+        if (found && (!exists || is_folder(buf_cstr(path)))) {
             return 0;
         }
-        path->len = len;
-        buf_printf(path, "/%s" SUFFIX, name);
-        if (access(buf_cstr(path), F_OK) == 0) {
-            return 0;
+        if (!exists && campaign_yaml_ending(name) == 0) {
+            cmd_say(stderr,
+                    "quorate: no scenario \"%s\": there is no such file, nor %s; "
+                    "`quorate scenario list` shows the names\n",
+                    name, buf_cstr(path));
+            return ERR_NOT_FOUND;
         }
-        cmd_say(stderr,
-                "quorate: no scenario \"%s\": there is no such file, nor %s; "
-                "`quorate scenario list` shows the names\n",
-                name, buf_cstr(path));
+    }
+    if (!exists) {
+        cmd_say(stderr, "quorate: %s: %s\n", name, strerror(reason));
         return ERR_NOT_FOUND;
     }
-    cmd_say(stderr, "quorate: %s: %s\n", name, strerror(reason));
-    return ERR_NOT_FOUND;
+    buf_clear(path);
+    buf_add_str(path, name);
+    return 0;
+}
+
+int installed_find_file(const char *name, struct buf *path)
+{
+    int err = installed_find(name, path);
+    if (err == 0 && is_folder(buf_cstr(path))) {
+        cmd_say(stderr,
+                "quorate: %s is a folder; `quorate scenario list` shows its scenarios, and "
+                "`quorate campaign` runs them\n",
+                name);
+        return ERR_INVALID;
+    }
+    return err;
 }
 
 /* Appends the first sentence of a scenario's description, with spaces instead of line feeds. */
@@ -132,7 +180,9 @@ static int list_one(const char *path, const char *name, struct json *j, struct m
             json_str(j, buf_slice(&about));
             json_object_end(j);
         } else {
-            cmd_say(stdout, "%-*s ", ABOUT_COLUMN - 1, name);
+            bool fits = strlen(name) < ABOUT_COLUMN;
+            cmd_say(stdout, "%s%s%*s", name, fits ? "" : "\n",
+                    ABOUT_COLUMN - (fits ? (int)strlen(name) : 0), "");
             print_in_column(buf_cstr(&about));
         }
     }
@@ -181,8 +231,12 @@ int installed_list(const char *folder, bool as_json)
     buf_init(&own, mem);
     buf_init(&path, mem);
     buf_init(&out, mem);
-    if (folder == NULL && own_folder(&own) == 0) {
+    bool all = folder == NULL;
+    if (installed_folder(&own) == 0 &&
+        (all || (!is_folder(folder) && add_shipped(folder, &own) && is_folder(buf_cstr(&own))))) {
         folder = buf_cstr(&own);
+    } else {
+        buf_clear(&own);
     }
     int count = folder == NULL ? -1 : scandir(folder, &found, is_scenario, alphasort);
     if (count <= 0) {
@@ -193,12 +247,12 @@ int installed_list(const char *folder, bool as_json)
     json_init(&j, &out);
     json_array(&j);
     bool good = list_found(folder, "", found, count, as_json ? &j : NULL, &path);
-    if (own.len > 0) {
+    for (size_t i = 0; i < GROUP_COUNT && all; i++) {
         buf_clear(&path);
-        buf_printf(&path, "%s/" QUESTIONS, folder);
+        buf_printf(&path, "%s/%s", folder, groups[i]);
         found = NULL;
         count = scandir(buf_cstr(&path), &found, is_scenario, alphasort);
-        good = list_found(folder, QUESTIONS, found, count, as_json ? &j : NULL, &path) && good;
+        good = list_found(folder, groups[i], found, count, as_json ? &j : NULL, &path) && good;
     }
     code = good ? EXIT_PASS : EXIT_INVALID;
     json_array_end(&j);
@@ -209,6 +263,7 @@ int installed_list(const char *folder, bool as_json)
         buf_clear(&out);
         text_shell_path(&out, own.len > 0 ? "NAME" : buf_cstr(&path));
         cmd_say(stdout, "\nRun one: quorate run %s\n", buf_cstr(&out));
+        cmd_say(stdout, "%s", all ? "Run a folder: quorate campaign etcd --seeds 1..10\n" : "");
     }
 out:
     mem_pool_free(pool);

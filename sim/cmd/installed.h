@@ -7,9 +7,14 @@
 #include "base/err.h"
 #include "base/slice.h"
 
-/* Finds a scenario: an existing path is used as it is, any other name stands for the scenario
- * NAME.yaml that came with the program. Returns 0, or ERR_NOT_FOUND after a message on stderr. */
+/* Finds the folder of these scenarios, without a slash at its end. Returns 0 or ERR_NOT_FOUND. */
+int installed_folder(struct buf *path) MUST_CHECK;
+/* Finds a scenario or a folder. An existing path is used as it is. Any other name stands for one
+ * that came with the program: "etcd", "etcd-stale-read", "etcd/etcd-stale-read", or its path in the
+ * source tree. Returns 0, or ERR_NOT_FOUND after a message on stderr. */
 int installed_find(const char *name, struct buf *path) MUST_CHECK;
+/* The same, but a folder is refused with ERR_INVALID. */
+int installed_find_file(const char *name, struct buf *path) MUST_CHECK;
 
 /* Executes `quorate scenario list [DIR]`: prints each scenario's name and the first sentence of its
  * description. Returns the program's exit code. */

@@ -67,7 +67,7 @@ static int open_file(struct subject *subject, const char *word, struct mem *mem)
     buf_init(&path, mem);
     buf_init(&text, mem);
     buf_init(&mistakes, mem);
-    int err = installed_find(word, &path);
+    int err = installed_find_file(word, &path);
     if (err == 0) {
         err = cmd_read_file(buf_cstr(&path), SCENARIO_BYTES_MAX, &text);
     }

@@ -57,6 +57,33 @@ static void test_questions_are_listed_and_found_without_their_folder(void **stat
     assert_int_equal(shell("p/bin/quorate scenario check why questions/why"), 0);
 }
 
+static void test_folder_is_found_by_its_name_and_by_its_path_in_the_sources(void **state)
+{
+    (void)state;
+    assert_int_equal(shell("mkdir p/share/quorate/scenarios/etcd"), 0);
+    write_file("p/share/quorate/scenarios/etcd/etcd-bug.yaml",
+               "version: 1\nscenario: etcd-bug\nabout: A bug.\nmembers: 1\nuntil: 1s\n");
+    assert_int_equal(shell("p/bin/quorate campaign scenarios/etcd --seeds 1 --verbose"), 0);
+    assert_says("scenarios/etcd is not in this folder; using /");
+    assert_says("etcd-bug");
+    assert_int_equal(shell("p/bin/quorate scenario check etcd-bug scenarios/etcd/etcd-bug.yaml"),
+                     0);
+    assert_int_equal(shell("p/bin/quorate scenario list"), 0);
+    assert_says("\netcd/etcd-bug ");
+    assert_int_equal(shell("p/bin/quorate run etcd"), 2);
+    assert_says("etcd is a folder");
+
+    /* The program etcd in the working folder does not hide the shipped folder. */
+    assert_int_equal(shell("cp /bin/true etcd && p/bin/quorate campaign etcd --seeds 1"), 0);
+    assert_int_equal(shell("p/bin/quorate scenario list etcd"), 0);
+    assert_says("etcd-bug ");
+
+    /* A job that lacks its own folder of scenarios must not pass with the shipped ones. */
+    assert_int_equal(shell("p/bin/quorate campaign scenarios --seeds 1"), 2);
+    assert_int_equal(shell("p/bin/quorate campaign scenarios/ --seeds 1"), 2);
+    assert_int_equal(shell("p/bin/quorate campaign '' --seeds 1"), 2);
+}
+
 static void test_unknown_name_is_refused_with_the_command_that_lists_names(void **state)
 {
     (void)state;
@@ -72,6 +99,7 @@ int main(void)
         cmocka_unit_test(test_file_of_the_same_name_is_preferred),
         cmocka_unit_test(test_list_shows_names_and_first_sentences),
         cmocka_unit_test(test_questions_are_listed_and_found_without_their_folder),
+        cmocka_unit_test(test_folder_is_found_by_its_name_and_by_its_path_in_the_sources),
         cmocka_unit_test(test_unknown_name_is_refused_with_the_command_that_lists_names),
     };
     return cmocka_run_group_tests(tests, install, leave_folder);

@@ -292,7 +292,7 @@ int config_file_parse(struct mem *mem, struct slice text, struct config_entries 
     buf_init(&p.texts, mem);
     int ready = yaml_parser_initialize(&yaml);
     ASSERT(ready != 0); /* fails only if there is no memory */
-    yaml_parser_set_input_string(&yaml, text.ptr, text.len);
+    yaml_parser_set_input_string(&yaml, text.len > 0 ? text.ptr : (const uint8_t *)"", text.len);
     if (yaml_parser_load(&yaml, &p.document) != 0) {
         rv = add_document(&p);
     } else {

@@ -98,7 +98,8 @@ int kept_choose_platform(struct kept *kept, struct platforms *platforms, struct 
     bool own = platforms->on == NULL && *run->platform != '\0';
     platforms->on = own ? run->platform : platforms->on;
     bool built_in = platforms->on == NULL || strcmp(platforms->on, "sim") == 0;
-    if (platforms->flags == NULL && *run->flags != '\0' && !built_in) {
+    if (platforms->flags == NULL && platforms->config_file == NULL && *run->flags != '\0' &&
+        !built_in) {
         platforms->flags = run->flags;
     }
     if (platforms->programs == NULL && *run->programs != '\0' && !built_in &&

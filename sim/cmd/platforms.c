@@ -1,6 +1,7 @@
 #include "platforms.h"
 
 #include "cmd.h"
+#include "etcd_config.h"
 #include "runner/runner.h"
 
 static const char *copy(struct mem *mem, struct slice text)
@@ -28,13 +29,14 @@ static struct slice cut_flag(struct slice *rest)
 static int read_flags(struct target *target, const char *given, struct buf *why)
 {
     struct slice rest = slice_str(given != NULL ? given : "");
-    target->flags.items = mem_zalloc(why->mem, rest.len + 1, sizeof(struct flag));
+    target->flags.items = mem_resize(why->mem, target->flags.items,
+                                     (target->flags.count + rest.len + 1) * sizeof(struct flag));
     while (rest.len > 0) {
         struct slice value = cut_flag(&rest);
         const char *name = copy(why->mem, slice_cut(&value, '='));
         struct flag *flag = &target->flags.items[target->flags.count++];
-        flag->name = name + strspn(name, "-");
-        flag->value = value.len > 0 ? copy(why->mem, value) : "true";
+        *flag = (struct flag){.name = name + strspn(name, "-"),
+                              .value = value.len > 0 ? copy(why->mem, value) : "true"};
         for (size_t i = 0; i <= target->program_count; i++) {
             if (!target_accepts(i == 0 ? target : &target->programs[i - 1], flag, why)) {
                 return ERR_USAGE;
@@ -68,7 +70,12 @@ static int read_programs(struct target *target, const char *given, struct buf *w
 int platforms_open(struct platforms *platforms, size_t max, struct mem *mem)
 {
     struct buf why = {.mem = mem};
+    struct buf config = {.mem = mem};
     bool unmodified = false;
+    if (platforms->config_file != NULL &&
+        cmd_read_text(platforms->config_file, ETCD_CONFIG_BYTES_MAX, &config) != 0) {
+        return ERR_USAGE;
+    }
     for (struct slice rest = slice_str(platforms->on != NULL ? platforms->on : "sim");
          rest.len > 0;) {
         const char *name = copy(mem, slice_cut(&rest, ','));
@@ -78,18 +85,23 @@ int platforms_open(struct platforms *platforms, size_t max, struct mem *mem)
                     max == 1 ? "" : "s");
             return ERR_USAGE;
         }
-        if (target != NULL && (run_find_target(name, target, &why) != 0 ||
-                               read_programs(target, platforms->programs, &why) != 0 ||
-                               read_flags(target, platforms->flags, &why) != 0)) {
+        if (target != NULL &&
+            (run_find_target(name, target, &why) != 0 ||
+             read_programs(target, platforms->programs, &why) != 0 ||
+             (platforms->config_file != NULL &&
+              etcd_config_take(platforms->config_file, buf_slice(&config), target, &why) != 0) ||
+             read_flags(target, platforms->flags, &why) != 0)) {
             cmd_say(stderr, "quorate: %s\n", buf_cstr(&why));
             return ERR_USAGE;
         }
         platforms->targets[platforms->count++] = target;
         unmodified = unmodified || target != NULL;
     }
-    if (platforms->flags != NULL && !unmodified) {
-        cmd_say(stderr, "quorate: --flag needs a platform such as sim:etcd or etcd; sim takes "
-                        "`flags` of the scenario\n");
+    if ((platforms->flags != NULL || platforms->config_file != NULL) && !unmodified) {
+        cmd_say(stderr,
+                "quorate: %s needs a platform such as sim:etcd or etcd; sim takes "
+                "`flags` of the scenario\n",
+                platforms->flags != NULL ? "--flag" : "--config-file");
         return ERR_USAGE;
     }
     if (platforms->programs != NULL && !unmodified) {

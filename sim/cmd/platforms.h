@@ -1,4 +1,4 @@
-/* The options --on, --program and --flag, which choose where a scenario runs. */
+/* The options --on, --program, --config-file and --flag, which choose where a scenario runs. */
 #ifndef CMD_PLATFORMS_H
 #define CMD_PLATFORMS_H
 
@@ -8,9 +8,10 @@
 #define PLATFORMS_MAX 8
 
 struct platforms {
-    const char *on;       /* the value of --on; NULL: sim */
-    const char *flags;    /* the values of --flag, joined by commas; NULL: none */
-    const char *programs; /* likewise for --program */
+    const char *on;          /* the value of --on; NULL: sim */
+    const char *flags;       /* the values of --flag, joined by commas; NULL: none */
+    const char *programs;    /* likewise for --program */
+    const char *config_file; /* NULL: none */
     const struct target *targets[PLATFORMS_MAX]; /* NULL stands for the built-in server */
     size_t count;
     struct app_commands apps;
@@ -38,6 +39,12 @@ bool platforms_accept(const struct platforms *platforms, const struct scenario *
          .text =                                                                                   \
              "not on sim: a further server, such as new=/opt/etcd-3.6/etcd. Steps start it with\n" \
              "`program: NAME`, and that of --on with `program: first`"},                           \
+        {.name = "--config-file",                                                                  \
+         .value = "FILE",                                                                          \
+         .at = offsetof(type, field.config_file),                                                  \
+         .text =                                                                                   \
+             "not on sim: etcd's configuration file. Its settings are flags for all members,\n"    \
+             "except names, addresses, folders, certificates and logging; --flag overrides them"}, \
     {                                                                                              \
         .name = "--flag", .value = "NAME=VALUE", .list = true, .at = offsetof(type, field.flags),  \
         .text = "not on sim: a further flag for all members, such as unsafe-no-fsync=true"         \

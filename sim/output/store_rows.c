@@ -278,10 +278,7 @@ static void write_knobs(const struct scenario *sc, const struct run_summary *sum
         json_i64(&j, sum->until_ns);
     }
     if (sum->target != NULL) {
-        for (size_t i = 0; i < sum->target->flags.count; i++) {
-            const struct flag *flag = &sum->target->flags.items[i];
-            buf_printf(&flags, "%s%s=%s", i > 0 ? "," : "", flag->name, flag->value);
-        }
+        target_add_flags(sum->target, &flags);
         json_key(&j, "platform");
         json_cstr(&j, sum->target->name);
         json_key(&j, "server");

@@ -34,6 +34,14 @@ void target_add_options(const struct target *target, struct buf *out)
     }
 }
 
+void target_add_flags(const struct target *target, struct buf *out)
+{
+    for (size_t i = 0; target != NULL && i < target->flags.count; i++) {
+        const struct flag *flag = &target->flags.items[i];
+        buf_printf(out, "%s%s=%s", i > 0 ? "," : "", flag->name, flag->value);
+    }
+}
+
 void target_add_id(const struct target *target, struct buf *out)
 {
     if (target != NULL) {

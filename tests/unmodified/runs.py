@@ -154,6 +154,41 @@ class Commands(Case):
         self.assertRegex(said, r"none of \d+ figures differs by much\nthe 3 platforms agree in all \d+ outcomes\n$")
 
 
+class Settings(Case):
+    def config(self, text):
+        with open(os.path.join(self.dir, "etcd.yml"), "w") as file:
+            file.write(text)
+        return "--config-file", "etcd.yml"
+
+    def test_settings_of_a_file_reach_the_members_but_not_its_addresses(self):
+        config = self.config("name: mine\nlisten-peer-urls: http://10.9.9.9:1\nMax-Txn-Ops: 1\nmax-request-bytes: 1e3\n"
+                             "backend-batch-interval: 5000000\ninitial-corrupt-check: yes\nsnapshot-cuont: 5\n"
+                             "peer-transport-security: {cert-file: /nowhere}\n")
+        file = self.scenario("calls: {Txn: {success: [{request_put: {key: a}}, {request_put: {key: b}}]}}, "
+                             "expect: {error: too many operations}",
+                             "calls: {Put: {key: a, value: {bytes: 2000}}}, expect: ok")
+        said = self.quorate("run", file, *ON, *config, "--flag", "max-request-bytes=9000", "--twice")
+        for part in ("--max-request-bytes=1000", "--backend-batch-interval=5000000ns", "initial-corrupt-check=true",
+                     "left out  name, listen-peer-urls (", "left out  peer-cert-file (",
+                     "etcd.yml:7: snapshot-cuont is left out", "the same in another process"):
+            self.assertIn(part, said)
+        self.assertEqual("--pre-vote=false" in said, "etcd 3.4." in said)
+
+    def test_a_file_that_cannot_work_is_refused(self):
+        for text, reason in (("force-new-cluster: true\nproxy: 'on'\n", r"yml:1: force-new-cluster.*\n.*yml:2: proxy"),
+                             ("snapshot-count: many\n", r"yml:1: snapshot-count: .*invalid value"),
+                             ("election-timeout: 499\n", "does not start with election-timeout 499"),
+                             ("ETCD_NAME=a\n", "must be a file for"), ("kind: Pod\n", "no setting of etcd"),
+                             ("", "no setting of etcd")):
+            self.assertRegex(self.quorate("run", "ordinary", *ON, *self.config(text), code=2), reason)
+
+    def test_the_ordinary_campaign_draws_no_flags_and_fails_without_syncs(self):
+        self.assertNotRegex(self.quorate("run", "ordinary", *ON), r"(?m)^(flags|focus) ")
+        done = subprocess.run([QUORATE, "campaign", "ordinary", *ON, *self.config("unsafe-no-fsync: true"), "--seeds",
+                               "1..30", "--max-failures", "1", "--jobs", "1"], cwd=self.dir, capture_output=True)
+        self.assertIn(done.returncode, (1, 5), done.stdout)
+
+
 class Limits(Case):
     def test_only_what_needs_the_insides_of_the_program_is_refused(self):
         file = self.scenario("clock: {member: n1, jump: 1s}", "cpu: {member: n1, slow: 1ms}",

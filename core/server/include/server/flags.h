@@ -4,6 +4,9 @@
 
 #include <stddef.h>
 
+#include "base/err.h"
+#include "base/slice.h"
+
 /* Returns the name of a flag without its dashes; NULL after the last one. The flags of etcd for
  * features that quorated lacks come last; it accepts some of their values. */
 const char *server_flag_name(size_t index);
@@ -15,5 +18,13 @@ const char *server_flag_text(size_t index);
  * the flag takes numbers, and anything else unchanged. */
 const char *server_flag_decimal(const char *name, const char *value,
                                 char digits[SERVER_FLAG_DIGITS]);
+
+/* Gets an entry of a configuration file as a flag; `value` is NULL for a map or a nested list. The
+ * texts are valid during the call. */
+typedef void server_flag_fn(void *data, const char *name, const char *value, size_t line);
+/* Calls `take` for each entry of a file for --config-file, also for unknown keys. ERR_INVALID:
+ * `why` says what is wrong with its YAML, and in which line. */
+int server_file_flags(struct mem *mem, struct slice text, server_flag_fn *take, void *data,
+                      char *why, size_t why_size) MUST_CHECK;
 
 #endif

@@ -1,0 +1,228 @@
+#define _DEFAULT_SOURCE
+#include "etcd_config.h"
+
+#include <fnmatch.h>
+
+#include "base/text.h"
+#include "cmd.h"
+#include "server/flags.h"
+
+#define COUNT(table) (sizeof(table) / sizeof((table)[0]))
+#define WIDTH        100
+#define INDENT       12
+
+/* The settings that a run chooses itself. */
+static const struct {
+    const char *why;
+    const char *patterns; /* separated by spaces */
+} chosen[] = {
+    {"the run chooses members, addresses and folders",
+     "name *-dir *-urls initial-cluster* discovery* socket-* proxy* cors host-whitelist "
+     "*localaddr"},
+    {"a run has TLS only with `tls: true` in its scenario, and makes its own certificates",
+     "*cert* *tls* *key-file *ca-file *crl-file *san-verification cipher-suites"},
+    {"the run collects the logs", "log-* logger debug enable-log-rotation *tracing*"},
+};
+
+struct reading {
+    const char *path;
+    struct target *target;
+    struct buf *why;
+    struct buf left_out[COUNT(chosen)];
+    struct buf warnings;
+    size_t known; /* number of keys that are settings of etcd */
+    size_t refused;
+};
+
+static bool matches(const char *patterns, const char *name)
+{
+    char pattern[32];
+    for (struct slice rest = slice_str(patterns); rest.len > 0;) {
+        struct slice word = slice_cut(&rest, ' ');
+        (void)snprintf(pattern, sizeof(pattern), "%.*s", (int)word.len, (const char *)word.ptr);
+        if (fnmatch(pattern, name, 0) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool is_setting(const char *name)
+{
+    size_t i = 0;
+    while (server_flag_name(i) != NULL && strcmp(server_flag_name(i), name) != 0) {
+        i++;
+    }
+    return server_flag_name(i) != NULL;
+}
+
+static void refuse(struct reading *r, size_t line, const char *name, const char *reason)
+{
+    buf_printf(r->why, "%s%s:%zu: %s: %s", r->refused++ > 0 ? "\n" : "", r->path, line, name,
+               reason);
+}
+
+static struct flag *find(struct target *target, const char *name)
+{
+    for (size_t i = 0; i < target->flags.count; i++) {
+        if (strcmp(target->flags.items[i].name, name) == 0) {
+            return &target->flags.items[i];
+        }
+    }
+    return NULL;
+}
+
+/* Of two entries with the same key the later one counts, as in etcd. */
+static void set(struct reading *r, const char *name, const char *value)
+{
+    struct mem *mem = r->why->mem;
+    struct flag_list *flags = &r->target->flags;
+    struct flag *flag = find(r->target, name);
+    if (flag == NULL) {
+        flags->items = mem_resize(mem, flags->items, (flags->count + 1) * sizeof(*flag));
+        flag = &flags->items[flags->count++];
+    }
+    *flag = (struct flag){.name = mem_strdup(mem, name, strlen(name)),
+                          .value = mem_strdup(mem, value, strlen(value))};
+}
+
+/* Returns NULL if all servers of the run take the flag, or else the reason. */
+static const char *refusal(const struct reading *r, const char *name, const char *value)
+{
+    const struct flag flag = {.name = name, .value = value};
+    struct buf why = {.mem = r->why->mem};
+    for (size_t i = 0; i <= r->target->program_count; i++) {
+        if (!target_accepts(i == 0 ? r->target : &r->target->programs[i - 1], &flag, &why)) {
+            return buf_cstr(&why);
+        }
+    }
+    return NULL;
+}
+
+static void pass_on(struct reading *r, const char *name, const char *value, size_t line)
+{
+    struct buf time = {.mem = r->why->mem};
+    const char *reason = refusal(r, name, value);
+    buf_printf(&time, "%sns", value);
+    if (target_ignores(r->target, slice_str(name)) ||
+        (reason != NULL && strstr(reason, "not defined") != NULL)) {
+        buf_printf(&r->warnings, "%s:%zu: %s is left out: %s has no such setting\n", r->path, line,
+                   name, r->target->version);
+    } else if (reason == NULL) {
+        set(r, name, value);
+    } else if (value[strspn(value, "0123456789")] == '\0' &&
+               refusal(r, name, buf_cstr(&time)) == NULL) {
+        set(r, name, buf_cstr(&time)); /* a file has times in nanoseconds, without a unit */
+    } else {
+        refuse(r, line, name, reason);
+    }
+}
+
+static void take(void *data, const char *name, const char *value, size_t line)
+{
+    struct reading *r = data;
+    bool known = is_setting(name);
+    size_t group = 0;
+    while (group < COUNT(chosen) && !matches(chosen[group].patterns, name)) {
+        group++;
+    }
+    r->known += known;
+    if (value != NULL && value[0] == '\0') {
+        return;
+    }
+    if (!known && (value == NULL || name[strspn(name, "abcdefghijklmnopqrstuvwxyz0123456789-")] ||
+                   name[0] == '-' || name[0] == '\0')) {
+        buf_printf(&r->warnings, "%s:%zu: %s is left out: etcd has no such setting\n", r->path,
+                   line, name);
+    } else if (value == NULL) {
+        refuse(r, line, name, "a text or a number is expected here");
+    } else if (strcmp(name, "proxy") == 0 && strcmp(value, "off") != 0) {
+        refuse(r, line, name, "this is the file of a proxy; give that of a member");
+    } else if (strcmp(name, "force-new-cluster") == 0 && strcmp(value, "false") != 0) {
+        refuse(r, line, name, "each member would leave the cluster at its start; remove the line");
+    } else if (group < COUNT(chosen)) {
+        buf_printf(&r->left_out[group], "%s%s", r->left_out[group].len > 0 ? ", " : "", name);
+    } else if (strcmp(name, "auth-token") == 0 && strstr(value, "-key=") != NULL) {
+        buf_printf(&r->warnings, "%s:%zu: %s is left out: members cannot read its key files\n",
+                   r->path, line, name);
+    } else if (matches("config-file version help", name)) {
+        buf_printf(&r->warnings, "%s:%zu: %s is left out: it is no setting of a file\n", r->path,
+                   line, name);
+    } else {
+        pass_on(r, name, value, line);
+    }
+}
+
+static uint64_t milliseconds(struct target *target, const char *name, uint64_t otherwise)
+{
+    const struct flag *flag = find(target, name);
+    uint64_t ms = 0;
+    return flag != NULL && slice_to_u64(slice_str(flag->value), &ms) == 0 ? ms : otherwise;
+}
+
+/* etcd checks these limits only when it starts, so each run would fail. */
+static bool timeouts_fit(const struct reading *r)
+{
+    uint64_t heartbeat = milliseconds(r->target, "heartbeat-interval", 100);
+    uint64_t election = milliseconds(r->target, "election-timeout", 1000);
+    bool fit = heartbeat > 0 && heartbeat <= election / 5 && election <= 50000;
+    if (!fit) {
+        buf_printf(
+            r->why,
+            "%s: etcd does not start with election-timeout %llu and heartbeat-interval %llu; "
+            "the timeout\nmust be at least 5 such intervals, and at most 50000",
+            r->path, (unsigned long long)election, (unsigned long long)heartbeat);
+    }
+    return fit;
+}
+
+static void tell(struct reading *r)
+{
+    struct buf out = {.mem = r->why->mem};
+    struct buf text = {.mem = r->why->mem};
+    buf_printf(&out, "%s on %s:\n%-*s", r->path, r->target->title, INDENT, "  flags");
+    for (size_t i = 0; i < r->target->flags.count; i++) {
+        const struct flag *flag = &r->target->flags.items[i];
+        buf_printf(&text, "%s--%s=%s", i > 0 ? " " : "", flag->name, flag->value);
+    }
+    text_wrap(&out, text.len > 0 ? buf_cstr(&text) : "none", INDENT, WIDTH - INDENT);
+    for (size_t i = 0; i < COUNT(chosen); i++) {
+        if (r->left_out[i].len > 0) {
+            buf_printf(&r->left_out[i], " (%s)", chosen[i].why);
+            buf_printf(&out, "%-*s", INDENT, "  left out");
+            text_wrap(&out, buf_cstr(&r->left_out[i]), INDENT, WIDTH - INDENT);
+        }
+    }
+    cmd_show(stderr, &out);
+    cmd_warn_lines(&r->warnings);
+}
+
+int etcd_config_take(const char *path, struct slice text, struct target *target, struct buf *why)
+{
+    struct reading r = {.path = path, .target = target, .why = why, .warnings = {.mem = why->mem}};
+    char mistake[256];
+    for (size_t i = 0; i < COUNT(chosen); i++) {
+        buf_init(&r.left_out[i], why->mem);
+    }
+    int err = server_file_flags(why->mem, text, take, &r, mistake, sizeof(mistake));
+    /* A pod's manifest or a file of variables must not pass as an etcd with its defaults. */
+    if (err != 0 || r.known == 0) {
+        buf_printf(why,
+                   "%s%s: %s\nthis must be a file for `etcd --config-file`, with lines such as "
+                   "`election-timeout: 500`;\ngive flags and ETCD_ variables as --flag "
+                   "election-timeout=500",
+                   r.refused > 0 ? "\n" : "", path,
+                   err != 0 ? mistake : "it has no setting of etcd");
+        return ERR_USAGE;
+    }
+    if (r.refused > 0 || !timeouts_fit(&r)) {
+        return ERR_USAGE;
+    }
+    /* Without a file, etcd 3.4 gets the default of later versions. */
+    if (slice_starts_with(slice_str(target->version), "etcd 3.4.") &&
+        find(target, "pre-vote") == NULL) {
+        set(&r, "pre-vote", "false");
+    }
+    tell(&r);
+    return 0;
+}

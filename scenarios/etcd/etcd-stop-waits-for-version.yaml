@@ -1,0 +1,12 @@
+version: 1
+scenario: etcd-stop-waits-for-version
+about: |
+  A leader does not end after SIGTERM while a follower is paused. It has asked that follower for its version, and
+  the request has no timeout.
+members: [n1, n2, n3]
+leader: n1
+timeline:
+  - {at: 0s, pause: n3, for: 25s}
+  - {at: 4500ms, stop: n1}
+  - {at: 4500ms, exit: n1, within: 15s}
+until: 20s

@@ -191,3 +191,16 @@ CREATE TABLE IF NOT EXISTS shard ( -- a campaign, or the part of it that --shard
 CREATE INDEX IF NOT EXISTS event_of_run ON event (run, n);
 CREATE INDEX IF NOT EXISTS op_of_run ON op (run, n);
 -- The program adds an index TABLE_of_run on (run) to each other table that has this column.
+
+CREATE TABLE IF NOT EXISTS bug ( -- the failures that have the evidence of a known bug or hazard of etcd
+    run          INTEGER NOT NULL, -- run.run
+    fingerprint  TEXT NOT NULL,    -- of the failure
+    name         TEXT NOT NULL,    -- of the bug, as --known accepts it
+    kind         TEXT NOT NULL,    -- bug or hazard
+    reference    TEXT NOT NULL,    -- issue N, pull request N, or: no issue found
+    server       TEXT NOT NULL,    -- the version of the member concerned
+    affected     INTEGER NOT NULL, -- 1: that version has the bug; 0: it should not, so the failure is new
+    fixed_in     TEXT NOT NULL,    -- the version that corrects it; '' if none is known
+    evidence     TEXT NOT NULL,    -- what the run has shown
+    undecided    TEXT NOT NULL     -- what could not be judged because of the bug; '' if nothing
+);

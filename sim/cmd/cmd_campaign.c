@@ -9,6 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include "base/mem.h"
 #include "campaign_line.h"
@@ -53,9 +54,15 @@ static int read_list(const char *path, struct buf *into)
     return cmd_read_text(path, LIST_BYTES, into) == 0 ? 0 : ERR_USAGE;
 }
 
+/* A file takes precedence over a bug with the same name. */
 static int take_known(void *into, const char *value)
 {
-    return read_list(value, &((struct running *)into)->known);
+    struct buf *known = &((struct running *)into)->known;
+    if (campaign_names_bug(value) && access(value, F_OK) != 0) {
+        buf_printf(known, "\n%s", value);
+        return 0;
+    }
+    return read_list(value, known);
 }
 
 static int take_unreached(void *into, const char *value)
@@ -305,11 +312,13 @@ static const struct option options[] = {
      .at = offsetof(struct running, code_quality),
      .text = "write the failures as a GitLab Code Quality report"},
     {.name = "--known",
-     .value = "FILE",
+     .value = "FILE|BUG",
      .take = take_known,
      .repeats = true,
-     .text = "failures that do not fail the campaign, one a line: a fingerprint (`*` at its\n"
-             "end: any rest) or the ID of a rule, alone or after SCENARIO; # begins a remark"},
+     .text = "failures that do not fail the campaign. BUG is the name or issue number of a known "
+             "bug of etcd, or " CAMPAIGN_ETCD_BUGS " for all that its version has. FILE has one a "
+             "line: a BUG, a fingerprint (`*` at its end: any rest) or the ID of a rule, alone or "
+             "after SCENARIO; # begins a remark"},
     {.name = "--unreached",
      .value = "FILE",
      .take = take_unreached,

@@ -2,6 +2,7 @@
 #include "journal/journal.h"
 #include "base/fmt.h"
 #include "base/hash.h"
+#include "journal/incident.h"
 
 const char *journal_copy(struct journal *journal, struct slice text)
 {
@@ -88,6 +89,7 @@ struct journal *journal_new(struct mem *mem)
 {
     struct journal *journal = mem_zalloc(mem, 1, sizeof(*journal));
     journal->mem = mem;
+    journal->incidents = mem_zalloc(mem, 1, sizeof(*journal->incidents));
     call_log_init(&journal->calls, mem, call_time_ns, journal);
     map_init(&journal->texts, mem);
     return journal;

@@ -6,13 +6,29 @@ static int64_t share(const struct journal *journal, enum oracle_state state)
     return oracle_track_share(&journal->oracle.predicted, state, journal->zero_ns, journal->end_ns);
 }
 
-static void add_further(const struct journal *journal, struct run_summary *sum)
+static bool is_listed(const struct run_summary *sum, const struct failure *f)
+{
+    if (f->match.bug == NULL) {
+        return sum->match.bug == NULL && f->row == sum->rule &&
+               strcmp(f->checker, sum->fingerprint) == 0;
+    }
+    for (size_t i = 0; i < sum->further_count; i++) {
+        if (sum->further[i].match.bug == f->match.bug) {
+            return true;
+        }
+    }
+    return sum->match.bug == f->match.bug;
+}
+
+/* Beside a new failure, one that is not about safety is probably its consequence. */
+static void add_further(const struct journal *journal, bool known, struct run_summary *sum)
 {
     for (size_t i = 0; i < journal->failures.count && sum->further_count < RUN_FURTHER_MAX; i++) {
         const struct failure *f = &journal->failures.items[i];
-        if (f->verdict == VERDICT_UNSAFE &&
-            (f->row != sum->rule || strcmp(f->checker, sum->fingerprint) != 0)) {
-            sum->further[sum->further_count++] = (struct run_failure){f->row, f->checker, f->text};
+        if ((f->match.bug != NULL) == known && !is_listed(sum, f) &&
+            (f->verdict == VERDICT_UNSAFE || sum->match.bug != NULL)) {
+            sum->further[sum->further_count++] =
+                (struct run_failure){f->row, f->checker, f->text, f->match};
         }
     }
 }
@@ -57,9 +73,11 @@ struct run_summary journal_summary(const struct journal *journal)
         sum.rule = worst->row;
         sum.reason = worst->text;
         sum.fingerprint = worst->checker;
+        sum.match = worst->match;
     }
     if (journal_is_unmodified(journal)) {
-        add_further(journal, &sum);
+        add_further(journal, false, &sum);
+        add_further(journal, true, &sum);
     }
     for (size_t i = 0; i < journal->ops.count; i++) {
         const struct op *op = &journal->ops.items[i];

@@ -92,6 +92,7 @@ static void page_further(const struct journal *journal, struct buf *out)
         size_t first = strcspn(buf_cstr(&text), "\n");
         buf_printf(out, "\nALSO  %.*s\n", (int)first, buf_cstr(&text));
         page_text(buf_cstr(&text) + first + (first < text.len ? 1 : 0), 4, out);
+        bug_match_write(&sum.further[i].match, 4, out);
     }
     buf_fini(&text);
 }
@@ -379,7 +380,9 @@ static void page_commands(const struct journal *journal, const struct failure *f
     if (journal->options.until_ns != INT64_MAX) {
         duration_format(until, sizeof(until), journal->options.until_ns);
     }
-    buf_printf(out, "\nfingerprint: %s\nexplain: ", f->checker);
+    buf_printf(out, "\nfingerprint: %s\n", f->checker);
+    bug_match_write(&f->match, 0, out);
+    buf_add_str(out, "explain: ");
     rule_write_command(f->row, out);
     buf_add_str(out, "\n");
     if (journal->stored.path != NULL) {

@@ -93,4 +93,8 @@ void print_programs(const struct target *target, struct buf *out);
 void json_programs(const struct target *target, struct json *j);
 void print_platform_notes(const struct journal *journal, struct buf *out);
 
+/* known_bugs.c */
+void json_failures(const struct journal *journal, const struct run_summary *sum, struct json *j);
+void save_bugs(const struct run_summary *sum, struct mem *mem, struct store *store, int64_t number);
+
 #endif

@@ -373,6 +373,7 @@ void output_json(const struct journal *journal, const char *build, struct buf *o
     json_u64(&j, sum.ops_refused);
     json_key(&j, "ops_unknown");
     json_u64(&j, sum.ops_unknown);
+    json_failures(journal, &sum, &j);
     json_commands(journal, &j);
     json_figures(journal, &j);
     json_shares(&sum, &j);

@@ -320,6 +320,7 @@ void run_save_summary(const struct scenario *sc, uint64_t seed, const char *buil
               store_int(sum->sim_ns), store_int(sum->wall_ns), store_int(sum->cpu_ns),
               store_int(sum->bound_ns), store_int(sum->must_ns), store_int(sum->cannot_ns),
               store_int(sum->may_ns));
+    save_bugs(sum, knobs.mem, store, number);
     mem_pool_free(pool);
 }
 

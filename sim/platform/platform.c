@@ -52,6 +52,7 @@ bool task_start(struct task *task, const struct task_start *start)
     }
     task->state = TASK_RUNNING;
     task->printed = start->printed;
+    task->logged = start->logged;
     task->slowed = start->slowed;
     task->ended = start->ended;
     task->data = start->data;

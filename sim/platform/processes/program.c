@@ -147,6 +147,10 @@ static void end_line(struct real_task *t)
         loop_enter(p);
         t->task.printed(&t->task, slice_from(buf_slice(out), from), t->task.data);
     }
+    if (t->task.logged != NULL && !p->finished) {
+        loop_enter(p);
+        t->task.logged(&t->task, slice_from(buf_slice(out), from), t->task.data);
+    }
     buf_add_str(out, "\n");
 }
 

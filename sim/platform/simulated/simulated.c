@@ -80,6 +80,8 @@ static void on_output(struct world_sink *sink, struct node *node, enum env_outpu
     if (to == ENV_STDOUT && task->printed != NULL) {
         text.len -= ((const struct simulated_task *)task)->is_application; /* its newline */
         task->printed(task, text, task->data);
+    } else if (to == ENV_STDERR && task->logged != NULL) {
+        task->logged(task, text, task->data);
     }
 }
 

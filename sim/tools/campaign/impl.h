@@ -6,6 +6,7 @@
  *   files.c      scenario files and folders
  *   tally.c      sums by scenario and by fingerprint
  *   known.c      lists of known failures and unreached probes
+ *   bugs.c       the failures that are known bugs of etcd, by bug
  *   probes.c     how often rare branches were reached
  *   focus.c      what the runs of each focus cost and reached
  *   shards.c     which shards of a campaign have ended, and how
@@ -96,17 +97,19 @@ struct failed_run {
     /* reason of the failure; only set for the first run of each scenario that failed with this
      * verdict and fingerprint, otherwise NULL */
     char *reason;
+    struct bug_match *match; /* set together with `reason` */
 };
 
-/* All failures with the same rule and fingerprint. If the fingerprint names a place in the
- * scenario, they are also of the same file. Known failures are apart from others. */
+/* All failures with the same rule, fingerprint and bug of etcd. If the fingerprint names a place in
+ * the scenario, they are also of the same file. Known failures are apart from others. */
 struct kind {
     const struct rule *rule;
     char *fingerprint;
-    size_t shortest; /* index in `runs`, see run_is_shorter */
-    char *reason;    /* of that run */
+    size_t shortest;        /* index in `runs`, see run_is_shorter */
+    char *reason;           /* of that run */
+    struct bug_match match; /* likewise */
     enum verdict verdict;
-    bool known;
+    bool known; /* --known accepts it */
     ARRAY(struct failed_run) runs;
 };
 
@@ -199,6 +202,9 @@ bool run_is_shorter(const struct failed_run *a, const struct failed_run *b);
 /* Appends the command that repeats a run, for a shell. */
 void tell_command(const struct campaign *c, const struct failed_run *run, const char *option,
                   struct buf *out);
+/* These append the seeds of the runs by scenario, and the commands for the shortest run. */
+void tell_runs(const struct campaign *c, const struct kind *k, bool verbose, struct buf *out);
+void tell_commands(const struct campaign *c, const struct kind *k, struct buf *out);
 /* Appends a line that says what has ended the campaign early, and how many runs were not done. */
 void tell_stopped(const struct campaign *c, struct buf *out);
 
@@ -208,11 +214,17 @@ void tell_stopped(const struct campaign *c, struct buf *out);
 bool list_line(struct slice *text, struct slice *line);
 /* True if the pattern matches the name; `*` at its end matches any rest. */
 bool list_names(struct slice pattern, struct slice name);
-/* True if a line of the list is the fingerprint or the ID of the rule, alone or after the
- * scenario's name. */
+/* True if a line of the list is the fingerprint, the ID of the rule or the bug of etcd, alone or
+ * after the scenario's name. */
 bool known_has(struct slice known, const struct scenario *s, const struct run_failure *failure);
 /* Appends the entries of --known that matched no failure, or that name a line of a scenario. */
 void known_tell(const struct campaign *c, struct buf *out);
+
+/* bugs.c */
+/* Appends the failures that are known bugs of etcd, by bug. */
+void bugs_tell(const struct campaign *c, bool verbose, struct buf *out);
+/* Appends a line for each bug of etcd that runs of this scenario have met. */
+void bugs_list(const struct campaign *c, size_t part, struct buf *out);
 
 /* focus.c: sums by kind of focus */
 void focus_add(struct campaign *c, const struct run_result *o);

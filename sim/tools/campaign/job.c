@@ -91,10 +91,15 @@ static void add_figures(struct buf *out, struct figures figures)
     buf_add(out, figures.list.items, figures.list.count * sizeof(struct figure));
 }
 
-/* Counts a failure of this worker. Returns true for the first ones with this fingerprint. */
-static bool is_among_first(struct campaign *c, const char *fingerprint)
+/* Counts a failure of this worker. Returns true for the first ones with its fingerprint and bug.
+ * A new failure beside a known bug counts instead of that. */
+static bool is_among_first(struct campaign *c, const struct run_summary *sum)
 {
-    uint64_t hash = hash64(fingerprint, strlen(fingerprint), 0);
+    bool beside =
+        sum->match.bug != NULL && sum->further_count > 0 && sum->further->match.bug == NULL;
+    const char *fingerprint = beside ? sum->further->fingerprint : sum->fingerprint;
+    const char *bug = sum->match.bug != NULL && !beside ? sum->match.bug->name : "";
+    uint64_t hash = hash64(fingerprint, strlen(fingerprint), hash64(bug, strlen(bug), 0));
     size_t count = 0;
     for (size_t i = 0; i < c->stored_here.count; i++) {
         count += c->stored_here.items[i] == hash;
@@ -124,9 +129,8 @@ void job_work(void *ctx, const struct pool_job *job, struct buf *out)
     run_go(run);
     struct run_summary sum = run_summary(run);
     run_reason(run, &reason);
-    bool stores =
-        verdict_fails(sum.verdict) && (target_is_real(options.target) ||
-                                       (options.keeps_trace && is_among_first(c, sum.fingerprint)));
+    bool stores = verdict_fails(sum.verdict) && (target_is_real(options.target) ||
+                                                 (options.keeps_trace && is_among_first(c, &sum)));
     const char *stored_id = stores ? store_at_once(c, job->tag, run, &reason) : "";
     buf_add(out, &sum, sizeof(sum));
     add_text(out, sum.fingerprint);
@@ -174,6 +178,7 @@ static void set_broken(struct run_result *o, enum rule_name rule)
 {
     o->sum.rule = rule_at(rule);
     o->sum.verdict = o->sum.rule->verdict;
+    o->sum.match = (struct bug_match){0};
     o->sum.tally.rules[rule] = (struct rule_count){.broken = 1};
 }
 

@@ -57,6 +57,7 @@ static void add_kind(const struct campaign *c, const struct kind *k, struct json
     add_text(j, "rule", k->rule->id);
     json_key(j, "known");
     json_bool(j, k->known);
+    bug_match_json(&k->match, j);
     add_text(j, "reason", k->reason);
     add_text(j, "command", buf_cstr(&command));
     json_key(j, "runs");

@@ -15,7 +15,14 @@ static void add_seconds(struct buf *out, int64_t ns)
     buf_printf(out, "%lld.%03lld", (long long)(ns / SEC_NS), (long long)(ns % SEC_NS / MS_NS));
 }
 
-/* Returns the scenario's failure with the worst verdict, the first one if there are several; NULL
+/* A new failure matters more than a known bug of etcd. */
+static bool matters_more(const struct kind *k, const struct kind *other)
+{
+    bool is_new = k->match.bug == NULL;
+    return is_new != (other->match.bug == NULL) ? is_new : k->verdict > other->verdict;
+}
+
+/* Returns the scenario's failure that matters most, the first one if there are several; NULL
  * if it has none. Sets *runs to the number of its failed runs and *first to the first of them. */
 static const struct kind *worst_of(const struct campaign *c, size_t part, uint64_t *runs,
                                    const struct failed_run **first)
@@ -31,7 +38,7 @@ static const struct kind *worst_of(const struct campaign *c, size_t part, uint64
                 count++;
             }
         }
-        if (count > 0 && !k->known && (worst == NULL || k->verdict > worst->verdict)) {
+        if (count > 0 && !k->known && (worst == NULL || matters_more(k, worst))) {
             worst = k;
             *runs = count;
             *first = found;
@@ -54,15 +61,19 @@ static void add_failure(const struct campaign *c, size_t part, struct buf *out)
     buf_printf(out, ": %llu of %llu seeds, ", (unsigned long long)runs,
                (unsigned long long)p->runs);
     add_text(out, k->fingerprint);
+    struct buf text = {.mem = c->mem};
+    if (first->match->bug != NULL) {
+        buf_add_str(&text, "; known: ");
+        bug_match_write_title(first->match, &text);
+        add_text(out, buf_cstr(&text));
+        buf_clear(&text);
+    }
     buf_add_str(out, "\">\n");
-    struct buf command;
-    buf_init(&command, c->mem);
-    tell_command(c, first, "", &command);
-    xml_escape(out, buf_slice(&command));
-    buf_fini(&command);
-    add_text(out, "   # build ");
-    add_text(out, c->options.build);
-    buf_add_str(out, "\n");
+    tell_command(c, first, "", &text);
+    buf_printf(&text, "   # build %s\n", c->options.build);
+    bug_match_write(first->match, 0, &text);
+    add_text(out, buf_cstr(&text));
+    buf_fini(&text);
     add_text(out, first->reason);
     buf_add_str(out, "\n    </failure>\n");
 }
@@ -161,13 +172,21 @@ void campaign_junit(struct campaign *c, struct buf *out)
         add_text(out, p->s->name);
         buf_add_str(out, "\" time=\"");
         add_seconds(out, p->wall_ns);
-        if (p->runs > 0 && p->unknown_failures == 0) {
+        struct buf bugs = {.mem = c->mem};
+        bugs_list(c, i, &bugs);
+        if (p->runs > 0 && p->unknown_failures == 0 && bugs.len == 0) {
             buf_add_str(out, "\"/>\n");
             continue;
         }
         buf_add_str(out, "\">\n");
         buf_add_str(out, p->runs == 0 ? "    <skipped message=\"no run of it was done\"/>\n" : "");
         add_failure(c, i, out);
+        if (bugs.len > 0) {
+            buf_add_str(out, "    <system-out>");
+            add_text(out, buf_cstr(&bugs));
+            buf_add_str(out, "</system-out>\n");
+        }
+        buf_fini(&bugs);
         buf_add_str(out, "  </testcase>\n");
     }
     buf_add_slice(out, buf_slice(&not_run));

@@ -86,6 +86,30 @@ static bool entry_names_line(struct slice entry, const struct scenario *s, const
     return false;
 }
 
+static bool word_names_bug(struct slice word, const struct bug *bug)
+{
+    return bug != NULL && (slice_eq_str(word, CAMPAIGN_ETCD_BUGS) || bug_is_called(bug, word));
+}
+
+bool campaign_names_bug(const char *word)
+{
+    for (size_t i = 0; i < bug_count(); i++) {
+        if (word_names_bug(slice_str(word), bug_at(i))) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool entry_names_bug(struct slice entry, const struct scenario *s, const struct bug *bug)
+{
+    if (word_names_bug(entry, bug)) {
+        return true;
+    }
+    struct slice word = text_word(&entry);
+    return names_scenario(word, s) && word_names_bug(entry, bug);
+}
+
 bool known_has(struct slice known, const struct scenario *s, const struct run_failure *failure)
 {
     struct slice line;
@@ -93,6 +117,7 @@ bool known_has(struct slice known, const struct scenario *s, const struct run_fa
         struct slice entry = without_remark(line);
         if (entry_names(entry, s, failure->fingerprint) ||
             entry_names_rule(entry, s, failure->rule) ||
+            entry_names_bug(entry, s, failure->match.bug) ||
             entry_names_line(entry, s, failure->fingerprint)) {
             return true;
         }
@@ -110,7 +135,8 @@ static void tell_entry(const struct campaign *c, struct slice entry, struct buf 
             if (k->runs.items[j].reason == NULL) {
                 continue; /* not the first run of its scenario */
             }
-            if (entry_names(entry, s, k->fingerprint) || entry_names_rule(entry, s, k->rule)) {
+            if (entry_names(entry, s, k->fingerprint) || entry_names_rule(entry, s, k->rule) ||
+                entry_names_bug(entry, s, k->match.bug)) {
                 return;
             }
             if (entry_names_line(entry, s, k->fingerprint)) {
@@ -120,7 +146,7 @@ static void tell_entry(const struct campaign *c, struct slice entry, struct buf 
             }
         }
     }
-    if (!matched) {
+    if (!matched && !slice_eq_str(entry, CAMPAIGN_ETCD_BUGS)) {
         buf_printf(out, "known: \"%.*s\" matched no failure\n", (int)entry.len,
                    (const char *)entry.ptr);
     }

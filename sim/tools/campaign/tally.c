@@ -28,7 +28,7 @@ static struct kind *kind_of(struct campaign *c, size_t part, enum verdict verdic
     bool known = known_has(c->options.known, s, o);
     for (size_t i = 0; i < c->kinds.count; i++) {
         struct kind *k = &c->kinds.items[i];
-        if (k->rule == o->rule && k->known == known &&
+        if (k->rule == o->rule && k->known == known && k->match.bug == o->match.bug &&
             strcmp(k->fingerprint, o->fingerprint) == 0 && same_place(c, k, s)) {
             return k;
         }
@@ -37,6 +37,7 @@ static struct kind *kind_of(struct campaign *c, size_t part, enum verdict verdic
     k->fingerprint = mem_strdup(c->mem, o->fingerprint, strlen(o->fingerprint));
     k->reason = mem_strdup(c->mem, o->reason, strlen(o->reason));
     k->rule = o->rule;
+    k->match = o->match;
     k->verdict = verdict;
     k->known = known;
     return k;
@@ -65,6 +66,10 @@ static bool add_to_kind(struct campaign *c, uint64_t number, const struct run_re
     run->number = number;
     run->part = part;
     run->reason = first ? mem_strdup(c->mem, failure->reason, strlen(failure->reason)) : NULL;
+    if (first) {
+        run->match = mem_alloc(c->mem, sizeof(*run->match));
+        *run->match = failure->match;
+    }
     run->seed = number_seed(c, number);
     run->sim_ns = o->sum.sim_ns;
     run->events = o->sum.events;
@@ -72,6 +77,7 @@ static bool add_to_kind(struct campaign *c, uint64_t number, const struct run_re
     run->crashed = crashed;
     if (run_is_shorter(run, &k->runs.items[k->shortest])) {
         k->shortest = k->runs.count - 1;
+        k->match = failure->match;
         mem_free(c->mem, k->reason);
         k->reason = mem_strdup(c->mem, failure->reason, strlen(failure->reason));
     }
@@ -85,10 +91,11 @@ static bool add_to_kind(struct campaign *c, uint64_t number, const struct run_re
 static void add_failure(struct campaign *c, uint64_t number, const struct run_result *o,
                         bool crashed)
 {
-    const struct run_failure worst = {o->sum.rule, o->fingerprint, o->reason};
+    const struct run_failure worst = {o->sum.rule, o->fingerprint, o->reason, o->sum.match};
     bool counts = add_to_kind(c, number, o, o->sum.verdict, &worst, crashed);
     for (size_t i = 0; i < o->sum.further_count; i++) {
-        counts |= add_to_kind(c, number, o, VERDICT_UNSAFE, &o->sum.further[i], crashed);
+        const struct run_failure *further = &o->sum.further[i];
+        counts |= add_to_kind(c, number, o, further->rule->verdict, further, crashed);
     }
     c->whole += result_is_stored(o);
     c->failing += counts;

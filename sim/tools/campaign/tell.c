@@ -281,20 +281,19 @@ void tell_command(const struct campaign *c, const struct failed_run *run, const 
     app_commands_add_options(&c->options.apps, c->parts.items[run->part].s, out);
 }
 
-static void tell_kind(const struct campaign *c, const struct kind *k, size_t n, bool verbose,
-                      struct buf *out)
+void tell_runs(const struct campaign *c, const struct kind *k, bool verbose, struct buf *out)
 {
-    const struct failed_run *best = &k->runs.items[k->shortest];
-    const struct failed_run *whole = NULL;
-    buf_printf(out, "  %zu  %s  %s\n     ", n, verdict_name(k->verdict), k->fingerprint);
-    add_plural(out, k->runs.count, "run");
-    buf_add_str(out, k->known ? ", known: ignored\n" : "\n");
     for (size_t part = 0; part < c->parts.count; part++) {
         if (shortest(k, part) != NULL) {
             tell_seeds(c, k, part, verbose, out);
         }
     }
-    tell_reason(k, out);
+}
+
+void tell_commands(const struct campaign *c, const struct kind *k, struct buf *out)
+{
+    const struct failed_run *best = &k->runs.items[k->shortest];
+    const struct failed_run *whole = NULL;
     buf_add_str(out, "     ");
     tell_command(c, best, k->verdict == VERDICT_NONDETERMINISTIC ? " --twice" : " --story", out);
     buf_add_str(out, "\n");
@@ -321,17 +320,32 @@ static void tell_kind(const struct campaign *c, const struct kind *k, size_t n, 
     }
 }
 
+static void tell_kind(const struct campaign *c, const struct kind *k, size_t n, bool verbose,
+                      struct buf *out)
+{
+    buf_printf(out, "  %zu  %s  %s\n     ", n, verdict_name(k->verdict), k->fingerprint);
+    add_plural(out, k->runs.count, "run");
+    buf_add_str(out, k->known ? ", known: ignored\n" : "\n");
+    tell_runs(c, k, verbose, out);
+    tell_reason(k, out);
+    bug_match_write(&k->match, 5, out);
+    tell_commands(c, k, out);
+}
+
 static void tell_kinds(const struct campaign *c, bool verbose, struct buf *out)
 {
     struct kind **order = mem_alloc(c->mem, (c->kinds.count + 1) * sizeof(struct kind *));
+    size_t count = 0;
     for (size_t i = 0; i < c->kinds.count; i++) {
-        order[i] = &c->kinds.items[i];
+        order[count] = &c->kinds.items[i];
+        count += c->kinds.items[i].match.bug == NULL;
     }
-    sort_stable(order, c->kinds.count, sizeof(struct kind *), compare_kinds, NULL, c->mem);
-    if (c->kinds.count > 0) {
-        buf_add_str(out, "\nfailures by fingerprint\n");
+    sort_stable(order, count, sizeof(struct kind *), compare_kinds, NULL, c->mem);
+    if (count > 0) {
+        buf_printf(out, "\nfailures by fingerprint%s\n",
+                   count < c->kinds.count ? ", none of them a known bug of etcd" : "");
     }
-    for (size_t i = 0; i < c->kinds.count; i++) {
+    for (size_t i = 0; i < count; i++) {
         tell_kind(c, order[i], i + 1, verbose, out);
     }
     mem_free(c->mem, order);
@@ -507,6 +521,7 @@ void campaign_tell(struct campaign *c, bool verbose, struct buf *out)
     tell_table(c, verbose, out);
     focus_tell(c, out);
     tell_kinds(c, verbose, out);
+    bugs_tell(c, verbose, out);
     campaign_tell_not_run(c, out);
     tell_worth(c, out);
     if (c->options.rules) {

@@ -152,6 +152,7 @@ struct failure {
     const char *place;   /* and the rest */
     const char *text;    /* the first line says what failed, further lines give details */
     const char *state;   /* the state of all members, as the checks knew it; NULL: unknown */
+    struct bug_match match;
 };
 
 enum run_phase {

@@ -79,7 +79,8 @@ struct journal {
     ARRAY(struct epoch_move) epoch_moves;
     ARRAY(struct role_change) roles;
     ARRAY(struct boot_seen) boots;
-    uint64_t member_events; /* number of events that members have reported */
+    struct incidents *incidents; /* see journal/incident.h */
+    uint64_t member_events;      /* number of events that members have reported */
 
     /* What steps and clients have done. The timeline writes it. */
     struct step_record *steps; /* one for each step of the scenario */
@@ -201,6 +202,7 @@ uint64_t checks_performed(const struct journal *journal);
 uint64_t checks_violations(const struct journal *journal);
 
 /* failures.c */
+/* Returns the first failure with the worst verdict, if possible one that is no known bug. */
 const struct failure *journal_worst_failure(const struct journal *journal);
 void journal_differs(struct journal *journal, const char *how);
 

@@ -3,6 +3,7 @@
 #define JOURNAL_SUMMARY_H
 
 #include "base/slice.h"
+#include "rules/bug_match.h"
 #include "rules/rule.h"
 #include "scenario/focus.h"
 #include "scenario/target.h"
@@ -84,12 +85,13 @@ enum run_settle {
 
 /* The result of a run. Its strings live as long as the run. A summary contains everything for the
  * row of table `run`, so that another process can store it. */
-#define RUN_FURTHER_MAX 7
+#define RUN_FURTHER_MAX 11
 
 struct run_failure {
     const struct rule *rule;
     const char *fingerprint;
     const char *reason;
+    struct bug_match match;
 };
 
 /* What the seed has drawn with `swarm`. */
@@ -110,7 +112,9 @@ struct run_summary {
     /* reason of the failure; "" if nothing failed. Members are named by MEMBER_MARK and ID, which
      * run_reason replaces by their names */
     const char *reason;
-    /* The other safety rules that a run on real processes has broken. */
+    struct bug_match match;
+    /* The other failures of a run on an unmodified server, new ones first: those of safety rules,
+     * and beside a known bug all. A known bug is listed once. */
     struct run_failure further[RUN_FURTHER_MAX];
     size_t further_count;
     struct run_drawn drawn;

@@ -49,6 +49,7 @@ struct task {
     uint64_t connections;   /* that its external programs have opened to members */
     /* The callbacks of the newest start. */
     void (*printed)(struct task *task, struct slice text, void *data);
+    void (*logged)(struct task *task, struct slice text, void *data);
     void (*slowed)(struct task *task, void *data);
     void (*ended)(struct task *task, void *data);
     void *data;
@@ -79,6 +80,8 @@ struct task_start {
     /* Receives each write to stdout, which task_output then need not keep; of an external program
      * each line of stdout and stderr, without its newline. May be NULL. */
     void (*printed)(struct task *task, struct slice text, void *data);
+    /* Receives each line or write of an unmodified member's log. May be NULL. */
+    void (*logged)(struct task *task, struct slice text, void *data);
     /* The simulator has begun to slow an external program that never sleeps. May be NULL. */
     void (*slowed)(struct task *task, void *data);
     void (*ended)(struct task *task, void *data); /* may be NULL */

@@ -45,6 +45,7 @@ enum store_table {
     STORE_RULE,
     STORE_EXCUSE,
     STORE_INSTANCE,
+    STORE_BUG,
     STORE_TABLE_COUNT
 };
 

@@ -77,7 +77,7 @@ struct campaign_options {
     /* the part of the timeline whose figures the sink gets; 0 and 0: all of it */
     int64_t figures_from_ns;
     int64_t figures_to_ns;
-    /* fingerprints of known failures or IDs of rules, one per line, which do not count; with a
+    /* fingerprints, IDs of rules or bugs of etcd, one per line, which do not count; with a
      * scenario's name in front only those of this scenario. `#` begins a remark, `*` at the end
      * matches any rest. */
     struct slice known;
@@ -92,6 +92,11 @@ struct campaign_options {
     /* function for progress, called several times a second and at the end; NULL: none */
     struct campaign_sink *sink;
 };
+
+/* The entry of `known` that stands for all bugs and hazards that the version of etcd has. */
+#define CAMPAIGN_ETCD_BUGS "etcd-bugs"
+/* True if the word is that one, or the name or number of a bug of etcd. */
+bool campaign_names_bug(const char *word);
 
 struct campaign;
 

@@ -1,0 +1,56 @@
+/* The known bugs of etcd that a run has met, and its further failures: as JSON and as rows. */
+#include "impl.h"
+
+void json_failures(const struct journal *journal, const struct run_summary *sum, struct json *j)
+{
+    struct buf text = {.mem = journal->mem};
+    bug_match_json(&sum->match, j);
+    if (sum->further_count == 0) {
+        return;
+    }
+    json_key(j, "further");
+    json_array(j);
+    for (const struct run_failure *f = sum->further; f < sum->further + sum->further_count; f++) {
+        json_object(j);
+        json_key(j, "verdict");
+        json_cstr(j, verdict_name(f->rule->verdict));
+        json_key(j, "fingerprint");
+        json_cstr(j, f->fingerprint);
+        json_key(j, "rule");
+        json_cstr(j, f->rule->id);
+        json_key(j, "reason");
+        buf_clear(&text);
+        format_names(journal, f->reason, &text);
+        json_str(j, buf_slice(&text));
+        bug_match_json(&f->match, j);
+        json_object_end(j);
+    }
+    json_array_end(j);
+    buf_fini(&text);
+}
+
+static void save_match(const char *fingerprint, const struct bug_match *match, struct mem *mem,
+                       struct store *store, int64_t number)
+{
+    const struct bug *bug = match->bug != NULL ? match->bug : match->resembles;
+    struct buf reference = {.mem = mem};
+    if (bug == NULL) {
+        return;
+    }
+    const char *fix = bug_fix(bug, match->version);
+    bug_write_reference(bug, &reference);
+    STORE_ROW(store, STORE_BUG, store_int(number), store_text(fingerprint), store_text(bug->name),
+              store_text(bug->hazard ? "hazard" : "bug"), store_text(buf_cstr(&reference)),
+              store_text(match->version), store_int(match->bug != NULL),
+              store_text(fix != NULL ? fix : ""), store_text(match->evidence),
+              store_text(match->undecided));
+    buf_fini(&reference);
+}
+
+void save_bugs(const struct run_summary *sum, struct mem *mem, struct store *store, int64_t number)
+{
+    save_match(sum->fingerprint, &sum->match, mem, store, number);
+    for (size_t i = 0; i < sum->further_count; i++) {
+        save_match(sum->further[i].fingerprint, &sum->further[i].match, mem, store, number);
+    }
+}

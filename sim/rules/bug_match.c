@@ -1,0 +1,89 @@
+#include "rules/bug_match.h"
+
+#include "base/fmt.h"
+#include "base/text.h"
+
+#define COLUMNS       100
+#define LABEL_COLUMNS 9
+
+struct bug_match bug_match_of(const struct bug *bug, const char *version, const char *evidence)
+{
+    struct bug_match match = {0};
+    *(bug_affects(bug, version) ? &match.bug : &match.resembles) = bug;
+    fmt(match.version, sizeof(match.version), "%s", version);
+    fmt(match.evidence, sizeof(match.evidence), "%s", evidence);
+    return match;
+}
+
+void bug_match_write_title(const struct bug_match *match, struct buf *out)
+{
+    if (match->bug == NULL) {
+        buf_printf(out, "it resembles %s (", match->resembles->name);
+        bug_write_reference(match->resembles, out);
+        buf_printf(out, "), which %s should not have", match->version);
+        return;
+    }
+    const char *fix = bug_fix(match->bug, match->version);
+    buf_printf(out, "%s, a %s of %s (", match->bug->name, match->bug->hazard ? "hazard" : "bug",
+               match->version);
+    bug_write_reference(match->bug, out);
+    buf_add_str(out, ")");
+    if (fix != NULL) {
+        buf_printf(out, ", corrected in %s", fix);
+    } else if (!match->bug->hazard) {
+        buf_add_str(out, ", no correction known");
+    }
+}
+
+static void write_line(const char *label, const char *text, size_t indent, struct buf *out)
+{
+    buf_printf(out, "%*s%-*s", (int)indent, "", LABEL_COLUMNS, label);
+    text_wrap(out, text, indent + LABEL_COLUMNS, COLUMNS - indent - LABEL_COLUMNS);
+}
+
+void bug_match_write(const struct bug_match *match, size_t indent, struct buf *out)
+{
+    struct buf title = {.mem = out->mem};
+    if (match->bug == NULL && match->resembles == NULL) {
+        return;
+    }
+    bug_match_write_title(match, &title);
+    write_line(match->bug != NULL ? "known:" : "new:", buf_cstr(&title), indent, out);
+    write_line("seen:", match->evidence, indent, out);
+    if (*match->undecided != '\0') {
+        write_line("hides:", match->undecided, indent, out);
+    }
+    buf_fini(&title);
+}
+
+static void add_text(struct json *j, const char *key, const char *text)
+{
+    json_key(j, key);
+    json_cstr(j, text);
+}
+
+void bug_match_json(const struct bug_match *match, struct json *j)
+{
+    const struct bug *bug = match->bug != NULL ? match->bug : match->resembles;
+    struct buf text = {.mem = j->out->mem};
+    if (bug == NULL) {
+        return;
+    }
+    const char *fix = bug_fix(bug, match->version);
+    json_key(j, match->bug != NULL ? "bug" : "resembles");
+    json_object(j);
+    add_text(j, "name", bug->name);
+    add_text(j, "kind", bug->hazard ? "hazard" : "bug");
+    add_text(j, "what", bug->what);
+    bug_write_reference(bug, &text);
+    add_text(j, "reference", buf_cstr(&text));
+    buf_clear(&text);
+    bug_write_url(bug, &text);
+    add_text(j, "url", buf_cstr(&text));
+    add_text(j, "server", match->version);
+    add_text(j, "fixed_in", fix != NULL ? fix : "");
+    add_text(j, "evidence", match->evidence);
+    add_text(j, "undecided", match->undecided);
+    json_object_end(j);
+    buf_fini(&text);
+}

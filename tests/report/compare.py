@@ -55,7 +55,9 @@ def check_json_has_the_figures_of_the_runs():
 
 def check_table_leads_to_a_failed_run():
     table = compare(7, "--during=0s..1s")
-    assert re.search(r"\nelections +median +p99 +worst +seed\n  -fast +0 +0 +0 +3\n  slow +0 ", table), table
+    assert table.split("\n\n")[1].startswith("verdicts\n"), table
+    assert re.search(r"\nequal on all sides +median +p99 +worst\n  app: served +100% +100% +100%\n", table), table
+    assert "\n0 in every run: elections, time-without-leader\n" in table and "\nelections " not in table, table
     assert re.search(r"\n  slow +7 unmet \(first: seed 3\)\n", table), table
     assert "verdict: unmet" in quorate(7, *table.split("to see one run: quorate ")[1].split())
     assert "\nno figures: " in compare(7, "--during=20s..30s")
@@ -70,6 +72,8 @@ def check_names_stay_text():
     assert (row["case"], row["clients"], row["failed_runs"]) == ("'-fast", "app", "0"), row
     words = " ".join(xml.etree.ElementTree.parse("out/compare.svg").getroot().itertext())
     assert "touch x" in words and "<b>" in words and "app: latency-p99" in words and not os.path.exists("out/x")
+    # The medians of the outage differ by seconds, and those of the latency by less than a millisecond.
+    assert words.index("longest-write-outage") < words.index("app: latency-p50"), words
     assert pathlib.Path("out/compare.png").read_bytes().startswith(b"\x89PNG")
 
 

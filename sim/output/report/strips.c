@@ -1,14 +1,16 @@
 /* Writes the gnuplot script of report/strips.h. Like the figure of a run, it draws on a canvas in
  * pixels, with y downwards. */
 #include "report/strips.h"
+#include "base/text.h"
 #include "impl.h"
 
-#define WIDTH      1000
-#define MARGIN     16
-#define LABEL_MAX  280
-#define NOTE_WIDTH 190
-#define ROW        24
-#define TICKS_MAX  8
+#define WIDTH        1000
+#define MARGIN       16
+#define LABEL_MAX    280
+#define NOTE_WIDTH   190
+#define ROW          24
+#define REST_COLUMNS 130
+#define TICKS_MAX    8
 
 struct drawing {
     struct mem *mem;
@@ -161,7 +163,7 @@ static int64_t label_width(const struct strip_panel *panels, size_t count)
 }
 
 void report_strips(const char *title, const struct strip_panel *panels, size_t count,
-                   const char *name, struct buf *out)
+                   const char *rest, const char *name, struct buf *out)
 {
     const struct buf empty = {.mem = out->mem};
     struct buf head = empty;
@@ -172,10 +174,19 @@ void report_strips(const char *title, const struct strip_panel *panels, size_t c
                         .y = 84};
     d.grid = d.dots = d.medians = d.tails = d.headings = d.labels = d.notes = d.ticks = empty;
     put_text(&head, MARGIN, 24, text_fit(d.mem, title, 16, WIDTH - 2 * MARGIN));
-    put_text(&legend, MARGIN, 50, "Dots: runs. Black: median. Orange: 99th percentile.");
+    if (count > 0) {
+        put_text(&legend, MARGIN, 50, "Dots: runs. Black: median. Orange: 99th percentile.");
+    }
     put_text(&legend, d.right + 24, 50, "median / p99 / worst");
     for (size_t i = 0; i < count; i++) {
         draw_panel(&d, &panels[i]);
+    }
+    while (rest != NULL && *rest != '\0') {
+        size_t bytes = 0;
+        const char *next = text_break(rest, REST_COLUMNS, &bytes);
+        put_text(&legend, MARGIN, d.y, mem_strdup(d.mem, rest, bytes));
+        d.y += next != NULL && *next != '\0' ? 20 : 30;
+        rest = next;
     }
     buf_printf(out, "# Draw it again, here: gnuplot -d %s.gp\nfile = '%s'\n", name, name);
     buf_printf(out, "width = %d\nheight = %lld\n", WIDTH, (long long)d.y - 10);

@@ -1,7 +1,10 @@
 /* Collects the figures of runs by side, and sorts them. */
 #include "impl.h"
 
+#include <float.h>
+
 #include "base/assert.h"
+#include "base/duration.h"
 #include "base/sort.h"
 
 struct comparison *comparison_new(struct mem *mem, const char *title,
@@ -114,7 +117,7 @@ static void add_subject(struct comparison *c, enum figure_kind kind, const char 
     }
     if (found) {
         buf_printf(&title, "%s%s%s", group, *group != '\0' ? ": " : "", figure_types[kind].name);
-        *ARRAY_PUSH(c->mem, c->subjects) = (struct subject){kind, group, buf_cstr(&title)};
+        *ARRAY_PUSH(c->mem, c->subjects) = (struct subject){kind, group, buf_cstr(&title), 0};
     }
 }
 
@@ -122,6 +125,91 @@ static void add_subjects(struct comparison *c, const char *group)
 {
     for (enum figure_kind kind = 0; kind < FIGURE_KIND_COUNT; kind++) {
         add_subject(c, kind, group);
+    }
+}
+
+/* False for figures that table and picture leave out, because they say little beside the others. */
+static bool is_telling(const struct comparison *c, const struct subject *subject)
+{
+    size_t outages = 0;
+    for (size_t i = 0; i < c->subjects.count; i++) {
+        outages += c->subjects.items[i].kind == FIGURE_WRITE_OUTAGE;
+    }
+    if (subject->kind == FIGURE_WRITE_OUTAGE && *subject->group != '\0') {
+        return outages > 2; /* that of the only group that writes is that of the cluster */
+    }
+    return subject->kind != FIGURE_REQUESTS && subject->kind != FIGURE_LATENCY_MAX;
+}
+
+/* Returns the difference between the sides at a percentile, relative to the highest value. A side
+ * that lacks the figure counts as the least difference. */
+static double spread_at(const struct comparison *c, const struct subject *subject, size_t percent)
+{
+    int64_t low = INT64_MAX;
+    int64_t high = 0;
+    bool lacks = false;
+    for (size_t i = 0; i < c->sides.count; i++) {
+        const struct series *series = side_series(&c->sides.items[i], subject);
+        if (series == NULL) {
+            lacks = true;
+            continue;
+        }
+        int64_t value = series_percentile(series, percent).value;
+        low = value < low ? value : low;
+        high = value > high ? value : high;
+    }
+    /* A millisecond more, or a tenth of a per cent less, is no large difference even near 0. */
+    enum figure_unit unit = figure_types[subject->kind].unit;
+    int64_t scale = unit == UNIT_SHARE   ? SHARE_WHOLE - low + SHARE_WHOLE / 100
+                    : unit == UNIT_COUNT ? high + 1
+                                         : high + 20 * MS_NS;
+    return (double)(high - low) / (double)scale + (lacks ? DBL_EPSILON : 0);
+}
+
+static bool is_zero(const struct comparison *c, const struct subject *subject)
+{
+    bool zero = figure_types[subject->kind].unit != UNIT_SHARE; /* 0% served is news */
+    for (size_t i = 0; i < c->sides.count && zero; i++) {
+        const struct series *series = side_series(&c->sides.items[i], subject);
+        for (size_t k = 0; series != NULL && k < series->samples.count; k++) {
+            zero = zero && series->samples.items[k].value == 0;
+        }
+    }
+    return zero;
+}
+
+static int by_spread(const void *a, const void *b, void *unused)
+{
+    const struct subject *x = a;
+    const struct subject *y = b;
+    (void)unused;
+    return (x->spread < y->spread) - (x->spread > y->spread);
+}
+
+static void arrange_subjects(struct comparison *c)
+{
+    for (size_t i = 0; i < c->subjects.count; i++) {
+        struct subject subject = c->subjects.items[i];
+        if (!is_telling(c, &subject)) {
+            continue;
+        }
+        subject.spread = 4 * spread_at(c, &subject, 50) + spread_at(c, &subject, 99) +
+                         spread_at(c, &subject, 100);
+        if (is_zero(c, &subject)) {
+            *ARRAY_PUSH(c->mem, c->zeros) = subject;
+        } else if (subject.spread > 0 || c->sides.count == 1) {
+            *ARRAY_PUSH(c->mem, c->shown) = subject;
+        } else {
+            *ARRAY_PUSH(c->mem, c->equal) = subject;
+        }
+    }
+    sort_stable(c->shown.items, c->shown.count, sizeof(struct subject), by_spread, NULL, c->mem);
+}
+
+void comparison_zeros(const struct comparison *c, struct buf *out)
+{
+    for (size_t i = 0; i < c->zeros.count; i++) {
+        buf_printf(out, "%s%s", i == 0 ? "0 in every run: " : ", ", c->zeros.items[i].title);
     }
 }
 
@@ -140,16 +228,5 @@ void comparison_finish(struct comparison *c)
             add_subjects(c, scenario_group_name(side->s, group));
         }
     }
-}
-
-bool subject_is_shown(const struct comparison *c, const struct subject *subject)
-{
-    size_t outages = 0;
-    for (size_t i = 0; i < c->subjects.count; i++) {
-        outages += c->subjects.items[i].kind == FIGURE_WRITE_OUTAGE;
-    }
-    if (subject->kind == FIGURE_WRITE_OUTAGE && *subject->group != '\0') {
-        return outages > 2; /* that of the only group that writes is that of the cluster */
-    }
-    return subject->kind != FIGURE_REQUESTS && subject->kind != FIGURE_LATENCY_MAX;
+    arrange_subjects(c);
 }

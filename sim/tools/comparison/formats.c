@@ -171,12 +171,16 @@ static void fill_panel(const struct comparison *c, const struct subject *subject
 
 void comparison_script(const struct comparison *c, const char *name, struct buf *out)
 {
-    struct strip_panel *panels = mem_zalloc(c->mem, c->subjects.count + 1, sizeof(panels[0]));
-    size_t count = 0;
-    for (size_t i = 0; i < c->subjects.count; i++) {
-        if (subject_is_shown(c, &c->subjects.items[i])) {
-            fill_panel(c, &c->subjects.items[i], &panels[count++]);
-        }
+    struct strip_panel *panels = mem_zalloc(c->mem, c->shown.count + 1, sizeof(panels[0]));
+    struct buf rest = {.mem = c->mem};
+    for (size_t i = 0; i < c->shown.count; i++) {
+        fill_panel(c, &c->shown.items[i], &panels[i]);
     }
-    report_strips(c->title, panels, count, name, out);
+    for (size_t i = 0; i < c->equal.count; i++) {
+        struct strip *strip = mem_zalloc(c->mem, 1, sizeof(*strip));
+        fill_strip(c->mem, side_series(&c->sides.items[0], &c->equal.items[i]), strip);
+        buf_printf(&rest, "equal on all sides: %s, %s\n", c->equal.items[i].title, strip->note);
+    }
+    comparison_zeros(c, &rest);
+    report_strips(c->title, panels, c->shown.count, buf_cstr(&rest), name, out);
 }

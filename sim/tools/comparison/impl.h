@@ -33,6 +33,7 @@ struct subject {
     enum figure_kind kind;
     const char *group;
     const char *title;
+    double spread; /* how much the sides differ; 0: not at all */
 };
 
 struct comparison {
@@ -41,6 +42,11 @@ struct comparison {
     const char *title;
     ARRAY(struct side) sides;
     ARRAY(struct subject) subjects; /* those of the cluster first, then by group */
+    /* Table and picture show these: figures that differ, the most different first; with one side,
+     * those that are not always 0. */
+    ARRAY(struct subject) shown;
+    ARRAY(struct subject) equal; /* figures with the same median, p99 and worst on all sides */
+    ARRAY(struct subject) zeros; /* figures that are 0 in every run */
 };
 
 /* Returns NULL if no run of the side has the figure. */
@@ -48,7 +54,7 @@ const struct series *side_series(const struct side *side, const struct subject *
 const char *side_platform(const struct side *side);
 /* Percentile 100 is the worst run; of several equally bad ones that with the lowest seed. */
 struct sample series_percentile(const struct series *series, size_t percent);
-/* False for figures that table and picture leave out, because they say little beside the others. */
-bool subject_is_shown(const struct comparison *c, const struct subject *subject);
+/* Appends the titles of the figures that are always 0, as a sentence; nothing if there are none. */
+void comparison_zeros(const struct comparison *c, struct buf *out);
 
 #endif

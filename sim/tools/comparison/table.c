@@ -1,10 +1,13 @@
-/* A comparison on a terminal: a block for each figure with a line for each side, then the verdicts.
+/* A comparison on a terminal: a block for each figure that differs with a line for each side, the
+ * other figures, and the verdicts. These come first if a run has failed.
  */
 #include "impl.h"
 
 #include "base/text.h"
 
 #define VALUE_COLUMNS 9
+#define WIDTH         100
+#define EQUAL         "equal on all sides"
 
 static int label_columns(const struct comparison *c)
 {
@@ -13,14 +16,19 @@ static int label_columns(const struct comparison *c)
         size_t len = strlen(c->sides.items[i].label) + 2;
         most = len > most ? len : most;
     }
-    for (size_t i = 0; i < c->subjects.count; i++) {
-        size_t len = strlen(c->subjects.items[i].title);
-        most = len > most && subject_is_shown(c, &c->subjects.items[i]) ? len : most;
+    for (size_t i = 0; i < c->shown.count; i++) {
+        size_t len = strlen(c->shown.items[i].title);
+        most = len > most ? len : most;
+    }
+    for (size_t i = 0; i < c->equal.count; i++) {
+        size_t len = strlen(c->equal.items[i].title) + 2;
+        len = len > strlen(EQUAL) ? len : strlen(EQUAL);
+        most = len > most ? len : most;
     }
     return (int)most;
 }
 
-static void write_values(const struct side *side, const struct series *series, struct buf *out)
+static void write_percentiles(const struct series *series, struct buf *out)
 {
     static const size_t percents[] = {50, 99, 100};
     struct buf value = {.mem = out->mem};
@@ -29,13 +37,18 @@ static void write_values(const struct side *side, const struct series *series, s
         figure_write(series->kind, series_percentile(series, percents[i]).value, &value);
         buf_printf(out, "%*s", VALUE_COLUMNS, buf_cstr(&value));
     }
+    buf_fini(&value);
+}
+
+static void write_values(const struct side *side, const struct series *series, struct buf *out)
+{
+    write_percentiles(series, out);
     buf_printf(out, "%*llu", VALUE_COLUMNS,
                (unsigned long long)series_percentile(series, 100).seed);
     if (series->samples.count < side->runs) {
         buf_printf(out, "   (%zu of %llu runs)", series->samples.count,
                    (unsigned long long)side->runs);
     }
-    buf_fini(&value);
 }
 
 static bool has_group(const struct side *side, const char *name)
@@ -86,7 +99,7 @@ static void write_verdicts(const struct side *side, struct buf *out)
 }
 
 /* Writes the command for one run as an example: a failed one if there is any, else that with the
- * worst value of the first figure. */
+ * worst value of the first figure of the cluster. */
 static void write_command(const struct comparison *c, struct buf *out)
 {
     const struct side *chosen = NULL;
@@ -117,23 +130,56 @@ static void write_command(const struct comparison *c, struct buf *out)
     }
 }
 
-void comparison_table(const struct comparison *c, struct buf *out)
+static void write_rest(const struct comparison *c, int columns, struct buf *out)
 {
-    int columns = label_columns(c);
-    buf_printf(out, "%s\n", c->title);
-    if (c->subjects.count == 0) {
-        buf_add_str(out, "\nno figures: no run has reached this part of its timeline\n");
+    struct buf zeros = {.mem = c->mem};
+    if (c->equal.count > 0) {
+        buf_printf(out, "\n%-*s%*s%*s%*s\n", columns, EQUAL, VALUE_COLUMNS, "median", VALUE_COLUMNS,
+                   "p99", VALUE_COLUMNS, "worst");
     }
-    for (size_t i = 0; i < c->subjects.count; i++) {
-        if (subject_is_shown(c, &c->subjects.items[i])) {
-            write_subject(c, &c->subjects.items[i], columns, out);
-        }
+    for (size_t i = 0; i < c->equal.count; i++) {
+        buf_printf(out, "  %-*s", columns - 2, c->equal.items[i].title);
+        write_percentiles(side_series(&c->sides.items[0], &c->equal.items[i]), out);
+        buf_add_str(out, "\n");
     }
+    comparison_zeros(c, &zeros);
+    if (zeros.len > 0) {
+        buf_add_str(out, "\n");
+        text_wrap(out, buf_cstr(&zeros), 2, WIDTH - 2);
+    }
+    buf_fini(&zeros);
+}
+
+static void write_all_verdicts(const struct comparison *c, int columns, struct buf *out)
+{
     buf_add_str(out, "\nverdicts\n");
     for (size_t i = 0; i < c->sides.count; i++) {
         buf_printf(out, "  %-*s   ", columns - 2, c->sides.items[i].label);
         write_verdicts(&c->sides.items[i], out);
         buf_add_str(out, "\n");
+    }
+}
+
+void comparison_table(const struct comparison *c, struct buf *out)
+{
+    int columns = label_columns(c);
+    bool failed = false;
+    for (size_t i = 0; i < c->sides.count; i++) {
+        failed = failed || c->sides.items[i].verdicts[VERDICT_PASS] < c->sides.items[i].runs;
+    }
+    buf_printf(out, "%s\n", c->title);
+    if (failed) {
+        write_all_verdicts(c, columns, out);
+    }
+    if (c->subjects.count == 0) {
+        buf_add_str(out, "\nno figures: no run has reached this part of its timeline\n");
+    }
+    for (size_t i = 0; i < c->shown.count; i++) {
+        write_subject(c, &c->shown.items[i], columns, out);
+    }
+    write_rest(c, columns, out);
+    if (!failed) {
+        write_all_verdicts(c, columns, out);
     }
     write_command(c, out);
 }

@@ -27,8 +27,9 @@ struct strip_panel {
     size_t count;
 };
 
-/* Appends a gnuplot script that writes NAME.svg and NAME.png. `name` is a word without quotes. */
+/* Appends a gnuplot script that writes NAME.svg and NAME.png. `name` is a word without quotes. The
+ * lines of `rest` stand below the panels. */
 void report_strips(const char *title, const struct strip_panel *panels, size_t count,
-                   const char *name, struct buf *out);
+                   const char *rest, const char *name, struct buf *out);
 
 #endif

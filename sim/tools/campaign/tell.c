@@ -123,7 +123,7 @@ static void tell_row(const struct campaign *c, const struct part *part, struct b
     add_seconds(&cell, part->slowest_ns);
     buf_printf(out, " %8s", buf_cstr(&cell));
     fmt(text, sizeof(text), "%zu/%zu", fired, steps);
-    buf_printf(out, " %8s\n", text);
+    buf_printf(out, " %8s\n", steps > 0 ? text : ".");
     buf_fini(&cell);
 }
 
@@ -381,6 +381,23 @@ static void tell_unchecked(const struct campaign *c, struct buf *out)
     buf_fini(&text);
 }
 
+static void tell_settles(const struct campaign *c, struct buf *out)
+{
+    static const char *const words[] = {[RUN_SETTLE_PROGRESS] = "settled by progress",
+                                        [RUN_SETTLE_EXCUSED] = "excused (no quorum can be started)",
+                                        [RUN_SETTLE_NONE] = "without"};
+    static const int order[] = {RUN_SETTLE_PROGRESS, RUN_SETTLE_EXCUSED, RUN_SETTLE_NONE};
+    buf_add_str(out, "  settle     ");
+    for (size_t i = 0; i < sizeof(order) / sizeof(order[0]); i++) {
+        if (i == 0 || c->settles[order[i]] > 0) {
+            buf_add_str(out, i > 0 ? ", " : "");
+            campaign_number(c->settles[order[i]], out);
+            buf_printf(out, " %s", words[order[i]]);
+        }
+    }
+    buf_add_str(out, "\n");
+}
+
 static void tell_worth(const struct campaign *c, struct buf *out)
 {
     int64_t whole = c->must_ns + c->cannot_ns + c->may_ns;
@@ -391,18 +408,17 @@ static void tell_worth(const struct campaign *c, struct buf *out)
     buf_add_str(out, "  may ");
     add_share(out, c->may_ns, whole);
     buf_printf(out, " of the time  disagreements %llu\n", (unsigned long long)c->disagreements);
-    buf_add_str(out, "  cannot     no quorum ");
-    add_share(out, c->cannot_ns - c->electing_ns, whole);
-    buf_add_str(out, "  electing ");
-    add_share(out, c->electing_ns, whole);
-    buf_add_str(out, "\n  settle     ");
-    campaign_number(c->settles[RUN_SETTLE_PROGRESS], out);
-    buf_add_str(out, " settled by progress, ");
-    campaign_number(c->settles[RUN_SETTLE_EXCUSED], out);
-    buf_add_str(out, " excused (no quorum can be started), ");
-    campaign_number(c->settles[RUN_SETTLE_NONE], out);
-    buf_printf(out, " without\n  idle runs  %llu (counted as failed)\n",
-               (unsigned long long)c->idle);
+    if (c->cannot_ns > 0) {
+        buf_add_str(out, "  cannot     no quorum ");
+        add_share(out, c->cannot_ns - c->electing_ns, whole);
+        buf_add_str(out, "  electing ");
+        add_share(out, c->electing_ns, whole);
+        buf_add_str(out, "\n");
+    }
+    tell_settles(c, out);
+    if (c->idle > 0) {
+        buf_printf(out, "  idle runs  %llu (counted as failed)\n", (unsigned long long)c->idle);
+    }
     for (int kind = 0; kind < CAVEAT_COUNT; kind++) {
         if (c->caveats[kind] > 0) {
             buf_add_str(out, "  caveat     ");
@@ -418,6 +434,9 @@ static void tell_worth(const struct campaign *c, struct buf *out)
     }
     if (c->options.target == NULL) {
         probes_tell(c, out);
+    }
+    if (c->twice == 0) {
+        return;
     }
     buf_add_str(out, "  rechecked  ");
     add_plural(out, c->twice, "run");
@@ -496,6 +515,22 @@ static void tell_results(const struct campaign *c, struct buf *out)
     }
 }
 
+static void tell_exit(struct campaign *c, struct buf *out)
+{
+    buf_printf(out, "exit %d (worst: %s; ", campaign_exit(c), verdict_name(campaign_worst(c)));
+    add_plural(out, c->done, "run");
+    const char *separator = ": ";
+    for (enum verdict verdict = 0; verdict < VERDICT_COUNT; verdict++) {
+        if (verdict_sum(c, verdict) > 0) {
+            buf_add_str(out, separator);
+            campaign_number(verdict_sum(c, verdict), out);
+            buf_printf(out, " %s", verdict_name(verdict));
+            separator = ", ";
+        }
+    }
+    buf_add_str(out, ")\n");
+}
+
 void campaign_tell(struct campaign *c, bool verbose, struct buf *out)
 {
     add_plural(out, c->parts.count, "scenario");
@@ -520,19 +555,16 @@ void campaign_tell(struct campaign *c, bool verbose, struct buf *out)
     }
     tell_table(c, verbose, out);
     focus_tell(c, out);
-    tell_kinds(c, verbose, out);
-    bugs_tell(c, verbose, out);
-    campaign_tell_not_run(c, out);
     tell_worth(c, out);
     if (c->options.rules) {
         rule_sums_write(&c->rules, out);
-        buf_add_str(out, "\n");
     }
+    campaign_tell_not_run(c, out);
+    tell_kinds(c, verbose, out);
+    bugs_tell(c, verbose, out);
+    buf_add_str(out, "\n");
     known_tell(c, out);
     tell_stopped(c, out);
     tell_results(c, out);
-    buf_printf(out,
-               "exit %d (worst: %s; order invalid, aborted, nondeterministic, unsafe, stalled,\n"
-               "        unmet, undecided, unfinished)\n",
-               campaign_exit(c), verdict_name(campaign_worst(c)));
+    tell_exit(c, out);
 }

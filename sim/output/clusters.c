@@ -1,4 +1,5 @@
-/* Tells clusters apart that ran side by side, which the figures of a run do not. */
+/* The cluster epochs of a run. Tells clusters apart that ran side by side, which the figures of a
+ * run do not. */
 #include "impl.h"
 
 /* Returns those of `members` that belonged to the epoch at an engine time. */
@@ -97,26 +98,53 @@ static void write_last_put(const struct journal *journal, size_t epoch, struct b
     }
 }
 
-/* Names the running members that have all writes of the epoch, if a later epoch lacks some. */
-static void write_keepers(const struct journal *journal, size_t epoch, uint64_t running,
-                          struct buf *out)
+/* Returns the members that run at the end and have all writes of the epoch. */
+static uint64_t keepers_of(const struct journal *journal, size_t epoch)
 {
     uint64_t keepers = 0;
-    bool lost = false;
-    for (size_t i = epoch + 1; i < journal->epochs.count; i++) {
-        const struct epoch *e = &journal->epochs.items[i];
-        lost = lost || (e->parent == epoch && e->served && epoch_lost(journal, i) > 0);
-    }
     for (size_t i = 0; i < journal->member_count; i++) {
         const struct member_view *m = &journal->members[i];
-        keepers |= m->epoch == epoch && m->revision >= journal->epochs.items[epoch].revision
-                       ? bit(i) & running
-                       : 0;
+        bool has_all = m->epoch == epoch && m->revision >= journal->epochs.items[epoch].revision;
+        keepers |= has_all ? bit(i) : 0;
     }
-    if (lost && keepers != 0) {
-        buf_add_str(out, "; the writes that count as lost are still on ");
+    return keepers & running_in(journal, epoch, journal->end_ns);
+}
+
+static void write_lack(const struct journal *journal, size_t epoch, struct buf *out)
+{
+    uint64_t keepers = epoch_lost(journal, epoch) > 0
+                           ? keepers_of(journal, journal->epochs.items[epoch].parent)
+                           : 0;
+    buf_add_str(out, keepers != 0 ? "it lacks " : "lost: ");
+    epoch_words_lost(journal, epoch, out);
+    if (keepers != 0) {
+        buf_add_str(out, ", which the old cluster still has on ");
         write_members(journal, keepers, out);
     }
+}
+
+void print_epochs(const struct journal *journal, struct buf *out)
+{
+    struct buf line = {.mem = journal->mem};
+    for (size_t i = 1; i < journal->epochs.count; i++) {
+        const struct epoch *epoch = &journal->epochs.items[i];
+        const char *name = journal->members[epoch->member].spec->name;
+        buf_clear(&line);
+        if (epoch->origin == EPOCH_FOUNDED) {
+            buf_printf(&line, "another cluster, founded by %s", name);
+        } else {
+            buf_printf(&line, "begun by %s", name);
+            epoch_words_start(journal, i, &line);
+        }
+        buf_add_str(&line, "; ");
+        if (epoch->served || epoch->origin == EPOCH_DECREED) {
+            write_lack(journal, i, &line);
+        } else {
+            buf_add_str(&line, "it never served clients");
+        }
+        print_titled("epoch", buf_cstr(&line), out);
+    }
+    buf_fini(&line);
 }
 
 static void write_cluster(const struct journal *journal, size_t epoch, struct buf *out)
@@ -140,7 +168,6 @@ static void write_cluster(const struct journal *journal, size_t epoch, struct bu
     buf_add_str(out, "; ");
     write_leader(journal, epoch, out);
     write_last_put(journal, epoch, out);
-    write_keepers(journal, epoch, running, out);
 }
 
 void print_clusters(const struct journal *journal, struct buf *out)

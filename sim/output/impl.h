@@ -31,6 +31,8 @@ void json_drawn(const struct run_drawn *drawn, struct json *j);
 void json_figures(const struct journal *journal, struct json *j);
 
 /* clusters.c */
+/* Writes how each further cluster epoch began, and which writes it lacks. */
+void print_epochs(const struct journal *journal, struct buf *out);
 /* If clusters ran side by side, writes what that means for the figures, and how each has ended. */
 void print_clusters(const struct journal *journal, struct buf *out);
 

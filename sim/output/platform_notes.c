@@ -8,8 +8,8 @@ void output_computing_note(struct buf *out)
 {
     buf_printf(out, "%-*s", TITLE_COLUMNS, "note");
     text_wrap(out,
-              "computing takes no virtual time: times that come from timeouts, links and syncs "
-              "hold, but throughput, latency under load, and the length of starts, snapshots and "
+              "computing takes no virtual time: throughput, latency under load, and the length of "
+              "starts, snapshots and "
               "compactions mean nothing",
               TITLE_COLUMNS, PRINT_WIDTH - TITLE_COLUMNS);
 }

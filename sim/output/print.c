@@ -100,33 +100,9 @@ static void print_shares(struct printing *t, const struct run_summary *sum)
     int lacking =
         per_cent(sum->must_ns + sum->cannot_ns - sum->electing_ns, sum->timeline_ns) - must;
     int cannot = per_cent(sum->must_ns + sum->cannot_ns, sum->timeline_ns) - must;
-    buf_printf(t->out, "        predicted   must %d%%  cannot %d%%  may %d%%\n", must, cannot,
-               100 - must - cannot);
+    buf_printf(t->out, "must %d%%  cannot %d%%  may %d%%\n", must, cannot, 100 - must - cannot);
     if (sum->cannot_ns > 0) {
         buf_printf(t->out, "cannot     no quorum %d%%  electing %d%%\n", lacking, cannot - lacking);
-    }
-}
-
-static void print_epochs(struct printing *t)
-{
-    const struct journal *journal = t->journal;
-    for (size_t i = 1; i < journal->epochs.count; i++) {
-        const struct epoch *epoch = &journal->epochs.items[i];
-        const char *name = journal->members[epoch->member].spec->name;
-        if (epoch->origin == EPOCH_FOUNDED) {
-            buf_printf(t->out, "epoch      another cluster, founded by %s; ", name);
-        } else {
-            buf_printf(t->out, "epoch      begun by %s", name);
-            epoch_words_start(journal, i, t->out);
-            buf_add_str(t->out, "; ");
-        }
-        if (epoch->served || epoch->origin == EPOCH_DECREED) {
-            buf_add_str(t->out, "lost: ");
-            epoch_words_lost(journal, i, t->out);
-        } else {
-            buf_add_str(t->out, "it never served clients");
-        }
-        buf_add_u8(t->out, '\n');
     }
 }
 
@@ -142,7 +118,12 @@ static void print_sums(struct printing *t)
         expected += asked ? 1 : 0;
         met += asked && journal->steps[i].judged && journal->steps[i].met ? 1 : 0;
     }
-    buf_printf(t->out, "\nsteps      %zu of %zu as expected", met, expected);
+    if (expected > 0) {
+        buf_printf(t->out, "\nsteps      %zu of %zu as expected        predicted   ", met,
+                   expected);
+    } else {
+        buf_add_str(t->out, "\npredicted  ");
+    }
     print_shares(t, &sum);
     if (journal_is_unmodified(journal)) {
         print_left_out(t);
@@ -155,7 +136,7 @@ static void print_sums(struct printing *t)
                    (unsigned long long)checks_violations(journal));
     }
     buf_printf(t->out, "histories  %s\n", journal->histories);
-    print_epochs(t);
+    print_epochs(journal, t->out);
     buf_add_str(t->out, "ops        ");
     print_count(t->out, sum.ops);
     buf_add_str(t->out, ": ");

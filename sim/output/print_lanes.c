@@ -10,10 +10,50 @@
 #define NAME_MIN  9
 #define NAME_MAX  24 /* columns for the name of a member; a longer one has a line of its own */
 
+/* The kinds of lines. Each has letters of its own. */
+enum lane_kind {
+    LANE_MEMBER,
+    LANE_INSTANCE,
+    LANE_PREDICTED,
+    LANE_OBSERVED,
+    LANE_KINDS
+};
+
+static const struct {
+    enum lane_kind kind;
+    char letter;
+    const char *meaning;
+} legend[] = {{LANE_MEMBER, 'L', "leader"},
+              {LANE_MEMBER, 'f', "follower"},
+              {LANE_MEMBER, 'c', "candidate"},
+              {LANE_MEMBER, 'l', "learner"},
+              {LANE_MEMBER, 'p', "paused"},
+              {LANE_MEMBER, 'x', "down"},
+              {LANE_MEMBER, '-', "never started"},
+              {LANE_MEMBER, '.', "not there yet"},
+              {LANE_MEMBER, 'u', "up, but it has shown no role: it still starts, or is a proxy"},
+              {LANE_INSTANCE, 'L', "leader"},
+              {LANE_INSTANCE, 'r', "ready"},
+              {LANE_INSTANCE, 's', "starting"},
+              {LANE_INSTANCE, 'p', "paused"},
+              {LANE_INSTANCE, 'x', "down"},
+              {LANE_INSTANCE, '-', "never started"},
+              {LANE_PREDICTED, '=', "must"},
+              {LANE_PREDICTED, 'x', "cannot: no quorum"},
+              {LANE_PREDICTED, 'e', "electing"},
+              {LANE_PREDICTED, '~', "may"},
+              {LANE_OBSERVED, '=', "served within "},
+              {LANE_OBSERVED, 's', "slower than "},
+              {LANE_OBSERVED, 'x', "not served"},
+              {LANE_OBSERVED, '?', "still waiting"}};
+
+#define LEGEND_COUNT (sizeof(legend) / sizeof(legend[0]))
+
 struct lanes {
     int64_t step_ns;
     size_t count;
     int name; /* width of the members' names, in columns */
+    bool used[LEGEND_COUNT];
 };
 
 static struct lanes lanes_of(const struct journal *journal)
@@ -73,9 +113,12 @@ static char role_letter(const struct role_change *r)
     return r->down ? 'x' : letters[r->role];
 }
 
-static void print_lane(struct printing *t, const struct lanes *lanes, const char *name,
-                       const char *lane)
+static void print_lane(struct printing *t, struct lanes *lanes, enum lane_kind kind,
+                       const char *name, const char *lane)
 {
+    for (size_t i = 0; i < LEGEND_COUNT; i++) {
+        lanes->used[i] |= legend[i].kind == kind && strchr(lane, legend[i].letter) != NULL;
+    }
     int columns = (int)print_columns(slice_str(name));
     bool alone = columns > lanes->name;
     buf_printf(t->out, "  %s%s%*s %s\n", name, alone ? "\n  " : "",
@@ -106,9 +149,8 @@ static char roleless_letter(const struct journal *journal, size_t member, int64_
     return ((s->running | s->paused) & bit(member)) != 0 ? 'u' : 'x';
 }
 
-/* Writes the line of a member: its role in the middle of the interval of each column. Returns true
- * if it has the letter `u`. */
-static bool print_member(struct printing *t, const struct lanes *lanes, size_t member)
+/* Writes the line of a member: its role in the middle of the interval of each column. */
+static void print_member(struct printing *t, struct lanes *lanes, size_t member)
 {
     const struct journal *journal = t->journal;
     char lane[LANE_MAX + 1];
@@ -130,13 +172,14 @@ static bool print_member(struct printing *t, const struct lanes *lanes, size_t m
         lane[i] = !had_role       ? roleless_letter(journal, member, at, unstarted)
                   : letter == 'x' ? ended_letter(journal, member, at)
                                   : letter;
+        const struct oracle_sample *sample = journal_sample_at(journal, at);
+        lane[i] = sample != NULL && (sample->paused & bit(member)) != 0 ? 'p' : lane[i];
     }
     lane[lanes->count] = '\0';
-    print_lane(t, lanes, journal->members[member].spec->name, lane);
-    return strchr(lane, 'u') != NULL;
+    print_lane(t, lanes, LANE_MEMBER, journal->members[member].spec->name, lane);
 }
 
-static void print_instance(struct printing *t, const struct lanes *lanes, size_t instance)
+static void print_instance(struct printing *t, struct lanes *lanes, size_t instance)
 {
     static const char letters[] = {[INSTANCE_DOWN] = 'x',
                                    [INSTANCE_STARTING] = 's',
@@ -156,10 +199,10 @@ static void print_instance(struct printing *t, const struct lanes *lanes, size_t
         }
         lane[i] = letter;
     }
-    print_lane(t, lanes, journal->instances[instance].name, lane);
+    print_lane(t, lanes, LANE_INSTANCE, journal->instances[instance].name, lane);
 }
 
-static void print_predicted(struct printing *t, const struct lanes *lanes)
+static void print_predicted(struct printing *t, struct lanes *lanes)
 {
     static const char letters[] = {
         [ORACLE_MAY] = '~', [ORACLE_CANNOT] = 'x', [ORACLE_MUST] = '=', [ORACLE_ELECTING] = 'e'};
@@ -170,12 +213,12 @@ static void print_predicted(struct printing *t, const struct lanes *lanes)
         lane[i] = letters[print_state_at(&t->journal->oracle.predicted, at)];
     }
     lane[lanes->count] = '\0';
-    print_lane(t, lanes, "predicted", lane);
+    print_lane(t, lanes, LANE_PREDICTED, "predicted", lane);
 }
 
 /* Writes the line of observed availability: for the writes sent in each column's interval, whether
  * most of them were served within the length of one interval, later, or not at all. */
-static void print_observed(struct printing *t, const struct lanes *lanes)
+static void print_observed(struct printing *t, struct lanes *lanes)
 {
     char lane[LANE_MAX + 1];
     size_t served[LANE_MAX] = {0};
@@ -209,21 +252,41 @@ static void print_observed(struct printing *t, const struct lanes *lanes)
         any = any || lane[i] != ' ';
     }
     lane[lanes->count] = '\0';
-    print_lane(t, lanes, "observed", any ? lane : "(`probe: {put: 500ms}` would show it)");
+    if (any) {
+        print_lane(t, lanes, LANE_OBSERVED, "observed", lane);
+    }
+}
+
+/* Explains the letters that the lines of this kind have. */
+static void print_legend(struct printing *t, const struct lanes *lanes, enum lane_kind kind)
+{
+    static const char *const titles[] = {"", "instances: ", "predicted writes: ", "most writes: "};
+    char step[32];
+    duration_format(step, sizeof(step), lanes->step_ns);
+    buf_clear(&t->scratch);
+    for (size_t i = 0; i < LEGEND_COUNT; i++) {
+        const char *meaning = legend[i].meaning;
+        if (legend[i].kind == kind && lanes->used[i]) {
+            buf_printf(&t->scratch, "%s%c %s%s", t->scratch.len > 0 ? ", " : titles[kind],
+                       legend[i].letter, meaning, meaning[strlen(meaning) - 1] == ' ' ? step : "");
+        }
+    }
+    if (t->scratch.len > 0) {
+        page_text(buf_cstr(&t->scratch), NAME_MIN + 3, t->out);
+    }
 }
 
 void print_lanes(struct printing *t)
 {
     const struct journal *journal = t->journal;
     struct lanes lanes = lanes_of(journal);
-    bool roleless = false;
     if (lanes.count == 0) {
         return;
     }
     print_scale(t, &lanes);
     for (size_t i = 0; i < journal->member_count; i++) {
         if (journal->members[i].spec->listed || journal->members[i].added) {
-            roleless |= print_member(t, &lanes, i);
+            print_member(t, &lanes, i);
         }
     }
     for (size_t i = 0; i < journal->s->instance_count; i++) {
@@ -231,22 +294,7 @@ void print_lanes(struct printing *t)
     }
     print_predicted(t, &lanes);
     print_observed(t, &lanes);
-    buf_printf(t->out,
-               "  %*s L leader, f follower, c candidate, l learner, x down, "
-               "- never started, . not there yet\n",
-               NAME_MIN, "");
-    if (roleless) {
-        buf_printf(t->out, "  %*s u up, but it has shown no role: it still starts, or is a proxy\n",
-                   NAME_MIN, "");
+    for (enum lane_kind kind = 0; kind < LANE_KINDS; kind++) {
+        print_legend(t, &lanes, kind);
     }
-    if (journal->s->instance_count > 0) {
-        buf_printf(t->out, "  %*s instances: L leader, r ready, s starting, p paused\n", NAME_MIN,
-                   "");
-    }
-    char within[32];
-    duration_format(within, sizeof(within), lanes.step_ns);
-    buf_printf(t->out,
-               "  %*s predicted writes: = must, x cannot: no quorum, e electing, ~ may\n"
-               "  %*s most writes: = served within %s, s slower, x not served, ? still waiting\n",
-               NAME_MIN, "", NAME_MIN, "", within);
 }

@@ -3,6 +3,7 @@
 #include "impl.h"
 
 #include "base/duration.h"
+#include "output/call_fields.h"
 
 #define TEXT_WIDTH 62
 #define ROW_INDENT 19 /* column in which the text of a row begins */
@@ -98,6 +99,62 @@ static void print_output(struct printing *t, const char *output, struct buf *out
     buf_add_str(out, "\"");
 }
 
+/* Appends the last response to a call without its header, on one line. */
+static void write_last_response(const struct journal *journal, const struct call *call,
+                                struct buf *out)
+{
+    const struct call_message *last = NULL;
+    for (uint32_t i = call->first_message; i != CALL_NONE;
+         i = journal->calls.messages.items[i].next) {
+        last = journal->calls.messages.items[i].received ? &journal->calls.messages.items[i] : last;
+    }
+    ProtobufCMessage *response = last != NULL
+                                     ? call_message_unpack(&journal->calls, last, journal->mem)
+                                     : call_response(call, journal->mem);
+    const ProtobufCFieldDescriptor *header =
+        response != NULL
+            ? protobuf_c_message_descriptor_get_field_by_name(response->descriptor, "header")
+            : NULL;
+    struct buf fields = {.mem = journal->mem};
+    size_t bytes = 0;
+    if (header == NULL) {
+        return;
+    }
+    void **place = (void **)((char *)response + header->offset);
+    void *kept = *place;
+    *place = NULL;
+    output_fields(response, &fields);
+    *place = kept;
+    pb_free(journal->mem, response);
+    bool cut = text_break(buf_cstr(&fields), PRINT_WIDTH - ROW_INDENT - 4, &bytes) != NULL;
+    if (fields.len > strlen("{}")) {
+        buf_printf(out, "%s%.*s%s", out->len > 0 && out->ptr[out->len - 1] != '\n' ? "\n" : "",
+                   (int)bytes, buf_cstr(&fields), cut ? " ..." : "");
+    }
+    buf_fini(&fields);
+}
+
+/* Appends what a step with `calls` has done in place of its JSON: when it sent its first call, if
+ * it waited before that, and the last response. Returns false for other commands. */
+static bool write_calls(const struct journal *journal, const struct row *row, struct buf *out)
+{
+    size_t last = command_next_call(journal, row->op, 0);
+    if (last == SIZE_MAX) {
+        return false;
+    }
+    const struct call *calls = journal->calls.calls.items;
+    if (calls[last].queued_ns - row->time_ns >= QUIET_NS) {
+        buf_add_str(out, "sent at ");
+        format_time(journal, calls[last].sent_ns, out);
+        buf_add_str(out, ", after a wait");
+    }
+    for (size_t i = last; i != SIZE_MAX; i = command_next_call(journal, row->op, i + 1)) {
+        last = i;
+    }
+    write_last_response(journal, &calls[last], out);
+    return true;
+}
+
 /* Writes the row of a command with its outcome and duration, such as "put color blue  ok  3ms". */
 static void print_op(struct printing *t, const struct row *row)
 {
@@ -126,10 +183,10 @@ static void print_op(struct printing *t, const struct row *row)
     if (rest != NULL) {
         buf_printf(&detail, "%s\n", rest);
     }
-    if (output != NULL) {
-        print_output(t, output, &detail);
-    } else {
+    if (output == NULL) {
         buf_add_str(&detail, op->result);
+    } else if (t->story || !write_calls(t->journal, row, &detail)) {
+        print_output(t, output, &detail);
     }
     if (row->detail != NULL) {
         buf_printf(&detail, "\n%s", row->detail);
@@ -261,12 +318,51 @@ static enum oracle_state state_after(const struct journal *journal, const struct
                                                                                    : ORACLE_MAY;
 }
 
+/* True for what every member does while a cluster forms, unless the run has failed by then. */
+static bool is_warm_up(const struct journal *journal, const struct row *row)
+{
+    static const char *const usual[] = {"boot ",       "follower, ",      "pre-candidate, ",
+                                        "candidate, ", "leader, ",        "leader -> ",
+                                        "learner, ",   "configuration: ", "serves clients"};
+    const struct failure *f = journal_worst_failure(journal);
+    bool is = false;
+    if (row->kind != ROW_STORY || row->time_ns >= journal->zero_ns ||
+        (f != NULL && f->time_ns < journal->zero_ns)) {
+        return false;
+    }
+    for (size_t i = 0; i < sizeof(usual) / sizeof(usual[0]); i++) {
+        is = is || slice_starts_with(slice_str(row->text), usual[i]);
+    }
+    return is;
+}
+
+/* Writes one line in place of the usual rows of the warm-up. */
+static void print_warm_up(struct printing *t)
+{
+    const struct row *first = NULL;
+    size_t count = 0;
+    for (size_t i = 0; i < t->journal->rows.count; i++) {
+        if (is_warm_up(t->journal, &t->journal->rows.items[i])) {
+            first = count++ == 0 ? &t->journal->rows.items[i] : first;
+        }
+    }
+    if (first != NULL) {
+        buf_clear(&t->scratch);
+        format_time(t->journal, first->time_ns, &t->scratch);
+        buf_printf(t->out, "%8s  %-8s the cluster forms (%zu changes; --trace shows them)\n",
+                   buf_cstr(&t->scratch), "warm-up", count);
+    }
+}
+
 void print_rows(struct printing *t)
 {
     const struct journal *journal = t->journal;
     enum oracle_state state = print_state_at(&journal->oracle.writes, journal->zero_ns);
     buf_printf(t->out, "\n%8s  %-8s %-*s  %s\n", "time", "who", TEXT_WIDTH, "what",
                "voters quorum up");
+    if (t->story) {
+        print_warm_up(t);
+    }
     for (size_t i = 0; i < journal->rows.count; i++) {
         const struct row *row = &journal->rows.items[i];
         if (row->kind == ROW_ORACLE) {
@@ -278,7 +374,8 @@ void print_rows(struct printing *t)
             }
         } else if (row->kind == ROW_ELECTION) {
             print_election(t, row);
-        } else if (row->kind == ROW_STORY && (!t->story || is_blank(row))) {
+        } else if (row->kind == ROW_STORY &&
+                   (!t->story || is_blank(row) || is_warm_up(journal, row))) {
             continue;
         } else if (row->op != SIZE_MAX) {
             size_t last = i;

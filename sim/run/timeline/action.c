@@ -580,8 +580,13 @@ void action_undo(struct timeline *t, size_t index)
     const struct action *a = &t->s->steps[index].action;
     const struct play *play = &plays[a->kind];
     if (action_rows[a->kind].end == ENDS_BY_HEAL && play->undo == NULL) {
-        journal_add_row(t->journal, ROW_PLAIN, "step",
-                        journal_text(t->journal, "heal %s", step_name(t, index)));
+        struct buf title = {.mem = t->mem};
+        const char *label = t->s->steps[index].label;
+        journal_add_row(
+            t->journal, ROW_PLAIN, "step",
+            journal_text(t->journal, "heal %s",
+                         label != NULL ? label : scenario_step_title(t->s, index, &title)));
+        buf_fini(&title);
     }
     end_action(t, index);
     if (play->undo != NULL) {

@@ -108,7 +108,7 @@ void epoch_tell(struct timeline *t, const struct member *m, size_t index)
     } else {
         buf_add_str(&text, "begins a new cluster epoch");
         epoch_words_start(t->journal, index, &text);
-        buf_add_str(&text, "; lost: ");
+        buf_add_str(&text, "; it lacks ");
         epoch_words_lost(t->journal, index, &text);
     }
     journal_add_row(t->journal, ROW_PLAIN, m->spec->name, buf_cstr(&text));

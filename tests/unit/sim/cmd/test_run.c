@@ -133,7 +133,7 @@ static void test_clusters_that_run_side_by_side_are_told_apart(void **state)
     assert_says("\nclusters   the figures mix clusters that ran side by side");
     assert_says("the first: runs on n1; no leader since ");
     assert_says("; last acknowledged put at 1.0");
-    assert_says("that count as lost are still on n1\n");
+    assert_says("it lacks 1 write (revision 2), which the old");
     assert_says(": runs on n2; led by n2; last acknowledged put");
     /* A forced cluster that replaces the first one is what the figures are meant to follow. */
     write_file("t.yaml", "version: 1\nscenario: t\nmembers: [n1, n2]\nuntil: 10s\ntimeline:\n"
@@ -295,7 +295,8 @@ static void test_missing_output_and_missing_events_are_shown(void **state)
     assert_int_equal(quorate("run never.yaml"), 7);
     assert_says("got       it never came\n");
     assert_says("; 1 later step not run\n");
-    assert_says("  observed  (`probe: {put: 500ms}` would show it)\n");
+    /* No write was sent, and every member kept its role. */
+    assert_says("==\n            L leader, f follower\n            predicted writes: = must\n\n");
 }
 
 static void test_interval_without_requests_is_undecided(void **state)

@@ -16,6 +16,7 @@
 #include "base/text.h"
 #include "clients/clients.h"
 #include "history/recorded.h"
+#include "history_picture.h"
 #include "subject.h"
 
 #define HISTORY_BYTES_MAX ((size_t)1 << 28) /* of all files together */
@@ -25,6 +26,8 @@ struct checking {
     struct recorded r;
     uint64_t steps_max; /* 0: not given */
     bool json;
+    const char *svg; /* where to draw a violation; NULL: nowhere */
+    struct contradiction calls;
     size_t bytes;
     size_t answered;
     const char *broken; /* what the history is not, if it fails */
@@ -157,6 +160,7 @@ static int check_own(struct checking *c, struct slice text)
     if (v.result == HISTORY_VIOLATED) {
         c->broken = strcmp(v.checker, "linearizability") == 0 ? "linearizable" : "as it must be";
         buf_printf(&c->r.reason, "%s: %s\n", v.checker, v.rule);
+        history_picture_take(h, &v, c->r.mem, &c->calls);
     }
     buf_add_str(&c->r.reason, v.text);
     history_free(h);
@@ -258,6 +262,10 @@ static int run(const struct command *command, int count, char **words)
         cmd_show(stderr, &c.r.reason);
     }
     int code = err == 0 ? tell(&c) : EXIT_INVALID;
+    if (code == EXIT_UNSAFE && c.svg != NULL &&
+        history_picture_write(&c.r, &c.calls, c.path, c.svg) != 0) {
+        code = EXIT_INVALID;
+    }
     mem_pool_free(pool);
     return code;
 }
@@ -277,13 +285,17 @@ static const struct option options[] = {
      .max = INT64_MAX,
      .at = offsetof(struct checking, steps_max),
      .text = "end a search for an order as undecided after this many steps"},
+    {.name = "--svg",
+     .value = "FILE",
+     .at = offsetof(struct checking, svg),
+     .text = "if the history is not linearizable, draw the requests that show it"},
     {.name = "--json", .at = offsetof(struct checking, json), .text = "print one JSON object"},
     {.name = NULL}};
 
 static const struct exit_code exits[] = {
     {EXIT_PASS, "linearizable"},
     {EXIT_UNSAFE, "not linearizable"},
-    {EXIT_INVALID, "a mistake in the command, or a file that cannot be read"},
+    {EXIT_INVALID, "a mistake in the command, or a file that cannot be read or written"},
     {EXIT_UNDECIDED, "undecided: the history has no answer, is ambiguous or incomplete, or has too "
                      "many possible orders"},
     {0, NULL}};

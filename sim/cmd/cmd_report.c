@@ -4,6 +4,7 @@
 #include "command.h"
 #include "drawing.h"
 
+#include "answers/stored.h"
 #include "base/mem.h"
 #include "report/report.h"
 
@@ -15,6 +16,12 @@ struct reporting {
     bool campaign;
     struct drawing drawing;
 };
+
+static int load(struct report_file *file, int64_t run, struct report **report, struct buf *why)
+{
+    report_find_calls_with(file, answers_stored_contradiction);
+    return report_load(file, run, report, why);
+}
 
 static int write_page(struct drawing *c, const struct report *report, bool drawn)
 {
@@ -30,6 +37,11 @@ static int write_page(struct drawing *c, const struct report *report, bool drawn
             return ERR_IO;
         }
     }
+    if (report_wrong_answer(report, &page) &&
+        drawing_write(c, report_name(report), "-calls.svg", &page) != 0) {
+        return ERR_IO;
+    }
+    buf_clear(&page);
     report_page(report, buf_slice(&svg), &page);
     return drawing_write(c, "index", ".html", &page);
 }
@@ -47,7 +59,7 @@ static int make_linked(const struct reporting *overview, int64_t run)
     buf_printf(&dir, "%s/run-%lld", overview->drawing.dir, (long long)run);
     struct drawing c = {.dir = buf_cstr(&dir), .list = stdout, .mem = mem, .why = {.mem = mem}};
     int err = report_open(overview->db, mem, &file, &c.why);
-    err = err == 0 ? report_load(file, run, &report, &c.why) : err;
+    err = err == 0 ? load(file, run, &report, &c.why) : err;
     if (err == 0) {
         report_script(report, &script);
     } else if (err == ERR_NOT_FOUND && file != NULL) {
@@ -90,8 +102,7 @@ static int make_report(struct reporting *r, struct report_file *file)
     struct buf script;
     int64_t run = 0;
     buf_init(&script, c->mem);
-    if (report_pick(file, r->run, &run, &c->why) != 0 ||
-        report_load(file, run, &report, &c->why) != 0) {
+    if (report_pick(file, r->run, &run, &c->why) != 0 || load(file, run, &report, &c->why) != 0) {
         cmd_say(stderr, "quorate: %s\n", buf_cstr(&c->why));
         return EXIT_INVALID;
     }
@@ -164,7 +175,8 @@ const struct command command_report = {
     .operands_min = 0,
     .operands_max = 1,
     .text = "Writes DIR/index.html, a page that needs no other file, and beside it the figure\n"
-            "as SVG and PNG with the gnuplot script that draws it. RUN is a run's id, its\n"
+            "as SVG and PNG with the gnuplot script that draws it. After a wrong answer,\n"
+            "NAME-calls.svg has the calls that contradict each other. RUN is a run's id, its\n"
             "number, or the beginning of its id; without it the newest run is drawn.",
     .options = options,
     .exits = exits,

@@ -189,7 +189,9 @@ static void describe_response(const struct search *s, void *response, struct mem
     struct buf text = {.mem = s->mem};
     const char *fields = response != NULL ? fields_text(scratch, response) : "malformed";
     if (header != NULL) {
-        fields = strcmp(fields, "{}") != 0 ? fields : "";
+        bool range = ((const ProtobufCMessage *)response)->descriptor ==
+                     &etcdserverpb__range_response__descriptor;
+        fields = strcmp(fields, "{}") != 0 ? fields : range ? "no keys" : "";
         buf_printf(&text, "revision %lld%s", (long long)header->revision,
                    *fields != '\0' ? ": " : "");
     }
@@ -201,19 +203,72 @@ static void describe_response(const struct search *s, void *response, struct mem
     }
 }
 
-/* Describes the last messages of a stream before the one with this order. */
-static void describe_earlier(const struct search *s, const struct call *call, uint32_t order,
-                             struct mem *scratch, struct contradicting_call *out)
+/* Finds the messages of one watch among those of its stream. */
+struct watch_filter {
+    int64_t id;                /* negative: all messages count */
+    ARRAY(uint32_t) creations; /* the requests that create watches; CALL_NONE: the first request */
+    size_t created;            /* how many of them were answered, which happens in their order */
+    uint32_t creation;         /* the last one that has made a watch with this ID */
+};
+
+/* True if the message is about the watch, unless it is the request that creates it. */
+static bool is_of_watch(const struct search *s, struct watch_filter *f, uint32_t index,
+                        struct mem *scratch)
+{
+    const struct call_message *m = &s->log->messages.items[index];
+    void *message = f->id >= 0 ? call_message_unpack(s->log, m, scratch) : NULL;
+    const Etcdserverpb__WatchRequest *request = message;
+    const Etcdserverpb__WatchResponse *response = message;
+    if (message == NULL) {
+        return true;
+    }
+    bool is = false;
+    if (m->received) {
+        is = response->watch_id == f->id;
+        if (response->created && f->created < f->creations.count) {
+            f->creation = is ? f->creations.items[f->created] : f->creation;
+            f->created++;
+        }
+    } else if (request->request_union_case ==
+               ETCDSERVERPB__WATCH_REQUEST__REQUEST_UNION_CREATE_REQUEST) {
+        *ARRAY_PUSH(scratch, f->creations) = index;
+    } else {
+        is = request->request_union_case ==
+                 ETCDSERVERPB__WATCH_REQUEST__REQUEST_UNION_CANCEL_REQUEST &&
+             request->cancel_request->watch_id == f->id;
+    }
+    pb_free(scratch, message);
+    return is;
+}
+
+/* Describes the last messages of a stream before its answer, which is the message `last`, or an
+ * error if that is NULL. Of several watches, only the one that has got the answer counts. */
+static void describe_earlier(const struct search *s, const struct call *call,
+                             const struct call_message *last, struct mem *scratch,
+                             struct contradicting_call *out)
 {
     const struct call_message *messages = s->log->messages.items;
-    size_t left = 0;
+    const Etcdserverpb__WatchResponse *answer = call->method == METHOD_WATCH && last != NULL
+                                                    ? call_message_unpack(s->log, last, scratch)
+                                                    : NULL;
+    struct watch_filter f = {.id = answer != NULL ? answer->watch_id : -1, .creation = CALL_NONE};
+    ARRAY(uint32_t) told = {0};
+    *ARRAY_PUSH(scratch, f.creations) = CALL_NONE;
     for (uint32_t i = call->first_message; i != CALL_NONE; i = messages[i].next) {
-        left += messages[i].order < order;
-    }
-    for (uint32_t i = call->first_message; left > 0; i = messages[i].next) {
-        if (left-- > EARLIER_MAX) {
-            continue;
+        bool is = is_of_watch(s, &f, i, scratch);
+        if (&messages[i] == last) {
+            break;
         }
+        if (is) {
+            *ARRAY_PUSH(scratch, told) = i;
+        }
+    }
+    size_t most = f.creation != CALL_NONE ? EARLIER_MAX - 1 : EARLIER_MAX;
+    for (size_t k = told.count > most ? told.count - most : 0;
+         k < told.count || f.creation != CALL_NONE;) {
+        bool creates = k == told.count || f.creation < told.items[k];
+        uint32_t i = creates ? f.creation : told.items[k++];
+        f.creation = creates ? CALL_NONE : f.creation;
         void *message = call_message_unpack(s->log, &messages[i], scratch);
         const char *text = NULL;
         if (messages[i].received || message == NULL) {
@@ -276,7 +331,7 @@ static struct contradicting_call describe(const struct search *s, uint32_t index
     }
     if (last != NULL && !(out.wrong && part.end == CALL_END_ERROR)) {
         out.answered_ns = last->at_ns;
-        describe_earlier(s, call, last->order, scratch, &out);
+        describe_earlier(s, call, last, scratch, &out);
         describe_response(s, call_message_unpack(s->log, last, scratch), scratch, &out);
     } else if (part.end == CALL_END_OK) {
         out.answered_ns = call->end_ns;
@@ -284,7 +339,7 @@ static struct contradicting_call describe(const struct search *s, uint32_t index
     } else if (part.end == CALL_END_ERROR) {
         struct slice error = call_bytes_read(call->answer, &(struct buf){.mem = scratch});
         out.answered_ns = call->end_ns;
-        describe_earlier(s, call, call->end_order, scratch, &out);
+        describe_earlier(s, call, NULL, scratch, &out);
         out.answer = mem_strdup(s->mem, (const char *)error.ptr, error.len);
     }
     out.member = out.member != NULL ? out.member : member_at(s, call, scratch);
@@ -301,7 +356,7 @@ static const char *objection_of(const struct answers_verdict *verdict, bool unan
     (void)slice_cut(&rest, '\n');
     (void)slice_cut(&rest, '\n');
     buf_add_slice(&text, slice_cut(&rest, '\n'));
-    buf_add_str(&text, unanswered ? ", whatever the calls that are not shown were answered" : "");
+    buf_add_str(&text, unanswered ? ", whatever the answers to the other calls were" : "");
     return buf_cstr(&text);
 }
 

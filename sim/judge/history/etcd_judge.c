@@ -188,6 +188,7 @@ int recorded_etcd(struct recorded *r, const struct recorded_file *files, size_t 
     err = judge(&alone, files, count, &watches);
     if (alone.result == RECORDED_VIOLATED) {
         r->reason = alone.reason;
+        r->named = alone.named;
     } else {
         r->result = RECORDED_WRONG_WATCH;
     }

@@ -129,10 +129,10 @@ static void write_slice(struct buf *out, struct slice s)
     buf_printf(out, "%.*s", (int)(s.len < 64 ? s.len : 64), (const char *)s.ptr);
 }
 
-void history_write_op(struct buf *out, const struct history_op *op)
+void history_write_request(struct buf *out, const struct history_op *op)
 {
     static const char *const kinds[] = {"put", "del", "get"};
-    buf_printf(out, "\n  %s  %s ", op->client, kinds[op->kind]);
+    buf_printf(out, "%s ", kinds[op->kind]);
     write_slice(out, op->key);
     if (op->end.len > 0) {
         buf_add_str(out, is_open_end(op->end) ? " and all keys after it" : " to ");
@@ -151,14 +151,13 @@ void history_write_op(struct buf *out, const struct history_op *op)
         write_slice(out, op->expected);
         buf_add_str(out, ")");
     }
-    buf_add_str(out, "  called ");
-    write_ns(out, op->call_ns);
+}
+
+void history_write_answer(struct buf *out, const struct history_op *op)
+{
     if (op->outcome != HISTORY_OK) {
-        buf_add_str(out, op->outcome == HISTORY_UNKNOWN ? "  unknown" : "  refused");
         return;
     }
-    buf_add_str(out, "  ok ");
-    write_ns(out, op->return_ns);
     if (op->revision != 0) {
         buf_printf(out, "  revision %lld", (long long)op->revision);
     }
@@ -178,6 +177,21 @@ void history_write_op(struct buf *out, const struct history_op *op)
         }
         buf_add_str(out, op->count > 3 ? ", …)" : op->count > 0 ? ")" : "");
     }
+}
+
+void history_write_op(struct buf *out, const struct history_op *op)
+{
+    buf_printf(out, "\n  %s  ", op->client);
+    history_write_request(out, op);
+    buf_add_str(out, "  called ");
+    write_ns(out, op->call_ns);
+    if (op->outcome != HISTORY_OK) {
+        buf_add_str(out, op->outcome == HISTORY_UNKNOWN ? "  unknown" : "  refused");
+        return;
+    }
+    buf_add_str(out, "  ok ");
+    write_ns(out, op->return_ns);
+    history_write_answer(out, op);
 }
 
 static int compare_keys(const void *a, const void *b, void *ctx)

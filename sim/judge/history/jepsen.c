@@ -271,6 +271,7 @@ static bool passes_from(const struct reading *g, struct register_value initial)
     if (other.result != RECORDED_VIOLATED || initial.hash == g->initial.hash) {
         g->r->result = other.result;
         g->r->reason = other.reason;
+        g->r->named = other.named;
     }
     return other.result == RECORDED_LINEARIZABLE;
 }

@@ -1,14 +1,14 @@
 #include "search.h"
 
 #include "base/array.h"
+#include "base/fmt.h"
 #include "base/hash.h"
 #include "base/map.h"
 #include "base/sort.h"
 
-#define STATE_STEPS                                                                           \
-    16              /* what a new state counts, so that the limit of steps also limits memory \
-                     */
-#define NAMED_MAX 3 /* requests that a reason names as not fitting, and as the last writes */
+#define STATE_STEPS                                                              \
+    16 /* what a new state counts, so that the limit of steps also limits memory \
+        */
 
 /* A request in one of two lists, which are sorted by calls: the answered and the unknown ones. */
 struct entry {
@@ -133,15 +133,27 @@ static int compare_ranks(const void *a, const void *b, void *ctx)
     return (x->rank > y->rank) - (x->rank < y->rank);
 }
 
+/* Appends the words for a request, and adds it to the named ones. */
+static struct recorded_call *name(const struct search *s, const struct search_op *op,
+                                  struct buf *out)
+{
+    struct recorded_call *call = &s->r->named.items[s->r->named.count++];
+    size_t start = out->len;
+    s->model->describe(op, out);
+    *call = (struct recorded_call){.call = op->call, .end = op->end};
+    fmt(call->text, sizeof(call->text), "%s", buf_cstr(out) + start);
+    return call;
+}
+
 static void tell_last_writes(const struct search *s, struct buf *out)
 {
     size_t named = 0;
-    for (size_t i = s->path.count; i-- > 1 && named < NAMED_MAX; s->model->steps++) {
+    for (size_t i = s->path.count; i-- > 1 && named < RECORDED_NAMED_MAX; s->model->steps++) {
         const struct search_op *op = s->path.items[i].taken->op;
         if (!op->read_only) {
             buf_add_str(out, named++ == 0 ? "\nthe last writes of that order, newest first:\n  "
                                           : "\n  ");
-            s->model->describe(op, out);
+            (void)name(s, op, out);
         }
     }
 }
@@ -166,13 +178,17 @@ static void explain(struct search *s, const struct frame *f)
     }
     sort_stable(open.items, open.count, sizeof(void *), compare_ranks, NULL, s->mem);
     buf_clear(out);
+    s->r->named.count = 0;
     buf_printf(out, "the best order explains %zu answer%s; none of these can follow:", s->taken,
                s->taken == 1 ? "" : "s");
-    for (size_t i = 0; i < open.count && i < NAMED_MAX; i++) {
+    for (size_t i = 0; i < open.count && i < RECORDED_NAMED_MAX; i++) {
         buf_add_str(out, "\n  ");
-        s->model->describe(open.items[i], out);
+        struct recorded_call *call = name(s, open.items[i], out);
         buf_add_str(out, "\n    ");
+        size_t start = out->len;
         (void)s->model->apply(s->model, open.items[i], out);
+        fmt(call->why, sizeof(call->why), "%s", buf_cstr(out) + start);
+        call->wrong = true;
     }
     tell_last_writes(s, out);
     mem_free(s->mem, open.items);

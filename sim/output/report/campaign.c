@@ -1,6 +1,6 @@
-/* Writes the page about all runs of a results file. Each query of reports/queries is a section of
- * it: the first line of the query's comment is the title, the other lines explain the table, and a
- * column NAME_percent is drawn as a bar. */
+/* Writes the page about all runs of a results file: totals, failures, and a section for each query
+ * of reports/queries that has rows: the first line of the query's comment is the title, the other
+ * lines explain the table, and a column NAME_percent is drawn as a bar. */
 #include "base/xml.h"
 #include "impl.h"
 
@@ -94,7 +94,7 @@ static void write_cell(sqlite3_stmt *query, int column, struct buf *out)
     buf_add_str(out, words ? "</code></td>" : "</td>");
 }
 
-static int write_rows(sqlite3_stmt *query, struct mem *mem, struct buf *out)
+static int write_rows(sqlite3_stmt *query, struct mem *mem, size_t *count, struct buf *out)
 {
     size_t rows = 0;
     int result = SQLITE_ROW;
@@ -111,11 +111,59 @@ static int write_rows(sqlite3_stmt *query, struct mem *mem, struct buf *out)
         }
         buf_add_str(out, "</tr>\n");
     }
-    buf_add_str(out, rows > 0 ? "</table></div>\n" : "<p>None.</p>\n");
+    buf_add_str(out, "</table></div>\n");
+    *count = rows;
     if (rows > ROWS_SHOWN) {
         buf_printf(out, "<p>%zu more rows are not shown.</p>\n", rows - ROWS_SHOWN);
     }
     return result == SQLITE_DONE ? 0 : ERR_IO;
+}
+
+static const char *text_at(sqlite3_stmt *query, int column)
+{
+    const char *text = (const char *)sqlite3_column_text(query, column);
+    return text != NULL ? text : "";
+}
+
+/* Writes how many runs of the newest build had each verdict, on each platform. */
+static void write_totals(struct report_file *file, struct buf *out)
+{
+    static const char sql[] =
+        "WITH newest AS (SELECT build FROM run GROUP BY build ORDER BY min(run) DESC LIMIT 1), "
+        "runs AS (SELECT scenario, verdict, build, iif(json_valid(knobs), "
+        "iif(knobs ->> 'platform' LIKE 'sim:%', 'simulated ', 'real processes of ') || "
+        "(knobs ->> 'server'), NULL) AS place FROM run JOIN newest USING (build)) "
+        "SELECT coalesce(place, 'the simulator'), build, verdict, count(*), "
+        "sum(count(*)) OVER (PARTITION BY place), "
+        "(SELECT count(DISTINCT scenario) FROM runs o WHERE o.place IS r.place) FROM runs r "
+        "GROUP BY place, verdict ORDER BY place, verdict <> 'pass', count(*) DESC, verdict";
+    sqlite3_stmt *query = NULL;
+    int64_t left = 0; /* runs of the present platform that are not written yet */
+    bool any = false;
+    bool good = sqlite3_prepare_v2(file->db, sql, -1, &query, NULL) == SQLITE_OK;
+    while (good && sqlite3_step(query) == SQLITE_ROW) {
+        const char *verdict = text_at(query, 2);
+        int64_t scenarios = sqlite3_column_int64(query, 5);
+        if (left == 0) {
+            left = sqlite3_column_int64(query, 4);
+            buf_printf(out,
+                       "<p class=\"totals\"><strong>%lld run%s</strong> of %lld scenario%s on ",
+                       (long long)left, left == 1 ? "" : "s", (long long)scenarios,
+                       scenarios == 1 ? "" : "s");
+            say(out, text_at(query, 0));
+            buf_add_str(out, ", build ");
+            say(out, text_at(query, 1));
+            buf_add_str(out, "<br>");
+        }
+        left -= sqlite3_column_int64(query, 3);
+        buf_printf(out, "<span class=\"badge %s\">%s ",
+                   verdict_is_failure(verdict) ? "bad" : "good", text_at(query, 3));
+        say(out, verdict);
+        buf_add_str(out, left == 0 ? "</span></p>\n" : "</span> ");
+        any = true;
+    }
+    buf_add_str(out, any ? "" : "<p>It has no runs.</p>\n");
+    sqlite3_finalize(query);
 }
 
 int report_campaign(struct report_file *file, struct buf *out, struct buf *why)
@@ -124,16 +172,20 @@ int report_campaign(struct report_file *file, struct buf *out, struct buf *why)
     buf_add_str(out, "<h1>Campaigns</h1>\n<p class=\"quiet\">Results file <code>");
     say(out, file->path);
     buf_add_str(out, "</code></p>\n");
+    write_totals(file, out);
     int err = failures_write(file, out, why);
     for (size_t i = 0; i < sizeof(queries) / sizeof(queries[0]) && err == 0; i++) {
         sqlite3_stmt *query = NULL;
+        size_t start = out->len;
+        size_t rows = 0;
         write_comment(queries[i].sql, file->mem, out);
         err = sqlite3_prepare_v2(file->db, queries[i].sql, -1, &query, NULL) == SQLITE_OK
-                  ? write_rows(query, file->mem, out)
+                  ? write_rows(query, file->mem, &rows, out)
                   : ERR_FORMAT;
         if (err != 0) {
             buf_printf(why, "%s: %s: %s", file->path, queries[i].file, sqlite3_errmsg(file->db));
         }
+        out->len = rows > 0 ? out->len : start;
         sqlite3_finalize(query);
     }
     buf_add_str(out, "</body>\n</html>\n");

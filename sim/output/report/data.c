@@ -6,8 +6,7 @@
 #include "store/read.h"
 
 /* Maximum number of rows read by one query; a figure or page could not show more. */
-#define ROWS_MAX    1000000
-#define TIME_MAX_NS (INT64_C(1) << 60)
+#define ROWS_MAX 1000000
 
 struct reading {
     struct report *r;
@@ -160,12 +159,13 @@ static void read_command(struct reading *g)
     struct summary *s = &g->r->sum;
     struct buf out = {.mem = g->r->mem};
     store_run_command(s->path, s->scenario, (uint64_t)s->seed, &out);
-    begin(g, "SELECT knobs ->> 'platform', knobs ->> 'flags', knobs ->> 'until_ns' FROM run "
-             "WHERE run = ? AND json_valid(knobs)");
-    s->clock = "simulated";
+    begin(g, "SELECT knobs ->> 'platform', knobs ->> 'flags', knobs ->> 'until_ns', "
+             "knobs ->> 'server' FROM run WHERE run = ? AND json_valid(knobs)");
+    s->server = "";
     while (next(g)) {
         if (*text(g, 0) != '\0') {
-            s->clock = slice_starts_with(slice_str(text(g, 0)), "sim:") ? s->clock : "real";
+            s->real = !slice_starts_with(slice_str(text(g, 0)), "sim:");
+            s->server = text(g, 3);
             s->unmodified = true;
             buf_add_str(&out, " --on ");
             text_shell_word(&out, text(g, 0));
@@ -181,6 +181,7 @@ static void read_command(struct reading *g)
             buf_printf(&out, " --until %s", until);
         }
     }
+    s->clock = s->real ? "real time" : "simulated time";
     if (strcmp(s->fingerprint, "engine/events") == 0) {
         buf_printf(&out, " --max-events %lld", (long long)s->events);
     }
@@ -202,11 +203,12 @@ static void read_steps(struct reading *g)
 
 static void read_ops(struct reading *g)
 {
-    begin(g, "SELECT client, kind, arg, outcome, result, call_ns, return_ns FROM op "
+    begin(g, "SELECT client, kind, arg, outcome, result, call_ns, return_ns, n FROM op "
              "WHERE run = ? AND client = 'ctl' ORDER BY n");
     while (next(g)) {
-        *ARRAY_PUSH(g->r->mem, g->r->commands) = (struct op_row){
-            text(g, 0), text(g, 1), text(g, 2), text(g, 3), text(g, 4), when(g, 5), when(g, 6)};
+        *ARRAY_PUSH(g->r->mem, g->r->commands) =
+            (struct op_row){text(g, 0), text(g, 1), text(g, 2), text(g, 3),
+                            text(g, 4), when(g, 5), when(g, 6), number(g, 7)};
     }
     begin(g, "SELECT client, kind, sum(outcome = 'ok'), sum(outcome = 'refused'), "
              "sum(outcome = 'unknown' AND return_ns IS NOT NULL), "
@@ -436,6 +438,7 @@ int report_load_summary(struct report_file *file, int64_t run, struct report **o
         return g.err;
     }
     figure_list_write(file, r);
+    bugs_read(file, r);
     *out = r;
     return 0;
 }
@@ -471,7 +474,7 @@ int report_load(struct report_file *file, int64_t run, struct report **out, stru
     find_window(r);
     instances_read(file, r);
     lanes_make(r);
-    contradiction_draw(file, r);
+    calls_read(file, r);
     if (clients_read(file, r) != 0 || latency_draw(file, r) != 0) {
         buf_printf(why, "%s: %s", file->path, sqlite3_errmsg(file->db));
         return ERR_FORMAT;

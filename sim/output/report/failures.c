@@ -1,13 +1,14 @@
-/* The first section of the campaign page: each failure with its reason, the commands that repeat
- * it, and a link to the page of one of its runs. */
+/* The failures on the campaign page: a table of them, then each with its reason, the commands that
+ * repeat it, and a link to the page of one of its runs. */
 #include "base/text.h"
 #include "base/xml.h"
 #include "impl.h"
 
 #define SEEDS_SHOWN "12"
 
-/* One row for each scenario and fingerprint, of the newest build that has it, the newest first: the
- * shortest run, a whole one if there is any; the number of runs; some seeds. */
+/* One row for each scenario and fingerprint, of the newest build that has it, the newest and then
+ * the most frequent first: the shortest run, a whole one if there is any; the number of runs; some
+ * seeds. */
 static const char sql[] =
     "WITH age AS (SELECT build, min(run) AS since FROM run GROUP BY build), "
     "failed AS (SELECT run, scenario, fingerprint, seed, since, "
@@ -19,7 +20,7 @@ static const char sql[] =
     "group_concat(printf('%u', seed), ', ') FILTER (WHERE place <= " SEEDS_SHOWN ") || "
     "iif(count(*) > " SEEDS_SHOWN ", ', ...', ''), since = (SELECT max(since) FROM age) "
     "FROM failed WHERE since = newest GROUP BY scenario, fingerprint "
-    "ORDER BY since DESC, max(run) DESC";
+    "ORDER BY since DESC, count(*) DESC, max(run) DESC";
 
 static void say(struct buf *out, const char *html, const void *text)
 {
@@ -73,18 +74,35 @@ static void write_failure(const struct report_file *file, const struct report *r
         sqlite3_column_text(query, 2));
     buf_add_str(out, sqlite3_column_int(query, 3) != 0 ? "" : "; not seen in the newest build");
     say(out, "</p>\n<div class=\"why\">", r->sum.reason);
-    say(out, "</div>\n<pre>", r->sum.command);
+    buf_add_str(out, "</div>\n");
+    buf_add_slice(out, buf_slice(&r->bugs));
+    say(out, "<pre>", r->sum.command);
     say(out, "\nquorate replay --db ", buf_cstr(&replay));
     buf_add_str(out, "</pre>\n");
+}
+
+static void write_row(const struct report *r, sqlite3_stmt *query, struct buf *out)
+{
+    say(out, "<tr><td class=\"n\">", sqlite3_column_text(query, 1));
+    say(out, "</td><td>", r->sum.verdict);
+    buf_printf(out, "</td><td><a href=\"run-%lld/index.html\">", (long long)r->number);
+    say(out, "<code>", r->sum.fingerprint);
+    say(out, "</code></a></td><td><code>", r->sum.scenario);
+    buf_add_str(out,
+                sqlite3_column_int(query, 3) != 0
+                    ? "</code></td></tr>\n"
+                    : "</code> <span class=\"quiet\">not in the newest build</span></td></tr>\n");
 }
 
 int failures_write(struct report_file *file, struct buf *out, struct buf *why)
 {
     sqlite3_stmt *query = NULL;
+    struct buf rows = {.mem = file->mem};
+    struct buf details = {.mem = file->mem};
     size_t count = 0;
     int err = 0;
     write_incomplete(file, out);
-    buf_add_str(out, "<h2>Failures</h2>\n");
+    bugs_write_totals(file, out);
     int result = sqlite3_prepare_v2(file->db, sql, -1, &query, NULL);
     while (err == 0 && query != NULL && (result = sqlite3_step(query)) == SQLITE_ROW) {
         struct report *r = NULL;
@@ -92,7 +110,8 @@ int failures_write(struct report_file *file, struct buf *out, struct buf *why)
             err = report_load_summary(file, sqlite3_column_int64(query, 0), &r, why);
         }
         if (r != NULL) {
-            write_failure(file, r, query, out);
+            write_row(r, query, &rows);
+            write_failure(file, r, query, &details);
         }
     }
     if (err == 0 && result != SQLITE_DONE) {
@@ -100,7 +119,14 @@ int failures_write(struct report_file *file, struct buf *out, struct buf *why)
         err = ERR_FORMAT;
     }
     sqlite3_finalize(query);
-    buf_add_str(out, count == 0 ? "<p>None.</p>\n" : "");
+    buf_add_str(out, count > 0 ? "<h2>Failures</h2>\n" : "");
+    if (count > 1) {
+        buf_printf(out,
+                   "<div class=\"wide\"><table>\n<tr><th class=\"n\">runs</th><th>verdict</th>"
+                   "<th>fingerprint</th><th>scenario</th></tr>\n%s</table></div>\n",
+                   buf_cstr(&rows));
+    }
+    buf_add_slice(out, buf_slice(&details));
     if (count > REPORT_FAILURES_MAX) {
         buf_printf(out, "<p>%zu older failures are not shown.</p>\n", count - REPORT_FAILURES_MAX);
     }

@@ -18,6 +18,7 @@ struct figure {
     int64_t keys;
     struct marks faults;
     struct marks commands;
+    struct marks calls; /* those that prove an answer wrong */
     struct marks violations;
     /* data of filled boxes; the fields of a line are: from, to, y, height, style */
     struct buf lanes;

@@ -51,7 +51,7 @@ void figure_list_write(struct report_file *file, struct report *r)
         buf_add_str(out, "</strong></span> ");
     }
     buf_add_str(out, group != NULL ? "</dd>\n</dl>\n" : "");
-    if (group != NULL && r->sum.unmodified && strcmp(r->sum.clock, "real") != 0) {
+    if (group != NULL && r->sum.unmodified && !r->sum.real) {
         buf_add_str(out, "<p class=\"quiet\">Computing takes no virtual time, so throughput and "
                          "latency under load mean nothing.</p>\n");
     }

@@ -7,6 +7,7 @@
  *   clients.c    how the requests of the clients of `load` ended, over time
  *   instances.c  states and lines of the instances of applications
  *   marks.c      faults, commands and violations, with places for their labels
+ *   contradiction.c  reads the calls that prove an answer wrong; calls_picture.c draws them
  *   layout.c     positions of everything on the figure
  *   script.c     the figure as a gnuplot script
  *   gnuplot.c    runs gnuplot
@@ -15,6 +16,7 @@
  *   latency.c    the latency of requests over time, on that page
  *   figure_list.c  outages, elections, share served and latency in numbers, on that page
  *   failures.c   the failures of all runs, with links to their pages
+ *   bugs.c       the known bugs of etcd that runs had
  *   campaign.c   the page about all runs
  *   strips.c     a picture of distributions, for comparisons
  *
@@ -31,6 +33,7 @@
 #include "report/report.h"
 
 #define NEVER_NS       INT64_MIN
+#define TIME_MAX_NS    (INT64_C(1) << 60) /* stored times are cut here, so that none overflows */
 #define CLIENT_BINS    128
 #define CLIENT_LATE_NS SEC_NS
 
@@ -38,6 +41,7 @@ struct report_file {
     struct mem *mem;
     sqlite3 *db;
     const char *path;
+    void (*find_calls)(struct slice journal, struct buf *lines); /* may be NULL */
 };
 
 /* One row of the table `run`; the fields are named like its columns. */
@@ -53,7 +57,9 @@ struct summary {
     const char *fingerprint;
     const char *reason;
     const char *trace_hash;
-    const char *clock;   /* "simulated", or "real" for a run on real processes */
+    bool real;           /* true for a run on real processes */
+    const char *clock;   /* "simulated time" or "real time" */
+    const char *server;  /* the version of an unmodified program; otherwise "" */
     bool unmodified;     /* true for a run of an unmodified program, in either kind of time */
     const char *command; /* the shell command that repeats the run */
     int64_t events;
@@ -90,6 +96,48 @@ struct op_row {
     const char *result;
     int64_t call_ns;
     int64_t return_ns; /* when the answer came; NEVER_NS: the request got no answer */
+    int64_t n;
+};
+
+/* A call of a step with `calls`. */
+struct step_call {
+    int64_t op; /* the `n` of the step's op_row */
+    int64_t sent_ns;
+    int64_t end_ns;
+    const char *outcome;
+};
+
+enum call_part {
+    PART_OTHER,
+    PART_WRONG,
+    PART_WITNESS, /* the call that the wrong one contradicts */
+    PART_CAUSE    /* members have diverged because of it */
+};
+
+struct shown_message {
+    bool received;
+    int64_t at_ns;
+    const char *text;
+};
+
+struct shown_call {
+    enum call_part part;
+    int64_t sent_ns;
+    int64_t answered_ns; /* INT64_MAX: never */
+    const char *client;
+    const char *member;
+    const char *request;
+    const char *answer;
+    ARRAY(struct shown_message) earlier; /* of a stream, before its answer */
+};
+
+/* The calls that prove an answer wrong. */
+struct wrong_answer {
+    ARRAY(struct shown_call) calls; /* none: no answer is known to be wrong */
+    size_t needed;                  /* their number, with those that are not shown */
+    int64_t among;                  /* number of all calls */
+    bool fewest;
+    const char *objection;
 };
 
 /* How many requests of one kind a client sent, by their outcome. */
@@ -211,6 +259,8 @@ struct report {
     int64_t to_ns;
     ARRAY(struct step_row) steps;
     ARRAY(struct op_row) commands; /* commands that steps of the scenario executed */
+    ARRAY(struct step_call) step_calls;
+    struct wrong_answer wrong;
     ARRAY(struct op_count) op_counts;
     ARRAY(struct fault_row) faults;
     ARRAY(struct violation_row) violations;
@@ -220,12 +270,17 @@ struct report {
     ARRAY(struct count_span) counts;
     ARRAY(struct band) bands;
     ARRAY(struct client_group) clients;
-    struct buf latency;        /* a section of the page */
-    struct buf figure_list;    /* another one */
+    struct buf latency;     /* a section of the page */
+    struct buf figure_list; /* another one */
+    struct buf bugs;        /* another one; empty if no failure has the evidence of a bug of etcd */
     struct buf instance_lines; /* another one; empty without applications */
-    struct buf contradiction;  /* another one; empty if no answer is wrong */
     int64_t bin_ns;            /* length of the interval of a client_bin */
 };
+
+static inline bool verdict_is_failure(const char *verdict)
+{
+    return strcmp(verdict, "pass") != 0 && strcmp(verdict, "stopped") != 0;
+}
 
 /* pick.c: appends the runs whose IDs begin with `wanted` (NULL: all), newest first, one per line.
  * With `whole`, only runs whose events are all in the file. */
@@ -235,8 +290,18 @@ void pick_list(struct report_file *file, const char *wanted, bool whole, struct 
  * ERR_FORMAT if the rows cannot be read. */
 int clients_read(struct report_file *file, struct report *r) MUST_CHECK;
 
-/* contradiction.c: draws r->contradiction. */
-void contradiction_draw(struct report_file *file, struct report *r);
+/* contradiction.c: reads r->wrong and r->step_calls. */
+void calls_read(struct report_file *file, struct report *r);
+
+struct calls_frame {
+    const struct report *run; /* whose members are drawn above the calls; may be NULL */
+    const char *source;       /* a line below the title; may be NULL */
+    const char *clock;        /* such as "real time"; NULL: times give only an order */
+    bool is_file;             /* false: the picture is part of a page */
+};
+
+/* calls_picture.c: appends an SVG element. */
+void calls_draw(const struct wrong_answer *w, const struct calls_frame *frame, struct buf *out);
 
 /* instances.c: reads r->instances and writes r->instance_lines. The faults, from_ns and to_ns must
  * be known. */
@@ -254,6 +319,11 @@ int latency_draw(struct report_file *file, struct report *r) MUST_CHECK;
 /* figure_list.c: writes r->figure_list. */
 void figure_list_write(struct report_file *file, struct report *r);
 
+/* bugs.c: writes r->bugs. */
+void bugs_read(struct report_file *file, struct report *r);
+/* Writes how many runs of the newest build had each known bug; nothing if none had any. */
+void bugs_write_totals(struct report_file *file, struct buf *out);
+
 /* failures.c: writes the section about failures, and about shards that are missing. */
 int failures_write(struct report_file *file, struct buf *out, struct buf *why) MUST_CHECK;
 
@@ -266,6 +336,10 @@ void tick_words(struct buf *out, int64_t at_ns);
 /* lanes.c: computes lanes and counts from changes. from_ns and to_ns must be set. */
 void lanes_make(struct report *r);
 const char *lane_state_name(enum lane_state state);
+/* Returns the state's colour, such as "#0072B2". */
+const char *lane_colour(enum lane_state state);
+/* Returns the longest words for a span that fit into `width` pixels; NULL if none do. */
+const char *lane_label(const struct lane_span *span, int64_t width, struct mem *mem);
 
 /* text.c: texts for gnuplot and for the page. */
 /* Appends text for a tab-separated field of a gnuplot data block. Replaces control characters,
@@ -305,6 +379,7 @@ struct mark {
     int64_t to_ns;     /* end of the event; equal to from_ns if the event has no duration */
     const char *style; /* a name in the colour table of the gnuplot script */
     const char *text;
+    int64_t op; /* of a step whose calls are drawn on the mark: its `n`; otherwise 0 */
     size_t row;
     bool left;   /* true if the label is to the left of the mark */
     bool inside; /* true if the label is on the mark itself, because that is long enough */
@@ -319,6 +394,7 @@ struct marks {
 
 void marks_faults(const struct report *r, struct marks *out);
 void marks_commands(const struct report *r, struct marks *out);
+void marks_wrong_answer(const struct report *r, struct marks *out);
 void marks_violations(const struct report *r, struct marks *out);
 
 /* The figure's geometry, in pixels. */

@@ -32,6 +32,24 @@ const char *lane_state_name(enum lane_state state)
     return names[state];
 }
 
+const char *lane_colour(enum lane_state state)
+{
+    static const char *const colours[] = {"#FFFFFF", "#F0F0F0", "#4D4D4D", "#A6A6A6", "#D9EEFB",
+                                          "#8CCBF0", "#E69F00", "#0072B2", "#CC79A7"};
+    return colours[state];
+}
+
+const char *lane_label(const struct lane_span *span, int64_t width, struct mem *mem)
+{
+    const char *words = span->state == LANE_NEVER ? "never started" : lane_state_name(span->state);
+    struct buf text = {.mem = mem};
+    buf_printf(&text, "%s, term %lld", words, (long long)span->term);
+    if (span->state == LANE_LEADER && text_width(buf_cstr(&text), FONT_SMALL) + 6 <= width) {
+        return buf_cstr(&text);
+    }
+    return text_width(words, FONT_SMALL) + 6 <= width ? words : NULL;
+}
+
 static size_t lane_of(struct report *r, const char *name, size_t len, int64_t time_ns)
 {
     for (size_t i = 0; i < r->lanes.count; i++) {

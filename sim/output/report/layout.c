@@ -53,24 +53,12 @@ static void heading(struct figure *f, const char *text)
     f->y += HEADING_HEIGHT;
 }
 
-static const char *lane_words(enum lane_state state)
-{
-    static const char *const words[] = {"absent",   "never started", "down",   "paused", "starting",
-                                        "follower", "candidate",     "leader", "learner"};
-    return words[state];
-}
-
 static void lane_text(struct figure *f, const struct lane_span *s, int64_t middle)
 {
-    const char *style = lane_state_name(s->state);
-    struct buf text;
-    buf_init(&text, f->r->mem);
-    buf_add_str(&text, lane_words(s->state));
-    if (s->state == LANE_LEADER) {
-        buf_printf(&text, ", term %lld", (long long)s->term);
-    }
-    if (!put_inside(f, s->from_ns, s->to_ns, middle, style, buf_cstr(&text))) {
-        (void)put_inside(f, s->from_ns, s->to_ns, middle, style, lane_words(s->state));
+    const char *words =
+        lane_label(s, figure_x(f->r, s->to_ns) - figure_x(f->r, s->from_ns), f->r->mem);
+    if (words != NULL) {
+        (void)put_inside(f, s->from_ns, s->to_ns, middle, lane_state_name(s->state), words);
     }
 }
 
@@ -128,7 +116,9 @@ static void lay_instances(struct figure *f)
             if ((s->state == LANE_FOLLOWER) == (n < count) && s->to_ns > s->from_ns) {
                 put_box(&f->lanes, s->from_ns, s->to_ns, f->y, LANE_HEIGHT, style);
                 (void)put_inside(f, s->from_ns, s->to_ns, f->y + LANE_HEIGHT / 2, style,
-                                 s->state == LANE_FOLLOWER ? "ready" : lane_words(s->state));
+                                 s->state == LANE_FOLLOWER ? "ready"
+                                 : s->state == LANE_NEVER  ? "never started"
+                                                           : style);
             }
         }
         f->y += LANE_PITCH;
@@ -204,8 +194,8 @@ static const struct band *find_band(const struct report *r, const char *service,
     return NULL;
 }
 
-/* Lays out the availability of each service. Member changes are shown only if a client tried
- * any. */
+/* Lays out the availability of each service. Those with the prediction of writes are shown
+ * only if a client tried them. */
 static void lay_bands(struct figure *f)
 {
     static const struct {
@@ -213,10 +203,12 @@ static void lay_bands(struct figure *f)
         const char *words;
         bool always;
     } services[] = {{"writes", "writes", true},
-                    {"linearizable-reads", "linearizable reads", true},
+                    {"linearizable-reads", "linearizable reads", false},
                     {"serializable-reads", "serializable reads", true},
                     {"member-changes", "member changes", false}};
-    heading(f, "Availability");
+    if (f->r->bands.count > 0) {
+        heading(f, "Availability");
+    }
     for (size_t i = 0; i < sizeof(services) / sizeof(services[0]); i++) {
         const struct band *predicted = find_band(f->r, services[i].service, "predicted");
         const struct band *observed = find_band(f->r, services[i].service, "observed");
@@ -319,6 +311,12 @@ static void lay_marks(struct figure *f, const char *title, const struct marks *m
         const struct mark *m = &marks->items.items[i];
         int64_t y = f->y + (int64_t)m->row * MARK_PITCH + MARK_PITCH / 2;
         put_box(&f->marks, m->from_ns, m->to_ns, y, 0, m->style);
+        for (size_t k = 0; k < f->r->step_calls.count && m->op != 0; k++) {
+            const struct step_call *call = &f->r->step_calls.items[k];
+            if (call->op == m->op) {
+                put_box(&f->marks, call->sent_ns, call->end_ns, y, 0, call->outcome);
+            }
+        }
         if (m->bare) {
             continue;
         }
@@ -343,6 +341,7 @@ void figure_init(struct figure *f, const struct report *r)
     }
     marks_faults(r, &f->faults);
     marks_commands(r, &f->commands);
+    marks_wrong_answer(r, &f->calls);
     marks_violations(r, &f->violations);
     f->top = *r->sum.reason != '\0' ? 88 : 68;
     f->y = f->top;
@@ -353,9 +352,9 @@ void figure_init(struct figure *f, const struct report *r)
     lay_clients(f);
     lay_marks(f, "Faults and starts", &f->faults);
     lay_marks(f, "Commands", &f->commands);
+    lay_marks(f, "Contradicting calls", &f->calls);
     lay_marks(f, "Violations", &f->violations);
     f->axis = f->y + 6;
     f->y = f->axis + 40;
-    figure_put(&f->small, FIGURE_LEFT - 24, f->axis + 14,
-               strcmp(f->r->sum.clock, "real") == 0 ? "real time" : "simulated time");
+    figure_put(&f->small, FIGURE_LEFT - 24, f->axis + 14, r->sum.clock);
 }

@@ -210,7 +210,35 @@ void marks_commands(const struct report *r, struct marks *out)
         m.style = ok ? "ok" : strcmp(op->outcome, "refused") == 0 ? "refused" : "unknown";
         m.text = short_command(r->mem, op->arg);
         m.text = ok ? m.text : join(r->mem, m.text, ": ", op->outcome);
+        for (size_t k = 0; k < r->step_calls.count; k++) {
+            m.op = r->step_calls.items[k].op == op->n ? op->n : m.op;
+        }
+        /* A step with `calls` also waits, so its own span says nothing about their order. */
+        m.style = m.op != 0 || strcmp(op->kind, "calls") == 0 ? "step" : m.style;
         place(&p, m);
+    }
+}
+
+void marks_wrong_answer(const struct report *r, struct marks *out)
+{
+    static const char *const styles[] = {[PART_OTHER] = "call",
+                                         [PART_WRONG] = "wrong",
+                                         [PART_WITNESS] = "witness",
+                                         [PART_CAUSE] = "cause"};
+    struct placing p = {.r = r, .out = out};
+    for (size_t i = 0; i < r->wrong.calls.count; i++) {
+        const struct shown_call *call = &r->wrong.calls.items[i];
+        struct buf text = {.mem = r->mem};
+        buf_printf(&text, "%zu. %s%s: %s", i + 1,
+                   call->part == PART_WRONG   ? "wrong, "
+                   : call->part == PART_CAUSE ? "the cause, "
+                                              : "",
+                   call->member, call->request);
+        place(&p,
+              (struct mark){.from_ns = call->sent_ns,
+                            .to_ns = call->answered_ns < r->to_ns ? call->answered_ns : r->to_ns,
+                            .style = styles[call->part],
+                            .text = buf_cstr(&text)});
     }
 }
 

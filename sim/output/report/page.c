@@ -1,6 +1,7 @@
 /* Writes the page about a run: one file with the figure in it, which loads nothing from elsewhere.
  * All text of the results file passes through xml_escape. */
 #include "base/duration.h"
+#include "base/text.h"
 #include "base/xml.h"
 #include "impl.h"
 
@@ -21,6 +22,8 @@ static const char style[] =
     "div.why{font:13px/1.5 ui-monospace,monospace}\n"
     "p{margin:6px 0}.quiet{color:#565656}\n"
     ".badge{display:inline-block;padding:2px 12px;border-radius:4px;color:#fff;font-weight:600}\n"
+    ".totals{font-size:17px;line-height:2.1;margin:14px 0}.totals .badge{line-height:1.5}\n"
+    ".known{border-left:4px solid #0072b2;padding:8px 14px;margin:14px 0;background:#eaf4fa}\n"
     ".good{background:#00795a}.bad{background:#b34e00}\n"
     ".why{border-left:4px solid #d55e00;padding:8px 14px;margin:14px 0;background:#fdf1e9;"
     "white-space:pre-wrap;overflow-wrap:anywhere}\n"
@@ -97,11 +100,6 @@ static void count_cell(struct page *p, int64_t n)
     buf_printf(p->out, "<td class=\"n\">%lld</td>", (long long)n);
 }
 
-static bool has_failed(const struct summary *s)
-{
-    return strcmp(s->verdict, "pass") != 0 && strcmp(s->verdict, "stopped") != 0;
-}
-
 void page_begin(struct buf *out, const char *title)
 {
     buf_add_str(out, "<!DOCTYPE html>\n<html lang=\"en\">\n<head>\n<meta charset=\"utf-8\">\n"
@@ -115,6 +113,26 @@ void page_begin(struct buf *out, const char *title)
     buf_add_str(out, "</style>\n</head>\n<body>\n");
 }
 
+/* Leaves out the judge's objection and its calls if the picture of the wrong answer has them. */
+static void write_reason(struct page *p)
+{
+    struct slice reason = slice_str(p->r->sum.reason);
+    ptrdiff_t rule = text_find(reason, "\nrule: ");
+    if (rule >= 0 && p->r->wrong.calls.count > 0 && p->r->wrong.fewest) {
+        reason.len = (size_t)rule + 1 + strcspn(p->r->sum.reason + rule + 1, "\n");
+    }
+    xml_escape(p->out, reason);
+}
+
+static void write_wrong_answer(struct page *p)
+{
+    if (p->r->wrong.calls.count > 0) {
+        raw(p, "<h2>The wrong answer</h2>\n<figure>\n");
+        calls_draw(&p->r->wrong, &(struct calls_frame){p->r, NULL, p->r->sum.clock, false}, p->out);
+        raw(p, "</figure>\n<h2>The whole run</h2>\n");
+    }
+}
+
 static void write_head(struct page *p)
 {
     const struct summary *s = &p->r->sum;
@@ -124,21 +142,44 @@ static void write_head(struct page *p)
     page_begin(p->out, buf_cstr(&title));
     raw(p, "<h1>");
     say(p, s->id);
-    buf_printf(p->out, " <span class=\"badge %s\">", has_failed(s) ? "bad" : "good");
+    buf_printf(p->out, " <span class=\"badge %s\">",
+               verdict_is_failure(s->verdict) ? "bad" : "good");
     say(p, s->verdict);
-    raw(p, "</span></h1>\n<p class=\"quiet\">trace hash <code>");
-    say(p, s->trace_hash);
-    buf_printf(p->out, "</code>, seed %lld</p>\n", (long long)s->seed);
+    raw(p, "</span></h1>\n<p class=\"quiet\">");
+    if (s->unmodified) {
+        raw(p, s->real ? "on real processes of " : "on simulated ");
+        say(p, s->server);
+        raw(p, ", ");
+    }
+    if (!s->real) {
+        raw(p, "trace hash <code>");
+        say(p, s->trace_hash);
+        raw(p, "</code>, ");
+    }
+    buf_printf(p->out, "seed %lld</p>\n", (long long)s->seed);
     if (*s->reason != '\0') {
         raw(p, "<div class=\"why\">");
-        say(p, s->reason);
+        write_reason(p);
         raw(p, "\n<span class=\"quiet\">fingerprint ");
         say(p, s->fingerprint);
         raw(p, "</span></div>\n");
     }
+    buf_add_slice(p->out, buf_slice(&p->r->bugs));
     raw(p, "<pre>");
     say(p, s->command);
     raw(p, "</pre>\n");
+}
+
+static bool has_late(const struct report *r)
+{
+    for (size_t i = 0; i < r->bands.count; i++) {
+        for (size_t k = 0; k < r->bands.items[i].spans.count; k++) {
+            if (strcmp(r->bands.items[i].spans.items[k].state, "late") == 0) {
+                return true;
+            }
+        }
+    }
+    return false;
 }
 
 /* Writes the figure's SVG without gnuplot's prologue, which refers to a DTD on another server. */
@@ -165,8 +206,11 @@ static void write_figure(struct page *p, struct slice svg)
     buf_add_slice(p->out, after);
     raw(p, "<figcaption>Draw it again after a change: <code>gnuplot -d ");
     say(p, p->r->name);
-    raw(p, ".gp</code>. Times count from the end of the warm-up. <em>Served late</em>: answered, "
-           "but only after the next request had been sent.</figcaption>\n</figure>\n");
+    raw(p, ".gp</code>. Times count from the end of the warm-up.");
+    if (has_late(p->r)) {
+        raw(p, " <em>Served late</em>: answered, but only after the next request had been sent.");
+    }
+    raw(p, "</figcaption>\n</figure>\n");
 }
 
 static void write_violations(struct page *p)
@@ -317,7 +361,7 @@ static void write_ops(struct page *p)
         }
         raw(p, "</td></tr>\n");
     }
-    raw(p, "</table></div>\n<p class=\"quiet\">Unknown: nobody can tell from outside whether it "
+    raw(p, "</table></div>\n<p class=\"quiet\">Unknown: the client cannot tell whether it "
            "took effect, as after a timeout. Open: not ended when the run did, and counted only "
            "here.</p>\n");
     if (stored < r->sum.ops) {
@@ -343,9 +387,13 @@ static void write_facts(struct page *p)
     if (*s->fingerprint != '\0') {
         fact(p, "fingerprint", s->fingerprint);
     }
-    fact(p, "trace hash", s->trace_hash);
+    if (!s->real) {
+        fact(p, "trace hash", s->trace_hash);
+    }
     fact(p, "build", s->build);
-    fact(p, "drawn or set", s->knobs);
+    if (strcmp(s->knobs, "{}") != 0) {
+        fact(p, "drawn or set", s->knobs);
+    }
     buf_printf(p->out, "<dt>%s</dt><dd>", s->clock);
     duration(p, s->sim_ns);
     raw(p, ", warm-up and settling included</dd>\n<dt>CPU</dt><dd>");
@@ -364,7 +412,7 @@ void report_page(const struct report *report, struct slice svg, struct buf *out)
 {
     struct page p = {report, out};
     write_head(&p);
-    buf_add_slice(out, buf_slice(&report->contradiction));
+    write_wrong_answer(&p);
     if (svg.len > 0) {
         write_figure(&p, svg);
     }

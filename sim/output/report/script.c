@@ -5,6 +5,7 @@
  * want to change are at the top: size, time range, colours by name. The data follow in blocks of
  * tab-separated fields. All text of the results file is in such blocks, because gnuplot treats
  * their lines as data only, while a quoted string of a command may contain substitutions. */
+#include "base/text.h"
 #include "figure.h"
 
 #define TICKS_MAX  11
@@ -92,25 +93,30 @@ static void write_block(struct buf *out, const char *name, const char *fields,
     buf_add_str(out, "EOD\n");
 }
 
-/* Writes the legend below the axis, in as many lines as it needs. */
+static bool is_drawn(const struct buf *block, const char *style)
+{
+    struct buf field = {.mem = block->mem};
+    buf_printf(&field, "\t%s\n", style);
+    return block->len > 0 && text_find(buf_slice(block), buf_cstr(&field)) >= 0;
+}
+
+/* Writes the legend of the colours that the figure has below the axis, in as many lines as it
+ * needs. */
 static void write_legend(struct figure *f, struct buf *out)
 {
     static const struct {
         const char *style;
         const char *text;
-    } entries[] = {{"leader", "leader"},
-                   {"follower", "follower"},
-                   {"candidate", "candidate"},
-                   {"learner", "learner"},
-                   {"down", "down"},
-                   {"paused", "paused"},
-                   {"starting", "starting"},
-                   {"never-started", "never started"},
-                   {"must", "must, served"},
-                   {"late", "served late"},
-                   {"may", "may"},
-                   {"electing", "electing"},
-                   {"cannot", "cannot, not served"}};
+        bool mark; /* true for a style of marks, false for one of boxes */
+    } entries[] = {
+        {"leader", "leader", false},       {"follower", "follower", false},
+        {"candidate", "candidate", false}, {"learner", "learner", false},
+        {"down", "down", false},           {"paused", "paused", false},
+        {"starting", "starting", false},   {"never-started", "never started", false},
+        {"must", "must be served", false}, {"may", "may be served", false},
+        {"electing", "electing", false},   {"cannot", "cannot be served", false},
+        {"served", "served", false},       {"late", "served late", false},
+        {"failed", "not served", false},   {"step", "a step with calls, and its waits", true}};
     struct buf swatches;
     struct buf texts;
     int64_t x = 16;
@@ -118,6 +124,9 @@ static void write_legend(struct figure *f, struct buf *out)
     buf_init(&texts, f->r->mem);
     for (size_t i = 0; i < sizeof(entries) / sizeof(entries[0]); i++) {
         int64_t width = 20 + text_width(entries[i].text, FONT_SMALL) + 14;
+        if (!is_drawn(entries[i].mark ? &f->marks : &f->lanes, entries[i].style)) {
+            continue;
+        }
         if (x + width > FIGURE_RIGHT + 14) {
             x = 16;
             f->y += 18;
@@ -143,17 +152,23 @@ static void write_title(const struct figure *f, int64_t badge_width, struct buf 
     figure_put(&block, 16, 26, text_fit(f->r->mem, s->id, 21, FIGURE_RIGHT - 40 - badge_width));
     write_block(out, "title", "x, y, text", &block);
     buf_clear(&block);
-    buf_printf(&text,
-               "trace hash %s    seed %lld    %lld events    %lld requests: %lld ok, %lld "
-               "refused, %lld unknown    %s ",
-               s->trace_hash, (long long)s->seed, (long long)s->events, (long long)s->ops,
-               (long long)s->ops_ok, (long long)s->ops_refused, (long long)s->ops_unknown,
-               s->clock);
+    if (s->real) {
+        buf_printf(&text, "real processes of %s    seed %lld", s->server, (long long)s->seed);
+    } else {
+        buf_printf(&text, "trace hash %s    seed %lld    %lld events", s->trace_hash,
+                   (long long)s->seed, (long long)s->events);
+    }
+    buf_printf(&text, "    %lld requests: %lld ok, %lld refused, %lld unknown    %s ",
+               (long long)s->ops, (long long)s->ops_ok, (long long)s->ops_refused,
+               (long long)s->ops_unknown, s->clock);
     tick_words(&text, (f->r->to_ns - f->r->from_ns) / MS_NS * MS_NS);
     figure_put(&block, 16, 50, text_fit(f->r->mem, buf_cstr(&text), FONT_SIZE, FIGURE_RIGHT - 16));
     if (*s->reason != '\0') {
         buf_clear(&text);
-        buf_printf(&text, "%s (%s)", text_first_line(f->r->mem, s->reason), s->fingerprint);
+        buf_printf(&text, "%s (%s)",
+                   f->r->wrong.calls.count > 0 ? f->r->wrong.objection
+                                               : text_first_line(f->r->mem, s->reason),
+                   s->fingerprint);
         figure_put(&reason, 16, 70,
                    text_fit(f->r->mem, buf_cstr(&text), FONT_SIZE, FIGURE_RIGHT - 16));
     }
@@ -164,24 +179,19 @@ static void write_title(const struct figure *f, int64_t badge_width, struct buf 
     write_block(out, "badge", "x, y, text", &block);
 }
 
-static bool has_failed(const struct summary *s)
-{
-    return strcmp(s->verdict, "pass") != 0 && strcmp(s->verdict, "stopped") != 0;
-}
-
 static void write_settings(const struct figure *f, int64_t badge_width, struct buf *out)
 {
     buf_printf(out, "width = %d; left = %d; right = %d\n", FIGURE_WIDTH, FIGURE_LEFT, FIGURE_RIGHT);
     buf_printf(out, "height = %lld; top = %lld; axis = %lld\n", (long long)f->y, (long long)f->top,
                (long long)f->axis);
-    buf_printf(out, "# the window, in seconds of %s time\nt0 = ", f->r->sum.clock);
+    buf_printf(out, "# the window, in seconds of %s\nt0 = ", f->r->sum.clock);
     text_seconds(out, f->r->from_ns);
     buf_add_str(out, "; t1 = ");
     text_seconds(out, f->r->to_ns);
     buf_printf(out, "\n# voters: y of none, pixels of one\nzero = %lld; unit = %lld\n",
                (long long)f->zero, (long long)f->unit);
     buf_printf(out, "badge_width = %lld; badge_colour = 0x%s\n", (long long)badge_width,
-               has_failed(&f->r->sum) ? "D55E00" : "009E73");
+               verdict_is_failure(f->r->sum.verdict) ? "D55E00" : "009E73");
     buf_printf(out, "# dotted lines at faults and starts: only while they are few\nguides = %d\n",
                f->faults.items.count <= GUIDES_MAX ? 1 : 0);
     buf_add_str(
@@ -197,7 +207,8 @@ static void write_settings(const struct figure *f, int64_t badge_width, struct b
         "    s eq 'may' ? 0xF0E442 : s eq 'unknown' ? 0xE69F00 : s eq 'late' ? 0x8AD1BC : \\\n"
         "    s eq 'electing' ? 0xF2A98B : \\\n"
         "    s eq 'cannot' || s eq 'failed' || s eq 'refused' || s eq 'violation' ? 0xD55E00 : \\\n"
-        "    0x000000\n"
+        "    s eq 'wrong' ? 0xD55E00 : s eq 'witness' ? 0x0072B2 : s eq 'cause' ? 0xE69F00 : \\\n"
+        "    s eq 'call' ? 0x9FB4C2 : s eq 'step' ? 0xDCDCDC : 0x000000\n"
         "edge(s) = s eq 'never-started' ? 0x808080 : colour(s)\n"
         "ink(s) = s eq 'absent' ? 0x8A8A8A : s eq 'leader' || s eq 'down' ? 0xFFFFFF : 0x000000\n"
         "guided(s) = guides && (s eq 'fault' || s eq 'start')\n"

@@ -62,6 +62,7 @@ static void tell_broken_rule(const struct history *h, const struct calls_verdict
     }
     for (size_t i = 0; i < 2 && shown[i] != CALL_NONE && (i == 0 || shown[1] != shown[0]); i++) {
         history_write_op(&text, history_at(h, shown[i]));
+        v->shown[v->shown_count++] = shown[i];
     }
     fmt(v->text, sizeof(v->text), "%s%s", buf_cstr(&text),
         strcmp(v->checker, "linearizability") == 0 ? alone[v->box.result] : "");
@@ -107,6 +108,8 @@ void clients_check(const struct history *h, const struct box_limits *limits,
         fmt(v->text, sizeof(v->text), "no request was answered");
     } else if (v->box.result == BOX_REJECTS) {
         violate(v, slice_str("linearizability"), slice_str("no-order"));
+        memcpy(v->shown, v->box.shown, sizeof(v->shown));
+        v->shown_count = v->box.shown_count;
         fmt(v->text, sizeof(v->text), "%s", v->box.text);
     } else if (v->box.result == BOX_UNDECIDED &&
                (result == HISTORY_UNDECIDED || v->first_revision > 2)) {

@@ -114,7 +114,7 @@ static void test_campaign_option_writes_one_page_about_all_runs(void **state)
     assert_int_equal(shell(QUORATE_BIN " report --campaign --db d.db -o night"), 0);
     assert_string_equal(output, "night/index.html\n");
     assert_int_equal(shell("cat night/index.html"), 0);
-    assert_says("<h2>Clean since a fix</h2>");
+    assert_says("<strong>1 run</strong> of 1 scenario on the simulator");
     assert_int_equal(shell(QUORATE_BIN " report --campaign two --db d.db -o night"), 2);
     assert_says("quorate: --campaign draws all runs, not one: leave out \"two\"\n");
 }

@@ -79,6 +79,9 @@ size_t history_count(const struct history *history);
 const struct history_op *history_at(const struct history *history, size_t number);
 /* Writes the request as a line of its own, with the line break before it. */
 void history_write_op(struct buf *out, const struct history_op *op);
+/* These write parts of that line: what was asked, and what an acknowledged request got. */
+void history_write_request(struct buf *out, const struct history_op *op);
+void history_write_answer(struct buf *out, const struct history_op *op);
 /* Records that a member was started. After this start, its answers may show older states than its
  * earlier answers. */
 void history_started(struct history *history, uint64_t member, int64_t time_ns);

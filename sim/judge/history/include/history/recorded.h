@@ -23,6 +23,22 @@ enum recorded_result {
     RECORDED_UNDECIDED
 };
 
+#define RECORDED_NAMED_MAX 3 /* requests that a reason names as not fitting, and as last writes */
+
+/* A request that the reason of a violation names. */
+struct recorded_call {
+    int64_t call;
+    int64_t end; /* INT64_MAX: its outcome is unknown */
+    bool wrong;  /* true: it does not fit; false: it is one of the last writes, the newest first */
+    char text[256];
+    char why[256]; /* why it does not fit */
+};
+
+struct recorded_calls {
+    struct recorded_call items[2 * RECORDED_NAMED_MAX];
+    size_t count;
+};
+
 /* One judgement. The caller sets the first four fields and initialises the buffers. */
 struct recorded {
     struct mem *mem;
@@ -34,8 +50,9 @@ struct recorded {
     size_t requests;
     size_t unknown; /* requests whose outcome the client has not learnt */
     uint64_t steps;
-    struct buf reason;   /* of an error, or of a result other than linearizable */
-    struct buf warnings; /* one a line */
+    struct buf reason;           /* of an error, or of a result other than linearizable */
+    struct recorded_calls named; /* if no order was found */
+    struct buf warnings;         /* one a line */
 };
 
 enum recorded_notation {

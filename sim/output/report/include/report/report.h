@@ -27,6 +27,11 @@ int report_open(const char *path, struct mem *mem, struct report_file **out,
 /* Closes the file and frees what was read from it. Does nothing for NULL. */
 void report_close(struct report_file *file);
 
+/* Sets a function that finds the calls of report/wrong_answer.h in the artifact `journal`. Runs on
+ * real processes that earlier releases stored have only that. */
+void report_find_calls_with(struct report_file *file,
+                            void (*find)(struct slice journal, struct buf *lines));
+
 /* Finds the run that `wanted` names: by its ID, its number, or the beginning of its ID if no other
  * run's ID begins so; NULL: the newest run. Returns ERR_NOT_FOUND, or ERR_INVALID if several runs
  * match; `why` then lists the choices, one per line. */
@@ -55,6 +60,9 @@ const char *report_name(const struct report *report);
 /* Writes a gnuplot script that draws the figure. gnuplot writes NAME.svg and NAME.png into its
  * working directory. */
 void report_script(const struct report *report, struct buf *out);
+/* Appends an SVG file with the calls that prove an answer wrong. Returns false if there are none.
+ */
+bool report_wrong_answer(const struct report *report, struct buf *out);
 /* Writes the page about the run, with the figure's SVG in it unless that is empty. */
 void report_page(const struct report *report, struct slice svg, struct buf *out);
 

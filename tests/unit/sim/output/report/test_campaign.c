@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include <cmocka.h>
+#include <sqlite3.h>
 
 #include "base/duration.h"
 #include "report/report.h"
@@ -157,19 +158,60 @@ static void test_passed_seeds_give_the_probability_of_a_fix(void **state)
     close_all(&f);
 }
 
+static void test_page_starts_with_the_totals_of_the_newest_build(void **state)
+{
+    (void)state;
+    struct fixture f = open_new();
+    write_two_nights(&f);
+    draw(&f);
+    const char *totals = strstr(
+        buf_cstr(&f.page), "60 runs</strong> of 3 scenarios on the simulator, build tuesday<br>"
+                           "<span class=\"badge good\">56 pass</span> "
+                           "<span class=\"badge bad\">4 unsafe</span></p>");
+    assert_non_null(totals);
+    assert_true(totals < strstr(buf_cstr(&f.page), "<h2>"));
+    assert_row(&f, "Failures", "\n3|unsafe|new/&lt;b&gt;|lasting|\n1|unsafe|vote/twice|lasting|\n");
+    close_all(&f);
+}
+
+static void test_failures_are_counted_by_known_bug(void **state)
+{
+    (void)state;
+    struct fixture f = open_new();
+    sqlite3 *db = NULL;
+    write_two_nights(&f);
+    /* Of three runs with one fingerprint, the last is on a version that has the correction. */
+    assert_int_equal(sqlite3_open(FILE_NAME, &db), SQLITE_OK);
+    assert_int_equal(
+        sqlite3_exec(db,
+                     "INSERT INTO bug SELECT run, fingerprint, 'old', 'bug', 'issue 7', "
+                     "'etcd 3', seed < 20, '4.0', 'a sign', '' FROM run WHERE seed > 17 "
+                     "AND fingerprint <> ''",
+                     NULL, NULL, NULL),
+        SQLITE_OK);
+    assert_int_equal(sqlite3_close(db), SQLITE_OK);
+    draw(&f);
+    assert_row(&f, "Failures by known bug of etcd", "\n2|no known bug||||");
+    assert_row(&f, "Failures by known bug of etcd", "\n2|old|bug|issue 7|4.0|new/&lt;b&gt;|\n");
+    assert_row(&f, "Failures", "is a known bug of etcd 3: old (issue 7; corrected in 4.0).");
+    close_all(&f);
+}
+
 static void test_a_file_without_runs_has_a_page(void **state)
 {
     (void)state;
     struct fixture f = open_new();
     draw(&f);
-    assert_row(&f, "Builds", "None.");
-    assert_row(&f, "Clean since a fix", "None.");
+    assert_non_null(strstr(buf_cstr(&f.page), "It has no runs."));
+    assert_null(strstr(buf_cstr(&f.page), "<h2>"));
     close_all(&f);
 }
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_page_starts_with_the_totals_of_the_newest_build),
+        cmocka_unit_test(test_failures_are_counted_by_known_bug),
         cmocka_unit_test(test_builds_are_listed_newest_first),
         cmocka_unit_test(test_only_failures_that_no_earlier_build_had_are_new),
         cmocka_unit_test(test_scenarios_that_got_slower_are_compared_over_the_same_seeds),

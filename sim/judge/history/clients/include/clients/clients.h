@@ -18,7 +18,9 @@ struct clients_verdict {
     /* The two parts of the broken rule's fingerprint; "" without a violation. */
     char checker[32];
     char rule[32];
-    char text[2304];   /* what is wrong with the history, or why it could not be judged */
+    char text[2304]; /* what is wrong with the history, or why it could not be judged */
+    size_t shown[2]; /* numbers of the wrong request, and of one that it contradicts */
+    size_t shown_count;
     char methods[128]; /* the results of both methods, in one line */
     size_t answered;
     size_t unknown;

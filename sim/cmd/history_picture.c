@@ -1,0 +1,90 @@
+#include "history_picture.h"
+
+#include "base/duration.h"
+#include "cmd.h"
+#include "report/wrong_answer.h"
+#include "subject.h"
+
+#define YEAR_NS (SEC_NS * 3600 * 24 * 365)
+
+static const char *copy(struct mem *mem, struct slice text)
+{
+    return mem_strdup(mem, (const char *)text.ptr, text.len);
+}
+
+void history_picture_take(const struct history *h, const struct clients_verdict *v, struct mem *mem,
+                          struct contradiction *out)
+{
+    out->objection = mem_strdup(mem, v->text, strcspn(v->text, "\n"));
+    for (size_t i = 0; i < v->shown_count; i++) {
+        const struct history_op *op = history_at(h, v->shown[i]);
+        struct buf member = {.mem = mem};
+        struct buf request = {.mem = mem};
+        struct buf answer = {.mem = mem};
+        if (op->member != 0) {
+            buf_printf(&member, "member %llu", (unsigned long long)op->member);
+        }
+        history_write_request(&request, op);
+        if (op->outcome != HISTORY_UNKNOWN) {
+            buf_add_str(&answer, op->outcome == HISTORY_OK ? "ok" : "refused");
+            history_write_answer(&answer, op);
+        }
+        int64_t end_ns = op->return_ns > op->call_ns ? op->return_ns : op->call_ns;
+        contradiction_add(out,
+                          (struct contradicting_call){
+                              .client = copy(mem, slice_str(op->client)),
+                              .member = buf_cstr(&member),
+                              .request = buf_cstr(&request),
+                              .answer = buf_cstr(&answer),
+                              .sent_ns = op->call_ns,
+                              .answered_ns = op->outcome != HISTORY_UNKNOWN ? end_ns : INT64_MAX,
+                              .wrong = i == 0,
+                              .witness = i == 1},
+                          mem);
+    }
+}
+
+/* The words for a request begin with its place in the file, such as "lines 3 and 4: ". */
+static void take_named(const struct recorded *r, struct contradiction *out)
+{
+    out->objection = "no order of the requests explains this answer";
+    for (size_t i = 0; i < r->named.count; i++) {
+        const struct recorded_call *named = &r->named.items[i];
+        const char *colon = strstr(named->text, ": ");
+        size_t place = colon != NULL ? (size_t)(colon - named->text) : 0;
+        struct buf answer = {.mem = r->mem};
+        if (named->wrong) {
+            buf_printf(&answer, "does not fit: %s", named->why);
+        }
+        contradiction_add(
+            out,
+            (struct contradicting_call){.client = copy(r->mem, slice_of(named->text, place)),
+                                        .member = "",
+                                        .request = colon != NULL ? colon + 2 : named->text,
+                                        .answer = buf_cstr(&answer),
+                                        .sent_ns = named->call,
+                                        .answered_ns = named->end,
+                                        .wrong = named->wrong},
+            r->mem);
+    }
+}
+
+int history_picture_write(const struct recorded *r, struct contradiction *calls, const char *source,
+                          const char *path)
+{
+    struct buf lines = {.mem = r->mem};
+    struct buf svg = {.mem = r->mem};
+    if (calls->calls.count == 0) {
+        take_named(r, calls);
+    }
+    if (calls->calls.count == 0) {
+        cmd_warn("--svg is ignored: the reason names no request");
+        return 0;
+    }
+    /* Times since 1970 are shown from the first of these calls on. */
+    int64_t first_ns = calls->calls.items[0].sent_ns;
+    calls->among = r->requests;
+    contradiction_write(calls, first_ns < 0 || first_ns > YEAR_NS ? first_ns : 0, &lines);
+    report_calls_svg(buf_slice(&lines), source, strstr(r->format, "Jepsen") != NULL, &svg);
+    return subject_write(path, &svg);
+}

@@ -1,0 +1,20 @@
+/* A picture of the calls that prove an answer wrong.
+ *
+ * They are given as lines with tabs between their fields, which results files keep as the artifact
+ * `contradiction`:
+ *
+ *   the first   number of all calls; 1 if these are the fewest; the objection
+ *   a call      its part (1: wrong, 2: contradicted by that, 3: the cause of a divergence, 0:
+ *               other); the times of request and answer in ns; client; member; request; answer
+ *   a message   of the stream above, before its answer: `>` if sent or `<` if received; time; text
+ */
+#ifndef REPORT_WRONG_ANSWER_H
+#define REPORT_WRONG_ANSWER_H
+
+#include "base/slice.h"
+
+/* Appends an SVG file, with `source` below its title. With `only_order` the times are no ns, and
+ * are not written. The memory of `out` is a pool. */
+void report_calls_svg(struct slice lines, const char *source, bool only_order, struct buf *out);
+
+#endif

@@ -11,3 +11,4 @@ timeline:
   - {disk: {member: n2, slow: 20ms}, for: 2s}
   - {compact: newest}
   - {after: 3s, ctl: put b 1}
+settle: 8s

@@ -12,4 +12,4 @@ timeline:
   - {link: "n1, n2, n3 -> n4, n5", delay: 100ms, for: 2s}   # both listen before either has the list of members
   - {start: {member: n4, peer: "10.0.0.4:2380"}}   # with a list of members that has n5
   - {start: n5}
-  - {when: joined(n4) and joined(n5), within: 30s}
+  - {when: joined(n4) and joined(n5), within: 20s}

@@ -16,4 +16,4 @@ timeline:
   - {at: 1500ms, pause: n1, for: 5s}
   - {at: 1500ms, partition: {isolate: n1}, for: 6s}
   - {at: 15s, ctl: get a, via: n2}
-until: 16s
+until: 20s

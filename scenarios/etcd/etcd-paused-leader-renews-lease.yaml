@@ -11,4 +11,3 @@ timeline:
   - {at: 500ms, pause: n1, for: 5s}
   - {at: 500ms, partition: {isolate: n1}, keep: clients, for: 6s}
   - {at: 4s, via: n2, calls: {LeaseRevoke: {ID: 7}}}
-until: 7s

@@ -12,4 +12,4 @@ timeline:
   - {at: 1s, disk: {member: n1, stall: true}, for: 8s}
   - {ctl: put b 1, via: n1}
   - {at: 10s, ctl: get a, via: n2}
-until: 11s
+until: 15s

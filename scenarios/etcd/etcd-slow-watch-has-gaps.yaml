@@ -14,4 +14,4 @@ timeline:
     calls: [{Watch: {create_request: {key: l, range_end: m}}, times: 200}, 5s]
   - {at: 300ms, link: n2 -> n3, hang: true, for: 3s}
   - {every: 500ms, compact: newest}
-until: 5500ms
+until: 7s

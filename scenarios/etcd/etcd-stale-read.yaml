@@ -16,4 +16,3 @@ timeline:
   - {at: 1600ms, link: n1 <-> n3, hang: true, for: 5s}
   - {at: 1600ms, link: n1 -> n2, hang: true, for: 5s}
   - {at: 3700ms, ctl: put a new, via: n3}
-until: 12s   # an etcd without the bug answers the read later

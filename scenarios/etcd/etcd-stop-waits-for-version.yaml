@@ -8,5 +8,4 @@ leader: n1
 timeline:
   - {at: 0s, pause: n3, for: 25s}
   - {at: 4500ms, stop: n1}
-  - {at: 4500ms, exit: n1, within: 15s}
-until: 20s
+  - {at: 4500ms, exit: n1, within: 20s}

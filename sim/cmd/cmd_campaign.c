@@ -354,5 +354,5 @@ const struct command command_campaign = {
     .options = options,
     .exits = exits_of_verdicts,
     .examples = "quorate campaign scenarios --seeds 1..100 --db night.db --junit night.xml\n"
-                "quorate campaign scenarios/etcd --on sim:etcd --seeds 1..20",
+                "quorate campaign ordinary --on sim:etcd --config-file etcd.yml --seeds 1..200",
     .run = run};

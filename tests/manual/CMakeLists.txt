@@ -14,3 +14,5 @@ add_test(NAME manual.links COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/links.py ${CMAKE_
 set_tests_properties(manual.links PROPERTIES LABELS release-only)
 add_test(NAME manual.terms COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/terms.py $<TARGET_FILE:quorate>)
 set_tests_properties(manual.terms PROPERTIES LABELS release-only)
+add_test(NAME manual.bug_tables COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/bug_tables.py $<TARGET_FILE:quorate>)
+set_tests_properties(manual.bug_tables PROPERTIES LABELS release-only)

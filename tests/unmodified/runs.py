@@ -189,6 +189,28 @@ class Settings(Case):
         self.assertIn(done.returncode, (1, 5), done.stdout)
 
 
+class Bugs(Case):
+    def rows(self, *words, code=0, **how):
+        said = self.quorate("bugs", "--json", *words, code=code, **how)
+        return {bug["name"]: bug for bug in json.loads(said[said.index("{"):])["bugs"]}
+
+    def test_a_scenario_that_fails_for_another_reason_is_not_its_bug(self):
+        folder = os.path.join(self.dir, "share/quorate/scenarios/etcd")
+        os.makedirs(folder)
+        os.mkdir(os.path.join(self.dir, "bin"))
+        copy = shutil.copy(QUORATE, os.path.join(self.dir, "bin"))
+        file = self.scenario("ctl: put a 1, expect: {error: none}", name="etcd-refused-transaction-applied")
+        shutil.move(os.path.join(self.dir, file), folder)
+        said = self.quorate("bugs", "--only", "18667,stale-read", code=1, executable=copy)
+        self.assertRegex(said, r"! refused-transaction-applied +other failure +2 +yes +issue 18667 +3.7.0\n")
+        self.assertRegex(said, r"(?s)stale-read +not run.*stale-read: its scenario is missing")
+        self.assertIn("1 not as expected, 1 not decided", said)
+
+    def test_mistakes_are_refused(self):
+        self.assertIn('number "1"', self.quorate("bugs", "--only", "1", code=2))
+        self.assertIn("cannot run nowhere", self.quorate("bugs", "nowhere", code=2))
+
+
 class Limits(Case):
     def test_only_what_needs_the_insides_of_the_program_is_refused(self):
         file = self.scenario("clock: {member: n1, jump: 1s}", "cpu: {member: n1, slow: 1ms}",

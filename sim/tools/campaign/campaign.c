@@ -151,7 +151,8 @@ static void count(struct campaign *c, struct pending *p)
     if (c->options.sink != NULL && c->options.sink->counted != NULL) {
         const struct campaign_run run = {
             c->parts.items[number_part(c, p->number)].s, number_seed(c, p->number), &p->outcome.sum,
-            c->options.figures_to_ns > 0 ? &p->outcome.part : &p->outcome.figures};
+            c->options.figures_to_ns > 0 ? &p->outcome.part : &p->outcome.figures,
+            result_is_stored(&p->outcome) ? p->outcome.stored_id : NULL};
         c->options.sink->counted(c->options.sink, &run);
     }
     c->twice += p->again_done;

@@ -37,8 +37,11 @@ static int read_file(const char *path, struct buf *into)
 static void add_case(struct campaign *c, struct scenario *s)
 {
     struct buf lines = {.mem = c->mem};
-    if (app_commands_missing(&c->options.apps, s, &lines) == 0 &&
-        target_refusals(c->options.target, s, &lines) == 0) {
+    struct campaign_sink *sink = c->options.sink;
+    if (sink != NULL && sink->wants != NULL && !sink->wants(sink, s)) {
+        scenario_free(s);
+    } else if (app_commands_missing(&c->options.apps, s, &lines) == 0 &&
+               target_refusals(c->options.target, s, &lines) == 0) {
         ARRAY_PUSH(c->mem, c->parts)->s = s;
     } else {
         const char *reasons = buf_cstr(&lines);

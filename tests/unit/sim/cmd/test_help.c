@@ -6,7 +6,8 @@ static const char *const commands[] = {"run",           "campaign",        "comp
                                        "report",        "scenario new",    "scenario check",
                                        "scenario list", "scenario schema", "history check",
                                        "wal verify",    "wal dump",        "plan",
-                                       "record",        "shrink",          "blame"};
+                                       "record",        "shrink",          "blame",
+                                       "bugs"};
 #define COMMAND_COUNT (sizeof(commands) / sizeof(commands[0]))
 
 /* Checks that the help is printed to stdout, in lines of at most 80 columns. */

@@ -47,12 +47,15 @@ struct campaign_run {
     uint64_t seed;
     const struct run_summary *summary;
     const struct figures *figures;
+    const char *stored_id; /* NULL: the run has not been stored with all events yet */
 };
 
 struct campaign_sink {
     void (*progress)(struct campaign_sink *sink, const struct campaign_progress *progress);
     /* Gets each run when it is counted. May be NULL. */
     void (*counted)(struct campaign_sink *sink, const struct campaign_run *run);
+    /* Chooses among the scenarios and cases that are added. NULL: all run. */
+    bool (*wants)(struct campaign_sink *sink, const struct scenario *s);
 };
 
 struct campaign_options {

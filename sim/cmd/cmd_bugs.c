@@ -1,0 +1,327 @@
+/* `quorate bugs [ETCD]`: chooses the platform, and runs the scenario of each known bug of etcd with
+ * further seeds until the bug shows. */
+#define _DEFAULT_SOURCE
+#include "cmd.h"
+#include "command.h"
+
+#include <sys/stat.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "base/duration.h"
+#include "base/list.h"
+#include "bug_survey.h"
+#include "campaign_line.h"
+#include "installed.h"
+#include "platforms.h"
+#include "runner/runner.h"
+
+#define CLUSTERS_MAX 16
+/* No further seed begins after this time. A run on real processes can take another half minute. */
+#define SIMULATED_NS (45 * SEC_NS)
+#define REAL_NS      (30 * SEC_NS)
+
+/* Most scenarios show their bug with every seed. The races need more. */
+static const struct round {
+    uint64_t first;
+    uint64_t last;
+    bool all; /* false: only for bugs that the version should have */
+} rounds[] = {{1, 1, true}, {2, 2, true}, {3, 6, false}, {7, 14, false}, {15, 40, false}};
+
+struct asking {
+    struct campaign_line line; /* must be the first field, see campaign_line.h */
+    struct campaign_meter meter;
+    struct survey survey;
+    struct platforms platforms;
+    const char *only;
+    bool json;
+    bool markdown;
+    int64_t began_ns;
+    /* The campaign in progress. */
+    const struct round *round;
+    const struct target *target;
+};
+
+static int64_t wall_now(void)
+{
+    struct timespec now;
+    clock_gettime(CLOCK_MONOTONIC, &now);
+    return now.tv_sec * SEC_NS + now.tv_nsec;
+}
+
+static int choose_bugs(struct asking *a)
+{
+    for (size_t i = 0; i < bug_count(); i++) {
+        a->survey.findings[i].wanted = a->only == NULL;
+    }
+    for (struct slice rest = slice_str(a->only != NULL ? a->only : ""); a->only != NULL;) {
+        struct slice word = slice_cut(&rest, ',');
+        bool found = false;
+        for (size_t i = 0; i < bug_count(); i++) {
+            a->survey.findings[i].wanted |= bug_is_called(bug_at(i), word);
+            found = found || bug_is_called(bug_at(i), word);
+        }
+        if (!found) {
+            cmd_say(stderr,
+                    "quorate: no known bug has the name or number \"%.*s\"; `quorate bugs "
+                    "--markdown` lists them\n",
+                    (int)word.len, (const char *)word.ptr);
+            return ERR_USAGE;
+        }
+        if (rest.len == 0) {
+            break;
+        }
+    }
+    return 0;
+}
+
+/* Returns the value of --on for this program, which may be the folder of a release or NULL. */
+static const char *platform_name(const char *on, const char *program, struct mem *mem)
+{
+    struct buf name = {.mem = mem};
+    struct stat about;
+    buf_add_str(&name, on);
+    if (program != NULL && (strcmp(program, "etcd") != 0 || access(program, F_OK) == 0)) {
+        bool folder = stat(program, &about) == 0 && S_ISDIR(about.st_mode);
+        buf_printf(&name, "=%s%s", program, folder ? "/etcd" : "");
+    }
+    return buf_cstr(&name);
+}
+
+static int choose_platform(struct asking *a, const char *program)
+{
+    struct mem *mem = a->survey.mem;
+    struct target *target = mem_alloc(mem, sizeof(*target));
+    struct buf why = {.mem = mem};
+    const char *on = a->platforms.on;
+    if (on != NULL && program != NULL && (strchr(on, '=') != NULL || strcmp(on, "sim") == 0)) {
+        cmd_say(stderr, "quorate: --on %s and %s are two servers; name one\n", on, program);
+        return ERR_USAGE;
+    }
+    if (on == NULL && run_find_target(platform_name("sim:etcd", program, mem), target, &why) == 0) {
+        a->survey.target = target;
+        return 0;
+    }
+    a->platforms.on = platform_name(on != NULL ? on : "etcd", program, mem);
+    if (platforms_open(&a->platforms, 1, mem) != 0) {
+        return ERR_USAGE;
+    }
+    a->survey.target = a->platforms.targets[0];
+    if (on == NULL) {
+        cmd_say(stderr, "quorate: %.*s\nusing real processes\n", (int)strcspn(buf_cstr(&why), "\n"),
+                buf_cstr(&why));
+    }
+    for (size_t i = 0; i < bug_count(); i++) {
+        a->survey.findings[i].real = target_is_real(a->survey.target);
+    }
+    return 0;
+}
+
+static bool is_due(const struct asking *a, const struct finding *f)
+{
+    return f->wanted && f->not_run == NULL && f->shown.command == NULL &&
+           f->real == target_is_real(a->target) &&
+           (a->round->all || (survey_expects(&a->survey, f->bug) && f->other.command == NULL));
+}
+
+static bool wants(struct campaign_sink *sink, const struct scenario *s)
+{
+    struct asking *a = container_of(sink, struct asking, meter.sink);
+    struct finding *f = survey_finding_of(&a->survey, s);
+    struct buf why = {.mem = a->survey.mem};
+    if (f == NULL || !is_due(a, f)) {
+        return false;
+    }
+    if (target_refusals(a->target, s, &why) > 0) {
+        const char *reason = strstr(buf_cstr(&why) + strlen(s->path), ": ") + 2;
+        f->not_run = mem_strdup(why.mem, reason, strcspn(reason, "\n"));
+    }
+    return f->not_run == NULL;
+}
+
+static void on_counted(struct campaign_sink *sink, const struct campaign_run *run)
+{
+    survey_count(&container_of(sink, struct asking, meter.sink)->survey, run);
+}
+
+/* Runs the scenarios that are due, with the seeds of a round. Returns an error after a message. */
+static int run_round(struct asking *a, const char *folder, int64_t limit_ns)
+{
+    struct mem *mem = a->survey.mem;
+    struct campaign_options options = a->line.options;
+    struct buf label = {.mem = mem};
+    struct buf why = {.mem = mem};
+    buf_printf(&label, "round %d", (int)(a->round - rounds) + 1);
+    campaign_meter_begin(&a->meter, mem, buf_cstr(&label));
+    a->meter.sink.counted = on_counted;
+    a->meter.sink.wants = wants;
+    options.sink = &a->meter.sink;
+    options.target = a->target;
+    options.seed_first = a->round->first;
+    options.seed_last = a->round->last;
+    options.time_ns = limit_ns;
+    options.only_summaries = true;
+    if (target_is_real(a->target) && !a->line.jobs_given) {
+        options.jobs = 4 * cmd_processors(CLUSTERS_MAX / 4); /* such runs mostly wait */
+    }
+    struct campaign *c = campaign_new(mem, &options);
+    int err = campaign_add(c, folder, &why);
+    if (err == 0 && campaign_scenario(c, 0) != NULL) {
+        err = campaign_go(c, &why);
+        campaign_meter_end(&a->meter);
+        a->survey.interrupted = campaign_unfinished(c) && (limit_ns == 0 || campaign_ran(c));
+    }
+    if (err != 0) {
+        cmd_say(stderr, "quorate: %s\n", buf_cstr(&why));
+    }
+    campaign_free(c);
+    return err;
+}
+
+static int run_rounds(struct asking *a, const struct target *target, const char *folder)
+{
+    int err = 0;
+    a->target = target;
+    for (size_t i = 0; i < sizeof(rounds) / sizeof(rounds[0]); i++) {
+        int64_t left_ns =
+            a->began_ns + (target_is_real(target) ? REAL_NS : SIMULATED_NS) - wall_now();
+        if (err != 0 || a->survey.interrupted || (i > 0 && left_ns < SEC_NS)) {
+            break;
+        }
+        a->round = &rounds[i];
+        err = run_round(a, folder, i > 0 ? left_ns : 0);
+    }
+    return err;
+}
+
+/* Moves to real processes the scenarios for which the simulator lacks something. Returns their
+ * target; NULL: there is no such scenario. */
+static const struct target *move_undecided(struct asking *a, const char *program)
+{
+    struct mem *mem = a->survey.mem;
+    struct target *real = NULL;
+    struct buf why = {.mem = mem};
+    for (size_t i = 0; i < bug_count() && a->platforms.on == NULL; i++) {
+        struct finding *f = &a->survey.findings[i];
+        if (f->shown.command != NULL || f->passes > 0 || f->undecided.text == NULL ||
+            strstr(f->undecided.text, "simulator/") == NULL) {
+            continue;
+        }
+        if (real == NULL) {
+            real = mem_alloc(mem, sizeof(*real));
+            if (run_find_target(platform_name("etcd", program, mem), real, &why) != 0) {
+                return NULL;
+            }
+        }
+        f->real = true;
+    }
+    return real;
+}
+
+static int ask(struct asking *a, const char *program, struct buf *out)
+{
+    struct buf folder = {.mem = out->mem};
+    if (choose_bugs(a) != 0 || choose_platform(a, program) != 0) {
+        return EXIT_INVALID;
+    }
+    if (installed_folder(&folder) != 0) {
+        cmd_say(stderr, "quorate: ../share/quorate/scenarios is missing beside this program\n");
+        return EXIT_INVALID;
+    }
+    buf_add_str(&folder, "/etcd");
+    a->began_ns = wall_now();
+    int err = run_rounds(a, a->survey.target, buf_cstr(&folder));
+    const struct target *real = err == 0 ? move_undecided(a, program) : NULL;
+    if (real != NULL) {
+        err = run_rounds(a, real, buf_cstr(&folder));
+    }
+    if (err != 0) {
+        return EXIT_INVALID;
+    }
+    a->survey.wall_ns = wall_now() - a->began_ns;
+    for (size_t i = 0; i < bug_count() && !a->survey.interrupted; i++) {
+        struct finding *f = &a->survey.findings[i];
+        f->not_run = f->not_run == NULL && f->runs == 0 ? "its scenario is missing" : f->not_run;
+    }
+    if (a->json) {
+        survey_json(&a->survey, out);
+        cmd_json(out);
+    } else {
+        survey_tell(&a->survey, out);
+        cmd_show(stdout, out);
+    }
+    return survey_exit(&a->survey);
+}
+
+static int run(const struct command *command, int count, char **words)
+{
+    struct asking a = {.line = campaign_line_default()};
+    int operands = command_parse(command, &a, count, words);
+    if (operands < 0) {
+        return EXIT_INVALID;
+    }
+    struct mem_pool *pool = mem_pool_new(UINT64_C(4) << 30, -1);
+    struct buf out = {.mem = mem_pool_mem(pool)};
+    int code = EXIT_PASS;
+    survey_init(&a.survey, out.mem);
+    if (a.markdown) {
+        survey_markdown(&out);
+        cmd_show(stdout, &out);
+    } else {
+        code = ask(&a, operands > 0 ? words[0] : NULL, &out);
+    }
+    mem_pool_free(pool);
+    return code;
+}
+
+static const struct option options[] = {
+    {.name = "--only",
+     .value = "BUG",
+     .list = true,
+     .ignored_with = "--markdown",
+     .at = offsetof(struct asking, only),
+     .text = "try only these bugs, by name or by the number of their issue"},
+    {.name = "--on",
+     .value = "PLATFORM",
+     .ignored_with = "--markdown",
+     .at = offsetof(struct asking, platforms.on),
+     .text = "use only this platform: sim:etcd, or etcd for real processes"},
+    {.name = "--jobs",
+     .value = "N",
+     .ignored_with = "--markdown",
+     .take = campaign_take_jobs,
+     .text = "runs at a time; without it one for each processor that may be used, or four for "
+             "real processes"},
+    {.name = "--json",
+     .ignored_with = "--markdown",
+     .at = offsetof(struct asking, json),
+     .text = "print one JSON object"},
+    {.name = "--markdown",
+     .at = offsetof(struct asking, markdown),
+     .text = "run nothing; print all known bugs with their versions, as in the manual"},
+    {.name = NULL}};
+
+static const struct exit_code exits[] = {
+    {EXIT_PASS, "nothing showed but what this version is known to have"},
+    {EXIT_UNSAFE, "an unexpected bug showed, or a scenario failed for another reason"},
+    {EXIT_INVALID, "a mistake in the command, or no etcd was found"},
+    {EXIT_UNDECIDED, "no run of some scenario was decided"},
+    {EXIT_UNFINISHED, "a signal ended the command"},
+    {0, NULL}};
+
+const struct command command_bugs = {
+    .name = "bugs",
+    .summary = "find out which known bugs an etcd has",
+    .operands = "[ETCD]",
+    .operands_max = 1,
+    .text = "Tries to provoke each known bug and hazard of etcd, and compares the result with\n"
+            "what is known of this version. ETCD is the program or its folder; without it,\n"
+            "the etcd in PATH. The command starts clusters of its own, in the simulator where\n"
+            "that can run the program, and otherwise as real processes. A bug counts only if\n"
+            "a run shows its cause, not whenever its scenario fails. \"Not seen\" is no proof\n"
+            "that a bug is absent.",
+    .options = options,
+    .exits = exits,
+    .examples = "quorate bugs\nquorate bugs /opt/etcd/etcd --json\n"
+                "quorate bugs --only stale-read,18667 --on etcd",
+    .run = run};

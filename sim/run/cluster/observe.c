@@ -101,6 +101,10 @@ static void observe_applied(struct member *m, index_t index, uint64_t state_hash
     m->view->applied = index;
     m->view->state_hash = state_hash;
     m->view->revision = revision;
+    if (journal_is_polled(m->cluster->journal)) {
+        *PUSH(m->cluster, m->cluster->journal->polls) = (struct applied_poll){
+            cluster_now(m->cluster), index, revision, m->index, m->view->epoch};
+    }
     if (m->view->replaying && m->view->applied >= m->boot_commit) {
         m->view->replaying = false;
         m->cluster->changed = true;

@@ -21,6 +21,15 @@ struct settle_record {
     int64_t agreed_ns; /* when they had the same state */
 };
 
+/* How far a polled member had applied its log. */
+struct applied_poll {
+    int64_t time_ns;
+    index_t index;
+    revision_t revision;
+    size_t member;
+    size_t epoch;
+};
+
 /* What only the platform knows about a run. */
 struct platform_record {
     int64_t slack_ns;               /* how late the platform may report a change */
@@ -79,8 +88,9 @@ struct journal {
     ARRAY(struct epoch_move) epoch_moves;
     ARRAY(struct role_change) roles;
     ARRAY(struct boot_seen) boots;
-    struct incidents *incidents; /* see journal/incident.h */
-    uint64_t member_events;      /* number of events that members have reported */
+    ARRAY(struct applied_poll) polls; /* each change that polling has shown */
+    struct incidents *incidents;      /* see journal/incident.h */
+    uint64_t member_events;           /* number of events that members have reported */
 
     /* What steps and clients have done. The timeline writes it. */
     struct step_record *steps; /* one for each step of the scenario */
@@ -187,12 +197,12 @@ struct journal *journal_new(struct mem *mem);
 /* member_log.c */
 /* Returns the end of what a process printed: at most `lines` lines, without the last newline. */
 struct slice last_lines_of(struct slice text, size_t lines);
-/* Returns the lines of a member's error output that say why it ended, at most PRINTED_LINES: the
- * first of a panic of Go, whose stacks follow its message; etcd's fatal error; else the last. */
+/* Returns the lines of a member's error output that say why it ended: the beginning of a panic of
+ * Go; etcd's fatal error; the refusal of a flag; else the last PRINTED_LINES. */
 struct slice reason_for_end(struct slice printed);
 /* Appends a line of a member's log in words; one that is not JSON as it is. */
 void logged_line(struct slice line, struct buf *out);
-/* Returns the last lines that a member has logged, in words. */
+/* Returns that reason in words, in at most so many lines; of a stack, the first functions. */
 const char *logged_last(struct mem *mem, const struct member_view *m, size_t lines);
 
 /* epochs.c */

@@ -1,0 +1,350 @@
+/* First finds the earliest proof that two members differ, then the last revision before it at which
+ * they agreed, and then the best call between the two. */
+#include "journal/divergence.h"
+
+#include <stdlib.h>
+
+#include "journal/call_parts.h"
+#include "sightings.h"
+
+/* A poll reads the index and the revision at different moments. So a difference has to last for so
+ * many indexes, or for so long. */
+#define POLLS_LEAST 3
+#define POLLS_NS    (500 * MS_NS)
+
+struct search {
+    const struct journal *journal;
+    struct mem *mem;
+    struct sightings seen;
+    struct map polls; /* the last one for each member, epoch and index */
+    struct divergence d;
+    bool directed; /* it is known which of the two members lacks the write */
+};
+
+static const struct call *call_at(const struct search *s, uint32_t index)
+{
+    return &s->journal->calls.calls.items[index];
+}
+
+static int64_t proven_ns(const struct divergence *d)
+{
+    return d->seen[0].time_ns > d->seen[1].time_ns ? d->seen[0].time_ns : d->seen[1].time_ns;
+}
+
+/* Proofs ----------------------------------------------------------------------------------------*/
+
+static void offer(struct search *s, struct divergence d, bool directed)
+{
+    if (!s->d.found || d.revision < s->d.revision ||
+        (d.revision == s->d.revision && directed && !s->directed)) {
+        s->d = d;
+        s->d.found = true;
+        s->d.applied_by = d.seen[0].member;
+        s->d.skipped_by = d.seen[1].member;
+        s->directed = directed;
+    }
+}
+
+static int by_revision(const void *one, const void *other)
+{
+    const struct sighting *a = one;
+    const struct sighting *b = other;
+    const int64_t as[] = {a->revision, a->writer, a->member, a->epoch};
+    const int64_t bs[] = {b->revision, b->writer, b->member, b->epoch};
+    size_t i = 0;
+    while (i < 3 && as[i] == bs[i]) {
+        i++;
+    }
+    return (as[i] > bs[i]) - (as[i] < bs[i]);
+}
+
+static bool has_restarted(const struct journal *journal, size_t member, int64_t from_ns,
+                          int64_t to_ns)
+{
+    for (size_t i = 0; i < journal->roles.count; i++) {
+        const struct role_change *c = &journal->roles.items[i];
+        if (c->member == member && c->down && c->time_ns >= from_ns && c->time_ns <= to_ns) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* `group` has the sightings of one revision. */
+static void offer_refusal(struct search *s, const struct sighting *seen,
+                          const struct sighting *group, size_t count)
+{
+    const struct call *call = call_at(s, seen->writer);
+    const struct written *w = &s->seen.calls[seen->writer];
+    if (!call_is_refused(call) || w->member == seen->member || w->member == SIZE_MAX) {
+        return;
+    }
+    for (size_t i = 0; i < count; i++) {
+        if (group[i].writer == seen->writer && group[i].member == w->member &&
+            !has_restarted(s->journal, w->member, call->sent_ns, group[i].time_ns)) {
+            return; /* both have applied it, and only the answer is wrong */
+        }
+    }
+    const struct sighting refusal = {.member = (uint32_t)w->member, .time_ns = call->end_ns};
+    offer(s,
+          (struct divergence){
+              .revision = seen->revision, .proof = PROOF_REFUSED, .seen = {*seen, refusal}},
+          true);
+}
+
+static void compare_answers(struct search *s)
+{
+    const struct sighting *list = s->seen.list.items;
+    const struct sighting **first =
+        mem_zalloc(s->mem, s->journal->calls.calls.count + 1, sizeof(const struct sighting *));
+    for (size_t from = 0, to = 0; from < s->seen.list.count; from = to) {
+        while (to < s->seen.list.count && list[to].revision == list[from].revision) {
+            to++;
+        }
+        for (const struct sighting *a = list + from; a < list + to; a++) {
+            const struct sighting *low = first[a->writer] != NULL ? first[a->writer] : a;
+            struct divergence d = {.revision = low->revision, .proof = PROOF_SIGHTINGS};
+            first[a->writer] = low;
+            offer_refusal(s, a, list + from, to - from);
+            if (low->revision != a->revision && low->member != a->member &&
+                low->epoch == a->epoch) {
+                d.seen[0] = *a;
+                d.seen[1] = *low;
+                offer(s, d, true);
+            }
+            for (const struct sighting *b = a + 1; b < list + to; b++) {
+                d = (struct divergence){
+                    .revision = a->revision, .proof = PROOF_SIGHTINGS, .seen = {*a, *b}};
+                if (a->writer != b->writer && a->member != b->member && a->epoch == b->epoch) {
+                    offer(s, d, false);
+                }
+            }
+        }
+    }
+}
+
+static uint64_t poll_key(size_t member, const struct applied_poll *poll)
+{
+    return poll->index << 16 | (poll->epoch & 0xFF) << 8 | member;
+}
+
+/* Returns the poll of the other member at the same index; NULL unless both are the last there. */
+static const struct applied_poll *
+counterpart(const struct search *s, const struct applied_poll *poll, size_t member, size_t other)
+{
+    bool is_last = poll->member == member && map_get(&s->polls, poll_key(member, poll)) == poll;
+    return is_last && poll->revision > 0 ? map_get(&s->polls, poll_key(other, poll)) : NULL;
+}
+
+static struct sighting polled(const struct applied_poll *poll)
+{
+    return (struct sighting){poll->revision, poll->time_ns,          CALL_NONE,
+                             CALL_NONE,      (uint32_t)poll->member, (uint32_t)poll->epoch};
+}
+
+/* Offers the beginning of the last series of polls in which `ahead` has the higher revision. */
+static void compare_polls(struct search *s, size_t ahead, size_t behind)
+{
+    const struct journal *journal = s->journal;
+    struct divergence d = {.proof = PROOF_POLLS};
+    size_t count = 0;
+    for (size_t i = 0; i < journal->polls.count; i++) {
+        const struct applied_poll *a = &journal->polls.items[i];
+        const struct applied_poll *b = counterpart(s, a, ahead, behind);
+        if (b == NULL || b->revision == 0) {
+            continue;
+        }
+        count = a->revision > b->revision ? count + 1 : 0;
+        if (count == 1) {
+            d.seen[0] = polled(a);
+            d.seen[1] = polled(b);
+            d.revision = b->revision + 1;
+            d.index = a->index;
+        }
+    }
+    const struct member_view *a = &journal->members[ahead];
+    const struct member_view *b = &journal->members[behind];
+    bool lasts = a->running && b->running && !a->paused && !b->paused && a->applied == b->applied &&
+                 journal_now(journal) - proven_ns(&d) >= POLLS_NS;
+    if (count >= POLLS_LEAST || (count > 0 && lasts)) {
+        offer(s, d, true);
+    }
+}
+
+static void find_agreement(struct search *s)
+{
+    struct divergence *d = &s->d;
+    const struct sighting *list = s->seen.list.items;
+    uint64_t pair = bit(d->applied_by) | bit(d->skipped_by);
+    uint64_t members = 0;
+    d->agreed = 1;
+    for (size_t i = 0; i < s->seen.list.count && list[i].revision < d->revision; i++) {
+        bool same = i > 0 && list[i].revision == list[i - 1].revision &&
+                    list[i].writer == list[i - 1].writer;
+        /* A restart can make a member apply what it has skipped. */
+        members =
+            (same ? members : 0) | (list[i].time_ns <= proven_ns(d) ? bit(list[i].member) : 0);
+        d->agreed = (members & pair) == pair ? list[i].revision : d->agreed;
+    }
+    for (size_t i = 0; i < s->journal->polls.count; i++) {
+        const struct applied_poll *a = &s->journal->polls.items[i];
+        const struct applied_poll *b = counterpart(s, a, d->applied_by, d->skipped_by);
+        if (b != NULL && a->revision == b->revision && a->revision < d->revision &&
+            a->revision > d->agreed && a->time_ns <= proven_ns(d) && b->time_ns <= proven_ns(d)) {
+            d->agreed = a->revision;
+        }
+    }
+}
+
+/* The call --------------------------------------------------------------------------------------*/
+
+struct suspect {
+    enum divergence_kind kind;
+    revision_t after; /* it has made a revision after this one, and at most `most` */
+    revision_t most;
+    int rank; /* 0: it is not the call */
+};
+
+static enum divergence_kind kind_of(const struct search *s, uint32_t index)
+{
+    const struct call *call = call_at(s, index);
+    bool reads = s->seen.calls[index].reads_revision;
+    if (call->end == CALL_END_OK) {
+        return DIVERGED_BY_ACKNOWLEDGED;
+    }
+    if (call_is_refused(call)) {
+        return reads && call->status == GRPC_OUT_OF_RANGE ? DIVERGED_BY_REFUSED_READ
+                                                          : DIVERGED_BY_REFUSED;
+    }
+    return reads ? DIVERGED_BY_REFUSED_READ : DIVERGED_BY_UNANSWERED;
+}
+
+/* Narrows the revisions that a call without a revision of its own can have made on the members
+ * other than `skipper`, by what they have shown of the writes before and after it. Returns true if
+ * they have shown the call itself. */
+static bool narrow(const struct search *s, uint32_t index, size_t skipper, struct suspect *c)
+{
+    const struct call *call = call_at(s, index);
+    const struct sighting *list = s->seen.list.items;
+    size_t count = s->seen.list.count;
+    for (const struct sighting *seen = list; seen < list + count; seen++) {
+        if (seen->epoch != s->d.seen[0].epoch) {
+            continue;
+        }
+        if (seen->writer == index) {
+            c->after = seen->revision - 1 > c->after ? seen->revision - 1 : c->after;
+            c->most = seen->revision < c->most ? seen->revision : c->most;
+            return true;
+        }
+        if (seen->time_ns < call->sent_ns && seen->revision > c->after) {
+            c->after = seen->revision;
+        }
+        /* A call without an answer may take effect late, but usually does not. */
+        if (call_at(s, seen->writer)->sent_ns > call->end_ns && seen->revision <= c->most) {
+            c->most = seen->revision - (seen->member != skipper);
+        }
+    }
+    for (size_t i = 0; i < count; i++) {
+        c->after += list[i].revision == c->after + 1 && list[i].member != skipper &&
+                    list[i].epoch == s->d.seen[0].epoch;
+    }
+    for (size_t i = count; i-- > 0;) {
+        c->most -= list[i].revision == c->most && list[i].member != skipper &&
+                   list[i].epoch == s->d.seen[0].epoch;
+    }
+    return false;
+}
+
+static struct suspect weigh(const struct search *s, uint32_t index)
+{
+    const struct divergence *d = &s->d;
+    const struct written *w = &s->seen.calls[index];
+    struct suspect c = {kind_of(s, index), d->agreed, d->revision, 0};
+    bool at_skipper = w->member == d->skipped_by || (!s->directed && w->member == d->applied_by);
+    if (c.kind == DIVERGED_BY_ACKNOWLEDGED) {
+        bool fits = w->revision > c.after && w->revision <= c.most;
+        return (struct suspect){c.kind, w->revision - 1, w->revision,
+                                fits && (!s->directed || !at_skipper) ? 2 : 0};
+    }
+    bool is_refused = call_is_refused(call_at(s, index));
+    if (is_refused && !at_skipper) {
+        return c;
+    }
+    if (c.kind == DIVERGED_BY_REFUSED_READ && !at_skipper) {
+        c.kind = DIVERGED_BY_UNANSWERED;
+    }
+    bool shown = narrow(s, index, at_skipper ? w->member : d->skipped_by, &c);
+    if (c.after < c.most) {
+        c.rank = c.kind == DIVERGED_BY_REFUSED_READ ? 3 + is_refused
+                 : is_refused && shown              ? 4
+                                                    : 1 + shown;
+    }
+    return c;
+}
+
+static void find_call(struct search *s)
+{
+    struct divergence *d = &s->d;
+    struct suspect best = {.rank = 0};
+    int64_t from_ns = INT64_MIN; /* a call that had ended by then is before the agreement */
+    for (size_t i = 0; i < s->seen.list.count && s->seen.list.items[i].revision <= d->agreed; i++) {
+        int64_t sent_ns = call_at(s, s->seen.list.items[i].writer)->sent_ns;
+        bool counts = s->seen.list.items[i].epoch == d->seen[0].epoch && sent_ns > from_ns;
+        from_ns = counts ? sent_ns : from_ns;
+    }
+    for (uint32_t i = 0; i < s->journal->calls.calls.count; i++) {
+        const struct written *w = &s->seen.calls[i];
+        if (!w->may_write || w->member == SIZE_MAX || w->epoch != d->seen[0].epoch ||
+            call_at(s, i)->end_ns < from_ns || call_at(s, i)->sent_ns > proven_ns(d)) {
+            continue;
+        }
+        struct suspect c = weigh(s, i);
+        d->rivals = c.rank > best.rank ? 0 : d->rivals + (c.rank == best.rank && c.rank > 0);
+        if (c.rank > best.rank || (c.rank > 0 && c.rank == best.rank && c.most < best.most)) {
+            best = c;
+            d->call = i;
+        }
+    }
+    if (best.rank == 0) {
+        return;
+    }
+    bool is_own = s->seen.calls[d->call].member == d->applied_by;
+    if (!s->directed && (best.rank > 2 ? is_own : s->seen.calls[d->call].member == d->skipped_by)) {
+        d->applied_by = d->seen[1].member;
+        d->skipped_by = d->seen[0].member;
+    }
+    d->kind = best.kind;
+    if (d->rivals == 0 || best.rank > 2) {
+        d->agreed = best.after;
+        d->revision = best.most;
+    }
+}
+
+struct divergence journal_divergence(const struct journal *journal)
+{
+    if (!journal_is_polled(journal) || journal->member_count < 2) {
+        return (struct divergence){.call = CALL_NONE};
+    }
+    struct mem_pool *pool = mem_pool_new(UINT64_MAX, -1);
+    struct search s = {.journal = journal, .mem = mem_pool_mem(pool)};
+    s.seen = sightings_of(journal, s.mem);
+    if (s.seen.list.count > 0) {
+        qsort(s.seen.list.items, s.seen.list.count, sizeof(struct sighting), by_revision);
+    }
+    map_init(&s.polls, s.mem);
+    for (size_t i = 0; i < journal->polls.count; i++) {
+        struct applied_poll *poll = &journal->polls.items[i];
+        map_put(&s.polls, poll_key(poll->member, poll), poll);
+    }
+    compare_answers(&s);
+    for (size_t i = 0; i < journal->member_count * journal->member_count; i++) {
+        compare_polls(&s, i / journal->member_count, i % journal->member_count);
+    }
+    s.d.call = CALL_NONE;
+    if (s.d.found) {
+        find_agreement(&s);
+        find_call(&s);
+    }
+    mem_pool_free(pool);
+    return s.d;
+}

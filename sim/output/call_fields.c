@@ -13,9 +13,9 @@ static bool is_letter(uint8_t c)
 }
 
 /* Writes a text, in quotes unless it is a word that YAML does not take for anything else. */
-static void add_text(struct buf *out, struct slice text)
+static void add_text(struct buf *out, struct slice text, bool quoted)
 {
-    bool plain = text.len > 0 && is_letter(text.ptr[0]) && !slice_eq_str(text, "null");
+    bool plain = !quoted && text.len > 0 && is_letter(text.ptr[0]) && !slice_eq_str(text, "null");
     for (size_t i = 0; i < text.len && plain; i++) {
         plain = is_letter(text.ptr[i]) || (text.ptr[i] >= '-' && text.ptr[i] <= '9');
     }
@@ -32,25 +32,27 @@ static void add_text(struct buf *out, struct slice text)
     buf_add_str(out, plain ? "" : "\"");
 }
 
-static void add_bytes(struct buf *out, struct slice bytes)
+static void add_bytes(struct buf *out, struct slice bytes, const struct fields_style *style)
 {
+    size_t most = style->bytes_most;
     size_t end = bytes.len;
     size_t text = 0;
     while (end > 0 && bytes.ptr[end - 1] == '.') {
         end--;
     }
     end = bytes.len - end >= PADDING_LEAST ? end : bytes.len;
+    end = most != 0 && end > most ? most : end;
     /* A dollar sign could begin a placeholder. */
     while (text < end && is_shown(bytes.ptr[text]) && bytes.ptr[text] != '$') {
         text++;
     }
     if (text == bytes.len) {
-        add_text(out, bytes);
+        add_text(out, bytes, style->readable);
         return;
     }
     buf_add_str(out, text > 0 ? "{text: " : "{");
     if (text > 0) {
-        add_text(out, slice_of(bytes.ptr, text));
+        add_text(out, slice_of(bytes.ptr, text), style->readable);
     }
     if (end > text) {
         buf_add_str(out, text > 0 ? ", hex: \"" : "hex: \"");
@@ -76,14 +78,30 @@ static void add_enum(struct buf *out, const ProtobufCFieldDescriptor *field, int
     }
 }
 
-static void add_value(struct buf *out, const ProtobufCFieldDescriptor *field, const void *value)
+static bool is_id(const ProtobufCFieldDescriptor *field)
 {
+    return (field->type == PROTOBUF_C_TYPE_INT64 || field->type == PROTOBUF_C_TYPE_UINT64) &&
+           (strcmp(field->name, "lease") == 0 || strcmp(field->name, "leader") == 0 ||
+            strstr(field->name, "ID") != NULL);
+}
+
+static void add_value(struct buf *out, const ProtobufCFieldDescriptor *field, const void *value,
+                      const struct fields_style *style)
+{
+    if (style->readable && is_id(field)) {
+        buf_printf(out, "%llx", (unsigned long long)*(const uint64_t *)value);
+        return;
+    }
     switch (field->type) {
-    case PROTOBUF_C_TYPE_MESSAGE: output_fields(*(ProtobufCMessage *const *)value, out); break;
-    case PROTOBUF_C_TYPE_BYTES:
-        add_bytes(out, pb_slice(*(const ProtobufCBinaryData *)value));
+    case PROTOBUF_C_TYPE_MESSAGE:
+        output_fields_as(*(ProtobufCMessage *const *)value, style, out);
         break;
-    case PROTOBUF_C_TYPE_STRING: add_text(out, slice_str(*(const char *const *)value)); break;
+    case PROTOBUF_C_TYPE_BYTES:
+        add_bytes(out, pb_slice(*(const ProtobufCBinaryData *)value), style);
+        break;
+    case PROTOBUF_C_TYPE_STRING:
+        add_text(out, slice_str(*(const char *const *)value), style->readable);
+        break;
     case PROTOBUF_C_TYPE_ENUM: add_enum(out, field, *(const int32_t *)value); break;
     case PROTOBUF_C_TYPE_BOOL:
         buf_add_str(out, *(const int32_t *)value != 0 ? "true" : "false");
@@ -106,7 +124,34 @@ static bool is_default(const ProtobufCFieldDescriptor *field, const void *value)
     }
 }
 
+static void add_values(struct buf *out, const ProtobufCFieldDescriptor *field, const void *values,
+                       size_t count, const struct fields_style *style)
+{
+    const ProtobufCMessage *const *items = values;
+    size_t most = style->items_most != 0 ? style->items_most : count;
+    size_t shown = 0;
+    bool chooses = false;
+    for (size_t k = 0; k < count && count > most && field->type == PROTOBUF_C_TYPE_MESSAGE; k++) {
+        chooses = chooses || style->matters(style->data, items[k]);
+    }
+    for (size_t k = 0; k < count && shown < most; k++) {
+        if (!chooses || style->matters(style->data, items[k])) {
+            buf_add_str(out, shown++ > 0 ? ", " : "");
+            add_value(out, field, (const char *)values + k * pb_value_size(field->type), style);
+        }
+    }
+    if (shown < count) {
+        buf_printf(out, ", and %zu more", count - shown);
+    }
+}
+
 void output_fields(const ProtobufCMessage *message, struct buf *out)
+{
+    output_fields_as(message, &(struct fields_style){.readable = false}, out);
+}
+
+void output_fields_as(const ProtobufCMessage *message, const struct fields_style *style,
+                      struct buf *out)
 {
     const char *separator = "";
     buf_add_u8(out, '{');
@@ -119,15 +164,12 @@ void output_fields(const ProtobufCMessage *message, struct buf *out)
         size_t count = list    ? *(const size_t *)quantifier
                        : oneof ? *(const uint32_t *)quantifier == field->id
                                : !is_default(field, values);
-        if (count == 0) {
+        if (count == 0 || (style->readable && strcmp(field->name, "header") == 0)) {
             continue;
         }
         values = list ? *(const void *const *)values : values;
         buf_printf(out, "%s%s: %s", separator, field->name, list ? "[" : "");
-        for (size_t k = 0; k < count; k++) {
-            buf_add_str(out, k > 0 ? ", " : "");
-            add_value(out, field, (const char *)values + k * pb_value_size(field->type));
-        }
+        add_values(out, field, values, count, style);
         buf_add_str(out, list ? "]" : "");
         separator = ", ";
     }

@@ -1,6 +1,7 @@
-/* What the states of the members mean, for the page of a failed run: who refuses a candidate, who
- * waits for a snapshot, whose disk was emptied, and what a process has logged before it ended. */
-#include "impl.h"
+/* What the states of the members mean, for the page of a failed run: who refuses a candidate, what
+ * a member without progress waits for, whose disk was emptied, and what an ended process has said.
+ */
+#include "failure.h"
 
 #define LOGGED_LINES 3
 
@@ -58,42 +59,126 @@ static void print_candidate(const struct journal *journal, size_t member, struct
     buf_fini(&text);
 }
 
-static void print_ended(const struct journal *journal, const struct member_view *m, struct buf *out)
+static void print_ended(const struct scene *scene, const struct member_view *m, struct buf *out)
 {
-    const char *text = logged_last(journal->mem, m, LOGGED_LINES);
+    const char *text = logged_last(scene->mem, m, LOGGED_LINES);
     buf_printf(out, "    %s has ended with code %d%s\n", m->spec->name, m->exit_code,
                *text != '\0' ? "; its last lines:" : "");
     page_text(text, 6, out);
 }
 
-void print_failure_reasons(const struct journal *journal, bool later, struct buf *out)
+/* Returns since when the member has applied nothing. */
+static int64_t idle_since_ns(const struct journal *journal, size_t member)
 {
-    size_t leader = journal_leader(journal);
-    size_t start = out->len;
-    buf_add_str(out, later ? "\n  at the end of the run\n" : "\n  why\n");
-    size_t empty = out->len;
-    for (size_t i = 0; i < journal->member_count; i++) {
-        const struct member_view *m = &journal->members[i];
-        if (m->wiped && m->ever_started) {
-            buf_printf(out, "    %s came back without its data: its disk was emptied or replaced\n",
-                       m->spec->name);
-        }
-        if (m->running && m->stopping) {
-            buf_printf(out, "    %s was told to stop, and has not ended\n", m->spec->name);
-        } else if (m->running && leader == SIZE_MAX && m->config.voter_count > 0 &&
-                   (m->role == OBS_CANDIDATE || m->role == OBS_PRE_CANDIDATE)) {
-            print_candidate(journal, i, out);
-        }
-        if (m->running && leader != SIZE_MAX && i != leader &&
-            journal->record->members[i].last + 1 < journal->record->members[leader].first) {
-            buf_printf(out,
-                       "    %s waits for a snapshot: %s has compacted its log through entry %llu\n",
-                       m->spec->name, name_of(journal, leader),
-                       (unsigned long long)journal->record->members[leader].first - 1);
-        }
-        if (m->ever_started && !m->running && !m->stopping) {
-            print_ended(journal, m, out);
+    const struct record *record = journal->record;
+    for (size_t i = record->lines.count; i-- > 0;) {
+        const struct record_line *line = &record->lines.items[i];
+        if (line->node == journal->members[member].node &&
+            (strcmp(line->kind, "apply") == 0 || strcmp(line->kind, "start") == 0)) {
+            return line->time_ns;
         }
     }
-    out->len = out->len == empty ? start : out->len;
+    return journal->zero_ns;
+}
+
+/* Writes the first step on the way of an entry that the member has not taken. */
+static void write_awaited(const struct journal *journal, size_t member, size_t leader,
+                          struct buf *text)
+{
+    const struct member_view *m = &journal->members[member];
+    const struct record_member *own = &journal->record->members[member];
+    if (m->paused) {
+        buf_add_str(text, "it is paused");
+    } else if (m->applied < m->commit) {
+        buf_printf(text, "it does not apply the entries up to %llu, which it knows as committed",
+                   (unsigned long long)m->commit);
+    } else if (own->durable < own->last) {
+        buf_printf(text, "it waits for its disk to sync the entries up to %llu",
+                   (unsigned long long)own->last);
+    } else if (leader == SIZE_MAX) {
+        buf_add_str(text, "it waits for a leader");
+    } else if (leader == member) {
+        buf_printf(text, "as leader it waits for a quorum for the entries up to %llu",
+                   (unsigned long long)own->last);
+    } else if (!is_connected(journal, member, leader)) {
+        buf_printf(text, "it is cut off from the leader %s", name_of(journal, leader));
+    } else {
+        buf_printf(text, "it waits for %s, whose link to it is open, and %s it as the leader",
+                   name_of(journal, leader),
+                   m->leader == journal->members[leader].id ? "knows" : "does not know");
+    }
+}
+
+/* Names a member that is behind, and has applied nothing for an election timeout. */
+static void print_idle(const struct scene *scene, size_t member, size_t leader, struct buf *out)
+{
+    const struct journal *journal = scene->journal;
+    const struct member_view *m = &journal->members[member];
+    index_t last = journal->record->members[member].last;
+    int64_t since_ns = idle_since_ns(journal, member);
+    struct buf text = {.mem = scene->mem};
+    if ((m->applied >= journal->commit_max && m->applied >= last) || m->epoch != journal->epoch ||
+        journal_now(journal) - since_ns < journal->oracle.timeouts.election_ns) {
+        return;
+    }
+    buf_printf(&text, "%s has stayed at entry %llu of %llu since ", m->spec->name,
+               (unsigned long long)m->applied,
+               (unsigned long long)(last > journal->commit_max ? last : journal->commit_max));
+    format_time(journal, since_ns, &text);
+    buf_add_str(&text, ": ");
+    write_awaited(journal, member, leader, &text);
+    page_text(buf_cstr(&text), 4, out);
+}
+
+static void print_running(const struct scene *scene, size_t i, size_t leader, struct buf *out)
+{
+    const struct journal *journal = scene->journal;
+    const struct member_view *m = &journal->members[i];
+    if (m->stopping) {
+        buf_printf(out, "    %s was told to stop, and has not ended\n", m->spec->name);
+    } else if (leader == SIZE_MAX && m->config.voter_count > 0 &&
+               (m->role == OBS_CANDIDATE || m->role == OBS_PRE_CANDIDATE)) {
+        print_candidate(journal, i, out);
+    } else if (leader != SIZE_MAX && i != leader &&
+               journal->record->members[i].last + 1 < journal->record->members[leader].first) {
+        buf_printf(out,
+                   "    %s waits for a snapshot: %s has compacted its log through entry %llu\n",
+                   m->spec->name, name_of(journal, leader),
+                   (unsigned long long)journal->record->members[leader].first - 1);
+    } else {
+        print_idle(scene, i, leader, out);
+    }
+}
+
+void page_reasons(struct scene *scene, struct buf *out)
+{
+    const struct journal *journal = scene->journal;
+    size_t leader = journal_leader(journal);
+    bool later = scene->f->event < journal->engine->event;
+    bool stalls = scene->topic->of_service || scene->f->verdict == VERDICT_STALLED;
+    struct buf text = {.mem = scene->mem};
+    /* What became of members after a wrong answer does not explain it. */
+    for (size_t i = 0; i < journal->member_count && (stalls || !later); i++) {
+        const struct member_view *m = &journal->members[i];
+        if (!stalls && (scene->members & bit(i)) == 0) {
+            continue;
+        }
+        if (m->wiped && m->ever_started) {
+            buf_printf(&text,
+                       "    %s came back without its data: its disk was emptied or replaced\n",
+                       m->spec->name);
+        }
+        if (m->running && stalls) {
+            print_running(scene, i, leader, &text);
+        }
+        if (m->ever_started && !m->running && !m->stopping &&
+            scene->f->verdict != VERDICT_ABORTED) {
+            print_ended(scene, m, &text);
+        }
+    }
+    if (text.len > 0) {
+        buf_add_str(out, later ? "\n  at the end of the run\n" : "\n  why\n");
+        buf_add_slice(out, buf_slice(&text));
+        buf_add_slice(&scene->summary, later ? slice_of("", 0) : buf_slice(&text));
+    }
 }

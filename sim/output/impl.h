@@ -60,16 +60,6 @@ void page_text(const char *text, size_t indent, struct buf *out);
 /* Writes the members of a configuration, such as "n1 n2 n3, learners n4". */
 void page_config(const struct journal *journal, const struct oracle_config *c, struct buf *out);
 
-/* failure_calls.c */
-/* Appends the fewest calls that prove an answer of a recorded run wrong.
- */
-void print_failure_calls(const struct journal *journal, struct buf *out);
-
-/* failure_reasons.c */
-/* Appends what the states of the members mean; nothing if there is nothing to say. `later`: the run
- * went on after its failure. */
-void print_failure_reasons(const struct journal *journal, bool later, struct buf *out);
-
 /* print_text.c */
 
 /* Writes a duration, such as "3ms" or "5.000s". */

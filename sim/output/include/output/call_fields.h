@@ -10,4 +10,17 @@
  * become `bytes`, and binary values become `hex`. */
 void output_fields(const ProtobufCMessage *message, struct buf *out);
 
+struct fields_style {
+    bool readable;     /* IDs are hexadecimal, all texts are quoted, and headers are left out */
+    size_t bytes_most; /* of a value without its dots; 0: no limit */
+    /* A longer list of messages shows only so many: those that matter, or else its first. 0: all.
+     */
+    size_t items_most;
+    bool (*matters)(const void *data, const ProtobufCMessage *item);
+    const void *data;
+};
+
+void output_fields_as(const ProtobufCMessage *message, const struct fields_style *style,
+                      struct buf *out);
+
 #endif

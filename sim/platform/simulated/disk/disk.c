@@ -241,6 +241,7 @@ static void complete(struct engine_event *event)
     if (!announce(req)) {
         return;
     }
+    disk->user = req->node;
     int status = carry_out(req);
     list_remove(&req->link);
     engine_digest(disk->engine, (uint64_t)req->op << 32 ^ (uint64_t)(uint32_t)status ^

@@ -163,6 +163,7 @@ struct disk {
     struct mem *mem;
     struct mem_pool *platter; /* memory for the durable bytes of files; NULL: no file has any yet */
     uint32_t machine;
+    uint32_t user; /* the node of the last request, for the trace */
     struct disk_options options;
     struct disk_counts counts;
     struct inode *root;
@@ -315,6 +316,8 @@ void names_lose(struct disk *disk, struct inode *dir, uint64_t serial);
 void names_sync_falsely(struct disk *disk, struct inode *dir, uint64_t serial, uint32_t fault);
 void names_end_false_syncs(struct disk *disk, uint32_t fault);
 void names_power_off(struct disk *disk);
+/* Returns a name of the file without its directory, for the trace. */
+const char *names_of_file(const struct inode *file);
 /* Drops all pending changes of names, before the disk is freed. */
 void names_forget(struct disk *disk);
 bool names_empty(const struct inode *dir);

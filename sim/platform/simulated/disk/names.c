@@ -457,6 +457,32 @@ static void revert(struct inode *dir)
     }
 }
 
+const char *names_of_file(const struct inode *file)
+{
+    list_each (it, &file->disk->inodes) {
+        const struct inode *dir = container_of(it, struct inode, link);
+        for (size_t i = 0; i < dir->entry_count; i++) {
+            if (dir->entries[i]->now == file || dir->entries[i]->durable == file) {
+                return dir->entries[i]->name;
+            }
+        }
+    }
+    return "a removed file";
+}
+
+static void trace_undone(struct disk *disk, const struct name_change *change)
+{
+    size_t last = change->count - 1;
+    const char *what = last > 0                        ? "renaming"
+                       : change->binding[0].to != NULL ? "creation"
+                                                       : "removal";
+    engine_trace(disk->engine, disk->user, "damage",
+                 "the power failure undoes the %s of %s%s%s: %s", what,
+                 change->binding[last].entry->name, last > 0 ? " to " : "",
+                 last > 0 ? change->binding[0].entry->name : "",
+                 change->false_sync != 0 ? "a sync was false" : "its directory was not synced");
+}
+
 void names_power_off(struct disk *disk)
 {
     struct disk_options shares = fault_power(disk);
@@ -468,6 +494,7 @@ void names_power_off(struct disk *disk)
                     (change->false_sync != 0 && disk->keep_false_syncs);
         if (!kept) {
             journal_ended = disk->options.journal;
+            trace_undone(disk, change);
             disk->counts.names_dropped++;
             disk->counts.false_syncs_lost += change->false_sync != 0;
         }

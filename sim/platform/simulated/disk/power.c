@@ -44,6 +44,10 @@ static void settle(struct disk_req *req, bool power)
                 }
                 keep = end - req->offset;
             }
+            engine_trace(req->disk->engine, req->node, "damage",
+                         "the crash tears a write to %s at offset %llu: %llu of %llu bytes remain",
+                         disk_request_path(req), (unsigned long long)req->offset,
+                         (unsigned long long)keep, (unsigned long long)req->len);
             req->len = 0;
             for (size_t i = 0; i < req->slice_count; i++) {
                 uint64_t part = req->slices[i].len < keep ? req->slices[i].len : keep;
@@ -159,6 +163,26 @@ void disk_flush(struct disk *disk)
     names_sync(disk, NULL, disk->serial);
 }
 
+/* `from` is the lowest offset of the file's unsynced writes. */
+static void trace_losses(const struct inode *file, const struct disk_counts *before, uint64_t from)
+{
+    struct disk *disk = file->disk;
+    const struct disk_counts *now = &disk->counts;
+    unsigned long long kept = now->writes_kept - before->writes_kept;
+    unsigned long long dropped = now->writes_dropped - before->writes_dropped;
+    unsigned long long torn =
+        now->writes_torn - before->writes_torn + now->writes_trashed - before->writes_trashed;
+    if (dropped + torn > 0 && engine_traced(disk->engine)) {
+        engine_trace(disk->engine, disk->user, "damage",
+                     "the power failure tears %llu and drops %llu of %llu %s writes to %s, from "
+                     "offset %llu",
+                     torn, dropped, kept + dropped + torn,
+                     now->false_syncs_lost > before->false_syncs_lost ? "falsely synced"
+                                                                      : "unsynced",
+                     names_of_file(file), (unsigned long long)from);
+    }
+}
+
 void disk_power_off(struct disk *disk)
 {
     struct disk_options shares = fault_power(disk);
@@ -167,11 +191,15 @@ void disk_power_off(struct disk *disk)
     disk->counts.power_failures++;
     list_each (it, &disk->inodes) {
         struct inode *file = container_of(it, struct inode, link);
+        const struct disk_counts before = disk->counts;
+        uint64_t from = UINT64_MAX;
         while (!list_empty(&file->pending)) {
             struct pending *p = container_of(file->pending.next, struct pending, link);
+            from = p->offset < from ? p->offset : from;
             decide(file, p, &shares);
             inode_drop(file, p);
         }
+        trace_losses(file, &before, from);
         if (!file->is_directory) {
             inode_set_size(file, file->durable_size);
         }

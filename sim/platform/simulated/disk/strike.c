@@ -31,6 +31,8 @@ int strike_fail(struct disk_req *req)
         return 0;
     }
     int err = fault->what.err;
+    engine_trace(disk->engine, req->node, "damage", "%s %s fails: %s", disk_op_name(req->op),
+                 disk_request_path(req), err_text(err));
     fault_met(disk, fault);
     if (req->op == DISK_SYNC) {
         inode_lose(req->handle->inode, req->mark);
@@ -69,6 +71,8 @@ void strike_write(struct disk_req *req)
     if (fault == NULL || req->len == 0) {
         return;
     }
+    engine_trace(disk->engine, req->node, "damage", "a write to %s at offset %llu is misdirected",
+                 disk_request_path(req), (unsigned long long)req->offset);
     disk->counts.misdirected++;
     container_of(req->handle->inode->pending.prev, struct pending, link)->misdirected =
         fault->number;
@@ -214,6 +218,9 @@ bool strike_corrupt(struct disk *disk, struct fault *fault)
         }
         damage_add(s.file, fault->number, false, s.offset, bytes, len);
         mirrors_fill(s.file);
+        engine_trace(disk->engine, disk->user, "damage",
+                     "%zu bytes of %s at offset %llu are corrupt", len, names_of_file(s.file),
+                     (unsigned long long)s.offset);
         mem_free(disk->mem, bytes);
     }
     buf_fini(&path);

@@ -1,0 +1,241 @@
+/* The part of the failure page that says where members began to differ, and by which call. */
+#include "failure.h"
+#include "journal/call_parts.h"
+#include "journal/divergence.h"
+#include "pb/rpc.pb-c.h"
+#include "rules/table.h"
+
+#define CALL_LINES     8
+#define SUSPECTS_SHOWN 3
+
+static const char *name_of(const struct scene *scene, size_t member)
+{
+    return scene->journal->members[member].spec->name;
+}
+
+/* Appends a paragraph and a call to the page, and with fewer lines to the summary. */
+static void tell(struct scene *scene, const char *text, uint32_t call, const struct subjects *brief,
+                 struct buf *out)
+{
+    page_text(text, 4, out);
+    page_text(text, 4, &scene->summary);
+    if (call != CALL_NONE) {
+        page_call(scene, call, brief, CALL_LINES, out);
+        page_call(scene, call, brief, 2, &scene->summary);
+    }
+}
+
+/* Polled members --------------------------------------------------------------------------------*/
+
+/* The keys that a call writes, or reads at a given revision. */
+struct telling_keys {
+    struct part_visitor visitor;
+    struct subjects subjects;
+};
+
+static void note_key(struct part_visitor *visitor, const ProtobufCMessage *part)
+{
+    if (part->descriptor == &etcdserverpb__put_request__descriptor ||
+        part->descriptor == &etcdserverpb__delete_range_request__descriptor ||
+        (part->descriptor == &etcdserverpb__range_request__descriptor &&
+         ((const Etcdserverpb__RangeRequest *)part)->revision > 0)) {
+        subjects_add_key(&container_of(visitor, struct telling_keys, visitor)->subjects,
+                         part_key(part));
+    }
+}
+
+static void write_sighting(const struct scene *scene, const struct sighting *seen, struct buf *text)
+{
+    const struct call *writer = &scene->journal->calls.calls.items[seen->writer];
+    buf_printf(text, "%s gave revision %lld to call %u (%s of %s)", name_of(scene, seen->member),
+               (long long)seen->revision, seen->writer + 1, call_method_name(writer->method),
+               writer->route->client->name);
+    if (seen->shown_by != seen->writer) {
+        buf_printf(text, " in its answer to call %u", seen->shown_by + 1);
+    }
+}
+
+static void page_proof(const struct scene *scene, const struct divergence *d, struct buf *out)
+{
+    struct buf text = {.mem = scene->mem};
+    buf_add_str(&text, "proof: ");
+    if (d->proof == PROOF_POLLS) {
+        buf_printf(&text, "after entry %llu, %s was at revision %lld and %s at %lld",
+                   (unsigned long long)d->index, name_of(scene, d->seen[0].member),
+                   (long long)d->seen[0].revision, name_of(scene, d->seen[1].member),
+                   (long long)d->seen[1].revision);
+    } else {
+        write_sighting(scene, &d->seen[0], &text);
+        buf_add_str(&text, ", and ");
+        if (d->proof == PROOF_REFUSED) {
+            buf_printf(&text, "%s has refused that call", name_of(scene, d->seen[1].member));
+        } else {
+            write_sighting(scene, &d->seen[1], &text);
+        }
+    }
+    page_text(buf_cstr(&text), 4, out);
+}
+
+static bool page_polled(struct scene *scene, struct buf *out)
+{
+    const struct journal *journal = scene->journal;
+    const struct divergence d = journal_divergence(journal);
+    struct telling_keys keys = {.visitor = {note_key}};
+    struct buf text = {.mem = scene->mem};
+    if (!d.found) {
+        return false;
+    }
+    const struct call *call = d.call != CALL_NONE ? &journal->calls.calls.items[d.call] : NULL;
+    int64_t since_ns = call != NULL ? call->sent_ns : d.seen[0].time_ns;
+    if (since_ns > scene->time_ns) {
+        return false;
+    }
+    buf_add_str(&text, "cause: members diverge at revision ");
+    if (d.agreed + 1 < d.revision) {
+        buf_printf(&text, "%lld to ", (long long)d.agreed + 1);
+    }
+    buf_printf(&text, "%lld: %s applied %s that %s did not", (long long)d.revision,
+               name_of(scene, d.applied_by), call != NULL ? "a call" : "a write",
+               name_of(scene, d.skipped_by));
+    if (call != NULL && d.rivals > 0) {
+        buf_printf(&text, "; it is the first of %zu that fit", d.rivals + 1);
+    }
+    if (call != NULL) {
+        message_visit(call_request(call, scene->mem), &keys.visitor);
+    }
+    if (d.kind == DIVERGED_BY_REFUSED_READ) {
+        buf_add_str(&text, ". The transaction writes, and reads at a revision that only the member "
+                           "which it is sent to checks");
+    }
+    tell(scene, buf_cstr(&text), d.call, &keys.subjects, out);
+    page_proof(scene, &d, out);
+    scene->members |= bit(d.applied_by) | bit(d.skipped_by);
+    return true;
+}
+
+/* The built-in server ---------------------------------------------------------------------------*/
+
+/* Returns the number after the first `mark` in a text; 0: there is none. */
+static uint64_t number_after(const char *text, const char *mark)
+{
+    const char *at = strstr(text, mark);
+    uint64_t number = 0;
+    at = at != NULL ? at + strlen(mark) : "";
+    return slice_to_u64(slice_of(at, strspn(at, "0123456789")), &number) == 0 ? number : 0;
+}
+
+/* Finds when a leader last appended the entry, and when a member first applied it. */
+static bool find_entry(const struct scene *scene, index_t index, int64_t *appended_ns,
+                       int64_t *applied_ns)
+{
+    const struct record *record = scene->journal->record;
+    bool found = false;
+    for (size_t i = 0; i < scene->f->line; i++) {
+        const struct record_line *line = &record->lines.items[i];
+        if (strcmp(line->kind, "append") == 0 && strstr(line->text, "as leader") != NULL &&
+            number_after(line->text, "") <= index && number_after(line->text, "..") >= index) {
+            *appended_ns = line->time_ns;
+            *applied_ns = INT64_MAX;
+            found = true;
+        } else if (strcmp(line->kind, "apply") == 0 && number_after(line->text, "") == index &&
+                   *applied_ns == INT64_MAX) {
+            *applied_ns = line->time_ns;
+        }
+    }
+    return found;
+}
+
+static bool only_reads(const struct call *call)
+{
+    switch (call->method) {
+    case METHOD_RANGE:
+    case METHOD_MEMBER_LIST:
+    case METHOD_STATUS:
+    case METHOD_HASH:
+    case METHOD_HASH_KV:
+    case METHOD_LEASE_TIME_TO_LIVE:
+    case METHOD_LEASE_LEASES:
+    case METHOD_LEASE_KEEP_ALIVE:
+    case METHOD_SNAPSHOT:
+    case METHOD_WATCH:
+    case METHOD_LEADER:
+    case METHOD_OBSERVE: return true;
+    default: return false;
+    }
+}
+
+/* An entry does not name its call. That was sent shortly before the entry was appended, had no
+ * answer before it was applied, and has its revision. Returns how many calls fit. */
+static size_t find_calls(const struct scene *scene, index_t index, const uint64_t revisions[2],
+                         uint32_t calls[SUSPECTS_SHOWN])
+{
+    const struct call_log *log = &scene->journal->calls;
+    int64_t appended_ns = 0;
+    int64_t applied_ns = INT64_MAX;
+    size_t count = 0;
+    if (!find_entry(scene, index, &appended_ns, &applied_ns)) {
+        return 0;
+    }
+    for (size_t i = log->calls.count; i-- > 0 && count < SUSPECTS_SHOWN;) {
+        const struct call *call = &log->calls.items[i];
+        if (only_reads(call) || call->sent_ns > appended_ns ||
+            call->sent_ns < appended_ns - OP_TIMEOUT_NS ||
+            call->end_ns < (call->end == CALL_END_OK ? applied_ns : appended_ns)) {
+            continue;
+        }
+        /* Every response begins with its header. */
+        const Etcdserverpb__CompactionResponse *answer = call_response(call, scene->mem);
+        uint64_t revision = answer != NULL && answer->header != NULL && call->method <= METHOD_TXN
+                                ? (uint64_t)answer->header->revision
+                                : revisions[0];
+        if (revision == revisions[0] || revision == revisions[1]) {
+            calls[count++] = (uint32_t)i;
+        }
+    }
+    return count;
+}
+
+/* The rule compares the members after each entry and each snapshot, so its failure is the first
+ * difference. The last line before it is that event. */
+static bool page_built_in(struct scene *scene, struct buf *out)
+{
+    const struct record *record = scene->journal->record;
+    const struct subjects none = {.key_count = 0};
+    uint32_t calls[SUSPECTS_SHOWN] = {CALL_NONE};
+    struct buf text = {.mem = scene->mem};
+    if (record == NULL || scene->f->row != rule_at(RULE_STATE_HASH) || scene->f->line == 0) {
+        return false;
+    }
+    const struct record_line *line = &record->lines.items[scene->f->line - 1];
+    size_t member = scene_member_of(scene->journal, line->node);
+    index_t index = number_after(scene->text, "after entry ");
+    const uint64_t revisions[] = {number_after(scene->text, " is at revision "),
+                                  number_after(scene->text, " was at revision ")};
+    if (member == SIZE_MAX) {
+        return false;
+    }
+    buf_printf(&text, "cause: members diverge at revision %llu: ",
+               (unsigned long long)(revisions[0] > revisions[1] ? revisions[0] : revisions[1]));
+    if (strcmp(line->kind, "snapshot") == 0) {
+        buf_printf(&text, "%s has another state in the snapshot that it has %s",
+                   name_of(scene, member), line->text);
+        tell(scene, buf_cstr(&text), CALL_NONE, &none, out);
+        return true;
+    }
+    size_t count = find_calls(scene, index, revisions, calls);
+    buf_printf(&text, "%s applies entry %llu with another result; %s", name_of(scene, member),
+               (unsigned long long)index,
+               count == 0   ? "no call fits it, so it may be the end of a lease"
+               : count == 1 ? "its call is"
+                            : "its call is one of these");
+    tell(scene, buf_cstr(&text), calls[0], &none, out);
+    for (size_t i = 1; i < count; i++) {
+        page_call(scene, calls[i], &none, CALL_LINES / 2, out);
+    }
+    return true;
+}
+
+bool page_divergence(struct scene *scene, struct buf *out)
+{
+    return journal_is_polled(scene->journal) ? page_polled(scene, out) : page_built_in(scene, out);
+}

@@ -1,5 +1,5 @@
 -- Results of runs. `quorate run --db FILE` appends to such a file; a failure always leaves one.
--- Times are nanoseconds of simulated time since the start of the timeline (negative: the warm-up
+-- Times are nanoseconds (simulated, or real on real processes) since the start of the timeline (negative: the warm-up
 -- before it) unless a column says otherwise. Names of members and hosts are those of the scenario.
 -- A file of an earlier release gets the tables that it lacks when runs are added to it.
 
@@ -22,11 +22,11 @@ CREATE TABLE IF NOT EXISTS run ( -- one run of one scenario with one seed
     ops_ok       INTEGER NOT NULL, -- of these: acknowledged
     ops_refused  INTEGER NOT NULL, -- of these: certainly without effect
     ops_unknown  INTEGER NOT NULL, -- of these: nobody can tell from outside (timeouts)
-    sim_ns       INTEGER NOT NULL, -- simulated time in all, warm-up and settling included
+    sim_ns       INTEGER NOT NULL, -- time of the run in all, warm-up and settling included
     wall_ns      INTEGER NOT NULL, -- real time of the machine that ran it
     cpu_ns       INTEGER NOT NULL, -- CPU time of it
     bound_ns     INTEGER NOT NULL, -- the oracle's bound for writes: how long must may take to hold
-    must_ns      INTEGER NOT NULL, -- simulated time in which writes had to pass
+    must_ns      INTEGER NOT NULL, -- time in which writes had to pass
     cannot_ns    INTEGER NOT NULL, -- and in which they could not
     may_ns       INTEGER NOT NULL  -- and in which the oracle did not say
 );
@@ -148,9 +148,9 @@ CREATE TABLE IF NOT EXISTS library ( -- the libraries that the members and clien
     versions     TEXT NOT NULL     -- JSON object: the version of each
 );
 
-CREATE TABLE IF NOT EXISTS artifact ( -- what a run on real processes leaves, because it cannot be repeated
+CREATE TABLE IF NOT EXISTS artifact ( -- texts about a run; most are left by a run on real processes, which cannot be repeated
     run          INTEGER NOT NULL, -- run.run
-    name         TEXT NOT NULL,    -- story: its output; recording: the run as a scenario; journal: what `replay` judges; verdicts: the failures that it does not judge again
+    name         TEXT NOT NULL,    -- story: its output; recording: the run as a scenario; journal: what `replay` judges; verdicts: the failures that it does not judge again; contradiction: the calls that prove an answer wrong; step-calls: the times of the calls of steps
     text         TEXT NOT NULL     -- the contents
 );
 

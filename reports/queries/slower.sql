@@ -1,7 +1,7 @@
 -- Slower than before
 -- Scenarios that take at least a tenth more CPU time in the newest build than in the last build
 -- before it that ran them, over the seeds that pass in both. If "events ratio" grew alike, the
--- simulated cluster does more; if it stayed at 1, the same work costs more. Compare builds that ran
+-- cluster does more; if it stayed at 1, the same work costs more. Compare builds that ran
 -- on the same kind of machine.
 WITH age AS (SELECT build, min(run) AS since FROM run GROUP BY build),
      newest AS (SELECT build, since FROM age ORDER BY since DESC LIMIT 1),

@@ -7,6 +7,8 @@
 #include "base/duration.h"
 #include "base/sort.h"
 
+#define MARKED 0.1 /* a relative difference from which a figure is shown before the others */
+
 struct comparison *comparison_new(struct mem *mem, const char *title,
                                   const struct app_commands *apps)
 {
@@ -166,6 +168,16 @@ static double spread_at(const struct comparison *c, const struct subject *subjec
     return (double)(high - low) / (double)scale + (lacks ? DBL_EPSILON : 0);
 }
 
+static enum difference difference_of(const struct comparison *c, const struct subject *subject)
+{
+    double median = spread_at(c, subject, 50);
+    double worst = spread_at(c, subject, 100);
+    return median >= MARKED                                 ? DIFFERENCE_OF_MEDIANS
+           : worst >= MARKED                                ? DIFFERENCE_OF_TAILS
+           : median + worst + spread_at(c, subject, 99) > 0 ? DIFFERENCE_SMALL
+                                                            : DIFFERENCE_NONE;
+}
+
 static bool is_zero(const struct comparison *c, const struct subject *subject)
 {
     bool zero = figure_types[subject->kind].unit != UNIT_SHARE; /* 0% served is news */
@@ -178,12 +190,12 @@ static bool is_zero(const struct comparison *c, const struct subject *subject)
     return zero;
 }
 
-static int by_spread(const void *a, const void *b, void *unused)
+static int by_difference(const void *a, const void *b, void *unused)
 {
     const struct subject *x = a;
     const struct subject *y = b;
     (void)unused;
-    return (x->spread < y->spread) - (x->spread > y->spread);
+    return (int)y->difference - (int)x->difference;
 }
 
 static void arrange_subjects(struct comparison *c)
@@ -193,17 +205,17 @@ static void arrange_subjects(struct comparison *c)
         if (!is_telling(c, &subject)) {
             continue;
         }
-        subject.spread = 4 * spread_at(c, &subject, 50) + spread_at(c, &subject, 99) +
-                         spread_at(c, &subject, 100);
+        subject.difference = difference_of(c, &subject);
         if (is_zero(c, &subject)) {
             *ARRAY_PUSH(c->mem, c->zeros) = subject;
-        } else if (subject.spread > 0 || c->sides.count == 1) {
+        } else if (subject.difference != DIFFERENCE_NONE || c->sides.count == 1) {
             *ARRAY_PUSH(c->mem, c->shown) = subject;
         } else {
             *ARRAY_PUSH(c->mem, c->equal) = subject;
         }
     }
-    sort_stable(c->shown.items, c->shown.count, sizeof(struct subject), by_spread, NULL, c->mem);
+    sort_stable(c->shown.items, c->shown.count, sizeof(struct subject), by_difference, NULL,
+                c->mem);
 }
 
 void comparison_zeros(const struct comparison *c, struct buf *out)

@@ -28,12 +28,20 @@ struct side {
     ARRAY(struct series) series;
 };
 
+/* How the sides differ in a figure. */
+enum difference {
+    DIFFERENCE_NONE,
+    DIFFERENCE_SMALL,
+    DIFFERENCE_OF_TAILS,
+    DIFFERENCE_OF_MEDIANS
+};
+
 /* A figure that at least one side has. */
 struct subject {
     enum figure_kind kind;
     const char *group;
     const char *title;
-    double spread; /* how much the sides differ; 0: not at all */
+    enum difference difference;
 };
 
 struct comparison {

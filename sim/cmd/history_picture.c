@@ -5,7 +5,8 @@
 #include "report/wrong_answer.h"
 #include "subject.h"
 
-#define YEAR_NS (SEC_NS * 3600 * 24 * 365)
+#define NO_ORDER "no order of the requests explains their answers"
+#define YEAR_NS  (SEC_NS * 3600 * 24 * 365)
 
 static const char *copy(struct mem *mem, struct slice text)
 {
@@ -15,7 +16,12 @@ static const char *copy(struct mem *mem, struct slice text)
 void history_picture_take(const struct history *h, const struct clients_verdict *v, struct mem *mem,
                           struct contradiction *out)
 {
-    out->objection = mem_strdup(mem, v->text, strcspn(v->text, "\n"));
+    bool by_values = strcmp(v->rule, "no-order") == 0;
+    /* The search by values may name a write first, which a later read contradicts. */
+    size_t wrong = by_values && v->shown_count == 2 &&
+                   history_at(h, v->shown[0])->kind != HISTORY_RANGE &&
+                   history_at(h, v->shown[1])->kind == HISTORY_RANGE;
+    out->objection = by_values ? NO_ORDER : mem_strdup(mem, v->text, strcspn(v->text, "\n"));
     for (size_t i = 0; i < v->shown_count; i++) {
         const struct history_op *op = history_at(h, v->shown[i]);
         struct buf member = {.mem = mem};
@@ -38,16 +44,22 @@ void history_picture_take(const struct history *h, const struct clients_verdict 
                               .answer = buf_cstr(&answer),
                               .sent_ns = op->call_ns,
                               .answered_ns = op->outcome != HISTORY_UNKNOWN ? end_ns : INT64_MAX,
-                              .wrong = i == 0,
-                              .witness = i == 1},
+                              .wrong = i == wrong,
+                              .witness = i != wrong},
                           mem);
     }
 }
 
-/* The words for a request begin with its place in the file, such as "lines 3 and 4: ". */
+static bool is_jepsen(const struct recorded *r)
+{
+    return strstr(r->format, "Jepsen") != NULL;
+}
+
+/* The words for a request begin with its place in the file, such as "lines 3 and 4: ". If only one
+ * request does not fit a register, it contradicts the last write. */
 static void take_named(const struct recorded *r, struct contradiction *out)
 {
-    out->objection = "no order of the requests explains this answer";
+    out->objection = NO_ORDER;
     for (size_t i = 0; i < r->named.count; i++) {
         const struct recorded_call *named = &r->named.items[i];
         const char *colon = strstr(named->text, ": ");
@@ -64,7 +76,8 @@ static void take_named(const struct recorded *r, struct contradiction *out)
                                         .answer = buf_cstr(&answer),
                                         .sent_ns = named->call,
                                         .answered_ns = named->end,
-                                        .wrong = named->wrong},
+                                        .wrong = named->wrong,
+                                        .witness = is_jepsen(r) && !named->wrong && i == 1},
             r->mem);
     }
 }
@@ -85,6 +98,6 @@ int history_picture_write(const struct recorded *r, struct contradiction *calls,
     int64_t first_ns = calls->calls.items[0].sent_ns;
     calls->among = r->requests;
     contradiction_write(calls, first_ns < 0 || first_ns > YEAR_NS ? first_ns : 0, &lines);
-    report_calls_svg(buf_slice(&lines), source, strstr(r->format, "Jepsen") != NULL, &svg);
+    report_calls_svg(buf_slice(&lines), source, is_jepsen(r), &svg);
     return subject_write(path, &svg);
 }

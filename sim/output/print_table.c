@@ -128,31 +128,34 @@ static void write_last_response(const struct journal *journal, const struct call
     pb_free(journal->mem, response);
     bool cut = text_break(buf_cstr(&fields), PRINT_WIDTH - ROW_INDENT - 4, &bytes) != NULL;
     if (fields.len > strlen("{}")) {
-        buf_printf(out, "%s%.*s%s", out->len > 0 && out->ptr[out->len - 1] != '\n' ? "\n" : "",
-                   (int)bytes, buf_cstr(&fields), cut ? " ..." : "");
+        buf_printf(out, "%.*s%s", (int)bytes, buf_cstr(&fields), cut ? " ..." : "");
     }
     buf_fini(&fields);
 }
 
-/* Appends what a step with `calls` has done in place of its JSON: when it sent its first call, if
- * it waited before that, and the last response. Returns false for other commands. */
-static bool write_calls(const struct journal *journal, const struct row *row, struct buf *out)
+/* Appends the output of a command. A step with `calls` tells when it sent its first one, if it
+ * waited before that, and outside of a story has its last response in place of its JSON. */
+static void print_result(struct printing *t, const struct row *row, const char *output,
+                         struct buf *out)
 {
-    size_t last = command_next_call(journal, row->op, 0);
-    if (last == SIZE_MAX) {
-        return false;
-    }
+    const struct journal *journal = t->journal;
     const struct call *calls = journal->calls.calls.items;
-    if (calls[last].queued_ns - row->time_ns >= QUIET_NS) {
+    size_t last = command_next_call(journal, row->op, 0);
+    if (last != SIZE_MAX && calls[last].queued_ns - row->time_ns >= QUIET_NS) {
         buf_add_str(out, "sent at ");
         format_time(journal, calls[last].sent_ns, out);
-        buf_add_str(out, ", after a wait");
+        buf_add_str(out, ", after a wait\n");
     }
     for (size_t i = last; i != SIZE_MAX; i = command_next_call(journal, row->op, i + 1)) {
         last = i;
     }
-    write_last_response(journal, &calls[last], out);
-    return true;
+    if (output == NULL) {
+        buf_add_str(out, journal->ops.items[row->op].result);
+    } else if (last == SIZE_MAX || t->story) {
+        print_output(t, output, out);
+    } else {
+        write_last_response(journal, &calls[last], out);
+    }
 }
 
 /* Writes the row of a command with its outcome and duration, such as "put color blue  ok  3ms". */
@@ -183,11 +186,7 @@ static void print_op(struct printing *t, const struct row *row)
     if (rest != NULL) {
         buf_printf(&detail, "%s\n", rest);
     }
-    if (output == NULL) {
-        buf_add_str(&detail, op->result);
-    } else if (t->story || !write_calls(t->journal, row, &detail)) {
-        print_output(t, output, &detail);
-    }
+    print_result(t, row, output, &detail);
     if (row->detail != NULL) {
         buf_printf(&detail, "\n%s", row->detail);
     }

@@ -380,6 +380,8 @@ static void draw_notes(struct picture *p)
                w->fewest ? ": the fewest that show it" : "");
     if (w->needed > w->calls.count) {
         buf_printf(&text, "; %zu older ones are not drawn", w->needed - w->calls.count);
+    } else {
+        buf_add_str(&text, w->proviso);
     }
     put(p, MARGIN, p->y, "font-size=\"11\" fill=\"" GREY "\"", buf_cstr(&text));
     buf_clear(&text);

@@ -1,4 +1,5 @@
 /* Reads the calls that prove an answer wrong, and those of steps with `calls`. */
+#include "base/text.h"
 #include "impl.h"
 #include "report/wrong_answer.h"
 
@@ -72,7 +73,11 @@ static void parse(struct slice lines, struct mem *mem, struct wrong_answer *w)
     struct slice head = slice_cut(&lines, '\n');
     w->among = cut_number(&head);
     w->fewest = cut_number(&head) == 1;
+    ptrdiff_t at = text_find(head, ", whatever ");
+    struct slice proviso = slice_from(head, at >= 0 ? (size_t)at : head.len);
+    head.len -= proviso.len;
     w->objection = cut_text(&head, mem);
+    w->proviso = cut_text(&proviso, mem);
     while (lines.len > 0) {
         struct slice line = slice_cut(&lines, '\n');
         if (!slice_starts_with(line, "<") && !slice_starts_with(line, ">")) {

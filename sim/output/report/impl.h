@@ -138,6 +138,7 @@ struct wrong_answer {
     int64_t among;                  /* number of all calls */
     bool fewest;
     const char *objection;
+    const char *proviso; /* what the objection says of the other calls, after a comma; or "" */
 };
 
 /* How many requests of one kind a client sent, by their outcome. */

@@ -12,15 +12,16 @@ void contradiction_add(struct contradiction *c, struct contradicting_call call, 
 static void add_field(struct buf *out, const char *text)
 {
     buf_add_u8(out, '\t');
-    for (const char *at = text; *at != '\0'; at++) {
+    for (const char *at = text; at != NULL && *at != '\0'; at++) {
         buf_add_u8(out, *at == '\t' || *at == '\n' ? ' ' : (uint8_t)*at);
     }
 }
 
 static void write_call(const struct contradicting_call *call, int64_t zero_ns, struct buf *out)
 {
-    int part = call->wrong ? 1 : call->cause ? 3 : call->witness ? 2 : 0;
-    buf_printf(out, "\n%d\t%lld\t", part, (long long)(call->sent_ns - zero_ns));
+    int part = call->wrong ? 1 : call->witness ? 2 : 0;
+    buf_printf(out, "\n%d\t%lld\t", part + (call->cause ? 4 : 0),
+               (long long)(call->sent_ns - zero_ns));
     if (call->answered_ns != INT64_MAX) {
         buf_printf(out, "%lld", (long long)(call->answered_ns - zero_ns));
     }
@@ -42,6 +43,8 @@ void contradiction_write(const struct contradiction *c, int64_t zero_ns, struct 
     }
     buf_printf(out, "%zu\t%d", c->among, c->fewest ? 1 : 0);
     add_field(out, c->objection);
+    add_field(out, c->fingerprint);
+    add_field(out, c->divergence);
     for (size_t i = 0; i < c->calls.count; i++) {
         write_call(&c->calls.items[i], zero_ns, out);
     }

@@ -40,6 +40,17 @@ struct topic {
     bool of_service; /* the page shows the requests, and why members cannot serve them */
 };
 
+#define DIVERGENCE_CALLS 5
+
+/* What page_divergence has found. */
+struct divergence_told {
+    const char *text; /* NULL: members have not diverged */
+    uint32_t calls[DIVERGENCE_CALLS];
+    size_t count;
+    struct subjects subjects; /* what the first call writes */
+    bool certain; /* the first call is the cause; the others prove that, or fit as well */
+};
+
 /* What a failure is about. */
 struct scene {
     const struct journal *journal;
@@ -53,6 +64,7 @@ struct scene {
     struct subjects subjects;
     int64_t from_ns; /* when the first of the calls was sent, or else `time_ns` */
     int64_t time_ns;
+    struct divergence_told diverged;
     struct buf summary; /* the lines that are repeated at the end of a long page */
 };
 

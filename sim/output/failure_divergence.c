@@ -13,10 +13,20 @@ static const char *name_of(const struct scene *scene, size_t member)
     return scene->journal->members[member].spec->name;
 }
 
+static void note_call(struct scene *scene, uint32_t call)
+{
+    if (call != CALL_NONE && scene->diverged.count < DIVERGENCE_CALLS) {
+        scene->diverged.calls[scene->diverged.count++] = call;
+    }
+}
+
 /* Appends a paragraph and a call to the page, and with fewer lines to the summary. */
 static void tell(struct scene *scene, const char *text, uint32_t call, const struct subjects *brief,
                  struct buf *out)
 {
+    scene->diverged.text = text + strlen("cause: ");
+    scene->diverged.subjects = *brief;
+    note_call(scene, call);
     page_text(text, 4, out);
     page_text(text, 4, &scene->summary);
     if (call != CALL_NONE) {
@@ -109,6 +119,11 @@ static bool page_polled(struct scene *scene, struct buf *out)
     }
     tell(scene, buf_cstr(&text), d.call, &keys.subjects, out);
     page_proof(scene, &d, out);
+    scene->diverged.certain = call != NULL && d.rivals == 0;
+    for (size_t i = 0; i < (d.proof == PROOF_SIGHTINGS ? 2U : d.proof == PROOF_REFUSED); i++) {
+        note_call(scene, d.seen[i].writer);
+        note_call(scene, d.seen[i].shown_by);
+    }
     scene->members |= bit(d.applied_by) | bit(d.skipped_by);
     return true;
 }
@@ -229,7 +244,9 @@ static bool page_built_in(struct scene *scene, struct buf *out)
                : count == 1 ? "its call is"
                             : "its call is one of these");
     tell(scene, buf_cstr(&text), calls[0], &none, out);
+    scene->diverged.certain = count == 1;
     for (size_t i = 1; i < count; i++) {
+        note_call(scene, calls[i]);
         page_call(scene, calls[i], &none, CALL_LINES / 2, out);
     }
     return true;

@@ -60,6 +60,10 @@ void page_text(const char *text, size_t indent, struct buf *out);
 /* Writes the members of a configuration, such as "n1 n2 n3, learners n4". */
 void page_config(const struct journal *journal, const struct oracle_config *c, struct buf *out);
 
+/* failure_picture.c */
+/* Appends the calls that a report draws, as contradiction_write does; nothing if there are none. */
+void write_failure_calls(const struct journal *journal, struct buf *out);
+
 /* print_text.c */
 
 /* Writes a duration, such as "3ms" or "5.000s". */

@@ -221,11 +221,6 @@ static void save_artifact(struct saving *s, const char *name,
     }
 }
 
-static void write_contradiction(const struct journal *journal, struct buf *out)
-{
-    contradiction_write(&journal->contradiction, journal->zero_ns, out);
-}
-
 static void save_probes(struct saving *s)
 {
     const struct probe_site *sites = probe_sites();
@@ -356,7 +351,7 @@ void output_save(const struct journal *journal, const char *build, struct store 
     save_observed(&s, SERVICE_LINEARIZABLE);
     save_observed(&s, SERVICE_SERIALIZABLE);
     save_failures(&s);
-    save_artifact(&s, "contradiction", write_contradiction);
+    save_artifact(&s, "contradiction", write_failure_calls);
     save_artifact(&s, "step-calls", commands_write_calls);
     save_probes(&s);
     save_metrics(&s);

@@ -7,26 +7,28 @@
 #include "base/xml.h"
 #include "impl.h"
 
-#define WIDTH        1000
-#define MARGIN       16
-#define LABELS_X     42  /* of "request" and "answer" */
-#define TEXT_X       108 /* of their fields */
-#define TEXT_COLUMNS 60
-#define TEXT_LINES   7
-#define AXIS_LEFT    576
-#define AXIS_RIGHT   (WIDTH - MARGIN)
-#define AXIS_PAD     48 /* before the first time and after the last */
-#define GAP_LEAST    20
-#define LINE         17
-#define BAR          14
-#define BAR_Y        24 /* from the top of a call's row */
-#define ROW_LEAST    62
-#define LANE         18
-#define LANES_MAX    9
+#define WIDTH          1000
+#define MARGIN         16
+#define LABELS_X       42  /* of "request" and "answer" */
+#define TEXT_X         108 /* of their fields */
+#define TEXT_COLUMNS   60
+#define TEXT_LINES     7
+#define AXIS_LEFT      576
+#define AXIS_RIGHT     (WIDTH - MARGIN)
+#define AXIS_PAD       48 /* before the first time and after the last */
+#define GAP_LEAST      20
+#define LINE           17
+#define BAR            14
+#define BAR_Y          24 /* from the top of a call's row */
+#define ROW_LEAST      62
+#define LANE           18
+#define LANES_MAX      9
 
-#define GREY         "#565656"
-#define ORANGE       "#a84300"
-#define BLUE         "#005a8f"
+#define GREY           "#565656"
+#define ORANGE         "#a84300"
+#define REMARK         "font-weight=\"bold\" fill=\"" ORANGE "\""
+#define REMARK_COLUMNS 72
+#define BLUE           "#005a8f"
 
 struct picture {
     const struct wrong_answer *w;
@@ -223,11 +225,14 @@ static void put_words(struct picture *p, size_t index)
                    *call->answer != '\0' ? call->answer : "none", call->part == PART_WRONG,
                    TEXT_LINES);
     }
-    if (call->part == PART_WRONG || call->part == PART_CAUSE) {
-        p->y += LINE + 1;
-        put(p, LABELS_X, p->y, "font-weight=\"bold\" fill=\"" ORANGE "\"",
-            call->part == PART_WRONG ? objection_to(p, call)
-                                     : "The cause: only some members have applied it.");
+    if (call->part == PART_WRONG) {
+        put_wrapped(p, LABELS_X, REMARK, objection_to(p, call), REMARK_COLUMNS, 2);
+    }
+    if (call->cause) {
+        buf_clear(&text);
+        buf_printf(&text, "The cause%s%s.", *p->w->divergence != '\0' ? ": " : "",
+                   p->w->divergence);
+        put_wrapped(p, LABELS_X, REMARK, buf_cstr(&text), REMARK_COLUMNS, 4);
     }
 }
 

@@ -57,7 +57,11 @@ static void read_call(struct wrong_answer *w, struct slice line, struct mem *mem
     }
     struct shown_call *call = ARRAY_PUSH(mem, w->calls);
     int64_t part = cut_number(&line);
-    *call = (struct shown_call){.part = part >= 0 && part <= PART_CAUSE ? part : PART_OTHER};
+    *call = (struct shown_call){.cause = (part & 4) != 0};
+    call->part = (part & 1) != 0   ? PART_WRONG
+                 : (part & 2) != 0 ? PART_WITNESS
+                 : call->cause     ? PART_CAUSE
+                                   : PART_OTHER;
     call->sent_ns = cut_time(&line);
     call->answered_ns = cut_number(&line);
     call->answered_ns = call->answered_ns > call->sent_ns ? call->answered_ns : call->sent_ns;
@@ -73,11 +77,14 @@ static void parse(struct slice lines, struct mem *mem, struct wrong_answer *w)
     struct slice head = slice_cut(&lines, '\n');
     w->among = cut_number(&head);
     w->fewest = cut_number(&head) == 1;
-    ptrdiff_t at = text_find(head, ", whatever ");
-    struct slice proviso = slice_from(head, at >= 0 ? (size_t)at : head.len);
-    head.len -= proviso.len;
-    w->objection = cut_text(&head, mem);
+    struct slice objection = slice_cut(&head, '\t');
+    ptrdiff_t at = text_find(objection, ", whatever ");
+    struct slice proviso = slice_from(objection, at >= 0 ? (size_t)at : objection.len);
+    objection.len -= proviso.len;
     w->proviso = cut_text(&proviso, mem);
+    w->fingerprint = cut_text(&head, mem);
+    w->objection = cut_text(objection.len > 0 ? &objection : &head, mem);
+    w->divergence = cut_text(&head, mem);
     while (lines.len > 0) {
         struct slice line = slice_cut(&lines, '\n');
         if (!slice_starts_with(line, "<") && !slice_starts_with(line, ">")) {
@@ -130,6 +137,12 @@ void calls_read(struct report_file *file, struct report *r)
     }
 }
 
+bool calls_explain_run(const struct report *r)
+{
+    return r->wrong.calls.count > 0 &&
+           (*r->wrong.fingerprint == '\0' || strcmp(r->wrong.fingerprint, r->sum.fingerprint) == 0);
+}
+
 void report_find_calls_with(struct report_file *file,
                             void (*find)(struct slice journal, struct buf *lines))
 {
@@ -153,7 +166,9 @@ bool report_wrong_answer(const struct report *report, struct buf *out)
     if (report->wrong.calls.count == 0) {
         return false;
     }
-    buf_printf(&source, "%s    %s", report->sum.fingerprint, report->sum.id);
+    buf_printf(&source, "%s    %s",
+               calls_explain_run(report) ? report->sum.fingerprint : report->wrong.fingerprint,
+               report->sum.id);
     calls_draw(&report->wrong,
                &(struct calls_frame){report, buf_cstr(&source), report->sum.clock, true}, out);
     return true;

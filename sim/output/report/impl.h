@@ -111,7 +111,7 @@ enum call_part {
     PART_OTHER,
     PART_WRONG,
     PART_WITNESS, /* the call that the wrong one contradicts */
-    PART_CAUSE    /* members have diverged because of it */
+    PART_CAUSE    /* neither, but members have diverged because of it */
 };
 
 struct shown_message {
@@ -122,6 +122,7 @@ struct shown_message {
 
 struct shown_call {
     enum call_part part;
+    bool cause; /* members have diverged because of it */
     int64_t sent_ns;
     int64_t answered_ns; /* INT64_MAX: never */
     const char *client;
@@ -138,7 +139,9 @@ struct wrong_answer {
     int64_t among;                  /* number of all calls */
     bool fewest;
     const char *objection;
-    const char *proviso; /* what the objection says of the other calls, after a comma; or "" */
+    const char *fingerprint; /* of the failure; "": that of the run */
+    const char *divergence;  /* where members have diverged, unless the objection says it; or "" */
+    const char *proviso;     /* what the objection says of the other calls, after a comma; or "" */
 };
 
 /* How many requests of one kind a client sent, by their outcome. */
@@ -291,7 +294,9 @@ void pick_list(struct report_file *file, const char *wanted, bool whole, struct 
  * ERR_FORMAT if the rows cannot be read. */
 int clients_read(struct report_file *file, struct report *r) MUST_CHECK;
 
-/* contradiction.c: reads r->wrong and r->step_calls. */
+/* contradiction.c: true if r->wrong is about the failure that the run is named after. */
+bool calls_explain_run(const struct report *r);
+/* Reads r->wrong and r->step_calls. */
 void calls_read(struct report_file *file, struct report *r);
 
 struct calls_frame {

@@ -113,12 +113,22 @@ void page_begin(struct buf *out, const char *title)
     buf_add_str(out, "</style>\n</head>\n<body>\n");
 }
 
+static bool has_wrong_call(const struct report *r)
+{
+    for (size_t i = 0; i < r->wrong.calls.count; i++) {
+        if (r->wrong.calls.items[i].part == PART_WRONG) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* Leaves out the judge's objection and its calls if the picture of the wrong answer has them. */
 static void write_reason(struct page *p)
 {
     struct slice reason = slice_str(p->r->sum.reason);
     ptrdiff_t rule = text_find(reason, "\nrule: ");
-    if (rule >= 0 && p->r->wrong.calls.count > 0 && p->r->wrong.fewest) {
+    if (rule >= 0 && calls_explain_run(p->r) && has_wrong_call(p->r)) {
         reason.len = (size_t)rule + 1 + strcspn(p->r->sum.reason + rule + 1, "\n");
     }
     xml_escape(p->out, reason);
@@ -127,7 +137,8 @@ static void write_reason(struct page *p)
 static void write_wrong_answer(struct page *p)
 {
     if (p->r->wrong.calls.count > 0) {
-        raw(p, "<h2>The wrong answer</h2>\n<figure>\n");
+        raw(p, has_wrong_call(p->r) ? "<h2>The wrong answer</h2>\n<figure>\n"
+                                    : "<h2>Where members diverge</h2>\n<figure>\n");
         calls_draw(&p->r->wrong, &(struct calls_frame){p->r, NULL, p->r->sum.clock, false}, p->out);
         raw(p, "</figure>\n<h2>The whole run</h2>\n");
     }

@@ -166,8 +166,8 @@ static void write_title(const struct figure *f, int64_t badge_width, struct buf 
     if (*s->reason != '\0') {
         buf_clear(&text);
         buf_printf(&text, "%s (%s)",
-                   f->r->wrong.calls.count > 0 ? f->r->wrong.objection
-                                               : text_first_line(f->r->mem, s->reason),
+                   calls_explain_run(f->r) ? f->r->wrong.objection
+                                           : text_first_line(f->r->mem, s->reason),
                    s->fingerprint);
         figure_put(&reason, 16, 70,
                    text_fit(f->r->mem, buf_cstr(&text), FONT_SIZE, FIGURE_RIGHT - 16));

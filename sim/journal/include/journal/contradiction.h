@@ -33,6 +33,9 @@ struct contradiction {
     /* True if none of the calls can be left out; false if the search ended at its limit. */
     bool fewest;
     const char *objection; /* what the model expected instead, given only these calls */
+    /* Only for contradiction_write; each may be NULL. */
+    const char *fingerprint; /* of the failure */
+    const char *divergence;  /* where members have diverged, in words */
 };
 
 /* Appends the lines that report/wrong_answer.h describes, with times since `zero_ns`. Appends

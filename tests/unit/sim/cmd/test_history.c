@@ -41,6 +41,23 @@ static void test_other_history_exits_1_with_a_reason(void **state)
     assert_says("  eve  get x  called");
 }
 
+static void test_a_violation_is_drawn(void **state)
+{
+    (void)state;
+    write_file("bad", PUT_1 PUT_2 GET("1"));
+    assert_int_equal(quorate("history check bad --svg bad.svg"), 1);
+    assert_int_equal(shell("sed 's/<[^>]*>//g' bad.svg | tr -s '\\n'"), 0);
+    assert_says("\neve\nrequest\nget x\nanswer\nok  -&gt; 1 (x=1)\nWrong: it contradicts call 1, ");
+    write_file("edn", "{:process 0 :type :invoke :f :write :value 1}\n"
+                      "{:process 0 :type :ok :f :write :value 1}\n"
+                      "{:process 1 :type :invoke :f :read}\n"
+                      "{:process 1 :type :ok :f :read :value 5}\n");
+    assert_int_equal(quorate("history check edn --svg edn.svg"), 1);
+    assert_int_equal(shell("sed 's/<[^>]*>//g' edn.svg | tr -s '\\n'"), 0);
+    assert_says("the register has the value 1\nWrong: it contradicts call 1, answered before");
+    assert_int_equal(quorate("history check edn --svg no/folder.svg"), 2);
+}
+
 static void test_a_history_without_answers_is_undecided(void **state)
 {
     (void)state;
@@ -96,6 +113,7 @@ int main(void)
         cmocka_unit_test(test_a_linearizable_history_exits_0),
         cmocka_unit_test(test_a_failed_swap_with_a_value_and_no_kvs_is_never_called_wrong),
         cmocka_unit_test(test_other_history_exits_1_with_a_reason),
+        cmocka_unit_test(test_a_violation_is_drawn),
         cmocka_unit_test(test_a_history_without_answers_is_undecided),
         cmocka_unit_test(test_mistakes_exit_2),
     };

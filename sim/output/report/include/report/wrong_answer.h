@@ -3,9 +3,11 @@
  * They are given as lines with tabs between their fields, which results files keep as the artifact
  * `contradiction`:
  *
- *   the first   number of all calls; 1 if these are the fewest; the objection
- *   a call      its part (1: wrong, 2: contradicted by that, 3: the cause of a divergence, 0:
- *               other); the times of request and answer in ns; client; member; request; answer
+ *   the first   number of all calls; 1 if these are the fewest; the objection; the fingerprint;
+ *               where members have diverged. The last three may be empty
+ *   a call      1 if it is wrong, 2 if it is contradicted by that, else 0, plus 4 if it has made
+ *               members diverge; the times of request and answer in ns; client; member; request;
+ *               answer
  *   a message   of the stream above, before its answer: `>` if sent or `<` if received; time; text
  */
 #ifndef REPORT_WRONG_ANSWER_H

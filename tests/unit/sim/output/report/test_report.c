@@ -276,6 +276,47 @@ static void test_requests_of_clients_are_shown_by_outcome(void **state)
     close_all(&f);
 }
 
+static void artifact(struct fixture *f, const char *name, const char *text)
+{
+    STORE_ROW(f->store, STORE_ARTIFACT, store_int(f->run), store_text(name), store_text(text));
+}
+
+/* A step begins at 1 s, and sends its read at 4.5 s, after a write has been answered. */
+static void test_a_wrong_answer_is_drawn_with_the_times_of_its_calls(void **state)
+{
+    (void)state;
+    struct fixture f = open_new();
+    begin(&f, "tale/7@b");
+    role(&f, 0, "n1", "leader", 2);
+    available(&f, "predicted", 0, 10 * SEC_NS, "must");
+    command(&f, "Range", SEC_NS, 5 * SEC_NS, "ok");
+    artifact(&f, "step-calls", "1\t4500000000\t5000000000\tok\n");
+    artifact(&f, "contradiction",
+             "9\t1\tan <old> value\n"
+             "2\t3000000000\t3001000000\twriter\tn2\tPut\trevision 3\n"
+             "1\t4500000000\t5000000000\treader\tn1\tWatch\trevision 2\n"
+             "<\t4600000000\tcreated");
+    end(&f, "tale/7@b", "unsafe", "stale");
+    load(&f, NULL);
+    report_script(f.report, &f.out);
+    assert_true(has_box(&f, "1.000000", "5.000000", "step"));
+    assert_true(has_box(&f, "4.500000", "5.000000", "ok"));
+    assert_true(has_box(&f, "4.500000", "5.000000", "wrong"));
+    assert_true(has_box(&f, "3.000000", "3.001000", "witness"));
+    assert_true(says(&f, "\tmust be served\n"));
+    assert_null(strstr(buf_cstr(&f.out), "\tlearner\n")); /* no legend for what is not drawn */
+
+    buf_clear(&f.out);
+    assert_true(report_wrong_answer(f.report, &f.out));
+    assert_true(says(&f, ">an &lt;old&gt; value<"));
+    assert_true(says(&f, ">reader to n1<"));
+    assert_true(says(&f, ">at 4.600: created<"));
+    assert_true(says(&f, ">leader, term 2<"));
+    assert_true(
+        says(&f, ">Wrong: it contradicts call 1, answered 1.499 s before this one was sent.<"));
+    close_all(&f);
+}
+
 #define EVIL "a\"b`touch pwned`\\n\t\nEOD\n!touch pwned\x01\xFF<script>&'"
 
 static void test_hostile_text_stays_data_in_the_script(void **state)
@@ -315,6 +356,8 @@ static void test_hostile_text_is_escaped_on_the_page(void **state)
               store_text(EVIL), store_text(EVIL), store_null(), store_null(), store_text(EVIL),
               store_text(EVIL), store_int(0));
     command(&f, EVIL, SEC_NS, SEC_NS, EVIL);
+    artifact(&f, "contradiction",
+             "\t\t" EVIL "\n7\t-9223372036854775807\t9223372036854775806\t" EVIL);
     end(&f, EVIL, EVIL, EVIL);
     load(&f, NULL);
     report_page(f.report, slice_str("<?xml?><!DOCTYPE svg \"http://x\"><svg>figure</svg>"), &f.out);
@@ -461,6 +504,7 @@ int main(void)
         cmocka_unit_test(test_a_run_is_picked_by_id_number_or_beginning),
         cmocka_unit_test(test_a_file_of_another_kind_is_refused),
         cmocka_unit_test(test_run_with_only_a_summary_has_no_figure),
+        cmocka_unit_test(test_a_wrong_answer_is_drawn_with_the_times_of_its_calls),
         cmocka_unit_test(test_labels_never_overlap),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -18,6 +18,9 @@ void judge_backups(const struct facts *facts);
  */
 void judge_find_epoch_starts(struct journal *journal);
 
+/* client_checks.c */
+void judge_client_checks(const struct facts *facts);
+
 /* repeats.c */
 void judge_repeats(const struct facts *facts);
 

@@ -47,6 +47,7 @@ static const struct listed after_run[] = {
     {judge_undecided, ALWAYS, RULE_DECIDED},
     {judge_repeats, ALWAYS, RULE_TWICE},
     {judge_resumed_watches, UNLESS_FAILED, RULE_RESUMES},
+    {judge_client_checks, UNLESS_FAILED, RULE_COUNT},
     {judge_predictions, ALWAYS, RULE_SERVED},
     {judge_refusals, IF_PREVIOUS_PASSED, RULE_REFUSAL},
     {judge_transfers, WITH_PREVIOUS, RULE_TRANSFER},

@@ -47,7 +47,10 @@ const char *const scenario_load_ops[LOAD_OPS] = {"put",
                                                  "random-everywhere",
                                                  "random-reset",
                                                  "random-login",
-                                                 "random-resume"};
+                                                 "random-resume",
+                                                 "random-gateway",
+                                                 "random-grpc",
+                                                 "random-command"};
 
 static void read_clients(struct parser *p, void *into, const struct tree *t)
 {

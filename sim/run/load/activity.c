@@ -2,8 +2,10 @@
 
 #include "base/assert.h"
 #include "base/hash.h"
+#include "base/text.h"
 
 #define IMPATIENT_NS (10 * MS_NS)
+#define CHECK_BYTES  700 /* of the text of a check */
 
 void *activity_alloc(struct activity *a, size_t size)
 {
@@ -27,6 +29,42 @@ ProtobufCBinaryData activity_copy(struct activity *a, struct slice bytes)
         memcpy(copy.data, bytes.ptr, bytes.len);
     }
     return copy;
+}
+
+struct slice activity_pack(struct activity *a, const void *message)
+{
+    uint8_t *bytes = activity_alloc(a, pb_packed_size(message) + 1);
+    return slice_of(bytes, protobuf_c_message_pack(message, bytes));
+}
+
+void *activity_unpack(struct activity *a, const ProtobufCMessageDescriptor *type,
+                      struct slice bytes)
+{
+    struct mem *mem = a->actor->env->mem;
+    ProtobufCMessage **message = ARRAY_PUSH(mem, a->unpacked);
+    return pb_unpack(mem, type, bytes, &pb_limits_response, message) == 0 ? *message : NULL;
+}
+
+void activity_check(struct activity *a, enum load_check subject, bool held, const char *format, ...)
+{
+    struct env *env = a->actor->env;
+    struct buf text = {.mem = env->mem};
+    struct buf line = {.mem = env->mem};
+    va_list args;
+    if (!held || subject == LOAD_CHECK_HEALTH) {
+        va_start(args, format);
+        buf_vprintf(&text, format, args);
+        va_end(args);
+    }
+    buf_printf(&line, LOAD_CHECK "%d %d ", (int)subject, held);
+    text_printable(&line, slice_of(text.ptr, text.len < CHECK_BYTES ? text.len : CHECK_BYTES));
+    for (size_t i = 0; i < line.len; i++) {
+        line.ptr[i] = line.ptr[i] == '\n' ? '|' : line.ptr[i];
+    }
+    buf_add_u8(&line, '\n');
+    env_print(env, ENV_STDOUT, buf_slice(&line));
+    buf_fini(&text);
+    buf_fini(&line);
 }
 
 ProtobufCBinaryData activity_text(struct activity *a, const char *format, ...)
@@ -109,6 +147,24 @@ static void on_answer(struct client_call *call)
     a->next(a);
 }
 
+void activity_answer(struct activity *a, const struct client_method *method,
+                     enum grpc_status status, struct slice bytes)
+{
+    struct client_call *call = &a->call;
+    struct mem *mem = a->actor->env->mem;
+    client_call_fini(call);
+    call->client = a->client;
+    call->method = method;
+    call->status = status;
+    buf_init(&call->text, mem);
+    if (status != GRPC_OK) {
+        client_error_text(status, bytes, &call->text);
+    } else if (pb_unpack(mem, method->response, bytes, &pb_limits_response, &call->response) != 0) {
+        call->status = GRPC_INTERNAL;
+    }
+    on_answer(call);
+}
+
 static void on_message(struct client_call *stream, struct slice bytes)
 {
     struct activity *a = stream->data;
@@ -150,6 +206,9 @@ void activity_call_within(struct activity *a, const struct client_method *method
                           const void *request, int64_t timeout_ns, activity_step *next)
 {
     a->next = next;
+    if (a->route != NULL && a->route->call(a, method, request, timeout_ns)) {
+        return;
+    }
     client_start(a->client, &a->call, method, request, env_now_ns(a->actor->env) + timeout_ns);
 }
 
@@ -194,7 +253,27 @@ static struct client *add_client(struct activity *a, const struct client_config 
     ASSERT(a->own_count < OWN_CLIENTS);
     int err = client_new(a->actor->env, config, &a->own[a->own_count]);
     ASSERT(err == 0);
+    if (config->user != NULL) {
+        a->logins[a->own_count] =
+            (struct login_words){(const char *)activity_text(a, "%s", config->user).data,
+                                 (const char *)activity_text(a, "%s", config->password).data};
+    }
     return a->own[a->own_count++];
+}
+
+struct login_words activity_login(const struct activity *a)
+{
+    for (size_t i = 0; i < a->own_count; i++) {
+        if (a->own[i] == a->client) {
+            return a->logins[i];
+        }
+    }
+    return (struct login_words){NULL, NULL};
+}
+
+void activity_add_part(struct activity *a, struct activity_part *part)
+{
+    *ARRAY_PUSH(a->actor->env->mem, a->parts) = part;
 }
 
 struct client *activity_connect(struct activity *a, const char *user, const char *password)
@@ -225,6 +304,10 @@ void activity_end(struct activity *a)
     struct buf report = {.mem = mem};
     buf_add_slice(&report, a->report);
     side_calls_end(a);
+    for (size_t i = 0; i < a->parts.count; i++) {
+        a->parts.items[i]->end(a->parts.items[i]);
+    }
+    mem_free(mem, a->parts.items);
     client_cancel(&a->stream);
     client_call_fini(&a->stream);
     client_call_fini(&a->call);
@@ -235,6 +318,10 @@ void activity_end(struct activity *a)
         mem_free(mem, a->memory.items[i]);
     }
     mem_free(mem, a->memory.items);
+    for (size_t i = 0; i < a->unpacked.count; i++) {
+        pb_free(mem, a->unpacked.items[i]);
+    }
+    mem_free(mem, a->unpacked.items);
     a->done(a->data, buf_slice(&error), buf_slice(&report));
     buf_fini(&error);
     buf_fini(&report);

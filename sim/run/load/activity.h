@@ -5,13 +5,15 @@
  * activity_wait and activity_end. Its draws come from its own seed, so that a recorded run needs
  * one number for it, and other activities can be removed without changing it.
  *
- * Activities check nothing. Their calls reach the judges through the observer of the env. */
+ * The calls of activities reach the judges through the observer of the env. An activity itself
+ * checks only what no call shows, such as the output of a command (activity_check). */
 #ifndef LOAD_ACTIVITY_H
 #define LOAD_ACTIVITY_H
 
 #include "base/array.h"
 #include "base/duration.h"
 #include "client/client.h"
+#include "load/load.h"
 #include "pb/rpc.pb-c.h"
 
 #define SEEN_KEYS   8
@@ -55,6 +57,24 @@ struct side_call {
     bool answered; /* it has ended, or its stream has received a message */
 };
 
+/* Something that ends with its activity, such as a connection. */
+struct activity_part {
+    void (*end)(struct activity_part *part);
+};
+
+/* Another way for the calls of a life cycle than the client library. */
+struct route {
+    /* Returns false, and does nothing, for a request that has to take the usual way. Otherwise
+     * activity_answer follows in a later turn. */
+    bool (*call)(struct activity *a, const struct client_method *method, const void *request,
+                 int64_t timeout_ns);
+};
+
+struct login_words {
+    const char *user; /* NULL: the client does not log in */
+    const char *password;
+};
+
 struct activity {
     struct actor *actor;
     struct rng rng;
@@ -64,9 +84,10 @@ struct activity {
     void (*done)(void *data, struct slice error, struct slice report);
     void *data;
 
-    void *state;    /* of the life cycle, from activity_alloc */
-    int64_t rounds; /* how many more steps a random walk takes */
-    int64_t lease;  /* the lease of the life cycle; 0: none */
+    struct route *route; /* NULL: all calls use the client library */
+    void *state;         /* of the life cycle, from activity_alloc */
+    int64_t rounds;      /* how many more steps a random walk takes */
+    int64_t lease;       /* the lease of the life cycle; 0: none */
     struct client_call call;
     struct client_call stream; /* runs beside the calls */
     struct slice report;       /* for the judges: what the calls do not show */
@@ -80,8 +101,11 @@ struct activity {
     bool gathers;         /* `next` runs as soon as all side calls are answered */
     ARRAY(struct side_call *) sides;
     struct client *own[OWN_CLIENTS];
+    struct login_words logins[OWN_CLIENTS];
     size_t own_count;
+    ARRAY(struct activity_part *) parts;
     ARRAY(void *) memory;
+    ARRAY(ProtobufCMessage *) unpacked;
 };
 
 /* activity.c */
@@ -108,6 +132,17 @@ struct client *activity_connect(struct activity *a, const char *user, const char
 /* Returns such a client without a user, which members do not take for quoratectl. */
 struct client *activity_connect_as_other(struct activity *a);
 
+/* Returns how a->client logs in. */
+struct login_words activity_login(const struct activity *a);
+/* Ends a call that a route has taken, with the response or else the text of the error. */
+void activity_answer(struct activity *a, const struct client_method *method,
+                     enum grpc_status status, struct slice bytes);
+void activity_add_part(struct activity *a, struct activity_part *part);
+/* Prints a `check` line (load/load.h). The text of a check that has held is left out, except for
+ * LOAD_CHECK_HEALTH. */
+void activity_check(struct activity *a, enum load_check subject, bool held, const char *format, ...)
+    __attribute__((format(printf, 4, 5)));
+
 /* Remembers the revisions, keys and leases in a response. */
 void activity_see(struct activity *a, const void *response);
 
@@ -115,6 +150,10 @@ void activity_see(struct activity *a, const void *response);
 void *activity_alloc(struct activity *a, size_t size);
 void *activity_message(struct activity *a, const ProtobufCMessageDescriptor *type);
 ProtobufCBinaryData activity_copy(struct activity *a, struct slice bytes);
+struct slice activity_pack(struct activity *a, const void *message);
+/* Returns NULL if the bytes are malformed. */
+void *activity_unpack(struct activity *a, const ProtobufCMessageDescriptor *type,
+                      struct slice bytes);
 ProtobufCBinaryData activity_text(struct activity *a, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
 
@@ -176,6 +215,10 @@ Etcdserverpb__RangeRequest *draw_read(struct activity *a);
 /* Sends a random Range, Put, DeleteRange or Txn. */
 void call_random_kv(struct activity *a, activity_step *next);
 
+/* random_http.c */
+/* Begins any life cycle, or a series of requests of the service KV. */
+void begin_any_life_cycle(struct activity *a);
+
 /* random_auth.c */
 /* Has a->client, which logs in as root, disable authentication until that succeeds. Then ends. */
 void end_with_auth_disabled(struct activity *a);
@@ -202,6 +245,6 @@ void send_random_watch(struct activity *a);
 activity_step random_range, random_put, random_delete, random_txn, random_compact, random_watch,
     random_lease, random_lock, random_election, random_users, random_auth, random_maintenance,
     random_alarm, kubernetes_request, random_bulk, random_everywhere, random_reset, random_login,
-    random_resume;
+    random_resume, random_gateway, random_grpc, random_command;
 
 #endif

@@ -62,6 +62,9 @@ static const struct {
     {"random-reset", random_reset},
     {"random-login", random_login},
     {"random-resume", random_resume},
+    {"random-gateway", random_gateway},
+    {"random-grpc", random_grpc},
+    {"random-command", random_command},
 };
 
 struct load {

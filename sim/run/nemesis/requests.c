@@ -13,6 +13,7 @@ struct kind {
     const char *name;
     uint32_t cost; /* about how many puts take the CPU time of one request */
     bool looks;    /* it changes no key */
+    bool built_in; /* it is not drawn for an unmodified server */
 };
 
 /* A kind without a row is taken for a life cycle that writes. */
@@ -36,6 +37,9 @@ static const struct kind kinds[] = {
     {"random-reset", .cost = 80},
     {"random-login", .cost = 60},
     {"random-resume", .cost = 20},
+    {"random-gateway", .cost = 30, .built_in = true},
+    {"random-grpc", .cost = 30, .built_in = true},
+    {"random-command", .cost = 30, .built_in = true},
     {"random-bulk", .cost = 120},
 };
 
@@ -68,6 +72,16 @@ static uint64_t ops_of(const struct load_spec *load)
     return ops;
 }
 
+/* Returns those of the group's kinds that a seed may draw. */
+static uint64_t drawable_ops(const struct nemesis *nemesis, const struct load_spec *load)
+{
+    uint64_t ops = ops_of(load);
+    for (size_t op = 0; op < LOAD_OPS && journal_is_unmodified(nemesis->journal); op++) {
+        ops &= kind_of(op).built_in ? ~bit(op) : ops;
+    }
+    return ops != 0 ? ops : ops_of(load);
+}
+
 bool has_random_requests(const struct load_spec *load)
 {
     return ops_of(load) >> LOAD_OP_SEEDED != 0;
@@ -91,7 +105,7 @@ void requests_thin_out(struct nemesis *nemesis, struct rng *rng)
         struct load_spec *load = &loads[count++];
         *load = s->loads[i];
         /* Without puts, most rules about the other requests would have nothing to compare. */
-        uint64_t ops = draw_most(rng, ops_of(load)) | bit(LOAD_OP_PUT);
+        uint64_t ops = draw_most(rng, drawable_ops(nemesis, load)) | bit(LOAD_OP_PUT);
         for (size_t op = 0; op < LOAD_OPS; op++) {
             load->mix[op] = (ops & bit(op)) != 0 ? load->mix[op] : 0;
         }
@@ -204,7 +218,7 @@ void requests_narrow(struct nemesis *nemesis, struct rng *rng, uint64_t puts, in
         if (given == 0 && ops_of(&s->loads[i]) != 0) {
             loads[count++] = s->loads[i];
         }
-        given |= ops_of(&s->loads[i]);
+        given |= drawable_ops(nemesis, &s->loads[i]);
     }
     if (given != 0) {
         loads[0].name = "focus";

@@ -132,6 +132,15 @@ static void called(struct timeline *t, struct probe *client, const struct load_l
     *PUSH(t, client->ops) = journal_add_op(t->journal, op);
 }
 
+static void checked(struct timeline *t, const struct probe *client, struct slice line)
+{
+    struct client_check check = {.time_ns = journal_now(t->journal), .client = client->name};
+    check.subject = (enum load_check)(slice_cut(&line, ' ').ptr[0] - '0');
+    check.held = slice_eq_str(slice_cut(&line, ' '), "1");
+    check.text = line.len > 0 ? journal_copy(t->journal, line) : "";
+    *PUSH(t, t->journal->client_checks) = check;
+}
+
 static struct probe *client_of(struct timeline *t, const struct task *node)
 {
     for (size_t i = 0; i < t->probe_count; i++) {
@@ -155,6 +164,10 @@ void probes_output(struct task *node, struct slice text, void *data)
         return;
     }
     text.len--; /* the newline is not part of the line */
+    if (slice_starts_with(text, LOAD_CHECK)) {
+        checked(t, client, slice_from(text, strlen(LOAD_CHECK)));
+        return;
+    }
     if (load_line_read(text, &line) != 0) {
         if (client->load) {
             holder_printed(t, client, text);

@@ -116,6 +116,15 @@ struct hold_change {
     bool held;
 };
 
+/* A `check` line of a client of `load` (load/load.h). */
+struct client_check {
+    int64_t time_ns;
+    const char *client;
+    enum load_check subject;
+    bool held;
+    const char *text;
+};
+
 struct fault {
     const char *label;
     const char *kind; /* for output; judges ask for `effects` */

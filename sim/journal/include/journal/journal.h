@@ -96,6 +96,7 @@ struct journal {
     struct step_record *steps; /* one for each step of the scenario */
     ARRAY(struct fault) faults;
     ARRAY(struct hold_change) holds;
+    ARRAY(struct client_check) client_checks;
     struct instance_view *instances; /* those of the scenario, then the command after `--` */
     size_t instance_count;
     ARRAY(struct instance_event) instance_events;

@@ -51,7 +51,13 @@
  *
  * The TEXT of `random-resume` has a part for each watch, which ends with ";": the prefix of its
  * keys; the first and the last revision of which it must have all events; "dropped" if it has ended
- * with its connection, or else "-"; and the revisions that it has received, in their order. */
+ * with its connection, or else "-"; and the revisions that it has received, in their order.
+ *
+ * Some kinds compare what no call shows, and print a line for each comparison:
+ *
+ *   check SUBJECT HELD TEXT
+ *
+ * SUBJECT is a number of `enum load_check`, HELD is 1 or 0, and TEXT says what is wrong. */
 #ifndef LOAD_LOAD_H
 #define LOAD_LOAD_H
 
@@ -62,7 +68,7 @@
 #include "base/slice.h"
 #include "env/env.h"
 
-#define LOAD_KINDS    29
+#define LOAD_KINDS    32
 #define LOAD_SEED_MAX 999999999
 /* The password with which clients and the nemesis create the user root. */
 #define LOAD_ROOT_PASSWORD "secret"
@@ -86,6 +92,16 @@
  *   --value-bytes=N         fills values up to this length with dots
  *   --value-bytes-max=N     draws the length between both numbers */
 extern const struct env_program load_program;
+
+#define LOAD_CHECK "check "
+
+enum load_check {
+    LOAD_CHECK_HTTP,
+    LOAD_CHECK_COMMAND,
+    /* HELD: the member has said that it is healthy. TEXT has the nanoseconds since the request, the
+     * endpoint and the page. */
+    LOAD_CHECK_HEALTH
+};
 
 enum load_outcome {
     LOAD_OK,

@@ -1,4 +1,5 @@
-/* The random clients that choose their member, reset streams, race logins and resume watches. */
+/* The random clients that choose their member, reset streams, race logins, resume watches, and use
+ * HTTP or quoratectl. */
 #include "base/duration.h"
 #include "played.h"
 
@@ -118,6 +119,93 @@ static void test_a_gap_a_repetition_and_a_dropped_watch_fail(void **state)
     }
 }
 
+static void test_requests_pass_as_json_as_grpc_and_as_commands(void **state)
+{
+    struct fixture f;
+    (void)state;
+    play(&f, CLIENTS("random-gateway: 2, random-grpc: 1, random-command",
+                     "12") "flags: {bcrypt-cost: 4}\n");
+    const struct rule_tally *tally = &f.run->journal->tally;
+    assert_true(tally->rules[RULE_HTTP].held > 100);
+    assert_true(tally->rules[RULE_HEALTH].held > 10);
+    assert_true(tally->rules[RULE_COMMAND].held > 100);
+    teardown(&f);
+}
+
+static struct client_check forged_check;
+
+static void forge_check(struct engine_event *event)
+{
+    struct journal *j = container_of(event, struct fixture, event)->run->journal;
+    forged_check.time_ns = journal_now(j);
+    forged_check.client = "load-1.1";
+    *PUSH(j, j->client_checks) = forged_check;
+}
+
+static void play_with_check(struct fixture *f, const char *text, enum load_check subject, bool held,
+                            const char *check)
+{
+    setup(f, text, false);
+    forged_check = (struct client_check){.subject = subject, .held = held, .text = check};
+    f->event.run = forge_check;
+    engine_set(f->run->engine, &f->event, f->run->journal->zero_ns + 7 * SEC_NS);
+    go(f);
+}
+
+#define IDLE CLIENTS("get", "1")
+
+static void test_failed_comparisons_of_clients_fail_the_run(void **state)
+{
+    struct fixture f;
+    (void)state;
+    play_with_check(&f, IDLE, LOAD_CHECK_COMMAND, false, "has not printed the answer");
+    assert_told(&f, "load-1.1 at ");
+    BROKEN(RULE_COMMAND);
+    teardown(&f);
+
+    play(&f, CLIENTS("random-gateway", "2") "flags: {enable-grpc-gateway: false}\n");
+    EXCUSED(EXCUSE_OTHER_PAGES);
+    teardown(&f);
+    play_with_check(&f, IDLE, LOAD_CHECK_HTTP, false, "has a malformed answer");
+    BROKEN(RULE_HTTP);
+    BEYOND(EXCUSE_OTHER_PAGES);
+    teardown(&f);
+}
+
+#define ALARMED                                                                                 \
+    IDLE "timeline: [{at: 1s, via: n3, calls: [{Alarm: {action: ACTIVATE, memberID: 7, alarm: " \
+         "NOSPACE}}]}]\n"
+#define ISOLATED   IDLE "timeline: [{at: 1s, partition: {isolate: n3}, keep: clients}]\n"
+#define PAGE(page) "1000 http://10.0.0.3:2379 " page
+
+static void test_health_agrees_with_leaders_and_alarms(void **state)
+{
+    static const struct {
+        const char *scenario;
+        const char *page;
+        bool healthy;
+        const char *failure; /* NULL: the answer is right */
+    } cases[] = {
+        {IDLE, PAGE("/health"), false, "has failed although it was prompt"},
+        {ISOLATED, PAGE("/readyz"), true, "has succeeded although it had no leader"},
+        {ISOLATED, PAGE("/health?serializable=true"), true, NULL},
+        {ALARMED, PAGE("/health?exclude=CORRUPT"), true, "has succeeded although it had ack"},
+        {ALARMED, PAGE("/health?exclude=NOSPACE"), false, "has failed although it was prompt"},
+        {ALARMED, PAGE("/health"), false, NULL}};
+    (void)state;
+    for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+        struct fixture f;
+        play_with_check(&f, cases[i].scenario, LOAD_CHECK_HEALTH, cases[i].healthy, cases[i].page);
+        if (cases[i].failure != NULL) {
+            assert_told(&f, cases[i].failure);
+            BROKEN(RULE_HEALTH);
+        } else {
+            assert_int_equal(f.run->journal->failures.count, 0);
+        }
+        teardown(&f);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -126,6 +214,9 @@ int main(void)
         cmocka_unit_test(test_logins_lose_their_tokens_to_changes),
         cmocka_unit_test(test_watches_resume_after_restarts),
         cmocka_unit_test(test_a_gap_a_repetition_and_a_dropped_watch_fail),
+        cmocka_unit_test(test_requests_pass_as_json_as_grpc_and_as_commands),
+        cmocka_unit_test(test_failed_comparisons_of_clients_fail_the_run),
+        cmocka_unit_test(test_health_agrees_with_leaders_and_alarms),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,0 +1,167 @@
+/* Judges the `check` lines of clients (load/load.h): their own comparisons, and what members have
+ * said about their health. */
+#include "base/duration.h"
+#include "impl.h"
+#include "pb/rpc.pb-c.h"
+
+#define NOSPACE ETCDSERVERPB__ALARM_TYPE__NOSPACE
+#define CORRUPT ETCDSERVERPB__ALARM_TYPE__CORRUPT
+/* After this time /health gives up its read. */
+#define HEALTH_NS SEC_NS
+
+struct health {
+    size_t member;
+    const char *page;
+    int64_t from_ns;
+    int64_t to_ns;
+    bool needs_leader;
+    bool refuses_learner;
+    bool minds[CORRUPT + 1]; /* by the type of an alarm */
+};
+
+static struct health health_of(struct journal *journal, const struct client_check *check)
+{
+    struct slice rest = slice_str(check->text);
+    uint64_t took_ns = 0;
+    (void)slice_to_u64(slice_cut(&rest, ' '), &took_ns);
+    const char *endpoint = journal_shared(journal, slice_cut(&rest, ' '));
+    struct health h = {.member = journal_find_endpoint(journal, endpoint),
+                       .page = (const char *)rest.ptr,
+                       .from_ns = check->time_ns - (int64_t)took_ns,
+                       .to_ns = check->time_ns};
+    h.refuses_learner = slice_starts_with(rest, "/readyz");
+    h.needs_leader = strstr(h.page, "serializable=true") == NULL &&
+                     strstr(h.page, "exclude=linearizable_read") == NULL;
+    h.minds[NOSPACE] = !h.refuses_learner && strstr(h.page, "exclude=NOSPACE") == NULL;
+    h.minds[CORRUPT] = strstr(h.page, "exclude=CORRUPT") == NULL &&
+                       strstr(h.page, "exclude=data_corruption") == NULL;
+    return h;
+}
+
+/* True if a request can have disarmed the alarm between its activation and this time. */
+static bool may_be_disarmed(struct journal *journal, const struct raised_alarm *alarm,
+                            int64_t time_ns)
+{
+    const struct call_log *log = &journal->calls;
+    bool possible = false;
+    for (size_t i = 0; i < log->calls.count && !possible; i++) {
+        const struct call *call = &log->calls.items[i];
+        if (call->method == METHOD_ALARM && call->sent_ns <= time_ns &&
+            (call->end != CALL_END_OK || call->end_ns >= alarm->by->sent_ns)) {
+            Etcdserverpb__AlarmRequest *request = call_request(call, journal->mem);
+            possible = request->action == ETCDSERVERPB__ALARM_REQUEST__ALARM_ACTION__DEACTIVATE &&
+                       request->memberid == alarm->member && (int)request->alarm == alarm->type;
+            pb_free(journal->mem, &request->base);
+        }
+    }
+    return possible;
+}
+
+/* Returns why the member certainly was not healthy, or NULL. */
+static const char *illness_of(const struct facts *facts, const struct health *h)
+{
+    struct journal *journal = facts->journal;
+    const struct member_facts *m = &facts->members[h->member];
+    if (h->needs_leader && periods_cover(&m->leaderless, h->from_ns, h->to_ns)) {
+        return "it had no leader";
+    }
+    if (h->refuses_learner && periods_cover(&m->learner, h->from_ns, h->to_ns)) {
+        return "it was a learner";
+    }
+    for (size_t i = 0; i < facts->alarms.count && journal->epochs.count == 1; i++) {
+        const struct raised_alarm *alarm = &facts->alarms.items[i];
+        const struct call *by = alarm->by;
+        if ((alarm->type == NOSPACE || alarm->type == CORRUPT) && h->minds[alarm->type] &&
+            alarm->cleared_ns > h->to_ns && by->end == CALL_END_OK && by->end_ns <= h->from_ns &&
+            journal_find_endpoint(journal, by->route->endpoint) == h->member &&
+            !may_be_disarmed(journal, alarm, h->to_ns)) {
+            return "it had acknowledged an alarm";
+        }
+    }
+    return NULL;
+}
+
+/* True if a member can have raised NOSPACE by this time. */
+static bool may_lack_space(const struct facts *facts, int64_t time_ns)
+{
+    bool possible = flag_is_given(facts->journal, "quota-backend-bytes");
+    for (size_t i = 0; i < facts->journal->member_count; i++) {
+        possible = possible || periods_meet(&facts->members[i].bad_disk, 0, time_ns);
+    }
+    return possible;
+}
+
+static bool was_healthy(const struct facts *facts, const struct health *h)
+{
+    const struct member_facts *m = &facts->members[h->member];
+    const struct prompt_time *time = prompt_during(facts, h->member, h->from_ns, h->to_ns);
+    if (time == NULL || h->to_ns - h->from_ns >= HEALTH_NS ||
+        (h->refuses_learner && periods_meet(&m->learner, h->from_ns, h->to_ns))) {
+        return false;
+    }
+    /* The member may apply the end of an alarm later than the one that has acknowledged it. */
+    int64_t since_ns = h->from_ns - time->delay_ns;
+    bool full =
+        may_lack_space(facts, h->to_ns) || facts_alarm_raised(facts, NOSPACE, since_ns, h->to_ns);
+    bool corrupt = periods_meet(&facts->corrupt, since_ns, h->to_ns) ||
+                   facts_alarm_raised(facts, CORRUPT, since_ns, h->to_ns);
+    return since_ns >= time->from_ns && !(h->minds[NOSPACE] && full) &&
+           !(h->minds[CORRUPT] && corrupt);
+}
+
+static void fail(struct journal *journal, enum rule_name rule, const struct client_check *check,
+                 const char *what)
+{
+    struct buf text = {.mem = journal->mem};
+    buf_printf(&text, "%s at ", check->client);
+    format_time(journal, check->time_ns, &text);
+    buf_printf(&text, ": %s", what);
+    rule_broken(journal, rule, (struct breach){.details = buf_cstr(&text)});
+}
+
+static void judge_health(const struct facts *facts, const struct client_check *check)
+{
+    struct journal *journal = facts->journal;
+    struct health h = health_of(journal, check);
+    if (h.member == SIZE_MAX) {
+        return;
+    }
+    const char *illness = illness_of(facts, &h);
+    if (illness == NULL && !was_healthy(facts, &h)) {
+        return;
+    }
+    if (check->held == (illness == NULL)) {
+        rule_held(journal, RULE_HEALTH);
+        return;
+    }
+    fail(journal, RULE_HEALTH, check,
+         journal_text(journal, "%s of %s has %s although %s", h.page,
+                      journal->members[h.member].spec->name, check->held ? "succeeded" : "failed",
+                      check->held ? illness : "it was prompt and had no such alarm"));
+}
+
+void judge_client_checks(const struct facts *facts)
+{
+    static const enum rule_name rules[] = {[LOAD_CHECK_HTTP] = RULE_HTTP,
+                                           [LOAD_CHECK_COMMAND] = RULE_COMMAND,
+                                           [LOAD_CHECK_HEALTH] = RULE_HEALTH};
+    struct journal *journal = facts->journal;
+    bool other_pages =
+        flag_is_given(journal, "enable-grpc-gateway") || flag_is_given(journal, "host-whitelist");
+    for (size_t i = 0; i < journal->client_checks.count && journal->failures.count == 0; i++) {
+        const struct client_check *check = &journal->client_checks.items[i];
+        enum rule_name rule = rules[check->subject];
+        if (!rule_applies(journal, rule)) {
+            continue;
+        }
+        if (rule == RULE_HEALTH) {
+            judge_health(facts, check);
+        } else if (check->held) {
+            rule_held(journal, rule);
+        } else if (rule == RULE_HTTP && other_pages) {
+            rule_excused(journal, rule, EXCUSE_OTHER_PAGES);
+        } else {
+            fail(journal, rule, check, check->text);
+        }
+    }
+}

@@ -1,6 +1,6 @@
 /* `quorate replay --db FILE [RUN]`: repeats a recorded run from the scenario text and the seed in
- * its results file. Prints the story, chosen lines of the trace, or the whole state of one member.
- * It can also stop for a debugger before an event. */
+ * its results file. Prints the story, chosen lines of the trace, the calls, or the whole state of
+ * one member. It can also stop for a debugger before an event. */
 #define _DEFAULT_SOURCE
 #include "cmd.h"
 #include "command.h"
@@ -25,6 +25,9 @@ struct replay {
     /* --until: the time of the timeline at which the repetition ends; INT64_MAX: at the end of the
      * recorded run */
     int64_t until_ns;
+    bool calls;
+    bool json;
+    struct call_filter filter;
     const char *state;
     uint64_t break_event;
     struct mem *mem;
@@ -85,6 +88,51 @@ static int take_break(void *into, const char *value)
     return 0;
 }
 
+static int take_lease(void *into, const char *value)
+{
+    struct replay *r = into;
+    uint64_t id = 0;
+    if (slice_hex_to_u64(slice_str(value), &id) != 0 || id == 0) {
+        cmd_say(stderr, "quorate: --lease is a hexadecimal ID, such as 4b21, not \"%s\"\n", value);
+        return ERR_USAGE;
+    }
+    r->filter.lease = (int64_t)id;
+    return 0;
+}
+
+static int list_calls(const struct replay *r, const struct run_calls *calls)
+{
+    struct buf out = {.mem = r->mem};
+    struct call_filter filter = r->filter;
+    filter.names = r->only;
+    filter.from_ns = r->from_given ? r->from_ns : INT64_MIN;
+    filter.until_ns = r->until_ns;
+    if (call_list_write(calls, &filter, r->json, &out) == 0) {
+        cmd_say(stderr, "quorate: none of the %zu calls fits the options\n",
+                calls->log->calls.count);
+    }
+    cmd_say(stdout, "%s", buf_cstr(&out));
+    return verdict_exit(kept_verdict(&r->kept));
+}
+
+/* Repeats the whole run, because a call before --until may be answered after it. */
+static int repeat_for_calls(const struct replay *r)
+{
+    struct run_options options = kept_options(&r->kept);
+    struct run *run = run_new(r->kept.s, &options);
+    char hash[17];
+    run_go(run);
+    const struct run_calls calls = run_calls(run);
+    int code = list_calls(r, &calls);
+    fmt(hash, sizeof(hash), "%016llx", (unsigned long long)run_summary(run).trace_hash);
+    if (strcmp(hash, r->kept.run.trace_hash) != 0) {
+        cmd_warn("these are NOT the calls of the recorded run: trace-hash %s with build %s, %s now",
+                 r->kept.run.trace_hash, r->kept.run.build, hash);
+    }
+    run_free(run);
+    return code;
+}
+
 /* Compares the trace hash of the repetition with the recorded one, and returns the exit code. If
  * --until ended the repetition earlier, the hashes cannot be compared. */
 static int compare(const struct replay *r, const struct run *run)
@@ -142,15 +190,33 @@ static int tell(const struct replay *r, struct run *run)
     return compare(r, run);
 }
 
+/* The result has no log if the calls are damaged or not stored. */
+static struct run_calls stored_calls(const struct replay *r)
+{
+    struct run_calls calls = {.s = r->kept.s};
+    struct slice text = store_read_artifact(r->db, &r->kept.run, "journal", r->mem);
+    calls.log = answers_stored_calls(text, r->mem, &calls.zero_ns);
+    if (calls.log == NULL) {
+        cmd_say(stderr, "quorate: the calls of this run are %s\n",
+                text.len > 0 ? "damaged, or of a later version"
+                             : "not stored: it is a summary, has several cluster epochs, or "
+                               "exceeds --keep-bytes");
+    }
+    return calls;
+}
+
 static int print_stored_lines(const struct replay *r, struct line_printer *print)
 {
+    struct call_printer both = call_printer_of(print, r->mem);
+    both.calls = stored_calls(r);
     struct store_line *lines = NULL;
     size_t count = 0;
     int err = store_read_lines(r->db, &r->kept.run, r->mem, &lines, &count);
     for (const struct store_line *l = lines; l < lines + count && l->time_ns <= r->until_ns; l++) {
         const struct run_line line = {l->time_ns, l->event, 0, l->node, l->kind, l->text, ""};
-        line_print(&print->sink, &line);
+        both.sink.line(&both.sink, &line);
     }
+    call_printer_flush(&both, r->until_ns);
     return err;
 }
 
@@ -248,6 +314,10 @@ static int show_stored(const struct replay *r, struct line_printer *print)
                 run->server);
         return EXIT_INVALID;
     }
+    if (r->calls) {
+        const struct run_calls calls = stored_calls(r);
+        return calls.log != NULL ? list_calls(r, &calls) : EXIT_INVALID;
+    }
     if (r->trace && print_stored_lines(r, print) != 0) {
         cmd_say(stderr, "quorate: %s: the trace cannot be read\n", r->db);
         return EXIT_INVALID;
@@ -284,13 +354,17 @@ static int replay(struct replay *r)
     if (kept_choose_platform(&r->kept, &r->platforms, r->mem) != 0) {
         return EXIT_INVALID;
     }
+    if (r->calls) {
+        return repeat_for_calls(r);
+    }
+    struct call_printer both = call_printer_of(&print, r->mem);
     struct run_options options = kept_options(&r->kept);
     options.stacks_of = r->state;
     options.record = true;
     options.break_event = r->break_event;
     options.at_break = at_break;
     options.until_ns = r->until_ns < options.until_ns ? r->until_ns : options.until_ns;
-    options.sink = r->trace ? &print.sink : NULL;
+    options.sink = r->trace ? &both.sink : NULL;
     if (!r->kept.same_build) {
         cmd_say(
             stdout,
@@ -298,7 +372,9 @@ static int replay(struct replay *r)
             r->kept.run.build, BUILD_ID);
     }
     struct run *run = run_new(r->kept.s, &options);
+    both.run = r->trace ? run : NULL;
     run_go(run);
+    call_printer_flush(&both, INT64_MAX);
     line_warn_unseen(&print);
     if (print.seen > 0 && print.printed == 0) {
         cmd_say(stderr, "quorate: none of the %llu lines is of these members, kinds and times\n",
@@ -316,6 +392,22 @@ static int run(const struct command *command, int count, char **words)
     int code = EXIT_INVALID;
     int named = app_options_parse(command, &r, &r.platforms.apps, count, words);
     if (named < 0) {
+        return EXIT_INVALID;
+    }
+    r.calls = r.calls || r.json || r.filter.number != 0 || r.filter.key != NULL ||
+              r.filter.lease != 0 || r.filter.methods != NULL;
+    struct slice unknown =
+        call_list_unknown_method(r.filter.methods != NULL ? r.filter.methods : "");
+    if (unknown.len > 0) {
+        cmd_say(stderr,
+                "quorate: --method: etcd's API has no \"%.*s\"; write Put, Txn, LeaseGrant, ...\n",
+                (int)unknown.len, (const char *)unknown.ptr);
+        return EXIT_INVALID;
+    }
+    if (r.calls && (r.trace || r.kinds != NULL || r.state != NULL || r.break_event != 0)) {
+        cmd_say(stderr,
+                "quorate: a list of calls (--calls, --call, --key, --lease, --method, --json) "
+                "cannot have --trace, --kinds, --state or --break\n");
         return EXIT_INVALID;
     }
     r.trace = r.trace || r.only != NULL || r.kinds != NULL || r.from_given;
@@ -347,7 +439,7 @@ static const struct option options[] = {
     APP_OPTIONS(struct replay, platforms.apps),
     {.name = "--trace",
      .at = offsetof(struct replay, trace),
-     .text = "print every event with its cause"},
+     .text = "print every event with its cause, and every call and reply with its fields"},
     {.name = "--only",
      .value = "NAME,...",
      .list = true,
@@ -364,6 +456,32 @@ static const struct option options[] = {
      .take = take_from,
      .text = "print events from this time of the timeline on, for instance 5.9s"},
     {.name = "--until", .value = "TIME", .take = take_until, .text = "end the run at this time"},
+    {.name = "--calls",
+     .at = offsetof(struct replay, calls),
+     .text = "list the calls, each with its answer; --only, --from, --until and the next\n"
+             "four options choose among them"},
+    {.name = "--call",
+     .value = "NUMBER",
+     .at = offsetof(struct replay, filter.number),
+     .max = UINT32_MAX,
+     .text = "list the call with this number"},
+    {.name = "--key",
+     .value = "KEY",
+     .at = offsetof(struct replay, filter.key),
+     .text = "list the calls that have this key, or a range with it"},
+    {.name = "--lease",
+     .value = "ID",
+     .take = take_lease,
+     .text = "list the calls that have this lease; the ID is hexadecimal"},
+    {.name = "--method",
+     .value = "NAME,...",
+     .list = true,
+     .at = offsetof(struct replay, filter.methods),
+     .text = "list the calls of these methods, for instance Txn,Compact"},
+    {.name = "--json",
+     .at = offsetof(struct replay, json),
+     .text =
+         "list the calls as one JSON object, with their messages as etcd's gateway writes them"},
     {.name = "--state",
      .value = "MEMBER",
      .at = offsetof(struct replay, state),
@@ -392,5 +510,6 @@ const struct command command_replay = {
     .exits = exits_of_verdicts,
     .examples = "quorate replay --db night.db two-member-stall/7 --trace --only n2 --from 5.9s\n"
                 "quorate replay --db night.db two-member-stall/7 --state n2 --until 5.919s\n"
+                "quorate replay --db night.db nightly/12 --key a --from 6s --until 7s\n"
                 "gdb --args quorate replay --db night.db two-member-stall/7 --break 4711",
     .run = run};

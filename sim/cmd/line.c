@@ -60,3 +60,34 @@ void line_print(struct run_sink *sink, const struct run_line *line)
     cmd_say(stdout, "%s\n", buf_cstr(p->scratch));
     p->printed++;
 }
+
+void call_printer_flush(struct call_printer *p, int64_t before_ns)
+{
+    const char *only = p->print->only;
+    struct call_line call;
+    p->calls = p->run != NULL ? run_calls(p->run) : p->calls;
+    while (p->calls.log != NULL &&
+           call_cursor_next(&p->cursor, &p->calls, before_ns, &call, &p->text)) {
+        bool of_member = only != NULL && line_listed(only, call.member);
+        const struct run_line line = {.time_ns = call.time_ns,
+                                      .event = p->event,
+                                      .node = of_member ? call.member : call.client,
+                                      .kind = call.kind,
+                                      .text = buf_cstr(&p->text),
+                                      .cause_text = ""};
+        line_print(&p->print->sink, &line);
+    }
+}
+
+static void print_with_calls(struct run_sink *sink, const struct run_line *line)
+{
+    struct call_printer *p = (struct call_printer *)sink;
+    call_printer_flush(p, line->time_ns);
+    p->event = line->event;
+    line_print(&p->print->sink, line);
+}
+
+struct call_printer call_printer_of(struct line_printer *print, struct mem *mem)
+{
+    return (struct call_printer){.sink = {print_with_calls}, .print = print, .text = {.mem = mem}};
+}

@@ -25,4 +25,19 @@ void line_warn_unseen(const struct line_printer *p);
 /* True if the word is in the list, which is separated by commas. */
 bool line_listed(const char *list, const char *word);
 
+/* A sink that prints the calls up to each line, and then the line. */
+struct call_printer {
+    struct run_sink sink; /* must be the first field */
+    struct line_printer *print;
+    const struct run *run; /* a run in progress, whose calls are printed; NULL: `calls` */
+    struct run_calls calls;
+    struct call_cursor cursor;
+    uint64_t event; /* of the last line */
+    struct buf text;
+};
+
+struct call_printer call_printer_of(struct line_printer *print, struct mem *mem);
+/* Prints the remaining calls before this time of the timeline. */
+void call_printer_flush(struct call_printer *p, int64_t before_ns);
+
 #endif

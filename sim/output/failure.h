@@ -13,16 +13,24 @@ enum clue {
     CLUE_LEASE,       /* grants, revocations and questions */
     CLUE_RENEWALS,    /* of the leases */
     CLUE_STREAM,      /* the messages of the failed call */
+    CLUE_WATCHES,     /* with CLUE_STREAM: its requests for a watch of the keys */
+    CLUE_SENT,        /* and its other requests */
     CLUE_READER,      /* the client of the failed call stops reading, or continues */
     CLUE_COMPACTIONS, /* also those that polled members log */
     CLUE_ALARMS,
     CLUE_PERMISSIONS, /* changes of users and roles, and the login of the failed call */
-    CLUE_MEMBERSHIP,  /* calls that change it or move the leader, and configurations */
+    CLUE_MEMBERSHIP,  /* calls that change it, and configurations */
+    CLUE_TRANSFERS,   /* of leadership */
     CLUE_MAINTENANCE, /* backups and defragmentations */
     CLUE_WAITING,     /* calls to the members that had no answer at the failure */
     CLUE_CLIENT,      /* the earlier calls of the failed call's client */
-    CLUE_STEPS,
+    CLUE_CHANGES,     /* the last calls that may have changed anything */
+    CLUE_SERVED,      /* the last acknowledged write */
+    CLUE_ANY_CALL,    /* in a run with few calls */
+    CLUE_STEPS,       /* that name one of the members */
+    CLUE_OTHER_STEPS,
     CLUE_LEADERS,
+    CLUE_ROLES,    /* whom the members follow */
     CLUE_RESTARTS, /* ends, boots and snapshots of the members */
     CLUE_DAMAGE,   /* what the disks of the members have lost or refused */
     CLUE_VOTES,    /* votes and campaigns of all members */
@@ -30,14 +38,21 @@ enum clue {
     CLUE_COUNT
 };
 
-#define TOPIC_CLUES 8
+#define TOPIC_CLUES 9
+
+/* Further parts of a page. */
+enum {
+    PART_EVENTS = 1,  /* the chain of causes, if members report all their events */
+    PART_STALL = 2,   /* why members make no progress */
+    PART_REQUESTS = 4 /* the last requests and events, whatever they are */
+};
 
 /* What belongs on the page of a group of rules. */
 struct topic {
     const char *prefix; /* of the rule's ID, or the rule's subject */
     /* The most telling first. Steps, leaders, restarts and damage are listed in any case. */
     enum clue clues[TOPIC_CLUES];
-    bool of_service; /* the page shows the requests, and why members cannot serve them */
+    unsigned parts; /* PART_… */
 };
 
 #define DIVERGENCE_CALLS 5
@@ -62,14 +77,25 @@ struct scene {
     uint32_t call;    /* index of the call that failed, or CALL_NONE */
     uint64_t members; /* all, if the failure names none */
     struct subjects subjects;
-    int64_t from_ns; /* when the first of the calls was sent, or else `time_ns` */
+    struct subjects names; /* of users and roles, as keys */
+    int64_t watch_id;      /* of the wrong response of a watch; negative: none, or all */
+    int64_t from_ns;       /* when the first of the calls was sent, or else `time_ns` */
     int64_t time_ns;
     struct divergence_told diverged;
-    struct buf summary; /* the lines that are repeated at the end of a long page */
+    struct buf summary;  /* the lines that are repeated at the end of a long page */
+    size_t summary_room; /* how many lines it should have at most */
 };
 
 /* failure_scene.c */
 struct scene scene_of(const struct journal *journal, const struct failure *f, struct mem *mem);
+bool scene_has_clue(const struct scene *scene, enum clue clue);
+/* True if the text of a call has one of the scene's users or roles, or turns authentication on or
+ * off. */
+bool scene_has_name(const struct scene *scene, const char *text);
+/* Returns the members that a text names. */
+uint64_t scene_members_in(const struct journal *journal, const char *text);
+/* False for the methods that change nothing. */
+bool call_may_change(const struct call *call);
 extern const struct topic topic_of_divergence;
 /* Returns the index of the call in the log, or CALL_NONE. */
 uint32_t scene_call_of(const struct call_log *log, const struct contradicting_call *told);
@@ -77,6 +103,7 @@ uint32_t scene_call_of(const struct call_log *log, const struct contradicting_ca
 size_t scene_member_of(const struct journal *journal, uint32_t node);
 
 /* failure_calls.c */
+size_t page_count_lines(struct slice text);
 /* Appends a time and a text in at most so many lines, of which the further ones are indented. */
 void page_moment(const struct journal *journal, int64_t time_ns, const char *text, size_t lines,
                  struct buf *out);
@@ -99,7 +126,7 @@ void page_history(struct scene *scene, struct buf *out);
 
 /* failure_events.c, for recorded runs */
 void page_events(const struct journal *journal, const struct failure *f, struct buf *out);
-void page_states(const struct journal *journal, const struct failure *f, struct buf *out);
+void page_states(const struct scene *scene, struct buf *out);
 
 /* failure_reasons.c, for recorded runs */
 /* Appends what the states of the members mean, also to the summary; nothing if there is nothing to

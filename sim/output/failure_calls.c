@@ -8,6 +8,15 @@
 #define TEXT_COLUMN  12 /* after the time */
 #define WRAP_COLUMNS 2  /* by which further lines of a text are indented */
 
+size_t page_count_lines(struct slice text)
+{
+    size_t count = 0;
+    for (; text.len > 0; count++) {
+        (void)slice_cut(&text, '\n');
+    }
+    return count;
+}
+
 void page_moment(const struct journal *journal, int64_t time_ns, const char *text, size_t lines,
                  struct buf *out)
 {
@@ -90,12 +99,23 @@ void page_contradiction(const struct scene *scene, struct buf *out)
 {
     const struct journal *journal = scene->journal;
     const struct contradiction *c = &journal->contradiction;
-    size_t hidden = c->calls.count > CALLS_SHOWN ? c->calls.count - CALLS_SHOWN : 0;
-    buf_printf(out, "\n  %s calls that contradict each other (%zu of %zu%s)\n",
-               c->fewest ? "the fewest" : "some of the", c->calls.count, c->among,
-               hidden > 0 ? "; the last ones" : "");
+    /* Permissions depend on many calls. Those about the same users and roles say most. */
+    bool by_name = c->calls.count > CALLS_SHOWN / 2 && scene->names.key_count > 0;
+    bool *shown = mem_zalloc(scene->mem, c->calls.count, sizeof(bool));
+    size_t count = 0;
+    for (size_t i = c->calls.count; i-- > 0;) {
+        const struct contradicting_call *call = &c->calls.items[i];
+        shown[i] = call->wrong ||
+                   (count < CALLS_SHOWN && (!by_name || scene_has_name(scene, call->request)));
+        count += shown[i];
+    }
+    buf_printf(out, "\n  %s calls that contradict each other (%zu of %zu",
+               c->fewest ? "the fewest" : "some of the", c->calls.count, c->among);
+    buf_add_str(out, count == c->calls.count ? ")\n"
+                     : by_name               ? "; those about its users and roles)\n"
+                                             : "; the last ones)\n");
     for (size_t i = 0; i < c->calls.count; i++) {
-        if (i >= hidden || c->calls.items[i].wrong) {
+        if (shown[i]) {
             print_call(scene, &c->calls.items[i], out);
         }
     }

@@ -7,6 +7,7 @@
 
 #define CALL_LINES     8
 #define SUSPECTS_SHOWN 3
+#define FORWARD_NS     (200 * MS_NS) /* from a client to the log of the leader, usually */
 
 static const char *name_of(const struct scene *scene, size_t member)
 {
@@ -160,23 +161,37 @@ static bool find_entry(const struct scene *scene, index_t index, int64_t *append
     return found;
 }
 
-static bool only_reads(const struct call *call)
+/* Returns the line of the request that a member has answered when it applied the entry; NULL: none
+ * has. The answer is reported directly before the entry. */
+static const struct record_line *answered_request(const struct scene *scene, index_t index)
 {
-    switch (call->method) {
-    case METHOD_RANGE:
-    case METHOD_MEMBER_LIST:
-    case METHOD_STATUS:
-    case METHOD_HASH:
-    case METHOD_HASH_KV:
-    case METHOD_LEASE_TIME_TO_LIVE:
-    case METHOD_LEASE_LEASES:
-    case METHOD_LEASE_KEEP_ALIVE:
-    case METHOD_SNAPSHOT:
-    case METHOD_WATCH:
-    case METHOD_LEADER:
-    case METHOD_OBSERVE: return true;
-    default: return false;
+    const struct record_line *lines = scene->journal->record->lines.items;
+    for (size_t i = 1; i < scene->f->line; i++) {
+        if (strcmp(lines[i].kind, "apply") != 0 || number_after(lines[i].text, "") != index ||
+            strcmp(lines[i - 1].kind, "answer") != 0 || lines[i - 1].event != lines[i].event) {
+            continue;
+        }
+        for (size_t k = i; k-- > 0;) {
+            if (lines[k].node == lines[i].node && strcmp(lines[k].kind, "request") == 0 &&
+                number_after(lines[k].text, "") == number_after(lines[i - 1].text, "")) {
+                return &lines[k];
+            }
+        }
     }
+    return NULL;
+}
+
+/* Locks and elections make requests of other methods than their own. */
+static bool is_call_of(const struct scene *scene, const struct call *call,
+                       const struct record_line *request)
+{
+    const struct journal *journal = scene->journal;
+    bool is_recipe = call->method >= METHOD_LOCK && call->method <= METHOD_RESIGN;
+    return call->sent_ns <= request->time_ns &&
+           journal_find_endpoint(journal, call->route->endpoint) ==
+               scene_member_of(journal, request->node) &&
+           (is_recipe ||
+            strcmp(strchr(request->text, ' ') + 1, call_method_name(call->method)) == 0);
 }
 
 /* An entry does not name its call. That was sent shortly before the entry was appended, had no
@@ -191,11 +206,15 @@ static size_t find_calls(const struct scene *scene, index_t index, const uint64_
     if (!find_entry(scene, index, &appended_ns, &applied_ns)) {
         return 0;
     }
+    const struct record_line *request = answered_request(scene, index);
     for (size_t i = log->calls.count; i-- > 0 && count < SUSPECTS_SHOWN;) {
         const struct call *call = &log->calls.items[i];
-        if (only_reads(call) || call->sent_ns > appended_ns ||
-            call->sent_ns < appended_ns - OP_TIMEOUT_NS ||
+        if (!call_may_change(call) || call->sent_ns > appended_ns ||
+            call->sent_ns < appended_ns - (request != NULL ? OP_TIMEOUT_NS : FORWARD_NS) ||
             call->end_ns < (call->end == CALL_END_OK ? applied_ns : appended_ns)) {
+            continue;
+        }
+        if (request != NULL && !is_call_of(scene, call, request)) {
             continue;
         }
         /* Every response begins with its header. */
@@ -208,6 +227,25 @@ static size_t find_calls(const struct scene *scene, index_t index, const uint64_
         }
     }
     return count;
+}
+
+/* Returns the last entry after which a member has reported the state that `mark` introduces in the
+ * text of the failure, if that is before `index`; otherwise 0. */
+static index_t last_entry_with(const struct scene *scene, const char *mark, index_t index)
+{
+    const struct record *record = scene->journal->record;
+    const char *text = strstr(scene->text, mark);
+    const char *state = text != NULL ? strstr(text, "state ") : NULL;
+    index_t last = 0;
+    for (size_t i = 0; i < scene->f->line && state != NULL; i++) {
+        const struct record_line *line = &record->lines.items[i];
+        const char *own = strcmp(line->kind, "apply") == 0 ? strstr(line->text, "state ") : NULL;
+        index_t entry = own != NULL ? number_after(line->text, "") : 0;
+        if (entry > last && entry < index && strncmp(own, state, strlen(own)) == 0) {
+            last = entry;
+        }
+    }
+    return last;
 }
 
 /* The rule compares the members after each entry and each snapshot, so its failure is the first
@@ -229,20 +267,36 @@ static bool page_built_in(struct scene *scene, struct buf *out)
     if (member == SIZE_MAX) {
         return false;
     }
+    index_t same = last_entry_with(scene, " is at revision ", index);
     buf_printf(&text, "cause: members diverge at revision %llu: ",
                (unsigned long long)(revisions[0] > revisions[1] ? revisions[0] : revisions[1]));
-    if (strcmp(line->kind, "snapshot") == 0) {
-        buf_printf(&text, "%s has another state in the snapshot that it has %s",
-                   name_of(scene, member), line->text);
+    if (strcmp(line->kind, "snapshot") != 0) {
+        buf_printf(&text, "entry %llu has %s effect on %s", (unsigned long long)index,
+                   same != 0 ? "no" : "another", name_of(scene, member));
+        buf_add_str(&text, same == 0 && last_entry_with(scene, " was at revision ", index) != 0
+                               ? ", and had none before"
+                               : "");
+    } else if (same != 0) {
+        buf_printf(&text,
+                   "the snapshot of entry %llu gives %s the state of entry %llu, without the "
+                   "effect of entry %llu",
+                   (unsigned long long)index, name_of(scene, member), (unsigned long long)same,
+                   (unsigned long long)same + 1);
+        index = same + 1;
+    } else {
+        buf_printf(&text,
+                   "the snapshot of entry %llu gives %s a state that no member has had. The "
+                   "snapshot lacks something that entries have made, or is read wrongly",
+                   (unsigned long long)index, name_of(scene, member));
         tell(scene, buf_cstr(&text), CALL_NONE, &none, out);
         return true;
     }
     size_t count = find_calls(scene, index, revisions, calls);
-    buf_printf(&text, "%s applies entry %llu with another result; %s", name_of(scene, member),
-               (unsigned long long)index,
-               count == 0   ? "no call fits it, so it may be the end of a lease"
-               : count == 1 ? "its call is"
-                            : "its call is one of these");
+    buf_add_str(&text, count == 0
+                           ? ". No call fits that entry: a leader makes entries by itself for the "
+                             "ends and checkpoints of leases, and for automatic compactions"
+                       : count == 1 ? ". Its call:"
+                                    : ". These calls fit it:");
     tell(scene, buf_cstr(&text), calls[0], &none, out);
     scene->diverged.certain = count == 1;
     for (size_t i = 1; i < count; i++) {

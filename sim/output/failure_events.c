@@ -194,12 +194,19 @@ void page_config(const struct journal *journal, const struct oracle_config *c, s
 }
 
 /* Shows the end of the run instead if the record does not reach back to the failure. */
-void page_states(const struct journal *journal, const struct failure *f, struct buf *out)
+void page_states(const struct scene *scene, struct buf *out)
 {
-    bool past = f->event < journal->engine->event && f->event >= journal->record->states_from;
+    const struct journal *journal = scene->journal;
+    const struct record *record = journal->record;
+    uint64_t event = scene->f->event;
+    for (size_t i = record->lines.count; scene->time_ns < scene->f->time_ns && i-- > 0 &&
+                                         record->lines.items[i].time_ns > scene->time_ns;) {
+        event = record->lines.items[i].event - 1;
+    }
+    bool past = event < journal->engine->event && event >= journal->record->states_from;
     size_t start = out->len;
     buf_add_str(out, "\n  state at ");
-    format_time(journal, past ? f->time_ns : journal_now(journal), out);
+    format_time(journal, past ? scene->time_ns : journal_now(journal), out);
     while (out->len < start + 26) {
         buf_add_u8(out, ' ');
     }
@@ -208,7 +215,7 @@ void page_states(const struct journal *journal, const struct failure *f, struct 
                "commit", "applied", logs ? "  synced" : "", "config");
     for (size_t i = 0; i < journal->member_count; i++) {
         struct record_state s =
-            past ? record_state_at(journal, i, f->event) : record_state_now(journal, i);
+            past ? record_state_at(journal, i, event) : record_state_now(journal, i);
         if (s.word == NULL) {
             continue;
         }

@@ -2,238 +2,58 @@
  * belong to the topic of the rule, in the order of time. */
 #include <stdlib.h>
 
-#include "failure.h"
-#include "pb/rpc.pb-c.h"
+#include "failure_history.h"
 
-#define CALLS_SEARCHED 200000
-#define SUMMARY_CLUES  3
+#define ALWAYS_SHOWN  3             /* of each clue that every page has */
+#define RIVAL_NS      (100 * MS_NS) /* a shorter time with two leaders is usual */
+#define FEW_CALLS     16
+#define SUMMARY_CLUES 5
 /* The summary leaves out what happened so long before the first call of the failure. */
 #define RECENT_NS (10 * SEC_NS)
 
 /* How many of each clue are listed. */
 static const uint8_t limits[CLUE_COUNT] = {
-    [CLUE_WRITES] = 4,       [CLUE_LOCKS] = 5,      [CLUE_LEASE] = 4,       [CLUE_RENEWALS] = 4,
-    [CLUE_STREAM] = 6,       [CLUE_READER] = 2,     [CLUE_COMPACTIONS] = 2, [CLUE_ALARMS] = 3,
-    [CLUE_PERMISSIONS] = 10, [CLUE_MEMBERSHIP] = 6, [CLUE_MAINTENANCE] = 2, [CLUE_WAITING] = 4,
-    [CLUE_CLIENT] = 3,       [CLUE_STEPS] = 6,      [CLUE_LEADERS] = 3,     [CLUE_RESTARTS] = 4,
-    [CLUE_DAMAGE] = 5,       [CLUE_VOTES] = 10,     [CLUE_LOG] = 8};
+    [CLUE_WRITES] = 4,     [CLUE_LOCKS] = 5,       [CLUE_LEASE] = 4,    [CLUE_RENEWALS] = 4,
+    [CLUE_STREAM] = 5,     [CLUE_WATCHES] = 2,     [CLUE_ROLES] = 3,    [CLUE_SENT] = 2,
+    [CLUE_READER] = 2,     [CLUE_COMPACTIONS] = 2, [CLUE_ALARMS] = 3,   [CLUE_PERMISSIONS] = 10,
+    [CLUE_MEMBERSHIP] = 6, [CLUE_MAINTENANCE] = 2, [CLUE_WAITING] = 4,  [CLUE_CLIENT] = 3,
+    [CLUE_TRANSFERS] = 2,  [CLUE_CHANGES] = 8,     [CLUE_SERVED] = 1,   [CLUE_ANY_CALL] = FEW_CALLS,
 
-struct item {
-    int64_t time_ns;
-    enum clue clue;
-    size_t number; /* items are added from the newest to the oldest */
-    const char *text;
-};
+    [CLUE_STEPS] = 6,      [CLUE_LEADERS] = 3,     [CLUE_RESTARTS] = 4, [CLUE_DAMAGE] = 5,
+    [CLUE_VOTES] = 10,     [CLUE_LOG] = 8};
 
-struct history {
-    struct scene *scene;
-    const struct journal *journal;
-    ARRAY(struct item) items;
-    uint8_t room[CLUE_COUNT];
-    struct buf text;
-};
-
-static bool wants(const struct history *h, enum clue clue, int64_t time_ns)
+/* Puts the names of members in the place of their IDs. */
+static void name_ids(const struct journal *journal, struct slice text, struct buf *out)
 {
-    return h->room[clue] > 0 && time_ns <= h->scene->time_ns;
+    for (ptrdiff_t at; (at = text_find(text, "ID: ")) >= 0;) {
+        buf_add(out, text.ptr, (size_t)at + strlen("ID: "));
+        text = slice_from(text, (size_t)at + strlen("ID: "));
+        size_t len = text.len > 0 ? strspn((const char *)text.ptr, "0123456789abcdef") : 0;
+        member_id_t id = 0;
+        size_t member = slice_hex_to_u64(slice_of(text.ptr, len), &id) == 0 && id != 0
+                            ? journal_find_ever(journal, id)
+                            : SIZE_MAX;
+        if (member != SIZE_MAX) {
+            buf_add_str(out, journal->members[member].spec->name);
+            text = slice_from(text, len);
+        }
+    }
+    buf_add_slice(out, text);
 }
 
-/* Adds the text that was written into `text`. */
-static void add(struct history *h, enum clue clue, int64_t time_ns)
+void history_note(struct history *h, enum clue clue, int64_t time_ns)
 {
     struct buf named = {.mem = h->scene->mem};
     format_names(h->journal, buf_cstr(&h->text), &named);
+    buf_clear(&h->text);
+    name_ids(h->journal, slice_str(buf_cstr(&named)), &h->text);
+    buf_clear(&named);
+    buf_add_slice(&named, buf_slice(&h->text));
     size_t number = h->items.count;
-    *PUSH(h->scene, h->items) = (struct item){time_ns, clue, number, buf_cstr(&named)};
+    *PUSH(h->scene, h->items) =
+        (struct history_item){time_ns, clue, number, buf_cstr(&named), NULL};
     h->room[clue] -= h->room[clue] > 0;
     buf_clear(&h->text);
-}
-
-/* Calls -----------------------------------------------------------------------------------------*/
-
-static bool has_error(const struct history *h, const struct call *call, int error)
-{
-    struct buf scratch = {.mem = h->scene->mem};
-    bool has = call->end == CALL_END_ERROR &&
-               slice_eq_str(call_bytes_read(call->answer, &scratch), err_text(error));
-    buf_fini(&scratch);
-    return has;
-}
-
-static bool changes_alarm(const struct history *h, const struct call *call)
-{
-    const Etcdserverpb__AlarmRequest *request = call_request(call, h->scene->mem);
-    return request != NULL && request->action != ETCDSERVERPB__ALARM_REQUEST__ALARM_ACTION__GET;
-}
-
-static enum clue clue_of_keys(const struct history *h, const struct call *call, enum clue clue,
-                              unsigned concern)
-{
-    const struct subjects *subjects = &h->scene->subjects;
-    bool fits = h->room[clue] > 0 && subjects->key_count + subjects->lease_count > 0 &&
-                (call_concerns(&h->journal->calls, call, subjects, h->scene->mem) & concern) != 0;
-    return fits ? clue : CLUE_END_OF_LIST;
-}
-
-static enum clue clue_of_method(const struct history *h, const struct call *call)
-{
-    switch (call->method) {
-    case METHOD_PUT:
-    case METHOD_DELETE_RANGE:
-    case METHOD_TXN: return clue_of_keys(h, call, CLUE_WRITES, CONCERNS_WRITE);
-    case METHOD_LOCK:
-    case METHOD_UNLOCK:
-    case METHOD_CAMPAIGN:
-    case METHOD_PROCLAIM:
-    case METHOD_RESIGN: return clue_of_keys(h, call, CLUE_LOCKS, CONCERNS_KEY | CONCERNS_LEASE);
-    case METHOD_LEASE_GRANT:
-    case METHOD_LEASE_REVOKE:
-    case METHOD_LEASE_TIME_TO_LIVE: return clue_of_keys(h, call, CLUE_LEASE, CONCERNS_LEASE);
-    case METHOD_COMPACT: return call->status != GRPC_OUT_OF_RANGE ? CLUE_COMPACTIONS : 0;
-    case METHOD_ALARM: return changes_alarm(h, call) ? CLUE_ALARMS : 0;
-    case METHOD_MEMBER_ADD:
-    case METHOD_MEMBER_REMOVE:
-    case METHOD_MEMBER_UPDATE:
-    case METHOD_MEMBER_PROMOTE:
-    case METHOD_MOVE_LEADER: return CLUE_MEMBERSHIP;
-    case METHOD_SNAPSHOT:
-    case METHOD_DEFRAGMENT: return CLUE_MAINTENANCE;
-    case METHOD_AUTH_STATUS:
-    case METHOD_AUTHENTICATE:
-    case METHOD_USER_GET:
-    case METHOD_USER_LIST:
-    case METHOD_ROLE_GET:
-    case METHOD_ROLE_LIST: return CLUE_END_OF_LIST;
-    default:
-        return call->method >= METHOD_AUTH_ENABLE &&
-                       (call->end != CALL_END_ERROR || call->status == GRPC_UNAVAILABLE)
-                   ? CLUE_PERMISSIONS
-                   : CLUE_END_OF_LIST;
-    }
-}
-
-static enum clue clue_of_call(const struct history *h, const struct call *call)
-{
-    const struct scene *scene = h->scene;
-    const struct call *calls = h->journal->calls.calls.items;
-    const struct call *failed = scene->call != CALL_NONE ? &calls[scene->call] : NULL;
-    size_t member = journal_find_endpoint(h->journal, call->route->endpoint);
-    enum clue clue = clue_of_method(h, call);
-    if (failed != NULL && failed->route->user != NULL && failed->route->login == call - calls) {
-        return CLUE_PERMISSIONS;
-    }
-    if (call->end == CALL_END_UNPROCESSED || has_error(h, call, ERR_ETCD_LEARNER_RPC)) {
-        return CLUE_END_OF_LIST; /* the client repeats it at another member */
-    }
-    if (h->room[clue] > 0) {
-        return clue;
-    }
-    if (call->end_ns >= scene->time_ns && call->first_message == CALL_NONE && member != SIZE_MAX &&
-        (scene->members & bit(member)) != 0 && h->room[CLUE_WAITING] > 0) {
-        return CLUE_WAITING;
-    }
-    bool is_own = failed != NULL && failed->route->client == call->route->client;
-    return is_own ? CLUE_CLIENT : CLUE_END_OF_LIST;
-}
-
-static void write_sender(struct history *h, const struct call *call, const char *direction)
-{
-    buf_printf(&h->text, "%s %s %s: ", call->route->client->name, direction,
-               call_member_name(h->journal->s, call));
-}
-
-static void write_call(struct history *h, const struct call *call)
-{
-    struct buf request = {.mem = h->scene->mem};
-    const int most = 110; /* so that the answer fits into the second line */
-    call_write_request(call, &h->scene->subjects, &request);
-    write_sender(h, call, "to");
-    buf_printf(&h->text, "%.*s%s", most, buf_cstr(&request), (int)request.len > most ? "..." : "");
-    if (call->end == CALL_END_ERROR || call->first_message == CALL_NONE) {
-        buf_add_str(&h->text, " -> ");
-        if (call->end_ns != INT64_MAX) {
-            format_time(h->journal, call->end_ns, &h->text);
-            buf_add_u8(&h->text, ' ');
-        }
-        call_write_end(call, &h->scene->subjects, &h->text);
-    }
-}
-
-/* A member raises an alarm without a call. The first refusal of each series shows it. */
-static void add_refusals(struct history *h)
-{
-    const struct call_log *log = &h->journal->calls;
-    const struct call *first = NULL;
-    bool in_series = false;
-    for (const struct call *call = log->calls.items;
-         call < log->calls.items + log->calls.count && wants(h, CLUE_ALARMS, call->queued_ns);
-         call++) {
-        bool refused =
-            has_error(h, call, ERR_ETCD_NO_SPACE) || has_error(h, call, ERR_ETCD_CORRUPT);
-        first = refused && !in_series ? call : first;
-        in_series =
-            refused || (in_series && !(call->method == METHOD_ALARM && changes_alarm(h, call)));
-    }
-    if (first != NULL) {
-        buf_printf(&h->text, "alarm %s: %s refuses a %s of %s with it%s",
-                   has_error(h, first, ERR_ETCD_NO_SPACE) ? "NOSPACE" : "CORRUPT",
-                   call_member_name(h->journal->s, first), call_method_name(first->method),
-                   first->route->client->name, in_series ? "; no later call disarms it" : "");
-        add(h, CLUE_ALARMS, first->end_ns);
-    }
-}
-
-static void add_calls(struct history *h)
-{
-    const struct call_log *log = &h->journal->calls;
-    size_t searched = 0;
-    for (size_t i = log->calls.count; i-- > 0 && searched < CALLS_SEARCHED;) {
-        const struct call *call = &log->calls.items[i];
-        if (call->sent_ns > h->scene->time_ns) {
-            continue;
-        }
-        searched++;
-        enum clue clue = clue_of_call(h, call);
-        if (i == h->scene->call || wants(h, clue, call->sent_ns)) {
-            write_call(h, call);
-            buf_add_str(&h->text, i == h->scene->call ? "   <- fails" : "");
-            add(h, i == h->scene->call ? CLUE_END_OF_LIST : clue, call->sent_ns);
-        }
-    }
-}
-
-static void add_messages(struct history *h)
-{
-    const struct call_log *log = &h->journal->calls;
-    const struct subjects *subjects = &h->scene->subjects;
-    for (size_t i = log->messages.count; i-- > 0;) {
-        const struct call_message *m = &log->messages.items[i];
-        const struct call *call = &log->calls.items[m->call];
-        enum clue clue = call->method == METHOD_LEASE_KEEP_ALIVE ? CLUE_RENEWALS : CLUE_STREAM;
-        if (!wants(h, clue, m->at_ns) || (clue == CLUE_STREAM && m->call != h->scene->call) ||
-            (clue == CLUE_RENEWALS &&
-             message_concerns(call_message_unpack(log, m, h->scene->mem), subjects) == 0)) {
-            continue;
-        }
-        write_sender(h, call, m->received ? "from" : "to");
-        buf_add_str(&h->text, clue != CLUE_RENEWALS ? "" : m->received ? "renewed, " : "renew ");
-        call_write_message(log, m, subjects, &h->text);
-        add(h, clue, m->at_ns);
-    }
-}
-
-static void add_reader(struct history *h)
-{
-    const struct call *call = &h->journal->calls.calls.items[h->scene->call];
-    if (call->resumed_ns == 0 || !wants(h, CLUE_READER, call->paused_ns)) {
-        return;
-    }
-    buf_printf(&h->text, "%s stops reading its stream", call->route->client->name);
-    if (call->resumed_ns != INT64_MAX) {
-        buf_add_str(&h->text, ", until ");
-        format_time(h->journal, call->resumed_ns, &h->text);
-    }
-    add(h, CLUE_READER, call->paused_ns);
 }
 
 /* Steps and members -----------------------------------------------------------------------------*/
@@ -255,13 +75,17 @@ static enum clue clue_of_row(const struct history *h, const struct row *row)
         return CLUE_END_OF_LIST; /* the warm-up */
     }
     if (strcmp(row->who, "step") == 0 || strcmp(row->who, "settle") == 0) {
-        return CLUE_STEPS;
+        uint64_t named = scene_members_in(h->journal, row->text);
+        return named == 0 || (named & h->scene->members) != 0 ? CLUE_STEPS : CLUE_OTHER_STEPS;
     }
     if (slice_starts_with(text, "leader") || text_find(text, "cluster epoch") >= 0) {
         return CLUE_LEADERS;
     }
     if (!is_in_scene(h, row->who)) {
         return CLUE_END_OF_LIST;
+    }
+    if (h->scene->members != UINT64_MAX && text_find(text, ", term ") >= 0) {
+        return CLUE_ROLES;
     }
     if (slice_starts_with(text, "configuration: ")) {
         return CLUE_MEMBERSHIP;
@@ -277,11 +101,80 @@ static void add_rows(struct history *h)
     for (size_t i = h->journal->rows.count; i-- > 0;) {
         const struct row *row = &h->journal->rows.items[i];
         enum clue clue = clue_of_row(h, row);
-        if (wants(h, clue, row->time_ns)) {
+        if (history_wants(h, clue, row->time_ns)) {
             buf_printf(&h->text, "%s: %s", row->who, row->text);
-            add(h, clue, row->time_ns);
+            history_note(h, clue, row->time_ns);
         }
     }
+}
+
+/* Adds the last time in which a member led although another one had been elected. */
+static void add_rival_leader(struct history *h)
+{
+    const struct role_change *roles = h->journal->roles.items;
+    const struct role_change *leads[SCENARIO_MEMBERS_MAX] = {NULL};
+    const struct role_change *old = NULL;
+    const struct role_change *new = NULL;
+    int64_t until_ns = h->scene->time_ns;
+    for (size_t i = 0; i < h->journal->roles.count && roles[i].time_ns <= h->scene->time_ns; i++) {
+        const struct role_change *c = &roles[i];
+        bool begins = !c->down && c->role == OBS_LEADER;
+        if (old != NULL && leads[c->member] == old) {
+            until_ns = c->time_ns;
+        }
+        leads[c->member] = begins ? c : NULL;
+        for (size_t k = 0; k < h->journal->member_count && begins; k++) {
+            if (leads[k] != NULL && leads[k]->term < c->term && leads[k] != old) {
+                old = leads[k];
+                new = c;
+                until_ns = h->scene->time_ns;
+            }
+        }
+    }
+    if (old != NULL &&
+        until_ns - new->time_ns >= RIVAL_NS &&until_ns >= h->scene->from_ns - RECENT_NS) {
+        buf_printf(&h->text, "%s has led term %llu for ",
+                   h->journal->members[old->member].spec->name, (unsigned long long)old->term);
+        print_took(until_ns - new->time_ns, &h->text);
+        buf_printf(&h->text, " after %s was elected in term %llu",
+                   h->journal->members[new->member].spec->name, (unsigned long long)new->term);
+        history_note(h, CLUE_LEADERS, until_ns);
+    }
+}
+
+/* If there is no leader at the failure, adds who has campaigned since the last one. */
+static void add_campaigns(struct history *h)
+{
+    const struct journal *journal = h->journal;
+    size_t campaigns[SCENARIO_MEMBERS_MAX] = {0};
+    uint64_t leaders = 0;
+    int64_t since_ns = NEVER_NS;
+    for (size_t i = 0;
+         i < journal->roles.count && journal->roles.items[i].time_ns <= h->scene->time_ns; i++) {
+        const struct role_change *c = &journal->roles.items[i];
+        if (leaders != 0) {
+            memset(campaigns, 0, sizeof(campaigns));
+            since_ns = c->time_ns;
+        }
+        leaders = !c->down && c->role == OBS_LEADER ? leaders | bit(c->member)
+                                                    : leaders & ~bit(c->member);
+        campaigns[c->member] +=
+            !c->down && (c->role == OBS_CANDIDATE || c->role == OBS_PRE_CANDIDATE);
+    }
+    if (leaders != 0 || since_ns == NEVER_NS || h->scene->f->verdict != VERDICT_STALLED) {
+        return;
+    }
+    buf_add_str(&h->text, "no leader since ");
+    format_time(journal, since_ns, &h->text);
+    buf_add_str(&h->text, "; campaigns:");
+    for (size_t i = 0, count = 0; i < journal->member_count; i++) {
+        if (journal->members[i].ever_started) {
+            buf_printf(&h->text, "%s %zu of %s", count++ > 0 ? "," : "", campaigns[i],
+                       journal->members[i].spec->name);
+        }
+    }
+    history_note(h, CLUE_LEADERS, h->scene->time_ns);
+    h->room[CLUE_VOTES] = limits[CLUE_VOTES] / (scene_has_clue(h->scene, CLUE_VOTES) ? 1 : 2);
 }
 
 /* The messages by which etcd tells what polling does not show. */
@@ -290,11 +183,11 @@ static enum clue clue_of_log(struct slice text)
     static const struct {
         const char *message;
         enum clue clue;
-    } messages[] = {{"compact tree index", CLUE_COMPACTIONS},
-                    {"alarm raised", CLUE_ALARMS},
-                    {"restarting local member", CLUE_RESTARTS},
-                    {"applied snapshot", CLUE_RESTARTS},
-                    {"repaired", CLUE_DAMAGE}};
+    } messages[] = {
+        {"compact tree index", CLUE_COMPACTIONS}, {"alarm raised", CLUE_ALARMS},
+        {"found different", CLUE_ALARMS},         {"same compact revision", CLUE_ALARMS},
+        {"failed to save", CLUE_DAMAGE},          {"restarting local member", CLUE_RESTARTS},
+        {"applied snapshot", CLUE_RESTARTS},      {"repaired", CLUE_DAMAGE}};
     for (size_t i = 0; i < sizeof(messages) / sizeof(messages[0]); i++) {
         if (slice_starts_with(text, messages[i].message)) {
             return messages[i].clue;
@@ -344,10 +237,10 @@ static void add_lines(struct history *h)
             continue;
         }
         enum clue clue = clue_of_line(line, (h->scene->members & bit(member)) != 0);
-        if (wants(h, clue, line->time_ns)) {
+        if (history_wants(h, clue, line->time_ns)) {
             buf_printf(&h->text, "%s %s: ", h->journal->members[member].spec->name, line->kind);
             add_without_caller(slice_str(line->text), &h->text);
-            add(h, clue, line->time_ns);
+            history_note(h, clue, line->time_ns);
         }
     }
 }
@@ -356,29 +249,86 @@ static void add_lines(struct history *h)
 
 static int by_time(const void *one, const void *other)
 {
-    const struct item *a = one;
-    const struct item *b = other;
+    const struct history_item *a = one;
+    const struct history_item *b = other;
     if (a->time_ns != b->time_ns) {
         return a->time_ns < b->time_ns ? -1 : 1;
     }
     return (a->number < b->number) - (a->number > b->number);
 }
 
-/* Adds the newest item of each of the topic's first clues to the summary. */
+static bool is_telling(const struct history *h, const struct history_item *item)
+{
+    static const char *const endings[] = {"step: start ",          "step: heal ",
+                                          "step: resume ",         ": exits by itself",
+                                          ": the lease has ended", "settle: "};
+    for (size_t i = 0; i < sizeof(endings) / sizeof(endings[0]); i++) {
+        /* A start with flags or another directory is more than the end of a fault. */
+        if (strstr(item->text, endings[i]) != NULL && strstr(item->text, " --") == NULL &&
+            strstr(item->text, " with ") == NULL) {
+            return false;
+        }
+    }
+    if (item->clue == CLUE_LEADERS && item->time_ns <= h->journal->zero_ns) {
+        return false; /* the first leader */
+    }
+    bool lasts = item->clue == CLUE_VOTES || item->clue == CLUE_ALARMS ||
+                 item->clue == CLUE_PERMISSIONS || item->clue == CLUE_DAMAGE;
+    return lasts || item->time_ns >= h->scene->from_ns - RECENT_NS;
+}
+
+/* True if the item is the failed call, or one of the calls that contradict it. A stream is not
+ * shown by its first request. */
+static bool is_proof(const struct history *h, const struct history_item *item)
+{
+    const struct contradiction *c = &h->journal->contradiction;
+    if (item->call == NULL || item->call->first_message != CALL_NONE) {
+        return false;
+    }
+    for (size_t i = 0; i < c->calls.count && h->scene->has_calls; i++) {
+        if (c->calls.items[i].sent_ns == item->call->sent_ns &&
+            c->calls.items[i].client == item->call->route->client->name) {
+            return true;
+        }
+    }
+    return item->clue == CLUE_END_OF_LIST;
+}
+
+/* Marks the newest item of a clue that is not chosen yet; with CLUE_END_OF_LIST, of the proof. */
+static size_t choose(const struct history *h, enum clue clue, bool *chosen)
+{
+    for (size_t i = h->items.count; i-- > 0;) {
+        const struct history_item *item = &h->items.items[i];
+        if (!chosen[i] && (clue == CLUE_END_OF_LIST ? is_proof(h, item)
+                                                    : item->clue == clue && is_telling(h, item))) {
+            chosen[i] = true;
+            return 1;
+        }
+    }
+    return 0;
+}
+
+/* Fills the summary with the failed call, the newest item of each of the topic's first clues, the
+ * call that contradicts, and more of the clues that come in series. */
 static void add_summary(const struct history *h)
 {
     struct scene *scene = h->scene;
+    const enum clue *clues = scene->topic->clues;
     bool *chosen = mem_zalloc(scene->mem, h->items.count, sizeof(bool));
-    size_t count = 0;
-    for (size_t k = 0; k < TOPIC_CLUES && count < SUMMARY_CLUES; k++) {
-        enum clue clue = scene->topic->clues[k];
-        bool lasts = clue == CLUE_ALARMS || clue == CLUE_PERMISSIONS || clue == CLUE_DAMAGE;
-        size_t i = clue != CLUE_END_OF_LIST ? h->items.count : 0;
-        while (i > 0 && h->items.items[i - 1].clue != clue) {
-            i--;
-        }
-        if (i > 0 && (lasts || h->items.items[i - 1].time_ns >= scene->from_ns - RECENT_NS)) {
-            chosen[i - 1] = true;
+    bool proves = scene->topic != &topic_of_divergence;
+    size_t count = page_count_lines(buf_slice(&scene->summary));
+    size_t most =
+        count + SUMMARY_CLUES < scene->summary_room ? count + SUMMARY_CLUES : scene->summary_room;
+    count += proves && count < most ? choose(h, CLUE_END_OF_LIST, chosen) : 0;
+    for (size_t k = 0; k < TOPIC_CLUES && clues[k] != CLUE_END_OF_LIST && count < most; k++) {
+        count += choose(h, clues[k], chosen);
+        count += proves && k == 1 && count < most ? choose(h, CLUE_END_OF_LIST, chosen) : 0;
+    }
+    for (size_t k = 0; k < TOPIC_CLUES; k++) {
+        bool in_series = clues[k] == CLUE_VOTES || clues[k] == CLUE_RENEWALS ||
+                         clues[k] == CLUE_DAMAGE || clues[k] == CLUE_CHANGES ||
+                         clues[k] == CLUE_MEMBERSHIP || clues[k] == CLUE_STREAM;
+        while (in_series && count < most && choose(h, clues[k], chosen) > 0) {
             count++;
         }
     }
@@ -392,7 +342,8 @@ static void add_summary(const struct history *h)
 
 void page_history(struct scene *scene, struct buf *out)
 {
-    static const enum clue always[] = {CLUE_STEPS, CLUE_LEADERS, CLUE_RESTARTS, CLUE_DAMAGE};
+    static const enum clue always[] = {CLUE_STEPS, CLUE_OTHER_STEPS, CLUE_LEADERS, CLUE_RESTARTS,
+                                       CLUE_DAMAGE};
     struct history h = {.scene = scene, .journal = scene->journal, .text = {.mem = scene->mem}};
     if (scene->topic->clues[0] == CLUE_END_OF_LIST) {
         return;
@@ -401,18 +352,23 @@ void page_history(struct scene *scene, struct buf *out)
         h.room[scene->topic->clues[i]] = limits[scene->topic->clues[i]];
     }
     for (size_t i = 0; i < sizeof(always) / sizeof(always[0]); i++) {
-        h.room[always[i]] = limits[always[i]];
+        h.room[always[i]] = scene_has_clue(scene, always[i]) ? limits[always[i]] : ALWAYS_SHOWN;
     }
+    h.room[CLUE_WATCHES] = h.room[CLUE_STREAM] > 0 ? limits[CLUE_WATCHES] : 0;
+    h.room[CLUE_SENT] = h.room[CLUE_STREAM] > 0 ? limits[CLUE_SENT] : 0;
+    size_t calls = 0;
+    while (calls < h.journal->calls.calls.count &&
+           h.journal->calls.calls.items[calls].queued_ns <= scene->time_ns) {
+        calls++;
+    }
+    h.room[CLUE_ANY_CALL] = calls <= FEW_CALLS ? FEW_CALLS : 0;
     /* Of items with the same time, those that are added later are listed first. */
-    add_messages(&h);
-    if (scene->call != CALL_NONE) {
-        add_reader(&h);
-    }
-    add_refusals(&h);
-    add_calls(&h);
+    add_campaigns(&h);
+    history_add_calls(&h);
     if (h.journal->record != NULL) {
         add_lines(&h);
     }
+    add_rival_leader(&h);
     add_rows(&h);
     if (h.items.count == 0) {
         return;

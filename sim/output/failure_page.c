@@ -5,7 +5,10 @@
 
 #include "base/text.h"
 
-#define SUMMARY_LINES 7
+/* So many last lines of a failed run's output say what failed and why. */
+#define LAST_LINES    20
+#define VERDICT_LINES 3 /* that follow the page */
+#define SUMMARY_LEAST 4
 
 void page_text(const char *text, size_t indent, struct buf *out)
 {
@@ -26,7 +29,7 @@ static void page_title(const struct scene *scene, struct buf *out)
     buf_printf(out, "%.*s", (int)strcspn(scene->text, "\n"), scene->text);
     if (f->verdict != VERDICT_UNMET) {
         buf_add_str(out, "   at ");
-        format_time(scene->journal, scene->time_ns, out);
+        format_time(scene->journal, scene->has_calls ? scene->time_ns : f->time_ns, out);
         buf_printf(out, "s  event %llu", (unsigned long long)f->event);
     }
     buf_add_str(out, "\n");
@@ -38,24 +41,16 @@ static void page_details(const struct scene *scene, bool with_law, struct buf *o
     struct slice rest = slice_str(scene->text);
     struct buf text = {.mem = scene->mem};
     (void)slice_cut(&rest, '\n');
-    if (slice_starts_with(rest, "rule: ")) {
-        struct slice law = slice_cut(&rest, '\n');
-        buf_add_slice(&text, with_law ? law : slice_of("", 0));
-        buf_add_str(&text, with_law ? "\n" : "");
+    while (rest.len > 0) {
+        struct slice line = slice_cut(&rest, '\n');
+        /* The judge's own calls give way to those of the contradiction. */
+        if (slice_starts_with(line, "rule: ") ? with_law : !scene->has_calls) {
+            buf_add_slice(&text, line);
+            buf_add_u8(&text, '\n');
+        }
     }
-    /* The judge's own calls give way to those of the contradiction. */
-    buf_add_slice(&text,
-                  scene->has_calls ? slice_str(scene->journal->contradiction.objection) : rest);
+    buf_add_str(&text, scene->has_calls ? scene->journal->contradiction.objection : "");
     page_text(buf_cstr(&text), 4, out);
-}
-
-static size_t count_lines(struct slice text)
-{
-    size_t count = 0;
-    for (; text.len > 0; count++) {
-        (void)slice_cut(&text, '\n');
-    }
-    return count;
 }
 
 static void add_first_lines(struct slice text, size_t most, struct buf *out)
@@ -66,19 +61,30 @@ static void add_first_lines(struct slice text, size_t most, struct buf *out)
     }
 }
 
-/* Repeats the beginning of a long page, so that the last 20 lines of the output have it. */
-static void page_summary(const struct scene *scene, bool has_cause, struct buf *out)
+/* A known bug must not push a new failure of the same run out of sight. */
+static void write_new_failure(const struct scene *scene, struct buf *out)
+{
+    struct run_summary sum = journal_summary(scene->journal);
+    for (size_t i = 0; i < sum.further_count && scene->f->match.bug != NULL; i++) {
+        if (sum.further[i].match.bug == NULL) {
+            buf_printf(out, "    ALSO %s, which is no known bug; see above\n",
+                       sum.further[i].fingerprint);
+            return;
+        }
+    }
+}
+
+/* Begins the summary with what the judge says, in at most half of its lines unless the page has
+ * nothing else to say. */
+static void begin_summary(struct scene *scene)
 {
     struct buf details = {.mem = scene->mem};
-    size_t lines = count_lines(buf_slice(&scene->summary));
-    size_t least = has_cause ? 0 : SUMMARY_LINES / 2;
-    lines = lines < SUMMARY_LINES - least ? lines : SUMMARY_LINES - least;
+    bool has_more =
+        scene->topic->clues[0] != CLUE_END_OF_LIST && scene->f->verdict != VERDICT_ABORTED;
     page_details(scene, false, &details);
-    size_t told = count_lines(buf_slice(&details));
-    told = has_cause ? 0 : told < SUMMARY_LINES - lines ? told : SUMMARY_LINES - lines;
-    buf_printf(out, "\nin short: %.*s\n", (int)strcspn(scene->text, "\n"), scene->text);
-    add_first_lines(buf_slice(&details), told, out);
-    add_first_lines(buf_slice(&scene->summary), SUMMARY_LINES - told, out);
+    add_first_lines(buf_slice(&details),
+                    has_more ? (scene->summary_room + 1) / 2 : scene->summary_room - 2,
+                    &scene->summary);
 }
 
 static bool is_expectation(const struct failure *f)
@@ -178,6 +184,34 @@ static void page_commands(const struct journal *journal, const struct failure *f
     buf_add_u8(out, '\n');
 }
 
+/* Appends the command that lists the calls around those of the page. */
+static void page_calls_command(const struct scene *scene, struct buf *out)
+{
+    const struct journal *journal = scene->journal;
+    struct buf key = {.mem = scene->mem};
+    if (journal->stored.path == NULL || scene->call == CALL_NONE ||
+        (journal_is_real(journal) && journal->stored.calls.len == 0)) {
+        return;
+    }
+    buf_add_str(out, "  all calls: quorate replay --db ");
+    text_shell_word(out, journal->stored.path);
+    buf_add_u8(out, ' ');
+    text_shell_word(out, journal->stored.id);
+    if (scene->subjects.key_count > 0 && scene_has_clue(scene, CLUE_WRITES)) {
+        text_printable(&key, scene->subjects.keys[0]);
+    }
+    /* A key with escapes is not the key itself. */
+    bool has_key = key.len > 0 && slice_find(buf_slice(&key), '\\') < 0;
+    buf_add_str(out, has_key ? " --key " : " --calls");
+    if (has_key) {
+        text_shell_word(out, buf_cstr(&key));
+    }
+    if (!journal_is_real(journal)) {
+        app_commands_add_options(&journal->options.apps, journal->s, out);
+    }
+    buf_add_u8(out, '\n');
+}
+
 static void page_safety(const struct journal *journal, const struct failure *f, struct buf *out)
 {
     size_t left = 0;
@@ -196,6 +230,7 @@ static void page_evidence(struct scene *scene, struct buf *out)
 {
     const struct journal *journal = scene->journal;
     bool recorded = journal->record != NULL;
+    unsigned parts = scene->topic->parts;
     if (scene->has_calls) {
         page_contradiction(scene, out);
     }
@@ -204,16 +239,17 @@ static void page_evidence(struct scene *scene, struct buf *out)
     }
     if (recorded || journal_is_unmodified(journal)) {
         page_history(scene, out);
+        page_calls_command(scene, out);
     }
-    if (scene->topic->of_service && (recorded || journal_is_unmodified(journal))) {
+    if ((parts & PART_REQUESTS) != 0 && (recorded || journal_is_unmodified(journal))) {
         page_requests(scene, out);
     }
-    /* The chain of causes within an unmodified program is not known. */
-    if (recorded && (!journal_is_polled(journal) || scene->topic->of_service)) {
+    if (recorded &&
+        (parts & (journal_is_polled(journal) ? PART_REQUESTS : PART_REQUESTS | PART_EVENTS)) != 0) {
         page_events(journal, scene->f, out);
     }
     if (recorded) {
-        page_states(journal, scene->f, out);
+        page_states(scene, out);
     } else if (scene->f->state != NULL) {
         buf_printf(out, "\nstate of every member\n%s", scene->f->state);
     }
@@ -227,18 +263,31 @@ void print_failure_page(const struct journal *journal, struct buf *out)
     }
     struct mem_pool *pool = mem_pool_new(UINT64_MAX, -1);
     struct scene scene = scene_of(journal, f, mem_pool_mem(pool));
-    size_t start = out->len;
+    struct buf commands = {.mem = scene.mem};
+    struct buf hidden = {.mem = scene.mem};
+    page_commands(journal, f, &commands);
+    write_new_failure(&scene, &hidden);
+    size_t after = page_count_lines(buf_slice(&commands)) + VERDICT_LINES;
+    size_t taken = after + 1 + page_count_lines(buf_slice(&hidden));
+    scene.summary_room = taken + SUMMARY_LEAST < LAST_LINES ? LAST_LINES - taken : SUMMARY_LEAST;
+
+    size_t start = out->len + 1; /* after the empty line */
     page_title(&scene, out);
-    bool has_cause = page_divergence(&scene, out);
-    scene.topic = has_cause ? &topic_of_divergence : scene.topic;
+    if (!page_divergence(&scene, out)) {
+        begin_summary(&scene);
+    } else if (journal_is_polled(journal)) {
+        scene.topic = &topic_of_divergence;
+    }
     page_details(&scene, true, out);
     page_others(journal, f, out);
     page_evidence(&scene, out);
     page_further(journal, out);
     page_safety(journal, f, out);
-    if (count_lines(slice_from(buf_slice(out), start)) > SUMMARY_LINES + 4) {
-        page_summary(&scene, has_cause, out);
+    if (page_count_lines(slice_from(buf_slice(out), start)) + after > LAST_LINES) {
+        buf_printf(out, "\nin short: %.*s\n", (int)strcspn(scene.text, "\n"), scene.text);
+        add_first_lines(buf_slice(&scene.summary), scene.summary_room, out);
+        buf_add_slice(out, buf_slice(&hidden));
     }
-    page_commands(journal, f, out);
+    buf_add_slice(out, buf_slice(&commands));
     mem_pool_free(pool);
 }

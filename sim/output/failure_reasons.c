@@ -64,7 +64,13 @@ static void print_ended(const struct scene *scene, const struct member_view *m, 
     const char *text = logged_last(scene->mem, m, LOGGED_LINES);
     buf_printf(out, "    %s has ended with code %d%s\n", m->spec->name, m->exit_code,
                *text != '\0' ? "; its last lines:" : "");
+    size_t start = out->len;
     page_text(text, 6, out);
+    struct slice rest = slice_from(buf_slice(out), start);
+    for (size_t i = 0; i < 2 * LOGGED_LINES; i++) {
+        (void)slice_cut(&rest, '\n');
+    }
+    out->len -= rest.len;
 }
 
 /* Returns since when the member has applied nothing. */
@@ -155,12 +161,21 @@ void page_reasons(struct scene *scene, struct buf *out)
     const struct journal *journal = scene->journal;
     size_t leader = journal_leader(journal);
     bool later = scene->f->event < journal->engine->event;
-    bool stalls = scene->topic->of_service || scene->f->verdict == VERDICT_STALLED;
+    bool stalls = (scene->topic->parts & PART_STALL) != 0 || scene->f->verdict == VERDICT_STALLED;
+    bool is_general = (scene->topic->parts & PART_REQUESTS) != 0;
     struct buf text = {.mem = scene->mem};
-    /* What became of members after a wrong answer does not explain it. */
-    for (size_t i = 0; i < journal->member_count && (stalls || !later); i++) {
+    /* What became of members after a failed call does not explain it. */
+    for (size_t i = 0; i < journal->member_count &&
+                       (!later || (stalls && (scene->call == CALL_NONE || is_general)));
+         i++) {
         const struct member_view *m = &journal->members[i];
         if (!stalls && (scene->members & bit(i)) == 0) {
+            continue;
+        }
+        /* A member that is no voter delays no other. */
+        bool matters = is_general || config_votes(&journal->newest, m->id) ||
+                       (scene_members_in(journal, scene->text) & bit(i)) != 0;
+        if (!matters) {
             continue;
         }
         if (m->wiped && m->ever_started) {

@@ -168,6 +168,8 @@ class Faults(Case):
             return
         self.assertIn("judged again: unsafe", self.quorate("replay", "--db", "r.db", code=1))
         self.assertIn("10.0.0.2:2380", self.quorate("replay", "--db", "r.db", "--kinds", "log", code=1))
+        self.assertIn('Put {key: "a"', self.quorate("replay", "--db", "r.db", "--kinds", "call", code=1))
+        self.assertRegex(self.quorate("replay", "--db", "r.db", "--key", "a", code=1), r'value: "1"}\n.* -> revision 2')
 
     def test_an_isolated_leader_is_replaced(self):
         file = self.scenario("partition: {isolate: n2}, keep: clients",

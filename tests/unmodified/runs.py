@@ -94,6 +94,39 @@ class Repeats(Case):
         self.assertRegex(self.quorate("replay", "--db", "r.db", *ON), r"differ:\n  libc.so.6: checksum 0\w+ then, \w+ now\n$")
 
 
+class Causes(Case):
+    COMPACT = "via: n1, calls: [{Put: {key: a, value: old}, times: 3}, {Compact: {revision: 4}}]"
+    READS = "{request_range: {key: a, revision: 2}}"
+
+    def last_lines(self, file):
+        return " ".join(" ".join(self.quorate("run", file, *ON, code=1).splitlines()[-20:]).split())
+
+    def test_a_divergence_names_the_refused_transaction_that_has_written(self):
+        """The first refused transaction deletes nothing, so the members still agree after it."""
+        said = self.last_lines(self.scenario(
+            self.COMPACT,
+            f"via: n1, calls: [{{Txn: {{success: [{self.READS}, {{request_delete_range: {{key: none}}}}]}}}}]",
+            "via: n2, ctl: put b 1",
+            f"via: n1, calls: [{{Txn: {{success: [{self.READS}, {{request_delete_range: {{key: b}}}}]}}}}]",
+            "via: n2, ctl: put c 1", "via: n1, ctl: put d 1", members=THREE))
+        self.assertRegex(said, r"members diverge at revision 6: n[23] applied a call that n1 did not")
+        self.assertRegex(said, r'call 7, .*request_delete_range: {key: "b"}.*has been compacted')
+
+    def test_a_divergence_names_a_transaction_without_an_answer(self):
+        said = self.last_lines(self.scenario(
+            self.COMPACT, "at: 1100ms, link: n1 -> n3, hang: true, for: 8s",
+            "at: 1s, host: n3, via: n1, calls: [{Put: {key: c, value: '1'}}, 200ms, "
+            f"{{Txn: {{success: [{self.READS}, {{request_put: {{key: b, value: lost}}}}]}}}}]",
+            "at: 2s, via: n2, ctl: put d 1", "via: n1, ctl: put e 1", members=THREE, head="leader: n2\nuntil: 3s\nsettle: none"))
+        self.assertRegex(said, r'diverge at revision 6: n[23] applied a call that n1 did not.*"lost".*-> no answer')
+
+    def test_a_divergence_names_an_acknowledged_call_and_the_alarm(self):
+        file = os.path.join(ROOT, "scenarios/etcd/etcd-alarm-skips-permissions.yaml")
+        said = self.quorate("run", file, "--case", "diverged", *ON, code=1)
+        self.assertRegex(said, r'\nFAIL .*\n +cause: .* n[13] applied a call that n2 did not\n.*DeleteRange {key: "a"}')
+        self.assertRegex(said, r"(?s)what led to it.*alarm NOSPACE.*step: start n2")
+
+
 class Elections(Case):
     def test_steps_wait_for_a_candidate_and_its_election_is_judged(self):
         file = self.scenario("crash: n1", "when: role(n2) == candidate or role(n3) == candidate, within: 9s",

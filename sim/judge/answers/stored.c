@@ -249,20 +249,34 @@ static bool read_line(struct reading *r, struct slice word, struct slice line)
     return true;
 }
 
+static bool read_text(struct reading *r, struct slice text)
+{
+    struct slice word = {NULL, 0};
+    bool valid = true;
+    map_init(&r->down, r->mem);
+    call_log_init(&r->log, r->mem, time_of_line, r);
+    while (text.len > 0 && valid) {
+        struct slice line = slice_cut(&text, '\n');
+        word = slice_cut(&line, ' ');
+        valid = read_line(r, word, line);
+    }
+    return valid && slice_eq_str(word, "zero");
+}
+
+const struct call_log *answers_stored_calls(struct slice text, struct mem *mem, int64_t *zero_ns)
+{
+    struct reading *r = mem_alloc(mem, sizeof(*r));
+    *r = (struct reading){.mem = mem, .first = {.mem = mem}, .second = {.mem = mem}};
+    bool valid = read_text(r, text);
+    *zero_ns = r->facts.zero_ns;
+    return valid ? &r->log : NULL;
+}
+
 static int judge_stored(struct slice text, struct mem *mem, struct answers_verdict *verdict,
                         struct buf *contradiction)
 {
     struct reading r = {.mem = mem, .first = {.mem = mem}, .second = {.mem = mem}};
-    struct slice word = {NULL, 0};
-    bool valid = true;
-    map_init(&r.down, mem);
-    call_log_init(&r.log, mem, time_of_line, &r);
-    while (text.len > 0 && valid) {
-        struct slice line = slice_cut(&text, '\n');
-        word = slice_cut(&line, ' ');
-        valid = read_line(&r, word, line);
-    }
-    valid = valid && slice_eq_str(word, "zero");
+    bool valid = read_text(&r, text);
     r.facts.every_rule = true;
     r.facts.runs = runs;
     r.facts.data = &r;

@@ -11,6 +11,11 @@ void run_fired(const struct run *run, int64_t *fired_ns, size_t count)
     output_fired(run->journal, fired_ns, count);
 }
 
+struct run_calls run_calls(const struct run *run)
+{
+    return (struct run_calls){&run->journal->calls, run->s, run->journal->zero_ns};
+}
+
 struct run_past run_past(const struct run *run, int64_t time_ns)
 {
     return output_past(run->journal, time_ns);

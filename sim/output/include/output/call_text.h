@@ -6,7 +6,7 @@
 #include "output/call_fields.h"
 #include "scenario/scenario.h"
 
-#define SUBJECTS_MAX 4
+#define SUBJECTS_MAX 6
 
 /* The keys and leases that a search or a failure is about. */
 struct subjects {

@@ -174,12 +174,11 @@ static void trace_losses(const struct inode *file, const struct disk_counts *bef
         now->writes_torn - before->writes_torn + now->writes_trashed - before->writes_trashed;
     if (dropped + torn > 0 && engine_traced(disk->engine)) {
         engine_trace(disk->engine, disk->user, "damage",
-                     "the power failure tears %llu and drops %llu of %llu %s writes to %s, from "
-                     "offset %llu",
-                     torn, dropped, kept + dropped + torn,
+                     "%s: %llu torn and %llu lost of %llu %s writes, from offset %llu",
+                     names_of_file(file), torn, dropped, kept + dropped + torn,
                      now->false_syncs_lost > before->false_syncs_lost ? "falsely synced"
                                                                       : "unsynced",
-                     names_of_file(file), (unsigned long long)from);
+                     (unsigned long long)from);
     }
 }
 

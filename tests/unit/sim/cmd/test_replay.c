@@ -248,6 +248,48 @@ static void test_mistakes_are_reported_with_the_available_runs(void **state)
     assert_int_equal(quorate("replay --db two.db " CHURN "/1 --untill 3s"), 2);
 }
 
+static void test_calls_are_listed_with_their_fields(void **state)
+{
+    (void)state;
+    write_file("calls.yaml",
+               "version: 1\nscenario: calls\nmembers: [n1, n2]\nsettle: none\ntimeline:\n"
+               "  - {at: 0s, via: n1, calls: [{LeaseGrant: {TTL: 60, ID: 171}},\n"
+               "      {Txn: {success: [{request_put: {key: b, value: x, lease: 171}}]}}]}\n"
+               "  - {at: 1s, via: n2, calls: [{Range: {key: a, range_end: c}}]}\n"
+               "  - {at: 2s, via: n2, calls: [{Range: {key: z, revision: 9}}]}\n");
+    assert_int_equal(quorate("run calls.yaml --db calls.db"), 0);
+    assert_int_equal(quorate("replay --db calls.db --calls"), 0);
+    assert_int_equal(lines_with("  call "), 4);
+    assert_says("call 2, ctl-1 to n1: Txn {success: [{request_put: {key: \"b\", value: \"x\", "
+                "lease: ab}}]}\n");
+    assert_says("  -> error: etcdserver: mvcc: required revision is a future revision\n");
+    static const struct {
+        const char *options;
+        size_t count;
+    } filters[] = {{"--key b", 2},
+                   {"--lease ab", 3},
+                   {"--call 4", 1},
+                   {"--method txn,Range", 3},
+                   {"--calls --only n2", 2},
+                   {"--calls --only ctl-1", 2},
+                   {"--calls --from 0.5 --until 1.5", 1}};
+    for (size_t i = 0; i < sizeof(filters) / sizeof(filters[0]); i++) {
+        char words[128];
+        snprintf(words, sizeof(words), "replay --db calls.db %s", filters[i].options);
+        assert_int_equal(quorate(words), 0);
+        assert_int_equal(lines_with("  call "), filters[i].count);
+    }
+    assert_int_equal(quorate("replay --db calls.db --call 2 --json"), 0);
+    assert_says("\"end\":\"ok\",\"request\":{\"success\":[{\"request_put\":{\"key\":\"Yg==\"");
+    assert_int_equal(quorate("replay --db calls.db --only n2 --kinds call,reply,read"), 0);
+    assert_true(strstr(output, "3, ctl-2 to n2: Range") < strstr(output, "  read  "));
+    assert_true(strstr(output, "  read  ") < strstr(output, "3, ctl-2 from n2: revision 2"));
+    assert_int_equal(lines_with("  call  "), 2);
+    assert_int_equal(quorate("replay --db calls.db --method Get"), 2);
+    assert_int_equal(quorate("replay --db calls.db --lease xyz"), 2);
+    assert_int_equal(quorate("replay --db calls.db --key b --state n1"), 2);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -255,6 +297,7 @@ int main(void)
         cmocka_unit_test(test_the_commands_of_the_page_work),
         cmocka_unit_test(test_run_with_until_is_replayed_to_the_same_end),
         cmocka_unit_test(test_trace_is_filtered_by_member_kind_and_time),
+        cmocka_unit_test(test_calls_are_listed_with_their_fields),
         cmocka_unit_test(test_state_of_a_member_has_all_parts),
         cmocka_unit_test(test_diff_names_the_first_decision_that_differs),
         cmocka_unit_test(test_only_a_run_of_another_build_may_differ),

@@ -9,6 +9,9 @@ void answers_store(const struct call_log *log, const struct answers_facts *facts
 /* Returns ERR_FORMAT if the text is not a complete one of answers_store. `mem` is a pool. */
 int answers_judge_stored(struct slice text, struct mem *mem,
                          struct answers_verdict *verdict) MUST_CHECK;
+/* Returns the calls of the text, and when its timeline begins; NULL if the text is damaged. `mem`
+ * is a pool. */
+const struct call_log *answers_stored_calls(struct slice text, struct mem *mem, int64_t *zero_ns);
 /* Appends the fewest of these calls that prove an answer wrong, as contradiction_write does;
  * nothing if no answer is wrong or the text is damaged. The memory of `out` is a pool. */
 void answers_stored_contradiction(struct slice text, struct buf *out);

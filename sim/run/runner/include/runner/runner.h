@@ -24,6 +24,7 @@
 #include "base/err.h"
 #include "base/slice.h"
 #include "journal/summary.h"
+#include "output/call_list.h"
 #include "output/output.h"
 #include "scenario/scenario.h"
 #include "store/store.h"
@@ -60,6 +61,8 @@ void run_write(const struct run *run, const char *build, struct buf *out);
  * INT64_MAX: never. */
 void run_fired(const struct run *run, int64_t *fired_ns, size_t count);
 
+/* Returns the calls that clients have made so far. */
+struct run_calls run_calls(const struct run *run);
 struct run_past run_past(const struct run *run, int64_t time_ns);
 /* Tells what happened in the finished run and why it failed, in at most this many numbered lines.
  */

@@ -66,9 +66,26 @@ static void test_a_member_that_does_not_end_is_named(void **state)
     teardown(&f);
 }
 
+static void test_a_member_without_progress_is_named_with_what_it_waits_for(void **state)
+{
+    struct fixture f;
+    (void)state;
+    play(&f, "version: 1\nscenario: t\nmembers: 5\nleader: n1\nuntil: 4s\n"
+             "timeline:\n"
+             "  - {at: 1s, pause: n4}\n"
+             "  - {at: 1s, pause: n5}\n"
+             "  - {at: 2s, via: n1, ctl: put a b}\n"
+             "expect: [{at: end, leader: none}]\n");
+    assert_told(&f, "    n4 has stayed at entry ");
+    assert_told(&f, ": it is paused\n");
+    assert_null(strstr(buf_cstr(&f.told), "n2 has stayed"));
+    teardown(&f);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_a_member_without_progress_is_named_with_what_it_waits_for),
         cmocka_unit_test(test_an_election_without_result_names_who_refuses_whom),
         cmocka_unit_test(test_a_follower_that_waits_for_a_snapshot_is_named),
         cmocka_unit_test(test_a_member_with_an_empty_disk_and_its_last_words_are_shown),

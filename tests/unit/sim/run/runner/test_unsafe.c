@@ -119,9 +119,68 @@ static void test_member_may_end_with_an_error_after_a_disk_fault(void **state)
     teardown(&f);
 }
 
+static void test_the_page_has_the_lost_writes_of_only_the_members_that_it_names(void **state)
+{
+    struct fixture f;
+    (void)state;
+    setup(&f,
+          "version: 1\nscenario: t\nmembers: [n1, n2, n3, n4, n5]\nleader: n1\nuntil: 10s\n"
+          "timeline:\n"
+          "  - {at: 0s, disk: {member: [n2, n3], lie: true, drop: 100%}}\n"
+          "  - {at: 100ms, via: n1, calls: [{Put: {key: a}, times: 20}]}\n"
+          "  - {at: 1s, power-off: [n2, n3], for: 100ms}\n",
+          true);
+    f.event.run = forge_leader;
+    engine_set(f.run->engine, &f.event, f.run->journal->zero_ns + 2 * SEC_NS);
+    go(&f);
+    assert_told(&f, "\nin short: election: ");
+    assert_told(&f, "1.000  n2 damage: ");
+    assert_null(strstr(buf_cstr(&f.told), "n3 damage: "));
+    teardown(&f);
+}
+
+static void (*observe_truly)(struct observer *observer, const struct obs_event *event);
+
+static void observe_another_state(struct observer *observer, const struct obs_event *event)
+{
+    struct obs_event changed = *event;
+    if (event->kind == OBS_APPLY && event->apply.revision >= 3) {
+        changed.apply.state_hash++;
+    }
+    observe_truly(observer, &changed);
+}
+
+static void let_n3_diverge(struct engine_event *event)
+{
+    struct member *m = &container_of(event, struct fixture, event)->run->timeline->members[2];
+    observe_truly = m->observer.event;
+    m->observer.event = observe_another_state;
+}
+
+static void test_the_page_of_a_divergence_begins_with_the_call_of_the_entry(void **state)
+{
+    struct fixture f;
+    (void)state;
+    setup(&f,
+          "version: 1\nscenario: t\nmembers: [n1, n2, n3]\nleader: n1\nuntil: 10s\n"
+          "timeline:\n"
+          "  - {at: 1s, via: n1, calls: [{Put: {key: a}}, {Put: {key: b}}, {Put: {key: c}}]}\n",
+          true);
+    f.event.run = let_n3_diverge;
+    engine_set(f.run->engine, &f.event, f.run->journal->zero_ns);
+    go(&f);
+    assert_told(&f, "    cause: members diverge at revision 3: entry ");
+    assert_told(&f, "call 4, ctl-1 to n1: Put {key: \"b\"}\n");
+    assert_null(strstr(buf_cstr(&f.told), "call 3, ctl"));
+    assert_null(strstr(buf_cstr(&f.told), "call 5, "));
+    teardown(&f);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_the_page_has_the_lost_writes_of_only_the_members_that_it_names),
+        cmocka_unit_test(test_the_page_of_a_divergence_begins_with_the_call_of_the_entry),
         cmocka_unit_test(test_violated_rule_ends_the_run_as_unsafe),
         cmocka_unit_test(test_a_cluster_that_does_not_form_is_stalled),
         cmocka_unit_test(test_member_that_ends_by_itself_is_aborted),

@@ -1,0 +1,309 @@
+/* Chooses the calls and messages that belong to a failure. */
+#include "failure_history.h"
+#include "journal/call_parts.h"
+#include "pb/rpc.pb-c.h"
+
+#define CALLS_SEARCHED 200000
+#define FAILED_BYTES   210 /* so that its mark fits into three lines */
+#define SILENCE_NS     (500 * MS_NS)
+
+static bool has_error(const struct history *h, const struct call *call, int error)
+{
+    struct buf scratch = {.mem = h->scene->mem};
+    bool has = call->end == CALL_END_ERROR &&
+               slice_eq_str(call_bytes_read(call->answer, &scratch), err_text(error));
+    buf_fini(&scratch);
+    return has;
+}
+
+static bool changes_alarm(const struct history *h, const struct call *call)
+{
+    const Etcdserverpb__AlarmRequest *request = call_request(call, h->scene->mem);
+    return request != NULL && request->alarm != ETCDSERVERPB__ALARM_TYPE__NONE &&
+           request->action != ETCDSERVERPB__ALARM_REQUEST__ALARM_ACTION__GET;
+}
+
+static enum clue clue_of_keys(const struct history *h, const struct call *call, enum clue clue,
+                              unsigned concern)
+{
+    const struct subjects *subjects = &h->scene->subjects;
+    bool fits = h->room[clue] > 0 && subjects->key_count + subjects->lease_count > 0 &&
+                (call_concerns(&h->journal->calls, call, subjects, h->scene->mem) & concern) != 0;
+    return fits ? clue : CLUE_END_OF_LIST;
+}
+
+static bool changes_permissions(const struct history *h, const struct call *call)
+{
+    struct buf text = {.mem = h->scene->mem};
+    if (h->room[CLUE_PERMISSIONS] == 0 || call->method < METHOD_AUTH_ENABLE ||
+        !call_may_change(call) || call_is_refused(call)) {
+        return false;
+    }
+    call_write_request(call, NULL, &text);
+    return scene_has_name(h->scene, buf_cstr(&text));
+}
+
+static enum clue clue_of_method(const struct history *h, const struct call *call)
+{
+    switch (call->method) {
+    case METHOD_PUT:
+    case METHOD_DELETE_RANGE:
+    case METHOD_TXN: return clue_of_keys(h, call, CLUE_WRITES, CONCERNS_WRITE);
+    case METHOD_LOCK:
+    case METHOD_UNLOCK:
+    case METHOD_CAMPAIGN:
+    case METHOD_PROCLAIM:
+    case METHOD_RESIGN: return clue_of_keys(h, call, CLUE_LOCKS, CONCERNS_KEY | CONCERNS_LEASE);
+    case METHOD_LEASE_KEEP_ALIVE: /* its first request is no message */
+        return call->end_ns - call->sent_ns > SEC_NS &&
+                       (message_concerns(call_request(call, h->scene->mem), &h->scene->subjects) &
+                        CONCERNS_LEASE) != 0
+                   ? CLUE_LEASE
+                   : CLUE_END_OF_LIST;
+    case METHOD_LEASE_GRANT:
+    case METHOD_LEASE_REVOKE:
+    case METHOD_LEASE_TIME_TO_LIVE: return clue_of_keys(h, call, CLUE_LEASE, CONCERNS_LEASE);
+    case METHOD_COMPACT: return call->status != GRPC_OUT_OF_RANGE ? CLUE_COMPACTIONS : 0;
+    case METHOD_ALARM: return changes_alarm(h, call) ? CLUE_ALARMS : 0;
+    case METHOD_MEMBER_ADD:
+    case METHOD_MEMBER_REMOVE:
+    case METHOD_MEMBER_UPDATE:
+    case METHOD_MEMBER_PROMOTE:
+        return !call_is_refused(call) || h->scene->topic->clues[0] == CLUE_MEMBERSHIP
+                   ? CLUE_MEMBERSHIP
+                   : CLUE_END_OF_LIST;
+    case METHOD_MOVE_LEADER: return CLUE_TRANSFERS;
+    case METHOD_SNAPSHOT:
+    case METHOD_DEFRAGMENT: return CLUE_MAINTENANCE;
+    default: return changes_permissions(h, call) ? CLUE_PERMISSIONS : CLUE_END_OF_LIST;
+    }
+}
+
+static enum clue clue_of_call(const struct history *h, const struct call *call)
+{
+    const struct scene *scene = h->scene;
+    const struct call *calls = h->journal->calls.calls.items;
+    const struct call *failed = scene->call != CALL_NONE ? &calls[scene->call] : NULL;
+    size_t member = journal_find_endpoint(h->journal, call->route->endpoint);
+    enum clue clue = clue_of_method(h, call);
+    if (failed != NULL && failed->route->user != NULL && failed->route->login == call - calls) {
+        return CLUE_PERMISSIONS;
+    }
+    if (call->sent_ns < h->journal->zero_ns && call->route->client->source == SOURCE_SETTLE) {
+        return CLUE_END_OF_LIST; /* the warm-up */
+    }
+    if (call->end == CALL_END_UNPROCESSED || has_error(h, call, ERR_ETCD_LEARNER_RPC)) {
+        return CLUE_END_OF_LIST; /* the client repeats it at another member */
+    }
+    if (h->room[clue] > 0) {
+        return clue;
+    }
+    if (h->room[CLUE_CHANGES] > 0 && call_may_change(call) && !call_is_refused(call)) {
+        return CLUE_CHANGES;
+    }
+    if (h->room[CLUE_SERVED] > 0 && call->method <= METHOD_TXN && call_may_change(call) &&
+        call->end == CALL_END_OK && call->end_ns < scene->time_ns) {
+        return CLUE_SERVED;
+    }
+    if (call->end_ns >= scene->time_ns && call->first_message == CALL_NONE && member != SIZE_MAX &&
+        (scene->members & bit(member)) != 0 && h->room[CLUE_WAITING] > 0) {
+        return CLUE_WAITING;
+    }
+    bool is_own = failed != NULL && failed->route->client == call->route->client;
+    return is_own && h->room[CLUE_CLIENT] > 0 ? CLUE_CLIENT : CLUE_ANY_CALL;
+}
+
+static void write_sender(struct history *h, const struct call *call, const char *direction)
+{
+    buf_printf(&h->text, "%s %s %s: ", call->route->client->name, direction,
+               call_member_name(h->journal->s, call));
+}
+
+static void write_call(struct history *h, const struct call *call, bool is_failed)
+{
+    struct buf request = {.mem = h->scene->mem};
+    const int most = 110; /* so that the answer fits into the second line */
+    call_write_request(call, &h->scene->subjects, &request);
+    write_sender(h, call, "to");
+    buf_printf(&h->text, "%.*s%s", most, buf_cstr(&request), (int)request.len > most ? "..." : "");
+    if (call->end == CALL_END_ERROR || call->first_message == CALL_NONE) {
+        buf_add_str(&h->text, " -> ");
+        if (call->end_ns != INT64_MAX) {
+            format_time(h->journal, call->end_ns, &h->text);
+            buf_add_u8(&h->text, ' ');
+        }
+        if (call->end == CALL_END_OK && clue_of_method(h, call) == CLUE_MEMBERSHIP && !is_failed) {
+            buf_add_str(&h->text, "ok"); /* the answer lists all members */
+        } else {
+            call_write_end(call, &h->scene->subjects, &h->text);
+        }
+    }
+}
+
+/* A member raises an alarm without a call. The first refusal of each series shows it. */
+static void add_refusals(struct history *h)
+{
+    const struct call_log *log = &h->journal->calls;
+    const struct call *first = NULL;
+    bool in_series = false;
+    for (const struct call *call = log->calls.items; call < log->calls.items + log->calls.count &&
+                                                     history_wants(h, CLUE_ALARMS, call->queued_ns);
+         call++) {
+        bool refused =
+            has_error(h, call, ERR_ETCD_NO_SPACE) || has_error(h, call, ERR_ETCD_CORRUPT);
+        first = refused && !in_series ? call : first;
+        in_series =
+            refused || (in_series && !(call->method == METHOD_ALARM && changes_alarm(h, call)));
+    }
+    if (first != NULL) {
+        buf_printf(&h->text, "alarm %s: %s refuses a %s of %s with it%s",
+                   has_error(h, first, ERR_ETCD_NO_SPACE) ? "NOSPACE" : "CORRUPT",
+                   call_member_name(h->journal->s, first), call_method_name(first->method),
+                   first->route->client->name, in_series ? "; no later call disarms it" : "");
+        history_note(h, CLUE_ALARMS, first->end_ns);
+        /* The hashes by which members find corruption depend on compactions. */
+        h->room[CLUE_COMPACTIONS] |= has_error(h, first, ERR_ETCD_CORRUPT) ? 2 : 0;
+    }
+}
+
+static void add_calls(struct history *h)
+{
+    const struct call_log *log = &h->journal->calls;
+    size_t searched = 0;
+    for (size_t i = log->calls.count; i-- > 0 && searched < CALLS_SEARCHED;) {
+        const struct call *call = &log->calls.items[i];
+        if (call->sent_ns > h->scene->time_ns) {
+            continue;
+        }
+        searched++;
+        enum clue clue = clue_of_call(h, call);
+        if (i == h->scene->call || history_wants(h, clue, call->sent_ns)) {
+            write_call(h, call, i == h->scene->call);
+            if (i == h->scene->call && h->text.len > FAILED_BYTES) {
+                h->text.len = FAILED_BYTES;
+                buf_add_str(&h->text, "...");
+            }
+            buf_add_str(&h->text, i == h->scene->call ? "   <- fails" : "");
+            history_note(h, i == h->scene->call ? CLUE_END_OF_LIST : clue, call->sent_ns);
+            h->items.items[h->items.count - 1].call = call;
+        }
+    }
+}
+
+/* A stream can have hundreds of watches. The ID -1 means all of them. */
+static bool is_of_other_watch(const struct history *h, const struct call_message *m)
+{
+    const struct call_log *log = &h->journal->calls;
+    if (h->scene->watch_id < 0 || h->room[CLUE_STREAM] == 0 ||
+        log->calls.items[m->call].method != METHOD_WATCH) {
+        return false;
+    }
+    Etcdserverpb__WatchResponse *response = call_message_unpack(log, m, h->scene->mem);
+    bool other =
+        response != NULL && response->watch_id >= 0 && response->watch_id != h->scene->watch_id;
+    pb_free(h->scene->mem, (ProtobufCMessage *)response);
+    return other;
+}
+
+static enum clue clue_of_message(const struct history *h, const struct call_message *m)
+{
+    const struct call_log *log = &h->journal->calls;
+    bool renews = log->calls.items[m->call].method == METHOD_LEASE_KEEP_ALIVE;
+    if (renews ? h->room[CLUE_RENEWALS] == 0 : m->call != h->scene->call) {
+        return CLUE_END_OF_LIST;
+    }
+    if (!renews && m->received) {
+        return is_of_other_watch(h, m) ? CLUE_END_OF_LIST : CLUE_STREAM;
+    }
+    bool concerns =
+        message_concerns(call_message_unpack(log, m, h->scene->mem), &h->scene->subjects) != 0;
+    return renews     ? concerns ? CLUE_RENEWALS : CLUE_END_OF_LIST
+           : concerns ? CLUE_WATCHES
+                      : CLUE_SENT;
+}
+
+static void add_messages(struct history *h)
+{
+    const struct call_log *log = &h->journal->calls;
+    size_t ended_at = SIZE_MAX;
+    for (size_t i = log->messages.count; i-- > 0;) {
+        const struct call_message *m = &log->messages.items[i];
+        enum clue clue = m->at_ns <= h->scene->time_ns ? clue_of_message(h, m) : CLUE_END_OF_LIST;
+        if (history_wants(h, clue, m->at_ns)) {
+            write_sender(h, &log->calls.items[m->call], m->received ? "from" : "to");
+            buf_add_str(&h->text, clue == CLUE_RENEWALS ? "keep-alive " : "");
+            call_write_message(log, m, &h->scene->subjects, &h->text);
+            bool ended =
+                clue == CLUE_RENEWALS && m->received && strstr(buf_cstr(&h->text), "TTL") == NULL;
+            buf_add_str(&h->text, ended ? ": the lease has ended" : "");
+            /* Of a series of such answers only the first is listed. */
+            if (ended && ended_at == h->items.count) {
+                h->items.count--;
+                h->room[clue]++;
+            }
+            history_note(h, clue, m->at_ns);
+            ended_at = ended ? h->items.count : SIZE_MAX;
+        }
+    }
+}
+
+static void add_reader(struct history *h)
+{
+    const struct call *call = &h->journal->calls.calls.items[h->scene->call];
+    if (call->resumed_ns == 0 || !history_wants(h, CLUE_READER, call->paused_ns)) {
+        return;
+    }
+    buf_printf(&h->text, "%s stops reading its stream", call->route->client->name);
+    if (call->resumed_ns != INT64_MAX) {
+        buf_add_str(&h->text, ", until ");
+        format_time(h->journal, call->resumed_ns, &h->text);
+    }
+    history_note(h, CLUE_READER, call->paused_ns);
+}
+
+/* Adds the longest time in which a watch stream delivered nothing, although its keys were written.
+ * A slow link makes a reader as slow as a pause does. */
+static void add_silence(struct history *h)
+{
+    const struct call_log *log = &h->journal->calls;
+    const struct call *stream = &log->calls.items[h->scene->call];
+    int64_t last_ns = stream->sent_ns;
+    int64_t from_ns = 0;
+    int64_t to_ns = 0;
+    size_t writes = 0;
+    for (uint32_t i = stream->first_message; i != CALL_NONE; i = log->messages.items[i].next) {
+        const struct call_message *m = &log->messages.items[i];
+        if (m->received && m->at_ns <= h->scene->time_ns && m->at_ns - last_ns > to_ns - from_ns) {
+            from_ns = last_ns;
+            to_ns = m->at_ns;
+        }
+        last_ns = m->received ? m->at_ns : last_ns;
+    }
+    for (size_t i = 0; i < log->calls.count && to_ns - from_ns >= SILENCE_NS; i++) {
+        const struct call *call = &log->calls.items[i];
+        writes +=
+            call->end == CALL_END_OK && call->sent_ns > from_ns &&
+            call->end_ns < to_ns - SILENCE_NS / 2 && call->method <= METHOD_TXN &&
+            (call_concerns(log, call, &h->scene->subjects, h->scene->mem) & CONCERNS_WRITE) != 0;
+    }
+    if (writes > 0 && h->room[CLUE_READER] > 0) {
+        buf_printf(&h->text, "%s gets nothing on its stream until ", stream->route->client->name);
+        format_time(h->journal, to_ns, &h->text);
+        buf_printf(&h->text, ", during %zu write%s of the key", writes, writes == 1 ? "" : "s");
+        history_note(h, CLUE_READER, from_ns);
+    }
+}
+
+void history_add_calls(struct history *h)
+{
+    add_messages(h);
+    if (h->scene->call != CALL_NONE) {
+        add_reader(h);
+    }
+    if (h->scene->call != CALL_NONE &&
+        h->journal->calls.calls.items[h->scene->call].resumed_ns == 0) {
+        add_silence(h);
+    }
+    add_refusals(h);
+    add_calls(h);
+}

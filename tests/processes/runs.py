@@ -90,6 +90,14 @@ class Commands(Case):
         self.assertRegex(said, r"(?s)lock/no key\n +1 run\n.*watch/progress\n +1 run, known")
         said = self.quorate("replay", "--db", "r.db", code=1)
         self.assertRegex(said, r"(?s)FAIL  watch: progress.*ALSO  lock: no key.*again: unsafe, lock/no key")
+        for _ in "as stored", "as an earlier release has stored it":
+            self.quorate("report", "--db", "r.db", "-o", "pages")
+            with open(os.path.join(self.dir, "pages/index.html")) as page:
+                text = page.read()
+            self.assertRegex(text, r"(?s)The wrong answer.*a progress notification.*real time in seconds")
+            self.assertNotIn("simulated", text)
+            with sqlite3.connect(os.path.join(self.dir, "r.db")) as db:
+                db.execute("DELETE FROM artifact WHERE name = 'contradiction'")
         with sqlite3.connect(os.path.join(self.dir, "r.db")) as db:  # as if the machine had failed during the run
             db.execute("UPDATE run SET verdict = 'undecided'")
             db.execute("UPDATE artifact SET text = 'undecided machine/error' WHERE name = 'verdicts'")

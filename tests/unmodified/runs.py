@@ -79,6 +79,9 @@ class Repeats(Case):
                             "--flag", "cors=http://a:1,http://b:2", code=1)
         self.assertEqual(trace_hash(self.printed(said, "again:", 1)), trace_hash(said))
         self.assertRegex(self.printed(said, "logs:", 1), r"(?s)n2 +log .*elected leader.*the same run as recorded")
+        self.quorate("report", "--db", re.search(r"^saved: +(\S+)", said, re.M)[1], "-o", "pages")
+        with open(os.path.join(self.dir, "pages/index.html")) as page:
+            self.assertRegex(page.read(), r"(?s)>ctl-2 to n1<.*>Txn .*>The cause: members diverge at revision 5")
 
     def test_replay_names_a_program_that_has_changed(self):
         etcd = shutil.copy(shutil.which("etcd"), os.path.join(self.dir, "etcd"))

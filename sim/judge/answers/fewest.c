@@ -159,7 +159,7 @@ static void search(struct search *s)
     size_t count = 0;
     for (uint32_t i = 0; i < s->log->calls.count; i++) {
         s->kept[i] = true;
-        if (i != s->first->call) {
+        if (i != s->first->call && i != s->first->witness) {
             list[count++] = i;
         }
     }
@@ -174,6 +174,12 @@ static void search(struct search *s)
         before = size == 1 ? count : SIZE_MAX;
         count = leave_out(s, list, count, size);
     }
+    /* The call that the judge has named says more than another one that could take its place, or
+     * than none. */
+    if (s->first->witness != CALL_NONE) {
+        list[count] = s->first->witness;
+        count += count > 0 ? leave_out(s, list + count, 1, 1) : 1;
+    }
     for (size_t i = 0; i < count && s->work < WORK_MAX / 2; i++) {
         cut_stream(s, list[i]);
     }
@@ -181,6 +187,13 @@ static void search(struct search *s)
 }
 
 /* The words for a call --------------------------------------------------------------------------*/
+
+static bool is_progress(const void *response)
+{
+    const Etcdserverpb__WatchResponse *r = response;
+    return r != NULL && r->base.descriptor == &etcdserverpb__watch_response__descriptor &&
+           r->n_events == 0 && !r->created && !r->canceled;
+}
 
 static void describe_response(const struct search *s, void *response, struct mem *scratch,
                               struct contradicting_call *out)
@@ -196,6 +209,7 @@ static void describe_response(const struct search *s, void *response, struct mem
                    *fields != '\0' ? ": " : "");
     }
     buf_add_str(&text, fields);
+    buf_add_str(&text, is_progress(response) ? " (a progress notification)" : "");
     out->answer = buf_cstr(&text);
     for (size_t i = 0; i < s->facts.start_count && header != NULL; i++) {
         const struct answers_start *start = &s->facts.starts[i];
@@ -208,6 +222,7 @@ struct watch_filter {
     int64_t id;                /* negative: all messages count */
     ARRAY(uint32_t) creations; /* the requests that create watches; CALL_NONE: the first request */
     size_t created;            /* how many of them were answered, which happens in their order */
+    bool is_first;             /* the first request has made a watch with this ID */
     uint32_t creation;         /* the last one that has made a watch with this ID */
 };
 
@@ -227,6 +242,7 @@ static bool is_of_watch(const struct search *s, struct watch_filter *f, uint32_t
         is = response->watch_id == f->id;
         if (response->created && f->created < f->creations.count) {
             f->creation = is ? f->creations.items[f->created] : f->creation;
+            f->is_first = f->is_first || (is && f->created == 0);
             f->created++;
         }
     } else if (request->request_union_case ==
@@ -262,6 +278,9 @@ static void describe_earlier(const struct search *s, const struct call *call,
         if (is) {
             *ARRAY_PUSH(scratch, told) = i;
         }
+    }
+    if (f.creation != CALL_NONE && !f.is_first) {
+        out->request = "Watch, a stream that began with another watch";
     }
     size_t most = f.creation != CALL_NONE ? EARLIER_MAX - 1 : EARLIER_MAX;
     for (size_t k = told.count > most ? told.count - most : 0;

@@ -319,9 +319,10 @@ static void draw_lane(struct picture *p, const struct lane *lane)
         int from = first ? AXIS_LEFT : x_of(p, s.from_ns);
         int width = x_of(p, s.to_ns) - from;
         const char *words = lane_label(&s, width, p->mem);
-        if (width > 0 && s.state != LANE_ABSENT) {
-            put_box(&p->front, from, p->y, width, LANE, lane_colour(s.state));
+        if (width <= 0 || s.state == LANE_ABSENT) {
+            continue;
         }
+        put_box(&p->front, from, p->y, width, LANE, lane_colour(s.state));
         if (words != NULL) {
             put(p, from + width / 2, p->y + 13,
                 s.state == LANE_LEADER || s.state == LANE_DOWN

@@ -123,7 +123,9 @@ int failures_write(struct report_file *file, struct buf *out, struct buf *why)
     if (count > 1) {
         buf_printf(out,
                    "<div class=\"wide\"><table>\n<tr><th class=\"n\">runs</th><th>verdict</th>"
-                   "<th>fingerprint</th><th>scenario</th></tr>\n%s</table></div>\n",
+                   "<th>fingerprint</th><th>scenario</th></tr>\n%s</table></div>\n"
+                   "<p class=\"quiet\">A run with several failures counts for the one that its "
+                   "page names first.</p>\n",
                    buf_cstr(&rows));
     }
     buf_add_slice(out, buf_slice(&details));

@@ -224,6 +224,14 @@ static void tell_reason(const struct kind *k, struct buf *out)
         buf_add_str(out, "     rule: ");
         text_wrap(out, k->rule->law, 11, 89);
     }
+    /* A judge of answers says after the rule what was wrong. */
+    const char *objection = law == NULL || second == NULL || law != second + strlen("\nrule: ")
+                                ? NULL
+                                : strchr(law, '\n');
+    if (objection != NULL && objection[1] != '\0') {
+        buf_add_str(out, "     ");
+        add_first_line(out, objection + 1);
+    }
     buf_add_str(out, "     ");
     rule_write_command(k->rule, out);
     buf_add_str(out, "\n");

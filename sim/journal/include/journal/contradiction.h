@@ -30,7 +30,8 @@ struct contradiction {
     ARRAY(struct contradicting_call) calls;
     size_t failure; /* index in the journal's `failures` */
     size_t among;   /* number of all calls of the run */
-    /* True if none of the calls can be left out; false if the search ended at its limit. */
+    /* True if none of the calls can be left out, except a witness that is the only other one; false
+     * if the search ended at its limit. */
     bool fewest;
     const char *objection; /* what the model expected instead, given only these calls */
     /* Only for contradiction_write; each may be NULL. */

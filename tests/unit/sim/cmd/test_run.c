@@ -75,6 +75,23 @@ static void test_running_watch_is_shown_with_its_events(void **state)
     assert_says("watch b                                     no output ");
 }
 
+static void test_the_story_folds_the_warm_up_and_tells_when_a_call_was_sent(void **state)
+{
+    (void)state;
+    write_file("t.yaml",
+               "version: 1\nscenario: t\nmembers: [n1, n2, n3]\nleader: n1\nuntil: 3s\n"
+               "timeline:\n  - {at: 0s, ctl: put a 1}\n"
+               "  - {at: 500ms, via: n1, calls: [1s, {Range: {key: a, count_only: true}}]}\n"
+               "  - {at: 1s, pause: n3, for: 200ms}\n");
+    assert_int_equal(quorate("run t.yaml"), 0);
+    assert_says(" sent at 1.500, after a wait\n                   {count: 1}\n");
+    assert_says("fppppf");
+    assert_says(" L leader, f follower, p paused\n");
+    assert_int_equal(quorate("run t.yaml --story"), 0);
+    assert_says("  warm-up  the cluster forms (");
+    assert_null(strstr(output, "candidate"));
+}
+
 static void test_long_output_is_whole_in_the_story_and_in_json(void **state)
 {
     (void)state;
@@ -500,6 +517,7 @@ int main(void)
         cmocka_unit_test(test_scenario_of_a_fixed_bug_passes),
         cmocka_unit_test(test_restarted_member_without_a_leader_is_not_drawn_as_down),
         cmocka_unit_test(test_running_watch_is_shown_with_its_events),
+        cmocka_unit_test(test_the_story_folds_the_warm_up_and_tells_when_a_call_was_sent),
         cmocka_unit_test(test_long_output_is_whole_in_the_story_and_in_json),
         cmocka_unit_test(test_broken_stream_is_shown_with_the_time_of_the_break),
         cmocka_unit_test(test_outage_that_nobody_measured_is_explained),

@@ -22,6 +22,7 @@
 #define BAR_Y          24 /* from the top of a call's row */
 #define ROW_LEAST      62
 #define LANE           18
+#define TIMES_MAX      (CALLS_SHOWN * (2 + MESSAGES_SHOWN))
 #define LANES_MAX      9
 
 #define GREY           "#565656"
@@ -34,9 +35,10 @@ struct picture {
     const struct wrong_answer *w;
     const struct calls_frame *frame;
     struct mem *mem;
-    ARRAY(int64_t) times_ns; /* ascending */
-    int *xs;                 /* for each of them */
-    int *tops;               /* for each call: where its row begins */
+    int64_t times_ns[TIMES_MAX]; /* ascending */
+    size_t time_count;
+    int xs[TIMES_MAX];     /* for each of them */
+    int tops[CALLS_SHOWN]; /* for each call: where its row begins */
     int decimals;
     int y;
     struct buf back;
@@ -49,7 +51,7 @@ struct picture {
 static size_t rank_of(const struct picture *p, int64_t time_ns)
 {
     size_t rank = 0;
-    while (rank < p->times_ns.count && p->times_ns.items[rank] < time_ns) {
+    while (rank < p->time_count && p->times_ns[rank] < time_ns) {
         rank++;
     }
     return rank;
@@ -58,11 +60,10 @@ static size_t rank_of(const struct picture *p, int64_t time_ns)
 static void add_time(struct picture *p, int64_t time_ns)
 {
     size_t at = rank_of(p, time_ns);
-    if (time_ns != INT64_MAX && (at == p->times_ns.count || p->times_ns.items[at] != time_ns)) {
-        ARRAY_PUSH(p->mem, p->times_ns);
-        memmove(&p->times_ns.items[at + 1], &p->times_ns.items[at],
-                (p->times_ns.count - 1 - at) * sizeof(time_ns));
-        p->times_ns.items[at] = time_ns;
+    if (time_ns != INT64_MAX && (at == p->time_count || p->times_ns[at] != time_ns)) {
+        p->time_count++;
+        memmove(&p->times_ns[at + 1], &p->times_ns[at], (p->time_count - 1 - at) * sizeof(time_ns));
+        p->times_ns[at] = time_ns;
     }
 }
 
@@ -81,12 +82,11 @@ static void make_axis(struct picture *p)
             add_time(p, call->earlier.items[k].at_ns);
         }
     }
-    const int64_t *times = p->times_ns.items;
-    int gaps = (int)p->times_ns.count - 1;
+    const int64_t *times = p->times_ns;
+    int gaps = (int)p->time_count - 1;
     int room = AXIS_RIGHT - AXIS_LEFT - 2 * AXIS_PAD;
     int least =
         gaps > 0 && (p->frame->clock == NULL || gaps * GAP_LEAST > room) ? room / gaps : GAP_LEAST;
-    p->xs = mem_zalloc(p->mem, p->times_ns.count + 1, sizeof(p->xs[0]));
     p->decimals = 3;
     for (int i = 0; i <= gaps; i++) {
         p->xs[i] = AXIS_LEFT + AXIS_PAD + i * least +
@@ -99,8 +99,8 @@ static void make_axis(struct picture *p)
 
 static int x_of(const struct picture *p, int64_t time_ns)
 {
-    const int64_t *times = p->times_ns.items;
-    size_t last = p->times_ns.count - 1;
+    const int64_t *times = p->times_ns;
+    size_t last = p->time_count - 1;
     size_t at = rank_of(p, time_ns);
     int64_t pad_ns = (times[last] - times[0]) / 8 + 1;
     if (at == 0) {
@@ -315,7 +315,7 @@ static void draw_lane(struct picture *p, const struct lane *lane)
             s.to_ns = lane->spans.items[++i].to_ns;
         }
         /* A run's first state has begun in its warm-up. */
-        bool first = s.from_ns <= 0 && p->times_ns.items[0] >= 0;
+        bool first = s.from_ns <= 0 && p->times_ns[0] >= 0;
         int from = first ? AXIS_LEFT : x_of(p, s.from_ns);
         int width = x_of(p, s.to_ns) - from;
         const char *words = lane_label(&s, width, p->mem);
@@ -358,7 +358,6 @@ static void draw_calls(struct picture *p)
         }
     }
     p->y += 4;
-    p->tops = mem_zalloc(p->mem, p->w->calls.count, sizeof(p->tops[0]));
     for (size_t i = 0; i < p->w->calls.count; i++) {
         const struct shown_call *call = &p->w->calls.items[i];
         int y = p->tops[i] = p->y;
@@ -371,7 +370,7 @@ static void draw_calls(struct picture *p)
         draw_bar(p, call, y + BAR_Y);
     }
     put_box(&p->back, MARGIN - 6, p->y, WIDTH - 2 * MARGIN + 12, 1, "#d8d8d8");
-    for (size_t i = 0; i < p->times_ns.count; i++) {
+    for (size_t i = 0; i < p->time_count; i++) {
         put_box(&p->back, p->xs[i], top, 1, p->y - top, "#e4e4e4");
     }
     draw_arrow(p);

@@ -3,9 +3,6 @@
 #include "impl.h"
 #include "report/wrong_answer.h"
 
-#define CALLS_SHOWN    12
-#define MESSAGES_SHOWN 4
-
 /* Returns INT64_MAX for an empty field. */
 static int64_t cut_number(struct slice *line)
 {

@@ -107,6 +107,9 @@ struct step_call {
     const char *outcome;
 };
 
+#define CALLS_SHOWN    12
+#define MESSAGES_SHOWN 4 /* of one call */
+
 enum call_part {
     PART_OTHER,
     PART_WRONG,

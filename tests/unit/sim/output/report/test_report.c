@@ -304,7 +304,7 @@ static void test_a_wrong_answer_is_drawn_with_the_times_of_its_calls(void **stat
     assert_true(has_box(&f, "4.500000", "5.000000", "wrong"));
     assert_true(has_box(&f, "3.000000", "3.001000", "witness"));
     assert_true(says(&f, "\tmust be served\n"));
-    assert_null(strstr(buf_cstr(&f.out), "\tlearner\n")); /* no legend for what is not drawn */
+    assert_null(strstr(buf_cstr(&f.out), "\tlearner\n")); /* the run has no learner */
 
     buf_clear(&f.out);
     assert_true(report_wrong_answer(f.report, &f.out));

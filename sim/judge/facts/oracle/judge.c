@@ -17,7 +17,7 @@ struct judging {
     const struct oracle_view *view;
     uint64_t able;    /* running members with a working disk, as bits */
     uint64_t staying; /* the members in `able` that were not asked to stop, as bits */
-    /* for each member in `able`: itself, and the members in `able` to which it has two-way links */
+    /* for each running member: those in `able` to which it has two-way links, or that it is */
     uint64_t mesh[ORACLE_MEMBERS_MAX];
     const struct oracle_config *configs[ORACLE_MEMBERS_MAX + 1];
     /* for each configuration: its voters as bits, as far as their IDs are known */
@@ -40,7 +40,7 @@ static void find_able(struct judging *j)
         }
     }
     for (size_t a = 0; a < v->count; a++) {
-        for (size_t b = 0; b < v->count && (j->able & bit(a)) != 0; b++) {
+        for (size_t b = 0; b < v->count && v->members[a].running; b++) {
             bool both = (v->open[a] & bit(b)) != 0 && (v->open[b] & bit(a)) != 0;
             if ((j->able & bit(b)) != 0 && (a == b || both)) {
                 j->mesh[a] |= bit(b);
@@ -108,7 +108,7 @@ static uint64_t reached_endpoints(const struct judging *j)
 }
 
 /* True if no member can be leader in any possible configuration, or if the client reaches no
- * member. */
+ * member. A leader whose disk stops working still commits what a quorum of the others has. */
 static bool is_never(const struct judging *j)
 {
     if (reached_endpoints(j) == 0) {
@@ -117,7 +117,7 @@ static bool is_never(const struct judging *j)
     for (size_t c = 0; c < j->config_count; c++) {
         size_t quorum = oracle_quorum(j->configs[c]->voter_count);
         for (size_t i = 0; i < j->view->count; i++) {
-            if (could_lead(j, i, j->voters[c], quorum)) {
+            if (bits(j->mesh[i] & j->voters[c]) >= quorum) {
                 return false;
             }
         }

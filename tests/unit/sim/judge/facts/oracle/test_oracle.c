@@ -160,6 +160,17 @@ static void test_broken_disks_and_paused_members_do_not_count(void **state)
     assert_int_equal(oracle_judge(&v, 0).writes, ORACLE_NEVER);
 }
 
+static void test_a_leader_with_a_broken_disk_may_commit_through_the_others(void **state)
+{
+    (void)state;
+    struct oracle_view v = healthy(3);
+    v.members[0].disk_works = false;
+    cut_both(&v, 1, 2);
+    assert_int_equal(oracle_judge(&v, 0).writes, ORACLE_UNSURE);
+    cut(&v, 0, 2);
+    assert_int_equal(oracle_judge(&v, 0).writes, ORACLE_NEVER);
+}
+
 static void test_stopping_member_is_unsure(void **state)
 {
     (void)state;
@@ -268,6 +279,7 @@ int main(void)
         cmocka_unit_test(test_member_that_can_only_send_disturbs_without_pre_vote),
         cmocka_unit_test(test_two_possible_quorums_are_unsure),
         cmocka_unit_test(test_broken_disks_and_paused_members_do_not_count),
+        cmocka_unit_test(test_a_leader_with_a_broken_disk_may_commit_through_the_others),
         cmocka_unit_test(test_stopping_member_is_unsure),
         cmocka_unit_test(test_learner_reached_by_clients_is_unsure),
         cmocka_unit_test(test_must_begins_when_the_bound_has_passed),

@@ -34,6 +34,7 @@ enum phase {
 struct compared {
     member_id_t id;
     bool asked;
+    int64_t asked_ns;
     bool answered;
     int err;
     struct mvcc_hashkv_result result;
@@ -142,11 +143,14 @@ static void ask(struct server *server, struct compared *other)
     buf_add_u64(&record, state_of(server)->token);
     buf_add_u64(&record, (uint64_t)state_of(server)->own.revision);
     other->asked = peers_send(&server->peers, other->id, buf_slice(&record)) == 0;
+    other->asked_ns = env_now_ns(server->env);
     buf_fini(&record);
 }
 
 /* Asks members whose link has come up, and ends the comparison when no answer is expected any more.
- * A member that is not connected gets as much time as etcd allows for dialling it. */
+ * A member that is not connected gets as much time as etcd allows for dialling it. A starting
+ * member repeats its question, because it serves no client while it waits for an answer that was
+ * lost. */
 static void ask_others(struct server *server)
 {
     struct corruption *self = state_of(server);
@@ -154,7 +158,9 @@ static void ask_others(struct server *server)
     bool waits = false;
     for (size_t i = 0; i < self->count; i++) {
         struct compared *other = &self->others[i];
-        if (!other->asked && peers_up_since(&server->peers, other->id) >= 0) {
+        bool again = self->initial && !other->answered &&
+                     now_ns - other->asked_ns >= server->config.election_ns;
+        if ((!other->asked || again) && peers_up_since(&server->peers, other->id) >= 0) {
             ask(server, other);
         }
         int64_t limit_ns =
@@ -264,6 +270,12 @@ void corruption_asked(struct server *server, member_id_t from, struct slice body
     revision_t revision = (revision_t)read_u64(&r);
     if (r.failed || server->phase != SERVER_RUNNING || self->asker_count == ASKERS_MAX) {
         return;
+    }
+    list_each (it, &self->askers) {
+        const struct asker *waiting = container_of(it, struct asker, link);
+        if (waiting->member == from && waiting->token == token) {
+            return; /* the question was repeated while its hash is being computed */
+        }
     }
     struct asker *asker = mem_zalloc(server->env->mem, 1, sizeof(*asker));
     asker->server = server;

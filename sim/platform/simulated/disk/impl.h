@@ -163,7 +163,8 @@ struct disk {
     struct mem *mem;
     struct mem_pool *platter; /* memory for the durable bytes of files; NULL: no file has any yet */
     uint32_t machine;
-    uint32_t user; /* the node of the last request, for the trace */
+    uint32_t user;     /* the node of the last request, for the trace */
+    bool ever_damaged; /* false: no file has `damages` */
     struct disk_options options;
     struct disk_counts counts;
     struct inode *root;

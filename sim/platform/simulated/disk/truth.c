@@ -81,6 +81,9 @@ static bool has_misdirected_write(const struct inode *file)
 /* True if bytes are damaged, or will be when a pending write becomes durable. */
 static bool has_damage(const struct disk *disk)
 {
+    if (!disk->ever_damaged && disk->counts.misdirected == 0) {
+        return false; /* this is asked after most events, and a disk can have many files */
+    }
     list_each (it, &disk->inodes) {
         const struct inode *file = container_of(it, struct inode, link);
         if (!list_empty(&file->damages) ||

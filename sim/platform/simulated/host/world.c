@@ -1,6 +1,9 @@
 /* The world: creates and frees hosts, nodes, the network and the engine. */
+#define _DEFAULT_SOURCE /* for madvise */
 #include <malloc.h>
+#include <stdlib.h>
 #include <string.h>
+#include <sys/mman.h>
 
 #include "base/assert.h"
 #include "base/duration.h"
@@ -8,7 +11,8 @@
 
 /* Number of freed bytes that the C library keeps for later worlds. If it returned them to the
  * system, each world would have to wait until the system has zeroed the same pages again. */
-#define KEPT_BYTES (256 << 20)
+#define KEPT_BYTES      (256 << 20)
+#define HUGE_PAGE_BYTES ((size_t)2 << 20)
 
 struct world_options world_options_default(uint64_t seed)
 {
@@ -26,6 +30,25 @@ struct world_options world_options_default(uint64_t seed)
     };
 }
 
+/* Extends the heap once, and asks for huge pages there. They save page faults and misses of the
+ * TLB. The C library keeps the freed block, and most runs need no more than that. */
+static void prepare_heap(void)
+{
+    static bool prepared;
+    if (prepared) {
+        return;
+    }
+    prepared = true;
+    mallopt(M_MMAP_THRESHOLD, KEPT_BYTES / 8);
+    mallopt(M_TRIM_THRESHOLD, KEPT_BYTES);
+    const size_t bytes = KEPT_BYTES / 8 - 2 * HUGE_PAGE_BYTES;
+    void *block = aligned_alloc(HUGE_PAGE_BYTES, bytes);
+    if (block != NULL) {
+        (void)madvise(block, bytes, MADV_HUGEPAGE); /* fails if the system has none */
+    }
+    free(block);
+}
+
 struct world *world_new(const struct world_options *options)
 {
     struct mem_pool *pool = mem_pool_new(UINT64_MAX, -1);
@@ -37,8 +60,7 @@ struct world *world_new(const struct world_options *options)
     map_init(&world->node_names, mem);
     engine_init(&world->engine, mem, options->seed);
     world->net = net_new(&world->engine, &world->options.net);
-    mallopt(M_MMAP_THRESHOLD, KEPT_BYTES / 8);
-    mallopt(M_TRIM_THRESHOLD, KEPT_BYTES);
+    prepare_heap();
     tripwire_link();
     watchdog_start(options->turn_cpu_max_ns);
     return world;

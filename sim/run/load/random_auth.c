@@ -8,6 +8,7 @@
 #define NAMES         3
 #define PERMISSIONS   4
 #define DISABLE_TRIES 50
+#define IDLE_NS       (2500 * MS_NS)
 
 struct account {
     bool enables;
@@ -270,6 +271,15 @@ static void use_account(struct activity *a)
         activity_wait(a, 50 * MS_NS, use_account);
         break;
     case 10: use_permission(a); break;
+    case 11:
+        if (s->enables && one_in(a, 8)) {
+            /* Tokens expire meanwhile, and members restart while authentication is enabled. */
+            a->next = use_permission;
+            env_timer_set(a->actor->env, &a->timer, env_now_ns(a->actor->env) + IDLE_NS);
+        } else {
+            call_random_kv(a, use_account);
+        }
+        break;
     default: call_random_kv(a, use_account); break;
     }
 }

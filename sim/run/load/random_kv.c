@@ -142,13 +142,36 @@ static void call_txn(struct activity *a, activity_step *next)
     activity_call(a, &client_txn, draw_txn(a, 1, writes), next);
 }
 
+/* Returns a transaction with one comparison or operation, in any branch at any depth. If a member
+ * refuses a transaction for one of many parts, the answer does not show whether it checks the
+ * others. */
+static Etcdserverpb__TxnRequest *draw_sparse_txn(struct activity *a, int depth)
+{
+    Etcdserverpb__TxnRequest *txn = MESSAGE(a, txn_request);
+    bool nests = depth < TXN_DEPTH_MAX && one_in(a, 2);
+    if (!nests && one_in(a, 5)) {
+        txn->n_compare = 1;
+        txn->compare = activity_alloc(a, sizeof(void *));
+        txn->compare[0] = draw_compare(a);
+        return txn;
+    }
+    bool taken = !one_in(a, 4);
+    Etcdserverpb__RequestOp **ops = activity_alloc(a, sizeof(void *));
+    ops[0] = request_op(a, nests ? (void *)draw_sparse_txn(a, depth + 1)
+                                 : draw_operation(a, TXN_DEPTH_MAX, true));
+    *(taken ? &txn->success : &txn->failure) = ops;
+    *(taken ? &txn->n_success : &txn->n_failure) = 1;
+    return txn;
+}
+
 void call_random_kv(struct activity *a, activity_step *next)
 {
-    switch (ANY_OF(a, 0, 0, 1, 1, 2, 3, 3)) {
+    switch (ANY_OF(a, 0, 0, 1, 1, 2, 3, 4)) {
     case 0: activity_call(a, &client_range, draw_read(a), next); break;
     case 1: activity_call(a, &client_put, draw_put(a), next); break;
     case 2: activity_call(a, &client_delete_range, draw_delete(a), next); break;
-    default: call_txn(a, next); break;
+    case 3: call_txn(a, next); break;
+    default: activity_call(a, &client_txn, draw_sparse_txn(a, 1), next); break;
     }
 }
 

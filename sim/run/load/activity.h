@@ -242,6 +242,7 @@ void end_with_progress(struct activity *a);
 void send_random_watch(struct activity *a);
 
 /* The first steps of the kinds. */
+activity_step random_race;
 activity_step random_range, random_put, random_delete, random_txn, random_compact, random_watch,
     random_lease, random_lock, random_election, random_users, random_auth, random_maintenance,
     random_alarm, kubernetes_request, random_bulk, random_everywhere, random_reset, random_login,

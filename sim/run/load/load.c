@@ -59,6 +59,7 @@ static const struct {
     {"kubernetes", kubernetes_request},
     {"random-bulk", random_bulk},
     {"random-everywhere", random_everywhere},
+    {"random-race", random_race},
     {"random-reset", random_reset},
     {"random-login", random_login},
     {"random-resume", random_resume},

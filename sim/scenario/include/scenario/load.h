@@ -28,7 +28,7 @@ enum load_op {
     LOAD_OP_LEASE,
     /* The first of the kinds `random-…` and `kubernetes`, which have a seed instead of a key. */
     LOAD_OP_SEEDED,
-    LOAD_OPS = LOAD_OP_SEEDED + 22
+    LOAD_OPS = LOAD_OP_SEEDED + 23
 };
 
 /* A request of a recorded run (`requests` of a group of clients). */

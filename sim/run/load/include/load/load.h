@@ -68,7 +68,7 @@
 #include "base/slice.h"
 #include "env/env.h"
 
-#define LOAD_KINDS    32
+#define LOAD_KINDS    33
 #define LOAD_SEED_MAX 999999999
 /* The password with which clients and the nemesis create the user root. */
 #define LOAD_ROOT_PASSWORD "secret"

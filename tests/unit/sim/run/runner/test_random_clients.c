@@ -44,6 +44,27 @@ static void test_life_cycles_go_to_the_member_that_is_cut_off(void **state)
     teardown(&f);
 }
 
+/* True if a renewal was sent to another member while this revocation had no answer. */
+static bool is_raced_revocation(struct journal *j, struct call *call)
+{
+    bool raced = false;
+    for (size_t i = 0; i < j->calls.calls.count && call->method == METHOD_LEASE_REVOKE; i++) {
+        const struct call *other = &j->calls.calls.items[i];
+        raced = raced || (other->method == METHOD_LEASE_KEEP_ALIVE && other->route != call->route &&
+                          other->sent_ns >= call->sent_ns && other->sent_ns < call->end_ns);
+    }
+    return raced;
+}
+
+static void test_races_send_requests_to_several_members_at_once(void **state)
+{
+    struct fixture f;
+    (void)state;
+    play(&f, CLIENTS("random-race", "8"));
+    assert_true(count_calls(&f, is_raced_revocation) > 3);
+    teardown(&f);
+}
+
 static bool is_reset_unread(struct journal *j, struct call *call)
 {
     (void)j;
@@ -210,6 +231,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_life_cycles_go_to_the_member_that_is_cut_off),
+        cmocka_unit_test(test_races_send_requests_to_several_members_at_once),
         cmocka_unit_test(test_streams_are_reset_with_unread_data),
         cmocka_unit_test(test_logins_lose_their_tokens_to_changes),
         cmocka_unit_test(test_watches_resume_after_restarts),

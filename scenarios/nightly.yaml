@@ -2,10 +2,10 @@ version: 1
 scenario: nightly
 about: |
   All that a cluster must survive: crashes, power failures, partitions, bad links and disks, changes of the
-  membership, forced and restored clusters. Most seeds draw a few kinds of requests and faults, some nearly all.
+  membership, forced and restored clusters. Each seed draws a few kinds of requests and faults, a third, or rarely most.
   For campaigns over many seeds.
 members: 1..7
-swarm: {wide: 1, narrow: 36, calm: 10, storm: 46, long: 7}
+swarm: {wide: 1, medium: 80, narrow: 70, calm: 25, storm: 95, long: 24}
 flags: {max-learners: 3, bcrypt-cost: 4}
 load:
   - clients: 4
@@ -37,7 +37,7 @@ nemesis:
   pause: {mean-every: 4s, for: 100ms..5s, aim: [election, write, commit, read, request, command]}
   partition: {mean-every: 4s, for: 100ms..6s, aim: [election, campaign, vote, write, commit, change, snapshot, read, request, command, overlap]}
   link: {mean-every: 6s, for: 1s..8s, loss: 20%, delay: 0ms..80ms, duplicate: 30%, reorder: 20%, reset: 0.1%, hang: true, clients: true}
-  disk: {mean-every: 8s, for: 200ms..4s, aim: *events}
+  disk: {mean-every: 4s, for: 200ms..4s, aim: *events}
   clock: {mean-every: 8s, for: 1s..8s, offset: 10m, drift: 500ppm, jump: 10s, forward: 3s}
   cpu: {mean-every: 8s, for: 1s..8s, slow: 20ms}
   membership: {mean-every: 3s, aim: [election, change, snapshot, start, command]}

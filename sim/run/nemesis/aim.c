@@ -128,3 +128,24 @@ void aim_at_command(struct nemesis *nemesis)
         nemesis_observed(nemesis, &nemesis->timeline->members[leader], AIM_COMMAND);
     }
 }
+
+void aim_at_fault(struct nemesis *nemesis, enum nemesis_kind kind)
+{
+    struct rng *rng = &nemesis->rng;
+    uint64_t others = 0;
+    for (size_t i = 0; i < NEMESIS_KINDS; i++) {
+        /* A recovery would end the first fault. */
+        bool fits =
+            i != kind && i != NEMESIS_RECOVERY && nemesis->scenario->nemesis[i].mean_ns != 0;
+        others |= fits ? bit(i) : 0;
+    }
+    if (nemesis->together_ppm == 0 || others == 0 || !rng_chance(rng, nemesis->together_ppm)) {
+        return;
+    }
+    struct attack *attack = &nemesis->attacks[nemesis_pick(nemesis, others)];
+    int64_t most_ns = ONE_OF(rng, 0, MISFORTUNE_NS, OVERLAP_NS);
+    attack->victim = nemesis->target;
+    attack->cue = (struct cue){0};
+    engine_set(nemesis->journal->engine, &attack->hit,
+               journal_now(nemesis->journal) + 2 + rng_range(rng, 0, most_ns));
+}

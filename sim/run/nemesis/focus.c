@@ -154,7 +154,7 @@ static void draw_storm_faults(struct rng *rng, struct scenario *s)
 static void draw_storm(struct nemesis *nemesis, struct rng *rng, struct scenario *s)
 {
     if (s->focused) {
-        set_length(s, rng_range(rng, 25, 100));
+        set_length(s, rng_range(rng, 40, 100));
         set_rounds(nemesis, s->until_ns / STORM_ROUND_NS + 1, ONE_OF(rng, 40, 100));
         int64_t period_ns = ONE_OF(rng, 0, 0, SEC_NS);
         requests_narrow(nemesis, rng, (uint64_t)ONE_OF(rng, 60, 150, 300), period_ns);
@@ -211,12 +211,8 @@ static size_t draw_few_learners(struct rng *rng)
     return (size_t)ONE_OF(rng, 0, 0, 0, 0, 0, 1, 1, LEARNERS_MAX);
 }
 
-static void draw_narrow(struct nemesis *nemesis, struct rng *rng, struct scenario *s)
+static void hasten_faults(struct rng *rng, struct scenario *s)
 {
-    set_length(s, rng_range(rng, 25, 60));
-    int64_t period_ns = ONE_OF(rng, 0, 0, 300 * MS_NS, SEC_NS, s->until_ns / 3);
-    requests_narrow(nemesis, rng, (uint64_t)ONE_OF(rng, 250, 500, 1000), period_ns);
-    keep_few_faults(rng, s, (size_t)ONE_OF(rng, 1, 2, 2, 3));
     for (size_t i = 0; i < NEMESIS_KINDS; i++) {
         struct nemesis_spec *spec = &s->nemesis[i];
         int64_t faster = ONE_OF(rng, 1, 2, 2, 4);
@@ -224,6 +220,34 @@ static void draw_narrow(struct nemesis *nemesis, struct rng *rng, struct scenari
         spec->duration.high =
             spec->duration.low + (spec->duration.high - spec->duration.low) / faster;
     }
+}
+
+/* With a third of the kinds, one run has about a tenth of all pairs of them. So each pair of a
+ * request and another request, a fault or a flag is in several of a hundred runs, whereas most
+ * pairs are in none of a hundred narrow ones. */
+static void draw_medium(struct nemesis *nemesis, struct rng *rng, struct scenario *s)
+{
+    bool cheap = !journal_is_unmodified(nemesis->journal);
+    set_length(s, rng_range(rng, 30, 60));
+    int64_t period_ns = ONE_OF(rng, 0, 0, 300 * MS_NS, SEC_NS);
+    requests_narrow(nemesis, rng, cheap ? (uint64_t)ONE_OF(rng, 1000, 1500, 2500) : 1000,
+                    period_ns);
+    keep_few_faults(rng, s, (size_t)ONE_OF(rng, 2, 3, 4, 5));
+    hasten_faults(rng, s);
+    set_timeouts(nemesis, cheap ? ONE_OF(rng, 250, 400) : ONE_OF(rng, 400, 600), 5);
+    draw_latencies(rng, s);
+    nemesis->learners = draw_few_learners(rng);
+    int64_t rounds = ONE_OF(rng, 1, 2, 3);
+    set_rounds(nemesis, rounds, ONE_OF(rng, 40, 60, 100));
+}
+
+static void draw_narrow(struct nemesis *nemesis, struct rng *rng, struct scenario *s)
+{
+    set_length(s, rng_range(rng, 25, 60));
+    int64_t period_ns = ONE_OF(rng, 0, 0, 300 * MS_NS, SEC_NS, s->until_ns / 3);
+    requests_narrow(nemesis, rng, (uint64_t)ONE_OF(rng, 250, 500, 1000), period_ns);
+    keep_few_faults(rng, s, (size_t)ONE_OF(rng, 1, 2, 2, 3));
+    hasten_faults(rng, s);
     bool quick = !journal_is_unmodified(nemesis->journal);
     set_timeouts(nemesis, quick ? ONE_OF(rng, 250, 250, 400) : ONE_OF(rng, 400, 600), 5);
     draw_latencies(rng, s);
@@ -275,8 +299,11 @@ static const struct {
     /* The numbers of members, as digits, each as likely as the others; NULL: any in the range. */
     const char *members;
 } focuses[FOCUS_KINDS] = {
-    [FOCUS_WIDE] = {draw_wide, NULL},          [FOCUS_NARROW] = {draw_narrow, "11233333345"},
-    [FOCUS_CALM] = {draw_calm, "11233"},       [FOCUS_STORM] = {draw_storm, "12333344455567"},
+    [FOCUS_WIDE] = {draw_wide, NULL},
+    [FOCUS_MEDIUM] = {draw_medium, "12333333335"},
+    [FOCUS_NARROW] = {draw_narrow, "11233333345"},
+    [FOCUS_CALM] = {draw_calm, "11233"},
+    [FOCUS_STORM] = {draw_storm, "12333344455567"},
     [FOCUS_LONG] = {draw_long, "11233333345"},
 };
 

@@ -47,6 +47,7 @@ struct nemesis {
     int64_t respite_ns;
     size_t target;         /* the member that a fault or command has named last */
     uint32_t again_ppm;    /* chance that the next one names it too, if it can */
+    uint32_t together_ppm; /* chance that a fault brings one of another kind with it */
     bool has_large_values; /* true if the focus has values of several KiB */
     size_t recovery;       /* the last step that the newest recovery needs; SIZE_MAX: none so far */
     size_t backup;         /* the step that saves the next backup to restore; SIZE_MAX: none */
@@ -60,6 +61,8 @@ struct nemesis {
     uint64_t given_kinds; /* the kinds of faults before the focus has left some out */
     int64_t restart_ns;   /* when all members restart, in the timeline; 0: never */
     struct engine_event restart;
+    int64_t stop_ns; /* when the leader is stopped; likewise */
+    struct engine_event stop;
     int64_t event_ns[AIMS]; /* when any member last had each of these events; 0: never */
     ARRAY(struct method_count) methods;
 };
@@ -68,6 +71,13 @@ struct nemesis {
 static inline bool nemesis_explores(const struct nemesis *nemesis)
 {
     return nemesis->scenario->swarm && !journal_is_unmodified(nemesis->journal);
+}
+
+/* True if the scenario has shares in `swarm` and faults of this kind, even if the focus has left
+ * them out. */
+static inline bool nemesis_allows(const struct nemesis *nemesis, enum nemesis_kind kind)
+{
+    return nemesis->scenario->focused && (nemesis->given_kinds & bit(kind)) != 0;
 }
 
 /* sets.c */
@@ -92,8 +102,9 @@ void focus_draw(struct nemesis *nemesis, struct rng *rng);
 bool has_random_requests(const struct load_spec *load);
 /* Leaves out some clients, keys and kinds of requests of each group. */
 void requests_thin_out(struct nemesis *nemesis, struct rng *rng);
-/* Replaces the groups by one with a few of their kinds, which take about the CPU time of so many
- * puts in the run. Its clients are silent for most of each period, unless that is 0. */
+/* Replaces the groups by one with a few of their kinds, or in a medium run with about a third. They
+ * take about the CPU time of so many puts in the run. The clients are silent for most of each
+ * period, unless that is 0. */
 void requests_narrow(struct nemesis *nemesis, struct rng *rng, uint64_t puts, int64_t period_ns);
 /* Raises the rate of the group, if its clients might send nothing in a run of this length. */
 void requests_keep_least_rate(struct load_spec *load, int64_t until_ns);
@@ -146,9 +157,13 @@ bool attack_instance(struct nemesis *nemesis, struct attack *attack);
 void restart_after_disk_fault(struct nemesis *nemesis, size_t member, size_t step);
 /* A trait: all members lose their power once, in the second half of the run. */
 bool draw_restart_of_all(struct nemesis *nemesis, struct rng *rng, struct scenario *s);
+/* A trait: the leader is stopped once, and hands its role over. */
+bool draw_stop_of_leader(struct nemesis *nemesis, struct rng *rng, struct scenario *s);
 void restarts_begin(struct nemesis *nemesis);
 
 /* aim.c */
+/* To be called when a fault was drawn that begins now. May aim another kind at the same member. */
+void aim_at_fault(struct nemesis *nemesis, enum nemesis_kind kind);
 /* To be called when a command was drawn that begins now. */
 void aim_at_command(struct nemesis *nemesis);
 

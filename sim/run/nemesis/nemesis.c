@@ -267,10 +267,13 @@ static void begin(struct nemesis *nemesis, struct attack *attack)
     case NEMESIS_RECOVERY: recovery_draw(nemesis, attack); break;
     case NEMESIS_KINDS: UNREACHABLE();
     }
-    if ((attack->kind == NEMESIS_MEMBERSHIP || attack->kind == NEMESIS_COMMANDS) &&
-        nemesis->scenario->step_count > steps) {
+    if (nemesis->scenario->step_count == steps) {
+        return;
+    }
+    if (attack->kind == NEMESIS_MEMBERSHIP || attack->kind == NEMESIS_COMMANDS) {
         aim_at_command(nemesis);
     }
+    aim_at_fault(nemesis, attack->kind);
 }
 
 static void set_due(struct attack *attack)

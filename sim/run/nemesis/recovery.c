@@ -167,10 +167,20 @@ static void draw_restore(struct nemesis *nemesis, uint64_t sound)
     nemesis->backup = SIZE_MAX;
 }
 
+/* True if the run would end before the new cluster has formed. The settle phase then could demand
+ * nothing of it. */
+static bool is_too_late(const struct nemesis *nemesis)
+{
+    const struct journal *journal = nemesis->journal;
+    return nemesis->scenario->focused &&
+           journal_now(nemesis->journal) + SEC_NS + nemesis_paced(nemesis, 3 * SEC_NS) >
+               journal->until_ns;
+}
+
 void recovery_draw(struct nemesis *nemesis, struct attack *attack)
 {
     uint64_t sound = sound_members(nemesis);
-    if (sound == 0 || nemesis->journal->epochs.count >= EPOCHS_MAX ||
+    if (sound == 0 || nemesis->journal->epochs.count >= EPOCHS_MAX || is_too_late(nemesis) ||
         nemesis_is_pending(nemesis, nemesis->recovery)) {
         return;
     }

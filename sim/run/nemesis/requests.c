@@ -34,6 +34,7 @@ static const struct kind kinds[] = {
     {"random-auth", .cost = 50},
     {"random-maintenance", .cost = 4, .looks = true},
     {"kubernetes", .cost = 5},
+    {"random-race", .cost = 30},
     {"random-reset", .cost = 80},
     {"random-login", .cost = 60},
     {"random-resume", .cost = 20},
@@ -116,10 +117,12 @@ void requests_thin_out(struct nemesis *nemesis, struct rng *rng)
     s->load_count = count;
 }
 
-/* Draws a few of the kinds. A life cycle has more paths than a single request, and so is drawn more
- * often. */
-static uint64_t draw_kinds(struct rng *rng, uint64_t given)
+/* Draws a few of the kinds, or `many`. A life cycle has more paths than a single request, and so is
+ * drawn more often. */
+static uint64_t draw_kinds(struct rng *rng, uint64_t given, bool many)
 {
+    int64_t all = __builtin_popcountll(given);
+    int64_t count = many ? rng_range(rng, all / 5, all * 2 / 5) + 1 : ONE_OF(rng, 1, 2, 2, 3, 3, 4);
     uint64_t weights[LOAD_OPS];
     for (size_t op = 0; op < LOAD_OPS; op++) {
         uint32_t cost = kind_of(op).cost;
@@ -127,14 +130,14 @@ static uint64_t draw_kinds(struct rng *rng, uint64_t given)
         uint64_t weight = op >= LOAD_OP_SEEDED ? 2 * paths : paths;
         weights[op] = (given & bit(op)) != 0 ? weight : 0;
     }
-    return draw_weighted(rng, weights, LOAD_OPS, (size_t)ONE_OF(rng, 1, 2, 2, 3, 3, 4));
+    return draw_weighted(rng, weights, LOAD_OPS, (size_t)count);
 }
 
 /* Gives each kind about the same CPU time, and adds writes and reads, which give the kinds
  * something to work on and show what they have done. Sets the rate to `puts_per_s` of that time. */
-static void draw_mix(struct rng *rng, struct load_spec *load, uint64_t given, uint64_t puts_per_s)
+static void draw_mix(struct rng *rng, struct load_spec *load, uint64_t given, uint64_t few,
+                     uint64_t puts_per_s)
 {
-    uint64_t few = draw_kinds(rng, given);
     bool plain = few >> LOAD_OP_SEEDED == 0;
     uint64_t beside = plain ? bit(LOAD_OP_PUT) | bit(LOAD_OP_GET)
                             : bit(op_named("random-put")) | bit(op_named("random-range"));
@@ -224,7 +227,8 @@ void requests_narrow(struct nemesis *nemesis, struct rng *rng, uint64_t puts, in
         loads[0].name = "focus";
         loads[0].recorded = false;
         draw_sizes(nemesis, rng, &loads[0]);
-        draw_mix(rng, &loads[0], given, puts * SEC_NS / (uint64_t)s->until_ns + 1);
+        uint64_t few = draw_kinds(rng, given, nemesis->journal->drawn.focus == FOCUS_MEDIUM);
+        draw_mix(rng, &loads[0], given, few, puts * SEC_NS / (uint64_t)s->until_ns + 1);
         if (period_ns > 0) {
             draw_silences(rng, &loads[0], period_ns);
         }

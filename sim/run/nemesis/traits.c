@@ -4,7 +4,8 @@
 
 #include "base/duration.h"
 
-#define PROBES 16 /* of each kind in a run */
+#define PROBES       16    /* of each kind in a run */
+#define SLOW_TURN_NS MS_NS /* as long as any machine is busy now and then */
 
 struct trait {
     const char *name;
@@ -31,6 +32,39 @@ static bool draw_same_target(struct nemesis *nemesis, struct rng *rng, struct sc
         return false;
     }
     nemesis->again_ppm = (uint32_t)ONE_OF(rng, 400000, 700000);
+    return true;
+}
+
+/* Has faults often begin in pairs, at the same member. Short faults of different kinds seldom
+ * overlap by chance. */
+static bool draw_fault_pairs(struct nemesis *nemesis, struct rng *rng, struct scenario *s)
+{
+    size_t kinds = 0;
+    for (size_t i = 0; i < NEMESIS_KINDS; i++) {
+        kinds += s->nemesis[i].mean_ns != 0;
+    }
+    if (!s->focused || kinds < 2) {
+        return false;
+    }
+    nemesis->together_ppm = (uint32_t)ONE_OF(rng, 300000, 500000);
+    return true;
+}
+
+/* Has some members be a little slow for much of the run, and do little in each turn. Otherwise
+ * turns take no time, so that a member hardly ever gets a request while it has applied only a part
+ * of the committed entries. */
+static bool draw_slow_turns(struct nemesis *nemesis, struct rng *rng, struct scenario *s)
+{
+    struct nemesis_spec *spec = &s->nemesis[NEMESIS_CPU];
+    enum focus_kind focus = nemesis->journal->drawn.focus;
+    if (!nemesis_allows(nemesis, NEMESIS_CPU) || (focus != FOCUS_MEDIUM && focus != FOCUS_NARROW)) {
+        return false;
+    }
+    spec->cpu_slow_ns = spec->cpu_slow_ns < SLOW_TURN_NS ? spec->cpu_slow_ns : SLOW_TURN_NS;
+    spec->mean_ns = s->until_ns / 8;
+    spec->duration =
+        (struct range){.present = true, .low = s->until_ns / 4, .high = s->until_ns / 2};
+    swarm_set_flag(nemesis, "max-turn-keys", rng_chance(rng, 500000) ? "1" : "4");
     return true;
 }
 
@@ -93,11 +127,14 @@ static bool draw_fresh_sessions(struct nemesis *nemesis, struct rng *rng, struct
 
 static const struct trait traits[] = {
     {.name = "restart-of-all", .one_in = 4, .unmodified = true, .draw = draw_restart_of_all},
+    {.name = "stop-of-leader", .one_in = 6, .draw = draw_stop_of_leader},
     {.name = "probes", .one_in = 5, .unmodified = true, .draw = draw_probes},
     {.name = "client-timeout", .one_in = 3, .unmodified = true, .draw = draw_client_timeout},
     {.name = "fresh-sessions", .one_in = 12, .unmodified = true, .draw = draw_fresh_sessions},
     {.name = "narrow-links", .one_in = 8, .draw = draw_narrow_links},
     {.name = "same-target", .one_in = 2, .unmodified = true, .draw = draw_same_target},
+    {.name = "fault-pairs", .one_in = 2, .unmodified = true, .draw = draw_fault_pairs},
+    {.name = "slow-turns", .one_in = 4, .draw = draw_slow_turns},
     {.name = "tcp-backoff", .one_in = 8, .unmodified = true, .draw = draw_tcp_backoff},
     {.name = "balancers", .one_in = 4, .unmodified = true, .draw = trait_balancers},
     {.name = "retries", .one_in = 10, .unmodified = true, .draw = trait_retries},

@@ -5,6 +5,7 @@
 enum focus_kind {
     FOCUS_NONE,   /* the scenario has no `swarm` */
     FOCUS_WIDE,   /* all groups of clients, and most kinds of faults */
+    FOCUS_MEDIUM, /* about a third of the kinds of requests and of faults, and many requests */
     FOCUS_NARROW, /* a few kinds of requests and of faults, for a short time */
     FOCUS_CALM,   /* a few kinds of requests, and no faults */
     FOCUS_STORM,  /* elections and membership changes in quick succession, and few requests */

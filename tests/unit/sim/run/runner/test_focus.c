@@ -35,6 +35,104 @@ static uint64_t faults_of(const struct scenario *s)
     return set;
 }
 
+static bool has_trait(const struct fixture *f, const char *name)
+{
+    return strstr(f->run->journal->drawn.text, name) != NULL;
+}
+
+static void test_medium_runs_soon_have_each_pair_of_random_requests_and_faults(void **state)
+{
+    struct fixture f;
+    uint64_t requests[LOAD_OPS] = {0};
+    uint64_t faults[LOAD_OPS] = {0};
+    uint64_t given = 0;
+    (void)state;
+    for (uint64_t seed = 1; seed <= 250; seed++) {
+        draw(&f, WITH("{medium: 1}", "all"), seed);
+        uint64_t set = requests_of(&f.run->s->loads[0]);
+        assert_in_range(__builtin_popcountll(set), LOAD_OPS / 5, LOAD_OPS / 2 + 1);
+        for (size_t op = 0; op < LOAD_OPS; op++) {
+            requests[op] |= (set & bit(op)) != 0 ? set : 0;
+            faults[op] |= (set & bit(op)) != 0 ? faults_of(f.run->s) : 0;
+        }
+        given = faults_of(f.s);
+        teardown(&f);
+    }
+    for (size_t op = LOAD_OP_SEEDED; op < LOAD_OPS; op++) {
+        assert_int_equal(requests[op] >> LOAD_OP_SEEDED, (bit(LOAD_OPS) - 1) >> LOAD_OP_SEEDED);
+        assert_int_equal(faults[op], given);
+    }
+}
+
+/* Counts the steps that began within 101 ms after one of another kind, at the same member. */
+static size_t count_pairs(const struct journal *j)
+{
+    size_t pairs = 0;
+    for (size_t i = 1; i < j->s->step_count; i++) {
+        pairs += j->s->steps[i].action.kind != j->s->steps[i - 1].action.kind &&
+                 (j->steps[i].victims & j->steps[i - 1].victims) != 0 &&
+                 j->steps[i].fired_ns - j->steps[i - 1].fired_ns < 101 * MS_NS;
+    }
+    return pairs;
+}
+
+static void test_a_trait_has_faults_begin_in_pairs(void **state)
+{
+    struct fixture f;
+    size_t pairs[2] = {0};
+    size_t steps[2] = {0};
+    (void)state;
+    for (uint64_t seed = 1; seed <= 24; seed++) {
+        draw(&f,
+             HEAD "members: 5\nuntil: 20s\nswarm: {medium: 1}\nprobe: {put: 1s}\n"
+                  "flags: {election-timeout: 1000}\n"
+                  "nemesis: {pause: {mean-every: 3s, for: 10ms}, "
+                  "clock: {mean-every: 3s, offset: 1s}}\n",
+             seed);
+        go(&f);
+        pairs[has_trait(&f, "fault-pairs")] += count_pairs(f.run->journal);
+        steps[has_trait(&f, "fault-pairs")] += f.run->s->step_count;
+        teardown(&f);
+    }
+    assert_true(pairs[true] * 4 > steps[true]);
+    assert_true(pairs[false] * 8 < steps[false]);
+}
+
+static void test_slow_turns_come_with_few_keys_in_a_turn(void **state)
+{
+    struct fixture f;
+    size_t runs = 0;
+    (void)state;
+    for (uint64_t seed = 1; seed <= 20; seed++) {
+        draw(&f, WITH("{narrow: 1}", "{put: 1}"), seed);
+        bool slow = has_trait(&f, "slow-turns");
+        assert_int_equal(strstr(f.run->journal->drawn.flags, "--max-turn-keys=") != NULL, slow);
+        assert_true(!slow || f.run->s->nemesis[NEMESIS_CPU].mean_ns != 0);
+        runs += slow;
+        teardown(&f);
+    }
+    assert_in_range(runs, 1, 10);
+}
+
+static void test_some_calm_runs_stop_the_leader_once(void **state)
+{
+    struct fixture f;
+    size_t runs = 0;
+    (void)state;
+    for (uint64_t seed = 1; seed <= 30 && runs == 0; seed++) {
+        draw(&f, WITH("{calm: 1}", "{get: 1}"), seed);
+        if (has_trait(&f, "stop-of-leader")) {
+            go(&f);
+            const struct journal *j = f.run->journal;
+            assert_int_equal(j->s->steps[j->s->step_count - 1].action.kind, ACTION_STOP);
+            assert_true(j->members[journal_leader(j)].term > 2);
+            runs++;
+        }
+        teardown(&f);
+    }
+    assert_int_equal(runs, 1);
+}
+
 static void test_each_narrow_run_has_few_kinds_and_all_together_have_every_kind(void **state)
 {
     struct fixture f;
@@ -46,7 +144,7 @@ static void test_each_narrow_run_has_few_kinds_and_all_together_have_every_kind(
         draw(&f, WITH("{narrow: 1}", "all"), seed);
         const struct scenario *s = f.run->s;
         assert_in_range(__builtin_popcountll(requests_of(&s->loads[0])), 1, 6);
-        assert_in_range(__builtin_popcountll(faults_of(s)), 1, 3);
+        assert_in_range(__builtin_popcountll(faults_of(s)), 1, has_trait(&f, "slow-turns") ? 4 : 3);
         assert_in_range(s->until_ns, 5 * SEC_NS, 12 * SEC_NS);
         requests |= requests_of(&s->loads[0]);
         faults |= faults_of(s);
@@ -202,6 +300,10 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_each_narrow_run_has_few_kinds_and_all_together_have_every_kind),
+        cmocka_unit_test(test_medium_runs_soon_have_each_pair_of_random_requests_and_faults),
+        cmocka_unit_test(test_a_trait_has_faults_begin_in_pairs),
+        cmocka_unit_test(test_slow_turns_come_with_few_keys_in_a_turn),
+        cmocka_unit_test(test_some_calm_runs_stop_the_leader_once),
         cmocka_unit_test(test_a_focus_sends_no_writes_that_the_scenario_lacks),
         cmocka_unit_test(test_each_client_has_time_for_two_requests_however_costly_they_are),
         cmocka_unit_test(test_seeds_draw_each_focus_by_its_share),

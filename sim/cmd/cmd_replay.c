@@ -244,8 +244,9 @@ static enum verdict other_verdicts(const struct replay *r, enum verdict stored, 
 }
 
 /* Prints a broken rule, with its details if the stored story does not have them. */
-static void add_broken(const struct rule *rule, const char *text, struct buf *out)
+static void add_broken(const struct answers_finding *f, struct buf *out)
 {
+    const struct rule *rule = f->rule;
     char title[96];
     const struct rule_parts parts = rule_parts(rule);
     fmt(title, sizeof(title), "  %.*s: %.*s", (int)parts.group.len, (const char *)parts.group.ptr,
@@ -253,46 +254,50 @@ static void add_broken(const struct rule *rule, const char *text, struct buf *ou
     bool told = strstr(buf_cstr(out), title) != NULL;
     buf_printf(out, "         judged again: unsafe, %s\n", rule->id);
     if (!told) {
-        buf_printf(out, "%s\n", text);
+        buf_printf(out, "%s\n", f->text);
     }
+    bug_match_write(&f->match, 9, out);
 }
 
 /* True if the stored run has blamed the machine for what these answers show: for anything after an
  * error of the machine, and for a late lease after a wait for a processor. */
-static bool is_excused(const struct replay *r, const struct answers_verdict *now)
+static bool is_excused(const struct replay *r, const struct answers_findings *now)
 {
     struct buf lines = {.mem = r->mem};
     buf_add_slice(&lines, store_read_artifact(r->db, &r->kept.run, "verdicts", r->mem));
     return strstr(buf_cstr(&lines), " machine/error") != NULL ||
-           (strstr(buf_cstr(&lines), " machine/starved") != NULL && now->further_count == 0 &&
-            now->rule->timing == TIMING_MATTERS);
+           (strstr(buf_cstr(&lines), " machine/starved") != NULL && now->list.count == 1 &&
+            now->list.items->rule->timing == TIMING_MATTERS);
 }
 
 /* Judges the stored answers of a run on real processes, and returns the verdict of the run. */
 static enum verdict judge_again(const struct replay *r, enum verdict stored, struct buf *out)
 {
     struct slice text = store_read_artifact(r->db, &r->kept.run, "journal", r->mem);
-    struct answers_verdict now;
+    const char *version = *r->kept.run.programs == '\0' ? r->kept.run.server : NULL;
+    struct answers_findings now;
     enum verdict verdict = VERDICT_PASS;
-    if (answers_judge_stored(text, r->mem, &now) != 0) {
+    if (answers_judge_stored(text, version, r->mem, &now) != 0) {
         buf_printf(out, "         not judged again: its calls are %s\n",
                    text.len > 0 ? "damaged, or of a later version"
                                 : "not stored; see --keep-bytes");
         return stored;
     }
-    if (now.rule != NULL && is_excused(r, &now)) {
-        buf_printf(out, "         judged again: %s, which the machine can explain\n", now.rule->id);
-    } else if (now.rule != NULL) {
+    if (now.list.count > 0 && is_excused(r, &now)) {
+        buf_printf(out, "         judged again: %s, which the machine can explain\n",
+                   now.list.items->rule->id);
+    } else if (now.list.count > 0) {
         verdict = VERDICT_UNSAFE;
-        add_broken(now.rule, now.text, out);
-    } else if (now.skipped[ANSWERS_REVISIONS] != NULL) {
+        for (size_t i = 0; i < now.list.count; i++) {
+            add_broken(&now.list.items[i], out);
+        }
+    } else if (now.verdict->skipped[ANSWERS_REVISIONS] != NULL) {
         verdict = VERDICT_UNDECIDED;
-        buf_printf(out, "         judged again: undecided, %s\n", now.skipped[ANSWERS_REVISIONS]);
+        buf_printf(out, "         judged again: undecided, %s\n",
+                   now.verdict->skipped[ANSWERS_REVISIONS]);
     } else {
-        buf_printf(out, "         judged again: no contradiction in %zu answers\n", now.judged);
-    }
-    for (size_t i = 0; i < now.further_count; i++) {
-        add_broken(now.further[i].rule, now.further[i].text, out);
+        buf_printf(out, "         judged again: no contradiction in %zu answers\n",
+                   now.verdict->judged);
     }
     enum verdict others = other_verdicts(r, stored, out);
     verdict = others > verdict ? others : verdict;

@@ -25,6 +25,29 @@ const char *incident_version(const struct incidents *all, size_t member, int64_t
     return process != NULL ? process->version : NULL;
 }
 
+const struct incident *incident_checks_again(const struct incidents *all, size_t member,
+                                             int64_t alarm_ns, int64_t until_ns)
+{
+    int64_t raised_ns = INT64_MAX;
+    for (const struct incident *it = all->items; it < all->items + all->count; it++) {
+        if (it->kind == INCIDENT_ALARM && it->to_ns >= alarm_ns && it->from_ns < raised_ns) {
+            raised_ns = it->from_ns;
+        }
+    }
+    for (const struct incident *it = all->items; it < all->items + all->count; it++) {
+        if ((it->kind != INCIDENT_PROCESS && it->kind != INCIDENT_SNAPSHOT) ||
+            (member != SIZE_MAX && it->member != member) || it->from_ns <= raised_ns ||
+            it->from_ns > until_ns) {
+            continue;
+        }
+        int64_t from_ns = it->from_ns > alarm_ns ? it->from_ns : alarm_ns;
+        if (incident_during(all, INCIDENT_ALARM, it->member, from_ns + 1, from_ns + 1) == NULL) {
+            return it;
+        }
+    }
+    return NULL;
+}
+
 static struct incident *begin(struct journal *journal, enum incident_kind kind, size_t member)
 {
     struct incident *it = PUSH(journal, *journal->incidents);
@@ -36,13 +59,13 @@ static struct incident *begin(struct journal *journal, enum incident_kind kind, 
     return it;
 }
 
-/* INCIDENT_KINDS ends those of every kind. */
-static void end(struct journal *journal, enum incident_kind kind, size_t member)
+/* INCIDENT_KINDS ends those of every kind, and the number 0 those with any number. */
+static void end(struct journal *journal, enum incident_kind kind, size_t member, uint64_t number)
 {
     for (size_t i = 0; i < journal->incidents->count; i++) {
         struct incident *it = &journal->incidents->items[i];
         if (it->member == member && it->to_ns == INT64_MAX &&
-            (kind == INCIDENT_KINDS || it->kind == kind)) {
+            (kind == INCIDENT_KINDS || it->kind == kind) && (number == 0 || it->number == number)) {
             it->to_ns = journal_now(journal);
         }
     }
@@ -59,34 +82,83 @@ void incidents_note_start(struct journal *journal, size_t member, const char *ve
     }
 }
 
-void incidents_note_log(struct journal *journal, size_t member, struct slice text)
+enum {
+    BEGINS = 1,
+    ENDS = 2,
+    MOMENT = BEGINS | ENDS
+};
+
+#define STREAM_READER \
+    " TCP streaming connection with remote peer\",\"stream-reader-type\":\"stream Message\""
+
+/* The lines of etcd 3.4 to 3.7, by the beginning of their message. */
+static const struct {
+    const char *message;
+    enum incident_kind kind;
+    unsigned does;
+    const char *number; /* what precedes it in the line; after a quote it is hexadecimal */
+} lines[] = {
+    {"opened backend db\"", INCIDENT_OPENING, BEGINS, NULL},
+    {"starting local member\"", INCIDENT_OPENING, ENDS, NULL},
+    {"restarting local member\"", INCIDENT_OPENING, ENDS, NULL},
+    {"forcing restart member\"", INCIDENT_OPENING, ENDS, NULL},
+    {"discarding uncommitted WAL entries\"", INCIDENT_DISCARDS, MOMENT, NULL},
+    {"established" STREAM_READER, INCIDENT_STREAM, BEGINS, "\"remote-peer-id\":\""},
+    {"lost" STREAM_READER, INCIDENT_STREAM, ENDS, "\"remote-peer-id\":\""},
+    {"alarm raised\"", INCIDENT_ALARM, BEGINS, NULL},
+    {"alarm disarmed\"", INCIDENT_ALARM, ENDS, NULL},
+    {"restoring alarm store\"", INCIDENT_ALARM, ENDS, NULL},
+    {"restoring mvcc store\"", INCIDENT_SNAPSHOT, MOMENT, NULL},
+    {"compact tree index\"", INCIDENT_COMPACTION, BEGINS, "\"revision\":"},
+    {"finished scheduled compaction\"", INCIDENT_COMPACTION, ENDS, "\"compact-revision\":"},
+    {"found hash mismatch\"", INCIDENT_OTHER_HASH, MOMENT, NULL},
+    {"same compact revision then hashes must match\"", INCIDENT_OTHER_HASH, MOMENT, NULL},
+    {"failed to save Raft hard state and entries\"", INCIDENT_LOG_FAILED, MOMENT, NULL},
+    {"received signal; shutting down\"", INCIDENT_STOPPING, BEGINS, NULL},
+};
+
+/* Returns what follows the mark; nothing if the text lacks it. */
+static struct slice after(struct slice text, const char *mark)
 {
-    static const struct {
-        const char *message;
-        enum incident_kind kind;
-        bool begins;
-        bool ends;
-    } lines[] = {
-        {"\"alarm raised\"", INCIDENT_ALARM, true, false},
-        {"\"alarm disarmed\"", INCIDENT_ALARM, false, true},
-        {"\"restoring alarm store\"", INCIDENT_ALARM, false, true},
-        {"\"restoring mvcc store\"", INCIDENT_SNAPSHOT, true, true},
-        {"\"failed to save Raft hard state and entries\"", INCIDENT_LOG_FAILED, true, true},
-    };
-    for (size_t i = 0; i < sizeof(lines) / sizeof(lines[0]) && journal_is_etcd(journal); i++) {
-        if (text_find(text, lines[i].message) < 0) {
+    ptrdiff_t at = text_find(text, mark);
+    return slice_from(text, at >= 0 ? (size_t)at + strlen(mark) : text.len);
+}
+
+static uint64_t number_after(struct slice text, const char *mark)
+{
+    struct slice rest = after(text, mark);
+    uint64_t number = 0;
+    rest = slice_cut(&rest, '}');
+    int err = mark[strlen(mark) - 1] == '"' ? slice_hex_to_u64(slice_cut(&rest, '"'), &number)
+                                            : slice_to_u64(slice_cut(&rest, ','), &number);
+    return err == 0 ? number : 0;
+}
+
+static void note_line(struct journal *journal, size_t member, struct slice line)
+{
+    struct slice message = after(line, "\"msg\":\"");
+    for (size_t i = 0; i < sizeof(lines) / sizeof(lines[0]); i++) {
+        if (!slice_starts_with(message, lines[i].message)) {
             continue;
         }
-        if (lines[i].begins) {
-            (void)begin(journal, lines[i].kind, member);
+        uint64_t number = lines[i].number != NULL ? number_after(message, lines[i].number) : 0;
+        if (lines[i].does & BEGINS) {
+            begin(journal, lines[i].kind, member)->number = number;
         }
-        if (lines[i].ends) {
-            end(journal, lines[i].kind, member);
+        if (lines[i].does & ENDS) {
+            end(journal, lines[i].kind, member, number);
         }
+    }
+}
+
+void incidents_note_log(struct journal *journal, size_t member, struct slice text)
+{
+    while (text.len > 0 && journal_is_etcd(journal) && journal->members[member].running) {
+        note_line(journal, member, slice_cut(&text, '\n'));
     }
 }
 
 void incidents_note_end(struct journal *journal, size_t member)
 {
-    end(journal, INCIDENT_KINDS, member);
+    end(journal, INCIDENT_KINDS, member, 0);
 }

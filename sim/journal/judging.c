@@ -100,6 +100,7 @@ static void describe(struct journal *journal, struct failure *failure, enum rule
     ASSERT(rule_applies(journal, rule));
     journal->tally.rules[rule].broken++;
     failure->row = row;
+    failure->match = (struct bug_match){0};
     failure->verdict = row->verdict;
     failure->rule = part_of(journal, parts.name, breach->name);
     failure->place = part_of(journal, parts.place, breach->place);

@@ -1,6 +1,7 @@
 /* Gives the calls of a run to the judge of answers, with what is known of members and flags. */
 #include "answers/answers.h"
 #include "answers/fewest.h"
+#include "answers/known.h"
 #include "answers/stored.h"
 #include "base/duration.h"
 #include "impl.h"
@@ -143,6 +144,11 @@ static size_t epoch_of(const void *data, uint64_t member, const char *endpoint, 
                                : epoch_of_answer(journal, member, time_ns);
 }
 
+static size_t member_at(const void *data, const char *endpoint)
+{
+    return journal_find_endpoint(((const struct facts *)data)->journal, endpoint);
+}
+
 static bool runs(const void *data, const char *endpoint, int64_t time_ns)
 {
     const struct facts *known = data;
@@ -251,7 +257,30 @@ static bool is_auth_strict(const struct journal *journal)
     return true;
 }
 
-static void check(const struct facts *known, struct answers_verdict *verdict)
+static const struct op *op_at(const struct journal *journal, uint32_t call)
+{
+    return call != CALL_NONE ? op_of_call(journal, &journal->calls.calls.items[call]) : NULL;
+}
+
+static void add_finding(struct journal *journal, const struct answers_findings *found, size_t index)
+{
+    const struct answers_finding *f = &found->list.items[index];
+    const struct op *witness = op_at(journal, f->witness);
+    struct failure *failure = fail(journal, f->rule, f->text, op_at(journal, f->call));
+    failure->match = f->match;
+    if (witness != NULL) {
+        failure->witness = (size_t)(witness - journal->ops.items);
+    }
+    if (index == 0 && (journal->record != NULL || journal_is_real(journal)) &&
+        f->call != CALL_NONE) {
+        answers_fewest(found->log, &found->facts, found->first, journal->mem,
+                       &journal->contradiction);
+        journal->contradiction.failure = journal->failures.count - 1;
+        date_by_wrong_answer(journal, failure);
+    }
+}
+
+static void check(const struct facts *known, struct answers_findings *found)
 {
     struct journal *journal = known->journal;
     struct answers_facts facts = {
@@ -280,6 +309,9 @@ static void check(const struct facts *known, struct answers_verdict *verdict)
         .lease_is_overdue = journal_is_polled(journal) ? NULL : lease_is_overdue,
         .grace_ns = known->limits.unnoticed_jump_ns,
         .data = known,
+        .incidents = journal_is_etcd(journal) ? journal->incidents : NULL,
+        .member_at = member_at,
+        .split = journal->split,
     };
     read_calms(known, &facts);
     read_retention(known, &facts);
@@ -288,27 +320,9 @@ static void check(const struct facts *known, struct answers_verdict *verdict)
         answers_store(&journal->calls, &facts, &text);
         journal->stored.calls = buf_slice(&text);
     }
-    answers_judge(&journal->calls, &facts, verdict);
-    if (verdict->rule == NULL) {
-        return;
-    }
-    const struct op *op = verdict->call != CALL_NONE
-                              ? op_of_call(journal, &journal->calls.calls.items[verdict->call])
-                              : NULL;
-    struct failure *failure = fail(journal, verdict->rule, verdict->text, op);
-    if ((journal->record != NULL || journal_is_real(journal)) && verdict->call != CALL_NONE) {
-        answers_fewest(&journal->calls, &facts, verdict, journal->mem, &journal->contradiction);
-        journal->contradiction.failure = journal->failures.count - 1;
-        date_by_wrong_answer(journal, failure);
-    }
-    op = verdict->witness != CALL_NONE
-             ? op_of_call(journal, &journal->calls.calls.items[verdict->witness])
-             : NULL;
-    if (op != NULL) {
-        failure->witness = (size_t)(op - journal->ops.items);
-    }
-    for (size_t i = 0; i < verdict->further_count; i++) {
-        fail(journal, verdict->further[i].rule, verdict->further[i].text, NULL);
+    answers_explain(&journal->calls, &facts, journal->mem, found);
+    for (size_t i = 0; i < found->list.count; i++) {
+        add_finding(journal, found, i);
     }
 }
 
@@ -354,11 +368,11 @@ static void add_counts(struct journal *journal, const struct answers_verdict *ve
 void judge_histories(const struct facts *known)
 {
     struct journal *journal = known->journal;
-    struct answers_verdict verdict;
-    check(known, &verdict);
-    journal->histories = summary(journal, &verdict);
-    add_counts(journal, &verdict);
-    journal->undecided = verdict.skipped[ANSWERS_REVISIONS];
+    struct answers_findings found;
+    check(known, &found);
+    journal->histories = summary(journal, found.first);
+    add_counts(journal, found.verdict);
+    journal->undecided = found.verdict->skipped[ANSWERS_REVISIONS];
 }
 
 void judge_undecided(const struct facts *known)

@@ -2,10 +2,13 @@
 #ifndef JUDGE_IMPL_H
 #define JUDGE_IMPL_H
 
+#include "answers/answers.h"
 #include "facts/flags.h"
 #include "facts/requests.h"
 #include "facts/troubles.h"
+#include "journal/incident.h"
 #include "journal/judging.h"
+#include "rules/bugs.h"
 
 /* answers.c */
 void judge_histories(const struct facts *known);
@@ -20,6 +23,21 @@ void judge_find_epoch_starts(struct journal *journal);
 
 /* client_checks.c */
 void judge_client_checks(const struct facts *facts);
+
+/* etcd_bugs.c */
+/* Adds the incidents that follow from the faults and roles in the journal. */
+void etcd_add_incidents(const struct facts *facts);
+/* Gives the failures from this index on, other than those of answers, their known bugs. */
+void etcd_name_failures(struct journal *journal, size_t first);
+/* Returns the match of a bug in the process that the member had at this time. */
+struct bug_match etcd_match(const struct journal *journal, enum bug_name bug, size_t member,
+                            int64_t time_ns, const char *evidence);
+/* Returns an engine time in words, such as "2.004s". */
+const char *etcd_seconds(struct journal *journal, int64_t time_ns);
+
+/* etcd_splits.c */
+/* Returns the known bug that has made members differ; NULL: they do not, or for another reason. */
+const struct answers_split *etcd_split(const struct facts *facts);
 
 /* repeats.c */
 void judge_repeats(const struct facts *facts);

@@ -3,7 +3,7 @@
 
 #include "impl.h"
 
-/* When a judge runs. After a failure, most would only find its consequences. */
+/* When a judge runs. After a failure, most would only find its consequences; see hinders(). */
 enum turn {
     ALWAYS,
     UNLESS_FAILED,      /* no rule is broken so far */
@@ -61,6 +61,22 @@ static const struct listed after_run[] = {
     {judge_applications, UNLESS_FAILED, RULE_APPLICATION_TESTED},
 };
 
+/* True if a failure from this index on keeps the judge from running. A known bug of etcd does so
+ * only if it hides something; one that only stalls or ends the run hides no unsafe answer. */
+static bool hinders(const struct journal *journal, size_t first, const struct listed *entry)
+{
+    bool is_of_safety =
+        entry->rule != RULE_COUNT && rule_at(entry->rule)->verdict == VERDICT_UNSAFE;
+    for (size_t i = first; i < journal->failures.count; i++) {
+        const struct bug_match *match = &journal->failures.items[i].match;
+        if (match->bug == NULL ||
+            (*match->undecided != '\0' && (!is_of_safety || journal->split != NULL))) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static void call_listed(const struct facts *facts, const struct listed *list, size_t count)
 {
     struct journal *journal = facts->journal;
@@ -69,13 +85,14 @@ static void call_listed(const struct facts *facts, const struct listed *list, si
     for (const struct listed *entry = list; entry < list + count; entry++) {
         switch (entry->turn) {
         case ALWAYS: has_turn = true; break;
-        case UNLESS_FAILED: has_turn = journal->failures.count == 0; break;
-        case IF_PREVIOUS_PASSED: has_turn = journal->failures.count == failures; break;
+        case UNLESS_FAILED: has_turn = !hinders(journal, 0, entry); break;
+        case IF_PREVIOUS_PASSED: has_turn = !hinders(journal, failures, entry); break;
         case WITH_PREVIOUS: break;
         }
         failures = journal->failures.count;
         if (has_turn && (entry->rule == RULE_COUNT || rule_applies(journal, entry->rule))) {
             entry->judge(facts);
+            etcd_name_failures(journal, failures);
         }
     }
 }
@@ -139,6 +156,11 @@ void judge_run(struct judge *judge)
     facts_finish(judge->facts);
     judge_find_epoch_starts(judge->facts->journal);
     judge_promotions(judge->service);
+    if (journal_is_etcd(judge->facts->journal)) {
+        etcd_add_incidents(judge->facts);
+        judge->facts->journal->split = etcd_split(judge->facts);
+        etcd_name_failures(judge->facts->journal, 0);
+    }
     call_listed(judge->facts, after_run, sizeof(after_run) / sizeof(after_run[0]));
     rules_end(judge->facts->journal);
 }

@@ -114,7 +114,7 @@ static void page_others(const struct journal *journal, const struct failure *f, 
     buf_fini(&text);
 }
 
-/* The other safety rules that a run on real processes has broken. */
+/* The other failures of a run on an unmodified server. */
 static void page_further(const struct journal *journal, struct buf *out)
 {
     struct run_summary sum = journal_summary(journal);
@@ -130,6 +130,16 @@ static void page_further(const struct journal *journal, struct buf *out)
     buf_fini(&text);
 }
 
+/* Points to the first failure above that is no known bug, if the worst one is. */
+static void page_new_beside(const struct journal *journal, struct buf *out)
+{
+    const struct run_summary sum = journal_summary(journal);
+    if (sum.match.bug != NULL && sum.further_count > 0 && sum.further->match.bug == NULL) {
+        buf_printf(out, "new:     %s, under ALSO above, is no known bug\n",
+                   sum.further->fingerprint);
+    }
+}
+
 /* The commands on the page with which the user can repeat and analyse the run. */
 
 static void page_commands(const struct journal *journal, const struct failure *f, struct buf *out)
@@ -141,6 +151,7 @@ static void page_commands(const struct journal *journal, const struct failure *f
     }
     buf_printf(out, "\nfingerprint: %s\n", f->checker);
     bug_match_write(&f->match, 0, out);
+    page_new_beside(journal, out);
     buf_add_str(out, "explain: ");
     rule_write_command(f->row, out);
     buf_add_str(out, "\n");
@@ -220,7 +231,10 @@ static void page_safety(const struct journal *journal, const struct failure *f, 
     }
     uint64_t unsafe = checks_violations(journal);
     unsafe += unsafe == 0 && f->verdict == VERDICT_UNSAFE ? 1 : 0;
-    unsafe += journal_summary(journal).further_count;
+    const struct run_summary sum = journal_summary(journal);
+    for (size_t i = 0; i < sum.further_count; i++) {
+        unsafe += sum.further[i].rule->verdict == VERDICT_UNSAFE;
+    }
     buf_printf(out, "\nsafety: %llu violation%s in %llu events; %zu later step%s not run\n",
                (unsigned long long)unsafe, unsafe == 1 ? "" : "s",
                (unsigned long long)checks_count(journal), left, left == 1 ? "" : "s");

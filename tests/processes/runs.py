@@ -87,9 +87,10 @@ class Commands(Case):
         with open(os.path.join(self.dir, "known"), "w") as known:
             known.write("watch/progress\n")
         said = self.quorate("campaign", file, "--on", "etcd", "--known", "known", "--db", "r.db", code=1)
-        self.assertRegex(said, r"(?s)lock/no key\n +1 run\n.*watch/progress\n +1 run, known")
+        self.assertRegex(said, r"(?s)election-without-lease, a hazard.* 1 run; as lock/no key\n"
+                               r".*progress-below-start, a bug.* 1 run, known: ignored; as watch/progress\n")
         said = self.quorate("replay", "--db", "r.db", code=1)
-        self.assertRegex(said, r"(?s)FAIL  watch: progress.*ALSO  lock: no key.*again: unsafe, lock/no key")
+        self.assertRegex(said, r"(?s)FAIL  watch: progress.*ALSO  lock: no key.*again: unsafe, lock/no key\n +known: +election")
         for _ in "as stored", "as an earlier release has stored it":
             self.quorate("report", "--db", "r.db", "-o", "pages")
             with open(os.path.join(self.dir, "pages/index.html")) as page:

@@ -242,6 +242,27 @@ class Bugs(Case):
         self.assertRegex(said, r"(?s)stale-read +not run.*stale-read: its scenario is missing")
         self.assertIn("1 not as expected, 1 not decided", said)
 
+    def test_a_known_bug_is_named_everywhere_and_accepted_by_its_number(self):
+        title = r"refused-transaction-applied, a bug of etcd 3\.\S+ \(issue 18667\), corrected in 3\.7\.0"
+        self.assertRegex(self.quorate("run", DIVERGES, *ON, code=1), rf"known: +{title}\nseen: (?s:.*)\nhides: +after ")
+        said = self.quorate("campaign", DIVERGES, *ON, "--seeds", "1..1", "--known", "18667", "--json",
+                            "--db", "r.db", "--junit", "r.xml")
+        failure, = json.loads(said[said.index("{"):])["failures"]
+        self.assertEqual((failure["known"], failure["bug"]["fixed_in"]), (True, "3.7.0"))
+        with open(os.path.join(self.dir, "r.xml")) as junit:
+            self.assertRegex(junit.read(), rf"<system-out>{title}: 1 run, known")
+        with sqlite3.connect(os.path.join(self.dir, "r.db")) as db:
+            self.assertEqual(db.execute("SELECT name, reference, affected FROM bug").fetchall(),
+                             [("refused-transaction-applied", "issue 18667", 1)])
+
+    def test_a_milder_new_failure_beside_an_accepted_bug_decides_the_exit_code(self):
+        file = self.scenario("calls: [{Watch: {create_request: {key: a, start_revision: 50}}}, 300ms, "
+                             "{Watch: {progress_request: {}}}, 300ms]",
+                             "after: 1s, ctl: put a 1, expect: {error: none}")
+        said = self.quorate("campaign", file, *ON, "--seeds", "1..1", "--known", "etcd-bugs", code=7)
+        self.assertRegex(said, r"(?s)progress-below-start.*known: ignored")
+        self.assertIn("unmet  step/ctl/", said)
+
     def test_mistakes_are_refused(self):
         self.assertIn('number "1"', self.quorate("bugs", "--only", "1", code=2))
         self.assertIn("cannot run nowhere", self.quorate("bugs", "nowhere", code=2))

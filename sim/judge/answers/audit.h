@@ -6,7 +6,9 @@
  *   watches.c, locks.c, waiters.c, lease_calls.c, errors.c, permissions.c, members.c, alarms.c,
  *   alarmed_writes.c, maintenance.c
  *                  all other answers
- *   values.c       the check by values */
+ *   values.c       the check by values
+ *
+ * suspects.h has what they ask about the known bugs of etcd. */
 #ifndef ANSWERS_AUDIT_H
 #define ANSWERS_AUDIT_H
 

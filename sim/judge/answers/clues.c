@@ -3,6 +3,7 @@
 #include "gaps.h"
 #include "keys.h"
 #include "pb/election.pb-c.h"
+#include "suspects.h"
 
 struct collector {
     struct audit *audit;
@@ -100,6 +101,8 @@ void clues_collect(struct audit *a, struct map *clues)
         add_response(&c, u.response);
         for (size_t i = 0; i < u.results.count; i++) {
             struct view view = view_of(u.steps.items[i], u.results.items[i]);
+            view.open |=
+                known_omitted_leases(a, x, u.steps.items[i], u.results.items[i]) ? OPEN_LEASE : 0;
             for (size_t k = 0; k < view.kv_count; k++) {
                 add_kv(&c, view.kvs[k], view.open);
             }

@@ -1,6 +1,7 @@
 #include "base/assert.h"
 #include "fields.h"
 #include "keys.h"
+#include "suspects.h"
 #include "watches.h"
 
 static void fail_missing(struct audit *a, const struct watcher *w, enum rule_name rule,
@@ -18,8 +19,24 @@ static void fail_missing(struct audit *a, const struct watcher *w, enum rule_nam
                ((const struct version *)change)->open & OPEN_REVISION ? " or before" : "");
 }
 
+/* Fails for a missing event, unless a known bug is allowed. Returns true if that also explains the
+ * lack of the following events. */
+static bool miss(struct audit *a, const struct watcher *w, enum rule_name rule,
+                 const struct model_version *change, const struct exchange *witness)
+{
+    if (known_missed_deletion(a, w, change)) {
+        return false;
+    }
+    bool skips = known_gap(a, w, change->revision);
+    if (!skips) {
+        fail_missing(a, w, rule, change, witness);
+    }
+    return skips;
+}
+
 void watcher_advance(struct audit *a, struct watcher *w, int64_t revision, enum rule_name rule)
 {
+    bool skips = false;
     for (; w->through < revision && !a->stopped; w->through++) {
         const struct revision *r = revision_at(a, w->through + 1);
         size_t got = 0;
@@ -29,7 +46,7 @@ void watcher_advance(struct audit *a, struct watcher *w, int64_t revision, enum 
                 got++;
             } else if (!(version_of(change)->open & OPEN_EVENT) &&
                        model_watch_receives(w->request, change)) {
-                fail_missing(a, w, rule, change, exchange_at(a, r->writer));
+                skips = skips || miss(a, w, rule, change, exchange_at(a, r->writer));
             }
         }
         w->partial.count = 0;
@@ -37,7 +54,7 @@ void watcher_advance(struct audit *a, struct watcher *w, int64_t revision, enum 
                  map_get(&a->pendings->unseen_deletions, (uint64_t)w->through + 1);
              d != NULL; d = d->next) {
             if (d->first >= w->first && model_watch_receives(w->request, &d->version->base)) {
-                fail_missing(a, w, rule, &d->version->base, d->witness);
+                skips = skips || miss(a, w, rule, &d->version->base, d->witness);
             }
         }
     }
@@ -108,7 +125,7 @@ static void compare_event(struct audit *a, const struct watcher *w, const Mvccpb
         key_shown(a, w->stream, event->prev_kv, 0, revision - 1);
     } else if (w->request->prev_kv) {
         /* etcd does not look for the previous version of a key that was created. */
-        a->model.compacted = change->version == 1
+        a->model.compacted = change->version == 1 || known_missing_prev_kv(a, w, event)
                                  ? revision
                                  : audit_compacted(a, audit_span_between(a, 0, order), true);
     }
@@ -132,8 +149,13 @@ static void compare_event(struct audit *a, const struct watcher *w, const Mvccpb
 void watcher_take_events(struct audit *a, struct watcher *w,
                          const Etcdserverpb__WatchResponse *response, uint32_t order)
 {
+    size_t strays = 0;
     for (size_t i = 0; i < response->n_events && !a->stopped; i++) {
         const Mvccpb__Event *event = response->events[i];
+        if (known_stray_event(a, w, event)) {
+            strays++;
+            continue;
+        }
         long long revision = event->kv != NULL ? event->kv->mod_revision : 0;
         audit_held(a, RULE_WATCH_EARLY);
         audit_held(a, RULE_WATCH_ORDER);
@@ -159,7 +181,7 @@ void watcher_take_events(struct audit *a, struct watcher *w,
             }
         }
     }
-    if (!response->fragment) {
+    if (!response->fragment && strays < response->n_events) {
         audit_held(a, RULE_WATCH_WHOLE);
         watcher_advance(a, w, w->through + 1, RULE_WATCH_WHOLE);
     }

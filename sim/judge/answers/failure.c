@@ -4,6 +4,7 @@
 #include "base/duration.h"
 #include "base/fmt.h"
 #include "fields.h"
+#include "suspects.h"
 
 bool answers_own(const char *fingerprint)
 {
@@ -85,6 +86,7 @@ static char *add_violation(struct audit *a, enum rule_name rule, const struct ex
         v->call = (uint32_t)(x - a->exchanges);
         v->witness =
             witness != NULL && witness != x ? (uint32_t)(witness - a->exchanges) : CALL_NONE;
+        suspects_note_failure(a, 0);
         return v->text;
     }
     if (!a->resumed || is_reported(v, rule_at(rule)) || v->further_count == ANSWERS_FURTHER_MAX) {
@@ -92,6 +94,8 @@ static char *add_violation(struct audit *a, enum rule_name rule, const struct ex
     }
     struct answers_further *further = &v->further[v->further_count++];
     further->rule = rule_at(rule);
+    further->call = (uint32_t)(x - a->exchanges);
+    suspects_note_failure(a, v->further_count);
     return further->text;
 }
 

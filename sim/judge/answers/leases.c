@@ -3,6 +3,7 @@
 #include "base/duration.h"
 #include "fields.h"
 #include "keys.h"
+#include "suspects.h"
 
 /* Time in which a leader without faults notices, commits and applies the end of a lease. */
 #define EXPIRY_NS (2 * SEC_NS)
@@ -14,7 +15,7 @@
 /* Longer times to live are cut to this, so that sums of times fit 64 bits. */
 #define TTL_LONGEST INT64_C(1000000000)
 
-static int64_t ttl_ns(int64_t ttl)
+int64_t lease_ttl_ns(int64_t ttl)
 {
     return (ttl < 1 ? 1 : ttl < TTL_LONGEST ? ttl : TTL_LONGEST) * SEC_NS;
 }
@@ -28,7 +29,7 @@ static void renew(const struct audit *a, struct grant *grant, const struct lease
 {
     const struct answers_facts *facts = a->facts;
     int64_t from_ns = fact == &grant->fact ? fact->by->call->sent_ns : time_of(a, fact->span.from);
-    int64_t to_ns = from_ns + ttl_ns(fact->ttl);
+    int64_t to_ns = from_ns + lease_ttl_ns(fact->ttl);
     int64_t lost_ns = facts->early_ns != NULL ? facts->early_ns(facts->data, from_ns, to_ns) : 0;
     to_ns -= lost_ns > facts->grace_ns ? lost_ns - facts->grace_ns : 0;
     if (grant->renewer == NULL || to_ns > grant->expires_ns) {
@@ -94,6 +95,9 @@ static void prepare(struct audit *a, struct lease *lease)
             renew(a, grant, &lease->renewals.items[i]);
         }
     }
+    for (size_t i = 0; i < lease->grants.count; i++) {
+        known_early_end(a, lease, &lease->grants.items[i]);
+    }
     /* A lease that was revoked has not expired. */
     for (size_t i = 0; i < lease->revokes.count && !a->other_writers; i++) {
         const struct lease_fact *revoke = &lease->revokes.items[i];
@@ -126,7 +130,7 @@ bool lease_is_unique(struct audit *a, int64_t id)
  * timeout. */
 static int64_t longest_life_ns(const struct audit *a, const struct grant *grant)
 {
-    return ttl_ns(model_granted_ttl(grant->fact.ttl, a->facts->election_ns)) + EXPIRY_NS +
+    return lease_ttl_ns(model_granted_ttl(grant->fact.ttl, a->facts->election_ns)) + EXPIRY_NS +
            audit_patience_ns(a);
 }
 
@@ -135,7 +139,7 @@ static struct answers_lease seen_at(const struct audit *a, const struct lease *l
 {
     return (struct answers_lease){
         .touched_ns = lease->touched_ns,
-        .ttl_ns = ttl_ns(model_granted_ttl(grant->fact.ttl, a->facts->election_ns)),
+        .ttl_ns = lease_ttl_ns(model_granted_ttl(grant->fact.ttl, a->facts->election_ns)),
         .queue_ns = (int64_t)(a->leases->most_at_once / EXPIRIES_AT_ONCE) * EXPIRIES_PAUSE_NS,
         .seen_ns = now_ns};
 }
@@ -289,7 +293,7 @@ void lease_exists(struct audit *a, const struct exchange *x, int64_t id, struct 
     } else if (overlaps(grant, span, span)) {
         audit_fail(a, RULE_LEASE_LATE, x, grant->renewer,
                    "the lease %llx or its key exists after the lease must have expired", hex);
-    } else {
+    } else if (!known_late_renewal(a, x, grant, span)) {
         audit_fail(a, RULE_LEASE_ENDED, x, grant->over.by,
                    "the lease %llx or its key exists after the lease has ended", hex);
     }

@@ -45,6 +45,7 @@ struct lease_book {
 };
 
 /* leases.c */
+int64_t lease_ttl_ns(int64_t ttl);
 struct lease *lease_of(struct audit *a, int64_t id);
 /* True if the ID was granted once. */
 bool lease_is_unique(struct audit *a, int64_t id);

@@ -6,6 +6,7 @@
 #include "leases.h"
 #include "pb/election.pb-c.h"
 #include "pb/lock.pb-c.h"
+#include "suspects.h"
 
 /* An answer which says that a key was the oldest one, at `revision` or earlier. */
 struct victory {
@@ -80,6 +81,29 @@ static bool may_exist(struct audit *a, const struct victory *won, int64_t revisi
                          lease_may_exist(a, v->base.lease, audit_span_of_revision(a, revision)));
 }
 
+/* If a Lock that has won without its key has waited for all older keys, returns the last revision
+ * at which it may have had the key; otherwise 0. */
+static int64_t waited_until(struct audit *a, const struct victory *won, int64_t first)
+{
+    int64_t before = audit_floor(a, won->by->call->sent_order);
+    int64_t last = first;
+    bool waited = false;
+    while (last >= before && !may_exist(a, won, last)) {
+        last--;
+    }
+    MODEL_EACH (key, &a->model, won->rivals) {
+        const struct version *v = version_at(key, first);
+        if (v != NULL && v->base.revision <= before && key != won->key &&
+            !(key_doubt(a, key, first) & MAY_BE_GONE)) {
+            return 0;
+        }
+        for (int64_t r = before; r <= last && !waited && key != won->key; r++) {
+            waited = version_at(key, r) != NULL || key_doubt(a, key, r) & MAY_BE_PUT;
+        }
+    }
+    return waited ? last : 0;
+}
+
 /* Adds a victory at the last revision from `first` on at which its key may exist. Older keys only
  * become fewer, so the key was the oldest one then if it ever was. */
 static void add(struct audit *a, struct victories *all, struct victory won, int64_t first)
@@ -89,6 +113,12 @@ static void add(struct audit *a, struct victories *all, struct victory won, int6
     won.rivals = model_rivals(a->mem, pb_slice(request->name));
     for (; won.revision >= first && !may_exist(a, &won, won.revision); won.revision--) {
         won.ended = true;
+    }
+    if (won.revision < first && won.by->call->method == METHOD_LOCK) {
+        int64_t last = waited_until(a, &won, first);
+        if (last != 0 && known_lost_key(a, won.by, won.key->name, last)) {
+            return;
+        }
     }
     audit_held(a, RULE_LOCK_WITHOUT_KEY);
     audit_held(a, RULE_TWO_HOLDERS);
@@ -194,6 +224,15 @@ static int by_revision(const void *a, const void *b, void *ctx)
     return (x > y) - (x < y);
 }
 
+/* True if a Campaign has lost its key, and the rival may have been gone before the answer. */
+static bool has_outwaited(struct audit *a, const struct victory *won, const struct version *rival)
+{
+    int64_t last = audit_ceiling(a, won->by->call->end_order);
+    return won->ended && won->by->call->method == METHOD_CAMPAIGN &&
+           (version_at(rival->base.key, last) != rival ||
+            key_doubt(a, rival->base.key, last) & MAY_BE_GONE);
+}
+
 /* Returns false if the rival may be gone, and so concerns no later victory either. */
 static bool check_rival(struct audit *a, const struct victory *won, struct rival *rival)
 {
@@ -206,7 +245,9 @@ static bool check_rival(struct audit *a, const struct victory *won, struct rival
     int64_t created = v->open & OPEN_ORIGIN ? v->base.revision : v->base.create;
     if (v->base.key == won->key) {
         rival->holder = locks ? won->by : rival->holder;
-    } else if (created < won->created || (locks && rival->holder != NULL)) {
+    } else if ((created < won->created || (locks && rival->holder != NULL)) &&
+               !(has_outwaited(a, won, v) &&
+                 known_lost_key(a, won->by, won->key->name, won->revision))) {
         audit_fail(a, won->ended ? RULE_LOCK_WITHOUT_KEY : RULE_TWO_HOLDERS, won->by,
                    rival->holder != NULL ? rival->holder : writer_of(a, created),
                    "%s has won, though the older key %s existed at revision %lld%s",

@@ -1,5 +1,5 @@
 /* Orders the calls by the revisions in their headers, and checks that order against real time. */
-#include "audit.h"
+#include "suspects.h"
 
 /* A Lock can make three revisions: it puts its key, deletes it, and its lease ends. */
 #define REVISIONS_PER_CALL 3
@@ -321,6 +321,7 @@ void audit_order(struct audit *a)
     }
     AUDIT_EACH (x, a) {
         if (x->outcome == OUTCOME_OK) {
+            x->role = known_stale_read(a, x) ? ROLE_LOCAL : x->role;
             place(a, x);
         }
     }

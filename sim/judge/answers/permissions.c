@@ -1,10 +1,14 @@
 /* Users, roles and permissions. Their changes make no revisions, but they are rare. So the judge
  * keeps for each period of time all states that the changes so far can have led to. An answer must
  * agree with one of the states during its call. */
+#include "base/duration.h"
 #include "question.h"
+#include "suspects.h"
 
 #define CHANGES_MAX 64 /* that are running or have no answer, at one time */
 #define STATES_MAX  512
+/* For so long etcd 3.5 may still find the old record of a user in its buffer of recent writes. */
+#define OLD_RECORD_NS SEC_NS
 
 struct state {
     struct model_auth auth;
@@ -35,7 +39,7 @@ struct permissions {
     bool ever_enabled;
 };
 
-static bool is_change(const struct exchange *x)
+static bool changes_users(const struct exchange *x)
 {
     switch (x->call->method) {
     case METHOD_AUTH_STATUS:
@@ -44,8 +48,13 @@ static bool is_change(const struct exchange *x)
     case METHOD_USER_LIST:
     case METHOD_ROLE_GET:
     case METHOD_ROLE_LIST: return false;
-    default: return is_auth(x) && may_have_effect(x);
+    default: return is_auth(x);
     }
+}
+
+static bool is_change(const struct exchange *x)
+{
+    return changes_users(x) && may_have_effect(x);
 }
 
 static struct period *last_period(const struct permissions *p)
@@ -90,6 +99,21 @@ static void add_state(struct audit *a, struct state state)
     }
 }
 
+/* Returns true if the change succeeds in this state. */
+static bool apply(struct audit *a, struct model_auth *auth, const struct change *c)
+{
+    struct model_auth as_root = *auth;
+    if (model_auth_apply(auth, a->mem, c->by->call->route->user, c->request, NULL) == 0) {
+        return true;
+    }
+    if (a->facts->incidents == NULL ||
+        model_auth_apply(&as_root, a->mem, "root", c->request, NULL) != 0) {
+        return false;
+    }
+    *auth = as_root;
+    return known_unchecked(a, c->by);
+}
+
 /* Adds the states that running changes lead to. */
 static void expand(struct audit *a)
 {
@@ -99,8 +123,7 @@ static void expand(struct audit *a)
             const struct change *c = &p->changes[i];
             struct state next = last_period(p)->states.items[k];
             if (c->by != NULL && !(next.applied >> i & 1) && (c->after & ~next.applied) == 0 &&
-                model_auth_apply(&next.auth, a->mem, c->by->call->route->user, c->request, NULL) ==
-                    0) {
+                apply(a, &next.auth, c)) {
                 next.applied |= UINT64_C(1) << i;
                 next.low = c->span.low > next.low ? c->span.low : next.low;
                 add_state(a, next);
@@ -147,6 +170,24 @@ static void change_sent(struct audit *a, const struct exchange *x)
     expand(a);
 }
 
+/* True if a known bug of etcd has given the members different users or roles by the end of the
+ * call. No permission is judged afterwards. */
+static bool members_differ(struct audit *a, const struct exchange *x)
+{
+    bool enabled = false;
+    for (const struct exchange *y = a->exchanges; y < a->exchanges + a->log->calls.count; y++) {
+        if (enabled && y->outcome != OUTCOME_IGNORED && changes_users(y) &&
+            known_auth_differs(a, y, x->call->end_ns)) {
+            a->permissions->known_until = y->call->sent_order;
+            a->verdict->skipped[ANSWERS_PERMISSIONS] =
+                "after alarm-skips-permissions, the members differ in their users or roles";
+            return true;
+        }
+        enabled = y->call->method == METHOD_AUTH_ENABLE ? enabled || may_have_effect(y) : enabled;
+    }
+    return false;
+}
+
 static void change_answered(struct audit *a, const struct exchange *x)
 {
     struct permissions *p = a->permissions;
@@ -163,7 +204,7 @@ static void change_answered(struct audit *a, const struct exchange *x)
             add_state(a, state);
         }
     }
-    if (last_period(p)->states.count == 0) {
+    if (last_period(p)->states.count == 0 && !members_differ(a, x)) {
         struct model_auth auth =
             before.states.count > 0 ? before.states.items[0].auth : (struct model_auth){0};
         int err =
@@ -266,6 +307,66 @@ static void check_old_revision(struct audit *a, const struct exchange *x)
     }
 }
 
+/* The functions below ask the question again, as a known bug of etcd would answer it. */
+
+static bool is_unchecked(struct audit *a, struct question q)
+{
+    const struct exchange *x = q.x;
+    struct call_route route = *x->call->route;
+    struct call call = *x->call;
+    struct exchange of_root = *x;
+    route.user = "root";
+    call.route = &route;
+    of_root.call = &call;
+    q.x = &of_root;
+    return is_possible(a, &q) && known_unchecked(a, x);
+}
+
+static bool has_old_password(struct audit *a, struct question q)
+{
+    const struct call *call = q.x->call;
+    if (call->method != METHOD_AUTHENTICATE || q.error + q.expected != ERR_ETCD_AUTH_FAILED) {
+        return false;
+    }
+    q.span = audit_span_between(a, audit_order_at(a, call->sent_ns - OLD_RECORD_NS), q.span.to);
+    return is_possible(a, &q) &&
+           audit_allows(a, BUG_OLD_PASSWORD, audit_member(a, q.x), call->end_ns,
+                        "the answer to the login of %s is right for the password that the user had "
+                        "less than a second earlier",
+                        audit_seconds(a, call->sent_ns));
+}
+
+/* etcd compares a new permission only with the first one that has its key. */
+static bool has_permission_twice(struct audit *a, struct question q)
+{
+    Etcdserverpb__AuthRoleGetResponse *role = q.u.response;
+    if (q.x->call->method != METHOD_ROLE_GET || role == NULL) {
+        return false;
+    }
+    size_t count = 0;
+    bool shares_key = false;
+    for (size_t i = 0; i < role->n_perm; i++) {
+        bool same_key = count > 0 && slice_eq(pb_slice(role->perm[count - 1]->key),
+                                              pb_slice(role->perm[i]->key));
+        bool same = same_key && slice_eq(pb_slice(role->perm[count - 1]->range_end),
+                                         pb_slice(role->perm[i]->range_end));
+        shares_key |= same_key && !same;
+        count -= same;
+        role->perm[count++] = role->perm[i];
+    }
+    bool twice = count < role->n_perm;
+    role->n_perm = count;
+    return twice && shares_key && is_possible(a, &q) &&
+           audit_allows(a, BUG_PERMISSION_TWICE, audit_member(a, q.x), q.x->call->end_ns,
+                        "the role has one range twice, beside another range with the same key");
+}
+
+static bool is_known_bug(struct audit *a, const struct question *q)
+{
+    return a->facts->incidents != NULL && (is_unchecked(a, *q) || has_old_password(a, *q) ||
+                                           has_permission_twice(a, *q) || members_differ(a, q->x));
+}
+
 static void check_answer(struct audit *a, const struct exchange *x, const struct exchange *change)
 {
     struct question q = {.x = x, .span = audit_span(a, x), .error = x->error};
@@ -294,6 +395,8 @@ static void check_answer(struct audit *a, const struct exchange *x, const struct
     if (is_possible(a, &q)) {
         count_answer(a, x);
         narrow(a, &q);
+    } else if (is_known_bug(a, &q)) {
+        return;
     } else if (q.difference != NULL) {
         audit_fail(a, RULE_AUTH_DIFFER, x, change, "%s", q.difference);
     } else {

@@ -4,6 +4,7 @@
 #include "gaps.h"
 #include "keys.h"
 #include "leases.h"
+#include "suspects.h"
 
 static void *put(struct audit *a, const Etcdserverpb__RequestOp *op)
 {
@@ -69,6 +70,7 @@ void audit_step(struct audit *a, const struct exchange *x, const Etcdserverpb__R
     if (op->request_case != OP_PUT && op->request_case != OP_DELETE && !view.counted) {
         return;
     }
+    view.open |= known_omitted_leases(a, x, op, result) ? OPEN_LEASE : 0;
     bool exact = view.counted && view_learn(a, x, op, &view);
     void *expected = op->request_case == OP_PUT                ? put(a, op)
                      : op->request_case == OP_DELETE && !exact ? delete_in_doubt(a, op)
@@ -79,6 +81,12 @@ void audit_step(struct audit *a, const struct exchange *x, const Etcdserverpb__R
     if (view.counted && !exact) {
         a->verdict->inexact++;
         adopt(op, expected, result);
+    }
+    if (view.open & OPEN_LEASE) {
+        const Etcdserverpb__RangeResponse *range = expected;
+        for (size_t i = 0; i < range->n_kvs; i++) {
+            range->kvs[i]->lease = 0;
+        }
     }
     if (x->call->method != METHOD_TXN) {
         *header_of(expected) = *header_of(result); /* order.c has checked it */

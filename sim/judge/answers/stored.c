@@ -4,7 +4,10 @@
 #include "answers/stored.h"
 #include "answers/fewest.h"
 
+#include "base/fmt.h"
+#include "base/hash.h"
 #include "base/map.h"
+#include "journal/incident.h"
 
 #define NUMBERS 6
 
@@ -37,6 +40,36 @@ static void add_line(struct buf *out, const char *word, struct line line)
     add_hex(out, line.first);
     add_hex(out, line.second);
     buf_add_u8(out, '\n');
+}
+
+static const char *const incident_names[] = {
+#define X(NAME, name, ...) name,
+    INCIDENTS(X)
+#undef X
+};
+
+/* The parts of a byte string are separated by newlines. */
+static void add_evidence(const struct answers_facts *f, struct buf *out)
+{
+    struct buf text = {.mem = out->mem};
+    for (size_t i = 0; f->incidents != NULL && i < f->incidents->count; i++) {
+        const struct incident *it = &f->incidents->items[i];
+        buf_clear(&text);
+        buf_printf(&text, "%s\n%s", incident_names[it->kind], it->name);
+        add_line(out, "incident",
+                 (struct line){{it->from_ns, it->to_ns, (int64_t)it->member, (int64_t)it->number},
+                               buf_slice(&text),
+                               text_of(it->version)});
+    }
+    if (f->split != NULL) {
+        const struct bug_match *match = &f->split->match;
+        buf_clear(&text);
+        buf_printf(&text, "%s\n%s\n%s", (match->bug != NULL ? match->bug : match->resembles)->name,
+                   match->evidence, match->undecided);
+        add_line(out, "split",
+                 (struct line){{f->split->from_ns}, buf_slice(&text), text_of(match->version)});
+    }
+    buf_fini(&text);
 }
 
 static void add_facts(const struct answers_facts *f, struct buf *out)
@@ -79,6 +112,7 @@ void answers_store(const struct call_log *log, const struct answers_facts *facts
     const struct call_message *m = log->messages.items;
     struct buf bytes = {.mem = out->mem};
     add_facts(facts, out);
+    add_evidence(facts, out);
     for (size_t i = 0; i < log->clients.count; i++) {
         const struct call_client *client = log->clients.items[i];
         add_line(out, "client",
@@ -98,8 +132,12 @@ void answers_store(const struct call_log *log, const struct answers_facts *facts
         if (order == c->sent_order) {
             bool down =
                 facts->runs != NULL && !facts->runs(facts->data, c->route->endpoint, c->sent_ns);
+            size_t member = facts->member_at != NULL
+                                ? facts->member_at(facts->data, c->route->endpoint)
+                                : SIZE_MAX;
             add_line(out, "sent",
-                     (struct line){{c->sent_ns, i, c->route->login, down, c->resumed_ns != 0},
+                     (struct line){{c->sent_ns, i, c->route->login, down, c->resumed_ns != 0,
+                                    (int64_t)(member + 1)},
                                    text_of(c->route->endpoint),
                                    text_of(c->route->user)});
         } else if (order == c->end_order) {
@@ -124,7 +162,10 @@ struct reading {
     struct answers_facts facts;
     ARRAY(struct answers_start) starts;
     ARRAY(struct answers_calm) calms;
-    struct map down; /* the times at which calls were sent to a member that did not run */
+    struct map down;    /* the times at which calls were sent to a member that did not run */
+    struct map members; /* by the hash of an endpoint: the index of its member, plus 1 */
+    struct incidents incidents;
+    struct answers_split split;
     int64_t n[NUMBERS];
     struct buf first;
     struct buf second;
@@ -139,6 +180,12 @@ static bool runs(const void *data, const char *endpoint, int64_t time_ns)
 {
     (void)endpoint;
     return map_get(&((const struct reading *)data)->down, (uint64_t)time_ns) == NULL;
+}
+
+static size_t member_at(const void *data, const char *endpoint)
+{
+    const struct reading *r = data;
+    return (uintptr_t)map_get(&r->members, hash64(endpoint, strlen(endpoint), 0)) - 1;
 }
 
 static bool read_hex(struct slice text, struct buf *out)
@@ -192,6 +239,10 @@ static bool read_event(struct reading *r, struct slice word)
         event.user = r->second.len > 0 ? buf_cstr(&r->second) : NULL;
         event.login = identity(r->n[2]);
         r->log.calls.items[r->n[1]].resumed_ns = r->n[4] != 0 ? INT64_MAX : 0;
+        if (r->n[5] != 0) {
+            (void)map_put(&r->members, hash64(r->first.ptr, r->first.len, 0),
+                          (void *)(uintptr_t)r->n[5]);
+        }
         if (r->n[3] != 0) {
             (void)map_put(&r->down, (uint64_t)r->n[0], r);
         }
@@ -208,6 +259,43 @@ static bool read_event(struct reading *r, struct slice word)
         &r->log.clients.items[r->log.calls.items[r->n[1]].route->client->number]->observer;
     observer->call(observer, &event);
     return true;
+}
+
+static const char *next_part(const struct reading *r, struct slice *parts)
+{
+    struct slice part = slice_cut(parts, '\n');
+    return mem_strdup(r->mem, (const char *)part.ptr, part.len);
+}
+
+/* These two ignore the kinds of incidents and the bugs that only a later version knows. */
+
+static void read_incident(struct reading *r)
+{
+    struct slice parts = buf_slice(&r->first);
+    struct slice version = buf_slice(&r->second);
+    struct slice name = slice_cut(&parts, '\n');
+    for (enum incident_kind kind = 0; kind < INCIDENT_KINDS; kind++) {
+        if (slice_eq_str(name, incident_names[kind])) {
+            *ARRAY_PUSH(r->mem, r->incidents) =
+                (struct incident){kind,    (size_t)r->n[2],        next_part(r, &parts), r->n[0],
+                                  r->n[1], next_part(r, &version), (uint64_t)r->n[3]};
+        }
+    }
+}
+
+static void read_split(struct reading *r)
+{
+    struct slice parts = buf_slice(&r->first);
+    struct slice name = slice_cut(&parts, '\n');
+    for (size_t i = 0; i < bug_count(); i++) {
+        if (slice_eq_str(name, bug_at(i)->name)) {
+            struct bug_match *match = &r->split.match;
+            *match = bug_match_of(bug_at(i), buf_cstr(&r->second), next_part(r, &parts));
+            fmt(match->undecided, sizeof(match->undecided), "%s", next_part(r, &parts));
+            r->split.from_ns = r->n[0];
+            r->facts.split = &r->split;
+        }
+    }
 }
 
 static bool read_line(struct reading *r, struct slice word, struct slice line)
@@ -239,6 +327,10 @@ static bool read_line(struct reading *r, struct slice word, struct slice line)
         *ARRAY_PUSH(r->mem, r->starts) = (struct answers_start){(uint64_t)n[1], name, n[0]};
     } else if (slice_eq_str(word, "calm")) {
         *ARRAY_PUSH(r->mem, r->calms) = (struct answers_calm){n[0], n[1], n[2] != 0};
+    } else if (slice_eq_str(word, "incident")) {
+        read_incident(r);
+    } else if (slice_eq_str(word, "split")) {
+        read_split(r);
     } else if (slice_eq_str(word, "client")) {
         (void)call_log_client(&r->log, buf_cstr(&r->first), (enum call_source)n[0]);
     } else if (slice_eq_str(word, "zero")) {
@@ -249,60 +341,62 @@ static bool read_line(struct reading *r, struct slice word, struct slice line)
     return true;
 }
 
-static bool read_text(struct reading *r, struct slice text)
+/* Returns NULL if the text is damaged. */
+static struct reading *read_text(struct slice text, struct mem *mem)
 {
+    struct reading *r = mem_alloc(mem, sizeof(*r));
     struct slice word = {NULL, 0};
     bool valid = true;
-    map_init(&r->down, r->mem);
-    call_log_init(&r->log, r->mem, time_of_line, r);
+    *r = (struct reading){.mem = mem, .first = {.mem = mem}, .second = {.mem = mem}};
+    map_init(&r->down, mem);
+    map_init(&r->members, mem);
+    call_log_init(&r->log, mem, time_of_line, r);
     while (text.len > 0 && valid) {
         struct slice line = slice_cut(&text, '\n');
         word = slice_cut(&line, ' ');
         valid = read_line(r, word, line);
     }
-    return valid && slice_eq_str(word, "zero");
+    r->facts.every_rule = true;
+    r->facts.runs = runs;
+    r->facts.member_at = member_at;
+    r->facts.data = r;
+    r->facts.starts = r->starts.items;
+    r->facts.start_count = r->starts.count;
+    r->facts.calms = r->calms.items;
+    r->facts.calm_count = r->calms.count;
+    r->facts.incidents = r->facts.etcd ? &r->incidents : NULL;
+    return valid && slice_eq_str(word, "zero") ? r : NULL;
 }
 
 const struct call_log *answers_stored_calls(struct slice text, struct mem *mem, int64_t *zero_ns)
 {
-    struct reading *r = mem_alloc(mem, sizeof(*r));
-    *r = (struct reading){.mem = mem, .first = {.mem = mem}, .second = {.mem = mem}};
-    bool valid = read_text(r, text);
-    *zero_ns = r->facts.zero_ns;
-    return valid ? &r->log : NULL;
+    const struct reading *r = read_text(text, mem);
+    *zero_ns = r != NULL ? r->facts.zero_ns : 0;
+    return r != NULL ? &r->log : NULL;
 }
 
-static int judge_stored(struct slice text, struct mem *mem, struct answers_verdict *verdict,
-                        struct buf *contradiction)
+int answers_judge_stored(struct slice text, const char *version, struct mem *mem,
+                         struct answers_findings *found)
 {
-    struct reading r = {.mem = mem, .first = {.mem = mem}, .second = {.mem = mem}};
-    bool valid = read_text(&r, text);
-    r.facts.every_rule = true;
-    r.facts.runs = runs;
-    r.facts.data = &r;
-    r.facts.starts = r.starts.items;
-    r.facts.start_count = r.starts.count;
-    r.facts.calms = r.calms.items;
-    r.facts.calm_count = r.calms.count;
-    if (valid) {
-        answers_judge(&r.log, &r.facts, verdict);
+    struct reading *r = read_text(text, mem);
+    if (r == NULL) {
+        return ERR_FORMAT;
     }
-    if (valid && contradiction != NULL && verdict->rule != NULL && verdict->call != CALL_NONE) {
-        struct contradiction fewest;
-        answers_fewest(&r.log, &r.facts, verdict, mem, &fewest);
-        contradiction_write(&fewest, r.facts.zero_ns, contradiction);
+    if (r->incidents.count == 0 && version != NULL) {
+        *ARRAY_PUSH(mem, r->incidents) =
+            (struct incident){INCIDENT_PROCESS, 0, "a member", INT64_MIN, INT64_MAX, version, 0};
     }
-    call_log_fini(&r.log);
-    return valid ? 0 : ERR_FORMAT;
-}
-
-int answers_judge_stored(struct slice text, struct mem *mem, struct answers_verdict *verdict)
-{
-    return judge_stored(text, mem, verdict, NULL);
+    answers_explain(&r->log, &r->facts, mem, found);
+    return 0;
 }
 
 void answers_stored_contradiction(struct slice text, struct buf *out)
 {
-    (void)judge_stored(text, out->mem, mem_zalloc(out->mem, 1, sizeof(struct answers_verdict)),
-                       out);
+    struct answers_findings found;
+    struct contradiction fewest;
+    if (answers_judge_stored(text, NULL, out->mem, &found) == 0 && found.list.count > 0 &&
+        found.first->call != CALL_NONE) {
+        answers_fewest(found.log, &found.facts, found.first, out->mem, &fewest);
+        contradiction_write(&fewest, found.facts.zero_ns, out);
+    }
 }

@@ -1,6 +1,7 @@
 #include "watches.h"
 
 #include "fields.h"
+#include "suspects.h"
 
 #define NO_WATCH (-1)
 
@@ -14,6 +15,9 @@ static void aim_cancellations(struct stream *s)
             return;
         }
         c->target = map_get(&s->by_id, (uint64_t)c->id);
+        if (c->target != NULL && c->target->canceled == 0) {
+            c->target->canceled = c->asked;
+        }
     }
 }
 
@@ -110,6 +114,8 @@ static const char *take_creation(struct audit *a, struct stream *s,
     w->first = w->first > 1 ? w->first : 1;
     w->through = w->first - 1;
     w->id = response->watch_id;
+    w->born = response->header->revision;
+    w->earlier = old;
     return NULL;
 }
 
@@ -131,8 +137,11 @@ static const char *take_cancellation(struct audit *a, struct stream *s, struct w
 }
 
 /* A client resumes after the revision of a notification, so that must not go back. */
-static void take_progress(struct audit *a, struct watcher *w, int64_t revision)
+static void take_progress(struct audit *a, struct watcher *w, int64_t revision, uint32_t asked)
 {
+    if (known_progress(a, w, revision, asked)) {
+        return;
+    }
     audit_held(a, RULE_WATCH_PROGRESS);
     if (revision < w->through) {
         audit_fail(a, RULE_WATCH_PROGRESS, w->stream, NULL,
@@ -157,7 +166,7 @@ static const char *take_stream_progress(struct audit *a, struct stream *s, int64
         bool raced = a->facts->etcd &&
                      (w->created > asked || map_get(&s->canceled_ids, (uint64_t)w->id) != NULL);
         if (!w->ended && !raced) {
-            take_progress(a, w, revision);
+            take_progress(a, w, revision, asked);
         }
     }
     return NULL;
@@ -187,7 +196,7 @@ static const char *take_response(struct audit *a, struct stream *s,
         return take_cancellation(a, s, w, response, order);
     }
     if (response->n_events == 0) {
-        take_progress(a, w, response->header->revision);
+        take_progress(a, w, response->header->revision, CALL_NONE);
         return w->request->progress_notify ? NULL : "is a notification that was not requested";
     }
     watcher_take_events(a, w, response, order);

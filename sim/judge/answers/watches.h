@@ -9,11 +9,14 @@ struct watcher {
     const struct exchange *stream;
     const Etcdserverpb__WatchCreateRequest *request;
     int64_t id;
-    int64_t first;    /* its first revision */
-    int64_t through;  /* it has received all events up to this revision */
-    int64_t expected; /* watcher_expect has checked up to this revision */
-    uint32_t created; /* the time at which it was requested */
-    uint32_t heard;   /* the time of its last response */
+    int64_t first;                 /* its first revision */
+    int64_t through;               /* it has received all events up to this revision */
+    int64_t expected;              /* watcher_expect has checked up to this revision */
+    int64_t born;                  /* the revision in the answer to its request */
+    const struct watcher *earlier; /* the one that had its ID before; NULL: none */
+    uint32_t canceled;             /* the time at which the client asked to end it; 0: it has not */
+    uint32_t created;              /* the time at which it was requested */
+    uint32_t heard;                /* the time of its last response */
     bool ended;
     bool notified; /* the response that is being checked is a progress notification */
     /* The events of revision `through` + 1 so far, as indexes of the model's changes. */

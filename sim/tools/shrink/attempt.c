@@ -19,14 +19,24 @@ bool is_over(const struct shrinking *sh)
     return workers_clock_ns(sh) >= sh->end_ns;
 }
 
-bool breaks(const struct run_summary *sum, const char *fingerprint)
+struct run_failure failure_like(const struct run_summary *sum, const char *fingerprint)
 {
+    if (run_fails_alike(fingerprint, sum->fingerprint)) {
+        return (struct run_failure){sum->rule, sum->fingerprint, sum->reason, sum->match};
+    }
     for (size_t i = 0; i < sum->further_count; i++) {
         if (run_fails_alike(fingerprint, sum->further[i].fingerprint)) {
-            return true;
+            return sum->further[i];
         }
     }
-    return run_fails_alike(fingerprint, sum->fingerprint);
+    return (struct run_failure){0};
+}
+
+bool fails_the_same(const struct shrink *shrink, const struct run_summary *sum)
+{
+    const struct run_failure failure = failure_like(sum, shrink->fails);
+    return failure.fingerprint != NULL && failure.match.bug == shrink->bug &&
+           (sum->verdict == shrink->verdict || sum->match.bug != NULL);
 }
 
 struct shrink_size size_of(const struct scenario *s)
@@ -89,7 +99,7 @@ bool attempt_go(const struct shrinking *sh, struct run *run, struct tally *tally
     const struct shrink *shrink = sh->shrink;
     run_go(run);
     struct run_summary sum = run_summary(run);
-    bool same = sum.verdict == shrink->verdict && breaks(&sum, shrink->fails);
+    bool same = fails_the_same(shrink, &sum);
     /* The file of a run without an acknowledged request would fail as idle once the bug is fixed.
      */
     bool idle = !sh->idle && run_is_idle(run);

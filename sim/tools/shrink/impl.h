@@ -230,8 +230,10 @@ bool attempt_play(const struct shrinking *sh, const struct scenario *s, uint64_t
                   struct tally *tally);
 /* Makes a finished run the smallest failing run. */
 void attempt_take(struct shrinking *sh, const struct run *run);
-/* True if the run fails in this way, also beside a worse or earlier failure. */
-bool breaks(const struct run_summary *sum, const char *fingerprint);
+/* Returns the first failure of the run with such a fingerprint; zeros if it has none. */
+struct run_failure failure_like(const struct run_summary *sum, const char *fingerprint);
+/* True if the run has the failure that is being shrunk. A new one must not become a known bug. */
+bool fails_the_same(const struct shrink *shrink, const struct run_summary *sum);
 struct shrink_size size_of(const struct scenario *s);
 bool is_over(const struct shrinking *sh);
 

@@ -283,7 +283,8 @@ static bool is_failure(enum verdict verdict)
 static bool fails_as_recorded(const struct run *run, const struct scenario *s)
 {
     struct run_summary sum = run_summary(run);
-    return s->from.fails != NULL ? breaks(&sum, s->from.fails) : sum.verdict > VERDICT_UNDECIDED;
+    return s->from.fails != NULL ? failure_like(&sum, s->from.fails).fingerprint != NULL
+                                 : sum.verdict > VERDICT_UNDECIDED;
 }
 
 /* Returns the text for the key `about` of the file: the rule that the run breaks, or else the first
@@ -324,13 +325,18 @@ int shrinking_begin(struct shrinking *sh, const struct scenario *s,
         run = play(s, options);
     }
     struct run_summary sum = run_summary(run);
-    shrink->verdict = sum.verdict;
-    /* Of several rules that a run on an unmodified server breaks, its file chooses one. */
-    const char *fails =
-        sum.further_count > 0 && s->from.fails != NULL && breaks(&sum, s->from.fails)
-            ? s->from.fails
-            : sum.fingerprint;
-    shrink->fails = mem_strdup(shrink->mem, fails, strlen(fails));
+    /* Of several failures of a run on an unmodified server, its file chooses one. Otherwise a new
+     * failure goes before a known bug. */
+    struct run_failure failure = failure_like(&sum, sum.fingerprint);
+    if (sum.further_count > 0 && s->from.fails != NULL &&
+        failure_like(&sum, s->from.fails).fingerprint != NULL) {
+        failure = failure_like(&sum, s->from.fails);
+    } else if (sum.match.bug != NULL && sum.further_count > 0 && sum.further->match.bug == NULL) {
+        failure = sum.further[0];
+    }
+    shrink->verdict = sum.match.bug != NULL ? failure.rule->verdict : sum.verdict;
+    shrink->fails = mem_strdup(shrink->mem, failure.fingerprint, strlen(failure.fingerprint));
+    shrink->bug = failure.match.bug;
     sh->idle = run_is_idle(run);
     if (is_failure(sum.verdict)) {
         sh->about = about_of(run, s, shrink->mem);
@@ -414,7 +420,7 @@ static int verify(struct shrinking *sh, struct buf *why)
         options.record = i == 1;
         struct run *run = play(sh->best.s, &options);
         struct run_summary sum = run_summary(run);
-        bool same = sum.verdict == shrink->verdict && breaks(&sum, shrink->fails);
+        bool same = fails_the_same(shrink, &sum);
         hashes[i] = sum.trace_hash;
         if (i == 1 && same) {
             run_story(run, STORY_LINES, &shrink->story);

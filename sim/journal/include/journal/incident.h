@@ -4,23 +4,28 @@
 
 #include "base/slice.h"
 
-/* X(NAME, name in stored runs) */
-#define INCIDENTS(X)                                                                             \
-    /* From the start of a process until its end. */                                             \
-    X(PROCESS, "process")                                                                        \
-    X(FORCED, "forced") /* the process has --force-new-cluster */                                \
-    /* From the log of a process. */                                                             \
-    X(ALARM, "alarm")       /* it has applied the raising of an alarm, and is still as it was */ \
-    X(SNAPSHOT, "snapshot") /* it installs a snapshot of the leader */                           \
-    X(LOG_FAILED, "log-failed") /* a write to its log has failed */                              \
-    /* From the faults, roles and states in the journal; the judges add these. */                \
-    X(PAUSE, "pause")                                                                            \
-    X(DISK_FAULT, "disk-fault")                                                                  \
-    X(POWER_OFF, "power-off")                                                                    \
-    X(LEADER, "leader")
+/* X(NAME, name in stored runs, what it says about the member) */
+#define INCIDENTS(X)                                                                         \
+    X(PROCESS, "process", "runs")                                                            \
+    X(FORCED, "forced", "runs with --force-new-cluster")                                     \
+    /* From its log. */                                                                      \
+    X(OPENING, "opening", "has opened its database, and has not started Raft yet")           \
+    X(DISCARDS, "discards", "discards the end of its log, because it is forced")             \
+    X(STREAM, "stream", "reads the stream of messages from the peer with the ID `number`")   \
+    X(ALARM, "alarm", "has applied an alarm, and has not loaded it from its database since") \
+    X(SNAPSHOT, "snapshot", "installs a snapshot")                                           \
+    X(COMPACTION, "compaction", "deletes the history before the revision `number`")          \
+    X(OTHER_HASH, "other-hash", "finds another hash for the same revisions")                 \
+    X(LOG_FAILED, "log-failed", "fails to write to its log")                                 \
+    X(STOPPING, "stopping", "has got SIGTERM")                                               \
+    /* From the faults and roles in the journal; the judges add these. */                    \
+    X(PAUSE, "pause", "is paused")                                                           \
+    X(DISK_FAULT, "disk-fault", "has a fault of its disk")                                   \
+    X(POWER_OFF, "power-off", "has no power")                                                \
+    X(LEADER, "leader", "takes itself for the leader")
 
 enum incident_kind {
-#define X(NAME, name) INCIDENT_##NAME,
+#define X(NAME, ...) INCIDENT_##NAME,
     INCIDENTS(X)
 #undef X
     INCIDENT_KINDS
@@ -33,6 +38,7 @@ struct incident {
     int64_t from_ns;
     int64_t to_ns;       /* INT64_MAX: it has not ended */
     const char *version; /* INCIDENT_PROCESS: such as "etcd 3.5.30" */
+    uint64_t number;
 };
 
 struct incidents {
@@ -47,6 +53,11 @@ const struct incident *incident_during(const struct incidents *all, enum inciden
                                        size_t member, int64_t from_ns, int64_t to_ns);
 /* Returns the version of the last process that the member has started by this time; NULL: none. */
 const char *incident_version(const struct incidents *all, size_t member, int64_t time_ns);
+
+/* If an alarm was in force at alarm_ns: returns the start or snapshot, up to until_ns, by which the
+ * member has loaded that alarm from its database instead of applying it. NULL: there is none. */
+const struct incident *incident_checks_again(const struct incidents *all, size_t member,
+                                             int64_t alarm_ns, int64_t until_ns);
 
 struct journal;
 

@@ -115,6 +115,7 @@ struct journal {
     const char *undecided; /* why they could not be judged; NULL: they could */
     ARRAY(struct caveat) caveats;
     struct rule_tally tally;
+    const struct answers_split *split; /* the bug of etcd that has made members differ, or NULL */
 
     struct record *record;              /* the recorded events; NULL: the run is not recorded */
     struct contradiction contradiction; /* only of recorded runs, and of those on real processes */

@@ -13,6 +13,7 @@
 #define ANSWERS_ANSWERS_H
 
 #include "journal/call.h"
+#include "rules/bug_match.h"
 #include "rules/rule.h"
 
 /* A start of a member's process. Afterwards the member may show older states than before. */
@@ -45,6 +46,12 @@ struct answers_lease {
     int64_t ttl_ns;
     int64_t queue_ns; /* how long it may wait for the ends of other leases */
     int64_t seen_ns;
+};
+
+/* A bug of etcd has made members differ, so that no answer from this time on can be judged. */
+struct answers_split {
+    struct bug_match match;
+    int64_t from_ns;
 };
 
 /* What is known beside the calls. Zeros describe one new cluster of quorated with default flags. */
@@ -88,6 +95,16 @@ struct answers_facts {
     bool (*runs)(const void *data, const char *endpoint, int64_t time_ns);
     int64_t grace_ns; /* a loss of up to this time does not end the lease early */
     const void *data;
+
+    /* For the known bugs of etcd, see answers/known.h. Without `incidents`, none is looked for. */
+    const struct incidents *incidents;
+    size_t (*member_at)(const void *data, const char *endpoint); /* SIZE_MAX: not known */
+    const struct answers_split *split;                           /* may be NULL */
+    /* Set by answers_explain. The effects of these bugs are allowed, as bits by their numbers: on
+     * members that have the bug, and on the others. */
+    uint64_t allowed;
+    uint64_t allowed_anywhere;
+    struct suspects *suspects;
 };
 
 enum answers_check {
@@ -104,6 +121,7 @@ enum answers_check {
 
 struct answers_further {
     const struct rule *rule;
+    uint32_t call;
     char text[ANSWERS_TEXT_BYTES];
 };
 

@@ -3,12 +3,13 @@
 #ifndef ANSWERS_STORED_H
 #define ANSWERS_STORED_H
 
-#include "answers/answers.h"
+#include "answers/known.h"
 
 void answers_store(const struct call_log *log, const struct answers_facts *facts, struct buf *out);
-/* Returns ERR_FORMAT if the text is not a complete one of answers_store. `mem` is a pool. */
-int answers_judge_stored(struct slice text, struct mem *mem,
-                         struct answers_verdict *verdict) MUST_CHECK;
+/* Returns ERR_FORMAT if the text is not a complete one of answers_store. `mem` is a pool.
+ * `version` is that of all members, for a text of an earlier release that lacks it; may be NULL. */
+int answers_judge_stored(struct slice text, const char *version, struct mem *mem,
+                         struct answers_findings *found) MUST_CHECK;
 /* Returns the calls of the text, and when its timeline begins; NULL if the text is damaged. `mem`
  * is a pool. */
 const struct call_log *answers_stored_calls(struct slice text, struct mem *mem, int64_t *zero_ns);

@@ -65,7 +65,8 @@ struct shrink {
     void (*progress)(const struct shrink *shrink);
     void *data;
     /* The following fields are the result. */
-    const char *fails; /* fingerprint of the failure */
+    const char *fails;     /* fingerprint of the failure */
+    const struct bug *bug; /* the known bug of etcd that it is, or NULL */
     enum verdict verdict;
     /* The server of a run on real processes, or NULL. With it, times are wall times, only steps and
      * requests are removed, and `fresh` is SHRINK_REAL_RUNS runs. */

@@ -1,0 +1,33 @@
+/* Tells which wrong answers are known bugs of etcd.
+ *
+ * At each place where a known bug can break a rule, the judge looks for the cause of that bug, and
+ * if it is there, notes the bug as a suspect. The calls are then judged again with the effect of
+ * that one bug allowed. If the failure disappears, it is that bug. The effect stays allowed, so
+ * the judge reaches the answers behind it, until only new failures remain. */
+#ifndef ANSWERS_KNOWN_H
+#define ANSWERS_KNOWN_H
+
+#include "answers/answers.h"
+
+struct answers_finding {
+    const struct rule *rule;
+    const char *text;
+    uint32_t call; /* as in struct answers_verdict */
+    uint32_t witness;
+    struct bug_match match;
+};
+
+struct answers_findings {
+    ARRAY(struct answers_finding) list;    /* new failures come first */
+    const struct answers_verdict *verdict; /* with the effects of the listed bugs allowed */
+    /* The input and result of a judgement that has the first finding as its first failure. */
+    const struct call_log *log;
+    struct answers_facts facts;
+    const struct answers_verdict *first;
+};
+
+/* Judges as answers_judge does. `mem` is a pool. */
+void answers_explain(const struct call_log *log, const struct answers_facts *facts, struct mem *mem,
+                     struct answers_findings *out);
+
+#endif

@@ -1,0 +1,168 @@
+/* The evidence for etcd's known bugs of watches. */
+#include "fields.h"
+#include "suspects.h"
+#include "watches.h"
+
+/* So many responses can wait in a member for one stream (etcd: chanBufLen). */
+#define STREAM_BUFFER 128
+
+static size_t member_of(const struct audit *a, const struct watcher *w)
+{
+    return audit_member(a, w->stream);
+}
+
+static const char *name_of(struct audit *a, const struct watcher *w)
+{
+    return audit_member_name(a, member_of(a, w));
+}
+
+#define ALLOWS(bug, ...) audit_allows(a, bug, member_of(a, w), time_of(a, w->heard), __VA_ARGS__)
+
+/* Returns the highest revision that the member of the stream had shown before this time. */
+static int64_t shown_before(struct audit *a, const struct exchange *stream, uint32_t order)
+{
+    int64_t shown = stream->member_floor;
+    for (const struct call_message *m = NULL;
+         (m = audit_message(a, stream, m)) != NULL && m->order < order;) {
+        const Etcdserverpb__WatchResponse *response =
+            m->received ? call_message_unpack(a->log, m, a->scratch) : NULL;
+        if (response != NULL && response->header->revision > shown) {
+            shown = response->header->revision;
+        }
+    }
+    for (const struct exchange *x = a->exchanges; x < a->exchanges + a->log->calls.count; x++) {
+        if (x->outcome == OUTCOME_OK && x->member == stream->member && x->revision > shown &&
+            x->call->sent_order > stream->call->sent_order && x->call->end_order < order) {
+            shown = x->revision;
+        }
+    }
+    return shown;
+}
+
+static const struct incident *snapshot_since(const struct audit *a, const struct watcher *w)
+{
+    return incident_during(a->facts->incidents, INCIDENT_SNAPSHOT, member_of(a, w),
+                           time_of(a, w->created), time_of(a, w->heard));
+}
+
+bool known_progress(struct audit *a, const struct watcher *w, int64_t revision, uint32_t asked)
+{
+    if (a->facts->incidents == NULL || revision == w->through) {
+        return false;
+    }
+    if (revision < w->request->start_revision - 1 && w->through == w->first - 1) {
+        return revision >= w->born &&
+               ALLOWS(BUG_PROGRESS_BELOW_START,
+                      "%s was at revision %lld, and told that to a watch from revision %lld",
+                      name_of(a, w), (long long)revision, (long long)w->first);
+    }
+    /* The member reads its revision when the request arrives. */
+    if (asked == CALL_NONE ||
+        (revision < w->through && revision < shown_before(a, w->stream, asked))) {
+        return false;
+    }
+    return ALLOWS(BUG_PROGRESS_BEFORE_EVENTS,
+                  "%s answered the request for progress of %s with revision %lld, when the events "
+                  "of a watch had reached revision %lld",
+                  name_of(a, w), audit_seconds(a, time_of(a, asked)), (long long)revision,
+                  (long long)w->through);
+}
+
+static bool is_of_earlier_watch(const struct watcher *w, const Mvccpb__KeyValue *kv)
+{
+    for (const struct watcher *old = w->earlier; old != NULL; old = old->earlier) {
+        if (kv->mod_revision > old->through && kv->mod_revision <= w->born &&
+            model_covers(model_watch_range(old->request), pb_slice(kv->key))) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool known_stray_event(struct audit *a, struct watcher *w, const Mvccpb__Event *event)
+{
+    if (a->facts->incidents == NULL || event->kv == NULL) {
+        return false;
+    }
+    long long revision = event->kv->mod_revision;
+    bool covered = model_covers(model_watch_range(w->request), pb_slice(event->kv->key));
+    if (covered && revision > w->through) {
+        return false;
+    }
+    if (is_of_earlier_watch(w, event->kv) &&
+        ALLOWS(BUG_WATCH_ID_USED_AGAIN,
+               "the event for %s of revision %lld was due to an earlier watch with the ID %lld, "
+               "which the client had canceled",
+               fields_quoted(a->scratch, pb_slice(event->kv->key)), revision, (long long)w->id)) {
+        return true;
+    }
+    if (!covered) {
+        return false;
+    }
+    const struct incident *snapshot = snapshot_since(a, w);
+    if (snapshot != NULL && revision >= w->first) {
+        return ALLOWS(BUG_WATCH_GOES_BACK,
+                      "%s installed a snapshot at %s, and then sent revision %lld again",
+                      name_of(a, w), audit_seconds(a, snapshot->from_ns), revision);
+    }
+    if (snapshot != NULL && revision > w->born) {
+        return ALLOWS(BUG_WATCH_FROM_FUTURE,
+                      "%s installed a snapshot at %s, while a watch waited for revision %lld",
+                      name_of(a, w), audit_seconds(a, snapshot->from_ns), (long long)w->first);
+    }
+    if (w->request->start_revision == 0 && w->through == w->born && revision < w->first &&
+        revision > shown_before(a, w->stream, w->created) &&
+        ALLOWS(BUG_WATCH_FROM_NOW,
+               "%s reached revision %lld while it created a watch without a start revision",
+               name_of(a, w), revision)) {
+        w->first = revision;
+        w->through = revision - 1;
+    }
+    return false;
+}
+
+bool known_missed_deletion(struct audit *a, const struct watcher *w,
+                           const struct model_version *change)
+{
+    if (a->facts->incidents == NULL || change->version != 0) {
+        return false;
+    }
+    /* Only a watch that reads the history from the database is concerned. */
+    bool reads_history = change->revision <= w->born || snapshot_since(a, w) != NULL;
+    bool compacted = a->facts->auto_compaction && change->revision == w->request->start_revision;
+    for (size_t i = 0; i < a->compactions.count; i++) {
+        compacted |= a->compactions.items[i].revision == change->revision &&
+                     a->compactions.items[i].by->call->sent_order < w->heard;
+    }
+    return reads_history && compacted &&
+           ALLOWS(BUG_WATCH_MISSES_DELETE,
+                  "%s was deleted at revision %lld, at which the history was compacted before the "
+                  "watch read it",
+                  fields_quoted(a->scratch, change->key->name), (long long)change->revision);
+}
+
+bool known_gap(struct audit *a, const struct watcher *w, int64_t revision)
+{
+    if (a->facts->incidents == NULL) {
+        return false;
+    }
+    int64_t compacted = audit_compacted(a, audit_span_between(a, 0, w->heard), true);
+    size_t behind = 0;
+    for (const struct call_message *m = NULL;
+         (m = audit_message(a, w->stream, m)) != NULL && m->order < w->heard;) {
+        behind += m->received && m->order > revision_at(a, revision)->not_before;
+    }
+    return compacted > revision && behind >= STREAM_BUFFER &&
+           ALLOWS(BUG_SLOW_WATCH,
+                  "revision %lld was compacted while the stream from %s was behind: %zu responses "
+                  "arrived between that write and the next one for its watch",
+                  (long long)revision, name_of(a, w), behind);
+}
+
+bool known_missing_prev_kv(struct audit *a, const struct watcher *w, const Mvccpb__Event *event)
+{
+    return a->facts->incidents != NULL && w->canceled != 0 && event->kv->version != 1 &&
+           ALLOWS(BUG_CANCELED_WATCH,
+                  "the client asked at %s to cancel the watch, before its event of revision %lld",
+                  audit_seconds(a, time_of(a, w->canceled)), (long long)event->kv->mod_revision);
+}

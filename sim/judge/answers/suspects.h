@@ -1,0 +1,58 @@
+/* Where the judge looks for the causes of etcd's known bugs; answers/known.h describes the method.
+ * The functions named known_… return true only if the effect of the bug is allowed. They return
+ * false at once for other servers. */
+#ifndef ANSWERS_SUSPECTS_H
+#define ANSWERS_SUSPECTS_H
+
+#include "audit.h"
+#include "journal/incident.h"
+#include "rules/bugs.h"
+
+/* known.c */
+/* To be called with the evidence for a bug in the process that a member had at this time. Returns
+ * true if its effect is allowed; otherwise notes it as a suspect for the next failures. */
+bool audit_allows(struct audit *a, enum bug_name bug, size_t member, int64_t time_ns,
+                  const char *evidence, ...) __attribute__((format(printf, 5, 6)));
+/* Called by audit_fail for the failure with this number: 0 is the first, 1 is further[0]. */
+void suspects_note_failure(struct audit *a, size_t number);
+/* Returns the index of the member that got the call; NO_MEMBER: it is not known. */
+size_t audit_member(const struct audit *a, const struct exchange *x);
+#define NO_MEMBER (SIZE_MAX - 1)
+/* These return words in scratch memory. */
+const char *audit_member_name(struct audit *a, size_t member);
+const char *audit_seconds(struct audit *a, int64_t time_ns);
+
+/* known_watches.c */
+struct watcher;
+/* True if the watch is to ignore a notification. `asked` is the time of the request for progress
+ * that it answers, or CALL_NONE. */
+bool known_progress(struct audit *a, const struct watcher *w, int64_t revision, uint32_t asked);
+/* True if the watch is to ignore the event. It may also move the start of the watch to it. */
+bool known_stray_event(struct audit *a, struct watcher *w, const Mvccpb__Event *event);
+bool known_missed_deletion(struct audit *a, const struct watcher *w,
+                           const struct model_version *change);
+/* True if the watch may have skipped everything from this revision up to its present response. */
+bool known_gap(struct audit *a, const struct watcher *w, int64_t revision);
+bool known_missing_prev_kv(struct audit *a, const struct watcher *w, const Mvccpb__Event *event);
+
+/* known_calls.c */
+struct grant;
+struct lease;
+/* True if a linearizable read of an old revision may be judged as a serializable one. */
+bool known_stale_read(struct audit *a, const struct exchange *x);
+/* True if the response of this step does not show the leases of its keys. */
+bool known_omitted_leases(struct audit *a, const struct exchange *x,
+                          const Etcdserverpb__RequestOp *op, const void *result);
+/* Lowers the time before which the grant cannot expire, if a bug can end it earlier. */
+void known_early_end(struct audit *a, const struct lease *lease, struct grant *grant);
+/* True if the call may have renewed the grant during the span, although that had ended. */
+bool known_late_renewal(struct audit *a, const struct exchange *x, const struct grant *grant,
+                        struct span span);
+/* True if a Lock or Campaign may win after it has waited and lost its key. */
+bool known_lost_key(struct audit *a, const struct exchange *x, struct slice key, int64_t revision);
+/* True if the request may have been carried out as if its user were root. */
+bool known_unchecked(struct audit *a, const struct exchange *x);
+/* True if only some members may have applied this change of users or roles, by this time. */
+bool known_auth_differs(struct audit *a, const struct exchange *change, int64_t time_ns);
+
+#endif

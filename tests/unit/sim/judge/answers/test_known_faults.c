@@ -1,0 +1,299 @@
+/* Forged journals in which members of etcd end, stall or diverge, each in two forms: with the cause
+ * of a known bug, and (`wrong`) without it. */
+#include "impl.h"
+#include "limit.h"
+
+#define S(seconds) ((seconds)*SEC_NS)
+
+static struct engine engine;
+static struct target target = {.etcd = true, .simulated = true};
+static struct scenario scenario;
+static struct member_spec specs[3];
+static struct journal *journal;
+
+static void at(int64_t time_ns)
+{
+    engine.now_ns = now = time_ns;
+}
+
+static void starts(size_t member)
+{
+    journal->members[member].running = true;
+    incidents_note_start(journal, member, target.version);
+}
+
+static void restarts(size_t member)
+{
+    incidents_note_end(journal, member);
+    at(now + MS_NS);
+    starts(member);
+}
+
+static void logs(size_t member, const char *message, const char *fields)
+{
+    const char *line = journal_text(journal, "{\"msg\":\"%s\"%s}\n", message, fields);
+    incidents_note_log(journal, member, slice_str(line));
+}
+
+static void suffers(size_t member, unsigned effects, int64_t to_ns)
+{
+    *PUSH(journal, journal->faults) =
+        (struct fault){.from_ns = now, .to_ns = to_ns, .effects = effects, .victims = bit(member)};
+}
+
+static void becomes(size_t member, enum obs_role role, member_id_t leader)
+{
+    *PUSH(journal, journal->roles) = (struct role_change){now, member, false, role, 2, leader};
+}
+
+static void shows(size_t member, index_t index, revision_t revision)
+{
+    at(now + MS_NS);
+    *PUSH(journal, journal->polls) = (struct applied_poll){now, index, revision, member, 0};
+}
+
+static void set_flag(struct flag_list *flags, const char *name, const char *value)
+{
+    *flags = (struct flag_list){mem_alloc(mem, sizeof(struct flag)), 1};
+    *flags->items = (struct flag){.name = name, .value = value};
+}
+
+static void fails(enum rule_name rule, const char *text)
+{
+    journal->end_ns = now;
+    rule_broken(journal, rule, (struct breach){.text = text});
+}
+
+static void exits(const char *text)
+{
+    incidents_note_end(journal, 0);
+    fails(RULE_NODE_EXIT, journal_text(journal, "n1 ended by itself with code 2\n%s", text));
+}
+
+/* Returns the match of the journal's failure, or without one that of its divergence. */
+static struct bug_match judge(void (*run)(void), const char *version)
+{
+    static const char *const names[] = {"n1", "n2", "n3"};
+    pool = mem_pool_new(1 << 26, -1);
+    mem = mem_pool_mem(pool);
+    journal = journal_new(mem);
+    journal->engine = &engine;
+    journal->s = &scenario;
+    journal->options.target = &target;
+    journal->member_count = 3;
+    journal->oracle.pre_vote = true;
+    PUSH(journal, journal->epochs)->member = SIZE_MAX;
+    scenario = (struct scenario){.members = specs, .member_count = 3};
+    target.version = version;
+    user = NULL;
+    at(0);
+    call_log_init(&journal->calls, mem, now_ns, NULL);
+    client = call_log_client(&journal->calls, "c", SOURCE_COMMAND);
+    for (size_t i = 0; i < 3; i++) {
+        specs[i] = (struct member_spec){.name = names[i],
+                                        .client_url = journal_text(journal, "http://%s", names[i])};
+        journal->members[i] = (struct member_view){.spec = &specs[i], .index = i, .id = 0xa + i};
+        starts(i);
+    }
+    run();
+    const struct facts known = {.journal = journal};
+    etcd_add_incidents(&known);
+    journal->split = etcd_split(&known);
+    etcd_name_failures(journal, 0);
+    struct bug_match match = journal->failures.count > 0 ? journal->failures.items->match
+                             : journal->split != NULL    ? journal->split->match
+                                                         : (struct bug_match){0};
+    mem_pool_free(pool);
+    return match;
+}
+
+static void check_bug(void (*run)(void), enum bug_name name, const char *version)
+{
+    const struct bug *bug = bug_at(name);
+    wrong = false;
+    struct bug_match match = judge(run, version);
+    assert_ptr_equal(match.bug, bug);
+    assert_string_not_equal(match.undecided, "");
+    if (bug->fixed[0] != NULL) {
+        match = judge(run, bug->fixed[0]);
+        assert_true(match.bug == NULL && match.resembles == bug);
+    }
+    wrong = true;
+    match = judge(run, version);
+    assert_true(match.bug == NULL && match.resembles == NULL);
+}
+
+#define KNOWN(name, bug, version)              \
+    static void name(void);                    \
+    static void test_##name(void **state)      \
+    {                                          \
+        (void)state;                           \
+        check_bug(name, bug, "etcd " version); \
+    }                                          \
+    static void name(void)
+
+KNOWN(last_voter_is_removed, BUG_LAST_VOTER, "3.5.30")
+{
+    set_flag(&scenario.flags, "strict-reconfig-check", wrong ? "true" : "false");
+    exits("panic: removed all voters");
+}
+
+KNOWN(compactor_runs_before_the_start, BUG_COMPACTOR_BEFORE_START, "3.5.30")
+{
+    shows(wrong ? 0 : 1, 5, 1);
+    exits("panic: nil pointer dereference\n  in v3compactor.Periodic.Run");
+}
+
+KNOWN(log_is_damaged_after_a_failed_write, BUG_LOG_AFTER_FAILED_WRITE, "3.5.30")
+{
+    logs(0, "failed to save Raft hard state and entries", "");
+    at(S(1));
+    restarts(0);
+    shows(wrong ? 0 : 1, 5, 1);
+    restarts(0);
+    exits("walpb: crc mismatch");
+}
+
+KNOWN(shorter_timeout_prevents_an_election, BUG_NO_LEADER, "3.5.30")
+{
+    set_flag(&specs[2].flags, "election-timeout", "400");
+    journal->oracle.timeouts =
+        (struct oracle_timeouts){.election_ns = S(1), .election_least_ns = 400 * MS_NS};
+    journal->oracle.pre_vote = wrong;
+    at(S(10));
+    fails(RULE_SETTLE, "");
+}
+
+KNOWN(dead_stream_blocks_votes, BUG_DEAD_STREAM, "3.5.30")
+{
+    static const char stream[] =
+        ",\"stream-reader-type\":\"stream Message\",\"remote-peer-id\":\"b\"";
+    logs(0, "established TCP streaming connection with remote peer", stream);
+    at(S(1));
+    suffers(1, SILENCES_HOST, S(1));
+    restarts(1);
+    becomes(0, OBS_PRE_CANDIDATE, 0);
+    if (wrong) {
+        logs(0, "lost TCP streaming connection with remote peer", stream);
+        logs(0, "established TCP streaming connection with remote peer", stream);
+    }
+    at(S(20));
+    fails(RULE_SETTLE, "");
+}
+
+KNOWN(added_members_wait_for_each_other, BUG_JOIN_WAITS, "3.5.30")
+{
+    for (size_t i = 1; i <= 2; i++) {
+        journal->members[i].added = true;
+        logs(i, "opened backend db", "");
+    }
+    logs(wrong ? 2 : 0, "starting local member", "");
+    at(S(20));
+    fails(RULE_SETTLE, "");
+}
+
+KNOWN(leader_waits_for_a_paused_member, BUG_STOP_WAITS, "3.5.30")
+{
+    becomes(0, OBS_LEADER, 0xa);
+    suffers(2, PAUSES_MEMBER, wrong ? S(6) : NEVER_NS);
+    at(S(5));
+    logs(0, "received signal; shutting down", "");
+    at(S(20));
+    fails(RULE_SETTLE, "");
+}
+
+KNOWN(hashes_differ_only_during_a_compaction, BUG_FALSE_CORRUPT, "3.5.30")
+{
+    logs(1, "compact tree index", ",\"revision\":44");
+    at(S(1));
+    logs(0, "found hash mismatch", "");
+    logs(0, "alarm raised", "");
+    logs(1, "finished scheduled compaction", ",\"compact-revision\":44,\"took\":\"1s\"");
+    at(S(5));
+    logs(0, wrong ? "found hash mismatch" : "finished peer corruption check", "");
+    fails(RULE_REFUSAL, err_text(ERR_ETCD_CORRUPT));
+}
+
+/* The polls show that this member lacks one revision of the other. */
+static void lags(size_t member, size_t other, revision_t revision)
+{
+    for (index_t index = 20; index < 23; index++) {
+        shows(other, index, revision + 1);
+        shows(member, index, revision);
+    }
+}
+
+#define READ_AT_9 "{'request_range':{" A ",'revision':9}}"
+
+KNOWN(refused_transaction_is_applied, BUG_REFUSED_TRANSACTION, "3.5.30")
+{
+    /* All members carry out the ranges of a nested transaction. */
+    refuse(METHOD_TXN,
+           wrong ? "'success':[{'request_txn':{'success':[" READ_AT_9 "]}},{'request_put':{" A "}}]"
+                 : "'success':[" READ_AT_9 ",{'request_put':{" A "}}]",
+           ERR_ETCD_FUTURE_REV);
+    lags(0, 1, 1);
+}
+
+KNOWN(restarted_member_refuses_a_write_of_an_alarm, BUG_ALARM_SKIPS_PERMISSIONS, "3.5.30")
+{
+    ok(METHOD_AUTH_ENABLE, "", 1, "");
+    ok(METHOD_PUT, A, 2, "");
+    shows(0, 10, 2);
+    shows(1, 10, 2);
+    logs(0, "alarm raised", "");
+    at(S(1));
+    restarts(wrong ? 2 : 1);
+    ok(METHOD_DELETE_RANGE, A, 3, "'deleted':1");
+    lags(1, 0, 2);
+}
+
+KNOWN(forced_member_discards_an_applied_entry, BUG_FORCED_DROPS_ENTRY, "3.4.23")
+{
+    journal->epochs.items[0].member = 0;
+    at(S(1));
+    logs(0, wrong ? "forcing restart member" : "discarding uncommitted WAL entries", "");
+    shows(0, 9, 2);
+    restarts(2);
+    shows(2, 11, 1);
+}
+
+KNOWN(revision_goes_back_after_a_compaction, BUG_REVISION_USED_TWICE, "3.4.23")
+{
+    ok(METHOD_PUT, A, 2, "");
+    ok(wrong ? METHOD_PUT : METHOD_DELETE_RANGE, A, 3, "");
+    at(S(1));
+    logs(0, "compact tree index", ",\"revision\":3");
+    restarts(0);
+    shows(0, 9, 1);
+}
+
+KNOWN(only_member_loses_its_last_write, BUG_SINGLE_MEMBER, "3.4.16")
+{
+    journal->member_count = 1;
+    ok(METHOD_PUT, A, 2, "");
+    at(wrong ? S(5) : 100 * MS_NS);
+    suffers(0, SILENCES_HOST, now);
+    restarts(0);
+    shows(0, 9, 1);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_last_voter_is_removed),
+        cmocka_unit_test(test_compactor_runs_before_the_start),
+        cmocka_unit_test(test_log_is_damaged_after_a_failed_write),
+        cmocka_unit_test(test_shorter_timeout_prevents_an_election),
+        cmocka_unit_test(test_dead_stream_blocks_votes),
+        cmocka_unit_test(test_added_members_wait_for_each_other),
+        cmocka_unit_test(test_leader_waits_for_a_paused_member),
+        cmocka_unit_test(test_hashes_differ_only_during_a_compaction),
+        cmocka_unit_test(test_refused_transaction_is_applied),
+        cmocka_unit_test(test_restarted_member_refuses_a_write_of_an_alarm),
+        cmocka_unit_test(test_forced_member_discards_an_applied_entry),
+        cmocka_unit_test(test_revision_goes_back_after_a_compaction),
+        cmocka_unit_test(test_only_member_loses_its_last_write),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

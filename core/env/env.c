@@ -242,6 +242,13 @@ void env_observe(struct env *env, const struct obs_event *event)
     }
 }
 
+void env_observe_warning(struct env *env, const char *text, uint64_t subject)
+{
+    if (env->observer != NULL && env->observer->warned != NULL) {
+        env->observer->warned(env->observer, text, subject);
+    }
+}
+
 const char *env_var(const struct env *env, const char *name)
 {
     for (size_t i = 0; i < env->var_count; i++) {

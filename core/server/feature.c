@@ -26,6 +26,8 @@ void features_fini(struct server *server)
         if (features[i]->fini != NULL) {
             features[i]->fini(server);
         }
+    }
+    for (size_t i = 0; i < FEATURE_COUNT; i++) {
         mem_free(server->env->mem, server->features[i]);
     }
 }

@@ -18,6 +18,15 @@ static struct obs_event begin(const struct server *server, enum obs_kind kind)
     return event;
 }
 
+static struct obs_event begin_with_store(const struct server *server, enum obs_kind kind)
+{
+    struct obs_event event = begin(server, kind);
+    event.store.bytes = mvcc_size(server->mvcc);
+    event.store.compacted = mvcc_compacted(server->mvcc);
+    event.store.removed = mvcc_compact_done(server->mvcc);
+    return event;
+}
+
 static void observe_append(struct server *server, index_t first, index_t last, bool by_leader)
 {
     struct mem *mem = server->env->mem;
@@ -165,7 +174,7 @@ void observe_apply(struct server *server, index_t index, term_t term)
     if (server->env->observer == NULL) {
         return;
     }
-    struct obs_event event = begin(server, OBS_APPLY);
+    struct obs_event event = begin_with_store(server, OBS_APPLY);
     event.apply.index = index;
     event.apply.term = term;
     event.apply.state_hash = server_state_hash(server);
@@ -226,7 +235,7 @@ void observe_request(struct request *request, int64_t deadline_ns)
     if (request->server->env->observer == NULL) {
         return;
     }
-    struct obs_event event = begin(request->server, OBS_REQUEST);
+    struct obs_event event = begin_with_store(request->server, OBS_REQUEST);
     event.request.id = request->head.seq;
     event.request.method = grpc_call_method(request->call)->name;
     event.request.left_ns = deadline_ns - request->start_ns;
@@ -238,7 +247,7 @@ void observe_answer(struct server *server, uint64_t seq, int status)
     if (server->env->observer == NULL) {
         return;
     }
-    struct obs_event event = begin(server, OBS_ANSWER);
+    struct obs_event event = begin_with_store(server, OBS_ANSWER);
     event.answer.id = seq;
     event.answer.status = status;
     env_observe(server->env, &event);

@@ -159,3 +159,9 @@ bool port_gone(const struct port *port)
 {
     return port->closing && port->conn_count == 0 && port->listener_count == 0;
 }
+
+void port_check(const struct port *port)
+{
+    ASSERT_IF(port->conn_count == 0,
+              port->reserve.left == (uint64_t)CALLS_MAX * HTTP2_STREAM_BYTES);
+}

@@ -1,41 +1,136 @@
-/* Judges the client library. The model takes each attempt as a request of its own, so it accepts a
- * write that takes effect twice because its client has sent it twice. */
+/* Judges which calls the client library repeats. The model takes each attempt as a request of its
+ * own, so it accepts a write that takes effect twice because its client has sent it twice, and any
+ * error that the client should have overcome. */
 #include "answers/answers.h"
+#include "base/duration.h"
 #include "impl.h"
+
+/* The policy of etcd's client: so many attempts, with a pause whenever a quorum of the endpoints
+ * was tried. */
+#define ATTEMPTS_MAX   100
+#define PAUSE_LEAST_NS (20 * MS_NS)
+
+struct repeating {
+    struct journal *journal;
+    struct buf scratch;
+    bool *is_repeated; /* for each call */
+};
+
+static bool has_error(struct repeating *r, const struct call *call, int err)
+{
+    return call->end == CALL_END_ERROR &&
+           slice_eq_str(call_bytes_read(call->answer, &r->scratch), err_text(err));
+}
 
 /* True if the attempt was refused before a member could act on it: unread, by a learner, or with an
  * error that the model judges, such as an invalid token. */
-static bool had_no_effect(struct journal *journal, const struct call *call)
+static bool had_no_effect(struct repeating *r, const struct call *call)
 {
-    struct buf scratch = {.mem = journal->mem};
-    struct slice text = call_bytes_read(call->answer, &scratch);
-    bool refused =
-        call->end == CALL_END_ERROR &&
-        (answers_judges_error(text) || slice_eq_str(text, err_text(ERR_ETCD_LEARNER_RPC)));
-    buf_fini(&scratch);
-    return call->end == CALL_END_UNPROCESSED || refused;
+    return call->end == CALL_END_UNPROCESSED || has_error(r, call, ERR_ETCD_LEARNER_RPC) ||
+           (call->end == CALL_END_ERROR &&
+            answers_judges_error(call_bytes_read(call->answer, &r->scratch)));
+}
+
+/* True if a second request would have an effect of its own, or fail because of the first. */
+static bool changes_state(enum call_method method)
+{
+    return (method >= METHOD_PUT && method <= METHOD_COMPACT) || is_change(method);
+}
+
+static bool is_read(enum call_method method)
+{
+    return method == METHOD_RANGE || method == METHOD_MEMBER_LIST || method == METHOD_STATUS ||
+           method == METHOD_HASH || method == METHOD_HASH_KV ||
+           method == METHOD_LEASE_TIME_TO_LIVE || method == METHOD_LEASE_LEASES;
+}
+
+/* These return false if the call fails the run. */
+
+static bool fail(struct journal *journal, enum rule_name rule, const struct call *call,
+                 const char *verb, const char *mistake)
+{
+    struct buf text = {.mem = journal->mem};
+    buf_printf(&text, "%s %s a %s %s, at ", call->route->client->name, verb,
+               call_method_name(call->method), mistake);
+    format_time(journal, call->sent_ns, &text);
+    rule_broken(journal, rule, (struct breach){.what = buf_cstr(&text)});
+    return false;
+}
+
+/* Returns the number of this attempt, and sets *first to the earliest one of its request. */
+static size_t attempt_number(const struct call *calls, const struct call *call,
+                             const struct call **first)
+{
+    size_t number = 1;
+    for (*first = call; (*first)->previous != CALL_NONE; *first = &calls[(*first)->previous]) {
+        number++;
+    }
+    return number;
+}
+
+static bool judge_repetition(struct repeating *r, const struct call *call)
+{
+    struct journal *journal = r->journal;
+    const struct call *calls = journal->calls.calls.items;
+    const struct call *before = &calls[call->previous];
+    if (changes_state(call->method)) {
+        if (!had_no_effect(r, before)) {
+            return fail(journal, RULE_TWICE, call, "repeated", "that may have taken effect");
+        }
+        rule_held(journal, RULE_TWICE);
+    }
+    if (call->route->user != NULL && call->route->login == before->route->login &&
+        has_error(r, before, ERR_ETCD_AUTH_TOKEN)) {
+        return fail(journal, RULE_RETRIES, call, "repeated", "with the token that was refused");
+    }
+    if (before->status != GRPC_UNAVAILABLE && !had_no_effect(r, before)) {
+        return fail(journal, RULE_RETRIES, call, "repeated", "after an error that is final");
+    }
+    /* An attempt that was not read, and one with a refused token, do not count. */
+    const struct call *first;
+    size_t counted = attempt_number(calls, call, &first);
+    counted = counted > 2 ? counted - 2 : 1;
+    int64_t pauses = (int64_t)((counted - 1) / (journal->member_count / 2 + 2));
+    if (counted > ATTEMPTS_MAX || call->sent_ns - first->sent_ns < pauses * PAUSE_LEAST_NS) {
+        return fail(journal, RULE_RETRIES, call, "repeated", "too often, or without a pause");
+    }
+    rule_held(journal, RULE_RETRIES);
+    return true;
+}
+
+/* Judges the last attempt of a request. */
+static bool judge_error(struct repeating *r, const struct call *call)
+{
+    const struct call *first;
+    size_t number = attempt_number(r->journal->calls.calls.items, call, &first);
+    if (is_read(call->method) && call->status == GRPC_UNAVAILABLE && number < ATTEMPTS_MAX) {
+        return fail(r->journal, RULE_RETRIES, call, "did not repeat", "that failed as unavailable");
+    }
+    if (number == 1 && call->route->user != NULL && call->method != METHOD_AUTHENTICATE &&
+        call->first_message == CALL_NONE && has_error(r, call, ERR_ETCD_AUTH_TOKEN)) {
+        return fail(r->journal, RULE_RETRIES, call, "did not repeat", "whose token was refused");
+    }
+    return true;
 }
 
 void judge_repeats(const struct facts *facts)
 {
     struct journal *journal = facts->journal;
     const struct call *calls = journal->calls.calls.items;
-    for (size_t i = 0; i < journal->calls.calls.count; i++) {
-        const struct call *call = &calls[i];
-        bool writes = call->method == METHOD_PUT || call->method == METHOD_DELETE_RANGE ||
-                      call->method == METHOD_TXN;
-        if (!writes || call->previous == CALL_NONE || call->sent_order == CALL_NONE) {
-            continue;
+    size_t count = journal->calls.calls.count;
+    struct repeating r = {.journal = journal,
+                          .scratch.mem = journal->mem,
+                          .is_repeated = mem_zalloc(journal->mem, count + 1, sizeof(bool))};
+    bool passed = true;
+    for (size_t i = 0; i < count && passed; i++) {
+        if (calls[i].previous != CALL_NONE) {
+            r.is_repeated[calls[i].previous] = true;
+            passed = calls[i].sent_order == CALL_NONE || judge_repetition(&r, &calls[i]);
         }
-        if (had_no_effect(journal, &calls[call->previous])) {
-            rule_held(journal, RULE_TWICE);
-            continue;
-        }
-        struct buf text = {.mem = journal->mem};
-        buf_printf(&text, "%s repeated a %s that may have taken effect, at ",
-                   call->route->client->name, call_method_name(call->method));
-        format_time(journal, call->sent_ns, &text);
-        rule_broken(journal, RULE_TWICE, (struct breach){.details = buf_cstr(&text)});
-        return;
     }
+    for (size_t i = 0; i < count && passed; i++) {
+        passed = calls[i].end != CALL_END_ERROR || r.is_repeated[i] || judge_error(&r, &calls[i]);
+    }
+    mem_free(journal->mem, r.is_repeated);
+    buf_fini(&r.scratch);
 }

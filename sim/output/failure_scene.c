@@ -50,6 +50,7 @@ static const struct topic topics[] = {
      0},
     {"Raft", {CLUE_DAMAGE, CLUE_LEADERS, CLUE_RESTARTS, CLUE_MEMBERSHIP, CLUE_LOG}, PART_EVENTS},
     {"Members and their roles", {CLUE_MEMBERSHIP, CLUE_STEPS, CLUE_TRANSFERS, CLUE_LEADERS}, 0},
+    {"Limits and upkeep", {CLUE_COMPACTIONS, CLUE_RESTARTS, CLUE_STEPS, CLUE_ALARMS}, false},
     {"Being served",
      {CLUE_STEPS, CLUE_TRANSFERS, CLUE_ALARMS, CLUE_LEADERS, CLUE_MEMBERSHIP, CLUE_WAITING,
       CLUE_SERVED},

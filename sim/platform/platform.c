@@ -206,6 +206,12 @@ bool machine_disk_keeps(const struct machine *machine, const char *path, uint64_
     return machine->platform->driver->disk_keeps(machine, path, offset, len);
 }
 
+void machine_disk_visit(const struct machine *machine, const char *path,
+                        void (*visit)(void *data, const char *name, bool durable), void *data)
+{
+    machine->platform->driver->disk_visit(machine, path, visit, data);
+}
+
 void machine_disk_spare(struct machine *machine)
 {
     if (machine->platform->driver->disk_spare != NULL) {

@@ -31,6 +31,7 @@ add_test(NAME gate.symbols COMMAND ${gate} symbols ${core_libraries})
 add_test(NAME gate.writable COMMAND ${gate} writable ${core_libraries})
 add_test(NAME gate.twice COMMAND ${gate} twice ${all_libraries})
 add_test(NAME gate.lint COMMAND ${gate} lint ${CMAKE_SOURCE_DIR})
+add_test(NAME gate.warnings COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/warnings.sh ${CMAKE_SOURCE_DIR})
 add_test(NAME gate.self COMMAND ${gate} self ${CMAKE_C_COMPILER})
 
 # Builds everything with other compilers. The first build is slow, later ones are incremental.

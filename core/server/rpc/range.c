@@ -561,6 +561,7 @@ static void stop(struct server *server)
 static void fini(struct server *server)
 {
     ASSERT(list_empty(&state_of(server)->all));
+    ASSERT(state_of(server)->active == 0 && state_of(server)->sort_bytes == 0);
     env_timer_stop(server->env, &state_of(server)->timer);
     mvcc_kvs_fini(&state_of(server)->kvs, server->env->mem);
     buf_fini(&state_of(server)->text);

@@ -1,6 +1,7 @@
 /* --self-check: asserts the invariants of the member's data structures, between turns and at the
  * end of the process. A check only reads, so it changes nothing but the speed. */
 #include "auth/access.h"
+#include "base/assert.h"
 #include "lease/leases.h"
 #include "node.h"
 #include "rpc/rpc.h"
@@ -33,10 +34,22 @@ static void turn(struct server *server)
     }
 }
 
+/* All calls have ended, so they must have returned what they took of each budget. Otherwise the
+ * member would refuse or hold back all calls after running for long enough. */
+static void check_budgets(struct server *server)
+{
+    ASSERT(server->waiting_count == 0 && server->flight_bytes == 0);
+    ASSERT(server->payloads.used == 0 && server->shares.count == 0);
+    ASSERT(access_of(server)->early_bytes == 0 && access_of(server)->hashing.used == 0);
+    ASSERT(leases_of(server)->renewals == 0);
+    port_check(&server->clients);
+}
+
 static void fini(struct server *server)
 {
     if (server->config.self_check && server->mvcc != NULL) {
         mvcc_check(server->mvcc);
+        check_budgets(server);
     }
 }
 

@@ -14,6 +14,7 @@ struct facts *facts_new(struct journal *journal)
     facts->limits = limits_of(&oracle->timeouts);
     facts->following = f;
     f->short_memory = flag_lowest(journal, "log-memory-bytes", UINT64_MAX) < SHORT_MEMORY_BYTES;
+    f->has_quota = flag_is_given(journal, "quota-backend-bytes");
     f->pairs = mem_zalloc(mem, journal->member_count * journal->member_count, sizeof(f->pairs[0]));
     f->cuts = mem_zalloc(mem, journal->member_count * journal->member_count, sizeof(f->cuts[0]));
     oracle_track_init(&oracle->writes, mem, oracle->bound_ns, 0);

@@ -31,3 +31,17 @@ uint64_t flag_lowest(const struct journal *journal, const char *name, uint64_t o
     }
     return lowest;
 }
+
+uint64_t flag_highest(const struct journal *journal, const char *name, uint64_t otherwise)
+{
+    uint64_t highest = 0;
+    for (size_t i = 0; i < journal->member_count + journal->s->step_count; i++) {
+        const char *text = flag_of(journal, i, name);
+        uint64_t value = i < journal->member_count ? otherwise : 0;
+        if (text != NULL && (slice_to_u64(slice_str(text), &value) != 0 || value == 0)) {
+            return UINT64_MAX;
+        }
+        highest = value > highest ? value : highest;
+    }
+    return highest;
+}

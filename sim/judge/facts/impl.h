@@ -70,6 +70,7 @@ struct following {
     struct link_pair *pairs; /* see pair_of */
     bool disturbed;          /* true during facts_disturbed */
     bool short_memory;       /* true if a member keeps only a few entries of its log in memory */
+    bool has_quota;          /* true if a member has --quota-backend-bytes */
     uint64_t misaddressed;   /* the members of which the cluster has no URL that works */
     size_t calls_seen;       /* by addresses_update */
     int64_t transfer_ns;     /* until then a leader may wait for a transfer to another member */

@@ -46,6 +46,10 @@ struct limits limits_of(const struct oracle_timeouts *t)
         .transfer_ns = election_ns,
         /* The leader waits for three election timeouts, and then decides at its next tick. */
         .level_ns = 4 * election_ns,
+        .snapshot_silent_ns = 10 * election_ns,
+        .promotion_ns = 3 * election_ns + write_ns,
+
+        .upkeep_ns = 500 * MS_NS + write_ns,
 
         .unnoticed_jump_ns = 300 * MS_NS,
         .lease_turn_ns = 50 * MS_NS,

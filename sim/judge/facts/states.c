@@ -60,9 +60,48 @@ void states_survey(struct facts *facts)
     }
 }
 
+static void note_store(struct facts *facts, struct member_facts *known, const struct obs_event *e)
+{
+    static const struct obs_store none;
+    size_t count = known->stores.count;
+    const struct obs_store *last = count > 0 ? &known->stores.items[count - 1].store : &none;
+    known->most_bytes = e->store.bytes > known->most_bytes ? e->store.bytes : known->most_bytes;
+    if (e->kind != OBS_APPLY && (e->store.removed != last->removed ||
+                                 (facts->following->has_quota && e->store.bytes != last->bytes))) {
+        *PUSH(facts->journal, known->stores) =
+            (struct store_seen){journal_now(facts->journal), e->store};
+    }
+}
+
+struct store_range facts_store_during(const struct facts *facts, size_t member, int64_t from_ns,
+                                      int64_t to_ns)
+{
+    const struct member_facts *known = &facts->members[member];
+    struct store_range range = {.least_bytes = UINT64_MAX};
+    size_t low = 0;
+    for (size_t high = known->stores.count; low < high;) {
+        size_t middle = (low + high) / 2;
+        bool before = known->stores.items[middle].time_ns < from_ns;
+        low = before ? middle + 1 : low;
+        high = before ? high : middle;
+    }
+    range.least_bytes = low == 0 ? 0 : range.least_bytes;
+    for (size_t i = low - (low > 0);
+         i < known->stores.count && known->stores.items[i].time_ns <= to_ns; i++) {
+        const struct obs_store *store = &known->stores.items[i].store;
+        range.least_bytes = store->bytes < range.least_bytes ? store->bytes : range.least_bytes;
+        range.most_removed =
+            store->removed > range.most_removed ? store->removed : range.most_removed;
+    }
+    return range;
+}
+
 void states_observed(struct facts *facts, const struct member_view *m, const struct obs_event *e)
 {
     int64_t now_ns = journal_now(facts->journal);
+    if (e->kind == OBS_APPLY || e->kind == OBS_REQUEST || e->kind == OBS_ANSWER) {
+        note_store(facts, &facts->members[m->index], e);
+    }
     if (e->kind == OBS_ROLE) {
         look_at_office(facts, m);
     } else if (e->kind == OBS_APPLY && m->role == OBS_LEADER && e->apply.term == m->term &&

@@ -11,8 +11,15 @@ static bool stopped_as_removed(const struct journal *journal, const struct membe
            strstr(why, "listener failed") != NULL && strstr(why, "server is stopping") != NULL;
 }
 
-/* Records a failure if a member exited by itself without a valid reason. Exit code 0 is always
- * valid, for example after the member was removed. An error is valid if the member has never booted
+/* True if a member that has ended with code 0 can have learned that it was removed. */
+static bool may_be_removed(const struct journal *journal, const struct member_view *m)
+{
+    return journal_is_polled(journal) || !config_has(&journal->newest, m->ended_as) ||
+           journal->epochs.count > 1 || !m->ever_booted || m->wiped || m->copied || m->foreign;
+}
+
+/* Records a failure if a member exited by itself without a valid reason. Exit code 0 is valid after
+ * the member was removed. An error is valid if the member has never booted
  * (it could not join), if a step expects the exit, if its disk had a fault and the member
  * printed an error message, or if it is an etcd that has stopped because it was removed. */
 void judge_exit(struct journal *journal, const struct member_view *m, bool expected)
@@ -24,8 +31,12 @@ void judge_exit(struct journal *journal, const struct member_view *m, bool expec
     bool refused = journal->draws ? m->wiped || m->copied : m->wiped && *why != '\0';
     bool explained = refused || (*why != '\0' && m->disk_explains_end);
     bool removed = stopped_as_removed(journal, m, why);
-    if (code == 0 || expected) {
+    if (expected || (code == 0 && may_be_removed(journal, m))) {
         rule_held(journal, RULE_NODE_EXIT);
+    } else if (code == 0) {
+        const char *text =
+            journal_text(journal, "%s ended by itself, and was not removed", m->spec->name);
+        rule_broken(journal, RULE_NODE_EXIT, (struct breach){.text = text, .place = "not-removed"});
     } else if (!m->ever_booted || explained || removed) {
         enum excuse_name excuse = !m->ever_booted ? EXCUSE_NEVER_JOINED
                                   : removed       ? EXCUSE_REMOVED_AT_START

@@ -54,6 +54,63 @@ struct data_dir {
     bool must_be_alone; /* once it has applied that log */
 };
 
+/* How a member follows a leader without faults. */
+struct progress {
+    bool follows;        /* nothing has kept it from that at the last look */
+    bool lagged;         /* it lacked committed entries then */
+    index_t applied;     /* at that time */
+    int64_t advanced_ns; /* when it was last seen to apply an entry, or to have all */
+    int64_t closed_ns;   /* since when it could serve clients, and does not */
+};
+
+/* A time in which all members are prompt, with one leader and configuration. */
+struct complete_time {
+    uint64_t set; /* the members; 0: this is no such time */
+    size_t leader;
+    term_t term;
+    index_t config;
+    size_t learners;
+    int64_t since_ns;
+    bool learners_judged;
+};
+
+/* A leader that was told to stop in such a time, and has no successor yet. */
+struct hand_over {
+    uint64_t set; /* the members; 0: there is no such leader */
+    size_t leader;
+    term_t term;
+    int64_t since_ns;
+    bool has_exited; /* it was not killed */
+};
+
+/* The snapshots, files and compactions of a member's process. */
+struct upkeep {
+    bool had_disk_fault;
+    index_t snapshot; /* index of the newest; before the first, the commit index at the start */
+    int64_t snapshot_due_ns;     /* since when another one is due; 0: none is */
+    size_t taken;                /* number of snapshots */
+    index_t longest;             /* the highest index that the log has had */
+    const char *segment;         /* path of the newest segment */
+    ARRAY(index_t) segment_ends; /* for each segment: it has no entry after this one */
+    /* An earlier snapshot: its time, its number, and the last entry that it has made needless. */
+    int64_t mark_ns;
+    size_t mark_taken;
+    index_t needless;
+    /* How far a compaction has come, and since when. */
+    bool removes;
+    revision_t removed;
+    int64_t removed_ns;
+    /* A revision that the member has had as leader and has not compacted, and when; 0: none. */
+    revision_t aging;
+    int64_t aging_ns;
+};
+
+struct upkeep_flags {
+    uint64_t snapshot_count;   /* the highest of any member */
+    uint64_t compaction_batch; /* the lowest */
+    int64_t retention_ns;      /* of periodic compaction; 0: members differ, or have none */
+};
+
 /* What the judges remember of a member. */
 struct judged_member {
     bool unheard; /* true while the member is leader but no quorum can reach it */
@@ -65,6 +122,8 @@ struct judged_member {
     bool end_extended;   /* it has outlived the oracle's bound for that reason */
     bool has_campaigned; /* since its process started */
     struct data_dir dir;
+    struct progress progress;
+    struct upkeep upkeep;
     /* For promotions.c. */
     struct oracle_config config; /* the one that it has reported last */
     term_t applied_term;         /* of the entry that it has applied last */
@@ -79,6 +138,9 @@ struct service_judges {
     ARRAY(struct accepted) accepted;  /* in the order of time */
     ARRAY(struct proposal) proposals; /* those that may not be applied yet */
     ARRAY(struct promotion) promotions;
+    struct complete_time complete;
+    struct hand_over hand_over;
+    struct upkeep_flags upkeep;
 };
 
 /* leader_deadline.c */
@@ -110,6 +172,16 @@ bool connection_may_end(const struct facts *facts, const struct call *call, size
 
 /* elections.c */
 void elections_update(struct facts *facts);
+
+/* progress.c */
+void progress_update(struct service_judges *judges);
+void progress_observed(struct service_judges *judges, const struct member_view *m,
+                       const struct obs_event *e);
+
+/* upkeep.c */
+void upkeep_init(struct service_judges *judges);
+void upkeep_observed(struct service_judges *judges, const struct member_view *m,
+                     const struct obs_event *e);
 
 /* removed.c */
 void removed_update(struct service_judges *judges);

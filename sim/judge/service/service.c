@@ -9,6 +9,7 @@ struct service_judges *service_new(struct facts *facts)
     for (size_t i = 0; i < SCENARIO_MEMBERS_MAX; i++) {
         judges->notes[i].removed_ns = NOT_YET_NS;
     }
+    upkeep_init(judges);
     return judges;
 }
 
@@ -19,6 +20,8 @@ void service_observed(struct service_judges *judges, const struct member_view *m
     deadline_observed(judges, m, e);
     data_dirs_observed(judges, m, e);
     promotions_observed(judges, m, e);
+    progress_observed(judges, m, e);
+    upkeep_observed(judges, m, e);
 }
 
 void service_before_look(struct service_judges *judges)
@@ -30,6 +33,7 @@ void service_after_look(struct service_judges *judges)
 {
     elections_update(judges->facts);
     removed_update(judges);
+    progress_update(judges);
     data_dirs_update(judges);
     deadline_update(judges);
 }

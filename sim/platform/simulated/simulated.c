@@ -316,6 +316,12 @@ static bool sim_disk_keeps(const struct machine *machine, const char *path, uint
     return disk_survives(disk_of(machine), path, offset, len);
 }
 
+static void sim_disk_visit(const struct machine *machine, const char *path,
+                           void (*visit)(void *data, const char *name, bool durable), void *data)
+{
+    disk_visit(disk_of(machine), path, visit, data);
+}
+
 static void sim_disk_spare(struct machine *machine)
 {
     disk_keep_false_syncs(disk_of(machine));
@@ -374,6 +380,7 @@ static const struct platform_driver driver = {
     .disk_is = sim_disk_is,
     .disk_totals = sim_disk_totals,
     .disk_keeps = sim_disk_keeps,
+    .disk_visit = sim_disk_visit,
     .disk_spare = sim_disk_spare,
     .disk_flush = sim_disk_flush,
     .disk_save = sim_disk_save,

@@ -42,6 +42,37 @@ void cluster_note_command(struct cluster *cluster, const struct ctl_line *line,
     *PUSH(cluster, cluster->backups) = command;
 }
 
+struct written {
+    struct journal *journal;
+    struct step_record *record;
+};
+
+static void note_file(void *data, const char *name, bool durable)
+{
+    struct written *w = data;
+    if (durable) {
+        w->record->files_synced++;
+    } else if (strcmp(name, "lock") != 0) {
+        w->record->unsynced = journal_copy(w->journal, slice_str(name));
+    }
+}
+
+void cluster_note_files(const struct cluster *cluster, const struct ctl_line *line,
+                        const struct task *node, struct step_record *record)
+{
+    if (!cluster->platform->reports_all_events) {
+        return;
+    }
+    for (size_t i = 0; i < cluster->backups.count; i++) {
+        const struct backup_command *c = &cluster->backups.items[i];
+        if (c->node == node && (c->dir != NULL || strcmp(line->subcommand, "save") == 0) &&
+            machine_disk_is(node->machine, DISK_IS_WELL)) {
+            machine_disk_visit(node->machine, c->dir != NULL ? c->dir : c->file, note_file,
+                               &(struct written){cluster->journal, record});
+        }
+    }
+}
+
 const struct backup_command *backup_restored_for(const struct member *m)
 {
     const struct backup_command *found = NULL;

@@ -16,6 +16,20 @@ static void on_event(struct observer *observer, const struct obs_event *e)
     }
 }
 
+static void on_warning(struct observer *observer, const char *text, uint64_t subject)
+{
+    struct member *m = container_of(observer, struct member, observer);
+    struct journal *journal = m->cluster->journal;
+    if (!m->view->foreign && !m->cluster->detached) {
+        *PUSH(journal, journal->warnings) =
+            (struct warning){.time_ns = journal_now(journal),
+                             .member = m->index,
+                             .text = journal_shared(journal, slice_str(text)),
+                             .about = subject != 0 ? journal_find_ever(journal, subject) : SIZE_MAX,
+                             .had_disk_fault = member_disk_explains_end(m)};
+    }
+}
+
 static void member_init(struct cluster *cluster, size_t i, const struct member_spec *spec)
 {
     struct member *m = &cluster->members[i];
@@ -28,6 +42,7 @@ static void member_init(struct cluster *cluster, size_t i, const struct member_s
     m->start_ns = NOT_PLANNED_NS;
     m->source = SIZE_MAX;
     m->observer.event = on_event;
+    m->observer.warned = on_warning;
     if (spec->listed) {
         const char *token = member_flag(spec, cluster->flags, "initial-cluster-token");
         struct buf url = {.mem = cluster->mem};

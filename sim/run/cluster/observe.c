@@ -1,6 +1,7 @@
 /* Updates the state of members and cluster from the events that members report. */
 #include <string.h>
 
+#include "base/fmt.h"
 #include "impl.h"
 
 static void copy_ids(member_id_t *to, size_t *to_count, const member_id_t *from, size_t count)
@@ -115,8 +116,31 @@ static void observe_applied(struct member *m, index_t index, uint64_t state_hash
     }
 }
 
+struct file_count {
+    struct member_files *files;
+    char newest[32];
+};
+
+static void count_file(void *data, const char *name, bool durable)
+{
+    struct file_count *count = data;
+    const char *suffix = strrchr(name, '.');
+    count->files->snapshots += suffix != NULL && strcmp(suffix, ".snap") == 0;
+    count->files->segments += suffix != NULL && strcmp(suffix, ".wal") == 0;
+    count->files->newest_is_durable |= durable && strcmp(name, count->newest) == 0;
+}
+
+static void count_files(struct member *m, index_t snapshot)
+{
+    struct file_count count = {.files = &m->view->files};
+    m->view->files = (struct member_files){.known = !member_disk_explains_end(m)};
+    fmt(count.newest, sizeof(count.newest), "%016llx.snap", (unsigned long long)snapshot);
+    machine_disk_visit(m->host, m->data, count_file, &count);
+}
+
 static void observe_snapshot(struct member *m, const struct obs_event *e)
 {
+    count_files(m, e->snapshot.index);
     if (e->snapshot.what == OBS_SNAPSHOT_TAKEN) {
         return;
     }

@@ -183,6 +183,9 @@ static void on_ended(struct task *node, void *data)
          * above it. */
         error = last_lines_of(task_output(node, ENV_STDERR), PRINTED_LINES);
     }
+    if (code == 0) {
+        cluster_note_files(&t->cluster, &st->line, node, st->record);
+    }
     command_ended(t, st, journal_copy(t->journal, code == 0 ? out : error));
     step_finish(t, st->index);
     step_conclude(t, st->index);

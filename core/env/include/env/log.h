@@ -66,10 +66,22 @@ static inline struct log_field log_duration(const char *name, int64_t ns)
 }
 struct log_field log_err(int err);
 
+/* Passes a warning or an error to the observer, if there is one. */
+void env_observe_warning(struct env *env, const char *text, uint64_t subject);
+
+static inline void env_observe_line(struct env *env, enum log_level level, const char *text,
+                                    uint64_t subject)
+{
+    if (level >= LOG_WARN) {
+        env_observe_warning(env, text, subject);
+    }
+}
+
 /* Logs a line with at least one field: LOG(env, WARN, "lost the leader", log_hex("leader", id),
  * log_u64("term", term)). The fields are evaluated only if the level is enabled. */
 #define LOG(env, LEVEL, text, ...)                                 \
     do {                                                           \
+        env_observe_line((env), LOG_##LEVEL, (text), 0);           \
         if (LOG_##LEVEL >= (env)->log_level) {                     \
             const struct log_field log_fields_[] = {__VA_ARGS__};  \
             env_log((env), LOG_##LEVEL, (text), log_fields_,       \
@@ -84,6 +96,7 @@ struct log_field log_err(int err);
 #define LOG_REPEATED(env, LEVEL, most, subject, text, ...)                                   \
     do {                                                                                     \
         uint64_t log_suppressed_;                                                            \
+        env_observe_line((env), LOG_##LEVEL, (text), (subject));                             \
         if (LOG_##LEVEL >= (env)->log_level &&                                               \
             env_log_may_repeat((env), (text), (subject), (most), &log_suppressed_)) {        \
             const struct log_field log_fields_[] = {__VA_ARGS__,                             \

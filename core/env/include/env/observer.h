@@ -65,9 +65,17 @@ struct obs_entry {
     uint64_t hash; /* hash of the entry's type and payload, which checkers compare */
 };
 
+/* The state of a member's key space. */
+struct obs_store {
+    uint64_t bytes;       /* as the quota counts them */
+    revision_t compacted; /* reads below this revision are refused; -1: none are */
+    revision_t removed;   /* compactions below this revision have removed all their records */
+};
+
 struct obs_event {
     enum obs_kind kind;
     member_id_t member;
+    struct obs_store store; /* with OBS_APPLY, OBS_REQUEST and OBS_ANSWER */
     union {
         struct {
             uint64_t boot;
@@ -171,6 +179,9 @@ struct observer {
     void (*event)(struct observer *observer, const struct obs_event *event);
     /* Receives the calls that the program makes as a client (client/event.h). May be NULL. */
     void (*call)(struct observer *observer, const struct client_event *event);
+    /* Receives the text of each warning and error, whatever the log level, and the subject of
+     * LOG_REPEATED or else 0. May be NULL. */
+    void (*warned)(struct observer *observer, const char *text, uint64_t subject);
 };
 
 struct env;

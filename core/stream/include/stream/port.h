@@ -107,6 +107,8 @@ void port_close(struct port *port);
 /* True after port_close when all connections and listeners are closed, so that the caller may free
  * the port. */
 bool port_gone(const struct port *port);
+/* Asserts that connections which have ended have returned their memory for calls. */
+void port_check(const struct port *port);
 
 /* These functions work like those of grpc/server.h, and also flush the connection at the end of
  * the turn. The ctx of a call is its connection; port_of_call returns the port. */

@@ -108,6 +108,15 @@ struct role_change {
     member_id_t leader;
 };
 
+/* A warning or error of a built-in member, whether or not its log level shows it. */
+struct warning {
+    int64_t time_ns;
+    size_t member;
+    const char *text;
+    size_t about;        /* index of the member that it is about; SIZE_MAX: none, or not known */
+    bool had_disk_fault; /* its process has met a fault of its disk, or damaged data */
+};
+
 /* A client of `load` has gained or lost what it holds. */
 struct hold_change {
     int64_t time_ns;
@@ -185,7 +194,10 @@ struct step_record {
     /* How the command or the member of the step has ended, and its stdout or stderr. */
     int exit_code;
     const char *output;
-    bool endless; /* true if the command still ran at the end, as `watch` does */
+    /* A file that its command has reported as written, but that is not durable; NULL: none. */
+    const char *unsynced;
+    size_t files_synced; /* number of such files that are */
+    bool endless;        /* true if the command still ran at the end, as `watch` does */
     const struct call_client *client; /* of its command */
     const struct step_expect *expect; /* the step's, with its placeholders filled in */
     size_t judgements;                /* how many of its firings were judged */

@@ -88,6 +88,7 @@ struct journal {
     ARRAY(struct epoch_move) epoch_moves;
     ARRAY(struct role_change) roles;
     ARRAY(struct boot_seen) boots;
+    ARRAY(struct warning) warnings;
     ARRAY(struct applied_poll) polls; /* each change that polling has shown */
     struct incidents *incidents;      /* see journal/incident.h */
     uint64_t member_events;           /* number of events that members have reported */

@@ -13,6 +13,14 @@ struct journal;
  * memory is from owner->mem. */
 #define PUSH(owner, array) ARRAY_PUSH((owner)->mem, array)
 
+/* The files on a member's disk, as of its last OBS_SNAPSHOT. */
+struct member_files {
+    bool known; /* false if the disk has or had a fault since the process started */
+    size_t snapshots;
+    size_t segments;
+    bool newest_is_durable; /* the file of that snapshot would survive a power failure */
+};
+
 /* What a member has reported, and the true state of its process, disk and links. */
 struct member_view {
     const struct member_spec *spec;
@@ -57,6 +65,7 @@ struct member_view {
     /* a process of the member has started on this disk after the disk had lost or damaged durable
      * data */
     bool on_damaged_disk;
+    struct member_files files;
     /* How its last process ended. */
     int exit_code;
     const char *last_lines; /* of its error output */

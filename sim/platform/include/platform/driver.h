@@ -50,6 +50,8 @@ struct platform_driver {
     void (*trap)(struct task *task, const char *probe, uint64_t n);
     bool (*disk_keeps)(const struct machine *machine, const char *path, uint64_t offset,
                        uint64_t len);
+    void (*disk_visit)(const struct machine *machine, const char *path,
+                       void (*visit)(void *data, const char *name, bool durable), void *data);
     void (*disk_spare)(struct machine *machine);
     bool (*stacks)(struct task *task, struct buf *out);
     void (*checksums)(const struct platform *platform, struct buf *out);

@@ -246,6 +246,10 @@ struct disk_totals machine_disk_totals(const struct machine *machine);
 /* True if a power failure now would keep these bytes. Only with reports_all_events. */
 bool machine_disk_keeps(const struct machine *machine, const char *path, uint64_t offset,
                         uint64_t len);
+/* Visits the file at this path, or each file below the directory. `durable` is true if a power
+ * failure now would keep all of it. Only with reports_all_events. */
+void machine_disk_visit(const struct machine *machine, const char *path,
+                        void (*visit)(void *data, const char *name, bool durable), void *data);
 /* Lets the next power failure keep the data of false syncs. */
 void machine_disk_spare(struct machine *machine);
 /* Makes all writes durable, as a real kernel does after a while. */

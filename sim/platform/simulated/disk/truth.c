@@ -40,6 +40,36 @@ bool disk_is_good(const struct disk *disk, const char *path, uint64_t offset, ui
            !damage_touches(inode, offset, len);
 }
 
+struct visitor {
+    void (*visit)(void *data, const char *name, bool durable);
+    void *data;
+};
+
+static void visit_below(const struct visitor *v, const struct inode *inode, const char *name,
+                        bool named)
+{
+    if (!inode->is_directory) {
+        v->visit(v->data, name, named && survives(inode, 0, inode->size, false));
+    }
+    for (size_t i = 0; i < inode->entry_count; i++) {
+        const struct entry *entry = inode->entries[i];
+        if (entry->now != NULL) {
+            visit_below(v, entry->now, entry->name,
+                        named && entry->pending == 0 && entry->now == entry->durable);
+        }
+    }
+}
+
+void disk_visit(const struct disk *disk, const char *path,
+                void (*visit)(void *data, const char *name, bool durable), void *data)
+{
+    const struct inode *inode = names_find(disk, path);
+    if (inode != NULL) {
+        visit_below(&(struct visitor){visit, data}, inode, path,
+                    names_find_certain(disk, path, false) == inode);
+    }
+}
+
 static int read_platter(const struct disk *disk, const char *path, uint64_t offset, uint8_t *into,
                         size_t *len, bool damaged)
 {

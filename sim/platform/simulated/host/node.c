@@ -57,6 +57,16 @@ static void relay_call(struct observer *observer, const struct client_event *eve
     }
 }
 
+static void relay_warning(struct observer *observer, const char *text, uint64_t subject)
+{
+    struct process *process = container_of(observer, struct process, relay);
+    if (process->observer->warned != NULL) {
+        struct turn *before = turn_enter(NULL);
+        process->observer->warned(process->observer, text, subject);
+        turn_leave(before);
+    }
+}
+
 static int compare_vars(const void *a, const void *b, void *ctx)
 {
     const struct env_var *x = a;
@@ -124,6 +134,7 @@ static struct process *process_new(struct node *node, const struct node_start *s
     process_turn_init(process);
     process->relay.event = relay_event;
     process->relay.call = relay_call;
+    process->relay.warned = relay_warning;
     process->observer = start->observer;
     process->env.ops = &sim_env_ops;
     process->env.passwords = &sim_passwords;

@@ -29,7 +29,16 @@ struct office {
     size_t epoch;
 };
 
+/* The key space of a member when it accepted or answered a request. */
+struct store_seen {
+    int64_t time_ns;
+    struct obs_store store;
+};
+
 struct member_facts {
+    /* Each change of `removed`; if members have a quota, each change at all. */
+    ARRAY(struct store_seen) stores;
+    uint64_t most_bytes; /* of its key space so far */
     ARRAY(struct prompt_time) prompt;
     struct periods closed; /* it served no clients */
     struct periods paused;

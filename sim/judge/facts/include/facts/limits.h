@@ -48,6 +48,11 @@ struct limits {
     int64_t hand_over_ns; /* a transfer to a voter without faults succeeds */
     int64_t transfer_ns;  /* a leader gives up a transfer (thesis 3.10) */
     int64_t level_ns; /* a new cluster has a feature level, although a member was never started */
+    int64_t snapshot_silent_ns; /* a transfer of a snapshot without any record is given up */
+    int64_t promotion_ns; /* a leader looks twice at a learner, once in each election timeout */
+
+    /* A member begins work of its own, and its disk serves a few requests for it. */
+    int64_t upkeep_ns;
 
     /* Leases (core/server/lease/leases.c) */
     /* A leader does not notice a shorter jump of its clock, and leases outlive one. It counts no

@@ -58,6 +58,16 @@ bool facts_disks_worked(const struct facts *facts, int64_t from_ns, int64_t to_n
  * false if that is not known. */
 bool facts_tell_quorum(const struct facts *facts, int64_t time_ns, struct buf *out);
 
+/* states.c; not for members that are polled */
+struct store_range {
+    uint64_t least_bytes; /* only if members have a quota */
+    revision_t most_removed;
+};
+
+/* Returns bounds for the key space of a member when it accepted or answered requests. */
+struct store_range facts_store_during(const struct facts *facts, size_t member, int64_t from_ns,
+                                      int64_t to_ns);
+
 /* links.c; not for members that are polled */
 /* Returns the earliest time at which the link can have come up that a member has to the other one
  * at `time_ns`. The result is later than `time_ns` if the member has noticed that the link is down.

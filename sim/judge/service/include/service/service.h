@@ -36,6 +36,7 @@ void judge_exit(struct journal *journal, const struct member_view *m, bool expec
 /* The judges of a whole timeline or run. Each has a file of its own. */
 void judge_admission(const struct facts *facts);
 void judge_broken_calls(const struct facts *facts);
+void judge_enforced(const struct facts *facts);
 void judge_member_answers(const struct facts *facts);
 void judge_predictions(const struct facts *facts);
 void judge_reconnects(const struct facts *facts);
@@ -44,5 +45,7 @@ void judge_stable_leaders(const struct facts *facts);
 void judge_strict_check(const struct facts *facts);
 void judge_transfers(const struct facts *facts);
 void judge_unanswered(const struct facts *facts);
+void judge_warnings(const struct facts *facts);
+void judge_written_files(const struct facts *facts); /* upkeep.c */
 
 #endif

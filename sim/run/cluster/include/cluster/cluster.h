@@ -246,6 +246,10 @@ struct ctl_line;
 void cluster_note_command(struct cluster *cluster, const struct ctl_line *line,
                           const char *const *words, size_t count, const struct task *node,
                           const struct call_client *client);
+/* To be called when such a command has succeeded. Notes whether the files are durable that it has
+ * saved or restored. */
+void cluster_note_files(const struct cluster *cluster, const struct ctl_line *line,
+                        const struct task *node, struct step_record *record);
 
 /* join.c: settings of a joining member, which are given to it as environment variables ----------*/
 

@@ -168,6 +168,10 @@ bool disk_survives(const struct disk *disk, const char *path, uint64_t offset, u
 /* True if a power failure now would leave these bytes as they were written, with all damage and
  * false syncs taken into account. */
 bool disk_is_good(const struct disk *disk, const char *path, uint64_t offset, uint64_t len);
+/* Visits the file at this path, or each file below the directory. `durable` is true if a power
+ * failure now would leave its path and all its bytes. */
+void disk_visit(const struct disk *disk, const char *path,
+                void (*visit)(void *data, const char *name, bool durable), void *data);
 /* Reads durable bytes, damaged ones included, and sets `count` to their number. Returns 0, or
  * ERR_NOT_FOUND if there is no file with a durable name. */
 int disk_read_durable(const struct disk *disk, const char *path, uint64_t offset, uint8_t *into,

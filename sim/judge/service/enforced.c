@@ -1,0 +1,271 @@
+/* Requests that have succeeded although a limit of their member forbids it, and answers that
+ * promise more than the member has done. The model of the API has neither limits nor members. */
+#include "base/duration.h"
+#include "impl.h"
+#include "pb/rpc.pb-c.h"
+
+#define NO_LIMIT UINT64_MAX
+/* What etcd's estimate adds to the key and value of a put. */
+#define PUT_OVERHEAD_BYTES 256
+
+struct enforcing {
+    const struct facts *facts;
+    struct journal *journal;
+    struct buf scratch;
+    /* The highest values that a member has. */
+    uint64_t request_bytes;
+    uint64_t txn_ops;
+    uint64_t quota_bytes;
+    int64_t token_ns; /* 0: not known */
+    bool signs_tokens;
+};
+
+/* What the limits count of a request. */
+struct weight {
+    uint64_t ops;  /* on the path of nested transactions that has the most */
+    uint64_t cost; /* of the puts of the branches that cost the most */
+    bool writes;
+};
+
+static uint64_t larger(uint64_t a, uint64_t b)
+{
+    return a > b ? a : b;
+}
+
+static struct weight weight_of_put(const Etcdserverpb__PutRequest *put)
+{
+    return (struct weight){.cost = PUT_OVERHEAD_BYTES + put->key.len + put->value.len,
+                           .writes = true};
+}
+
+static struct weight weight_of_txn(const Etcdserverpb__TxnRequest *txn)
+{
+    struct weight all = {0};
+    uint64_t costs[2] = {0, 0};
+    for (size_t i = 0; i < txn->n_success + txn->n_failure; i++) {
+        bool fails = i >= txn->n_success;
+        const Etcdserverpb__RequestOp *op =
+            fails ? txn->failure[i - txn->n_success] : txn->success[i];
+        struct weight own = {0};
+        switch (op->request_case) {
+        case ETCDSERVERPB__REQUEST_OP__REQUEST_REQUEST_PUT:
+            own = weight_of_put(op->request_put);
+            break;
+        case ETCDSERVERPB__REQUEST_OP__REQUEST_REQUEST_TXN:
+            own = weight_of_txn(op->request_txn);
+            break;
+        case ETCDSERVERPB__REQUEST_OP__REQUEST_REQUEST_DELETE_RANGE: own.writes = true; break;
+        default: break;
+        }
+        costs[fails] += own.cost;
+        all.ops = larger(all.ops, own.ops);
+        all.writes = all.writes || own.writes;
+    }
+    all.ops += larger(txn->n_compare, larger(txn->n_success, txn->n_failure));
+    all.cost = larger(costs[0], costs[1]);
+    return all;
+}
+
+static struct weight weight_of(struct mem *mem, const struct call *call)
+{
+    void *request = call_request(call, mem);
+    struct weight weight = call->method == METHOD_TXN   ? weight_of_txn(request)
+                           : call->method == METHOD_PUT ? weight_of_put(request)
+                                                        : (struct weight){.writes = true};
+    pb_free(mem, request);
+    return weight;
+}
+
+static bool fail(struct enforcing *e, const struct call *call, enum rule_name rule,
+                 const char *mistake)
+{
+    fail_member_answer(e->journal, call, rule, mistake);
+    return false;
+}
+
+/* These return false if the call fails the run. */
+
+static bool judge_quota(struct enforcing *e, const struct call *call, uint64_t cost)
+{
+    size_t member = journal_find_endpoint(e->journal, call->route->endpoint);
+    if (member == SIZE_MAX) {
+        return true;
+    }
+    uint64_t bytes = facts_store_during(e->facts, member, call->sent_ns, call->end_ns).least_bytes;
+    if (bytes + cost >= e->quota_bytes) {
+        return fail(
+            e, call, RULE_QUOTA,
+            journal_text(e->journal,
+                         "the keys had %llu bytes, the request costs %llu, and the quota is %llu",
+                         (unsigned long long)bytes, (unsigned long long)cost,
+                         (unsigned long long)e->quota_bytes));
+    }
+    rule_held(e->journal, RULE_QUOTA);
+    return true;
+}
+
+static bool judge_write(struct enforcing *e, const struct call *call)
+{
+    uint64_t bytes = call_bytes_read(call->request, &e->scratch).len;
+    /* An operation takes at least two bytes. */
+    bool may_have_many = call->method == METHOD_TXN && bytes / 2 > e->txn_ops;
+    struct weight weight = {0};
+    if (bytes > e->request_bytes || may_have_many || e->quota_bytes != NO_LIMIT) {
+        weight = weight_of(e->journal->mem, call);
+    }
+    if (weight.writes && bytes > e->request_bytes) {
+        return fail(e, call, RULE_LIMITS,
+                    journal_text(e->journal,
+                                 "the request has %llu bytes, and --max-request-bytes is %llu",
+                                 (unsigned long long)bytes, (unsigned long long)e->request_bytes));
+    }
+    if (weight.ops > e->txn_ops) {
+        return fail(e, call, RULE_LIMITS,
+                    journal_text(e->journal,
+                                 "the transaction has %llu operations, and --max-txn-ops is %llu",
+                                 (unsigned long long)weight.ops, (unsigned long long)e->txn_ops));
+    }
+    rule_held(e->journal, RULE_LIMITS);
+    return weight.cost == 0 || e->quota_bytes == NO_LIMIT || judge_quota(e, call, weight.cost);
+}
+
+static bool judge_compaction(struct enforcing *e, const struct call *call)
+{
+    size_t member = journal_find_endpoint(e->journal, call->route->endpoint);
+    Etcdserverpb__CompactionRequest *request = call_request(call, e->journal->mem);
+    revision_t revision = request->revision;
+    bool physical = request->physical;
+    pb_free(e->journal->mem, &request->base);
+    if (!physical || member == SIZE_MAX) {
+        return true;
+    }
+    if (facts_store_during(e->facts, member, call->sent_ns, call->end_ns).most_removed <=
+        revision) {
+        return fail(e, call, RULE_COMPACTION_ENDS,
+                    "a physical compaction was answered before its records were removed");
+    }
+    rule_held(e->journal, RULE_COMPACTION_ENDS);
+    return true;
+}
+
+/* Tokens ----------------------------------------------------------------------------------------*/
+
+static void read_token_flags(struct enforcing *e)
+{
+    const struct journal *journal = e->journal;
+    size_t cursor = 0;
+    const char *first = flag_next(journal, "auth-token", &cursor);
+    if (first == NULL) {
+        uint64_t seconds = flag_highest(journal, "auth-token-ttl", 300);
+        e->token_ns = seconds <= INT32_MAX ? (int64_t)seconds * SEC_NS : 0;
+        return;
+    }
+    size_t same = cursor <= journal->member_count;
+    for (const char *text; (text = flag_next(journal, "auth-token", &cursor)) != NULL;) {
+        same = strcmp(text, first) != 0 ? SIZE_MAX / 2 : same + (cursor <= journal->member_count);
+    }
+    const char *ttl = strstr(first, ",ttl=");
+    e->signs_tokens = true;
+    if (same == journal->member_count && slice_starts_with(slice_str(first), "jwt") &&
+        ttl != NULL &&
+        duration_parse(slice_of(ttl + 5, strcspn(ttl + 5, ",")), &e->token_ns) == 0) {
+        e->token_ns += SEC_NS; /* a member rounds the time that is left */
+    }
+}
+
+/* Returns by when the member has last renewed the token of the call; NOT_YET_NS: that is not known,
+ * or authentication may be disabled, so that the token is ignored. */
+static int64_t token_used_ns(const struct enforcing *e, const struct call *call, size_t member)
+{
+    const struct call_log *log = &e->journal->calls;
+    const struct call *login = &log->calls.items[call->route->login];
+    int64_t used_ns = login->end_ns + e->facts->limits.state_known_ns;
+    for (const struct call *other = log->calls.items;
+         other < log->calls.items + log->calls.count && other->queued_ns <= call->end_ns; other++) {
+        if (other->method == METHOD_AUTH_DISABLE &&
+            (other->end != CALL_END_OK || other->end_ns >= login->sent_ns) &&
+            other->status != GRPC_PERMISSION_DENIED) {
+            return NOT_YET_NS;
+        }
+        if (!e->signs_tokens && other != call && other->route->user != NULL &&
+            other->route->login == call->route->login && other->end_ns > used_ns &&
+            journal_find_endpoint(e->journal, other->route->endpoint) == member) {
+            used_ns = other->end_ns;
+        }
+    }
+    return used_ns;
+}
+
+/* `last` has the latest call on each route, that is with one token at one member. */
+static bool judge_token(struct enforcing *e, struct call *call, struct map *last)
+{
+    const struct facts *facts = e->facts;
+    const struct call *login = &e->journal->calls.calls.items[call->route->login];
+    const struct call *before = map_put(last, (uint64_t)(uintptr_t)call->route, call);
+    int64_t limit_ns = limits_with_drift_ns(e->token_ns) + facts->limits.write_ns;
+    before = before != NULL && !e->signs_tokens ? before : login;
+    if (call->method > METHOD_TXN || call->sent_ns - before->end_ns <= limit_ns) {
+        return true;
+    }
+    if (call->end != CALL_END_OK) {
+        if (call->status == GRPC_UNAUTHENTICATED) {
+            rule_held(e->journal, RULE_TOKEN_EXPIRES);
+        }
+        return true;
+    }
+    size_t member = journal_find_endpoint(e->journal, call->route->endpoint);
+    int64_t used_ns = member != SIZE_MAX ? token_used_ns(e, call, member) : NOT_YET_NS;
+    if (used_ns >= call->sent_ns - limit_ns ||
+        prompt_during(facts, member, login->sent_ns, call->end_ns) == NULL ||
+        facts_had(facts, SHIFTS_CLOCK | SLOWS_MEMBER, call->end_ns) ||
+        facts_client_fault(facts, member, login->sent_ns - facts_lag_ns(facts, call->end_ns),
+                           call->end_ns)) {
+        return true;
+    }
+    return fail(e, call, RULE_TOKEN_EXPIRES, "the token of the request had expired");
+}
+
+static void judge_tokens(struct enforcing *e)
+{
+    const struct call_log *log = &e->journal->calls;
+    struct map last;
+    map_init(&last, e->journal->mem);
+    read_token_flags(e);
+    for (size_t i = 0; i < log->calls.count && e->token_ns != 0; i++) {
+        struct call *call = &log->calls.items[i];
+        if (call->route->user != NULL && !judge_token(e, call, &last)) {
+            break;
+        }
+    }
+    map_fini(&last);
+}
+
+void judge_enforced(const struct facts *facts)
+{
+    struct journal *journal = facts->journal;
+    bool sees_stores = !journal_is_polled(journal);
+    struct enforcing e = {
+        .facts = facts,
+        .journal = journal,
+        .scratch.mem = journal->mem,
+        .request_bytes = flag_highest(journal, "max-request-bytes", UINT64_C(1536) * 1024),
+        .txn_ops = flag_highest(journal, "max-txn-ops", 128),
+        .quota_bytes =
+            sees_stores ? flag_highest(journal, "quota-backend-bytes", NO_LIMIT) : NO_LIMIT};
+    bool passed = true;
+    for (size_t i = 0; i < journal->calls.calls.count && passed; i++) {
+        const struct call *call = &journal->calls.calls.items[i];
+        if (call->end != CALL_END_OK || call->method == METHOD_RANGE) {
+            continue;
+        }
+        if (call->method <= METHOD_TXN) {
+            passed = judge_write(&e, call);
+        } else if (call->method == METHOD_COMPACT && sees_stores) {
+            passed = judge_compaction(&e, call);
+        }
+    }
+    if (passed && sees_stores && journal->epochs.count == 1 && !has_other_clients(journal)) {
+        judge_tokens(&e);
+    }
+    buf_fini(&e.scratch);
+}

@@ -1,0 +1,257 @@
+/* What a leader without faults has to achieve for the other members: they catch up and serve
+ * clients, a learner that waits for it is promoted, and a successor takes over when it stops. The
+ * other judges demand nothing of a member before it has caught up. */
+#include "impl.h"
+#include "pb/rpc.pb-c.h"
+
+static bool is_well(const struct member_view *m)
+{
+    return m->running && !m->paused && m->cpu_slow_ns == 0 && m->disk_is_well &&
+           !m->on_damaged_disk && !m->wiped && !m->copied && !m->foreign;
+}
+
+static bool is_misaddressed(const struct facts *facts, const struct member_view *m)
+{
+    int64_t now_ns = journal_now(facts->journal);
+    return periods_meet(&facts->members[m->index].misaddressed, now_ns, now_ns);
+}
+
+static bool are_linked(const struct member_view *a, const struct member_view *b)
+{
+    return a == b || ((a->plain_to & bit(b->index)) != 0 && (b->plain_to & bit(a->index)) != 0);
+}
+
+/* True if nothing keeps the member from following this leader. */
+static bool can_follow(const struct facts *facts, const struct member_view *m,
+                       const struct member_view *leader)
+{
+    return is_well(m) && !m->stopping && m->ever_booted && m->epoch == leader->epoch &&
+           m->older_until_ns != INT64_MAX && config_has(&leader->config, m->id) &&
+           are_linked(m, leader) && !is_misaddressed(facts, m) && !is_misaddressed(facts, leader) &&
+           m->term <= leader->term && facts->journal->s->dns.count == 0;
+}
+
+static void fail(struct journal *journal, enum rule_name rule, const char *what,
+                 const char *condition, int64_t since_ns)
+{
+    struct buf text = {.mem = journal->mem};
+    buf_printf(&text, "%s since ", condition);
+    format_time(journal, since_ns, &text);
+    rule_broken(journal, rule, (struct breach){.what = what, .details = buf_cstr(&text)});
+}
+
+/* Catching up -----------------------------------------------------------------------------------*/
+
+/* True if the leader may still have waited at this time for a record of a snapshot transfer that a
+ * fault has delayed or lost, without breaking the link. */
+static bool may_await_transfer(const struct service_judges *judges, const struct member_view *m,
+                               const struct member_view *leader, int64_t time_ns)
+{
+    const struct facts *facts = judges->facts;
+    int64_t from_ns = time_ns - facts->limits.snapshot_silent_ns;
+    unsigned own = PAUSES_MEMBER | SLOWS_MEMBER | STRAINS_DISK;
+    return judges->notes[leader->index].upkeep.snapshot >= m->applied &&
+           (facts_meet(facts, CUTS_LINKS | DELAYS_MESSAGES, from_ns, NOT_YET_NS) ||
+            facts_hit(facts, m->index, own, from_ns, NOT_YET_NS) ||
+            facts_hit(facts, leader->index, own, from_ns, NOT_YET_NS));
+}
+
+static void judge_member(struct service_judges *judges, const struct member_view *m,
+                         const struct member_view *leader)
+{
+    const struct facts *facts = judges->facts;
+    struct journal *journal = judges->journal;
+    struct progress *p = &judges->notes[m->index].progress;
+    int64_t now_ns = journal_now(journal);
+    bool lags = m->applied < journal->commit_max;
+    if (leader == NULL || !can_follow(facts, m, leader)) {
+        p->follows = false;
+        return;
+    }
+    if (!p->follows || !lags || m->applied != p->applied) {
+        if (p->follows && p->lagged) {
+            rule_held(journal, RULE_CATCHES_UP);
+        }
+        p->advanced_ns = now_ns;
+    }
+    p->closed_ns = !p->follows || m->published || m->fetching ? now_ns : p->closed_ns;
+    p->applied = m->applied;
+    p->follows = true;
+    p->lagged = lags;
+    int64_t limit_ns = journal->oracle.bound_ns +
+                       limits_carry_ns(&facts->limits, facts->members[leader->index].most_bytes);
+    bool stuck = now_ns - p->advanced_ns > limit_ns &&
+                 !may_await_transfer(judges, m, leader, now_ns - limit_ns);
+    if (stuck || now_ns - p->closed_ns > limit_ns + facts->limits.request_timeout_ns) {
+        fail(journal, RULE_CATCHES_UP,
+             stuck ? journal_text(journal, "%s stays at entry %llu, and %llu is committed",
+                                  m->spec->name, (unsigned long long)m->applied,
+                                  (unsigned long long)journal->commit_max)
+                   : journal_text(journal, "%s does not serve clients", m->spec->name),
+             journal_text(journal, "it has had no fault, and a link to the leader %s,",
+                          leader->spec->name),
+             stuck ? p->advanced_ns : p->closed_ns);
+        p->follows = false;
+    }
+}
+
+/* Promotions and hand-overs ---------------------------------------------------------------------*/
+
+/* Returns the members of the leader's configuration if all are prompt and linked; otherwise 0. */
+static uint64_t all_prompt(const struct facts *facts, const struct member_view *leader)
+{
+    const struct journal *journal = facts->journal;
+    uint64_t set = 0;
+    for (size_t i = 0; i < journal->member_count; i++) {
+        bool well = prompt_now(facts, i) != NULL && can_follow(facts, &journal->members[i], leader);
+        set |= well ? bit(i) : 0;
+    }
+    size_t count = leader->config.voter_count + leader->config.learner_count;
+    return (size_t)__builtin_popcountll(set) == count ? set : 0;
+}
+
+/* Returns a learner that was added with autoPromote; 0: there is none. */
+static member_id_t waiting_learner(struct journal *journal, const struct oracle_config *config)
+{
+    member_id_t found = 0;
+    for (size_t i = 0; i < journal->calls.calls.count; i++) {
+        const struct call *call = &journal->calls.calls.items[i];
+        Etcdserverpb__MemberAddResponse *added =
+            call->method == METHOD_MEMBER_ADD ? call_response(call, journal->mem) : NULL;
+        if (added == NULL) {
+            continue;
+        }
+        const Etcdserverpb__Member *m = added->member;
+        if (m != NULL && config_has(config, m->id) && !config_votes(config, m->id)) {
+            found = m->autopromote ? m->id : found == m->id ? 0 : found;
+        }
+        pb_free(journal->mem, &added->base);
+    }
+    return found;
+}
+
+static void judge_learners(struct service_judges *judges, const struct member_view *leader)
+{
+    struct journal *journal = judges->journal;
+    struct complete_time *time = &judges->complete;
+    if (leader->config.learner_count == 0 || time->learners_judged ||
+        journal_now(journal) - time->since_ns <= judges->facts->limits.promotion_ns) {
+        return;
+    }
+    time->learners_judged = true;
+    size_t learner = journal_find_member(journal, waiting_learner(journal, &leader->config));
+    if (learner != SIZE_MAX && config_has(&leader->config, journal->members[learner].id)) {
+        fail(journal, RULE_PROMOTED,
+             journal_text(journal, "%s is still a learner", journal->members[learner].spec->name),
+             "all members have been without faults", time->since_ns);
+    }
+}
+
+/* True if a membership change or a transfer may be under way. */
+static bool met_other_request(const struct journal *journal, int64_t from_ns)
+{
+    for (size_t i = 0; i < journal->calls.calls.count; i++) {
+        const struct call *call = &journal->calls.calls.items[i];
+        if ((is_change(call->method) || call->method == METHOD_MOVE_LEADER) &&
+            call->sent_order != CALL_NONE && call->end_ns >= from_ns) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Follows a leader that was told to stop while all members were prompt. */
+static void judge_hand_over(struct service_judges *judges)
+{
+    struct journal *journal = judges->journal;
+    const struct limits *limits = &judges->facts->limits;
+    struct hand_over *h = &judges->hand_over;
+    bool undisturbed = true;
+    for (uint64_t rest = h->set; rest != 0; rest &= rest - 1) {
+        const struct member_view *m = &journal->members[__builtin_ctzll(rest)];
+        if (m->role == OBS_LEADER && m->running && m->term > h->term) {
+            rule_held(journal, RULE_HANDS_OVER);
+            h->set = 0;
+            return;
+        }
+        bool has_ended = m->index == h->leader && h->has_exited;
+        undisturbed =
+            undisturbed && (has_ended || is_well(m)) && (m->index == h->leader || !m->stopping);
+    }
+    int64_t due_ns = h->since_ns + limits->hand_over_ns;
+    if (undisturbed && journal_now(journal) < due_ns) {
+        facts_due_at(judges->facts, due_ns);
+        return;
+    }
+    h->set = 0;
+    bool is_faulty =
+        facts_meet(judges->facts, ~(unsigned)(STARTS_MEMBER | ENDS_PROCESS), h->since_ns, due_ns);
+    if (undisturbed && !is_faulty &&
+        !met_other_request(journal, h->since_ns - journal->oracle.bound_ns)) {
+        fail(journal, RULE_HANDS_OVER,
+             journal_text(journal, "no member has taken over from %s",
+                          journal->members[h->leader].spec->name),
+             "it has been told to stop", h->since_ns);
+    }
+}
+
+static void look_at_complete(struct service_judges *judges, const struct member_view *leader)
+{
+    const struct journal *journal = judges->journal;
+    const struct limits *limits = &judges->facts->limits;
+    struct complete_time *time = &judges->complete;
+    const struct member_view *former = &journal->members[time->leader];
+    uint64_t set = leader != NULL ? all_prompt(judges->facts, leader) : 0;
+    if (time->set != 0 && former->running && former->stopping && former->config.voter_count > 1 &&
+        former->config.learner_count == 0 && 2 * limits->write_ns <= limits->hand_over_ns) {
+        judges->hand_over =
+            (struct hand_over){time->set, time->leader, time->term, journal_now(journal), false};
+    }
+    if (set == 0) {
+        time->set = 0;
+    } else if (set != time->set || leader->term != time->term ||
+               leader->config.index != time->config) {
+        if (set == time->set && leader->config.learner_count < time->learners) {
+            rule_held(judges->journal, RULE_PROMOTED);
+        }
+        *time = (struct complete_time){.set = set,
+                                       .leader = leader->index,
+                                       .term = leader->term,
+                                       .config = leader->config.index,
+                                       .learners = leader->config.learner_count,
+                                       .since_ns = journal_now(journal)};
+    } else {
+        judge_learners(judges, leader);
+    }
+}
+
+void progress_observed(struct service_judges *judges, const struct member_view *m,
+                       const struct obs_event *e)
+{
+    if (e->kind == OBS_EXIT && m->index == judges->hand_over.leader) {
+        judges->hand_over.has_exited = true;
+    }
+}
+
+void progress_update(struct service_judges *judges)
+{
+    const struct journal *journal = judges->journal;
+    struct facts *facts = judges->facts;
+    const struct oracle_present *present = &facts->leader.now;
+    const struct member_view *leader =
+        present->writes == ORACLE_SOUND && is_well(&journal->members[present->leader]) &&
+                journal->members[present->leader].epoch == journal->epoch
+            ? &journal->members[present->leader]
+            : NULL;
+    for (size_t i = 0; i < journal->member_count; i++) {
+        judges->notes[i].progress.follows &= facts->leader.stays;
+        judge_member(judges, &journal->members[i], leader);
+    }
+    look_at_complete(judges, leader);
+    if (judges->hand_over.set != 0) {
+        judge_hand_over(judges);
+    }
+    if (leader != NULL) {
+        facts_due_at(facts, journal_now(journal) + facts->limits.heartbeat_ns);
+    }
+}

@@ -1,0 +1,340 @@
+/* Rules about limits, and about work that no answer shows. Each test plays a correct run, and then
+ * the same one in which the judges are misled: about a flag, an event, or the state of a member. */
+#include "changed.h"
+
+#include "base/fmt.h"
+#include "judge/service/impl.h"
+#include "pb/rpc.pb-c.h"
+
+#define ONE   "version: 1\nscenario: t\nmembers: [n1]\n"
+#define THREE "version: 1\nscenario: t\nmembers: [n1, n2, n3]\nleader: n1\n"
+#define PUTS  "load: [{mix: {put: 1}, keys: 2, rate: 20/s, endpoints: [n1]}]\n"
+
+/* Plays the scenario without and with the change. */
+static void expect(const char *text, int64_t time_ns, void (*change)(struct engine_event *event),
+                   const char *fingerprint)
+{
+    play_plain(text, "");
+    play_changed(text, time_ns, change, fingerprint);
+}
+
+/* Limits ----------------------------------------------------------------------------------------*/
+
+static const char *believed;
+
+/* The members keep the value of the first flag with which they were started. */
+static void replace_flag(struct engine_event *event)
+{
+    struct flag *flags = (struct flag *)(uintptr_t)run_of(event)->journal->s->flags.items;
+    flags[0].value = believed;
+}
+
+static void expect_with_flag(const char *text, const char *value, const char *fingerprint)
+{
+    believed = value;
+    play_changed(text, MS_NS, replace_flag, fingerprint);
+}
+
+/* Has one operation on the first level, and two puts of two bytes on the second. */
+#define NESTED                                                                            \
+    "until: 1s\ntimeline: [{at: 100ms, calls: [{Txn: {success: [{request_txn: {success: " \
+    "[{request_put: {key: a, value: b}}, {request_put: {key: c, value: d}}]}}]}}]}]\n"
+
+static void test_requests_beyond_a_limit_do_not_succeed(void **state)
+{
+    (void)state;
+    expect_with_flag(ONE "flags: {max-txn-ops: 9}\n" NESTED, "3", "");
+    expect_with_flag(ONE "flags: {max-txn-ops: 9}\n" NESTED, "2", "limit/request");
+    BROKEN(RULE_LIMITS);
+#define LARGE                                                                                 \
+    ONE "flags: {max-request-bytes: 9000}\nuntil: 1s\nload: [{mix: {put: 1}, values: 1000B, " \
+        "rate: 5/s}]\n"
+    expect_with_flag(LARGE, "1100", "");
+    expect_with_flag(LARGE, "1000", "limit/request");
+}
+
+static void test_puts_beyond_the_quota_do_not_succeed(void **state)
+{
+    (void)state;
+#define QUOTA ONE "flags: {quota-backend-bytes: 900000}\nsettle: none\n" NESTED
+    expect_with_flag(QUOTA, "900000", "");
+    expect_with_flag(QUOTA, "516", "limit/quota");
+    BROKEN(RULE_QUOTA);
+}
+
+static void test_an_idle_token_expires(void **state)
+{
+    (void)state;
+#define IDLE                                                                                 \
+    ONE "flags: {auth-token-ttl: 60, bcrypt-cost: 4}\nuntil: 12s\nsettle: none\ntimeline:\n" \
+        "  - {at: 0s, ctl: 'user add root:pw'}\n  - {ctl: user grant-role root root}\n"      \
+        "  - {ctl: auth enable}\n"                                                           \
+        "  - {at: 3s, calls: [{Range: {key: a}, user: 'root:pw'}, 5s, "                      \
+        "{Range: {key: a}, user: 'root:pw'}]}\n"
+    expect_with_flag(IDLE, "5", "");
+    expect_with_flag(IDLE, "3", "limit/token");
+    BROKEN(RULE_TOKEN_EXPIRES);
+}
+
+/* Snapshots and compactions ---------------------------------------------------------------------*/
+
+static void lower_snapshot_count(struct engine_event *event)
+{
+    run_of(event)->judge->service->upkeep.snapshot_count = 5;
+}
+
+static void test_snapshots_are_taken(void **state)
+{
+    (void)state;
+    play_plain(ONE "flags: {snapshot-count: 5}\nuntil: 4s\n" PUTS, "");
+    expect(ONE "until: 4s\n" PUTS, 0, lower_snapshot_count, "upkeep/snapshot");
+    BROKEN(RULE_SNAPSHOTS);
+}
+
+static struct member_files believed_files;
+
+/* Reports another snapshot in each second. */
+static void report_snapshots(struct engine_event *event)
+{
+    struct run *run = run_of(event);
+    struct member_view *m = &run->journal->members[0];
+    const struct obs_event taken = {
+        .kind = OBS_SNAPSHOT,
+        .snapshot = {.what = OBS_SNAPSHOT_TAKEN, .index = m->applied, .first = m->applied}};
+    m->files = believed_files;
+    judge_observed(run->judge, m, &taken);
+    if (run->journal->phase == RUN_TIMELINE) {
+        engine_set(run->engine, event, journal_now(run->journal) + SEC_NS);
+    }
+}
+
+static void expect_with_files(size_t snapshots, size_t segments, bool durable,
+                              const char *fingerprint)
+{
+    believed_files = (struct member_files){true, snapshots, segments, durable};
+    play_changed(ONE "flags: {wal-segment-bytes: 4096}\nuntil: 7s\nload: [{mix: {put: 1}, values: "
+                     "1000B, rate: 8/s}]\n",
+                 2 * SEC_NS, report_snapshots, fingerprint);
+}
+
+static void test_old_files_are_removed(void **state)
+{
+    (void)state;
+    expect_with_files(5, 3, true, "");
+    expect_with_files(6, 3, true, "upkeep/old-files");
+    expect_with_files(5, 14, true, "upkeep/old-files");
+    BROKEN(RULE_OLD_FILES);
+}
+
+static void mark_unsynced(struct engine_event *event)
+{
+    struct step_record *step = &run_of(event)->journal->steps[0];
+    assert_int_equal(step->files_synced, 1);
+    step->unsynced = "a.db";
+}
+
+static void test_files_are_durable_when_they_are_reported(void **state)
+{
+    (void)state;
+    expect_with_files(1, 1, false, "durable/file");
+    BROKEN(RULE_FILE_DURABLE);
+    expect(ONE "until: 2s\ntimeline: [{at: 0s, ctl: snapshot save a.db}]\n", SEC_NS, mark_unsynced,
+           "durable/file");
+}
+
+static void (*observe)(struct observer *observer, const struct obs_event *event);
+
+static void observe_without_removal(struct observer *observer, const struct obs_event *e)
+{
+    struct obs_event copy = *e;
+    copy.store.removed = 0;
+    observe(observer, &copy);
+}
+
+static void hide_removal(struct engine_event *event)
+{
+    struct observer *observer = &run_of(event)->timeline->members[0].observer;
+    observe = observer->event;
+    observer->event = observe_without_removal;
+}
+
+static void test_compacted_records_are_removed(void **state)
+{
+    (void)state;
+    expect(ONE "until: 4s\n" PUTS "timeline: [{at: 1s, ctl: compaction 5}]\n", 0, hide_removal,
+           "upkeep/compaction");
+    BROKEN(RULE_COMPACTION_ENDS);
+#define COMPACTION(option) \
+    ONE "until: 2s\ntimeline: [{at: 0s, ctl: put a 1}, {at: 1s, ctl: compaction 2" option "}]\n"
+    play_changed(COMPACTION(""), 0, hide_removal, "");
+    expect(COMPACTION(" --physical"), 0, hide_removal, "upkeep/compaction");
+}
+
+static void shorten_retention(struct engine_event *event)
+{
+    run_of(event)->judge->service->upkeep.retention_ns = 200 * MS_NS;
+}
+
+static void test_the_leader_compacts_after_the_retention(void **state)
+{
+    (void)state;
+    play_plain(ONE "flags: {auto-compaction-retention: 200ms}\nuntil: 4s\n" PUTS, "");
+    expect(ONE "flags: {auto-compaction-retention: 3s}\nuntil: 4s\n" PUTS, 0, shorten_retention,
+           "upkeep/retention");
+    BROKEN(RULE_AUTO_COMPACTION);
+}
+
+/* Warnings --------------------------------------------------------------------------------------*/
+
+static const char *warning;
+
+/* n2 warns about n3. */
+static void warn(struct engine_event *event)
+{
+    struct run *run = run_of(event);
+    struct observer *observer = &run->timeline->members[1].observer;
+    observer->warned(observer, warning, run->journal->members[2].id);
+}
+
+static void expect_warning(const char *text, const char *step, const char *fingerprint)
+{
+    char scenario[512];
+    fmt(scenario, sizeof(scenario), THREE "until: 11s\ntimeline: [{at: 0s, ctl: put a 1}, %s]\n",
+        step);
+    warning = text;
+    play_changed(scenario, 10 * SEC_NS, warn, fingerprint);
+}
+
+static void test_a_warning_needs_its_cause(void **state)
+{
+    (void)state;
+    expect_warning("peer became inactive", "{at: 8s, pause: n3, for: 1s}", "");
+    expect_warning("peer became inactive", "{at: 1s, pause: n3, for: 1s}", "member/warning");
+    BROKEN(RULE_WARNING);
+    expect_warning("cut a torn tail off the log", "{at: 1s, crash: n2, for: 1s}", "");
+    expect_warning("cut a torn tail off the log", "{at: 1s, crash: n3, for: 1s}", "member/warning");
+    expect_warning("ignored a malformed record", "{at: 1s, crash: n2, for: 1s}", "member/warning");
+}
+
+/* Members ---------------------------------------------------------------------------------------*/
+
+static void pause_secretly(struct engine_event *event)
+{
+    task_signal(run_of(event)->timeline->members[2].node, SIGNAL_PAUSE);
+}
+
+static void test_a_member_without_faults_catches_up(void **state)
+{
+    (void)state;
+#define LAGGING THREE "until: 9s\nload: [{mix: {put: 1}, keys: 2, rate: 2/s, endpoints: [n1]}]\n"
+    play_plain(LAGGING "timeline: [{at: 1s, pause: n3}]\n", "");
+    play_changed(LAGGING, SEC_NS, pause_secretly, "member/catches-up");
+    BROKEN(RULE_CATCHES_UP);
+}
+
+static void ask_for_promotion(struct engine_event *event)
+{
+    struct journal *journal = run_of(event)->journal;
+    struct call *call = last_call(journal, METHOD_MEMBER_ADD);
+    Etcdserverpb__MemberAddResponse *response = call_response(call, journal->mem);
+    Etcdserverpb__MemberAddRequest *request = call_request(call, journal->mem);
+    struct buf bytes = {.mem = journal->mem};
+    request->autopromote = response->member->autopromote = true;
+    pb_pack(&request->base, &bytes);
+    call->request = call_bytes_keep(&journal->calls, buf_slice(&bytes));
+    for (size_t i = 0; i < response->n_members; i++) {
+        response->members[i]->autopromote = response->members[i]->islearner;
+    }
+    replace_answer(journal, call, response);
+}
+
+static void test_a_learner_that_waits_for_it_is_promoted(void **state)
+{
+    (void)state;
+    expect(ONE "until: 8s\ntimeline: [{at: 0s, ctl: 'member add n2 --learner "
+               "--peer-urls=${n2.peer}'}, {at: 500ms, start: n2}]\n",
+           SEC_NS, ask_for_promotion, "config/promoted");
+    BROKEN(RULE_PROMOTED);
+}
+
+static void stop_without_signal(struct engine_event *event)
+{
+    struct run *run = run_of(event);
+    run->journal->members[0].stopping = true;
+    judge_changed(run->judge);
+}
+
+static void test_a_leader_hands_over_before_it_stops(void **state)
+{
+    (void)state;
+#define WRITTEN THREE "until: 5s\ntimeline: [{at: 0s, ctl: put a 1}"
+    play_plain(WRITTEN ", {at: 3s, stop: n1}]\n", "");
+    play_changed(WRITTEN "]\n", 3 * SEC_NS, stop_without_signal, "member/hands-over");
+    BROKEN(RULE_HANDS_OVER);
+}
+
+static void report_exit(struct engine_event *event)
+{
+    struct member_view ended = run_of(event)->journal->members[2];
+    ended.ended_as = ended.id;
+    judge_exit(run_of(event)->journal, &ended, false);
+}
+
+static void test_only_a_removed_member_ends_without_an_error(void **state)
+{
+    (void)state;
+    play_changed(WRITTEN ", {at: 1s, ctl: 'member remove ${n3.id}'}]\n", 4 * SEC_NS, report_exit,
+                 "");
+    play_changed(WRITTEN "]\n", 4 * SEC_NS, report_exit, "node/exit/not-removed");
+}
+
+/* The client library ----------------------------------------------------------------------------*/
+
+static void fail_last_read(struct engine_event *event)
+{
+    struct journal *journal = run_of(event)->journal;
+    struct call *call = last_call(journal, METHOD_RANGE);
+    call->end = CALL_END_ERROR;
+    call->status = GRPC_UNAVAILABLE;
+    call->answer = call_bytes_keep(&journal->calls, slice_str(err_text(ERR_ETCD_TIMEOUT)));
+}
+
+static void repeat_token(struct engine_event *event)
+{
+    struct journal *journal = run_of(event)->journal;
+    struct call *call = last_call(journal, METHOD_RANGE);
+    assert_int_not_equal(call->previous, CALL_NONE);
+    call->route = journal->calls.calls.items[call->previous].route;
+}
+
+static void test_the_client_library_overcomes_errors(void **state)
+{
+    (void)state;
+    expect(ONE "until: 2s\ntimeline: [{at: 0s, ctl: get a}]\n", SEC_NS, fail_last_read,
+           "client/retries");
+    BROKEN(RULE_RETRIES);
+    char expiring[] = IDLE;
+    memcpy(strstr(expiring, "ttl: 60"), "ttl:  1", 7);
+    expect(expiring, 11 * SEC_NS, repeat_token, "client/retries");
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_requests_beyond_a_limit_do_not_succeed),
+        cmocka_unit_test(test_puts_beyond_the_quota_do_not_succeed),
+        cmocka_unit_test(test_an_idle_token_expires),
+        cmocka_unit_test(test_snapshots_are_taken),
+        cmocka_unit_test(test_old_files_are_removed),
+        cmocka_unit_test(test_files_are_durable_when_they_are_reported),
+        cmocka_unit_test(test_compacted_records_are_removed),
+        cmocka_unit_test(test_the_leader_compacts_after_the_retention),
+        cmocka_unit_test(test_a_warning_needs_its_cause),
+        cmocka_unit_test(test_a_member_without_faults_catches_up),
+        cmocka_unit_test(test_a_learner_that_waits_for_it_is_promoted),
+        cmocka_unit_test(test_a_leader_hands_over_before_it_stops),
+        cmocka_unit_test(test_only_a_removed_member_ends_without_an_error),
+        cmocka_unit_test(test_the_client_library_overcomes_errors),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

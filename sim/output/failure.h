@@ -9,7 +9,8 @@
 enum clue {
     CLUE_END_OF_LIST,
     CLUE_WRITES,      /* of the keys */
-    CLUE_LOCKS,       /* calls for the lock or election */
+    CLUE_HOLDER,      /* calls for a lock or election with one of the leases or keys */
+    CLUE_LOCKS,       /* those of other clients */
     CLUE_LEASE,       /* grants, revocations and questions */
     CLUE_RENEWALS,    /* of the leases */
     CLUE_STREAM,      /* the messages of the failed call */

@@ -5,9 +5,10 @@
 #include "pb/rpc.pb-c.h"
 #include "rules/table.h"
 
-#define CALL_LINES     8
-#define SUSPECTS_SHOWN 3
-#define FORWARD_NS     (200 * MS_NS) /* from a client to the log of the leader, usually */
+#define CALL_LINES      8
+#define REVISIONS_BYTES 20
+#define SUSPECTS_SHOWN  3
+#define FORWARD_NS      (200 * MS_NS) /* from a client to the log of the leader, usually */
 
 static const char *name_of(const struct scene *scene, size_t member)
 {
@@ -42,16 +43,21 @@ static void tell(struct scene *scene, const char *text, uint32_t call, const str
 struct telling_keys {
     struct part_visitor visitor;
     struct subjects subjects;
+    struct buf revisions; /* of its ranges, such as "7 or 9" */
 };
 
 static void note_key(struct part_visitor *visitor, const ProtobufCMessage *part)
 {
-    if (part->descriptor == &etcdserverpb__put_request__descriptor ||
-        part->descriptor == &etcdserverpb__delete_range_request__descriptor ||
-        (part->descriptor == &etcdserverpb__range_request__descriptor &&
-         ((const Etcdserverpb__RangeRequest *)part)->revision > 0)) {
-        subjects_add_key(&container_of(visitor, struct telling_keys, visitor)->subjects,
-                         part_key(part));
+    struct telling_keys *keys = container_of(visitor, struct telling_keys, visitor);
+    bool is_range = part->descriptor == &etcdserverpb__range_request__descriptor;
+    int64_t revision = is_range ? ((const Etcdserverpb__RangeRequest *)part)->revision : 0;
+    if (revision > 0 && keys->revisions.len < REVISIONS_BYTES) {
+        buf_printf(&keys->revisions, "%s%lld", keys->revisions.len > 0 ? " or " : "",
+                   (long long)revision);
+    }
+    if (revision > 0 || part->descriptor == &etcdserverpb__put_request__descriptor ||
+        part->descriptor == &etcdserverpb__delete_range_request__descriptor) {
+        subjects_add_key(&keys->subjects, part_key(part));
     }
 }
 
@@ -91,7 +97,7 @@ static bool page_polled(struct scene *scene, struct buf *out)
 {
     const struct journal *journal = scene->journal;
     const struct divergence d = journal_divergence(journal);
-    struct telling_keys keys = {.visitor = {note_key}};
+    struct telling_keys keys = {.visitor = {note_key}, .revisions = {.mem = scene->mem}};
     struct buf text = {.mem = scene->mem};
     if (!d.found) {
         return false;
@@ -115,8 +121,10 @@ static bool page_polled(struct scene *scene, struct buf *out)
         message_visit(call_request(call, scene->mem), &keys.visitor);
     }
     if (d.kind == DIVERGED_BY_REFUSED_READ) {
-        buf_add_str(&text, ". The transaction writes, and reads at a revision that only the member "
-                           "which it is sent to checks");
+        buf_printf(&text,
+                   ". It writes, and reads at revision %s, which only the member that it is sent "
+                   "to checks",
+                   buf_cstr(&keys.revisions));
     }
     tell(scene, buf_cstr(&text), d.call, &keys.subjects, out);
     page_proof(scene, &d, out);

@@ -13,14 +13,16 @@
 
 /* How many of each clue are listed. */
 static const uint8_t limits[CLUE_COUNT] = {
-    [CLUE_WRITES] = 4,     [CLUE_LOCKS] = 5,       [CLUE_LEASE] = 4,    [CLUE_RENEWALS] = 4,
-    [CLUE_STREAM] = 5,     [CLUE_WATCHES] = 2,     [CLUE_ROLES] = 3,    [CLUE_SENT] = 2,
-    [CLUE_READER] = 2,     [CLUE_COMPACTIONS] = 2, [CLUE_ALARMS] = 3,   [CLUE_PERMISSIONS] = 10,
-    [CLUE_MEMBERSHIP] = 6, [CLUE_MAINTENANCE] = 2, [CLUE_WAITING] = 4,  [CLUE_CLIENT] = 3,
-    [CLUE_TRANSFERS] = 2,  [CLUE_CHANGES] = 8,     [CLUE_SERVED] = 1,   [CLUE_ANY_CALL] = FEW_CALLS,
+    [CLUE_WRITES] = 4,       [CLUE_LOCKS] = 3,       [CLUE_HOLDER] = 4,
+    [CLUE_LEASE] = 4,        [CLUE_RENEWALS] = 4,    [CLUE_STREAM] = 5,
+    [CLUE_WATCHES] = 2,      [CLUE_ROLES] = 3,       [CLUE_SENT] = 2,
+    [CLUE_READER] = 2,       [CLUE_COMPACTIONS] = 2, [CLUE_ALARMS] = 3,
+    [CLUE_PERMISSIONS] = 10, [CLUE_MEMBERSHIP] = 6,  [CLUE_MAINTENANCE] = 2,
+    [CLUE_WAITING] = 4,      [CLUE_CLIENT] = 3,      [CLUE_TRANSFERS] = 2,
+    [CLUE_CHANGES] = 8,      [CLUE_SERVED] = 1,      [CLUE_ANY_CALL] = FEW_CALLS,
 
-    [CLUE_STEPS] = 6,      [CLUE_LEADERS] = 3,     [CLUE_RESTARTS] = 4, [CLUE_DAMAGE] = 5,
-    [CLUE_VOTES] = 10,     [CLUE_LOG] = 8};
+    [CLUE_STEPS] = 6,        [CLUE_LEADERS] = 3,     [CLUE_RESTARTS] = 4,
+    [CLUE_DAMAGE] = 5,       [CLUE_VOTES] = 10,      [CLUE_LOG] = 8};
 
 /* Puts the names of members in the place of their IDs. */
 static void name_ids(const struct journal *journal, struct slice text, struct buf *out)
@@ -233,7 +235,9 @@ static void add_lines(struct history *h)
     for (size_t i = record->lines.count; i-- > 0;) {
         const struct record_line *line = &record->lines.items[i];
         size_t member = scene_member_of(h->journal, line->node);
-        if (member == SIZE_MAX) {
+        bool in_warm_up =
+            line->time_ns < h->journal->zero_ns && h->scene->time_ns >= h->journal->zero_ns;
+        if (member == SIZE_MAX || (in_warm_up && strcmp(line->kind, "log") == 0)) {
             continue;
         }
         enum clue clue = clue_of_line(line, (h->scene->members & bit(member)) != 0);
@@ -332,10 +336,13 @@ static void add_summary(const struct history *h)
             count++;
         }
     }
+    size_t spare = scene->summary_room > count ? scene->summary_room - count : 0;
     for (size_t i = 0; i < h->items.count; i++) {
+        size_t start = scene->summary.len;
         if (chosen[i]) {
-            page_moment(h->journal, h->items.items[i].time_ns, h->items.items[i].text, 1,
-                        &scene->summary);
+            page_moment(h->journal, h->items.items[i].time_ns, h->items.items[i].text,
+                        spare > 0 ? 2 : 1, &scene->summary);
+            spare -= page_count_lines(slice_from(buf_slice(&scene->summary), start)) - 1;
         }
     }
 }

@@ -53,7 +53,12 @@ static enum clue clue_of_method(const struct history *h, const struct call *call
     case METHOD_UNLOCK:
     case METHOD_CAMPAIGN:
     case METHOD_PROCLAIM:
-    case METHOD_RESIGN: return clue_of_keys(h, call, CLUE_LOCKS, CONCERNS_KEY | CONCERNS_LEASE);
+    case METHOD_RESIGN:
+        return clue_of_keys(h, call, CLUE_HOLDER,
+                            call->method == METHOD_UNLOCK ? CONCERNS_KEY : CONCERNS_LEASE) !=
+                       CLUE_END_OF_LIST
+                   ? CLUE_HOLDER
+                   : clue_of_keys(h, call, CLUE_LOCKS, CONCERNS_KEY);
     case METHOD_LEASE_KEEP_ALIVE: /* its first request is no message */
         return call->end_ns - call->sent_ns > SEC_NS &&
                        (message_concerns(call_request(call, h->scene->mem), &h->scene->subjects) &

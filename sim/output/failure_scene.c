@@ -9,12 +9,12 @@
 /* The first row that fits the rule counts. A new rule gets the row of its group or its subject. */
 static const struct topic topics[] = {
     {"watch/",
-     {CLUE_READER, CLUE_COMPACTIONS, CLUE_RESTARTS, CLUE_STREAM, CLUE_WRITES, CLUE_LEASE,
-      CLUE_LOCKS},
+     {CLUE_READER, CLUE_COMPACTIONS, CLUE_RESTARTS, CLUE_STREAM, CLUE_SENT, CLUE_WRITES, CLUE_LEASE,
+      CLUE_HOLDER},
      0},
     {"client/resumes", {CLUE_STREAM, CLUE_RESTARTS, CLUE_COMPACTIONS, CLUE_WRITES}, 0},
     {"lease/", {CLUE_RENEWALS, CLUE_LEADERS, CLUE_STEPS, CLUE_LEASE, CLUE_WRITES}, 0},
-    {"lock/", {CLUE_LEASE, CLUE_LOCKS, CLUE_LEADERS, CLUE_RENEWALS, CLUE_WRITES}, 0},
+    {"lock/", {CLUE_LEASE, CLUE_HOLDER, CLUE_WRITES, CLUE_LEADERS, CLUE_RENEWALS, CLUE_LOCKS}, 0},
     {"auth/", {CLUE_ALARMS, CLUE_PERMISSIONS, CLUE_RESTARTS}, 0},
     {"linearizability/stale-read",
      {CLUE_STEPS, CLUE_LEADERS, CLUE_ROLES, CLUE_RESTARTS, CLUE_CLIENT},
@@ -46,7 +46,7 @@ static const struct topic topics[] = {
     {"node/", {CLUE_DAMAGE, CLUE_CHANGES, CLUE_WAITING, CLUE_STEPS, CLUE_RESTARTS}, PART_EVENTS},
     {"Answers",
      {CLUE_DAMAGE, CLUE_RESTARTS, CLUE_WRITES, CLUE_LEASE, CLUE_COMPACTIONS, CLUE_LEADERS,
-      CLUE_LOCKS},
+      CLUE_HOLDER},
      0},
     {"Raft", {CLUE_DAMAGE, CLUE_LEADERS, CLUE_RESTARTS, CLUE_MEMBERSHIP, CLUE_LOG}, PART_EVENTS},
     {"Members and their roles", {CLUE_MEMBERSHIP, CLUE_STEPS, CLUE_TRANSFERS, CLUE_LEADERS}, 0},
@@ -139,6 +139,17 @@ uint64_t scene_members_in(const struct journal *journal, const char *text)
     return set;
 }
 
+/* The key of a lock ends with the ID of its lease. Returns 0 if the end is too short to be one. */
+static int64_t lease_in_key(struct slice key)
+{
+    struct slice last = key;
+    uint64_t id = 0;
+    while (key.len > 0) {
+        last = slice_cut(&key, '/');
+    }
+    return last.len >= 6 && slice_hex_to_u64(last, &id) == 0 ? (int64_t)id : 0;
+}
+
 /* Judges quote keys, and write a lease as "lease" and its hexadecimal ID. Quotes within braces are
  * the fields of a request. */
 static void add_named_subjects(struct subjects *subjects, struct slice text)
@@ -151,6 +162,7 @@ static void add_named_subjects(struct subjects *subjects, struct slice text)
         if (text.ptr[0] == '"') {
             struct slice key = slice_cut(&rest, '"');
             subjects_add_key(subjects, depth == 0 ? key : slice_of("", 0));
+            subjects_add_lease(subjects, depth == 0 ? lease_in_key(key) : 0);
         } else if (slice_starts_with(text, "lease ")) {
             struct slice word = slice_from(text, strlen("lease "));
             size_t len = 0;

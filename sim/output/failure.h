@@ -131,7 +131,7 @@ void page_states(const struct scene *scene, struct buf *out);
 
 /* failure_reasons.c, for recorded runs */
 /* Appends what the states of the members mean, also to the summary; nothing if there is nothing to
- * say. */
+ * say. Narrows the scene to the members that make no progress. */
 void page_reasons(struct scene *scene, struct buf *out);
 
 #endif

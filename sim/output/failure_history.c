@@ -144,7 +144,8 @@ static void add_rival_leader(struct history *h)
     }
 }
 
-/* If there is no leader at the failure, adds who has campaigned since the last one. */
+/* If there is no leader at the failure, adds how often each member has campaigned since the last
+ * one. */
 static void add_campaigns(struct history *h)
 {
     const struct journal *journal = h->journal;

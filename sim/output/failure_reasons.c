@@ -67,7 +67,7 @@ static void print_ended(const struct scene *scene, const struct member_view *m, 
     size_t start = out->len;
     page_text(text, 6, out);
     struct slice rest = slice_from(buf_slice(out), start);
-    for (size_t i = 0; i < 2 * LOGGED_LINES; i++) {
+    for (size_t i = 0; i <= LOGGED_LINES; i++) {
         (void)slice_cut(&rest, '\n');
     }
     out->len -= rest.len;
@@ -147,10 +147,15 @@ static void print_running(const struct scene *scene, size_t i, size_t leader, st
         print_candidate(journal, i, out);
     } else if (leader != SIZE_MAX && i != leader &&
                journal->record->members[i].last + 1 < journal->record->members[leader].first) {
-        buf_printf(out,
-                   "    %s waits for a snapshot: %s has compacted its log through entry %llu\n",
+        struct buf text = {.mem = scene->mem};
+        buf_printf(&text,
+                   "%s waits for a snapshot: %s has compacted its log through entry %llu. Their "
+                   "link is %s, and %s has applied nothing since ",
                    m->spec->name, name_of(journal, leader),
-                   (unsigned long long)journal->record->members[leader].first - 1);
+                   (unsigned long long)journal->record->members[leader].first - 1,
+                   is_connected(journal, i, leader) ? "open" : "cut", m->spec->name);
+        format_time(journal, idle_since_ns(journal, i), &text);
+        page_text(buf_cstr(&text), 4, out);
     } else {
         print_idle(scene, i, leader, out);
     }
@@ -164,6 +169,8 @@ void page_reasons(struct scene *scene, struct buf *out)
     bool stalls = (scene->topic->parts & PART_STALL) != 0 || scene->f->verdict == VERDICT_STALLED;
     bool is_general = (scene->topic->parts & PART_REQUESTS) != 0;
     struct buf text = {.mem = scene->mem};
+    struct buf ended = {.mem = scene->mem};
+    uint64_t stuck = 0;
     /* What became of members after a failed call does not explain it. */
     for (size_t i = 0; i < journal->member_count &&
                        (!later || (stalls && (scene->call == CALL_NONE || is_general)));
@@ -184,16 +191,23 @@ void page_reasons(struct scene *scene, struct buf *out)
                        m->spec->name);
         }
         if (m->running && stalls) {
+            size_t len = text.len;
             print_running(scene, i, leader, &text);
+            stuck |= text.len > len ? bit(i) : 0;
         }
         if (m->ever_started && !m->running && !m->stopping &&
             scene->f->verdict != VERDICT_ABORTED) {
-            print_ended(scene, m, &text);
+            print_ended(scene, m, &ended);
         }
     }
-    if (text.len > 0) {
+    /* The rest of the page follows the members that lag behind a leader. */
+    scene->members = stuck != 0 && leader != SIZE_MAX && !later ? stuck : scene->members;
+    if (text.len + ended.len > 0) {
         buf_add_str(out, later ? "\n  at the end of the run\n" : "\n  why\n");
         buf_add_slice(out, buf_slice(&text));
-        buf_add_slice(&scene->summary, later ? slice_of("", 0) : buf_slice(&text));
+        buf_add_slice(out, buf_slice(&ended));
+    }
+    if (!later) {
+        buf_add_slice(&scene->summary, buf_slice(text.len > 0 ? &text : &ended));
     }
 }

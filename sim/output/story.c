@@ -3,7 +3,7 @@
 #include <stdlib.h>
 
 #include "base/fmt.h"
-#include "impl.h"
+#include "failure.h"
 
 #define REASON_LINES 3
 #define INDENT       5
@@ -107,6 +107,14 @@ static size_t add_reason(struct journal *journal, size_t number, struct buf *out
     return lines;
 }
 
+static void add_divergence(const struct journal *journal, const struct failure *f, struct buf *out)
+{
+    struct mem_pool *pool = mem_pool_new(UINT64_MAX, -1);
+    struct scene scene = scene_of(journal, f, mem_pool_mem(pool));
+    (void)page_divergence(&scene, out);
+    mem_pool_free(pool);
+}
+
 void output_story(struct journal *journal, size_t lines, struct buf *out)
 {
     ARRAY(struct moment) all = {0};
@@ -144,5 +152,6 @@ void output_story(struct journal *journal, size_t lines, struct buf *out)
         add_numbered(i + 1, buf_cstr(&text), out);
     }
     add_reason(journal, count + 1, out);
+    add_divergence(journal, f, out);
     buf_fini(&text);
 }

@@ -449,8 +449,7 @@ static const struct option options[] = {
      .value = "NAME,...",
      .list = true,
      .at = offsetof(struct replay, only),
-     .text =
-         "print the events of these members or clients; \"world\" is the simulated world itself"},
+     .text = "print the events of these members or clients; \"world\" has the steps and faults"},
     {.name = "--kinds",
      .value = "KIND,...",
      .list = true,

@@ -244,6 +244,17 @@ static void put_box(struct buf *out, int x, int y, int width, int height, const 
                width, height, fill);
 }
 
+/* Returns where the arrow leaves the contradicted call; 0 if there is none. */
+static int arrow_x(const struct picture *p)
+{
+    size_t index = find_part(p->w, PART_WITNESS);
+    if (index == SIZE_MAX) {
+        return 0;
+    }
+    const struct shown_call *call = &p->w->calls.items[index];
+    return x_of(p, call->answered_ns != INT64_MAX ? call->answered_ns : call->sent_ns);
+}
+
 static void draw_bar(struct picture *p, const struct shown_call *call, int y)
 {
     static const char *const fills[] = {[PART_OTHER] = "#9fb4c2",
@@ -270,8 +281,12 @@ static void draw_bar(struct picture *p, const struct shown_call *call, int y)
     const char *ended = answered ? seconds(p, call->answered_ns) : "";
     int left = from - 4 - (int)text_width(sent, FONT_SMALL);
     int right = to + 4 + (int)text_width(ended, FONT_SMALL);
-    put(p, left > AXIS_LEFT - 24 ? from - 4 : from - 4 + AXIS_LEFT - 24 - left, y - 2,
-        "text-anchor=\"end\" font-size=\"11\"", sent);
+    int arrow = call->part == PART_WRONG ? arrow_x(p) : 0;
+    int width = from - 4 - left;
+    /* The time gives way to the words of the call, and to the arrow. */
+    left = left > AXIS_LEFT - 24 ? left : AXIS_LEFT - 24;
+    left = arrow >= left - 4 && arrow <= left + width + 4 ? arrow - 6 - width : left;
+    put(p, left + width, y - 2, "text-anchor=\"end\" font-size=\"11\"", sent);
     put(p, right < WIDTH ? to + 4 : to + WIDTH - right, y + BAR + 11, "font-size=\"11\"", ended);
 }
 
@@ -283,10 +298,9 @@ static void draw_arrow(struct picture *p)
     if (first == SIZE_MAX || second == SIZE_MAX) {
         return;
     }
-    const struct shown_call *witness = &p->w->calls.items[first];
     const struct shown_call *wrong = &p->w->calls.items[second];
     int down = first < second ? 1 : -1;
-    int x = x_of(p, witness->answered_ns != INT64_MAX ? witness->answered_ns : witness->sent_ns);
+    int x = arrow_x(p);
     int y = p->tops[second] + BAR_Y + BAR / 2;
     int from = x_of(p, wrong->sent_ns);
     int to = x_of(p, wrong->answered_ns);

@@ -121,7 +121,7 @@ void calls_read(struct report_file *file, struct report *r)
     struct slice lines = artifact(file, r, "contradiction");
     if (lines.len == 0 && file->find_calls != NULL && strcmp(r->sum.verdict, "unsafe") == 0) {
         file->find_calls(artifact(file, r, "journal"), &found);
-        lines = buf_slice(&found);
+        lines = slice_str(buf_cstr(&found));
     }
     parse(lines, r->mem, &r->wrong);
     for (lines = artifact(file, r, "step-calls"); lines.len > 0;) {

@@ -227,7 +227,8 @@ static bool narrow(const struct search *s, uint32_t index, size_t skipper, struc
     const struct call *call = call_at(s, index);
     const struct sighting *list = s->seen.list.items;
     size_t count = s->seen.list.count;
-    for (const struct sighting *seen = list; seen < list + count; seen++) {
+    for (size_t i = 0; i < count; i++) {
+        const struct sighting *seen = &list[i];
         if (seen->epoch != s->d.seen[0].epoch) {
             continue;
         }

@@ -151,9 +151,10 @@ static void add_refusals(struct history *h)
     const struct call_log *log = &h->journal->calls;
     const struct call *first = NULL;
     bool in_series = false;
-    for (const struct call *call = log->calls.items; call < log->calls.items + log->calls.count &&
-                                                     history_wants(h, CLUE_ALARMS, call->queued_ns);
-         call++) {
+    for (size_t i = 0;
+         i < log->calls.count && history_wants(h, CLUE_ALARMS, log->calls.items[i].queued_ns);
+         i++) {
+        const struct call *call = &log->calls.items[i];
         bool refused =
             has_error(h, call, ERR_ETCD_NO_SPACE) || has_error(h, call, ERR_ETCD_CORRUPT);
         first = refused && !in_series ? call : first;

@@ -8,7 +8,7 @@
 /* So many last lines of a failed run's output say what failed and why. */
 #define LAST_LINES    20
 #define VERDICT_LINES 3 /* that follow the page */
-#define SUMMARY_LEAST 4
+#define SUMMARY_LEAST 5
 
 void page_text(const char *text, size_t indent, struct buf *out)
 {
@@ -58,19 +58,6 @@ static void add_first_lines(struct slice text, size_t most, struct buf *out)
     for (size_t i = 0; i < most && text.len > 0; i++) {
         buf_add_slice(out, slice_cut(&text, '\n'));
         buf_add_u8(out, '\n');
-    }
-}
-
-/* A known bug must not push a new failure of the same run out of sight. */
-static void write_new_failure(const struct scene *scene, struct buf *out)
-{
-    struct run_summary sum = journal_summary(scene->journal);
-    for (size_t i = 0; i < sum.further_count && scene->f->match.bug != NULL; i++) {
-        if (sum.further[i].match.bug == NULL) {
-            buf_printf(out, "    ALSO %s, which is no known bug; see above\n",
-                       sum.further[i].fingerprint);
-            return;
-        }
     }
 }
 
@@ -278,11 +265,9 @@ void print_failure_page(const struct journal *journal, struct buf *out)
     struct mem_pool *pool = mem_pool_new(UINT64_MAX, -1);
     struct scene scene = scene_of(journal, f, mem_pool_mem(pool));
     struct buf commands = {.mem = scene.mem};
-    struct buf hidden = {.mem = scene.mem};
     page_commands(journal, f, &commands);
-    write_new_failure(&scene, &hidden);
     size_t after = page_count_lines(buf_slice(&commands)) + VERDICT_LINES;
-    size_t taken = after + 1 + page_count_lines(buf_slice(&hidden));
+    size_t taken = after + 1;
     scene.summary_room = taken + SUMMARY_LEAST < LAST_LINES ? LAST_LINES - taken : SUMMARY_LEAST;
 
     size_t start = out->len + 1; /* after the empty line */
@@ -300,7 +285,6 @@ void print_failure_page(const struct journal *journal, struct buf *out)
     if (page_count_lines(slice_from(buf_slice(out), start)) + after > LAST_LINES) {
         buf_printf(out, "\nin short: %.*s\n", (int)strcspn(scene.text, "\n"), scene.text);
         add_first_lines(buf_slice(&scene.summary), scene.summary_room, out);
-        buf_add_slice(out, buf_slice(&hidden));
     }
     buf_add_slice(out, buf_slice(&commands));
     mem_pool_free(pool);

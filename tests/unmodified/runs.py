@@ -363,7 +363,8 @@ class Disks(Case):
         file = self.scenario("at: 100ms, disk: {member: n3, rot: {bytes: 64}}", "crash: n3, for: 100ms",
                              "every: 400ms, disk: {member: n2, rot: {bytes: 1}}",
                              members=THREE, head=self.HEAD + "\nuntil: 900ms")
-        said = self.quorate("run", file, *ON)
+        # With seed 1 the damage hits a record's length, which etcd 3.5 takes for a torn write and repairs.
+        said = self.quorate("run", file, *ON, "--seed", "2")
         self.assertRegex(said, r"n3 +exits by itself.*\n.* failed \(caller: .*, error:\s+(wal|proto)")
         self.assertRegex(said, r"n2 +skipped: 1 of the voters beside n2 has an undamaged\s")
 

@@ -336,6 +336,29 @@ static bool has_old_password(struct audit *a, struct question q)
                         audit_seconds(a, call->sent_ns));
 }
 
+/* The old record may also be that from before the user got the role root. */
+static bool lacks_new_root_role(struct audit *a, const struct question *q)
+{
+    const struct call *call = q->x->call;
+    const struct permissions *p = a->permissions;
+    for (size_t i = 0;
+         i < p->sent.count && q->error == ERR_ETCD_DENIED && call->route->user != NULL; i++) {
+        const struct call *change = p->sent.items[i]->call;
+        if (change->method != METHOD_USER_GRANT_ROLE || change->sent_ns > call->sent_ns ||
+            change->end_ns < call->sent_ns - OLD_RECORD_NS) {
+            continue;
+        }
+        const Etcdserverpb__AuthUserGrantRoleRequest *grant = call_request(change, a->scratch);
+        if (strcmp(grant->role, "root") == 0 && strcmp(grant->user, call->route->user) == 0) {
+            return audit_allows(a, BUG_OLD_PASSWORD, audit_member(a, q->x), call->end_ns,
+                                "the user was denied at %s, as is right without the role root that "
+                                "it had got less than a second earlier",
+                                audit_seconds(a, call->sent_ns));
+        }
+    }
+    return false;
+}
+
 /* etcd compares a new permission only with the first one that has its key. */
 static bool has_permission_twice(struct audit *a, struct question q)
 {
@@ -363,8 +386,9 @@ static bool has_permission_twice(struct audit *a, struct question q)
 
 static bool is_known_bug(struct audit *a, const struct question *q)
 {
-    return a->facts->incidents != NULL && (is_unchecked(a, *q) || has_old_password(a, *q) ||
-                                           has_permission_twice(a, *q) || members_differ(a, q->x));
+    return a->facts->incidents != NULL &&
+           (is_unchecked(a, *q) || has_old_password(a, *q) || lacks_new_root_role(a, q) ||
+            has_permission_twice(a, *q) || members_differ(a, q->x));
 }
 
 static void check_answer(struct audit *a, const struct exchange *x, const struct exchange *change)

@@ -372,6 +372,15 @@ KNOWN(old_password_works, BUG_OLD_PASSWORD, "3.5.30", "auth/permitted")
     ok(METHOD_AUTHENTICATE, "'name':'root','password':'old'", 1, "'token':'t'");
 }
 
+KNOWN(root_lacks_its_new_role, BUG_OLD_PASSWORD, "3.5.30", "auth/refused")
+{
+    enable_auth();
+    now += wrong ? 2 * SEC_NS : 0;
+    ok(METHOD_AUTHENTICATE, "'name':'root','password':'old'", 1, "'token':'t'");
+    user = "root";
+    refuse(METHOD_ROLE_ADD, "'name':'r'", ERR_ETCD_DENIED);
+}
+
 KNOWN(role_has_a_permission_twice, BUG_PERMISSION_TWICE, "3.5.30", "auth/differ")
 {
     ok(METHOD_ROLE_ADD, "'name':'r'", 1, "");
@@ -496,6 +505,7 @@ int main(void)
         cmocka_unit_test(test_unanswered_change_during_an_alarm),
         cmocka_unit_test(test_only_a_restarted_member_refuses_a_change),
         cmocka_unit_test(test_old_password_works),
+        cmocka_unit_test(test_root_lacks_its_new_role),
         cmocka_unit_test(test_role_has_a_permission_twice),
         cmocka_unit_test(test_a_known_bug_hides_no_later_failure),
         cmocka_unit_test(test_the_version_of_the_member_that_answers_counts),

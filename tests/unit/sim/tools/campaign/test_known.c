@@ -7,13 +7,14 @@
 #include <cmocka.h>
 
 #include "impl.h"
+#include "rules/bugs.h"
 #include "rules/table.h"
 
 static bool known(const char *text, const char *fingerprint)
 {
     struct scenario s = {.name = "shop"};
     return known_has(slice_str(text), &s,
-                     &(struct run_failure){rule_at(RULE_STEP), fingerprint, ""});
+                     &(struct run_failure){.rule = rule_at(RULE_STEP), .fingerprint = fingerprint});
 }
 
 static void test_a_line_is_a_whole_fingerprint(void **state)
@@ -57,17 +58,19 @@ static void test_a_line_may_name_the_scenario(void **state)
     assert_false(known("other step/ctl/line-7\n", "step/ctl/line-7"));
     assert_false(known("shop\n", "a/b"));
     assert_true(known_has(slice_str("shop a/b\n"), &s,
-                          &(struct run_failure){rule_at(RULE_STEP), "a/b", ""}));
+                          &(struct run_failure){.rule = rule_at(RULE_STEP), .fingerprint = "a/b"}));
     assert_true(known_has(slice_str("shop.first a/b\n"), &s,
-                          &(struct run_failure){rule_at(RULE_STEP), "a/b", ""}));
-    assert_false(known_has(slice_str("shop.other a/b\n"), &s,
-                           &(struct run_failure){rule_at(RULE_STEP), "a/b", ""}));
+                          &(struct run_failure){.rule = rule_at(RULE_STEP), .fingerprint = "a/b"}));
+    assert_false(
+        known_has(slice_str("shop.other a/b\n"), &s,
+                  &(struct run_failure){.rule = rule_at(RULE_STEP), .fingerprint = "a/b"}));
 }
 
 static bool known_rule(const char *text, enum rule_name rule, const char *fingerprint)
 {
     struct scenario s = {.name = "shop"};
-    return known_has(slice_str(text), &s, &(struct run_failure){rule_at(rule), fingerprint, ""});
+    return known_has(slice_str(text), &s,
+                     &(struct run_failure){.rule = rule_at(rule), .fingerprint = fingerprint});
 }
 
 static void test_an_id_names_one_of_the_rules_that_share_a_fingerprint(void **state)
@@ -82,9 +85,30 @@ static void test_an_id_names_one_of_the_rules_that_share_a_fingerprint(void **st
     assert_false(known_rule("expect/e*", RULE_EXPECT_END, "expect/voters/@1234"));
 }
 
+static bool known_bug(const char *text, const char *version)
+{
+    struct scenario s = {.name = "shop"};
+    const struct run_failure failure = {rule_at(RULE_NODE_EXIT), "node/exit/removed-all-voters", "",
+                                        bug_match_of(bug_at(BUG_STALE_READ), version, "")};
+    return known_has(slice_str(text), &s, &failure);
+}
+
+static void test_a_bug_of_etcd_is_accepted_only_on_a_version_that_has_it(void **state)
+{
+    static const char *const entries[] = {"stale-read", "20418 # why", "shop 20418", "etcd-bugs"};
+    (void)state;
+    for (size_t i = 0; i < sizeof(entries) / sizeof(entries[0]); i++) {
+        assert_true(known_bug(entries[i], "etcd 3.5.27"));
+        assert_false(known_bug(entries[i], "etcd 3.5.28"));
+    }
+    assert_false(known_bug("18667\nother 20418\nstale", "etcd 3.5.27"));
+    assert_true(known_bug("node/exit", "etcd 3.5.28"));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_a_bug_of_etcd_is_accepted_only_on_a_version_that_has_it),
         cmocka_unit_test(test_a_line_is_a_whole_fingerprint),
         cmocka_unit_test(test_comments_are_ignored),
         cmocka_unit_test(test_star_matches_any_rest),

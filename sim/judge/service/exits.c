@@ -1,14 +1,32 @@
 /* Judges members that end by themselves. */
 #include "impl.h"
 #include "journal/last_words.h"
+#include "pb/rpc.pb-c.h"
+
+/* Polls miss the removal of a leader that was the last member to serve. */
+static bool removal_was_acknowledged(const struct journal *journal, member_id_t id)
+{
+    bool acknowledged = false;
+    for (size_t i = 0; i < journal->calls.calls.count && !acknowledged; i++) {
+        const struct call *call = &journal->calls.calls.items[i];
+        if (call->method == METHOD_MEMBER_REMOVE && call->end == CALL_END_OK) {
+            Etcdserverpb__MemberRemoveRequest *request = call_request(call, journal->mem);
+            acknowledged = request->id == id;
+            pb_free(journal->mem, &request->base);
+        }
+    }
+    return acknowledged;
+}
 
 /* etcd means a removed member to stop, and its own tests accept any exit code then. If the member
  * learns of its removal before it serves clients, newer versions report that stop as an error. */
 static bool stopped_as_removed(const struct journal *journal, const struct member_view *m,
                                const char *why)
 {
-    return m->exit_code == 1 && !config_has(&journal->newest, m->ended_as) &&
-           strstr(why, "listener failed") != NULL && strstr(why, "server is stopping") != NULL;
+    return m->exit_code == 1 && strstr(why, "listener failed") != NULL &&
+           strstr(why, "server is stopping") != NULL &&
+           (!config_has(&journal->newest, m->ended_as) ||
+            removal_was_acknowledged(journal, m->ended_as));
 }
 
 /* True if a member that has ended with code 0 can have learned that it was removed. */

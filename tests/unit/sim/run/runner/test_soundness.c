@@ -143,12 +143,25 @@ static void end_like_a_stopped_etcd(struct engine_event *event)
     judge_exit(journal, &ended, false);
 }
 
+/* The same, as if no poll had shown a configuration without n3. */
+static void end_before_polls_show_the_removal(struct engine_event *event)
+{
+    struct journal *journal = run_of(event)->journal;
+    const struct oracle_config newest = journal->newest;
+    journal->newest.voters[journal->newest.voter_count++] = journal->members[2].ended_as;
+    end_like_a_stopped_etcd(event);
+    journal->newest = newest;
+}
+
 static void test_only_a_removed_etcd_may_report_its_stop_as_an_error(void **state)
 {
     (void)state;
 #define SHORT HEAD "until: 4s\nsettle: none\n"
     play_changed(SHORT "timeline: [{at: 0s, ctl: 'member remove ${n3.id}'}]\n", 3 * SEC_NS,
                  end_like_a_stopped_etcd, "");
+    EXCUSED(EXCUSE_REMOVED_AT_START);
+    play_changed(SHORT "timeline: [{at: 0s, ctl: 'member remove ${n3.id}', via: n1}]\n", 3 * SEC_NS,
+                 end_before_polls_show_the_removal, "");
     EXCUSED(EXCUSE_REMOVED_AT_START);
     /* n3 is added again, but starts with the data of the removed member. */
     play_changed(SHORT "timeline:\n"

@@ -36,9 +36,9 @@ static struct answers_split *split_of(struct journal *journal, enum bug_name bug
     return split;
 }
 
-/* True if a branch has a write, and at its top level a range at a given revision. Members that do
- * not answer the transaction leave out such ranges. */
-static bool reads_and_writes(Etcdserverpb__RequestOp *const *ops, size_t count, int64_t *revision)
+/* If the branch has a write, returns the revision at which a range at its top level reads; else 0.
+ * Members that do not answer the transaction leave out such ranges. */
+static int64_t read_beside_write(Etcdserverpb__RequestOp *const *ops, size_t count)
 {
     bool writes = false;
     int64_t read = 0;
@@ -48,21 +48,25 @@ static bool reads_and_writes(Etcdserverpb__RequestOp *const *ops, size_t count, 
                                                                 : read;
         writes = writes || !is_range;
     }
-    *revision = writes && read != 0 ? read : *revision;
-    return writes && read != 0;
+    return writes ? read : 0;
+}
+
+static int64_t read_of_transaction(struct journal *journal, const struct call *call)
+{
+    Etcdserverpb__TxnRequest *txn = call_request(call, journal->mem);
+    int64_t read = read_beside_write(txn->success, txn->n_success);
+    read = read != 0 ? read : read_beside_write(txn->failure, txn->n_failure);
+    pb_free(journal->mem, &txn->base);
+    return read;
 }
 
 static struct answers_split *refused_transaction(struct journal *journal,
                                                  const struct divergence *d)
 {
-    if (d->kind != DIVERGED_BY_REFUSED_READ) {
-        return NULL;
-    }
-    const struct call *call = call_at(journal, d->call);
-    const Etcdserverpb__TxnRequest *txn = call_request(call, journal->mem);
-    int64_t revision = 0;
-    if (!reads_and_writes(txn->success, txn->n_success, &revision) &&
-        !reads_and_writes(txn->failure, txn->n_failure, &revision)) {
+    const struct call *call =
+        d->kind == DIVERGED_BY_REFUSED_READ ? call_at(journal, d->call) : NULL;
+    int64_t revision = call != NULL ? read_of_transaction(journal, call) : 0;
+    if (revision == 0) {
         return NULL;
     }
     const char *evidence = journal_text(
@@ -265,6 +269,38 @@ static struct answers_split *unsynced_write(const struct facts *facts,
     return split_of(journal, BUG_SINGLE_MEMBER, process->member, process->to_ns, evidence);
 }
 
+/* A member that restarts applies the entries again that its database lacks, and then has no client
+ * to answer either. The database lacks a refused transaction until a later write is committed. */
+static struct answers_split *replayed_transaction(const struct facts *facts,
+                                                  const struct incident *process)
+{
+    struct journal *journal = facts->journal;
+    for (size_t i = 0; i < journal->calls.calls.count; i++) {
+        const struct call *call = call_at(journal, i);
+        if (call->method != METHOD_TXN || call->status != GRPC_OUT_OF_RANGE ||
+            call->sent_ns < process->from_ns || call->sent_ns > process->to_ns ||
+            member_of(journal, call) != process->member ||
+            read_of_transaction(journal, call) == 0) {
+            continue;
+        }
+        const struct told told = told_until(journal, process);
+        bool is_last = told.put == NULL || told.put->end_ns < call->end_ns ||
+                       process->to_ns - UNSYNCED_NS < call->end_ns;
+        if (is_last && revision_after(facts, process) > told.revision) {
+            const char *evidence = journal_text(journal,
+                                                "%s refused the writing transaction of %s at %s "
+                                                "for the revision that it reads, and "
+                                                "applied that entry again after its end at %s",
+                                                process->name, call->route->client->name,
+                                                etcd_seconds(journal, call->sent_ns),
+                                                etcd_seconds(journal, process->to_ns));
+            return split_of(journal, BUG_REFUSED_TRANSACTION, process->member, call->sent_ns,
+                            evidence);
+        }
+    }
+    return NULL;
+}
+
 static struct answers_split *earlier(struct answers_split *one, struct answers_split *other)
 {
     return other == NULL || (one != NULL && one->from_ns <= other->from_ns) ? one : other;
@@ -287,6 +323,7 @@ const struct answers_split *etcd_split(const struct facts *facts)
         if (it->kind == INCIDENT_PROCESS && it->to_ns != INT64_MAX) {
             split = earlier(split, revision_used_twice(facts, it, &d));
             split = earlier(split, unsynced_write(facts, it));
+            split = earlier(split, replayed_transaction(facts, it));
         }
     }
     return split;

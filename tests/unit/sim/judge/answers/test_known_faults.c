@@ -235,6 +235,17 @@ KNOWN(refused_transaction_is_applied, BUG_REFUSED_TRANSACTION, "3.5.30")
     lags(0, 1, 1);
 }
 
+KNOWN(refused_transaction_is_applied_at_a_restart, BUG_REFUSED_TRANSACTION, "3.5.30")
+{
+    refuse(METHOD_TXN, "'success':[" READ_AT_9 ",{'request_put':{" A "}}]", ERR_ETCD_FUTURE_REV);
+    if (wrong) {
+        ok(METHOD_PUT, B, 2, "");
+    }
+    at(S(5));
+    restarts(0);
+    shows(0, 9, 3);
+}
+
 KNOWN(restarted_member_refuses_a_write_of_an_alarm, BUG_ALARM_SKIPS_PERMISSIONS, "3.5.30")
 {
     ok(METHOD_AUTH_ENABLE, "", 1, "");
@@ -290,6 +301,7 @@ int main(void)
         cmocka_unit_test(test_leader_waits_for_a_paused_member),
         cmocka_unit_test(test_hashes_differ_only_during_a_compaction),
         cmocka_unit_test(test_refused_transaction_is_applied),
+        cmocka_unit_test(test_refused_transaction_is_applied_at_a_restart),
         cmocka_unit_test(test_restarted_member_refuses_a_write_of_an_alarm),
         cmocka_unit_test(test_forced_member_discards_an_applied_entry),
         cmocka_unit_test(test_revision_goes_back_after_a_compaction),

@@ -50,6 +50,16 @@ void role_record(struct timeline *t, struct member *m, bool down)
     t->changed = true;
 }
 
+static bool is_recorded_as_down(const struct journal *journal, size_t member)
+{
+    for (size_t i = journal->roles.count; i-- > 0;) {
+        if (journal->roles.items[i].member == member) {
+            return journal->roles.items[i].down;
+        }
+    }
+    return false;
+}
+
 /* Passes an event about a member's role to the checks, and writes to the output what changed. */
 static void observe_role(struct timeline *t, struct member *m, const struct obs_event *e)
 {
@@ -58,6 +68,10 @@ static void observe_role(struct timeline *t, struct member *m, const struct obs_
     member_id_t leader = m->view->leader;
     checks_observe(t, m, e);
     if (role == m->view->role && term == m->view->term && leader == m->view->leader) {
+        /* A member that has started again is a follower in the term of its boot. */
+        if (!journal_is_polled(t->journal) && is_recorded_as_down(t->journal, m->index)) {
+            role_record(t, m, false);
+        }
         return;
     }
     t->events->role_changed(t->listener, m);

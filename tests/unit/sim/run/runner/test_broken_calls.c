@@ -122,6 +122,28 @@ static void test_a_connection_is_lost_only_for_a_cause_that_hits_it(void **state
     expect("{at: 1s, link: n2 <-> n2, clients: true, reset: 0.01%, for: 3s}", closed, NULL);
 }
 
+/* A second crash explains a lost connection only if the journal has the start before it. */
+static void test_a_member_is_up_after_a_restart_before_it_meets_a_leader(void **state)
+{
+    (void)state;
+    struct fixture f;
+    setup(&f,
+          "version: 1\nscenario: t\nmembers: [n1, n2, n3]\nleader: n1\nuntil: 4s\ntimeline:\n"
+          "  - {at: 1s, pause: [n1, n3], for: 1s}\n  - {at: 1100ms, crash: n2, for: 1ms}\n",
+          false);
+    go(&f);
+    const struct journal *journal = f.run->journal;
+    bool down = true;
+    for (size_t i = 0; i < journal->roles.count; i++) {
+        const struct role_change *c = &journal->roles.items[i];
+        if (c->member == 1 && c->time_ns < journal->zero_ns + 1500 * MS_NS) {
+            down = c->down;
+        }
+    }
+    assert_false(down);
+    teardown(&f);
+}
+
 static void test_a_reset_waits_until_a_paused_member_reads_again(void **state)
 {
     (void)state;
@@ -181,6 +203,7 @@ int main(void)
         cmocka_unit_test(test_an_answer_in_pieces_is_given_up_with_an_error_of_the_api),
         cmocka_unit_test(test_a_watch_does_not_end_without_an_error),
         cmocka_unit_test(test_a_connection_is_lost_only_for_a_cause_that_hits_it),
+        cmocka_unit_test(test_a_member_is_up_after_a_restart_before_it_meets_a_leader),
         cmocka_unit_test(test_a_reset_waits_until_a_paused_member_reads_again),
         cmocka_unit_test(test_a_member_says_that_it_stops_only_if_it_does),
         cmocka_unit_test(test_a_ping_may_be_missed_only_after_a_long_fault_or_with_a_short_timeout),

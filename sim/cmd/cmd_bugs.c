@@ -17,16 +17,21 @@
 #include "runner/runner.h"
 
 #define CLUSTERS_MAX 16
-/* No further seed begins after this time. A run on real processes can take another half minute. */
-#define SIMULATED_NS (45 * SEC_NS)
-#define REAL_NS      (30 * SEC_NS)
+/* No further round begins on real processes after this time, because a run can take half a minute.
+ */
+#define REAL_NS (30 * SEC_NS)
 
 /* Most scenarios show their bug with every seed. The races need more. */
 static const struct round {
     uint64_t first;
     uint64_t last;
-    bool all; /* false: only for bugs that the version should have */
-} rounds[] = {{1, 1, true}, {2, 2, true}, {3, 6, false}, {7, 14, false}, {15, 40, false}};
+    bool all;         /* false: only for bugs that the version should have */
+    int64_t limit_ns; /* in the simulator; 0: none, so that a busy machine gets the same result */
+} rounds[] = {{1, 1, true, 0},
+              {2, 2, true, 0},
+              {3, 6, false, 0},
+              {7, 14, false, 10 * SEC_NS},
+              {15, 40, false, 10 * SEC_NS}};
 
 struct asking {
     struct campaign_line line; /* must be the first field, see campaign_line.h */
@@ -169,7 +174,7 @@ static int run_round(struct asking *a, const char *folder, int64_t limit_ns)
     if (err == 0 && campaign_scenario(c, 0) != NULL) {
         err = campaign_go(c, &why);
         campaign_meter_end(&a->meter);
-        a->survey.interrupted = campaign_unfinished(c) && (limit_ns == 0 || campaign_ran(c));
+        a->survey.interrupted = campaign_unfinished(c);
     }
     if (err != 0) {
         cmd_say(stderr, "quorate: %s\n", buf_cstr(&why));
@@ -183,13 +188,13 @@ static int run_rounds(struct asking *a, const struct target *target, const char 
     int err = 0;
     a->target = target;
     for (size_t i = 0; i < sizeof(rounds) / sizeof(rounds[0]); i++) {
-        int64_t left_ns =
-            a->began_ns + (target_is_real(target) ? REAL_NS : SIMULATED_NS) - wall_now();
-        if (err != 0 || a->survey.interrupted || (i > 0 && left_ns < SEC_NS)) {
+        bool limited = target_is_real(target) && i > 0;
+        int64_t left_ns = a->began_ns + REAL_NS - wall_now();
+        if (err != 0 || a->survey.interrupted || (limited && left_ns < SEC_NS)) {
             break;
         }
         a->round = &rounds[i];
-        err = run_round(a, folder, i > 0 ? left_ns : 0);
+        err = run_round(a, folder, limited ? left_ns : rounds[i].limit_ns);
     }
     return err;
 }

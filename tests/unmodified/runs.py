@@ -230,6 +230,25 @@ class Bugs(Case):
         said = self.quorate("bugs", "--json", *words, code=code, **how)
         return {bug["name"]: bug for bug in json.loads(said[said.index("{"):])["bugs"]}
 
+    def test_a_bug_shows_and_its_command_repeats_it(self):
+        rows = self.rows(os.path.dirname(shutil.which("etcd")), "--only", "21845,keys-only-omits-lease")
+        self.assertEqual({name: (row["result"], row["expected"], row["simulated"]) for name, row in rows.items()},
+                         {"role-has-permission-twice": ("shows", True, True),
+                          "keys-only-omits-lease": ("not seen", False, True)})
+        self.assertEqual(os.listdir(self.dir), [])
+        again = self.quorate(*shlex.split(rows["role-has-permission-twice"]["command"])[1:], code=1)
+        self.assertRegex(again, "known: +role-has-permission-twice")
+
+    def test_a_version_that_differs_from_the_table_is_marked_also_without_a_simulator(self):
+        with open(os.path.join(self.dir, "etcd"), "w") as file:
+            file.write(f'#!/bin/sh\n[ "$1" = --version ] && echo "etcd Version: 3.7.1" && exit\n'
+                       f'exec {shutil.which("etcd")} "$@"\n')
+        os.chmod(file.name, 0o755)
+        rows = self.rows("etcd", "--only", "progress-below-start", code=1, preexec_fn=forbid_seccomp)
+        row = rows["progress-below-start"]
+        self.assertEqual([row[key] for key in ("result", "expected", "differs", "simulated")], ["shows", False, True, False])
+        self.assertIn("watch/progress", self.quorate(*shlex.split(row["command"])[1:], code=1))
+
     def test_a_scenario_that_fails_for_another_reason_is_not_its_bug(self):
         folder = os.path.join(self.dir, "share/quorate/scenarios/etcd")
         os.makedirs(folder)

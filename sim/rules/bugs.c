@@ -66,18 +66,28 @@ static bool has_reached(struct version version, const char *entry)
     return version.line != first.line ? version.line > first.line : version.patch >= first.patch;
 }
 
+/* True if the entry of `since` lies behind that of `fixed`. */
+static bool returns(const char *since, const char *fixed)
+{
+    return since != NULL && fixed != NULL && has_reached(version_of(since), fixed);
+}
+
 bool bug_affects(const struct bug *bug, const char *version)
 {
     const struct version number = version_of(version);
     const char *since = entry_for(bug->since, number);
     const char *fixed = entry_for(bug->fixed, number);
-    return number.line != 0 && (since == NULL || has_reached(number, since)) &&
-           (fixed == NULL || !has_reached(number, fixed));
+    bool begun = since == NULL || has_reached(number, since);
+    bool open = fixed == NULL || !has_reached(number, fixed);
+    return number.line != 0 && (returns(since, fixed) ? begun || open : begun && open);
 }
 
 const char *bug_fix(const struct bug *bug, const char *version)
 {
-    return entry_for(bug->fixed, version_of(version));
+    const struct version number = version_of(version);
+    const char *since = entry_for(bug->since, number);
+    const char *fixed = entry_for(bug->fixed, number);
+    return returns(since, fixed) && has_reached(number, since) ? NULL : fixed;
 }
 
 void bug_write_reference(const struct bug *bug, struct buf *out)

@@ -22,7 +22,8 @@ struct bug {
     const char *tracker; /* the repository of these numbers; NULL: etcd-io/etcd */
     /* For each release line, the first version with the bug and the first without it, in ascending
      * order. The last entry also holds for all later lines. No `since`: every version before the
-     * fix; no `fixed`: no version is known to correct it. */
+     * fix; no `fixed`: no version is known to correct it. `since` after `fixed`: it has returned.
+     */
     const char *since[BUG_LINES_MAX];
     const char *fixed[BUG_LINES_MAX];
     const char *scenario; /* in scenarios/etcd, with its case after a dot; NULL: it has none */

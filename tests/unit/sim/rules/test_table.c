@@ -108,6 +108,7 @@ static void test_a_bug_affects_each_release_line_until_its_own_fix(void **state)
         enum bug_name bug;
         bool affected;
     } cases[] = {
+        {"etcd 3.4.16", "3.4.42", BUG_STALE_READ, false},
         {"etcd 3.4.41", "3.4.42", BUG_STALE_READ, true},
         {"etcd 3.4.42", "3.4.42", BUG_STALE_READ, false},
         {"etcd 3.5.9", "3.5.28", BUG_STALE_READ, true},
@@ -121,6 +122,9 @@ static void test_a_bug_affects_each_release_line_until_its_own_fix(void **state)
         {"etcd 3.5.21", NULL, BUG_WATCH_FROM_NOW, false},
         {"etcd 3.5.22", NULL, BUG_WATCH_FROM_NOW, true},
         {"etcd 3.10.0", NULL, BUG_WATCH_FROM_NOW, true},
+        {"etcd 3.4.16", "3.4.20", BUG_RENEWAL_AFTER_REVOCATION, true},
+        {"etcd 3.6.14", "3.5.3", BUG_RENEWAL_AFTER_REVOCATION, false},
+        {"etcd 3.7.1", NULL, BUG_RENEWAL_AFTER_REVOCATION, true},
         {"quorated 3.4.23", NULL, BUG_LAST_VOTER, false},
         {NULL, NULL, BUG_LAST_VOTER, false},
     };

@@ -13,5 +13,5 @@ timeline:
   - {ctl: "member add n3 --peer-urls=${n3.peer}", via: n1}
   - {start: n3}
   - {when: joined(n3), within: 15s}
-  - {ctl: get a, via: n1}
+  - {after: 500ms, ctl: get a, via: n1}
   - {ctl: get a, via: n3}

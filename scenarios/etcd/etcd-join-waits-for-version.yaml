@@ -10,6 +10,8 @@ timeline:
   - {at: 0s, ctl: "member add n4 --peer-urls=${n4.peer}"}
   - {after: 100ms, ctl: "member add n5 --peer-urls=${n5.peer}"}
   - {link: "n1, n2, n3 -> n4, n5", delay: 100ms, for: 2s}   # both listen before either has the list of members
-  - {start: {member: n4, peer: "10.0.0.4:2380"}}   # with a list of members that has n5
+  - start:
+      member: n4   # its `member add` has printed a list without n5
+      flags: {initial-cluster: "n1=${n1.peer},n2=${n2.peer},n3=${n3.peer},n4=${n4.peer},n5=${n5.peer}"}
   - {start: n5}
   - {when: joined(n4) and joined(n5), within: 20s}

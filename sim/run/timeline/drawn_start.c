@@ -13,6 +13,15 @@ static bool can_lose_data(struct timeline *t, const struct member *m)
     return m->view->wiped || (!alone && cluster_can_wipe(&t->cluster, m->index));
 }
 
+/* True if the step would load a copy from before the current cluster epoch. The disk budget knows
+ * only that epoch, so it cannot say whether the members of an earlier one can do without the
+ * entries that the copy lacks. */
+static bool is_copy_of_earlier_epoch(const struct journal *journal, const struct action *a)
+{
+    return a->dir == DIR_SAVED && journal->epoch != 0 &&
+           journal->steps[a->dir_of].fired_ns < journal->epochs.items[journal->epoch].time_ns;
+}
+
 /* True if a command has restored a backup into this directory. */
 static bool is_restored(const struct timeline *t, const char *dir)
 {
@@ -60,7 +69,7 @@ bool drawn_start_prepare(struct timeline *t, size_t index)
                strcmp(t->s->steps[a->dir_of].action.ctl.host, CLIENT_HOST) != 0 ||
                is_restored(t, a->data);
     }
-    if (a->dir != DIR_OWN && !can_lose_data(t, m)) {
+    if (a->dir != DIR_OWN && (!can_lose_data(t, m) || is_copy_of_earlier_epoch(t->journal, a))) {
         a->dir = DIR_OWN; /* the member keeps its data */
     }
     return true;

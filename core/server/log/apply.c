@@ -305,6 +305,12 @@ static uint64_t key_price(const struct server *server)
     return price > 0 ? price : 1;
 }
 
+/* A turn applies at most as many entries as it may read keys. */
+static uint64_t least_entry_price(const struct server *server)
+{
+    return TURN_WORK / server->config.turn_keys_max;
+}
+
 /* If the newest applied entry is a deletion, writes its tombstones, as many as the remaining work
  * of this turn allows. Later entries wait for the last tombstone. Reads do not wait: they no longer
  * find the keys once the entry is applied. */
@@ -371,6 +377,7 @@ void apply_committed(struct server *server)
         ASSERT(entry->index == index);
         server->snapshots.log_bytes += entry->payload.len;
         uint64_t cost = 1 + entry->payload.len / BYTES_PER_WORK;
+        cost = cost > least_entry_price(server) ? cost : least_entry_price(server);
         work -= cost < work ? cost : work;
         if (entry->type == RAFT_ENTRY_CONF) {
             apply_conf(server, index, entry->term, entry->payload);

@@ -57,7 +57,8 @@ static bool draw_slow_turns(struct nemesis *nemesis, struct rng *rng, struct sce
 {
     struct nemesis_spec *spec = &s->nemesis[NEMESIS_CPU];
     enum focus_kind focus = nemesis->journal->drawn.focus;
-    if (!nemesis_allows(nemesis, NEMESIS_CPU) || (focus != FOCUS_MEDIUM && focus != FOCUS_NARROW)) {
+    bool fits = focus == FOCUS_MEDIUM || focus == FOCUS_NARROW || focus == FOCUS_STORM;
+    if (!fits || !nemesis_allows(nemesis, NEMESIS_CPU)) {
         return false;
     }
     spec->cpu_slow_ns = spec->cpu_slow_ns < SLOW_TURN_NS ? spec->cpu_slow_ns : SLOW_TURN_NS;

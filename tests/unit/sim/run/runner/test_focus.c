@@ -114,6 +114,29 @@ static void test_slow_turns_come_with_few_keys_in_a_turn(void **state)
     assert_in_range(runs, 1, 10);
 }
 
+/* Returns how many committed entries a slow member has not applied 0.2 s after a pause. */
+static index_t unapplied_after_pause(const char *text)
+{
+    struct fixture f;
+    play(&f, text);
+    const struct member_view *m = &f.run->journal->members[2];
+    index_t unapplied = m->commit - m->applied;
+    teardown(&f);
+    return unapplied;
+}
+
+#define RESUMED(keys)                                                                          \
+    HEAD "members: [n1, n2, n3]\nleader: n1\nflags: {max-turn-keys: " keys "}\nsettle: none\n" \
+         "load: {mix: {put: 1}, rate: 200/s open, endpoints: [n1]}\nuntil: 0.8s\n"             \
+         "timeline: [{at: 0s, cpu: {member: n3, slow: 10ms}}, {at: 0s, pause: n3, for: 0.6s}]\n"
+
+static void test_few_keys_in_a_turn_also_mean_few_entries(void **state)
+{
+    (void)state;
+    assert_true(unapplied_after_pause(RESUMED("1")) > 30);
+    assert_int_equal(unapplied_after_pause(RESUMED("4000")), 0);
+}
+
 static void test_some_calm_runs_stop_the_leader_once(void **state)
 {
     struct fixture f;
@@ -303,6 +326,7 @@ int main(void)
         cmocka_unit_test(test_medium_runs_soon_have_each_pair_of_random_requests_and_faults),
         cmocka_unit_test(test_a_trait_has_faults_begin_in_pairs),
         cmocka_unit_test(test_slow_turns_come_with_few_keys_in_a_turn),
+        cmocka_unit_test(test_few_keys_in_a_turn_also_mean_few_entries),
         cmocka_unit_test(test_some_calm_runs_stop_the_leader_once),
         cmocka_unit_test(test_a_focus_sends_no_writes_that_the_scenario_lacks),
         cmocka_unit_test(test_each_client_has_time_for_two_requests_however_costly_they_are),

@@ -11,6 +11,9 @@
  * many indexes, or for so long. */
 #define POLLS_LEAST 3
 #define POLLS_NS    (500 * MS_NS)
+/* Members with different keys can reach the same revision again. A difference that ends has to last
+ * for so many indexes, and for POLLS_NS. */
+#define POLLS_ENDED 10
 
 struct search {
     const struct journal *journal;
@@ -142,7 +145,8 @@ static struct sighting polled(const struct applied_poll *poll)
                              CALL_NONE,      (uint32_t)poll->member, (uint32_t)poll->epoch};
 }
 
-/* Offers the beginning of the last series of polls in which `ahead` has the higher revision. */
+/* Offers the beginning of each long series of polls in which `ahead` has the higher revision, and
+ * that of the last one. */
 static void compare_polls(struct search *s, size_t ahead, size_t behind)
 {
     const struct journal *journal = s->journal;
@@ -160,6 +164,9 @@ static void compare_polls(struct search *s, size_t ahead, size_t behind)
             d.seen[1] = polled(b);
             d.revision = b->revision + 1;
             d.index = a->index;
+        }
+        if (count >= POLLS_ENDED && a->time_ns - proven_ns(&d) >= POLLS_NS) {
+            offer(s, d, true);
         }
     }
     const struct member_view *a = &journal->members[ahead];
@@ -211,6 +218,9 @@ static enum divergence_kind kind_of(const struct search *s, uint32_t index)
     bool reads = s->seen.calls[index].reads_revision;
     if (call->end == CALL_END_OK) {
         return DIVERGED_BY_ACKNOWLEDGED;
+    }
+    if (call->status == GRPC_PERMISSION_DENIED && s->seen.calls[index].reads) {
+        return DIVERGED_BY_DENIED_READ;
     }
     if (call_is_refused(call)) {
         return reads && call->status == GRPC_OUT_OF_RANGE ? DIVERGED_BY_REFUSED_READ
@@ -276,9 +286,10 @@ static struct suspect weigh(const struct search *s, uint32_t index)
     }
     bool shown = narrow(s, index, at_skipper ? w->member : d->skipped_by, &c);
     if (c.after < c.most) {
-        c.rank = c.kind == DIVERGED_BY_REFUSED_READ ? 3 + is_refused
-                 : is_refused && shown              ? 4
-                                                    : 1 + shown;
+        c.rank = c.kind == DIVERGED_BY_REFUSED_READ  ? 3 + is_refused
+                 : is_refused && shown               ? 4
+                 : c.kind == DIVERGED_BY_DENIED_READ ? 3
+                                                     : 1 + shown;
     }
     return c;
 }

@@ -52,6 +52,7 @@ static void visit_request(struct part_visitor *visitor, const ProtobufCMessage *
     } else if (part->descriptor == &etcdserverpb__delete_range_request__descriptor) {
         call->may_write = true;
     } else if (part->descriptor == &etcdserverpb__range_request__descriptor) {
+        call->reads = true;
         call->reads_revision |= ((const Etcdserverpb__RangeRequest *)part)->revision > 0;
     }
 }

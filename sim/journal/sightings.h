@@ -10,6 +10,7 @@ struct written {
     size_t member;       /* to which it was sent; SIZE_MAX: none */
     size_t epoch;
     bool may_write;
+    bool reads;          /* it has a range */
     bool reads_revision; /* it has a range at a given revision */
 };
 

@@ -79,6 +79,31 @@ static struct answers_split *refused_transaction(struct journal *journal,
     return split_of(journal, BUG_REFUSED_TRANSACTION, d->applied_by, call->sent_ns, evidence);
 }
 
+/* The other members do not check the permission for the ranges that they leave out. */
+static struct answers_split *denied_transaction(struct journal *journal, const struct divergence *d)
+{
+    if (d->kind != DIVERGED_BY_DENIED_READ) {
+        return NULL;
+    }
+    const struct call *call = call_at(journal, d->call);
+    const Etcdserverpb__TxnRequest *txn = call_request(call, journal->mem);
+    bool reads = false;
+    for (size_t i = 0; i < txn->n_success + txn->n_failure; i++) {
+        const Etcdserverpb__RequestOp *op =
+            i < txn->n_success ? txn->success[i] : txn->failure[i - txn->n_success];
+        reads = reads || op->request_case == ETCDSERVERPB__REQUEST_OP__REQUEST_REQUEST_RANGE;
+    }
+    const char *evidence =
+        journal_text(journal,
+                     "the transaction of %s at %s writes, and has a range; %s denied it to its "
+                     "user, and %s applied it",
+                     call->route->client->name, etcd_seconds(journal, call->sent_ns),
+                     name_of(journal, d->skipped_by), name_of(journal, d->applied_by));
+    return reads
+               ? split_of(journal, BUG_REFUSED_TRANSACTION, d->applied_by, call->sent_ns, evidence)
+               : NULL;
+}
+
 static int64_t proven_ns(const struct divergence *d)
 {
     return d->seen[0].time_ns > d->seen[1].time_ns ? d->seen[0].time_ns : d->seen[1].time_ns;
@@ -160,10 +185,12 @@ static struct answers_split *dropped_entry(struct journal *journal, const struct
         journal->epochs.items[poll->epoch].member != forced->member) {
         return NULL;
     }
-    bool differs_since_then = d->found && d->applied_by == forced->member &&
-                              d->skipped_by == process->member &&
-                              d->agreed <= journal->epochs.items[poll->epoch].first;
-    if (d->found ? !differs_since_then : !is_behind(journal, poll, forced->member)) {
+    /* Two writes with one revision do not show which of the members is behind. */
+    bool differ = d->found && d->seen[0].epoch == poll->epoch;
+    bool never_agreed =
+        (bit(d->applied_by) | bit(d->skipped_by)) == (bit(forced->member) | bit(process->member)) &&
+        d->agreed <= journal->epochs.items[poll->epoch].first;
+    if (differ ? !never_agreed : !is_behind(journal, poll, forced->member)) {
         return NULL;
     }
     const char *evidence =
@@ -315,6 +342,7 @@ const struct answers_split *etcd_split(const struct facts *facts)
     if (d.found) {
         split = refused_transaction(journal, &d);
         split = split != NULL ? split : unchecked_write(journal, all, &d);
+        split = split != NULL ? split : denied_transaction(journal, &d);
     }
     for (const struct incident *it = all->items; it < all->items + all->count; it++) {
         if (it->kind == INCIDENT_PROCESS) {

@@ -125,6 +125,9 @@ static bool page_polled(struct scene *scene, struct buf *out)
                    ". It writes, and reads at revision %s, which only the member that it is sent "
                    "to checks",
                    buf_cstr(&keys.revisions));
+    } else if (d.kind == DIVERGED_BY_DENIED_READ) {
+        buf_add_str(&text, ". It writes, and has a range, whose permission only the member that it "
+                           "is sent to checks");
     }
     tell(scene, buf_cstr(&text), d.call, &keys.subjects, out);
     page_proof(scene, &d, out);

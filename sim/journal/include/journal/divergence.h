@@ -2,8 +2,8 @@
  *
  * Two members have diverged if their answers give one revision to different writes, or one write
  * different revisions; if one shows a write that the other has refused; or if polls show different
- * revisions after the same entries until the end of the run. Members of the built-in server need
- * no search: the rule `state/hash` compares them after each entry. */
+ * revisions after the same entries for long, or until the end of the run. Members of the built-in
+ * server need no search: the rule `state/hash` compares them after each entry. */
 #ifndef JOURNAL_DIVERGENCE_H
 #define JOURNAL_DIVERGENCE_H
 
@@ -15,6 +15,8 @@ enum divergence_kind {
     /* A transaction that writes and also reads at a given revision. Its member refused that
      * revision, or did not answer. */
     DIVERGED_BY_REFUSED_READ,
+    /* A transaction that writes and also reads. Its member denied it to the user. */
+    DIVERGED_BY_DENIED_READ,
     DIVERGED_BY_REFUSED,
     DIVERGED_BY_UNANSWERED,
     DIVERGED_BY_ACKNOWLEDGED

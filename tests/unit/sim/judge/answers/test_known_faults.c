@@ -235,6 +235,19 @@ KNOWN(refused_transaction_is_applied, BUG_REFUSED_TRANSACTION, "3.5.30")
     lags(0, 1, 1);
 }
 
+KNOWN(denied_transaction_is_applied_and_revisions_meet_again, BUG_REFUSED_TRANSACTION, "3.5.30")
+{
+    refuse(METHOD_TXN,
+           wrong ? "'success':[{'request_put':{" A "}}]"
+                 : "'success':[{'request_put':{" A "}}],'failure':[{'request_range':{" B "}}]",
+           ERR_ETCD_DENIED);
+    for (index_t index = 10; index <= 20; index++) {
+        at(now + 100 * MS_NS);
+        shows(1, index, 2);
+        shows(0, index, index < 20 ? 1 : 2);
+    }
+}
+
 KNOWN(refused_transaction_is_applied_at_a_restart, BUG_REFUSED_TRANSACTION, "3.5.30")
 {
     refuse(METHOD_TXN, "'success':[" READ_AT_9 ",{'request_put':{" A "}}]", ERR_ETCD_FUTURE_REV);
@@ -302,6 +315,7 @@ int main(void)
         cmocka_unit_test(test_hashes_differ_only_during_a_compaction),
         cmocka_unit_test(test_refused_transaction_is_applied),
         cmocka_unit_test(test_refused_transaction_is_applied_at_a_restart),
+        cmocka_unit_test(test_denied_transaction_is_applied_and_revisions_meet_again),
         cmocka_unit_test(test_restarted_member_refuses_a_write_of_an_alarm),
         cmocka_unit_test(test_forced_member_discards_an_applied_entry),
         cmocka_unit_test(test_revision_goes_back_after_a_compaction),

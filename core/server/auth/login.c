@@ -97,7 +97,9 @@ static void answer_signed(struct login *login)
     const struct auth_user *user = auth_user_find(&access_of(server)->store, name);
     struct buf token;
     buf_init(&token, server->env->mem);
-    if (user == NULL || user->since > login->revision) {
+    if (!access_of(server)->store.enabled) {
+        pending_fail(&login->pending, ERR_ETCD_AUTH_OFF);
+    } else if (user == NULL || user->since > login->revision) {
         pending_fail(&login->pending, ERR_ETCD_AUTH_FAILED);
     } else if (signed_make(server, name, &token) != 0) {
         /* As in etcd, a member without a private key can only verify tokens. */

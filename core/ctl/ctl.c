@@ -109,8 +109,8 @@ const struct command commands[] = {
          F_BIT(F_INITIAL_CLUSTER_TOKEN) | F_BIT(F_NAME) | F_BIT(F_SKIP_HASH_CHECK) |
          F_BIT(F_WAL_DIR) | F_BIT(F_BUMP_REVISION) | F_BIT(F_MARK_COMPACTED),
      command_snapshot_restore},
-    {"snapshot", "save", "<filename>", "Stores an etcd node backend snapshot to a given file", 0,
-     command_snapshot_save},
+    {"snapshot", "save", "<filename>", "Stores an etcd node backend snapshot to a given file",
+     F_BIT(F_ETCD_FORMAT), command_snapshot_save},
     {"snapshot", "status", "<filename>", "Gets backend snapshot status of a given file", 0,
      command_snapshot_status},
     {NULL, "txn", "[options]", "Txn processes all the requests in one transaction",
@@ -301,6 +301,8 @@ struct session *ctl_connect(struct ctl *ctl, const struct slice *endpoints, size
         .user = login ? ctl->user : NULL,
         .password = ctl->password,
         .login_timeout_ns = flag_number(&ctl->flags, F_DIAL_TIMEOUT),
+        /* Members choose the format of a backup by the name of the client. */
+        .user_agent = flag_bool(&ctl->flags, F_ETCD_FORMAT) ? "grpc-quorate-etcd-format" : NULL,
     };
     struct client *client;
     if (client_new(ctl->env, &config, &client) != 0) {

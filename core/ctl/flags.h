@@ -83,6 +83,8 @@ enum flag_kind {
     X(DEST_PREFIX, "dest-prefix", 0, FLAG_STRING, "",                                              \
       "destination prefix to mirror a prefix to a different prefix in the destination cluster")    \
     X(DETAIL, "detail", 0, FLAG_BOOL, "false", "Show permissions of roles granted to the user")    \
+    X(ETCD_FORMAT, "etcd-format", 0, FLAG_BOOL, "false",                                           \
+      "save a database of etcd, which stock etcd can restore too (quoratectl only)")               \
     X(FROM_KEY, "from-key", 0, FLAG_BOOL, "false",                                                 \
       "keys that are greater than or equal to the given key using byte compare")                   \
     X(IGNORE_LEASE, "ignore-lease", 0, FLAG_BOOL, "false",                                         \

@@ -140,6 +140,28 @@ static void judge_health(const struct facts *facts, const struct client_check *c
                       check->held ? illness : "it was prompt and had no such alarm"));
 }
 
+/* The nemesis reads a backup on the machine that has saved it, which has no faults. */
+static void judge_drawn_restores(struct journal *journal)
+{
+    for (size_t i = 0; i < journal->s->step_count && journal->failures.count == 0; i++) {
+        const struct step *step = &journal->s->steps[i];
+        const struct step_record *record = &journal->steps[i];
+        if (!step->drawn || step->action.kind != ACTION_CTL || record->client == NULL ||
+            (strstr(step->action.ctl.text, "snapshot restore ") == NULL &&
+             strstr(step->action.ctl.text, "snapshot status ") == NULL)) {
+            continue;
+        }
+        const struct op *op = &journal->ops.items[record->op];
+        /* A shrunk scenario may have lost the step that saves the file. */
+        if (op->outcome == LOAD_OK) {
+            rule_held(journal, RULE_COMMAND);
+        } else if (op->return_ns != NEVER_NS && strstr(op->result, "no such file") == NULL) {
+            const char *text = journal_text(journal, "`%s` has failed: %s", op->arg, op->result);
+            rule_broken(journal, RULE_COMMAND, (struct breach){.details = text, .op = op});
+        }
+    }
+}
+
 void judge_client_checks(const struct facts *facts)
 {
     static const enum rule_name rules[] = {[LOAD_CHECK_HTTP] = RULE_HTTP,
@@ -148,6 +170,9 @@ void judge_client_checks(const struct facts *facts)
     struct journal *journal = facts->journal;
     bool other_pages =
         flag_is_given(journal, "enable-grpc-gateway") || flag_is_given(journal, "host-whitelist");
+    if (!journal_is_unmodified(journal)) {
+        judge_drawn_restores(journal);
+    }
     for (size_t i = 0; i < journal->client_checks.count && journal->failures.count == 0; i++) {
         const struct client_check *check = &journal->client_checks.items[i];
         enum rule_name rule = rules[check->subject];

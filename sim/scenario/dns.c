@@ -13,7 +13,7 @@ static void read_address(struct parser *p, const struct tree *t, struct dns_reco
     int member = member_spec_find(p->s, text);
     if (member >= 0) {
         record->address = p->s->members[member].host;
-    } else if (is_ipv4(text)) {
+    } else if (is_address(text)) {
         record->address = text;
     } else {
         mistake_add(p->m, t->at,

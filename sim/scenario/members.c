@@ -76,11 +76,22 @@ static const struct member_spec *member_at_host(const struct scenario *s, const 
     return NULL;
 }
 
+const char *scenario_url_host(const char *host, struct mem *mem)
+{
+    struct buf text = {.mem = mem};
+    if (!host_is_ipv6(host)) {
+        return host;
+    }
+    buf_printf(&text, "[%s]", host);
+    return buf_cstr(&text);
+}
+
 static char *format_url(struct parser *p, enum tls_scope scope, const char *host, uint16_t port)
 {
     struct buf url;
     buf_init(&url, p->mem);
-    buf_printf(&url, "%s://%s:%d", scenario_scheme(p->s, scope), host, (int)port);
+    buf_printf(&url, "%s://%s:%d", scenario_scheme(p->s, scope), scenario_url_host(host, p->mem),
+               (int)port);
     return mem_strdup(p->mem, (const char *)url.ptr, url.len);
 }
 
@@ -134,6 +145,12 @@ bool is_ipv4(const char *host)
     return dots == 3 && digits > 0;
 }
 
+bool is_address(const char *host)
+{
+    return is_ipv4(host) ||
+           (strstr(host, "::") != NULL && host[strspn(host, "0123456789abcdef:")] == '\0');
+}
+
 /* The member that is being read. */
 struct member_reading {
     struct member_spec *spec;
@@ -151,7 +168,7 @@ static void read_address(struct parser *p, struct member_reading *r, const struc
     if (!value_text(p, t, what, &text)) {
         return;
     }
-    if (endpoint_parse(slice_of(text, t->len), &url) != 0 || url.local || !is_ipv4(url.host)) {
+    if (endpoint_parse(slice_of(text, t->len), &url) != 0 || url.local || !is_address(url.host)) {
         mistake_add(p->m, t->at,
                     "%s is an address and a port, for instance 10.0.0.1:2380, "
                     "not \"%s\"",
@@ -397,7 +414,7 @@ static void place_by_url(struct parser *p, struct member_spec *m, const struct c
         return;
     }
     const char *text = w->parts[0].text + skip;
-    if (url_parse(slice_str(text), &url) != 0 || url.local || !is_ipv4(url.host) ||
+    if (url_parse(slice_str(text), &url) != 0 || url.local || !is_address(url.host) ||
         (url.secure && p->s->tls == TLS_NOWHERE)) {
         m->startable = false;
         return;

@@ -239,6 +239,8 @@ void requests_read(struct parser *p, void *into, const struct tree *t);
 
 /* True if the text is an IPv4 address. */
 bool is_ipv4(const char *host);
+/* True also for an IPv6 address in its short form, such as fd00::1. */
+bool is_address(const char *host);
 
 /* dns.c: records of the name server */
 void dns_read(struct parser *p, struct dns_list *list, const struct tree *t);

@@ -160,8 +160,10 @@ static void add_members(const struct scenario *s, const char *key, size_t from, 
         const struct member_spec *m = &s->members[i];
         buf_printf(out, "%s%s", i > from ? ", " : "", m->name);
         if (!usual) {
-            buf_printf(out, ": {peer: \"%s:%d\", client: \"%s:%d\"", m->host, (int)m->peer_port,
-                       m->host, (int)m->client_port);
+            const char *open = host_is_ipv6(m->host) ? "[" : "";
+            const char *close = host_is_ipv6(m->host) ? "]" : "";
+            buf_printf(out, ": {peer: \"%s%s%s:%d\", client: \"%s%s%s:%d\"", open, m->host, close,
+                       (int)m->peer_port, open, m->host, close, (int)m->client_port);
             if (m->dns_name != NULL) {
                 buf_add_str(out, ", name: ");
                 write_text(out, m->dns_name);

@@ -38,7 +38,7 @@ static struct outcome *outcome_at(struct check *c, index_t index)
     while (c->outcome_count < index) {
         c->outcomes = array_room(c->mem, c->outcomes, c->outcome_count, &c->outcome_cap,
                                  sizeof(*c->outcomes));
-        c->outcomes[c->outcome_count++] = (struct outcome){0, 0, NULL};
+        c->outcomes[c->outcome_count++] = (struct outcome){0};
     }
     return &c->outcomes[index - 1];
 }
@@ -48,8 +48,8 @@ void check_state_at(struct check *c, struct member *m, index_t index, uint64_t s
 {
     struct outcome *outcome = outcome_at(c, index);
     c->tested[RULE_STATE_HASH] += outcome->by != NULL;
-    if (outcome->by == NULL) {
-        *outcome = (struct outcome){state_hash, revision, m};
+    if (outcome->by == NULL || (outcome->other_members && outcome->revision == revision)) {
+        *outcome = (struct outcome){.state_hash = state_hash, .revision = revision, .by = m};
     } else if (outcome->state_hash != state_hash || outcome->revision != revision) {
         violate(c, RULE_STATE_HASH,
                 "after entry %llu %s is at revision %lld with state %016llx, %s was at revision "

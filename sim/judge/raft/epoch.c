@@ -117,6 +117,18 @@ void check_drop_alarms(struct check *c, index_t index)
     }
 }
 
+void check_begin_at_database(struct check *c)
+{
+    for (size_t i = 0; i < c->committed_count; i++) {
+        c->committed[i].term = 1;
+    }
+    c->term_count = 0;
+    c->config_count = 0;
+    if (c->outcome_count > 0 && c->outcome_count == c->committed_count) {
+        c->outcomes[c->outcome_count - 1].other_members = true;
+    }
+}
+
 index_t check_common(const struct check *c, const struct check_place *place)
 {
     const struct member *m = place->member;

@@ -53,6 +53,7 @@ struct outcome {
     uint64_t state_hash; /* hash of the state; only valid if `by` is set */
     revision_t revision;
     struct member *by;
+    bool other_members; /* the next report has the same revision, and replaces the hash */
 };
 
 struct member {

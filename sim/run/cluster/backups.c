@@ -39,6 +39,10 @@ void cluster_note_command(struct cluster *cluster, const struct ctl_line *line,
         command.initial_cluster = value_of(words, count, "--initial-cluster");
         command.bump = strtoll(value_of(words, count, "--bump-revision"), NULL, 0);
     }
+    for (size_t i = 0; i < count; i++) {
+        command.of_etcd = command.of_etcd || strcmp(words[i], "--etcd-format") == 0 ||
+                          strcmp(words[i], "--etcd-format=true") == 0;
+    }
     *PUSH(cluster, cluster->backups) = command;
 }
 
@@ -124,6 +128,18 @@ uint32_t backup_saved_by(const struct member *m, const struct backup_command *re
     bool named;
     const struct call *found = find_backup(m, restore, &named);
     return named ? (uint32_t)(found - m->cluster->journal->calls.calls.items) + 1 : 0;
+}
+
+bool backup_is_database(const struct member *m, const struct backup_command *restore)
+{
+    bool named;
+    const struct call *found = find_backup(m, restore, &named);
+    for (size_t i = 0; i < m->cluster->backups.count && found != NULL; i++) {
+        if (m->cluster->backups.items[i].client == found->route->client) {
+            return m->cluster->backups.items[i].of_etcd;
+        }
+    }
+    return false;
 }
 
 size_t backup_epoch(const struct member *m, const struct backup_command *restore)

@@ -35,6 +35,8 @@ void epoch_observed(struct member *m, const struct obs_event *e);
 /* backups.c */
 /* Returns the command that has restored the member's data directory; NULL: there is none. */
 const struct backup_command *backup_restored_for(const struct member *m);
+/* True if the command restores what was saved with --etcd-format. */
+bool backup_is_database(const struct member *m, const struct backup_command *restore);
 /* Returns the epoch of the backup that this command has restored. */
 size_t backup_epoch(const struct member *m, const struct backup_command *restore);
 /* Returns epoch.saved_by for that backup. */

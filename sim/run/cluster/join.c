@@ -136,7 +136,8 @@ static size_t find_by_url(const struct cluster *cluster, struct slice url)
     url = slice_from(url, strlen(scheme));
     for (size_t i = 0; i < cluster->member_count; i++) {
         const struct member_spec *spec = cluster->members[i].spec;
-        const char *host = spec->dns_name != NULL ? spec->dns_name : spec->host;
+        const char *host =
+            spec->dns_name != NULL ? spec->dns_name : scenario_url_host(spec->host, cluster->mem);
         size_t len = host != NULL ? strlen(host) : 0;
         if (len > 0 && slice_starts_with(url, host) && url.len > len && url.ptr[len] == ':') {
             return i;

@@ -80,10 +80,15 @@ static size_t begin_decreed(struct member *m, const struct obs_event *e, size_t 
         kept = e->boot.first - 1;
         parent = kept > 0 ? backup_epoch(m, backup_restored_for(m)) : cluster->journal->epoch;
     }
-    struct check *check = check_fork(epoch_at(cluster, parent)->check, kept > 0 ? e->member : 0,
-                                     kept, m->begun.epoch.last);
+    bool of_etcd = restored && kept > 0 && backup_is_database(m, backup_restored_for(m));
+    struct check *check =
+        check_fork(epoch_at(cluster, parent)->check, kept > 0 && !of_etcd ? e->member : 0, kept,
+                   m->begun.epoch.last);
     if (restored) {
         check_drop_alarms(check, kept);
+    }
+    if (of_etcd) {
+        check_begin_at_database(check);
     }
     return epoch_begin(m, (struct epoch){.origin = EPOCH_DECREED,
                                          .cluster = e->boot.cluster,

@@ -41,6 +41,24 @@ static void list_in_dns(struct nemesis *nemesis, struct scenario *s)
     swarm_set_flag(nemesis, "discovery-srv", DOMAIN);
 }
 
+/* Gives the first member and most others an IPv6 address. Those that join later keep IPv4. */
+bool trait_ipv6(struct nemesis *nemesis, struct rng *rng, struct scenario *s)
+{
+    if (!is_open(nemesis, s)) {
+        return false;
+    }
+    for (size_t i = 0; i < s->member_count; i++) {
+        struct member_spec *m = &s->members[i];
+        if (i == 0 || rng_chance(rng, 750000)) {
+            m->host = journal_text(nemesis->journal, "fd00::a:%zx", i + 1);
+            m->peer_url = journal_text(nemesis->journal, "http://[%s]:%d", m->host, m->peer_port);
+            m->client_url =
+                journal_text(nemesis->journal, "http://[%s]:%d", m->host, m->client_port);
+        }
+    }
+    return true;
+}
+
 bool trait_names(struct nemesis *nemesis, struct rng *rng, struct scenario *s)
 {
     if (!is_open(nemesis, s)) {

@@ -46,6 +46,14 @@ static bool has_small_requests(const struct nemesis *nemesis)
     return is_operated_built_in(nemesis) && !nemesis->has_large_values;
 }
 
+/* True if members keep their data directories, with which a log in another place has to agree. */
+static bool keeps_directories(const struct nemesis *nemesis)
+{
+    const struct scenario *s = nemesis->scenario;
+    return is_operated_built_in(nemesis) && s->focused && s->step_count == 0 &&
+           s->nemesis[NEMESIS_MEMBERSHIP].mean_ns == 0 && s->nemesis[NEMESIS_RECOVERY].mean_ns == 0;
+}
+
 static const struct flag_draw draws[] = {
     {"pre-vote", "false true true true", .storm = "false false false true true"},
     {"strict-reconfig-check", "false true", .storm = "false false true"},
@@ -68,6 +76,8 @@ static const struct flag_draw draws[] = {
 
     {"max-txn-ops", "3 - - -", .narrow = "3 - - - - - - -", .applies = is_operated_built_in},
     {"max-request-bytes", "1024 8192 - -", .applies = has_small_requests},
+    {"wal-dir", "apart/wal - - -", .applies = keeps_directories},
+    {"metrics", "extensive - - - - - - -", .applies = is_operated_built_in},
     {"auth-token-ttl", "1 - -", .applies = is_operated_built_in},
     {"auth-token",
      "jwt,sign-method=RS256,priv-key=jwt.key jwt,sign-method=ES256,priv-key=jwt.key,ttl=2s - - - -",

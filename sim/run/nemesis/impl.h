@@ -202,6 +202,7 @@ bool trait_moves(struct nemesis *nemesis, struct rng *rng, struct scenario *s);
 void recovery_draw(struct nemesis *nemesis, struct attack *attack);
 
 /* beginning.c */
+bool trait_ipv6(struct nemesis *nemesis, struct rng *rng, struct scenario *s);
 bool trait_names(struct nemesis *nemesis, struct rng *rng, struct scenario *s);
 bool trait_discovery(struct nemesis *nemesis, struct rng *rng, struct scenario *s);
 bool trait_cold(struct nemesis *nemesis, struct rng *rng, struct scenario *s);

@@ -89,7 +89,8 @@ static void mistake_settings(struct nemesis *nemesis, size_t member, struct flag
     const struct member_spec *spec = &nemesis->scenario->members[member];
     const char *name = spec->name;
     const char *url = spec->peer_url;
-    const char *host = rng_chance(&nemesis->rng, 500000) ? name : spec->host;
+    const char *address = scenario_url_host(spec->host, nemesis->mem);
+    const char *host = rng_chance(&nemesis->rng, 500000) ? name : address;
     const char *other = journal_text(journal, "http://%s:1", host);
     static const char *const malformed[] = {"", "http://", "ftp://", "://", "unix://"};
     struct flag *items = mem_zalloc(nemesis->mem, 2, sizeof(*items));
@@ -98,7 +99,7 @@ static void mistake_settings(struct nemesis *nemesis, size_t member, struct flag
     switch (rng_below(&nemesis->rng, 7)) {
     case 0: flag->value = journal_text(journal, "%s-typo=%s", name, url); break;
     /* With a host name here, the member would try for 30 s to look it up. */
-    case 1: flag->value = journal_text(journal, "%s=http://%s:1", name, spec->host); break;
+    case 1: flag->value = journal_text(journal, "%s=http://%s:1", name, address); break;
     case 2: flag->value = journal_text(journal, "%s=%s,%s=%s", name, url, name, other); break;
     case 3: flag->value = journal_text(journal, "%s=%s,%s-twin=%s", name, url, name, url); break;
     case 4: flag->value = journal_text(journal, "%s=%s/path", name, url); break;

@@ -77,7 +77,8 @@ static size_t draw_update(struct nemesis *nemesis, size_t member, bool more)
     const struct member_spec *spec = nemesis->timeline->members[member].spec;
     bool first = more && rng_chance(&nemesis->rng, 500000);
     const char *other =
-        journal_text(nemesis->journal, "http://%s:%d", spec->host, spec->peer_port + 10);
+        journal_text(nemesis->journal, "http://%s:%d", scenario_url_host(spec->host, nemesis->mem),
+                     spec->peer_port + 10);
     const char *before = first ? journal_text(nemesis->journal, "%s,", other) : "";
     const char *after = more && !first ? journal_text(nemesis->journal, ",%s", other) : "";
     const char *const words[] = {

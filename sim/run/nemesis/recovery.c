@@ -106,8 +106,9 @@ static size_t draw_command(struct nemesis *nemesis, const char *text, size_t aft
 static void draw_backup(struct nemesis *nemesis, size_t member)
 {
     const char *login = rng_chance(&nemesis->rng, 500000) ? "--user=" OPERATOR " " : "";
-    const char *text = journal_text(nemesis->journal, "%ssnapshot save %zu.db", login,
-                                    nemesis->scenario->step_count);
+    bool of_etcd = !journal_is_unmodified(nemesis->journal) && rng_chance(&nemesis->rng, 500000);
+    const char *text = journal_text(nemesis->journal, "%ssnapshot save %zu.db%s", login,
+                                    nemesis->scenario->step_count, of_etcd ? " --etcd-format" : "");
     nemesis->backup = nemesis->recovery = draw_command(nemesis, text, SIZE_MAX);
     nemesis_name(nemesis, &nemesis->scenario->steps[nemesis->backup].action.ctl.via, member);
 }
@@ -144,6 +145,13 @@ static void draw_restore(struct nemesis *nemesis, uint64_t sound)
         set |= bit(nemesis_pick(nemesis, sound & ~set));
     }
     const char *flags = draw_restore_flags(nemesis, set);
+    if (!journal_is_unmodified(nemesis->journal) && rng_chance(&nemesis->rng, 333333)) {
+        static const char *const formats[] = {"simple", "json", "fields", "table"};
+        last = draw_command(nemesis,
+                            journal_text(nemesis->journal, "snapshot status %zu.db -w %s",
+                                         nemesis->backup, formats[rng_below(&nemesis->rng, 4)]),
+                            last);
+    }
     for (uint64_t rest = set; rest != 0; rest &= rest - 1) {
         const struct member_spec *spec = &nemesis->scenario->members[__builtin_ctzll(rest)];
         const char *text = journal_text(nemesis->journal,

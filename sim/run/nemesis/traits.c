@@ -139,6 +139,7 @@ static const struct trait traits[] = {
     {.name = "tcp-backoff", .one_in = 8, .unmodified = true, .draw = draw_tcp_backoff},
     {.name = "balancers", .one_in = 4, .unmodified = true, .draw = trait_balancers},
     {.name = "retries", .one_in = 10, .unmodified = true, .draw = trait_retries},
+    {.name = "ipv6", .one_in = 12, .draw = trait_ipv6},
     {.name = "names", .one_in = 12, .unmodified = true, .draw = trait_names},
     {.name = "discovery", .one_in = 20, .unmodified = true, .draw = trait_discovery},
     {.name = "cold", .one_in = 20, .unmodified = true, .draw = trait_cold},

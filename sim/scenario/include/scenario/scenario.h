@@ -61,6 +61,14 @@ struct member_spec {
     size_t site; /* index into scenario.sites; 0 if there are none */
 };
 
+static inline bool host_is_ipv6(const char *host)
+{
+    return host != NULL && strchr(host, ':') != NULL;
+}
+
+/* Returns the host as a URL has it: an IPv6 address in brackets. */
+const char *scenario_url_host(const char *host, struct mem *mem);
+
 /* A place with members or clients. Machines that the file does not place are in the first site. */
 struct site {
     const char *name;

@@ -96,6 +96,9 @@ bool check_names(const struct check *check, member_id_t id);
 void check_forget_state(struct check *check, index_t index);
 /* Expects the state after that entry without its alarms, as a restored backup has it. */
 void check_drop_alarms(struct check *check, index_t index);
+/* Adapts a new check to a restored database of etcd, which has no terms and no members: its log
+ * begins in term 1, and of its state only the revision is known. */
+void check_begin_at_database(struct check *check);
 /* Returns the last index up to which the log of the place's member has the entries that `check`
  * knows as committed. The place may be one of another check. */
 index_t check_common(const struct check *check, const struct check_place *place);

@@ -132,6 +132,7 @@ struct backup_command {
     const struct call_client *client;
     const char *file;
     const char *dir; /* that it restores into; NULL: it does not restore */
+    bool of_etcd;    /* it saves a database of etcd */
     revision_t bump;
     const char *token; /* the values of --initial-cluster-token and --initial-cluster */
     const char *initial_cluster;

@@ -151,6 +151,19 @@ static void test_an_older_cluster_takes_transactions_after_its_upgrade(void **st
     play_until(FOCUSED, "older-level", is_capable_after_a_refusal);
 }
 
+static bool serves_over_ipv6(const struct journal *j)
+{
+    const struct call *last = &j->calls.calls.items[j->calls.calls.count - 1];
+    return slice_starts_with(slice_str(j->s->members[0].client_url), "http://[fd00::") &&
+           last->end == CALL_END_OK;
+}
+
+static void test_members_get_ipv6_addresses(void **state)
+{
+    (void)state;
+    play_until(FOCUSED, "ipv6", serves_over_ipv6);
+}
+
 static bool has_single_endpoint(const struct journal *j)
 {
     return strcmp(j->s->loads[0].balancer, "single") == 0;
@@ -186,6 +199,24 @@ static void test_a_restore_drops_the_alarms(void **state)
         "  - {after: 3s, ctl: put a 1, expect: ok}\n");
 }
 
+static void test_a_database_of_etcd_is_restored_with_its_state(void **state)
+{
+    (void)state;
+    assert_passes(
+        HEAD
+        "members: [n1]\nuntil: 8s\ntimeline:\n"
+        "  - {at: 1s, calls: [{LeaseGrant: {ID: 7, TTL: 60}}, {Put: {key: a, value: x, lease: "
+        "7}}]}\n"
+        "  - {ctl: snapshot save b.db --etcd-format, host: vault, expect: ok}\n"
+        "  - {power-off: n1}\n"
+        /* The pages of a database have 4 KiB; the other format has under 1 KiB here. */
+        "  - {ctl: snapshot status b.db, host: vault, expect: {contains: \" kB\"}}\n"
+        "  - {ctl: \"snapshot restore b.db --name n1 --initial-cluster n1=${n1.peer} "
+        "--initial-advertise-peer-urls ${n1.peer}\", host: vault, expect: ok}\n"
+        "  - {start: {member: n1, dir: vault, data: n1.etcd}}\n"
+        "  - {after: 3s, ctl: lease timetolive 7 --keys, expect: {contains: \"keys([a])\"}}\n");
+}
+
 static void forget_a_commit(struct engine_event *event)
 {
     struct run *run = container_of(event, struct fixture, event)->run;
@@ -218,6 +249,8 @@ int main(void)
         cmocka_unit_test(test_members_find_each_other_in_dns_and_move_there),
         cmocka_unit_test(test_members_meet_at_a_discovery_service_during_the_timeline),
         cmocka_unit_test(test_an_older_cluster_takes_transactions_after_its_upgrade),
+        cmocka_unit_test(test_members_get_ipv6_addresses),
+        cmocka_unit_test(test_a_database_of_etcd_is_restored_with_its_state),
         cmocka_unit_test(test_clients_get_other_balancers),
         cmocka_unit_test(test_a_recorded_mistake_is_left_out_for_a_member_that_has_booted),
         cmocka_unit_test(test_a_restore_drops_the_alarms),

@@ -27,7 +27,9 @@ static bool was_ending(const struct facts *facts, size_t member, int64_t from_ns
     size_t next = periods_first_until(&m->down, from_ns);
     next += next < m->down.count && m->down.items[next].from_ns < from_ns;
     int64_t exit_ns = next < m->down.count ? m->down.items[next].from_ns : NOT_YET_NS;
-    if (exit_ns <= due_ns || periods_meet(&m->leaving, from_ns, to_ns)) {
+    /* A process that ends during its start may have accepted the connection without being up. */
+    if (exit_ns <= due_ns || periods_meet(&m->down, to_ns, to_ns) ||
+        periods_meet(&m->leaving, from_ns, to_ns)) {
         return true;
     }
     bool delayed = periods_meet(&m->bad_disk, from_ns, due_ns) ||

@@ -46,7 +46,7 @@ bool invocation_add_range(struct invocation *c, ProtobufCBinaryData key, Protobu
 
 /* command_output.c */
 
-/* Appends the bytes as Go's %q does. They have no UTF-8 beyond ASCII. */
+/* Appends the bytes as Go's %q does. Their characters of UTF-8 have one or two bytes. */
 void output_add_quoted(struct buf *out, struct slice bytes);
 /* Appends the text with the values of fields: "$name" is one of the request, "#name" one of the
  * response. With a percent sign before the name, a number is hexadecimal. A backslash ends a name.

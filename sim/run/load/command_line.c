@@ -155,7 +155,8 @@ static bool add_branch(struct invocation *c, struct buf *out, Etcdserverpb__Requ
                        ? add_words(c, PUT, request) && add_value(c, request)
                        : type != client_txn.request && add_words(c, DEL, request);
         for (size_t k = first; k < n->word_count; k++) {
-            if (*n->words[k] == '\0' || one_in(n->activity, 3)) {
+            if (*n->words[k] == '\0' || strpbrk(n->words[k], " \t\r\n'") != NULL ||
+                one_in(n->activity, 3)) {
                 output_add_quoted(out, slice_str(n->words[k]));
             } else {
                 buf_printf(out, one_in(n->activity, 3) ? "'%s'" : "%s", n->words[k]);
@@ -216,8 +217,14 @@ static bool add_user(struct invocation *c, void *request)
 {
     Etcdserverpb__AuthUserAddRequest *add = request;
     struct activity *a = c->nested->activity;
-    if (add->options == NULL || *add->name == '\0' || add->options->no_password) {
+    if (add->options == NULL || *add->name == '\0') {
         return false;
+    }
+    if (add->options->no_password) {
+        invocation_add(c, "%s", add->name);
+        invocation_add(c, "--no-password");
+        *add->password = '\0';
+        return true;
     }
     uint64_t way = rng_below(&a->rng, 3);
     invocation_add(c, "%s%s%s", add->name, way == 0 ? ":" : "", way == 0 ? add->password : "");

@@ -13,7 +13,12 @@ void output_add_quoted(struct buf *out, struct slice bytes)
     buf_add_u8(out, '"');
     for (size_t i = 0; i < bytes.len; i++) {
         uint8_t c = bytes.ptr[i];
-        if (c < ' ' || c > '~') {
+        const char *named = c != 0 ? strchr("\tt\nn\rr", c) : NULL;
+        if (named != NULL && c < ' ') {
+            buf_printf(out, "\\%c", named[1]);
+        } else if (slice_utf8_length(slice_from(bytes, i)) == 2) {
+            buf_add(out, bytes.ptr + i++, 2);
+        } else if (c < ' ' || c > '~') {
             buf_printf(out, "\\x%02x", c);
         } else {
             buf_add_str(out, c == '"' || c == '\\' ? "\\" : "");

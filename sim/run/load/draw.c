@@ -102,7 +102,15 @@ ProtobufCBinaryData draw_value_of(struct activity *a, size_t bytes)
 
 ProtobufCBinaryData draw_value(struct activity *a)
 {
-    return draw_value_of(a, a->value_bytes);
+    /* Bytes that a command line or JSON has to quote or escape. */
+    static const char *const odd[] = {" a",       "\"",   "\\",  "'", "\n", "\t\r",
+                                      "\xC3\xA4", "\xFF", "<&>", "=", "%s"};
+    ProtobufCBinaryData value = draw_value_of(a, a->value_bytes);
+    if (a->route == NULL || !one_in(a, 3)) {
+        return value;
+    }
+    return activity_text(a, "%.*s%s", (int)value.len, (const char *)value.data,
+                         odd[rng_below(&a->rng, sizeof(odd) / sizeof(odd[0]))]);
 }
 
 int64_t draw_revision(struct activity *a)

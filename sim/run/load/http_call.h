@@ -41,6 +41,7 @@ struct exchange *grpc_exchange_new(struct activity *a, const char *path);
 void ask_health(struct activity *a, struct wire *w);
 /* Asks for any page, or sends malformed JSON. */
 void ask_page(struct activity *a, struct wire *w);
+void ask_grpc_health(struct activity *a, struct wire *w);
 void send_malformed_grpc(struct activity *a, struct wire *w);
 
 #endif

@@ -29,6 +29,9 @@ static const struct fixed {
     {"GET", RANGE, "", 405, "Method Not Allowed"},
     {"POST", "/v3/kv/rang", "{}", 404, "Not Found"},
     {"GET", "/config/local/log", "", 405, "Method Not Allowed"},
+    {"PUT", "/config/local/log", "{\"Level\":\"error\"}", 204, ""},
+    {"PUT", "/config/local/log", "{\"a\":[1],\"Level\":\"loud\"}", 400, "Invalid log level loud"},
+    {"PUT", "/config/local/log", "{\"Level\":0}", 400, "Invalid json body"},
     {"POST", RANGE, "{\"key\":\"YQ==\"", 400, "unexpected EOF"},
     {"POST", RANGE, "{\"key\":\"YQ==\",}", 400, "invalid character '}'"},
     {"POST", RANGE, "{\"key\" \"YQ==\"}", 400, "after object key"},
@@ -46,7 +49,8 @@ static const struct fixed {
 static void on_fixed(struct exchange *e)
 {
     const struct fixed *f = e->data;
-    if (e->complete) {
+    /* With authentication, only root may change the log level. */
+    if (e->complete && (e->status != 401 || strcmp(f->method, "PUT") != 0)) {
         bool has_part = *f->part == '\0' || text_find(buf_slice(&e->answer), f->part) >= 0;
         activity_check(e->activity, LOAD_CHECK_HTTP, e->status == f->status && has_part,
                        "%s has answered %s %s %s with %d instead of %d %s: %.*s",
@@ -202,6 +206,25 @@ static void on_malformed(struct exchange *e)
                        wire_endpoint(e->wire), m->what, e->grpc_status, m->status,
                        (int)e->grpc_message.len, (const char *)e->grpc_message.ptr);
     }
+}
+
+static void on_serving(struct exchange *e)
+{
+    static const uint8_t serving[] = {0, 0, 0, 0, 2, 8, 1};
+    if (e->complete && e->grpc_status != GRPC_UNAVAILABLE) {
+        activity_check(e->activity, LOAD_CHECK_HTTP,
+                       slice_eq(buf_slice(&e->answer), slice_of(serving, sizeof(serving))),
+                       "%s has not answered %s with SERVING, but with the status %d of gRPC",
+                       wire_endpoint(e->wire), e->target, e->grpc_status);
+    }
+}
+
+void ask_grpc_health(struct activity *a, struct wire *w)
+{
+    struct exchange *e = grpc_exchange_new(a, "/grpc.health.v1.Health/Check");
+    e->request = slice_of(activity_alloc(a, GRPC_PREFIX_LEN), GRPC_PREFIX_LEN);
+    e->done = on_serving;
+    wire_send(w, e, a->actor->timeout_ns);
 }
 
 void send_malformed_grpc(struct activity *a, struct wire *w)

@@ -35,12 +35,42 @@ static void check_result(const struct invocation *c, const struct nested_call *c
     }
 }
 
+/* `alarm disarm` has to disarm each alarm that it has found, and print those that it has ended. */
+static void check_disarming(const struct invocation *c)
+{
+    const struct nested *n = c->nested;
+    struct activity *a = n->activity;
+    if (!n->exited || !nested_succeeded(nested_last(n, NULL))) {
+        invocation_check(c, !n->exited || n->code != 0, "has succeeded although a call has failed",
+                         slice_of(NULL, 0));
+        return;
+    }
+    const Etcdserverpb__AlarmResponse *found =
+        activity_unpack(a, client_alarm.response, n->calls.items[0].answer);
+    const void **ended = activity_alloc(a, n->calls.count * sizeof(void *));
+    bool all = n->code == 0 && n->calls.count > found->n_alarms;
+    for (size_t i = 0; i < found->n_alarms && all; i++) {
+        Etcdserverpb__AlarmRequest *request = MESSAGE(a, alarm_request);
+        request->action = ETCDSERVERPB__ALARM_REQUEST__ALARM_ACTION__DEACTIVATE;
+        request->memberid = found->alarms[i]->memberid;
+        request->alarm = found->alarms[i]->alarm;
+        all = slice_eq(n->calls.items[i + 1].request, activity_pack(a, request));
+        ended[i] = activity_unpack(a, client_alarm.response, n->calls.items[i + 1].answer);
+    }
+    invocation_check(c, all, "has not disarmed each alarm", slice_of(NULL, 0));
+    invocation_check_output(c, ended, all ? found->n_alarms : 0);
+}
+
 static void on_done(struct nested *n)
 {
     const struct invocation *c =
         container_of(n->activity->route, struct command_route, route)->command;
     const struct nested_call *call = nested_last(n, c->method);
-    check_result(c, call);
+    if (c->request != NULL) {
+        check_result(c, call);
+    } else {
+        check_disarming(c);
+    }
     activity_answer(n->activity, c->method, call != NULL ? call->status : GRPC_CANCELED,
                     call != NULL ? call->answer : slice_str("context canceled"));
 }
@@ -53,6 +83,13 @@ static bool take_call(struct activity *a, const struct client_method *method, co
         method == &client_status || method == &client_hash_kv || method == &client_defragment;
     size_t endpoint = asks_each || !one_in(a, 5) ? draw_endpoint(a) : 0;
     r->command = asks_each && endpoint == 0 ? NULL : invocation_of(a, method, request);
+    if (method == &client_alarm && ((const Etcdserverpb__AlarmRequest *)request)->action ==
+                                       ETCDSERVERPB__ALARM_REQUEST__ALARM_ACTION__DEACTIVATE) {
+        r->command = invocation_new(a);
+        r->command->method = method;
+        invocation_add(r->command, "alarm");
+        invocation_add(r->command, "disarm");
+    }
     if (r->command == NULL) {
         return false;
     }

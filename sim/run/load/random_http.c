@@ -115,7 +115,7 @@ static void ask_beside(struct activity *a, struct http_route *r)
 static void send_beside(struct activity *a, struct http_route *r)
 {
     for (int64_t n = rarely(a, 6) ? ANY_OF(a, 1, 1, 4) : 0; n > 0; n--) {
-        send_malformed_grpc(a, r->wire);
+        (one_in(a, 8) ? ask_grpc_health : send_malformed_grpc)(a, r->wire);
     }
 }
 

@@ -90,6 +90,7 @@ static void queued(const struct call_client *client, uint32_t *latest,
         .first_message = CALL_NONE,
         .last_message = CALL_NONE,
         .method = method_of(event->method),
+        .bare = event->bare,
         .needs_leader = event->needs_leader,
     };
     call.request =

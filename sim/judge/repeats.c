@@ -101,6 +101,9 @@ static bool judge_repetition(struct repeating *r, const struct call *call)
 /* Judges the last attempt of a request. */
 static bool judge_error(struct repeating *r, const struct call *call)
 {
+    if (call->bare) {
+        return true;
+    }
     const struct call *first;
     size_t number = attempt_number(r->journal->calls.calls.items, call, &first);
     if (is_read(call->method) && call->status == GRPC_UNAVAILABLE && number < ATTEMPTS_MAX) {

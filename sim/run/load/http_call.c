@@ -304,6 +304,7 @@ static void on_sending(struct exchange *e)
     call->sent = true;
     report(call, (struct client_event){.kind = CLIENT_QUEUED,
                                        .bytes = call->requests[0],
+                                       .bare = true,
                                        .needs_leader = call->needs_leader});
     report(call, (struct client_event){.kind = CLIENT_SENT,
                                        .endpoint = wire_endpoint(e->wire),

@@ -345,6 +345,7 @@ static void pass_on(struct nested *n, const struct client_event *event)
     if (event->kind == CLIENT_QUEUED) {
         struct client_event *kept = ARRAY_PUSH(env->mem, n->queued);
         *kept = *event;
+        kept->bare = true;
         kept->bytes = pb_slice(activity_copy(n->activity, event->bytes));
         return;
     }

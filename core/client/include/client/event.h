@@ -36,6 +36,9 @@ struct client_event {
     const void *login;         /* SENT with a user: `call` of the login that returned the token */
     enum grpc_status status;   /* FINISHED, ABANDONED */
     bool unprocessed;          /* FINISHED: the server has not looked at the request */
+    /* QUEUED: the program reports only attempts that it sends, and need not repeat this one. The
+     * client library never sets it. */
+    bool bare;
 };
 
 #endif

@@ -385,7 +385,8 @@ static void explain(struct shrinking *sh)
     struct shrink *shrink = sh->shrink;
     struct buf *out = &shrink->why_not;
     if (has_seeded_requests(sh->best.s)) {
-        buf_add_str(out, "random requests stay as seeds: written as `calls` they did not fail\n");
+        buf_printf(out, "random requests stay as seeds%s\n",
+                   shrink->complete ? ": written as `calls` they did not fail" : "");
     }
     if (!shrink->complete) {
         buf_printf(out, "not smaller: the %stime was over (--time allows more)\n",

@@ -2,7 +2,8 @@
 """Runs the examples of a page of the manual in a folder that has only examples/: examples.py QUORATE PAGE [--write]
 
 A block ```yaml is written to SCENARIO.yaml. In a block ```console each line `$ COMMAND` is run, and must print the
-lines below it, where `...` stands for any lines. It must exit 0, unless it ends in `# exit N`.
+lines below it, where `...` stands for any lines, or at the end of a line for its rest. It must exit 0, unless it ends
+in `# exit N`.
 
 Numbers, members, builds and hashes change with the code, so they may differ. --write puts today's into the page."""
 
@@ -21,6 +22,14 @@ def shape(line):
     return re.sub(r"(0 \w+)s\b", r"\1", " ".join(VARYING.sub("0", line).split()))
 
 
+def match_line(shown, printed):
+    """Returns the printed line, cut as `shown` is, or None if it does not fit."""
+    if shown.endswith(" ..."):
+        beginning = re.match(r"(\s*\S+){0,%d}" % (len(shown.split()) - 1), printed)[0]
+        printed = beginning + " ..."
+    return printed if shape(shown) == shape(printed) else None
+
+
 def match(shown, printed):
     """Returns `shown` with the printed lines in the place of its own, or None if it does not fit."""
     if not shown:
@@ -28,8 +37,9 @@ def match(shown, printed):
     if shown[0].strip() == "...":
         fits = (match(shown[1:], printed[skipped:]) for skipped in range(len(printed) + 1))
         return next(([shown[0], *rest] for rest in fits if rest is not None), None)
-    rest = match(shown[1:], printed[1:]) if printed and shape(shown[0]) == shape(printed[0]) else None
-    return None if rest is None else [printed[0], *rest]
+    line = match_line(shown[0], printed[0]) if printed else None
+    rest = None if line is None else match(shown[1:], printed[1:])
+    return None if rest is None else [line, *rest]
 
 
 def run_command(text):

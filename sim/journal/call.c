@@ -95,6 +95,9 @@ static void queued(const struct call_client *client, uint32_t *latest,
     };
     call.request =
         event->repeated ? log->calls.items[*latest].request : call_bytes_keep(log, event->bytes);
+    if (event->repeated) {
+        log->calls.items[*latest].failed = false;
+    }
     *latest = (uint32_t)log->calls.count;
     *ARRAY_PUSH(log->mem, log->calls) = call;
 }
@@ -147,6 +150,7 @@ static void ended(struct call_log *log, uint32_t index, const struct client_even
 {
     struct call *call = &log->calls.items[index];
     call->end = (uint8_t)end_of(event);
+    call->failed = call->end == CALL_END_ERROR;
     call->status = (uint8_t)event->status;
     call->answer = call_bytes_keep(log, event->bytes);
     call->end_ns = log->now_ns(log->data);

@@ -13,7 +13,6 @@
 struct repeating {
     struct journal *journal;
     struct buf scratch;
-    bool *is_repeated; /* for each call */
 };
 
 static bool has_error(struct repeating *r, const struct call *call, int err)
@@ -120,20 +119,13 @@ void judge_repeats(const struct facts *facts)
 {
     struct journal *journal = facts->journal;
     const struct call *calls = journal->calls.calls.items;
-    size_t count = journal->calls.calls.count;
-    struct repeating r = {.journal = journal,
-                          .scratch.mem = journal->mem,
-                          .is_repeated = mem_zalloc(journal->mem, count + 1, sizeof(bool))};
+    struct repeating r = {.journal = journal, .scratch.mem = journal->mem};
     bool passed = true;
-    for (size_t i = 0; i < count && passed; i++) {
-        if (calls[i].previous != CALL_NONE) {
-            r.is_repeated[calls[i].previous] = true;
-            passed = calls[i].sent_order == CALL_NONE || judge_repetition(&r, &calls[i]);
-        }
+    for (size_t i = 0; i < journal->calls.calls.count && passed; i++) {
+        const struct call *call = &calls[i];
+        bool repeats = call->previous != CALL_NONE && call->sent_order != CALL_NONE;
+        passed =
+            (!repeats || judge_repetition(&r, call)) && (!call->failed || judge_error(&r, call));
     }
-    for (size_t i = 0; i < count && passed; i++) {
-        passed = calls[i].end != CALL_END_ERROR || r.is_repeated[i] || judge_error(&r, &calls[i]);
-    }
-    mem_free(journal->mem, r.is_repeated);
     buf_fini(&r.scratch);
 }

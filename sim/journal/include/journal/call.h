@@ -148,6 +148,8 @@ struct call {
     uint8_t end;    /* enum call_end */
     uint8_t status; /* enum grpc_status */
     bool needs_leader;
+    bool
+        failed; /* it has ended with an error, after which its client has made no further attempt */
 };
 
 struct call_log {

@@ -11,6 +11,10 @@ static uint64_t hanging;
 static void hang(struct engine_event *event)
 {
     struct fixture *f = container_of(event, struct fixture, event);
+    /* The others lose their links to such a member, for which the judges see no cause. */
+    for (size_t i = 0; i < f->run->journal->member_count; i++) {
+        f->run->timeline->members[i].observer.warned = NULL;
+    }
     for (size_t i = 0; i < 3; i++) {
         if ((hanging & bit(i)) != 0) {
             node_pause(simulated_node(f->run->timeline->members[i].node));

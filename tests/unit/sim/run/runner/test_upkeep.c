@@ -295,6 +295,7 @@ static void fail_last_read(struct engine_event *event)
     struct journal *journal = run_of(event)->journal;
     struct call *call = last_call(journal, METHOD_RANGE);
     call->end = CALL_END_ERROR;
+    call->failed = true;
     call->status = GRPC_UNAVAILABLE;
     call->answer = call_bytes_keep(&journal->calls, slice_str(err_text(ERR_ETCD_TIMEOUT)));
 }

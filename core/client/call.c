@@ -30,6 +30,7 @@ static void report_sent(const struct client_call *call, const struct endpoint *e
     report(call, (struct client_event){.kind = CLIENT_SENT,
                                        .endpoint = endpoint->name,
                                        .connection_age_ns = conn->started_ns - conn->dialled_ns,
+                                       .left_ns = call->deadline_ns - conn->started_ns,
                                        .user = login->token.len > 0 ? login->user : NULL,
                                        .login = &login->call});
 }

@@ -8,6 +8,8 @@
 #include "lease/leases.h"
 #include "links/links.h"
 #include "node.h"
+#include "rpc/rpc.h"
+#include "watch/watch.h"
 
 static struct obs_event begin(const struct server *server, enum obs_kind kind)
 {
@@ -179,6 +181,8 @@ void observe_apply(struct server *server, index_t index, term_t term)
     event.apply.term = term;
     event.apply.state_hash = server_state_hash(server);
     event.apply.revision = mvcc_revision(server->mvcc);
+    event.apply.calls.pending = server->pending_of_call.count;
+    event.apply.calls.watches = watch_stats_of(server).watches;
     env_observe(server->env, &event);
 }
 

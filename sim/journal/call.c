@@ -2,6 +2,7 @@
 #include "journal/call.h"
 
 #include "base/assert.h"
+#include "base/duration.h"
 #include "base/hash.h"
 #include "call_memory.h"
 #include "pb/rpc.pb-c.h"
@@ -113,6 +114,8 @@ static void sent(struct call_log *log, struct call *call, const struct client_ev
     call->route = keep_route(log, route);
     call->sent_ns = log->now_ns(log->data);
     call->dialled_ns = call->sent_ns - event->connection_age_ns;
+    int64_t left_ms = event->left_ns > 0 ? event->left_ns / MS_NS : 0;
+    call->left_ms = left_ms < UINT32_MAX ? (uint32_t)left_ms : UINT32_MAX;
     call->sent_order = next_order(log);
 }
 

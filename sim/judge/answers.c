@@ -156,6 +156,20 @@ static bool runs(const void *data, const char *endpoint, int64_t time_ns)
     return member != SIZE_MAX && (facts_at(known, time_ns).running & bit(member)) != 0;
 }
 
+static bool installed(const void *data, const char *endpoint, int64_t from_ns, int64_t to_ns)
+{
+    const struct facts *known = data;
+    size_t member = journal_find_endpoint(known->journal, endpoint);
+    return member == SIZE_MAX || periods_meet(&known->members[member].installs, from_ns, to_ns);
+}
+
+/* As etcd, a member divides responses at the size of the largest message that it accepts. */
+static size_t fragment_bytes(const struct journal *journal)
+{
+    uint64_t bytes = flag_highest(journal, "max-request-bytes", UINT64_C(1536) * 1024);
+    return bytes <= UINT32_MAX ? (size_t)bytes + (size_t)512 * 1024 : 0;
+}
+
 static const struct answers_epoch *epochs_of(struct journal *journal)
 {
     struct answers_epoch *epochs = mem_zalloc(journal->mem, journal->epochs.count, sizeof(*epochs));
@@ -291,6 +305,7 @@ static void check(const struct facts *known, struct answers_findings *found)
         .election_ns = journal->oracle.timeouts.election_ns,
         .txn_ops_max = flag_lowest(journal, "max-txn-ops", 128),
         .request_bytes_max = flag_lowest(journal, "max-request-bytes", UINT64_C(1536) * 1024),
+        .fragment_bytes = fragment_bytes(journal),
         .zero_ns = journal->zero_ns,
         .etcd = journal_is_etcd(journal),
         .auth_strict = is_auth_strict(journal),
@@ -304,6 +319,7 @@ static void check(const struct facts *known, struct answers_findings *found)
         .current_since_ns = journal->epoch_since_ns,
         .epoch_of = epoch_of,
         .runs = runs,
+        .installed = journal_is_polled(journal) ? NULL : installed,
         .early_ns = leases_early_ns,
         .lease_is_late = journal_is_polled(journal) ? NULL : lease_is_late,
         .lease_is_overdue = journal_is_polled(journal) ? NULL : lease_is_overdue,

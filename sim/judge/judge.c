@@ -57,6 +57,7 @@ static const struct listed after_run[] = {
     {judge_unanswered, UNLESS_FAILED, RULE_CALL_PROMPT},
     {judge_split_brain, UNLESS_FAILED, RULE_ONE_CLUSTER},
     {judge_reconnects, UNLESS_FAILED, RULE_RECONNECTS},
+    {judge_open_calls, UNLESS_FAILED, RULE_PATIENCE},
     {judge_warnings, UNLESS_FAILED, RULE_WARNING},
     {judge_missed_faults, ALWAYS, RULE_STEP},
     {judge_vacuous, UNLESS_FAILED, RULE_SOME_SUCCESS},

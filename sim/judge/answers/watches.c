@@ -4,6 +4,8 @@
 #include "suspects.h"
 
 #define NO_WATCH (-1)
+/* The fields of a response beside its events take less. */
+#define FRAGMENT_HEAD_BYTES 128
 
 /* A member takes the requests of a stream in their order. So a cancellation concerns the watch that
  * has its ID when all earlier requests for watches are answered. */
@@ -119,6 +121,20 @@ static const char *take_creation(struct audit *a, struct stream *s,
     return NULL;
 }
 
+/* True if the watch cannot have been behind: it began with the next revision, and neither a fault
+ * nor the size of its stream has delayed its events. */
+static bool has_kept_up(const struct audit *a, const struct stream *s, const struct watcher *w,
+                        uint32_t order)
+{
+    const struct answers_facts *facts = a->facts;
+    const struct call *call = s->exchange->call;
+    int64_t from_ns = time_of(a, w->created);
+    return facts->installed != NULL && w->request->start_revision == 0 && s->calm != NULL &&
+           s->calm_from_ns <= from_ns && time_of(a, order) < s->calm->to_ns &&
+           s->transfer_ns == 0 && call->resumed_ns == 0 &&
+           !facts->installed(facts->data, call->route->endpoint, from_ns, time_of(a, order));
+}
+
 static const char *take_cancellation(struct audit *a, struct stream *s, struct watcher *w,
                                      const Etcdserverpb__WatchResponse *response, uint32_t order)
 {
@@ -131,6 +147,9 @@ static const char *take_cancellation(struct audit *a, struct stream *s, struct w
     }
     if (compacted <= w->through + 1 && w->request->start_revision >= 0) {
         return "ends a watch that needs no compacted revision";
+    }
+    if (has_kept_up(a, s, w, order)) {
+        return "ends a watch as compacted that had no reason to be behind";
     }
     return audit_may_be_compacted_at(a, compacted, order) ? NULL
                                                           : "names a compaction that was not made";
@@ -200,6 +219,10 @@ static const char *take_response(struct audit *a, struct stream *s,
         return w->request->progress_notify ? NULL : "is a notification that was not requested";
     }
     watcher_take_events(a, w, response, order);
+    if (w->request->fragment && response->n_events > 1 && a->facts->fragment_bytes != 0 &&
+        pb_packed_size(&response->base) > a->facts->fragment_bytes + FRAGMENT_HEAD_BYTES) {
+        return "is too large, and was not divided into fragments";
+    }
     return response->fragment && !w->request->fragment ? "is a fragment that was not allowed"
                                                        : NULL;
 }

@@ -85,10 +85,10 @@ struct hand_over {
 
 /* The snapshots, files and compactions of a member's process. */
 struct upkeep {
-    bool had_disk_fault;
     index_t snapshot; /* index of the newest; before the first, the commit index at the start */
     int64_t snapshot_due_ns;     /* since when another one is due; 0: none is */
     size_t taken;                /* number of snapshots */
+    index_t first;               /* of the log */
     index_t longest;             /* the highest index that the log has had */
     const char *segment;         /* path of the newest segment */
     ARRAY(index_t) segment_ends; /* for each segment: it has no entry after this one */
@@ -106,7 +106,11 @@ struct upkeep {
 };
 
 struct upkeep_flags {
-    uint64_t snapshot_count;   /* the highest of any member */
+    uint64_t snapshot_count; /* the highest of any member */
+    uint64_t catchup_least;
+    uint64_t catchup_most;
+    size_t calls_summed; /* number of calls whose requests are in request_bytes */
+    uint64_t request_bytes;
     uint64_t compaction_batch; /* the lowest */
     int64_t retention_ns;      /* of periodic compaction; 0: members differ, or have none */
 };

@@ -5,6 +5,9 @@
 #include "impl.h"
 
 #define SNAPSHOT_COUNT_DEFAULT 100000
+#define CATCHUP_DEFAULT        5000
+/* A member keeps fewer entries for followers if they have more bytes. */
+#define CATCHUP_BYTES (UINT64_C(16) << 20)
 /* A member keeps two snapshots, and removes the third when it has reported a new one. */
 #define SNAPSHOTS_AT_REPORT 3
 /* Files whose removal may still wait for the disk, or that a follower still reads. */
@@ -40,6 +43,10 @@ void upkeep_init(struct service_judges *judges)
     uint64_t batch = flag_lowest(journal, "experimental-compaction-batch-limit", 1000);
     judges->upkeep = (struct upkeep_flags){
         .snapshot_count = flag_highest(journal, "snapshot-count", SNAPSHOT_COUNT_DEFAULT),
+        .catchup_least =
+            flag_lowest(journal, "experimental-snapshot-catchup-entries", CATCHUP_DEFAULT),
+        .catchup_most =
+            flag_highest(journal, "experimental-snapshot-catchup-entries", CATCHUP_DEFAULT),
         .compaction_batch = batch > 0 ? batch : 1,
         .retention_ns = retention_ns(journal)};
 }
@@ -111,6 +118,38 @@ static void judge_files(struct service_judges *judges, const struct member_view 
     u->needless = u->snapshot < e->snapshot.first ? u->snapshot : e->snapshot.first - 1;
 }
 
+/* True if the entries of all calls together may exceed CATCHUP_BYTES. */
+static bool may_have_large_log(struct service_judges *judges)
+{
+    struct journal *journal = judges->journal;
+    struct buf scratch = {.mem = journal->mem};
+    struct upkeep_flags *all = &judges->upkeep;
+    for (; all->calls_summed < journal->calls.calls.count; all->calls_summed++) {
+        const struct call *call = &journal->calls.calls.items[all->calls_summed];
+        all->request_bytes += call_bytes_read(call->request, &scratch).len;
+    }
+    buf_fini(&scratch);
+    return all->request_bytes >= CATCHUP_BYTES / 2 || has_other_clients(journal);
+}
+
+/* `first` is the first entry that the member can still send, after a snapshot at `index`. */
+static void judge_kept_entries(struct service_judges *judges, const struct member_view *m,
+                               index_t index, index_t first)
+{
+    const struct upkeep *u = &judges->notes[m->index].upkeep;
+    uint64_t kept = index + 1 - first;
+    bool too_few =
+        kept < judges->upkeep.catchup_least && first > u->first && !may_have_large_log(judges);
+    /* A leader also keeps the entries of followers that catch up from a snapshot. */
+    if (too_few || (kept > judges->upkeep.catchup_most && m->role != OBS_LEADER)) {
+        fail(judges->journal, RULE_LOG_LENGTH,
+             journal_text(judges->journal, "%s keeps %llu entries before its snapshot at %llu",
+                          m->spec->name, (unsigned long long)kept, (unsigned long long)index));
+    } else {
+        rule_held(judges->journal, RULE_LOG_LENGTH);
+    }
+}
+
 static void judge_snapshot(struct service_judges *judges, const struct member_view *m,
                            const struct obs_event *e)
 {
@@ -127,12 +166,14 @@ static void judge_snapshot(struct service_judges *judges, const struct member_vi
                               m->spec->name, (unsigned long long)e->snapshot.index));
         }
     }
-    if (is_new && m->files.known) {
+    if (is_new && m->files.known && !judges->facts->members[m->index].had_disk_fault) {
         judge_files(judges, m, e);
+        judge_kept_entries(judges, m, e->snapshot.index, e->snapshot.first);
     }
     if (is_new && u->snapshot_due_ns != 0) {
         rule_held(journal, RULE_SNAPSHOTS);
     }
+    u->first = e->snapshot.what != OBS_SNAPSHOT_RESTORED ? e->snapshot.first : u->first;
     u->snapshot = e->snapshot.index;
     u->snapshot_due_ns = 0;
 }
@@ -157,7 +198,8 @@ static void judge_log_length(struct service_judges *judges, const struct member_
     const struct limits *limits = &judges->facts->limits;
     struct upkeep *u = &judges->notes[m->index].upkeep;
     /* After a failed snapshot, the next one is due so many entries later. */
-    if ((m->applied - u->snapshot) / 2 < judges->upkeep.snapshot_count || u->had_disk_fault) {
+    if ((m->applied - u->snapshot) / 2 < judges->upkeep.snapshot_count ||
+        judges->facts->members[m->index].had_disk_fault) {
         return;
     }
     u->snapshot_due_ns = u->snapshot_due_ns != 0 ? u->snapshot_due_ns : journal_now(journal);
@@ -243,17 +285,15 @@ void upkeep_observed(struct service_judges *judges, const struct member_view *m,
 {
     struct upkeep *u = &judges->notes[m->index].upkeep;
     switch (e->kind) {
-    case OBS_EXIT:
     case OBS_BOOT:
         mem_free(judges->journal->mem, u->segment_ends.items);
-        *u = (struct upkeep){.snapshot = e->kind == OBS_BOOT ? e->boot.commit : 0,
-                             .longest = m->last};
+        *u =
+            (struct upkeep){.snapshot = e->boot.commit, .first = e->boot.first, .longest = m->last};
         break;
     case OBS_APPEND: u->longest = m->last > u->longest ? m->last : u->longest; break;
     case OBS_PERSISTED: note_segment(judges, u, e); break;
     case OBS_SNAPSHOT: judge_snapshot(judges, m, e); break;
     case OBS_APPLY:
-        u->had_disk_fault = judges->facts->members[m->index].had_disk_fault;
         if (m->applied > u->snapshot) {
             judge_log_length(judges, m, e);
         }

@@ -64,7 +64,10 @@ static bool met_change(const struct journal *journal, int64_t from_ns, int64_t t
 static bool was_disturbed(const struct facts *facts, size_t member, int64_t from_ns, int64_t to_ns)
 {
     const struct member_facts *m = &facts->members[member];
-    return periods_meet(&m->closed, from_ns, to_ns) || periods_meet(&m->leaving, from_ns, to_ns) ||
+    /* A member that ends for an error closes its links first, and then waits for its disk. */
+    return periods_meet(&m->closed, from_ns, to_ns + facts->limits.exit_ns) ||
+           periods_meet(&m->bad_disk, from_ns, to_ns) ||
+           periods_meet(&m->leaving, from_ns, to_ns) ||
            periods_meet(&m->misaddressed, from_ns, to_ns) ||
            facts_hit(facts, member, ENDS_PROCESS | PAUSES_MEMBER | SLOWS_MEMBER | SHIFTS_CLOCK,
                      from_ns, to_ns);

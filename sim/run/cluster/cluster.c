@@ -26,7 +26,7 @@ static void on_warning(struct observer *observer, const char *text, uint64_t sub
                              .member = m->index,
                              .text = journal_shared(journal, slice_str(text)),
                              .about = subject != 0 ? journal_find_ever(journal, subject) : SIZE_MAX,
-                             .had_disk_fault = member_disk_explains_end(m)};
+                             .had_disk_fault = member_met_disk_fault(m)};
     }
 }
 

@@ -133,7 +133,7 @@ static void count_file(void *data, const char *name, bool durable)
 static void count_files(struct member *m, index_t snapshot)
 {
     struct file_count count = {.files = &m->view->files};
-    m->view->files = (struct member_files){.known = !member_disk_explains_end(m)};
+    m->view->files = (struct member_files){.known = !member_met_disk_fault(m)};
     fmt(count.newest, sizeof(count.newest), "%016llx.snap", (unsigned long long)snapshot);
     machine_disk_visit(m->host, m->data, count_file, &count);
 }

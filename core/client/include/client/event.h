@@ -33,6 +33,7 @@ struct client_event {
     const char *endpoint;      /* SENT: the endpoint as the user gave it */
     const char *user;          /* SENT: the user whose token was sent; NULL: no token was sent */
     int64_t connection_age_ns; /* SENT: time since its connection was dialled */
+    int64_t left_ns;           /* SENT: time until the deadline of the call; 0: not known */
     const void *login;         /* SENT with a user: `call` of the login that returned the token */
     enum grpc_status status;   /* FINISHED, ABANDONED */
     bool unprocessed;          /* FINISHED: the server has not looked at the request */

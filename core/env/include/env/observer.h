@@ -72,6 +72,12 @@ struct obs_store {
     revision_t removed;   /* compactions below this revision have removed all their records */
 };
 
+/* What a member keeps for the open calls of its clients. */
+struct obs_calls {
+    size_t pending; /* streams, and calls that wait for something else than the log */
+    size_t watches;
+};
+
 struct obs_event {
     enum obs_kind kind;
     member_id_t member;
@@ -131,6 +137,7 @@ struct obs_event {
             term_t term; /* term of the applied entry */
             uint64_t state_hash;
             revision_t revision;
+            struct obs_calls calls;
         } apply;
         struct {
             index_t index;

@@ -137,10 +137,11 @@ struct call {
     /* The client of a stream reads since this time. 0: it never stopped; INT64_MAX: it has stopped.
      */
     int64_t resumed_ns;
-    int64_t paused_ns;      /* when it first stopped */
-    uint32_t sent_order;    /* CALL_NONE: the call was not sent */
-    uint32_t end_order;     /* CALL_NONE with CALL_END_NONE */
-    uint32_t previous;      /* index of the attempt that this one repeats, or CALL_NONE */
+    int64_t paused_ns;   /* when it first stopped */
+    uint32_t left_ms;    /* from sent_ns until the client's deadline, rounded down; 0: not known */
+    uint32_t sent_order; /* CALL_NONE: the call was not sent */
+    uint32_t end_order;  /* CALL_NONE with CALL_END_NONE */
+    uint32_t previous;   /* index of the attempt that this one repeats, or CALL_NONE */
     uint32_t first_message; /* indexes in the log's `messages`, or CALL_NONE */
     uint32_t last_message;
     bool bare;      /* see client_event */

@@ -71,6 +71,7 @@ struct answers_facts {
     int64_t round_trip_ns; /* of a connection, see call_carry_ns */
     size_t txn_ops_max;    /* lowest --max-txn-ops of any member */
     size_t request_bytes_max; /* lowest --max-request-bytes of any member */
+    size_t fragment_bytes;    /* longer responses of watches are divided; 0: not known */
     int64_t zero_ns;          /* the time that messages print as 0 */
 
     const struct answers_start *starts; /* by time */
@@ -93,6 +94,8 @@ struct answers_facts {
     bool (*lease_is_overdue)(const void *data, struct answers_lease lease);
     /* True if a member runs behind the endpoint. NULL: always. */
     bool (*runs)(const void *data, const char *endpoint, int64_t time_ns);
+    /* True if that member has installed a snapshot between the times. NULL: it may have. */
+    bool (*installed)(const void *data, const char *endpoint, int64_t from_ns, int64_t to_ns);
     int64_t grace_ns; /* a loss of up to this time does not end the lease early */
     const void *data;
 

@@ -38,6 +38,12 @@ struct store_seen {
 struct member_facts {
     /* Each change of `removed`; if members have a quota, each change at all. */
     ARRAY(struct store_seen) stores;
+    struct periods installs; /* when it installed a snapshot */
+    /* The last entry that it has applied while it was prompt; time 0: there is none. */
+    struct calls_seen {
+        int64_t time_ns;
+        struct obs_calls calls;
+    } open;
     uint64_t most_bytes; /* of its key space so far */
     ARRAY(struct prompt_time) prompt;
     struct periods closed; /* it served no clients */

@@ -38,6 +38,7 @@ void judge_admission(const struct facts *facts);
 void judge_broken_calls(const struct facts *facts);
 void judge_enforced(const struct facts *facts);
 void judge_member_answers(const struct facts *facts);
+void judge_open_calls(const struct facts *facts);
 void judge_predictions(const struct facts *facts);
 void judge_reconnects(const struct facts *facts);
 void judge_refusals(const struct facts *facts);

@@ -223,6 +223,8 @@ void member_move_data(struct member *m, const char *data);
 void member_move_address(struct member *m, const char *address);
 /* True if a disk error or damage is a valid reason for the member to exit by itself. */
 bool member_disk_explains_end(const struct member *m);
+/* The same, or true if damage has become permanent since the process started. */
+bool member_met_disk_fault(const struct member *m);
 
 /* observe.c: events that members report ---------------------------------------------------------*/
 

@@ -27,6 +27,7 @@ static void forge(struct engine_event *event)
     }
     call->end = forgery.status == GRPC_OK ? CALL_END_OK : CALL_END_ERROR;
     call->end_ns = forgery.end_ns != 0 ? journal->zero_ns + forgery.end_ns : call->end_ns;
+    call->left_ms = 0; /* it may time out at once */
     call->resumed_ns = is_slow_reader ? INT64_MAX : 0;
     call->status = (uint8_t)forgery.status;
     call->answer = call_bytes_keep(log, slice_str(forgery.error));

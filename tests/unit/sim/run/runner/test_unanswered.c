@@ -31,6 +31,7 @@ static void forge(struct engine_event *event)
     int error = forgery.error != 0 ? forgery.error : ERR_DEADLINE;
     call->end = forgery.error != 0 ? CALL_END_ERROR : CALL_END_ABANDONED;
     call->end_ns = call->sent_ns + forgery.waits_ms * MS_NS;
+    call->left_ms = (uint32_t)forgery.waits_ms;
     call->status = (uint8_t)err_grpc(error);
     call->answer = call_bytes_keep(&journal->calls, slice_str(err_text(error)));
 }

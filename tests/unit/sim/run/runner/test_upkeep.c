@@ -91,6 +91,27 @@ static void test_snapshots_are_taken(void **state)
     BROKEN(RULE_SNAPSHOTS);
 }
 
+static void raise_catch_up(struct engine_event *event)
+{
+    run_of(event)->judge->service->upkeep.catchup_least = 4;
+}
+
+static void lower_catch_up(struct engine_event *event)
+{
+    run_of(event)->judge->service->upkeep.catchup_most = 2;
+}
+
+static void test_a_snapshot_leaves_entries_for_followers(void **state)
+{
+    (void)state;
+#define CATCH_UP                                                                           \
+    THREE "flags: {snapshot-count: 10, experimental-snapshot-catchup-entries: 3}\nuntil: " \
+          "2s\n" PUTS
+    expect(CATCH_UP, 0, raise_catch_up, "upkeep/log");
+    play_changed(CATCH_UP, 0, lower_catch_up, "upkeep/log");
+    BROKEN(RULE_LOG_LENGTH);
+}
+
 static struct member_files believed_files;
 
 /* Reports another snapshot in each second. */
@@ -100,8 +121,9 @@ static void report_snapshots(struct engine_event *event)
     struct member_view *m = &run->journal->members[0];
     const struct obs_event taken = {
         .kind = OBS_SNAPSHOT,
-        .snapshot = {.what = OBS_SNAPSHOT_TAKEN, .index = m->applied, .first = m->applied}};
+        .snapshot = {.what = OBS_SNAPSHOT_TAKEN, .index = m->applied, .first = m->applied + 1}};
     m->files = believed_files;
+    run->judge->service->upkeep.catchup_least = 0;
     judge_observed(run->judge, m, &taken);
     if (run->journal->phase == RUN_TIMELINE) {
         engine_set(run->engine, event, journal_now(run->journal) + SEC_NS);
@@ -182,6 +204,92 @@ static void test_the_leader_compacts_after_the_retention(void **state)
     expect(ONE "flags: {auto-compaction-retention: 3s}\nuntil: 4s\n" PUTS, 0, shorten_retention,
            "upkeep/retention");
     BROKEN(RULE_AUTO_COMPACTION);
+}
+
+/* Open calls ------------------------------------------------------------------------------------*/
+
+static void lengthen_deadline(struct engine_event *event)
+{
+    last_call(run_of(event)->journal, METHOD_PUT)->left_ms += 500;
+}
+
+static void test_a_call_does_not_time_out_early(void **state)
+{
+    (void)state;
+#define WAITING(timeout)                                                                       \
+    THREE                                                                                      \
+    "until: 10s\nsettle: none\ntimeline: [{at: 0s, ctl: put a 1}, {at: 1s, pause: [n2, n3]}, " \
+    "{calls: {Put: {key: a}, timeout: " timeout "}, via: n1}]\n"
+    expect(WAITING("2s"), 9 * SEC_NS, lengthen_deadline, "limit/deadline");
+    BROKEN(RULE_PATIENCE);
+    play_changed(WAITING("9s"), 9 * SEC_NS, lengthen_deadline, ""); /* the member ends it at 7s */
+}
+
+static void end_watch(struct engine_event *event)
+{
+    struct journal *journal = run_of(event)->journal;
+    last_call(journal, METHOD_WATCH)->end_ns = journal_now(journal);
+}
+
+static void test_a_member_frees_the_watches_that_have_ended(void **state)
+{
+    (void)state;
+    expect(ONE "until: 6s\nsettle: none\n" PUTS "timeline: [{at: 0s, ctl: watch b}]\n", 2 * SEC_NS,
+           end_watch, "upkeep/calls");
+    BROKEN(RULE_CALLS_FREED);
+}
+
+/* Watches ---------------------------------------------------------------------------------------*/
+
+static struct call_message *last_message(struct journal *journal)
+{
+    return &journal->calls.messages.items[last_call(journal, METHOD_WATCH)->last_message];
+}
+
+static void replace_message(struct journal *journal, const Etcdserverpb__WatchResponse *response)
+{
+    struct buf bytes = {.mem = journal->mem};
+    pb_pack(&response->base, &bytes);
+    last_message(journal)->bytes = call_bytes_keep(&journal->calls, buf_slice(&bytes));
+}
+
+static void end_as_compacted(struct engine_event *event)
+{
+    struct journal *journal = run_of(event)->journal;
+    Etcdserverpb__WatchResponse *response =
+        call_message_unpack(&journal->calls, last_message(journal), journal->mem);
+    response->n_events = 0;
+    response->canceled = true;
+    response->compact_revision = 3;
+    replace_message(journal, response);
+    last_message(journal)->at_ns = last_call(journal, METHOD_COMPACT)->end_ns;
+    last_message(journal)->order = ++journal->calls.order;
+}
+
+static void test_a_compaction_does_not_end_a_watch_that_keeps_up(void **state)
+{
+    (void)state;
+#define OVERTAKEN(start)                                                                        \
+    ONE "until: 4s\ntimeline: [{at: 2s, calls: [{Watch: {create_request: {key: b" start "}}}, " \
+        "50ms, {Put: {key: a}}, {Put: {key: b}}, {Compact: {revision: 3}}, 1s]}]\n"
+    expect(OVERTAKEN(""), 2500 * MS_NS, end_as_compacted, "watch/response");
+    play_changed(OVERTAKEN(", start_revision: 2"), 2500 * MS_NS, end_as_compacted, "");
+}
+
+static void test_a_large_response_is_divided(void **state)
+{
+    (void)state;
+#define FRAGMENTS(accepted)                                                                        \
+    ONE "flags: {max-request-bytes: 400000}\nuntil: 3s\nsettle: none\ntimeline: [{at: 1s, calls: " \
+        "["                                                                                        \
+        "{Put: {key: a, value: {bytes: 300000}}}, {Put: {key: b, value: {bytes: 300000}}}, "       \
+        "{Put: {key: c, value: {bytes: 300000}}}, {Watch: {create_request: {key: a, range_end: "   \
+        "d, "                                                                                      \
+        "prev_kv: true, fragment: " accepted                                                       \
+        "}}}, 50ms, {DeleteRange: {key: a, range_end: d}}, 1s]}]\n"
+    expect_with_flag(FRAGMENTS("true"), "400000", "");
+    expect_with_flag(FRAGMENTS("true"), "350000", "watch/response");
+    expect_with_flag(FRAGMENTS("false"), "350000", "");
 }
 
 /* Warnings --------------------------------------------------------------------------------------*/
@@ -330,6 +438,11 @@ int main(void)
         cmocka_unit_test(test_files_are_durable_when_they_are_reported),
         cmocka_unit_test(test_compacted_records_are_removed),
         cmocka_unit_test(test_the_leader_compacts_after_the_retention),
+        cmocka_unit_test(test_a_snapshot_leaves_entries_for_followers),
+        cmocka_unit_test(test_a_call_does_not_time_out_early),
+        cmocka_unit_test(test_a_member_frees_the_watches_that_have_ended),
+        cmocka_unit_test(test_a_compaction_does_not_end_a_watch_that_keeps_up),
+        cmocka_unit_test(test_a_large_response_is_divided),
         cmocka_unit_test(test_a_warning_needs_its_cause),
         cmocka_unit_test(test_a_member_without_faults_catches_up),
         cmocka_unit_test(test_a_learner_that_waits_for_it_is_promoted),

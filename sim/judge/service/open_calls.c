@@ -1,0 +1,139 @@
+/* How long calls stay open. A client takes a timeout for an unknown outcome, which no model
+ * contradicts, and never learns what a member still keeps for a call that has ended. */
+#include "base/duration.h"
+#include "impl.h"
+
+/* A call of Lock or Election has its own place, and those of the calls that it makes. */
+#define PLACES_OF_CALL 3
+
+/* Deadlines -------------------------------------------------------------------------------------*/
+
+/* Returns the time less the most that the drift of a clock takes off. */
+static int64_t least_ns(int64_t time_ns)
+{
+    return time_ns - (limits_with_drift_ns(time_ns) - time_ns) - MS_NS;
+}
+
+/* Returns for how long the call had to wait before it could end with this text; 0: any time. */
+static int64_t patience_ns(const struct facts *facts, const struct call *call, struct slice text)
+{
+    int64_t left_ns = (int64_t)call->left_ms * MS_NS;
+    if (!slice_starts_with(text, err_text(ERR_DEADLINE)) &&
+        !slice_starts_with(text, err_text(ERR_ETCD_TIMEOUT))) {
+        return 0;
+    }
+    if (call->end == CALL_END_ABANDONED) {
+        return left_ns;
+    }
+    int64_t own_ns = facts->limits.request_least_ns;
+    return call->method == METHOD_MOVE_LEADER ? 0 : left_ns < own_ns ? left_ns : own_ns;
+}
+
+/* True if the member may end a call with a timeout at once: after a jump of its clock, or because
+ * it replaces the keys from which it answers. */
+static bool may_time_out(const struct facts *facts, const struct call *call)
+{
+    size_t member = journal_find_endpoint(facts->journal, call->route->endpoint);
+    return member == SIZE_MAX || facts_meet(facts, SHIFTS_CLOCK, call->sent_ns, call->end_ns) ||
+           periods_meet(&facts->members[member].installs, call->sent_ns, call->end_ns);
+}
+
+static void judge_deadlines(const struct facts *facts)
+{
+    struct journal *journal = facts->journal;
+    struct buf scratch = {.mem = journal->mem};
+    for (size_t i = 0; i < journal->calls.calls.count; i++) {
+        const struct call *call = &journal->calls.calls.items[i];
+        if ((call->end != CALL_END_ERROR && call->end != CALL_END_ABANDONED) ||
+            call->left_ms == 0) {
+            continue;
+        }
+        int64_t wait_ns = patience_ns(facts, call, call_bytes_read(call->answer, &scratch));
+        int64_t took_ns = call->end_ns - call->sent_ns;
+        if (wait_ns != 0 && took_ns >= least_ns(wait_ns)) {
+            rule_held(journal, RULE_PATIENCE);
+        } else if (wait_ns != 0 && !may_time_out(facts, call)) {
+            fail_member_answer(journal, call, RULE_PATIENCE,
+                               journal_text(journal, "the call has timed out after %lldms of %lld",
+                                            (long long)(took_ns / MS_NS),
+                                            (long long)(wait_ns / MS_NS)));
+            break;
+        }
+    }
+    buf_fini(&scratch);
+}
+
+/* What members keep -----------------------------------------------------------------------------*/
+
+/* Returns how many watches the client of a stream can have asked for. */
+static size_t watches_of(const struct call_log *log, const struct call *call)
+{
+    size_t count = 1;
+    for (uint32_t i = call->first_message; i != CALL_NONE; i = log->messages.items[i].next) {
+        count += !log->messages.items[i].received;
+    }
+    return count;
+}
+
+/* Returns the most that the calls to a member can need at this time. */
+static struct obs_calls needed_at(const struct facts *facts, size_t member, int64_t time_ns)
+{
+    struct journal *journal = facts->journal;
+    /* A member learns of the end of a call soon, but a lock first has to delete its key. */
+    int64_t ended_ns = time_ns - facts->limits.state_known_ns;
+    int64_t claimed_ns = ended_ns - 2 * facts->limits.request_timeout_ns;
+    struct obs_calls needed = {0};
+    for (size_t i = 0; i < journal->calls.calls.count; i++) {
+        const struct call *call = &journal->calls.calls.items[i];
+        bool is_recipe = call->method >= METHOD_LOCK && call->method <= METHOD_RESIGN;
+        if (call->sent_ns > time_ns ||
+            call->end_ns < (is_recipe && call->end != CALL_END_OK ? claimed_ns : ended_ns) ||
+            journal_find_endpoint(journal, call->route->endpoint) != member) {
+            continue;
+        }
+        needed.pending += is_recipe ? PLACES_OF_CALL : 1;
+        needed.watches +=
+            call->method == METHOD_WATCH ? watches_of(&journal->calls, call) : is_recipe;
+    }
+    return needed;
+}
+
+/* What a member has failed to free is still there when it applies its last entry. */
+static void judge_member(const struct facts *facts, size_t member)
+{
+    struct journal *journal = facts->journal;
+    const struct calls_seen *open = &facts->members[member].open;
+    int64_t from_ns = open->time_ns - facts->limits.state_known_ns;
+    if (open->time_ns == 0 || prompt_during(facts, member, from_ns, open->time_ns) == NULL ||
+        facts_client_fault(facts, member, 0, open->time_ns) ||
+        facts_hit(facts, member, SLOWS_MEMBER, from_ns, open->time_ns)) {
+        return;
+    }
+    struct obs_calls needed = {0};
+    if (open->calls.pending > 0 || open->calls.watches > 0) {
+        needed = needed_at(facts, member, open->time_ns);
+    }
+    if (open->calls.pending <= needed.pending && open->calls.watches <= needed.watches) {
+        rule_held(journal, RULE_CALLS_FREED);
+        return;
+    }
+    struct buf text = {.mem = journal->mem};
+    buf_printf(&text, "%s keeps %zu calls and %zu watches at ", journal->members[member].spec->name,
+               open->calls.pending, open->calls.watches);
+    format_time(journal, open->time_ns, &text);
+    buf_printf(&text, ", and its clients need at most %zu and %zu", needed.pending, needed.watches);
+    rule_broken(journal, RULE_CALLS_FREED, (struct breach){.what = buf_cstr(&text)})->time_ns =
+        open->time_ns;
+}
+
+void judge_open_calls(const struct facts *facts)
+{
+    const struct journal *journal = facts->journal;
+    judge_deadlines(facts);
+    if (has_other_clients(journal) || facts_commands_have_hosts(facts)) {
+        return;
+    }
+    for (size_t i = 0; i < journal->member_count && journal->failures.count == 0; i++) {
+        judge_member(facts, i);
+    }
+}

@@ -195,9 +195,8 @@ static struct answers_split *dropped_entry(struct journal *journal, const struct
     }
     const char *evidence =
         journal_text(journal,
-                     "%s was forced and discarded entries at %s; %s, which joined later, has had a "
-                     "lower revision "
-                     "after the same entries from its start",
+                     "%s was forced and discarded entries at %s; %s, which joined later, has "
+                     "differed from it since its start",
                      forced->name, etcd_seconds(journal, forced->from_ns), process->name);
     return split_of(journal, BUG_FORCED_DROPS_ENTRY, forced->member, process->from_ns, evidence);
 }

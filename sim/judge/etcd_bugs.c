@@ -314,7 +314,7 @@ static struct bug_match match_stop(struct journal *journal, int64_t from_ns, int
 }
 
 /* The hashes of members that have really diverged also differ when no compaction runs. */
-static struct bug_match match_false_alarm(struct journal *journal, int64_t time_ns)
+static struct bug_match match_false_alarm(struct journal *journal, int64_t from_ns, int64_t time_ns)
 {
     const struct incidents *all = journal->incidents;
     const struct incident *first = NULL;
@@ -332,7 +332,8 @@ static struct bug_match match_false_alarm(struct journal *journal, int64_t time_
         first = first != NULL ? first : it;
     }
     if (first == NULL || first->from_ns > time_ns || journal_divergence(journal).found ||
-        incident_during(all, INCIDENT_ALARM, SIZE_MAX, first->from_ns, time_ns) == NULL) {
+        incident_during(all, INCIDENT_ALARM, SIZE_MAX,
+                        from_ns > first->from_ns ? from_ns : first->from_ns, time_ns) == NULL) {
         return (struct bug_match){0};
     }
     return etcd_match(journal, BUG_FALSE_CORRUPT, first->member, first->from_ns,
@@ -361,7 +362,7 @@ static void name_stall(struct journal *journal, struct failure *f)
         return;
     }
     if (!is_step) {
-        f->match = match_false_alarm(journal, f->time_ns);
+        f->match = match_false_alarm(journal, from_ns, to_ns);
     }
     if (!is_step || waits) {
         f->match = is_match(&f->match) ? f->match : match_join(journal, from_ns, to_ns);
@@ -376,7 +377,10 @@ static void name_stall(struct journal *journal, struct failure *f)
     if (f->match.bug != NULL) {
         fmt(f->match.undecided, sizeof(f->match.undecided),
             is_step ? "the run ended at %s, without its later steps and the settle phase"
-                    : "after %s it is not judged whether the cluster serves",
+            : settles
+                ? "after %s it is not judged whether the cluster recovers and its members agree"
+                : "from %s until the next successful write, it is not judged whether the cluster "
+                  "serves",
             etcd_seconds(journal, is_step ? to_ns : from_ns));
     }
 }
@@ -390,10 +394,10 @@ static void name_corrupt_alarm(struct journal *journal, struct failure *f)
         f->match = split->match;
         return;
     }
-    f->match = match_false_alarm(journal, f->time_ns);
+    f->match = match_false_alarm(journal, 0, f->time_ns);
     if (f->match.bug != NULL) {
         fmt(f->match.undecided, sizeof(f->match.undecided),
-            "after the alarm it is not judged whether the cluster serves");
+            "after the alarm, no refusal of a request is judged");
     }
 }
 

@@ -27,6 +27,28 @@ static void count_raft(const struct facts *facts)
     }
 }
 
+/* After a stall that is a known bug of etcd, continues with the next write that has succeeded. */
+static void judge_all_predictions(const struct facts *facts)
+{
+    struct journal *journal = facts->journal;
+    const struct op *ops = journal->ops.items;
+    for (size_t next = 0; next < journal->ops.count;) {
+        size_t failures = journal->failures.count;
+        next = judge_predictions(facts, next);
+        etcd_name_failures(journal, failures);
+        if (journal->failures.count == failures ||
+            journal->failures.items[failures].match.bug == NULL) {
+            return;
+        }
+        int64_t stalled_ns = journal->failures.items[failures].time_ns;
+        while (next < journal->ops.count &&
+               (ops[next].service != SERVICE_WRITES || ops[next].outcome != LOAD_OK ||
+                ops[next].return_ns == NEVER_NS || ops[next].call_ns < stalled_ns)) {
+            next++;
+        }
+    }
+}
+
 static const struct listed after_timeline[] = {
     {judge_stable_leaders, UNLESS_FAILED, RULE_STABLE_LEADER},
     {judge_leftovers, UNLESS_FAILED, RULE_EXPECT_END},
@@ -50,7 +72,7 @@ static const struct listed after_run[] = {
     {judge_repeats, ALWAYS, RULE_TWICE},
     {judge_resumed_watches, UNLESS_FAILED, RULE_RESUMES},
     {judge_client_checks, UNLESS_FAILED, RULE_COUNT},
-    {judge_predictions, ALWAYS, RULE_SERVED},
+    {judge_all_predictions, ALWAYS, RULE_SERVED},
     {judge_refusals, IF_PREVIOUS_PASSED, RULE_REFUSAL},
     {judge_transfers, WITH_PREVIOUS, RULE_TRANSFER},
     {judge_strict_check, UNLESS_FAILED, RULE_STRICT_CHECK},

@@ -282,6 +282,17 @@ class Bugs(Case):
         self.assertRegex(said, r"(?s)progress-below-start.*known: ignored")
         self.assertIn("unmet  step/ctl/", said)
 
+    def test_requests_after_a_known_stall_are_judged_again(self):
+        with open(os.path.join(ROOT, "scenarios/etcd/etcd-no-leader-with-quorum.yaml")) as known:
+            text = known.read().replace("until: 16s", "  - {at: 12s, stop: n3}\n  - {start: n1}\nuntil: 30s")
+        with open(os.path.join(self.dir, "stall.yaml"), "w") as longer:
+            longer.write(text)
+        self.assertRegex(self.quorate("run", "stall.yaml", *ON, "--db", "r.db", code=3), "known: +no-leader-with-quorum")
+        with sqlite3.connect(os.path.join(self.dir, "r.db")) as db:
+            held, broken = db.execute("SELECT held, broken FROM rule WHERE id = 'oracle/served'").fetchone()
+        self.assertEqual(broken, 1)
+        self.assertGreater(held, 10)
+
     def test_mistakes_are_refused(self):
         self.assertIn('number "1"', self.quorate("bugs", "--only", "1", code=2))
         self.assertIn("cannot run nowhere", self.quorate("bugs", "nowhere", code=2))

@@ -133,9 +133,9 @@ static void judge_prediction(const struct facts *facts, const struct op *op)
     }
 }
 
-void judge_predictions(const struct facts *facts)
+size_t judge_predictions(const struct facts *facts, size_t first)
 {
-    for (size_t i = 0;
+    for (size_t i = first;
          i < facts->journal->ops.count && facts->journal->end_ns > facts->journal->zero_ns; i++) {
         const struct op *op = &facts->journal->ops.items[i];
         size_t failures = facts->journal->failures.count;
@@ -143,7 +143,8 @@ void judge_predictions(const struct facts *facts)
             judge_prediction(facts, op);
         }
         if (facts->journal->failures.count > failures) {
-            return; /* stop here: further contradictions would repeat the same failure */
+            return i + 1; /* further contradictions would repeat the same failure */
         }
     }
+    return facts->journal->ops.count;
 }

@@ -39,7 +39,8 @@ void judge_broken_calls(const struct facts *facts);
 void judge_enforced(const struct facts *facts);
 void judge_member_answers(const struct facts *facts);
 void judge_open_calls(const struct facts *facts);
-void judge_predictions(const struct facts *facts);
+/* Judges the requests from this index on, up to one that fails. Returns the index after that. */
+size_t judge_predictions(const struct facts *facts, size_t first);
 void judge_reconnects(const struct facts *facts);
 void judge_refusals(const struct facts *facts);
 void judge_stable_leaders(const struct facts *facts);

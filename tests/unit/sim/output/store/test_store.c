@@ -270,8 +270,8 @@ static void test_every_column_has_a_comment(void **state)
             columns += column ? 1 : 0;
         }
     }
-    assert_int_equal(columns,
-                     25 + 11 + 7 + 10 + 7 + 6 + 7 + 7 + 7 + 3 + 3 + 3 + 8 + 2 + 4 + 4 + 6 + 3 + 5);
+    assert_int_equal(columns, 25 + 11 + 7 + 10 + 7 + 6 + 7 + 7 + 7 + 3 + 3 + 3 + 8 + 2 + 4 + 4 + 6 +
+                                  3 + 5 + 10);
 }
 
 int main(void)

@@ -64,7 +64,7 @@ static enum verdict verdict_of_request(const char *text, int64_t late_ns)
     struct journal *journal = f.run->journal;
     struct op *op = &journal->ops.items[5];
     op->return_ns = op->call_ns + journal->oracle.bound_ns + late_ns;
-    judge_predictions(f.run->judge->facts);
+    (void)judge_predictions(f.run->judge->facts, 0);
     enum verdict verdict = run_summary(f.run).verdict;
     teardown(&f);
     return verdict;

@@ -16,6 +16,7 @@ struct race {
     ProtobufCBinaryData end;
     int64_t keys;
     uint32_t moves; /* the set of those that this race has */
+    bool delayed;   /* each round begins with a write of all keys, behind which the others wait */
     bool watches;   /* its own stream follows the keys */
 };
 
@@ -260,6 +261,10 @@ static void filled(struct activity *a)
 static void begin_round(struct activity *a)
 {
     const struct race *r = a->state;
+    if (r->delayed) {
+        uint8_t endpoint = draw_endpoint(a);
+        side_call(a, endpoint, &client_txn, put_all(a));
+    }
     for (int64_t n = ANY_OF(a, 0, 1, 1, 2, 3); n > 0; n--) {
         send_beside(a, draw_move(a));
     }
@@ -290,6 +295,7 @@ void random_race(struct activity *a)
     for (int64_t n = ANY_OF(a, 3, 5, 8, 20); n > 0; n--) {
         r->moves |= 1U << rng_below(&a->rng, MOVES);
     }
+    r->delayed = r->keys > TXN_OPS && one_in(a, 2);
     r->watches = one_in(a, 2);
     if (r->watches) {
         activity_send(a, &client_watch, watch(a));

@@ -34,7 +34,7 @@ static const struct kind kinds[] = {
     {"random-auth", .cost = 50},
     {"random-maintenance", .cost = 4, .looks = true},
     {"kubernetes", .cost = 5},
-    {"random-race", .cost = 30},
+    {"random-race", .cost = 35},
     {"random-reset", .cost = 80},
     {"random-login", .cost = 60},
     {"random-resume", .cost = 20},

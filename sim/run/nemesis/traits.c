@@ -4,8 +4,8 @@
 
 #include "base/duration.h"
 
-#define PROBES       16    /* of each kind in a run */
-#define SLOW_TURN_NS MS_NS /* as long as any machine is busy now and then */
+#define PROBES       16 /* of each kind in a run */
+#define SLOW_TURN_NS (3 * MS_NS)
 
 struct trait {
     const char *name;
@@ -62,6 +62,10 @@ static bool draw_slow_turns(struct nemesis *nemesis, struct rng *rng, struct sce
         return false;
     }
     spec->cpu_slow_ns = spec->cpu_slow_ns < SLOW_TURN_NS ? spec->cpu_slow_ns : SLOW_TURN_NS;
+    if (focus != FOCUS_STORM) {
+        s->latency_max_ns = 450 * US_NS; /* so that a few turns last longer than a round trip */
+        s->sync_max_ns = MS_NS;
+    }
     spec->mean_ns = s->until_ns / 8;
     spec->duration =
         (struct range){.present = true, .low = s->until_ns / 4, .high = s->until_ns / 2};

@@ -1,4 +1,5 @@
-/* A member deletes or compares many keys in many turns, and the entries behind them wait. */
+/* A member deletes or compares many keys in many turns, and the entries behind them wait. It also
+ * reads them in many turns. */
 #include "base/hash.h"
 #include "impl.h"
 #include "pb/rpc.pb-c.h"
@@ -10,6 +11,8 @@
 #define TURN_KEYS 4000
 /* A write visits this part of the keys that a read visits in a turn. */
 #define WRITE_SHARE 4
+/* A large read first finds its keys, and then sends them. */
+#define READ_PASSES 2
 
 /* A pass over the request of one call. The first pass adds its keys and counts its steps. A second
  * one counts the keys in its ranges. */
@@ -180,4 +183,37 @@ int64_t facts_deletion_ns(const struct facts *facts, size_t member, int64_t acce
     uint64_t queued =
         queued_turns(journal, d, member, flag >= WRITE_SHARE ? flag / WRITE_SHARE : 1, accepted_ns);
     return turns_ns(journal, member, largest > queued ? largest : queued, accepted_ns, until_ns);
+}
+
+/* True if the call may read a range of keys, and not only single ones. */
+static bool reads_range(struct journal *journal, const struct call *call)
+{
+    if (call->method != METHOD_RANGE) {
+        return call->method == METHOD_TXN;
+    }
+    Etcdserverpb__RangeRequest *request = call_request(call, journal->mem);
+    bool range = request->range_end.len > 0;
+    pb_free(journal->mem, &request->base);
+    return range;
+}
+
+int64_t facts_slow_read_ns(const struct facts *facts, size_t member, const struct call *call)
+{
+    struct journal *journal = facts->journal;
+    struct long_deletions *d = &facts->following->deletions;
+    uint64_t flag = flag_lowest(journal, "max-turn-keys", TURN_KEYS);
+    add_new_calls(journal, d);
+    uint64_t each = READ_PASSES * d->key_count / (flag > 0 ? flag : 1);
+    uint64_t turns = 0;
+    if (each == 0 || !reads_range(journal, call)) {
+        return 0;
+    }
+    for (size_t i = 0; i < journal->calls.calls.count; i++) {
+        const struct call *other = &journal->calls.calls.items[i];
+        bool shares = other->sent_ns <= call->end_ns && other->end_ns >= call->sent_ns &&
+                      journal_find_endpoint(journal, other->route->endpoint) == member &&
+                      reads_range(journal, other);
+        turns += shares ? each : 0;
+    }
+    return faults_slowness_ns(journal, member, turns, call->sent_ns, call->end_ns);
 }

@@ -173,7 +173,8 @@ static int64_t missed_when_prompt(struct waiting *w, const struct call *call, si
     if (call->end_ns <= due_ns || may_wait(w, call)) {
         return NOT_YET_NS;
     }
-    due_ns += transfer_ns(w, call) + deletion_ns(w, call, member);
+    due_ns += transfer_ns(w, call) + deletion_ns(w, call, member) +
+              facts_slow_read_ns(w->facts, member, call);
     if (call->end_ns <= due_ns || due_ns >= time->to_ns || due_ns >= w->journal->end_ns) {
         return NOT_YET_NS;
     }

@@ -94,6 +94,9 @@ bool facts_settled(const struct facts *facts, struct period *settled);
  * unfinished writes, each with its steps and keys. A slow processor counts up to `until_ns`. */
 int64_t facts_deletion_ns(const struct facts *facts, size_t member, int64_t accepted_ns,
                           int64_t until_ns);
+/* Returns how much longer a read of a range may take because the member's processor is slow. It
+ * shares its turns with the other such reads, each counted as all keys that clients have put. */
+int64_t facts_slow_read_ns(const struct facts *facts, size_t member, const struct call *call);
 
 /* lease_time.c; not for members that are polled */
 /* A lease that no client renews any more. */

@@ -192,6 +192,10 @@ static void test_a_call_waits_only_for_the_turns_of_a_deletion_on_its_member(voi
     expect(DELETION_BESIDE("n2"), "get a", WAITS(RANGE, 2600), WRONG);
     expect(DELETION_BESIDE("n3"), "get a", WAITS(RANGE, 2200), WRONG);
     expect(DELETION_BESIDE("n2"), "get a --consistency s", WAITS(RANGE, 2200), WRONG);
+    /* A read of the 100 keys takes 200 turns of its own. */
+    expect(DELETION_BESIDE("n2"), "get d --prefix --consistency s", WAITS(RANGE, 3200), "");
+    expect(DELETION_BESIDE("n2"), "get d --prefix --consistency s", WAITS(RANGE, 3700), WRONG);
+    expect(DELETION_BESIDE("n3"), "get d --prefix --consistency s", WAITS(RANGE, 2200), WRONG);
     machines = "";
 }
 

@@ -10,9 +10,15 @@
 #define ATTEMPTS_MAX   100
 #define PAUSE_LEAST_NS (20 * MS_NS)
 
+struct attempt {
+    uint32_t number; /* from 1 */
+    uint32_t first;  /* index of the earliest attempt of its request */
+};
+
 struct repeating {
     struct journal *journal;
     struct buf scratch;
+    struct attempt *attempts; /* for each call */
 };
 
 static bool has_error(struct repeating *r, const struct call *call, int err)
@@ -56,17 +62,6 @@ static bool fail(struct journal *journal, enum rule_name rule, const struct call
     return false;
 }
 
-/* Returns the number of this attempt, and sets *first to the earliest one of its request. */
-static size_t attempt_number(const struct call *calls, const struct call *call,
-                             const struct call **first)
-{
-    size_t number = 1;
-    for (*first = call; (*first)->previous != CALL_NONE; *first = &calls[(*first)->previous]) {
-        number++;
-    }
-    return number;
-}
-
 static bool judge_repetition(struct repeating *r, const struct call *call)
 {
     struct journal *journal = r->journal;
@@ -86,9 +81,9 @@ static bool judge_repetition(struct repeating *r, const struct call *call)
         return fail(journal, RULE_RETRIES, call, "repeated", "after an error that is final");
     }
     /* An attempt that was not read, and one with a refused token, do not count. */
-    const struct call *first;
-    size_t counted = attempt_number(calls, call, &first);
-    counted = counted > 2 ? counted - 2 : 1;
+    const struct attempt *attempt = &r->attempts[call - calls];
+    const struct call *first = &calls[attempt->first];
+    size_t counted = attempt->number > 2 ? attempt->number - 2 : 1;
     int64_t pauses = (int64_t)((counted - 1) / (journal->member_count / 2 + 2));
     if (counted > ATTEMPTS_MAX || call->sent_ns - first->sent_ns < pauses * PAUSE_LEAST_NS) {
         return fail(journal, RULE_RETRIES, call, "repeated", "too often, or without a pause");
@@ -103,8 +98,7 @@ static bool judge_error(struct repeating *r, const struct call *call)
     if (call->bare) {
         return true;
     }
-    const struct call *first;
-    size_t number = attempt_number(r->journal->calls.calls.items, call, &first);
+    size_t number = r->attempts[call - r->journal->calls.calls.items].number;
     if (is_read(call->method) && call->status == GRPC_UNAVAILABLE && number < ATTEMPTS_MAX) {
         return fail(r->journal, RULE_RETRIES, call, "did not repeat", "that failed as unavailable");
     }
@@ -120,12 +114,17 @@ void judge_repeats(const struct facts *facts)
     struct journal *journal = facts->journal;
     const struct call *calls = journal->calls.calls.items;
     struct repeating r = {.journal = journal, .scratch.mem = journal->mem};
+    r.attempts = mem_zalloc(journal->mem, journal->calls.calls.count + 1, sizeof(r.attempts[0]));
     bool passed = true;
     for (size_t i = 0; i < journal->calls.calls.count && passed; i++) {
         const struct call *call = &calls[i];
+        r.attempts[i] = call->previous != CALL_NONE ? r.attempts[call->previous]
+                                                    : (struct attempt){.first = (uint32_t)i};
+        r.attempts[i].number++;
         bool repeats = call->previous != CALL_NONE && call->sent_order != CALL_NONE;
         passed =
             (!repeats || judge_repetition(&r, call)) && (!call->failed || judge_error(&r, call));
     }
+    mem_free(journal->mem, r.attempts);
     buf_fini(&r.scratch);
 }

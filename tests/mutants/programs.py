@@ -20,6 +20,8 @@ from typing import Callable
 MEMORY_BYTES = 6 << 30
 # A run of nightly has about 100,000 events. A changed server may send messages without end.
 EVENTS_MAX = 5_000_000
+# The exit code of a campaign whose scenario is refused before the first run.
+REFUSED = 2
 
 
 @dataclasses.dataclass(frozen=True)
@@ -105,6 +107,10 @@ def cpu_seconds(pid: int) -> float:
     return sum(map(int, fields[11:15])) / os.sysconf("SC_CLK_TCK") + sum(cpu_seconds(int(child)) for child in children)
 
 
+def has_runs(results: pathlib.Path) -> bool:
+    return results.exists() and results.stat().st_size > 0
+
+
 def campaign(program: pathlib.Path, scenario: pathlib.Path, seeds: range, seconds: float,
              results: pathlib.Path | None = None) -> Result:
     """Runs these seeds in their order until one fails or the CPU time is over. The results file is beside the program by default."""
@@ -116,12 +122,14 @@ def campaign(program: pathlib.Path, scenario: pathlib.Path, seeds: range, second
                          file_actions=[(os.POSIX_SPAWN_OPEN, fd, os.devnull, os.O_WRONLY, 0) for fd in (1, 2)])
     resource.prlimit(pid, resource.RLIMIT_AS, (MEMORY_BYTES, MEMORY_BYTES))
     while True:
-        ended, _, usage = os.wait4(pid, os.WNOHANG)
+        ended, status, usage = os.wait4(pid, os.WNOHANG)
         if ended != 0:
             break
         if cpu_seconds(pid) >= seconds:
             os.kill(pid, signal.SIGTERM)
         time.sleep(0.1)
+    if os.waitstatus_to_exitcode(status) == REFUSED and not has_runs(results):
+        return Result(usage.ru_utime + usage.ru_stime, 0, "invalid: the members refuse their flags", seeds[0])
     with contextlib.closing(sqlite3.connect(results)) as db:
         runs = db.execute("SELECT count(*) FROM run").fetchone()[0]
         failed = db.execute("SELECT verdict || ' ' || fingerprint, seed FROM run WHERE verdict <> 'pass' ORDER BY seed").fetchone()

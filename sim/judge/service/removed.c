@@ -9,7 +9,8 @@ static bool can_learn_removal(const struct journal *journal, const struct member
                    leader->config.index > m->config.index && m->epoch == leader->epoch;
     bool well = m->running && !m->paused && !m->foreign && m->disk_is_well && !leader->paused &&
                 m->cpu_slow_ns == 0 && leader->cpu_slow_ns == 0;
-    return removed && well && config_has(&m->config, leader->id) &&
+    /* A removed member does not hear of the new address of a leader that has moved. */
+    return removed && well && config_has(&m->config, leader->id) && leader->moved_to == NULL &&
            (m->plain_to & bit(leader->index)) != 0 && (leader->plain_to & bit(m->index)) != 0 &&
            journal->s->dns.count == 0;
 }

@@ -210,7 +210,8 @@ int64_t facts_slow_read_ns(const struct facts *facts, size_t member, const struc
     }
     for (size_t i = 0; i < journal->calls.calls.count; i++) {
         const struct call *other = &journal->calls.calls.items[i];
-        bool shares = other->sent_ns <= call->end_ns && other->end_ns >= call->sent_ns &&
+        bool shares = other->sent_order != CALL_NONE && other->sent_ns <= call->end_ns &&
+                      other->end_ns >= call->sent_ns &&
                       journal_find_endpoint(journal, other->route->endpoint) == member &&
                       reads_range(journal, other);
         turns += shares ? each : 0;

@@ -132,7 +132,7 @@ plant(range_text_leaked "node/leaked" 5
     rpc/range.c "    buf_fini(&state_of(server)->text);" " ")
 set(MODULE lease)
 # A new leader ends leases that have no checkpoint at once, instead of after their time to live.
-plant(lease_without_time "lease/early,linearizability/wrong-count" 150
+plant(lease_without_time "lease/early,lease/keys,linearizability/wrong-count" 150
     lessor.c "lease->left > 0 ? lease->left : lease->ttl;" "lease->left;")
 set(MODULE mvcc)
 # A transaction that compares the revision of the last change gets that of the creation.

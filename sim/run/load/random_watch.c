@@ -158,7 +158,7 @@ void random_watch(struct activity *a)
     w->reader = one_in(a, 5) ? activity_connect(a, NULL, NULL) : a->client;
     a->state = w;
     a->rounds = rng_range(&a->rng, 1, 12);
-    if (w->reader != w->writer && one_in(a, 4)) {
+    if (w->reader != w->writer && one_in(a, 2)) {
         a->client = w->reader; /* once the call is answered, the reader has a connection */
         call_random_kv(a, prepare_flood);
     } else {

@@ -13,6 +13,7 @@ struct kind {
     const char *name;
     uint32_t cost; /* about how many puts take the CPU time of one request */
     bool looks;    /* it changes no key */
+    bool major;    /* it is the only kind for most paths of a whole service */
     bool built_in; /* it is not drawn for an unmodified server */
 };
 
@@ -30,6 +31,8 @@ static const struct kind kinds[] = {
     {"random-delete", .cost = 1},
     {"random-txn", .cost = 2},
     {"random-compact", .cost = 3},
+    {"random-watch", .cost = LIFE_CYCLE_COST, .major = true},
+    {"random-lease", .cost = LIFE_CYCLE_COST, .major = true},
     {"random-users", .cost = 20},
     {"random-auth", .cost = 50},
     {"random-maintenance", .cost = 4, .looks = true},
@@ -126,7 +129,7 @@ static uint64_t draw_kinds(struct rng *rng, uint64_t given, bool many)
     uint64_t weights[LOAD_OPS];
     for (size_t op = 0; op < LOAD_OPS; op++) {
         uint32_t cost = kind_of(op).cost;
-        uint64_t paths = cost > LIFE_CYCLE_COST ? 3 : cost > 1 ? 2 : 1;
+        uint64_t paths = kind_of(op).major ? 5 : cost > LIFE_CYCLE_COST ? 3 : cost > 1 ? 2 : 1;
         uint64_t weight = op >= LOAD_OP_SEEDED ? 2 * paths : paths;
         weights[op] = (given & bit(op)) != 0 ? weight : 0;
     }

@@ -122,7 +122,7 @@ plant(snapshot_without_users "state/hash" 60
 plant(alarm_where_asked "state/hash" 150
     log/apply.c "err = alarms_any(&server->alarms, ALARM_NOSPACE)" "err = request != NULL && alarms_any(&server->alarms, ALARM_NOSPACE)")
 # A new leader does not end expired leases.
-plant(lease_immortal "lease/late" 60
+plant(lease_immortal "lease/late" 150
     lease/leases.c "server->config.election_ns);\n    expect_expiry(server, 0);" "server->config.election_ns);")
 # A client that waits for a lock takes it when any client before it has left the queue.
 plant(lock_without_look "lock/two holders,lock/no key" 100
@@ -152,7 +152,7 @@ set(MODULE watch)
 plant(watch_counted_for_ever "node/assertion" 10
     stream.c "    hub->stats.watches--;" " ")
 # A watch whose client reads slowly continues after the events that did not fit.
-plant(watch_of_slow_client "watch/missing" 60
+plant(watch_of_slow_client "watch/missing" 150
     scan.c "        watch_wait(watch);" "        watch->next = delivery->last + 1;\n        watch_wait(watch);")
 set(MODULE client)
 # A client sends a write again although the first attempt may have taken effect.

@@ -89,7 +89,7 @@ struct upkeep {
     int64_t snapshot_due_ns;     /* since when another one is due; 0: none is */
     size_t taken;                /* number of snapshots */
     index_t first;               /* of the log */
-    index_t longest;             /* the highest index that the log has had */
+    index_t longest;             /* the highest index that the log has had, also before the start */
     const char *segment;         /* path of the newest segment */
     ARRAY(index_t) segment_ends; /* for each segment: it has no entry after this one */
     /* An earlier snapshot: its time, its number, and the last entry that it has made needless. */
@@ -98,6 +98,7 @@ struct upkeep {
     index_t needless;
     /* How far a compaction has come, and since when. */
     bool removes;
+    revision_t compacted;
     revision_t removed;
     int64_t removed_ns;
     /* A revision that the member has had as leader and has not compacted, and when; 0: none. */

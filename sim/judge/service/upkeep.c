@@ -232,7 +232,10 @@ static void judge_removal(struct service_judges *judges, const struct member_vie
     struct journal *journal = judges->journal;
     struct upkeep *u = &judges->notes[m->index].upkeep;
     bool pending = store->removed <= store->compacted;
-    if (!pending || !u->removes || store->removed != u->removed) {
+    /* A further compaction begins again at the revision of the one before. */
+    bool begins = store->compacted != u->compacted && store->removed == u->compacted;
+    u->compacted = store->compacted;
+    if (!pending || !u->removes || begins || store->removed != u->removed) {
         if (u->removes && store->removed != u->removed) {
             rule_held(journal, RULE_COMPACTION_ENDS);
         }
@@ -287,8 +290,9 @@ void upkeep_observed(struct service_judges *judges, const struct member_view *m,
     switch (e->kind) {
     case OBS_BOOT:
         mem_free(judges->journal->mem, u->segment_ends.items);
-        *u =
-            (struct upkeep){.snapshot = e->boot.commit, .first = e->boot.first, .longest = m->last};
+        *u = (struct upkeep){.snapshot = e->boot.commit,
+                             .first = e->boot.first,
+                             .longest = m->last > u->longest ? m->last : u->longest};
         break;
     case OBS_APPEND: u->longest = m->last > u->longest ? m->last : u->longest; break;
     case OBS_PERSISTED: note_segment(judges, u, e); break;

@@ -4,7 +4,7 @@
 #include "impl.h"
 
 enum cause {
-    OWN_DISK = 1 << 0, /* the process has met a fault of its disk */
+    OWN_DISK = 1 << 0, /* the member's disk has had a fault */
     ANY_DISK = 1 << 1, /* some disk has had a fault */
     KILLED = 1 << 2,   /* an earlier process of the member was ended by a fault */
     OTHER_DATA =
@@ -91,7 +91,9 @@ static bool has_cause(const struct facts *facts, const struct warning *w, enum c
 {
     const struct journal *journal = facts->journal;
     switch (cause) {
-    case OWN_DISK: return w->had_disk_fault;
+    case OWN_DISK: /* bytes that were read during a fault may be looked at after its end */
+        return w->had_disk_fault ||
+               facts_hit(facts, w->member, STRAINS_DISK, INT64_MIN, w->time_ns);
     case ANY_DISK: return w->had_disk_fault || facts_had(facts, STRAINS_DISK, w->time_ns);
     case KILLED: return facts_hit(facts, w->member, ENDS_PROCESS, INT64_MIN, w->time_ns);
     case OTHER_DATA: return journal->epochs.count > 1 || facts_had(facts, DAMAGES_DATA, w->time_ns);

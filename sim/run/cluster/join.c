@@ -252,8 +252,7 @@ void member_take_refusal(struct member *m)
     while ((void)take(&text, "{ID:"), text.len > 0) {
         struct slice id = take(&text, " ");
         (void)take(&text, "PeerURLs:[");
-        struct slice url = take(&text, "]");
-        (void)take(&text, "IsLearner:");
+        struct slice url = take(&text, "] IsLearner:"); /* an IPv6 address has a "]", too */
         struct slice learner = take(&text, "}");
         (void)take(&text, "Name:");
         struct slice name = take(&text, " ");

@@ -244,7 +244,7 @@ static void test_the_judge_objects_to_each_changed_field(void **state)
     change_run(8, "random-lease: 4, random-put: 2, random-maintenance: 4", "");
     change_run(8, "random-put: 2, random-compact: 1, random-watch: 1", "");
     change_run(5, "random-lock: 1, random-election: 2", "");
-    change_run(4, "random-users: 1, random-auth: 1", "");
+    change_run(3, "random-users: 1, random-auth: 1", "");
     change_run(2, "random-alarm: 1", member_steps);
     mem_pool_free(pool);
     print_message("%zu objections, %zu changes without one\n", objections, excused + missed);

@@ -103,15 +103,10 @@ const char *accounts_take(struct auth *auth, struct slice bucket, struct slice k
     }
     int rv = pb_unpack(auth->mem, is_role ? &authpb__role__descriptor : &authpb__user__descriptor,
                        value, &pb_limits_response, &message);
-    /* Adding an account raises the revision, which has to stay that of the database. Each password
-     * counts as set at that revision, so that no earlier token is valid. */
-    uint64_t revision = auth->revision;
-    auth->revision -= revision > 1;
     if (rv == 0) {
         rv = is_role ? take_role(auth, (const Authpb__Role *)message)
                      : take_user(auth, (const Authpb__User *)message);
     }
-    auth->revision = revision > 1 ? revision : auth->revision;
     pb_free(auth->mem, message);
     if (rv == ERR_LIMIT) {
         return "the database has more users and roles than a member accepts: 2 MiB";

@@ -181,7 +181,8 @@ static const struct answers_epoch *epochs_of(struct journal *journal)
         epochs[i] = (struct answers_epoch){.parent = empty ? 0 : epoch->parent,
                                            .kept = empty || kept > 0 ? kept : -1,
                                            .began_ns = epoch->time_ns,
-                                           .bump = epoch->bump};
+                                           .bump = epoch->bump,
+                                           .of_etcd = epoch->of_etcd};
     }
     return epochs;
 }

@@ -95,6 +95,7 @@ static size_t begin_decreed(struct member *m, const struct obs_event *e, size_t 
                                          .id = m->begun.epoch.epoch,
                                          .parent = parent,
                                          .kept = kept,
+                                         .of_etcd = of_etcd,
                                          .owed = whole ? m->commit_durable : 0,
                                          .commit_max = m->begun.epoch.last,
                                          .check = check});

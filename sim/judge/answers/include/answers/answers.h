@@ -29,6 +29,7 @@ struct answers_epoch {
     int64_t kept; /* last revision that it shares with its parent; negative: not known */
     int64_t began_ns;
     int64_t bump; /* its first state has the revision `kept` + `bump`, and is compacted there */
+    bool of_etcd; /* Quorate has restored it from a database of etcd */
 };
 
 /* A time in which the current epoch had one leader and no faults, so that leases had to expire. */

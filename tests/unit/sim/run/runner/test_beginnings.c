@@ -203,18 +203,19 @@ static void test_a_database_of_etcd_is_restored_with_its_state(void **state)
 {
     (void)state;
     assert_passes(
-        HEAD
-        "members: [n1]\nuntil: 8s\ntimeline:\n"
-        "  - {at: 1s, calls: [{LeaseGrant: {ID: 7, TTL: 60}}, {Put: {key: a, value: x, lease: "
-        "7}}]}\n"
-        "  - {ctl: snapshot save b.db --etcd-format, host: vault, expect: ok}\n"
-        "  - {power-off: n1}\n"
-        /* The pages of a database have 4 KiB; the other format has under 1 KiB here. */
-        "  - {ctl: snapshot status b.db, host: vault, expect: {contains: \" kB\"}}\n"
-        "  - {ctl: \"snapshot restore b.db --name n1 --initial-cluster n1=${n1.peer} "
-        "--initial-advertise-peer-urls ${n1.peer}\", host: vault, expect: ok}\n"
-        "  - {start: {member: n1, dir: vault, data: n1.etcd}}\n"
-        "  - {after: 3s, ctl: lease timetolive 7 --keys, expect: {contains: \"keys([a])\"}}\n");
+        HEAD "members: [n1]\nuntil: 8s\ntimeline:\n"
+             "  - {at: 1s, calls: [{LeaseGrant: {ID: 7, TTL: 60}}, {Put: {key: a, value: x, lease: "
+             "7}}]}\n"
+             "  - {ctl: role add reader, expect: ok}\n"
+             "  - {ctl: snapshot save b.db --etcd-format, host: vault, expect: ok}\n"
+             "  - {power-off: n1}\n"
+             /* The pages of a database have 4 KiB; the other format has under 1 KiB here. */
+             "  - {ctl: snapshot status b.db, host: vault, expect: {contains: \" kB\"}}\n"
+             "  - {ctl: \"snapshot restore b.db --name n1 --initial-cluster n1=${n1.peer} "
+             "--initial-advertise-peer-urls ${n1.peer}\", host: vault, expect: ok}\n"
+             "  - {start: {member: n1, dir: vault, data: n1.etcd}}\n"
+             "  - {after: 3s, ctl: lease timetolive 7 --keys, expect: {contains: \"keys([a])\"}}\n"
+             "  - {ctl: auth status, expect: {contains: \"AuthRevision: 3\"}}\n");
 }
 
 static void forget_a_commit(struct engine_event *event)

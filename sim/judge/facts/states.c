@@ -1,17 +1,6 @@
 /* The periods of each member: in which state its process and disk were, and which role it had. */
 #include "impl.h"
 
-static bool lists(const struct journal *journal, const member_id_t *ids, size_t count,
-                  size_t member)
-{
-    for (size_t i = 0; i < count; i++) {
-        if (journal_find_ever(journal, ids[i]) == member) {
-            return true;
-        }
-    }
-    return false;
-}
-
 static struct office *office_of(const struct facts *facts, size_t member)
 {
     size_t number = facts->following->offices[member];
@@ -152,7 +141,6 @@ void states_finish(struct facts *facts)
     for (size_t i = 0; i < journal->configs.count; i++) {
         const struct config_change *c = &journal->configs.items[i];
         periods_note(&facts->members[c->member].learner, mem, c->time_ns,
-                     lists(journal, c->config.learners, c->config.learner_count, c->member) &&
-                         !lists(journal, c->config.voters, c->config.voter_count, c->member));
+                     config_has(&c->config, c->id) && !config_votes(&c->config, c->id));
     }
 }

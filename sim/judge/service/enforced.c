@@ -1,5 +1,6 @@
 /* Requests that have succeeded although a limit of their member forbids it, and answers that
- * promise more than the member has done. The model of the API has neither limits nor members. */
+ * report work which the member has not done. The model of the API has neither limits nor members.
+ */
 #include "base/duration.h"
 #include "impl.h"
 #include "pb/rpc.pb-c.h"

@@ -31,7 +31,8 @@ static int64_t retention_ns(const struct journal *journal)
         }
         same += i <= journal->member_count;
     }
-    return same == journal->member_count && !flag_is_given(journal, "auto-compaction-mode") &&
+    return first != NULL && same == journal->member_count &&
+                   !flag_is_given(journal, "auto-compaction-mode") &&
                    duration_parse(slice_str(first), &time_ns) == 0
                ? time_ns
                : 0;

@@ -49,7 +49,7 @@ static void observe_config(struct member *m, const struct obs_event *e)
     cluster->changed = true;
     if (!same) {
         *PUSH(cluster, cluster->journal->configs) =
-            (struct config_change){cluster_now(cluster), m->index, config};
+            (struct config_change){cluster_now(cluster), m->index, config, e->member};
     }
 }
 

@@ -86,6 +86,7 @@ struct config_change {
     int64_t time_ns;
     size_t member;
     struct oracle_config config;
+    member_id_t id; /* of the process; with a copied directory, that of another member */
 };
 
 enum epoch_origin {

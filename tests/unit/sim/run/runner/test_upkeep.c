@@ -1,5 +1,5 @@
 /* Rules about limits, and about work that no answer shows. Each test plays a correct run, and then
- * the same one in which the judges are misled: about a flag, an event, or the state of a member. */
+ * the same one in which the judges see another flag, event, or state of a member. */
 #include "changed.h"
 
 #include "base/fmt.h"

@@ -29,7 +29,7 @@ enum request_state {
     REQUEST_GATHERED,
     REQUEST_PARKED,
     REQUEST_PROPOSED,
-    REQUEST_READING, /* a transaction that only reads: waits for a read round */
+    REQUEST_READING, /* a transaction that only reads, or a denied write: waits for a read round */
 };
 
 struct request {
@@ -44,8 +44,10 @@ struct request {
     /* Call to answer; NULL: the request is the member's own, or its client is gone. */
     struct grpc_call *call;
     bool own;
-    int refusal; /* for an alarm: error that its call gets when the alarm is in force, or 0 */
-    struct buf payload;  /* bytes of the entry; freed when the request is proposed */
+    /* Error for the call of an alarm once that is in force, or for that of a denied write; or 0. */
+    int refusal;
+    uint64_t auth_revision; /* of the users and roles that have denied the write */
+    struct buf payload;     /* bytes of the entry; freed when the request is proposed */
     size_t flight_bytes; /* its size, once it has left the queue and unless its entry may be lost */
     struct share *share; /* has `lists` for the answer of this request; NULL: it needs none */
     size_t lists;

@@ -150,7 +150,8 @@ uint64_t quota_put_cost(const struct mvcc_put *put);
 uint64_t quota_txn_cost(const struct mvcc_txn *txn);
 /* Returns true if the quota does not suffice for a request that costs so many bytes. Then the
  * NOSPACE alarm is proposed, and the call ends with an error when the alarm is in force. A put or
- * transaction (each may be NULL) for which the caller has no permission raises no alarm. */
+ * transaction (each may be NULL) for which the caller has no permission is refused without an
+ * alarm. */
 bool quota_refuses(struct grpc_call *call, uint64_t cost, const struct mvcc_put *put,
                    const struct txn_request *txn);
 /* Called when a put was applied: checks whether the keys have reached the quota. */

@@ -41,13 +41,31 @@ static bool fits(const struct server *server, uint64_t cost)
     return quota == 0 || mvcc_size(server->mvcc) + cost < quota;
 }
 
-static bool is_permitted(struct grpc_call *call, const struct mvcc_put *put,
-                         const struct txn_request *txn)
+/* The denial holds if users and roles are unchanged after the read round. */
+static void on_round(struct read_wait *read, int err)
 {
-    struct auth_who who;
-    return access_who(call, &who) == 0 &&
-           (put == NULL || permit_put(rpc_server(call), &who, put) == 0) &&
-           (txn == NULL || permit_txn(rpc_server(call), &who, txn) == 0);
+    struct request *request = container_of(read, struct request, read);
+    struct grpc_call *call = request->call;
+    const struct auth *users = &access_of(request->server)->store;
+    bool holds = err == 0 && users->enabled && users->revision == request->auth_revision;
+    request->call = NULL;
+    grpc_call_set_user(call, NULL);
+    port_call_err(call, holds ? request->refusal : ERR_ETCD_NO_SPACE);
+    request_free(request);
+}
+
+/* Refuses a write that does not fit and is not permitted, without an alarm. It must not enter the
+ * log, because it may be permitted by the time it is applied. */
+static void deny(struct grpc_call *call, enum entry_kind kind, int denial)
+{
+    struct server *server = rpc_server(call);
+    struct request *request = request_new(server, kind, call);
+    request->refusal = denial;
+    request->auth_revision = access_of(server)->store.revision;
+    request->state = REQUEST_READING;
+    request->read.ready = on_round;
+    grpc_call_set_user(call, request);
+    read_begin(server, &request->read, rpc_deadline_ns(call, server_request_timeout_ns(server)));
 }
 
 bool quota_refuses(struct grpc_call *call, uint64_t cost, const struct mvcc_put *put,
@@ -58,8 +76,17 @@ bool quota_refuses(struct grpc_call *call, uint64_t cost, const struct mvcc_put 
     if (cost == 0 || fits(server, cost) || alarms_any(&server->alarms, ALARM_NOSPACE)) {
         return false;
     }
-    if (!is_permitted(call, put, txn)) {
-        return false; /* it is refused when it is applied, and must not stop the writes of others */
+    /* A caller without permission must not stop the writes of others. */
+    struct auth_who who;
+    if (access_who(call, &who) != 0) {
+        return false; /* request_submit refuses its token */
+    }
+    int denial = put != NULL   ? permit_put(server, &who, put)
+                 : txn != NULL ? permit_txn(server, &who, txn)
+                               : 0;
+    if (denial != 0) {
+        deny(call, put != NULL ? ENTRY_PUT : ENTRY_TXN, denial);
+        return true;
     }
     LOG_REPEATED(server->env, WARN, 1, 0,
                  "the keys have reached --quota-backend-bytes, so puts are refused; delete some "

@@ -313,12 +313,28 @@ static void heal_emptied(struct cluster *cluster)
     }
 }
 
+/* Kills the members of a forced or restored cluster that has lost its quorum, if an earlier one is
+ * current again. While they run, members of that one end whenever they have no leader. */
+static void end_later_epochs(struct cluster *cluster)
+{
+    for (size_t i = 0; i < cluster->member_count; i++) {
+        struct member *m = &cluster->members[i];
+        if (m->view->running && m->view->epoch > cluster->journal->epoch &&
+            epoch_at(cluster, m->view->epoch)->id != 0) {
+            member_crash(m);
+        }
+    }
+}
+
 bool settle_start(struct settle *s)
 {
     if (!choose(s)) {
         return false;
     }
     platform_heal_links(s->cluster->platform, NULL);
+    if (s->cluster->journal->draws) {
+        end_later_epochs(s->cluster);
+    }
     heal_emptied(s->cluster);
     heal(s, 0);
     s->event.run = on_event;

@@ -88,7 +88,8 @@ static bool met_other_change(struct waiting *w, const struct call *call, int64_t
 
 /* When they are due -----------------------------------------------------------------------------*/
 
-/* Returns the time to transfer all that clients have sent until the call, which it may read. */
+/* Returns the time to transfer all that clients have sent until the call, which it may read; or its
+ * answer, which is larger if a transaction reads a value many times. */
 static int64_t transfer_ns(struct waiting *w, const struct call *call)
 {
     const struct call_log *log = &w->journal->calls;
@@ -96,7 +97,8 @@ static int64_t transfer_ns(struct waiting *w, const struct call *call)
          w->summed++) {
         w->bytes += call_bytes_read(log->calls.items[w->summed].request, &w->scratch).len;
     }
-    return limits_carry_ns(w->limits, w->bytes);
+    uint64_t answer = call_bytes_read(call->answer, &w->scratch).len;
+    return limits_carry_ns(w->limits, answer > w->bytes ? answer : w->bytes);
 }
 
 /* True if the member ran and knew no leader from `from_ns` until its own election for this time. It

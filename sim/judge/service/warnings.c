@@ -42,7 +42,8 @@ static const struct {
     {"cannot send a snapshot", OWN_DISK},
     {"cannot read a snapshot", OWN_DISK},
     {"the newest snapshot is corrupt or unreadable", OWN_DISK},
-    {"a snapshot cannot be used", OWN_DISK | OTHER_DATA},
+    /* A crash can leave a received snapshot that the log does not know yet. */
+    {"a snapshot cannot be used", KILLED | OWN_DISK | OTHER_DATA},
     {"cannot use a snapshot that was received", ANY_DISK | OTHER_DATA},
     {"no member sends the rest of a snapshot", ANY_FAULT | CHANGE},
     {"a member that needs a snapshot does not respond", ANY_FAULT | CHANGE},

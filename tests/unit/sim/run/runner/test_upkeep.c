@@ -319,6 +319,8 @@ static void test_a_warning_needs_its_cause(void **state)
     expect_warning("peer became inactive", "{at: 8s, pause: n3, for: 1s}", "");
     expect_warning("peer became inactive", "{at: 1s, pause: n3, for: 1s}", "member/warning");
     BROKEN(RULE_WARNING);
+    expect_warning("a snapshot cannot be used", "{at: 1s, crash: n2, for: 1s}", "");
+    expect_warning("a snapshot cannot be used", "{at: 1s, crash: n3, for: 1s}", "member/warning");
     expect_warning("cut a torn tail off the log", "{at: 1s, crash: n2, for: 1s}", "");
     expect_warning("cut a torn tail off the log", "{at: 1s, crash: n3, for: 1s}", "member/warning");
     expect_warning("ignored a malformed record", "{at: 1s, crash: n2, for: 1s}", "member/warning");

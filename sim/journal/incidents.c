@@ -88,6 +88,8 @@ enum {
     MOMENT = BEGINS | ENDS
 };
 
+#define ALARM_OF "\",\"alarm\":\""
+#define FOLLOWER "\"follower-peer-id\":\""
 #define STREAM_READER \
     " TCP streaming connection with remote peer\",\"stream-reader-type\":\"stream Message\""
 
@@ -107,6 +109,13 @@ static const struct {
     {"lost" STREAM_READER, INCIDENT_STREAM, ENDS, "\"remote-peer-id\":\""},
     {"alarm raised\"", INCIDENT_ALARM, BEGINS, NULL},
     {"alarm disarmed\"", INCIDENT_ALARM, ENDS, NULL},
+    {"alarm raised" ALARM_OF "NOSPACE", INCIDENT_NOSPACE, BEGINS, NULL},
+    {"alarm disarmed" ALARM_OF "NOSPACE", INCIDENT_NOSPACE, ENDS, NULL},
+    {"alarm raised" ALARM_OF "CORRUPT", INCIDENT_CORRUPT, BEGINS, NULL},
+    {"alarm disarmed" ALARM_OF "CORRUPT", INCIDENT_CORRUPT, ENDS, NULL},
+    {"revision from follower must be", INCIDENT_PEER_DIFFERS, MOMENT, FOLLOWER},
+    {"compact revision from follower must be", INCIDENT_PEER_DIFFERS, MOMENT, FOLLOWER},
+    {"same compact revision then hashes must match\"", INCIDENT_PEER_DIFFERS, MOMENT, FOLLOWER},
     {"restoring alarm store\"", INCIDENT_ALARM, ENDS, NULL},
     {"restoring mvcc store\"", INCIDENT_SNAPSHOT, MOMENT, NULL},
     {"compact tree index\"", INCIDENT_COMPACTION, BEGINS, "\"revision\":"},

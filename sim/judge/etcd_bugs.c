@@ -1,14 +1,10 @@
-/* Names the known bugs of etcd among the failures that are not about answers: members that end, and
- * clusters that do not serve. */
+/* Names the known bugs of etcd among the failures that are not about answers. This file has those
+ * of members that end. */
 #include "base/duration.h"
 #include "base/fmt.h"
 #include "impl.h"
-#include "journal/divergence.h"
+#include "pb/rpc.pb-c.h"
 
-/* The cause of a stall must have lasted for so long before the failure. */
-#define STALL_NS (4 * SEC_NS)
-/* The hashes that a check compares are at most this old. */
-#define HASH_CHECK_NS SEC_NS
 /* The answer to a poll may arrive so long after the end of its process. */
 #define POLL_LAG_NS (100 * MS_NS)
 
@@ -79,8 +75,6 @@ static bool has_flag(const struct journal *journal, const char *name, const char
     return false;
 }
 
-/* Members that end ------------------------------------------------------------------------------*/
-
 static bool has_served_since(const struct journal *journal, size_t member, int64_t time_ns)
 {
     for (size_t i = 0; i < journal->polls.count; i++) {
@@ -136,271 +130,6 @@ static void name_exit(struct journal *journal, struct failure *f)
     }
 }
 
-/* Clusters that do not serve --------------------------------------------------------------------*/
-
-static int64_t election_timeout_ms(const struct journal *journal, size_t member)
-{
-    const char *text =
-        member_flag(journal->members[member].spec, &journal->s->flags, "election-timeout");
-    int64_t ms = 0;
-    return text != NULL && slice_to_i64(slice_str(text), &ms) == 0 ? ms : 1000;
-}
-
-/* Returns how many terms a member has begun without a leader in the time before the failure. */
-static term_t terms_without_leader(const struct journal *journal, size_t member, int64_t from_ns,
-                                   int64_t to_ns)
-{
-    term_t count = 0;
-    for (size_t i = 0; i < journal->roles.count; i++) {
-        const struct role_change *c = &journal->roles.items[i];
-        count += c->member == member && !c->down && c->role == OBS_CANDIDATE &&
-                 c->time_ns >= from_ns && c->time_ns <= to_ns;
-    }
-    return count;
-}
-
-static struct bug_match match_no_leader(struct journal *journal, int64_t from_ns, int64_t to_ns)
-{
-    const struct incidents *all = journal->incidents;
-    size_t fastest = SIZE_MAX;
-    size_t equals = 0;
-    for (size_t m = 0; m < journal->member_count; m++) {
-        if (incident_during(all, INCIDENT_PROCESS, m, from_ns, from_ns) == NULL) {
-            continue;
-        }
-        int64_t more_ms = fastest != SIZE_MAX ? election_timeout_ms(journal, m) -
-                                                    election_timeout_ms(journal, fastest)
-                                              : -1;
-        equals = more_ms < 0 ? 0 : equals + (more_ms == 0);
-        fastest = more_ms < 0 ? m : fastest;
-    }
-    const struct oracle_timeouts *timeouts = &journal->oracle.timeouts;
-    if (journal->oracle.pre_vote || fastest == SIZE_MAX || equals > 0 ||
-        timeouts->election_least_ns == timeouts->election_ns ||
-        incident_during(all, INCIDENT_LEADER, SIZE_MAX, from_ns, to_ns) != NULL) {
-        return (struct bug_match){0};
-    }
-    term_t terms = terms_without_leader(journal, fastest, from_ns, to_ns);
-    if (terms < 3 && journal_sees_elections(journal)) {
-        return (struct bug_match){0};
-    }
-    return etcd_match(journal, BUG_NO_LEADER, fastest, from_ns,
-                      journal_text(journal,
-                                   "pre-vote is off, %s has the shortest election timeout, and no "
-                                   "member led from %s to %s",
-                                   journal->members[fastest].spec->name,
-                                   etcd_seconds(journal, from_ns), etcd_seconds(journal, to_ns)));
-}
-
-static bool revisions_differ(const struct journal *journal)
-{
-    for (size_t i = 0; i < journal->member_count * journal->member_count; i++) {
-        const struct member_view *a = &journal->members[i / journal->member_count];
-        const struct member_view *b = &journal->members[i % journal->member_count];
-        if (a->running && b->running && a->epoch == b->epoch && a->applied == b->applied &&
-            a->revision != b->revision) {
-            return true;
-        }
-    }
-    return false;
-}
-
-/* True if the member knew no leader at some moment between the times. */
-static bool lacked_leader(const struct journal *journal, size_t member, int64_t from_ns,
-                          int64_t to_ns)
-{
-    bool lacked = false;
-    for (size_t i = 0; i < journal->roles.count && journal->roles.items[i].time_ns <= to_ns; i++) {
-        const struct role_change *c = &journal->roles.items[i];
-        if (c->member == member) {
-            lacked = c->leader == 0 || (lacked && c->time_ns > from_ns);
-        }
-    }
-    return lacked;
-}
-
-static struct bug_match match_dead_stream(struct journal *journal, int64_t from_ns, int64_t to_ns)
-{
-    const struct incidents *all = journal->incidents;
-    for (const struct incident *it = all->items; it < all->items + all->count; it++) {
-        if (it->kind != INCIDENT_STREAM || it->from_ns > from_ns || it->to_ns < from_ns + SEC_NS) {
-            continue;
-        }
-        size_t peer = journal_find_ever(journal, it->number);
-        const struct incident *off =
-            peer != SIZE_MAX ? incident_during(all, INCIDENT_POWER_OFF, peer, it->from_ns, from_ns)
-                             : NULL;
-        if (off != NULL && off->from_ns > it->from_ns &&
-            incident_during(all, INCIDENT_PROCESS, peer, to_ns, to_ns) != NULL &&
-            lacked_leader(journal, it->member, from_ns, to_ns)) {
-            return etcd_match(
-                journal, BUG_DEAD_STREAM, it->member, from_ns,
-                journal_text(journal,
-                             "%s had no leader, and still read the stream that it had "
-                             "from %s before the power failure of %s",
-                             it->name, off->name, etcd_seconds(journal, off->from_ns)));
-        }
-    }
-    return (struct bug_match){0};
-}
-
-/* Returns the incident if it has lasted all this time, in which the member had no fault. */
-static const struct incident *stuck_in(const struct journal *journal, enum incident_kind kind,
-                                       size_t member, int64_t from_ns, int64_t to_ns)
-{
-    const struct incidents *all = journal->incidents;
-    const struct incident *it = incident_during(all, kind, member, to_ns, to_ns);
-    bool hindered = incident_during(all, INCIDENT_PAUSE, member, from_ns, to_ns) != NULL ||
-                    incident_during(all, INCIDENT_DISK_FAULT, member, from_ns, to_ns) != NULL;
-    return it != NULL && it->from_ns <= from_ns && !hindered ? it : NULL;
-}
-
-static struct bug_match match_join(struct journal *journal, int64_t from_ns, int64_t to_ns)
-{
-    const struct incident *first = NULL;
-    for (size_t m = 0; m < journal->member_count; m++) {
-        const struct incident *it = journal->members[m].added
-                                        ? stuck_in(journal, INCIDENT_OPENING, m, from_ns, to_ns)
-                                        : NULL;
-        if (it != NULL && first != NULL) {
-            return etcd_match(journal, BUG_JOIN_WAITS, m, to_ns,
-                              journal_text(journal,
-                                           "the added members %s and %s have listened since %s and "
-                                           "%s, and neither has started Raft",
-                                           first->name, it->name,
-                                           etcd_seconds(journal, first->from_ns),
-                                           etcd_seconds(journal, it->from_ns)));
-        }
-        first = first != NULL ? first : it;
-    }
-    return (struct bug_match){0};
-}
-
-/* Returns the fault of another member that can have left a leader's request unanswered up to this
- * time; NULL: there is none. Only TCP's keep-alive ends a connection to a machine without power. */
-static const struct incident *silent_peer(const struct incidents *all, const struct incident *stop,
-                                          int64_t time_ns)
-{
-    for (const struct incident *it = all->items; it < all->items + all->count; it++) {
-        bool silent =
-            it->kind == INCIDENT_PAUSE ? it->to_ns >= time_ns : it->kind == INCIDENT_POWER_OFF;
-        if (silent && it->member != stop->member && it->from_ns <= stop->from_ns &&
-            incident_during(all, INCIDENT_LEADER, stop->member, it->from_ns, it->to_ns) != NULL &&
-            incident_during(all, INCIDENT_PROCESS, stop->member, time_ns, time_ns)->from_ns <
-                it->to_ns) {
-            return it;
-        }
-    }
-    return NULL;
-}
-
-static struct bug_match match_stop(struct journal *journal, int64_t from_ns, int64_t to_ns)
-{
-    for (size_t m = 0; m < journal->member_count; m++) {
-        const struct incident *stop = stuck_in(journal, INCIDENT_STOPPING, m, from_ns, to_ns);
-        const struct incident *silent =
-            stop != NULL ? silent_peer(journal->incidents, stop, to_ns) : NULL;
-        if (silent != NULL) {
-            return etcd_match(
-                journal, BUG_STOP_WAITS, m, to_ns,
-                journal_text(journal,
-                             "%s still runs after the SIGTERM of %s; it was the leader "
-                             "while %s %s",
-                             stop->name, etcd_seconds(journal, stop->from_ns), silent->name,
-                             silent->kind == INCIDENT_PAUSE ? "was paused" : "had no power"));
-        }
-    }
-    return (struct bug_match){0};
-}
-
-/* The hashes of members that have really diverged also differ when no compaction runs. */
-static struct bug_match match_false_alarm(struct journal *journal, int64_t from_ns, int64_t time_ns)
-{
-    const struct incidents *all = journal->incidents;
-    const struct incident *first = NULL;
-    const struct incident *compaction = NULL;
-    for (const struct incident *it = all->items; it < all->items + all->count; it++) {
-        if (it->kind != INCIDENT_OTHER_HASH) {
-            continue;
-        }
-        const struct incident *during = incident_during(all, INCIDENT_COMPACTION, SIZE_MAX,
-                                                        it->from_ns - HASH_CHECK_NS, it->from_ns);
-        if (during == NULL) {
-            return (struct bug_match){0};
-        }
-        compaction = first != NULL ? compaction : during;
-        first = first != NULL ? first : it;
-    }
-    if (first == NULL || first->from_ns > time_ns || journal_divergence(journal).found ||
-        incident_during(all, INCIDENT_ALARM, SIZE_MAX,
-                        from_ns > first->from_ns ? from_ns : first->from_ns, time_ns) == NULL) {
-        return (struct bug_match){0};
-    }
-    return etcd_match(journal, BUG_FALSE_CORRUPT, first->member, first->from_ns,
-                      journal_text(journal,
-                                   "%s found different hashes at %s, during the compaction at "
-                                   "revision %llu, and at no time without a compaction",
-                                   first->name, etcd_seconds(journal, first->from_ns),
-                                   (unsigned long long)compaction->number));
-}
-
-static bool is_match(const struct bug_match *match)
-{
-    return match->bug != NULL || match->resembles != NULL;
-}
-
-static void name_stall(struct journal *journal, struct failure *f)
-{
-    bool settles = f->row == rule_at(RULE_SETTLE);
-    bool is_step = f->row == rule_at(RULE_STEP);
-    bool waits = is_step && strcmp(f->rule, "when") == 0;
-    bool exits = is_step && (strcmp(f->rule, "exit") == 0 || strcmp(f->rule, "stop") == 0);
-    int64_t to_ns = settles || f->time_ns < journal->end_ns ? f->time_ns : journal->end_ns;
-    int64_t from_ns = to_ns - STALL_NS;
-    if (settles && journal->split != NULL && revisions_differ(journal)) {
-        f->match = journal->split->match;
-        return;
-    }
-    if (!is_step) {
-        f->match = match_false_alarm(journal, from_ns, to_ns);
-    }
-    if (!is_step || waits) {
-        f->match = is_match(&f->match) ? f->match : match_join(journal, from_ns, to_ns);
-        f->match = is_match(&f->match) ? f->match : match_no_leader(journal, from_ns, to_ns);
-    }
-    if (!is_step || exits) {
-        f->match = is_match(&f->match) ? f->match : match_stop(journal, from_ns, to_ns);
-    }
-    if (!is_step || waits) {
-        f->match = is_match(&f->match) ? f->match : match_dead_stream(journal, from_ns, to_ns);
-    }
-    if (f->match.bug != NULL) {
-        fmt(f->match.undecided, sizeof(f->match.undecided),
-            is_step ? "the run ended at %s, without its later steps and the settle phase"
-            : settles
-                ? "after %s it is not judged whether the cluster recovers and its members agree"
-                : "from %s until the next successful write, it is not judged whether the cluster "
-                  "serves",
-            etcd_seconds(journal, is_step ? to_ns : from_ns));
-    }
-}
-
-/* The periodic check raises CORRUPT for a real divergence, too. */
-static void name_corrupt_alarm(struct journal *journal, struct failure *f)
-{
-    const struct answers_split *split = journal->split;
-    if (split != NULL && incident_during(journal->incidents, INCIDENT_ALARM, SIZE_MAX,
-                                         split->from_ns, f->time_ns) != NULL) {
-        f->match = split->match;
-        return;
-    }
-    f->match = match_false_alarm(journal, 0, f->time_ns);
-    if (f->match.bug != NULL) {
-        fmt(f->match.undecided, sizeof(f->match.undecided),
-            "after the alarm, no refusal of a request is judged");
-    }
-}
-
 void etcd_name_failures(struct journal *journal, size_t first)
 {
     for (size_t i = first; i < journal->failures.count && journal_is_etcd(journal); i++) {
@@ -409,10 +138,39 @@ void etcd_name_failures(struct journal *journal, size_t first)
             name_exit(journal, f);
         } else if (f->row == rule_at(RULE_SETTLE) || f->row == rule_at(RULE_SERVED) ||
                    f->row == rule_at(RULE_STEP)) {
-            name_stall(journal, f);
+            etcd_name_stall(journal, f);
         } else if (f->row == rule_at(RULE_REFUSAL) &&
                    strstr(f->text, err_text(ERR_ETCD_CORRUPT)) != NULL) {
-            name_corrupt_alarm(journal, f);
+            etcd_name_corrupt_alarm(journal, f);
         }
     }
+}
+
+bool etcd_explains_gap(struct journal *journal, const struct op *op, revision_t missed,
+                       revision_t next)
+{
+    const struct call_log *log = &journal->calls;
+    bool has_bug = false;
+    for (size_t i = 0; i < journal->failures.count; i++) {
+        has_bug =
+            has_bug || journal->failures.items[i].match.bug == bug_at(BUG_PROGRESS_BEFORE_EVENTS);
+    }
+    for (size_t i = 0; i < log->messages.count && has_bug; i++) {
+        const struct call_message *m = &log->messages.items[i];
+        const struct call *call = &log->calls.items[m->call];
+        if (!m->received || call->method != METHOD_WATCH || m->at_ns < op->call_ns ||
+            m->at_ns > op->return_ns || strcmp(call->route->client->name, op->client) != 0) {
+            continue;
+        }
+        Etcdserverpb__WatchResponse *response = call_message_unpack(log, m, journal->mem);
+        bool skips = response->watch_id == -1 && !response->created &&
+                     response->header->revision >= missed && response->header->revision < next;
+        pb_free(journal->mem, &response->base);
+        size_t member = journal_find_endpoint(journal, call->route->endpoint);
+        if (skips &&
+            etcd_match(journal, BUG_PROGRESS_BEFORE_EVENTS, member, m->at_ns, "").bug != NULL) {
+            return true;
+        }
+    }
+    return false;
 }

@@ -146,6 +146,38 @@ static struct answers_split *unchecked_write(struct journal *journal, const stru
     return split_of(journal, BUG_ALARM_SKIPS_PERMISSIONS, d->applied_by, call->sent_ns, evidence);
 }
 
+/* A running member follows only the alarm that has changed last; one that loads the alarms from its
+ * database follows both. */
+static struct answers_split *lifted_alarm(struct journal *journal, const struct divergence *d)
+{
+    static const enum incident_kind kinds[] = {INCIDENT_CORRUPT, INCIDENT_NOSPACE};
+    const struct incidents *all = journal->incidents;
+    const struct call *call = d->call != CALL_NONE ? call_at(journal, d->call) : NULL;
+    for (size_t i = 0; i < 2 && call != NULL; i++) {
+        const struct incident *alarm =
+            incident_during(all, kinds[i], d->applied_by, call->sent_ns, call->end_ns);
+        const struct incident *other =
+            alarm != NULL
+                ? incident_during(all, kinds[1 - i], d->applied_by, alarm->from_ns, call->end_ns)
+                : NULL;
+        const struct incident *loads =
+            other != NULL ? incident_checks_again(all, d->skipped_by, alarm->from_ns, proven_ns(d))
+                          : NULL;
+        if (loads != NULL && (other->from_ns > alarm->from_ns || other->to_ns <= call->end_ns)) {
+            const char *evidence = journal_text(journal,
+                                                "%s applied a %s during the alarm %s of %s, after "
+                                                "a change of the other alarm; %s did "
+                                                "not, and has loaded the alarms from its database",
+                                                alarm->name, call_method_name(call->method),
+                                                i == 0 ? "CORRUPT" : "NOSPACE",
+                                                etcd_seconds(journal, alarm->from_ns), loads->name);
+            int64_t changed_ns = other->from_ns > alarm->from_ns ? other->from_ns : other->to_ns;
+            return split_of(journal, BUG_ALARM_LIFTS_OTHER, d->applied_by, changed_ns, evidence);
+        }
+    }
+    return NULL;
+}
+
 /* Returns the first poll of the member's process that shows a revision; NULL: there is none. */
 static const struct applied_poll *first_poll(const struct journal *journal, size_t member,
                                              int64_t after_ns)
@@ -341,6 +373,7 @@ const struct answers_split *etcd_split(const struct facts *facts)
     if (d.found) {
         split = refused_transaction(journal, &d);
         split = split != NULL ? split : unchecked_write(journal, all, &d);
+        split = split != NULL ? split : lifted_alarm(journal, &d);
         split = split != NULL ? split : denied_transaction(journal, &d);
     }
     for (const struct incident *it = all->items; it < all->items + all->count; it++) {

@@ -29,6 +29,11 @@ void judge_client_checks(const struct facts *facts);
 void etcd_add_incidents(const struct facts *facts);
 /* Gives the failures from this index on, other than those of answers, their known bugs. */
 void etcd_name_failures(struct journal *journal, size_t first);
+/* True if the run has the bug progress-before-events, and the client of the request has got a
+ * notification of that kind between the revision that it has missed and the next one that it got.
+ */
+bool etcd_explains_gap(struct journal *journal, const struct op *op, revision_t missed,
+                       revision_t next);
 /* Returns the match of a bug in the process that the member had at this time. */
 struct bug_match etcd_match(const struct journal *journal, enum bug_name bug, size_t member,
                             int64_t time_ns, const char *evidence);
@@ -38,6 +43,10 @@ const char *etcd_seconds(struct journal *journal, int64_t time_ns);
 /* etcd_splits.c */
 /* Returns the known bug that has made members differ; NULL: they do not, or for another reason. */
 const struct answers_split *etcd_split(const struct facts *facts);
+
+/* etcd_stalls.c; these set the match of a failure. */
+void etcd_name_stall(struct journal *journal, struct failure *f);
+void etcd_name_corrupt_alarm(struct journal *journal, struct failure *f);
 
 /* repeats.c */
 void judge_repeats(const struct facts *facts);

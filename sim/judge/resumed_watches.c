@@ -104,7 +104,8 @@ static int64_t take_number(struct slice *text)
 }
 
 /* Returns what is wrong with the report of one watch, or NULL. */
-static const char *mistake_in(const struct resumed *r, struct slice prefix, struct slice report)
+static const char *mistake_in(const struct resumed *r, const struct op *op, struct slice prefix,
+                              struct slice report)
 {
     int64_t first = take_number(&report);
     int64_t through = take_number(&report);
@@ -118,7 +119,8 @@ static const char *mistake_in(const struct resumed *r, struct slice prefix, stru
             return journal_text(r->journal, "has received revision %lld after revision %lld",
                                 (long long)revision, (long long)last);
         }
-        if (missed != 0) {
+        /* The run has already failed for a known bug that explains the gap. */
+        if (missed != 0 && !etcd_explains_gap(r->journal, op, missed, revision)) {
             return journal_text(r->journal, "has missed the event of revision %lld",
                                 (long long)missed);
         }
@@ -142,7 +144,7 @@ void judge_resumed_watches(const struct facts *facts)
         for (struct slice rest = slice_str(op->result); rest.len > 0;) {
             struct slice report = slice_cut(&rest, ';');
             struct slice prefix = slice_cut(&report, ' ');
-            const char *mistake = mistake_in(&r, prefix, report);
+            const char *mistake = mistake_in(&r, op, prefix, report);
             if (mistake != NULL) {
                 const char *text = journal_text(journal, "%s: the watch of %.*s %s", op->client,
                                                 (int)prefix.len, (const char *)prefix.ptr, mistake);

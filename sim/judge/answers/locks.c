@@ -104,6 +104,32 @@ static int64_t waited_until(struct audit *a, const struct victory *won, int64_t 
     return waited ? last : 0;
 }
 
+/* True if a Lock may have found the key of an earlier call that its client had just given up. The
+ * member of that call deletes the key, while the later call waits with it. */
+static bool may_have_lost_old_key(struct audit *a, const struct victory *won)
+{
+    const struct call *call = won->by->call;
+    if (a->facts->incidents == NULL || call->method != METHOD_LOCK) {
+        return false;
+    }
+    /* With OPEN_REVISION, only the answer of the Lock says that the key exists. */
+    const struct version *v = version_at(won->key, won->revision);
+    if (v != NULL && !(v->open & OPEN_REVISION) &&
+        !(key_doubt(a, won->key, won->revision) & MAY_BE_GONE)) {
+        return false;
+    }
+    struct slice request = call_bytes_read(call->request, &(struct buf){.mem = a->scratch});
+    for (const struct exchange *x = a->exchanges; x < won->by; x++) {
+        if (x->call->method == METHOD_LOCK && x->outcome == OUTCOME_UNKNOWN &&
+            x->call->end_ns > call->sent_ns - a->facts->election_ns &&
+            slice_eq(request,
+                     call_bytes_read(x->call->request, &(struct buf){.mem = a->scratch}))) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* Adds a victory at the last revision from `first` on at which its key may exist. Older keys only
  * become fewer, so the key was the oldest one then if it ever was. */
 static void add(struct audit *a, struct victories *all, struct victory won, int64_t first)
@@ -119,6 +145,10 @@ static void add(struct audit *a, struct victories *all, struct victory won, int6
         if (last != 0 && known_lost_key(a, won.by, won.key->name, last)) {
             return;
         }
+    }
+    if (may_have_lost_old_key(a, &won) &&
+        known_lost_key(a, won.by, won.key->name, audit_floor(a, won.by->call->sent_order))) {
+        return;
     }
     audit_held(a, RULE_LOCK_WITHOUT_KEY);
     audit_held(a, RULE_TWO_HOLDERS);

@@ -13,6 +13,9 @@
     X(DISCARDS, "discards", "discards the end of its log, because it is forced")             \
     X(STREAM, "stream", "reads the stream of messages from the peer with the ID `number`")   \
     X(ALARM, "alarm", "has applied an alarm, and has not loaded it from its database since") \
+    X(NOSPACE, "nospace", "has applied the alarm NOSPACE, and not its end")                  \
+    X(CORRUPT, "corrupt", "has applied the alarm CORRUPT, and not its end")                  \
+    X(PEER_DIFFERS, "peer-differs", "finds that the follower with the ID `number` differs")  \
     X(SNAPSHOT, "snapshot", "installs a snapshot")                                           \
     X(COMPACTION, "compaction", "deletes the history before the revision `number`")          \
     X(OTHER_HASH, "other-hash", "finds another hash for the same revisions")                 \

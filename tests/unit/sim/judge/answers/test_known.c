@@ -318,6 +318,18 @@ KNOWN(lock_without_its_key, BUG_LOCK_WITHOUT_LEASE, "3.4.23", "lock/no key")
     wait_and_lose_key(METHOD_LOCK, LOCK_1, LOCK_2);
 }
 
+KNOWN(lock_waits_with_the_key_of_an_abandoned_call, BUG_LOCK_WITHOUT_LEASE, "3.4.23",
+      "lock/two holders")
+{
+    ok(METHOD_LEASE_GRANT, "'ID':1,'TTL':60", 1, "'ID':1,'TTL':60");
+    ok(METHOD_LEASE_GRANT, "'ID':2,'TTL':60", 1, "'ID':2,'TTL':60");
+    ask(METHOD_LOCK, NAME ",'lease':2");
+    report(METHOD_LOCK, CLIENT_ABANDONED, slice_str(""), 0);
+    now += wrong ? 2 * SEC_NS : 0;
+    ok(METHOD_LOCK, NAME ",'lease':1", 4, LOCK_1);
+    ok(METHOD_LOCK, NAME ",'lease':2", 4, LOCK_2);
+}
+
 KNOWN(election_without_its_key, BUG_ELECTION_WITHOUT_LEASE, "3.5.30", "lock/no key")
 {
     wait_and_lose_key(METHOD_CAMPAIGN, "'leader':{" NAME "," LOCK_1 ",'rev':2,'lease':1}",
@@ -500,6 +512,7 @@ int main(void)
         cmocka_unit_test(test_leader_renews_before_it_applies_a_revocation),
         cmocka_unit_test(test_expiry_ends_a_new_lease),
         cmocka_unit_test(test_lock_without_its_key),
+        cmocka_unit_test(test_lock_waits_with_the_key_of_an_abandoned_call),
         cmocka_unit_test(test_election_without_its_key),
         cmocka_unit_test(test_write_without_a_user_during_an_alarm),
         cmocka_unit_test(test_unanswered_change_during_an_alarm),

@@ -70,8 +70,7 @@ static void exits(const char *text)
     fails(RULE_NODE_EXIT, journal_text(journal, "n1 ended by itself with code 2\n%s", text));
 }
 
-/* Returns the match of the journal's failure, or without one that of its divergence. */
-static struct bug_match judge(void (*run)(void), const char *version)
+static void begin(const char *version)
 {
     static const char *const names[] = {"n1", "n2", "n3"};
     pool = mem_pool_new(1 << 26, -1);
@@ -95,6 +94,12 @@ static struct bug_match judge(void (*run)(void), const char *version)
         journal->members[i] = (struct member_view){.spec = &specs[i], .index = i, .id = 0xa + i};
         starts(i);
     }
+}
+
+/* Returns the match of the journal's failure, or without one that of its divergence. */
+static struct bug_match judge(void (*run)(void), const char *version)
+{
+    begin(version);
     run();
     const struct facts known = {.journal = journal};
     etcd_add_incidents(&known);
@@ -272,6 +277,58 @@ KNOWN(restarted_member_refuses_a_write_of_an_alarm, BUG_ALARM_SKIPS_PERMISSIONS,
     lags(1, 0, 2);
 }
 
+KNOWN(disarming_one_alarm_lifts_the_other, BUG_ALARM_LIFTS_OTHER, "3.5.30")
+{
+    logs(0, "alarm raised", ",\"alarm\":\"NOSPACE\"");
+    at(S(1));
+    logs(0, "alarm raised", ",\"alarm\":\"CORRUPT\"");
+    at(S(2));
+    logs(0, "alarm disarmed", ",\"alarm\":\"NOSPACE\"");
+    if (wrong) {
+        logs(0, "alarm disarmed", ",\"alarm\":\"CORRUPT\"");
+    }
+    restarts(1);
+    ok(METHOD_PUT, A, 2, "");
+    lags(1, 0, 1);
+}
+
+KNOWN(only_some_members_disable_authentication, BUG_ALARM_SKIPS_PERMISSIONS, "3.5.30")
+{
+    logs(0, "alarm raised", "");
+    at(S(1));
+    restarts(1);
+    ok(METHOD_AUTH_DISABLE, "", 1, "");
+    at(S(20));
+    client = call_log_client(&journal->calls, "settle", SOURCE_SETTLE);
+    refuse(METHOD_AUTHENTICATE, "", wrong ? ERR_ETCD_AUTH_FAILED : ERR_ETCD_AUTH_OFF);
+    refuse(METHOD_PUT, A, ERR_ETCD_USER_EMPTY);
+    at(S(21));
+    fails(RULE_SETTLE, "");
+}
+
+KNOWN(corruption_check_asks_another_cluster, BUG_CHECK_ASKS_OTHER_CLUSTER, "3.4.23")
+{
+    *PUSH(journal, journal->epoch_moves) = (struct epoch_move){.member = 0xa, .epoch = 1};
+    *PUSH(journal, journal->boots) = (struct boot_seen){"n2", 0xb, 0};
+    at(S(1));
+    logs(0, "revision from follower must be less",
+         wrong ? ",\"follower-peer-id\":\"b\"" : ",\"follower-peer-id\":\"f\"");
+    logs(0, "alarm raised", ",\"alarm\":\"CORRUPT\"");
+    at(S(20));
+    fails(RULE_SETTLE, "");
+}
+
+KNOWN(one_of_two_voters_is_removed, BUG_ONE_OF_TWO_REMOVED, "3.5.30")
+{
+    PUSH(journal, journal->configs)->config =
+        (struct oracle_config){.voters = {0xa, 0xb, 0xc}, .voter_count = wrong ? 3 : 2};
+    ok(METHOD_MEMBER_REMOVE, "'ID':10", 0, "");
+    at(S(1));
+    incidents_note_end(journal, 0);
+    at(S(20));
+    fails(RULE_SETTLE, "");
+}
+
 KNOWN(forced_member_discards_an_applied_entry, BUG_FORCED_DROPS_ENTRY, "3.4.23")
 {
     journal->epochs.items[0].member = 0;
@@ -302,9 +359,24 @@ KNOWN(only_member_loses_its_last_write, BUG_SINGLE_MEMBER, "3.4.16")
     shows(0, 9, 1);
 }
 
+static void test_only_a_wrong_notification_explains_a_gap_of_the_client_library(void **state)
+{
+    (void)state;
+    begin("etcd 3.4.23");
+    ok(METHOD_WATCH, "'create_request':{" A "}", 1, "'created':true");
+    answer(METHOD_WATCH, 5, "'watch_id':-1");
+    const struct op op = {.client = "c", .return_ns = now};
+    assert_false(etcd_explains_gap(journal, &op, 4, 6));
+    PUSH(journal, journal->failures)->match.bug = bug_at(BUG_PROGRESS_BEFORE_EVENTS);
+    assert_true(etcd_explains_gap(journal, &op, 4, 6));
+    assert_false(etcd_explains_gap(journal, &op, 6, 7));
+    mem_pool_free(pool);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_only_a_wrong_notification_explains_a_gap_of_the_client_library),
         cmocka_unit_test(test_last_voter_is_removed),
         cmocka_unit_test(test_compactor_runs_before_the_start),
         cmocka_unit_test(test_log_is_damaged_after_a_failed_write),
@@ -317,6 +389,10 @@ int main(void)
         cmocka_unit_test(test_refused_transaction_is_applied_at_a_restart),
         cmocka_unit_test(test_denied_transaction_is_applied_and_revisions_meet_again),
         cmocka_unit_test(test_restarted_member_refuses_a_write_of_an_alarm),
+        cmocka_unit_test(test_disarming_one_alarm_lifts_the_other),
+        cmocka_unit_test(test_only_some_members_disable_authentication),
+        cmocka_unit_test(test_corruption_check_asks_another_cluster),
+        cmocka_unit_test(test_one_of_two_voters_is_removed),
         cmocka_unit_test(test_forced_member_discards_an_applied_entry),
         cmocka_unit_test(test_revision_goes_back_after_a_compaction),
         cmocka_unit_test(test_only_member_loses_its_last_write),

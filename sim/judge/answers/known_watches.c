@@ -121,6 +121,17 @@ bool known_stray_event(struct audit *a, struct watcher *w, const Mvccpb__Event *
     return false;
 }
 
+bool known_open_range(struct audit *a, const struct watcher *w, uint32_t order)
+{
+    const struct model_range first = {.key = model_watch_range(w->request).key};
+    return a->facts->incidents != NULL &&
+           slice_eq(pb_slice(w->request->range_end), slice_of("", 1)) &&
+           audit_may_permit(a, w->stream, first, order, false) &&
+           ALLOWS(BUG_WATCH_FROM_KEY,
+                  "the watch is for all keys from %s on, and its user may read that key",
+                  fields_quoted(a->scratch, first.key));
+}
+
 bool known_missed_deletion(struct audit *a, const struct watcher *w,
                            const struct model_version *change)
 {

@@ -29,6 +29,8 @@ struct watcher;
 bool known_progress(struct audit *a, const struct watcher *w, int64_t revision, uint32_t asked);
 /* True if the watch is to ignore the event. It may also move the start of the watch to it. */
 bool known_stray_event(struct audit *a, struct watcher *w, const Mvccpb__Event *event);
+/* True if the watch may have been created at this time although its user may not read its range. */
+bool known_open_range(struct audit *a, const struct watcher *w, uint32_t order);
 bool known_missed_deletion(struct audit *a, const struct watcher *w,
                            const struct model_version *change);
 /* True if the watch may have skipped everything from this revision up to its present response. */

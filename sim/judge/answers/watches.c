@@ -107,7 +107,8 @@ static const char *take_creation(struct audit *a, struct stream *s,
                                : (uint64_t)response->watch_id >= s->answered) {
         return "gives the watch another ID than the model";
     }
-    if (!audit_may_permit(a, w->stream, model_watch_range(request), order, false)) {
+    if (!audit_may_permit(a, w->stream, model_watch_range(request), order, false) &&
+        !known_open_range(a, w, order)) {
         audit_fail(a, RULE_AUTH_PERMITTED, w->stream, NULL,
                    "the user may not read what it watches: %s", fields_text(a->scratch, request));
     }

@@ -393,6 +393,22 @@ KNOWN(root_lacks_its_new_role, BUG_OLD_PASSWORD, "3.5.30", "auth/refused")
     refuse(METHOD_ROLE_ADD, "'name':'r'", ERR_ETCD_DENIED);
 }
 
+KNOWN(watch_of_all_keys_from_a_permitted_one, BUG_WATCH_FROM_KEY, "3.5.30", "auth/permitted")
+{
+    ok(METHOD_ROLE_ADD, "'name':'r'", 1, "");
+    ok(METHOD_ROLE_GRANT_PERMISSION,
+       wrong ? "'name':'r','perm':{" B "}" : "'name':'r','perm':{" A "}", 1, "");
+    ok(METHOD_USER_ADD, "'name':'u','password':'p'", 1, "");
+    ok(METHOD_USER_GRANT_ROLE, "'user':'u','role':'r'", 1, "");
+    enable_auth();
+    ok(METHOD_AUTHENTICATE, "'name':'root','password':'old'", 1, "'token':'t'");
+    user = "root";
+    put_until(2, 2);
+    ok(METHOD_AUTHENTICATE, "'name':'u','password':'p'", 2, "'token':'t'");
+    user = "u";
+    ok(METHOD_WATCH, "'create_request':{" ALL "}", 2, "'created':true");
+}
+
 KNOWN(role_has_a_permission_twice, BUG_PERMISSION_TWICE, "3.5.30", "auth/differ")
 {
     ok(METHOD_ROLE_ADD, "'name':'r'", 1, "");
@@ -519,6 +535,7 @@ int main(void)
         cmocka_unit_test(test_only_a_restarted_member_refuses_a_change),
         cmocka_unit_test(test_old_password_works),
         cmocka_unit_test(test_root_lacks_its_new_role),
+        cmocka_unit_test(test_watch_of_all_keys_from_a_permitted_one),
         cmocka_unit_test(test_role_has_a_permission_twice),
         cmocka_unit_test(test_a_known_bug_hides_no_later_failure),
         cmocka_unit_test(test_the_version_of_the_member_that_answers_counts),

@@ -165,7 +165,8 @@ static void add_refusals(struct history *h)
         buf_printf(&h->text, "alarm %s: %s refuses a %s of %s with it%s",
                    has_error(h, first, ERR_ETCD_NO_SPACE) ? "NOSPACE" : "CORRUPT",
                    call_member_name(h->journal->s, first), call_method_name(first->method),
-                   first->route->client->name, in_series ? "; no later call disarms it" : "");
+                   first->route->client->name,
+                   in_series ? "; not disarmed before the failure" : "");
         history_note(h, CLUE_ALARMS, first->end_ns);
         /* The hashes by which members find corruption depend on compactions. */
         h->room[CLUE_COMPACTIONS] |= has_error(h, first, ERR_ETCD_CORRUPT) ? 2 : 0;

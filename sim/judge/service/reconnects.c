@@ -48,7 +48,7 @@ static void fail(struct journal *journal, const struct call *call, size_t member
     buf_printf(&text, "%s: %s has waited for a connection since ", call->route->client->name,
                call_method_name(call->method));
     format_time(journal, call->queued_ns, &text);
-    buf_printf(&text, ", although the client had to have dialled %s by ",
+    buf_printf(&text, ", although it should have had one to %s since ",
                journal->members[member].spec->name);
     format_time(journal, connected->from_ns, &text);
     rule_broken(journal, RULE_RECONNECTS,

@@ -238,12 +238,17 @@ static bool make_smaller(struct shrinking *sh, int64_t tidy_ns)
     return complete && !is_over(sh);
 }
 
+static int64_t finish_time_ns(const struct shrink *shrink)
+{
+    return shrink->unmodified ? UNMODIFIED_FINISH_NS : FINISH_NS;
+}
+
 static void reduce(struct shrinking *sh, int64_t time_ns)
 {
     struct shrink *shrink = sh->shrink;
     int64_t end_ns = sh->end_ns;
     int64_t part_ns = time_ns / TIME_PARTS;
-    int64_t finish_ns = shrink->unmodified ? UNMODIFIED_FINISH_NS : FINISH_NS;
+    int64_t finish_ns = finish_time_ns(shrink);
     sh->end_ns = end_ns - (TIME_PARTS - LEAP_PARTS) * part_ns;
     leap_down(sh);
     bool leaped = !is_over(sh);
@@ -366,12 +371,16 @@ void shrinking_end(struct shrinking *sh)
     }
 }
 
-/* Checks that the run still fails in the same way when it is repeated from its file. */
+/* Checks that the run still fails in the same way when it is repeated from its file. The check has
+ * time of its own, because a short limit may have passed during the first run. */
 static int check_file(struct shrinking *sh, struct buf *why)
 {
     struct draft d;
     draft_init(&d, &sh->best);
+    int64_t end_ns = sh->end_ns;
+    sh->end_ns += finish_time_ns(sh->shrink);
     bool same = attempt(sh, &d, 4 * sh->shrink->seeds);
+    sh->end_ns = end_ns;
     draft_fini(&d);
     if (!same) {
         buf_printf(why, "the run fails with %s, but its recording does not", sh->shrink->fails);

@@ -244,6 +244,19 @@ static void test_a_run_that_passes_is_refused(void **state)
     teardown(&f);
 }
 
+static void test_a_limit_that_passes_in_the_first_run_still_gives_a_file(void **state)
+{
+    struct fixture f;
+    (void)state;
+    setup(&f, "version: 1\nscenario: t\nmembers: [n1]\nuntil: 1s\n"
+              "expect: [{at: end, voters: 2}]\n");
+    struct shrink shrink = {.mem = f.mem, .build = "test", .seeds = 1, .limit_ns = 1};
+    assert_int_equal(shrink_run(&shrink, f.s, &f.options, &f.why), 0);
+    assert_false(shrink.complete);
+    assert_true(shrink.text.len > 0);
+    teardown(&f);
+}
+
 static void test_blame_names_the_cause(void **state)
 {
     struct fixture f;
@@ -307,6 +320,7 @@ int main(void)
         cmocka_unit_test(test_the_story_ends_with_the_failure),
         cmocka_unit_test(test_a_continued_run_differs_only_from_its_moment_on),
         cmocka_unit_test(test_a_run_that_passes_is_refused),
+        cmocka_unit_test(test_a_limit_that_passes_in_the_first_run_still_gives_a_file),
         cmocka_unit_test(test_blame_names_the_cause),
         cmocka_unit_test(test_a_missed_limit_keeps_the_members),
         cmocka_unit_test(test_blame_does_not_try_a_step_that_another_one_needs),

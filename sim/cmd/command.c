@@ -16,7 +16,7 @@ const struct exit_code exits_of_verdicts[] = {
     {EXIT_INVALID, "invalid: a mistake in the command or the scenario"},
     {EXIT_STALLED, "stalled: no progress though there had to be some"},
     {EXIT_NONDETERMINISTIC, "nondeterministic: two runs of one seed differ"},
-    {EXIT_ABORTED, "aborted: a member failed an assertion"},
+    {EXIT_ABORTED, "aborted: a member failed an assertion, or ended with an error"},
     {EXIT_UNDECIDED, "undecided: too little happened to judge by"},
     {EXIT_UNMET, "unmet: an expectation of the scenario was not met; nothing unsafe happened"},
     {EXIT_UNFINISHED, "unfinished: a run reached --max-events, or a signal ended the campaign"},

@@ -153,7 +153,7 @@ static void add_short_reference(const struct bug *bug, struct buf *out)
         buf_printf(out, "%s%s %u", bug->tracker != NULL ? "raft " : "",
                    bug->issue != 0 ? "issue" : "PR", bug->issue != 0 ? bug->issue : bug->pull);
     } else {
-        buf_add_str(out, "no issue found");
+        buf_add_str(out, bug->advisory != NULL ? "advisory" : "no issue found");
     }
 }
 

@@ -1,5 +1,6 @@
 #include "journal/incident.h"
 
+#include "base/hash.h"
 #include "base/text.h"
 #include "journal/journal.h"
 
@@ -40,12 +41,25 @@ const struct incident *incident_checks_again(const struct incidents *all, size_t
             it->from_ns > until_ns) {
             continue;
         }
+        /* A process that has disarmed the alarm has also applied the entries before that. */
+        const struct incident *own =
+            incident_during(all, INCIDENT_ALARM, it->member, alarm_ns, it->from_ns - 1);
+        if (own != NULL && own->to_ns < it->from_ns &&
+            own->to_ns < incident_during(all, INCIDENT_PROCESS, it->member, INT64_MIN, own->from_ns)
+                             ->to_ns) {
+            continue;
+        }
         int64_t from_ns = it->from_ns > alarm_ns ? it->from_ns : alarm_ns;
         if (incident_during(all, INCIDENT_ALARM, it->member, from_ns + 1, from_ns + 1) == NULL) {
             return it;
         }
     }
     return NULL;
+}
+
+uint64_t incident_name(struct slice name)
+{
+    return hash64(name.ptr, name.len, 0) | 1;
 }
 
 static struct incident *begin(struct journal *journal, enum incident_kind kind, size_t member)
@@ -82,13 +96,14 @@ void incidents_note_start(struct journal *journal, size_t member, const char *ve
     }
 }
 
-enum {
-    BEGINS = 1,
-    ENDS = 2,
-    MOMENT = BEGINS | ENDS
+enum effect_of_line {
+    BEGINS,
+    ENDS,
+    MOMENT
 };
 
 #define ALARM_OF "\",\"alarm\":\""
+#define USER     "\"user-name\":\""
 #define FOLLOWER "\"follower-peer-id\":\""
 #define STREAM_READER \
     " TCP streaming connection with remote peer\",\"stream-reader-type\":\"stream Message\""
@@ -97,8 +112,9 @@ enum {
 static const struct {
     const char *message;
     enum incident_kind kind;
-    unsigned does;
-    const char *number; /* what precedes it in the line; after a quote it is hexadecimal */
+    enum effect_of_line does;
+    const char
+        *number; /* what precedes it in the line; after a quote it is a name or hexadecimal */
 } lines[] = {
     {"opened backend db\"", INCIDENT_OPENING, BEGINS, NULL},
     {"starting local member\"", INCIDENT_OPENING, ENDS, NULL},
@@ -116,6 +132,9 @@ static const struct {
     {"revision from follower must be", INCIDENT_PEER_DIFFERS, MOMENT, FOLLOWER},
     {"compact revision from follower must be", INCIDENT_PEER_DIFFERS, MOMENT, FOLLOWER},
     {"same compact revision then hashes must match\"", INCIDENT_PEER_DIFFERS, MOMENT, FOLLOWER},
+    {"granted a role to a user\"", INCIDENT_USER_CHANGED, MOMENT, USER},
+    {"changed a password of a user\"", INCIDENT_USER_CHANGED, MOMENT, USER},
+    {"failed to apply request\"", INCIDENT_DENIES, MOMENT, "username:\\\""},
     {"restoring alarm store\"", INCIDENT_ALARM, ENDS, NULL},
     {"restoring mvcc store\"", INCIDENT_SNAPSHOT, MOMENT, NULL},
     {"compact tree index\"", INCIDENT_COMPACTION, BEGINS, "\"revision\":"},
@@ -137,6 +156,10 @@ static uint64_t number_after(struct slice text, const char *mark)
 {
     struct slice rest = after(text, mark);
     uint64_t number = 0;
+    if (strstr(mark, "name") != NULL) {
+        rest = slice_cut(&rest, '"');
+        return incident_name(slice_cut(&rest, '\\'));
+    }
     rest = slice_cut(&rest, '}');
     int err = mark[strlen(mark) - 1] == '"' ? slice_hex_to_u64(slice_cut(&rest, '"'), &number)
                                             : slice_to_u64(slice_cut(&rest, ','), &number);
@@ -147,16 +170,19 @@ static void note_line(struct journal *journal, size_t member, struct slice line)
 {
     struct slice message = after(line, "\"msg\":\"");
     for (size_t i = 0; i < sizeof(lines) / sizeof(lines[0]); i++) {
-        if (!slice_starts_with(message, lines[i].message)) {
+        if (!slice_starts_with(message, lines[i].message) ||
+            (lines[i].kind == INCIDENT_DENIES &&
+             text_find(message, "auth: permission denied") < 0)) {
             continue;
         }
         uint64_t number = lines[i].number != NULL ? number_after(message, lines[i].number) : 0;
-        if (lines[i].does & BEGINS) {
-            begin(journal, lines[i].kind, member)->number = number;
-        }
-        if (lines[i].does & ENDS) {
+        if (lines[i].does == ENDS) {
             end(journal, lines[i].kind, member, number);
+            continue;
         }
+        struct incident *it = begin(journal, lines[i].kind, member);
+        it->number = number;
+        it->to_ns = lines[i].does == MOMENT ? it->from_ns : it->to_ns;
     }
 }
 

@@ -146,6 +146,17 @@ static struct answers_split *unchecked_write(struct journal *journal, const stru
     return split_of(journal, BUG_ALARM_SKIPS_PERMISSIONS, d->applied_by, call->sent_ns, evidence);
 }
 
+/* Returns a start or snapshot of the member that lacks the write, after this time; or NULL. */
+static const struct incident *reloaded(const struct incidents *all, const struct divergence *d,
+                                       int64_t time_ns)
+{
+    const struct incident *start =
+        incident_during(all, INCIDENT_PROCESS, d->skipped_by, time_ns, proven_ns(d));
+    return start != NULL && start->from_ns > time_ns
+               ? start
+               : incident_during(all, INCIDENT_SNAPSHOT, d->skipped_by, time_ns, proven_ns(d));
+}
+
 /* A running member follows only the alarm that has changed last; one that loads the alarms from its
  * database follows both. */
 static struct answers_split *lifted_alarm(struct journal *journal, const struct divergence *d)
@@ -160,9 +171,7 @@ static struct answers_split *lifted_alarm(struct journal *journal, const struct 
             alarm != NULL
                 ? incident_during(all, kinds[1 - i], d->applied_by, alarm->from_ns, call->end_ns)
                 : NULL;
-        const struct incident *loads =
-            other != NULL ? incident_checks_again(all, d->skipped_by, alarm->from_ns, proven_ns(d))
-                          : NULL;
+        const struct incident *loads = other != NULL ? reloaded(all, d, alarm->from_ns) : NULL;
         if (loads != NULL && (other->from_ns > alarm->from_ns || other->to_ns <= call->end_ns)) {
             const char *evidence = journal_text(journal,
                                                 "%s applied a %s during the alarm %s of %s, after "
@@ -176,6 +185,45 @@ static struct answers_split *lifted_alarm(struct journal *journal, const struct 
         }
     }
     return NULL;
+}
+
+/* Returns the last incident of the member with this user between the times; NULL: there is none. */
+static const struct incident *about_user(const struct incidents *all, enum incident_kind kind,
+                                         size_t member, const char *user, int64_t from_ns,
+                                         int64_t to_ns)
+{
+    for (const struct incident *it = all->items + all->count; it-- > all->items;) {
+        if (it->kind == kind && it->member == member && it->from_ns >= from_ns &&
+            it->from_ns <= to_ns && it->number == incident_name(slice_str(user))) {
+            return it;
+        }
+    }
+    return NULL;
+}
+
+/* A member that finds the old record of a user denies an entry that the others apply. */
+static struct answers_split *old_user(struct journal *journal, const struct divergence *d)
+{
+    const struct incidents *all = journal->incidents;
+    const struct call *call = d->call != CALL_NONE ? call_at(journal, d->call) : NULL;
+    const char *user = call != NULL ? call->route->user : NULL;
+    const struct incident *denies = user != NULL ? about_user(all, INCIDENT_DENIES, d->skipped_by,
+                                                              user, call->sent_ns, proven_ns(d))
+                                                 : NULL;
+    const struct incident *changes =
+        denies != NULL ? about_user(all, INCIDENT_USER_CHANGED, d->skipped_by, user,
+                                    denies->from_ns - UNSYNCED_NS, denies->from_ns)
+                       : NULL;
+    if (changes == NULL || about_user(all, INCIDENT_DENIES, d->applied_by, user, call->sent_ns,
+                                      call->end_ns) != NULL) {
+        return NULL;
+    }
+    const char *evidence = journal_text(journal,
+                                        "%s denied the %s of %s that %s applied, less than a "
+                                        "second after it had changed the record of that user",
+                                        denies->name, call_method_name(call->method), user,
+                                        name_of(journal, d->applied_by));
+    return split_of(journal, BUG_OLD_USER_DIVERGES, d->skipped_by, call->sent_ns, evidence);
 }
 
 /* Returns the first poll of the member's process that shows a revision; NULL: there is none. */
@@ -375,6 +423,7 @@ const struct answers_split *etcd_split(const struct facts *facts)
         split = split != NULL ? split : unchecked_write(journal, all, &d);
         split = split != NULL ? split : lifted_alarm(journal, &d);
         split = split != NULL ? split : denied_transaction(journal, &d);
+        split = split != NULL ? split : old_user(journal, &d);
     }
     for (const struct incident *it = all->items; it < all->items + all->count; it++) {
         if (it->kind == INCIDENT_PROCESS) {

@@ -93,7 +93,7 @@ const char *bug_fix(const struct bug *bug, const char *version)
 void bug_write_reference(const struct bug *bug, struct buf *out)
 {
     if (bug->issue == 0 && bug->pull == 0) {
-        buf_add_str(out, "no issue found");
+        buf_add_str(out, bug->advisory != NULL ? bug->advisory : "no issue found");
         return;
     }
     buf_printf(out, "%s %u", bug->issue != 0 ? "issue" : "pull request",
@@ -105,7 +105,9 @@ void bug_write_reference(const struct bug *bug, struct buf *out)
 
 void bug_write_url(const struct bug *bug, struct buf *out)
 {
-    if (bug->issue != 0 || bug->pull != 0) {
+    if (bug->advisory != NULL) {
+        buf_printf(out, "https://github.com/etcd-io/etcd/security/advisories/%s", bug->advisory);
+    } else if (bug->issue != 0 || bug->pull != 0) {
         buf_printf(out, "https://github.com/%s/%s/%u",
                    bug->tracker != NULL ? bug->tracker : "etcd-io/etcd",
                    bug->issue != 0 ? "issues" : "pull", bug->issue != 0 ? bug->issue : bug->pull);

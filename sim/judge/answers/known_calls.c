@@ -243,15 +243,20 @@ static const char *user_words(struct audit *a, const struct exchange *x)
     return user != NULL ? fields_quoted(a->scratch, slice_str(user)) : "a client without a user";
 }
 
-bool known_unchecked(struct audit *a, const struct exchange *x)
+const struct incident *audit_alarm_during(struct audit *a, const struct exchange *x)
 {
     if (a->facts->incidents == NULL || !is_checked_in_log(a, x)) {
-        return false;
+        return NULL;
     }
-    const struct call *call = x->call;
     size_t member = x->outcome == OUTCOME_UNKNOWN ? SIZE_MAX : audit_member(a, x);
-    const struct incident *alarm =
-        incident_during(a->facts->incidents, INCIDENT_ALARM, member, call->sent_ns, call->end_ns);
+    return incident_during(a->facts->incidents, INCIDENT_ALARM, member, x->call->sent_ns,
+                           x->call->end_ns);
+}
+
+bool known_unchecked(struct audit *a, const struct exchange *x)
+{
+    const struct call *call = x->call;
+    const struct incident *alarm = audit_alarm_during(a, x);
     return alarm != NULL &&
            audit_allows(a, BUG_ALARM_SKIPS_PERMISSIONS, alarm->member, alarm->from_ns,
                         "%s had an alarm since %s when it applied the %s of %s, which only "
@@ -274,8 +279,10 @@ bool known_auth_differs(struct audit *a, const struct exchange *change, int64_t 
         alarm != NULL ? incident_checks_again(all, SIZE_MAX, call->sent_ns, time_ns) : NULL;
     return checks != NULL && checks->member != alarm->member &&
            audit_allows(a, BUG_ALARM_SKIPS_PERMISSIONS, alarm->member, alarm->from_ns,
-                        "%s applied the %s of %s during an alarm without a check; %s checks it, "
-                        "because it has loaded that alarm from its database at %s",
-                        alarm->name, call_method_name(call->method), user_words(a, change),
-                        checks->name, audit_seconds(a, checks->from_ns));
+                        "users or roles can differ: the %s of %s at %s met an alarm on %s, which "
+                        "then checks no "
+                        "permission; %s does since its start or snapshot of %s",
+                        call_method_name(call->method), user_words(a, change),
+                        audit_seconds(a, call->sent_ns), alarm->name, checks->name,
+                        audit_seconds(a, checks->from_ns));
 }

@@ -174,16 +174,20 @@ static void change_sent(struct audit *a, const struct exchange *x)
  * call. No permission is judged afterwards. */
 static bool members_differ(struct audit *a, const struct exchange *x)
 {
-    bool enabled = false;
-    for (const struct exchange *y = a->exchanges; y < a->exchanges + a->log->calls.count; y++) {
-        if (enabled && y->outcome != OUTCOME_IGNORED && changes_users(y) &&
+    const struct exchange *end = a->exchanges + a->log->calls.count;
+    const struct exchange *enables = a->exchanges;
+    while (enables < end &&
+           (enables->call->method != METHOD_AUTH_ENABLE || !may_have_effect(enables))) {
+        enables++;
+    }
+    for (const struct exchange *y = end; --y > enables;) {
+        if (y->outcome != OUTCOME_IGNORED && changes_users(y) &&
             known_auth_differs(a, y, x->call->end_ns)) {
             a->permissions->known_until = y->call->sent_order;
             a->verdict->skipped[ANSWERS_PERMISSIONS] =
                 "after alarm-skips-permissions, the members differ in their users or roles";
             return true;
         }
-        enabled = y->call->method == METHOD_AUTH_ENABLE ? enabled || may_have_effect(y) : enabled;
     }
     return false;
 }
@@ -309,7 +313,7 @@ static void check_old_revision(struct audit *a, const struct exchange *x)
 
 /* The functions below ask the question again, as a known bug of etcd would answer it. */
 
-static bool is_unchecked(struct audit *a, struct question q)
+static bool is_possible_for_root(struct audit *a, struct question q)
 {
     const struct exchange *x = q.x;
     struct call_route route = *x->call->route;
@@ -319,7 +323,7 @@ static bool is_unchecked(struct audit *a, struct question q)
     call.route = &route;
     of_root.call = &call;
     q.x = &of_root;
-    return is_possible(a, &q) && known_unchecked(a, x);
+    return is_possible(a, &q);
 }
 
 static bool has_old_password(struct audit *a, struct question q)
@@ -386,9 +390,11 @@ static bool has_permission_twice(struct audit *a, struct question q)
 
 static bool is_known_bug(struct audit *a, const struct question *q)
 {
-    return a->facts->incidents != NULL &&
-           (is_unchecked(a, *q) || has_old_password(a, *q) || lacks_new_root_role(a, q) ||
-            has_permission_twice(a, *q) || members_differ(a, q->x));
+    if (audit_alarm_during(a, q->x) != NULL && is_possible_for_root(a, *q)) {
+        return known_unchecked(a, q->x);
+    }
+    return a->facts->incidents != NULL && (has_old_password(a, *q) || lacks_new_root_role(a, q) ||
+                                           has_permission_twice(a, *q) || members_differ(a, q->x));
 }
 
 static void check_answer(struct audit *a, const struct exchange *x, const struct exchange *change)

@@ -52,6 +52,8 @@ bool known_late_renewal(struct audit *a, const struct exchange *x, const struct 
                         struct span span);
 /* True if a Lock or Campaign may win after it has waited and lost its key. */
 bool known_lost_key(struct audit *a, const struct exchange *x, struct slice key, int64_t revision);
+/* Returns the alarm during which a member may have applied the request; NULL: there is none. */
+const struct incident *audit_alarm_during(struct audit *a, const struct exchange *x);
 /* True if the request may have been carried out as if its user were root. */
 bool known_unchecked(struct audit *a, const struct exchange *x);
 /* True if only some members may have applied this change of users or roles, by this time. */

@@ -16,6 +16,8 @@
     X(NOSPACE, "nospace", "has applied the alarm NOSPACE, and not its end")                  \
     X(CORRUPT, "corrupt", "has applied the alarm CORRUPT, and not its end")                  \
     X(PEER_DIFFERS, "peer-differs", "finds that the follower with the ID `number` differs")  \
+    X(USER_CHANGED, "user-changed", "changes the user whose incident_name() is `number`")    \
+    X(DENIES, "denies", "denies an entry to that user")                                      \
     X(SNAPSHOT, "snapshot", "installs a snapshot")                                           \
     X(COMPACTION, "compaction", "deletes the history before the revision `number`")          \
     X(OTHER_HASH, "other-hash", "finds another hash for the same revisions")                 \
@@ -61,6 +63,8 @@ const char *incident_version(const struct incidents *all, size_t member, int64_t
  * member has loaded that alarm from its database instead of applying it. NULL: there is none. */
 const struct incident *incident_checks_again(const struct incidents *all, size_t member,
                                              int64_t alarm_ns, int64_t until_ns);
+
+uint64_t incident_name(struct slice name);
 
 struct journal;
 

@@ -19,7 +19,8 @@ struct bug {
     /* The numbers of the issue and the pull request in etcd's tracker; 0: none was found. */
     unsigned issue;
     unsigned pull;
-    const char *tracker; /* the repository of these numbers; NULL: etcd-io/etcd */
+    const char *advisory; /* instead: the ID of a security advisory; may be NULL */
+    const char *tracker;  /* the repository of these numbers; NULL: etcd-io/etcd */
     /* For each release line, the first version with the bug and the first without it, in ascending
      * order. The last entry also holds for all later lines. No `since`: every version before the
      * fix; no `fixed`: no version is known to correct it. `since` after `fixed`: it has returned.
@@ -43,7 +44,7 @@ bool bug_affects(const struct bug *bug, const char *version);
  * later line; if both have none, the last entry of `fixed`. NULL: no version corrects it. */
 const char *bug_fix(const struct bug *bug, const char *version);
 
-/* Appends "issue 18667", "pull request 22386" or "no issue found". */
+/* Appends "issue 18667", "pull request 22386", an advisory or "no issue found". */
 void bug_write_reference(const struct bug *bug, struct buf *out);
 /* Appends the address of the issue or pull request; nothing if there is none. */
 void bug_write_url(const struct bug *bug, struct buf *out);

@@ -329,6 +329,19 @@ KNOWN(one_of_two_voters_is_removed, BUG_ONE_OF_TWO_REMOVED, "3.5.30")
     fails(RULE_SETTLE, "");
 }
 
+KNOWN(one_member_denies_a_write_by_an_old_record, BUG_OLD_USER_DIVERGES, "3.5.30")
+{
+    logs(1, "granted a role to a user",
+         wrong ? ",\"user-name\":\"other\"" : ",\"user-name\":\"zed\"");
+    ok(METHOD_AUTHENTICATE, "'name':'zed'", 1, "'token':'t'");
+    user = "zed";
+    ok(METHOD_PUT, A, 2, "");
+    at(now);
+    logs(1, "failed to apply request",
+         ",\"request\":\"username:\\\"zed\\\"\",\"error\":\"auth: permission denied\"");
+    lags(1, 0, 1);
+}
+
 KNOWN(forced_member_discards_an_applied_entry, BUG_FORCED_DROPS_ENTRY, "3.4.23")
 {
     journal->epochs.items[0].member = 0;
@@ -393,6 +406,7 @@ int main(void)
         cmocka_unit_test(test_only_some_members_disable_authentication),
         cmocka_unit_test(test_corruption_check_asks_another_cluster),
         cmocka_unit_test(test_one_of_two_voters_is_removed),
+        cmocka_unit_test(test_one_member_denies_a_write_by_an_old_record),
         cmocka_unit_test(test_forced_member_discards_an_applied_entry),
         cmocka_unit_test(test_revision_goes_back_after_a_compaction),
         cmocka_unit_test(test_only_member_loses_its_last_write),

@@ -1,5 +1,5 @@
 /* Names the known bugs of etcd among the failures that are not about answers. This file has those
- * of members that end. */
+ * of members that end, and of elections. */
 #include "base/duration.h"
 #include "base/fmt.h"
 #include "impl.h"
@@ -113,6 +113,15 @@ static struct bug_match match_exit(struct journal *journal, const struct failure
                       journal_text(journal, "%s %s", process->name, evidence));
 }
 
+static void note_end_of_run(struct journal *journal, struct failure *f)
+{
+    if (f->match.bug != NULL) {
+        fmt(f->match.undecided, sizeof(f->match.undecided),
+            "the run ended at %s, without its later steps and the settle phase",
+            etcd_seconds(journal, f->time_ns));
+    }
+}
+
 static void name_exit(struct journal *journal, struct failure *f)
 {
     const struct incidents *all = journal->incidents;
@@ -123,10 +132,51 @@ static void name_exit(struct journal *journal, struct failure *f)
             f->match = match_exit(journal, f, it);
         }
     }
-    if (f->match.bug != NULL) {
-        fmt(f->match.undecided, sizeof(f->match.undecided),
-            "the run ended at %s, without its later steps and the settle phase",
-            etcd_seconds(journal, f->time_ns));
+    note_end_of_run(journal, f);
+}
+
+static bool was_learner(const struct journal *journal, member_id_t id, int64_t time_ns)
+{
+    bool learner = false;
+    for (size_t i = 0; i < journal->configs.count && journal->configs.items[i].time_ns <= time_ns;
+         i++) {
+        const struct oracle_config *config = &journal->configs.items[i].config;
+        learner = config_has(config, id) ? !config_votes(config, id) : learner;
+    }
+    return learner;
+}
+
+/* Polls take the voters from the list of members. */
+static void name_election(struct journal *journal, struct failure *f)
+{
+    member_id_t updated = 0;
+    int64_t updated_ns = 0;
+    for (size_t i = 0; i < journal->calls.calls.count; i++) {
+        const struct call *call = &journal->calls.calls.items[i];
+        bool updates = call->method == METHOD_MEMBER_UPDATE;
+        if ((!updates && (call->method != METHOD_MEMBER_PROMOTE || call->end != CALL_END_OK)) ||
+            call->sent_ns > f->time_ns) {
+            continue;
+        }
+        /* Both requests begin with the ID. */
+        member_id_t id =
+            ((Etcdserverpb__MemberPromoteRequest *)call_request(call, journal->mem))->id;
+        if (updates && was_learner(journal, id, call->sent_ns)) {
+            updated = id;
+            updated_ns = call->sent_ns;
+        }
+        updated = !updates && id == updated ? 0 : updated;
+    }
+    size_t member = updated != 0 ? journal_find_ever(journal, updated) : SIZE_MAX;
+    if (member != SIZE_MAX && config_votes(&journal->newest, updated)) {
+        size_t leader = journal_leader(journal);
+        f->match = etcd_match(journal, BUG_UPDATE_FORGETS_LEARNER, leader, f->time_ns,
+                              journal_text(journal,
+                                           "the learner %s is listed as a voter since its "
+                                           "MemberUpdate of %s, and was not promoted",
+                                           journal->members[member].spec->name,
+                                           etcd_seconds(journal, updated_ns)));
+        note_end_of_run(journal, f);
     }
 }
 
@@ -136,6 +186,8 @@ void etcd_name_failures(struct journal *journal, size_t first)
         struct failure *f = &journal->failures.items[i];
         if (f->row == rule_at(RULE_NODE_EXIT)) {
             name_exit(journal, f);
+        } else if (f->row == rule_at(RULE_LEADER_VOTES)) {
+            name_election(journal, f);
         } else if (f->row == rule_at(RULE_SETTLE) || f->row == rule_at(RULE_SERVED) ||
                    f->row == rule_at(RULE_STEP)) {
             etcd_name_stall(journal, f);

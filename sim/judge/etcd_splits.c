@@ -201,6 +201,26 @@ static const struct incident *about_user(const struct incidents *all, enum incid
     return NULL;
 }
 
+/* True if the member that lacks the write had just changed the user; or has not applied an earlier
+ * change of the user, which came just after one of root. A denied change is not logged. */
+static bool had_old_record(const struct incidents *all, const struct divergence *d,
+                           const char *user, int64_t time_ns)
+{
+    for (size_t i = 0; i < all->count; i++) {
+        const struct incident *it = &all->items[i];
+        if (it->kind == INCIDENT_USER_CHANGED && it->number == incident_name(slice_str(user)) &&
+            it->member != d->skipped_by && it->from_ns < time_ns &&
+            about_user(all, INCIDENT_USER_CHANGED, d->skipped_by, user, it->from_ns - UNSYNCED_NS,
+                       time_ns) == NULL &&
+            about_user(all, INCIDENT_USER_CHANGED, d->skipped_by, "root", it->from_ns - UNSYNCED_NS,
+                       it->from_ns) != NULL) {
+            return true;
+        }
+    }
+    return about_user(all, INCIDENT_USER_CHANGED, d->skipped_by, user, time_ns - UNSYNCED_NS,
+                      time_ns) != NULL;
+}
+
 /* A member that finds the old record of a user denies an entry that the others apply. */
 static struct answers_split *old_user(struct journal *journal, const struct divergence *d)
 {
@@ -210,19 +230,16 @@ static struct answers_split *old_user(struct journal *journal, const struct dive
     const struct incident *denies = user != NULL ? about_user(all, INCIDENT_DENIES, d->skipped_by,
                                                               user, call->sent_ns, proven_ns(d))
                                                  : NULL;
-    const struct incident *changes =
-        denies != NULL ? about_user(all, INCIDENT_USER_CHANGED, d->skipped_by, user,
-                                    denies->from_ns - UNSYNCED_NS, denies->from_ns)
-                       : NULL;
-    if (changes == NULL || about_user(all, INCIDENT_DENIES, d->applied_by, user, call->sent_ns,
-                                      call->end_ns) != NULL) {
+    if (denies == NULL || !had_old_record(all, d, user, denies->from_ns) ||
+        about_user(all, INCIDENT_DENIES, d->applied_by, user, call->sent_ns, call->end_ns) !=
+            NULL) {
         return NULL;
     }
-    const char *evidence = journal_text(journal,
-                                        "%s denied the %s of %s that %s applied, less than a "
-                                        "second after it had changed the record of that user",
-                                        denies->name, call_method_name(call->method), user,
-                                        name_of(journal, d->applied_by));
+    const char *evidence = journal_text(
+        journal,
+        "%s denied the %s of %s that %s applied; it had needed the record of that user or of root "
+        "less than a second after a change of it",
+        denies->name, call_method_name(call->method), user, name_of(journal, d->applied_by));
     return split_of(journal, BUG_OLD_USER_DIVERGES, d->skipped_by, call->sent_ns, evidence);
 }
 

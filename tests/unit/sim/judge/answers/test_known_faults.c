@@ -342,6 +342,21 @@ KNOWN(one_member_denies_a_write_by_an_old_record, BUG_OLD_USER_DIVERGES, "3.5.30
     lags(1, 0, 1);
 }
 
+KNOWN(updated_learner_is_listed_as_a_voter, BUG_UPDATE_FORGETS_LEARNER, "3.5.30")
+{
+    PUSH(journal, journal->configs)->config = (struct oracle_config){
+        .voters = {0xa, 0xb}, .voter_count = 2, .learners = {0xc}, .learner_count = 1};
+    ok(METHOD_MEMBER_UPDATE, "'ID':12", 0, "");
+    if (wrong) {
+        ok(METHOD_MEMBER_PROMOTE, "'ID':12", 0, "");
+    }
+    journal->newest = (struct oracle_config){.voters = {0xa, 0xb, 0xc}, .voter_count = 3};
+    static const bool reads_messages = true;
+    journal->platform.reads_messages = &reads_messages;
+    at(S(5));
+    fails(RULE_LEADER_VOTES, "");
+}
+
 KNOWN(forced_member_discards_an_applied_entry, BUG_FORCED_DROPS_ENTRY, "3.4.23")
 {
     journal->epochs.items[0].member = 0;
@@ -407,6 +422,7 @@ int main(void)
         cmocka_unit_test(test_corruption_check_asks_another_cluster),
         cmocka_unit_test(test_one_of_two_voters_is_removed),
         cmocka_unit_test(test_one_member_denies_a_write_by_an_old_record),
+        cmocka_unit_test(test_updated_learner_is_listed_as_a_voter),
         cmocka_unit_test(test_forced_member_discards_an_applied_entry),
         cmocka_unit_test(test_revision_goes_back_after_a_compaction),
         cmocka_unit_test(test_only_member_loses_its_last_write),

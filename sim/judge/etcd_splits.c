@@ -7,7 +7,8 @@
 #include "pb/rpc.pb-c.h"
 
 /* What a member has answered or logged this long before its end may not be on its disk. */
-#define UNSYNCED_NS SEC_NS
+#define UNSYNCED_NS    SEC_NS
+#define POLLS_EARLY_NS (250 * MS_NS)
 
 static const struct call *call_at(const struct journal *journal, size_t index)
 {
@@ -60,11 +61,31 @@ static int64_t read_of_transaction(struct journal *journal, const struct call *c
     return read;
 }
 
+static int64_t proven_ns(const struct divergence *d)
+{
+    return d->seen[0].time_ns > d->seen[1].time_ns ? d->seen[0].time_ns : d->seen[1].time_ns;
+}
+
+/* A poll reads the index and the revision at different moments, so busy members can seem to differ
+ * a little before they do. Returns a refused transaction of that time, or NULL. */
+static const struct call *refused_after_polls(struct journal *journal, const struct divergence *d)
+{
+    for (size_t i = 0; i < journal->calls.calls.count && d->proof == PROOF_POLLS; i++) {
+        const struct call *call = call_at(journal, i);
+        if (call->method == METHOD_TXN && call->status == GRPC_OUT_OF_RANGE &&
+            call->sent_ns >= proven_ns(d) && call->sent_ns <= proven_ns(d) + POLLS_EARLY_NS &&
+            member_of(journal, call) == d->skipped_by && read_of_transaction(journal, call) != 0) {
+            return call;
+        }
+    }
+    return NULL;
+}
+
 static struct answers_split *refused_transaction(struct journal *journal,
                                                  const struct divergence *d)
 {
-    const struct call *call =
-        d->kind == DIVERGED_BY_REFUSED_READ ? call_at(journal, d->call) : NULL;
+    const struct call *call = d->kind == DIVERGED_BY_REFUSED_READ ? call_at(journal, d->call)
+                                                                  : refused_after_polls(journal, d);
     int64_t revision = call != NULL ? read_of_transaction(journal, call) : 0;
     if (revision == 0) {
         return NULL;
@@ -102,11 +123,6 @@ static struct answers_split *denied_transaction(struct journal *journal, const s
     return reads
                ? split_of(journal, BUG_REFUSED_TRANSACTION, d->applied_by, call->sent_ns, evidence)
                : NULL;
-}
-
-static int64_t proven_ns(const struct divergence *d)
-{
-    return d->seen[0].time_ns > d->seen[1].time_ns ? d->seen[0].time_ns : d->seen[1].time_ns;
 }
 
 static bool may_have_enabled_auth(const struct journal *journal, int64_t time_ns)

@@ -357,6 +357,13 @@ KNOWN(updated_learner_is_listed_as_a_voter, BUG_UPDATE_FORGETS_LEARNER, "3.5.30"
     fails(RULE_LEADER_VOTES, "");
 }
 
+KNOWN(polls_differ_just_before_a_refused_transaction, BUG_REFUSED_TRANSACTION, "3.5.30")
+{
+    lags(0, 1, 1);
+    at(now + (wrong ? 300 : 100) * MS_NS);
+    refuse(METHOD_TXN, "'success':[" READ_AT_9 ",{'request_put':{" A "}}]", ERR_ETCD_FUTURE_REV);
+}
+
 KNOWN(forced_member_discards_an_applied_entry, BUG_FORCED_DROPS_ENTRY, "3.4.23")
 {
     journal->epochs.items[0].member = 0;
@@ -423,6 +430,7 @@ int main(void)
         cmocka_unit_test(test_one_of_two_voters_is_removed),
         cmocka_unit_test(test_one_member_denies_a_write_by_an_old_record),
         cmocka_unit_test(test_updated_learner_is_listed_as_a_voter),
+        cmocka_unit_test(test_polls_differ_just_before_a_refused_transaction),
         cmocka_unit_test(test_forced_member_discards_an_applied_entry),
         cmocka_unit_test(test_revision_goes_back_after_a_compaction),
         cmocka_unit_test(test_only_member_loses_its_last_write),

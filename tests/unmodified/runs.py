@@ -143,7 +143,7 @@ class Elections(Case):
         file = self.scenario("ctl: put a 1, expect: ok", f"power-off: {THREE}, for: 1s", members=THREE,
                              head="flags: {unsafe-no-fsync: true}\nuntil: 6s")
         self.assertRegex(self.quorate("run", file, *ON, code=1),
-                         r"(?s)FAIL  election: leader-completeness.* vote +for (n\d) .* \1 +role +leader")
+                         r"(?s)FAIL  election: leader-completeness.* vote: for (n\d) .* \1: leader, term")
 
     def test_a_server_whose_messages_cannot_be_read_lists_the_rules_as_not_judged(self):
         said = json.loads(self.quorate("run", self.scenario("ctl: put a 1"), "--on", "sim:quorated", "--json"))

@@ -98,7 +98,8 @@ class Case(unittest.TestCase):
 class Versions(Case):
     def test_each_release_gets_the_flags_in_its_own_spelling(self):
         file = self.scenario("restart: {member: n1, program: b}", "when: joined(n1), within: 60s",
-                             "restart: {member: n1, program: c}", "when: joined(n1), within: 60s", head="""settle: none
+                             "restart: {member: n1, program: c}", "when: joined(n1), within: 60s",
+                             "ctl: put a 1 --command-timeout=60s, expect: ok", head="""settle: none
 flags: {corrupt-check-time: 1h, initial-corrupt-check: true, enable-lease-checkpoint: false, snapshot-catchup-entries: 9}""")
         self.quorate("run", file, "--on", f"etcd={self.release('3.5.30')}", "--flag", "watch-progress-notify-interval=5s",
                      "--program", f"b={self.release('3.6.14')}", "--program", f"c={self.release('3.7.1')}")

@@ -217,20 +217,6 @@ void call_log_init(struct call_log *log, struct mem *mem, int64_t (*now_ns)(void
     buf_init(&log->scratch, mem);
 }
 
-void call_log_fini(struct call_log *log)
-{
-    for (size_t i = 0; i < log->blocks.count; i++) {
-        mem_free(log->mem, log->blocks.items[i]);
-    }
-    mem_free(log->mem, log->blocks.items);
-    mem_free(log->mem, log->calls.items);
-    mem_free(log->mem, log->messages.items);
-    mem_free(log->mem, log->clients.items);
-    map_fini(&log->attempts);
-    map_fini(&log->routes);
-    buf_fini(&log->scratch);
-}
-
 bool call_raises_corrupt(const struct call *call, struct mem *mem)
 {
     if (call->method != METHOD_ALARM || call->sent_order == CALL_NONE) {

@@ -174,10 +174,9 @@ struct call_log {
 };
 
 /* now_ns(data) returns the true time of the run, whatever the clocks of the clients say. The log
- * must stay at its address. */
+ * must stay at its address. Its memory is freed with the pool of `mem`. */
 void call_log_init(struct call_log *log, struct mem *mem, int64_t (*now_ns)(void *data),
                    void *data);
-void call_log_fini(struct call_log *log);
 /* Adds a client, which the log owns, with a copy of the name. */
 struct call_client *call_log_client(struct call_log *log, const char *name,
                                     enum call_source source);

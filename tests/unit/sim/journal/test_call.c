@@ -44,7 +44,6 @@ static int teardown(void **state)
 {
     (void)state;
     sim_cluster_fini(&cluster);
-    call_log_fini(&calls);
     mem_pool_free(pool);
     return 0;
 }

@@ -66,7 +66,7 @@ static bool has_reached(struct version version, const char *entry)
     return version.line != first.line ? version.line > first.line : version.patch >= first.patch;
 }
 
-/* True if the entry of `since` lies behind that of `fixed`. */
+/* True if the bug was corrected in one version and came back in a later one, `since`. */
 static bool returns(const char *since, const char *fixed)
 {
     return since != NULL && fixed != NULL && has_reached(version_of(since), fixed);

@@ -174,11 +174,14 @@ static int64_t clock_ns(clockid_t id)
     return now.tv_sec * SEC_NS + now.tv_nsec;
 }
 
-/* Returns the CPU time of this process, and of the unmodified members that have ended. */
-static int64_t cpu_ns(void)
+/* Returns the CPU time of this process. In the simulator, it includes that of the unmodified
+ * members that have ended; real members have the metric servers.cpu_ns instead. */
+static int64_t cpu_ns(const struct run *run)
 {
-    struct rusage usage;
-    getrusage(RUSAGE_CHILDREN, &usage);
+    struct rusage usage = {0};
+    if (!journal_is_real(run->journal)) {
+        getrusage(RUSAGE_CHILDREN, &usage);
+    }
     return clock_ns(CLOCK_PROCESS_CPUTIME_ID) +
            (usage.ru_utime.tv_sec + usage.ru_stime.tv_sec) * SEC_NS +
            (usage.ru_utime.tv_usec + usage.ru_stime.tv_usec) * 1000;
@@ -351,7 +354,7 @@ static void finish_applications(struct run *run)
 void run_go(struct run *run)
 {
     int64_t wall = clock_ns(CLOCK_MONOTONIC);
-    int64_t cpu = cpu_ns();
+    int64_t cpu = cpu_ns(run);
     boot_begin(run->timeline);
     if (journal_is_polled(run->journal)) {
         warm_up_until_ready(run);
@@ -394,7 +397,7 @@ void run_go(struct run *run)
     real_judge(run);
     count_soundness(run);
     run->journal->platform.wall_ns = clock_ns(CLOCK_MONOTONIC) - wall;
-    run->journal->platform.cpu_ns = cpu_ns() - cpu;
+    run->journal->platform.cpu_ns = cpu_ns(run) - cpu;
 }
 
 const uint64_t *run_probe_hits(const struct run *run)

@@ -145,8 +145,7 @@ static const struct {
     {"received signal; shutting down\"", INCIDENT_STOPPING, BEGINS, NULL},
 };
 
-/* Returns what follows the mark; nothing if the text lacks it. */
-static struct slice after(struct slice text, const char *mark)
+struct slice log_after(struct slice text, const char *mark)
 {
     ptrdiff_t at = text_find(text, mark);
     return slice_from(text, at >= 0 ? (size_t)at + strlen(mark) : text.len);
@@ -154,7 +153,7 @@ static struct slice after(struct slice text, const char *mark)
 
 static uint64_t number_after(struct slice text, const char *mark)
 {
-    struct slice rest = after(text, mark);
+    struct slice rest = log_after(text, mark);
     uint64_t number = 0;
     if (strstr(mark, "name") != NULL) {
         rest = slice_cut(&rest, '"');
@@ -168,7 +167,7 @@ static uint64_t number_after(struct slice text, const char *mark)
 
 static void note_line(struct journal *journal, size_t member, struct slice line)
 {
-    struct slice message = after(line, "\"msg\":\"");
+    struct slice message = log_after(line, "\"msg\":\"");
     for (size_t i = 0; i < sizeof(lines) / sizeof(lines[0]); i++) {
         if (!slice_starts_with(message, lines[i].message) ||
             (lines[i].kind == INCIDENT_DENIES &&

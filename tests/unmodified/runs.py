@@ -338,6 +338,15 @@ class Faults(Case):
                              "after: 3s, ctl: put a 1, via: n2, expect: ok", members=THREE, head="leader: n1")
         self.assertNotIn("panic", self.quorate("run", file, *ON, "--trace"))
 
+    def test_an_addition_that_no_answer_and_no_poll_has_shown_is_read_from_the_log(self):
+        """n1 ends just after the commit, and without n2 it answers no poll after its start."""
+        file = self.scenario("at: 0s, disk: {member: n1, stall: true}, for: 100ms",
+                             'at: 0s, ctl: "member add n2 --peer-urls=${n2.peer} --command-timeout=50ms"',
+                             "at: 104ms, crash: n1, for: 100ms",
+                             "at: 6s, ctl: put a 1 --command-timeout=100ms, expect: {exit: 1}")
+        self.assertRegex(self.quorate("run", file, *ON, "--story"),
+                         r"(?s)start n1.*writes: MUST -> CANNOT.*n1, n2 healed: a write passed")
+
     def test_a_member_with_a_loopback_address_is_followed(self):
         self.quorate("run", self.scenario("ctl: put a 1", members='{n1: {client: "127.0.0.1:2379", peer: "127.0.0.1:2380"}}'), *ON)
         both = 'start: {member: n1, flags: {listen-client-urls: "http://127.0.0.1:2379,http://10.0.0.1:2379"}}'

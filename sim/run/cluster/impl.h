@@ -14,6 +14,11 @@ static inline int64_t cluster_now(const struct cluster *cluster)
  * the members before the start. Steps in a file may have added it with any URL, so without random
  * faults this only follows a failed start. */
 void member_join_newest(struct member *m);
+/* Gives a member this ID of the newest configuration, and the settings to join. */
+void member_join_as(struct member *m, member_id_t id);
+
+/* logged_config.c: `text` is one or more lines of the log of a polled member. */
+void member_logged(struct member *m, struct slice text);
 
 /* epochs.c: cluster epochs */
 void epochs_init(struct cluster *cluster);

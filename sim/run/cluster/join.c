@@ -174,28 +174,33 @@ void member_join_listed(struct member *m)
     set_settings(m, own->peer_url, buf_cstr(&all));
 }
 
-void member_join_newest(struct member *m)
+void member_join_as(struct member *m, member_id_t id)
 {
     struct cluster *cluster = m->cluster;
     const struct oracle_config *config = &cluster->journal->newest;
-    bool has_failed = m->view->ever_started && m->node->exit_code != 0;
-    if (!(cluster->journal->draws || has_failed) || !m->view->added || !member_is_new(m) ||
-        !config_has(config, m->added_id)) {
-        return;
-    }
     cluster->list.count = 0;
     for (size_t i = 0; i < config->voter_count + config->learner_count; i++) {
         bool learner = i >= config->voter_count;
-        member_id_t id = learner ? config->learners[i - config->voter_count] : config->voters[i];
-        size_t k = journal_find_member(cluster->journal, id);
+        member_id_t its = learner ? config->learners[i - config->voter_count] : config->voters[i];
+        size_t k = its == id ? m->index : journal_find_member(cluster->journal, its);
         if (k == SIZE_MAX) {
             return;
         }
         const struct member_view *other = cluster->members[k].view;
         *PUSH(cluster, cluster->list) =
-            (struct listed){id, k, other->spec->peer_url, other->ever_booted, learner};
+            (struct listed){its, k, other->spec->peer_url, other->ever_booted, learner};
     }
     member_join_listed(m);
+}
+
+void member_join_newest(struct member *m)
+{
+    const struct journal *journal = m->cluster->journal;
+    bool has_failed = m->view->ever_started && m->node->exit_code != 0;
+    if ((journal->draws || has_failed) && m->view->added && member_is_new(m) &&
+        config_has(&journal->newest, m->added_id)) {
+        member_join_as(m, m->added_id);
+    }
 }
 
 /* Adds a member to cluster->list, unless its URL is not that of a machine of this cluster. */

@@ -65,6 +65,8 @@ const struct incident *incident_checks_again(const struct incidents *all, size_t
                                              int64_t alarm_ns, int64_t until_ns);
 
 uint64_t incident_name(struct slice name);
+/* Returns what follows the mark in a line of a log; nothing if the line lacks it. */
+struct slice log_after(struct slice text, const char *mark);
 
 struct journal;
 

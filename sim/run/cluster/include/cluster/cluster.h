@@ -15,7 +15,7 @@
  *   join.c     settings of members that join         tend.c     planned starts
  *   lose.c     which members can be lost             settle.c   healing, quorums, agreement
  *   listed.c   IDs of bootstrap members              lineage.c  the epoch of a member
- *   tls_files.c, tls_links.c  see tls.h
+ *   tls_files.c, tls_links.c  see tls.h              logged_config.c  changes that no poll shows
  *   backups.c  of which epoch a backup is            decrees.c  forced and restored polled members
  */
 #ifndef CLUSTER_CLUSTER_H
@@ -84,6 +84,10 @@ struct member {
     revision_t shown;
     int64_t shown_ns;
     revision_t left;
+    /* etcd: the configuration that the process has logged last before its first poll, and the ID
+     * that other members have logged for the URL of this one (0: none). */
+    struct oracle_config logged;
+    member_id_t id_in_log;
     index_t boot_commit;
     index_t fetch_target;
     int64_t start_ns; /* time at which cluster_tend starts the member; NOT_PLANNED_NS: never */
@@ -161,6 +165,7 @@ struct cluster {
     bool detached; /* true: events and ends of members are ignored, because the run is over */
     struct cluster_tls *tls; /* NULL: there is no TLS; see cluster/tls.h */
     ARRAY(struct backup_command) backups;
+    member_id_t added_in_log; /* the last member whose addition a log has shown before any poll */
     ARRAY(struct listed) list; /* the members in the last output of `member list` */
 };
 

@@ -71,6 +71,7 @@ static void add_note(const struct campaign *c, const struct kind *k, size_t part
     buf_printf(&title, "%s: %s, %llu of %llu seeds", s->name, verdict_name(k->verdict),
                (unsigned long long)count, (unsigned long long)c->parts.items[part].runs);
     buf_printf(&text, "%s\nfingerprint: %s\n", first->reason, k->fingerprint);
+    tell_flags(first, 0, &text);
     bug_match_write(first->match, 0, &text);
     buf_add_str(&text, "again: ");
     tell_command(c, first, "", &text);

@@ -108,6 +108,7 @@ void bugs_list(const struct campaign *c, size_t part, struct buf *out)
                 buf_add_str(out, ": ");
                 write_count(&k, out);
                 buf_add_str(out, "\n");
+                tell_flags(&k.runs.items[k.shortest], 2, out);
             }
             drop(c, &k);
         }

@@ -47,8 +47,11 @@ void campaign_free(struct campaign *c)
         mem_free(c->mem, c->kinds.items[i].fingerprint);
         mem_free(c->mem, c->kinds.items[i].reason);
         for (size_t k = 0; k < c->kinds.items[i].runs.count; k++) {
-            mem_free(c->mem, c->kinds.items[i].runs.items[k].reason);
-            mem_free(c->mem, c->kinds.items[i].runs.items[k].stored_id);
+            struct failed_run *run = &c->kinds.items[i].runs.items[k];
+            mem_free(c->mem, run->reason);
+            mem_free(c->mem, run->match);
+            mem_free(c->mem, run->flags);
+            mem_free(c->mem, run->stored_id);
         }
         mem_free(c->mem, c->kinds.items[i].runs.items);
     }

@@ -98,6 +98,7 @@ struct failed_run {
      * verdict and fingerprint, otherwise NULL */
     char *reason;
     struct bug_match *match; /* set together with `reason` */
+    char *flags;             /* those that its seed drew for the members; NULL: none */
 };
 
 /* All failures with the same rule, fingerprint and bug of etcd. If the fingerprint names a place in
@@ -202,9 +203,11 @@ bool run_is_shorter(const struct failed_run *a, const struct failed_run *b);
 /* Appends the command that repeats a run, for a shell. */
 void tell_command(const struct campaign *c, const struct failed_run *run, const char *option,
                   struct buf *out);
-/* These append the seeds of the runs by scenario, and the commands for the shortest run. */
+/* These append the seeds of the runs by scenario, and the flags and commands of the shortest run. */
 void tell_runs(const struct campaign *c, const struct kind *k, bool verbose, struct buf *out);
 void tell_commands(const struct campaign *c, const struct kind *k, struct buf *out);
+/* Appends the flags that the seed of the run drew, if there are any. */
+void tell_flags(const struct failed_run *run, size_t indent, struct buf *out);
 /* Appends a line that says what has ended the campaign early, and how many runs were not done. */
 void tell_stopped(const struct campaign *c, struct buf *out);
 

@@ -66,6 +66,9 @@ static void add_kind(const struct campaign *c, const struct kind *k, struct json
         json_object(j);
         add_text(j, "scenario", c->parts.items[k->runs.items[i].part].s->name);
         add_number(j, "seed", k->runs.items[i].seed);
+        if (k->runs.items[i].flags != NULL) {
+            add_text(j, "drawn_flags", k->runs.items[i].flags);
+        }
         json_object_end(j);
     }
     json_array_end(j);

@@ -71,6 +71,7 @@ static void add_failure(const struct campaign *c, size_t part, struct buf *out)
     buf_add_str(out, "\">\n");
     tell_command(c, first, "", &text);
     buf_printf(&text, "   # build %s\n", c->options.build);
+    tell_flags(first, 0, &text);
     bug_match_write(first->match, 0, &text);
     add_text(out, buf_cstr(&text));
     buf_fini(&text);

@@ -70,6 +70,9 @@ static bool add_to_kind(struct campaign *c, uint64_t number, const struct run_re
         run->match = mem_alloc(c->mem, sizeof(*run->match));
         *run->match = failure->match;
     }
+    if (o->drawn_flags != NULL && *o->drawn_flags != '\0') {
+        run->flags = mem_strdup(c->mem, o->drawn_flags, strlen(o->drawn_flags));
+    }
     run->seed = number_seed(c, number);
     run->sim_ns = o->sum.sim_ns;
     run->events = o->sum.events;

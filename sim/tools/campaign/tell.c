@@ -298,10 +298,22 @@ void tell_runs(const struct campaign *c, const struct kind *k, bool verbose, str
     }
 }
 
+void tell_flags(const struct failed_run *run, size_t indent, struct buf *out)
+{
+    if (run->flags != NULL) {
+        struct buf text = {.mem = out->mem};
+        buf_printf(&text, "seed %llu drew %s", (unsigned long long)run->seed, run->flags);
+        buf_printf(out, "%*s", (int)indent, "");
+        text_wrap(out, buf_cstr(&text), indent + 2, 98 - indent);
+        buf_fini(&text);
+    }
+}
+
 void tell_commands(const struct campaign *c, const struct kind *k, struct buf *out)
 {
     const struct failed_run *best = &k->runs.items[k->shortest];
     const struct failed_run *whole = NULL;
+    tell_flags(best, 5, out);
     buf_add_str(out, "     ");
     tell_command(c, best, k->verdict == VERDICT_NONDETERMINISTIC ? " --twice" : " --story", out);
     buf_add_str(out, "\n");

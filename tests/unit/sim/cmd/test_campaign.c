@@ -215,6 +215,24 @@ static void test_limit_of_events_holds_for_each_run_and_its_replay(void **state)
     assert_says("--max-events is a number from 1, not \"0\"\n");
 }
 
+static void test_failures_are_listed_with_the_flags_that_their_seeds_drew(void **state)
+{
+    char drew[64];
+    (void)state;
+    write_file("drawn.yaml", "version: 1\nscenario: drawn\nmembers: [n1]\nswarm: true\nuntil: 1s\n"
+                             "load: {rate: 10/s}\nnemesis: {crash: {mean-every: 1h, for: 1s}}\n"
+                             "timeline:\n  - {at: 0s, ctl: put a 1, expect: {error: none}}\n");
+    assert_exit(7, "run drawn.yaml --seed 2");
+    const char *flags = strstr(output, "\nflags      --") + strlen("\nflags      ");
+    (void)snprintf(drew, sizeof(drew), "seed 2 drew %.*s", (int)strcspn(flags, " \n"), flags);
+    assert_exit(7, "campaign drawn.yaml --seeds 2..2 --junit drawn.xml");
+    assert_says(drew);
+    read_file("drawn.xml");
+    assert_says(drew);
+    assert_exit(7, "campaign drawn.yaml --seeds 2..2 --json");
+    assert_says("\"seed\":2,\"drawn_flags\":\"--");
+}
+
 static void test_known_failures_do_not_fail(void **state)
 {
     char line[256];
@@ -467,6 +485,7 @@ int main(void)
         cmocka_unit_test(test_later_runs_leave_a_stored_failure_whole),
         cmocka_unit_test(test_merge_prefers_runs_with_all_events),
         cmocka_unit_test(test_limit_of_events_holds_for_each_run_and_its_replay),
+        cmocka_unit_test(test_failures_are_listed_with_the_flags_that_their_seeds_drew),
         cmocka_unit_test(test_known_failures_do_not_fail),
         cmocka_unit_test(test_failures_of_two_scenarios_are_known_one_by_one),
         cmocka_unit_test(test_campaign_ends_after_max_failures),

@@ -54,15 +54,26 @@ static int read_list(const char *path, struct buf *into)
     return cmd_read_text(path, LIST_BYTES, into) == 0 ? 0 : ERR_USAGE;
 }
 
-/* A file takes precedence over a bug with the same name. */
+/* A file takes precedence over entries with the same name. */
 static int take_known(void *into, const char *value)
 {
     struct buf *known = &((struct running *)into)->known;
-    if (campaign_names_bug(value) && access(value, F_OK) != 0) {
-        buf_printf(known, "\n%s", value);
-        return 0;
+    struct slice rest = slice_str(value);
+    if (access(value, F_OK) == 0 || errno != ENOENT) {
+        return read_list(value, known);
     }
-    return read_list(value, known);
+    do {
+        struct slice word = slice_cut(&rest, ',');
+        if (!campaign_is_entry(word)) {
+            cmd_say(stderr,
+                    "quorate: --known: \"%.*s\" is no file, no known bug of etcd and no rule\n"
+                    "`quorate bugs --markdown` lists the bugs, and `quorate explain` the rules\n",
+                    (int)word.len, (const char *)word.ptr);
+            return ERR_USAGE;
+        }
+        buf_printf(known, "\n%.*s", (int)word.len, (const char *)word.ptr);
+    } while (rest.len > 0);
+    return 0;
 }
 
 static int take_unreached(void *into, const char *value)
@@ -312,12 +323,12 @@ static const struct option options[] = {
      .at = offsetof(struct running, code_quality),
      .text = "write the failures as a GitLab Code Quality report"},
     {.name = "--known",
-     .value = "FILE|BUG",
+     .value = "FILE|ENTRY,...",
      .take = take_known,
      .repeats = true,
-     .text = "failures that do not fail the campaign. BUG is the name or issue number of a known "
-             "bug of etcd, or " CAMPAIGN_ETCD_BUGS " for all that its version has. FILE has one a "
-             "line: a BUG, a fingerprint (`*` at its end: any rest) or the ID of a rule, alone or "
+     .text = "failures that do not fail the campaign. An ENTRY is a fingerprint (`*` at its end: "
+             "any rest), the ID of a rule, the name or issue number of a known bug of etcd, "
+             "or " CAMPAIGN_ETCD_BUGS " for all that its version has. FILE has one a line, alone or "
              "after SCENARIO; # begins a remark"},
     {.name = "--unreached",
      .value = "FILE",

@@ -91,10 +91,22 @@ static bool word_names_bug(struct slice word, const struct bug *bug)
     return bug != NULL && (slice_eq_str(word, CAMPAIGN_ETCD_BUGS) || bug_is_called(bug, word));
 }
 
-bool campaign_names_bug(const char *word)
+static bool begins_with_parts(struct slice word, const char *parts)
+{
+    return parts != NULL && slice_starts_with(word, parts) &&
+           (word.len == strlen(parts) ? strchr(parts, '/') != NULL : word.ptr[strlen(parts)] == '/');
+}
+
+bool campaign_is_entry(struct slice word)
 {
     for (size_t i = 0; i < bug_count(); i++) {
-        if (word_names_bug(slice_str(word), bug_at(i))) {
+        if (word_names_bug(word, bug_at(i))) {
+            return true;
+        }
+    }
+    for (size_t i = 0; i < rule_count(); i++) {
+        if (begins_with_parts(word, rule_at(i)->id) ||
+            begins_with_parts(word, rule_at(i)->fingerprint)) {
             return true;
         }
     }

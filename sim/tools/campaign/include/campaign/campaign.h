@@ -98,8 +98,9 @@ struct campaign_options {
 
 /* The entry of `known` that stands for all bugs and hazards that the version of etcd has. */
 #define CAMPAIGN_ETCD_BUGS "etcd-bugs"
-/* True if the word is that one, or the name or number of a bug of etcd. */
-bool campaign_names_bug(const char *word);
+/* True if the word is that one, the name or number of a bug of etcd, the ID of a rule, or can be a
+ * fingerprint. */
+bool campaign_is_entry(struct slice word);
 
 struct campaign;
 

@@ -326,10 +326,11 @@ static const struct option options[] = {
      .value = "FILE|ENTRY,...",
      .take = take_known,
      .repeats = true,
-     .text = "failures that do not fail the campaign. An ENTRY is a fingerprint (`*` at its end: "
-             "any rest), the ID of a rule, the name or issue number of a known bug of etcd, "
-             "or " CAMPAIGN_ETCD_BUGS " for all that its version has. FILE has one a line, alone or "
-             "after SCENARIO; # begins a remark"},
+     .text =
+         "failures that do not fail the campaign. An ENTRY is a fingerprint (`*` at its end: "
+         "any rest), the ID of a rule, the name or issue number of a known bug of etcd, "
+         "or " CAMPAIGN_ETCD_BUGS " for all that its version has. FILE has one a line, alone or "
+         "after SCENARIO; # begins a remark"},
     {.name = "--unreached",
      .value = "FILE",
      .take = take_unreached,

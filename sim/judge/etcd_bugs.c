@@ -2,7 +2,7 @@
  * of members that end, and of elections. */
 #include "base/duration.h"
 #include "base/fmt.h"
-#include "impl.h"
+#include "etcd.h"
 #include "pb/rpc.pb-c.h"
 
 /* The answer to a poll may arrive so long after the end of its process. */

@@ -1,33 +1,19 @@
-/* The known bugs of etcd after which members differ from each other, or from what they have
- * answered. journal/divergence.h finds where they differ; this file looks for the cause there. */
+/* The known bugs of etcd by which one member applies a call and another does not.
+ * journal/divergence.h finds where they differ; this file looks for the cause there. */
 #include "base/duration.h"
 #include "base/fmt.h"
-#include "impl.h"
-#include "journal/divergence.h"
+#include "etcd.h"
 #include "pb/rpc.pb-c.h"
 
-/* What a member has answered or logged this long before its end may not be on its disk. */
-#define UNSYNCED_NS    SEC_NS
 #define POLLS_EARLY_NS (250 * MS_NS)
-
-static const struct call *call_at(const struct journal *journal, size_t index)
-{
-    return &journal->calls.calls.items[index];
-}
-
-static size_t member_of(const struct journal *journal, const struct call *call)
-{
-    return call->sent_order != CALL_NONE ? journal_find_endpoint(journal, call->route->endpoint)
-                                         : SIZE_MAX;
-}
 
 static const char *name_of(const struct journal *journal, size_t member)
 {
     return journal->members[member].spec->name;
 }
 
-static struct answers_split *split_of(struct journal *journal, enum bug_name bug, size_t member,
-                                      int64_t from_ns, const char *evidence)
+struct answers_split *etcd_split_of(struct journal *journal, enum bug_name bug, size_t member,
+                                    int64_t from_ns, const char *evidence)
 {
     struct answers_split *split = mem_alloc(journal->mem, sizeof(*split));
     *split = (struct answers_split){etcd_match(journal, bug, member, from_ns, evidence), from_ns};
@@ -52,18 +38,13 @@ static int64_t read_beside_write(Etcdserverpb__RequestOp *const *ops, size_t cou
     return writes ? read : 0;
 }
 
-static int64_t read_of_transaction(struct journal *journal, const struct call *call)
+int64_t etcd_read_of_transaction(struct journal *journal, const struct call *call)
 {
     Etcdserverpb__TxnRequest *txn = call_request(call, journal->mem);
     int64_t read = read_beside_write(txn->success, txn->n_success);
     read = read != 0 ? read : read_beside_write(txn->failure, txn->n_failure);
     pb_free(journal->mem, &txn->base);
     return read;
-}
-
-static int64_t proven_ns(const struct divergence *d)
-{
-    return d->seen[0].time_ns > d->seen[1].time_ns ? d->seen[0].time_ns : d->seen[1].time_ns;
 }
 
 /* A poll reads the index and the revision at different moments, so busy members can seem to differ
@@ -74,7 +55,8 @@ static const struct call *refused_after_polls(struct journal *journal, const str
         const struct call *call = call_at(journal, i);
         if (call->method == METHOD_TXN && call->status == GRPC_OUT_OF_RANGE &&
             call->sent_ns >= proven_ns(d) && call->sent_ns <= proven_ns(d) + POLLS_EARLY_NS &&
-            member_of(journal, call) == d->skipped_by && read_of_transaction(journal, call) != 0) {
+            member_of(journal, call) == d->skipped_by &&
+            etcd_read_of_transaction(journal, call) != 0) {
             return call;
         }
     }
@@ -86,7 +68,7 @@ static struct answers_split *refused_transaction(struct journal *journal,
 {
     const struct call *call = d->kind == DIVERGED_BY_REFUSED_READ ? call_at(journal, d->call)
                                                                   : refused_after_polls(journal, d);
-    int64_t revision = call != NULL ? read_of_transaction(journal, call) : 0;
+    int64_t revision = call != NULL ? etcd_read_of_transaction(journal, call) : 0;
     if (revision == 0) {
         return NULL;
     }
@@ -97,7 +79,7 @@ static struct answers_split *refused_transaction(struct journal *journal,
         name_of(journal, d->skipped_by),
         call->status == GRPC_OUT_OF_RANGE ? "refused it for that" : "got it and lacks its revision",
         name_of(journal, d->applied_by));
-    return split_of(journal, BUG_REFUSED_TRANSACTION, d->applied_by, call->sent_ns, evidence);
+    return etcd_split_of(journal, BUG_REFUSED_TRANSACTION, d->applied_by, call->sent_ns, evidence);
 }
 
 /* The other members do not check the permission for the ranges that they leave out. */
@@ -120,9 +102,9 @@ static struct answers_split *denied_transaction(struct journal *journal, const s
                      "user, and %s applied it",
                      call->route->client->name, etcd_seconds(journal, call->sent_ns),
                      name_of(journal, d->skipped_by), name_of(journal, d->applied_by));
-    return reads
-               ? split_of(journal, BUG_REFUSED_TRANSACTION, d->applied_by, call->sent_ns, evidence)
-               : NULL;
+    return reads ? etcd_split_of(journal, BUG_REFUSED_TRANSACTION, d->applied_by, call->sent_ns,
+                                 evidence)
+                 : NULL;
 }
 
 static bool may_have_enabled_auth(const struct journal *journal, int64_t time_ns)
@@ -159,7 +141,8 @@ static struct answers_split *unchecked_write(struct journal *journal, const stru
         alarm->name, call_method_name(call->method),
         user != NULL ? user : "a client without a user", checks->name,
         etcd_seconds(journal, checks->from_ns));
-    return split_of(journal, BUG_ALARM_SKIPS_PERMISSIONS, d->applied_by, call->sent_ns, evidence);
+    return etcd_split_of(journal, BUG_ALARM_SKIPS_PERMISSIONS, d->applied_by, call->sent_ns,
+                         evidence);
 }
 
 /* Returns a start or snapshot of the member that lacks the write, after this time; or NULL. */
@@ -197,7 +180,8 @@ static struct answers_split *lifted_alarm(struct journal *journal, const struct 
                                                 i == 0 ? "CORRUPT" : "NOSPACE",
                                                 etcd_seconds(journal, alarm->from_ns), loads->name);
             int64_t changed_ns = other->from_ns > alarm->from_ns ? other->from_ns : other->to_ns;
-            return split_of(journal, BUG_ALARM_LIFTS_OTHER, d->applied_by, changed_ns, evidence);
+            return etcd_split_of(journal, BUG_ALARM_LIFTS_OTHER, d->applied_by, changed_ns,
+                                 evidence);
         }
     }
     return NULL;
@@ -256,193 +240,7 @@ static struct answers_split *old_user(struct journal *journal, const struct dive
         "%s denied the %s of %s that %s applied; it had needed the record of that user or of root "
         "less than a second after a change of it",
         denies->name, call_method_name(call->method), user, name_of(journal, d->applied_by));
-    return split_of(journal, BUG_OLD_USER_DIVERGES, d->skipped_by, call->sent_ns, evidence);
-}
-
-/* Returns the first poll of the member's process that shows a revision; NULL: there is none. */
-static const struct applied_poll *first_poll(const struct journal *journal, size_t member,
-                                             int64_t after_ns)
-{
-    for (size_t i = 0; i < journal->polls.count; i++) {
-        const struct applied_poll *poll = &journal->polls.items[i];
-        if (poll->member == member && poll->time_ns > after_ns && poll->revision > 0) {
-            return poll;
-        }
-    }
-    return NULL;
-}
-
-/* True if a poll of the other member shows a higher revision after no more entries. */
-static bool is_behind(const struct journal *journal, const struct applied_poll *poll, size_t other)
-{
-    for (size_t i = 0; i < journal->polls.count; i++) {
-        const struct applied_poll *ahead = &journal->polls.items[i];
-        if (ahead->member == other && ahead->epoch == poll->epoch && ahead->index <= poll->index &&
-            ahead->revision > poll->revision) {
-            return true;
-        }
-    }
-    return false;
-}
-
-/* The forced member has an entry in its database that its log, and so a new member, lacks. */
-static struct answers_split *dropped_entry(struct journal *journal, const struct incident *process,
-                                           const struct divergence *d)
-{
-    const struct incidents *all = journal->incidents;
-    const struct incident *forced =
-        incident_during(all, INCIDENT_DISCARDS, SIZE_MAX, INT64_MIN, process->from_ns);
-    const struct applied_poll *poll = first_poll(journal, process->member, process->from_ns);
-    if (forced == NULL || poll == NULL || forced->member == process->member ||
-        poll->time_ns > process->to_ns ||
-        journal->epochs.items[poll->epoch].member != forced->member) {
-        return NULL;
-    }
-    /* Two writes with one revision do not show which of the members is behind. */
-    bool differ = d->found && d->seen[0].epoch == poll->epoch;
-    bool never_agreed =
-        (bit(d->applied_by) | bit(d->skipped_by)) == (bit(forced->member) | bit(process->member)) &&
-        d->agreed <= journal->epochs.items[poll->epoch].first;
-    if (differ ? !never_agreed : !is_behind(journal, poll, forced->member)) {
-        return NULL;
-    }
-    const char *evidence =
-        journal_text(journal,
-                     "%s was forced and discarded entries at %s; %s, which joined later, has "
-                     "differed from it since its start",
-                     forced->name, etcd_seconds(journal, forced->from_ns), process->name);
-    return split_of(journal, BUG_FORCED_DROPS_ENTRY, forced->member, process->from_ns, evidence);
-}
-
-/* What clients were told up to the end of a process. */
-struct told {
-    revision_t revision;    /* the highest from this process */
-    const struct call *put; /* the newest successful Put */
-    revision_t put_revision;
-};
-
-static struct told told_until(struct journal *journal, const struct incident *process)
-{
-    struct told told = {0};
-    for (size_t i = 0; i < journal->calls.calls.count; i++) {
-        const struct call *call = call_at(journal, i);
-        if (call->method > METHOD_COMPACT || call->end != CALL_END_OK ||
-            call->end_ns > process->to_ns) {
-            continue;
-        }
-        /* Every response begins with its header. */
-        Etcdserverpb__CompactionResponse *response = call_response(call, journal->mem);
-        revision_t revision =
-            response != NULL && response->header != NULL ? response->header->revision : 0;
-        if (call->method == METHOD_PUT && revision > told.put_revision) {
-            told.put = call;
-            told.put_revision = revision;
-        }
-        if (member_of(journal, call) == process->member && call->sent_ns > process->from_ns &&
-            revision > told.revision) {
-            told.revision = revision;
-        }
-        pb_free(journal->mem, (ProtobufCMessage *)response);
-    }
-    return told;
-}
-
-/* Returns the revision of the member after the end of this process; 0: it is not known, or its disk
- * may have lost durable data. */
-static revision_t revision_after(const struct facts *facts, const struct incident *process)
-{
-    const struct applied_poll *poll = first_poll(facts->journal, process->member, process->to_ns);
-    bool same =
-        poll != NULL &&
-        poll->epoch == epoch_of_machine(facts->journal, process->member, process->to_ns - 1) &&
-        !facts_hit(facts, process->member, DAMAGES_DATA, 0, poll->time_ns);
-    return same ? poll->revision : 0;
-}
-
-static struct answers_split *revision_used_twice(const struct facts *facts,
-                                                 const struct incident *process,
-                                                 const struct divergence *d)
-{
-    struct journal *journal = facts->journal;
-    const struct incident *compaction =
-        incident_during(journal->incidents, INCIDENT_COMPACTION, process->member,
-                        process->to_ns - UNSYNCED_NS, process->to_ns);
-    revision_t after = compaction != NULL ? revision_after(facts, process) : 0;
-    if (after == 0) {
-        return NULL;
-    }
-    revision_t compacted = (revision_t)compaction->number;
-    const struct told told = told_until(journal, process);
-    bool lags = d->found && d->skipped_by == process->member && proven_ns(d) > process->to_ns &&
-                d->agreed <= compacted;
-    if (compacted < told.revision || compacted == told.put_revision ||
-        (after >= compacted && !lags)) {
-        return NULL;
-    }
-    const char *evidence = journal_text(
-        journal,
-        "%s ended at %s in a compaction at its newest revision %lld, which was no put; after its "
-        "restart it had a lower one",
-        process->name, etcd_seconds(journal, process->to_ns), (long long)compacted);
-    return split_of(journal, BUG_REVISION_USED_TWICE, process->member, process->to_ns, evidence);
-}
-
-static struct answers_split *unsynced_write(const struct facts *facts,
-                                            const struct incident *process)
-{
-    struct journal *journal = facts->journal;
-    if (journal->member_count > 1 ||
-        incident_during(journal->incidents, INCIDENT_POWER_OFF, process->member, process->to_ns,
-                        process->to_ns) == NULL) {
-        return NULL;
-    }
-    revision_t after = revision_after(facts, process);
-    const struct told told = told_until(journal, process);
-    if (after == 0 || told.put == NULL || after >= told.put_revision ||
-        told.put->end_ns < process->to_ns - UNSYNCED_NS) {
-        return NULL;
-    }
-    const char *evidence = journal_text(
-        journal, "the only member lost its power %lld ms after it had answered revision %lld",
-        (long long)((process->to_ns - told.put->end_ns) / MS_NS), (long long)told.put_revision);
-    return split_of(journal, BUG_SINGLE_MEMBER, process->member, process->to_ns, evidence);
-}
-
-/* A member that restarts applies the entries again that its database lacks, and then has no client
- * to answer either. The database lacks a refused transaction until a later write is committed. */
-static struct answers_split *replayed_transaction(const struct facts *facts,
-                                                  const struct incident *process)
-{
-    struct journal *journal = facts->journal;
-    for (size_t i = 0; i < journal->calls.calls.count; i++) {
-        const struct call *call = call_at(journal, i);
-        if (call->method != METHOD_TXN || call->status != GRPC_OUT_OF_RANGE ||
-            call->sent_ns < process->from_ns || call->sent_ns > process->to_ns ||
-            member_of(journal, call) != process->member ||
-            read_of_transaction(journal, call) == 0) {
-            continue;
-        }
-        const struct told told = told_until(journal, process);
-        bool is_last = told.put == NULL || told.put->end_ns < call->end_ns ||
-                       process->to_ns - UNSYNCED_NS < call->end_ns;
-        if (is_last && revision_after(facts, process) > told.revision) {
-            const char *evidence = journal_text(journal,
-                                                "%s refused the writing transaction of %s at %s "
-                                                "for the revision that it reads, and "
-                                                "applied that entry again after its end at %s",
-                                                process->name, call->route->client->name,
-                                                etcd_seconds(journal, call->sent_ns),
-                                                etcd_seconds(journal, process->to_ns));
-            return split_of(journal, BUG_REFUSED_TRANSACTION, process->member, call->sent_ns,
-                            evidence);
-        }
-    }
-    return NULL;
-}
-
-static struct answers_split *earlier(struct answers_split *one, struct answers_split *other)
-{
-    return other == NULL || (one != NULL && one->from_ns <= other->from_ns) ? one : other;
+    return etcd_split_of(journal, BUG_OLD_USER_DIVERGES, d->skipped_by, call->sent_ns, evidence);
 }
 
 const struct answers_split *etcd_split(const struct facts *facts)
@@ -458,15 +256,5 @@ const struct answers_split *etcd_split(const struct facts *facts)
         split = split != NULL ? split : denied_transaction(journal, &d);
         split = split != NULL ? split : old_user(journal, &d);
     }
-    for (const struct incident *it = all->items; it < all->items + all->count; it++) {
-        if (it->kind == INCIDENT_PROCESS) {
-            split = earlier(split, dropped_entry(journal, it, &d));
-        }
-        if (it->kind == INCIDENT_PROCESS && it->to_ns != INT64_MAX) {
-            split = earlier(split, revision_used_twice(facts, it, &d));
-            split = earlier(split, unsynced_write(facts, it));
-            split = earlier(split, replayed_transaction(facts, it));
-        }
-    }
-    return split;
+    return etcd_split_by_restart(facts, &d, split);
 }

@@ -2,15 +2,12 @@
  */
 #include "base/duration.h"
 #include "base/fmt.h"
-#include "impl.h"
+#include "etcd.h"
 #include "journal/call_parts.h"
-#include "journal/divergence.h"
 #include "pb/rpc.pb-c.h"
 
 /* The cause of a stall must have lasted for so long before the failure. */
 #define STALL_NS (4 * SEC_NS)
-/* The hashes that a check compares are at most this old. */
-#define HASH_CHECK_NS SEC_NS
 
 static int64_t election_timeout_ms(const struct journal *journal, size_t member)
 {
@@ -187,68 +184,6 @@ static struct bug_match match_stop(struct journal *journal, int64_t from_ns, int
     return (struct bug_match){0};
 }
 
-/* The hashes of members that have really diverged also differ when no compaction runs. */
-static struct bug_match match_false_alarm(struct journal *journal, int64_t from_ns, int64_t time_ns)
-{
-    const struct incidents *all = journal->incidents;
-    const struct incident *first = NULL;
-    const struct incident *compaction = NULL;
-    for (const struct incident *it = all->items; it < all->items + all->count; it++) {
-        if (it->kind != INCIDENT_OTHER_HASH) {
-            continue;
-        }
-        const struct incident *during = incident_during(all, INCIDENT_COMPACTION, SIZE_MAX,
-                                                        it->from_ns - HASH_CHECK_NS, it->from_ns);
-        if (during == NULL) {
-            return (struct bug_match){0};
-        }
-        compaction = first != NULL ? compaction : during;
-        first = first != NULL ? first : it;
-    }
-    if (first == NULL || first->from_ns > time_ns || journal_divergence(journal).found ||
-        incident_during(all, INCIDENT_ALARM, SIZE_MAX,
-                        from_ns > first->from_ns ? from_ns : first->from_ns, time_ns) == NULL) {
-        return (struct bug_match){0};
-    }
-    return etcd_match(journal, BUG_FALSE_CORRUPT, first->member, first->from_ns,
-                      journal_text(journal,
-                                   "%s found different hashes at %s, during the compaction at "
-                                   "revision %llu, and at no time without a compaction",
-                                   first->name, etcd_seconds(journal, first->from_ns),
-                                   (unsigned long long)compaction->number));
-}
-
-static struct bug_match match_other_cluster(struct journal *journal, int64_t from_ns, int64_t to_ns)
-{
-    const struct incidents *all = journal->incidents;
-    const struct incident *alarm = incident_during(all, INCIDENT_CORRUPT, SIZE_MAX, from_ns, to_ns);
-    const struct incident *check =
-        alarm != NULL ? incident_during(all, INCIDENT_PEER_DIFFERS, SIZE_MAX, 0, alarm->from_ns)
-                      : NULL;
-    for (size_t i = 0; check != NULL && i < journal->boots.count; i++) {
-        const struct boot_seen *boot = &journal->boots.items[i];
-        check =
-            boot->member == check->number && boot->time_ns <= journal_time(journal, check->from_ns)
-                ? NULL
-                : check;
-    }
-    for (size_t m = 0; check != NULL && m < journal->member_count; m++) {
-        const struct incident *old =
-            incident_during(all, INCIDENT_PROCESS, m, check->from_ns, check->from_ns);
-        if (old != NULL && epoch_of_machine(journal, m, check->from_ns) !=
-                               epoch_of_machine(journal, check->member, check->from_ns)) {
-            return etcd_match(
-                journal, BUG_CHECK_ASKS_OTHER_CLUSTER, check->member, check->from_ns,
-                journal_text(journal,
-                             "%s got an answer for the follower %llx at %s, which has "
-                             "never run, while %s ran in another cluster",
-                             check->name, (unsigned long long)check->number,
-                             etcd_seconds(journal, check->from_ns), old->name));
-        }
-    }
-    return (struct bug_match){0};
-}
-
 /* Returns the two voters that the cluster had at this time; NULL if it had more or fewer. */
 static const struct oracle_config *pair_at(const struct journal *journal, int64_t time_ns)
 {
@@ -335,19 +270,6 @@ static struct bug_match match_unchecked_switch(struct journal *journal, int64_t 
     return (struct bug_match){0};
 }
 
-/* True if the periodic check has found the members that a known bug has made differ. */
-static bool split_raised_alarm(const struct journal *journal)
-{
-    return journal->split != NULL &&
-           incident_during(journal->incidents, INCIDENT_PEER_DIFFERS, SIZE_MAX,
-                           journal->split->from_ns, INT64_MAX) != NULL;
-}
-
-static bool is_match(const struct bug_match *match)
-{
-    return match->bug != NULL || match->resembles != NULL;
-}
-
 void etcd_name_stall(struct journal *journal, struct failure *f)
 {
     bool settles = f->row == rule_at(RULE_SETTLE);
@@ -357,13 +279,12 @@ void etcd_name_stall(struct journal *journal, struct failure *f)
     int64_t to_ns = settles || f->time_ns < journal->end_ns ? f->time_ns : journal->end_ns;
     int64_t from_ns = to_ns - STALL_NS;
     if (settles && journal->split != NULL &&
-        (revisions_differ(journal) || split_raised_alarm(journal))) {
+        (revisions_differ(journal) || etcd_split_raised_alarm(journal))) {
         f->match = journal->split->match;
         return;
     }
     if (!is_step) {
-        f->match = match_other_cluster(journal, from_ns, to_ns);
-        f->match = is_match(&f->match) ? f->match : match_false_alarm(journal, from_ns, to_ns);
+        f->match = etcd_match_alarm(journal, from_ns, to_ns);
         f->match = is_match(&f->match) ? f->match : match_pair(journal, to_ns);
     }
     if (settles) {
@@ -387,20 +308,5 @@ void etcd_name_stall(struct journal *journal, struct failure *f)
                 : "from %s until the next successful write, it is not judged whether the cluster "
                   "serves",
             etcd_seconds(journal, is_step ? to_ns : from_ns));
-    }
-}
-
-/* The periodic check raises CORRUPT for a real divergence, too. */
-void etcd_name_corrupt_alarm(struct journal *journal, struct failure *f)
-{
-    if (split_raised_alarm(journal)) {
-        f->match = journal->split->match;
-        return;
-    }
-    f->match = match_other_cluster(journal, 0, INT64_MAX);
-    f->match = is_match(&f->match) ? f->match : match_false_alarm(journal, 0, INT64_MAX);
-    if (f->match.bug != NULL) {
-        fmt(f->match.undecided, sizeof(f->match.undecided),
-            "after the alarm, no refusal of a request is judged");
     }
 }

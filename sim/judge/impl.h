@@ -34,19 +34,10 @@ void etcd_name_failures(struct journal *journal, size_t first);
  */
 bool etcd_explains_gap(struct journal *journal, const struct op *op, revision_t missed,
                        revision_t next);
-/* Returns the match of a bug in the process that the member had at this time. */
-struct bug_match etcd_match(const struct journal *journal, enum bug_name bug, size_t member,
-                            int64_t time_ns, const char *evidence);
-/* Returns an engine time in words, such as "2.004s". */
-const char *etcd_seconds(struct journal *journal, int64_t time_ns);
 
 /* etcd_splits.c */
 /* Returns the known bug that has made members differ; NULL: they do not, or for another reason. */
 const struct answers_split *etcd_split(const struct facts *facts);
-
-/* etcd_stalls.c; these set the match of a failure. */
-void etcd_name_stall(struct journal *journal, struct failure *f);
-void etcd_name_corrupt_alarm(struct journal *journal, struct failure *f);
 
 /* repeats.c */
 void judge_repeats(const struct facts *facts);

@@ -203,7 +203,8 @@ bool run_is_shorter(const struct failed_run *a, const struct failed_run *b);
 /* Appends the command that repeats a run, for a shell. */
 void tell_command(const struct campaign *c, const struct failed_run *run, const char *option,
                   struct buf *out);
-/* These append the seeds of the runs by scenario, and the flags and commands of the shortest run. */
+/* These append the seeds of the runs by scenario, and the flags and commands of the shortest run.
+ */
 void tell_runs(const struct campaign *c, const struct kind *k, bool verbose, struct buf *out);
 void tell_commands(const struct campaign *c, const struct kind *k, struct buf *out);
 /* Appends the flags that the seed of the run drew, if there are any. */

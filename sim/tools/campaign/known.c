@@ -94,7 +94,8 @@ static bool word_names_bug(struct slice word, const struct bug *bug)
 static bool begins_with_parts(struct slice word, const char *parts)
 {
     return parts != NULL && slice_starts_with(word, parts) &&
-           (word.len == strlen(parts) ? strchr(parts, '/') != NULL : word.ptr[strlen(parts)] == '/');
+           (word.len == strlen(parts) ? strchr(parts, '/') != NULL
+                                      : word.ptr[strlen(parts)] == '/');
 }
 
 bool campaign_is_entry(struct slice word)

@@ -165,7 +165,7 @@ struct cluster {
     bool detached; /* true: events and ends of members are ignored, because the run is over */
     struct cluster_tls *tls; /* NULL: there is no TLS; see cluster/tls.h */
     ARRAY(struct backup_command) backups;
-    member_id_t added_in_log; /* the last member whose addition a log has shown before any poll */
+    member_id_t added_in_log;  /* the last member whose addition a log has shown before any poll */
     ARRAY(struct listed) list; /* the members in the last output of `member list` */
 };
 

@@ -135,6 +135,7 @@ static const struct {
     {"granted a role to a user\"", INCIDENT_USER_CHANGED, MOMENT, USER},
     {"changed a password of a user\"", INCIDENT_USER_CHANGED, MOMENT, USER},
     {"failed to apply request\"", INCIDENT_DENIES, MOMENT, "username:\\\""},
+    {"removed member\"", INCIDENT_REMOVED, BEGINS, "\"removed-remote-peer-id\":\""},
     {"restoring alarm store\"", INCIDENT_ALARM, ENDS, NULL},
     {"restoring mvcc store\"", INCIDENT_SNAPSHOT, MOMENT, NULL},
     {"compact tree index\"", INCIDENT_COMPACTION, BEGINS, "\"revision\":"},

@@ -146,36 +146,56 @@ static bool was_learner(const struct journal *journal, member_id_t id, int64_t t
     return learner;
 }
 
-/* Polls take the voters from the list of members. */
-static void name_election(struct journal *journal, struct failure *f)
+/* Returns when the member was updated as a learner, if it has not been promoted since; otherwise
+ * NEVER_NS. */
+static int64_t updated_as_learner_ns(struct journal *journal, member_id_t id, int64_t until_ns)
 {
-    member_id_t updated = 0;
-    int64_t updated_ns = 0;
+    int64_t updated_ns = NEVER_NS;
     for (size_t i = 0; i < journal->calls.calls.count; i++) {
-        const struct call *call = &journal->calls.calls.items[i];
+        const struct call *call = call_at(journal, i);
         bool updates = call->method == METHOD_MEMBER_UPDATE;
-        if ((!updates && (call->method != METHOD_MEMBER_PROMOTE || call->end != CALL_END_OK)) ||
-            call->sent_ns > f->time_ns) {
+        bool promotes = call->method == METHOD_MEMBER_PROMOTE && call->end == CALL_END_OK;
+        /* Both requests begin with the ID. */
+        if ((!updates && !promotes) || call->sent_ns > until_ns ||
+            ((Etcdserverpb__MemberPromoteRequest *)call_request(call, journal->mem))->id != id) {
             continue;
         }
-        /* Both requests begin with the ID. */
-        member_id_t id =
-            ((Etcdserverpb__MemberPromoteRequest *)call_request(call, journal->mem))->id;
-        if (updates && was_learner(journal, id, call->sent_ns)) {
-            updated = id;
-            updated_ns = call->sent_ns;
+        if (promotes || was_learner(journal, id, call->sent_ns)) {
+            updated_ns = promotes ? NEVER_NS : call->sent_ns;
         }
-        updated = !updates && id == updated ? 0 : updated;
     }
-    size_t member = updated != 0 ? journal_find_ever(journal, updated) : SIZE_MAX;
-    if (member != SIZE_MAX && config_votes(&journal->newest, updated)) {
-        size_t leader = journal_leader(journal);
-        f->match = etcd_match(journal, BUG_UPDATE_FORGETS_LEARNER, leader, f->time_ns,
-                              journal_text(journal,
-                                           "the learner %s is listed as a voter since its "
-                                           "MemberUpdate of %s, and was not promoted",
-                                           journal->members[member].spec->name,
-                                           etcd_seconds(journal, updated_ns)));
+    return updated_ns;
+}
+
+static int count_of(const char *text, const char *part)
+{
+    int count = 0;
+    for (const char *at = strstr(text, part); at != NULL; at = strstr(at + 1, part)) {
+        count++;
+    }
+    return count;
+}
+
+/* Polls take the voters from the list of members. The leader must still have a quorum of the true
+ * voters. The failure lists the votes as "(n1: yes, n2: no)". */
+static void name_election(struct journal *journal, struct failure *f)
+{
+    const char *evidence = NULL;
+    int majority = count_of(f->text, ": yes") - count_of(f->text, ": no");
+    for (size_t i = 0; i < journal->member_count; i++) {
+        const struct member_view *m = &journal->members[i];
+        int64_t updated_ns = updated_as_learner_ns(journal, m->id, f->time_ns);
+        if (updated_ns != NEVER_NS && config_votes(&journal->newest, m->id)) {
+            majority++; /* it was not asked for its vote */
+            evidence = journal_text(journal,
+                                    "the learner %s is listed as a voter since its MemberUpdate of "
+                                    "%s, and was not promoted",
+                                    m->spec->name, etcd_seconds(journal, updated_ns));
+        }
+    }
+    if (evidence != NULL && majority > 0) {
+        f->match = etcd_match(journal, BUG_UPDATE_FORGETS_LEARNER, journal_leader(journal),
+                              f->time_ns, evidence);
         note_end_of_run(journal, f);
     }
 }

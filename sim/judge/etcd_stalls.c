@@ -196,6 +196,18 @@ static const struct oracle_config *pair_at(const struct journal *journal, int64_
     return newest != NULL && newest->voter_count == 2 ? newest : NULL;
 }
 
+static bool knows_removal(const struct incidents *all, size_t member, member_id_t id,
+                          int64_t time_ns)
+{
+    for (const struct incident *it = all->items; it < all->items + all->count; it++) {
+        if (it->kind == INCIDENT_REMOVED && it->member == member && it->number == id &&
+            it->from_ns <= time_ns && it->to_ns >= time_ns) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static struct bug_match match_pair(struct journal *journal, int64_t to_ns)
 {
     const struct incidents *all = journal->incidents;
@@ -212,6 +224,7 @@ static struct bug_match match_pair(struct journal *journal, int64_t to_ns)
         size_t removed = journal_find_ever(journal, id);
         size_t other = journal_find_ever(journal, pair->voters[pair->voters[0] == id]);
         if (config_votes(pair, id) && removed != SIZE_MAX && other != SIZE_MAX &&
+            !knows_removal(all, other, id, to_ns) &&
             incident_during(all, INCIDENT_PROCESS, removed, to_ns, to_ns) == NULL &&
             incident_during(all, INCIDENT_PROCESS, other, to_ns, to_ns) != NULL &&
             incident_during(all, INCIDENT_LEADER, other, call->sent_ns + STALL_NS, to_ns) == NULL) {

@@ -18,6 +18,7 @@
     X(PEER_DIFFERS, "peer-differs", "finds that the follower with the ID `number` differs")  \
     X(USER_CHANGED, "user-changed", "changes the user whose incident_name() is `number`")    \
     X(DENIES, "denies", "denies an entry to that user")                                      \
+    X(REMOVED, "removed", "has applied the removal of the member with the ID `number`")      \
     X(SNAPSHOT, "snapshot", "installs a snapshot")                                           \
     X(COMPACTION, "compaction", "deletes the history before the revision `number`")          \
     X(OTHER_HASH, "other-hash", "finds another hash for the same revisions")                 \

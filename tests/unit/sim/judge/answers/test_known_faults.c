@@ -329,6 +329,19 @@ KNOWN(one_of_two_voters_is_removed, BUG_ONE_OF_TWO_REMOVED, "3.5.30")
     fails(RULE_SETTLE, "");
 }
 
+KNOWN(remaining_voter_has_lost_the_removal, BUG_ONE_OF_TWO_REMOVED, "3.5.30")
+{
+    PUSH(journal, journal->configs)->config =
+        (struct oracle_config){.voters = {0xa, 0xb}, .voter_count = 2};
+    ok(METHOD_MEMBER_REMOVE, "'ID':10", 0, "");
+    logs(1, "removed member", ",\"removed-remote-peer-id\":\"a\"");
+    at(S(1));
+    incidents_note_end(journal, 0);
+    restarts(wrong ? 2 : 1);
+    at(S(20));
+    fails(RULE_SETTLE, "");
+}
+
 KNOWN(one_member_denies_a_write_by_an_old_record, BUG_OLD_USER_DIVERGES, "3.5.30")
 {
     logs(1, "granted a role to a user",
@@ -342,19 +355,31 @@ KNOWN(one_member_denies_a_write_by_an_old_record, BUG_OLD_USER_DIVERGES, "3.5.30
     lags(1, 0, 1);
 }
 
-KNOWN(updated_learner_is_listed_as_a_voter, BUG_UPDATE_FORGETS_LEARNER, "3.5.30")
+static void updates_learner(void)
 {
+    static const bool reads_messages = true;
+    journal->platform.reads_messages = &reads_messages;
     PUSH(journal, journal->configs)->config = (struct oracle_config){
         .voters = {0xa, 0xb}, .voter_count = 2, .learners = {0xc}, .learner_count = 1};
     ok(METHOD_MEMBER_UPDATE, "'ID':12", 0, "");
+    journal->newest = (struct oracle_config){.voters = {0xa, 0xb, 0xc}, .voter_count = 3};
+}
+
+KNOWN(updated_learner_is_listed_as_a_voter, BUG_UPDATE_FORGETS_LEARNER, "3.5.30")
+{
+    updates_learner();
     if (wrong) {
         ok(METHOD_MEMBER_PROMOTE, "'ID':12", 0, "");
     }
-    journal->newest = (struct oracle_config){.voters = {0xa, 0xb, 0xc}, .voter_count = 3};
-    static const bool reads_messages = true;
-    journal->platform.reads_messages = &reads_messages;
     at(S(5));
-    fails(RULE_LEADER_VOTES, "");
+    fails(RULE_LEADER_VOTES, "(n1: yes, n3: no)");
+}
+
+KNOWN(leader_has_a_quorum_without_the_updated_learner, BUG_UPDATE_FORGETS_LEARNER, "3.5.30")
+{
+    updates_learner();
+    at(S(5));
+    fails(RULE_LEADER_VOTES, wrong ? "(n1: yes, n2: no, n3: no)" : "(n1: yes, n3: no)");
 }
 
 KNOWN(polls_differ_just_before_a_refused_transaction, BUG_REFUSED_TRANSACTION, "3.5.30")
@@ -430,6 +455,8 @@ int main(void)
         cmocka_unit_test(test_one_of_two_voters_is_removed),
         cmocka_unit_test(test_one_member_denies_a_write_by_an_old_record),
         cmocka_unit_test(test_updated_learner_is_listed_as_a_voter),
+        cmocka_unit_test(test_leader_has_a_quorum_without_the_updated_learner),
+        cmocka_unit_test(test_remaining_voter_has_lost_the_removal),
         cmocka_unit_test(test_polls_differ_just_before_a_refused_transaction),
         cmocka_unit_test(test_forced_member_discards_an_applied_entry),
         cmocka_unit_test(test_revision_goes_back_after_a_compaction),

@@ -40,6 +40,7 @@ static struct version version_of(const char *text)
     uint64_t minor = 0;
     uint64_t patch = 0;
     rest = slice_starts_with(rest, "etcd ") ? slice_from(rest, strlen("etcd ")) : rest;
+    rest = slice_starts_with(rest, "v") ? slice_from(rest, 1) : rest;
     rest = slice_cut(&rest, '-');
     rest = slice_cut(&rest, '+');
     bool valid = slice_to_u64(slice_cut(&rest, '.'), &major) == 0 &&

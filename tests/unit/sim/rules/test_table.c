@@ -112,6 +112,7 @@ static void test_a_bug_affects_each_release_line_until_its_own_fix(void **state)
         {"etcd 3.4.41", "3.4.42", BUG_STALE_READ, true},
         {"etcd 3.4.42", "3.4.42", BUG_STALE_READ, false},
         {"etcd 3.5.9", "3.5.28", BUG_STALE_READ, true},
+        {"etcd v3.5.13-k3s1", "3.5.28", BUG_STALE_READ, true},
         {"3.6.8", "3.6.9", BUG_STALE_READ, true},
         {"etcd 3.7.0", "3.6.9", BUG_STALE_READ, false},
         {"etcd 3.4.44", "3.5.0", BUG_LOCK_WITHOUT_LEASE, true},

@@ -3,12 +3,50 @@
 #include "command.h"
 
 #include "base/mem.h"
+#include "rules/bug_match.h"
 #include "rules/explain.h"
 
 struct explaining {
     bool json;
     bool markdown;
 };
+
+static bool names_bug(const char *name)
+{
+    for (size_t i = 0; i < bug_count() && name != NULL; i++) {
+        if (bug_is_called(bug_at(i), slice_str(name))) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void write_bugs_json(const char *name, struct buf *out)
+{
+    struct json j;
+    json_init(&j, out);
+    json_object(&j);
+    json_key(&j, "bugs");
+    json_array(&j);
+    for (size_t i = 0; i < bug_count(); i++) {
+        if (bug_is_called(bug_at(i), slice_str(name))) {
+            bug_write_json(bug_at(i), &j);
+        }
+    }
+    json_array_end(&j);
+    json_object_end(&j);
+    buf_add_str(out, "\n");
+}
+
+static void write_bugs_text(const char *name, struct buf *out)
+{
+    for (size_t i = 0; i < bug_count(); i++) {
+        if (bug_is_called(bug_at(i), slice_str(name))) {
+            buf_add_str(out, out->len > 0 ? "\n" : "");
+            bug_write_text(bug_at(i), out);
+        }
+    }
+}
 
 static int explain(const struct explaining *e, const char *name, struct buf *out)
 {
@@ -18,15 +56,21 @@ static int explain(const struct explaining *e, const char *name, struct buf *out
         cmd_say(stderr, "quorate: --markdown prints all rules; it takes no NAME and no --json\n");
         return EXIT_INVALID;
     }
-    if (name != NULL && !rules_choose(name, &choice)) {
-        cmd_say(stderr,
-                "quorate: no rule, fingerprint, excuse, caveat or precondition is named \"%s\"; "
-                "`quorate explain` lists the rules\n",
-                name);
+    bool has_rules = name == NULL || rules_choose(name, &choice);
+    if (!has_rules && !names_bug(name)) {
+        cmd_say(
+            stderr,
+            "quorate: no rule, fingerprint, excuse, caveat, precondition or bug of etcd is named "
+            "\"%s\"; `quorate explain` lists the rules\n",
+            name);
         return EXIT_INVALID;
     }
     if (e->json) {
-        rules_write_json(&choice, out);
+        if (has_rules) {
+            rules_write_json(&choice, out);
+        } else {
+            write_bugs_json(name, out);
+        }
         cmd_json(out);
         return EXIT_PASS;
     }
@@ -35,7 +79,10 @@ static int explain(const struct explaining *e, const char *name, struct buf *out
     } else if (name == NULL) {
         rules_write_list(out);
     } else {
-        rules_write_text(&choice, out);
+        if (has_rules) {
+            rules_write_text(&choice, out);
+        }
+        write_bugs_text(name, out);
     }
     cmd_show(stdout, out);
     return EXIT_PASS;
@@ -81,7 +128,8 @@ const struct command command_explain = {
     .operands_max = SIZE_MAX,
     .text = "Prints the law, limit, verdict, preconditions and excuses of a rule. NAME is the\n"
             "fingerprint of a failure, or the ID of a rule or a part of it. It may also be a\n"
-            "kind of caveat, an excuse or a precondition. Without NAME, it lists all rules.",
+            "kind of caveat, an excuse, a precondition, or the name or issue number of a known\n"
+            "bug of etcd. Without NAME, it lists all rules.",
     .options = options,
     .exits = exits,
     .examples = "quorate explain lease/early\nquorate explain late-call\nquorate explain watch/",

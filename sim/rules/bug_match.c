@@ -62,16 +62,9 @@ static void add_text(struct json *j, const char *key, const char *text)
     json_cstr(j, text);
 }
 
-void bug_match_json(const struct bug_match *match, struct json *j)
+static void add_row(const struct bug *bug, struct json *j)
 {
-    const struct bug *bug = match->bug != NULL ? match->bug : match->resembles;
     struct buf text = {.mem = j->out->mem};
-    if (bug == NULL) {
-        return;
-    }
-    const char *fix = bug_fix(bug, match->version);
-    json_key(j, match->bug != NULL ? "bug" : "resembles");
-    json_object(j);
     add_text(j, "name", bug->name);
     add_text(j, "kind", bug->hazard ? "hazard" : "bug");
     add_text(j, "what", bug->what);
@@ -80,10 +73,66 @@ void bug_match_json(const struct bug_match *match, struct json *j)
     buf_clear(&text);
     bug_write_url(bug, &text);
     add_text(j, "url", buf_cstr(&text));
+    buf_fini(&text);
+}
+
+void bug_match_json(const struct bug_match *match, struct json *j)
+{
+    const struct bug *bug = match->bug != NULL ? match->bug : match->resembles;
+    if (bug == NULL) {
+        return;
+    }
+    const char *fix = bug_fix(bug, match->version);
+    json_key(j, match->bug != NULL ? "bug" : "resembles");
+    json_object(j);
+    add_row(bug, j);
     add_text(j, "server", match->version);
     add_text(j, "fixed_in", fix != NULL ? fix : "");
     add_text(j, "evidence", match->evidence);
     add_text(j, "undecided", match->undecided);
+    json_object_end(j);
+}
+
+static const char *versions_text(const char *const versions[BUG_LINES_MAX], struct buf *text)
+{
+    buf_clear(text);
+    for (size_t i = 0; i < BUG_LINES_MAX && versions[i] != NULL; i++) {
+        buf_printf(text, "%s%s", i > 0 ? ", " : "", versions[i]);
+    }
+    return buf_cstr(text);
+}
+
+void bug_write_text(const struct bug *bug, struct buf *out)
+{
+    struct buf text = {.mem = out->mem};
+    buf_printf(out, "%s, a %s of etcd (", bug->name, bug->hazard ? "hazard" : "bug");
+    bug_write_reference(bug, out);
+    buf_add_str(out, ")\n");
+    write_line("what", bug->what, 2, out);
+    if (bug->since[0] != NULL) {
+        write_line("since", versions_text(bug->since, &text), 2, out);
+    }
+    write_line("fixed",
+               bug->fixed[0] != NULL ? versions_text(bug->fixed, &text) : "no correction known", 2,
+               out);
+    write_line("named if", bug->evidence, 2, out);
+    buf_clear(&text);
+    bug_write_url(bug, &text);
+    if (text.len > 0) {
+        write_line("upstream", buf_cstr(&text), 2, out);
+    }
+    buf_printf(out, "  %-*squorate bugs --only %s\n", LABEL_COLUMNS, "try", bug->name);
+    buf_fini(&text);
+}
+
+void bug_write_json(const struct bug *bug, struct json *j)
+{
+    struct buf text = {.mem = j->out->mem};
+    json_object(j);
+    add_row(bug, j);
+    add_text(j, "since", versions_text(bug->since, &text));
+    add_text(j, "fixed_in", versions_text(bug->fixed, &text));
+    add_text(j, "evidence", bug->evidence);
     json_object_end(j);
     buf_fini(&text);
 }

@@ -28,4 +28,8 @@ void bug_match_write(const struct bug_match *match, size_t indent, struct buf *o
 /* Writes the key "bug" or "resembles" with an object; nothing for zeros. */
 void bug_match_json(const struct bug_match *match, struct json *j);
 
+/* These write all that the table says about a bug, for `quorate explain`. */
+void bug_write_text(const struct bug *bug, struct buf *out);
+void bug_write_json(const struct bug *bug, struct json *j);
+
 #endif

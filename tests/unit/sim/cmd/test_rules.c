@@ -49,6 +49,11 @@ static void test_explain_takes_every_kind_of_name(void **state)
     assert_says("  rules        election/check-quorum\n");
     assert_int_equal(quorate("explain equal-timeouts"), 0);
     assert_says("election/stable-leader");
+    assert_int_equal(quorate("explain stale-read"), 0);
+    assert_says("stale-read, a bug of etcd (issue 20418)\n");
+    assert_says("  fixed    3.4.42, 3.5.28, 3.6.9\n  named if the read was answered");
+    assert_int_equal(quorate("explain 15247 --json"), 0);
+    assert_says("},{\"name\":\"stalled-leader-renews-lease\"");
     assert_int_equal(quorate("explain nonsense"), 2);
     assert_says("is named \"nonsense\"");
     assert_int_equal(quorate("explain ''"), 2);

@@ -140,6 +140,8 @@ static void take(void *data, const char *name, const char *value, size_t line)
         refuse(r, line, name, "this is the file of a proxy; give that of a member");
     } else if (strcmp(name, "force-new-cluster") == 0 && strcmp(value, "false") != 0) {
         refuse(r, line, name, "each member would leave the cluster at its start; remove the line");
+    } else if (strcmp(name, "auto-compaction-mode") == 0 && !matches("periodic revision", value)) {
+        refuse(r, line, name, "etcd starts only with periodic or revision");
     } else if (group < COUNT(chosen)) {
         buf_printf(&r->left_out[group], "%s%s", r->left_out[group].len > 0 ? ", " : "", name);
     } else if (strcmp(name, "auth-token") == 0 && strstr(value, "-key=") != NULL) {

@@ -161,13 +161,18 @@ void observe_update(struct server *server, const struct raft_update *update)
     }
 }
 
-uint64_t server_state_hash(const struct server *server)
+uint64_t server_state_hash(const struct server *server, uint64_t *parts)
 {
-    uint64_t hash = hash64_mix(mvcc_hash(server->mvcc), server->members_hash);
-    uint64_t leases = leases_of(server)->lessor.hash;
-    hash = leases == 0 ? hash : hash64_mix(hash, leases);
-    uint64_t users = auth_hash(&access_of(server)->store);
-    hash = users == 0 ? hash : hash64_mix(hash, users);
+    const uint64_t of[OBS_PART_COUNT] = {[OBS_PART_KEYS] = mvcc_hash(server->mvcc),
+                                         [OBS_PART_MEMBERS] = server->members_hash,
+                                         [OBS_PART_LEASES] = leases_of(server)->lessor.hash,
+                                         [OBS_PART_USERS] = auth_hash(&access_of(server)->store)};
+    uint64_t hash = of[OBS_PART_KEYS];
+    *parts = (uint16_t)hash;
+    for (unsigned i = OBS_PART_MEMBERS; i < OBS_PART_COUNT; i++) {
+        hash = i == OBS_PART_MEMBERS || of[i] != 0 ? hash64_mix(hash, of[i]) : hash;
+        *parts |= (uint64_t)(uint16_t)of[i] << (i * OBS_PART_BITS);
+    }
     return (hash & ~OBS_ALARM_BITS) | (alarms_hash(&server->alarms) & OBS_ALARM_BITS);
 }
 
@@ -179,7 +184,7 @@ void observe_apply(struct server *server, index_t index, term_t term)
     struct obs_event event = begin_with_store(server, OBS_APPLY);
     event.apply.index = index;
     event.apply.term = term;
-    event.apply.state_hash = server_state_hash(server);
+    event.apply.state_hash = server_state_hash(server, &event.apply.state_parts);
     event.apply.revision = mvcc_revision(server->mvcc);
     event.apply.calls.pending = server->pending_of_call.count;
     event.apply.calls.watches = watch_stats_of(server).watches;
@@ -215,7 +220,7 @@ void observe_snapshot(struct server *server, enum obs_snapshot what)
     event.snapshot.index = server->applied;
     event.snapshot.term = server->applied_term;
     event.snapshot.what = what;
-    event.snapshot.state_hash = server_state_hash(server);
+    event.snapshot.state_hash = server_state_hash(server, &event.snapshot.state_parts);
     event.snapshot.revision = mvcc_revision(server->mvcc);
     event.snapshot.first = server->applied + 1;
     env_observe(server->env, &event);

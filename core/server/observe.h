@@ -5,8 +5,9 @@
 #include "node.h"
 
 void observe_boot(struct server *server, const struct raft_hard_state *hard);
-/* Returns a hash of the replicated state: key space, members and alarms. */
-uint64_t server_state_hash(const struct server *server);
+/* Returns a hash of the replicated state: keys, members, leases, users and alarms. `parts` gets
+ * the `state_parts` of env/state_hash.h. */
+uint64_t server_state_hash(const struct server *server, uint64_t *parts);
 void observe_update(struct server *server, const struct raft_update *update);
 void observe_apply(struct server *server, index_t index, term_t term);
 void observe_config(struct server *server, index_t index);

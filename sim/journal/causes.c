@@ -140,7 +140,8 @@ void record_observed(struct journal *journal, const struct member_view *m,
                                     .durable = e->boot.last,
                                     .hard_term = e->boot.term,
                                     .hard_vote = e->boot.vote,
-                                    .snapshot = r->snapshot};
+                                    .snapshot = r->snapshot,
+                                    .compacted = r->compacted};
         break;
     case OBS_APPEND: r->last = e->append.first + e->append.count - 1; break;
     case OBS_TRUNCATE: r->last = e->truncate.index - 1; break;
@@ -151,6 +152,13 @@ void record_observed(struct journal *journal, const struct member_view *m,
         if (e->snapshot.what == OBS_SNAPSHOT_INSTALLED) {
             r->last = r->last > e->snapshot.index ? r->last : e->snapshot.index;
         }
+        break;
+    case OBS_APPLY:
+        if (e->store.compacted > r->compacted && e->store.compacted > 0) {
+            *PUSH(journal, journal->record->compactions) =
+                (struct record_compaction){journal_now(journal), m->index, e->store.compacted};
+        }
+        r->compacted = e->store.compacted;
         break;
     case OBS_READ: r->reads++; break;
     case OBS_REQUEST: add_request(journal, r, e); break;

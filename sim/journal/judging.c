@@ -117,11 +117,27 @@ static void describe(struct journal *journal, struct failure *failure, enum rule
     }
 }
 
+static struct failure_calls calls_of(const struct journal *journal, const struct breach *breach)
+{
+    const struct call *calls = journal->calls.calls.items;
+    const struct op *op = breach->op;
+    if (breach->call != NULL || op == NULL) {
+        return (struct failure_calls){
+            .failed = breach->call != NULL ? (uint32_t)(breach->call - calls) + 1 : 0,
+            .earlier = breach->earlier != NULL ? (uint32_t)(breach->earlier - calls) + 1 : 0};
+    }
+    return (struct failure_calls){.client = op->client,
+                                  .from_ns = op->call_ns,
+                                  .until_ns = op->return_ns != NEVER_NS ? op->return_ns
+                                                                        : journal_now(journal)};
+}
+
 struct failure *rule_broken(struct journal *journal, enum rule_name rule, struct breach breach)
 {
     struct failure *failure = PUSH(journal, journal->failures);
     describe(journal, failure, rule, &breach);
     failure->witness = SIZE_MAX;
+    failure->calls = calls_of(journal, &breach);
     if (breach.op != NULL && breach.op->return_ns != NEVER_NS) {
         failure->time_ns = breach.op->return_ns;
         failure->event = breach.op->return_event;

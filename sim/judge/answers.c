@@ -6,6 +6,8 @@
 #include "base/duration.h"
 #include "impl.h"
 
+#define PROOFS_MAX 3 /* of a run's failures; the search for each takes up to seconds */
+
 /* Returns the largest sum of the jumps of one clock in this time that were too short to be noticed.
  * etcd notices none: it relies on its monotonic clock. */
 static int64_t leases_early_ns(const void *data, int64_t from_ns, int64_t to_ns)
@@ -205,8 +207,8 @@ static void date_by_wrong_answer(const struct journal *journal, struct failure *
 {
     const struct record *record = journal->record;
     int64_t time_ns = INT64_MAX;
-    for (size_t i = 0; i < journal->contradiction.calls.count; i++) {
-        const struct contradicting_call *call = &journal->contradiction.calls.items[i];
+    for (size_t i = 0; i < failure->calls.proof->calls.count; i++) {
+        const struct contradicting_call *call = &failure->calls.proof->calls.items[i];
         time_ns = call->wrong ? call->answered_ns : time_ns;
     }
     if (record == NULL) {
@@ -220,13 +222,6 @@ static void date_by_wrong_answer(const struct journal *journal, struct failure *
             failure->line = 0;
         }
     }
-}
-
-static struct failure *fail(struct journal *journal, const struct rule *rule, const char *text,
-                            const struct op *op)
-{
-    return rule_broken(journal, (enum rule_name)rule_number(rule),
-                       (struct breach){.text = journal_copy(journal, slice_str(text)), .op = op});
 }
 
 /* True for an etcd at least as new as the first one of its series that is known to need a user for
@@ -272,25 +267,27 @@ static bool is_auth_strict(const struct journal *journal)
     return true;
 }
 
-static const struct op *op_at(const struct journal *journal, uint32_t call)
+static const struct call *call_at(const struct journal *journal, uint32_t index)
 {
-    return call != CALL_NONE ? op_of_call(journal, &journal->calls.calls.items[call]) : NULL;
+    return index != CALL_NONE ? &journal->calls.calls.items[index] : NULL;
 }
 
-static void add_finding(struct journal *journal, const struct answers_findings *found, size_t index)
+static void add_finding(struct journal *journal, const struct answers_finding *f, bool with_proof)
 {
-    const struct answers_finding *f = &found->list.items[index];
-    const struct op *witness = op_at(journal, f->witness);
-    struct failure *failure = fail(journal, f->rule, f->text, op_at(journal, f->call));
+    struct breach breach = {.text = journal_copy(journal, slice_str(f->text)),
+                            .call = call_at(journal, f->call),
+                            .earlier = call_at(journal, f->witness)};
+    breach.op = breach.call != NULL ? op_of_call(journal, breach.call) : NULL;
+    const struct op *witness = breach.earlier != NULL ? op_of_call(journal, breach.earlier) : NULL;
+    struct failure *failure = rule_broken(journal, (enum rule_name)rule_number(f->rule), breach);
     failure->match = f->match;
     if (witness != NULL) {
         failure->witness = (size_t)(witness - journal->ops.items);
     }
-    if (index == 0 && (journal->record != NULL || journal_is_real(journal)) &&
-        f->call != CALL_NONE) {
-        answers_fewest(found->log, &found->facts, found->first, journal->mem,
-                       &journal->contradiction);
-        journal->contradiction.failure = journal->failures.count - 1;
+    if (with_proof && breach.call != NULL) {
+        struct contradiction *proof = mem_alloc(journal->mem, sizeof(*proof));
+        answers_fewest(f, journal->mem, proof);
+        failure->calls.proof = proof;
         date_by_wrong_answer(journal, failure);
     }
 }
@@ -337,9 +334,10 @@ static void check(const struct facts *known, struct answers_findings *found)
         answers_store(&journal->calls, &facts, &text);
         journal->stored.calls = buf_slice(&text);
     }
+    bool is_shown = journal->record != NULL || journal_is_real(journal);
     answers_explain(&journal->calls, &facts, journal->mem, found);
     for (size_t i = 0; i < found->list.count; i++) {
-        add_finding(journal, found, i);
+        add_finding(journal, &found->list.items[i], is_shown && i < PROOFS_MAX);
     }
 }
 

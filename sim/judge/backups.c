@@ -185,7 +185,8 @@ void judge_backups(const struct facts *facts)
             buf_printf(&text, "%s\n%s: Snapshot to %s at ", mistake, call->route->client->name,
                        call->route->endpoint);
             format_time(journal, call->sent_ns, &text);
-            rule_broken(journal, RULE_BACKUP, (struct breach){.details = buf_cstr(&text)});
+            rule_broken(journal, RULE_BACKUP,
+                        (struct breach){.details = buf_cstr(&text), .call = call});
         } else {
             rule_held(journal, RULE_BACKUP);
         }

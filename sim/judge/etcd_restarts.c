@@ -179,8 +179,10 @@ static struct answers_split *replayed_transaction(const struct facts *facts,
                                                 process->name, call->route->client->name,
                                                 etcd_seconds(journal, call->sent_ns),
                                                 etcd_seconds(journal, process->to_ns));
-            return etcd_split_of(journal, BUG_REFUSED_TRANSACTION, process->member, call->sent_ns,
-                                 evidence);
+            struct answers_split *split = etcd_split_of(journal, BUG_REFUSED_TRANSACTION,
+                                                        process->member, call->sent_ns, evidence);
+            split->call = (uint32_t)i;
+            return split;
         }
     }
     return NULL;

@@ -16,7 +16,8 @@ struct answers_split *etcd_split_of(struct journal *journal, enum bug_name bug, 
                                     int64_t from_ns, const char *evidence)
 {
     struct answers_split *split = mem_alloc(journal->mem, sizeof(*split));
-    *split = (struct answers_split){etcd_match(journal, bug, member, from_ns, evidence), from_ns};
+    *split = (struct answers_split){etcd_match(journal, bug, member, from_ns, evidence), from_ns,
+                                    CALL_NONE};
     fmt(split->match.undecided, sizeof(split->match.undecided),
         "after %s no answer is judged, nor whether the members agree",
         etcd_seconds(journal, from_ns));
@@ -79,7 +80,10 @@ static struct answers_split *refused_transaction(struct journal *journal,
         name_of(journal, d->skipped_by),
         call->status == GRPC_OUT_OF_RANGE ? "refused it for that" : "got it and lacks its revision",
         name_of(journal, d->applied_by));
-    return etcd_split_of(journal, BUG_REFUSED_TRANSACTION, d->applied_by, call->sent_ns, evidence);
+    struct answers_split *split =
+        etcd_split_of(journal, BUG_REFUSED_TRANSACTION, d->applied_by, call->sent_ns, evidence);
+    split->call = (uint32_t)(call - journal->calls.calls.items);
+    return split;
 }
 
 /* The other members do not check the permission for the ranges that they leave out. */
@@ -255,6 +259,9 @@ const struct answers_split *etcd_split(const struct facts *facts)
         split = split != NULL ? split : lifted_alarm(journal, &d);
         split = split != NULL ? split : denied_transaction(journal, &d);
         split = split != NULL ? split : old_user(journal, &d);
+        if (split != NULL && split->call == CALL_NONE) {
+            split->call = d.call;
+        }
     }
     return etcd_split_by_restart(facts, &d, split);
 }

@@ -58,7 +58,10 @@ static bool fail(struct journal *journal, enum rule_name rule, const struct call
     buf_printf(&text, "%s %s a %s %s, at ", call->route->client->name, verb,
                call_method_name(call->method), mistake);
     format_time(journal, call->sent_ns, &text);
-    rule_broken(journal, rule, (struct breach){.what = buf_cstr(&text)});
+    const struct call *before =
+        call->previous != CALL_NONE ? &journal->calls.calls.items[call->previous] : NULL;
+    rule_broken(journal, rule,
+                (struct breach){.what = buf_cstr(&text), .call = call, .earlier = before});
     return false;
 }
 

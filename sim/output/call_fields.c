@@ -1,6 +1,7 @@
 #include "output/call_fields.h"
 
 #define PADDING_LEAST 8 /* fewer dots are written out */
+#define LARGE_BYTES   1024
 
 static bool is_shown(uint8_t c)
 {
@@ -165,6 +166,15 @@ void output_fields_as(const ProtobufCMessage *message, const struct fields_style
                        : oneof ? *(const uint32_t *)quantifier == field->id
                                : !is_default(field, values);
         if (count == 0 || (style->readable && strcmp(field->name, "header") == 0)) {
+            continue;
+        }
+        if (style->few_values && field->type == PROTOBUF_C_TYPE_BYTES &&
+            strcmp(field->name, "value") == 0 && !oneof) {
+            size_t len = ((const ProtobufCBinaryData *)values)->len;
+            if (len >= LARGE_BYTES) {
+                buf_printf(out, "%svalue: {bytes: %zu}", separator, len);
+                separator = ", ";
+            }
             continue;
         }
         values = list ? *(const void *const *)values : values;

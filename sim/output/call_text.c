@@ -145,6 +145,7 @@ static bool is_of_subjects(const void *subjects, const ProtobufCMessage *item)
 static void write_fields(ProtobufCMessage *message, const struct subjects *brief, struct buf *out)
 {
     const struct fields_style style = {.readable = true,
+                                       .few_values = brief != NULL && brief->few_values,
                                        .bytes_most = brief != NULL ? BRIEF_BYTES : WHOLE_BYTES,
                                        .items_most = brief != NULL ? BRIEF_ITEMS : 0,
                                        .matters = is_of_subjects,

@@ -8,6 +8,12 @@
 /* The kinds of things that a page can list before a failure. */
 enum clue {
     CLUE_END_OF_LIST,
+    /* Every page has these, if the judge or the search for a divergence has named them. */
+    CLUE_FAILED,  /* the call or message that has failed, or by which members have diverged */
+    CLUE_EARLIER, /* the call that it contradicts, repeats or depends on */
+    CLUE_PROOF,   /* the other calls that contradict it */
+    CLUE_EPOCH,   /* how the cluster of the members was restored or forced */
+
     CLUE_WRITES,      /* of the keys */
     CLUE_HOLDER,      /* calls for a lock or election with one of the leases or keys */
     CLUE_LOCKS,       /* those of other clients */
@@ -24,7 +30,7 @@ enum clue {
     CLUE_TRANSFERS,   /* of leadership */
     CLUE_MAINTENANCE, /* backups and defragmentations */
     CLUE_WAITING,     /* calls to the members that had no answer at the failure */
-    CLUE_CLIENT,      /* the earlier calls of the failed call's client */
+    CLUE_CLIENT,      /* the last calls of the failed client */
     CLUE_CHANGES,     /* the last calls that may have changed anything */
     CLUE_SERVED,      /* the last acknowledged write */
     CLUE_ANY_CALL,    /* in a run with few calls */
@@ -34,6 +40,7 @@ enum clue {
     CLUE_ROLES,    /* whom the members follow */
     CLUE_RESTARTS, /* ends, boots and snapshots of the members */
     CLUE_DAMAGE,   /* what the disks of the members have lost or refused */
+    CLUE_WARNINGS, /* of the members, if they are built in */
     CLUE_VOTES,    /* votes and campaigns of all members */
     CLUE_LOG,      /* entries that the members append, truncate, sync and commit */
     CLUE_COUNT
@@ -64,7 +71,8 @@ struct divergence_told {
     uint32_t calls[DIVERGENCE_CALLS];
     size_t count;
     struct subjects subjects; /* what the first call writes */
-    bool certain; /* the first call is the cause; the others prove that, or fit as well */
+    bool certain;  /* the first call is the cause; the others prove that, or fit as well */
+    bool explains; /* that call needs no other fault or event */
 };
 
 /* What a failure is about. */
@@ -73,15 +81,18 @@ struct scene {
     struct mem *mem; /* a pool for this page */
     const struct failure *f;
     const struct topic *topic;
-    const char *text; /* of the failure, with the names of members */
-    bool has_calls;   /* the journal's `contradiction` is of this failure */
-    uint32_t call;    /* index of the call that failed, or CALL_NONE */
-    uint64_t members; /* all, if the failure names none */
+    const char *text;                       /* of the failure, with the names of members */
+    const struct contradiction *proof;      /* NULL: there is none */
+    const struct contradicting_call *wrong; /* in the proof */
+    uint32_t call;                          /* index of the call that failed, or CALL_NONE */
+    uint32_t earlier;                       /* likewise, see CLUE_EARLIER */
+    uint64_t members;                       /* all, if the failure names none */
     struct subjects subjects;
     struct subjects names; /* of users and roles, as keys */
-    int64_t watch_id;      /* of the wrong response of a watch; negative: none, or all */
-    int64_t from_ns;       /* when the first of the calls was sent, or else `time_ns` */
-    int64_t time_ns;
+    int64_t from_ns;       /* when the first of the calls was made, or else `time_ns` */
+    int64_t time_ns;       /* the page shows what has happened up to this time */
+    int64_t failed_ns;     /* when the rule was broken, which a judge may notice later */
+    uint64_t event;        /* of that time */
     struct divergence_told diverged;
     struct buf summary;  /* the lines that are repeated at the end of a long page */
     size_t summary_room; /* how many lines it should have at most */
@@ -98,8 +109,10 @@ uint64_t scene_members_in(const struct journal *journal, const char *text);
 /* False for the methods that change nothing. */
 bool call_may_change(const struct call *call);
 extern const struct topic topic_of_divergence;
-/* Returns the index of the call in the log, or CALL_NONE. */
-uint32_t scene_call_of(const struct call_log *log, const struct contradicting_call *told);
+/* True if the call is one of those that have failed as a whole, or the last before that. */
+bool scene_is_of_client(const struct scene *scene, const struct call *call);
+/* Returns the last event that is not after the time; without a record, that of the failure. */
+uint64_t scene_event_at(const struct scene *scene, int64_t time_ns);
 /* Returns the index of the member with this number in the trace; SIZE_MAX: none. */
 size_t scene_member_of(const struct journal *journal, uint32_t node);
 
@@ -108,6 +121,14 @@ size_t page_count_lines(struct slice text);
 /* Appends a time and a text in at most so many lines, of which the further ones are indented. */
 void page_moment(const struct journal *journal, int64_t time_ns, const char *text, size_t lines,
                  struct buf *out);
+/* A text whose request and answer are shortened apart, so that both and the mark remain. */
+struct exchange_text {
+    const char *request;
+    const char *answer; /* each of these two may be NULL */
+    const char *mark;
+};
+void page_exchange(const struct journal *journal, int64_t time_ns, struct exchange_text text,
+                   size_t lines, struct buf *out);
 /* Appends the request of a call in at most so many lines, and its end. */
 void page_call(const struct scene *scene, uint32_t index, const struct subjects *brief,
                size_t lines, struct buf *out);
@@ -125,7 +146,11 @@ bool page_divergence(struct scene *scene, struct buf *out);
 /* Appends the clues of the topic in the order of time, and the most telling ones to the summary. */
 void page_history(struct scene *scene, struct buf *out);
 
-/* failure_events.c, for recorded runs */
+/* failure_events.c */
+/* Appends what has happened to the cluster between the first call of the proof and the wrong
+ * answer. Returns false if nothing has. */
+bool page_meanwhile(const struct scene *scene, struct buf *out);
+/* These two need a recorded run. */
 void page_events(const struct journal *journal, const struct failure *f, struct buf *out);
 void page_states(const struct scene *scene, struct buf *out);
 

@@ -1,12 +1,13 @@
 /* Calls and requests on the failure page. */
 #include "failure.h"
 
-#define CALLS_SHOWN  12
-#define CALL_LINES   5
-#define LINE_BYTES   76 /* that fit into a wrapped line, about */
-#define OPS_MAX      6
-#define TEXT_COLUMN  12 /* after the time */
-#define WRAP_COLUMNS 2  /* by which further lines of a text are indented */
+#define CALLS_SHOWN   12
+#define CALL_LINES    5
+#define MESSAGE_LINES 2
+#define LINE_BYTES    76 /* that fit into a wrapped line, about */
+#define OPS_MAX       6
+#define TEXT_COLUMN   12 /* after the time */
+#define WRAP_COLUMNS  2  /* by which further lines of a text are indented */
 
 size_t page_count_lines(struct slice text)
 {
@@ -40,6 +41,37 @@ void page_moment(const struct journal *journal, int64_t time_ns, const char *tex
     buf_fini(&time);
 }
 
+static void add_cut(const char *text, size_t most, struct buf *out)
+{
+    bool cuts = strlen(text) > most;
+    buf_printf(out, "%.*s%s", (int)(cuts ? most - strlen("...") : most), text, cuts ? "..." : "");
+}
+
+void page_exchange(const struct journal *journal, int64_t time_ns, struct exchange_text text,
+                   size_t lines, struct buf *out)
+{
+    struct buf whole = {.mem = out->mem};
+    size_t start = out->len;
+    size_t answer = text.answer != NULL ? strlen(text.answer) : 0;
+    for (size_t room = lines * (PRINT_WIDTH - TEXT_COLUMN); room > LINE_BYTES / 4; room -= 2) {
+        buf_clear(&whole);
+        add_cut(text.request, room - (answer < room / 2 ? answer : room / 2), &whole);
+        if (text.answer != NULL) {
+            size_t left = room - whole.len;
+            buf_add_str(&whole, " -> ");
+            add_cut(text.answer, left, &whole);
+        }
+        buf_printf(&whole, "%s%s", text.mark != NULL ? "   <- " : "",
+                   text.mark != NULL ? text.mark : "");
+        out->len = start;
+        page_moment(journal, time_ns, buf_cstr(&whole), lines + 1, out);
+        if (page_count_lines(slice_from(buf_slice(out), start)) <= lines) {
+            break;
+        }
+    }
+    buf_fini(&whole);
+}
+
 /* Appends the request; a long one only with the items that concern the subjects. */
 static void page_request(const struct scene *scene, uint32_t index, const struct subjects *brief,
                          size_t lines, struct buf *out)
@@ -71,34 +103,40 @@ void page_call(const struct scene *scene, uint32_t index, const struct subjects 
 static void print_call(const struct scene *scene, const struct contradicting_call *told,
                        struct buf *out)
 {
-    const struct call_log *log = &scene->journal->calls;
-    const size_t most = (CALL_LINES - 1) * LINE_BYTES;
-    uint32_t index = scene_call_of(log, told);
+    const struct journal *journal = scene->journal;
+    const struct call *call = &journal->calls.calls.items[told->index];
     struct buf text = {.mem = scene->mem};
-    if (index != CALL_NONE) {
-        page_request(scene, index, &scene->subjects, CALL_LINES, out);
+    if (told->creation != CALL_NONE) {
+        buf_printf(&text, "call %u, %s to %s: %s", told->index + 1, told->client,
+                   call_member_name(journal->s, call), told->request);
+        page_moment(journal, told->sent_ns, buf_cstr(&text), 1, out);
+    } else {
+        page_request(scene, told->index, &scene->subjects, CALL_LINES, out);
     }
+    for (size_t i = 0; i < told->earlier.count; i++) {
+        const struct contradicting_message *m = &told->earlier.items[i];
+        buf_clear(&text);
+        buf_printf(&text, "%s %s", m->received ? "->" : "sends", m->text);
+        page_moment(journal, m->at_ns, buf_cstr(&text), MESSAGE_LINES, out);
+    }
+    buf_clear(&text);
     buf_add_str(&text, "-> ");
     if (told->answered_ns == INT64_MAX) {
         buf_add_str(&text, "no answer");
-    } else if (index != CALL_NONE && log->calls.items[index].first_message == CALL_NONE &&
-               strlen(told->answer) > most / 2) {
-        call_write_end(&log->calls.items[index], &scene->subjects, &text);
+    } else if (call->first_message == CALL_NONE &&
+               strlen(told->answer) > MESSAGE_LINES * LINE_BYTES) {
+        call_write_end(call, &scene->subjects, &text);
     } else {
         buf_add_str(&text, told->answer);
     }
-    if (text.len > most) {
-        text.len = most;
-        buf_add_str(&text, "...");
-    }
-    buf_add_str(&text, told->wrong ? "   <- wrong" : "");
-    page_moment(scene->journal, told->answered_ns, buf_cstr(&text), 2 * CALL_LINES, out);
+    page_exchange(journal, told->answered_ns,
+                  (struct exchange_text){buf_cstr(&text), NULL, told->wrong ? "wrong" : NULL},
+                  CALL_LINES, out);
 }
 
 void page_contradiction(const struct scene *scene, struct buf *out)
 {
-    const struct journal *journal = scene->journal;
-    const struct contradiction *c = &journal->contradiction;
+    const struct contradiction *c = scene->proof;
     /* Permissions depend on many calls. Those about the same users and roles say most. */
     bool by_name = c->calls.count > CALLS_SHOWN / 2 && scene->names.key_count > 0;
     bool *shown = mem_zalloc(scene->mem, c->calls.count, sizeof(bool));

@@ -2,6 +2,7 @@
 #include "failure.h"
 #include "journal/call_parts.h"
 #include "journal/divergence.h"
+#include "journal/incident.h"
 #include "pb/rpc.pb-c.h"
 #include "rules/table.h"
 
@@ -22,7 +23,7 @@ static void note_call(struct scene *scene, uint32_t call)
     }
 }
 
-/* Appends a paragraph and a call to the page, and with fewer lines to the summary. */
+/* Appends a paragraph to the page and the summary, and a call to the page. */
 static void tell(struct scene *scene, const char *text, uint32_t call, const struct subjects *brief,
                  struct buf *out)
 {
@@ -33,7 +34,6 @@ static void tell(struct scene *scene, const char *text, uint32_t call, const str
     page_text(text, 4, &scene->summary);
     if (call != CALL_NONE) {
         page_call(scene, call, brief, CALL_LINES, out);
-        page_call(scene, call, brief, 2, &scene->summary);
     }
 }
 
@@ -44,6 +44,8 @@ struct telling_keys {
     struct part_visitor visitor;
     struct subjects subjects;
     struct buf revisions; /* of its ranges, such as "7 or 9" */
+    int64_t lowest;       /* of those; 0: there is none */
+    int64_t last;
 };
 
 static void note_key(struct part_visitor *visitor, const ProtobufCMessage *part)
@@ -51,7 +53,11 @@ static void note_key(struct part_visitor *visitor, const ProtobufCMessage *part)
     struct telling_keys *keys = container_of(visitor, struct telling_keys, visitor);
     bool is_range = part->descriptor == &etcdserverpb__range_request__descriptor;
     int64_t revision = is_range ? ((const Etcdserverpb__RangeRequest *)part)->revision : 0;
-    if (revision > 0 && keys->revisions.len < REVISIONS_BYTES) {
+    if (revision > 0 && (keys->lowest == 0 || revision < keys->lowest)) {
+        keys->lowest = revision;
+    }
+    if (revision > 0 && revision != keys->last && keys->revisions.len < REVISIONS_BYTES) {
+        keys->last = revision;
         buf_printf(&keys->revisions, "%s%lld", keys->revisions.len > 0 ? " or " : "",
                    (long long)revision);
     }
@@ -93,50 +99,113 @@ static void page_proof(const struct scene *scene, const struct divergence *d, st
     page_text(buf_cstr(&text), 4, out);
 }
 
+/* Returns the first compaction that can have removed the revision before the call was refused. */
+static uint32_t find_compaction(const struct scene *scene, const struct call *refused,
+                                int64_t revision)
+{
+    const struct call_log *log = &scene->journal->calls;
+    struct buf scratch = {.mem = scene->mem};
+    uint32_t found = CALL_NONE;
+    if (refused->end == CALL_END_ERROR &&
+        slice_eq_str(call_bytes_read(refused->answer, &scratch), err_text(ERR_ETCD_FUTURE_REV))) {
+        return CALL_NONE;
+    }
+    for (uint32_t i = 0; i < log->calls.count; i++) {
+        const struct call *call = &log->calls.items[i];
+        const Etcdserverpb__CompactionRequest *request = call->method == METHOD_COMPACT &&
+                                                                 call->sent_ns < refused->end_ns &&
+                                                                 !call_is_refused(call)
+                                                             ? call_request(call, scene->mem)
+                                                             : NULL;
+        if (request != NULL && request->revision > revision) {
+            if (call->end == CALL_END_OK) {
+                return i;
+            }
+            found = found == CALL_NONE ? i : found;
+        }
+    }
+    return found;
+}
+
+static void write_difference(const struct scene *scene, const struct divergence *d,
+                             const struct telling_keys *keys, struct buf *text)
+{
+    buf_printf(text, "%s applied %s that %s did not", name_of(scene, d->applied_by),
+               d->call != CALL_NONE ? "a call" : "a write", name_of(scene, d->skipped_by));
+    if (d->call != CALL_NONE && d->rivals > 0) {
+        buf_printf(text, "; %zu calls fit, and this is only the first", d->rivals + 1);
+    }
+    if (d->kind == DIVERGED_BY_REFUSED_READ) {
+        buf_printf(text,
+                   ". It writes, and reads at revision %.*s, which only the member that it is sent "
+                   "to checks",
+                   (int)keys->revisions.len, (const char *)keys->revisions.ptr);
+    } else if (d->kind == DIVERGED_BY_DENIED_READ) {
+        buf_add_str(text, ". It writes, and has a range, whose permission only the member that it "
+                          "is sent to checks");
+    }
+}
+
+/* False if the judges have found that the failure is something else than this divergence. */
+static bool follows_from_divergence(const struct scene *scene)
+{
+    const struct answers_split *split = scene->journal->split;
+    const struct bug_match *match = &scene->f->match;
+    if (split == NULL) {
+        return match->bug == NULL;
+    }
+    return split->match.bug != NULL ? match->bug == split->match.bug : match->bug == NULL;
+}
+
 static bool page_polled(struct scene *scene, struct buf *out)
 {
     const struct journal *journal = scene->journal;
-    const struct divergence d = journal_divergence(journal);
+    struct divergence d = journal_divergence(journal);
     struct telling_keys keys = {.visitor = {note_key}, .revisions = {.mem = scene->mem}};
     struct buf text = {.mem = scene->mem};
-    if (!d.found) {
-        return false;
-    }
+    /* The evidence for a known bug counts more than the call that fits best. */
+    bool is_other = journal->split != NULL && journal->split->call != d.call;
+    d.call = is_other ? journal->split->call : d.call;
     const struct call *call = d.call != CALL_NONE ? &journal->calls.calls.items[d.call] : NULL;
-    int64_t since_ns = call != NULL ? call->sent_ns : d.seen[0].time_ns;
-    if (since_ns > scene->time_ns) {
+    int64_t since_ns = call != NULL ? call->sent_ns
+                       : is_other   ? journal->split->from_ns
+                                    : d.seen[0].time_ns;
+    if (!d.found || since_ns > scene->time_ns || !follows_from_divergence(scene)) {
         return false;
-    }
-    buf_add_str(&text, "cause: members diverge at revision ");
-    if (d.agreed + 1 < d.revision) {
-        buf_printf(&text, "%lld to ", (long long)d.agreed + 1);
-    }
-    buf_printf(&text, "%lld: %s applied %s that %s did not", (long long)d.revision,
-               name_of(scene, d.applied_by), call != NULL ? "a call" : "a write",
-               name_of(scene, d.skipped_by));
-    if (call != NULL && d.rivals > 0) {
-        buf_printf(&text, "; it is the first of %zu that fit", d.rivals + 1);
     }
     if (call != NULL) {
         message_visit(call_request(call, scene->mem), &keys.visitor);
     }
-    if (d.kind == DIVERGED_BY_REFUSED_READ) {
-        buf_printf(&text,
-                   ". It writes, and reads at revision %s, which only the member that it is sent "
-                   "to checks",
-                   buf_cstr(&keys.revisions));
-    } else if (d.kind == DIVERGED_BY_DENIED_READ) {
-        buf_add_str(&text, ". It writes, and has a range, whose permission only the member that it "
-                           "is sent to checks");
+    if (is_other) {
+        buf_printf(&text, "cause: members diverge, because %s", journal->split->match.evidence);
+    } else {
+        buf_add_str(&text, "cause: members diverge at revision ");
+        if (d.agreed + 1 < d.revision) {
+            buf_printf(&text, "%lld to ", (long long)d.agreed + 1);
+        }
+        buf_printf(&text, "%lld: ", (long long)d.revision);
+        write_difference(scene, &d, &keys, &text);
     }
     tell(scene, buf_cstr(&text), d.call, &keys.subjects, out);
     page_proof(scene, &d, out);
-    scene->diverged.certain = call != NULL && d.rivals == 0;
-    for (size_t i = 0; i < (d.proof == PROOF_SIGHTINGS ? 2U : d.proof == PROOF_REFUSED); i++) {
+    bool reads = is_other || d.kind == DIVERGED_BY_REFUSED_READ;
+    scene->diverged.certain = call != NULL && (d.rivals == 0 || is_other);
+    scene->diverged.explains = !is_other && (reads || d.kind == DIVERGED_BY_DENIED_READ);
+    scene->earlier = call != NULL && reads ? find_compaction(scene, call, keys.lowest) : CALL_NONE;
+    for (size_t i = 0;
+         call != NULL && i < (d.proof == PROOF_SIGHTINGS ? 2U : d.proof == PROOF_REFUSED); i++) {
         note_call(scene, d.seen[i].writer);
         note_call(scene, d.seen[i].shown_by);
     }
     scene->members |= bit(d.applied_by) | bit(d.skipped_by);
+    /* What comes after the first proof of the divergence does not explain it. */
+    int64_t proven_ns =
+        d.seen[0].time_ns > d.seen[1].time_ns ? d.seen[0].time_ns : d.seen[1].time_ns;
+    proven_ns = scene->diverged.explains && call != NULL && call->end_ns < proven_ns ? call->end_ns
+                                                                                     : proven_ns;
+    scene->from_ns = since_ns;
+    scene->time_ns =
+        proven_ns > since_ns && proven_ns < scene->time_ns ? proven_ns : scene->time_ns;
     return true;
 }
 
@@ -279,6 +348,7 @@ static bool page_built_in(struct scene *scene, struct buf *out)
         return false;
     }
     index_t same = last_entry_with(scene, " is at revision ", index);
+    const char *parts = strstr(scene->text, "\nthe states differ ");
     buf_printf(&text, "cause: members diverge at revision %llu: ",
                (unsigned long long)(revisions[0] > revisions[1] ? revisions[0] : revisions[1]));
     if (strcmp(line->kind, "snapshot") != 0) {
@@ -295,20 +365,20 @@ static bool page_built_in(struct scene *scene, struct buf *out)
                    (unsigned long long)same + 1);
         index = same + 1;
     } else {
-        buf_printf(&text,
-                   "the snapshot of entry %llu gives %s a state that no member has had. The "
-                   "snapshot lacks something that entries have made, or is read wrongly",
+        buf_printf(&text, "the snapshot of entry %llu gives %s a state that no member has had",
                    (unsigned long long)index, name_of(scene, member));
         tell(scene, buf_cstr(&text), CALL_NONE, &none, out);
+        page_text(parts != NULL ? parts + 1 : "", 4, &scene->summary);
         return true;
     }
     size_t count = find_calls(scene, index, revisions, calls);
     buf_add_str(&text, count == 0
                            ? ". No call fits that entry: a leader makes entries by itself for the "
                              "ends and checkpoints of leases, and for automatic compactions"
-                       : count == 1 ? ". Its call:"
-                                    : ". These calls fit it:");
+                       : count == 1 ? ". One call fits that entry"
+                                    : ". Several calls fit that entry");
     tell(scene, buf_cstr(&text), calls[0], &none, out);
+    page_text(parts != NULL ? parts + 1 : "", 4, &scene->summary);
     scene->diverged.certain = count == 1;
     for (size_t i = 1; i < count; i++) {
         note_call(scene, calls[i]);

@@ -5,6 +5,7 @@
  * timer the event that set the timer. The page shows the newest events of this chain, and the
  * newest changes of roles, configurations and faults. */
 #include "failure.h"
+#include "journal/incident.h"
 
 #define EVENTS_MAX 12
 #define PER_EVENT  2
@@ -172,6 +173,113 @@ void page_events(const struct journal *journal, const struct failure *f, struct 
     }
 }
 
+/* The line that says what has happened between the calls of a proof. */
+
+static bool is_meanwhile(const struct scene *scene, int64_t from_ns, int64_t to_ns)
+{
+    return to_ns >= scene->from_ns && from_ns <= scene->time_ns;
+}
+
+static void add_turn(const struct scene *scene, const char *subject, const char *what,
+                     int64_t time_ns, struct buf *text)
+{
+    if (time_ns != NEVER_NS) {
+        buf_printf(text, "%s%s %s at ", text->len > 0 ? "; " : "", subject, what);
+        format_time(scene->journal, time_ns, text);
+    }
+}
+
+/* Returns when etcd has last logged such an incident; otherwise `other_ns`. */
+static int64_t logged_ns(const struct scene *scene, enum incident_kind kind, size_t member,
+                         int64_t other_ns)
+{
+    const struct incidents *all = scene->journal->incidents;
+    const struct incident *last =
+        all != NULL ? incident_during(all, kind, member, scene->from_ns, scene->time_ns) : NULL;
+    return last != NULL ? last->from_ns : other_ns;
+}
+
+static void add_turns_of(const struct scene *scene, size_t member, struct buf *text)
+{
+    const struct journal *journal = scene->journal;
+    const char *name = journal->members[member].spec->name;
+    const struct epoch *epoch =
+        &journal->epochs.items[epoch_of_machine(journal, member, scene->time_ns)];
+    int64_t ended_ns = NEVER_NS;
+    int64_t installed_ns = NEVER_NS;
+    int64_t compacted_ns = NEVER_NS;
+    if (epoch != journal->epochs.items && is_meanwhile(scene, epoch->time_ns, epoch->time_ns)) {
+        add_turn(scene, "the cluster",
+                 epoch->origin != EPOCH_DECREED ? "began anew"
+                 : epoch->forced                ? "was forced"
+                                                : "was restored from a backup",
+                 epoch->time_ns, text);
+    }
+    for (size_t i = 0; i < journal->roles.count; i++) {
+        const struct role_change *c = &journal->roles.items[i];
+        ended_ns = c->member == member && c->down && is_meanwhile(scene, c->time_ns, c->time_ns)
+                       ? c->time_ns
+                       : ended_ns;
+    }
+    for (size_t i = 0; i < journal->rows.count; i++) {
+        const struct row *row = &journal->rows.items[i];
+        bool installs = strcmp(row->who, name) == 0 &&
+                        slice_starts_with(slice_str(row->text), "installed a snapshot");
+        installed_ns = installs && is_meanwhile(scene, row->time_ns, row->time_ns) ? row->time_ns
+                                                                                   : installed_ns;
+    }
+    for (size_t i = 0; journal->record != NULL && i < journal->record->compactions.count; i++) {
+        const struct record_compaction *c = &journal->record->compactions.items[i];
+        compacted_ns = c->member == member && is_meanwhile(scene, c->time_ns, c->time_ns)
+                           ? c->time_ns
+                           : compacted_ns;
+    }
+    add_turn(scene, name, "ended", ended_ns, text);
+    add_turn(scene, name, "installed a snapshot",
+             logged_ns(scene, INCIDENT_SNAPSHOT, member, installed_ns), text);
+    add_turn(scene, name, "compacted", logged_ns(scene, INCIDENT_COMPACTION, member, compacted_ns),
+             text);
+}
+
+bool page_meanwhile(const struct scene *scene, struct buf *out)
+{
+    const struct journal *journal = scene->journal;
+    const struct role_change *elected = NULL;
+    struct buf text = {.mem = scene->mem};
+    struct buf line = {.mem = scene->mem};
+    size_t faults = 0;
+    for (size_t i = 0; i < journal->member_count; i++) {
+        if ((scene->members & bit(i)) != 0) {
+            add_turns_of(scene, i, &text);
+        }
+    }
+    for (size_t i = 0; i < journal->roles.count; i++) {
+        const struct role_change *c = &journal->roles.items[i];
+        bool leads = !c->down && c->role == OBS_LEADER && c->time_ns > journal->zero_ns;
+        elected = leads && is_meanwhile(scene, c->time_ns, c->time_ns) ? c : elected;
+    }
+    for (size_t i = 0; i < journal->faults.count; i++) {
+        const struct fault *f = &journal->faults.items[i];
+        int64_t to_ns = f->once                ? f->from_ns
+                        : f->to_ns != NEVER_NS ? f->to_ns + f->lag_ns
+                                               : INT64_MAX;
+        faults += fault_harms(f) && is_meanwhile(scene, f->from_ns, to_ns);
+    }
+    if (elected != NULL) {
+        add_turn(scene, journal->members[elected->member].spec->name, "was elected",
+                 elected->time_ns, &text);
+    }
+    bool any = text.len > 0 || faults > 0;
+    buf_printf(&line, "meanwhile: %s%s", buf_cstr(&text), text.len > 0 ? "; " : "");
+    if (faults > 0) {
+        buf_printf(&line, "%zu fault%s in the cluster", faults, faults == 1 ? "" : "s");
+    } else {
+        buf_add_str(&line, any ? "no fault" : "no fault, restart or election");
+    }
+    page_text(buf_cstr(&line), 4, out);
+    return any;
+}
+
 /* The table on the page with the state of every member at the moment of the failure. */
 
 void page_config(const struct journal *journal, const struct oracle_config *c, struct buf *out)
@@ -197,12 +305,7 @@ void page_config(const struct journal *journal, const struct oracle_config *c, s
 void page_states(const struct scene *scene, struct buf *out)
 {
     const struct journal *journal = scene->journal;
-    const struct record *record = journal->record;
-    uint64_t event = scene->f->event;
-    for (size_t i = record->lines.count; scene->time_ns < scene->f->time_ns && i-- > 0 &&
-                                         record->lines.items[i].time_ns > scene->time_ns;) {
-        event = record->lines.items[i].event - 1;
-    }
+    uint64_t event = scene_event_at(scene, scene->time_ns);
     bool past = event < journal->engine->event && event >= journal->record->states_from;
     size_t start = out->len;
     buf_add_str(out, "\n  state at ");

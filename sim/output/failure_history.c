@@ -4,12 +4,12 @@
 
 #include "failure_history.h"
 
-#define ALWAYS_SHOWN  3             /* of each clue that every page has */
-#define RIVAL_NS      (100 * MS_NS) /* a shorter time with two leaders is usual */
-#define FEW_CALLS     16
-#define SUMMARY_CLUES 5
-/* The summary leaves out what happened so long before the first call of the failure. */
-#define RECENT_NS (10 * SEC_NS)
+#define ALWAYS_SHOWN 3             /* of each clue that every page has */
+#define RIVAL_NS     (100 * MS_NS) /* a shorter time with two leaders is usual */
+#define FEW_CALLS    16
+#define HEAL         "heal "
+#define FEW_PROOFS   4 /* a longer proof is not listed again */
+#define ITEM_LINES   3
 
 /* How many of each clue are listed. */
 static const uint8_t limits[CLUE_COUNT] = {
@@ -18,11 +18,12 @@ static const uint8_t limits[CLUE_COUNT] = {
     [CLUE_WATCHES] = 2,      [CLUE_ROLES] = 3,       [CLUE_SENT] = 2,
     [CLUE_READER] = 2,       [CLUE_COMPACTIONS] = 2, [CLUE_ALARMS] = 3,
     [CLUE_PERMISSIONS] = 10, [CLUE_MEMBERSHIP] = 6,  [CLUE_MAINTENANCE] = 2,
-    [CLUE_WAITING] = 4,      [CLUE_CLIENT] = 3,      [CLUE_TRANSFERS] = 2,
+    [CLUE_WAITING] = 4,      [CLUE_CLIENT] = 4,      [CLUE_TRANSFERS] = 2,
     [CLUE_CHANGES] = 8,      [CLUE_SERVED] = 1,      [CLUE_ANY_CALL] = FEW_CALLS,
 
     [CLUE_STEPS] = 6,        [CLUE_LEADERS] = 3,     [CLUE_RESTARTS] = 4,
-    [CLUE_DAMAGE] = 5,       [CLUE_VOTES] = 10,      [CLUE_LOG] = 8};
+    [CLUE_DAMAGE] = 5,       [CLUE_VOTES] = 10,      [CLUE_LOG] = 8,
+    [CLUE_WARNINGS] = 3};
 
 /* Puts the names of members in the place of their IDs. */
 static void name_ids(const struct journal *journal, struct slice text, struct buf *out)
@@ -43,19 +44,23 @@ static void name_ids(const struct journal *journal, struct slice text, struct bu
     buf_add_slice(out, text);
 }
 
-void history_note(struct history *h, enum clue clue, int64_t time_ns)
+const char *history_take_text(struct history *h)
 {
+    struct buf marked = {.mem = h->scene->mem};
     struct buf named = {.mem = h->scene->mem};
-    format_names(h->journal, buf_cstr(&h->text), &named);
+    format_names(h->journal, buf_cstr(&h->text), &marked);
+    name_ids(h->journal, slice_str(buf_cstr(&marked)), &named);
     buf_clear(&h->text);
-    name_ids(h->journal, slice_str(buf_cstr(&named)), &h->text);
-    buf_clear(&named);
-    buf_add_slice(&named, buf_slice(&h->text));
-    size_t number = h->items.count;
-    *PUSH(h->scene, h->items) =
-        (struct history_item){time_ns, clue, number, buf_cstr(&named), NULL};
+    return buf_cstr(&named);
+}
+
+struct history_item *history_note(struct history *h, enum clue clue, int64_t time_ns)
+{
+    const struct history_item item = {
+        time_ns, clue, h->items.count, {.request = history_take_text(h)}};
     h->room[clue] -= h->room[clue] > 0;
-    buf_clear(&h->text);
+    *PUSH(h->scene, h->items) = item;
+    return &h->items.items[item.number];
 }
 
 /* Steps and members -----------------------------------------------------------------------------*/
@@ -80,7 +85,10 @@ static enum clue clue_of_row(const struct history *h, const struct row *row)
         uint64_t named = scene_members_in(h->journal, row->text);
         return named == 0 || (named & h->scene->members) != 0 ? CLUE_STEPS : CLUE_OTHER_STEPS;
     }
-    if (slice_starts_with(text, "leader") || text_find(text, "cluster epoch") >= 0) {
+    if (strcmp(row->who, "op") == 0) {
+        return text_find(text, "snapshot restore ") >= 0 ? CLUE_EPOCH : CLUE_END_OF_LIST;
+    }
+    if (slice_starts_with(text, "leader")) {
         return CLUE_LEADERS;
     }
     if (!is_in_scene(h, row->who)) {
@@ -98,14 +106,129 @@ static enum clue clue_of_row(const struct history *h, const struct row *row)
     return restarts ? CLUE_RESTARTS : CLUE_END_OF_LIST;
 }
 
+/* Appends when the fault of a row has ended, if a later row says that. */
+static void add_end(struct history *h, const struct row *fault)
+{
+    const struct row *end = h->journal->rows.items + h->journal->rows.count;
+    for (const struct row *row = fault + 1; row < end; row++) {
+        if (slice_starts_with(slice_str(row->text), HEAL) &&
+            strcmp(row->text + strlen(HEAL), fault->text) == 0) {
+            buf_add_str(&h->text, ", until ");
+            format_time(h->journal, row->time_ns, &h->text);
+            return;
+        }
+    }
+}
+
+/* True if the row ends a fault that an earlier row has begun. */
+static bool is_end(const struct history *h, const struct row *row)
+{
+    for (const struct row *fault = row;
+         slice_starts_with(slice_str(row->text), HEAL) && fault-- > h->journal->rows.items;) {
+        if (strcmp(row->text + strlen(HEAL), fault->text) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void add_compactions(struct history *h)
+{
+    const struct record *record = h->journal->record;
+    revision_t listed = 0;
+    size_t count = 0;
+    for (size_t i = record->compactions.count; i-- > 0 && count < limits[CLUE_COMPACTIONS];) {
+        const struct record_compaction *c = &record->compactions.items[i];
+        if ((h->scene->members & bit(c->member)) != 0 && c->time_ns <= h->scene->time_ns &&
+            c->revision != listed) {
+            buf_printf(&h->text, "%s is compacted at revision %lld",
+                       h->journal->members[c->member].spec->name, (long long)c->revision);
+            history_note(h, CLUE_COMPACTIONS, c->time_ns);
+            listed = c->revision;
+            count++;
+        }
+    }
+}
+
 static void add_rows(struct history *h)
 {
     for (size_t i = h->journal->rows.count; i-- > 0;) {
         const struct row *row = &h->journal->rows.items[i];
         enum clue clue = clue_of_row(h, row);
-        if (history_wants(h, clue, row->time_ns)) {
+        if (history_wants(h, clue, row->time_ns) && !is_end(h, row)) {
             buf_printf(&h->text, "%s: %s", row->who, row->text);
+            add_end(h, row);
             history_note(h, clue, row->time_ns);
+        }
+    }
+}
+
+static void add_epoch(struct history *h, size_t index)
+{
+    const struct epoch *e = &h->journal->epochs.items[index];
+    bool restored = e->origin == EPOCH_DECREED && !e->forced;
+    buf_printf(&h->text, "%s %s", h->journal->members[e->member].spec->name,
+               e->origin == EPOCH_FOUNDED ? "founds another cluster"
+               : e->origin == EPOCH_REWOUND
+                   ? "begins a new cluster with a quorum of emptied disks or old copies"
+               : e->forced  ? "forces a new cluster"
+               : e->of_etcd ? "begins a cluster that is restored from a backup in etcd's format"
+                            : "begins a cluster that is restored from a backup");
+    if (e->origin == EPOCH_DECREED) {
+        epoch_words_start(h->journal, index, &h->text);
+        buf_add_str(&h->text, "; it lacks ");
+        epoch_words_lost(h->journal, index, &h->text);
+    }
+    history_note(h, CLUE_EPOCH, e->time_ns);
+    if (restored) { /* for the command that has restored it */
+        h->room[CLUE_EPOCH] = 1;
+    }
+}
+
+/* Adds how the clusters of the members have begun, except for the first one. */
+static void add_epochs(struct history *h)
+{
+    const struct journal *journal = h->journal;
+    bool *has = mem_zalloc(h->scene->mem, journal->epochs.count + 1, sizeof(bool));
+    for (size_t i = 0; i < journal->member_count; i++) {
+        size_t epoch = epoch_of_machine(journal, i, h->scene->time_ns);
+        if ((h->scene->members & bit(i)) != 0 && epoch < journal->epochs.count) {
+            has[epoch] = true;
+        }
+    }
+    for (size_t i = journal->epochs.count; i-- > 1;) {
+        if (has[i]) {
+            has[journal->epochs.items[i].parent] = true;
+            add_epoch(h, i);
+        }
+    }
+}
+
+/* Adds the last warnings, each text of a member once. */
+static void add_warnings(struct history *h)
+{
+    const struct warning *listed[ALWAYS_SHOWN];
+    size_t count = 0;
+    for (size_t i = h->journal->warnings.count; i-- > 0 && count < ALWAYS_SHOWN;) {
+        const struct warning *w = &h->journal->warnings.items[i];
+        bool is_new = (h->scene->members & bit(w->member)) != 0 &&
+                      w->time_ns >= h->scene->from_ns - RECENT_NS &&
+                      w->time_ns >= h->journal->zero_ns;
+        /* Each end of a member and each cut causes this one. */
+        is_new = is_new && (h->scene->f->verdict == VERDICT_STALLED ||
+                            strcmp(w->text, "peer became inactive") != 0);
+        for (size_t k = 0; k < count; k++) {
+            is_new =
+                is_new && (listed[k]->member != w->member || strcmp(listed[k]->text, w->text) != 0);
+        }
+        if (is_new && history_wants(h, CLUE_WARNINGS, w->time_ns)) {
+            listed[count++] = w;
+            buf_printf(&h->text, "%s warns", h->journal->members[w->member].spec->name);
+            if (w->about != SIZE_MAX) {
+                buf_printf(&h->text, " about %s", h->journal->members[w->about].spec->name);
+            }
+            buf_printf(&h->text, ": %s", w->text);
+            history_note(h, CLUE_WARNINGS, w->time_ns);
         }
     }
 }
@@ -262,97 +385,14 @@ static int by_time(const void *one, const void *other)
     return (a->number < b->number) - (a->number > b->number);
 }
 
-static bool is_telling(const struct history *h, const struct history_item *item)
-{
-    static const char *const endings[] = {"step: start ",          "step: heal ",
-                                          "step: resume ",         ": exits by itself",
-                                          ": the lease has ended", "settle: "};
-    for (size_t i = 0; i < sizeof(endings) / sizeof(endings[0]); i++) {
-        /* A start with flags or another directory is more than the end of a fault. */
-        if (strstr(item->text, endings[i]) != NULL && strstr(item->text, " --") == NULL &&
-            strstr(item->text, " with ") == NULL) {
-            return false;
-        }
-    }
-    if (item->clue == CLUE_LEADERS && item->time_ns <= h->journal->zero_ns) {
-        return false; /* the first leader */
-    }
-    bool lasts = item->clue == CLUE_VOTES || item->clue == CLUE_ALARMS ||
-                 item->clue == CLUE_PERMISSIONS || item->clue == CLUE_DAMAGE;
-    return lasts || item->time_ns >= h->scene->from_ns - RECENT_NS;
-}
-
-/* True if the item is the failed call, or one of the calls that contradict it. A stream is not
- * shown by its first request. */
-static bool is_proof(const struct history *h, const struct history_item *item)
-{
-    const struct contradiction *c = &h->journal->contradiction;
-    if (item->call == NULL || item->call->first_message != CALL_NONE) {
-        return false;
-    }
-    for (size_t i = 0; i < c->calls.count && h->scene->has_calls; i++) {
-        if (c->calls.items[i].sent_ns == item->call->sent_ns &&
-            c->calls.items[i].client == item->call->route->client->name) {
-            return true;
-        }
-    }
-    return item->clue == CLUE_END_OF_LIST;
-}
-
-/* Marks the newest item of a clue that is not chosen yet; with CLUE_END_OF_LIST, of the proof. */
-static size_t choose(const struct history *h, enum clue clue, bool *chosen)
-{
-    for (size_t i = h->items.count; i-- > 0;) {
-        const struct history_item *item = &h->items.items[i];
-        if (!chosen[i] && (clue == CLUE_END_OF_LIST ? is_proof(h, item)
-                                                    : item->clue == clue && is_telling(h, item))) {
-            chosen[i] = true;
-            return 1;
-        }
-    }
-    return 0;
-}
-
-/* Fills the summary with the failed call, the newest item of each of the topic's first clues, the
- * call that contradicts, and more of the clues that come in series. */
-static void add_summary(const struct history *h)
-{
-    struct scene *scene = h->scene;
-    const enum clue *clues = scene->topic->clues;
-    bool *chosen = mem_zalloc(scene->mem, h->items.count, sizeof(bool));
-    bool proves = scene->topic != &topic_of_divergence;
-    size_t count = page_count_lines(buf_slice(&scene->summary));
-    size_t most =
-        count + SUMMARY_CLUES < scene->summary_room ? count + SUMMARY_CLUES : scene->summary_room;
-    count += proves && count < most ? choose(h, CLUE_END_OF_LIST, chosen) : 0;
-    for (size_t k = 0; k < TOPIC_CLUES && clues[k] != CLUE_END_OF_LIST && count < most; k++) {
-        count += choose(h, clues[k], chosen);
-        count += proves && k == 1 && count < most ? choose(h, CLUE_END_OF_LIST, chosen) : 0;
-    }
-    for (size_t k = 0; k < TOPIC_CLUES; k++) {
-        bool in_series = clues[k] == CLUE_VOTES || clues[k] == CLUE_RENEWALS ||
-                         clues[k] == CLUE_DAMAGE || clues[k] == CLUE_CHANGES ||
-                         clues[k] == CLUE_MEMBERSHIP || clues[k] == CLUE_STREAM;
-        while (in_series && count < most && choose(h, clues[k], chosen) > 0) {
-            count++;
-        }
-    }
-    size_t spare = scene->summary_room > count ? scene->summary_room - count : 0;
-    for (size_t i = 0; i < h->items.count; i++) {
-        size_t start = scene->summary.len;
-        if (chosen[i]) {
-            page_moment(h->journal, h->items.items[i].time_ns, h->items.items[i].text,
-                        spare > 0 ? 2 : 1, &scene->summary);
-            spare -= page_count_lines(slice_from(buf_slice(&scene->summary), start)) - 1;
-        }
-    }
-}
-
 void page_history(struct scene *scene, struct buf *out)
 {
-    static const enum clue always[] = {CLUE_STEPS, CLUE_OTHER_STEPS, CLUE_LEADERS, CLUE_RESTARTS,
-                                       CLUE_DAMAGE};
-    struct history h = {.scene = scene, .journal = scene->journal, .text = {.mem = scene->mem}};
+    static const enum clue always[] = {CLUE_STEPS,    CLUE_OTHER_STEPS, CLUE_LEADERS,
+                                       CLUE_RESTARTS, CLUE_DAMAGE,      CLUE_WARNINGS};
+    struct history h = {.scene = scene,
+                        .journal = scene->journal,
+                        .brief = scene->subjects,
+                        .text = {.mem = scene->mem}};
     if (scene->topic->clues[0] == CLUE_END_OF_LIST) {
         return;
     }
@@ -362,6 +402,9 @@ void page_history(struct scene *scene, struct buf *out)
     for (size_t i = 0; i < sizeof(always) / sizeof(always[0]); i++) {
         h.room[always[i]] = scene_has_clue(scene, always[i]) ? limits[always[i]] : ALWAYS_SHOWN;
     }
+    h.brief.few_values = true;
+    h.room[CLUE_CLIENT] =
+        scene->f->calls.client != NULL ? limits[CLUE_CLIENT] : h.room[CLUE_CLIENT];
     h.room[CLUE_WATCHES] = h.room[CLUE_STREAM] > 0 ? limits[CLUE_WATCHES] : 0;
     h.room[CLUE_SENT] = h.room[CLUE_STREAM] > 0 ? limits[CLUE_SENT] : 0;
     size_t calls = 0;
@@ -372,9 +415,14 @@ void page_history(struct scene *scene, struct buf *out)
     h.room[CLUE_ANY_CALL] = calls <= FEW_CALLS ? FEW_CALLS : 0;
     /* Of items with the same time, those that are added later are listed first. */
     add_campaigns(&h);
+    add_epochs(&h);
+    add_warnings(&h);
     history_add_calls(&h);
     if (h.journal->record != NULL) {
         add_lines(&h);
+    }
+    if (h.journal->record != NULL && scene_has_clue(scene, CLUE_COMPACTIONS)) {
+        add_compactions(&h);
     }
     add_rival_leader(&h);
     add_rows(&h);
@@ -384,7 +432,11 @@ void page_history(struct scene *scene, struct buf *out)
     qsort(h.items.items, h.items.count, sizeof(h.items.items[0]), by_time);
     buf_add_str(out, "\n  what led to it\n");
     for (size_t i = 0; i < h.items.count; i++) {
-        page_moment(h.journal, h.items.items[i].time_ns, h.items.items[i].text, 3, out);
+        const struct history_item *item = &h.items.items[i];
+        if (item->clue != CLUE_PROOF || scene->proof == NULL ||
+            scene->proof->calls.count <= FEW_PROOFS) {
+            page_exchange(h.journal, item->time_ns, item->text, ITEM_LINES, out);
+        }
     }
-    add_summary(&h);
+    history_summarize(&h);
 }

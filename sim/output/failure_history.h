@@ -4,12 +4,14 @@
 
 #include "failure.h"
 
+/* What happened so long before the first call of a failure is seldom its cause. */
+#define RECENT_NS (10 * SEC_NS)
+
 struct history_item {
     int64_t time_ns;
     enum clue clue;
     size_t number; /* items are added from the newest to the oldest */
-    const char *text;
-    const struct call *call; /* NULL: it is no call */
+    struct exchange_text text;
 };
 
 struct history {
@@ -17,6 +19,7 @@ struct history {
     const struct journal *journal;
     ARRAY(struct history_item) items;
     uint8_t room[CLUE_COUNT]; /* how many more items each clue may have */
+    struct subjects brief;    /* those of the scene, without values */
     struct buf text;
 };
 
@@ -27,9 +30,15 @@ static inline bool history_wants(const struct history *h, enum clue clue, int64_
 
 /* failure_history.c */
 /* Adds the text that was written into `text`. */
-void history_note(struct history *h, enum clue clue, int64_t time_ns);
+struct history_item *history_note(struct history *h, enum clue clue, int64_t time_ns);
+/* Returns that text with the names of members in the place of their IDs, and empties it. */
+const char *history_take_text(struct history *h);
 
 /* failure_history_calls.c */
 void history_add_calls(struct history *h);
+
+/* failure_summary.c */
+/* Appends the most telling items, which are in the order of time, to the summary of the scene. */
+void history_summarize(const struct history *h);
 
 #endif

@@ -4,7 +4,6 @@
 #include "pb/rpc.pb-c.h"
 
 #define CALLS_SEARCHED 200000
-#define FAILED_BYTES   210 /* so that its mark fits into three lines */
 #define SILENCE_NS     (500 * MS_NS)
 
 static bool has_error(const struct history *h, const struct call *call, int error)
@@ -48,7 +47,11 @@ static enum clue clue_of_method(const struct history *h, const struct call *call
     switch (call->method) {
     case METHOD_PUT:
     case METHOD_DELETE_RANGE:
-    case METHOD_TXN: return clue_of_keys(h, call, CLUE_WRITES, CONCERNS_WRITE);
+    case METHOD_TXN:
+        return call->status == GRPC_PERMISSION_DENIED || call->status == GRPC_UNAUTHENTICATED ||
+                       has_error(h, call, ERR_ETCD_USER_EMPTY)
+                   ? CLUE_END_OF_LIST
+                   : clue_of_keys(h, call, CLUE_WRITES, CONCERNS_WRITE);
     case METHOD_LOCK:
     case METHOD_UNLOCK:
     case METHOD_CAMPAIGN:
@@ -68,7 +71,7 @@ static enum clue clue_of_method(const struct history *h, const struct call *call
     case METHOD_LEASE_GRANT:
     case METHOD_LEASE_REVOKE:
     case METHOD_LEASE_TIME_TO_LIVE: return clue_of_keys(h, call, CLUE_LEASE, CONCERNS_LEASE);
-    case METHOD_COMPACT: return call->status != GRPC_OUT_OF_RANGE ? CLUE_COMPACTIONS : 0;
+    case METHOD_COMPACT: return !call_is_refused(call) ? CLUE_COMPACTIONS : 0;
     case METHOD_ALARM: return changes_alarm(h, call) ? CLUE_ALARMS : 0;
     case METHOD_MEMBER_ADD:
     case METHOD_MEMBER_REMOVE:
@@ -100,6 +103,9 @@ static enum clue clue_of_call(const struct history *h, const struct call *call)
     if (call->end == CALL_END_UNPROCESSED || has_error(h, call, ERR_ETCD_LEARNER_RPC)) {
         return CLUE_END_OF_LIST; /* the client repeats it at another member */
     }
+    if (h->room[CLUE_CLIENT] > 0 && scene_is_of_client(scene, call)) {
+        return CLUE_CLIENT;
+    }
     if (h->room[clue] > 0) {
         return clue;
     }
@@ -114,7 +120,7 @@ static enum clue clue_of_call(const struct history *h, const struct call *call)
         (scene->members & bit(member)) != 0 && h->room[CLUE_WAITING] > 0) {
         return CLUE_WAITING;
     }
-    bool is_own = failed != NULL && failed->route->client == call->route->client;
+    bool is_own = failed != NULL && failed->route->client == call->route->client && call < failed;
     return is_own && h->room[CLUE_CLIENT] > 0 ? CLUE_CLIENT : CLUE_ANY_CALL;
 }
 
@@ -124,24 +130,94 @@ static void write_sender(struct history *h, const struct call *call, const char 
                call_member_name(h->journal->s, call));
 }
 
-static void write_call(struct history *h, const struct call *call, bool is_failed)
+static void add_call(struct history *h, uint32_t index, enum clue clue, const char *mark)
 {
-    struct buf request = {.mem = h->scene->mem};
-    const int most = 110; /* so that the answer fits into the second line */
-    call_write_request(call, &h->scene->subjects, &request);
+    const struct call *call = &h->journal->calls.calls.items[index];
+    const struct divergence_told *d = &h->scene->diverged;
+    struct subjects brief = d->count > 0 && index == d->calls[0] ? d->subjects : h->brief;
+    bool is_sent = call->sent_order != CALL_NONE;
+    brief.few_values = true;
     write_sender(h, call, "to");
-    buf_printf(&h->text, "%.*s%s", most, buf_cstr(&request), (int)request.len > most ? "..." : "");
-    if (call->end == CALL_END_ERROR || call->first_message == CALL_NONE) {
-        buf_add_str(&h->text, " -> ");
-        if (call->end_ns != INT64_MAX) {
-            format_time(h->journal, call->end_ns, &h->text);
-            buf_add_u8(&h->text, ' ');
+    call_write_request(call, &brief, &h->text);
+    struct history_item *item = history_note(h, clue, is_sent ? call->sent_ns : call->queued_ns);
+    item->text.mark = mark;
+    if (call->end != CALL_END_ERROR && call->first_message != CALL_NONE) {
+        return;
+    }
+    if (call->end_ns != INT64_MAX) {
+        format_time(h->journal, call->end_ns, &h->text);
+        buf_add_u8(&h->text, ' ');
+    }
+    if (call->end == CALL_END_OK && clue == CLUE_MEMBERSHIP) {
+        buf_add_str(&h->text, "ok"); /* the answer lists all members */
+    } else {
+        call_write_end(call, &brief, &h->text);
+    }
+    item->text.answer = history_take_text(h);
+}
+
+static struct history_item *add_message(struct history *h, const struct call_message *m,
+                                        enum clue clue)
+{
+    const struct call_log *log = &h->journal->calls;
+    const struct call *call = &log->calls.items[m->call];
+    write_sender(h, call, m->received ? "from" : "to");
+    buf_add_str(&h->text, call->method == METHOD_LEASE_KEEP_ALIVE ? "keep-alive " : "");
+    call_write_message(log, m, &h->brief, &h->text);
+    if (call->method == METHOD_LEASE_KEEP_ALIVE && m->received &&
+        strstr(buf_cstr(&h->text), "TTL") == NULL) {
+        buf_add_str(&h->text, ": the lease has ended");
+    }
+    return history_note(h, clue, m->at_ns);
+}
+
+/* Returns what the call is to the failure, if the judge or the search for a divergence has named
+ * it. */
+static enum clue role_of(const struct scene *scene, uint32_t index,
+                         const struct contradicting_call **told)
+{
+    const struct divergence_told *d = &scene->diverged;
+    const struct call *call = &scene->journal->calls.calls.items[index];
+    *told = NULL;
+    for (size_t i = 0; scene->proof != NULL && i < scene->proof->calls.count; i++) {
+        *told = scene->proof->calls.items[i].index == index ? &scene->proof->calls.items[i] : *told;
+    }
+    if (index == (d->count > 0 ? d->calls[0] : scene->call)) {
+        return CLUE_FAILED;
+    }
+    /* A proof about permissions also has calls that only rule out other states. */
+    if (*told != NULL && index != scene->earlier && scene->names.key_count > 0 &&
+        (index > scene->call || call_is_refused(call) || !call_may_change(call) ||
+         !scene_has_name(scene, (*told)->request))) {
+        return CLUE_END_OF_LIST;
+    }
+    return index == scene->earlier                 ? CLUE_EARLIER
+           : *told != NULL || index == scene->call ? CLUE_PROOF
+                                                   : CLUE_END_OF_LIST;
+}
+
+/* Of a stream in the proof, adds the message that matters and the request for its watch. */
+static void add_named(struct history *h, uint32_t index, enum clue clue,
+                      const struct contradicting_call *told)
+{
+    const struct scene *scene = h->scene;
+    const struct call_message *messages = h->journal->calls.messages.items;
+    const char *mark = index == scene->call ? "fails" : NULL;
+    if (clue == CLUE_FAILED && scene->diverged.count > 0) {
+        mark = scene->diverged.certain ? "cause" : mark;
+    }
+    if (told != NULL && told->message != CALL_NONE) {
+        add_message(h, &messages[told->message], clue)->text.mark = mark;
+        if (!told->wrong) {
+            return;
         }
-        if (call->end == CALL_END_OK && clue_of_method(h, call) == CLUE_MEMBERSHIP && !is_failed) {
-            buf_add_str(&h->text, "ok"); /* the answer lists all members */
-        } else {
-            call_write_end(call, &h->scene->subjects, &h->text);
-        }
+        mark = NULL;
+        clue = CLUE_PROOF;
+    }
+    if (told != NULL && told->creation != CALL_NONE) {
+        add_message(h, &messages[told->creation], clue)->text.mark = mark;
+    } else {
+        add_call(h, index, clue, mark);
     }
 }
 
@@ -177,22 +253,22 @@ static void add_calls(struct history *h)
 {
     const struct call_log *log = &h->journal->calls;
     size_t searched = 0;
-    for (size_t i = log->calls.count; i-- > 0 && searched < CALLS_SEARCHED;) {
+    for (uint32_t i = (uint32_t)log->calls.count; i-- > 0;) {
         const struct call *call = &log->calls.items[i];
-        if (call->sent_ns > h->scene->time_ns) {
-            continue;
-        }
-        searched++;
-        enum clue clue = clue_of_call(h, call);
-        if (i == h->scene->call || history_wants(h, clue, call->sent_ns)) {
-            write_call(h, call, i == h->scene->call);
-            if (i == h->scene->call && h->text.len > FAILED_BYTES) {
-                h->text.len = FAILED_BYTES;
-                buf_add_str(&h->text, "...");
+        const struct contradicting_call *told;
+        enum clue clue = role_of(h->scene, i, &told);
+        if (clue != CLUE_END_OF_LIST) {
+            add_named(h, i, clue, told);
+        } else if (call->sent_order == CALL_NONE) {
+            if (history_wants(h, CLUE_CLIENT, call->queued_ns) &&
+                scene_is_of_client(h->scene, call)) {
+                add_call(h, i, CLUE_CLIENT, NULL);
             }
-            buf_add_str(&h->text, i == h->scene->call ? "   <- fails" : "");
-            history_note(h, i == h->scene->call ? CLUE_END_OF_LIST : clue, call->sent_ns);
-            h->items.items[h->items.count - 1].call = call;
+        } else if (call->sent_ns <= h->scene->time_ns && searched++ < CALLS_SEARCHED) {
+            clue = clue_of_call(h, call);
+            if (h->room[clue] > 0) {
+                add_call(h, i, clue, NULL);
+            }
         }
     }
 }
@@ -201,13 +277,16 @@ static void add_calls(struct history *h)
 static bool is_of_other_watch(const struct history *h, const struct call_message *m)
 {
     const struct call_log *log = &h->journal->calls;
-    if (h->scene->watch_id < 0 || h->room[CLUE_STREAM] == 0 ||
-        log->calls.items[m->call].method != METHOD_WATCH) {
+    const struct contradicting_call *wrong = h->scene->wrong;
+    if (wrong == NULL || wrong->watch_id < 0 || h->room[CLUE_STREAM] == 0) {
         return false;
+    }
+    if (wrong->creation != CALL_NONE && m < &log->messages.items[wrong->creation]) {
+        return true;
     }
     Etcdserverpb__WatchResponse *response = call_message_unpack(log, m, h->scene->mem);
     bool other =
-        response != NULL && response->watch_id >= 0 && response->watch_id != h->scene->watch_id;
+        response != NULL && response->watch_id >= 0 && response->watch_id != wrong->watch_id;
     pb_free(h->scene->mem, (ProtobufCMessage *)response);
     return other;
 }
@@ -215,8 +294,18 @@ static bool is_of_other_watch(const struct history *h, const struct call_message
 static enum clue clue_of_message(const struct history *h, const struct call_message *m)
 {
     const struct call_log *log = &h->journal->calls;
-    bool renews = log->calls.items[m->call].method == METHOD_LEASE_KEEP_ALIVE;
-    if (renews ? h->room[CLUE_RENEWALS] == 0 : m->call != h->scene->call) {
+    const struct call *call = &log->calls.items[m->call];
+    const struct contradicting_call *told = NULL;
+    bool renews = call->method == METHOD_LEASE_KEEP_ALIVE;
+    if (renews ? h->room[CLUE_RENEWALS] == 0
+               : m->call != h->scene->call && !scene_is_of_client(h->scene, call)) {
+        return CLUE_END_OF_LIST;
+    }
+    (void)role_of(h->scene, m->call, &told);
+    uint32_t index = (uint32_t)(m - log->messages.items);
+    /* The proof has the requests of its watch. */
+    if (told != NULL && (index == told->message || (told->wrong && index > told->message) ||
+                         (!renews && !m->received))) {
         return CLUE_END_OF_LIST;
     }
     if (!renews && m->received) {
@@ -237,18 +326,14 @@ static void add_messages(struct history *h)
         const struct call_message *m = &log->messages.items[i];
         enum clue clue = m->at_ns <= h->scene->time_ns ? clue_of_message(h, m) : CLUE_END_OF_LIST;
         if (history_wants(h, clue, m->at_ns)) {
-            write_sender(h, &log->calls.items[m->call], m->received ? "from" : "to");
-            buf_add_str(&h->text, clue == CLUE_RENEWALS ? "keep-alive " : "");
-            call_write_message(log, m, &h->scene->subjects, &h->text);
             bool ended =
-                clue == CLUE_RENEWALS && m->received && strstr(buf_cstr(&h->text), "TTL") == NULL;
-            buf_add_str(&h->text, ended ? ": the lease has ended" : "");
+                strstr(add_message(h, m, clue)->text.request, ": the lease has ended") != NULL;
             /* Of a series of such answers only the first is listed. */
-            if (ended && ended_at == h->items.count) {
-                h->items.count--;
+            if (ended && ended_at == h->items.count - 1) {
+                h->items.items[ended_at - 1] = h->items.items[--h->items.count];
+                h->items.items[ended_at - 1].number--;
                 h->room[clue]++;
             }
-            history_note(h, clue, m->at_ns);
             ended_at = ended ? h->items.count : SIZE_MAX;
         }
     }
@@ -303,7 +388,6 @@ static void add_silence(struct history *h)
 
 void history_add_calls(struct history *h)
 {
-    add_messages(h);
     if (h->scene->call != CALL_NONE) {
         add_reader(h);
     }
@@ -313,4 +397,5 @@ void history_add_calls(struct history *h)
     }
     add_refusals(h);
     add_calls(h);
+    add_messages(h);
 }

@@ -29,8 +29,8 @@ static void page_title(const struct scene *scene, struct buf *out)
     buf_printf(out, "%.*s", (int)strcspn(scene->text, "\n"), scene->text);
     if (f->verdict != VERDICT_UNMET) {
         buf_add_str(out, "   at ");
-        format_time(scene->journal, scene->has_calls ? scene->time_ns : f->time_ns, out);
-        buf_printf(out, "s  event %llu", (unsigned long long)f->event);
+        format_time(scene->journal, scene->failed_ns, out);
+        buf_printf(out, "s  event %llu", (unsigned long long)scene->event);
     }
     buf_add_str(out, "\n");
 }
@@ -40,16 +40,25 @@ static void page_details(const struct scene *scene, bool with_law, struct buf *o
 {
     struct slice rest = slice_str(scene->text);
     struct buf text = {.mem = scene->mem};
+    struct slice model = slice_of("", 0);
     (void)slice_cut(&rest, '\n');
     while (rest.len > 0) {
         struct slice line = slice_cut(&rest, '\n');
-        /* The judge's own calls give way to those of the contradiction. */
-        if (slice_starts_with(line, "rule: ") ? with_law : !scene->has_calls) {
+        model = slice_starts_with(line, "model: ") ? line : model;
+        /* The judge's own calls give way to those of the proof. */
+        if (slice_starts_with(line, "rule: ") ? with_law : scene->proof == NULL) {
             buf_add_slice(&text, line);
             buf_add_u8(&text, '\n');
         }
     }
-    buf_add_str(&text, scene->has_calls ? scene->journal->contradiction.objection : "");
+    if (scene->proof != NULL) {
+        const char *objection = scene->proof->objection;
+        const char *proviso = with_law ? NULL : strstr(objection, ", whatever the answers");
+        buf_add(&text, objection,
+                proviso != NULL ? (size_t)(proviso - objection) : strlen(objection));
+        buf_add_u8(&text, '\n');
+        buf_add_slice(&text, model);
+    }
     page_text(buf_cstr(&text), 4, out);
 }
 
@@ -129,8 +138,10 @@ static void page_new_beside(const struct journal *journal, struct buf *out)
 
 /* The commands on the page with which the user can repeat and analyse the run. */
 
-static void page_commands(const struct journal *journal, const struct failure *f, struct buf *out)
+static void page_commands(const struct scene *scene, struct buf *out)
 {
+    const struct journal *journal = scene->journal;
+    const struct failure *f = scene->f;
     char until[32] = "";
     unsigned long long seed = journal->options.seed;
     if (journal->options.until_ns != INT64_MAX) {
@@ -174,7 +185,7 @@ static void page_commands(const struct journal *journal, const struct failure *f
         buf_add_str(out, journal_has_applications(journal) ? " --kinds log,request,answer"
                                                            : " --kinds log");
     } else {
-        buf_printf(out, " --break %llu", (unsigned long long)f->event);
+        buf_printf(out, " --break %llu", (unsigned long long)scene->event);
     }
     if (!journal_is_real(journal)) {
         app_commands_add_options(&journal->options.apps, journal->s, out);
@@ -187,7 +198,8 @@ static void page_calls_command(const struct scene *scene, struct buf *out)
 {
     const struct journal *journal = scene->journal;
     struct buf key = {.mem = scene->mem};
-    if (journal->stored.path == NULL || scene->call == CALL_NONE ||
+    if (journal->stored.path == NULL ||
+        (scene->call == CALL_NONE && scene->f->calls.client == NULL) ||
         (journal_is_real(journal) && journal->stored.calls.len == 0)) {
         return;
     }
@@ -232,8 +244,12 @@ static void page_evidence(struct scene *scene, struct buf *out)
     const struct journal *journal = scene->journal;
     bool recorded = journal->record != NULL;
     unsigned parts = scene->topic->parts;
-    if (scene->has_calls) {
+    if (scene->proof != NULL) {
+        struct buf meanwhile = {.mem = scene->mem};
         page_contradiction(scene, out);
+        bool any = scene->diverged.text != NULL || page_meanwhile(scene, &meanwhile);
+        buf_add_slice(out, buf_slice(&meanwhile));
+        buf_add_str(&scene->summary, any ? "" : buf_cstr(&meanwhile));
     }
     if (recorded) {
         page_reasons(scene, out);
@@ -265,7 +281,7 @@ void print_failure_page(const struct journal *journal, struct buf *out)
     struct mem_pool *pool = mem_pool_new(UINT64_MAX, -1);
     struct scene scene = scene_of(journal, f, mem_pool_mem(pool));
     struct buf commands = {.mem = scene.mem};
-    page_commands(journal, f, &commands);
+    page_commands(&scene, &commands);
     size_t after = page_count_lines(buf_slice(&commands)) + VERDICT_LINES;
     size_t taken = after + 1;
     scene.summary_room = taken + SUMMARY_LEAST < LAST_LINES ? LAST_LINES - taken : SUMMARY_LEAST;

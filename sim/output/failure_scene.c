@@ -1,6 +1,4 @@
 /* Decides what a failure is about: its topic, and its call, members, keys and leases. */
-#include <stdlib.h>
-
 #include "base/text.h"
 #include "failure.h"
 #include "journal/call_parts.h"
@@ -13,9 +11,11 @@ static const struct topic topics[] = {
       CLUE_HOLDER},
      0},
     {"client/resumes", {CLUE_STREAM, CLUE_RESTARTS, CLUE_COMPACTIONS, CLUE_WRITES}, 0},
+    {"client/", {CLUE_CLIENT, CLUE_STEPS, CLUE_RESTARTS, CLUE_LEADERS}, 0},
+    {"http/", {CLUE_ALARMS, CLUE_STEPS, CLUE_LEADERS, CLUE_CLIENT}, 0},
     {"lease/", {CLUE_RENEWALS, CLUE_LEADERS, CLUE_STEPS, CLUE_LEASE, CLUE_WRITES}, 0},
     {"lock/", {CLUE_LEASE, CLUE_HOLDER, CLUE_WRITES, CLUE_LEADERS, CLUE_RENEWALS, CLUE_LOCKS}, 0},
-    {"auth/", {CLUE_ALARMS, CLUE_PERMISSIONS, CLUE_RESTARTS}, 0},
+    {"auth/", {CLUE_ALARMS, CLUE_RESTARTS, CLUE_PERMISSIONS}, 0},
     {"linearizability/stale-read",
      {CLUE_STEPS, CLUE_LEADERS, CLUE_ROLES, CLUE_RESTARTS, CLUE_CLIENT},
      PART_EVENTS},
@@ -152,9 +152,23 @@ static int64_t lease_in_key(struct slice key)
     return last.len >= 6 && slice_hex_to_u64(last, &id) == 0 ? (int64_t)id : 0;
 }
 
+/* Reverses the escapes with which judges write the bytes of a key. */
+static struct slice unquoted(struct slice key, struct mem *mem)
+{
+    struct buf bytes = {.mem = mem};
+    while (key.len > 0) {
+        uint64_t byte = key.ptr[0];
+        bool escaped = slice_starts_with(key, "\\x") && key.len >= 4 &&
+                       slice_hex_to_u64(slice_of(key.ptr + 2, 2), &byte) == 0;
+        buf_add_u8(&bytes, (uint8_t)byte);
+        key = slice_from(key, escaped ? 4 : 1);
+    }
+    return buf_slice(&bytes);
+}
+
 /* Judges quote keys, and write a lease as "lease" and its hexadecimal ID. Quotes within braces are
  * the fields of a request. */
-static void add_named_subjects(struct subjects *subjects, struct slice text)
+static void add_named_subjects(struct subjects *subjects, struct slice text, struct mem *mem)
 {
     int depth = 0;
     while (text.len > 0) {
@@ -162,7 +176,7 @@ static void add_named_subjects(struct subjects *subjects, struct slice text)
         uint64_t id;
         depth += (text.ptr[0] == '{') - (text.ptr[0] == '}');
         if (text.ptr[0] == '"') {
-            struct slice key = slice_cut(&rest, '"');
+            struct slice key = unquoted(slice_cut(&rest, '"'), mem);
             subjects_add_key(subjects, depth == 0 ? key : slice_of("", 0));
             subjects_add_lease(subjects, depth == 0 ? lease_in_key(key) : 0);
         } else if (slice_starts_with(text, "lease ")) {
@@ -207,108 +221,85 @@ static void add_subjects_of(struct scene *scene, uint32_t index, bool any_key)
     }
 }
 
-uint32_t scene_call_of(const struct call_log *log, const struct contradicting_call *told)
+static void add_member_of(struct scene *scene, const struct call *call)
 {
-    for (uint32_t i = 0; i < log->calls.count; i++) {
-        const struct call *call = &log->calls.items[i];
-        if (call->sent_ns == told->sent_ns &&
-            strcmp(call->route->client->name, told->client) == 0 &&
-            slice_starts_with(slice_str(told->request), call_method_name(call->method))) {
-            return i;
-        }
-    }
-    return CALL_NONE;
+    size_t member = call->route->endpoint != NULL
+                        ? journal_find_endpoint(scene->journal, call->route->endpoint)
+                        : SIZE_MAX;
+    scene->members |= member != SIZE_MAX ? bit(member) : 0;
 }
 
-static void read_contradiction(struct scene *scene)
+static void read_proof(struct scene *scene)
 {
-    const struct journal *journal = scene->journal;
-    const struct contradiction *c = &journal->contradiction;
-    add_named_subjects(&scene->subjects, slice_str(c->objection));
+    const struct contradiction *c = scene->proof;
+    add_named_subjects(&scene->subjects, slice_str(c->objection), scene->mem);
+    scene->earlier = CALL_NONE; /* the proof may do without the call that the judge has named */
     for (const struct contradicting_call *call = c->calls.items;
          call < c->calls.items + c->calls.count; call++) {
         scene->from_ns = call->sent_ns < scene->from_ns ? call->sent_ns : scene->from_ns;
-        if (call->wrong) {
-            scene->call = scene_call_of(&journal->calls, call);
-            scene->members = scene_members_in(journal, call->member);
-            const char *id = strstr(call->answer, "watch_id: ");
-            scene->watch_id = id != NULL ? strtoll(id + strlen("watch_id: "), NULL, 10) : 0;
-            scene->time_ns = call->answered_ns != INT64_MAX ? call->answered_ns : scene->time_ns;
-        }
+        scene->wrong = call->wrong ? call : scene->wrong;
+        scene->earlier = call->witness ? call->index : scene->earlier;
     }
-    if (scene->call != CALL_NONE) {
-        add_subjects_of(scene, scene->call, scene->subjects.key_count == 0);
+    if (scene->wrong->answered_ns != INT64_MAX) {
+        scene->time_ns = scene->failed_ns = scene->wrong->answered_ns;
     }
+    add_member_of(scene, &scene->journal->calls.calls.items[scene->call]);
+    add_subjects_of(scene, scene->call, scene->subjects.key_count == 0);
     /* The lease of a key is in the call that has put it. */
     for (size_t i = c->calls.count; i-- > 0 && scene->subjects.lease_count == 0;) {
-        uint32_t index = scene_call_of(&journal->calls, &c->calls.items[i]);
-        if (index != CALL_NONE) {
-            add_subjects_of(scene, index, false);
-        }
+        add_subjects_of(scene, c->calls.items[i].index, false);
     }
 }
 
-/* A judge names a call by its client, its method and the time of its sending. */
-static uint32_t call_in_text(const struct scene *scene)
+bool scene_is_of_client(const struct scene *scene, const struct call *call)
 {
-    const struct call_log *log = &scene->journal->calls;
-    struct buf time = {.mem = scene->mem};
-    for (uint32_t i = 0; i < log->calls.count; i++) {
-        const struct call *call = &log->calls.items[i];
-        if (call->sent_order == CALL_NONE || !has_word(scene->text, call->route->client->name) ||
-            !has_word(scene->text, call_method_name(call->method))) {
-            continue;
-        }
-        buf_clear(&time);
-        buf_add_str(&time, "at ");
-        format_time(scene->journal, call->sent_ns, &time);
-        if (has_word(scene->text, buf_cstr(&time))) {
-            return i;
-        }
-    }
-    return CALL_NONE;
+    const struct failure_calls *of = &scene->f->calls;
+    const struct call_client *client = call->route->client;
+    return of->client != NULL && call->queued_ns <= of->until_ns &&
+           (call->queued_ns >= of->from_ns || of->from_ns == of->until_ns) &&
+           strcmp(client->source == SOURCE_COMMAND ? "ctl" : client->name, of->client) == 0;
 }
 
-/* Returns the first call of the failed request that has not succeeded, or else its last. */
-static uint32_t call_of_request(const struct scene *scene)
+static void read_call(struct scene *scene, uint32_t index)
 {
-    const struct journal *journal = scene->journal;
-    const struct op *op = NULL;
-    uint32_t last = CALL_NONE;
-    for (size_t i = 0; i < journal->ops.count && scene->f->since != 0; i++) {
-        const struct op *at = &journal->ops.items[i];
-        op = at->call_event == scene->f->since && at->return_event == scene->f->event ? at : op;
-    }
-    for (uint32_t i = 0; i < journal->calls.calls.count && op != NULL; i++) {
-        const struct call *call = &journal->calls.calls.items[i];
-        const struct call_client *client = call->route->client;
-        if (call->sent_ns >= op->call_ns && call->sent_ns < op->return_ns &&
-            strcmp(client->source == SOURCE_COMMAND ? "ctl" : client->name, op->client) == 0) {
-            last =
-                last == CALL_NONE || journal->calls.calls.items[last].end == CALL_END_OK ? i : last;
-        }
-    }
-    return last;
-}
-
-static void read_request(struct scene *scene)
-{
-    const struct journal *journal = scene->journal;
-    scene->call = call_in_text(scene);
-    scene->call = scene->call != CALL_NONE ? scene->call : call_of_request(scene);
-    if (scene->call == CALL_NONE) {
-        return;
-    }
-    const struct call *call = &journal->calls.calls.items[scene->call];
+    const struct call *call = &scene->journal->calls.calls.items[index];
     /* What comes long after a call that got no answer in time does not explain that. */
-    int64_t due_ns = scene->f->verdict == VERDICT_STALLED && call->first_message == CALL_NONE
-                         ? call->sent_ns + journal->oracle.timeouts.election_ns
+    int64_t due_ns = scene->f->verdict == VERDICT_STALLED && call->first_message == CALL_NONE &&
+                             call->sent_order != CALL_NONE
+                         ? call->sent_ns + scene->journal->oracle.timeouts.election_ns
                          : INT64_MAX;
-    due_ns = call->end_ns < due_ns ? call->end_ns : due_ns;
-    scene->from_ns = call->sent_ns;
+    if (index == scene->call) {
+        due_ns = call->end_ns < due_ns ? call->end_ns : due_ns;
+        scene->failed_ns = call->end_ns < scene->failed_ns ? call->end_ns : scene->failed_ns;
+    }
+    scene->from_ns = call->queued_ns < scene->from_ns ? call->queued_ns : scene->from_ns;
     scene->time_ns = due_ns < scene->time_ns ? due_ns : scene->time_ns;
-    scene->members |= scene_members_in(journal, call_member_name(journal->s, call));
-    add_subjects_of(scene, scene->call, scene->subjects.key_count == 0);
+    add_member_of(scene, call);
+    add_subjects_of(scene, index, scene->subjects.key_count == 0);
+}
+
+static void read_client(struct scene *scene)
+{
+    const struct failure_calls *of = &scene->f->calls;
+    const struct call_log *log = &scene->journal->calls;
+    scene->time_ns = scene->failed_ns = of->until_ns;
+    scene->from_ns = of->from_ns;
+    for (uint32_t i = 0; i < log->calls.count && of->from_ns < of->until_ns; i++) {
+        if (scene_is_of_client(scene, &log->calls.items[i])) {
+            read_call(scene, i);
+        }
+    }
+}
+
+uint64_t scene_event_at(const struct scene *scene, int64_t time_ns)
+{
+    const struct record *record = scene->journal->record;
+    uint64_t event = scene->f->event;
+    for (size_t i = record != NULL && time_ns < scene->f->time_ns ? record->lines.count : 0;
+         i-- > 0 && record->lines.items[i].time_ns > time_ns;) {
+        event = i > 0 ? record->lines.items[i - 1].event : event;
+    }
+    return event;
 }
 
 bool scene_has_name(const struct scene *scene, const char *text)
@@ -337,9 +328,9 @@ static void read_names(struct scene *scene)
             (void)slice_cut(&rest, '"');
             subjects_add_key(&scene->names, slice_cut(&rest, '"'));
         }
-        add_named_subjects(
-            &scene->names,
-            slice_str(scene->has_calls ? scene->journal->contradiction.objection : ""));
+        add_named_subjects(&scene->names,
+                           slice_str(scene->proof != NULL ? scene->proof->objection : ""),
+                           scene->mem);
     }
     /* Every user may have been changed by root, so its name would select too much. */
     if (failed->route->user != NULL &&
@@ -362,7 +353,6 @@ static void read_names(struct scene *scene)
 
 struct scene scene_of(const struct journal *journal, const struct failure *f, struct mem *mem)
 {
-    const struct contradiction *c = &journal->contradiction;
     struct buf text = {.mem = mem};
     format_names(journal, f->text, &text);
     struct scene scene = {.journal = journal,
@@ -370,20 +360,25 @@ struct scene scene_of(const struct journal *journal, const struct failure *f, st
                           .f = f,
                           .topic = topic_of(f->row),
                           .text = buf_cstr(&text),
-                          .has_calls = c->calls.count > 0 && c->objection != NULL &&
-                                       &journal->failures.items[c->failure] == f,
-                          .call = CALL_NONE,
-                          .watch_id = -1,
+                          .proof = f->calls.proof,
+                          .call = f->calls.failed != 0 ? f->calls.failed - 1 : CALL_NONE,
+                          .earlier = f->calls.earlier != 0 ? f->calls.earlier - 1 : CALL_NONE,
+                          .failed_ns = f->time_ns,
                           .from_ns = f->time_ns,
                           .time_ns = f->time_ns,
                           .summary = {.mem = mem}};
-    if (scene.has_calls) {
-        read_contradiction(&scene);
+    if (scene.proof != NULL) {
+        read_proof(&scene);
     } else {
         scene.members = scene_members_in(journal, scene.text);
-        add_named_subjects(&scene.subjects, buf_slice(&text));
-        read_request(&scene);
+        add_named_subjects(&scene.subjects, buf_slice(&text), mem);
+        if (scene.call != CALL_NONE) {
+            read_call(&scene, scene.call);
+        } else if (f->calls.client != NULL) {
+            read_client(&scene);
+        }
     }
+    scene.event = scene_event_at(&scene, scene.failed_ns);
     if (scene_has_clue(&scene, CLUE_PERMISSIONS) && scene.call != CALL_NONE) {
         read_names(&scene);
     }

@@ -62,7 +62,7 @@ void page_config(const struct journal *journal, const struct oracle_config *c, s
 
 /* failure_picture.c */
 /* Appends the calls that a report draws, as contradiction_write does; nothing if there are none. */
-void write_failure_calls(const struct journal *journal, struct buf *out);
+void write_failure_calls(const struct journal *journal, const struct failure *f, struct buf *out);
 
 /* print_text.c */
 

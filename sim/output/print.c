@@ -71,7 +71,17 @@ static void print_left_out(struct printing *t)
 {
     const struct journal *journal = t->journal;
     struct buf text = {.mem = journal->mem};
-    for (enum need need = 0; need < NEED_COUNT; need++) {
+    size_t unchecked = 0;
+    for (size_t i = 0; i < rule_count(); i++) {
+        unchecked += journal->tally.rules[i].lacks != 0;
+    }
+    /* What else could have failed matters less than what has. */
+    bool is_brief = journal->failures.count > 0 && !t->story;
+    if (is_brief && unchecked > 0) {
+        buf_printf(t->out, "unchecked  %zu rules on this platform; --story names them\n",
+                   unchecked);
+    }
+    for (enum need need = 0; need < NEED_COUNT && !is_brief; need++) {
         buf_clear(&text);
         (void)rules_write_unjudged(&journal->tally, need, &text);
         print_list(t, "unchecked", buf_cstr(&text));

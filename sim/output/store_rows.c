@@ -221,6 +221,29 @@ static void save_artifact(struct saving *s, const char *name,
     }
 }
 
+/* Saves the calls that a report draws: first those of the worst failure. */
+static void save_pictures(struct saving *s)
+{
+    const struct journal *journal = s->journal;
+    const struct failure *worst = journal_worst_failure(journal);
+    size_t count = 0;
+    for (size_t i = 0; worst != NULL && i <= journal->failures.count; i++) {
+        const struct failure *f = i == 0 ? worst : &journal->failures.items[i - 1];
+        char name[32] = "contradiction";
+        buf_clear(&s->text);
+        if (i == 0 || (f != worst && f->calls.proof != NULL)) {
+            write_failure_calls(journal, f, &s->text);
+        }
+        if (s->text.len > 0 && count++ > 0) {
+            fmt(name, sizeof(name), "contradiction-%zu", count);
+        }
+        if (s->text.len > 0) {
+            STORE_ROW(s->store, STORE_ARTIFACT, store_int(s->number), store_text(name),
+                      store_slice(buf_slice(&s->text)));
+        }
+    }
+}
+
 static void save_probes(struct saving *s)
 {
     const struct probe_site *sites = probe_sites();
@@ -351,7 +374,7 @@ void output_save(const struct journal *journal, const char *build, struct store 
     save_observed(&s, SERVICE_LINEARIZABLE);
     save_observed(&s, SERVICE_SERIALIZABLE);
     save_failures(&s);
-    save_artifact(&s, "contradiction", write_failure_calls);
+    save_pictures(&s);
     save_artifact(&s, "step-calls", commands_write_calls);
     save_probes(&s);
     save_metrics(&s);

@@ -26,6 +26,7 @@ struct snapshot_take {
     struct buf member; /* the first chunk of the file, kept until it is written */
     bool begun;
     uint64_t state_hash;
+    uint64_t state_parts;
     revision_t revision;
     int64_t start_ns;
     uint64_t bytes;
@@ -145,6 +146,7 @@ static void observe_taken(const struct snapshot_take *take, index_t compact_to)
     event.snapshot.term = take->head.term;
     event.snapshot.what = OBS_SNAPSHOT_TAKEN;
     event.snapshot.state_hash = take->state_hash;
+    event.snapshot.state_parts = take->state_parts;
     event.snapshot.revision = take->revision;
     event.snapshot.first = compact_to + 1;
     env_observe(take->server->env, &event);
@@ -264,7 +266,7 @@ static void begin(struct server *server)
     take->head.term = server->applied_term;
     take->head.epoch = server->members.epoch;
     state_conf(&server->members, &take->head.conf);
-    take->state_hash = server_state_hash(server);
+    take->state_hash = server_state_hash(server, &take->state_parts);
     take->revision = mvcc_revision(server->mvcc);
     take->start_ns = env_now_ns(env);
     buf_init(&take->member, env->mem);

@@ -98,6 +98,7 @@ struct audit {
     bool other_writers; /* the log lacks some of the calls */
     bool resumed;       /* audit_resume has cleared `stopped` */
     bool stopped;       /* a rule is broken, or the history cannot be judged */
+    size_t watch;       /* the one that is being checked, as in the verdict */
 
     struct exchange *exchanges; /* one for each call of the log */
     uint32_t *call_at;          /* by order: the index of the call */
@@ -272,7 +273,7 @@ size_t audit_starts(const struct audit *a, uint64_t member);
 
 /* failure.c */
 /* Records the first violation since the start or audit_resume, and stops the audit. `witness` may
- * be NULL. */
+ * be NULL. The text is one sentence, which a line "model: …" with the model's state may follow. */
 void audit_fail(struct audit *a, enum rule_name rule, const struct exchange *x,
                 const struct exchange *witness, const char *format, ...)
     __attribute__((format(printf, 5, 6)));

@@ -81,11 +81,13 @@ static char *add_violation(struct audit *a, enum rule_name rule, const struct ex
                            const struct exchange *witness)
 {
     struct answers_verdict *v = a->verdict;
+    uint32_t other =
+        witness != NULL && witness != x ? (uint32_t)(witness - a->exchanges) : CALL_NONE;
     if (v->rule == NULL) {
         v->rule = rule_at(rule);
         v->call = (uint32_t)(x - a->exchanges);
-        v->witness =
-            witness != NULL && witness != x ? (uint32_t)(witness - a->exchanges) : CALL_NONE;
+        v->witness = other;
+        v->watch = a->watch;
         suspects_note_failure(a, 0);
         return v->text;
     }
@@ -95,6 +97,8 @@ static char *add_violation(struct audit *a, enum rule_name rule, const struct ex
     struct answers_further *further = &v->further[v->further_count++];
     further->rule = rule_at(rule);
     further->call = (uint32_t)(x - a->exchanges);
+    further->witness = other;
+    further->watch = a->watch;
     suspects_note_failure(a, v->further_count);
     return further->text;
 }
@@ -131,7 +135,8 @@ void audit_fail(struct audit *a, enum rule_name rule, const struct exchange *x,
     buf_vprintf(&text, format, args);
     va_end(args);
     if (place == a->verdict->text) {
-        fmt(a->verdict->what, sizeof(a->verdict->what), "%s", buf_cstr(&text) + head);
+        fmt(a->verdict->what, sizeof(a->verdict->what), "%.*s",
+            (int)strcspn(buf_cstr(&text) + head, "\n"), buf_cstr(&text) + head);
     }
     add_call(a, &text, x);
     if (witness != NULL && witness != x) {

@@ -7,6 +7,7 @@
  */
 #include "answers/fewest.h"
 #include "base/assert.h"
+#include "base/fmt.h"
 
 #include <string.h>
 
@@ -20,8 +21,10 @@
 struct search {
     const struct call_log *log;
     struct answers_facts facts;
-    const struct answers_verdict *first;
-    struct answers_verdict last; /* of the smallest history so far */
+    const struct answers_finding *first;
+    /* Of the smallest history so far. */
+    char text[ANSWERS_TEXT_BYTES];
+    uint32_t witness;
     struct mem *mem;
     bool *kept;
     uint32_t *cuts; /* for each call: its answers are known up to this order */
@@ -104,9 +107,11 @@ static bool still_objects(struct search *s)
     }
     renumber(&log, mem);
     answers_judge(&log, &s->facts, verdict);
-    bool same = verdict->rule == s->first->rule && verdict->call == s->first->call;
+    struct answers_finding again = *s->first;
+    bool same = answers_find_again(verdict, &again);
     if (same) {
-        s->last = *verdict;
+        fmt(s->text, sizeof(s->text), "%s", again.text);
+        s->witness = again.witness;
     }
     mem_pool_free(pool);
     return same;
@@ -217,80 +222,95 @@ static void describe_response(const struct search *s, void *response, struct mem
     }
 }
 
-/* Finds the messages of one watch among those of its stream. */
-struct watch_filter {
-    int64_t id;                /* negative: all messages count */
-    ARRAY(uint32_t) creations; /* the requests that create watches; CALL_NONE: the first request */
-    size_t created;            /* how many of them were answered, which happens in their order */
-    bool is_first;             /* the first request has made a watch with this ID */
-    uint32_t creation;         /* the last one that has made a watch with this ID */
-};
+static bool creates_watch(const Etcdserverpb__WatchRequest *request)
+{
+    return request != NULL &&
+           request->request_union_case == ETCDSERVERPB__WATCH_REQUEST__REQUEST_UNION_CREATE_REQUEST;
+}
 
-/* True if the message is about the watch, unless it is the request that creates it. */
-static bool is_of_watch(const struct search *s, struct watch_filter *f, uint32_t index,
-                        struct mem *scratch)
+/* Finds the watch with this number; for 0, the one that has got the message `last`. A member
+ * answers the requests for watches in their order. */
+static void find_watch(const struct search *s, size_t number, const struct call_message *last,
+                       struct mem *scratch, struct contradicting_call *out)
+{
+    const struct call_message *messages = s->log->messages.items;
+    const struct call *call = &s->log->calls.items[out->index];
+    const Etcdserverpb__WatchResponse *answer =
+        number == 0 && last != NULL ? call_message_unpack(s->log, last, scratch) : NULL;
+    ARRAY(uint32_t) creations = {0};
+    size_t answered = 0;
+    if (creates_watch(call_request(call, scratch))) {
+        *ARRAY_PUSH(scratch, creations) = CALL_NONE;
+    }
+    for (uint32_t i = call->first_message; i != CALL_NONE; i = messages[i].next) {
+        void *message = call_message_unpack(s->log, &messages[i], scratch);
+        const Etcdserverpb__WatchResponse *response = messages[i].received ? message : NULL;
+        if (!messages[i].received && creates_watch(message)) {
+            *ARRAY_PUSH(scratch, creations) = i;
+        } else if (response != NULL && response->created) {
+            answered++;
+            bool is = answer != NULL
+                          ? response->watch_id == answer->watch_id && &messages[i] <= last
+                          : answered == number;
+            number = is ? answered : number;
+            out->watch_id = is ? response->watch_id : out->watch_id;
+        }
+        pb_free(scratch, message);
+    }
+    out->creation =
+        number > 0 && number <= creations.count ? creations.items[number - 1] : CALL_NONE;
+}
+
+/* True if the message is about the watch of `told`, or about all. */
+static bool is_of_watch(const struct search *s, const struct contradicting_call *told,
+                        uint32_t index, struct mem *scratch)
 {
     const struct call_message *m = &s->log->messages.items[index];
-    void *message = f->id >= 0 ? call_message_unpack(s->log, m, scratch) : NULL;
+    if (told->creation != CALL_NONE && index <= told->creation) {
+        return index == told->creation;
+    }
+    void *message = told->watch_id >= 0 ? call_message_unpack(s->log, m, scratch) : NULL;
     const Etcdserverpb__WatchRequest *request = message;
     const Etcdserverpb__WatchResponse *response = message;
-    if (message == NULL) {
-        return true;
-    }
-    bool is = false;
-    if (m->received) {
-        is = response->watch_id == f->id;
-        if (response->created && f->created < f->creations.count) {
-            f->creation = is ? f->creations.items[f->created] : f->creation;
-            f->is_first = f->is_first || (is && f->created == 0);
-            f->created++;
-        }
-    } else if (request->request_union_case ==
-               ETCDSERVERPB__WATCH_REQUEST__REQUEST_UNION_CREATE_REQUEST) {
-        *ARRAY_PUSH(scratch, f->creations) = index;
-    } else {
-        is = request->request_union_case ==
-                 ETCDSERVERPB__WATCH_REQUEST__REQUEST_UNION_CANCEL_REQUEST &&
-             request->cancel_request->watch_id == f->id;
-    }
+    bool is = message == NULL ||
+              (m->received ? response->watch_id == told->watch_id ||
+                                 (response->watch_id < 0 && !response->created)
+                           : request->request_union_case ==
+                                     ETCDSERVERPB__WATCH_REQUEST__REQUEST_UNION_CANCEL_REQUEST &&
+                                 request->cancel_request->watch_id == told->watch_id);
     pb_free(scratch, message);
     return is;
 }
 
 /* Describes the last messages of a stream before its answer, which is the message `last`, or an
- * error if that is NULL. Of several watches, only the one that has got the answer counts. */
-static void describe_earlier(const struct search *s, const struct call *call,
-                             const struct call_message *last, struct mem *scratch,
-                             struct contradicting_call *out)
+ * error if that is NULL. Of several watches, only one counts. */
+static void describe_earlier(const struct search *s, const struct call_message *last,
+                             struct mem *scratch, struct contradicting_call *out)
 {
     const struct call_message *messages = s->log->messages.items;
-    const Etcdserverpb__WatchResponse *answer = call->method == METHOD_WATCH && last != NULL
-                                                    ? call_message_unpack(s->log, last, scratch)
-                                                    : NULL;
-    struct watch_filter f = {.id = answer != NULL ? answer->watch_id : -1, .creation = CALL_NONE};
+    const struct call *call = &s->log->calls.items[out->index];
     ARRAY(uint32_t) told = {0};
-    *ARRAY_PUSH(scratch, f.creations) = CALL_NONE;
-    for (uint32_t i = call->first_message; i != CALL_NONE; i = messages[i].next) {
-        bool is = is_of_watch(s, &f, i, scratch);
-        if (&messages[i] == last) {
-            break;
-        }
-        if (is) {
+    if (call->method == METHOD_WATCH) {
+        find_watch(s, out->wrong ? s->first->watch : 0, last, scratch, out);
+    }
+    for (uint32_t i = call->first_message; i != CALL_NONE && &messages[i] != last;
+         i = messages[i].next) {
+        if (is_of_watch(s, out, i, scratch)) {
             *ARRAY_PUSH(scratch, told) = i;
         }
     }
-    if (f.creation != CALL_NONE && !f.is_first) {
+    if (out->creation != CALL_NONE) {
         out->request = "Watch, a stream that began with another watch";
     }
-    size_t most = f.creation != CALL_NONE ? EARLIER_MAX - 1 : EARLIER_MAX;
-    for (size_t k = told.count > most ? told.count - most : 0;
-         k < told.count || f.creation != CALL_NONE;) {
-        bool creates = k == told.count || f.creation < told.items[k];
-        uint32_t i = creates ? f.creation : told.items[k++];
-        f.creation = creates ? CALL_NONE : f.creation;
-        void *message = call_message_unpack(s->log, &messages[i], scratch);
+    size_t most = EARLIER_MAX - (out->creation != CALL_NONE);
+    for (size_t k = 0; k < told.count; k++) {
+        const struct call_message *m = &messages[told.items[k]];
+        if (k + most < told.count && told.items[k] != out->creation) {
+            continue;
+        }
+        void *message = call_message_unpack(s->log, m, scratch);
         const char *text = NULL;
-        if (messages[i].received || message == NULL) {
+        if (m->received || message == NULL) {
             describe_response(s, message, scratch, out);
             text = out->answer;
         } else {
@@ -298,7 +318,7 @@ static void describe_earlier(const struct search *s, const struct call *call,
             text = mem_strdup(s->mem, text, strlen(text));
         }
         *ARRAY_PUSH(s->mem, out->earlier) =
-            (struct contradicting_message){text, messages[i].at_ns, messages[i].received};
+            (struct contradicting_message){text, m->at_ns, m->received};
     }
     out->answer = "";
 }
@@ -343,22 +363,32 @@ static struct contradicting_call describe(const struct search *s, uint32_t index
                                      .answer = "",
                                      .sent_ns = call->sent_ns,
                                      .answered_ns = INT64_MAX,
-                                     .wrong = index == s->first->call};
+                                     .wrong = index == s->first->call,
+                                     .index = index,
+                                     .message = CALL_NONE,
+                                     .watch_id = -1,
+                                     .creation = CALL_NONE};
     for (uint32_t i = call->first_message; i != CALL_NONE; i = s->log->messages.items[i].next) {
         const struct call_message *m = &s->log->messages.items[i];
         last = m->received && m->order <= s->cuts[index] ? m : last;
     }
     if (last != NULL && !(out.wrong && part.end == CALL_END_ERROR)) {
         out.answered_ns = last->at_ns;
-        describe_earlier(s, call, last, scratch, &out);
+        out.message = (uint32_t)(last - s->log->messages.items);
+        describe_earlier(s, last, scratch, &out);
         describe_response(s, call_message_unpack(s->log, last, scratch), scratch, &out);
+        /* The response for another watch only shows that the stream still works. */
+        if (!is_of_watch(s, &out, out.message, scratch)) {
+            out.message = CALL_NONE;
+            out.answer = "nothing more for this watch";
+        }
     } else if (part.end == CALL_END_OK) {
         out.answered_ns = call->end_ns;
         describe_response(s, call_response(call, scratch), scratch, &out);
     } else if (part.end == CALL_END_ERROR) {
         struct slice error = call_bytes_read(call->answer, &(struct buf){.mem = scratch});
         out.answered_ns = call->end_ns;
-        describe_earlier(s, call, NULL, scratch, &out);
+        describe_earlier(s, NULL, scratch, &out);
         out.answer = mem_strdup(s->mem, (const char *)error.ptr, error.len);
     }
     out.member = out.member != NULL ? out.member : member_at(s, call, scratch);
@@ -367,10 +397,9 @@ static struct contradicting_call describe(const struct search *s, uint32_t index
 }
 
 /* Returns the third line of a verdict's text, which follows the name and the words of the rule. */
-static const char *objection_of(const struct answers_verdict *verdict, bool unanswered,
-                                struct mem *mem)
+static const char *objection_of(const char *whole, bool unanswered, struct mem *mem)
 {
-    struct slice rest = slice_str(verdict->text);
+    struct slice rest = slice_str(whole);
     struct buf text = {.mem = mem};
     (void)slice_cut(&rest, '\n');
     (void)slice_cut(&rest, '\n');
@@ -379,35 +408,36 @@ static const char *objection_of(const struct answers_verdict *verdict, bool unan
     return buf_cstr(&text);
 }
 
-void answers_fewest(const struct call_log *log, const struct answers_facts *facts,
-                    const struct answers_verdict *verdict, struct mem *mem,
+void answers_fewest(const struct answers_finding *finding, struct mem *mem,
                     struct contradiction *out)
 {
+    const struct call_log *log = finding->log;
     struct search *s = mem_zalloc(mem, 1, sizeof(*s));
     *s = (struct search){.log = log,
-                         .facts = *facts,
-                         .first = verdict,
-                         .last = *verdict,
+                         .facts = *finding->facts,
+                         .first = finding,
+                         .witness = finding->witness,
                          .mem = mem,
                          .kept = mem_zalloc(mem, log->calls.count, sizeof(bool)),
                          .cuts = mem_zalloc(mem, log->calls.count, sizeof(uint32_t))};
+    fmt(s->text, sizeof(s->text), "%s", finding->text);
     memset(s->cuts, 0xFF, log->calls.count * sizeof(uint32_t)); /* CALL_NONE */
     if (log->calls.count <= CALLS_MAX) {
         search(s);
     }
     *out = (struct contradiction){.among = log->calls.count,
                                   .fewest = log->calls.count <= CALLS_MAX && s->work < WORK_MAX};
-    uint32_t witness = out->fewest ? s->last.witness : verdict->witness;
+    uint32_t witness = out->fewest ? s->witness : finding->witness;
     for (uint32_t i = 0; i < log->calls.count; i++) {
-        s->kept[i] = (out->fewest && s->kept[i]) || i == verdict->call || i == witness;
+        s->kept[i] = (out->fewest && s->kept[i]) || i == finding->call || i == witness;
         if (s->kept[i]) {
             struct contradicting_call call = describe(s, i);
             call.witness = i == witness;
             contradiction_add(out, call, mem);
         }
     }
-    out->objection =
-        objection_of(out->fewest ? &s->last : verdict, out->fewest && !s->facts.other_clients, mem);
+    out->objection = objection_of(out->fewest ? s->text : finding->text,
+                                  out->fewest && !s->facts.other_clients, mem);
     mem_free(mem, s->cuts);
     mem_free(mem, s->kept);
     mem_free(mem, s);

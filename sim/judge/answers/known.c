@@ -117,12 +117,31 @@ static size_t failure_count(const struct answers_verdict *v)
 static struct answers_finding failure_at(const struct answers_verdict *v, size_t number)
 {
     if (number == 0) {
-        return (struct answers_finding){
-            .rule = v->rule, .text = v->text, .call = v->call, .witness = v->witness};
+        return (struct answers_finding){.rule = v->rule,
+                                        .text = v->text,
+                                        .call = v->call,
+                                        .witness = v->witness,
+                                        .watch = v->watch};
     }
     const struct answers_further *f = &v->further[number - 1];
-    return (struct answers_finding){
-        .rule = f->rule, .text = f->text, .call = f->call, .witness = CALL_NONE};
+    return (struct answers_finding){.rule = f->rule,
+                                    .text = f->text,
+                                    .call = f->call,
+                                    .witness = f->witness,
+                                    .watch = f->watch};
+}
+
+bool answers_find_again(const struct answers_verdict *verdict, struct answers_finding *f)
+{
+    for (size_t i = 0; i < failure_count(verdict); i++) {
+        const struct answers_finding other = failure_at(verdict, i);
+        if (other.rule == f->rule && other.call == f->call && other.watch == f->watch) {
+            f->text = other.text;
+            f->witness = other.witness;
+            return true;
+        }
+    }
+    return false;
 }
 
 /* Returns the line of a failure's text that says what is wrong. */
@@ -205,6 +224,8 @@ static struct trial *explain(const struct trial *t, size_t number, bool affected
 {
     const struct answers_split *split = t->facts.split;
     *f = failure_at(&t->verdict, number);
+    f->log = t->log;
+    f->facts = &t->facts;
     if (split != NULL && (split->match.bug != NULL) == affected && follows_from_split(f->rule)) {
         struct answers_facts facts = t->facts;
         facts.split = NULL;
@@ -246,8 +267,7 @@ void answers_explain(const struct call_log *log, const struct answers_facts *fac
         i = next != NULL ? 0 : i + 1;
     }
     const struct trial *first = t->verdict.rule != NULL ? t : strict;
-    *out = (struct answers_findings){
-        .verdict = &t->verdict, .log = first->log, .facts = first->facts, .first = &first->verdict};
+    *out = (struct answers_findings){.verdict = &t->verdict, .first = &first->verdict};
     for (size_t i = 0; i < failure_count(&t->verdict); i++) {
         (void)explain(t, i, false, mem, ARRAY_PUSH(mem, out->list));
         *out->list.items[i].match.undecided = '\0';

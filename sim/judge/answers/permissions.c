@@ -192,6 +192,23 @@ static bool members_differ(struct audit *a, const struct exchange *x)
     return false;
 }
 
+/* Returns the line of a failure that says what the model knows of the call's user. */
+static const char *model_line(struct audit *a, const struct exchange *x,
+                              const struct model_auth *auth)
+{
+    struct buf text = {.mem = a->scratch};
+    const Etcdserverpb__AuthenticateRequest *login =
+        x->call->method == METHOD_AUTHENTICATE ? call_request(x->call, a->scratch) : NULL;
+    if (auth != NULL) {
+        buf_add_str(&text, "\nmodel: ");
+        model_auth_write(auth, login != NULL ? login->name : x->call->route->user, &text);
+    }
+    if (auth != NULL && is_auth(x) && login == NULL) {
+        model_auth_write_names(auth, &text);
+    }
+    return buf_cstr(&text);
+}
+
 static void change_answered(struct audit *a, const struct exchange *x)
 {
     struct permissions *p = a->permissions;
@@ -211,11 +228,12 @@ static void change_answered(struct audit *a, const struct exchange *x)
     if (last_period(p)->states.count == 0 && !members_differ(a, x)) {
         struct model_auth auth =
             before.states.count > 0 ? before.states.items[0].auth : (struct model_auth){0};
+        const char *line = model_line(a, x, &auth);
         int err =
             model_auth_apply(&auth, a->mem, x->call->route->user, p->changes[slot].request, NULL);
         audit_fail(a, RULE_AUTH_PERMITTED, x, NULL,
-                   "a change has succeeded, and the model expects %s",
-                   err != 0 ? err_text(err) : "another revision");
+                   "a change has succeeded, and the model expects %s%s",
+                   err != 0 ? err_text(err) : "another revision", line);
     }
 }
 
@@ -397,7 +415,7 @@ static bool is_known_bug(struct audit *a, const struct question *q)
                                            has_permission_twice(a, *q) || members_differ(a, q->x));
 }
 
-static void check_answer(struct audit *a, const struct exchange *x, const struct exchange *change)
+static void check_answer(struct audit *a, const struct exchange *x)
 {
     struct question q = {.x = x, .span = audit_span(a, x), .error = x->error};
     if (x->error == AUTH_REVISION_OLD) {
@@ -428,17 +446,19 @@ static void check_answer(struct audit *a, const struct exchange *x, const struct
     } else if (is_known_bug(a, &q)) {
         return;
     } else if (q.difference != NULL) {
-        audit_fail(a, RULE_AUTH_DIFFER, x, change, "%s", q.difference);
+        audit_fail(a, RULE_AUTH_DIFFER, x, NULL, "%s", q.difference);
     } else {
-        audit_fail(a, x->error != 0 ? RULE_AUTH_REFUSED : RULE_AUTH_PERMITTED, x, change,
-                   "the model expects %s", q.expected != 0 ? err_text(q.expected) : "no error");
+        audit_fail(a, x->error != 0 ? RULE_AUTH_REFUSED : RULE_AUTH_PERMITTED, x, NULL,
+                   "the model expects %s%s", q.expected != 0 ? err_text(q.expected) : "no error",
+                   q.token_ended && q.expected == ERR_ETCD_AUTH_TOKEN
+                       ? "\nmodel: the user was deleted or got a new password after the login"
+                       : model_line(a, x, q.auth));
     }
 }
 
 void audit_permissions(struct audit *a)
 {
     struct permissions *p = a->permissions = mem_zalloc(a->mem, 1, sizeof(*p));
-    const struct exchange *change = NULL;
     p->known_until = a->other_writers ? 0 : CALL_NONE;
     ARRAY_PUSH(a->mem, p->periods)->high = INT64_MAX;
     add_state(a, (struct state){0});
@@ -452,13 +472,13 @@ void audit_permissions(struct audit *a)
         const struct exchange *x = exchange_at(a, a->call_at[order]);
         bool answered = order == x->call->end_order && x->outcome == OUTCOME_OK;
         if (is_change(x) && order == x->call->sent_order) {
-            change_sent(a, change = x);
+            change_sent(a, x);
         } else if (is_change(x) && answered) {
             change_answered(a, x);
         } else if (answered ? !x->inherited && (p->ever_enabled || is_auth(x))
                             : order == x->call->end_order && x->outcome == OUTCOME_FAILED &&
                                   audit_is_auth_error(x->error)) {
-            check_answer(a, x, change);
+            check_answer(a, x);
         }
     }
 }

@@ -225,6 +225,7 @@ static int permit(struct audit *a, const struct question *q, const struct model_
 
 bool question_agrees(struct audit *a, struct question *q, const struct model_auth *auth)
 {
+    q->auth = auth;
     q->difference = NULL;
     if (is_auth(q->x)) {
         ask_auth(a, q, *auth);

@@ -13,6 +13,7 @@ struct question {
     int error;        /* of the answer */
     bool token_ended; /* the call must fail if authentication is enabled */
     /* The results for the last state that was compared. */
+    const struct model_auth *auth;
     int expected;
     const char *difference;
 };

@@ -44,15 +44,18 @@ static void check_requests(struct audit *a, struct stream *s, uint32_t due)
 {
     const struct cancellation *open = stream_open_cancellation(s);
     if (s->answered < s->watchers.count && s->watchers.items[s->answered]->created <= due) {
+        a->watch = s->watchers.items[s->answered]->number;
         audit_fail(a, RULE_WATCH_SILENT, s->exchange, NULL,
                    "the watch %s was neither created nor refused in time",
                    fields_text(a->scratch, s->watchers.items[s->answered]->request));
     } else if (open != NULL && open->asked <= due) {
+        a->watch = open->target->number;
         audit_fail(a, RULE_WATCH_SILENT, s->exchange, NULL,
                    "the cancellation of the watch %s was not answered in time",
                    fields_text(a->scratch, open->target->request));
     } else if (s->progress_answered < s->progress.count &&
                s->progress.items[s->progress_answered] <= due && !starts_later(a, s, due)) {
+        a->watch = 0;
         audit_fail(a, RULE_WATCH_SILENT, s->exchange, NULL,
                    "a request for progress was not answered in time");
     }
@@ -76,6 +79,7 @@ void silence_check(struct audit *a, struct stream *s, int64_t now_ns)
     for (size_t i = 0; i < s->answered && s->watchers.items[i]->created <= due; i++) {
         struct watcher *w = s->watchers.items[i];
         if (!w->ended && map_get(&s->canceled_ids, (uint64_t)w->id) == NULL) {
+            a->watch = w->number;
             watcher_expect(a, w, audit_floor(a, due + 1));
             check_notification(a, s, w);
         }

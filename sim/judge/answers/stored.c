@@ -395,8 +395,8 @@ void answers_stored_contradiction(struct slice text, struct buf *out)
     struct answers_findings found;
     struct contradiction fewest;
     if (answers_judge_stored(text, NULL, out->mem, &found) == 0 && found.list.count > 0 &&
-        found.first->call != CALL_NONE) {
-        answers_fewest(found.log, &found.facts, found.first, out->mem, &fewest);
-        contradiction_write(&fewest, found.facts.zero_ns, out);
+        found.list.items->call != CALL_NONE) {
+        answers_fewest(found.list.items, out->mem, &fewest);
+        contradiction_write(&fewest, found.list.items->facts->zero_ns, out);
     }
 }

@@ -41,8 +41,10 @@ static void take_request(struct stream *s, const Etcdserverpb__WatchRequest *req
     switch (request->request_union_case) {
     case ETCDSERVERPB__WATCH_REQUEST__REQUEST_UNION_CREATE_REQUEST: {
         struct watcher *w = *ARRAY_PUSH(mem, s->watchers) = mem_alloc(mem, sizeof(*w));
-        *w = (struct watcher){
-            .stream = s->exchange, .request = request->create_request, .created = order};
+        *w = (struct watcher){.stream = s->exchange,
+                              .request = request->create_request,
+                              .number = s->watchers.count,
+                              .created = order};
         break;
     }
     case ETCDSERVERPB__WATCH_REQUEST__REQUEST_UNION_CANCEL_REQUEST:
@@ -93,6 +95,7 @@ static const char *take_creation(struct audit *a, struct stream *s,
         return "comes before the answer to an earlier cancellation";
     }
     struct watcher *w = s->watchers.items[s->answered++];
+    a->watch = w->number;
     w->heard = order;
     const Etcdserverpb__WatchCreateRequest *request = w->request;
     if (response->canceled) {
@@ -186,6 +189,7 @@ static const char *take_stream_progress(struct audit *a, struct stream *s, int64
         bool raced = a->facts->etcd &&
                      (w->created > asked || map_get(&s->canceled_ids, (uint64_t)w->id) != NULL);
         if (!w->ended && !raced) {
+            a->watch = w->number;
             take_progress(a, w, revision, asked);
         }
     }
@@ -197,6 +201,7 @@ static const char *take_response(struct audit *a, struct stream *s,
 {
     struct watcher *w = map_get(&s->by_id, (uint64_t)response->watch_id);
     bool control = response->created || response->canceled;
+    a->watch = w != NULL && !response->created ? w->number : 0;
     if ((response->n_events > 0 ? control : response->fragment) ||
         (response->compact_revision != 0 ? !response->canceled : response->header->revision == 0) ||
         (*response->cancel_reason != '\0' && !(response->created && response->canceled))) {
@@ -269,6 +274,7 @@ static void check_stream(struct audit *a, const struct exchange *x)
     }
     s.over = true;
     silence_check(a, &s, x->call->end_ns);
+    a->watch = 0;
     arena_empty(&s.requests);
 }
 

@@ -8,6 +8,7 @@
 struct watcher {
     const struct exchange *stream;
     const Etcdserverpb__WatchCreateRequest *request;
+    size_t number; /* among the watches of its stream, from 1 */
     int64_t id;
     int64_t first;                 /* its first revision */
     int64_t through;               /* it has received all events up to this revision */

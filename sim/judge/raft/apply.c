@@ -1,5 +1,6 @@
 /* Checks applied entries: members that applied the same entries must have the same state and
  * configuration. */
+#include "env/state_hash.h"
 #include "internal.h"
 
 bool config_has_voter(const struct config *config, member_id_t id)
@@ -43,20 +44,46 @@ static struct outcome *outcome_at(struct check *c, index_t index)
     return &c->outcomes[index - 1];
 }
 
-void check_state_at(struct check *c, struct member *m, index_t index, uint64_t state_hash,
-                    revision_t revision)
+/* Writes the line of a violation that says in what two states differ. */
+static void write_difference(const struct outcome *a, const struct outcome *b, struct buf *out)
+{
+    static const char *const names[] = {"keys or their history", "members", "leases",
+                                        "users or roles", "alarms"};
+    for (unsigned i = 0; i <= OBS_PART_COUNT; i++) {
+        uint64_t differs =
+            i < OBS_PART_COUNT
+                ? (uint16_t)((a->state_parts ^ b->state_parts) >> (i * OBS_PART_BITS))
+                : (a->state_hash ^ b->state_hash) & OBS_ALARM_BITS;
+        if (differs != 0) {
+            buf_printf(out, "%s %s", out->len == 0 ? "\nthe states differ in their" : ", and their",
+                       names[i]);
+        }
+    }
+}
+
+void check_state_at(struct check *c, struct member *m, index_t index, const struct obs_event *obs)
 {
     struct outcome *outcome = outcome_at(c, index);
+    bool applies = obs->kind == OBS_APPLY;
+    const struct outcome own = {
+        .state_hash = applies ? obs->apply.state_hash : obs->snapshot.state_hash,
+        .state_parts = applies ? obs->apply.state_parts : obs->snapshot.state_parts,
+        .revision = applies ? obs->apply.revision : obs->snapshot.revision,
+        .by = m};
     c->tested[RULE_STATE_HASH] += outcome->by != NULL;
-    if (outcome->by == NULL || (outcome->other_members && outcome->revision == revision)) {
-        *outcome = (struct outcome){.state_hash = state_hash, .revision = revision, .by = m};
-    } else if (outcome->state_hash != state_hash || outcome->revision != revision) {
+    if (outcome->by == NULL || (outcome->other_members && outcome->revision == own.revision)) {
+        *outcome = own;
+    } else if (outcome->state_hash != own.state_hash || outcome->revision != own.revision) {
+        struct buf difference = {.mem = c->mem};
+        write_difference(&own, outcome, &difference);
         violate(c, RULE_STATE_HASH,
                 "after entry %llu %s is at revision %lld with state %016llx, %s was at revision "
-                "%lld with state %016llx",
-                (unsigned long long)index, m->place->name, (long long)revision,
-                (unsigned long long)state_hash, outcome->by->place->name,
-                (long long)outcome->revision, (unsigned long long)outcome->state_hash);
+                "%lld with state %016llx%s",
+                (unsigned long long)index, m->place->name, (long long)own.revision,
+                (unsigned long long)own.state_hash, outcome->by->place->name,
+                (long long)outcome->revision, (unsigned long long)outcome->state_hash,
+                buf_cstr(&difference));
+        buf_fini(&difference);
     }
 }
 
@@ -85,7 +112,7 @@ void check_apply(struct check *c, struct member *m, const struct obs_event *obs)
                 m->place->name, (unsigned long long)index, (unsigned long long)obs->apply.term,
                 (unsigned long long)cell.term);
     }
-    check_state_at(c, m, index, obs->apply.state_hash, obs->apply.revision);
+    check_state_at(c, m, index, obs);
 }
 
 static bool same_ids(const member_id_t *a, size_t a_count, const member_id_t *b, size_t b_count)

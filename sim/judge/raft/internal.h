@@ -51,6 +51,7 @@ struct config {
 /* The state after applying an index, as reported by the first member that applied it. */
 struct outcome {
     uint64_t state_hash; /* hash of the state; only valid if `by` is set */
+    uint64_t state_parts;
     revision_t revision;
     struct member *by;
     bool other_members; /* the next report has the same revision, and replaces the hash */
@@ -211,8 +212,7 @@ void check_decreed(struct check *c, const struct member *m);
 /* apply.c: applied entries and configurations. */
 /* Compares the state of a member after this index with the state that the first member reported for
  * it. */
-void check_state_at(struct check *c, struct member *m, index_t index, uint64_t state_hash,
-                    revision_t revision);
+void check_state_at(struct check *c, struct member *m, index_t index, const struct obs_event *obs);
 void check_apply(struct check *c, struct member *m, const struct obs_event *obs);
 void check_config(struct check *c, struct member *m, const struct obs_event *obs);
 void check_read(struct check *c, struct member *m, const struct obs_event *obs);

@@ -42,7 +42,7 @@ void check_snapshot(struct check *c, struct member *m, const struct obs_event *o
                     m->place->name, (unsigned long long)index, (unsigned long long)m->applied,
                     (unsigned long long)m->durable);
         }
-        check_state_at(c, m, index, obs->snapshot.state_hash, obs->snapshot.revision);
+        check_state_at(c, m, index, obs);
         return;
     }
     if (index < m->applied || obs->snapshot.revision < m->revision) {
@@ -58,5 +58,5 @@ void check_snapshot(struct check *c, struct member *m, const struct obs_event *o
     }
     m->applied = index;
     m->revision = obs->snapshot.revision;
-    check_state_at(c, m, index, obs->snapshot.state_hash, obs->snapshot.revision);
+    check_state_at(c, m, index, obs);
 }

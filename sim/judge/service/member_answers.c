@@ -337,8 +337,9 @@ void fail_member_answer(struct journal *journal, const struct call *call, enum r
     buf_printf(&text, "%s\n%s: %s to %s at ", mistake, call->route->client->name,
                call_method_name(call->method), call->route->endpoint);
     format_time(journal, call->sent_ns, &text);
-    rule_broken(journal, rule,
-                (struct breach){.details = buf_cstr(&text), .op = op_of_call(journal, call)});
+    rule_broken(
+        journal, rule,
+        (struct breach){.details = buf_cstr(&text), .op = op_of_call(journal, call), .call = call});
 }
 
 void judge_member_answers(const struct facts *facts)

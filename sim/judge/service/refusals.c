@@ -191,9 +191,11 @@ static void fail(struct refusing *r, const struct call *call, const char *mistak
     buf_printf(&text, "%s\n%s: %s to %s at ", mistake, call->route->client->name,
                call_method_name(call->method), call->route->endpoint);
     format_time(journal, call->sent_ns, &text);
-    rule_broken(
-        journal, RULE_REFUSAL,
-        (struct breach){.what = what, .details = buf_cstr(&text), .op = op_of_call(journal, call)});
+    rule_broken(journal, RULE_REFUSAL,
+                (struct breach){.what = what,
+                                .details = buf_cstr(&text),
+                                .op = op_of_call(journal, call),
+                                .call = call});
 }
 
 static const char *refusal_words(struct refusing *r, int err)

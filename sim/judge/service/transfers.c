@@ -61,7 +61,8 @@ void judge_transfers(const struct facts *facts)
             format_time(journal, call->sent_ns, &text);
             rule_broken(journal, RULE_TRANSFER,
                         (struct breach){.what = "the leader did not hand over though it MUST",
-                                        .details = buf_cstr(&text)});
+                                        .details = buf_cstr(&text),
+                                        .call = call});
             return;
         }
     }

@@ -238,8 +238,10 @@ static void fail(struct journal *journal, const struct call *call, size_t member
     buf_add_str(&text, time_ns < call->end_ns ? ", due at " : ", refused at ");
     format_time(journal, time_ns, &text);
     rule_broken(journal, rule,
-                (struct breach){
-                    .what = first, .details = buf_cstr(&text), .op = op_of_call(journal, call)});
+                (struct breach){.what = first,
+                                .details = buf_cstr(&text),
+                                .op = op_of_call(journal, call),
+                                .call = call});
 }
 
 static bool was_refused_for_leader(struct waiting *w, const struct call *call, size_t member)

@@ -1,7 +1,10 @@
 /* Reads the calls that prove an answer wrong, and those of steps with `calls`. */
+#include "base/fmt.h"
 #include "base/text.h"
 #include "impl.h"
 #include "report/wrong_answer.h"
+
+#define ALSO_MAX 8
 
 /* Returns INT64_MAX for an empty field. */
 static int64_t cut_number(struct slice *line)
@@ -124,6 +127,14 @@ void calls_read(struct report_file *file, struct report *r)
         lines = slice_str(buf_cstr(&found));
     }
     parse(lines, r->mem, &r->wrong);
+    while (lines.len > 0 && r->also.count < ALSO_MAX) {
+        char name[32];
+        fmt(name, sizeof(name), "contradiction-%zu", r->also.count + 2);
+        lines = artifact(file, r, name);
+        if (lines.len > 0) {
+            parse(lines, r->mem, ARRAY_PUSH(r->mem, r->also));
+        }
+    }
     for (lines = artifact(file, r, "step-calls"); lines.len > 0;) {
         struct slice line = slice_cut(&lines, '\n');
         struct step_call *call = ARRAY_PUSH(r->mem, r->step_calls);

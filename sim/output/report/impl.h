@@ -268,6 +268,7 @@ struct report {
     ARRAY(struct op_row) commands; /* commands that steps of the scenario executed */
     ARRAY(struct step_call) step_calls;
     struct wrong_answer wrong;
+    ARRAY(struct wrong_answer) also; /* of further failures */
     ARRAY(struct op_count) op_counts;
     ARRAY(struct fault_row) faults;
     ARRAY(struct violation_row) violations;

@@ -136,11 +136,18 @@ static void write_reason(struct page *p)
 
 static void write_wrong_answer(struct page *p)
 {
-    if (p->r->wrong.calls.count > 0) {
-        raw(p, has_wrong_call(p->r) ? "<h2>The wrong answer</h2>\n<figure>\n"
-                                    : "<h2>Where members diverge</h2>\n<figure>\n");
-        calls_draw(&p->r->wrong, &(struct calls_frame){p->r, NULL, p->r->sum.clock, false}, p->out);
-        raw(p, "</figure>\n<h2>The whole run</h2>\n");
+    for (size_t i = 0; i <= p->r->also.count && p->r->wrong.calls.count > 0; i++) {
+        const struct wrong_answer *w = i == 0 ? &p->r->wrong : &p->r->also.items[i - 1];
+        if (i > 0 || !calls_explain_run(p->r)) {
+            raw(p, "<h2>Also: <code>");
+            say(p, w->fingerprint);
+            raw(p, "</code></h2>\n<figure>\n");
+        } else {
+            raw(p, has_wrong_call(p->r) ? "<h2>The wrong answer</h2>\n<figure>\n"
+                                        : "<h2>Where members diverge</h2>\n<figure>\n");
+        }
+        calls_draw(w, &(struct calls_frame){p->r, NULL, p->r->sum.clock, false}, p->out);
+        raw(p, i == p->r->also.count ? "</figure>\n<h2>The whole run</h2>\n" : "</figure>\n");
     }
 }
 

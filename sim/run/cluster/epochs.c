@@ -94,6 +94,7 @@ size_t epoch_begin(struct member *m, struct epoch epoch)
     struct cluster *cluster = m->cluster;
     size_t index = cluster->journal->epochs.count;
     epoch.member = m->index;
+    epoch.forced = m->view->forced;
     epoch.time_ns = cluster_now(cluster);
     places_make(cluster, &epoch);
     *PUSH(cluster, cluster->journal->epochs) = epoch;

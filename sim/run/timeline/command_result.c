@@ -1,6 +1,8 @@
 /* What the command of a step has done to the cluster, according to its calls. */
 #include "base/duration.h"
+#include "base/text.h"
 #include "impl.h"
+#include "journal/call_parts.h"
 #include "journal/command.h"
 #include "journal/judging.h"
 
@@ -51,6 +53,39 @@ static enum load_outcome failed_outcome(struct timeline *t, struct command_calls
     return outcome;
 }
 
+/* Returns the last call up to this one that may have given a member the URL, or NULL. */
+static const struct call *giver_of(struct timeline *t, const struct call *last, const char *url)
+{
+    struct buf scratch = {.mem = t->mem};
+    const struct call *found = NULL;
+    for (const struct call *call = t->journal->calls.calls.items; call <= last; call++) {
+        bool gives = (call->method == METHOD_MEMBER_ADD || call->method == METHOD_MEMBER_UPDATE) &&
+                     call->sent_order != CALL_NONE && !call_is_refused(call) &&
+                     text_find(call_bytes_read(call->request, &scratch), url) >= 0;
+        found = gives ? call : found;
+    }
+    buf_fini(&scratch);
+    return found;
+}
+
+/* Any later answer can be the first to show the URL twice. */
+static void fail_url(struct timeline *t, const struct call *call, const char *url)
+{
+    const struct call *giver = giver_of(t, call, url);
+    struct buf what = {.mem = t->mem};
+    buf_printf(&what, "config: one-url\ntwo members have the peer URL %s", url);
+    if (giver != NULL) {
+        buf_printf(&what, "; the %s of %s at ", call_method_name(giver->method),
+                   giver->route->client->name);
+        format_time(t->journal, giver->sent_ns, &what);
+        buf_add_str(&what, " has it, and was not refused");
+    }
+    rule_broken(t->journal, RULE_ONE_URL,
+                (struct breach){.what = buf_cstr(&what),
+                                .call = giver == call ? call : NULL,
+                                .earlier = giver != call ? giver : NULL});
+}
+
 /* Judges the answer to a `member add`, and gives the new member its ID and settings. */
 static void add_member(struct timeline *t, const struct step_state *st, const struct call *call)
 {
@@ -61,9 +96,7 @@ static void add_member(struct timeline *t, const struct step_state *st, const st
     }
     const char *url = added_url_twice(answer);
     if (url != NULL) {
-        const char *what =
-            journal_text(t->journal, "config: one-url\ntwo members have the peer URL %s", url);
-        rule_broken(t->journal, RULE_ONE_URL, (struct breach){.what = what});
+        fail_url(t, call, url);
     } else {
         rule_held(t->journal, RULE_ONE_URL);
     }

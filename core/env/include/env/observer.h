@@ -136,6 +136,7 @@ struct obs_event {
             index_t index;
             term_t term; /* term of the applied entry */
             uint64_t state_hash;
+            uint64_t state_parts; /* see env/state_hash.h */
             revision_t revision;
             struct obs_calls calls;
         } apply;
@@ -154,6 +155,7 @@ struct obs_event {
             term_t term;
             enum obs_snapshot what;
             uint64_t state_hash; /* hash of the state after the entry at `index` */
+            uint64_t state_parts;
             revision_t revision;
             index_t first; /* index of the first entry that the member can still send to others */
         } snapshot;

@@ -62,12 +62,20 @@ struct record_member {
     term_t hard_term;
     member_id_t hard_vote;
     index_t snapshot;
+    revision_t compacted;
     uint64_t reads;
     uint64_t answered;
     struct record_request waiting[RECORD_WAITING_MAX];
     size_t waiting_count;
     uint64_t waiting_more;
     struct record_state state; /* the newest of the record's `states` */
+};
+
+/* A built-in member has applied a compaction, also an automatic one. */
+struct record_compaction {
+    int64_t time_ns;
+    size_t member;
+    revision_t revision;
 };
 
 struct record {
@@ -78,6 +86,7 @@ struct record {
     struct record_member *members;     /* one for each member, in the order of journal.members */
     ARRAY(struct record_state) states; /* each change, in the order of events */
     uint64_t states_from; /* number of the first event for which `states` has all members */
+    ARRAY(struct record_compaction) compactions;
 };
 
 /* causes.c */

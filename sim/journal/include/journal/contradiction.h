@@ -23,13 +23,19 @@ struct contradicting_call {
     bool witness;        /* this is the call that the wrong answer contradicts */
     bool cause;          /* members have diverged because of this call */
     ARRAY(struct contradicting_message) earlier; /* the last few, the oldest first */
+    /* Only for the calls of a journal. */
+    uint32_t index;   /* of the call */
+    uint32_t message; /* index of the message that is `answer`, or CALL_NONE */
+    /* For a stream of watches: the ID of the one that matters, or a negative number; and the index
+     * of the message that has asked for it, or CALL_NONE for the first request. */
+    int64_t watch_id;
+    uint32_t creation;
 };
 
 struct contradiction {
     /* by the time of sending; none: no answer is wrong, or the calls were not searched */
     ARRAY(struct contradicting_call) calls;
-    size_t failure; /* index in the journal's `failures` */
-    size_t among;   /* number of all calls of the run */
+    size_t among; /* number of all calls of the run */
     /* True if none of the calls can be left out, except a witness that is the only other one; false
      * if the search ended at its limit. */
     bool fewest;

@@ -153,6 +153,18 @@ static inline bool fault_harms(const struct fault *fault)
     return strcmp(fault->kind, "start") != 0 && strcmp(fault->kind, "settle") != 0;
 }
 
+/* What a judge knows of the calls of a failure. Zeros: nothing. */
+struct failure_calls {
+    uint32_t failed;  /* index in the journal's calls, plus 1 */
+    uint32_t earlier; /* likewise: the call that it contradicts or repeats */
+    /* Instead of one call: the client whose calls since `from_ns` have failed as a whole. */
+    const char *client;
+    int64_t from_ns;
+    int64_t until_ns; /* with `client` */
+    /* For a wrong answer in a recorded run, or on real processes; otherwise NULL. */
+    const struct contradiction *proof;
+};
+
 struct failure {
     const struct rule *row; /* in the table of rules */
     enum verdict verdict;
@@ -170,6 +182,7 @@ struct failure {
     const char *place;   /* and the rest */
     const char *text;    /* the first line says what failed, further lines give details */
     const char *state;   /* the state of all members, as the checks knew it; NULL: unknown */
+    struct failure_calls calls;
     struct bug_match match;
 };
 

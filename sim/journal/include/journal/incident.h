@@ -3,6 +3,7 @@
 #define JOURNAL_INCIDENT_H
 
 #include "base/slice.h"
+#include "rules/bug_match.h"
 
 /* X(NAME, name in stored runs, what it says about the member) */
 #define INCIDENTS(X)                                                                         \
@@ -68,6 +69,13 @@ const struct incident *incident_checks_again(const struct incidents *all, size_t
 uint64_t incident_name(struct slice name);
 /* Returns what follows the mark in a line of a log; nothing if the line lacks it. */
 struct slice log_after(struct slice text, const char *mark);
+
+/* A bug of etcd has made members differ, so that no answer from this time on can be judged. */
+struct answers_split {
+    struct bug_match match;
+    int64_t from_ns;
+    uint32_t call; /* index of the call that only some have applied, or CALL_NONE */
+};
 
 struct journal;
 

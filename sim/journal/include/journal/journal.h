@@ -118,8 +118,7 @@ struct journal {
     struct rule_tally tally;
     const struct answers_split *split; /* the bug of etcd that has made members differ, or NULL */
 
-    struct record *record;              /* the recorded events; NULL: the run is not recorded */
-    struct contradiction contradiction; /* only of recorded runs, and of those on real processes */
+    struct record *record; /* the recorded events; NULL: the run is not recorded */
     struct platform_record platform;
     struct stored_record stored;
 };

@@ -16,6 +16,10 @@ struct breach {
     const char *name;
     const char *place;
     const struct op *op; /* the request that failed; the chain of causes begins at its answer */
+    /* The call that has failed, and an earlier one that has led to the failure. Each may be NULL.
+     */
+    const struct call *call;
+    const struct call *earlier;
 };
 
 /* True if the run has the preconditions of the rule. Otherwise it lists the rule as not judged. */

@@ -111,6 +111,7 @@ struct epoch {
     index_t kept;    /* entries up to this index are the same as in the parent epoch */
     index_t owed;    /* forced: its member knew the entries up to this one to be committed */
     revision_t bump; /* what `snapshot restore` has added to the revision after `kept` */
+    bool forced;     /* that member was started with --force-new-cluster */
     bool of_etcd;    /* it was restored from what `snapshot save --etcd-format` has written */
     /* A polled epoch has no `kept`. It has begun at the revision `first` (0: not known yet), which
      * a poll has shown at first_ns. With `first_in_doubt` it may have begun at an earlier one. */

@@ -117,6 +117,75 @@ static bool is_granted(const struct model_auth *auth, const char *user, const ch
     return find(auth, ROW(GRANT, .user = user, .role = role)) != NULL;
 }
 
+static void write_bytes(struct slice bytes, struct buf *out)
+{
+    for (size_t i = 0; i < bytes.len; i++) {
+        uint8_t c = bytes.ptr[i];
+        buf_printf(out, c >= ' ' && c <= '~' && c != '"' && c != '\\' ? "%c" : "\\x%02x", c);
+    }
+}
+
+static void write_permission(const struct model_auth_row *row, struct buf *out)
+{
+    Authpb__Permission__Type type = row->permission->permtype;
+    buf_add_str(out, type == AUTHPB__PERMISSION__TYPE__READ    ? "READ \""
+                     : type == AUTHPB__PERMISSION__TYPE__WRITE ? "WRITE \""
+                                                               : "READWRITE \"");
+    write_bytes(row->range.key, out);
+    if (row->range.end.len == 1 && row->range.end.ptr[0] == 0) {
+        buf_add_str(out, "\" to the end");
+        return;
+    }
+    buf_add_str(out, row->range.end.len > 0 ? "\" to \"" : "");
+    write_bytes(row->range.end, out);
+    buf_add_u8(out, '"');
+}
+
+void model_auth_write(const struct model_auth *auth, const char *user, struct buf *out)
+{
+    size_t roles = 0;
+    buf_printf(out, "authentication is %s", auth->enabled ? "on" : "off");
+    if (user == NULL) {
+        return;
+    }
+    buf_add_str(out, "; the user ");
+    write_bytes(slice_str(user), out);
+    for (size_t i = 0; i < auth->count; i++) {
+        const struct model_auth_row *grant = auth->rows[i];
+        size_t count = 0;
+        if (grant->kind != ROW_GRANT || strcmp(grant->user, user) != 0) {
+            continue;
+        }
+        buf_add_str(out, roles++ == 0 ? " has the role " : ", and ");
+        write_bytes(slice_str(grant->role), out);
+        for (size_t k = 0; k < auth->count; k++) {
+            if (auth->rows[k]->kind == ROW_PERMISSION &&
+                strcmp(auth->rows[k]->role, grant->role) == 0) {
+                buf_add_str(out, count++ == 0 ? " (" : ", ");
+                write_permission(auth->rows[k], out);
+            }
+        }
+        buf_add_str(out, count > 0 ? ")" : "");
+    }
+    buf_add_str(out, roles > 0 ? "" : has_user(auth, user) ? " has no role" : " does not exist");
+}
+
+void model_auth_write_names(const struct model_auth *auth, struct buf *out)
+{
+    for (enum row_kind kind = ROW_USER; kind <= ROW_ROLE; kind++) {
+        buf_add_str(out, kind == ROW_USER ? "; users:" : "; roles:");
+        size_t len = out->len;
+        for (size_t i = 0; i < auth->count; i++) {
+            if (auth->rows[i]->kind == kind) {
+                buf_add_u8(out, ' ');
+                write_bytes(slice_str(kind == ROW_USER ? auth->rows[i]->user : auth->rows[i]->role),
+                            out);
+            }
+        }
+        buf_add_str(out, out->len == len ? " none" : "");
+    }
+}
+
 int model_permit_root(const struct model_auth *auth, const char *user)
 {
     if (!auth->enabled || is_granted(auth, user, ROOT)) {

@@ -14,6 +14,7 @@ struct subjects {
     size_t key_count;
     int64_t leases[SUBJECTS_MAX];
     size_t lease_count;
+    bool few_values; /* as in struct fields_style */
 };
 
 /* These ignore a repetition, and all after the first SUBJECTS_MAX. The key is not copied. */

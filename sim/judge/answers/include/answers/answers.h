@@ -13,6 +13,7 @@
 #define ANSWERS_ANSWERS_H
 
 #include "journal/call.h"
+#include "journal/incident.h"
 #include "rules/bug_match.h"
 #include "rules/rule.h"
 
@@ -47,12 +48,6 @@ struct answers_lease {
     int64_t ttl_ns;
     int64_t queue_ns; /* how long it may wait for the ends of other leases */
     int64_t seen_ns;
-};
-
-/* A bug of etcd has made members differ, so that no answer from this time on can be judged. */
-struct answers_split {
-    struct bug_match match;
-    int64_t from_ns;
 };
 
 /* What is known beside the calls. Zeros describe one new cluster of quorated with default flags. */
@@ -125,7 +120,9 @@ enum answers_check {
 
 struct answers_further {
     const struct rule *rule;
-    uint32_t call;
+    uint32_t call; /* these three as in the verdict */
+    uint32_t witness;
+    size_t watch;
     char text[ANSWERS_TEXT_BYTES];
 };
 
@@ -135,6 +132,7 @@ struct answers_verdict {
     char what[256];                /* only the sentence of `text` that says what is wrong */
     uint32_t call;                 /* index of the call with the impossible answer */
     uint32_t witness;              /* index of the call that contradicts it, or CALL_NONE */
+    size_t watch; /* the number of the watch among those that the call asks for, from 1; or 0 */
     /* Other rules that are broken, each once. If the keys agree with the model, each watch stream,
      * the locks and the leases are judged apart, so that a frequent bug does not hide a rare one.
      */

@@ -14,17 +14,22 @@ struct answers_finding {
     const char *text;
     uint32_t call; /* as in struct answers_verdict */
     uint32_t witness;
+    size_t watch;
     struct bug_match match;
+    /* The input of the judgement that has this failure. */
+    const struct call_log *log;
+    const struct answers_facts *facts;
 };
 
 struct answers_findings {
     ARRAY(struct answers_finding) list;    /* new failures come first */
     const struct answers_verdict *verdict; /* with the effects of the listed bugs allowed */
-    /* The input and result of a judgement that has the first finding as its first failure. */
-    const struct call_log *log;
-    struct answers_facts facts;
-    const struct answers_verdict *first;
+    const struct answers_verdict *first;   /* has the first finding as its first failure */
 };
+
+/* Finds the failure of a verdict that has the rule, call and watch of `f`, and takes its text and
+ * witness. Returns false if there is none. */
+bool answers_find_again(const struct answers_verdict *verdict, struct answers_finding *f);
 
 /* Judges as answers_judge does. `mem` is a pool. */
 void answers_explain(const struct call_log *log, const struct answers_facts *facts, struct mem *mem,

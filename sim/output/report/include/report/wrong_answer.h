@@ -1,7 +1,7 @@
 /* A picture of the calls that prove an answer wrong.
  *
  * They are given as lines with tabs between their fields, which results files keep as the artifact
- * `contradiction`:
+ * `contradiction`, and for further failures as `contradiction-2` and so on:
  *
  *   the first   number of all calls; 1 if these are the fewest; the objection; the fingerprint;
  *               where members have diverged. The last three may be empty

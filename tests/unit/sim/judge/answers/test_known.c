@@ -491,7 +491,7 @@ static void members_diverge(void)
     put_until(2, 2);
     ok(METHOD_RANGE, A ",'count_only':true", 2, wrong ? "'count':2" : "'count':1");
     split = (struct answers_split){bug_match_of(bug_at(BUG_REFUSED_TRANSACTION), "etcd 3.5.30", ""),
-                                   now + 1};
+                                   now + 1, CALL_NONE};
     facts.split = &split;
     put_until(2, 2);
 }

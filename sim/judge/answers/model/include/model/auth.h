@@ -24,6 +24,10 @@ bool model_auth_equal(const struct model_auth *a, const struct model_auth *b);
  * header and token. Allocates from `mem`, and frees nothing. */
 int model_auth_apply(struct model_auth *auth, struct mem *mem, const char *user,
                      const void *request, void *response);
+/* Appends whether authentication is on, and the roles and permissions of the user. */
+void model_auth_write(const struct model_auth *auth, const char *user, struct buf *out);
+/* Appends all users and roles, after a semicolon. */
+void model_auth_write_names(const struct model_auth *auth, struct buf *out);
 
 /* These return 0 if the user is permitted. */
 int model_permit_root(const struct model_auth *auth, const char *user);

@@ -229,6 +229,31 @@ bool call_raises_corrupt(const struct call *call, struct mem *mem)
     return raises;
 }
 
+bool call_may_change(const struct call *call)
+{
+    switch (call->method) {
+    case METHOD_RANGE:
+    case METHOD_MEMBER_LIST:
+    case METHOD_STATUS:
+    case METHOD_HASH:
+    case METHOD_HASH_KV:
+    case METHOD_LEASE_TIME_TO_LIVE:
+    case METHOD_LEASE_LEASES:
+    case METHOD_LEASE_KEEP_ALIVE:
+    case METHOD_SNAPSHOT:
+    case METHOD_WATCH:
+    case METHOD_LEADER:
+    case METHOD_OBSERVE:
+    case METHOD_AUTH_STATUS:
+    case METHOD_AUTHENTICATE:
+    case METHOD_USER_GET:
+    case METHOD_USER_LIST:
+    case METHOD_ROLE_GET:
+    case METHOD_ROLE_LIST: return false;
+    default: return true;
+    }
+}
+
 bool call_is_serializable_range(const struct call *call, struct mem *mem)
 {
     if (call->method != METHOD_RANGE) {

@@ -106,8 +106,6 @@ bool scene_has_clue(const struct scene *scene, enum clue clue);
 bool scene_has_name(const struct scene *scene, const char *text);
 /* Returns the members that a text names. */
 uint64_t scene_members_in(const struct journal *journal, const char *text);
-/* False for the methods that change nothing. */
-bool call_may_change(const struct call *call);
 extern const struct topic topic_of_divergence;
 /* True if the call is one of those that have failed as a whole, or the last before that. */
 bool scene_is_of_client(const struct scene *scene, const struct call *call);

@@ -71,31 +71,6 @@ bool scene_has_clue(const struct scene *scene, enum clue clue)
     return i < TOPIC_CLUES;
 }
 
-bool call_may_change(const struct call *call)
-{
-    switch (call->method) {
-    case METHOD_RANGE:
-    case METHOD_MEMBER_LIST:
-    case METHOD_STATUS:
-    case METHOD_HASH:
-    case METHOD_HASH_KV:
-    case METHOD_LEASE_TIME_TO_LIVE:
-    case METHOD_LEASE_LEASES:
-    case METHOD_LEASE_KEEP_ALIVE:
-    case METHOD_SNAPSHOT:
-    case METHOD_WATCH:
-    case METHOD_LEADER:
-    case METHOD_OBSERVE:
-    case METHOD_AUTH_STATUS:
-    case METHOD_AUTHENTICATE:
-    case METHOD_USER_GET:
-    case METHOD_USER_LIST:
-    case METHOD_ROLE_GET:
-    case METHOD_ROLE_LIST: return false;
-    default: return true;
-    }
-}
-
 static const struct topic *topic_of(const struct rule *rule)
 {
     const struct topic *topic = topics;

@@ -41,15 +41,7 @@ struct permissions {
 
 static bool changes_users(const struct exchange *x)
 {
-    switch (x->call->method) {
-    case METHOD_AUTH_STATUS:
-    case METHOD_AUTHENTICATE:
-    case METHOD_USER_GET:
-    case METHOD_USER_LIST:
-    case METHOD_ROLE_GET:
-    case METHOD_ROLE_LIST: return false;
-    default: return is_auth(x);
-    }
+    return is_auth(x) && call_may_change(x->call);
 }
 
 static bool is_change(const struct exchange *x)

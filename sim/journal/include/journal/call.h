@@ -149,8 +149,7 @@ struct call {
     uint8_t end;    /* enum call_end */
     uint8_t status; /* enum grpc_status */
     bool needs_leader;
-    bool
-        failed; /* it has ended with an error, after which its client has made no further attempt */
+    bool failed; /* it has ended with an error, and its client has made no further attempt */
 };
 
 struct call_log {
@@ -202,6 +201,8 @@ static inline int64_t call_carry_ns(uint64_t bytes, int64_t round_trip_ns)
 
 /* Returns the name of the method without its service, such as "DeleteRange". */
 const char *call_method_name(enum call_method method);
+/* False for the methods that change nothing. */
+bool call_may_change(const struct call *call);
 bool call_is_serializable_range(const struct call *call, struct mem *mem);
 /* True if the call was sent, and asks for the alarm CORRUPT. */
 bool call_raises_corrupt(const struct call *call, struct mem *mem);

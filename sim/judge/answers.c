@@ -92,29 +92,23 @@ static void read_retention(const struct facts *known, struct answers_facts *fact
 
 /* Returns the least time to live of signed tokens. It is known if all members have the same key,
  * the default of 5 minutes, and clocks that agree. An expiry is rounded down to seconds. */
-static int64_t signed_ttl_ns(const struct facts *known, const char *first)
+static int64_t signed_ttl_ns(const struct facts *known)
 {
     const struct journal *journal = known->journal;
-    size_t cursor = 0;
-    bool same = slice_starts_with(slice_str(first), "jwt") && strstr(first, "ttl=") == NULL &&
-                !journal_is_polled(journal) && !facts_had(known, SHIFTS_CLOCK, NOT_YET_NS);
-    size_t count = 0;
-    for (const char *text; (text = flag_next(journal, "auth-token", &cursor)) != NULL;) {
-        same = same && strcmp(text, first) == 0;
-        count += cursor <= journal->member_count;
-    }
-    return same && count == journal->member_count ? 290 * SEC_NS : 1;
+    const char *kind = flag_common(journal, "auth-token");
+    bool is_known = kind != NULL && slice_starts_with(slice_str(kind), "jwt") &&
+                    strstr(kind, "ttl=") == NULL && !journal_is_polled(journal) &&
+                    !facts_had(known, SHIFTS_CLOCK, NOT_YET_NS);
+    return is_known ? 290 * SEC_NS : 1;
 }
 
 static int64_t token_ttl_ns(const struct facts *known)
 {
     const struct journal *journal = known->journal;
-    size_t cursor = 0;
     uint64_t seconds = flag_lowest(journal, "auth-token-ttl", 300);
-    const char *kind = flag_next(journal, "auth-token", &cursor);
-    return kind != NULL    ? signed_ttl_ns(known, kind)
-           : seconds < 300 ? (int64_t)seconds * SEC_NS
-                           : 300 * SEC_NS;
+    return flag_is_given(journal, "auth-token") ? signed_ttl_ns(known)
+           : seconds < 300                      ? (int64_t)seconds * SEC_NS
+                                                : 300 * SEC_NS;
 }
 
 /* Returns the longest interval of progress notifications; 0 unless all members have the flag. */

@@ -19,6 +19,18 @@ const char *flag_next(const struct journal *journal, const char *name, size_t *c
     return text;
 }
 
+const char *flag_common(const struct journal *journal, const char *name)
+{
+    const char *first = flag_of(journal, 0, name);
+    for (size_t i = 1; first != NULL && i < journal->member_count + journal->s->step_count; i++) {
+        const char *text = flag_of(journal, i, name);
+        if (text != NULL ? strcmp(text, first) != 0 : i < journal->member_count) {
+            return NULL;
+        }
+    }
+    return first;
+}
+
 uint64_t flag_lowest(const struct journal *journal, const char *name, uint64_t otherwise)
 {
     uint64_t lowest = UINT64_MAX;

@@ -6,9 +6,8 @@
 #include "base/map.h"
 #include "base/sort.h"
 
-#define STATE_STEPS                                                              \
-    16 /* what a new state counts, so that the limit of steps also limits memory \
-        */
+/* What a new state counts, so that the limit of steps also limits memory. */
+#define STATE_STEPS 16
 
 /* A request in one of two lists, which are sorted by calls: the answered and the unknown ones. */
 struct entry {

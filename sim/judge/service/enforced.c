@@ -154,21 +154,16 @@ static bool judge_compaction(struct enforcing *e, const struct call *call)
 static void read_token_flags(struct enforcing *e)
 {
     const struct journal *journal = e->journal;
-    size_t cursor = 0;
-    const char *first = flag_next(journal, "auth-token", &cursor);
-    if (first == NULL) {
+    e->signs_tokens = flag_is_given(journal, "auth-token");
+    if (!e->signs_tokens) {
         uint64_t seconds = flag_highest(journal, "auth-token-ttl", 300);
         e->token_ns = seconds <= INT32_MAX ? (int64_t)seconds * SEC_NS : 0;
         return;
     }
-    size_t same = cursor <= journal->member_count;
-    for (const char *text; (text = flag_next(journal, "auth-token", &cursor)) != NULL;) {
-        same = strcmp(text, first) != 0 ? SIZE_MAX / 2 : same + (cursor <= journal->member_count);
-    }
-    const char *ttl = strstr(first, ",ttl=");
-    e->signs_tokens = true;
-    if (same == journal->member_count && slice_starts_with(slice_str(first), "jwt") &&
-        ttl != NULL &&
+    const char *kind = flag_common(journal, "auth-token");
+    const char *ttl =
+        kind != NULL && slice_starts_with(slice_str(kind), "jwt") ? strstr(kind, ",ttl=") : NULL;
+    if (ttl != NULL &&
         duration_parse(slice_of(ttl + 5, strcspn(ttl + 5, ",")), &e->token_ns) == 0) {
         e->token_ns += SEC_NS; /* a member rounds the time that is left */
     }

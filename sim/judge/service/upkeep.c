@@ -20,22 +20,10 @@
 /* Returns the retention of periodic compaction if all members have the same; otherwise 0. */
 static int64_t retention_ns(const struct journal *journal)
 {
-    static const char name[] = "auto-compaction-retention";
-    const char *first = member_flag(&journal->s->members[0], &journal->s->flags, name);
-    size_t same = 0;
+    const char *text = flag_common(journal, "auto-compaction-retention");
     int64_t time_ns = 0;
-    const char *text;
-    for (size_t i = 0; first != NULL && (text = flag_next(journal, name, &i)) != NULL;) {
-        if (strcmp(text, first) != 0) {
-            return 0;
-        }
-        same += i <= journal->member_count;
-    }
-    return first != NULL && same == journal->member_count &&
-                   !flag_is_given(journal, "auto-compaction-mode") &&
-                   duration_parse(slice_str(first), &time_ns) == 0
-               ? time_ns
-               : 0;
+    bool periodic = text != NULL && !flag_is_given(journal, "auto-compaction-mode");
+    return periodic && duration_parse(slice_str(text), &time_ns) == 0 ? time_ns : 0;
 }
 
 void upkeep_init(struct service_judges *judges)
@@ -83,24 +71,11 @@ static size_t segments_after(const struct upkeep *u, index_t index)
     return count == 0 ? SIZE_MAX : u->segment_ends.count - count;
 }
 
-static void judge_files(struct service_judges *judges, const struct member_view *m,
-                        const struct obs_event *e)
+/* The files that the member could remove at the mark have to be gone. */
+static void judge_file_counts(struct service_judges *judges, const struct member_view *m)
 {
     struct journal *journal = judges->journal;
-    struct upkeep *u = &judges->notes[m->index].upkeep;
-    const struct prompt_time *time = prompt_now(judges->facts, m->index);
-    int64_t now_ns = journal_now(journal);
-    u->taken++;
-    if (time == NULL || time->from_ns > u->mark_ns || m->cpu_slow_ns > 0) {
-        u->mark_ns = now_ns;
-        u->mark_taken = u->taken;
-        u->needless = u->snapshot < e->snapshot.first ? u->snapshot : e->snapshot.first - 1;
-        return;
-    }
-    if (now_ns - u->mark_ns < judges->facts->limits.upkeep_ns) {
-        return;
-    }
-    /* What the member could remove at the mark is gone by now. */
+    const struct upkeep *u = &judges->notes[m->index].upkeep;
     size_t snapshots = SNAPSHOTS_AT_REPORT + (u->taken - u->mark_taken) + journal->member_count;
     size_t segments = segments_after(u, u->needless);
     if (m->files.snapshots > snapshots) {
@@ -113,6 +88,21 @@ static void judge_files(struct service_judges *judges, const struct member_view 
                           m->spec->name, m->files.segments, segments));
     } else {
         rule_held(journal, RULE_OLD_FILES);
+    }
+}
+
+static void judge_files(struct service_judges *judges, const struct member_view *m,
+                        const struct obs_event *e)
+{
+    struct upkeep *u = &judges->notes[m->index].upkeep;
+    const struct prompt_time *time = prompt_now(judges->facts, m->index);
+    int64_t now_ns = journal_now(judges->journal);
+    u->taken++;
+    if (time != NULL && time->from_ns <= u->mark_ns && m->cpu_slow_ns == 0) {
+        if (now_ns - u->mark_ns < judges->facts->limits.upkeep_ns) {
+            return;
+        }
+        judge_file_counts(judges, m);
     }
     u->mark_ns = now_ns;
     u->mark_taken = u->taken;
@@ -192,8 +182,8 @@ static bool is_overdue(const struct service_judges *judges, const struct member_
            !facts_hit(judges->facts, m->index, SLOWS_MEMBER, from_ns, NOT_YET_NS);
 }
 
-static void judge_log_length(struct service_judges *judges, const struct member_view *m,
-                             const struct obs_event *e)
+static void judge_next_snapshot(struct service_judges *judges, const struct member_view *m,
+                                const struct obs_event *e)
 {
     struct journal *journal = judges->journal;
     const struct limits *limits = &judges->facts->limits;
@@ -300,7 +290,7 @@ void upkeep_observed(struct service_judges *judges, const struct member_view *m,
     case OBS_SNAPSHOT: judge_snapshot(judges, m, e); break;
     case OBS_APPLY:
         if (m->applied > u->snapshot) {
-            judge_log_length(judges, m, e);
+            judge_next_snapshot(judges, m, e);
         }
         judge_removal(judges, m, &e->store);
         if (judges->upkeep.retention_ns != 0) {

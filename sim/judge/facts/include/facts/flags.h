@@ -8,6 +8,8 @@
 uint64_t flag_lowest(const struct journal *journal, const char *name, uint64_t otherwise);
 /* Returns the highest; UINT64_MAX if a value is no number from 1 on. */
 uint64_t flag_highest(const struct journal *journal, const char *name, uint64_t otherwise);
+/* Returns the value that all members have in all their starts; NULL: there is no such value. */
+const char *flag_common(const struct journal *journal, const char *name);
 /* Returns the next value that the scenario gives a flag, for a member or in a start; NULL: there is
  * no further one. *cursor begins at 0. */
 const char *flag_next(const struct journal *journal, const char *name, size_t *cursor);

@@ -68,16 +68,27 @@ static bool is_due(const char *path)
     return false;
 }
 
-/* True if another call, which may have written, ran during this one or never got an answer. */
-static bool meets_write(const struct call *call)
+static bool writes_keys(const struct call *call)
+{
+    return (call->method >= METHOD_PUT && call->method <= METHOD_TXN) ||
+           call->method == METHOD_LEASE_REVOKE ||
+           (call->method >= METHOD_LOCK && call->method <= METHOD_RESIGN);
+}
+
+static bool changes_users(const struct call *call)
+{
+    return call->method >= METHOD_AUTH_ENABLE && call_may_change(call);
+}
+
+/* True if another call of this kind ran during this one. With `or_open`, also if it was sent before
+ * and never got an answer. */
+static bool meets(const struct call *call, bool (*is_of_kind)(const struct call *call),
+                  bool or_open)
 {
     for (size_t i = 0; i < calls->calls.count; i++) {
         const struct call *other = &calls->calls.items[i];
-        bool open = other->end != CALL_END_OK && other->end != CALL_END_ERROR;
-        bool writes = (other->method >= METHOD_PUT && other->method <= METHOD_TXN) ||
-                      other->method == METHOD_LEASE_REVOKE ||
-                      (other->method >= METHOD_LOCK && other->method <= METHOD_RESIGN);
-        if (other != call && writes && other->sent_order < call->end_order &&
+        bool open = or_open && other->end != CALL_END_OK && other->end != CALL_END_ERROR;
+        if (other != call && is_of_kind(other) && other->sent_order < call->end_order &&
             (open || other->end_order > call->sent_order)) {
             return true;
         }
@@ -99,7 +110,8 @@ static void judge_with(struct slice bytes, const char *path)
         return;
     }
     /* The other write may have come first. */
-    if (strcmp(path + strcspn(path, "."), ".header.revision") == 0 && meets_write(changed)) {
+    if (strcmp(path + strcspn(path, "."), ".header.revision") == 0 &&
+        meets(changed, writes_keys, true)) {
         excused++;
         return;
     }
@@ -217,6 +229,10 @@ static void change_run(int rate, const char *mix, const char *steps)
     assert_string_equal(verdict.text, "");
     for (size_t i = 0; i < calls->calls.count; i++) {
         struct call *call = &calls->calls.items[i];
+        /* Beside a change, the next revision of users and roles is right too. */
+        if (call->method == METHOD_AUTH_STATUS && meets(call, changes_users, false)) {
+            continue;
+        }
         if (call->end == CALL_END_OK && call->first_message == CALL_NONE) {
             change_answer(call, &call->answer, call_response(call, mem));
         } else if (call->end == CALL_END_ERROR) {
@@ -244,7 +260,7 @@ static void test_the_judge_objects_to_each_changed_field(void **state)
     change_run(8, "random-lease: 4, random-put: 2, random-maintenance: 4", "");
     change_run(8, "random-put: 2, random-compact: 1, random-watch: 1", "");
     change_run(5, "random-lock: 1, random-election: 2", "");
-    change_run(3, "random-users: 1, random-auth: 1", "");
+    change_run(4, "random-users: 1, random-auth: 1", "");
     change_run(2, "random-alarm: 1", member_steps);
     mem_pool_free(pool);
     print_message("%zu objections, %zu changes without one\n", objections, excused + missed);

@@ -92,6 +92,7 @@ static void queued(const struct call_client *client, uint32_t *latest,
         .last_message = CALL_NONE,
         .method = method_of(event->method),
         .bare = event->bare,
+        .own_endpoints = event->own_endpoints,
         .needs_leader = event->needs_leader,
     };
     call.request =

@@ -142,22 +142,51 @@ static void judge_health(const struct facts *facts, const struct client_check *c
                       check->held ? illness : "it was prompt and had no such alarm"));
 }
 
-/* The nemesis reads a backup on the machine that has saved it, which has no faults. */
+/* Returns the request of a step that has these words, and sets the file that follows them;
+ * NULL: the step is another one, or has not ended. */
+static const struct op *snapshot_command(const struct journal *journal, size_t index,
+                                         const char *words, struct slice *file)
+{
+    const struct action *action = &journal->s->steps[index].action;
+    const struct step_record *record = &journal->steps[index];
+    const char *at = action->kind == ACTION_CTL && record->client != NULL
+                         ? strstr(action->ctl.text, words)
+                         : NULL;
+    if (at == NULL || journal->ops.items[record->op].return_ns == NEVER_NS) {
+        return NULL;
+    }
+    struct slice rest = slice_str(at + strlen(words));
+    *file = slice_cut(&rest, ' ');
+    return &journal->ops.items[record->op];
+}
+
+static bool was_saved(const struct journal *journal, struct slice file, int64_t time_ns)
+{
+    for (size_t i = 0; i < journal->s->step_count; i++) {
+        struct slice saved;
+        const struct op *op = snapshot_command(journal, i, "snapshot save ", &saved);
+        if (op != NULL && op->outcome == LOAD_OK && op->return_ns <= time_ns &&
+            slice_eq(saved, file)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* The nemesis reads a backup on the machine that has saved it, which has no faults. A shrunk
+ * scenario may have lost the step that saves the file. */
 static void judge_drawn_restores(struct journal *journal)
 {
     for (size_t i = 0; i < journal->s->step_count && journal->failures.count == 0; i++) {
-        const struct step *step = &journal->s->steps[i];
-        const struct step_record *record = &journal->steps[i];
-        if (!step->drawn || step->action.kind != ACTION_CTL || record->client == NULL ||
-            (strstr(step->action.ctl.text, "snapshot restore ") == NULL &&
-             strstr(step->action.ctl.text, "snapshot status ") == NULL)) {
+        struct slice file;
+        const struct op *op = snapshot_command(journal, i, "snapshot restore ", &file);
+        op = op != NULL ? op : snapshot_command(journal, i, "snapshot status ", &file);
+        if (op == NULL || !journal->s->steps[i].drawn || !was_saved(journal, file, op->call_ns)) {
             continue;
         }
-        const struct op *op = &journal->ops.items[record->op];
-        /* A shrunk scenario may have lost the step that saves the file. */
         if (op->outcome == LOAD_OK) {
             rule_held(journal, RULE_COMMAND);
-        } else if (op->return_ns != NEVER_NS && strstr(op->result, "no such file") == NULL) {
+        } else {
             const char *text = journal_text(journal, "`%s` has failed: %s", op->arg, op->result);
             rule_broken(journal, RULE_COMMAND, (struct breach){.details = text, .op = op});
         }

@@ -162,6 +162,30 @@ static void change_sent(struct audit *a, const struct exchange *x)
     expand(a);
 }
 
+/* Returns the first time from this one on at which the cluster has been restored from a database of
+ * etcd; CALL_NONE: there is none. */
+static uint32_t next_database(const struct audit *a, uint32_t from)
+{
+    uint32_t next = CALL_NONE;
+    for (size_t i = a->epoch; i != 0; i = a->facts->epochs[i].parent) {
+        const struct answers_epoch *epoch = &a->facts->epochs[i];
+        uint32_t order = epoch->of_etcd ? audit_order_at(a, epoch->began_ns) + 1 : 0;
+        next = order >= from ? order : next;
+    }
+    return next;
+}
+
+static void database_restored(struct audit *a, uint32_t order)
+{
+    struct period before = next_period(a, order);
+    for (size_t i = 0; i < before.states.count; i++) {
+        struct state state = before.states.items[i];
+        model_auth_restore(&state.auth);
+        add_state(a, state);
+    }
+    expand(a);
+}
+
 /* True if a known bug of etcd has given the members different users or roles by the end of the
  * call. No permission is judged afterwards. */
 static bool members_differ(struct audit *a, const struct exchange *x)
@@ -460,7 +484,12 @@ void audit_permissions(struct audit *a)
             credentials_note(a, &p->credentials, x);
         }
     }
+    uint32_t database = next_database(a, 1);
     for (uint32_t order = 1; order < a->orders && order < p->known_until && !a->stopped; order++) {
+        if (order == database) {
+            database_restored(a, order);
+            database = next_database(a, order + 1);
+        }
         const struct exchange *x = exchange_at(a, a->call_at[order]);
         bool answered = order == x->call->end_order && x->outcome == OUTCOME_OK;
         if (is_change(x) && order == x->call->sent_order) {

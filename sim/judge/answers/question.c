@@ -66,18 +66,6 @@ bool question_is_local(const struct audit *a, const struct question *q)
                                 : q->error != 0 && may_be_invalid(a, q);
 }
 
-/* True if a database of etcd was restored before the answer. That raises the revision of users and
- * roles, so that no token of the old cluster is valid. */
-static bool follows_database(const struct audit *a, const struct call *call)
-{
-    for (size_t i = 1; i < a->facts->epoch_count; i++) {
-        if (a->facts->epochs[i].of_etcd && a->facts->epochs[i].began_ns <= call->end_ns) {
-            return true;
-        }
-    }
-    return false;
-}
-
 static void ask_auth(struct audit *a, struct question *q, struct model_auth auth)
 {
     const struct call *call = q->x->call;
@@ -96,11 +84,6 @@ static void ask_auth(struct audit *a, struct question *q, struct model_auth auth
         const Etcdserverpb__AuthenticateResponse *login = q->u.response;
         q->difference = *login->token == '\0' ? "the token is empty" : NULL;
         return;
-    }
-    if (call->method == METHOD_AUTH_STATUS && follows_database(a, call)) {
-        uint64_t *least = &((Etcdserverpb__AuthStatusResponse *)expected)->authrevision;
-        uint64_t given = ((Etcdserverpb__AuthStatusResponse *)q->u.response)->authrevision;
-        *least = given > *least ? given : *least;
     }
     if (call->method == METHOD_ROLE_GET) {
         Etcdserverpb__AuthRoleGetResponse *role = q->u.response;

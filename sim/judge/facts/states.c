@@ -40,6 +40,7 @@ void states_survey(struct facts *facts)
         struct member_facts *known = &facts->members[i];
         bool removed = journal->newest.voter_count > 0 && !config_has(&journal->newest, m->id);
         look_at_office(facts, m);
+        periods_note(&known->absent, mem, now_ns, !m->running);
         periods_note(&known->closed, mem, now_ns, !m->running || !m->published);
         periods_note(&known->paused, mem, now_ns, m->running && m->paused);
         bool slow = m->cpu_slow_ns > facts->limits.lease_turn_ns;

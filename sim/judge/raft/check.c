@@ -23,6 +23,19 @@ static void member_free(struct check *c, struct member *m)
     mem_free(c->mem, m);
 }
 
+void check_free_history(struct check *c)
+{
+    for (size_t i = 0; i < c->term_count; i++) {
+        mem_free(c->mem, c->terms[i]->chains);
+        mem_free(c->mem, c->terms[i]);
+    }
+    for (size_t i = 0; i < c->config_count; i++) {
+        mem_free(c->mem, c->configs[i]);
+    }
+    c->term_count = 0;
+    c->config_count = 0;
+}
+
 void check_free(struct check *c)
 {
     if (c == NULL) {
@@ -36,13 +49,7 @@ void check_free(struct check *c)
     list_each_safe (it, &c->members) {
         member_free(c, container_of(it, struct member, link));
     }
-    for (size_t i = 0; i < c->term_count; i++) {
-        mem_free(c->mem, c->terms[i]->chains);
-        mem_free(c->mem, c->terms[i]);
-    }
-    for (size_t i = 0; i < c->config_count; i++) {
-        mem_free(c->mem, c->configs[i]);
-    }
+    check_free_history(c);
     for (size_t i = 0; i < c->violation_count && i < CHECK_VIOLATIONS_MAX; i++) {
         mem_free(c->mem, (char *)(uintptr_t)c->violations[i].text);
         mem_free(c->mem, (char *)(uintptr_t)c->violations[i].state);

@@ -122,8 +122,7 @@ void check_begin_at_database(struct check *c)
     for (size_t i = 0; i < c->committed_count; i++) {
         c->committed[i].term = 1;
     }
-    c->term_count = 0;
-    c->config_count = 0;
+    check_free_history(c);
     if (c->outcome_count > 0 && c->outcome_count == c->committed_count) {
         c->outcomes[c->outcome_count - 1].other_members = true;
     }

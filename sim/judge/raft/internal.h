@@ -205,6 +205,9 @@ void check_commit(struct check *c, struct member *m, const struct obs_event *obs
 /* Reports a leader whose configuration is more than one change older than the newest. */
 void check_config_age(struct check *c, const struct member *m);
 
+/* check.c: frees the logs of all terms, and all configurations. */
+void check_free_history(struct check *c);
+
 /* epoch.c: marks the entries that began the epoch as committed, once the log of the member that
  * began it is known. */
 void check_decreed(struct check *c, const struct member *m);

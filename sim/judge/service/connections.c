@@ -18,18 +18,26 @@ static bool has_answered(const struct journal *journal, size_t member, int64_t f
     return false;
 }
 
+/* Returns when the first period begins from this time on; NOT_YET_NS: none does. */
+static int64_t next_begin_ns(const struct periods *p, int64_t from_ns)
+{
+    size_t next = periods_first_until(p, from_ns);
+    next += next < p->count && p->items[next].from_ns < from_ns;
+    return next < p->count ? p->items[next].from_ns : NOT_YET_NS;
+}
+
 /* True if the member's process ended between the times, was told to, or was removed; or if it was
  * about to end by itself. A fault may delay that end, but the process serves nothing more. */
 static bool was_ending(const struct facts *facts, size_t member, int64_t from_ns, int64_t to_ns)
 {
     const struct member_facts *m = &facts->members[member];
     int64_t due_ns = to_ns + facts->limits.exit_ns;
-    size_t next = periods_first_until(&m->down, from_ns);
-    next += next < m->down.count && m->down.items[next].from_ns < from_ns;
-    int64_t exit_ns = next < m->down.count ? m->down.items[next].from_ns : NOT_YET_NS;
-    /* A process that ends during its start may have accepted the connection without being up. */
-    if (exit_ns <= due_ns || periods_meet(&m->down, to_ns, to_ns) ||
-        periods_meet(&m->leaving, from_ns, to_ns)) {
+    /* `down` lacks the end of a process that had no role yet, and `absent` the end of one that was
+     * replaced at once. */
+    int64_t down_ns = next_begin_ns(&m->down, from_ns);
+    int64_t absent_ns = next_begin_ns(&m->absent, from_ns);
+    int64_t exit_ns = down_ns < absent_ns ? down_ns : absent_ns;
+    if (exit_ns <= due_ns || periods_meet(&m->leaving, from_ns, to_ns)) {
         return true;
     }
     bool delayed = periods_meet(&m->bad_disk, from_ns, due_ns) ||

@@ -29,41 +29,48 @@ static bool stopped_as_removed(const struct journal *journal, const struct membe
             removal_was_acknowledged(journal, m->ended_as));
 }
 
-/* True if a member that has ended with code 0 can have learned that it was removed. */
-static bool may_be_removed(const struct journal *journal, const struct member_view *m)
+/* Returns why a member may have ended with an error; EXCUSE_NONE: it may not. */
+static enum excuse_name excuse_of_error(const struct journal *journal, const struct member_view *m,
+                                        const char *why)
 {
-    return journal_is_polled(journal) || !config_has(&journal->newest, m->ended_as) ||
-           journal->epochs.count > 1 || !m->ever_booted || m->wiped || m->copied || m->foreign;
+    /* The other members refuse one whose disk was replaced, until it has served. A random fault may
+     * also start another member with a copy of its directory. */
+    bool refused = journal->draws ? m->wiped || m->copied : m->wiped && *why != '\0';
+    bool lacks_space = m->disk_was_full && strstr(why, err_text(ERR_NO_SPACE)) != NULL;
+    return !m->ever_booted                        ? EXCUSE_NEVER_JOINED
+           : stopped_as_removed(journal, m, why)  ? EXCUSE_REMOVED_AT_START
+           : refused                              ? EXCUSE_DATA_REPLACED
+           : *why != '\0' && m->disk_explains_end ? EXCUSE_DISK_FAULT
+           : lacks_space                          ? EXCUSE_DISK_FULL
+                                                  : EXCUSE_NONE;
 }
 
-/* Records a failure if a member exited by itself without a valid reason. Exit code 0 is valid after
- * the member was removed. An error is valid if the member has never booted
- * (it could not join), if a step expects the exit, if its disk had a fault and the member
- * printed an error message, or if it is an etcd that has stopped because it was removed. */
+/* The same for an end without an error, of a member that the newest configuration has. */
+static enum excuse_name excuse_of_success(const struct journal *journal,
+                                          const struct member_view *m)
+{
+    bool other_data = !m->ever_booted || m->wiped || m->copied || m->foreign;
+    return journal->epochs.count > 1 || other_data ? EXCUSE_REMOVAL_UNKNOWN : EXCUSE_NONE;
+}
+
 void judge_exit(struct journal *journal, const struct member_view *m, bool expected)
 {
     int code = m->exit_code;
     const char *why = logged_last(journal->mem, m, PRINTED_LINES);
-    /* The other members refuse one whose disk was replaced, until it has served. A random fault may
-     * also start another member with a copy of its directory. */
-    bool refused = journal->draws ? m->wiped || m->copied : m->wiped && *why != '\0';
-    bool explained = refused || (*why != '\0' && m->disk_explains_end);
-    bool removed = stopped_as_removed(journal, m, why);
-    if (expected || (code == 0 && may_be_removed(journal, m))) {
+    bool may_be_removed = journal_is_polled(journal) || !config_has(&journal->newest, m->ended_as);
+    enum excuse_name excuse =
+        code != 0 ? excuse_of_error(journal, m, why) : excuse_of_success(journal, m);
+    if (expected || (code == 0 && may_be_removed)) {
         rule_held(journal, RULE_NODE_EXIT);
+    } else if (excuse != EXCUSE_NONE) {
+        const char *text =
+            journal_text(journal, "%s ended %s, which was accepted because %s", m->spec->name,
+                         code != 0 ? "with an error" : "by itself", excuse_at(excuse)->reason);
+        rule_excused_as(journal, RULE_NODE_EXIT, excuse, text, 1);
     } else if (code == 0) {
         const char *text =
             journal_text(journal, "%s ended by itself, and was not removed", m->spec->name);
         rule_broken(journal, RULE_NODE_EXIT, (struct breach){.text = text, .place = "not-removed"});
-    } else if (!m->ever_booted || explained || removed) {
-        enum excuse_name excuse = !m->ever_booted ? EXCUSE_NEVER_JOINED
-                                  : removed       ? EXCUSE_REMOVED_AT_START
-                                  : refused       ? EXCUSE_DATA_REPLACED
-                                                  : EXCUSE_DISK_FAULT;
-        const char *text =
-            journal_text(journal, "%s ended with an error, which was accepted because %s",
-                         m->spec->name, excuse_at(excuse)->reason);
-        rule_excused_as(journal, RULE_NODE_EXIT, excuse, text, 1);
     } else {
         const char *text =
             journal_text(journal, "%s ended by itself with code %d\n%s", m->spec->name, code, why);

@@ -59,6 +59,7 @@ struct progress {
     bool follows;        /* nothing has kept it from that at the last look */
     bool lagged;         /* it lacked committed entries then */
     index_t applied;     /* at that time */
+    bool extended;       /* it has got more time for its next entry */
     int64_t advanced_ns; /* when it was last seen to apply an entry, or to have all */
     int64_t closed_ns;   /* since when it could serve clients, and does not */
 };
@@ -125,6 +126,7 @@ struct judged_member {
     int64_t removed_ns;
     bool seldom_pings;   /* at that time */
     bool end_extended;   /* it has outlived the oracle's bound for that reason */
+    bool end_excused;    /* it has outlived its limit, and may not know the leader's address */
     bool has_campaigned; /* since its process started */
     struct data_dir dir;
     struct progress progress;

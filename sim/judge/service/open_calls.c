@@ -29,12 +29,17 @@ static int64_t patience_ns(const struct facts *facts, const struct call *call, s
     return call->method == METHOD_MOVE_LEADER ? 0 : left_ns < own_ns ? left_ns : own_ns;
 }
 
-/* True if the member may end a call with a timeout at once: after a jump of its clock, or because
- * it replaces the keys from which it answers. */
-static bool may_time_out(const struct facts *facts, const struct call *call)
+/* True if the call may time out this much too early: a clock has jumped so far, which may be that
+ * of the leader; or its member has replaced the keys from which it answers. */
+static bool may_time_out(const struct facts *facts, const struct call *call, int64_t early_ns)
 {
+    for (size_t i = 0; i < facts->journal->member_count; i++) {
+        if (facts_jumps_ns(facts, i, call->sent_ns, call->end_ns, INT64_MAX) >= early_ns) {
+            return true;
+        }
+    }
     size_t member = journal_find_endpoint(facts->journal, call->route->endpoint);
-    return member == SIZE_MAX || facts_meet(facts, SHIFTS_CLOCK, call->sent_ns, call->end_ns) ||
+    return member != SIZE_MAX &&
            periods_meet(&facts->members[member].installs, call->sent_ns, call->end_ns);
 }
 
@@ -50,9 +55,14 @@ static void judge_deadlines(const struct facts *facts)
         }
         int64_t wait_ns = patience_ns(facts, call, call_bytes_read(call->answer, &scratch));
         int64_t took_ns = call->end_ns - call->sent_ns;
-        if (wait_ns != 0 && took_ns >= least_ns(wait_ns)) {
+        if (wait_ns == 0) {
+            continue;
+        }
+        if (took_ns >= least_ns(wait_ns)) {
             rule_held(journal, RULE_PATIENCE);
-        } else if (wait_ns != 0 && !may_time_out(facts, call)) {
+        } else if (may_time_out(facts, call, least_ns(wait_ns) - took_ns)) {
+            rule_excused(journal, RULE_PATIENCE, EXCUSE_EARLY_TIMEOUT);
+        } else {
             fail_member_answer(journal, call, RULE_PATIENCE,
                                journal_text(journal, "the call has timed out after %lldms of %lld",
                                             (long long)(took_ns / MS_NS),

@@ -28,7 +28,7 @@ static bool can_follow(const struct facts *facts, const struct member_view *m,
     return is_well(m) && !m->stopping && m->ever_booted && m->epoch == leader->epoch &&
            m->older_until_ns != INT64_MAX && config_has(&leader->config, m->id) &&
            are_linked(m, leader) && !is_misaddressed(facts, m) && !is_misaddressed(facts, leader) &&
-           m->term <= leader->term && facts->journal->s->dns.count == 0;
+           m->term <= leader->term;
 }
 
 static void fail(struct journal *journal, enum rule_name rule, const char *what,
@@ -56,6 +56,28 @@ static bool may_await_transfer(const struct service_judges *judges, const struct
             facts_hit(facts, leader->index, own, from_ns, NOT_YET_NS));
 }
 
+/* Ends a case in which a member is late: with its next entry if it is `stuck`, else with serving.
+ */
+static void end_late(struct service_judges *judges, const struct member_view *m,
+                     const struct member_view *leader, bool stuck)
+{
+    struct journal *journal = judges->journal;
+    struct progress *p = &judges->notes[m->index].progress;
+    p->follows = false;
+    if (journal->s->dns.count > 0) {
+        rule_excused(journal, RULE_CATCHES_UP, EXCUSE_ADDRESS_UNKNOWN);
+        return;
+    }
+    fail(journal, RULE_CATCHES_UP,
+         stuck
+             ? journal_text(journal, "%s stays at entry %llu, and %llu is committed", m->spec->name,
+                            (unsigned long long)m->applied, (unsigned long long)journal->commit_max)
+             : journal_text(journal, "%s does not serve clients", m->spec->name),
+         journal_text(journal, "it has had no fault, and a link to the leader %s,",
+                      leader->spec->name),
+         stuck ? p->advanced_ns : p->closed_ns);
+}
+
 static void judge_member(struct service_judges *judges, const struct member_view *m,
                          const struct member_view *leader)
 {
@@ -69,10 +91,11 @@ static void judge_member(struct service_judges *judges, const struct member_view
         return;
     }
     if (!p->follows || !lags || m->applied != p->applied) {
-        if (p->follows && p->lagged) {
+        if (p->follows && p->lagged && !p->extended) {
             rule_held(journal, RULE_CATCHES_UP);
         }
         p->advanced_ns = now_ns;
+        p->extended = false;
     }
     p->closed_ns = !p->follows || m->published || m->fetching ? now_ns : p->closed_ns;
     p->applied = m->applied;
@@ -80,24 +103,23 @@ static void judge_member(struct service_judges *judges, const struct member_view
     p->lagged = lags;
     int64_t limit_ns = journal->oracle.bound_ns +
                        limits_carry_ns(&facts->limits, facts->members[leader->index].most_bytes);
-    bool stuck = now_ns - p->advanced_ns > limit_ns &&
-                 !may_await_transfer(judges, m, leader, now_ns - limit_ns);
+    bool stuck = now_ns - p->advanced_ns > limit_ns;
+    if (stuck && may_await_transfer(judges, m, leader, now_ns - limit_ns)) {
+        if (!p->extended) {
+            rule_excused(journal, RULE_CATCHES_UP, EXCUSE_SNAPSHOT_WAIT);
+        }
+        p->extended = true;
+        stuck = false;
+    }
     if (stuck || now_ns - p->closed_ns > limit_ns + facts->limits.request_timeout_ns) {
-        fail(journal, RULE_CATCHES_UP,
-             stuck ? journal_text(journal, "%s stays at entry %llu, and %llu is committed",
-                                  m->spec->name, (unsigned long long)m->applied,
-                                  (unsigned long long)journal->commit_max)
-                   : journal_text(journal, "%s does not serve clients", m->spec->name),
-             journal_text(journal, "it has had no fault, and a link to the leader %s,",
-                          leader->spec->name),
-             stuck ? p->advanced_ns : p->closed_ns);
-        p->follows = false;
+        end_late(judges, m, leader, stuck);
     }
 }
 
 /* Promotions and hand-overs ---------------------------------------------------------------------*/
 
-/* Returns the members of the leader's configuration if all are prompt and linked; otherwise 0. */
+/* Returns the members of the leader's configuration if all are prompt and linked; otherwise 0. With
+ * DNS, the links between followers are in doubt. */
 static uint64_t all_prompt(const struct facts *facts, const struct member_view *leader)
 {
     const struct journal *journal = facts->journal;
@@ -107,7 +129,7 @@ static uint64_t all_prompt(const struct facts *facts, const struct member_view *
         set |= well ? bit(i) : 0;
     }
     size_t count = leader->config.voter_count + leader->config.learner_count;
-    return (size_t)__builtin_popcountll(set) == count ? set : 0;
+    return (size_t)__builtin_popcountll(set) == count && journal->s->dns.count == 0 ? set : 0;
 }
 
 /* Returns a learner that was added with autoPromote; 0: there is none. */

@@ -92,7 +92,7 @@ void judge_reconnects(const struct facts *facts)
     for (size_t i = 0; i < journal->calls.calls.count; i++) {
         const struct call *call = &journal->calls.calls.items[i];
         int64_t until_ns = call->sent_ns < call->end_ns ? call->sent_ns : call->end_ns;
-        if (until_ns - call->queued_ns <= r.limit_ns ||
+        if (until_ns - call->queued_ns <= r.limit_ns || call->own_endpoints ||
             call->route->client->source != SOURCE_LOAD) {
             continue;
         }

@@ -2,17 +2,37 @@
  * refuses its connection. If it did not exit, its clients would get no answers. */
 #include "impl.h"
 
-static bool can_learn_removal(const struct journal *journal, const struct member_view *m,
-                              const struct member_view *leader)
+static bool can_learn_removal(const struct member_view *m, const struct member_view *leader)
 {
     bool removed = config_has(&m->config, m->id) && !config_has(&leader->config, m->id) &&
                    leader->config.index > m->config.index && m->epoch == leader->epoch;
     bool well = m->running && !m->paused && !m->foreign && m->disk_is_well && !leader->paused &&
                 m->cpu_slow_ns == 0 && leader->cpu_slow_ns == 0;
-    /* A removed member does not hear of the new address of a leader that has moved. */
-    return removed && well && config_has(&m->config, leader->id) && leader->moved_to == NULL &&
-           (m->plain_to & bit(leader->index)) != 0 && (leader->plain_to & bit(m->index)) != 0 &&
-           journal->s->dns.count == 0;
+    return removed && well && config_has(&m->config, leader->id) &&
+           (m->plain_to & bit(leader->index)) != 0 && (leader->plain_to & bit(m->index)) != 0;
+}
+
+/* True if the URL that the member has for the leader certainly works. A removed member hears of no
+ * further `member update`, and may forget the last one in a restart. */
+static bool knows_address(const struct facts *facts, const struct member_view *m,
+                          const struct member_view *leader)
+{
+    const struct journal *journal = facts->journal;
+    const struct member_facts *known = &facts->members[m->index];
+    if (journal->s->dns.count > 0 || leader->moved_to == NULL || known->prompt.count == 0) {
+        return journal->s->dns.count == 0 && leader->moved_to == NULL;
+    }
+    const struct prompt_time *last = &known->prompt.items[known->prompt.count - 1];
+    int64_t since_ns = last->to_ns - facts->limits.state_known_ns;
+    for (size_t i = 0; i < journal->calls.calls.count; i++) {
+        const struct call *call = &journal->calls.calls.items[i];
+        if (call->method == METHOD_MEMBER_UPDATE &&
+            (call->end != CALL_END_OK || call->end_ns >= since_ns)) {
+            return false;
+        }
+    }
+    return last->from_ns <= since_ns && !periods_meet(&known->closed, since_ns, NOT_YET_NS) &&
+           !periods_meet(&facts->members[leader->index].misaddressed, since_ns, NOT_YET_NS);
 }
 
 /* True if the member may notice late that its link to the leader is broken: it has not heard of
@@ -31,7 +51,7 @@ void removed_update(struct service_judges *judges)
     for (size_t i = 0; i < journal->member_count; i++) {
         const struct member_view *m = &journal->members[i];
         struct judged_member *note = &judges->notes[i];
-        if (leader == SIZE_MAX || !can_learn_removal(journal, m, &journal->members[leader])) {
+        if (leader == SIZE_MAX || !can_learn_removal(m, &journal->members[leader])) {
             if (note->removed_ns != NOT_YET_NS && !m->running) {
                 rule_held(journal, RULE_REMOVED_ENDS);
             }
@@ -41,7 +61,7 @@ void removed_update(struct service_judges *judges)
         if (note->removed_ns == NOT_YET_NS) {
             note->removed_ns = now_ns;
             note->seldom_pings = seldom_pings(m, &journal->members[leader]);
-            note->end_extended = false;
+            note->end_extended = note->end_excused = false;
         }
         int64_t due_ns = note->removed_ns + journal->oracle.bound_ns;
         if (note->seldom_pings && now_ns >= due_ns) {
@@ -53,6 +73,13 @@ void removed_update(struct service_judges *judges)
         }
         if (now_ns < due_ns) {
             facts_due_at(judges->facts, due_ns);
+            continue;
+        }
+        if (note->end_excused || !knows_address(judges->facts, m, &journal->members[leader])) {
+            if (!note->end_excused) {
+                note->end_excused = true;
+                rule_excused(journal, RULE_REMOVED_ENDS, EXCUSE_ADDRESS_UNKNOWN);
+            }
             continue;
         }
         struct buf text = {.mem = journal->mem};

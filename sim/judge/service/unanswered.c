@@ -211,7 +211,6 @@ static int64_t missed_at_timeout(struct waiting *w, const struct call *call, siz
         call->route->user != NULL || waits_for_compaction(w->journal, call)) {
         return NOT_YET_NS;
     }
-    due_ns += transfer_ns(w, call);
     return is_overdue(w, call, member, due_ns) ? due_ns : NOT_YET_NS;
 }
 
@@ -222,7 +221,6 @@ static int64_t missed_locally(struct waiting *w, const struct call *call, size_t
     if (call->end_ns <= due_ns || !is_local(w->journal, call)) {
         return NOT_YET_NS;
     }
-    due_ns += transfer_ns(w, call);
     return is_overdue(w, call, member, due_ns) ? due_ns : NOT_YET_NS;
 }
 
@@ -262,6 +260,11 @@ static bool judge_running(struct waiting *w, const struct call *call, size_t mem
                           enum rule_name rule, int64_t due_ns, const char *what)
 {
     if (due_ns == NOT_YET_NS) {
+        return true;
+    }
+    due_ns += transfer_ns(w, call);
+    if (!is_overdue(w, call, member, due_ns)) {
+        rule_excused(w->journal, rule, EXCUSE_LARGE_DATA);
         return true;
     }
     if (facts_client_fault(w->facts, member, call->sent_ns - w->aftermath_ns, due_ns)) {
@@ -308,12 +311,19 @@ static enum excuse_name excuse_of(struct waiting *w, const struct call *call)
 {
     size_t member = journal_find_endpoint(w->journal, call->route->endpoint);
     const struct prompt_time *time = prompt_during(w->facts, member, call->sent_ns, call->sent_ns);
-    bool behind_deletion =
-        call->end_ns <= call->sent_ns + bound_ns(w, time) + deletion_ns(w, call, member);
-    return may_wait(w, call) || behind_deletion ? EXCUSE_CALL_WAITS
-           : is_change(call->method) && met_other_change(w, call, call->end_ns)
-               ? EXCUSE_CHANGE_IN_LOG
-               : EXCUSE_SLOW_PATH;
+    int64_t until_ns = call->end_ns < time->to_ns ? call->end_ns : time->to_ns;
+    until_ns = until_ns < w->journal->end_ns ? until_ns : w->journal->end_ns;
+    int64_t late_ns = until_ns - call->sent_ns - bound_ns(w, time) - deletion_ns(w, call, member);
+    if (may_wait(w, call) || late_ns <= 0) {
+        return EXCUSE_CALL_WAITS;
+    }
+    if (is_change(call->method) && met_other_change(w, call, call->end_ns)) {
+        return EXCUSE_CHANGE_IN_LOG;
+    }
+    late_ns -= facts_slow_read_ns(w->facts, member, call);
+    return late_ns <= 0                      ? EXCUSE_SLOW_RANGE
+           : late_ns <= transfer_ns(w, call) ? EXCUSE_LARGE_DATA
+                                             : EXCUSE_SLOW_PATH;
 }
 
 /* Counts a call that was answered sooner than any of these rules demands. */

@@ -129,10 +129,12 @@ static void judge_kept_entries(struct service_judges *judges, const struct membe
 {
     const struct upkeep *u = &judges->notes[m->index].upkeep;
     uint64_t kept = index + 1 - first;
-    bool too_few =
-        kept < judges->upkeep.catchup_least && first > u->first && !may_have_large_log(judges);
+    bool too_few = kept < judges->upkeep.catchup_least && first > u->first;
     /* A leader also keeps the entries of followers that catch up from a snapshot. */
-    if (too_few || (kept > judges->upkeep.catchup_most && m->role != OBS_LEADER)) {
+    bool too_many = kept > judges->upkeep.catchup_most && m->role != OBS_LEADER;
+    if (too_few && may_have_large_log(judges)) {
+        rule_excused(judges->journal, RULE_LOG_LENGTH, EXCUSE_LARGE_LOG);
+    } else if (too_few || too_many) {
         fail(judges->journal, RULE_LOG_LENGTH,
              journal_text(judges->journal, "%s keeps %llu entries before its snapshot at %llu",
                           m->spec->name, (unsigned long long)kept, (unsigned long long)index));
@@ -209,7 +211,9 @@ static bool may_have_slow_reader(const struct facts *facts, size_t member, int64
 {
     const struct journal *journal = facts->journal;
     for (size_t i = 0; i < journal->calls.calls.count; i++) {
-        if (journal->calls.calls.items[i].resumed_ns >= from_ns) {
+        const struct call *call = &journal->calls.calls.items[i];
+        if (call->resumed_ns >= from_ns && call->route->endpoint != NULL &&
+            journal_find_endpoint(journal, call->route->endpoint) == member) {
             return true;
         }
     }
@@ -242,7 +246,9 @@ static void judge_removal(struct service_judges *judges, const struct member_vie
         return;
     }
     u->removes = false;
-    if (!may_have_slow_reader(judges->facts, m->index, u->removed_ns)) {
+    if (may_have_slow_reader(judges->facts, m->index, u->removed_ns)) {
+        rule_excused(journal, RULE_COMPACTION_ENDS, EXCUSE_UNREAD_ANSWER);
+    } else {
         fail(journal, RULE_COMPACTION_ENDS,
              journal_text(journal, "%s is compacted at %lld, and still has the records of %lld",
                           m->spec->name, (long long)store->compacted, (long long)store->removed));

@@ -4,11 +4,10 @@
 #include "impl.h"
 
 enum cause {
-    OWN_DISK = 1 << 0, /* the member's disk has had a fault */
-    ANY_DISK = 1 << 1, /* some disk has had a fault */
-    KILLED = 1 << 2,   /* an earlier process of the member was ended by a fault */
-    OTHER_DATA =
-        1 << 3, /* data was damaged, lost or copied, or a further cluster epoch has begun */
+    OWN_DISK = 1 << 0,   /* the member's disk has had a fault */
+    ANY_DISK = 1 << 1,   /* some disk has had a fault */
+    KILLED = 1 << 2,     /* an earlier process of the member was ended by a fault */
+    OTHER_DATA = 1 << 3, /* data was damaged, lost or copied, or a further epoch has begun */
     ANY_FAULT = 1 << 4,
     CHANGE = 1 << 5, /* a membership change was requested */
     LINK = 1 << 6,   /* something has lately affected the link to the member that it is about */
@@ -80,7 +79,12 @@ static bool link_may_break(const struct facts *facts, const struct warning *w)
     const struct limits *limits = &facts->limits;
     int64_t from_ns =
         w->time_ns - limits->replace_ns - limits->pings_pause_ns - facts_lag_ns(facts, w->time_ns);
-    return w->about == SIZE_MAX || w->time_ns >= journal->end_ns || journal->s->site_count > 0 ||
+    if (w->about == SIZE_MAX) {
+        return met_change(journal, INT64_MIN, w->time_ns); /* which may have added that member */
+    }
+    /* After the timeline, the settle phase heals and stops members without a record of faults. */
+    return w->time_ns >= journal->end_ns ||
+           4 * limits->round_trip_ns > journal->oracle.timeouts.election_least_ns ||
            facts_meet(facts, CUTS_LINKS | DELAYS_MESSAGES | BREAKS_CONNECTIONS, from_ns,
                       w->time_ns) ||
            was_disturbed(facts, w->member, from_ns, w->time_ns) ||

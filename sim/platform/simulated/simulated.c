@@ -306,7 +306,8 @@ static struct disk_totals sim_disk_totals(const struct machine *machine)
 {
     const struct disk_counts *counts = disk_counts(disk_of(machine));
     return (struct disk_totals){.requests = disk_requests(disk_of(machine)),
-                                .failures = counts->failed + counts->reads_bad,
+                                .failures = counts->failed - counts->refused + counts->reads_bad,
+                                .refusals = counts->refused,
                                 .losses = counts->false_syncs_lost + counts->damage_kept};
 }
 

@@ -58,9 +58,15 @@ bool member_disk_explains_end(const struct member *m)
            machine_disk_totals(disk).failures != m->disk_failed;
 }
 
+bool member_disk_was_full(const struct member *m)
+{
+    return machine_disk_totals(m->host).refusals != m->disk_refused;
+}
+
 bool member_met_disk_fault(const struct member *m)
 {
-    return member_disk_explains_end(m) || machine_disk_totals(m->host).losses != m->disk_losses;
+    return member_disk_explains_end(m) || member_disk_was_full(m) ||
+           machine_disk_totals(m->host).losses != m->disk_losses;
 }
 
 void member_replace_disk(struct member *m, const struct image *image)

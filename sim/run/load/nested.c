@@ -333,34 +333,14 @@ static void keep(struct nested *n, const struct client_event *event)
     }
 }
 
-/* The client's observer hears of an attempt only when it is sent. The judges assume that a call
- * which waits for a connection can use all endpoints of its client, as of the client's start. */
 static void pass_on(struct nested *n, const struct client_event *event)
 {
-    struct env *env = outer(&n->env);
-    size_t i = 0;
-    if (env->observer == NULL || env->observer->call == NULL) {
-        return;
+    struct observer *observer = outer(&n->env)->observer;
+    struct client_event own = *event;
+    own.own_endpoints = true;
+    if (observer != NULL && observer->call != NULL) {
+        observer->call(observer, &own);
     }
-    if (event->kind == CLIENT_QUEUED) {
-        struct client_event *kept = ARRAY_PUSH(env->mem, n->queued);
-        *kept = *event;
-        kept->bare = true;
-        kept->bytes = pb_slice(activity_copy(n->activity, event->bytes));
-        return;
-    }
-    while (i < n->queued.count && n->queued.items[i].call != event->call) {
-        i++;
-    }
-    if (i < n->queued.count) {
-        struct client_event queued = n->queued.items[i];
-        n->queued.items[i] = n->queued.items[--n->queued.count];
-        if (event->kind != CLIENT_SENT) {
-            return;
-        }
-        env->observer->call(env->observer, &queued);
-    }
-    env->observer->call(env->observer, event);
 }
 
 static void on_call(struct observer *observer, const struct client_event *event)
@@ -397,7 +377,6 @@ static void end_part(struct activity_part *part)
     mem_free(mem, n->calls.items);
     mem_free(mem, n->messages.items);
     mem_free(mem, n->handles.items);
-    mem_free(mem, n->queued.items);
 }
 
 struct nested *nested_new(struct activity *a)

@@ -50,7 +50,6 @@ struct nested {
     struct observer observer;
     struct list blocks;
     ARRAY(struct nested_handle) handles;
-    ARRAY(struct client_event) queued;
     struct env_timer end;
     struct env_timer typing;
     struct env_timer child_end;

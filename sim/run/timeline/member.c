@@ -98,6 +98,7 @@ static void exited(struct timeline *t, struct member *m)
     trace_printed(t, m, slice_str(why));
     m->rejects_log = m->rejects_log || rejects_log(m, why);
     m->view->disk_explains_end = member_disk_explains_end(m);
+    m->view->disk_was_full = member_disk_was_full(m);
     bool earlier = member_has_old_data(m) && m->data_id != UINT64_MAX;
     m->view->ended_as = earlier ? m->data_id : m->view->id;
     t->events->member_exited(t->listener, m, t->notes[m->index].waiting_exit != SIZE_MAX);

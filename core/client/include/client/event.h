@@ -37,9 +37,9 @@ struct client_event {
     const void *login;         /* SENT with a user: `call` of the login that returned the token */
     enum grpc_status status;   /* FINISHED, ABANDONED */
     bool unprocessed;          /* FINISHED: the server has not looked at the request */
-    /* QUEUED: the program reports only attempts that it sends, and need not repeat this one. The
-     * client library never sets it. */
-    bool bare;
+    /* The client library never sets these. */
+    bool bare;          /* QUEUED: the program sends the call without the library, and only once */
+    bool own_endpoints; /* QUEUED: the call is of a command, which has endpoints of its own */
 };
 
 #endif

@@ -144,7 +144,8 @@ struct call {
     uint32_t previous;   /* index of the attempt that this one repeats, or CALL_NONE */
     uint32_t first_message; /* indexes in the log's `messages`, or CALL_NONE */
     uint32_t last_message;
-    bool bare;      /* see client_event */
+    bool bare; /* for these two, see client_event */
+    bool own_endpoints;
     uint8_t method; /* enum call_method */
     uint8_t end;    /* enum call_end */
     uint8_t status; /* enum grpc_status */

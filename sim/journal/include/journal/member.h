@@ -70,6 +70,7 @@ struct member_view {
     int exit_code;
     const char *last_lines; /* of its error output */
     bool disk_explains_end;
+    bool disk_was_full;   /* it has refused a write of that process for lack of space */
     member_id_t ended_as; /* `id`, or the ID of an earlier member whose data the machine had */
     /* Its disk and links, as of the last cluster_survey. platform.h explains the qualities. */
     bool disk_is_working;

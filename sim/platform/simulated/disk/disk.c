@@ -219,6 +219,7 @@ static int carry_out(struct disk_req *req)
     if (status == 0) {
         status = disk_perform(req);
         disk->counts.failed += status == ERR_NO_SPACE;
+        disk->counts.refused += status == ERR_NO_SPACE;
         return status;
     }
     disk->counts.failed++;

@@ -46,6 +46,7 @@ struct member_facts {
     } open;
     uint64_t most_bytes; /* of its key space so far */
     ARRAY(struct prompt_time) prompt;
+    struct periods absent; /* it had no process */
     struct periods closed; /* it served no clients */
     struct periods paused;
     struct periods leaving;      /* it ran, and was told to stop or was no member any more */

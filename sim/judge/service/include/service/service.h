@@ -30,7 +30,7 @@ void judge_promotions(const struct service_judges *judges);
 /* epochs_apart.c: to be called when the role or the leader of a member has changed. */
 void judge_epochs_apart(struct journal *journal, const struct member_view *m);
 
-/* exits.c */
+/* exits.c; `expected` is true if a step expects this end. */
 void judge_exit(struct journal *journal, const struct member_view *m, bool expected);
 
 /* The judges of a whole timeline or run. Each has a file of its own. */

@@ -118,6 +118,7 @@ struct member {
     /* number of disk requests that had failed, or had read wrong bytes, when the member's process
      * was started */
     uint64_t disk_failed;
+    uint64_t disk_refused;
 };
 
 /* A member in the last output of `member list`. */
@@ -228,7 +229,9 @@ void member_move_data(struct member *m, const char *data);
 void member_move_address(struct member *m, const char *address);
 /* True if a disk error or damage is a valid reason for the member to exit by itself. */
 bool member_disk_explains_end(const struct member *m);
-/* The same, or true if damage has become permanent since the process started. */
+/* True if the disk has refused a write of the last process for lack of space. */
+bool member_disk_was_full(const struct member *m);
+/* True in both cases, or if damage has become permanent since the process started. */
 bool member_met_disk_fault(const struct member *m);
 
 /* observe.c: events that members report ---------------------------------------------------------*/

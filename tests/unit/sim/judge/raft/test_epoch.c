@@ -4,17 +4,22 @@
 
 #include "trio.h"
 
-/* Forks the check: member 1 keeps entries through 4 and begins an epoch with entries 5 and 6 in
- * term 3. Members report to the new `struct check` from now on. */
-static struct check *fork_of_one(struct trio *t)
+/* Forks the check after entry 4. Members report to the new `struct check` from now on. */
+static struct check *fork_with(struct trio *t, member_id_t survivor, index_t last)
 {
     struct check *old = t->check;
-    t->check = check_fork(old, ID(1), 4, 6);
+    t->check = check_fork(old, survivor, 4, last);
     for (int n = 1; n <= 3; n++) {
         char name[] = {'n', (char)('0' + n), '\0'};
         t->places[n] = check_place_new(t->check, name, NULL, NULL);
     }
     return old;
+}
+
+/* Member 1 keeps entries through 4 and begins an epoch with entries 5 and 6 in term 3. */
+static struct check *fork_of_one(struct trio *t)
+{
+    return fork_with(t, ID(1), 6);
 }
 
 static void boot_survivor(struct trio *t)
@@ -99,6 +104,50 @@ static void test_the_survivor_must_restart_with_the_kept_log(void **state)
     check_free(old);
 }
 
+/* Begins an epoch with a database that was saved after entry 4, at revision 4 and with hash 4. */
+static struct check *fork_at_database(struct trio *t)
+{
+    trio_ready(t);
+    struct check *old = fork_with(t, 0, 4);
+    check_begin_at_database(t->check);
+    return old;
+}
+
+static void boot_restored(struct trio *t, int n, revision_t revision, uint64_t hash)
+{
+    tell(t, n,
+         (struct obs_event){.kind = OBS_BOOT,
+                            .boot = {.boot = 1, .term = 1, .first = 5, .last = 4, .commit = 4}});
+    tell(t, n,
+         (struct obs_event){.kind = OBS_SNAPSHOT,
+                            .snapshot = {.index = 4,
+                                         .term = 1,
+                                         .what = OBS_SNAPSHOT_RESTORED,
+                                         .state_hash = hash,
+                                         .revision = revision}});
+}
+
+static void test_a_restored_database_has_the_revision_of_its_backup(void **state)
+{
+    struct trio *t = *state;
+    struct check *old = fork_at_database(t);
+    boot_restored(t, 1, 5, 77);
+    expect_rule(t, RULE_STATE_HASH);
+    check_free(old);
+}
+
+static void test_a_restored_database_has_a_new_hash_that_all_members_share(void **state)
+{
+    struct trio *t = *state;
+    struct check *old = fork_at_database(t);
+    boot_restored(t, 1, 4, 77);
+    boot_restored(t, 2, 4, 77);
+    expect_none(t);
+    boot_restored(t, 3, 4, 78);
+    expect_rule(t, RULE_STATE_HASH);
+    check_free(old);
+}
+
 static void test_known_revisions_and_members_are_found(void **state)
 {
     struct trio *t = *state;
@@ -117,6 +166,8 @@ int main(void)
         unit(test_a_new_epoch_continues_the_kept_log),
         unit(test_both_epochs_may_have_a_leader_in_the_same_term),
         unit(test_the_kept_log_must_equal_the_old_one),
+        unit(test_a_restored_database_has_the_revision_of_its_backup),
+        unit(test_a_restored_database_has_a_new_hash_that_all_members_share),
         unit(test_only_the_first_entries_of_an_epoch_are_committed_by_decree),
         unit(test_the_survivor_must_restart_with_the_kept_log),
         unit(test_known_revisions_and_members_are_found),

@@ -1,6 +1,8 @@
 /* Random beginnings, moves and recoveries, and the clients that only some runs have. Each run
  * passes, and its recorded file plays the same. */
 #include "base/duration.h"
+#include "changed.h"
+#include "pb/rpc.pb-c.h"
 #include "played.h"
 
 #define SEEDS_MAX 400
@@ -218,6 +220,36 @@ static void test_a_database_of_etcd_is_restored_with_its_state(void **state)
              "  - {ctl: auth status, expect: {contains: \"AuthRevision: 3\"}}\n");
 }
 
+static uint64_t auth_revision;
+
+static void change_auth_revision(struct engine_event *event)
+{
+    struct journal *journal = run_of(event)->journal;
+    struct call *call = last_call(journal, METHOD_AUTH_STATUS);
+    Etcdserverpb__AuthStatusResponse *response = call_response(call, journal->mem);
+    response->authrevision = auth_revision;
+    replace_answer(journal, call, response);
+}
+
+/* Three changes leave one role, and a fourth one follows the restore. */
+static void test_a_restored_database_raises_the_revision_of_users_by_its_rows(void **state)
+{
+    (void)state;
+    for (auth_revision = 5; auth_revision <= 7; auth_revision++) {
+        play_changed(HEAD
+                     "members: [n1]\nuntil: 8s\ntimeline:\n"
+                     "  - {at: 1s, calls: [{RoleAdd: {name: a}}, {RoleAdd: {name: b}}, "
+                     "{RoleDelete: {role: a}}, {Put: {key: a}}]}\n"
+                     "  - {ctl: snapshot save b.db --etcd-format, host: vault}\n"
+                     "  - {power-off: n1}\n"
+                     "  - {ctl: \"snapshot restore b.db --name n1 --initial-cluster n1=${n1.peer} "
+                     "--initial-advertise-peer-urls ${n1.peer}\", host: vault}\n"
+                     "  - {start: {member: n1, dir: vault, data: n1.etcd}}\n"
+                     "  - {after: 3s, calls: [{RoleAdd: {name: c}}, {AuthStatus: {}}]}\n",
+                     7 * SEC_NS, change_auth_revision, auth_revision == 6 ? "" : "auth/differ");
+    }
+}
+
 static void forget_a_commit(struct engine_event *event)
 {
     struct run *run = container_of(event, struct fixture, event)->run;
@@ -252,6 +284,7 @@ int main(void)
         cmocka_unit_test(test_an_older_cluster_takes_transactions_after_its_upgrade),
         cmocka_unit_test(test_members_get_ipv6_addresses),
         cmocka_unit_test(test_a_database_of_etcd_is_restored_with_its_state),
+        cmocka_unit_test(test_a_restored_database_raises_the_revision_of_users_by_its_rows),
         cmocka_unit_test(test_clients_get_other_balancers),
         cmocka_unit_test(test_a_recorded_mistake_is_left_out_for_a_member_that_has_booted),
         cmocka_unit_test(test_a_restore_drops_the_alarms),

@@ -15,7 +15,8 @@ struct forgery {
 static struct forgery forgery;
 static const char *flags = "";
 static bool is_slow_reader;
-static bool has_caveat; /* true if the last run has named an excused call */
+static int64_t dialled_ns; /* of the timeline, for the changed call; 0: it keeps its connection */
+static bool has_caveat;    /* true if the last run has named an excused call */
 
 static void forge(struct engine_event *event)
 {
@@ -27,6 +28,9 @@ static void forge(struct engine_event *event)
     }
     call->end = forgery.status == GRPC_OK ? CALL_END_OK : CALL_END_ERROR;
     call->end_ns = forgery.end_ns != 0 ? journal->zero_ns + forgery.end_ns : call->end_ns;
+    if (dialled_ns != 0) {
+        call->dialled_ns = call->queued_ns = call->sent_ns = journal->zero_ns + dialled_ns;
+    }
     call->left_ms = 0; /* it may time out at once */
     call->resumed_ns = is_slow_reader ? INT64_MAX : 0;
     call->status = (uint8_t)forgery.status;
@@ -145,6 +149,19 @@ static void test_a_member_is_up_after_a_restart_before_it_meets_a_leader(void **
     teardown(&f);
 }
 
+/* With this disk, n2 has no role until after 6 s. */
+static void test_a_member_that_is_starting_loses_connections_only_if_it_ends(void **state)
+{
+    (void)state;
+    struct forgery closed = {METHOD_RANGE, GRPC_UNAVAILABLE, "transport is closing", 5 * SEC_NS};
+#define STARTING \
+    "{at: 3500ms, crash: n2, for: 500ms}, {at: 3600ms, disk: {member: n2, stall: true}, for: 3s}"
+    dialled_ns = 4500 * MS_NS;
+    expect(STARTING ", {at: 5s, crash: n2}", closed, NULL);
+    expect(STARTING, closed, "keeps the connections");
+    dialled_ns = 0;
+}
+
 static void test_a_reset_waits_until_a_paused_member_reads_again(void **state)
 {
     (void)state;
@@ -205,6 +222,7 @@ int main(void)
         cmocka_unit_test(test_a_watch_does_not_end_without_an_error),
         cmocka_unit_test(test_a_connection_is_lost_only_for_a_cause_that_hits_it),
         cmocka_unit_test(test_a_member_is_up_after_a_restart_before_it_meets_a_leader),
+        cmocka_unit_test(test_a_member_that_is_starting_loses_connections_only_if_it_ends),
         cmocka_unit_test(test_a_reset_waits_until_a_paused_member_reads_again),
         cmocka_unit_test(test_a_member_says_that_it_stops_only_if_it_does),
         cmocka_unit_test(test_a_ping_may_be_missed_only_after_a_long_fault_or_with_a_short_timeout),

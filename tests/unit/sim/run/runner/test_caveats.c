@@ -127,6 +127,23 @@ static void test_a_removed_member_gets_more_time_only_under_a_new_leader_of_many
     expect(MANY("7", NEW_LEADER, "6500ms"), bit(2), "config/removed-ends", "n3 still runs");
 }
 
+/* n3 counts as prompt until it misses the transfer. */
+static void test_a_removed_member_is_excused_only_if_the_leader_has_just_moved(void **state)
+{
+    (void)state;
+#define MOVED(at)                                                                       \
+    HEAD "settle: none\nuntil: 7s\nflags: {strict-reconfig-check: false}\ntimeline:\n"  \
+         "  - {at: " at                                                                 \
+         ", ctl: 'member update ${n2.id} --peer-urls=http://10.0.1.2:2380', via: n1}\n" \
+         "  - {at: 1ms, stop: n2}\n  - {start: {member: n2, address: 10.0.1.2}}\n"      \
+         "  - {at: 2s, ctl: 'move-leader ${n2.id}', via: n1}\n"                         \
+         "  - {at: 2500ms, ctl: 'member remove ${n3.id}', via: n2}\n"
+    expect(MOVED("1200ms"), bit(2), "", "caveat     a member lagged or outlived its removal");
+    EXCUSED(EXCUSE_ADDRESS_UNKNOWN);
+    expect(MOVED("700ms"), bit(2), "config/removed-ends", "n3 still runs");
+    BEYOND(EXCUSE_ADDRESS_UNKNOWN);
+}
+
 static void test_a_transfer_must_succeed_only_if_its_target_has_no_fault(void **state)
 {
     (void)state;
@@ -153,6 +170,7 @@ int main(void)
         cmocka_unit_test(test_a_leader_without_a_quorum_is_excused_only_by_the_delays_of_that_time),
         cmocka_unit_test(test_a_removed_member_must_end_once_it_reaches_the_leader),
         cmocka_unit_test(test_a_removed_member_gets_more_time_only_under_a_new_leader_of_many),
+        cmocka_unit_test(test_a_removed_member_is_excused_only_if_the_leader_has_just_moved),
         cmocka_unit_test(test_a_transfer_must_succeed_only_if_its_target_has_no_fault),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

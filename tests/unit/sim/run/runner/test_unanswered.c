@@ -5,13 +5,14 @@
 #include "base/duration.h"
 #include "base/fmt.h"
 
-#define WRONG "oracle/must/call"
+#define WRONG    "oracle/must/call"
+#define ANSWERED 1
 
 struct forgery {
     enum call_method method; /* the last call of this method is changed */
     int64_t sent_ms;         /* its new time of the timeline; 0: it stays */
     int64_t waits_ms;
-    int error; /* 0: the client gives up */
+    int error; /* 0: the client gives up; ANSWERED: the call keeps its answer */
 };
 
 static struct forgery forgery;
@@ -28,9 +29,12 @@ static void forge(struct engine_event *event)
     if (forgery.sent_ms != 0) {
         call->queued_ns = call->sent_ns = journal->zero_ns + forgery.sent_ms * MS_NS;
     }
+    call->end_ns = call->sent_ns + forgery.waits_ms * MS_NS;
+    if (forgery.error == ANSWERED) {
+        return;
+    }
     int error = forgery.error != 0 ? forgery.error : ERR_DEADLINE;
     call->end = forgery.error != 0 ? CALL_END_ERROR : CALL_END_ABANDONED;
-    call->end_ns = call->sent_ns + forgery.waits_ms * MS_NS;
     call->left_ms = (uint32_t)forgery.waits_ms;
     call->status = (uint8_t)err_grpc(error);
     call->answer = call_bytes_keep(&journal->calls, slice_str(err_text(error)));
@@ -194,8 +198,27 @@ static void test_a_call_waits_only_for_the_turns_of_a_deletion_on_its_member(voi
     expect(DELETION_BESIDE("n2"), "get a --consistency s", WAITS(RANGE, 2200), WRONG);
     /* A read of the 100 keys takes 200 turns of its own. */
     expect(DELETION_BESIDE("n2"), "get d --prefix --consistency s", WAITS(RANGE, 3200), "");
+    EXCUSED(EXCUSE_SLOW_RANGE);
     expect(DELETION_BESIDE("n2"), "get d --prefix --consistency s", WAITS(RANGE, 3700), WRONG);
+    BEYOND(EXCUSE_SLOW_RANGE);
     expect(DELETION_BESIDE("n3"), "get d --prefix --consistency s", WAITS(RANGE, 2200), WRONG);
+    machines = "";
+}
+
+/* Round trips of 40 ms raise the limit to about 1.4 s, and the 15 of this answer by 0.6 s. */
+static void test_a_large_answer_adds_the_time_of_its_transfer(void **state)
+{
+    (void)state;
+#define READ "{request_range: {key: b}}"
+#define LARGE_ANSWER                                                      \
+    "{at: 6s, via: n2, calls: [{Put: {key: b, value: {bytes: 100000}}}, " \
+    "{Txn: {success: [" READ ", " READ ", " READ ", " READ ", " READ "]}}]}"
+    machines = "sites: {east: [n1, n2, n3], west: []}\nround-trip: 40ms\n";
+    expect(LARGE_ANSWER, "get a", (struct forgery){METHOD_TXN, 0, 1900, ANSWERED}, "");
+    EXCUSED(EXCUSE_LARGE_DATA);
+    expect(LARGE_ANSWER, "get a", (struct forgery){METHOD_TXN, 0, 2200, ANSWERED}, WRONG);
+    BEYOND(EXCUSE_LARGE_DATA);
+    expect(LARGE_ANSWER, "get a", WAITS(TXN, 1900), WRONG);
     machines = "";
 }
 
@@ -213,6 +236,7 @@ int main(void)
         cmocka_unit_test(test_a_new_leader_answers_what_it_got_without_a_leader),
         cmocka_unit_test(test_a_member_without_a_quorum_answers_from_its_own_state_at_once),
         cmocka_unit_test(test_a_call_waits_only_for_the_turns_of_a_deletion_on_its_member),
+        cmocka_unit_test(test_a_large_answer_adds_the_time_of_its_transfer),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

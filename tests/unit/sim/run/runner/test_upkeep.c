@@ -112,6 +112,25 @@ static void test_a_snapshot_leaves_entries_for_followers(void **state)
     BROKEN(RULE_LOG_LENGTH);
 }
 
+static uint64_t believed_bytes;
+
+static void raise_catch_up_after_requests(struct engine_event *event)
+{
+    raise_catch_up(event);
+    run_of(event)->judge->service->upkeep.request_bytes = believed_bytes;
+}
+
+static void test_fewer_entries_are_kept_only_if_they_may_be_large(void **state)
+{
+    (void)state;
+    believed_bytes = UINT64_C(8) << 20;
+    play_changed(CATCH_UP, 0, raise_catch_up_after_requests, "");
+    EXCUSED(EXCUSE_LARGE_LOG);
+    believed_bytes -= 100000;
+    play_changed(CATCH_UP, 0, raise_catch_up_after_requests, "upkeep/log");
+    BEYOND(EXCUSE_LARGE_LOG);
+}
+
 static struct member_files believed_files;
 
 /* Reports another snapshot in each second. */
@@ -192,6 +211,18 @@ static void test_compacted_records_are_removed(void **state)
     expect(COMPACTION(" --physical"), 0, hide_removal, "upkeep/compaction");
 }
 
+static void test_a_compaction_may_wait_only_for_the_clients_of_its_member(void **state)
+{
+    (void)state;
+#define UNREAD(n)                                                                     \
+    THREE "until: 4s\nsettle: none\n" PUTS "timeline: [{at: 1s, ctl: compaction 5}, " \
+          "{at: 1s, link: " n " <-> " n ", clients: true, delay: 1ms, for: 1s}]\n"
+    play_changed(UNREAD("n1"), 0, hide_removal, "");
+    EXCUSED(EXCUSE_UNREAD_ANSWER);
+    play_changed(UNREAD("n2"), 0, hide_removal, "upkeep/compaction");
+    BEYOND(EXCUSE_UNREAD_ANSWER);
+}
+
 static void shorten_retention(struct engine_event *event)
 {
     run_of(event)->judge->service->upkeep.retention_ns = 200 * MS_NS;
@@ -216,13 +247,19 @@ static void lengthen_deadline(struct engine_event *event)
 static void test_a_call_does_not_time_out_early(void **state)
 {
     (void)state;
-#define WAITING(timeout)                                                                       \
+#define WAITING(timeout, more)                                                                 \
     THREE                                                                                      \
     "until: 10s\nsettle: none\ntimeline: [{at: 0s, ctl: put a 1}, {at: 1s, pause: [n2, n3]}, " \
-    "{calls: {Put: {key: a}, timeout: " timeout "}, via: n1}]\n"
-    expect(WAITING("2s"), 9 * SEC_NS, lengthen_deadline, "limit/deadline");
+    "{calls: {Put: {key: a}, timeout: " timeout "}, via: n1}" more "]\n"
+    expect(WAITING("2s", ""), 9 * SEC_NS, lengthen_deadline, "limit/deadline");
     BROKEN(RULE_PATIENCE);
-    play_changed(WAITING("9s"), 9 * SEC_NS, lengthen_deadline, ""); /* the member ends it at 7s */
+    play_changed(WAITING("9s", ""), 9 * SEC_NS, lengthen_deadline,
+                 ""); /* the member ends it at 7s */
+#define JUMP ", {at: 1500ms, clock: {member: n1, forward: 1s}}"
+    play_plain(WAITING("2s", JUMP), "");
+    EXCUSED(EXCUSE_EARLY_TIMEOUT);
+    play_changed(WAITING("2s", JUMP), 9 * SEC_NS, lengthen_deadline, "limit/deadline");
+    BEYOND(EXCUSE_EARLY_TIMEOUT);
 }
 
 static void end_watch(struct engine_event *event)
@@ -295,6 +332,7 @@ static void test_a_large_response_is_divided(void **state)
 /* Warnings --------------------------------------------------------------------------------------*/
 
 static const char *warning;
+static const char *sites = "";
 
 /* n2 warns about n3. */
 static void warn(struct engine_event *event)
@@ -307,8 +345,8 @@ static void warn(struct engine_event *event)
 static void expect_warning(const char *text, const char *step, const char *fingerprint)
 {
     char scenario[512];
-    fmt(scenario, sizeof(scenario), THREE "until: 11s\ntimeline: [{at: 0s, ctl: put a 1}, %s]\n",
-        step);
+    fmt(scenario, sizeof(scenario), THREE "until: 11s\ntimeline: [{at: 0s, ctl: put a 1}, %s]\n%s",
+        step, sites);
     warning = text;
     play_changed(scenario, 10 * SEC_NS, warn, fingerprint);
 }
@@ -326,6 +364,22 @@ static void test_a_warning_needs_its_cause(void **state)
     expect_warning("ignored a malformed record", "{at: 1s, crash: n2, for: 1s}", "member/warning");
 }
 
+static void test_a_link_breaks_only_after_a_recent_cause_or_over_a_long_distance(void **state)
+{
+    (void)state;
+#define INACTIVE   "peer became inactive"
+#define UPDATE(at) "{at: " at ", ctl: 'member update ${n1.id} --peer-urls=${n1.peer}'}"
+    expect_warning(INACTIVE, "{at: 4s, link: n2 -> n3, delay: 1ms, for: 600ms}", "");
+    expect_warning(INACTIVE, "{at: 4s, link: n2 -> n3, delay: 1ms, for: 400ms}", "member/warning");
+    expect_warning(INACTIVE, UPDATE("4600ms"), "");
+    expect_warning(INACTIVE, UPDATE("4400ms"), "member/warning");
+    sites = "sites: {east: [n1, n2], west: [n3]}\nround-trip: 260ms\n";
+    expect_warning(INACTIVE, "", "");
+    sites = "sites: {east: [n1, n2], west: [n3]}\nround-trip: 240ms\n";
+    expect_warning(INACTIVE, "", "member/warning");
+    sites = "";
+}
+
 /* Members ---------------------------------------------------------------------------------------*/
 
 static void pause_secretly(struct engine_event *event)
@@ -340,6 +394,25 @@ static void test_a_member_without_faults_catches_up(void **state)
     play_plain(LAGGING "timeline: [{at: 1s, pause: n3}]\n", "");
     play_changed(LAGGING, SEC_NS, pause_secretly, "member/catches-up");
     BROKEN(RULE_CATCHES_UP);
+    /* The fault of the link explains the warnings about n3. */
+#define NAMED "settle: none\ndns: {n3.test: n3}\ntimeline: [{at: 0s, link: n2 -> n3, loss: 1%}]\n"
+    play_changed(LAGGING NAMED, SEC_NS, pause_secretly, "");
+    EXCUSED(EXCUSE_ADDRESS_UNKNOWN);
+}
+
+/* The limit is 4.1 s, and ten election timeouts more from the end of the fault. */
+static void test_a_member_waits_longer_only_for_a_snapshot_after_a_fault(void **state)
+{
+    (void)state;
+#define AFTER_FAULT(count, until)                                                                 \
+    THREE "flags: {snapshot-count: " count "}\nsettle: none\nuntil: " until "\n"                  \
+          "load: [{mix: {put: 1}, keys: 2, rate: 5/s, endpoints: [n1]}]\ntimeline: [{at: 500ms, " \
+          "pause: n3, for: 100ms}]\n"
+    play_changed(AFTER_FAULT("5", "14500ms"), SEC_NS, pause_secretly, "");
+    EXCUSED(EXCUSE_SNAPSHOT_WAIT);
+    play_changed(AFTER_FAULT("5", "15s"), SEC_NS, pause_secretly, "member/catches-up");
+    BEYOND(EXCUSE_SNAPSHOT_WAIT);
+    play_changed(AFTER_FAULT("1000", "6s"), SEC_NS, pause_secretly, "member/catches-up");
 }
 
 static void ask_for_promotion(struct engine_event *event)
@@ -383,10 +456,18 @@ static void test_a_leader_hands_over_before_it_stops(void **state)
     BROKEN(RULE_HANDS_OVER);
 }
 
+static const char *last_words; /* NULL: the process ends without an error */
+
+/* Reports an end of n3. */
 static void report_exit(struct engine_event *event)
 {
-    struct member_view ended = run_of(event)->journal->members[2];
+    const struct member *m = &run_of(event)->timeline->members[2];
+    struct member_view ended = *m->view;
     ended.ended_as = ended.id;
+    ended.exit_code = last_words != NULL;
+    ended.last_lines = last_words != NULL ? last_words : "";
+    ended.disk_explains_end = member_disk_explains_end(m);
+    ended.disk_was_full = member_disk_was_full(m);
     judge_exit(run_of(event)->journal, &ended, false);
 }
 
@@ -396,6 +477,28 @@ static void test_only_a_removed_member_ends_without_an_error(void **state)
     play_changed(WRITTEN ", {at: 1s, ctl: 'member remove ${n3.id}'}]\n", 4 * SEC_NS, report_exit,
                  "");
     play_changed(WRITTEN "]\n", 4 * SEC_NS, report_exit, "node/exit/not-removed");
+    BEYOND(EXCUSE_REMOVAL_UNKNOWN);
+    play_changed(
+        WRITTEN
+        ", {at: 1s, crash: all}, {start: {member: n3, flags: {force-new-cluster: true}}}]\n",
+        4 * SEC_NS, report_exit, "");
+    EXCUSED(EXCUSE_REMOVAL_UNKNOWN);
+}
+
+static void test_a_disk_that_was_full_explains_only_an_error_about_space(void **state)
+{
+    (void)state;
+#define WAS_FULL(more)                                   \
+    THREE "flags: {snapshot-count: 5}\nuntil: 4s\n" PUTS \
+          "timeline: [{at: 1s, disk: {member: n3, full: 1KiB}, for: 1s}" more "]\n"
+    last_words = "cannot write the log: no space left on device\n";
+    play_changed(WAS_FULL(""), 3 * SEC_NS, report_exit, "");
+    EXCUSED(EXCUSE_DISK_FULL);
+    play_changed(WAS_FULL(", {at: 2100ms, restart: n3}"), 3 * SEC_NS, report_exit, "node/exit");
+    last_words = "cannot write the log: input/output error\n";
+    play_changed(WAS_FULL(""), 3 * SEC_NS, report_exit, "node/exit");
+    BEYOND(EXCUSE_DISK_FULL);
+    last_words = NULL;
 }
 
 /* The client library ----------------------------------------------------------------------------*/
@@ -408,6 +511,46 @@ static void fail_last_read(struct engine_event *event)
     call->failed = true;
     call->status = GRPC_UNAVAILABLE;
     call->answer = call_bytes_keep(&journal->calls, slice_str(err_text(ERR_ETCD_TIMEOUT)));
+}
+
+static void fail_last_read_of_command(struct engine_event *event)
+{
+    assert_true(last_call(run_of(event)->journal, METHOD_RANGE)->own_endpoints);
+    fail_last_read(event);
+}
+
+static void fail_last_bare_read(struct engine_event *event)
+{
+    assert_true(last_call(run_of(event)->journal, METHOD_RANGE)->bare);
+    fail_last_read(event);
+}
+
+static void test_only_calls_without_the_library_need_no_repetition(void **state)
+{
+    (void)state;
+#define READING(kind) ONE "until: 6s\nload: [{mix: {" kind ": 1}, rate: 10/s}]\n"
+    play_changed(READING("random-command"), 5 * SEC_NS, fail_last_read_of_command,
+                 "client/retries");
+    play_changed(READING("random-gateway"), 5 * SEC_NS, fail_last_bare_read, "");
+}
+
+/* Gives the first step the command `believed`, and makes the second one look drawn. */
+static void rename_backup(struct engine_event *event)
+{
+    struct step *steps = run_of(event)->journal->s->steps;
+    steps[0].action.ctl.text = believed;
+    steps[1].drawn = true;
+}
+
+static void test_a_drawn_command_can_read_a_backup_that_was_saved(void **state)
+{
+    (void)state;
+#define BACKUP \
+    ONE "until: 2s\ntimeline: [{at: 0s, ctl: snapshot save a.db}, {ctl: snapshot status b.db}]\n"
+    believed = "snapshot save b.db";
+    play_changed(BACKUP, SEC_NS, rename_backup, "client/command");
+    believed = "snapshot save c.db";
+    play_changed(BACKUP, SEC_NS, rename_backup, "");
 }
 
 static void repeat_token(struct engine_event *event)
@@ -439,17 +582,24 @@ int main(void)
         cmocka_unit_test(test_old_files_are_removed),
         cmocka_unit_test(test_files_are_durable_when_they_are_reported),
         cmocka_unit_test(test_compacted_records_are_removed),
+        cmocka_unit_test(test_a_compaction_may_wait_only_for_the_clients_of_its_member),
         cmocka_unit_test(test_the_leader_compacts_after_the_retention),
         cmocka_unit_test(test_a_snapshot_leaves_entries_for_followers),
+        cmocka_unit_test(test_fewer_entries_are_kept_only_if_they_may_be_large),
         cmocka_unit_test(test_a_call_does_not_time_out_early),
         cmocka_unit_test(test_a_member_frees_the_watches_that_have_ended),
         cmocka_unit_test(test_a_compaction_does_not_end_a_watch_that_keeps_up),
         cmocka_unit_test(test_a_large_response_is_divided),
         cmocka_unit_test(test_a_warning_needs_its_cause),
+        cmocka_unit_test(test_a_link_breaks_only_after_a_recent_cause_or_over_a_long_distance),
         cmocka_unit_test(test_a_member_without_faults_catches_up),
+        cmocka_unit_test(test_a_member_waits_longer_only_for_a_snapshot_after_a_fault),
         cmocka_unit_test(test_a_learner_that_waits_for_it_is_promoted),
         cmocka_unit_test(test_a_leader_hands_over_before_it_stops),
         cmocka_unit_test(test_only_a_removed_member_ends_without_an_error),
+        cmocka_unit_test(test_a_disk_that_was_full_explains_only_an_error_about_space),
+        cmocka_unit_test(test_only_calls_without_the_library_need_no_repetition),
+        cmocka_unit_test(test_a_drawn_command_can_read_a_backup_that_was_saved),
         cmocka_unit_test(test_the_client_library_overcomes_errors),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -28,6 +28,12 @@ int model_auth_apply(struct model_auth *auth, struct mem *mem, const char *user,
 void model_auth_write(const struct model_auth *auth, const char *user, struct buf *out);
 /* Appends all users and roles, after a semicolon. */
 void model_auth_write_names(const struct model_auth *auth, struct buf *out);
+/* Restores the state from a database of etcd. Each row counts as a change, so that no token of the
+ * old cluster is valid. */
+static inline void model_auth_restore(struct model_auth *auth)
+{
+    auth->changes += auth->count;
+}
 
 /* These return 0 if the user is permitted. */
 int model_permit_root(const struct model_auth *auth, const char *user);

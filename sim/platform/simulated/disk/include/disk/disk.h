@@ -198,7 +198,8 @@ struct disk_counts {
     uint64_t writes_torn;
     uint64_t writes_trashed;
     uint64_t names_dropped;
-    uint64_t failed; /* number of requests that failed because of a fault or a full disk */
+    uint64_t failed;  /* number of requests that failed because of a fault or a full disk */
+    uint64_t refused; /* those of them that a full disk has refused */
     uint64_t false_syncs;
     /* number of writes and changes of names that a power failure dropped after a false sync of
      * them */

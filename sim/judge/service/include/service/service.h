@@ -35,6 +35,7 @@ void judge_exit(struct journal *journal, const struct member_view *m, bool expec
 
 /* The judges of a whole timeline or run. Each has a file of its own. */
 void judge_admission(const struct facts *facts);
+void judge_alarm_members(const struct facts *facts);
 void judge_broken_calls(const struct facts *facts);
 void judge_enforced(const struct facts *facts);
 void judge_member_answers(const struct facts *facts);

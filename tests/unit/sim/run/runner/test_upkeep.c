@@ -62,6 +62,38 @@ static void test_puts_beyond_the_quota_do_not_succeed(void **state)
     BROKEN(RULE_QUOTA);
 }
 
+static void name_other_member(struct engine_event *event)
+{
+    struct journal *journal = run_of(event)->journal;
+    struct call *call = last_call(journal, METHOD_ALARM);
+    Etcdserverpb__AlarmResponse *response = call_response(call, journal->mem);
+    response->alarms[0]->memberid = journal->members[0].id;
+    replace_answer(journal, call, response);
+}
+
+static void name_other_member_in_status(struct engine_event *event)
+{
+    struct journal *journal = run_of(event)->journal;
+    struct call *call = last_call(journal, METHOD_STATUS);
+    Etcdserverpb__StatusResponse *response = call_response(call, journal->mem);
+    response->errors[0] = pb_string(journal_text(journal, "memberID:%llu alarm:NOSPACE ",
+                                                 (unsigned long long)journal->members[0].id));
+    replace_answer(journal, call, response);
+}
+
+static void test_an_alarm_names_the_member_that_lacks_space(void **state)
+{
+    (void)state;
+#define BEYOND_QUOTA                                                                         \
+    THREE                                                                                    \
+    "flags: {quota-backend-bytes: 9000}\nuntil: 2s\nsettle: none\ntimeline: [{at: 0s, via: " \
+    "n2, calls: "                                                                            \
+    "[{Put: {key: a}}, {Put: {key: a, value: {bytes: 9000}}}, {Alarm: {}}, {Status: {}}]}]\n"
+    expect(BEYOND_QUOTA, SEC_NS, name_other_member, "member/alarm");
+    BROKEN(RULE_ALARM_MEMBER);
+    play_changed(BEYOND_QUOTA, SEC_NS, name_other_member_in_status, "member/alarm");
+}
+
 static void test_an_idle_token_expires(void **state)
 {
     (void)state;
@@ -577,6 +609,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_requests_beyond_a_limit_do_not_succeed),
         cmocka_unit_test(test_puts_beyond_the_quota_do_not_succeed),
+        cmocka_unit_test(test_an_alarm_names_the_member_that_lacks_space),
         cmocka_unit_test(test_an_idle_token_expires),
         cmocka_unit_test(test_snapshots_are_taken),
         cmocka_unit_test(test_old_files_are_removed),

@@ -1,0 +1,103 @@
+/* Which member an alarm names. An operator frees space on that member, or replaces it, so an alarm
+ * that no client has raised needs a cause there. */
+#include "base/hash.h"
+#include "impl.h"
+#include "pb/rpc.pb-c.h"
+
+#define NOSPACE ETCDSERVERPB__ALARM_TYPE__NOSPACE
+#define CORRUPT ETCDSERVERPB__ALARM_TYPE__CORRUPT
+
+struct naming {
+    const struct facts *facts;
+    struct journal *journal;
+    struct map judged; /* the alarms that were judged, by a hash of member and type */
+};
+
+static bool was_raised(const struct facts *facts, member_id_t id, int type, int64_t time_ns)
+{
+    for (size_t i = 0; i < facts->alarms.count; i++) {
+        const struct raised_alarm *alarm = &facts->alarms.items[i];
+        if (alarm->member == id && alarm->type == type && alarm->by->sent_ns <= time_ns) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* True if the member's keys have filled a quota, or it has warned of its quota or its disk. */
+static bool lacked_space(const struct facts *facts, size_t member, int64_t time_ns)
+{
+    const struct journal *journal = facts->journal;
+    for (size_t i = 0; i < journal->warnings.count; i++) {
+        const struct warning *w = &journal->warnings.items[i];
+        if (w->member == member && w->time_ns <= time_ns &&
+            (slice_starts_with(slice_str(w->text), "the keys have reached --quota") ||
+             slice_starts_with(slice_str(w->text), "the disk of the log is nearly full"))) {
+            return true;
+        }
+    }
+    return facts->members[member].most_bytes >=
+           flag_lowest(journal, "quota-backend-bytes", UINT64_MAX);
+}
+
+static void judge_alarm(struct naming *n, const struct call *call, member_id_t id, int type)
+{
+    struct journal *journal = n->journal;
+    size_t member = journal_find_ever(journal, id);
+    if (journal->failures.count > 0 ||
+        map_put(&n->judged, hash64_mix(id, (uint64_t)type), n) != NULL ||
+        was_raised(n->facts, id, type, call->end_ns) ||
+        facts_had(n->facts, DAMAGES_DATA, call->end_ns)) {
+        return;
+    }
+    if (type == NOSPACE && member != SIZE_MAX && lacked_space(n->facts, member, call->end_ns)) {
+        rule_held(journal, RULE_ALARM_MEMBER);
+        return;
+    }
+    const char *name = member != SIZE_MAX
+                           ? journal->members[member].spec->name
+                           : journal_text(journal, "the ID %llx", (unsigned long long)id);
+    fail_member_answer(journal, call, RULE_ALARM_MEMBER,
+                       journal_text(journal, "the alarm %s names %s, and has no cause there",
+                                    type == NOSPACE ? "NOSPACE" : "CORRUPT", name));
+}
+
+/* The status has an alarm as "memberID:7 alarm:NOSPACE ". */
+static void judge_status(struct naming *n, const struct call *call)
+{
+    Etcdserverpb__StatusResponse *status = call_response(call, n->journal->mem);
+    for (size_t i = 0; status != NULL && i < status->n_errors; i++) {
+        struct slice rest = slice_str(status->errors[i]);
+        member_id_t id = 0;
+        if (slice_eq_str(slice_cut(&rest, ':'), "memberID") &&
+            slice_to_u64(slice_cut(&rest, ' '), &id) == 0) {
+            judge_alarm(n, call, id, slice_starts_with(rest, "alarm:NOSPACE") ? NOSPACE : CORRUPT);
+        }
+    }
+    pb_free(n->journal->mem, (ProtobufCMessage *)status);
+}
+
+static void judge_list(struct naming *n, const struct call *call)
+{
+    Etcdserverpb__AlarmResponse *list = call_response(call, n->journal->mem);
+    for (size_t i = 0; list != NULL && i < list->n_alarms; i++) {
+        judge_alarm(n, call, list->alarms[i]->memberid, (int)list->alarms[i]->alarm);
+    }
+    pb_free(n->journal->mem, (ProtobufCMessage *)list);
+}
+
+void judge_alarm_members(const struct facts *facts)
+{
+    struct journal *journal = facts->journal;
+    struct naming n = {.facts = facts, .journal = journal};
+    map_init(&n.judged, journal->mem);
+    for (size_t i = 0; i < journal->calls.calls.count && !has_other_clients(journal); i++) {
+        const struct call *call = &journal->calls.calls.items[i];
+        if (call->method == METHOD_STATUS) {
+            judge_status(&n, call);
+        } else if (call->method == METHOD_ALARM) {
+            judge_list(&n, call);
+        }
+    }
+    map_fini(&n.judged);
+}

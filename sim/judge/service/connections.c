@@ -26,9 +26,7 @@ static int64_t next_begin_ns(const struct periods *p, int64_t from_ns)
     return next < p->count ? p->items[next].from_ns : NOT_YET_NS;
 }
 
-/* True if the member's process ended between the times, was told to, or was removed; or if it was
- * about to end by itself. A fault may delay that end, but the process serves nothing more. */
-static bool was_ending(const struct facts *facts, size_t member, int64_t from_ns, int64_t to_ns)
+bool member_was_ending(const struct facts *facts, size_t member, int64_t from_ns, int64_t to_ns)
 {
     const struct member_facts *m = &facts->members[member];
     int64_t due_ns = to_ns + facts->limits.exit_ns;
@@ -78,7 +76,7 @@ bool connection_may_end(const struct facts *facts, const struct call *call, size
                         bool stops)
 {
     struct journal *journal = facts->journal;
-    if (was_ending(facts, member, stops ? call->sent_ns : call->dialled_ns, call->end_ns) ||
+    if (member_was_ending(facts, member, stops ? call->sent_ns : call->dialled_ns, call->end_ns) ||
         (!stops && was_reset(facts, call, member))) {
         rule_held(journal, RULE_CONNECTION);
         return true;

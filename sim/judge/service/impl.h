@@ -172,6 +172,9 @@ void data_dirs_observed(struct service_judges *judges, const struct member_view 
                         const struct obs_event *e);
 
 /* connections.c */
+/* True if the member's process ended between the times, was told to, or was removed; or if it was
+ * about to end by itself. A fault may delay that end, but the process serves nothing more. */
+bool member_was_ending(const struct facts *facts, size_t member, int64_t from_ns, int64_t to_ns);
 /* True if the run shows why a call of `load` has lost its connection; with `stops`, why its member
  * has said that it stops. Counts the case. */
 bool connection_may_end(const struct facts *facts, const struct call *call, size_t member,

@@ -43,6 +43,16 @@ static bool may_time_out(const struct facts *facts, const struct call *call, int
            periods_meet(&facts->members[member].installs, call->sent_ns, call->end_ns);
 }
 
+/* True if the member may have stopped while it sent the answer of a write in pieces. Any other
+ * error would tell the client that nothing was written. */
+static bool may_have_cut_answer(const struct facts *facts, const struct call *call)
+{
+    size_t member = journal_find_endpoint(facts->journal, call->route->endpoint);
+    return (call->method == METHOD_DELETE_RANGE || call->method == METHOD_TXN) &&
+           call->end == CALL_END_ERROR && member != SIZE_MAX &&
+           member_was_ending(facts, member, call->sent_ns, call->end_ns);
+}
+
 static void judge_deadlines(const struct facts *facts)
 {
     struct journal *journal = facts->journal;
@@ -62,6 +72,8 @@ static void judge_deadlines(const struct facts *facts)
             rule_held(journal, RULE_PATIENCE);
         } else if (may_time_out(facts, call, least_ns(wait_ns) - took_ns)) {
             rule_excused(journal, RULE_PATIENCE, EXCUSE_EARLY_TIMEOUT);
+        } else if (may_have_cut_answer(facts, call)) {
+            rule_excused(journal, RULE_PATIENCE, EXCUSE_CUT_ANSWER);
         } else {
             fail_member_answer(journal, call, RULE_PATIENCE,
                                journal_text(journal, "the call has timed out after %lldms of %lld",

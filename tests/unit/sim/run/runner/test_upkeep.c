@@ -294,6 +294,34 @@ static void test_a_call_does_not_time_out_early(void **state)
     BEYOND(EXCUSE_EARLY_TIMEOUT);
 }
 
+static enum call_method timed_out;
+
+static void time_out_at_once(struct engine_event *event)
+{
+    struct journal *journal = run_of(event)->journal;
+    struct call *call = last_call(journal, timed_out);
+    call->end = CALL_END_ERROR;
+    call->end_ns = call->sent_ns + 100 * MS_NS;
+    call->status = GRPC_UNAVAILABLE;
+    call->answer = call_bytes_keep(&journal->calls, slice_str(err_text(ERR_ETCD_TIMEOUT)));
+}
+
+static void test_only_a_write_with_a_long_answer_times_out_when_its_member_stops(void **state)
+{
+    (void)state;
+#define STOPPED(at)                                                                    \
+    THREE "until: 3s\nsettle: none\ntimeline:\n"                                       \
+          "  - {at: 1s, via: n2, calls: [{Put: {key: a}}, {DeleteRange: {key: b}}]}\n" \
+          "  - {at: " at ", stop: n2}\n"
+    timed_out = METHOD_DELETE_RANGE;
+    play_changed(STOPPED("1050ms"), 2 * SEC_NS, time_out_at_once, "");
+    EXCUSED(EXCUSE_CUT_ANSWER);
+    play_changed(STOPPED("1300ms"), 2 * SEC_NS, time_out_at_once, "limit/deadline");
+    BEYOND(EXCUSE_CUT_ANSWER);
+    timed_out = METHOD_PUT;
+    play_changed(STOPPED("1050ms"), 2 * SEC_NS, time_out_at_once, "limit/deadline");
+}
+
 static void end_watch(struct engine_event *event)
 {
     struct journal *journal = run_of(event)->journal;
@@ -620,6 +648,7 @@ int main(void)
         cmocka_unit_test(test_a_snapshot_leaves_entries_for_followers),
         cmocka_unit_test(test_fewer_entries_are_kept_only_if_they_may_be_large),
         cmocka_unit_test(test_a_call_does_not_time_out_early),
+        cmocka_unit_test(test_only_a_write_with_a_long_answer_times_out_when_its_member_stops),
         cmocka_unit_test(test_a_member_frees_the_watches_that_have_ended),
         cmocka_unit_test(test_a_compaction_does_not_end_a_watch_that_keeps_up),
         cmocka_unit_test(test_a_large_response_is_divided),

@@ -126,7 +126,8 @@ bool pendings_hide_keys(const struct audit *a, struct model_range range, int64_t
 /* vacancies.c */
 /* Notes that the keys of a range that are absent in the model at a revision certainly were so. */
 void vacancy_add(struct audit *a, struct model_range range, int64_t revision);
-/* Returns the last gap up to a revision after which that was noted for the key; 0: none. */
+/* Returns the last gap up to a revision after which that was noted for the key, before any
+ * further change of it; 0: none. */
 int64_t vacancy_last(const struct audit *a, const struct model_key *key, int64_t revision);
 
 /* keys.c. Functions with a call `x` take its answer as a fact, and fail if that is impossible. */

@@ -6,9 +6,15 @@
 #include "base/hash.h"
 #include "keys.h"
 
+/* The earliest revision that such an answer has shown between a gap and the next one. */
+struct vacant_time {
+    int64_t gap;
+    int64_t revision;
+};
+
 struct vacancy {
     struct model_range range;
-    ARRAY(int64_t) gaps; /* ascending; the last gap before each answer */
+    ARRAY(struct vacant_time) gaps; /* ascending */
 };
 
 static struct slice copy_of(struct audit *a, struct slice s)
@@ -36,7 +42,7 @@ static size_t gaps_until(const struct vacancy *v, int64_t revision)
     size_t low = 0;
     for (size_t high = v->gaps.count; low < high;) {
         size_t middle = low + (high - low) / 2;
-        if (v->gaps.items[middle] <= revision) {
+        if (v->gaps.items[middle].gap <= revision) {
             low = middle + 1;
         } else {
             high = middle;
@@ -53,11 +59,13 @@ void vacancy_add(struct audit *a, struct model_range range, int64_t revision)
     }
     struct vacancy *v = vacancy_of(a, range);
     size_t at = gaps_until(v, gap);
-    if (at == 0 || v->gaps.items[at - 1] != gap) {
+    if (at == 0 || v->gaps.items[at - 1].gap != gap) {
         (void)ARRAY_PUSH(a->mem, v->gaps);
         memmove(v->gaps.items + at + 1, v->gaps.items + at,
                 (v->gaps.count - 1 - at) * sizeof(v->gaps.items[0]));
-        v->gaps.items[at] = gap;
+        v->gaps.items[at] = (struct vacant_time){gap, revision};
+    } else if (revision < v->gaps.items[at - 1].revision) {
+        v->gaps.items[at - 1].revision = revision;
     }
 }
 
@@ -67,7 +75,13 @@ int64_t vacancy_last(const struct audit *a, const struct model_key *key, int64_t
     for (size_t i = 0; i < a->pendings->vacancies.count; i++) {
         const struct vacancy *v = a->pendings->vacancies.items[i];
         size_t count = model_covers(v->range, key->name) ? gaps_until(v, revision) : 0;
-        last = count > 0 && v->gaps.items[count - 1] > last ? v->gaps.items[count - 1] : last;
+        /* An answer for a later revision says nothing about a key that has changed in between. */
+        if (count > 0 && model_versions_until(key, v->gaps.items[count - 1].revision) >
+                             model_versions_until(key, revision)) {
+            count--;
+        }
+        int64_t gap = count > 0 ? v->gaps.items[count - 1].gap : 0;
+        last = gap > last ? gap : last;
     }
     return last;
 }

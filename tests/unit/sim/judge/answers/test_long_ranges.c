@@ -53,6 +53,21 @@ LIMIT(an_empty_answer_says_nothing_of_earlier_revisions, "linearizability: wrong
        LAST + 3, "'count':1");
 }
 
+/* Revision 82 is the put of one of two keys. Only A is changed before the empty answer. */
+LIMIT(an_empty_answer_says_nothing_of_a_key_before_its_deletion, "linearizability: wrong-count")
+{
+    leave_dead_keys();
+    ask(METHOD_PUT, A);
+    ask(METHOD_PUT, B);
+    ok(METHOD_PUT, A, LAST + 2, "");
+    ok(METHOD_DELETE_RANGE, A, LAST + 3, "'deleted':1");
+    ok(METHOD_RANGE, ALL, LAST + 3, "");
+    ok(METHOD_PUT, "'key':'AAAA'", LAST + 4, "");
+    ok(METHOD_RANGE,
+       wrong ? B ",'count_only':true,'revision':82" : A ",'count_only':true,'revision':82",
+       LAST + 4, "'count':1");
+}
+
 static struct model_key *any_key(struct model *m, struct rng *rng, uint64_t near)
 {
     char name[16];
@@ -97,6 +112,7 @@ int main(void)
         cmocka_unit_test(test_an_empty_answer_ends_the_doubt_about_a_key),
         cmocka_unit_test(test_the_doubt_returns_with_the_next_gap),
         cmocka_unit_test(test_an_empty_answer_says_nothing_of_earlier_revisions),
+        cmocka_unit_test(test_an_empty_answer_says_nothing_of_a_key_before_its_deletion),
         cmocka_unit_test(test_the_keys_of_a_revision_are_those_that_a_scan_finds),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -4,7 +4,7 @@
 gate.py symbols LIBRARY...   undefined symbols of core that are not on the lists below
 gate.py writable LIBRARY...  writable global data of core, which must not exist
 gate.py twice LIBRARY...     global names that two modules define
-gate.py lint ROOT            includes with "../", and `extern` declarations in source files
+gate.py lint ROOT            includes with "../", `extern` declarations in source files, and judged warnings that core lacks
 gate.py uncalled BUILD LIST  functions of core and sim that only tests call and that LIST does not name
 gate.py self CC              tests that each check finds planted violations
 """
@@ -114,7 +114,26 @@ def check_twice(libraries):
 EXTERN_ALLOWED = re.compile(r"__(start|stop)_\w+|environ;")
 
 
+def check_judged_warnings(root):
+    """The judge knows a warning by its words, so it would silently skip one that was reworded."""
+    judge = "sim/judge/service/warnings.c"
+    sources = []
+    for folder, _, files in os.walk(os.path.join(root, "core")):
+        for file in files:
+            if file.endswith(".c"):
+                with open(os.path.join(folder, file), encoding="utf-8") as text:
+                    sources.append(re.sub(r'"\s+"', "", text.read()))
+    with open(os.path.join(root, judge), encoding="utf-8") as text:
+        beginnings = re.findall(r'^    \{("[^"]+)"', text.read(), re.MULTILINE)
+    if not beginnings:
+        yield f"{judge}: the table of warnings was not found"
+    for beginning in beginnings:
+        if not any(beginning in source for source in sources):
+            yield f'{judge}: no text in core begins with {beginning}"'
+
+
 def check_lint(root):
+    yield from check_judged_warnings(root)
     for floor in ("core", "sim"):
         for folder, _, files in os.walk(os.path.join(root, floor)):
             for file in sorted(files):
@@ -200,9 +219,12 @@ def check_self(cc):
             out.write("mem_free: it is not there\n")
         with open(source, "a", encoding="utf-8") as out:
             out.write('#include "../raft/raft.h"\nextern int x;\n#include <host/host.h>\n')
+        os.makedirs(f"{folder}/sim/judge/service")
+        with open(f"{folder}/sim/judge/service/warnings.c", "w", encoding="utf-8") as out:
+            out.write('    {"a warning that core lacks", 0},\n')
         expected = {"symbols": (check_symbols([library]), 1), "writable": (check_writable([library]), 2),
                     "twice": (check_twice([library, f"{folder}/libother.a"]), 2),
-                    "lint": (check_lint(folder), 3),
+                    "lint": (check_lint(folder), 4),
                     "uncalled": (check_uncalled(f"{folder}/build", f"{folder}/allowed"), 2)}
         for name, (found, count) in expected.items():
             found = list(found)

@@ -12,8 +12,8 @@ static bool can_learn_removal(const struct member_view *m, const struct member_v
            (m->plain_to & bit(leader->index)) != 0 && (leader->plain_to & bit(m->index)) != 0;
 }
 
-/* True if the URL that the member has for the leader certainly works. A removed member hears of no
- * further `member update`, and may forget the last one in a restart. */
+/* True if the URL that the member has for the leader certainly works. A removed member receives no
+ * further `member update`, and after a restart it may not apply the last one again. */
 static bool knows_address(const struct facts *facts, const struct member_view *m,
                           const struct member_view *leader)
 {

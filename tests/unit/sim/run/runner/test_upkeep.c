@@ -393,13 +393,14 @@ static void test_a_large_response_is_divided(void **state)
 
 static const char *warning;
 static const char *sites = "";
+static bool is_about_unknown_id;
 
 /* n2 warns about n3. */
 static void warn(struct engine_event *event)
 {
     struct run *run = run_of(event);
     struct observer *observer = &run->timeline->members[1].observer;
-    observer->warned(observer, warning, run->journal->members[2].id);
+    observer->warned(observer, warning, run->journal->members[2].id + is_about_unknown_id);
 }
 
 static void expect_warning(const char *text, const char *step, const char *fingerprint)
@@ -438,6 +439,10 @@ static void test_a_link_breaks_only_after_a_recent_cause_or_over_a_long_distance
     sites = "sites: {east: [n1, n2], west: [n3]}\nround-trip: 240ms\n";
     expect_warning(INACTIVE, "", "member/warning");
     sites = "";
+    is_about_unknown_id = true;
+    expect_warning(INACTIVE, UPDATE("1s"), "");
+    expect_warning(INACTIVE, "", "member/warning");
+    is_about_unknown_id = false;
 }
 
 /* Members ---------------------------------------------------------------------------------------*/

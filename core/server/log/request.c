@@ -82,6 +82,15 @@ void request_free(struct request *request)
     mem_free(server->env->mem, request);
 }
 
+void request_refuse(struct request *request, int err)
+{
+    struct grpc_call *call = request->call;
+    request->call = NULL;
+    grpc_call_set_user(call, NULL);
+    port_call_err(call, err);
+    request_free(request);
+}
+
 /* Makes room for queued requests. */
 static void end_flight(struct request *request)
 {

@@ -72,6 +72,8 @@ void request_submit(struct request *request, int64_t deadline_ns);
 struct request *request_take(struct server *server, const struct entry_head *head);
 /* Frees a request that has been answered. */
 void request_free(struct request *request);
+/* Ends the call of a request that was not submitted with an error, and frees the request. */
+void request_refuse(struct request *request, int err);
 /* Proposes the requests that were gathered in this turn. */
 void requests_flush(struct server *server);
 /* Called when there is a new leader, a leadership transfer has failed, or the feature level may

@@ -21,16 +21,6 @@ static void propose(struct request *request)
     request_submit(request, rpc_deadline_ns(call, server_request_timeout_ns(request->server)));
 }
 
-/* Ends a transaction that only reads with an error. */
-static void refuse(struct request *request, int err)
-{
-    struct grpc_call *call = request->call;
-    request->call = NULL;
-    grpc_call_set_user(call, NULL);
-    port_call_err(call, err);
-    request_free(request);
-}
-
 /* Answers a transaction that only reads. */
 static void serve(struct request *request, const struct txn_request *txn)
 {
@@ -40,7 +30,7 @@ static void serve(struct request *request, const struct txn_request *txn)
     int rv = access_who(request->call, &who);
     rv = rv == 0 ? permit_txn(server, &who, txn) : rv;
     if (rv != 0) {
-        refuse(request, rv);
+        request_refuse(request, rv);
         return;
     }
     struct mvcc_txn_run *run = mvcc_txn_new(server->mvcc, txn->txns);
@@ -71,7 +61,7 @@ static void ready(struct read_wait *read, int err)
     struct server *server = request->server;
     request->state = REQUEST_GATHERED;
     if (err != 0) {
-        refuse(request, err);
+        request_refuse(request, err);
         return;
     }
     struct entry_head head;

@@ -41,17 +41,14 @@ static bool fits(const struct server *server, uint64_t cost)
     return quota == 0 || mvcc_size(server->mvcc) + cost < quota;
 }
 
-/* The denial holds if users and roles are unchanged after the read round. */
+/* The denial holds if users and roles are unchanged after the read round. Otherwise only the lack
+ * of space is certain. */
 static void on_round(struct read_wait *read, int err)
 {
     struct request *request = container_of(read, struct request, read);
-    struct grpc_call *call = request->call;
     const struct auth *users = &access_of(request->server)->store;
     bool holds = err == 0 && users->enabled && users->revision == request->auth_revision;
-    request->call = NULL;
-    grpc_call_set_user(call, NULL);
-    port_call_err(call, holds ? request->refusal : ERR_ETCD_NO_SPACE);
-    request_free(request);
+    request_refuse(request, holds ? request->refusal : ERR_ETCD_NO_SPACE);
 }
 
 /* Refuses a write that does not fit and is not permitted, without an alarm. It must not enter the
@@ -72,8 +69,9 @@ bool quota_refuses(struct grpc_call *call, uint64_t cost, const struct mvcc_put 
                    const struct txn_request *txn)
 {
     struct server *server = rpc_server(call);
-    /* With an alarm, request_submit refuses the request. */
-    if (cost == 0 || fits(server, cost) || alarms_any(&server->alarms, ALARM_NOSPACE)) {
+    /* request_submit refuses the request if there is an alarm, or the member no longer serves. */
+    if (cost == 0 || fits(server, cost) || alarms_any(&server->alarms, ALARM_NOSPACE) ||
+        server->phase >= SERVER_REMOVED) {
         return false;
     }
     /* A caller without permission must not stop the writes of others. */

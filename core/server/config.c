@@ -58,7 +58,7 @@ const struct flag config_flags[] = {
     {"max-append-entries", FLAG_AT_ONCE, AT(append_entries_max), "1024",
      "Maximum number of log entries in one message to another member."},
     {"max-turn-keys", FLAG_AT_ONCE, AT(turn_keys_max), "4000",
-     "Keys that are read, or entries applied, before other requests continue; deleted: a quarter."},
+     "Keys to read or entries to apply before other requests continue; a quarter for deletions."},
     {"wal-segment-bytes", FLAG_SEGMENT_BYTES, AT(segment_bytes), "67108864",
      "Size in bytes at which a new file of the log is begun."},
     {"log-memory-bytes", FLAG_ENTRIES, AT(log_memory_max), "2097152",

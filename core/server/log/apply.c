@@ -305,7 +305,8 @@ static uint64_t key_price(const struct server *server)
     return price > 0 ? price : 1;
 }
 
-/* A turn applies at most as many entries as it may read keys. */
+/* Returns the least work units of an entry, so that a turn applies about as many entries as it may
+ * read keys. */
 static uint64_t least_entry_price(const struct server *server)
 {
     return TURN_WORK / server->config.turn_keys_max;

@@ -1,1 +1,1 @@
-quorate_module(ctl DEPS backup client names peer pb env base)
+quorate_module(ctl DEPS backup bolt client names peer pb env base)

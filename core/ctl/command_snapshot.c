@@ -2,6 +2,7 @@
 #include "backup/files.h"
 #include "base/assert.h"
 #include "base/fmt.h"
+#include "bolt/read.h"
 #include "private.h"
 
 /* Maximum number of bytes that wait to be written to the disk. At this number, reading from the
@@ -25,6 +26,7 @@ struct save {
     uint64_t offset; /* offset in the file of the next disk write */
     bool busy;       /* a disk write is running */
     bool paused;
+    bool begun; /* some bytes were received */
     bool ended; /* the call has ended or was cancelled, so no more data follows */
     struct buf error;
 };
@@ -197,6 +199,15 @@ static void written(struct env_disk_req *req, int status)
     write_on(save);
 }
 
+/* Cancels the call because of what it has received. */
+static void reject(struct save *save, const char *why)
+{
+    buf_add_str(&save->error, why);
+    client_cancel(&save->session->call);
+    save->ended = true;
+    write_on(save);
+}
+
 static void came(struct client_call *call, struct slice bytes)
 {
     struct session *session = call->data;
@@ -205,14 +216,19 @@ static void came(struct client_call *call, struct slice bytes)
     int err = pb_unpack(session->ctl->mem, &etcdserverpb__snapshot_response__descriptor, bytes,
                         &pb_limits_response, &message);
     if (err != 0) {
-        if (save->error.len == 0) {
-            buf_add_str(&save->error, "the snapshot stream is malformed");
-        }
+        reject(save, "the snapshot stream is malformed");
         return;
     }
     const Etcdserverpb__SnapshotResponse *answer = (const Etcdserverpb__SnapshotResponse *)message;
     buf_add(&save->gathering, answer->blob.data, answer->blob.len);
     pb_free(session->ctl->mem, message);
+    if (!save->begun && flag_bool(&save->ctl->flags, F_ETCD_FORMAT) &&
+        !bolt_is_database(buf_slice(&save->gathering))) {
+        reject(save, "the member is too old to save a database of etcd; upgrade it, or leave out "
+                     "--etcd-format");
+        return;
+    }
+    save->begun = true;
     if (save->gathering.len > SAVE_QUEUE_HIGH && !save->paused) {
         save->paused = true;
         client_pause(call, true);

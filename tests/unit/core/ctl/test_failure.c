@@ -275,6 +275,27 @@ static void test_commands_without_a_deadline_say_why_they_wait(void **state)
     check_waits(save, 5, S0 "still trying\n" S0 "still trying\n");
 }
 
+/* The first release sends its own format to every client. */
+static void test_a_backup_in_another_format_than_was_asked_for_is_not_saved(void **state)
+{
+    Etcdserverpb__SnapshotResponse own;
+    (void)state;
+    etcdserverpb__snapshot_response__init(&own);
+    own.blob = pb_bytes(slice_str("\x89QRSNP\r\n and the rest of the header"));
+    const struct fake_rule rules[] = {
+        {.method = "Snapshot", .how = FAKE_NO_MESSAGE, .times = 1},
+        {.method = "Snapshot", .how = FAKE_ANSWER, .message = &own.base},
+        {0}};
+    fake_servers[0].rules = rules;
+    run(1, AT "snapshot save k.db");
+    check(5, "Error: the snapshot stream is malformed\n");
+    run(1, AT "snapshot save k.db --etcd-format");
+    check(5, "Error: the member is too old to save a database of etcd; upgrade it, or leave out "
+             "--etcd-format\n");
+    run(1, AT "snapshot save k.db");
+    check(0, "");
+}
+
 /* A connection that is not ready after 20 s is closed, and the server is dialled again a second
  * later. */
 static void test_a_silent_server_is_dialled_again(void **state)
@@ -403,6 +424,8 @@ int main(void)
         cmocka_unit_test_setup(test_a_broken_read_is_sent_again, setup),
         cmocka_unit_test_setup(test_malformed_answers_are_errors, setup),
         cmocka_unit_test_setup(test_commands_without_a_deadline_say_why_they_wait, setup),
+        cmocka_unit_test_setup(test_a_backup_in_another_format_than_was_asked_for_is_not_saved,
+                               setup),
         cmocka_unit_test_setup(test_a_silent_server_is_dialled_again, setup),
         cmocka_unit_test_setup(test_a_dead_endpoint_does_not_delay_calls_to_others, setup),
         cmocka_unit_test_setup(test_endpoints_are_parsed_as_etcdctl_does, setup),

@@ -491,6 +491,7 @@ int ctl_line_read(const char *const *words, size_t count, struct ctl_line *line,
         line->timeout_ns = shortest_timeout_ns(&flags);
         line->argument = flags.arg_count > 0 ? flags.args[0] : NULL;
         line->has_endpoints = flags.values[F_ENDPOINTS].given;
+        line->etcd_format = flag_bool(&flags, F_ETCD_FORMAT);
     }
     flags_fini(&flags);
     return err;

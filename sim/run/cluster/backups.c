@@ -25,8 +25,11 @@ void cluster_note_command(struct cluster *cluster, const struct ctl_line *line,
     if (strcmp(line->name, "snapshot") != 0 || line->argument == NULL) {
         return;
     }
-    struct backup_command command = {
-        .node = node, .time_ns = cluster_now(cluster), .file = line->argument, .client = client};
+    struct backup_command command = {.node = node,
+                                     .time_ns = cluster_now(cluster),
+                                     .file = line->argument,
+                                     .client = client,
+                                     .of_etcd = line->etcd_format};
     if (strcmp(line->subcommand, "restore") == 0) {
         command.dir = value_of(words, count, "--data-dir");
         if (*command.dir == '\0') {
@@ -38,10 +41,6 @@ void cluster_note_command(struct cluster *cluster, const struct ctl_line *line,
         command.token = *command.token != '\0' ? command.token : "etcd-cluster";
         command.initial_cluster = value_of(words, count, "--initial-cluster");
         command.bump = strtoll(value_of(words, count, "--bump-revision"), NULL, 0);
-    }
-    for (size_t i = 0; i < count; i++) {
-        command.of_etcd = command.of_etcd || strcmp(words[i], "--etcd-format") == 0 ||
-                          strcmp(words[i], "--etcd-format=true") == 0;
     }
     *PUSH(cluster, cluster->backups) = command;
 }

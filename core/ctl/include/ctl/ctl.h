@@ -32,6 +32,7 @@ struct ctl_line {
     const char *subcommand;
     const char *argument; /* the first argument; NULL: there is none */
     bool has_endpoints;   /* --endpoints is given */
+    bool etcd_format;     /* --etcd-format is on */
     int64_t timeout_ns;   /* the shortest time limit of a request or a login */
     bool endless;         /* the command runs until it is interrupted */
 };

@@ -209,7 +209,7 @@ static void test_a_database_of_etcd_is_restored_with_its_state(void **state)
              "  - {at: 1s, calls: [{LeaseGrant: {ID: 7, TTL: 60}}, {Put: {key: a, value: x, lease: "
              "7}}]}\n"
              "  - {ctl: role add reader, expect: ok}\n"
-             "  - {ctl: snapshot save b.db --etcd-format, host: vault, expect: ok}\n"
+             "  - {ctl: snapshot save b.db --etcd-format=1, host: vault, expect: ok}\n"
              "  - {power-off: n1}\n"
              /* The pages of a database have 4 KiB; the other format has under 1 KiB here. */
              "  - {ctl: snapshot status b.db, host: vault, expect: {contains: \" kB\"}}\n"

@@ -149,6 +149,9 @@ static void failed(struct renewing *renewing, struct slice error)
     struct ctl *ctl = renewing->ctl;
     if (flag_bool(&ctl->flags, F_ONCE)) {
         ctl_fail(ctl, EXIT_CONNECTION, "%.*s", (int)error.len, (const char *)error.ptr);
+    } else if (renewing->refusals == 1) {
+        ctl_warn(ctl, "the renewal was refused: %.*s; still trying\n", (int)error.len,
+                 (const char *)error.ptr);
     }
 }
 
@@ -177,5 +180,5 @@ void command_lease_keep_alive(struct ctl *ctl)
     *renewing = (struct renewing){.renewed = renewed, .failed = failed, .gone = gone};
     ctl->job = renewing;
     ctl->job_fini = job_fini;
-    renewing_begin(renewing, session, ctl->lease);
+    renewing_begin(renewing, session, ctl->lease, 0);
 }

@@ -144,8 +144,8 @@ static void granted(struct client_call *call)
     if (session != NULL) {
         struct holder *h = session->ctl->job;
         h->lease = (struct renewing){.renewed = renewed, .failed = failed, .gone = gone};
-        renewing_begin(&h->lease, session,
-                       ((const Etcdserverpb__LeaseGrantResponse *)call->response)->id);
+        const Etcdserverpb__LeaseGrantResponse *grant = (const void *)call->response;
+        renewing_begin(&h->lease, session, grant->id, grant->ttl);
         claim(&h->again);
     }
 }

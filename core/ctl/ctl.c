@@ -177,9 +177,7 @@ void ctl_warn(struct ctl *ctl, const char *format, ...)
     va_end(args);
 }
 
-/* True if the call has reached its deadline, at the client or at a server that waited for a leader.
- */
-static bool was_late(const struct client_call *call)
+bool ctl_was_late(const struct client_call *call)
 {
     return call->status == GRPC_DEADLINE_EXCEEDED ||
            slice_eq_str(buf_slice(&call->text),
@@ -192,7 +190,7 @@ void ctl_tell_unreached(struct ctl *ctl)
     buf_init(&text, ctl->mem);
     list_each (it, &ctl->sessions) {
         struct session *session = container_of(it, struct session, link);
-        if (session->client != NULL && was_late(&session->call)) {
+        if (session->client != NULL && ctl_was_late(&session->call)) {
             client_unreached(session->client, &text);
         }
     }

@@ -121,6 +121,9 @@ struct ctl {
 void ctl_print(struct ctl *ctl, struct slice text);
 void ctl_printf(struct ctl *ctl, const char *format, ...) __attribute__((format(printf, 2, 3)));
 void ctl_warn(struct ctl *ctl, const char *format, ...) __attribute__((format(printf, 2, 3)));
+/* True if the call has reached its deadline, at the client or at a server that waited for a leader.
+ */
+bool ctl_was_late(const struct client_call *call);
 /* If calls have reached their deadline, prints which endpoints could not be reached, and why. */
 void ctl_tell_unreached(struct ctl *ctl);
 /* Does the same, then prints "Error: " and the text to standard error, then exits like ctl_exit. */

@@ -15,6 +15,12 @@ static void message(struct client_call *call, struct slice bytes)
     }
 }
 
+static int64_t expiry_ns(const struct renewing *r, int64_t ttl)
+{
+    int64_t now_ns = env_now_ns(r->ctl->env);
+    return ttl < (INT64_MAX - now_ns) / SEC_NS ? now_ns + ttl * SEC_NS : INT64_MAX;
+}
+
 /* Handles the answer to a renewal of the lease. Returns the time until the next renewal. */
 static int64_t take(struct renewing *r, const Etcdserverpb__LeaseKeepAliveResponse *answer)
 {
@@ -22,7 +28,7 @@ static int64_t take(struct renewing *r, const Etcdserverpb__LeaseKeepAliveRespon
         r->gone(r);
         return 0;
     }
-    r->until_ns = env_now_ns(r->ctl->env) + answer->ttl * SEC_NS;
+    r->until_ns = expiry_ns(r, answer->ttl);
     r->renewed(r, answer);
     return answer->ttl * SEC_NS / 3;
 }
@@ -39,6 +45,8 @@ static void done(struct client_call *call)
         pb_free(mem, answer);
         return;
     }
+    bool refused = answer == NULL && call->status != GRPC_UNAVAILABLE && !ctl_was_late(call);
+    r->refusals = refused ? r->refusals + 1 : 0;
     if (answer != NULL) {
         wait_ns = take(r, (const Etcdserverpb__LeaseKeepAliveResponse *)answer);
         pb_free(mem, answer);
@@ -65,12 +73,12 @@ static void renew(struct env_timer *timer)
                  env_now_ns(r->ctl->env) + flag_number(flags, F_COMMAND_TIMEOUT));
 }
 
-void renewing_begin(struct renewing *r, struct session *session, int64_t lease)
+void renewing_begin(struct renewing *r, struct session *session, int64_t lease, int64_t ttl)
 {
     r->ctl = session->ctl;
     r->client = session->client;
     r->lease = lease;
-    r->until_ns = INT64_MAX;
+    r->until_ns = ttl > 0 ? expiry_ns(r, ttl) : INT64_MAX;
     r->timer.fire = renew;
     r->timer.data = r;
     renew(&r->timer);

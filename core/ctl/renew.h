@@ -13,6 +13,9 @@ struct renewing {
     void (*failed)(struct renewing *renewing, struct slice error);
     /* Called when the lease has expired or was revoked. */
     void (*gone)(struct renewing *renewing);
+    /* Number of renewals in a row that a server has refused, other than for a lack of time or of a
+     * leader. */
+    uint64_t refusals;
 
     /* Private fields, which only renew.c uses. */
     struct ctl *ctl;
@@ -25,8 +28,9 @@ struct renewing {
     ProtobufCMessage *answer;
 };
 
-/* Sends the first renewal. The caller must have set the callbacks, and all other fields to zero. */
-void renewing_begin(struct renewing *renewing, struct session *session, int64_t lease);
+/* Sends the first renewal. The caller must have set the callbacks, and all other fields to zero.
+ * `ttl` is in seconds, of a lease that was just granted; 0: not known. */
+void renewing_begin(struct renewing *renewing, struct session *session, int64_t lease, int64_t ttl);
 /* Stops the renewals. Also allowed before renewing_begin. */
 void renewing_fini(struct renewing *renewing);
 

@@ -101,13 +101,15 @@ static const struct grpc_method cluster[] = {METHOD("MemberAdd"), METHOD("Member
                                              METHOD("MemberPromote")};
 static const struct grpc_method maintenance[] = {METHOD("Status"), METHOD("HashKV"),
                                                  METHOD("MoveLeader"), METHOD("Snapshot")};
-static const struct grpc_method lease[] = {METHOD("LeaseKeepAlive")};
+static const struct grpc_method lease[] = {METHOD("LeaseGrant"), METHOD("LeaseKeepAlive")};
+static const struct grpc_method lock[] = {METHOD("Lock")};
 static const struct grpc_service kv_service = {"etcdserverpb.KV", kv, 4};
 static const struct grpc_service cluster_service = {"etcdserverpb.Cluster", cluster, 5};
 static const struct grpc_service maintenance_service = {"etcdserverpb.Maintenance", maintenance, 4};
-static const struct grpc_service lease_service = {"etcdserverpb.Lease", lease, 1};
-static const struct grpc_service *const services[] = {&kv_service, &cluster_service,
-                                                      &maintenance_service, &lease_service};
+static const struct grpc_service lease_service = {"etcdserverpb.Lease", lease, 2};
+static const struct grpc_service lock_service = {"v3lockpb.Lock", lock, 1};
+static const struct grpc_service *const services[] = {
+    &kv_service, &cluster_service, &maintenance_service, &lease_service, &lock_service};
 
 static void hang_up(struct peer *peer)
 {
@@ -175,7 +177,7 @@ static void on_incoming(struct env_listener *listener, struct env_incoming *inco
     peer->stream.events = &events;
     peer->stream.data = peer;
     buf_init(&peer->out, fake->env->mem);
-    peer->grpc = grpc_server_new(fake->env->mem, services, 4, NULL, peer);
+    peer->grpc = grpc_server_new(fake->env->mem, services, 5, NULL, peer);
     fake->script->connections++;
     env_stream_accept(fake->env, incoming, &peer->stream);
     if (!fake->script->mute) {

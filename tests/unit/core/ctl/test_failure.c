@@ -275,6 +275,41 @@ static void test_commands_without_a_deadline_say_why_they_wait(void **state)
     check_waits(save, 5, S0 "still trying\n" S0 "still trying\n");
 }
 
+static void test_keep_alive_says_once_why_its_renewals_are_refused(void **state)
+{
+    Etcdserverpb__LeaseKeepAliveResponse expired;
+    (void)state;
+    etcdserverpb__lease_keep_alive_response__init(&expired);
+    const struct fake_rule rules[] = {
+        {"LeaseKeepAlive", FAKE_ANSWER, NULL, GRPC_UNAVAILABLE, "etcdserver: no leader", 2},
+        {"LeaseKeepAlive", FAKE_ANSWER, NULL, GRPC_RESOURCE_EXHAUSTED,
+         "etcdserver: too many requests", 3},
+        {.method = "LeaseKeepAlive", .how = FAKE_ANSWER, .message = &expired.base},
+        {0}};
+    fake_servers[0].rules = rules;
+    run(1, AT "lease keep-alive 7");
+    check(0, "the renewal was refused: etcdserver: too many requests; still trying\n");
+}
+
+static void test_lock_ends_with_its_lease_although_no_renewal_has_ever_succeeded(void **state)
+{
+    Etcdserverpb__LeaseGrantResponse grant;
+    (void)state;
+    etcdserverpb__lease_grant_response__init(&grant);
+    grant.id = 7;
+    grant.ttl = 3;
+    const struct fake_rule rules[] = {
+        {.method = "LeaseGrant", .how = FAKE_ANSWER, .message = &grant.base},
+        {"LeaseKeepAlive", FAKE_ANSWER, NULL, GRPC_RESOURCE_EXHAUSTED,
+         "etcdserver: too many requests", 0},
+        {.method = "Lock", .how = FAKE_SILENCE},
+        {0}};
+    fake_servers[0].rules = rules;
+    run(1, AT "lock job --ttl=3");
+    check(1, "Error: session expired\n");
+    check_took(3 * SEC_NS, 3600 * MS_NS);
+}
+
 /* The first release sends its own format to every client. */
 static void test_a_backup_in_another_format_than_was_asked_for_is_not_saved(void **state)
 {
@@ -425,6 +460,9 @@ int main(void)
         cmocka_unit_test_setup(test_malformed_answers_are_errors, setup),
         cmocka_unit_test_setup(test_commands_without_a_deadline_say_why_they_wait, setup),
         cmocka_unit_test_setup(test_a_backup_in_another_format_than_was_asked_for_is_not_saved,
+                               setup),
+        cmocka_unit_test_setup(test_keep_alive_says_once_why_its_renewals_are_refused, setup),
+        cmocka_unit_test_setup(test_lock_ends_with_its_lease_although_no_renewal_has_ever_succeeded,
                                setup),
         cmocka_unit_test_setup(test_a_silent_server_is_dialled_again, setup),
         cmocka_unit_test_setup(test_a_dead_endpoint_does_not_delay_calls_to_others, setup),

@@ -1,5 +1,7 @@
 #include "schema.h"
 
+#include <arpa/inet.h>
+
 #include "base/fmt.h"
 #include "base/url.h"
 #include "scenario/name.h"
@@ -145,10 +147,18 @@ bool is_ipv4(const char *host)
     return dots == 3 && digits > 0;
 }
 
+/* Returns false if the host is no IPv6 address. */
+static bool shorten_ipv6(const char *host, char shortest[INET6_ADDRSTRLEN])
+{
+    struct in6_addr address;
+    return inet_pton(AF_INET6, host, &address) == 1 &&
+           inet_ntop(AF_INET6, &address, shortest, INET6_ADDRSTRLEN) != NULL;
+}
+
 bool is_address(const char *host)
 {
-    return is_ipv4(host) ||
-           (strstr(host, "::") != NULL && host[strspn(host, "0123456789abcdef:")] == '\0');
+    char shortest[INET6_ADDRSTRLEN];
+    return is_ipv4(host) || (shorten_ipv6(host, shortest) && strcmp(host, shortest) == 0);
 }
 
 /* The member that is being read. */
@@ -168,11 +178,15 @@ static void read_address(struct parser *p, struct member_reading *r, const struc
     if (!value_text(p, t, what, &text)) {
         return;
     }
-    if (endpoint_parse(slice_of(text, t->len), &url) != 0 || url.local || !is_address(url.host)) {
-        mistake_add(p->m, t->at,
-                    "%s is an address and a port, for instance 10.0.0.1:2380, "
-                    "not \"%s\"",
-                    what, text);
+    char shortest[INET6_ADDRSTRLEN];
+    bool parsed = endpoint_parse(slice_of(text, t->len), &url) == 0 && !url.local;
+    if (parsed && !is_address(url.host) && shorten_ipv6(url.host, shortest)) {
+        mistake_add(p->m, t->at, "write this IPv6 address in its shortest form, [%s]", shortest);
+        return;
+    }
+    if (!parsed || !is_address(url.host)) {
+        mistake_add(p->m, t->at, "%s is an address and a port, for instance %s:2380, not \"%s\"",
+                    what, strstr(text, "::") != NULL ? "[fd00::1]" : "10.0.0.1", text);
         return;
     }
     if (url.secure && p->s->tls < (t == r->peer ? TLS_MEMBERS : TLS_ALL)) {

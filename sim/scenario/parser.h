@@ -239,7 +239,8 @@ void requests_read(struct parser *p, void *into, const struct tree *t);
 
 /* True if the text is an IPv4 address. */
 bool is_ipv4(const char *host);
-/* True also for an IPv6 address in its short form, such as fd00::1. */
+/* True also for an IPv6 address in its shortest form, such as fd00::1. The simulator compares
+ * addresses as texts. */
 bool is_address(const char *host);
 
 /* dns.c: records of the name server */

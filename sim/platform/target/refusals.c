@@ -286,7 +286,7 @@ size_t target_refusals(const struct target *target, const struct scenario *s, st
     for (size_t i = 0; i < s->member_count; i++) {
         check_flags(&c, &s->members[i].flags);
         if (host_is_ipv6(s->members[i].host)) {
-            refuse(&c, s->members[i].at, "only the built-in server can have an IPv6 address");
+            refuse(&c, s->members[i].at, "an IPv6 address needs the built-in server; use --on sim");
         }
         if (real && s->members[i].dns_name != NULL && s->dns.count == 0) {
             refuse(&c, s->members[i].at, NO_DNS);

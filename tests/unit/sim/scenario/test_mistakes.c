@@ -202,6 +202,16 @@ static void test_two_members_at_one_address_are_refused(void **state)
                     "not \"nowhere\"\n");
 }
 
+static void test_an_ipv6_address_has_one_spelling(void **state)
+{
+    (void)state;
+    assert_mistakes("version: 1\nscenario: t\nuntil: 1s\nmembers:\n  a: {peer: '[fd00::1]:2380'}\n"
+                    "  b: {peer: '[FD00:0::01]:2380'}\n  c: {peer: '[fd00::1::2]:2380'}\n",
+                    "t.yaml:6:13: write this IPv6 address in its shortest form, [fd00::1]\n"
+                    "t.yaml:7:13: `peer` is an address and a port, for instance [fd00::1]:2380, "
+                    "not \"[fd00::1::2]:2380\"\n");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -216,6 +226,7 @@ int main(void)
         cmocka_unit_test(test_a_compaction_takes_a_revision),
         cmocka_unit_test(test_references_are_checked),
         cmocka_unit_test(test_two_members_at_one_address_are_refused),
+        cmocka_unit_test(test_an_ipv6_address_has_one_spelling),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

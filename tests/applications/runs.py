@@ -48,8 +48,7 @@ class Case(unittest.TestCase):
     def start(self, words, code):
         done = subprocess.run(words, cwd=self.dir, env=self.env, text=True, stdout=subprocess.PIPE, user=self.user,
                               stderr=subprocess.STDOUT, stdin=subprocess.DEVNULL, timeout=500)
-        if done.returncode != 6 or "machine/starved" not in done.stdout:
-            self.assertEqual(done.returncode, code, done.stdout)
+        self.assertEqual(done.returncode, code, done.stdout)
         return done.stdout
 
     def quorate(self, *words, code=0):
@@ -326,6 +325,7 @@ class Real(Case):
 class Examples(Case):
     def test_the_worker_fails_and_its_twin_passes_on_each_platform(self):
         self.example("leader")
+        # Unmet is worse than undecided, so the simulated runs decide the exit code even on a busy machine.
         for program, code in ("worker.py", 7), ("corrected.py", 0):
             said = self.quorate("run", "one-leader.yaml", "--on", "sim,sim:etcd,quorated,etcd",
                                 "--app", f"worker=python3 {program}", code=code)

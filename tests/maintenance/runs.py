@@ -70,8 +70,7 @@ class Case(unittest.TestCase):
     def quorate(self, *words, code=0, **env):
         done = subprocess.run([QUORATE, *map(str, words)], cwd=self.dir, text=True, env=dict(os.environ, **env),
                               stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
-        starved = done.returncode == 6 and "machine/starved" in done.stdout
-        self.assertTrue(done.returncode == code or starved, done.stdout)
+        self.assertEqual(done.returncode, code, done.stdout)
         return done.stdout
 
     def script(self, path, text):

@@ -1,7 +1,6 @@
 """`quorate … --on` as a user runs it: runs.py QUORATE [TEST].
 
-No assertion depends on the speed of the machine: steps wait for each other, and a run that the
-testbed itself finds starved may be undecided instead of passed.
+Steps wait for each other and have long timeouts, so that a busy machine changes no verdict.
 """
 import ctypes
 import errno
@@ -49,8 +48,7 @@ class Case(unittest.TestCase):
     def quorate(self, *words, code=0, typed="", before=None):
         done = subprocess.run([QUORATE, *words], cwd=self.dir, env=self.env, input=typed, text=True,
                               stdout=subprocess.PIPE, stderr=subprocess.STDOUT, preexec_fn=before)
-        self.starved = done.returncode == 6 and "machine/starved" in done.stdout
-        self.assertTrue(done.returncode == code or self.starved, done.stdout)
+        self.assertEqual(done.returncode, code, done.stdout)
         return done.stdout
 
 
@@ -118,16 +116,15 @@ class Commands(Case):
         said = self.quorate("run", file, "--on", "sim,quorated,etcd", "--flag", "max-request-bytes=1000", "--json")
         *runs, compared = map(json.loads, said.splitlines())
         self.assertEqual([run.get("platform") for run in runs], [None, "quorated", "etcd"])
-        if not self.starved:
-            refused = "refused: etcdserver: request is too large"
-            self.assertEqual([d["outcomes"] for d in compared["disagreements"]], [["ok", refused, refused]])
+        refused = "refused: etcdserver: request is too large"
+        self.assertEqual([d["outcomes"] for d in compared["disagreements"]], [["ok", refused, refused]])
 
     def test_an_address_that_a_scenario_names_is_never_dialled(self):
         with socket.create_server(("127.0.0.1", 0)) as other:
             address = f"127.0.0.1:{other.getsockname()[1]}"
             file = self.scenario(f'ctl: "member add n2 --learner --peer-urls http://{address} {PATIENT}"',
                                  f'ctl: "get a --endpoints={address} --command-timeout=500ms", expect: {{exit: 1}}',
-                                 f'ctl: member list, expect: {{contains: "{address}"}}')
+                                 f'ctl: member list {PATIENT}, expect: {{contains: "{address}"}}')
             self.quorate("run", file, "--on", "quorated,etcd")
             other.setblocking(False)
             self.assertRaises(BlockingIOError, other.accept)
@@ -173,8 +170,6 @@ class Faults(Case):
         file = self.scenario(f"ctl: put a 1 {PATIENT}, expect: ok", "power-off: all, for: 100ms", members="[n1, n2, n3]")
         self.quorate("run", file, "--on", "quorated,etcd")
         self.quorate("run", file, "--on", "etcd", "--flag", "unsafe-no-fsync=true", "--db", "r.db", code=1)
-        if self.starved:
-            return
         self.assertIn("judged again: unsafe", self.quorate("replay", "--db", "r.db", code=1))
         self.assertIn("10.0.0.2:2380", self.quorate("replay", "--db", "r.db", "--kinds", "log", code=1))
         self.assertIn('Put {key: "a"', self.quorate("replay", "--db", "r.db", "--kinds", "call", code=1))

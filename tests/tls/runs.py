@@ -1,7 +1,4 @@
-"""Scenarios with `tls` as a user runs them: runs.py QUORATE [TEST].
-
-A run on real processes that the testbed itself finds starved may be undecided instead.
-"""
+"""Scenarios with `tls` as a user runs them: runs.py QUORATE [TEST]."""
 import json
 import os
 import re
@@ -31,11 +28,10 @@ class Case(unittest.TestCase):
             f"version: 1\nscenario: own\nmembers: {members}\ntls: true\nsettle: 2m\n{head}\ntimeline:\n{lines}")
         return "own.yaml"
 
-    def quorate(self, *words, code=0):
+    def quorate(self, *words, code=0, or_code=None):
         done = subprocess.run([QUORATE, *words], cwd=self.dir, text=True, stdout=subprocess.PIPE,
                               stderr=subprocess.STDOUT, env=dict(os.environ, TMPDIR=str(self.dir)))
-        self.starved = done.returncode == 6 and "machine/starved" in done.stdout
-        self.assertTrue(done.returncode == code or self.starved, done.stdout)
+        self.assertIn(done.returncode, (code, or_code), done.stdout)
         return done.stdout
 
 
@@ -96,9 +92,10 @@ class Real(Case):
                                           "restart: n1", served, members=1), "--on", "etcd")
 
     def test_new_clients_notice_an_expired_certificate_at_once(self):
-        file = self.scenario("at: 1s, expire-certificate: n1, for: 3s", "at: 6s", members=1,
-                             head="load: {rate: 5/s open, timeout: 1s, session: fresh}\n"
-                                  "expect: [{during: 1500ms .. 2500ms, served: 0%}, {during: 4s .. 5s, served: '> 0%'}]")
+        file = self.scenario("at: 500ms, expire-certificate: n1, for: 3s, as: expired", "after: expired.end + 2500ms", members=1,
+                             head="load: {rate: 10/s open, timeout: 1s, session: fresh}\n"
+                                  "expect: [{during: expired + 100ms .. expired + 1500ms, served: 0%},\n"
+                                  "  {during: expired.end .. expired.end + 1500ms, served: '> 0%'}]")
         self.quorate("run", file, "--on", "etcd")
 
     def test_server_that_accepts_an_expired_certificate_is_unsafe(self):
@@ -108,7 +105,8 @@ class Real(Case):
         careless.chmod(0o755)
         file = self.scenario(f"ctl: put a 0 {PATIENT}", "expire-certificate: clients", "after: 100ms, ctl: put a 1",
                              "after: 1s", members=1)
-        said = self.quorate("run", file, "--on", f"quorated={careless}", code=1)
+        # After any wait for a processor this failure is reported as undecided, with the same text.
+        said = self.quorate("run", file, "--on", f"quorated={careless}", code=1, or_code=6)
         self.assertIn("acknowledged though it CANNOT pass", said)
         self.quorate("run", file, "--on", "quorated")
 

@@ -75,7 +75,7 @@
 
 /* Arguments, each `--name=value`:
  *   --endpoints=URL,URL…
- *   --kind=KIND, or --mix=N,N,…: the share of each kind, in the order of `kinds` in load.c
+ *   --kind=KIND, or --mix=N,N,…: the share of each kind, in the order of `kinds` in requester.c
  *   --key=KEY               --keys=N: use the keys KEY/1 to KEY/N
  *   --zipf-tenths=N: skew of the choice of keys; 0: none
  *   --interval-ns=N         0: each request follows the answer to the one before
@@ -83,12 +83,11 @@
  *   --session=fresh|lasting default: fresh with an interval, lasting without
  *   --balancer=round-robin|pinned|single  default: round-robin
  *   --timeout-ns=N          --count=N: number of requests; 0: no end
- *   --retries=N             a plain read or write with an unknown outcome is sent up to N more
- * times,
- *   --retry-pause-ns=N      each time after this pause and as a new call; it stays one request
+ *   --retries=N             how often a plain read or write with an unknown outcome is sent again
+ *   --retry-pause-ns=N      the pause before that; each retry is a new call of the same request
  *   --name=NAME             the value of the N-th request, if a put, is "NAME-N"
- *   --requests='AT_NS KIND KEY BYTES …': these requests instead of drawn ones, each at its time
- * after the start. KIND is the place of the kind in --mix, KEY the number of a key, a seed or 0
+ *   --requests='AT_NS KIND KEY BYTES …': these requests instead of drawn ones, each at its time.
+ *                           KIND is the place in --mix, KEY the number of a key, a seed or 0
  *   --value-bytes=N         fills values up to this length with dots
  *   --value-bytes-max=N     draws the length between both numbers */
 extern const struct env_program load_program;

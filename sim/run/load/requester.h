@@ -1,0 +1,57 @@
+/* Sends the requests of a client of `load`, and prints their `call` and `done` lines (load/load.h).
+ * It does not know which requests are sent, or when. */
+#ifndef LOAD_REQUESTER_H
+#define LOAD_REQUESTER_H
+
+#include "activity.h"
+#include "txn.h"
+
+enum load_kind {
+    LOAD_PUT,
+    LOAD_GET,
+    LOAD_GET_SERIALIZABLE,
+    LOAD_DELETE,
+    LOAD_LIST,
+    LOAD_CLEAR,
+    LOAD_TXN,
+    LOAD_WATCH,
+    LOAD_LOCK,
+    LOAD_LEASE,
+    LOAD_ACTIVITY, /* this kind and the further ones have a `first` step */
+};
+
+struct requester {
+    struct actor actor; /* has the client's settings */
+    bool numbered;      /* the keys are KEY/1, KEY/2, …; false: all requests use KEY itself */
+    bool fresh;         /* each request uses a new client */
+    uint64_t retries;
+    int64_t retry_pause_ns;
+    void (*ended)(struct requester *self); /* called after each request */
+
+    uint64_t calls; /* number of `call` lines so far */
+    uint64_t open;  /* number of requests in progress */
+
+    /* Private fields. */
+    struct client *lasting; /* the client of all requests; NULL with `fresh` */
+    int64_t newest;         /* the newest revision in an answer so far */
+    int64_t watched; /* revisions up to this one were watched; the next watch continues there */
+    struct buf line;
+    struct buf end;         /* `range_end` of the request that is being built */
+    struct load_seen *seen; /* what the last transaction of this client has shown of each key */
+};
+
+const char *load_kind_name(enum load_kind kind);
+
+/* True if a request of this kind is about one of the numbered keys. */
+static inline bool load_kind_has_key(enum load_kind kind)
+{
+    return kind < LOAD_ACTIVITY && kind != LOAD_LIST && kind != LOAD_CLEAR && kind != LOAD_WATCH &&
+           kind != LOAD_LEASE;
+}
+
+/* The caller has set the fields up to `ended`, and the others to zero. */
+void requester_init(struct requester *self);
+/* Sends the request now, whatever its time is. */
+void requester_send(struct requester *self, const struct load_wanted *wanted);
+
+#endif

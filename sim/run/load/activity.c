@@ -3,6 +3,7 @@
 #include "base/assert.h"
 #include "base/hash.h"
 #include "base/text.h"
+#include "fields.h"
 
 #define IMPATIENT_NS (10 * MS_NS)
 #define CHECK_BYTES  700 /* of the text of a check */
@@ -113,18 +114,9 @@ static void see(struct actor *actor, const void *message)
     }
     for (unsigned i = 0; i < type->n_fields; i++) {
         const ProtobufCFieldDescriptor *field = &type->fields[i];
-        const void *value = (const char *)message + field->offset;
-        const void *quantifier = (const char *)message + field->quantifier_offset;
-        bool oneof = (field->flags & PROTOBUF_C_FIELD_FLAG_ONEOF) != 0;
-        if (field->type != PROTOBUF_C_TYPE_MESSAGE ||
-            (oneof && *(const uint32_t *)quantifier != field->id)) {
-            continue;
-        }
-        bool repeated = field->label == PROTOBUF_C_LABEL_REPEATED;
-        void *const *inner = repeated ? *(void *const *const *)value : (void *const *)value;
-        size_t count = repeated ? *(const size_t *)quantifier : *inner != NULL;
+        size_t count = field->type == PROTOBUF_C_TYPE_MESSAGE ? field_count(message, field) : 0;
         for (size_t k = 0; k < count; k++) {
-            see(actor, inner[k]);
+            see(actor, *(const void *const *)field_at(message, field, k));
         }
     }
 }

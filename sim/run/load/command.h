@@ -6,7 +6,9 @@
 #include "nested.h"
 
 /* In an expected text, this byte stands for any bytes. */
-#define ANY_BYTES "\x01"
+#define ANY_BYTES    "\x01"
+#define NOTHING      slice_of(NULL, 0)
+#define DEFRAGMENTED "Finished defragmenting etcd member[" ANY_BYTES "]\n"
 
 enum format {
     FORMAT_SIMPLE = 's',
@@ -63,8 +65,39 @@ void invocation_check(const struct invocation *c, bool held, const char *what,
 void invocation_check_output(const struct invocation *c, const void *const *responses,
                              size_t count);
 
+/* command_fields.c */
+
+/* Like invocation_check_output, for the formats `json` and `fields`. */
+void invocation_check_fields(const struct invocation *c, const void *const *responses,
+                             size_t count);
+
+/* random_command.c: a command that is the whole activity */
+
+struct running;
+typedef void running_check(struct activity *a, struct running *r);
+
+struct running {
+    struct invocation *command;
+    running_check *check;
+    activity_step *last; /* follows the check */
+    bool ended;
+    bool awaited;
+    bool runs_program;
+    bool interrupted;
+    size_t index;             /* in `offline` */
+    ProtobufCBinaryData from; /* of a mirror: its prefixes */
+    ProtobufCBinaryData to;
+};
+
+/* Makes the command the state of the activity. */
+struct running *running_new(struct activity *a, const char *first_word);
+/* Starts the command. It is checked when it has ended and running_interrupt was called. */
+void running_start(struct activity *a, running_check *check);
+activity_step running_interrupt;
+/* Starts a command that ends by itself, and is checked then. */
+void running_finish(struct activity *a, running_check *check);
+
 /* long_commands.c: they draw and run a command, and end the activity. */
-activity_step ask_endpoints_by_command, watch_by_command, hold_by_command, mirror_by_command,
-    run_offline_command;
+activity_step watch_by_command, hold_by_command, mirror_by_command;
 
 #endif

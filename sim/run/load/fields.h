@@ -4,6 +4,8 @@
 
 #include "pb/pb.h"
 
+#define FIELD_NAME_BYTES 32
+
 /* Returns the number of values that the message has in this field. */
 static inline size_t field_count(const ProtobufCMessage *message,
                                  const ProtobufCFieldDescriptor *field)
@@ -50,6 +52,21 @@ static inline bool field_is_default(const ProtobufCFieldDescriptor *field, const
     case PROTOBUF_C_TYPE_INT64:
     case PROTOBUF_C_TYPE_UINT64: return *(const uint64_t *)value == 0;
     default: return *(const uint32_t *)value == 0;
+    }
+}
+
+/* Appends a value that is no message, without quotes. */
+static inline void field_add_plain(struct buf *out, const ProtobufCFieldDescriptor *field,
+                                   const void *value)
+{
+    if (field->type == PROTOBUF_C_TYPE_BYTES) {
+        buf_add_slice(out, pb_slice(*(const ProtobufCBinaryData *)value));
+    } else if (field->type == PROTOBUF_C_TYPE_STRING) {
+        buf_add_str(out, *(const char *const *)value);
+    } else if (field->type == PROTOBUF_C_TYPE_BOOL) {
+        buf_add_str(out, field_is_default(field, value) ? "false" : "true");
+    } else {
+        field_add_number(out, field, value);
     }
 }
 

@@ -1,163 +1,23 @@
-/* The commands of `random-command` that make several calls, or run until they are interrupted. The
- * activity writes keys meanwhile. */
+/* The commands of `random-command` that run until they are interrupted. */
 #include "base/text.h"
 #include "command.h"
 #include "pb/election.pb-c.h"
 #include "pb/lock.pb-c.h"
-
-#define LIMIT_NS (2 * MIN_NS)
-#define NOTHING  slice_of(NULL, 0)
-
-struct running {
-    struct invocation *command;
-    void (*check)(struct activity *a, struct running *r);
-    activity_step *last; /* follows the check */
-    bool ended;
-    bool awaited;
-    bool runs_program;
-    bool interrupted;
-    size_t index;             /* in `offline` */
-    ProtobufCBinaryData from; /* of a mirror: its prefixes */
-    ProtobufCBinaryData to;
-};
-
-static struct running *running_new(struct activity *a, const char *first_word)
-{
-    struct running *r = a->state = activity_alloc(a, sizeof(*r));
-    r->command = invocation_new(a);
-    r->last = activity_end;
-    invocation_add(r->command, "%s", first_word);
-    return r;
-}
-
-static void conclude(struct activity *a)
-{
-    struct running *r = a->state;
-    const struct nested *n = r->command->nested;
-    for (size_t i = 0; i < n->calls.count; i++) {
-        a->acknowledged = a->acknowledged || nested_succeeded(&n->calls.items[i]);
-    }
-    a->acknowledged = a->acknowledged || n->messages.count > 0;
-    r->check(a, r);
-    r->last(a);
-}
-
-static void on_done(struct nested *n)
-{
-    struct running *r = n->activity->state;
-    r->ended = true;
-    if (r->awaited) {
-        conclude(n->activity);
-    }
-}
-
-static void interrupt(struct activity *a)
-{
-    struct running *r = a->state;
-    r->awaited = true;
-    if (r->ended) {
-        conclude(a);
-    } else {
-        r->interrupted = true;
-        nested_interrupt(r->command->nested);
-    }
-}
 
 static void write_keys(struct activity *a)
 {
     if (a->rounds-- > 0) {
         call_random_kv(a, write_keys);
     } else {
-        activity_wait(a, SEC_NS, interrupt);
+        activity_wait(a, SEC_NS, running_interrupt);
     }
 }
 
-/* Runs the command to its end if `rounds` is negative, and otherwise beside so many requests. */
-static void start(struct activity *a, void (*check)(struct activity *a, struct running *r),
-                  int64_t rounds)
+static void run_beside_writes(struct activity *a, running_check *check, int64_t requests)
 {
-    struct running *r = a->state;
-    r->check = check;
-    r->awaited = rounds < 0;
-    a->rounds = rounds;
-    nested_start(r->command->nested, LIMIT_NS, on_done);
-    if (rounds >= 0) {
-        write_keys(a);
-    }
-}
-
-static const void *response_of(struct activity *a, const struct nested_call *call)
-{
-    return nested_succeeded(call) ? activity_unpack(a, call->method->response, call->answer) : NULL;
-}
-
-/* endpoint, defrag ------------------------------------------------------------------------------*/
-
-static void check_endpoints(struct activity *a, struct running *r)
-{
-    const struct invocation *c = r->command;
-    const struct nested *n = c->nested;
-    const struct nested_call *list = nested_last(n, &client_member_list);
-    const Etcdserverpb__MemberListResponse *members = response_of(a, list);
-    const void **responses = activity_alloc(a, (n->calls.count + 1) * sizeof(void *));
-    size_t endpoints = list == NULL ? a->actor->config.endpoint_count : 0;
-    size_t good = 0;
-    if (!n->exited) {
-        return;
-    }
-    for (size_t i = 0; members != NULL && i < members->n_members; i++) {
-        endpoints += members->members[i]->n_clienturls;
-    }
-    for (size_t i = list != NULL; i < n->calls.count; i++) {
-        const struct nested_call *call = &n->calls.items[i];
-        bool denied = c->method == &client_range &&
-                      slice_eq_str(call->answer, "etcdserver: permission denied");
-        if (!nested_succeeded(call) && !denied) {
-            continue;
-        }
-        responses[good++] = response_of(a, call);
-        if (c->method == &client_range) {
-            const char *line = c->format == FORMAT_JSON ? "\",\"health\":true" : " is healthy";
-            ProtobufCBinaryData text = activity_text(a, "%s%s", call->endpoint, line);
-            struct slice printed = buf_slice(c->format == FORMAT_JSON ? &n->out : &n->err);
-            invocation_check(c,
-                             strchr("ft", c->format) || text_find(printed, (char *)text.data) >= 0,
-                             "has not called an endpoint healthy", pb_slice(text));
-        }
-    }
-    invocation_check(c, n->calls.count == endpoints + (list != NULL),
-                     "has not asked each endpoint once", NOTHING);
-    invocation_check(c, (n->code == 0) == (good == n->calls.count - nested_succeeded(list)),
-                     "has an exit code that contradicts its calls", NOTHING);
-    if (c->method != &client_range && (list == NULL || members != NULL)) {
-        invocation_check_output(c, responses, good);
-    }
-}
-
-void ask_endpoints_by_command(struct activity *a)
-{
-    bool defragments = one_in(a, 6);
-    struct invocation *c = running_new(a, defragments ? "defrag" : "endpoint")->command;
-    c->method = defragments    ? &client_defragment
-                : one_in(a, 2) ? &client_range
-                : one_in(a, 2) ? &client_status
-                               : &client_hash_kv;
-    if (defragments) {
-        c->simple = "Finished defragmenting etcd member[" ANY_BYTES "]\n";
-    } else {
-        invocation_add(c, "%s",
-                       c->method == &client_range    ? "health"
-                       : c->method == &client_status ? "status"
-                                                     : "hashkv");
-        invocation_draw_format(c, "ssjft");
-    }
-    if (one_in(a, 3)) {
-        invocation_add(c, "--cluster");
-    }
-    /* With a short timeout, some endpoints fail in any run. */
-    invocation_add_connection(
-        c, 0, one_in(a, 4) ? rng_range(&a->rng, 1, 5 * MS_NS) : a->actor->timeout_ns);
-    start(a, check_endpoints, -1);
+    running_start(a, check);
+    a->rounds = requests;
+    write_keys(a);
 }
 
 /* watch -----------------------------------------------------------------------------------------*/
@@ -250,7 +110,7 @@ void watch_by_command(struct activity *a)
         n->word_count = first;
         invocation_add(c, "-i");
     }
-    start(a, check_watch, rng_range(&a->rng, 1, 8));
+    run_beside_writes(a, check_watch, rng_range(&a->rng, 1, 8));
 }
 
 /* lock, elect, lease keep-alive -----------------------------------------------------------------*/
@@ -260,8 +120,9 @@ static void check_holder(struct activity *a, struct running *r)
     const struct invocation *c = r->command;
     const struct nested *n = c->nested;
     const struct nested_call *claim = nested_last(n, c->method);
-    const V3lockpb__LockResponse *lock = c->method == &client_lock ? response_of(a, claim) : NULL;
-    const void *found = response_of(a, nested_last(n, &client_range));
+    const V3lockpb__LockResponse *lock =
+        c->method == &client_lock ? nested_response(n, claim) : NULL;
+    const void *found = nested_response(n, nested_last(n, &client_range));
     bool expired = text_find(buf_slice(&n->err), "session expired") >= 0;
     struct slice child = NOTHING;
     if (lock != NULL && r->runs_program) {
@@ -330,7 +191,7 @@ static void renew_once(struct activity *a)
     c->simple = "lease #%ID keepalived with TTL(#TTL)\n";
     invocation_draw_format(c, "sjf");
     invocation_add_connection(c, 0, a->actor->timeout_ns);
-    start(a, check_renewal, -1);
+    running_finish(a, check_renewal);
 }
 
 void hold_by_command(struct activity *a)
@@ -358,9 +219,8 @@ void hold_by_command(struct activity *a)
                        : listens ? "-l"
                                  : (const char *)draw_value_of(a, 0).data);
     }
-    r->check = listens ? check_listener : check_holder;
-    nested_start(c->nested, LIMIT_NS, on_done);
-    activity_wait(a, 3 * SEC_NS, interrupt);
+    running_start(a, listens ? check_listener : check_holder);
+    activity_wait(a, 3 * SEC_NS, running_interrupt);
 }
 
 /* make-mirror -----------------------------------------------------------------------------------*/
@@ -408,7 +268,8 @@ static void check_mirror(struct activity *a, struct running *r)
 {
     const struct nested *n = r->command->nested;
     const struct nested_call *read = nested_last(n, &client_range);
-    const Etcdserverpb__RangeResponse *page = read != n->calls.items ? response_of(a, read) : NULL;
+    const Etcdserverpb__RangeResponse *page =
+        read != n->calls.items ? nested_response(n, read) : NULL;
     size_t next = 0;
     if (page == NULL) {
         return;
@@ -467,79 +328,5 @@ void mirror_by_command(struct activity *a)
     invocation_add(r->command, "--dest-prefix=%s", (const char *)r->to.data);
     invocation_add(r->command, "%.*s", (int)destination.len, (const char *)destination.ptr);
     invocation_add_connection(r->command, 0, a->actor->timeout_ns);
-    start(a, check_mirror, rng_range(&a->rng, 4, 16));
-}
-
-/* Help, and mistakes in command lines -----------------------------------------------------------*/
-
-static const struct offline {
-    const char *words;
-    const char *input;
-    int code;
-    const char *part; /* of the output, or of the errors if the code is not 0 */
-} offline[] = {
-    {"--help", "", 0, "make-mirror"},
-    {"help lease", "", 0, "keep-alive"},
-    {"get --help", "", 0, "--sort-by"},
-    {"endpoint", "", 0, "hashkv"},
-    {"version", "", 0, "API version: 3."},
-    {"completion bash", "", 0, "complete "},
-    {"fetch k", "", 1, "unknown command"},
-    {"get k --limit", "", 1, "flag needs an argument"},
-    {"get k --limit=x", "", 1, "invalid argument"},
-    {"get k --limit=9223372036854775808", "", 1, "out of range"},
-    {"get k --lease=1", "", 1, "unknown flag"},
-    {"get k -x", "", 1, "unknown shorthand flag"},
-    {"get k --command-timeout=5", "", 1, "missing unit"},
-    {"get k -w yaml", "", 4, "unsupported output format"},
-    {"get k --order=up", "", 4, "bad sort order"},
-    {"get k --consistency=x", "", 4, "unknown consistency"},
-    {"get k --prefix --from-key", "", 128, "cannot be set at the same time"},
-    {"del k l --prefix", "", 128, "too many arguments"},
-    {"del k l m", "", 128, "needs one argument"},
-    {"put k", "", 128, "put command needs"},
-    {"put k v --ignore-value", "", 128, "only 1 argument"},
-    {"put k v --lease=xyz", "", 128, "bad lease ID"},
-    {"compaction x", "", 1, "invalid syntax"},
-    {"lease grant x", "", 128, "bad TTL"},
-    {"lease revoke f0000000000000000", "", 128, "out of range"},
-    {"watch k l --prefix", "", 128, "mutually exclusive"},
-    {"watch k --", "", 128, "no commands"},
-    {"elect e", "", 128, "no proposal"},
-    {"member remove x", "", 128, "bad member ID"},
-    {"member add n", "", 128, "peer urls not provided"},
-    {"role grant-permission r all k", "", 128, "invalid permission type"},
-    {"user add u", "a\nb\n", 128, "passwords are different"},
-    {"txn", "mod(\"k\") ~ \"1\"\n", 3, "unknown operator"},
-    {"txn", "mod(k) = 1\n", 3, "malformed comparison"},
-    {"txn", "\nlist k\n", 3, "invalid txn request"},
-    {"txn", "\nget k\n", 3, "EOF"},
-};
-
-static void check_offline(struct activity *a, struct running *r)
-{
-    const struct nested *n = r->command->nested;
-    const struct offline *o = &offline[r->index];
-    a->acknowledged = true;
-    invocation_check(r->command,
-                     n->exited && n->code == o->code && n->calls.count == 0 &&
-                         text_find(buf_slice(o->code == 0 ? &n->out : &n->err), o->part) >= 0,
-                     "has not ended as etcdctl does", slice_str(o->part));
-}
-
-void run_offline_command(struct activity *a)
-{
-    size_t index = rng_below(&a->rng, sizeof(offline) / sizeof(offline[0]));
-    struct slice rest = slice_str(offline[index].words);
-    struct running *r = running_new(a, (const char *)activity_copy(a, slice_cut(&rest, ' ')).data);
-    struct slice endpoint = a->actor->config.endpoints[0];
-    struct nested *n = r->command->nested;
-    while (rest.len > 0) {
-        nested_add_word(n, (const char *)activity_copy(a, slice_cut(&rest, ' ')).data);
-    }
-    n->vars[n->var_count++] =
-        (struct env_var){"ETCDCTL_ENDPOINTS", (const char *)activity_copy(a, endpoint).data};
-    n->input = slice_str(offline[index].input);
-    r->index = index;
-    start(a, check_offline, -1);
+    run_beside_writes(a, check_mirror, rng_range(&a->rng, 4, 16));
 }

@@ -76,4 +76,12 @@ static inline bool nested_succeeded(const struct nested_call *call)
     return call != NULL && call->ended && call->status == GRPC_OK;
 }
 
+/* Returns NULL unless the call has succeeded. */
+static inline const void *nested_response(const struct nested *n, const struct nested_call *call)
+{
+    return nested_succeeded(call)
+               ? activity_unpack(n->activity, call->method->response, call->answer)
+               : NULL;
+}
+
 #endif

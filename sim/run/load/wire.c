@@ -1,44 +1,12 @@
 #include "wire.h"
 
 #include "base/assert.h"
-#include "base/text.h"
-#include "base/url.h"
 #include "grpc/wire.h"
+#include "wire_impl.h"
 
 #define SEND_BYTES 65536
 
-enum reading {
-    READ_HEAD,
-    READ_BODY,
-    READ_CHUNK_SIZE,
-    READ_CHUNK,
-    READ_CHUNK_END,
-    READ_TRAILERS
-};
-
-struct wire {
-    struct activity_part part;
-    struct activity *activity;
-    struct env *env;
-    struct env_stream stream;
-    const char *endpoint;
-    char host[HOST_PORT_MAX];
-    int64_t dialled_ns;
-    bool uses_http2;
-    bool connected;
-    bool open;   /* it takes further requests */
-    bool closed; /* env_stream_close was called */
-    int owners;  /* the activity and the stream */
-    struct list exchanges;
-    struct buf bytes; /* HTTP/1.1: received, and not parsed yet */
-    enum reading reading;
-    uint64_t left; /* of the body or the chunk */
-    struct http2 *http2;
-    bool pings; /* as grpc-go does to measure a link: after an answer, and one at a time */
-    bool pinged;
-};
-
-static void finish(struct exchange *e, bool complete)
+void exchange_finish(struct exchange *e, bool complete)
 {
     struct env *env = e->wire->env;
     if (!e->over) {
@@ -48,7 +16,7 @@ static void finish(struct exchange *e, bool complete)
     }
 }
 
-static void receive(struct exchange *e, struct slice bytes)
+void exchange_receive(struct exchange *e, struct slice bytes)
 {
     if (!e->over && bytes.len > 0) {
         buf_add_slice(&e->answer, bytes);
@@ -69,123 +37,9 @@ static void hang_up(struct wire *w)
         http2_close(w->http2);
     }
     list_each (it, &w->exchanges) {
-        finish(container_of(it, struct exchange, link), false);
+        exchange_finish(container_of(it, struct exchange, link), false);
     }
     env_stream_close(w->env, &w->stream);
-}
-
-/* HTTP/1.1 --------------------------------------------------------------------------------------*/
-
-static void write_request(struct wire *w, const struct exchange *e)
-{
-    struct activity *a = w->activity;
-    struct buf out = {.mem = w->env->mem};
-    bool chunks = e->request.len > 0 && one_in(a, 3);
-    buf_printf(&out, "%s %s HTTP/1.1\r\nHost: %s\r\n", e->method, e->target, w->host);
-    for (const struct http2_field *f = e->fields; f < e->fields + e->field_count; f++) {
-        size_t at = out.len;
-        buf_printf(&out, "%s: %s\r\n", (const char *)f->name.ptr, (const char *)f->value.ptr);
-        out.ptr[at] = (uint8_t)(one_in(a, 2) ? out.ptr[at] - 'a' + 'A' : out.ptr[at]);
-    }
-    buf_add_str(&out, e->request.len > 0 && one_in(a, 8) ? "Expect: 100-continue\r\n" : "");
-    if (one_in(a, 12)) {
-        buf_add_str(&out, "Connection: close\r\n");
-        w->open = false;
-    }
-    if (chunks) {
-        buf_add_str(&out, "Transfer-Encoding: chunked\r\n\r\n");
-        for (struct slice rest = e->request; rest.len > 0;) {
-            size_t len = 1 + rng_below(&a->rng, rest.len);
-            buf_printf(&out, "%zx\r\n", len);
-            buf_add(&out, rest.ptr, len);
-            buf_add_str(&out, "\r\n");
-            rest = slice_from(rest, len);
-        }
-        buf_add_str(&out, "0\r\n\r\n");
-    } else {
-        buf_printf(&out, "Content-Length: %zu\r\n\r\n", e->request.len);
-        buf_add_slice(&out, e->request);
-    }
-    env_stream_write(w->env, &w->stream, buf_slice(&out));
-    buf_fini(&out);
-}
-
-/* Reads a line of the head. Returns false if it is malformed. */
-static bool read_head(struct wire *w, struct exchange *e, struct slice line)
-{
-    uint64_t status = 0;
-    if (e->status == 0) {
-        w->left = 0;
-        bool known = slice_eq_str(slice_cut(&line, ' '), "HTTP/1.1") &&
-                     slice_to_u64(slice_cut(&line, ' '), &status) == 0;
-        e->status = (int)status;
-        return known;
-    }
-    if (line.len == 0 && e->status == 100) {
-        e->status = 0;
-    } else if (line.len == 0) {
-        w->reading = w->left == UINT64_MAX ? READ_CHUNK_SIZE : READ_BODY;
-    } else if (slice_eq_str(line, "Transfer-Encoding: chunked")) {
-        w->left = UINT64_MAX;
-    } else if (slice_eq_str(line, "Connection: close")) {
-        w->open = false;
-    } else if (slice_eq_str(slice_cut(&line, ' '), "Content-Length:")) {
-        return slice_to_u64(line, &w->left) == 0;
-    }
-    return true;
-}
-
-static bool read_line(struct wire *w, struct exchange *e, struct slice line)
-{
-    if (w->reading == READ_HEAD) {
-        return read_head(w, e, line);
-    }
-    if (w->reading == READ_CHUNK_SIZE) {
-        bool known = slice_hex_to_u64(line, &w->left) == 0;
-        w->reading = w->left > 0 ? READ_CHUNK : READ_TRAILERS;
-        return known;
-    }
-    if (w->reading == READ_CHUNK_END) {
-        w->reading = READ_CHUNK_SIZE;
-        return line.len == 0;
-    }
-    w->reading = line.len == 0 ? READ_BODY : READ_TRAILERS;
-    return true;
-}
-
-static struct exchange *first_unfinished(struct wire *w)
-{
-    list_each (it, &w->exchanges) {
-        if (!container_of(it, struct exchange, link)->over) {
-            return container_of(it, struct exchange, link);
-        }
-    }
-    return NULL;
-}
-
-/* Returns false if the bytes are no answers to the requests. */
-static bool read_answers(struct wire *w, struct slice *rest)
-{
-    for (struct exchange *e; (e = first_unfinished(w)) != NULL;) {
-        if (w->reading == READ_BODY || w->reading == READ_CHUNK) {
-            size_t len = rest->len < w->left ? rest->len : (size_t)w->left;
-            receive(e, slice_of(rest->ptr, len));
-            *rest = slice_from(*rest, len);
-            w->left -= len;
-            if (w->left > 0) {
-                return true;
-            }
-            if (w->reading == READ_BODY) {
-                finish(e, true);
-            }
-            w->reading = w->reading == READ_BODY ? READ_HEAD : READ_CHUNK_END;
-        } else if (slice_find(*rest, '\n') < 0) {
-            return true;
-        } else if (!read_line(w, e, text_line(rest))) {
-            return false;
-        }
-    }
-    return rest->len == 0;
 }
 
 /* HTTP/2 ----------------------------------------------------------------------------------------*/
@@ -201,7 +55,7 @@ static void start_stream(struct wire *w, struct exchange *e)
     memcpy(fields + 4, e->fields, sizeof(e->fields));
     if (http2_request(w->http2, fields, 4 + e->field_count, empty, e, &e->stream) != 0) {
         e->unprocessed = true;
-        finish(e, false);
+        exchange_finish(e, false);
     } else if (!empty) {
         http2_stream_write(e->stream, e->request);
         if (!e->breaks_off) {
@@ -250,7 +104,7 @@ static void on_body(void *ctx, struct http2_stream *stream, struct slice bytes)
     (void)ctx;
     http2_stream_consume(stream, bytes.len);
     if (http2_stream_user(stream) != NULL) {
-        receive(http2_stream_user(stream), bytes);
+        exchange_receive(http2_stream_user(stream), bytes);
     }
 }
 
@@ -258,7 +112,7 @@ static void on_end(void *ctx, struct http2_stream *stream)
 {
     (void)ctx;
     if (http2_stream_user(stream) != NULL) {
-        finish(http2_stream_user(stream), true);
+        exchange_finish(http2_stream_user(stream), true);
     }
 }
 
@@ -272,7 +126,7 @@ static void on_close(void *ctx, struct http2_stream *stream, int err, uint32_t c
     if (e != NULL) {
         e->stream = NULL;
         e->unprocessed = unprocessed;
-        finish(e, false);
+        exchange_finish(e, false);
     }
 }
 
@@ -307,7 +161,7 @@ static void flush(struct wire *w)
             continue;
         }
         if (!w->open) {
-            finish(e, false);
+            exchange_finish(e, false);
             continue;
         }
         e->sent = true;
@@ -318,7 +172,7 @@ static void flush(struct wire *w)
         if (w->uses_http2) {
             start_stream(w, e);
         } else {
-            write_request(w, e);
+            wire_write_request(w, e);
         }
     }
     while (w->uses_http2 && http2_wants_write(w->http2)) {
@@ -347,7 +201,7 @@ static void on_data(struct env_stream *stream, struct slice bytes)
     } else {
         buf_add_slice(&w->bytes, bytes);
         struct slice rest = buf_slice(&w->bytes);
-        sound = read_answers(w, &rest);
+        sound = wire_read_answers(w, &rest);
         buf_consume(&w->bytes, w->bytes.len - rest.len);
     }
     if (!sound) {
@@ -497,7 +351,7 @@ void wire_send(struct wire *w, struct exchange *e, int64_t timeout_ns)
     list_push_back(&w->exchanges, &e->link);
     env_timer_set(w->env, &e->timer, env_now_ns(w->env) + timeout_ns);
     if (w->closed) {
-        finish(e, false);
+        exchange_finish(e, false);
     }
     flush(w);
 }

@@ -64,15 +64,20 @@ static void add_answered(const struct columns *columns, struct buf *out,
     buf_add_u8(out, ' ');
 }
 
-static void collect_answered(struct columns *columns, const char *prefix, const ProtobufCMessage *m)
+static bool is_printed(enum format format, const char *name)
 {
     /* The format `fields` lacks these, or has them as lists. */
-    static const char lacking[] = " dbSizeInUse errors compact_revision watch_id ";
+    bool only_json = strcmp(name, "dbSizeInUse") == 0 || strcmp(name, "errors") == 0 ||
+                     strcmp(name, "compact_revision") == 0;
+    return strcmp(name, "watch_id") != 0 && (format == FORMAT_JSON || !only_json);
+}
+
+static void collect_answered(struct columns *columns, const char *prefix, const ProtobufCMessage *m)
+{
     for (unsigned i = 0; i < m->descriptor->n_fields; i++) {
         const ProtobufCFieldDescriptor *field = &m->descriptor->fields[i];
         bool fields = columns->format == FORMAT_FIELDS;
-        const char *listed = strstr(lacking, field->name);
-        if (listed != NULL && listed[-1] == ' ' && (fields || field->name[0] == 'w')) {
+        if (!is_printed(columns->format, field->name)) {
             continue;
         }
         struct column *column = field->type == PROTOBUF_C_TYPE_MESSAGE

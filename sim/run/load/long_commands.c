@@ -60,13 +60,14 @@ static void check_watch(struct activity *a, struct running *r)
     invocation_check(c, !canceled || n->exited || r->runs_program || n->input_stays_open,
                      "has not ended with its watch", NOTHING);
     if (r->runs_program) {
-        /* The programs for the last events may not have run yet. */
         struct slice rest = buf_slice(&children);
         for (struct slice ran = buf_slice(&n->children); ran.len > 0;) {
             struct slice expected = slice_cut(&rest, '\n');
             invocation_check(c, invocation_matches(slice_cut(&ran, '\n'), expected),
                              "has not run its program for the next event", expected);
         }
+        invocation_check(c, rest.len == 0 || n->child_was_running,
+                         "has not run its program for the last events", rest);
     } else if (c->format == FORMAT_SIMPLE || n->err.len == 0) {
         invocation_check_output(c, responses, count);
     }
@@ -134,6 +135,7 @@ static void check_holder(struct activity *a, struct running *r)
                      "has not run its program exactly when it had the lock", child);
     invocation_check_output(c, &found, found != NULL);
     if (!n->exited) {
+        invocation_check(c, n->waited, "has not ended after its interruption", NOTHING);
         return;
     }
     invocation_check(c, n->code != 0 || nested_succeeded(claim), "has succeeded without holding",
@@ -175,6 +177,7 @@ static void check_renewal(struct activity *a, struct running *r)
         activity_unpack(a, client_lease_keep_alive.response, n->renewal);
     const void *responses[] = {response};
     bool renewed = response != NULL && response->ttl > 0;
+    invocation_check(c, n->exited || n->waited, "has not ended after its renewal", NOTHING);
     if (n->exited) {
         invocation_check(c, (n->code == 0) == renewed,
                          "has an exit code that contradicts its renewal", NOTHING);
@@ -271,6 +274,7 @@ static void check_mirror(struct activity *a, struct running *r)
     const Etcdserverpb__RangeResponse *page =
         read != n->calls.items ? nested_response(n, read) : NULL;
     size_t next = 0;
+    invocation_check(r->command, !n->exited || n->code != 0, "has ended without an error", NOTHING);
     if (page == NULL) {
         return;
     }

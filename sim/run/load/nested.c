@@ -224,6 +224,8 @@ static void halt(struct nested *n)
     static const struct env_stream_events closing_events = {.closed = on_closed};
     struct env *env = outer(&n->env);
     n->over = true;
+    n->waited = n->login != NULL;
+    n->child_was_running = env_timer_is_set(&n->child_end);
     env_timer_stop(env, &n->typing);
     env_timer_stop(env, &n->child_end);
     env_timer_stop(env, &n->end);
@@ -243,6 +245,7 @@ static void halt(struct nested *n)
     }
     for (size_t i = 0; i < n->calls.count; i++) {
         if (!n->calls.items[i].ended) {
+            n->waited = true;
             abandon(n, n->calls.items[i].id, n->calls.items[i].method);
         }
     }

@@ -35,6 +35,8 @@ struct nested {
 
     /* The result, which is valid until the activity ends. */
     bool exited; /* false: it was killed */
+    bool waited; /* it had an open call at its end */
+    bool child_was_running;
     int code;
     struct buf out;
     struct buf err;

@@ -4,7 +4,8 @@
 #include "grpc/wire.h"
 #include "http_call.h"
 
-#define RANGE "/v3/kv/range"
+#define RANGE     "/v3/kv/range"
+#define LOG_LEVEL "/config/local/log"
 
 static const struct fixed {
     const char *method;
@@ -28,10 +29,10 @@ static const struct fixed {
     {"OPTIONS", RANGE, "", 200, ""},
     {"GET", RANGE, "", 405, "Method Not Allowed"},
     {"POST", "/v3/kv/rang", "{}", 404, "Not Found"},
-    {"GET", "/config/local/log", "", 405, "Method Not Allowed"},
-    {"PUT", "/config/local/log", "{\"Level\":\"error\"}", 204, ""},
-    {"PUT", "/config/local/log", "{\"a\":[1],\"Level\":\"loud\"}", 400, "Invalid log level loud"},
-    {"PUT", "/config/local/log", "{\"Level\":0}", 400, "Invalid json body"},
+    {"GET", LOG_LEVEL, "", 405, "Method Not Allowed"},
+    {"PUT", LOG_LEVEL, "{\"Level\":\"error\"}", 204, ""},
+    {"PUT", LOG_LEVEL, "{\"a\":[1],\"Level\":\"loud\"}", 400, "Invalid log level loud"},
+    {"PUT", LOG_LEVEL, "{\"Level\":0}", 400, "Invalid json body"},
     {"POST", RANGE, "{\"key\":\"YQ==\"", 400, "unexpected EOF"},
     {"POST", RANGE, "{\"key\":\"YQ==\",}", 400, "invalid character '}'"},
     {"POST", RANGE, "{\"key\" \"YQ==\"}", 400, "after object key"},
@@ -50,7 +51,8 @@ static void on_fixed(struct exchange *e)
 {
     const struct fixed *f = e->data;
     /* With authentication, only root may change the log level. */
-    if (e->complete && (e->status != 401 || strcmp(f->method, "PUT") != 0)) {
+    if (e->complete &&
+        (e->status != 401 || f->status == 405 || strcmp(f->target, LOG_LEVEL) != 0)) {
         bool has_part = *f->part == '\0' || text_find(buf_slice(&e->answer), f->part) >= 0;
         activity_check(e->activity, LOAD_CHECK_HTTP, e->status == f->status && has_part,
                        "%s has answered %s %s %s with %d instead of %d %s: %.*s",

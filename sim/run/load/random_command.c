@@ -23,7 +23,7 @@ static void check_result(const struct invocation *c, const struct nested_call *c
     invocation_check(c, call != NULL && slice_eq(call->request, activity_pack(a, c->request)),
                      "has not sent its request", n->input);
     if (call == NULL || !n->exited) {
-        invocation_check(c, !nested_succeeded(last), "has not ended", NOTHING);
+        invocation_check(c, c->method == &client_txn && n->waited, "has not ended", NOTHING);
     } else if (!nested_succeeded(last)) {
         struct buf error = {.mem = n->err.mem};
         buf_add_slice(&error, last->answer);
@@ -43,7 +43,7 @@ static void check_disarming(const struct invocation *c)
     const struct nested *n = c->nested;
     struct activity *a = n->activity;
     if (!n->exited || !nested_succeeded(nested_last(n, NULL))) {
-        invocation_check(c, !n->exited || n->code != 0, "has succeeded although a call has failed",
+        invocation_check(c, n->exited ? n->code != 0 : n->waited, "has not failed after a call has",
                          NOTHING);
         return;
     }
@@ -158,6 +158,15 @@ void running_finish(struct activity *a, running_check *check)
 
 /* endpoint, defrag ------------------------------------------------------------------------------*/
 
+static size_t count_of(struct slice text, const char *part)
+{
+    size_t count = 0;
+    for (ptrdiff_t at; (at = text_find(text, part)) >= 0; count++) {
+        text = slice_from(text, (size_t)at + 1);
+    }
+    return count;
+}
+
 static void check_endpoints(struct activity *a, struct running *r)
 {
     const struct invocation *c = r->command;
@@ -167,7 +176,10 @@ static void check_endpoints(struct activity *a, struct running *r)
     const void **responses = activity_alloc(a, (n->calls.count + 1) * sizeof(void *));
     size_t endpoints = list == NULL ? a->actor->config.endpoint_count : 0;
     size_t good = 0;
+    const char *line = c->format == FORMAT_JSON ? "\",\"health\":true" : " is healthy";
+    struct slice printed = buf_slice(c->format == FORMAT_JSON ? &n->out : &n->err);
     if (!n->exited) {
+        invocation_check(c, n->waited, "has not ended after its calls", NOTHING);
         return;
     }
     for (size_t i = 0; members != NULL && i < members->n_members; i++) {
@@ -182,14 +194,14 @@ static void check_endpoints(struct activity *a, struct running *r)
         }
         responses[good++] = nested_response(n, call);
         if (c->method == &client_range) {
-            const char *line = c->format == FORMAT_JSON ? "\",\"health\":true" : " is healthy";
             ProtobufCBinaryData text = activity_text(a, "%s%s", call->endpoint, line);
-            struct slice printed = buf_slice(c->format == FORMAT_JSON ? &n->out : &n->err);
             invocation_check(c,
                              strchr("ft", c->format) || text_find(printed, (char *)text.data) >= 0,
                              "has not called an endpoint healthy", pb_slice(text));
         }
     }
+    invocation_check(c, count_of(printed, line) <= good, "has called a failed endpoint healthy",
+                     NOTHING);
     invocation_check(c, n->calls.count == endpoints + (list != NULL),
                      "has not asked each endpoint once", NOTHING);
     invocation_check(c, (n->code == 0) == (good == n->calls.count - nested_succeeded(list)),

@@ -1,81 +1,23 @@
 /* Users, roles and permissions are rows of one sorted table. */
 #include "model/auth.h"
 
+#include "auth_rows.h"
+
 #define ROOT "root"
 /* True if `request` has this type. */
 #define IS(name) \
     (((const ProtobufCMessage *)request)->descriptor == &etcdserverpb__##name##_request__descriptor)
 #define AS(Name) ((const Etcdserverpb__##Name##Request *)request)
 
-enum row_kind {
-    ROW_USER,
-    ROW_ROLE,
-    ROW_GRANT, /* the user has the role */
-    ROW_PERMISSION
-};
-
-struct model_auth_row {
-    enum row_kind kind;
-    const char *user;
-    const char *role;
-    struct model_range range;
-    /* The fields above identify the row. */
-    const char *password; /* NULL: the user cannot log in with one */
-    Authpb__Permission *permission;
-};
-
-#define ROW(KIND, ...) (&(struct model_auth_row){.kind = ROW_##KIND, __VA_ARGS__})
-
-static int compare_names(const char *a, const char *b)
-{
-    return a != NULL && b != NULL ? strcmp(a, b) : (a != NULL) - (b != NULL);
-}
-
-static int compare_rows(const struct model_auth_row *a, const struct model_auth_row *b)
-{
-    int order = (int)a->kind - (int)b->kind;
-    order = order != 0 ? order : compare_names(a->user, b->user);
-    order = order != 0 ? order : compare_names(a->role, b->role);
-    order = order != 0 ? order : slice_cmp(a->range.key, b->range.key);
-    return order != 0 ? order : slice_cmp(a->range.end, b->range.end);
-}
-
-static const struct model_auth_row *find(const struct model_auth *auth,
-                                         const struct model_auth_row *row)
-{
-    for (size_t i = 0; i < auth->count; i++) {
-        if (compare_rows(auth->rows[i], row) == 0) {
-            return auth->rows[i];
-        }
-    }
-    return NULL;
-}
-
 bool model_auth_equal(const struct model_auth *a, const struct model_auth *b)
 {
-    bool equal = a->enabled == b->enabled && a->changes == b->changes && a->count == b->count;
-    for (size_t i = 0; equal && i < a->count; i++) {
-        const struct model_auth_row *x = a->rows[i];
-        const struct model_auth_row *y = b->rows[i];
-        equal = compare_rows(x, y) == 0 && compare_names(x->password, y->password) == 0 &&
-                (x->permission == NULL || x->permission->permtype == y->permission->permtype);
-    }
-    return equal;
+    return a->enabled == b->enabled && a->changes == b->changes && a->digest == b->digest;
 }
 
 /* Adds or replaces a row. Returns 0. */
 static int set(struct model_auth *auth, struct mem *mem, const struct model_auth_row *row)
 {
-    struct model_auth old = *auth;
-    size_t i = 0;
-    auth->rows = mem_alloc(mem, (old.count + 1) * sizeof(void *));
-    for (auth->count = 0; i < old.count && compare_rows(old.rows[i], row) < 0; i++) {
-        auth->rows[auth->count++] = old.rows[i];
-    }
-    auth->rows[auth->count++] = memcpy(mem_alloc(mem, sizeof(*row)), row, sizeof(*row));
-    for (i += find(&old, row) != NULL; i < old.count; i++) {
-        auth->rows[auth->count++] = old.rows[i];
-    }
+    auth_row_put(auth, mem, row);
     auth->changes++;
     return 0;
 }
@@ -84,18 +26,20 @@ static int set(struct model_auth *auth, struct mem *mem, const struct model_auth
 static int drop(struct model_auth *auth, struct mem *mem, const struct model_auth_row *row,
                 int missing)
 {
-    struct model_auth old = *auth;
-    if (find(auth, row) == NULL) {
+    if (auth_row_find(auth, row) == NULL) {
         return missing;
     }
-    auth->rows = mem_alloc(mem, old.count * sizeof(void *));
-    auth->count = 0;
-    for (size_t i = 0; i < old.count; i++) {
-        int order = row->kind == ROW_USER   ? compare_names(old.rows[i]->user, row->user)
-                    : row->kind == ROW_ROLE ? compare_names(old.rows[i]->role, row->role)
-                                            : compare_rows(old.rows[i], row);
-        if (order != 0) {
-            auth->rows[auth->count++] = old.rows[i];
+    auth_row_remove(auth, mem, row);
+    if (row->kind == ROW_USER || row->kind == ROW_ROLE) {
+        EACH_ROW (grant, auth, ROW(GRANT, .user = row->user)) {
+            if (row->kind == ROW_USER || strcmp(grant->role, row->role) == 0) {
+                auth_row_remove(auth, mem, grant);
+            }
+        }
+    }
+    if (row->kind == ROW_ROLE) {
+        EACH_ROW (permission, auth, ROW(PERMISSION, .role = row->role)) {
+            auth_row_remove(auth, mem, permission);
         }
     }
     auth->changes++;
@@ -104,17 +48,17 @@ static int drop(struct model_auth *auth, struct mem *mem, const struct model_aut
 
 static bool has_user(const struct model_auth *auth, const char *user)
 {
-    return find(auth, ROW(USER, .user = user)) != NULL;
+    return auth_row_find(auth, ROW(USER, .user = user)) != NULL;
 }
 
 static bool has_role(const struct model_auth *auth, const char *role)
 {
-    return find(auth, ROW(ROLE, .role = role)) != NULL;
+    return auth_row_find(auth, ROW(ROLE, .role = role)) != NULL;
 }
 
 static bool is_granted(const struct model_auth *auth, const char *user, const char *role)
 {
-    return find(auth, ROW(GRANT, .user = user, .role = role)) != NULL;
+    return auth_row_find(auth, ROW(GRANT, .user = user, .role = role)) != NULL;
 }
 
 static void write_bytes(struct slice bytes, struct buf *out)
@@ -150,20 +94,13 @@ void model_auth_write(const struct model_auth *auth, const char *user, struct bu
     }
     buf_add_str(out, "; the user ");
     write_bytes(slice_str(user), out);
-    for (size_t i = 0; i < auth->count; i++) {
-        const struct model_auth_row *grant = auth->rows[i];
+    EACH_ROW (grant, auth, ROW(GRANT, .user = user)) {
         size_t count = 0;
-        if (grant->kind != ROW_GRANT || strcmp(grant->user, user) != 0) {
-            continue;
-        }
         buf_add_str(out, roles++ == 0 ? " has the role " : ", and ");
         write_bytes(slice_str(grant->role), out);
-        for (size_t k = 0; k < auth->count; k++) {
-            if (auth->rows[k]->kind == ROW_PERMISSION &&
-                strcmp(auth->rows[k]->role, grant->role) == 0) {
-                buf_add_str(out, count++ == 0 ? " (" : ", ");
-                write_permission(auth->rows[k], out);
-            }
+        EACH_ROW (row, auth, ROW(PERMISSION, .role = grant->role)) {
+            buf_add_str(out, count++ == 0 ? " (" : ", ");
+            write_permission(row, out);
         }
         buf_add_str(out, count > 0 ? ")" : "");
     }
@@ -175,12 +112,9 @@ void model_auth_write_names(const struct model_auth *auth, struct buf *out)
     for (enum row_kind kind = ROW_USER; kind <= ROW_ROLE; kind++) {
         buf_add_str(out, kind == ROW_USER ? "; users:" : "; roles:");
         size_t len = out->len;
-        for (size_t i = 0; i < auth->count; i++) {
-            if (auth->rows[i]->kind == kind) {
-                buf_add_u8(out, ' ');
-                write_bytes(slice_str(kind == ROW_USER ? auth->rows[i]->user : auth->rows[i]->role),
-                            out);
-            }
+        EACH_ROW (row, auth, &(struct model_auth_row){.kind = kind}) {
+            buf_add_u8(out, ' ');
+            write_bytes(slice_str(kind == ROW_USER ? row->user : row->role), out);
         }
         buf_add_str(out, out->len == len ? " none" : "");
     }
@@ -196,14 +130,12 @@ int model_permit_root(const struct model_auth *auth, const char *user)
                                   : ERR_ETCD_USER_NOT_FOUND;
 }
 
-static bool gives(const struct model_auth *auth, const struct model_auth_row *row, const char *user,
-                  enum model_access access)
+static bool gives(const struct model_auth_row *row, enum model_access access)
 {
     Authpb__Permission__Type type =
         access == ACCESS_READ ? AUTHPB__PERMISSION__TYPE__READ : AUTHPB__PERMISSION__TYPE__WRITE;
     /* A permission with an empty key covers nothing, whatever its end is. */
-    return row->kind == ROW_PERMISSION && row->range.key.len > 0 &&
-           is_granted(auth, user, row->role) &&
+    return row->range.key.len > 0 &&
            (row->permission->permtype == type ||
             row->permission->permtype == AUTHPB__PERMISSION__TYPE__READWRITE);
 }
@@ -211,9 +143,11 @@ static bool gives(const struct model_auth *auth, const struct model_auth_row *ro
 static bool may_access(const struct model_auth *auth, const char *user, enum model_access access,
                        struct slice key)
 {
-    for (size_t i = 0; i < auth->count; i++) {
-        if (model_covers(auth->rows[i]->range, key) && gives(auth, auth->rows[i], user, access)) {
-            return true;
+    EACH_ROW (grant, auth, ROW(GRANT, .user = user)) {
+        EACH_ROW (row, auth, ROW(PERMISSION, .role = grant->role)) {
+            if (model_covers(row->range, key) && gives(row, access)) {
+                return true;
+            }
         }
     }
     return false;
@@ -228,17 +162,24 @@ int model_permit(const struct model_auth *auth, struct mem *scratch, const char 
     }
     /* The first forbidden key of a range is its beginning, or the end of a permission. */
     bool permitted = model_covers(range, range.key) && may_access(auth, user, access, range.key);
-    for (size_t i = 0; permitted && range.end.len > 0 && i < auth->count; i++) {
-        struct slice end = auth->rows[i]->range.end;
-        struct buf next = {.mem = scratch};
-        if (end.len == 0) {
-            buf_add_slice(&next, auth->rows[i]->range.key);
-            buf_add_u8(&next, 0);
-            end = buf_slice(&next);
-        }
-        permitted = !model_covers(range, end) || may_access(auth, user, access, end);
+    if (!permitted || range.end.len == 0) {
+        return permitted ? 0 : ERR_ETCD_DENIED;
     }
-    return permitted ? 0 : ERR_ETCD_DENIED;
+    EACH_ROW (grant, auth, ROW(GRANT, .user = user)) {
+        EACH_ROW (row, auth, ROW(PERMISSION, .role = grant->role)) {
+            struct slice end = row->range.end;
+            struct buf next = {.mem = scratch};
+            if (end.len == 0) {
+                buf_add_slice(&next, row->range.key);
+                buf_add_u8(&next, 0);
+                end = buf_slice(&next);
+            }
+            if (model_covers(range, end) && !may_access(auth, user, access, end)) {
+                return ERR_ETCD_DENIED;
+            }
+        }
+    }
+    return 0;
 }
 
 int model_permit_step(const struct model_auth *auth, struct mem *scratch, const char *user,
@@ -262,16 +203,25 @@ int model_permit_step(const struct model_auth *auth, struct mem *scratch, const 
                              : err;
 }
 
+/* Returns room for a pointer for each row of the group. */
+static void *list_for(const struct model_auth *auth, struct mem *mem,
+                      const struct model_auth_row *group)
+{
+    size_t count = 0;
+    EACH_ROW (row, auth, group) {
+        count++;
+    }
+    return mem_alloc(mem, count * sizeof(void *));
+}
+
 /* Returns the names of all users, of all roles, or of the roles of a user. */
 static char **names(const struct model_auth *auth, struct mem *mem, enum row_kind kind,
                     const char *user, size_t *count)
 {
-    char **list = mem_alloc(mem, auth->count * sizeof(char *));
-    for (size_t i = 0; i < auth->count; i++) {
-        const struct model_auth_row *row = auth->rows[i];
-        if (row->kind == kind && (user == NULL || compare_names(row->user, user) == 0)) {
-            list[(*count)++] = pb_string(kind == ROW_USER ? row->user : row->role);
-        }
+    const struct model_auth_row group = {.kind = kind, .user = user};
+    char **list = list_for(auth, mem, &group);
+    EACH_ROW (row, auth, &group) {
+        list[(*count)++] = pb_string(kind == ROW_USER ? row->user : row->role);
     }
     return list;
 }
@@ -295,12 +245,10 @@ static int query(const struct model_auth *auth, struct mem *mem, const void *req
         return has_user(auth, AS(AuthUserGet)->name) ? 0 : ERR_ETCD_USER_NOT_FOUND;
     } else {
         Etcdserverpb__AuthRoleGetResponse *out = response;
-        out->perm = mem_alloc(mem, auth->count * sizeof(void *));
-        for (size_t i = 0; i < auth->count; i++) {
-            const struct model_auth_row *row = auth->rows[i];
-            if (row->kind == ROW_PERMISSION && strcmp(row->role, AS(AuthRoleGet)->role) == 0) {
-                out->perm[out->n_perm++] = row->permission;
-            }
+        const struct model_auth_row *group = ROW(PERMISSION, .role = AS(AuthRoleGet)->role);
+        out->perm = list_for(auth, mem, group);
+        EACH_ROW (row, auth, group) {
+            out->perm[out->n_perm++] = row->permission;
         }
         return has_role(auth, AS(AuthRoleGet)->role) ? 0 : ERR_ETCD_ROLE_NOT_FOUND;
     }
@@ -359,7 +307,7 @@ static int change_user(struct model_auth *auth, struct mem *mem, const void *req
     }
     if (IS(auth_user_change_password)) {
         const Etcdserverpb__AuthUserChangePasswordRequest *r = request;
-        const struct model_auth_row *old = find(auth, ROW(USER, .user = r->name));
+        const struct model_auth_row *old = auth_row_find(auth, ROW(USER, .user = r->name));
         if (old == NULL) {
             return ERR_ETCD_USER_NOT_FOUND;
         }
@@ -388,7 +336,7 @@ static int change_user(struct model_auth *auth, struct mem *mem, const void *req
 
 static int authenticate(const struct model_auth *auth, const Etcdserverpb__AuthenticateRequest *r)
 {
-    const struct model_auth_row *user = find(auth, ROW(USER, .user = r->name));
+    const struct model_auth_row *user = auth_row_find(auth, ROW(USER, .user = r->name));
     if (!auth->enabled) {
         return ERR_ETCD_AUTH_OFF;
     }

@@ -15,10 +15,12 @@ enum model_access {
 struct model_auth {
     bool enabled;
     uint64_t changes; /* number of changes of users and roles */
-    const struct model_auth_row **rows;
+    const struct model_auth_node *rows;
     size_t count;
+    uint64_t digest; /* the sum of the hashes of the rows */
 };
 
+/* Compares the rows only by their digest, as Raft's rules compare the states of members. */
 bool model_auth_equal(const struct model_auth *a, const struct model_auth *b);
 /* Carries out a request of the service Auth, and fills in the initialised response, except for
  * header and token. Allocates from `mem`, and frees nothing. */

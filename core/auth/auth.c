@@ -32,18 +32,15 @@ void auth_fini(struct auth *auth)
 
 void auth_move(struct auth *to, struct auth *from)
 {
-    uint64_t changes = to->changes + from->changes + 1;
     auth_fini(to);
     *to = *from;
-    to->changes = changes;
     auth_init(from, to->mem);
 }
 
-/* Raises the revision and the number of changes, after a change of users or roles has succeeded. */
+/* Raises the revision, after a change of users or roles has succeeded. */
 static void changed(struct auth *auth)
 {
     auth->revision++;
-    auth->changes++;
     check_forget(auth);
 }
 
@@ -92,7 +89,6 @@ int auth_enable(struct auth *auth)
         return ERR_ETCD_NO_ROOT_ROLE;
     }
     auth->enabled = true;
-    auth->changes++;
     return 0;
 }
 

@@ -10,30 +10,6 @@
 #include "base/hash.h"
 #include "items.h"
 
-static size_t text_size(struct slice text)
-{
-    return 4 + text.len;
-}
-
-size_t codec_user_size(const struct auth_user *user)
-{
-    size_t size = text_size(user->item.name) + text_size(user->hash) + 1 + 8 + 4;
-    for (size_t i = 0; i < user->role_count; i++) {
-        size += text_size(user->roles[i]);
-    }
-    return size;
-}
-
-size_t codec_role_size(const struct auth_role *role)
-{
-    size_t size = text_size(role->item.name) + 4;
-    for (size_t i = 0; i < role->permission_count; i++) {
-        const struct auth_range *range = &role->permissions[i].range;
-        size += 1 + text_size(range->key) + text_size(range->range_end);
-    }
-    return size;
-}
-
 static void put_text(struct buf *out, struct slice text)
 {
     buf_add_u32(out, (uint32_t)text.len);
@@ -69,6 +45,28 @@ static void put_user(struct buf *out, const struct auth_user *user)
     }
 }
 
+/* Frees the bytes. The seed keeps users and roles apart. */
+static void measure(struct auth_item *item, struct buf *bytes, uint64_t seed)
+{
+    item->size = bytes->len;
+    item->hash = hash64(bytes->ptr, bytes->len, seed);
+    buf_fini(bytes);
+}
+
+void codec_measure_user(struct mem *mem, struct auth_user *user)
+{
+    struct buf bytes = {.mem = mem};
+    put_user(&bytes, user);
+    measure(&user->item, &bytes, 1);
+}
+
+void codec_measure_role(struct mem *mem, struct auth_role *role)
+{
+    struct buf bytes = {.mem = mem};
+    put_role(&bytes, role);
+    measure(&role->item, &bytes, 2);
+}
+
 void auth_encode(const struct auth *auth, struct buf *out)
 {
     if (auth->revision == 1) {
@@ -85,17 +83,10 @@ void auth_encode(const struct auth *auth, struct buf *out)
     }
 }
 
-uint64_t auth_hash(struct auth *auth)
+uint64_t auth_hash(const struct auth *auth)
 {
-    if (auth->hashed_at != auth->changes) {
-        struct buf bytes;
-        buf_init(&bytes, auth->mem);
-        auth_encode(auth, &bytes);
-        auth->hash = bytes.len == 0 ? 0 : hash64(bytes.ptr, bytes.len, 0);
-        auth->hashed_at = auth->changes;
-        buf_fini(&bytes);
-    }
-    return auth->hash;
+    return auth->revision == 1 ? 0
+                               : hash64_mix(hash64_mix(auth->hash, auth->revision), auth->enabled);
 }
 
 /* Adds a decoded user or role to its table. Its name must be greater than that of the last one in
@@ -172,6 +163,5 @@ int auth_decode(struct auth *auth, struct slice bytes)
     while (r.len > 0 && !r.failed) {
         get_user(auth, &r);
     }
-    auth->changes++;
     return r.failed ? ERR_PROTO : 0;
 }

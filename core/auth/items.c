@@ -32,7 +32,7 @@ struct auth_item *item_of_user(struct mem *mem, const struct auth_user *user)
     struct texts texts = {(uint8_t *)made + head};
     *made = *user;
     made->item.name = copy(&texts, user->item.name);
-    made->item.size = codec_user_size(user);
+    codec_measure_user(mem, made);
     made->hash = copy(&texts, user->hash);
     made->roles = roles;
     for (size_t i = 0; i < user->role_count; i++) {
@@ -54,7 +54,7 @@ struct auth_item *item_of_role(struct mem *mem, const struct auth_role *role)
     struct texts texts = {(uint8_t *)made + head};
     *made = *role;
     made->item.name = copy(&texts, role->item.name);
-    made->item.size = codec_role_size(role);
+    codec_measure_role(mem, made);
     made->permissions = permissions;
     for (size_t i = 0; i < role->permission_count; i++) {
         const struct auth_permission *from = &role->permissions[i];
@@ -95,6 +95,7 @@ int item_put(struct auth *auth, struct auth_table *table, struct auth_item *item
         return ERR_LIMIT;
     }
     if (replaces) {
+        auth->hash -= table->items[place]->hash;
         mem_free(auth->mem, table->items[place]);
     } else {
         ARRAY_ROOM(auth->mem, table->items, table->count, table->cap);
@@ -104,6 +105,7 @@ int item_put(struct auth *auth, struct auth_table *table, struct auth_item *item
     }
     table->items[place] = item;
     auth->size = size;
+    auth->hash += item->hash;
     return 0;
 }
 
@@ -111,6 +113,7 @@ void item_remove(struct auth *auth, struct auth_table *table, size_t place)
 {
     ASSERT(place < table->count);
     auth->size -= table->items[place]->size;
+    auth->hash -= table->items[place]->hash;
     mem_free(auth->mem, table->items[place]);
     table->count--;
     memmove(&table->items[place], &table->items[place + 1],

@@ -5,7 +5,7 @@
 #include "auth/auth.h"
 #include "base/list.h"
 
-/* Return a copy of the user or role in one allocation, with the right `size`. */
+/* Return a copy of the user or role in one allocation, with the right `size` and `hash`. */
 struct auth_item *item_of_user(struct mem *mem, const struct auth_user *user);
 struct auth_item *item_of_role(struct mem *mem, const struct auth_role *role);
 

@@ -41,7 +41,8 @@ struct auth_permission {
  * Each item is one allocation, together with everything that it points to. */
 struct auth_item {
     struct slice name;
-    size_t size; /* length of the encoded item */
+    size_t size;   /* length of the encoded item */
+    uint64_t hash; /* of these bytes */
 };
 
 struct auth_role {
@@ -77,9 +78,7 @@ struct auth {
     struct auth_table users;
     struct auth_table roles;
     size_t size;                /* length of the encoded users and roles */
-    uint64_t changes;           /* number of changes since this process started */
-    uint64_t hash;              /* hash that auth_hash has computed last */
-    uint64_t hashed_at;         /* value of `changes` when the hash was computed */
+    uint64_t hash;              /* sum of their hashes */
     struct auth_merged *merged; /* merged permissions of the users (check.c) */
     size_t merged_count;
 };
@@ -147,7 +146,7 @@ int auth_check_user(const struct auth *auth, const struct auth_who *who) MUST_CH
 void auth_check_invariants(const struct auth *auth);
 
 /* Returns a hash of the users and roles; 0 if they were never changed. */
-uint64_t auth_hash(struct auth *auth);
+uint64_t auth_hash(const struct auth *auth);
 /* Appends the encoded users and roles, or nothing if they were never changed. */
 void auth_encode(const struct auth *auth, struct buf *out);
 /* Reads encoded users and roles into an `auth` that was just initialised. Returns ERR_PROTO if the

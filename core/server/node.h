@@ -196,6 +196,11 @@ struct server {
 
     /* Used by boot/publish.c: */
     struct env_timer publish_timer;
+    enum {
+        PUBLICATION_NONE,
+        PUBLICATION_PARKED,
+        PUBLICATION_SENT
+    } publication;
     bool published;
 
     /* Used by links/level.c: */

@@ -71,6 +71,8 @@ void force_find_epoch(struct server *server, index_t commit);
 
 /* Defined in publish.c. */
 void publish_start(struct server *server);
+/* Repeats a publication that was sent to a former leader. Call it after requests_unpark. */
+void publish_leader_elected(struct server *server);
 void publish_applied(struct server *server);
 /* Begins to serve clients. */
 void publish_serve(struct server *server);

@@ -1,6 +1,7 @@
 /* Publishes the member's name and client URLs to its cluster through the log, once in each start.
  * The member serves no client before that entry is applied here (as etcd: its ready channel). */
 #include "base/assert.h"
+#include "base/probe.h"
 #include "boot/boot.h"
 #include "log/consensus.h"
 #include "node.h"
@@ -29,7 +30,22 @@ void publish_start(struct server *server)
     server->publish_timer.fire = on_retry;
     server->publish_timer.data = server;
     env_timer_set(server->env, &server->publish_timer, until);
+    server->publication = server->leader != 0 ? PUBLICATION_SENT : PUBLICATION_PARKED;
     request_submit(request, until);
+}
+
+void publish_leader_elected(struct server *server)
+{
+    if (server->published || server->phase != SERVER_RUNNING) {
+        return;
+    }
+    if (server->publication == PUBLICATION_SENT) {
+        /* The former leader may have lost the entry. A second one does no harm. */
+        PROBE("server.published_to_new_leader");
+        publish_start(server);
+    } else if (server->publication == PUBLICATION_PARKED) {
+        server->publication = PUBLICATION_SENT;
+    }
 }
 
 void publish_serve(struct server *server)

@@ -2,6 +2,7 @@
 #include "log/consensus.h"
 #include "base/assert.h"
 #include "base/probe.h"
+#include "boot/boot.h"
 #include "node.h"
 #include "observe.h"
 
@@ -188,6 +189,7 @@ static void follow_up(struct server *server, struct after *after)
         if (server->leader != 0) {
             requests_unpark(server);
             reads_leader_changed(server);
+            publish_leader_elected(server);
         }
         features_leader_changed(server);
         pendings_leader_changed(server);

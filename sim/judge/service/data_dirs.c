@@ -31,6 +31,7 @@ static void note_boot(struct service_judges *judges, const struct member_view *m
     /* The flag means nothing for a log in which no entry is known to be committed. */
     dir->must_be_alone = m->forced && e->boot.commit > 0 && (dir->applied > 0 || dir->begins_epoch);
     dir->begins_epoch = false;
+    dir->last = e->boot.last;
     dir->boot = e->boot.boot;
     dir->epoch = m->epoch;
 }
@@ -84,12 +85,13 @@ void data_dirs_update(struct service_judges *judges)
     for (size_t i = 0; i < journal->member_count; i++) {
         const struct member_view *m = &journal->members[i];
         struct data_dir *dir = &judges->notes[i].dir;
-        if (!dir->must_be_alone || m->replaying) {
+        /* The only voter also commits the rest of its log, which may remove a learner. */
+        bool only_voter = m->config.voter_count == 1 && config_votes(&m->config, m->id);
+        if (!dir->must_be_alone || m->replaying || (only_voter && m->applied < dir->last)) {
             continue;
         }
         dir->must_be_alone = false;
-        if (m->config.voter_count == 1 && m->config.learner_count == 0 &&
-            config_votes(&m->config, m->id)) {
+        if (only_voter && m->config.learner_count == 0) {
             rule_held(journal, RULE_FORCED_ALONE);
             continue;
         }

@@ -43,6 +43,7 @@ struct promotion {
 /* What a member has had on its disk. */
 struct data_dir {
     uint64_t boot; /* number of its last start */
+    index_t last;  /* the last entry of its log at that start */
     size_t epoch;
     index_t applied; /* the last entry that it has applied with its present log */
     /* The entry by which it has first published itself with this ID, and its epoch. */

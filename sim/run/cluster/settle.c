@@ -5,7 +5,7 @@
 
 #define LOOK_AGAIN_NS (10 * MS_NS)
 #define TRY_AGAIN_NS  (500 * MS_NS)
-#define LOOKS_PATIENT 200 /* after so many looks, members with an emptied disk are stopped */
+#define LOOKS_PATIENT 200 /* after so many looks, misleading processes are stopped */
 
 /* True if the member may never catch up, or may rightly refuse to start, because its disk lost or
  * damaged durable data: before the process started and it is still fetching, or since then and the
@@ -271,14 +271,17 @@ bool settle_look(struct settle *s)
     return true;
 }
 
-/* Stops members that still run with an emptied disk, as an operator would. The other members refuse
- * such a member only if it connects to them, and it may know only removed members. While it runs,
- * no new member joins. */
-static void stop_emptied(struct cluster *cluster)
+/* Stops processes that give a joining member a wrong member list, as an operator would. One kind
+ * runs with an emptied disk: the other members refuse it only if it connects to them, and it may
+ * know only removed members. The other kind belongs to an earlier cluster epoch, and has the
+ * address of a new member. */
+static void stop_misleading(struct cluster *cluster)
 {
     for (size_t i = 0; i < cluster->member_count; i++) {
         struct member *m = &cluster->members[i];
-        if (m->view->wiped && !m->view->added && m->view->running) {
+        bool emptied = m->view->wiped && !m->view->added;
+        bool replaced = member_has_old_data(m) && m->view->epoch < cluster->journal->epoch;
+        if (m->view->running && (emptied || replaced)) {
             member_stop(m);
         }
     }
@@ -290,7 +293,7 @@ static void on_event(struct engine_event *event)
     if (settle_look(s) && (s->stage == SETTLE_AGREE || s->stage == SETTLE_FOLLOW)) {
         if (!agrees(s)) {
             if (++s->looks == LOOKS_PATIENT) {
-                stop_emptied(s->cluster);
+                stop_misleading(s->cluster);
             }
             engine_set(s->cluster->platform->engine, event,
                        cluster_now(s->cluster) + LOOK_AGAIN_NS);
@@ -355,7 +358,7 @@ void settle_answered(struct settle *s, bool ok)
         size_t leader = journal_leader(s->cluster->journal);
         s->written = leader != SIZE_MAX ? s->cluster->members[leader].view->commit : 0;
     } else {
-        stop_emptied(s->cluster);
+        stop_misleading(s->cluster);
         /* After a failed request the members have to agree again before the request is repeated,
          * because the cluster may have changed since they last agreed. */
         s->stage -= s->stage != SETTLE_WRITE;

@@ -10,7 +10,8 @@
  * times then do not vary. */
 #define DELAY_NS (150 * US_NS)
 #define SYNC_NS  (300 * US_NS)
-#define GONE     SIZE_MAX /* new index of a member that the scenario loses */
+#define GONE     SIZE_MAX  /* new index of a member that the scenario loses */
+#define SUBNET   "10.0.0." /* of the usual addresses */
 
 bool draft_remove_steps(struct draft *d, size_t from, size_t to)
 {
@@ -194,13 +195,26 @@ static bool renumber_step(struct draft *d, struct step *step, const size_t *now)
     return !had_victims || a->who.count > 0;
 }
 
+static bool commands_name_addresses(const struct scenario *s)
+{
+    for (size_t i = 0; i < s->step_count; i++) {
+        const struct action *a = &s->steps[i].action;
+        if (a->kind == ACTION_CTL && a->ctl.text != NULL && strstr(a->ctl.text, SUBNET) != NULL) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* Puts each member at its new index, and removes those that are GONE. A member whose address was
- * the usual one of its old index gets that of the new one, so that the file need not name it. */
+ * the usual one of its old index gets that of the new one, so that the file need not name it. No
+ * member moves if a command has an address in its text. */
 static void renumber_all(struct draft *d, const size_t *now)
 {
     struct scenario *s = &d->s;
     struct member_spec *members = mem_zalloc(d->mem, s->member_count + 1, sizeof(members[0]));
     size_t kept = 0;
+    bool moves = !commands_name_addresses(s);
     for (size_t i = 0; i < s->step_count; i++) {
         if (!renumber_step(d, &s->steps[i], now)) {
             d->fired_ns[i] = REMOVED;
@@ -220,9 +234,9 @@ static void renumber_all(struct draft *d, const size_t *now)
         struct member_spec *m = &members[now[i]];
         char host[32];
         *m = s->members[i];
-        fmt(host, sizeof(host), "10.0.0.%d", (int)i + 1);
-        if (strcmp(m->host, host) == 0) {
-            size_t len = fmt(host, sizeof(host), "10.0.0.%d", (int)now[i] + 1);
+        fmt(host, sizeof(host), SUBNET "%d", (int)i + 1);
+        if (moves && strcmp(m->host, host) == 0) {
+            size_t len = fmt(host, sizeof(host), SUBNET "%d", (int)now[i] + 1);
             m->host = mem_strdup(d->mem, host, len);
         }
         kept++;

@@ -281,6 +281,19 @@ static const char limited[] =
     "  - {at: 1s, crash: leader, for: 2s}\n"
     "expect: [{at: end, longest-write-outage: \"<= 100ms\"}]\n";
 
+static void test_members_keep_an_address_that_a_command_names(void **state)
+{
+    struct fixture f;
+    (void)state;
+    setup(&f, "version: 1\nscenario: t\nmembers: [n1, n2, n3]\nuntil: 3s\ntimeline:\n"
+              "  - {at: 1s, ctl: \"member update ${n3.id} --peer-urls=http://10.0.0.3:2380\", "
+              "expect: {error: refused}}\n");
+    struct shrink shrink = shrink_failing(&f, 1);
+    assert_int_equal(shrink.now.members, 1);
+    assert_non_null(strstr(buf_cstr(&shrink.text), "peer: \"10.0.0.3:2380\""));
+    teardown(&f);
+}
+
 static void test_a_missed_limit_keeps_the_members(void **state)
 {
     struct fixture f;
@@ -322,6 +335,7 @@ int main(void)
         cmocka_unit_test(test_a_run_that_passes_is_refused),
         cmocka_unit_test(test_a_limit_that_passes_in_the_first_run_still_gives_a_file),
         cmocka_unit_test(test_blame_names_the_cause),
+        cmocka_unit_test(test_members_keep_an_address_that_a_command_names),
         cmocka_unit_test(test_a_missed_limit_keeps_the_members),
         cmocka_unit_test(test_blame_does_not_try_a_step_that_another_one_needs),
     };

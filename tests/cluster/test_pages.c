@@ -97,6 +97,8 @@ static const struct {
     {"GET /readyz/linearizable_read HTTP/1.1\r\n" LAST, CLIENTS, "HTTP/1.1 200 ", "ok\n"},
     {"GET /livez/linearizable_read HTTP/1.1\r\n" LAST, CLIENTS, "HTTP/1.1 404 ", "404"},
     {"GET /metrics HTTP/1.1\r\n" LAST, CLIENTS, "HTTP/1.1 200 ", "\netcd_server_has_leader 1\n"},
+    /* In the simulator the number is fixed, or trace hashes would depend on libraries. */
+    {"GET /metrics HTTP/1.1\r\n" LAST, CLIENTS, "HTTP/1.1 200 ", "resident_memory_bytes 4194304\n"},
     {"GET /health/ HTTP/1.1\r\n" LAST, CLIENTS, "HTTP/1.1 404 ", "404 page not found"},
     {"HEAD /version HTTP/1.1\r\n" LAST, PEERS, "HTTP/1.1 405 ", "Allow: GET"},
 };

@@ -188,11 +188,13 @@ static void sim_exit(struct env *env, int code, bool clean)
     }
 }
 
+/* The numbers are fixed, because clients read them in /metrics. The memory in use depends on the
+ * versions of libraries, and the trace hash must not. */
 static void sim_usage(struct env *env, struct env_usage *usage)
 {
-    *usage = (struct env_usage){.resident_bytes = env->mem->bytes,
-                                .virtual_bytes = env->mem->bytes,
-                                .virtual_bytes_max = UINT64_MAX};
+    (void)env;
+    *usage = (struct env_usage){
+        .resident_bytes = 4 << 20, .virtual_bytes = 4 << 20, .virtual_bytes_max = UINT64_MAX};
 }
 
 const struct env_ops sim_env_ops = {

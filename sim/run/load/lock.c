@@ -51,7 +51,9 @@ static void locked(struct client_call *call)
     struct load_lock *lock = call->data;
     int64_t end_ns = env_now_ns(lock->env) + HOLD_NS;
     if (call->status != GRPC_OK || end_ns > lock->until_ns) {
-        lock->taken(lock, false);
+        lock->taken(lock, call->status != GRPC_OK
+                              ? buf_slice(&call->text)
+                              : slice_str("the lock came too late to rely on its lease"));
         release(lock);
         return;
     }
@@ -59,7 +61,7 @@ static void locked(struct client_call *call)
         ((const V3lockpb__LockResponse *)call->response)->header;
     lock->revision = header != NULL ? header->revision : 0;
     lock->member = header != NULL ? header->member_id : 0;
-    lock->taken(lock, true);
+    lock->taken(lock, slice_of(NULL, 0));
     env_timer_set(lock->env, &lock->timer, end_ns);
 }
 
@@ -67,7 +69,7 @@ static void granted(struct client_call *call)
 {
     struct load_lock *lock = call->data;
     if (call->status != GRPC_OK) {
-        lock->taken(lock, false);
+        lock->taken(lock, buf_slice(&call->text));
         finish(lock);
         return;
     }

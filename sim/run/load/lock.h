@@ -6,9 +6,8 @@
 #include "client/client.h"
 
 struct load_lock {
-    /* Called when the lock is held, or, with `held` false, when it could not be acquired in
-     * time. */
-    void (*taken)(struct load_lock *lock, bool held);
+    /* Called when the lock is held, or with the reason why it was not acquired. */
+    void (*taken)(struct load_lock *lock, struct slice error);
     /* Called right before a held lock is released. */
     void (*releasing)(struct load_lock *lock);
     /* called when the request has ended; may free the struct */

@@ -297,14 +297,14 @@ static void watch_done(struct load_watch *watch)
     end_request(r);
 }
 
-static void lock_taken(struct load_lock *lock, bool held)
+static void lock_taken(struct load_lock *lock, struct slice error)
 {
     char lease[24];
     fmt(lease, sizeof(lease), "%llx", (unsigned long long)lock->lease);
     struct load_line taken = {
         .revision = lock->revision, .member = lock->member, .text = slice_str(lease)};
-    struct load_line missed = {.outcome = LOAD_UNKNOWN, .text = slice_str("not taken")};
-    say_done(lock->data, held ? taken : missed);
+    struct load_line missed = {.outcome = load_outcome_of(error), .text = error};
+    say_done(lock->data, error.len == 0 ? taken : missed);
 }
 
 /* Reports the release of the lock as a request of its own, so that the time at which the release

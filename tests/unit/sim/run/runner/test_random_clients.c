@@ -153,6 +153,23 @@ static void test_requests_pass_as_json_as_grpc_and_as_commands(void **state)
     teardown(&f);
 }
 
+static void test_a_lock_that_is_refused_is_reported_with_the_error(void **state)
+{
+    struct fixture f;
+    size_t refused = 0;
+    (void)state;
+    play(&f,
+         CLIENTS("lock",
+                 "1") "timeline: [{at: 4s, calls: {Alarm: {action: ACTIVATE, alarm: NOSPACE}}}]\n");
+    for (size_t i = 0; i < f.run->journal->ops.count; i++) {
+        const struct op *op = &f.run->journal->ops.items[i];
+        refused += strcmp(op->kind, "lock") == 0 && op->outcome == LOAD_REFUSED &&
+                   strstr(op->result, "space exceeded") != NULL;
+    }
+    assert_in_range(refused, 3, 5);
+    teardown(&f);
+}
+
 static struct client_check forged_check;
 
 static void forge_check(struct engine_event *event)
@@ -236,6 +253,7 @@ int main(void)
         cmocka_unit_test(test_logins_lose_their_tokens_to_changes),
         cmocka_unit_test(test_watches_resume_after_restarts),
         cmocka_unit_test(test_a_gap_a_repetition_and_a_dropped_watch_fail),
+        cmocka_unit_test(test_a_lock_that_is_refused_is_reported_with_the_error),
         cmocka_unit_test(test_requests_pass_as_json_as_grpc_and_as_commands),
         cmocka_unit_test(test_failed_comparisons_of_clients_fail_the_run),
         cmocka_unit_test(test_health_agrees_with_leaders_and_alarms),

@@ -109,7 +109,8 @@ static void read_start_address(struct parser *p, void *into, const struct tree *
 {
     struct step_reading *r = into;
     if (value_text(p, t, "`address`", &r->step->action.address) && !is_ipv4(t->text)) {
-        mistake_add(p->m, t->at, "`address` is an address such as 10.0.1.1, not \"%s\"", t->text);
+        mistake_add(p->m, t->at, "`address` is an IPv4 address such as 10.0.1.1, not \"%s\"",
+                    t->text);
     }
 }
 
@@ -121,7 +122,8 @@ static void read_start_peer(struct parser *p, void *into, const struct tree *t)
     struct url url;
     if (endpoint_parse(slice_of(t->text, t->len), &url) != 0 || url.local ||
         (url.secure && p->s->tls == TLS_NOWHERE) || !is_ipv4(url.host)) {
-        mistake_add(p->m, t->at, "`peer` is an address and a port, for instance 10.0.0.9:2380");
+        mistake_add(p->m, t->at,
+                    "`peer` is an IPv4 address and a port, for instance 10.0.0.9:2380");
         return;
     }
     buf_printf(&text, "%s://%s:%d", scenario_scheme(p->s, TLS_MEMBERS), url.host, (int)url.port);

@@ -8,6 +8,10 @@
 #define ENTRY_HEAD_BYTES 64
 /* quorated limits the operations of all levels together to this multiple of --max-txn-ops. */
 #define NESTED_OPS_FACTOR 16
+/* The transaction of a lock or a campaign has so many operations in a branch. It has a lease, also
+ * if the request has none. */
+#define QUEUE_OPS   2
+#define LEASE_BYTES 10
 
 /* The lists end with 0. */
 static const int model_errors[] = {ERR_ETCD_KEY_EMPTY,
@@ -269,8 +273,12 @@ static int error_at(struct audit *a, const struct exchange *x, const struct unpa
 static bool exceeds_limit(struct audit *a, const struct exchange *x, const struct unpacked *u)
 {
     size_t ops_max = a->facts->txn_ops_max;
+    bool queues = x->call->method == METHOD_LOCK || x->call->method == METHOD_CAMPAIGN;
+    if (x->error == ERR_ETCD_TOO_MANY_OPS && queues) {
+        return ops_max < QUEUE_OPS;
+    }
     if (x->error == ERR_ETCD_TOO_LARGE) {
-        size_t bytes = pb_packed_size(u->request);
+        size_t bytes = pb_packed_size(u->request) + (queues ? LEASE_BYTES : 0);
         /* A lock or election repeats its name in the transaction that it makes. */
         return (is_kv(x) ? bytes : 8 * bytes) + ENTRY_HEAD_BYTES > a->facts->request_bytes_max;
     }

@@ -37,7 +37,7 @@ static void read_start_member(struct parser *p, void *into, const struct tree *t
             mistake_add(p->m, who->at,
                         "`start` takes names of members or sites, or `all`; to start a member that "
                         "was chosen by its role, give that step a `for`");
-        } else if (who->kind == WHO_MEMBER && !p->s->members[who->member].startable) {
+        } else if (who->kind == WHO_MEMBER && !member_allow_start(p, who->member)) {
             mistake_add(p->m, who->at,
                         "\"%s\" cannot be started: its peer URL is not an address of its own",
                         p->s->members[who->member].name);

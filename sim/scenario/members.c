@@ -438,7 +438,7 @@ static void place_by_url(struct parser *p, struct member_spec *m, const struct c
                     "with `tls`, peer URLs begin with https://; ${%s.peer} is the usual one",
                     m->name);
     }
-    m->startable = member_at_host(p->s, url.host) == NULL;
+    m->startable = member_at_host(p->s, url.host) == NULL && !host_is_ipv6(url.host);
     m->host = mem_strdup(p->mem, url.host, strlen(url.host));
     m->peer_port = url.port;
 }
@@ -463,6 +463,13 @@ void member_announce(struct parser *p, const struct tree *t, const struct ctl_ac
     place_by_url(p, m, ctl);
     site_place(p, m);
     member_place(p, m);
+}
+
+bool member_allow_start(struct parser *p, size_t member)
+{
+    struct member_spec *m = &p->s->members[member];
+    m->startable = m->startable || (host_is_ipv6(m->host) && member_at_host(p->s, m->host) == m);
+    return m->startable;
 }
 
 void members_schema(struct json *j)

@@ -237,6 +237,10 @@ void origin_read_learners(struct parser *p, const struct tree *from);
 void machines_read(struct parser *p, void *into, const struct tree *t);
 void requests_read(struct parser *p, void *into, const struct tree *t);
 
+/* To be called for a member that a `start` names. Returns false if it has no address of its own. A
+ * member that is added with an IPv6 address runs only after such a step, so that a scenario without
+ * one can use every platform. */
+bool member_allow_start(struct parser *p, size_t member);
 /* True if the text is an IPv4 address. */
 bool is_ipv4(const char *host);
 /* True also for an IPv6 address in its shortest form, such as fd00::1. The simulator compares

@@ -129,6 +129,13 @@ class Commands(Case):
             other.setblocking(False)
             self.assertRaises(BlockingIOError, other.accept)
 
+    def test_a_member_with_an_ipv6_address_is_added_but_not_started(self):
+        add = f'ctl: "member add n2 --learner --peer-urls http://[::1]:2380 {PATIENT}", expect: ok'
+        self.quorate("run", self.scenario(add), "--on", "quorated")
+        file = self.scenario(add, "start: n2", "when: joined(n2), within: 1m")
+        self.quorate("run", file)
+        self.assertIn("use --on sim", self.quorate("run", file, "--on", "quorated", code=2))
+
     def test_a_campaign_lists_what_it_cannot_run(self):
         self.scenario(f"ctl: put a 1 {PATIENT}")
         self.scenario("cpu: {member: n1, slow: 1ms}", name="slow")

@@ -285,7 +285,7 @@ size_t target_refusals(const struct target *target, const struct scenario *s, st
     check_flags(&c, &s->flags);
     for (size_t i = 0; i < s->member_count; i++) {
         check_flags(&c, &s->members[i].flags);
-        if (host_is_ipv6(s->members[i].host)) {
+        if (s->members[i].startable && host_is_ipv6(s->members[i].host)) {
             refuse(&c, s->members[i].at, "an IPv6 address needs the built-in server; use --on sim");
         }
         if (real && s->members[i].dns_name != NULL && s->dns.count == 0) {

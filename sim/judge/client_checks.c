@@ -117,8 +117,7 @@ static void fail(struct journal *journal, enum rule_name rule, const struct clie
     format_time(journal, check->time_ns, &text);
     buf_printf(&text, ": %s", what);
     rule_broken(journal, rule, (struct breach){.details = buf_cstr(&text)})->calls =
-        (struct failure_calls){
-            .client = check->client, .from_ns = check->time_ns, .until_ns = check->time_ns};
+        (struct failure_calls){.until_ns = check->time_ns};
 }
 
 static void judge_health(const struct facts *facts, const struct client_check *check)

@@ -146,7 +146,7 @@ void judge_resumed_watches(const struct facts *facts)
             struct slice prefix = slice_cut(&report, ' ');
             const char *mistake = mistake_in(&r, op, prefix, report);
             if (mistake != NULL) {
-                const char *text = journal_text(journal, "%s: the watch of %.*s %s", op->client,
+                const char *text = journal_text(journal, "%s: the watch of \"%.*s\" %s", op->client,
                                                 (int)prefix.len, (const char *)prefix.ptr, mistake);
                 rule_broken(journal, RULE_RESUMES, (struct breach){.details = text, .op = op});
                 return;

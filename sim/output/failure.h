@@ -36,6 +36,7 @@ enum clue {
     CLUE_ANY_CALL,    /* in a run with few calls */
     CLUE_STEPS,       /* that name one of the members */
     CLUE_OTHER_STEPS,
+    CLUE_IN_FORCE, /* the faults that had not ended at the failure */
     CLUE_LEADERS,
     CLUE_ROLES,    /* whom the members follow */
     CLUE_RESTARTS, /* ends, boots and snapshots of the members */
@@ -107,7 +108,7 @@ bool scene_has_name(const struct scene *scene, const char *text);
 /* Returns the members that a text names. */
 uint64_t scene_members_in(const struct journal *journal, const char *text);
 extern const struct topic topic_of_divergence;
-/* True if the call is one of those that have failed as a whole, or the last before that. */
+/* True if the call is one of those that have failed as a whole. */
 bool scene_is_of_client(const struct scene *scene, const struct call *call);
 /* Returns the last event that is not after the time; without a record, that of the failure. */
 uint64_t scene_event_at(const struct scene *scene, int64_t time_ns);
@@ -148,6 +149,8 @@ void page_history(struct scene *scene, struct buf *out);
 /* Appends what has happened to the cluster between the first call of the proof and the wrong
  * answer. Returns false if nothing has. */
 bool page_meanwhile(const struct scene *scene, struct buf *out);
+/* Appends the faults that have not ended at the time of the scene, without an end of line. */
+void page_faults_in_force(const struct scene *scene, struct buf *out);
 /* These two need a recorded run. */
 void page_events(const struct journal *journal, const struct failure *f, struct buf *out);
 void page_states(const struct scene *scene, struct buf *out);

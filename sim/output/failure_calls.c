@@ -35,6 +35,9 @@ void page_moment(const struct journal *journal, int64_t time_ns, const char *tex
         if (cuts) {
             (void)text_break(text, room - strlen(" ..."), &bytes);
         }
+        while (bytes > 0 && text[bytes - 1] == ' ') {
+            bytes--;
+        }
         buf_printf(out, "%*s%.*s%s\n", (int)indent, "", (int)bytes, text, cuts ? " ..." : "");
         text = next;
     }
@@ -61,13 +64,17 @@ void page_exchange(const struct journal *journal, int64_t time_ns, struct exchan
             buf_add_str(&whole, " -> ");
             add_cut(text.answer, left, &whole);
         }
-        buf_printf(&whole, "%s%s", text.mark != NULL ? "   <- " : "",
+        buf_printf(&whole, "%s%s", text.mark != NULL ? "   <-_" : "",
                    text.mark != NULL ? text.mark : "");
         out->len = start;
         page_moment(journal, time_ns, buf_cstr(&whole), lines + 1, out);
         if (page_count_lines(slice_from(buf_slice(out), start)) <= lines) {
             break;
         }
+    }
+    /* The underscore has kept the mark in one line. */
+    if (text.mark != NULL) {
+        out->ptr[out->len - strlen(text.mark) - strlen("_\n")] = ' ';
     }
     buf_fini(&whole);
 }

@@ -352,11 +352,13 @@ static bool page_built_in(struct scene *scene, struct buf *out)
     buf_printf(&text, "cause: members diverge at revision %llu: ",
                (unsigned long long)(revisions[0] > revisions[1] ? revisions[0] : revisions[1]));
     if (strcmp(line->kind, "snapshot") != 0) {
-        buf_printf(&text, "entry %llu has %s effect on %s", (unsigned long long)index,
-                   same != 0 ? "no" : "another", name_of(scene, member));
-        buf_add_str(&text, same == 0 && last_entry_with(scene, " was at revision ", index) != 0
-                               ? ", and had none before"
-                               : "");
+        bool had_none = same == 0 && last_entry_with(scene, " was at revision ", index) != 0;
+        buf_printf(&text, "entry %llu has %s effect on %s%s", (unsigned long long)index,
+                   same != 0  ? "no"
+                   : had_none ? "an"
+                              : "another",
+                   name_of(scene, member),
+                   had_none ? ", and had none where it was first applied" : "");
     } else if (same != 0) {
         buf_printf(&text,
                    "the snapshot of entry %llu gives %s the state of entry %llu, without the "

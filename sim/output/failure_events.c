@@ -241,6 +241,42 @@ static void add_turns_of(const struct scene *scene, size_t member, struct buf *t
              text);
 }
 
+/* Returns when the fault has ended at the latest. The members' states tell that for the faults of
+ * processes, which any start or the settle phase ends. */
+static int64_t end_of(const struct journal *journal, const struct fault *fault)
+{
+    if (fault->once || (fault->effects & (ENDS_PROCESS | PAUSES_MEMBER | STARTS_MEMBER)) != 0) {
+        return fault->to_ns != NEVER_NS && (fault->effects & PAUSES_MEMBER) != 0 ? fault->to_ns
+                                                                                 : fault->from_ns;
+    }
+    return fault->to_ns != NEVER_NS        ? fault->to_ns
+           : journal->phase > RUN_TIMELINE ? journal->end_ns
+                                           : INT64_MAX;
+}
+
+void page_faults_in_force(const struct scene *scene, struct buf *out)
+{
+    const struct journal *journal = scene->journal;
+    const struct oracle_sample *sample = journal_sample_at(journal, scene->time_ns - 1);
+    const char *separator = "";
+    for (size_t i = 0; i < journal->member_count && sample != NULL; i++) {
+        if ((sample->ever_started & ~sample->running & bit(i)) != 0 &&
+            config_has(&sample->newest, sample->ids[i])) {
+            buf_printf(out, "%s%s is %s", separator, journal->members[i].spec->name,
+                       (sample->paused & bit(i)) != 0 ? "paused" : "down");
+            separator = "; ";
+        }
+    }
+    for (size_t i = 0; i < journal->faults.count; i++) {
+        const struct fault *f = &journal->faults.items[i];
+        if (fault_harms(f) && (f->effects & PAUSES_MEMBER) == 0 && f->from_ns <= scene->time_ns &&
+            end_of(journal, f) > scene->time_ns) {
+            buf_printf(out, "%s%s %s", separator, f->kind, f->target);
+            separator = "; ";
+        }
+    }
+}
+
 bool page_meanwhile(const struct scene *scene, struct buf *out)
 {
     const struct journal *journal = scene->journal;
@@ -260,22 +296,22 @@ bool page_meanwhile(const struct scene *scene, struct buf *out)
     }
     for (size_t i = 0; i < journal->faults.count; i++) {
         const struct fault *f = &journal->faults.items[i];
-        int64_t to_ns = f->once                ? f->from_ns
-                        : f->to_ns != NEVER_NS ? f->to_ns + f->lag_ns
-                                               : INT64_MAX;
-        faults += fault_harms(f) && is_meanwhile(scene, f->from_ns, to_ns);
+        faults += fault_harms(f) && is_meanwhile(scene, f->from_ns, end_of(journal, f));
     }
     if (elected != NULL) {
         add_turn(scene, journal->members[elected->member].spec->name, "was elected",
                  elected->time_ns, &text);
     }
-    bool any = text.len > 0 || faults > 0;
-    buf_printf(&line, "meanwhile: %s%s", buf_cstr(&text), text.len > 0 ? "; " : "");
+    struct buf in_force = {.mem = scene->mem};
+    page_faults_in_force(scene, &in_force);
     if (faults > 0) {
-        buf_printf(&line, "%zu fault%s in the cluster", faults, faults == 1 ? "" : "s");
-    } else {
-        buf_add_str(&line, any ? "no fault" : "no fault, restart or election");
+        buf_printf(&text, "%s%zu fault%s in the cluster", text.len > 0 ? "; " : "", faults,
+                   faults == 1 ? "" : "s");
+    } else if (in_force.len > 0) {
+        buf_printf(&text, "%s%s", text.len > 0 ? "; " : "", buf_cstr(&in_force));
     }
+    bool any = text.len > 0;
+    buf_printf(&line, "meanwhile: %s", any ? buf_cstr(&text) : "no fault, restart or election");
     page_text(buf_cstr(&line), 4, out);
     return any;
 }

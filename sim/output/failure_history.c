@@ -18,7 +18,7 @@ static const uint8_t limits[CLUE_COUNT] = {
     [CLUE_WATCHES] = 2,      [CLUE_ROLES] = 3,       [CLUE_SENT] = 2,
     [CLUE_READER] = 2,       [CLUE_COMPACTIONS] = 2, [CLUE_ALARMS] = 3,
     [CLUE_PERMISSIONS] = 10, [CLUE_MEMBERSHIP] = 6,  [CLUE_MAINTENANCE] = 2,
-    [CLUE_WAITING] = 4,      [CLUE_CLIENT] = 4,      [CLUE_TRANSFERS] = 2,
+    [CLUE_WAITING] = 4,      [CLUE_CLIENT] = 6,      [CLUE_TRANSFERS] = 2,
     [CLUE_CHANGES] = 8,      [CLUE_SERVED] = 1,      [CLUE_ANY_CALL] = FEW_CALLS,
 
     [CLUE_STEPS] = 6,        [CLUE_LEADERS] = 3,     [CLUE_RESTARTS] = 4,
@@ -94,16 +94,16 @@ static enum clue clue_of_row(const struct history *h, const struct row *row)
     if (!is_in_scene(h, row->who)) {
         return CLUE_END_OF_LIST;
     }
-    if (h->scene->members != UINT64_MAX && text_find(text, ", term ") >= 0) {
-        return CLUE_ROLES;
-    }
     if (slice_starts_with(text, "configuration: ")) {
         return CLUE_MEMBERSHIP;
     }
-    bool restarts = slice_starts_with(text, "boot ") || slice_starts_with(text, "exits ") ||
-                    slice_starts_with(text, "crashes ") ||
-                    (text_find(text, " a snapshot at ") >= 0 && !slice_starts_with(text, "took "));
-    return restarts ? CLUE_RESTARTS : CLUE_END_OF_LIST;
+    bool restarts =
+        slice_starts_with(text, "boot ") || slice_starts_with(text, "exits ") ||
+        slice_starts_with(text, "crashes ") ||
+        (slice_starts_with(text, "took a snapshot") && strstr(h->scene->text, "snap") != NULL) ||
+        (text_find(text, " a snapshot at ") >= 0 && !slice_starts_with(text, "took "));
+    bool is_role = h->scene->members != UINT64_MAX && text_find(text, ", term ") >= 0;
+    return restarts ? CLUE_RESTARTS : is_role ? CLUE_ROLES : CLUE_END_OF_LIST;
 }
 
 /* Appends when the fault of a row has ended, if a later row says that. */
@@ -150,16 +150,38 @@ static void add_compactions(struct history *h)
     }
 }
 
+/* True if the last configuration in an earlier row of the scene is the same. */
+static bool repeats_config(const struct history *h, const struct row *row)
+{
+    for (const struct row *before = row; before-- > h->journal->rows.items;) {
+        if (clue_of_row(h, before) == CLUE_MEMBERSHIP) {
+            return strcmp(before->text, row->text) == 0;
+        }
+    }
+    return false;
+}
+
 static void add_rows(struct history *h)
 {
     for (size_t i = h->journal->rows.count; i-- > 0;) {
         const struct row *row = &h->journal->rows.items[i];
         enum clue clue = clue_of_row(h, row);
-        if (history_wants(h, clue, row->time_ns) && !is_end(h, row)) {
+        if (history_wants(h, clue, row->time_ns) && !is_end(h, row) &&
+            !(clue == CLUE_MEMBERSHIP && repeats_config(h, row))) {
             buf_printf(&h->text, "%s: %s", row->who, row->text);
             add_end(h, row);
             history_note(h, clue, row->time_ns);
         }
+    }
+}
+
+static void add_faults_in_force(struct history *h)
+{
+    struct buf faults = {.mem = h->scene->mem};
+    page_faults_in_force(h->scene, &faults);
+    if (faults.len > 0) {
+        buf_printf(&h->text, "in force: %s", buf_cstr(&faults));
+        history_note(h, CLUE_IN_FORCE, h->scene->time_ns);
     }
 }
 
@@ -211,7 +233,8 @@ static void add_warnings(struct history *h)
     size_t count = 0;
     for (size_t i = h->journal->warnings.count; i-- > 0 && count < ALWAYS_SHOWN;) {
         const struct warning *w = &h->journal->warnings.items[i];
-        bool is_new = (h->scene->members & bit(w->member)) != 0 &&
+        uint64_t members = bit(w->member) | (w->about != SIZE_MAX ? bit(w->about) : 0);
+        bool is_new = (h->scene->members & members) != 0 &&
                       w->time_ns >= h->scene->from_ns - RECENT_NS &&
                       w->time_ns >= h->journal->zero_ns;
         /* Each end of a member and each cut causes this one. */
@@ -300,6 +323,7 @@ static void add_campaigns(struct history *h)
         }
     }
     history_note(h, CLUE_LEADERS, h->scene->time_ns);
+    h->scene->from_ns = since_ns < h->scene->from_ns ? since_ns : h->scene->from_ns;
     h->room[CLUE_VOTES] = limits[CLUE_VOTES] / (scene_has_clue(h->scene, CLUE_VOTES) ? 1 : 2);
 }
 
@@ -414,6 +438,7 @@ void page_history(struct scene *scene, struct buf *out)
     }
     h.room[CLUE_ANY_CALL] = calls <= FEW_CALLS ? FEW_CALLS : 0;
     /* Of items with the same time, those that are added later are listed first. */
+    add_faults_in_force(&h);
     add_campaigns(&h);
     add_epochs(&h);
     add_warnings(&h);

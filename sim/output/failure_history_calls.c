@@ -77,7 +77,8 @@ static enum clue clue_of_method(const struct history *h, const struct call *call
     case METHOD_MEMBER_REMOVE:
     case METHOD_MEMBER_UPDATE:
     case METHOD_MEMBER_PROMOTE:
-        return !call_is_refused(call) || h->scene->topic->clues[0] == CLUE_MEMBERSHIP
+        return (!call_is_refused(call) && !has_error(h, call, ERR_ETCD_UNHEALTHY)) ||
+                       h->scene->topic->clues[0] == CLUE_MEMBERSHIP
                    ? CLUE_MEMBERSHIP
                    : CLUE_END_OF_LIST;
     case METHOD_MOVE_LEADER: return CLUE_TRANSFERS;
@@ -85,6 +86,44 @@ static enum clue clue_of_method(const struct history *h, const struct call *call
     case METHOD_DEFRAGMENT: return CLUE_MAINTENANCE;
     default: return changes_permissions(h, call) ? CLUE_PERMISSIONS : CLUE_END_OF_LIST;
     }
+}
+
+/* Returns the words by which a failure names the part of the server that the call changes: the
+ * part of the state that differs, and the folder of a failed assertion. */
+static const char *const *names_of_part(enum call_method m)
+{
+    static const char *const names[][2] = {
+        {"their users", "auth/"},   {"their alarms", "alarm"},     {"their members", "member"},
+        {"their leases", "lease/"}, {"their keys", "core/watch/"}, {"their keys", "core/mvcc/"}};
+    return names[m >= METHOD_AUTH_ENABLE                                   ? 0
+                 : m == METHOD_ALARM                                       ? 1
+                 : m >= METHOD_MEMBER_ADD && m <= METHOD_MEMBER_PROMOTE    ? 2
+                 : m >= METHOD_LEASE_GRANT && m <= METHOD_LEASE_KEEP_ALIVE ? 3
+                 : m == METHOD_WATCH                                       ? 4
+                                                                           : 5];
+}
+
+static bool names_part(const struct scene *scene, enum call_method method)
+{
+    const char *const *names = names_of_part(method);
+    return (method != METHOD_WATCH && strstr(scene->text, names[0]) != NULL) ||
+           strstr(scene->text, names[1]) != NULL;
+}
+
+/* True if the call may have changed the part that the failure names; any part, if it names none. */
+static bool is_change(const struct history *h, const struct call *call)
+{
+    bool names_any = false;
+    for (enum call_method method = 0; method < METHOD_COUNT; method++) {
+        names_any = names_any || names_part(h->scene, method);
+    }
+    if (call_is_refused(call) || (call->method == METHOD_ALARM && !changes_alarm(h, call))) {
+        return false;
+    }
+    bool is_named = names_part(h->scene, call->method) ||
+                    (call->method == METHOD_LEASE_REVOKE && names_part(h->scene, METHOD_PUT));
+    return names_any ? is_named && (call_may_change(call) || call->method == METHOD_WATCH)
+                     : call_may_change(call);
 }
 
 static enum clue clue_of_call(const struct history *h, const struct call *call)
@@ -109,14 +148,15 @@ static enum clue clue_of_call(const struct history *h, const struct call *call)
     if (h->room[clue] > 0) {
         return clue;
     }
-    if (h->room[CLUE_CHANGES] > 0 && call_may_change(call) && !call_is_refused(call)) {
+    if (h->room[CLUE_CHANGES] > 0 && is_change(h, call)) {
         return CLUE_CHANGES;
     }
     if (h->room[CLUE_SERVED] > 0 && call->method <= METHOD_TXN && call_may_change(call) &&
         call->end == CALL_END_OK && call->end_ns < scene->time_ns) {
         return CLUE_SERVED;
     }
-    if (call->end_ns >= scene->time_ns && call->first_message == CALL_NONE && member != SIZE_MAX &&
+    if (call->end_ns >= scene->time_ns && call->sent_ns < scene->time_ns &&
+        call->first_message == CALL_NONE && member != SIZE_MAX &&
         (scene->members & bit(member)) != 0 && h->room[CLUE_WAITING] > 0) {
         return CLUE_WAITING;
     }
@@ -130,6 +170,25 @@ static void write_sender(struct history *h, const struct call *call, const char 
                call_member_name(h->journal->s, call));
 }
 
+/* Writes how far the responses of a stream of watches have come. */
+static void write_stream(struct history *h, const struct call *call)
+{
+    const struct call_log *log = &h->journal->calls;
+    size_t events = 0;
+    int64_t revision = 0;
+    for (uint32_t i = call->first_message; i != CALL_NONE; i = log->messages.items[i].next) {
+        const Etcdserverpb__WatchResponse *response =
+            log->messages.items[i].received
+                ? call_message_unpack(log, &log->messages.items[i], h->scene->mem)
+                : NULL;
+        events += response != NULL ? response->n_events : 0;
+        revision =
+            response != NULL && response->header != NULL ? response->header->revision : revision;
+    }
+    buf_printf(&h->text, "%zu event%s by revision %lld; ", events, events == 1 ? "" : "s",
+               (long long)revision);
+}
+
 static void add_call(struct history *h, uint32_t index, enum clue clue, const char *mark)
 {
     const struct call *call = &h->journal->calls.calls.items[index];
@@ -137,18 +196,25 @@ static void add_call(struct history *h, uint32_t index, enum clue clue, const ch
     struct subjects brief = d->count > 0 && index == d->calls[0] ? d->subjects : h->brief;
     bool is_sent = call->sent_order != CALL_NONE;
     brief.few_values = true;
+    if (clue == CLUE_FAILED || clue == CLUE_EARLIER) {
+        buf_printf(&h->text, "call %u, ", index + 1);
+    }
     write_sender(h, call, "to");
     call_write_request(call, &brief, &h->text);
     struct history_item *item = history_note(h, clue, is_sent ? call->sent_ns : call->queued_ns);
     item->text.mark = mark;
-    if (call->end != CALL_END_ERROR && call->first_message != CALL_NONE) {
+    if (call->method == METHOD_WATCH && (clue == CLUE_CLIENT || clue == CLUE_CHANGES)) {
+        write_stream(h, call);
+    } else if (call->first_message != CALL_NONE && call->end != CALL_END_ERROR) {
         return;
     }
     if (call->end_ns != INT64_MAX) {
         format_time(h->journal, call->end_ns, &h->text);
         buf_add_u8(&h->text, ' ');
     }
-    if (call->end == CALL_END_OK && clue == CLUE_MEMBERSHIP) {
+    if (call->end == CALL_END_OK && clue != CLUE_FAILED && clue != CLUE_EARLIER &&
+        clue != CLUE_PROOF && call->method >= METHOD_MEMBER_ADD &&
+        call->method <= METHOD_MEMBER_PROMOTE) {
         buf_add_str(&h->text, "ok"); /* the answer lists all members */
     } else {
         call_write_end(call, &brief, &h->text);
@@ -187,7 +253,7 @@ static enum clue role_of(const struct scene *scene, uint32_t index,
     }
     /* A proof about permissions also has calls that only rule out other states. */
     if (*told != NULL && index != scene->earlier && scene->names.key_count > 0 &&
-        (index > scene->call || call_is_refused(call) || !call_may_change(call) ||
+        (index > scene->call || call->end != CALL_END_OK || !call_may_change(call) ||
          !scene_has_name(scene, (*told)->request))) {
         return CLUE_END_OF_LIST;
     }
@@ -297,8 +363,7 @@ static enum clue clue_of_message(const struct history *h, const struct call_mess
     const struct call *call = &log->calls.items[m->call];
     const struct contradicting_call *told = NULL;
     bool renews = call->method == METHOD_LEASE_KEEP_ALIVE;
-    if (renews ? h->room[CLUE_RENEWALS] == 0
-               : m->call != h->scene->call && !scene_is_of_client(h->scene, call)) {
+    if (renews ? h->room[CLUE_RENEWALS] == 0 : m->call != h->scene->call) {
         return CLUE_END_OF_LIST;
     }
     (void)role_of(h->scene, m->call, &told);

@@ -1,7 +1,10 @@
 /* What the states of the members mean, for the page of a failed run: who refuses a candidate, what
  * a member without progress waits for, whose disk was emptied, and what an ended process has said.
  */
+#include <stdlib.h>
+
 #include "failure.h"
+#include "rules/table.h"
 
 #define LOGGED_LINES 3
 
@@ -32,6 +35,10 @@ static void print_refusal(const struct journal *journal, size_t candidate, membe
                    journal->members[voter].running ? "is paused" : "does not run");
     } else if (!is_connected(journal, candidate, voter)) {
         buf_printf(out, "; %s is cut off from it", name);
+    } else if (!config_votes(&journal->members[voter].config, id) && !journal_is_polled(journal)) {
+        buf_printf(out, "; %s does not know that it is a voter", name);
+    } else if (own->durable_term == 0 || other->durable_term == 0) {
+        return; /* a member reports the term of its last entry only when it writes */
     } else if (other->durable_term > own->durable_term ||
                (other->durable_term == own->durable_term && other->durable > own->durable)) {
         buf_printf(out, "; %s refuses it, because its own log is newer: entry %llu of term %llu",
@@ -48,13 +55,15 @@ static void print_candidate(const struct journal *journal, size_t member, struct
     buf_init(&text, journal->mem);
     buf_printf(&text, "%s needs %zu of %zu votes", m->spec->name,
                oracle_quorum(m->config.voter_count), m->config.voter_count);
-    if (!journal_is_polled(journal)) {
+    if (!journal_is_polled(journal) && own->durable_term != 0) {
         buf_printf(&text, ", with entry %llu of term %llu", (unsigned long long)own->durable,
                    (unsigned long long)own->durable_term);
     }
+    size_t len = text.len;
     for (size_t i = 0; i < m->config.voter_count; i++) {
         print_refusal(journal, member, m->config.voters[i], &text);
     }
+    buf_add_str(&text, text.len == len ? "; no fault separates it from a voter" : "");
     page_text(buf_cstr(&text), 4, out);
     buf_fini(&text);
 }
@@ -73,15 +82,21 @@ static void print_ended(const struct scene *scene, const struct member_view *m, 
     out->len -= rest.len;
 }
 
-/* Returns since when the member has applied nothing. */
+/* Returns since when the member has applied nothing, although there was something to apply. */
 static int64_t idle_since_ns(const struct journal *journal, size_t member)
 {
     const struct record *record = journal->record;
+    const struct member_view *m = &journal->members[member];
+    int64_t appended_ns = NEVER_NS;
     for (size_t i = record->lines.count; i-- > 0;) {
         const struct record_line *line = &record->lines.items[i];
-        if (line->node == journal->members[member].node &&
+        if (line->node == m->node &&
             (strcmp(line->kind, "apply") == 0 || strcmp(line->kind, "start") == 0)) {
-            return line->time_ns;
+            return appended_ns != NEVER_NS ? appended_ns : line->time_ns;
+        }
+        /* Such a line begins with the first index. */
+        if (strcmp(line->kind, "append") == 0 && strtoull(line->text, NULL, 10) == m->applied + 1) {
+            appended_ns = line->time_ns;
         }
     }
     return journal->zero_ns;
@@ -143,7 +158,8 @@ static void print_running(const struct scene *scene, size_t i, size_t leader, st
     if (m->stopping) {
         buf_printf(out, "    %s was told to stop, and has not ended\n", m->spec->name);
     } else if (leader == SIZE_MAX && m->config.voter_count > 0 &&
-               (m->role == OBS_CANDIDATE || m->role == OBS_PRE_CANDIDATE)) {
+               (m->role == OBS_CANDIDATE || m->role == OBS_PRE_CANDIDATE ||
+                (config_votes(&m->config, m->id) && m->leader == 0))) {
         print_candidate(journal, i, out);
     } else if (leader != SIZE_MAX && i != leader &&
                journal->record->members[i].last + 1 < journal->record->members[leader].first) {
@@ -166,7 +182,9 @@ void page_reasons(struct scene *scene, struct buf *out)
     const struct journal *journal = scene->journal;
     size_t leader = journal_leader(journal);
     bool later = scene->f->event < journal->engine->event;
-    bool stalls = (scene->topic->parts & PART_STALL) != 0 || scene->f->verdict == VERDICT_STALLED;
+    bool stalls =
+        (scene->topic->parts & PART_STALL) != 0 ||
+        (scene->f->verdict == VERDICT_STALLED && scene->f->row != rule_at(RULE_CHECK_QUORUM));
     bool is_general = (scene->topic->parts & PART_REQUESTS) != 0;
     struct buf text = {.mem = scene->mem};
     struct buf ended = {.mem = scene->mem};
@@ -194,6 +212,9 @@ void page_reasons(struct scene *scene, struct buf *out)
             size_t len = text.len;
             print_running(scene, i, leader, &text);
             stuck |= text.len > len ? bit(i) : 0;
+            int64_t since_ns =
+                text.len > len && !later ? idle_since_ns(journal, i) : scene->from_ns;
+            scene->from_ns = since_ns < scene->from_ns ? since_ns : scene->from_ns;
         }
         if (m->ever_started && !m->running && !m->stopping &&
             scene->f->verdict != VERDICT_ABORTED) {

@@ -3,6 +3,7 @@
 #include "failure.h"
 #include "journal/call_parts.h"
 #include "pb/rpc.pb-c.h"
+#include "rules/table.h"
 
 /* The first row that fits the rule counts. A new rule gets the row of its group or its subject. */
 static const struct topic topics[] = {
@@ -10,12 +11,14 @@ static const struct topic topics[] = {
      {CLUE_READER, CLUE_COMPACTIONS, CLUE_RESTARTS, CLUE_STREAM, CLUE_SENT, CLUE_WRITES, CLUE_LEASE,
       CLUE_HOLDER},
      0},
-    {"client/resumes", {CLUE_STREAM, CLUE_RESTARTS, CLUE_COMPACTIONS, CLUE_WRITES}, 0},
-    {"client/", {CLUE_CLIENT, CLUE_STEPS, CLUE_RESTARTS, CLUE_LEADERS}, 0},
-    {"http/", {CLUE_ALARMS, CLUE_STEPS, CLUE_LEADERS, CLUE_CLIENT}, 0},
-    {"lease/", {CLUE_RENEWALS, CLUE_LEADERS, CLUE_STEPS, CLUE_LEASE, CLUE_WRITES}, 0},
+    {"client/resumes", {CLUE_CLIENT, CLUE_RESTARTS, CLUE_STEPS, CLUE_COMPACTIONS}, 0},
+    {"client/", {CLUE_STEPS, CLUE_RESTARTS}, 0},
+    {"http/", {CLUE_ALARMS, CLUE_STEPS, CLUE_LEADERS}, 0},
+    {"lease/",
+     {CLUE_RENEWALS, CLUE_LEADERS, CLUE_RESTARTS, CLUE_LEASE, CLUE_STEPS, CLUE_WRITES},
+     0},
     {"lock/", {CLUE_LEASE, CLUE_HOLDER, CLUE_WRITES, CLUE_LEADERS, CLUE_RENEWALS, CLUE_LOCKS}, 0},
-    {"auth/", {CLUE_ALARMS, CLUE_RESTARTS, CLUE_PERMISSIONS}, 0},
+    {"auth/", {CLUE_RESTARTS, CLUE_PERMISSIONS, CLUE_ALARMS}, 0},
     {"linearizability/stale-read",
      {CLUE_STEPS, CLUE_LEADERS, CLUE_ROLES, CLUE_RESTARTS, CLUE_CLIENT},
      PART_EVENTS},
@@ -34,30 +37,49 @@ static const struct topic topics[] = {
     {"election/",
      {CLUE_VOTES, CLUE_RESTARTS, CLUE_MEMBERSHIP, CLUE_DAMAGE, CLUE_TRANSFERS},
      PART_EVENTS},
-    {"oracle/must/election", {CLUE_VOTES, CLUE_STEPS, CLUE_MEMBERSHIP}, PART_STALL | PART_EVENTS},
+    {"oracle/must/election",
+     {CLUE_VOTES, CLUE_STEPS, CLUE_RESTARTS, CLUE_WARNINGS, CLUE_MEMBERSHIP},
+     PART_STALL | PART_EVENTS},
     {"durable/", {CLUE_DAMAGE, CLUE_LOG, CLUE_RESTARTS}, 0},
-    {"state/", {CLUE_RESTARTS, CLUE_DAMAGE, CLUE_CHANGES}, 0},
+    {"state/", {CLUE_RESTARTS, CLUE_ALARMS, CLUE_CHANGES, CLUE_DAMAGE, CLUE_COMPACTIONS}, 0},
     {"config/", {CLUE_MEMBERSHIP, CLUE_RESTARTS, CLUE_LEADERS, CLUE_STEPS}, PART_EVENTS},
     {"call/",
      {CLUE_STEPS, CLUE_ROLES, CLUE_LEADERS, CLUE_TRANSFERS, CLUE_RESTARTS, CLUE_STREAM, CLUE_READER,
       CLUE_WAITING, CLUE_MEMBERSHIP},
      0},
+    {"limit/deadline", {CLUE_ROLES, CLUE_LEADERS, CLUE_STEPS, CLUE_WAITING}, 0},
+    {"member/state",
+     {CLUE_ROLES, CLUE_LEADERS, CLUE_RESTARTS, CLUE_MEMBERSHIP, CLUE_STEPS, CLUE_ALARMS},
+     0},
+    {"member/warning",
+     {CLUE_STEPS, CLUE_RESTARTS, CLUE_DAMAGE, CLUE_COMPACTIONS, CLUE_MEMBERSHIP, CLUE_LEADERS},
+     0},
     {"node/exit", {CLUE_DAMAGE, CLUE_WAITING, CLUE_STEPS, CLUE_RESTARTS, CLUE_MEMBERSHIP}, 0},
     {"node/",
-     {CLUE_DAMAGE, CLUE_RESTARTS, CLUE_CHANGES, CLUE_WAITING, CLUE_MEMBERSHIP},
+     {CLUE_DAMAGE, CLUE_RESTARTS, CLUE_WAITING, CLUE_CHANGES, CLUE_COMPACTIONS, CLUE_MEMBERSHIP},
      PART_EVENTS},
     {"Answers",
      {CLUE_DAMAGE, CLUE_RESTARTS, CLUE_WRITES, CLUE_LEASE, CLUE_COMPACTIONS, CLUE_LEADERS,
       CLUE_HOLDER},
      0},
     {"Raft", {CLUE_DAMAGE, CLUE_LEADERS, CLUE_RESTARTS, CLUE_MEMBERSHIP, CLUE_LOG}, PART_EVENTS},
-    {"Members and their roles", {CLUE_MEMBERSHIP, CLUE_STEPS, CLUE_TRANSFERS, CLUE_LEADERS}, 0},
-    {"Limits and upkeep", {CLUE_COMPACTIONS, CLUE_RESTARTS, CLUE_STEPS, CLUE_ALARMS}, 0},
+    {"Members and their roles",
+     {CLUE_MEMBERSHIP, CLUE_STEPS, CLUE_TRANSFERS, CLUE_LEADERS, CLUE_RESTARTS, CLUE_WARNINGS},
+     0},
+    {"Limits and upkeep",
+     {CLUE_COMPACTIONS, CLUE_RESTARTS, CLUE_STEPS, CLUE_ALARMS, CLUE_WARNINGS},
+     0},
     {"Being served",
-     {CLUE_STEPS, CLUE_TRANSFERS, CLUE_ALARMS, CLUE_RESTARTS, CLUE_LEADERS, CLUE_MEMBERSHIP,
-      CLUE_WAITING, CLUE_SERVED},
+     {CLUE_STEPS, CLUE_TRANSFERS, CLUE_ALARMS, CLUE_RESTARTS, CLUE_LEADERS, CLUE_WARNINGS,
+      CLUE_MEMBERSHIP, CLUE_WAITING, CLUE_SERVED},
      PART_STALL},
     {"", {CLUE_END_OF_LIST}, PART_STALL | PART_REQUESTS}};
+
+/* For a member that fails before it serves clients. */
+static const struct topic topic_of_start = {"",
+                                            {CLUE_DAMAGE, CLUE_RESTARTS, CLUE_STEPS, CLUE_RESTARTS,
+                                             CLUE_RESTARTS, CLUE_STEPS, CLUE_MEMBERSHIP},
+                                            PART_EVENTS};
 
 const struct topic topic_of_divergence = {
     "", {CLUE_ALARMS, CLUE_RESTARTS, CLUE_DAMAGE, CLUE_COMPACTIONS}, 0};
@@ -230,9 +252,15 @@ bool scene_is_of_client(const struct scene *scene, const struct call *call)
 {
     const struct failure_calls *of = &scene->f->calls;
     const struct call_client *client = call->route->client;
-    return of->client != NULL && call->queued_ns <= of->until_ns &&
-           (call->queued_ns >= of->from_ns || of->from_ns == of->until_ns) &&
-           strcmp(client->source == SOURCE_COMMAND ? "ctl" : client->name, of->client) == 0;
+    if (of->client == NULL || scene->call != CALL_NONE || call->queued_ns > of->until_ns ||
+        call->queued_ns < of->from_ns ||
+        strcmp(client->source == SOURCE_COMMAND ? "ctl" : client->name, of->client) != 0) {
+        return false;
+    }
+    /* A client follows several prefixes at once. */
+    return scene->f->row != rule_at(RULE_RESUMES) ||
+           (call->method == METHOD_WATCH &&
+            call_concerns(&scene->journal->calls, call, &scene->subjects, scene->mem) != 0);
 }
 
 static void read_call(struct scene *scene, uint32_t index)
@@ -253,13 +281,41 @@ static void read_call(struct scene *scene, uint32_t index)
     add_subjects_of(scene, index, scene->subjects.key_count == 0);
 }
 
+/* Returns the only call that has ended with the failed request, and whose first attempt has begun
+ * with it; otherwise CALL_NONE. */
+static uint32_t only_call(const struct scene *scene)
+{
+    const struct call_log *log = &scene->journal->calls;
+    uint32_t found = CALL_NONE;
+    size_t count = 0;
+    for (uint32_t i = 0; i < log->calls.count; i++) {
+        const struct call *first = &log->calls.items[i];
+        if (first->end_ns != scene->f->calls.until_ns || !scene_is_of_client(scene, first)) {
+            continue;
+        }
+        while (first->previous != CALL_NONE) {
+            first = &log->calls.items[first->previous];
+        }
+        if (first->queued_ns == scene->f->calls.from_ns) {
+            found = i;
+            count++;
+        }
+    }
+    return count == 1 ? found : CALL_NONE;
+}
+
 static void read_client(struct scene *scene)
 {
     const struct failure_calls *of = &scene->f->calls;
     const struct call_log *log = &scene->journal->calls;
     scene->time_ns = scene->failed_ns = of->until_ns;
-    scene->from_ns = of->from_ns;
-    for (uint32_t i = 0; i < log->calls.count && of->from_ns < of->until_ns; i++) {
+    scene->from_ns = of->client != NULL ? of->from_ns : of->until_ns;
+    scene->call = only_call(scene);
+    if (scene->call != CALL_NONE) {
+        read_call(scene, scene->call);
+        return;
+    }
+    for (uint32_t i = 0; i < log->calls.count && of->client != NULL; i++) {
         if (scene_is_of_client(scene, &log->calls.items[i])) {
             read_call(scene, i);
         }
@@ -270,9 +326,9 @@ uint64_t scene_event_at(const struct scene *scene, int64_t time_ns)
 {
     const struct record *record = scene->journal->record;
     uint64_t event = scene->f->event;
-    for (size_t i = record != NULL && time_ns < scene->f->time_ns ? record->lines.count : 0;
-         i-- > 0 && record->lines.items[i].time_ns > time_ns;) {
-        event = i > 0 ? record->lines.items[i - 1].event : event;
+    for (size_t i = record != NULL ? record->lines.count : 0;
+         i-- > 1 && record->lines.items[i].time_ns > time_ns;) {
+        event = record->lines.items[i - 1].event < event ? record->lines.items[i - 1].event : event;
     }
     return event;
 }
@@ -326,6 +382,24 @@ static void read_names(struct scene *scene)
     }
 }
 
+/* True if the last process of the member before this time has served clients. */
+static bool has_served(const struct journal *journal, size_t member, int64_t time_ns)
+{
+    int64_t ended_ns = NEVER_NS;
+    for (size_t i = 0; i < journal->roles.count && journal->roles.items[i].time_ns < time_ns; i++) {
+        const struct role_change *c = &journal->roles.items[i];
+        ended_ns = c->member == member && c->down ? c->time_ns : ended_ns;
+    }
+    for (size_t i = journal->rows.count; i-- > 0 && journal->rows.items[i].time_ns > ended_ns;) {
+        const struct row *row = &journal->rows.items[i];
+        if (strcmp(row->who, journal->members[member].spec->name) == 0 &&
+            strcmp(row->text, "serves clients") == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
 struct scene scene_of(const struct journal *journal, const struct failure *f, struct mem *mem)
 {
     struct buf text = {.mem = mem};
@@ -349,7 +423,7 @@ struct scene scene_of(const struct journal *journal, const struct failure *f, st
         add_named_subjects(&scene.subjects, buf_slice(&text), mem);
         if (scene.call != CALL_NONE) {
             read_call(&scene, scene.call);
-        } else if (f->calls.client != NULL) {
+        } else if (f->calls.until_ns != 0) {
             read_client(&scene);
         }
     }
@@ -357,7 +431,12 @@ struct scene scene_of(const struct journal *journal, const struct failure *f, st
     if (scene_has_clue(&scene, CLUE_PERMISSIONS) && scene.call != CALL_NONE) {
         read_names(&scene);
     }
-    if (scene.members == 0 || (scene.topic->parts & PART_STALL) != 0) {
+    if (f->verdict == VERDICT_ABORTED && scene.members != 0 && !journal_is_polled(journal) &&
+        !has_served(journal, (size_t)__builtin_ctzll(scene.members), f->time_ns)) {
+        scene.topic = &topic_of_start;
+    }
+    if (scene.members == 0 || (scene.topic->parts & PART_STALL) != 0 ||
+        f->row == rule_at(RULE_STRICT_CHECK)) {
         scene.members = UINT64_MAX;
     }
     return scene;

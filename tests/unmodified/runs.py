@@ -111,9 +111,10 @@ class Causes(Case):
             f"via: n1, calls: [{{Txn: {{success: [{self.READS}, {{request_delete_range: {{key: none}}}}]}}}}]",
             "via: n2, ctl: put b 1",
             f"via: n1, calls: [{{Txn: {{success: [{self.READS}, {{request_delete_range: {{key: b}}}}]}}}}]",
-            "via: n2, ctl: put c 1", "via: n1, ctl: put d 1", members=THREE))
+            "via: n2, ctl: put c 1", "via: n2, ctl: compaction 5", "via: n1, ctl: put d 1", members=THREE))
         self.assertRegex(said, r"members diverge at revision 6: n[23] applied a call that n1 did not")
-        self.assertRegex(said, r'call 7, .*request_delete_range: {key: "b"}.*has been compacted')
+        self.assertRegex(said, r'Compact {revision: 4}.*call 7, .*request_delete_range: {key: "b"}.*has been compacted <- cause')
+        self.assertNotIn("Compact {revision: 5}", said)
 
     def test_a_divergence_names_a_transaction_without_an_answer(self):
         said = self.last_lines(self.scenario(
@@ -121,7 +122,7 @@ class Causes(Case):
             "at: 1s, host: n3, via: n1, calls: [{Put: {key: c, value: '1'}}, 200ms, "
             f"{{Txn: {{success: [{self.READS}, {{request_put: {{key: b, value: lost}}}}]}}}}]",
             "at: 2s, via: n2, ctl: put d 1", "via: n1, ctl: put e 1", members=THREE, head="leader: n2\nuntil: 3s\nsettle: none"))
-        self.assertRegex(said, r'diverge at revision 6: n[23] applied a call that n1 did not.*"lost".*-> no answer')
+        self.assertRegex(said, r'diverge at revision 6: n[23] applied a call that n1 did not.*request_put: {key: "b"}.*-> no answer')
 
     def test_a_divergence_names_an_acknowledged_call_and_the_alarm(self):
         file = os.path.join(ROOT, "scenarios/etcd/etcd-alarm-skips-permissions.yaml")

@@ -272,12 +272,14 @@ static bool is_of_watch(const struct search *s, const struct contradicting_call 
     void *message = told->watch_id >= 0 ? call_message_unpack(s->log, m, scratch) : NULL;
     const Etcdserverpb__WatchRequest *request = message;
     const Etcdserverpb__WatchResponse *response = message;
-    bool is = message == NULL ||
-              (m->received ? response->watch_id == told->watch_id ||
-                                 (response->watch_id < 0 && !response->created)
-                           : request->request_union_case ==
-                                     ETCDSERVERPB__WATCH_REQUEST__REQUEST_UNION_CANCEL_REQUEST &&
-                                 request->cancel_request->watch_id == told->watch_id);
+    bool is = message == NULL;
+    if (!is && m->received) {
+        is = response->watch_id == told->watch_id || (response->watch_id < 0 && !response->created);
+    } else if (!is && !creates_watch(request)) {
+        is = request->request_union_case !=
+                 ETCDSERVERPB__WATCH_REQUEST__REQUEST_UNION_CANCEL_REQUEST ||
+             request->cancel_request->watch_id == told->watch_id;
+    }
     pb_free(scratch, message);
     return is;
 }

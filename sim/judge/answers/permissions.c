@@ -464,7 +464,8 @@ static void check_answer(struct audit *a, const struct exchange *x)
     } else if (q.difference != NULL) {
         audit_fail(a, RULE_AUTH_DIFFER, x, NULL, "%s", q.difference);
     } else {
-        audit_fail(a, x->error != 0 ? RULE_AUTH_REFUSED : RULE_AUTH_PERMITTED, x, NULL,
+        audit_fail(a, x->error != 0 ? RULE_AUTH_REFUSED : RULE_AUTH_PERMITTED, x,
+                   q.token_ended ? exchange_at(a, x->call->route->login) : NULL,
                    "the model expects %s%s", q.expected != 0 ? err_text(q.expected) : "no error",
                    q.token_ended && q.expected == ERR_ETCD_AUTH_TOKEN
                        ? "\nmodel: the user was deleted or got a new password after the login"

@@ -149,6 +149,7 @@ void judge_promotions(const struct service_judges *judges)
                    journal->members[promotion->member].spec->name);
         format_time(journal, promotion->by.time_ns, &text);
         buf_printf(&text, ", although it %s", mistake);
-        rule_broken(journal, RULE_PROMOTION, (struct breach){.details = buf_cstr(&text)});
+        rule_broken(journal, RULE_PROMOTION, (struct breach){.details = buf_cstr(&text)})
+            ->calls.until_ns = promotion->by.time_ns;
     }
 }

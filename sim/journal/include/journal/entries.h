@@ -160,7 +160,7 @@ struct failure_calls {
     /* Instead of one call: the client whose calls since `from_ns` have failed as a whole. */
     const char *client;
     int64_t from_ns;
-    int64_t until_ns; /* with `client` */
+    int64_t until_ns; /* also without `client`: when the rule was broken, if that was earlier */
     /* For a wrong answer in a recorded run, or on real processes; otherwise NULL. */
     const struct contradiction *proof;
 };

@@ -23,6 +23,13 @@ static struct fault *failure_of(struct disk *disk, const struct disk_req *req)
     return NULL;
 }
 
+/* An open file may have been renamed since it was opened. */
+static const char *present_name(const struct disk_req *req)
+{
+    return req->handle != NULL && req->handle->inode != NULL ? names_of_file(req->handle->inode)
+                                                             : disk_request_path(req);
+}
+
 int strike_fail(struct disk_req *req)
 {
     struct disk *disk = req->disk;
@@ -32,7 +39,7 @@ int strike_fail(struct disk_req *req)
     }
     int err = fault->what.err;
     engine_trace(disk->engine, req->node, "damage", "%s %s fails: %s", disk_op_name(req->op),
-                 disk_request_path(req), err_text(err));
+                 present_name(req), err_text(err));
     fault_met(disk, fault);
     if (req->op == DISK_SYNC) {
         inode_lose(req->handle->inode, req->mark);
@@ -72,7 +79,7 @@ void strike_write(struct disk_req *req)
         return;
     }
     engine_trace(disk->engine, req->node, "damage", "a write to %s at offset %llu is misdirected",
-                 disk_request_path(req), (unsigned long long)req->offset);
+                 present_name(req), (unsigned long long)req->offset);
     disk->counts.misdirected++;
     container_of(req->handle->inode->pending.prev, struct pending, link)->misdirected =
         fault->number;

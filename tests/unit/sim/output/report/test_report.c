@@ -296,6 +296,8 @@ static void test_a_wrong_answer_is_drawn_with_the_times_of_its_calls(void **stat
              "2\t3000000000\t3001000000\twriter\tn2\tPut\trevision 3\n"
              "1\t4500000000\t5000000000\treader\tn1\tWatch\trevision 2\n"
              "<\t4600000000\tcreated");
+    artifact(&f, "contradiction-2",
+             "9\t1\ta late event\twatch/order\n1\t0\t1000000\twatcher\tn2\tWatch\trevision 1");
     end(&f, "tale/7@b", "unsafe", "stale");
     load(&f, NULL);
     report_script(f.report, &f.out);
@@ -305,6 +307,11 @@ static void test_a_wrong_answer_is_drawn_with_the_times_of_its_calls(void **stat
     assert_true(has_box(&f, "3.000000", "3.001000", "witness"));
     assert_true(says(&f, "\tmust be served\n"));
     assert_null(strstr(buf_cstr(&f.out), "\tlearner\n")); /* the run has no learner */
+
+    buf_clear(&f.out);
+    report_page(f.report, slice_str(""), &f.out);
+    assert_true(says(&f, "<h2>Also: <code>watch/order</code></h2>"));
+    assert_true(says(&f, ">watcher to n2<"));
 
     buf_clear(&f.out);
     assert_true(report_wrong_answer(f.report, &f.out));

@@ -1,9 +1,11 @@
 /* The verdicts after a violated rule, for a cluster that does not form, and for a member that ends
- * by itself. */
-#include "told.h"
+ * by itself; and what the page of a failure shows. */
+#include "changed.h"
 
 #include "base/duration.h"
 #include "disk/fault.h"
+#include "env/state_hash.h"
+#include "pb/rpc.pb-c.h"
 
 /* Makes a member report that it leads a term that has another leader. */
 static void forge_leader(struct engine_event *event)
@@ -145,7 +147,8 @@ static void observe_another_state(struct observer *observer, const struct obs_ev
 {
     struct obs_event changed = *event;
     if (event->kind == OBS_APPLY && event->apply.revision >= 3) {
-        changed.apply.state_hash++;
+        changed.apply.state_hash += OBS_ALARM_BITS + 1;
+        changed.apply.state_parts ^= UINT64_C(1) << (OBS_PART_LEASES * OBS_PART_BITS);
     }
     observe_truly(observer, &changed);
 }
@@ -171,14 +174,201 @@ static void test_the_page_of_a_divergence_begins_with_the_call_of_the_entry(void
     go(&f);
     assert_told(&f, "    cause: members diverge at revision 3: entry ");
     assert_told(&f, "call 4, ctl-1 to n1: Put {key: \"b\"}\n");
+    assert_told(&f, "    the states differ in their leases\n");
     assert_null(strstr(buf_cstr(&f.told), "call 3, ctl"));
     assert_null(strstr(buf_cstr(&f.told), "call 5, "));
+    teardown(&f);
+}
+
+#define HEAD "version: 1\nscenario: t\nmembers: [n1]\n"
+
+/* Returns the last 20 lines of the output of a run that is changed at this time, in one line. */
+static const char *last_lines(struct fixture *f, const char *text, int64_t time_ns,
+                              void (*change)(struct engine_event *event))
+{
+    struct buf words = {0};
+    setup(f, text, true);
+    f->event.run = change;
+    engine_set(f->run->engine, &f->event, f->run->journal->zero_ns + time_ns);
+    go(f);
+    words.mem = f->told.mem;
+    const struct slice lines = last_lines_of(buf_slice(&f->told), 20);
+    for (size_t i = 0; i < lines.len; i++) {
+        uint8_t c = lines.ptr[i] == '\n' ? ' ' : lines.ptr[i];
+        if (c != ' ' || (words.len > 0 && words.ptr[words.len - 1] != ' ')) {
+            buf_add_u8(&words, c);
+        }
+    }
+    return buf_cstr(&words);
+}
+
+static void assert_has(const char *text, const char *words)
+{
+    if (strstr(text, words) == NULL) {
+        fail_msg("missing: %s\nin: %s", words, text);
+    }
+}
+
+/* Turns the first event of the key "b" into a progress notification. */
+static void drop_event(struct engine_event *event)
+{
+    struct journal *journal = run_of(event)->journal;
+    for (struct call_message *m = journal->calls.messages.items;; m++) {
+        Etcdserverpb__WatchResponse *response =
+            m->received ? call_message_unpack(&journal->calls, m, journal->mem) : NULL;
+        if (response != NULL && response->n_events > 0 &&
+            response->events[0]->kv->key.data[0] == 'b') {
+            struct buf bytes = {.mem = journal->mem};
+            response->n_events = 0;
+            pb_pack(&response->base, &bytes);
+            m->bytes = call_bytes_keep(&journal->calls, buf_slice(&bytes));
+            return;
+        }
+    }
+}
+
+static void test_the_page_marks_the_watch_that_has_missed_an_event(void **state)
+{
+    struct fixture f;
+    (void)state;
+    const char *lines = last_lines(
+        &f,
+        HEAD "until: 9s\nflags: {auto-compaction-mode: periodic, auto-compaction-retention: "
+             "1s}\ntimeline:\n"
+             "  - {at: 0s, ctl: put x 1}\n"
+             "  - at: 3s\n"
+             "    calls: [{Watch: {create_request: {key: a}}}, {Watch: {create_request: {key: b, "
+             "progress_notify: true}}},\n"
+             "            {Watch: {create_request: {key: c}}}, 100ms,\n"
+             "            {Put: {key: b}}, {Put: {key: a}}, 100ms]\n",
+        8 * SEC_NS, drop_event);
+    assert_has(lines, "to n1: {create_request: {key: \"b\", progress_notify: true}}");
+    assert_has(lines, "revision 3 {watch_id: 1} <- fails");
+    assert_has(lines, "n1 is compacted at revision 2");
+    assert_null(strstr(lines, "{key: \"a\"}"));
+    assert_null(strstr(lines, "{key: \"c\"}"));
+    teardown(&f);
+}
+
+static void refuse(struct journal *journal, struct call *call, int error)
+{
+    call->end = CALL_END_ERROR;
+    call->status = error == ERR_ETCD_DENIED ? GRPC_PERMISSION_DENIED : GRPC_FAILED_PRECONDITION;
+    call->answer = call_bytes_keep(&journal->calls, slice_str(err_text(error)));
+}
+
+static void deny_the_read(struct engine_event *event)
+{
+    struct journal *journal = run_of(event)->journal;
+    refuse(journal, last_call(journal, METHOD_RANGE), ERR_ETCD_DENIED);
+}
+
+static void test_the_page_of_a_denial_has_the_permissions_of_the_user(void **state)
+{
+    struct fixture f;
+    (void)state;
+    const char *lines = last_lines(
+        &f,
+        HEAD "until: 9s\ntimeline:\n"
+             "  - {at: 0s, ctl: 'user add root:secret'}\n  - ctl: user grant-role root root\n"
+             "  - ctl: user add ann:pw\n  - ctl: role add r\n  - ctl: user grant-role ann r\n"
+             "  - ctl: role grant-permission r read a z\n  - ctl: role grant-permission r write b\n"
+             "  - ctl: auth enable\n  - ctl: --user ann:pw get c\n",
+        8 * SEC_NS, deny_the_read);
+    assert_has(lines, "the user ann has the role r (READ \"a\" to \"z\", WRITE \"b\")");
+    assert_has(lines, "permission denied <- fails");
+    teardown(&f);
+}
+
+static void lose_the_role(struct engine_event *event)
+{
+    struct journal *journal = run_of(event)->journal;
+    refuse(journal, last_call(journal, METHOD_ROLE_GET), ERR_ETCD_ROLE_NOT_FOUND);
+}
+
+static void test_the_page_names_a_forced_start_between_the_calls(void **state)
+{
+    struct fixture f;
+    (void)state;
+    const char *lines =
+        last_lines(&f,
+                   "version: 1\nscenario: t\nmembers: [n1, n2]\nuntil: 40s\ntimeline:\n"
+                   "  - {at: 0s, ctl: role add r}\n  - ctl: put a 1\n  - {at: 1s, stop: [n1, n2]}\n"
+                   "  - {at: 15s, start: {member: n1, flags: {force-new-cluster: true}}}\n"
+                   "  - {at: 30s, via: n1, ctl: role get r}\n",
+                   39 * SEC_NS, lose_the_role);
+    assert_has(lines, "roles: r ");
+    assert_has(lines, "n1 forces a new cluster");
+    assert_told(&f, "    meanwhile: the cluster was forced at 15.0");
+    assert_null(strstr(lines, "is down")); /* n2 is no member any more */
+    teardown(&f);
+}
+
+static void leave_unsent(struct engine_event *event)
+{
+    struct call *call = last_call(run_of(event)->journal, METHOD_RANGE);
+    call->sent_ns = INT64_MAX;
+    call->sent_order = CALL_NONE;
+    call->end = CALL_END_ABANDONED;
+    call->status = GRPC_DEADLINE_EXCEEDED;
+    call->end_ns = call->queued_ns + SEC_NS;
+}
+
+static void test_the_page_marks_a_call_that_was_never_sent(void **state)
+{
+    struct fixture f;
+    (void)state;
+    const char *lines =
+        last_lines(&f, HEAD "until: 40s\nload: {requests: [{at: 0s, put: 1}, {at: 9s, get: 1}]}\n",
+                   39 * SEC_NS, leave_unsent);
+    assert_has(lines, "Range {key: \"load-1/1\"} -> 10.000 not sent <- fails");
+    teardown(&f);
+}
+
+static struct journal *watched;
+
+/* Lets the answer to the second addition show the URL of the first one twice. */
+static void repeat_url(void *data, uint32_t index)
+{
+    static char url[] = "http://10.0.0.8:2380";
+    struct journal *journal = watched;
+    struct call *call = &journal->calls.calls.items[index];
+    Etcdserverpb__MemberAddResponse *response = call_response(call, journal->mem);
+    (void)data;
+    response->members[0]->peerurls[0] = response->members[1]->peerurls[0] = url;
+    replace_answer(journal, call, response);
+}
+
+static void watch_answers(struct engine_event *event)
+{
+    watched = run_of(event)->journal;
+    watched->calls.ended = repeat_url;
+}
+
+static void test_the_page_names_the_addition_that_has_repeated_a_url(void **state)
+{
+    struct fixture f;
+    (void)state;
+    const char *lines = last_lines(
+        &f,
+        HEAD "until: 2s\nsettle: none\nflags: {max-learners: 2, strict-reconfig-check: "
+             "false}\ntimeline:\n"
+             "  - {at: 0s, ctl: 'member add a --learner --peer-urls=http://10.0.0.8:2380'}\n"
+             "  - {at: 1s, ctl: 'member add b --learner --peer-urls=http://10.0.0.9:2380'}\n",
+        SEC_NS / 2, watch_answers);
+    assert_has(lines, "the MemberAdd of ctl-1 at 0.00");
+    assert_null(strstr(buf_cstr(&f.told), "<- fails"));
     teardown(&f);
 }
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_the_page_marks_the_watch_that_has_missed_an_event),
+        cmocka_unit_test(test_the_page_of_a_denial_has_the_permissions_of_the_user),
+        cmocka_unit_test(test_the_page_names_a_forced_start_between_the_calls),
+        cmocka_unit_test(test_the_page_marks_a_call_that_was_never_sent),
+        cmocka_unit_test(test_the_page_names_the_addition_that_has_repeated_a_url),
         cmocka_unit_test(test_the_page_has_the_lost_writes_of_only_the_members_that_it_names),
         cmocka_unit_test(test_the_page_of_a_divergence_begins_with_the_call_of_the_entry),
         cmocka_unit_test(test_violated_rule_ends_the_run_as_unsafe),

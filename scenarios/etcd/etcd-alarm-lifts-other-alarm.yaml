@@ -3,7 +3,7 @@ scenario: etcd-alarm-lifts-other-alarm
 about: |
   Both alarms are raised, and NOSPACE is disarmed. The members then apply writes, although CORRUPT is still in force.
   One that restarts loads that alarm and refuses them, so the members diverge.
-members: [n1, n2, n3]
+members: [n1, n2]
 leader: n1
 timeline:
   - at: 0s

@@ -8,8 +8,6 @@ leader: n1
 flags: {bcrypt-cost: 4}
 timeline:
   - {at: 0s, ctl: role add spare, via: n2}
-  - {ctl: role add writer, via: n2}
-  - {ctl: role grant-permission writer readwrite a, via: n2}
   - {ctl: user add root:secret, via: n2}
   - {ctl: user grant-role root root, via: n2}
   - {ctl: user add zed:old, via: n2}

@@ -8,6 +8,5 @@ leader: n1
 timeline:
   - {at: 0s, ctl: "member add n4 --learner --peer-urls=${n4.peer}", via: n1}
   - {after: 100ms, ctl: "member update ${n4.id} --peer-urls=${n4.peer}", via: n1}
-  - {ctl: member list, via: n1}
   - {after: 300ms, crash: n1}
-until: 6s
+until: 4s

@@ -7,7 +7,6 @@ members: [n1]
 flags: {bcrypt-cost: 4}
 timeline:
   - {at: 0s, ctl: user add root:secret}
-  - {ctl: user grant-role root root}
   - {ctl: role add one}
   - {ctl: role grant-permission one read a}
   - {ctl: user add zed:secret}

@@ -276,6 +276,13 @@ class Bugs(Case):
             self.assertEqual(db.execute("SELECT name, reference, affected FROM bug").fetchall(),
                              [("refused-transaction-applied", "issue 18667", 1)])
 
+    def test_a_divergence_in_the_last_step_is_found_and_named(self):
+        """No later step shows it. The settle phase has to read at each member that differs."""
+        file = self.scenario("ctl: put b 1", "via: n1, calls: {Txn: {success: [{request_range: {key: a, revision: 1000}}, "
+                             "{request_put: {key: a, value: x}}]}}", members=THREE)
+        said = self.quorate("campaign", file, *ON, "--seeds", "1..3", "--jobs", "1", "--known", "18667")
+        self.assertIn("3 runs, known: ignored", said)
+
     def test_a_milder_new_failure_beside_an_accepted_bug_decides_the_exit_code(self):
         file = self.scenario("calls: [{Watch: {create_request: {key: a, start_revision: 50}}}, 300ms, "
                              "{Watch: {progress_request: {}}}, 300ms]",

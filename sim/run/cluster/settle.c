@@ -5,7 +5,8 @@
 
 #define LOOK_AGAIN_NS (10 * MS_NS)
 #define TRY_AGAIN_NS  (500 * MS_NS)
-#define LOOKS_PATIENT 200 /* after so many looks, misleading processes are stopped */
+#define DIFFERING_NS  (600 * MS_NS) /* after which polls prove a divergence (divergence.c) */
+#define LOOKS_PATIENT 200           /* after so many looks, misleading processes are stopped */
 
 /* True if the member may never catch up, or may rightly refuse to start, because its disk lost or
  * damaged durable data: before the process started and it is still fetching, or since then and the
@@ -186,6 +187,26 @@ static bool agrees(const struct settle *s)
     return first != NULL && journal_leader(cluster->journal) != SIZE_MAX;
 }
 
+/* Notes polled voters that have different revisions after the same entries. Returns true until
+ * polls have had the time to show whether that lasts. */
+static bool waits_for_polls(struct settle *s)
+{
+    const struct journal *journal = s->cluster->journal;
+    int64_t now_ns = cluster_now(s->cluster);
+    size_t count = journal_is_polled(journal) ? journal->member_count : 0;
+    for (size_t i = 0; i < count * count; i++) {
+        const struct member_view *a = &journal->members[i / count];
+        const struct member_view *b = &journal->members[i % count];
+        if (a->published && b->published && a->epoch == b->epoch &&
+            config_votes(&journal->newest, a->id) && config_votes(&journal->newest, b->id) &&
+            a->applied == b->applied && a->revision != b->revision) {
+            s->differing_ns = s->differing_ns == 0 ? now_ns : s->differing_ns;
+            s->differing |= bit(a->index) & s->set;
+        }
+    }
+    return s->differing_ns != 0 && now_ns < s->differing_ns + DIFFERING_NS;
+}
+
 /* Chooses the members to heal. A member that was chosen before and has
  * refused its log since then is left out. */
 static bool choose(struct settle *s)
@@ -291,7 +312,7 @@ static void on_event(struct engine_event *event)
 {
     struct settle *s = container_of(event, struct settle, event);
     if (settle_look(s) && (s->stage == SETTLE_AGREE || s->stage == SETTLE_FOLLOW)) {
-        if (!agrees(s)) {
+        if (!agrees(s) || waits_for_polls(s)) {
             if (++s->looks == LOOKS_PATIENT) {
                 stop_misleading(s->cluster);
             }
@@ -353,12 +374,16 @@ void settle_answered(struct settle *s, bool ok)
         return;
     }
     if (ok) {
-        s->stage++;
+        if (s->stage == SETTLE_READ) {
+            s->differing &= s->differing - 1;
+        }
+        s->stage += s->stage != SETTLE_READ || s->differing == 0;
         /* Not commit_max: a cluster that has lost entries must get to the read that shows it. */
         size_t leader = journal_leader(s->cluster->journal);
         s->written = leader != SIZE_MAX ? s->cluster->members[leader].view->commit : 0;
     } else {
         stop_misleading(s->cluster);
+        s->differing = 0;
         /* After a failed request the members have to agree again before the request is repeated,
          * because the cluster may have changed since they last agreed. */
         s->stage -= s->stage != SETTLE_WRITE;

@@ -15,7 +15,7 @@ static void on_read(struct task *node, void *data)
     }
     bool ok = node->exit_code == 0;
     settle_answered(&t->settle, ok);
-    if (ok) {
+    if (ok && t->settle.stage != SETTLE_READ) {
         t->journal->settle.done = true;
         t->journal->stopping = true;
     }
@@ -25,7 +25,9 @@ static void on_read(struct task *node, void *data)
 static void command(struct timeline *t, const char *name, const char *const *words, size_t count,
                     void (*ended)(struct task *node, void *data))
 {
-    ctl_launch(t, name, t->settle.set, words, count, t->settle_tries - 1, ended, t);
+    uint64_t differing = t->settle.stage == SETTLE_READ ? t->settle.differing : 0;
+    ctl_launch(t, name, differing != 0 ? differing & -differing : t->settle.set, words, count,
+               t->settle_tries - 1, ended, t);
 }
 
 /* Reads all keys with their revisions, so that the judge of answers finds lost writes. */

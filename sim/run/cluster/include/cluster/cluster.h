@@ -370,6 +370,10 @@ struct settle {
     index_t cut_config; /* index of the newest configuration when the rest was cut off */
     int64_t agreed_ns;
     index_t written; /* the commit index after the last request that succeeded */
+    /* Healed voters whose polls have shown another revision than a voter with the same entries. The
+     * read is sent to each of them, the lowest bit first. */
+    uint64_t differing;
+    int64_t differing_ns; /* when any two voters were first seen to differ; 0: never */
     struct engine_event event;
 };
 

@@ -72,12 +72,14 @@ void vacancy_add(struct audit *a, struct model_range range, int64_t revision)
 int64_t vacancy_last(const struct audit *a, const struct model_key *key, int64_t revision)
 {
     int64_t last = 0;
+    size_t next = model_versions_until(key, revision);
+    int64_t changes_at =
+        next < key->versions.count ? key->versions.items[next]->revision : INT64_MAX;
     for (size_t i = 0; i < a->pendings->vacancies.count; i++) {
         const struct vacancy *v = a->pendings->vacancies.items[i];
         size_t count = model_covers(v->range, key->name) ? gaps_until(v, revision) : 0;
         /* An answer for a later revision says nothing about a key that has changed in between. */
-        if (count > 0 && model_versions_until(key, v->gaps.items[count - 1].revision) >
-                             model_versions_until(key, revision)) {
+        if (count > 0 && v->gaps.items[count - 1].revision >= changes_at) {
             count--;
         }
         int64_t gap = count > 0 ? v->gaps.items[count - 1].gap : 0;

@@ -376,12 +376,7 @@ static void check_list(struct audit *a, const struct exchange *x,
             audit_fail(a, RULE_WRONG_FIELD, x, NULL, "a lease is listed twice");
         }
     }
-    for (size_t i = 0; i < a->model.leases.count; i++) {
-        int64_t id = a->model.leases.items[i]->id;
-        if (map_get(&listed, (uint64_t)id) == NULL) {
-            lease_is_absent(a, x, id, span);
-        }
-    }
+    lease_others_are_absent(a, x, &listed, span);
 }
 
 static void check_call(struct audit *a, const struct exchange *x)

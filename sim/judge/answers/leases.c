@@ -1,6 +1,7 @@
 #include "leases.h"
 
 #include "base/duration.h"
+#include "base/sort.h"
 #include "fields.h"
 #include "keys.h"
 #include "suspects.h"
@@ -72,6 +73,19 @@ static struct grant *only_grant(struct lease *lease, struct span span)
     return found;
 }
 
+static int64_t doubtful_after(const struct audit *a, const struct lease *lease,
+                              const struct grant *grant)
+{
+    int64_t time_ns = grant->expires_ns;
+    for (size_t i = 0; i < lease->revokes.count; i++) {
+        struct span revoke = lease->revokes.items[i].span;
+        if (time_of(a, revoke.to) < time_ns && !precedes(revoke, grant->fact.span)) {
+            time_ns = time_of(a, revoke.to);
+        }
+    }
+    return time_ns;
+}
+
 static void prepare(struct audit *a, struct lease *lease)
 {
     lease->prepared = true;
@@ -109,6 +123,9 @@ static void prepare(struct audit *a, struct lease *lease)
             grant->expires_ns = INT64_MAX;
             grant->renewer = revoke->by;
         }
+    }
+    for (size_t i = 0; i < lease->grants.count; i++) {
+        lease->grants.items[i].doubtful_ns = doubtful_after(a, lease, &lease->grants.items[i]);
     }
 }
 
@@ -223,7 +240,8 @@ static const struct grant *grant_in_force(struct audit *a, int64_t id, struct sp
     const struct lease *lease = lease_of(a, id);
     for (size_t i = 0; i < lease->grants.count && !a->other_writers; i++) {
         const struct grant *grant = &lease->grants.items[i];
-        if (precedes(grant->fact.span, span) && grant->expires_ns > time_of(a, span.to) &&
+        if (grant->doubtful_ns >= time_of(a, span.from) && precedes(grant->fact.span, span) &&
+            grant->expires_ns > time_of(a, span.to) &&
             !may_be_revoked(lease, grant->fact.span, span)) {
             return grant;
         }
@@ -320,6 +338,55 @@ void lease_is_absent(struct audit *a, const struct exchange *x, int64_t id, stru
     } else if (lease_of(a, id)->grants.count > 0 && !a->other_writers) {
         audit_held(a, RULE_LEASE_EARLY);
         audit_held(a, RULE_LEASE_LATE);
+    }
+}
+
+static int by_first_grant(const void *a, const void *b, void *ctx)
+{
+    uint32_t x = (*(const struct lease *const *)a)->grants.items[0].fact.span.from;
+    uint32_t y = (*(const struct lease *const *)b)->grants.items[0].fact.span.from;
+    (void)ctx;
+    return (x > y) - (x < y);
+}
+
+static void sort_by_grant(struct audit *a, struct lease_book *book)
+{
+    for (size_t i = 0; i < a->model.leases.count; i++) {
+        struct lease *lease = lease_of(a, a->model.leases.items[i]->id);
+        if (lease->grants.count > 0) {
+            *ARRAY_PUSH(a->mem, book->by_grant) = lease;
+        }
+    }
+    sort_stable(book->by_grant.items, book->by_grant.count, sizeof(void *), by_first_grant, NULL,
+                a->mem);
+}
+
+void lease_others_are_absent(struct audit *a, const struct exchange *x, const struct map *ids,
+                             struct span span)
+{
+    struct lease_book *book = a->leases;
+    if (book->by_grant.count == 0) {
+        sort_by_grant(a, book);
+    }
+    struct lease **leases = book->by_grant.items;
+    while (book->begun < book->by_grant.count &&
+           leases[book->begun]->grants.items[0].fact.span.from <= span.to) {
+        book->begun++;
+    }
+    for (size_t i = book->over; i < book->begun; i++) {
+        struct lease *lease = leases[i];
+        size_t doubtful = 0;
+        if (map_get(ids, (uint64_t)lease->base.id) == NULL) {
+            lease_is_absent(a, x, lease->base.id, span);
+        }
+        while (doubtful < lease->grants.count &&
+               lease->grants.items[doubtful].doubtful_ns < x->call->queued_ns) {
+            doubtful++;
+        }
+        if (doubtful == lease->grants.count) {
+            leases[i] = leases[book->over];
+            leases[book->over++] = lease;
+        }
     }
 }
 

@@ -23,7 +23,8 @@ struct grant {
     struct lease_fact fact;
     int64_t expires_ns;             /* it cannot expire earlier */
     const struct exchange *renewer; /* the call that proves this */
-    struct lease_fact over;         /* it has ended by the end of this span */
+    int64_t doubtful_ns;    /* after this time it may have expired, or may have been revoked */
+    struct lease_fact over; /* it has ended by the end of this span */
 };
 
 struct lease {
@@ -42,6 +43,12 @@ struct lease {
 struct lease_book {
     size_t most_at_once;          /* number of leases that can have been alive at one time */
     struct lease_facts anonymous; /* unanswered grants in which the server chooses the ID */
+    /* For lease_others_are_absent: the leases that have a grant, by the first one. Those before
+     * `begun` were granted by the last list, and those before `over` may be missing in any later
+     * one. */
+    ARRAY(struct lease *) by_grant;
+    size_t over;
+    size_t begun;
 };
 
 /* leases.c */
@@ -57,6 +64,9 @@ bool lease_may_delete(struct audit *a, int64_t id, int64_t after, int64_t until)
 /* These take the answer of `x` as a fact, and fail if it is impossible. */
 void lease_exists(struct audit *a, const struct exchange *x, int64_t id, struct span span);
 void lease_is_absent(struct audit *a, const struct exchange *x, int64_t id, struct span span);
+/* The same for all leases whose IDs are not in the map. To be called in the order of the calls. */
+void lease_others_are_absent(struct audit *a, const struct exchange *x, const struct map *ids,
+                             struct span span);
 /* Does nothing for the ID 0. */
 void lease_has_key(struct audit *a, const struct exchange *x, int64_t id, int64_t revision,
                    struct span span);

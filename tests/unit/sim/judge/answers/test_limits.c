@@ -95,6 +95,22 @@ static int64_t one_second(const void *data, int64_t from_ns, int64_t to_ns)
     return from_ns < to_ns ? SEC_NS : 0;
 }
 
+LIMIT(a_list_of_leases_lacks_only_those_that_can_have_ended, "lease: early")
+{
+    ok(METHOD_LEASE_LEASES, "", 1, "");
+    grant();
+    ok(METHOD_LEASE_GRANT, "'ID':2,'TTL':600", 1, "'ID':2,'TTL':600");
+    ok(METHOD_LEASE_GRANT, "'ID':3,'TTL':600", 1, "'ID':3,'TTL':600");
+    ok(METHOD_LEASE_REVOKE, "'ID':2", 1, "");
+    ok(METHOD_LEASE_REVOKE, "'ID':3", 1, "");
+    ok(METHOD_LEASE_LEASES, "", 1, "'leases':[{'ID':1}]");
+    ok(METHOD_LEASE_REVOKE, "'ID':1", 1, "");
+    ok(METHOD_LEASE_GRANT, "'ID':2,'TTL':600", 1, "'ID':2,'TTL':600");
+    ok(METHOD_LEASE_LEASES, "", 1, "'leases':[{'ID':2}]");
+    ok(METHOD_PUT, A, 2, ""); /* shows that the member has applied the grant */
+    ok(METHOD_LEASE_LEASES, "", 2, wrong ? "" : "'leases':[{'ID':2}]");
+}
+
 SHOWN(a_lease_ends_early_only_by_the_faults_of_clocks, "lease: early", BROKEN(RULE_LEASE_EARLY))
 {
     facts.early_ns = one_second;
@@ -314,6 +330,7 @@ int main(void)
         cmocka_unit_test(test_an_application_changes_keys_only_at_its_own_revisions),
         cmocka_unit_test(test_a_member_goes_back_only_after_a_start),
         cmocka_unit_test(test_a_compaction_excuses_only_older_revisions),
+        cmocka_unit_test(test_a_list_of_leases_lacks_only_those_that_can_have_ended),
         cmocka_unit_test(test_a_lease_ends_early_only_by_the_faults_of_clocks),
         cmocka_unit_test(test_remaining_time_shrinks_only_by_the_faults_of_clocks),
         cmocka_unit_test(test_an_unanswered_transaction_may_delete_only_the_puts_that_it_names),

@@ -12,6 +12,7 @@
 #include "base/duration.h"
 #include "base/fmt.h"
 #include "build.h"
+#include "journal/last_words.h"
 #include "kept.h"
 #include "line.h"
 
@@ -308,6 +309,23 @@ static enum verdict judge_again(const struct replay *r, enum verdict stored, str
     return verdict;
 }
 
+/* The stored page of an earlier release may have only the end of a panic's stack. */
+static void add_panics(const struct replay *r, struct buf *out)
+{
+    struct store_line *lines = NULL;
+    size_t count = 0;
+    if (strstr(buf_cstr(out), "panic: ") != NULL ||
+        store_read_lines(r->db, &r->kept.run, r->mem, &lines, &count) != 0) {
+        return;
+    }
+    for (size_t i = 0; i < count; i++) {
+        if (strcmp(lines[i].kind, "log") == 0 &&
+            last_words_panic(slice_str(lines[i].text)).len > 0) {
+            buf_printf(out, "log:     %s: %s\n", lines[i].node, lines[i].text);
+        }
+    }
+}
+
 /* Shows a run on real processes as it was stored, because it cannot be repeated. */
 static int show_stored(const struct replay *r, struct line_printer *print)
 {
@@ -329,6 +347,9 @@ static int show_stored(const struct replay *r, struct line_printer *print)
     }
     if (!r->trace) {
         buf_add_slice(&out, store_read_artifact(r->db, run, "story", r->mem));
+    }
+    if (!r->trace && verdict == VERDICT_ABORTED) {
+        add_panics(r, &out);
     }
     buf_printf(&out, "replay:  the stored run on %s; no process was started\n", run->server);
     verdict = judge_again(r, verdict, &out);
@@ -472,7 +493,7 @@ static const struct option options[] = {
     {.name = "--key",
      .value = "KEY",
      .at = offsetof(struct replay, filter.key),
-     .text = "list the calls that have this key, or a range with it"},
+     .text = "list the calls that have this key, or a range with it; \\xHH is a byte"},
     {.name = "--lease",
      .value = "ID",
      .take = take_lease,

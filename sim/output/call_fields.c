@@ -177,6 +177,11 @@ void output_fields_as(const ProtobufCMessage *message, const struct fields_style
             }
             continue;
         }
+        if (style->no_compares && strcmp(field->name, "compare") == 0) {
+            buf_printf(out, "%scompare: [...]", separator);
+            separator = ", ";
+            continue;
+        }
         values = list ? *(const void *const *)values : values;
         buf_printf(out, "%s%s: %s", separator, field->name, list ? "[" : "");
         add_values(out, field, values, count, style);

@@ -37,8 +37,8 @@ struct slice call_list_unknown_method(const char *methods)
     return slice_of("", 0);
 }
 
-static bool is_listed(const struct run_calls *calls, const struct call_filter *f, size_t index,
-                      struct mem *mem)
+static bool is_listed(const struct run_calls *calls, const struct call_filter *f, struct slice key,
+                      size_t index, struct mem *mem)
 {
     const struct call *call = &calls->log->calls.items[index];
     struct subjects subjects = {.key_count = 0};
@@ -51,7 +51,7 @@ static bool is_listed(const struct run_calls *calls, const struct call_filter *f
          !has_word(f->names, call_member_name(calls->s, call)))) {
         return false;
     }
-    subjects_add_key(&subjects, slice_str(f->key != NULL ? f->key : ""));
+    subjects_add_key(&subjects, key);
     subjects_add_lease(&subjects, f->lease);
     return wanted == 0 || (call_concerns(calls->log, call, &subjects, mem) & wanted) == wanted;
 }
@@ -188,6 +188,8 @@ static void json_call(const struct run_calls *calls, size_t index, struct mem *m
 size_t call_list_write(const struct run_calls *calls, const struct call_filter *filter, bool json,
                        struct buf *out)
 {
+    const struct slice key =
+        key_unescape(slice_str(filter->key != NULL ? filter->key : ""), out->mem);
     struct json j;
     size_t count = 0;
     json_init(&j, out);
@@ -197,7 +199,7 @@ size_t call_list_write(const struct run_calls *calls, const struct call_filter *
         json_array(&j);
     }
     for (size_t i = 0; i < calls->log->calls.count; i++) {
-        if (!is_listed(calls, filter, i, out->mem)) {
+        if (!is_listed(calls, filter, key, i, out->mem)) {
             continue;
         }
         count++;

@@ -30,6 +30,19 @@ void subjects_add_lease(struct subjects *subjects, int64_t lease)
     }
 }
 
+struct slice key_unescape(struct slice key, struct mem *mem)
+{
+    struct buf bytes = {.mem = mem};
+    while (key.len > 0) {
+        uint64_t byte = key.ptr[0];
+        bool escaped = slice_starts_with(key, "\\x") && key.len >= 4 &&
+                       slice_hex_to_u64(slice_of(key.ptr + 2, 2), &byte) == 0;
+        buf_add_u8(&bytes, (uint8_t)byte);
+        key = slice_from(key, escaped ? 4 : 1);
+    }
+    return buf_slice(&bytes);
+}
+
 static const void *field_of(const ProtobufCMessage *part, const char *name, ProtobufCType type)
 {
     const ProtobufCFieldDescriptor *field =
@@ -145,6 +158,7 @@ static bool is_of_subjects(const void *subjects, const ProtobufCMessage *item)
 static void write_fields(ProtobufCMessage *message, const struct subjects *brief, struct buf *out)
 {
     const struct fields_style style = {.readable = true,
+                                       .no_compares = brief != NULL && brief->no_compares,
                                        .few_values = brief != NULL && brief->few_values,
                                        .bytes_most = brief != NULL ? BRIEF_BYTES : WHOLE_BYTES,
                                        .items_most = brief != NULL ? BRIEF_ITEMS : 0,

@@ -203,6 +203,7 @@ static bool page_polled(struct scene *scene, struct buf *out)
         d.seen[0].time_ns > d.seen[1].time_ns ? d.seen[0].time_ns : d.seen[1].time_ns;
     proven_ns = scene->diverged.explains && call != NULL && call->end_ns < proven_ns ? call->end_ns
                                                                                      : proven_ns;
+    scene->topic = &topic_of_divergence;
     scene->from_ns = since_ns;
     scene->time_ns =
         proven_ns > since_ns && proven_ns < scene->time_ns ? proven_ns : scene->time_ns;

@@ -2,6 +2,7 @@
 #include "failure_history.h"
 #include "journal/call_parts.h"
 #include "pb/rpc.pb-c.h"
+#include "rules/table.h"
 
 #define CALLS_SEARCHED 200000
 #define SILENCE_NS     (500 * MS_NS)
@@ -196,6 +197,7 @@ static void add_call(struct history *h, uint32_t index, enum clue clue, const ch
     struct subjects brief = d->count > 0 && index == d->calls[0] ? d->subjects : h->brief;
     bool is_sent = call->sent_order != CALL_NONE;
     brief.few_values = true;
+    brief.no_compares = h->scene->f->row != rule_at(RULE_WRONG_COMPARE) || d->count > 0;
     if (clue == CLUE_FAILED || clue == CLUE_EARLIER) {
         buf_printf(&h->text, "call %u, ", index + 1);
     }
@@ -368,10 +370,16 @@ static enum clue clue_of_message(const struct history *h, const struct call_mess
     }
     (void)role_of(h->scene, m->call, &told);
     uint32_t index = (uint32_t)(m - log->messages.items);
-    /* The proof has the requests of its watch. */
-    if (told != NULL && (index == told->message || (told->wrong && index > told->message) ||
-                         (!renews && !m->received))) {
+    if (told != NULL && (index == told->message || (told->wrong && index > told->message))) {
         return CLUE_END_OF_LIST;
+    }
+    if (told != NULL && call->method == METHOD_WATCH && !m->received) {
+        /* The proof has the request for its watch. */
+        const Etcdserverpb__WatchRequest *request = call_message_unpack(log, m, h->scene->mem);
+        return request != NULL && request->request_union_case ==
+                                      ETCDSERVERPB__WATCH_REQUEST__REQUEST_UNION_PROGRESS_REQUEST
+                   ? CLUE_SENT
+                   : CLUE_END_OF_LIST;
     }
     if (!renews && m->received) {
         return is_of_other_watch(h, m) ? CLUE_END_OF_LIST : CLUE_STREAM;

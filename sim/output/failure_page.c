@@ -207,11 +207,11 @@ static void page_calls_command(const struct scene *scene, struct buf *out)
     text_shell_word(out, journal->stored.path);
     buf_add_u8(out, ' ');
     text_shell_word(out, journal->stored.id);
-    if (scene->subjects.key_count > 0 && scene_has_clue(scene, CLUE_WRITES)) {
-        text_printable(&key, scene->subjects.keys[0]);
+    bool has_key = scene->subjects.key_count > 0 && scene_has_clue(scene, CLUE_WRITES);
+    for (size_t i = 0; has_key && i < scene->subjects.keys[0].len; i++) {
+        uint8_t c = scene->subjects.keys[0].ptr[i];
+        buf_printf(&key, c >= ' ' && c <= '~' && c != '\\' ? "%c" : "\\x%02x", c);
     }
-    /* A key with escapes is not the key itself. */
-    bool has_key = key.len > 0 && slice_find(buf_slice(&key), '\\') < 0;
     buf_add_str(out, has_key ? " --key " : " --calls");
     if (has_key) {
         text_shell_word(out, buf_cstr(&key));
@@ -290,8 +290,6 @@ void print_failure_page(const struct journal *journal, struct buf *out)
     page_title(&scene, out);
     if (!page_divergence(&scene, out)) {
         begin_summary(&scene);
-    } else if (journal_is_polled(journal)) {
-        scene.topic = &topic_of_divergence;
     }
     page_details(&scene, true, out);
     page_others(journal, f, out);

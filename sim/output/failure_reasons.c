@@ -94,8 +94,10 @@ static int64_t idle_since_ns(const struct journal *journal, size_t member)
             (strcmp(line->kind, "apply") == 0 || strcmp(line->kind, "start") == 0)) {
             return appended_ns != NEVER_NS ? appended_ns : line->time_ns;
         }
-        /* Such a line begins with the first index. */
-        if (strcmp(line->kind, "append") == 0 && strtoull(line->text, NULL, 10) == m->applied + 1) {
+        /* Such lines begin with an index. Polls show no appends. */
+        index_t index = strtoull(line->text, NULL, 10);
+        if ((strcmp(line->kind, "append") == 0 && index == m->applied + 1) ||
+            (strcmp(line->kind, "apply") == 0 && index > m->applied)) {
             appended_ns = line->time_ns;
         }
     }

@@ -8,7 +8,7 @@
 /* The first row that fits the rule counts. A new rule gets the row of its group or its subject. */
 static const struct topic topics[] = {
     {"watch/",
-     {CLUE_READER, CLUE_COMPACTIONS, CLUE_RESTARTS, CLUE_STREAM, CLUE_SENT, CLUE_WRITES, CLUE_LEASE,
+     {CLUE_READER, CLUE_COMPACTIONS, CLUE_RESTARTS, CLUE_SENT, CLUE_STREAM, CLUE_WRITES, CLUE_LEASE,
       CLUE_HOLDER},
      0},
     {"client/resumes", {CLUE_CLIENT, CLUE_RESTARTS, CLUE_STEPS, CLUE_COMPACTIONS}, 0},
@@ -149,20 +149,6 @@ static int64_t lease_in_key(struct slice key)
     return last.len >= 6 && slice_hex_to_u64(last, &id) == 0 ? (int64_t)id : 0;
 }
 
-/* Reverses the escapes with which judges write the bytes of a key. */
-static struct slice unquoted(struct slice key, struct mem *mem)
-{
-    struct buf bytes = {.mem = mem};
-    while (key.len > 0) {
-        uint64_t byte = key.ptr[0];
-        bool escaped = slice_starts_with(key, "\\x") && key.len >= 4 &&
-                       slice_hex_to_u64(slice_of(key.ptr + 2, 2), &byte) == 0;
-        buf_add_u8(&bytes, (uint8_t)byte);
-        key = slice_from(key, escaped ? 4 : 1);
-    }
-    return buf_slice(&bytes);
-}
-
 /* Judges quote keys, and write a lease as "lease" and its hexadecimal ID. Quotes within braces are
  * the fields of a request. */
 static void add_named_subjects(struct subjects *subjects, struct slice text, struct mem *mem)
@@ -173,7 +159,7 @@ static void add_named_subjects(struct subjects *subjects, struct slice text, str
         uint64_t id;
         depth += (text.ptr[0] == '{') - (text.ptr[0] == '}');
         if (text.ptr[0] == '"') {
-            struct slice key = unquoted(slice_cut(&rest, '"'), mem);
+            struct slice key = key_unescape(slice_cut(&rest, '"'), mem);
             subjects_add_key(subjects, depth == 0 ? key : slice_of("", 0));
             subjects_add_lease(subjects, depth == 0 ? lease_in_key(key) : 0);
         } else if (slice_starts_with(text, "lease ")) {

@@ -1,12 +1,13 @@
 /* Tells what led to a failure in a few numbered lines: steps, new leaders, requests, and what
- * failed. */
+ * failed; then the deciding calls with their fields. */
 #include <stdlib.h>
 
 #include "base/fmt.h"
 #include "failure.h"
 
-#define REASON_LINES 3
-#define INDENT       5
+#define REASON_LINES   3
+#define DECIDING_LINES 12
+#define INDENT         5
 
 /* How much a line says about the failure, the most first. */
 enum rank {
@@ -107,11 +108,26 @@ static size_t add_reason(struct journal *journal, size_t number, struct buf *out
     return lines;
 }
 
-static void add_divergence(const struct journal *journal, const struct failure *f, struct buf *out)
+/* Appends the cause of a divergence, and the calls and events that the failure's page repeats. */
+static void add_deciding(const struct journal *journal, const struct failure *f, struct buf *out)
 {
     struct mem_pool *pool = mem_pool_new(UINT64_MAX, -1);
     struct scene scene = scene_of(journal, f, mem_pool_mem(pool));
+    struct buf page = {.mem = scene.mem};
+    const char *model = strstr(scene.text, "\nmodel: ");
+    if (model != NULL) {
+        buf_add(&page, model + 1, strcspn(model + 1, "\n"));
+        page_text(buf_cstr(&page), INDENT, out);
+    }
     (void)page_divergence(&scene, out);
+    buf_clear(&scene.summary);
+    scene.summary_room = DECIDING_LINES;
+    if (journal->record != NULL) {
+        page_reasons(&scene, &page);
+    }
+    page_history(&scene, &page);
+    buf_add_str(out, scene.summary.len > 0 ? "\nwhat led to it\n" : "");
+    buf_add_slice(out, buf_slice(&scene.summary));
     mem_pool_free(pool);
 }
 
@@ -152,6 +168,6 @@ void output_story(struct journal *journal, size_t lines, struct buf *out)
         add_numbered(i + 1, buf_cstr(&text), out);
     }
     add_reason(journal, count + 1, out);
-    add_divergence(journal, f, out);
+    add_deciding(journal, f, out);
     buf_fini(&text);
 }

@@ -13,6 +13,7 @@ void output_fields(const ProtobufCMessage *message, struct buf *out);
 struct fields_style {
     bool readable;     /* IDs are hexadecimal, all texts are quoted, and headers are left out */
     bool few_values;   /* values are left out, except for the size of large ones */
+    bool no_compares;  /* those of transactions are left out */
     size_t bytes_most; /* of a value without its dots; 0: no limit */
     /* A longer list of messages shows only so many: those that matter, or else its first. 0: all.
      */

@@ -14,12 +14,16 @@ struct subjects {
     size_t key_count;
     int64_t leases[SUBJECTS_MAX];
     size_t lease_count;
-    bool few_values; /* as in struct fields_style */
+    bool few_values; /* these two as in struct fields_style */
+    bool no_compares;
 };
 
 /* These ignore a repetition, and all after the first SUBJECTS_MAX. The key is not copied. */
 void subjects_add_key(struct subjects *subjects, struct slice key);
 void subjects_add_lease(struct subjects *subjects, int64_t lease);
+
+/* Replaces each \xHH by its byte, as judges write binary keys. */
+struct slice key_unescape(struct slice key, struct mem *mem);
 
 /* Return the key or the name of a lock, or the lease, in the message's own fields; empty or 0 if it
  * has none. */

@@ -267,6 +267,7 @@ static void test_calls_are_listed_with_their_fields(void **state)
         const char *options;
         size_t count;
     } filters[] = {{"--key b", 2},
+                   {"--key '\\x62'", 2},
                    {"--lease ab", 3},
                    {"--call 4", 1},
                    {"--method txn,Range", 3},

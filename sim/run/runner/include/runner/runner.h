@@ -64,8 +64,8 @@ void run_fired(const struct run *run, int64_t *fired_ns, size_t count);
 /* Returns the calls that clients have made so far. */
 struct run_calls run_calls(const struct run *run);
 struct run_past run_past(const struct run *run, int64_t time_ns);
-/* Tells what happened in the finished run and why it failed, in at most this many numbered lines.
- */
+/* Tells what happened in the finished run and why it failed, in at most this many numbered lines,
+ * and lists the deciding calls and events. */
 void run_story(struct run *run, size_t lines, struct buf *out);
 
 /* To be called if the same run had another result in another process; `how` describes the

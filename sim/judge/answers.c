@@ -315,7 +315,7 @@ static void check(const struct facts *known, struct answers_findings *found)
         .early_ns = leases_early_ns,
         .lease_is_late = journal_is_polled(journal) ? NULL : lease_is_late,
         .lease_is_overdue = journal_is_polled(journal) ? NULL : lease_is_overdue,
-        .grace_ns = known->limits.unnoticed_jump_ns,
+        .grace_ns = journal_is_etcd(journal) ? 0 : known->limits.unnoticed_jump_ns,
         .data = known,
         .incidents = journal_is_etcd(journal) ? journal->incidents : NULL,
         .member_at = member_at,

@@ -383,7 +383,7 @@ class Faults(Case):
 
     def test_only_the_jumps_of_its_clock_excuse_a_lease_that_etcd_ends_early(self):
         grant = "calls: [{LeaseGrant: {ID: 7, TTL: 5}}, {Put: {key: a, value: x, lease: 7}}]"
-        file = self.scenario(grant, "clock: {member: n1, forward: 4s}", "after: 2s, ctl: get a, expect: {stdout: ''}")
+        file = self.scenario(grant, "clock: {member: n1, forward: 5s}", "after: 100ms, ctl: get a, expect: {stdout: ''}")
         self.quorate("run", file, *ON)
         with open(os.path.join(ROOT, "scenarios/etcd/etcd-expiry-ends-new-lease.yaml")) as known:
             text = known.read().replace("timeline:\n", "timeline:\n  - {at: 0s, clock: {member: all, forward: 10ms}}\n")

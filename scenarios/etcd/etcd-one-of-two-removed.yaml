@@ -7,6 +7,6 @@ members: [n1, n2]
 leader: n1
 timeline:
   - {at: 0s, ctl: "member remove ${n1.id}", via: n2}
-  - {power-off: n2, for: 2s}
-until: 4s
+  - {power-off: n2, for: 1s}
+until: 2s
 settle: 10s

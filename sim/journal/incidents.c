@@ -113,8 +113,8 @@ static const struct {
     const char *message;
     enum incident_kind kind;
     enum effect_of_line does;
-    const char
-        *number; /* what precedes it in the line; after a quote it is a name or hexadecimal */
+    /* What precedes it in the line; after a quote it is a name or hexadecimal. */
+    const char *number;
 } lines[] = {
     {"opened backend db\"", INCIDENT_OPENING, BEGINS, NULL},
     {"starting local member\"", INCIDENT_OPENING, ENDS, NULL},
@@ -129,12 +129,16 @@ static const struct {
     {"alarm disarmed" ALARM_OF "NOSPACE", INCIDENT_NOSPACE, ENDS, NULL},
     {"alarm raised" ALARM_OF "CORRUPT", INCIDENT_CORRUPT, BEGINS, NULL},
     {"alarm disarmed" ALARM_OF "CORRUPT", INCIDENT_CORRUPT, ENDS, NULL},
+    {"alarm disarmed" ALARM_OF "NOSPACE", INCIDENT_NOSPACE_ENDS, MOMENT, NULL},
+    {"alarm disarmed" ALARM_OF "CORRUPT", INCIDENT_CORRUPT_ENDS, MOMENT, NULL},
     {"revision from follower must be", INCIDENT_PEER_DIFFERS, MOMENT, FOLLOWER},
     {"compact revision from follower must be", INCIDENT_PEER_DIFFERS, MOMENT, FOLLOWER},
     {"same compact revision then hashes must match\"", INCIDENT_PEER_DIFFERS, MOMENT, FOLLOWER},
     {"granted a role to a user\"", INCIDENT_USER_CHANGED, MOMENT, USER},
+    {"revoked a role from a user\"", INCIDENT_USER_CHANGED, MOMENT, USER},
     {"changed a password of a user\"", INCIDENT_USER_CHANGED, MOMENT, USER},
     {"failed to apply request\"", INCIDENT_DENIES, MOMENT, "username:\\\""},
+    {"failed to apply request\"", INCIDENT_OLD_LOGIN, MOMENT, "username:\\\""},
     {"removed member\"", INCIDENT_REMOVED, BEGINS, "\"removed-remote-peer-id\":\""},
     {"restoring alarm store\"", INCIDENT_ALARM, ENDS, NULL},
     {"restoring mvcc store\"", INCIDENT_SNAPSHOT, MOMENT, NULL},
@@ -166,13 +170,21 @@ static uint64_t number_after(struct slice text, const char *mark)
     return err == 0 ? number : 0;
 }
 
+/* Returns the error that a line of this kind must have; NULL: any. */
+static const char *error_of(enum incident_kind kind)
+{
+    return kind == INCIDENT_DENIES      ? "auth: permission denied"
+           : kind == INCIDENT_OLD_LOGIN ? "auth: revision in header is old"
+                                        : NULL;
+}
+
 static void note_line(struct journal *journal, size_t member, struct slice line)
 {
     struct slice message = log_after(line, "\"msg\":\"");
     for (size_t i = 0; i < sizeof(lines) / sizeof(lines[0]); i++) {
+        const char *error = error_of(lines[i].kind);
         if (!slice_starts_with(message, lines[i].message) ||
-            (lines[i].kind == INCIDENT_DENIES &&
-             text_find(message, "auth: permission denied") < 0)) {
+            (error != NULL && text_find(message, error) < 0)) {
             continue;
         }
         uint64_t number = lines[i].number != NULL ? number_after(message, lines[i].number) : 0;

@@ -160,30 +160,43 @@ static const struct incident *reloaded(const struct incidents *all, const struct
                : incident_during(all, INCIDENT_SNAPSHOT, d->skipped_by, time_ns, proven_ns(d));
 }
 
+static const struct {
+    const char *name;
+    enum incident_kind raised;
+    enum incident_kind ends;
+} alarms[] = {{"CORRUPT", INCIDENT_CORRUPT, INCIDENT_CORRUPT_ENDS},
+              {"NOSPACE", INCIDENT_NOSPACE, INCIDENT_NOSPACE_ENDS}};
+
+/* Returns when the member last logged the beginning of this kind up to a time; NEVER_NS: never. */
+static int64_t last_ns(const struct incidents *all, enum incident_kind kind, size_t member,
+                       int64_t until_ns)
+{
+    const struct incident *it = incident_during(all, kind, member, INT64_MIN, until_ns);
+    return it != NULL ? it->from_ns : NEVER_NS;
+}
+
 /* A running member follows only the alarm that has changed last; one that loads the alarms from its
- * database follows both. */
+ * database follows both. The first alarm may be older than the process that has lifted it. */
 static struct answers_split *lifted_alarm(struct journal *journal, const struct divergence *d)
 {
-    static const enum incident_kind kinds[] = {INCIDENT_CORRUPT, INCIDENT_NOSPACE};
     const struct incidents *all = journal->incidents;
     const struct call *call = d->call != CALL_NONE ? call_at(journal, d->call) : NULL;
     for (size_t i = 0; i < 2 && call != NULL; i++) {
-        const struct incident *alarm =
-            incident_during(all, kinds[i], d->applied_by, call->sent_ns, call->end_ns);
-        const struct incident *other =
-            alarm != NULL
-                ? incident_during(all, kinds[1 - i], d->applied_by, alarm->from_ns, call->end_ns)
-                : NULL;
-        const struct incident *loads = other != NULL ? reloaded(all, d, alarm->from_ns) : NULL;
-        if (loads != NULL && (other->from_ns > alarm->from_ns || other->to_ns <= call->end_ns)) {
-            const char *evidence = journal_text(journal,
-                                                "%s applied a %s during the alarm %s of %s, after "
-                                                "a change of the other alarm; %s did "
-                                                "not, and has loaded the alarms from its database",
-                                                alarm->name, call_method_name(call->method),
-                                                i == 0 ? "CORRUPT" : "NOSPACE",
-                                                etcd_seconds(journal, alarm->from_ns), loads->name);
-            int64_t changed_ns = other->from_ns > alarm->from_ns ? other->from_ns : other->to_ns;
+        int64_t raised_ns = last_ns(all, alarms[i].raised, d->applied_by, call->end_ns);
+        int64_t other_ns = last_ns(all, alarms[1 - i].raised, d->applied_by, call->end_ns);
+        int64_t ended_ns = last_ns(all, alarms[1 - i].ends, d->applied_by, call->end_ns);
+        int64_t changed_ns = other_ns > ended_ns ? other_ns : ended_ns;
+        bool lifted = raised_ns > last_ns(all, alarms[i].ends, d->applied_by, call->sent_ns) &&
+                      changed_ns >= raised_ns &&
+                      changed_ns >= last_ns(all, INCIDENT_PROCESS, d->applied_by, call->sent_ns);
+        const struct incident *loads = lifted ? reloaded(all, d, raised_ns) : NULL;
+        if (loads != NULL) {
+            const char *evidence = journal_text(
+                journal,
+                "%s applied a %s during the alarm %s of %s, after a change of the other alarm; %s "
+                "did not, and has loaded the alarms from its database",
+                name_of(journal, d->applied_by), call_method_name(call->method), alarms[i].name,
+                etcd_seconds(journal, raised_ns), loads->name);
             return etcd_split_of(journal, BUG_ALARM_LIFTS_OTHER, d->applied_by, changed_ns,
                                  evidence);
         }
@@ -247,6 +260,45 @@ static struct answers_split *old_user(struct journal *journal, const struct dive
     return etcd_split_of(journal, BUG_OLD_USER_DIVERGES, d->skipped_by, call->sent_ns, evidence);
 }
 
+/* Returns how often the member has changed the user in the second after its last change of root
+ * before a time; -1 if it has not changed root. */
+static int changes_after_root(const struct incidents *all, size_t member, const char *user,
+                              int64_t until_ns)
+{
+    const struct incident *root =
+        about_user(all, INCIDENT_USER_CHANGED, member, "root", INT64_MIN, until_ns);
+    int count = root != NULL ? 0 : -1;
+    for (const struct incident *it = root; root != NULL && it < all->items + all->count; it++) {
+        count += it->kind == INCIDENT_USER_CHANGED && it->member == member &&
+                 it->number == incident_name(slice_str(user)) && it->from_ns <= until_ns &&
+                 it->from_ns <= root->from_ns + UNSYNCED_NS;
+    }
+    return count;
+}
+
+/* The reverse case: a member finds the old record of root and denies a change of a user. It then
+ * applies a write of that user, whose login is out of date on the others. */
+static struct answers_split *old_root(struct journal *journal, const struct divergence *d)
+{
+    const struct incidents *all = journal->incidents;
+    const struct call *call = d->call != CALL_NONE ? call_at(journal, d->call) : NULL;
+    const char *user = call != NULL ? call->route->user : NULL;
+    const struct incident *refuses =
+        user != NULL
+            ? about_user(all, INCIDENT_OLD_LOGIN, d->skipped_by, user, call->sent_ns, proven_ns(d))
+            : NULL;
+    int applied = refuses != NULL ? changes_after_root(all, d->applied_by, user, call->end_ns) : -1;
+    if (applied < 0 || applied >= changes_after_root(all, d->skipped_by, user, refuses->from_ns)) {
+        return NULL;
+    }
+    const char *evidence = journal_text(
+        journal,
+        "%s applied the %s of %s that %s refused; it had missed a change of that user less than a "
+        "second after a change of root",
+        name_of(journal, d->applied_by), call_method_name(call->method), user, refuses->name);
+    return etcd_split_of(journal, BUG_OLD_USER_DIVERGES, d->applied_by, call->sent_ns, evidence);
+}
+
 const struct answers_split *etcd_split(const struct facts *facts)
 {
     struct journal *journal = facts->journal;
@@ -259,6 +311,7 @@ const struct answers_split *etcd_split(const struct facts *facts)
         split = split != NULL ? split : lifted_alarm(journal, &d);
         split = split != NULL ? split : denied_transaction(journal, &d);
         split = split != NULL ? split : old_user(journal, &d);
+        split = split != NULL ? split : old_root(journal, &d);
         if (split != NULL && split->call == CALL_NONE) {
             split->call = d.call;
         }

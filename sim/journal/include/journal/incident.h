@@ -6,29 +6,32 @@
 #include "rules/bug_match.h"
 
 /* X(NAME, name in stored runs, what it says about the member) */
-#define INCIDENTS(X)                                                                         \
-    X(PROCESS, "process", "runs")                                                            \
-    X(FORCED, "forced", "runs with --force-new-cluster")                                     \
-    /* From its log. */                                                                      \
-    X(OPENING, "opening", "has opened its database, and has not started Raft yet")           \
-    X(DISCARDS, "discards", "discards the end of its log, because it is forced")             \
-    X(STREAM, "stream", "reads the stream of messages from the peer with the ID `number`")   \
-    X(ALARM, "alarm", "has applied an alarm, and has not loaded it from its database since") \
-    X(NOSPACE, "nospace", "has applied the alarm NOSPACE, and not its end")                  \
-    X(CORRUPT, "corrupt", "has applied the alarm CORRUPT, and not its end")                  \
-    X(PEER_DIFFERS, "peer-differs", "finds that the follower with the ID `number` differs")  \
-    X(USER_CHANGED, "user-changed", "changes the user whose incident_name() is `number`")    \
-    X(DENIES, "denies", "denies an entry to that user")                                      \
-    X(REMOVED, "removed", "has applied the removal of the member with the ID `number`")      \
-    X(SNAPSHOT, "snapshot", "installs a snapshot")                                           \
-    X(COMPACTION, "compaction", "deletes the history before the revision `number`")          \
-    X(OTHER_HASH, "other-hash", "finds another hash for the same revisions")                 \
-    X(LOG_FAILED, "log-failed", "fails to write to its log")                                 \
-    X(STOPPING, "stopping", "has got SIGTERM")                                               \
-    /* From the faults and roles in the journal; the judges add these. */                    \
-    X(PAUSE, "pause", "is paused")                                                           \
-    X(DISK_FAULT, "disk-fault", "has a fault of its disk")                                   \
-    X(POWER_OFF, "power-off", "has no power")                                                \
+#define INCIDENTS(X)                                                                          \
+    X(PROCESS, "process", "runs")                                                             \
+    X(FORCED, "forced", "runs with --force-new-cluster")                                      \
+    /* From its log. */                                                                       \
+    X(OPENING, "opening", "has opened its database, and has not started Raft yet")            \
+    X(DISCARDS, "discards", "discards the end of its log, because it is forced")              \
+    X(STREAM, "stream", "reads the stream of messages from the peer with the ID `number`")    \
+    X(ALARM, "alarm", "has applied an alarm, and has not loaded it from its database since")  \
+    X(NOSPACE, "nospace", "has applied the alarm NOSPACE, and not its end")                   \
+    X(CORRUPT, "corrupt", "has applied the alarm CORRUPT, and not its end")                   \
+    X(NOSPACE_ENDS, "nospace-ends", "applies the end of the alarm NOSPACE")                   \
+    X(CORRUPT_ENDS, "corrupt-ends", "applies the end of the alarm CORRUPT")                   \
+    X(PEER_DIFFERS, "peer-differs", "finds that the follower with the ID `number` differs")   \
+    X(USER_CHANGED, "user-changed", "changes the user whose incident_name() is `number`")     \
+    X(DENIES, "denies", "denies an entry to that user")                                       \
+    X(OLD_LOGIN, "old-login", "refuses an entry because that user logged in before a change") \
+    X(REMOVED, "removed", "has applied the removal of the member with the ID `number`")       \
+    X(SNAPSHOT, "snapshot", "installs a snapshot")                                            \
+    X(COMPACTION, "compaction", "deletes the history before the revision `number`")           \
+    X(OTHER_HASH, "other-hash", "finds another hash for the same revisions")                  \
+    X(LOG_FAILED, "log-failed", "fails to write to its log")                                  \
+    X(STOPPING, "stopping", "has got SIGTERM")                                                \
+    /* From the faults and roles in the journal; the judges add these. */                     \
+    X(PAUSE, "pause", "is paused")                                                            \
+    X(DISK_FAULT, "disk-fault", "has a fault of its disk")                                    \
+    X(POWER_OFF, "power-off", "has no power")                                                 \
     X(LEADER, "leader", "takes itself for the leader")
 
 enum incident_kind {

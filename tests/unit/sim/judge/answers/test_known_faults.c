@@ -292,6 +292,38 @@ KNOWN(disarming_one_alarm_lifts_the_other, BUG_ALARM_LIFTS_OTHER, "3.5.30")
     lags(1, 0, 1);
 }
 
+KNOWN(disarming_lifts_an_alarm_that_the_member_has_loaded, BUG_ALARM_LIFTS_OTHER, "3.5.30")
+{
+    logs(0, "alarm raised", ",\"alarm\":\"NOSPACE\"");
+    at(S(1));
+    restarts(0);
+    logs(0, "alarm disarmed", ",\"alarm\":\"CORRUPT\"");
+    at(S(2));
+    if (wrong) {
+        restarts(0);
+    }
+    restarts(1);
+    ok(METHOD_PUT, A, 2, "");
+    lags(1, 0, 1);
+}
+
+KNOWN(member_that_missed_a_revocation_applies_a_write, BUG_OLD_USER_DIVERGES, "3.5.30")
+{
+    for (size_t i = 0; i < 2; i++) {
+        logs(i, "granted a role to a user", ",\"user-name\":\"root\"");
+        logs(i, "changed a password of a user", ",\"user-name\":\"zed\"");
+    }
+    at(wrong ? S(2) : 200 * MS_NS);
+    logs(1, "revoked a role from a user", ",\"user-name\":\"zed\"");
+    ok(METHOD_AUTHENTICATE, "'name':'zed'", 1, "'token':'t'");
+    user = "zed";
+    ok(METHOD_PUT, A, 2, "");
+    at(now);
+    logs(1, "failed to apply request",
+         ",\"request\":\"username:\\\"zed\\\"\",\"error\":\"auth: revision in header is old\"");
+    lags(1, 0, 1);
+}
+
 KNOWN(only_some_members_disable_authentication, BUG_ALARM_SKIPS_PERMISSIONS, "3.5.30")
 {
     logs(0, "alarm raised", "");
@@ -450,6 +482,8 @@ int main(void)
         cmocka_unit_test(test_denied_transaction_is_applied_and_revisions_meet_again),
         cmocka_unit_test(test_restarted_member_refuses_a_write_of_an_alarm),
         cmocka_unit_test(test_disarming_one_alarm_lifts_the_other),
+        cmocka_unit_test(test_disarming_lifts_an_alarm_that_the_member_has_loaded),
+        cmocka_unit_test(test_member_that_missed_a_revocation_applies_a_write),
         cmocka_unit_test(test_only_some_members_disable_authentication),
         cmocka_unit_test(test_corruption_check_asks_another_cluster),
         cmocka_unit_test(test_one_of_two_voters_is_removed),

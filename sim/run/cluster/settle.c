@@ -187,6 +187,20 @@ static bool agrees(const struct settle *s)
     return first != NULL && journal_leader(cluster->journal) != SIZE_MAX;
 }
 
+/* True if `b` has or lately had another revision after the entries that `a` has applied. */
+static bool differ(const struct journal *journal, const struct member_view *a,
+                   const struct member_view *b)
+{
+    for (size_t i = journal->polls.count; i-- > 0;) {
+        const struct applied_poll *poll = &journal->polls.items[i];
+        if (poll->member == b->index && poll->index <= a->applied) {
+            return poll->index == a->applied && poll->revision != a->revision &&
+                   (b->applied == a->applied || poll->time_ns > journal->end_ns - DIFFERING_NS);
+        }
+    }
+    return false;
+}
+
 /* Notes polled voters that have different revisions after the same entries. Returns true until
  * polls have had the time to show whether that lasts. */
 static bool waits_for_polls(struct settle *s)
@@ -199,9 +213,9 @@ static bool waits_for_polls(struct settle *s)
         const struct member_view *b = &journal->members[i % count];
         if (a->published && b->published && a->epoch == b->epoch &&
             config_votes(&journal->newest, a->id) && config_votes(&journal->newest, b->id) &&
-            a->applied == b->applied && a->revision != b->revision) {
+            differ(journal, a, b)) {
             s->differing_ns = s->differing_ns == 0 ? now_ns : s->differing_ns;
-            s->differing |= bit(a->index) & s->set;
+            s->differing |= (bit(a->index) | bit(b->index)) & s->set;
         }
     }
     return s->differing_ns != 0 && now_ns < s->differing_ns + DIFFERING_NS;

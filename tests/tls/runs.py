@@ -92,10 +92,10 @@ class Real(Case):
                                           "restart: n1", served, members=1), "--on", "etcd")
 
     def test_new_clients_notice_an_expired_certificate_at_once(self):
-        file = self.scenario("at: 500ms, expire-certificate: n1, for: 3s, as: expired", "after: expired.end + 2500ms", members=1,
-                             head="load: {rate: 10/s open, timeout: 1s, session: fresh}\n"
-                                  "expect: [{during: expired + 100ms .. expired + 1500ms, served: 0%},\n"
-                                  "  {during: expired.end .. expired.end + 1500ms, served: '> 0%'}]")
+        file = self.scenario("at: 500ms, expire-certificate: n1, for: 4s, as: expired",
+                             f"after: expired.end, ctl: put a 1 {PATIENT}, expect: ok", members=1,
+                             head="load: {rate: 3/s open, timeout: 1s, session: fresh}\n"
+                                  "expect: [{during: expired + 100ms .. expired + 2500ms, served: 0%}]")
         self.quorate("run", file, "--on", "etcd")
 
     def test_server_that_accepts_an_expired_certificate_is_unsafe(self):

@@ -14,6 +14,7 @@ static unsigned needs_lacking(const struct journal *journal)
            (journal_is_etcd(journal) ? NEEDS_QUORATED : 0) |
            (journal->epochs.count > 1 ? NEEDS_ONE_EPOCH : 0) |
            (timeouts->election_least_ns != timeouts->election_ns ? NEEDS_EQUAL_TIMEOUTS : 0) |
+           (journal->calls_held_back ? NEEDS_FREE_STREAMS : 0) |
            (journal->cut_short ? NEEDS_WHOLE_RUN : 0);
 }
 

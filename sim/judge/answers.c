@@ -300,6 +300,7 @@ static void check(const struct facts *known, struct answers_findings *found)
         .fragment_bytes = fragment_bytes(journal),
         .zero_ns = journal->zero_ns,
         .etcd = journal_is_etcd(journal),
+        .calls_held_back = journal->calls_held_back,
         .auth_strict = is_auth_strict(journal),
         .every_rule = journal_is_unmodified(journal), /* it may have bugs that are known */
         .other_clients = has_other_clients(journal),

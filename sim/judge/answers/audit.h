@@ -206,7 +206,7 @@ uint32_t audit_order_at(const struct audit *a, int64_t time_ns);
 /* Returns the time without any fault that contains this one, or NULL. */
 const struct answers_calm *audit_calm_at(const struct audit *a, int64_t time_ns);
 /* Likewise, but NULL if the client of the call may wait in vain at this time: because it stops
- * reading later, or has not noticed that the member's machine is off. */
+ * reading later, holds calls back, or has not noticed that the member's machine is off. */
 const struct answers_calm *audit_calm_of(const struct audit *a, const struct exchange *x,
                                          int64_t time_ns);
 /* Returns the time in which a connection carries so many bytes. */

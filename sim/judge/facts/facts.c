@@ -78,4 +78,5 @@ void facts_finish(struct facts *facts)
     states_finish(facts);
     addresses_finish(facts);
     alarms_find(facts);
+    facts->journal->calls_held_back = requests_exceed_streams(facts->journal);
 }

@@ -119,6 +119,11 @@ void samples_doubt_unreached(struct journal *journal);
 /* alarms.c */
 void alarms_find(struct facts *facts);
 
+/* requests.c */
+/* True if a client may have had more open calls at a member than --max-concurrent-streams. Its
+ * HTTP/2 session then holds back a call that counts as sent. */
+bool requests_exceed_streams(const struct journal *journal);
+
 /* links.c */
 void links_survey(struct facts *facts);
 

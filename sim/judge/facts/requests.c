@@ -1,5 +1,8 @@
 #include "facts/requests.h"
 
+#include "facts/flags.h"
+#include "impl.h"
+
 const struct op *op_of_call(const struct journal *journal, const struct call *call)
 {
     const struct call_client *client = call->route->client;
@@ -12,4 +15,33 @@ const struct op *op_of_call(const struct journal *journal, const struct call *ca
         }
     }
     return NULL;
+}
+
+bool requests_exceed_streams(const struct journal *journal)
+{
+    uint64_t limit = flag_lowest(journal, "max-concurrent-streams", UINT64_MAX);
+    ARRAY(const struct call *) open = {0};
+    bool exceeds = false;
+    for (size_t i = 0;
+         i < journal->calls.calls.count && limit < journal->calls.calls.count && !exceeds; i++) {
+        const struct call *call = &journal->calls.calls.items[i];
+        size_t kept = 0;
+        size_t beside = 0;
+        if (call->sent_order == CALL_NONE) {
+            continue;
+        }
+        for (size_t k = 0; k < open.count; k++) {
+            const struct call *other = open.items[k];
+            if (other->end_ns > call->queued_ns) {
+                open.items[kept++] = other;
+                beside += other->route->client == call->route->client &&
+                          strcmp(other->route->endpoint, call->route->endpoint) == 0;
+            }
+        }
+        open.count = kept;
+        *ARRAY_PUSH(journal->mem, open) = call;
+        exceeds = beside >= limit;
+    }
+    mem_free(journal->mem, open.items);
+    return exceeds;
 }

@@ -70,6 +70,7 @@ struct journal {
     enum run_phase phase;
     bool stopping; /* ends the event loop after the current event */
     bool cut_short;
+    bool calls_held_back; /* a client has exceeded --max-concurrent-streams; known at the end */
     int64_t zero_ns;
     /* when the timeline ends, as engine time; INT64_MAX: when every step has finished */
     int64_t until_ns;

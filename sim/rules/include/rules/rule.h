@@ -15,20 +15,23 @@
 #define RULE_EXCUSES_MAX 16
 
 /* The preconditions of rules: X(NAME, name for programs, the condition, why a run lacks it). */
-#define NEEDS(X)                                                                          \
-    X(ELECTIONS, "elections", "terms, votes and leaders are seen",                        \
-      "polling does not show every term, vote and leader")                                \
-    X(EVENTS, "member-events", "members report all their events",                         \
-      "polling does not show the logs, disks and states of members")                      \
-    X(SIMULATED_TIME, "simulated-time", "time is simulated", "time is real")              \
-    X(BUILT_IN, "built-in-server", "the server is the one built into the simulator",      \
-      "the server is an unmodified program")                                              \
-    X(QUORATED, "quorated", "the server is quorated", "the server is etcd")               \
-    X(ONE_EPOCH, "one-epoch", "only one cluster is founded, and none forced or restored", \
-      "a further cluster was founded, forced or restored")                                \
-    X(EQUAL_TIMEOUTS, "equal-timeouts", "all members have the same election timeout",     \
-      "members have different election timeouts")                                         \
-    X(WHOLE_RUN, "whole-run", "the run is played to its end", "an option ended the run early")
+#define NEEDS(X)                                                                               \
+    X(ELECTIONS, "elections", "terms, votes and leaders are seen",                             \
+      "polling does not show every term, vote and leader")                                     \
+    X(EVENTS, "member-events", "members report all their events",                              \
+      "polling does not show the logs, disks and states of members")                           \
+    X(SIMULATED_TIME, "simulated-time", "time is simulated", "time is real")                   \
+    X(BUILT_IN, "built-in-server", "the server is the one built into the simulator",           \
+      "the server is an unmodified program")                                                   \
+    X(QUORATED, "quorated", "the server is quorated", "the server is etcd")                    \
+    X(ONE_EPOCH, "one-epoch", "only one cluster is founded, and none forced or restored",      \
+      "a further cluster was founded, forced or restored")                                     \
+    X(EQUAL_TIMEOUTS, "equal-timeouts", "all members have the same election timeout",          \
+      "members have different election timeouts")                                              \
+    X(WHOLE_RUN, "whole-run", "the run is played to its end", "an option ended the run early") \
+    X(FREE_STREAMS, "free-streams",                                                            \
+      "no client has more open calls at a member than --max-concurrent-streams",               \
+      "a client had to hold calls back for --max-concurrent-streams")
 
 enum need {
 #define X(NAME, ...) NEED_##NAME,

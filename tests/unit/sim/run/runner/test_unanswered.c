@@ -222,6 +222,20 @@ static void test_a_large_answer_adds_the_time_of_its_transfer(void **state)
     machines = "";
 }
 
+static void test_no_answer_is_due_if_a_client_has_held_calls_back(void **state)
+{
+    (void)state;
+#define BESIDE_WATCH                                                                             \
+    "{at: 6s, via: n2, calls: [{Watch: {create_request: {key: a}}}, {Range: {key: a}, timeout: " \
+    "2s}]}"
+    machines = "flags: {max-concurrent-streams: 1}\n";
+    expect(BESIDE_WATCH, "get a", WAITS(RANGE, 2000), "");
+    expect("", "get a", WAITS(RANGE, 2000), WRONG);
+    machines = "flags: {max-concurrent-streams: 2}\n";
+    expect(BESIDE_WATCH, "get a", WAITS(RANGE, 2000), WRONG);
+    machines = "";
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -236,6 +250,7 @@ int main(void)
         cmocka_unit_test(test_a_new_leader_answers_what_it_got_without_a_leader),
         cmocka_unit_test(test_a_member_without_a_quorum_answers_from_its_own_state_at_once),
         cmocka_unit_test(test_a_call_waits_only_for_the_turns_of_a_deletion_on_its_member),
+        cmocka_unit_test(test_no_answer_is_due_if_a_client_has_held_calls_back),
         cmocka_unit_test(test_a_large_answer_adds_the_time_of_its_transfer),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -59,7 +59,8 @@ enum {
 /* What belongs on the page of a group of rules. */
 struct topic {
     const char *prefix; /* of the rule's ID, or the rule's subject */
-    /* The most telling first. Steps, leaders, restarts and damage are listed in any case. */
+    /* The most telling first; one that stands twice gets two lines in the summary. Steps, leaders,
+     * restarts and damage are listed in any case. */
     enum clue clues[TOPIC_CLUES];
     unsigned parts; /* PART_… */
 };

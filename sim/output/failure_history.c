@@ -56,8 +56,10 @@ const char *history_take_text(struct history *h)
 
 struct history_item *history_note(struct history *h, enum clue clue, int64_t time_ns)
 {
-    const struct history_item item = {
-        time_ns, clue, h->items.count, {.request = history_take_text(h)}};
+    const struct history_item item = {.time_ns = time_ns,
+                                      .clue = clue,
+                                      .number = h->items.count,
+                                      .text.request = history_take_text(h)};
     h->room[clue] -= h->room[clue] > 0;
     *PUSH(h->scene, h->items) = item;
     return &h->items.items[item.number];
@@ -181,7 +183,7 @@ static void add_faults_in_force(struct history *h)
     page_faults_in_force(h->scene, &faults);
     if (faults.len > 0) {
         buf_printf(&h->text, "in force: %s", buf_cstr(&faults));
-        history_note(h, CLUE_IN_FORCE, h->scene->time_ns);
+        history_note(h, CLUE_IN_FORCE, h->scene->time_ns)->order = UINT32_MAX;
     }
 }
 
@@ -405,6 +407,9 @@ static int by_time(const void *one, const void *other)
     const struct history_item *b = other;
     if (a->time_ns != b->time_ns) {
         return a->time_ns < b->time_ns ? -1 : 1;
+    }
+    if (a->order != b->order) {
+        return a->order < b->order ? -1 : 1;
     }
     return (a->number < b->number) - (a->number > b->number);
 }

@@ -10,7 +10,8 @@
 struct history_item {
     int64_t time_ns;
     enum clue clue;
-    size_t number; /* items are added from the newest to the oldest */
+    uint32_t order; /* of a call or message; other items come first, with 0 */
+    size_t number;  /* items are added from the newest to the oldest */
     struct exchange_text text;
 };
 

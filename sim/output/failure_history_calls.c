@@ -204,6 +204,7 @@ static void add_call(struct history *h, uint32_t index, enum clue clue, const ch
     write_sender(h, call, "to");
     call_write_request(call, &brief, &h->text);
     struct history_item *item = history_note(h, clue, is_sent ? call->sent_ns : call->queued_ns);
+    item->order = is_sent ? call->sent_order : 0;
     item->text.mark = mark;
     if (call->method == METHOD_WATCH && (clue == CLUE_CLIENT || clue == CLUE_CHANGES)) {
         write_stream(h, call);
@@ -236,7 +237,9 @@ static struct history_item *add_message(struct history *h, const struct call_mes
         strstr(buf_cstr(&h->text), "TTL") == NULL) {
         buf_add_str(&h->text, ": the lease has ended");
     }
-    return history_note(h, clue, m->at_ns);
+    struct history_item *item = history_note(h, clue, m->at_ns);
+    item->order = m->order;
+    return item;
 }
 
 /* Returns what the call is to the failure, if the judge or the search for a divergence has named
@@ -294,6 +297,7 @@ static void add_refusals(struct history *h)
 {
     const struct call_log *log = &h->journal->calls;
     const struct call *first = NULL;
+    const struct call *last = NULL;
     bool in_series = false;
     for (size_t i = 0;
          i < log->calls.count && history_wants(h, CLUE_ALARMS, log->calls.items[i].queued_ns);
@@ -302,19 +306,24 @@ static void add_refusals(struct history *h)
         bool refused =
             has_error(h, call, ERR_ETCD_NO_SPACE) || has_error(h, call, ERR_ETCD_CORRUPT);
         first = refused && !in_series ? call : first;
+        last = refused ? call : last;
         in_series =
             refused || (in_series && !(call->method == METHOD_ALARM && changes_alarm(h, call)));
     }
-    if (first != NULL) {
-        buf_printf(&h->text, "alarm %s: %s refuses a %s of %s with it%s",
-                   has_error(h, first, ERR_ETCD_NO_SPACE) ? "NOSPACE" : "CORRUPT",
-                   call_member_name(h->journal->s, first), call_method_name(first->method),
-                   first->route->client->name,
-                   in_series ? "; not disarmed before the failure" : "");
-        history_note(h, CLUE_ALARMS, first->end_ns);
-        /* The hashes by which members find corruption depend on compactions. */
-        h->room[CLUE_COMPACTIONS] |= has_error(h, first, ERR_ETCD_CORRUPT) ? 2 : 0;
+    if (first == NULL) {
+        return;
     }
+    buf_printf(&h->text, "alarm %s: %s refuses a %s of %s with it",
+               has_error(h, first, ERR_ETCD_NO_SPACE) ? "NOSPACE" : "CORRUPT",
+               call_member_name(h->journal->s, first), call_method_name(first->method),
+               first->route->client->name);
+    if (last != first) {
+        buf_add_str(&h->text, "; further refusals until ");
+        format_time(h->journal, last->end_ns, &h->text);
+    }
+    history_note(h, CLUE_ALARMS, first->end_ns);
+    /* The hashes by which members find corruption depend on compactions. */
+    h->room[CLUE_COMPACTIONS] |= has_error(h, first, ERR_ETCD_CORRUPT) ? 2 : 0;
 }
 
 static void add_calls(struct history *h)

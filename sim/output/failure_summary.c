@@ -112,7 +112,9 @@ static void choose_clues(struct choice *c)
         }
     }
     for (size_t k = 0; k < TOPIC_CLUES; k++) {
-        while ((clues[k] == CLUE_MEMBERSHIP ? k == 0 : comes_in_series(clues[k])) &&
+        while ((clues[k] == CLUE_MEMBERSHIP || clues[k] == CLUE_STEPS
+                    ? k == 0
+                    : comes_in_series(clues[k])) &&
                choose(c, clues[k])) {
         }
     }

@@ -383,9 +383,9 @@ void run_go(struct run *run)
         bool excused = run->s->unbounded && run->timeline->beyond_budget;
         if (!run->journal->settle.done && run->journal->failures.count == 0 &&
             !run->journal->cut_short && !excused) {
-            const char *text =
-                journal_text(run->journal, "no progress within %llds after everything was healed",
-                             (long long)(settle_ns(run) / SEC_NS));
+            const char *text = journal_text(
+                run->journal, "no progress within %llds after everything was healed\n%s",
+                (long long)(settle_ns(run) / SEC_NS), settle_awaited(run->timeline));
             rule_broken(run->journal, RULE_SETTLE, (struct breach){.text = text});
         }
     }

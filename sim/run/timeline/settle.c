@@ -7,13 +7,35 @@
 #include "impl.h"
 #include "journal/judging.h"
 
+/* Returns true if the command has succeeded; otherwise keeps its error. */
+static bool has_succeeded(struct timeline *t, const char *command, struct task *node)
+{
+    struct slice error = last_lines_of(task_output(node, ENV_STDERR), 1);
+    t->settle_error =
+        node->exit_code == 0
+            ? NULL
+            : journal_text(t->journal,
+                           "the last command of the settle phase, %s, has ended with: %.*s",
+                           command, (int)error.len, (const char *)error.ptr);
+    return node->exit_code == 0;
+}
+
+const char *settle_awaited(const struct timeline *t)
+{
+    enum settle_stage stage = t->settle.stage;
+    return t->settle_error != NULL ? t->settle_error
+           : stage == SETTLE_AGREE || stage == SETTLE_FOLLOW
+               ? "the settle phase waits for the members to serve clients and have the same state"
+               : "the settle phase waits for the answer to its command";
+}
+
 static void on_read(struct task *node, void *data)
 {
     struct timeline *t = data;
     if (t->journal->phase == RUN_OVER) {
         return;
     }
-    bool ok = node->exit_code == 0;
+    bool ok = has_succeeded(t, "`get \"\" --prefix`", node);
     settle_answered(&t->settle, ok);
     if (ok && t->settle.stage != SETTLE_READ) {
         t->journal->settle.done = true;
@@ -47,7 +69,7 @@ static void on_put(struct task *node, void *data)
     while (strcmp(t->journal->ops.items[op].client, "settle") != 0) {
         op--;
     }
-    bool ok = node->exit_code == 0;
+    bool ok = has_succeeded(t, "a write", node);
     journal_end_op(t->journal, op, ok ? LOAD_OK : LOAD_UNKNOWN, "");
     settle_answered(&t->settle, ok);
 }
@@ -152,7 +174,7 @@ static void on_changed(struct task *node, void *data)
 {
     struct timeline *t = data;
     if (t->journal->phase != RUN_OVER) {
-        settle_answered(&t->settle, node->exit_code == 0);
+        settle_answered(&t->settle, has_succeeded(t, "`member update`", node));
     }
 }
 

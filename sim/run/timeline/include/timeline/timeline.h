@@ -161,6 +161,7 @@ struct timeline {
     /* State of the settle phase, for settle.c. */
     struct settle settle;
     size_t settle_tries;
+    const char *settle_error; /* of its last command; NULL: that has succeeded */
     size_t change_tries;
     size_t ledger_tries;
     struct engine_event
@@ -221,6 +222,8 @@ bool keys_begin(struct timeline *t);
 
 /* settle.c */
 void settle_begin(struct timeline *t);
+/* Returns a sentence that says what the settle phase is waiting for. */
+const char *settle_awaited(const struct timeline *t);
 
 /* timeline.c */
 /* Creates the timeline of the scenario in the journal, from the memory of the journal. */

@@ -215,10 +215,12 @@ static void add_details(const struct survey *survey, const struct finding *f, st
         break;
     case RESULT_NOT_SEEN:
         if (expected) {
-            tell_item(f, NULL, &d->differing,
-                      "expected, but not seen in %llu run%s. The runs may have missed its timing, "
-                      "or this build has a correction",
-                      (unsigned long long)f->runs, f->runs == 1 ? "" : "s");
+            tell_item(f, NULL, &d->differing, "expected, but not seen in %llu run%s. %s",
+                      (unsigned long long)f->runs, f->runs == 1 ? "" : "s",
+                      f->real
+                          ? "Real processes often miss its timing, so this is no sign of a "
+                            "correction; try it alone with --only"
+                          : "The runs may have missed its timing, or this build has a correction");
         }
         break;
     case RESULT_HIDDEN:
@@ -226,7 +228,10 @@ static void add_details(const struct survey *survey, const struct finding *f, st
                   f->hidden.text);
         break;
     case RESULT_UNDECIDED:
-        tell_item(f, f->undecided.command, &d->open, "%s", f->undecided.text);
+        tell_item(f, f->undecided.command, &d->open, "%s%s", f->undecided.text,
+                  strstr(f->undecided.text, "machine/starved") != NULL
+                      ? "; try it on an idle machine, or alone with --only"
+                      : "");
         break;
     case RESULT_NOT_RUN:
         tell_item(f, NULL, &d->open, "%s", f->not_run != NULL ? f->not_run : "interrupted");

@@ -137,7 +137,9 @@ static bool wants(struct campaign_sink *sink, const struct scenario *s)
     if (f == NULL || !is_due(a, f)) {
         return false;
     }
-    if (target_refusals(a->target, s, &why) > 0) {
+    if (f->bug->needs_votes && target_is_real(a->target)) {
+        f->not_run = "only the simulator sees the votes that show it";
+    } else if (target_refusals(a->target, s, &why) > 0) {
         const char *reason = strstr(buf_cstr(&why) + strlen(s->path), ": ") + 2;
         f->not_run = mem_strdup(why.mem, reason, strcspn(reason, "\n"));
     }

@@ -246,7 +246,8 @@ class Bugs(Case):
             file.write(f'#!/bin/sh\n[ "$1" = --version ] && echo "etcd Version: 3.7.1" && exit\n'
                        f'exec {shutil.which("etcd")} "$@"\n')
         os.chmod(file.name, 0o755)
-        rows = self.rows("etcd", "--only", "progress-below-start", code=1, preexec_fn=forbid_seccomp)
+        rows = self.rows("etcd", "--only", "progress-below-start,update-forgets-learner", code=1, preexec_fn=forbid_seccomp)
+        self.assertEqual(rows["update-forgets-learner"]["result"], "not run")
         row = rows["progress-below-start"]
         self.assertEqual([row[key] for key in ("result", "expected", "differs", "simulated")], ["shows", False, True, False])
         self.assertIn("watch/progress", self.quorate(*shlex.split(row["command"])[1:], code=1))

@@ -123,6 +123,10 @@ static void check_bug(void (*run)(void), enum bug_name name, const char *version
         match = judge(run, bug->fixed[0]);
         assert_true(match.bug == NULL && match.resembles == bug);
     }
+    target.etcd = false; /* the same failure of quorated is never a bug of etcd */
+    match = judge(run, version);
+    target.etcd = true;
+    assert_true(match.bug == NULL && match.resembles == NULL);
     wrong = true;
     match = judge(run, version);
     assert_true(match.bug == NULL && match.resembles == NULL);

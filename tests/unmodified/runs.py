@@ -357,6 +357,18 @@ class Faults(Case):
         self.assertRegex(self.quorate("run", file, *ON, "--story"),
                          r"(?s)start n1.*writes: MUST -> CANNOT.*n1, n2 healed: a write passed")
 
+    def test_a_promotion_is_read_from_the_log_but_not_the_changes_before_it(self):
+        file = self.scenario('ctl: "member add n3 --learner --peer-urls=${n3.peer}", via: n1',
+                             'after: 100ms, ctl: "member remove ${n3.id}", via: n1',
+                             'ctl: "member add n2 --learner --peer-urls=${n2.peer}", via: n1', "start: n2", "at: 990ms, crash: n2",
+                             "at: 1s, disk: {member: n1, stall: true}, for: 100ms",
+                             'at: 1s, ctl: "member promote ${n2.id} --command-timeout=50ms", via: n1',
+                             "at: 1104ms, crash: n1, for: 100ms", head="until: 2s")
+        said = self.quorate("run", file, *ON, "--story")
+        changes = re.findall(r"(?m)^ +1\.\d+ +n1 +configuration: (.*?)  ", said)
+        self.assertIn(changes, (["voters n1 n2"], ["voters n2 n1"]))
+        self.assertIn("n1, n2 healed: a write passed", said)
+
     def test_a_member_with_a_loopback_address_is_followed(self):
         self.quorate("run", self.scenario("ctl: put a 1", members='{n1: {client: "127.0.0.1:2379", peer: "127.0.0.1:2380"}}'), *ON)
         both = 'start: {member: n1, flags: {listen-client-urls: "http://127.0.0.1:2379,http://10.0.0.1:2379"}}'

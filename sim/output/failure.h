@@ -100,15 +100,21 @@ struct scene {
     size_t summary_room; /* how many lines it should have at most */
 };
 
+/* failure_topics.c */
+/* The scene needs its failure, and the members that this names. */
+const struct topic *topic_of(const struct scene *scene);
+extern const struct topic topic_of_divergence;
+bool scene_has_clue(const struct scene *scene, enum clue clue);
+/* True if the failure names the part of the server that calls of this method change. */
+bool scene_names_part(const struct scene *scene, enum call_method method);
+
 /* failure_scene.c */
 struct scene scene_of(const struct journal *journal, const struct failure *f, struct mem *mem);
-bool scene_has_clue(const struct scene *scene, enum clue clue);
 /* True if the text of a call has one of the scene's users or roles, or turns authentication on or
  * off. */
 bool scene_has_name(const struct scene *scene, const char *text);
 /* Returns the members that a text names. */
 uint64_t scene_members_in(const struct journal *journal, const char *text);
-extern const struct topic topic_of_divergence;
 /* True if the call is one of those that have failed as a whole. */
 bool scene_is_of_client(const struct scene *scene, const struct call *call);
 /* Returns the last event that is not after the time; without a record, that of the failure. */

@@ -1,15 +1,16 @@
 /* The part of the failure page that lists what happened before: the calls, steps and events that
- * belong to the topic of the rule, in the order of time. */
+ * belong to the topic of the rule, in the order of time; and the choice of those that
+ * its last lines repeat. */
 #include <stdlib.h>
 
 #include "failure_history.h"
 
-#define ALWAYS_SHOWN 3             /* of each clue that every page has */
-#define RIVAL_NS     (100 * MS_NS) /* a shorter time with two leaders is usual */
-#define FEW_CALLS    16
-#define HEAL         "heal "
-#define FEW_PROOFS   4 /* a longer proof is not listed again */
-#define ITEM_LINES   3
+#define ALWAYS_SHOWN  3 /* of each clue that every page has */
+#define FEW_CALLS     16
+#define FEW_PROOFS    4 /* a longer proof is not listed again */
+#define SUMMARY_LINES 2
+#define PROOFS_MOST   3
+#define ITEM_LINES    3
 
 /* How many of each clue are listed. */
 static const uint8_t limits[CLUE_COUNT] = {
@@ -65,336 +66,139 @@ struct history_item *history_note(struct history *h, enum clue clue, int64_t tim
     return &h->items.items[item.number];
 }
 
-/* Steps and members -----------------------------------------------------------------------------*/
+/* The summary -----------------------------------------------------------------------------------*/
 
-static bool is_in_scene(const struct history *h, const char *name)
-{
-    for (size_t i = 0; i < h->journal->member_count; i++) {
-        if (strcmp(h->journal->members[i].spec->name, name) == 0) {
-            return (h->scene->members & bit(i)) != 0;
-        }
-    }
-    return false;
-}
+struct choice {
+    const struct history *h;
+    uint8_t *lines; /* for each item: how many it gets; 0: it is not chosen */
+    size_t room;
+};
 
-static enum clue clue_of_row(const struct history *h, const struct row *row)
+/* True if the item is, or is followed by, the end of an alarm well before the failure. */
+static bool is_disarmed(const struct history *h, const struct history_item *item)
 {
-    struct slice text = slice_str(row->text);
-    if (row->time_ns < h->journal->zero_ns && h->scene->time_ns >= h->journal->zero_ns) {
-        return CLUE_END_OF_LIST; /* the warm-up */
-    }
-    if (strcmp(row->who, "step") == 0 || strcmp(row->who, "settle") == 0) {
-        uint64_t named = scene_members_in(h->journal, row->text);
-        return named == 0 || (named & h->scene->members) != 0 ? CLUE_STEPS : CLUE_OTHER_STEPS;
-    }
-    if (strcmp(row->who, "op") == 0) {
-        return text_find(text, "snapshot restore ") >= 0 ? CLUE_EPOCH : CLUE_END_OF_LIST;
-    }
-    if (slice_starts_with(text, "leader")) {
-        return CLUE_LEADERS;
-    }
-    if (!is_in_scene(h, row->who)) {
-        return CLUE_END_OF_LIST;
-    }
-    if (slice_starts_with(text, "configuration: ")) {
-        return CLUE_MEMBERSHIP;
-    }
-    bool restarts =
-        slice_starts_with(text, "boot ") || slice_starts_with(text, "exits ") ||
-        slice_starts_with(text, "crashes ") ||
-        (slice_starts_with(text, "took a snapshot") && strstr(h->scene->text, "snap") != NULL) ||
-        (text_find(text, " a snapshot at ") >= 0 && !slice_starts_with(text, "took "));
-    bool is_role = h->scene->members != UINT64_MAX && text_find(text, ", term ") >= 0;
-    return restarts ? CLUE_RESTARTS : is_role ? CLUE_ROLES : CLUE_END_OF_LIST;
-}
-
-/* Appends when the fault of a row has ended, if a later row says that. */
-static void add_end(struct history *h, const struct row *fault)
-{
-    const struct row *end = h->journal->rows.items + h->journal->rows.count;
-    for (const struct row *row = fault + 1; row < end; row++) {
-        if (slice_starts_with(slice_str(row->text), HEAL) &&
-            strcmp(row->text + strlen(HEAL), fault->text) == 0) {
-            buf_add_str(&h->text, ", until ");
-            format_time(h->journal, row->time_ns, &h->text);
-            return;
-        }
-    }
-}
-
-/* True if the row ends a fault that an earlier row has begun. */
-static bool is_end(const struct history *h, const struct row *row)
-{
-    for (const struct row *fault = row;
-         slice_starts_with(slice_str(row->text), HEAL) && fault-- > h->journal->rows.items;) {
-        if (strcmp(row->text + strlen(HEAL), fault->text) == 0) {
+    for (; item < h->items.items + h->items.count && item->time_ns < h->scene->from_ns - SEC_NS;
+         item++) {
+        if (item->clue == CLUE_ALARMS && strstr(item->text.request, "DEACTIVATE") != NULL) {
             return true;
         }
     }
     return false;
 }
 
-static void add_compactions(struct history *h)
+/* False for the end of a fault, and for what is long past. */
+static bool is_telling(const struct history *h, const struct history_item *item)
 {
-    const struct record *record = h->journal->record;
-    revision_t listed = 0;
-    size_t count = 0;
-    for (size_t i = record->compactions.count; i-- > 0 && count < limits[CLUE_COMPACTIONS];) {
-        const struct record_compaction *c = &record->compactions.items[i];
-        if ((h->scene->members & bit(c->member)) != 0 && c->time_ns <= h->scene->time_ns &&
-            c->revision != listed) {
-            buf_printf(&h->text, "%s is compacted at revision %lld",
-                       h->journal->members[c->member].spec->name, (long long)c->revision);
-            history_note(h, CLUE_COMPACTIONS, c->time_ns);
-            listed = c->revision;
-            count++;
+    static const char *const endings[] = {
+        "step: start ",          "step: heal ",       "step: resume ",
+        "step: skipped",         ": boot 1, term 0,", ": exits by itself",
+        ": the lease has ended", "settle: ",          "op: ",
+        ": AuthEnable as "};
+    const char *text = item->text.request;
+    if (item->clue == CLUE_FAILED || item->clue == CLUE_EARLIER) {
+        return true;
+    }
+    /* A start with flags or another directory is more than the end of a fault. */
+    bool is_plain =
+        item->clue != CLUE_STEPS || (strstr(text, " --") == NULL && strstr(text, " with ") == NULL);
+    for (size_t i = 0; i < sizeof(endings) / sizeof(endings[0]) && is_plain; i++) {
+        const char *at = strstr(text, endings[i]);
+        if (at != NULL && (at == text || endings[i][0] == ':')) {
+            return false;
         }
     }
+    if ((item->time_ns <= h->journal->zero_ns - (item->clue != CLUE_LEADERS) &&
+         h->scene->from_ns >= h->journal->zero_ns) ||
+        (item->clue == CLUE_ALARMS && is_disarmed(h, item))) {
+        return false; /* the warm-up, or an alarm of the past */
+    }
+    bool lasts = item->clue == CLUE_VOTES || item->clue == CLUE_ALARMS ||
+                 item->clue == CLUE_PERMISSIONS || item->clue == CLUE_DAMAGE ||
+                 item->clue == CLUE_EPOCH ||
+                 (item->clue == CLUE_MEMBERSHIP && h->scene->topic->clues[0] == CLUE_MEMBERSHIP);
+    /* The line `seen` has the cause of a known bug. */
+    bool is_known = h->scene->f->match.bug != NULL && h->scene->proof != NULL &&
+                    h->scene->diverged.text == NULL;
+    return lasts || item->time_ns >= h->scene->from_ns - (is_known ? 0 : RECENT_NS);
 }
 
-/* True if the last configuration in an earlier row of the scene is the same. */
-static bool repeats_config(const struct history *h, const struct row *row)
+/* Chooses the newest item of a clue that is not chosen yet. Returns false if there is none, or no
+ * room. */
+static bool choose(struct choice *c, enum clue clue)
 {
-    for (const struct row *before = row; before-- > h->journal->rows.items;) {
-        if (clue_of_row(h, before) == CLUE_MEMBERSHIP) {
-            return strcmp(before->text, row->text) == 0;
+    const struct history *h = c->h;
+    for (size_t i = h->items.count; i-- > 0 && c->room > 0;) {
+        const struct history_item *item = &h->items.items[i];
+        if (c->lines[i] == 0 && item->clue == clue && is_telling(h, item)) {
+            struct buf text = {.mem = h->scene->mem};
+            size_t most = SUMMARY_LINES + (clue == CLUE_FAILED || clue == CLUE_CLIENT);
+            page_exchange(h->journal, item->time_ns, item->text, c->room < most ? c->room : most,
+                          &text);
+            c->lines[i] = (uint8_t)page_count_lines(buf_slice(&text));
+            c->room -= c->lines[i];
+            return true;
         }
     }
     return false;
 }
 
-static void add_rows(struct history *h)
+static bool comes_in_series(enum clue clue)
 {
-    for (size_t i = h->journal->rows.count; i-- > 0;) {
-        const struct row *row = &h->journal->rows.items[i];
-        enum clue clue = clue_of_row(h, row);
-        if (history_wants(h, clue, row->time_ns) && !is_end(h, row) &&
-            !(clue == CLUE_MEMBERSHIP && repeats_config(h, row))) {
-            buf_printf(&h->text, "%s: %s", row->who, row->text);
-            add_end(h, row);
-            history_note(h, clue, row->time_ns);
+    return clue == CLUE_LOG || clue == CLUE_ALARMS || clue == CLUE_VOTES || clue == CLUE_RENEWALS ||
+           clue == CLUE_DAMAGE || clue == CLUE_CHANGES || clue == CLUE_STREAM ||
+           clue == CLUE_CLIENT;
+}
+
+static void choose_faults(struct choice *c)
+{
+    bool any = choose(c, CLUE_STEPS);
+    if (!choose(c, CLUE_IN_FORCE) && !any) {
+        (void)choose(c, CLUE_OTHER_STEPS);
+    }
+}
+
+static void choose_clues(struct choice *c)
+{
+    const struct scene *scene = c->h->scene;
+    const enum clue *clues = scene->topic->clues;
+    (void)choose(c, CLUE_EPOCH);
+    if (scene->f->calls.client != NULL) {
+        (void)choose(c, CLUE_CLIENT);
+    }
+    for (size_t k = 0; k < TOPIC_CLUES; k++) {
+        if (clues[k] == CLUE_STEPS) {
+            choose_faults(c);
+        } else {
+            (void)choose(c, clues[k]);
+        }
+        if (k < PROOFS_MOST) {
+            (void)choose(c, CLUE_PROOF);
+        }
+    }
+    for (size_t k = 0; k < TOPIC_CLUES; k++) {
+        while ((clues[k] == CLUE_MEMBERSHIP || clues[k] == CLUE_STEPS
+                    ? k == 0
+                    : comes_in_series(clues[k])) &&
+               choose(c, clues[k])) {
         }
     }
 }
 
-static void add_faults_in_force(struct history *h)
+static void summarize(const struct history *h)
 {
-    struct buf faults = {.mem = h->scene->mem};
-    page_faults_in_force(h->scene, &faults);
-    if (faults.len > 0) {
-        buf_printf(&h->text, "in force: %s", buf_cstr(&faults));
-        history_note(h, CLUE_IN_FORCE, h->scene->time_ns)->order = UINT32_MAX;
+    struct scene *scene = h->scene;
+    size_t taken = page_count_lines(buf_slice(&scene->summary));
+    struct choice c = {h, mem_zalloc(scene->mem, h->items.count, 1),
+                       scene->summary_room > taken ? scene->summary_room - taken : 0};
+    (void)choose(&c, CLUE_FAILED);
+    (void)choose(&c, CLUE_EARLIER);
+    if (!scene->diverged.explains) {
+        choose_clues(&c);
     }
-}
-
-static void add_epoch(struct history *h, size_t index)
-{
-    const struct epoch *e = &h->journal->epochs.items[index];
-    bool restored = e->origin == EPOCH_DECREED && !e->forced;
-    buf_printf(&h->text, "%s %s", h->journal->members[e->member].spec->name,
-               e->origin == EPOCH_FOUNDED ? "founds another cluster"
-               : e->origin == EPOCH_REWOUND
-                   ? "begins a new cluster with a quorum of emptied disks or old copies"
-               : e->forced  ? "forces a new cluster"
-               : e->of_etcd ? "begins a cluster that is restored from a backup in etcd's format"
-                            : "begins a cluster that is restored from a backup");
-    if (e->origin == EPOCH_DECREED) {
-        epoch_words_start(h->journal, index, &h->text);
-        buf_add_str(&h->text, "; it lacks ");
-        epoch_words_lost(h->journal, index, &h->text);
-    }
-    history_note(h, CLUE_EPOCH, e->time_ns);
-    if (restored) { /* for the command that has restored it */
-        h->room[CLUE_EPOCH] = 1;
-    }
-}
-
-/* Adds how the clusters of the members have begun, except for the first one. */
-static void add_epochs(struct history *h)
-{
-    const struct journal *journal = h->journal;
-    bool *has = mem_zalloc(h->scene->mem, journal->epochs.count + 1, sizeof(bool));
-    for (size_t i = 0; i < journal->member_count; i++) {
-        size_t epoch = epoch_of_machine(journal, i, h->scene->time_ns);
-        if ((h->scene->members & bit(i)) != 0 && epoch < journal->epochs.count) {
-            has[epoch] = true;
-        }
-    }
-    for (size_t i = journal->epochs.count; i-- > 1;) {
-        if (has[i]) {
-            has[journal->epochs.items[i].parent] = true;
-            add_epoch(h, i);
-        }
-    }
-}
-
-/* Adds the last warnings, each text of a member once. */
-static void add_warnings(struct history *h)
-{
-    const struct warning *listed[ALWAYS_SHOWN];
-    size_t count = 0;
-    for (size_t i = h->journal->warnings.count; i-- > 0 && count < ALWAYS_SHOWN;) {
-        const struct warning *w = &h->journal->warnings.items[i];
-        uint64_t members = bit(w->member) | (w->about != SIZE_MAX ? bit(w->about) : 0);
-        bool is_new = (h->scene->members & members) != 0 &&
-                      w->time_ns >= h->scene->from_ns - RECENT_NS &&
-                      w->time_ns >= h->journal->zero_ns;
-        /* Each end of a member and each cut causes this one. */
-        is_new = is_new && (h->scene->f->verdict == VERDICT_STALLED ||
-                            strcmp(w->text, "peer became inactive") != 0);
-        for (size_t k = 0; k < count; k++) {
-            is_new =
-                is_new && (listed[k]->member != w->member || strcmp(listed[k]->text, w->text) != 0);
-        }
-        if (is_new && history_wants(h, CLUE_WARNINGS, w->time_ns)) {
-            listed[count++] = w;
-            buf_printf(&h->text, "%s warns", h->journal->members[w->member].spec->name);
-            if (w->about != SIZE_MAX) {
-                buf_printf(&h->text, " about %s", h->journal->members[w->about].spec->name);
-            }
-            buf_printf(&h->text, ": %s", w->text);
-            history_note(h, CLUE_WARNINGS, w->time_ns);
-        }
-    }
-}
-
-/* Adds the last time in which a member led although another one had been elected. */
-static void add_rival_leader(struct history *h)
-{
-    const struct role_change *roles = h->journal->roles.items;
-    const struct role_change *leads[SCENARIO_MEMBERS_MAX] = {NULL};
-    const struct role_change *old = NULL;
-    const struct role_change *new = NULL;
-    int64_t until_ns = h->scene->time_ns;
-    for (size_t i = 0; i < h->journal->roles.count && roles[i].time_ns <= h->scene->time_ns; i++) {
-        const struct role_change *c = &roles[i];
-        bool begins = !c->down && c->role == OBS_LEADER;
-        if (old != NULL && leads[c->member] == old) {
-            until_ns = c->time_ns;
-        }
-        leads[c->member] = begins ? c : NULL;
-        for (size_t k = 0; k < h->journal->member_count && begins; k++) {
-            if (leads[k] != NULL && leads[k]->term < c->term && leads[k] != old) {
-                old = leads[k];
-                new = c;
-                until_ns = h->scene->time_ns;
-            }
-        }
-    }
-    if (old != NULL &&
-        until_ns - new->time_ns >= RIVAL_NS &&until_ns >= h->scene->from_ns - RECENT_NS) {
-        buf_printf(&h->text, "%s has led term %llu for ",
-                   h->journal->members[old->member].spec->name, (unsigned long long)old->term);
-        print_took(until_ns - new->time_ns, &h->text);
-        buf_printf(&h->text, " after %s was elected in term %llu",
-                   h->journal->members[new->member].spec->name, (unsigned long long)new->term);
-        history_note(h, CLUE_LEADERS, until_ns);
-    }
-}
-
-/* If there is no leader at the failure, adds how often each member has campaigned since the last
- * one. */
-static void add_campaigns(struct history *h)
-{
-    const struct journal *journal = h->journal;
-    size_t campaigns[SCENARIO_MEMBERS_MAX] = {0};
-    uint64_t leaders = 0;
-    int64_t since_ns = NEVER_NS;
-    for (size_t i = 0;
-         i < journal->roles.count && journal->roles.items[i].time_ns <= h->scene->time_ns; i++) {
-        const struct role_change *c = &journal->roles.items[i];
-        if (leaders != 0) {
-            memset(campaigns, 0, sizeof(campaigns));
-            since_ns = c->time_ns;
-        }
-        leaders = !c->down && c->role == OBS_LEADER ? leaders | bit(c->member)
-                                                    : leaders & ~bit(c->member);
-        campaigns[c->member] +=
-            !c->down && (c->role == OBS_CANDIDATE || c->role == OBS_PRE_CANDIDATE);
-    }
-    if (leaders != 0 || since_ns == NEVER_NS || h->scene->f->verdict != VERDICT_STALLED) {
-        return;
-    }
-    buf_add_str(&h->text, "no leader since ");
-    format_time(journal, since_ns, &h->text);
-    buf_add_str(&h->text, "; campaigns:");
-    for (size_t i = 0, count = 0; i < journal->member_count; i++) {
-        if (journal->members[i].ever_started) {
-            buf_printf(&h->text, "%s %zu of %s", count++ > 0 ? "," : "", campaigns[i],
-                       journal->members[i].spec->name);
-        }
-    }
-    history_note(h, CLUE_LEADERS, h->scene->time_ns);
-    h->scene->from_ns = since_ns < h->scene->from_ns ? since_ns : h->scene->from_ns;
-    h->room[CLUE_VOTES] = limits[CLUE_VOTES] / (scene_has_clue(h->scene, CLUE_VOTES) ? 1 : 2);
-}
-
-/* The messages by which etcd tells what polling does not show. */
-static enum clue clue_of_log(struct slice text)
-{
-    static const struct {
-        const char *message;
-        enum clue clue;
-    } messages[] = {
-        {"compact tree index", CLUE_COMPACTIONS}, {"alarm raised", CLUE_ALARMS},
-        {"found different", CLUE_ALARMS},         {"same compact revision", CLUE_ALARMS},
-        {"failed to save", CLUE_DAMAGE},          {"restarting local member", CLUE_RESTARTS},
-        {"applied snapshot", CLUE_RESTARTS},      {"repaired", CLUE_DAMAGE}};
-    for (size_t i = 0; i < sizeof(messages) / sizeof(messages[0]); i++) {
-        if (slice_starts_with(text, messages[i].message)) {
-            return messages[i].clue;
-        }
-    }
-    return CLUE_END_OF_LIST;
-}
-
-static enum clue clue_of_line(const struct record_line *line, bool in_scene)
-{
-    struct slice kind = slice_str(line->kind);
-    struct slice text = slice_str(line->text);
-    if (slice_eq_str(kind, "vote") ||
-        (slice_eq_str(kind, "role") &&
-         (slice_starts_with(text, "candidate") || text_find(text, " votes ") >= 0))) {
-        return CLUE_VOTES;
-    }
-    if (!in_scene) {
-        return CLUE_END_OF_LIST;
-    }
-    if (slice_eq_str(kind, "append") || slice_eq_str(kind, "truncate") ||
-        slice_eq_str(kind, "persisted") || slice_eq_str(kind, "commit")) {
-        return CLUE_LOG;
-    }
-    return slice_eq_str(kind, "damage") ? CLUE_DAMAGE
-           : slice_eq_str(kind, "log")  ? clue_of_log(text)
-                                        : CLUE_END_OF_LIST;
-}
-
-static void add_without_caller(struct slice line, struct buf *out)
-{
-    ptrdiff_t at = text_find(line, "(caller: ");
-    struct slice rest = slice_from(line, at >= 0 ? (size_t)at : line.len);
-    buf_add(out, line.ptr, line.len - rest.len);
-    (void)slice_cut(&rest, ',');
-    buf_add_str(out, rest.len > 0 ? "(" : "");
-    buf_add_slice(out, slice_from(rest, 1));
-}
-
-static void add_lines(struct history *h)
-{
-    const struct record *record = h->journal->record;
-    for (size_t i = record->lines.count; i-- > 0;) {
-        const struct record_line *line = &record->lines.items[i];
-        size_t member = scene_member_of(h->journal, line->node);
-        bool in_warm_up =
-            line->time_ns < h->journal->zero_ns && h->scene->time_ns >= h->journal->zero_ns;
-        if (member == SIZE_MAX || (in_warm_up && strcmp(line->kind, "log") == 0)) {
-            continue;
-        }
-        enum clue clue = clue_of_line(line, (h->scene->members & bit(member)) != 0);
-        if (history_wants(h, clue, line->time_ns)) {
-            buf_printf(&h->text, "%s %s: ", h->journal->members[member].spec->name, line->kind);
-            add_without_caller(slice_str(line->text), &h->text);
-            history_note(h, clue, line->time_ns);
+    for (size_t i = 0; i < h->items.count; i++) {
+        if (c.lines[i] > 0) {
+            page_exchange(h->journal, h->items.items[i].time_ns, h->items.items[i].text, c.lines[i],
+                          &scene->summary);
         }
     }
 }
@@ -442,20 +246,9 @@ void page_history(struct scene *scene, struct buf *out)
         calls++;
     }
     h.room[CLUE_ANY_CALL] = calls <= FEW_CALLS ? FEW_CALLS : 0;
-    /* Of items with the same time, those that are added later are listed first. */
-    add_faults_in_force(&h);
-    add_campaigns(&h);
-    add_epochs(&h);
-    add_warnings(&h);
     history_add_calls(&h);
-    if (h.journal->record != NULL) {
-        add_lines(&h);
-    }
-    if (h.journal->record != NULL && scene_has_clue(scene, CLUE_COMPACTIONS)) {
-        add_compactions(&h);
-    }
-    add_rival_leader(&h);
-    add_rows(&h);
+    history_add_streams(&h);
+    history_add_members(&h);
     if (h.items.count == 0) {
         return;
     }
@@ -468,5 +261,5 @@ void page_history(struct scene *scene, struct buf *out)
             page_exchange(h.journal, item->time_ns, item->text, ITEM_LINES, out);
         }
     }
-    history_summarize(&h);
+    summarize(&h);
 }

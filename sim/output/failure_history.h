@@ -37,9 +37,19 @@ const char *history_take_text(struct history *h);
 
 /* failure_history_calls.c */
 void history_add_calls(struct history *h);
+/* Returns what the call is to the failure if a judge or the search for a divergence has named it;
+ * otherwise CLUE_END_OF_LIST. `told` gets the call in the proof, or NULL. */
+enum clue history_role_of(const struct scene *scene, uint32_t index,
+                          const struct contradicting_call **told);
+/* Writes the client, "to" or "from", and the member. */
+void history_write_sender(struct history *h, const struct call *call, const char *direction);
 
-/* failure_summary.c */
-/* Appends the most telling items, which are in the order of time, to the summary of the scene. */
-void history_summarize(const struct history *h);
+/* failure_history_streams.c */
+void history_add_streams(struct history *h);
+struct history_item *history_add_message(struct history *h, const struct call_message *m,
+                                         enum clue clue);
+
+/* failure_history_members.c */
+void history_add_members(struct history *h);
 
 #endif

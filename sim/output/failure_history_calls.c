@@ -1,11 +1,10 @@
-/* Chooses the calls and messages that belong to a failure. */
+/* Chooses the calls that belong to a failure. */
 #include "failure_history.h"
 #include "journal/call_parts.h"
 #include "pb/rpc.pb-c.h"
 #include "rules/table.h"
 
 #define CALLS_SEARCHED 200000
-#define SILENCE_NS     (500 * MS_NS)
 
 static bool has_error(const struct history *h, const struct call *call, int error)
 {
@@ -89,40 +88,18 @@ static enum clue clue_of_method(const struct history *h, const struct call *call
     }
 }
 
-/* Returns the words by which a failure names the part of the server that the call changes: the
- * part of the state that differs, and the folder of a failed assertion. */
-static const char *const *names_of_part(enum call_method m)
-{
-    static const char *const names[][2] = {
-        {"their users", "auth/"},   {"their alarms", "alarm"},     {"their members", "member"},
-        {"their leases", "lease/"}, {"their keys", "core/watch/"}, {"their keys", "core/mvcc/"}};
-    return names[m >= METHOD_AUTH_ENABLE                                   ? 0
-                 : m == METHOD_ALARM                                       ? 1
-                 : m >= METHOD_MEMBER_ADD && m <= METHOD_MEMBER_PROMOTE    ? 2
-                 : m >= METHOD_LEASE_GRANT && m <= METHOD_LEASE_KEEP_ALIVE ? 3
-                 : m == METHOD_WATCH                                       ? 4
-                                                                           : 5];
-}
-
-static bool names_part(const struct scene *scene, enum call_method method)
-{
-    const char *const *names = names_of_part(method);
-    return (method != METHOD_WATCH && strstr(scene->text, names[0]) != NULL) ||
-           strstr(scene->text, names[1]) != NULL;
-}
-
 /* True if the call may have changed the part that the failure names; any part, if it names none. */
 static bool is_change(const struct history *h, const struct call *call)
 {
     bool names_any = false;
     for (enum call_method method = 0; method < METHOD_COUNT; method++) {
-        names_any = names_any || names_part(h->scene, method);
+        names_any = names_any || scene_names_part(h->scene, method);
     }
     if (call_is_refused(call) || (call->method == METHOD_ALARM && !changes_alarm(h, call))) {
         return false;
     }
-    bool is_named = names_part(h->scene, call->method) ||
-                    (call->method == METHOD_LEASE_REVOKE && names_part(h->scene, METHOD_PUT));
+    bool is_named = scene_names_part(h->scene, call->method) ||
+                    (call->method == METHOD_LEASE_REVOKE && scene_names_part(h->scene, METHOD_PUT));
     return names_any ? is_named && (call_may_change(call) || call->method == METHOD_WATCH)
                      : call_may_change(call);
 }
@@ -165,7 +142,7 @@ static enum clue clue_of_call(const struct history *h, const struct call *call)
     return is_own && h->room[CLUE_CLIENT] > 0 ? CLUE_CLIENT : CLUE_ANY_CALL;
 }
 
-static void write_sender(struct history *h, const struct call *call, const char *direction)
+void history_write_sender(struct history *h, const struct call *call, const char *direction)
 {
     buf_printf(&h->text, "%s %s %s: ", call->route->client->name, direction,
                call_member_name(h->journal->s, call));
@@ -201,7 +178,7 @@ static void add_call(struct history *h, uint32_t index, enum clue clue, const ch
     if (clue == CLUE_FAILED || clue == CLUE_EARLIER) {
         buf_printf(&h->text, "call %u, ", index + 1);
     }
-    write_sender(h, call, "to");
+    history_write_sender(h, call, "to");
     call_write_request(call, &brief, &h->text);
     struct history_item *item = history_note(h, clue, is_sent ? call->sent_ns : call->queued_ns);
     item->order = is_sent ? call->sent_order : 0;
@@ -225,27 +202,8 @@ static void add_call(struct history *h, uint32_t index, enum clue clue, const ch
     item->text.answer = history_take_text(h);
 }
 
-static struct history_item *add_message(struct history *h, const struct call_message *m,
-                                        enum clue clue)
-{
-    const struct call_log *log = &h->journal->calls;
-    const struct call *call = &log->calls.items[m->call];
-    write_sender(h, call, m->received ? "from" : "to");
-    buf_add_str(&h->text, call->method == METHOD_LEASE_KEEP_ALIVE ? "keep-alive " : "");
-    call_write_message(log, m, &h->brief, &h->text);
-    if (call->method == METHOD_LEASE_KEEP_ALIVE && m->received &&
-        strstr(buf_cstr(&h->text), "TTL") == NULL) {
-        buf_add_str(&h->text, ": the lease has ended");
-    }
-    struct history_item *item = history_note(h, clue, m->at_ns);
-    item->order = m->order;
-    return item;
-}
-
-/* Returns what the call is to the failure, if the judge or the search for a divergence has named
- * it. */
-static enum clue role_of(const struct scene *scene, uint32_t index,
-                         const struct contradicting_call **told)
+enum clue history_role_of(const struct scene *scene, uint32_t index,
+                          const struct contradicting_call **told)
 {
     const struct divergence_told *d = &scene->diverged;
     const struct call *call = &scene->journal->calls.calls.items[index];
@@ -278,7 +236,7 @@ static void add_named(struct history *h, uint32_t index, enum clue clue,
         mark = scene->diverged.certain ? "cause" : mark;
     }
     if (told != NULL && told->message != CALL_NONE) {
-        add_message(h, &messages[told->message], clue)->text.mark = mark;
+        history_add_message(h, &messages[told->message], clue)->text.mark = mark;
         if (!told->wrong) {
             return;
         }
@@ -286,7 +244,7 @@ static void add_named(struct history *h, uint32_t index, enum clue clue,
         clue = CLUE_PROOF;
     }
     if (told != NULL && told->creation != CALL_NONE) {
-        add_message(h, &messages[told->creation], clue)->text.mark = mark;
+        history_add_message(h, &messages[told->creation], clue)->text.mark = mark;
     } else {
         add_call(h, index, clue, mark);
     }
@@ -333,7 +291,7 @@ static void add_calls(struct history *h)
     for (uint32_t i = (uint32_t)log->calls.count; i-- > 0;) {
         const struct call *call = &log->calls.items[i];
         const struct contradicting_call *told;
-        enum clue clue = role_of(h->scene, i, &told);
+        enum clue clue = history_role_of(h->scene, i, &told);
         if (clue != CLUE_END_OF_LIST) {
             add_named(h, i, clue, told);
         } else if (call->sent_order == CALL_NONE) {
@@ -350,134 +308,8 @@ static void add_calls(struct history *h)
     }
 }
 
-/* A stream can have hundreds of watches. The ID -1 means all of them. */
-static bool is_of_other_watch(const struct history *h, const struct call_message *m)
-{
-    const struct call_log *log = &h->journal->calls;
-    const struct contradicting_call *wrong = h->scene->wrong;
-    if (wrong == NULL || wrong->watch_id < 0 || h->room[CLUE_STREAM] == 0) {
-        return false;
-    }
-    if (wrong->creation != CALL_NONE && m < &log->messages.items[wrong->creation]) {
-        return true;
-    }
-    Etcdserverpb__WatchResponse *response = call_message_unpack(log, m, h->scene->mem);
-    bool other =
-        response != NULL && response->watch_id >= 0 && response->watch_id != wrong->watch_id;
-    pb_free(h->scene->mem, (ProtobufCMessage *)response);
-    return other;
-}
-
-static enum clue clue_of_message(const struct history *h, const struct call_message *m)
-{
-    const struct call_log *log = &h->journal->calls;
-    const struct call *call = &log->calls.items[m->call];
-    const struct contradicting_call *told = NULL;
-    bool renews = call->method == METHOD_LEASE_KEEP_ALIVE;
-    if (renews ? h->room[CLUE_RENEWALS] == 0 : m->call != h->scene->call) {
-        return CLUE_END_OF_LIST;
-    }
-    (void)role_of(h->scene, m->call, &told);
-    uint32_t index = (uint32_t)(m - log->messages.items);
-    if (told != NULL && (index == told->message || (told->wrong && index > told->message))) {
-        return CLUE_END_OF_LIST;
-    }
-    if (told != NULL && call->method == METHOD_WATCH && !m->received) {
-        /* The proof has the request for its watch. */
-        const Etcdserverpb__WatchRequest *request = call_message_unpack(log, m, h->scene->mem);
-        return request != NULL && request->request_union_case ==
-                                      ETCDSERVERPB__WATCH_REQUEST__REQUEST_UNION_PROGRESS_REQUEST
-                   ? CLUE_SENT
-                   : CLUE_END_OF_LIST;
-    }
-    if (!renews && m->received) {
-        return is_of_other_watch(h, m) ? CLUE_END_OF_LIST : CLUE_STREAM;
-    }
-    bool concerns =
-        message_concerns(call_message_unpack(log, m, h->scene->mem), &h->scene->subjects) != 0;
-    return renews     ? concerns ? CLUE_RENEWALS : CLUE_END_OF_LIST
-           : concerns ? CLUE_WATCHES
-                      : CLUE_SENT;
-}
-
-static void add_messages(struct history *h)
-{
-    const struct call_log *log = &h->journal->calls;
-    size_t ended_at = SIZE_MAX;
-    for (size_t i = log->messages.count; i-- > 0;) {
-        const struct call_message *m = &log->messages.items[i];
-        enum clue clue = m->at_ns <= h->scene->time_ns ? clue_of_message(h, m) : CLUE_END_OF_LIST;
-        if (history_wants(h, clue, m->at_ns)) {
-            bool ended =
-                strstr(add_message(h, m, clue)->text.request, ": the lease has ended") != NULL;
-            /* Of a series of such answers only the first is listed. */
-            if (ended && ended_at == h->items.count - 1) {
-                h->items.items[ended_at - 1] = h->items.items[--h->items.count];
-                h->items.items[ended_at - 1].number--;
-                h->room[clue]++;
-            }
-            ended_at = ended ? h->items.count : SIZE_MAX;
-        }
-    }
-}
-
-static void add_reader(struct history *h)
-{
-    const struct call *call = &h->journal->calls.calls.items[h->scene->call];
-    if (call->resumed_ns == 0 || !history_wants(h, CLUE_READER, call->paused_ns)) {
-        return;
-    }
-    buf_printf(&h->text, "%s stops reading its stream", call->route->client->name);
-    if (call->resumed_ns != INT64_MAX) {
-        buf_add_str(&h->text, ", until ");
-        format_time(h->journal, call->resumed_ns, &h->text);
-    }
-    history_note(h, CLUE_READER, call->paused_ns);
-}
-
-/* Adds the longest time in which a watch stream delivered nothing, although its keys were written.
- * A slow link makes a reader as slow as a pause does. */
-static void add_silence(struct history *h)
-{
-    const struct call_log *log = &h->journal->calls;
-    const struct call *stream = &log->calls.items[h->scene->call];
-    int64_t last_ns = stream->sent_ns;
-    int64_t from_ns = 0;
-    int64_t to_ns = 0;
-    size_t writes = 0;
-    for (uint32_t i = stream->first_message; i != CALL_NONE; i = log->messages.items[i].next) {
-        const struct call_message *m = &log->messages.items[i];
-        if (m->received && m->at_ns <= h->scene->time_ns && m->at_ns - last_ns > to_ns - from_ns) {
-            from_ns = last_ns;
-            to_ns = m->at_ns;
-        }
-        last_ns = m->received ? m->at_ns : last_ns;
-    }
-    for (size_t i = 0; i < log->calls.count && to_ns - from_ns >= SILENCE_NS; i++) {
-        const struct call *call = &log->calls.items[i];
-        writes +=
-            call->end == CALL_END_OK && call->sent_ns > from_ns &&
-            call->end_ns < to_ns - SILENCE_NS / 2 && call->method <= METHOD_TXN &&
-            (call_concerns(log, call, &h->scene->subjects, h->scene->mem) & CONCERNS_WRITE) != 0;
-    }
-    if (writes > 0 && h->room[CLUE_READER] > 0) {
-        buf_printf(&h->text, "%s gets nothing on its stream until ", stream->route->client->name);
-        format_time(h->journal, to_ns, &h->text);
-        buf_printf(&h->text, ", during %zu write%s of the key", writes, writes == 1 ? "" : "s");
-        history_note(h, CLUE_READER, from_ns);
-    }
-}
-
 void history_add_calls(struct history *h)
 {
-    if (h->scene->call != CALL_NONE) {
-        add_reader(h);
-    }
-    if (h->scene->call != CALL_NONE &&
-        h->journal->calls.calls.items[h->scene->call].resumed_ns == 0) {
-        add_silence(h);
-    }
     add_refusals(h);
     add_calls(h);
-    add_messages(h);
 }

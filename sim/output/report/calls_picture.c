@@ -1,11 +1,8 @@
 /* Draws the calls that prove an answer wrong, as SVG. Each has its words on the left, and on the
- * right a bar from its request to its answer, below the states that the members had then.
- *
- * Calls of a millisecond can lie seconds apart, and their order matters. So each distance between
- * two of their times gets a least width, and only the rest of the axis is divided by duration. */
+ * right a bar from its request to its answer, below the states that the members had then. */
 #include "base/text.h"
 #include "base/xml.h"
-#include "impl.h"
+#include "calls_axis.h"
 
 #define WIDTH          1000
 #define MARGIN         16
@@ -15,14 +12,11 @@
 #define TEXT_LINES     7
 #define AXIS_LEFT      576
 #define AXIS_RIGHT     (WIDTH - MARGIN)
-#define AXIS_PAD       48 /* before the first time and after the last */
-#define GAP_LEAST      20
 #define LINE           17
 #define BAR            14
 #define BAR_Y          24 /* from the top of a call's row */
 #define ROW_LEAST      62
 #define LANE           18
-#define TIMES_MAX      (CALLS_SHOWN * (2 + MESSAGES_SHOWN))
 #define LANES_MAX      9
 
 #define GREY           "#565656"
@@ -35,101 +29,12 @@ struct picture {
     const struct wrong_answer *w;
     const struct calls_frame *frame;
     struct mem *mem;
-    int64_t times_ns[TIMES_MAX]; /* ascending */
-    size_t time_count;
-    int xs[TIMES_MAX];     /* for each of them */
+    struct calls_axis axis;
     int tops[CALLS_SHOWN]; /* for each call: where its row begins */
-    int decimals;
     int y;
     struct buf back;
     struct buf front;
 };
-
-/* The axis --------------------------------------------------------------------------------------*/
-
-/* Returns how many times on the axis are before this one. */
-static size_t rank_of(const struct picture *p, int64_t time_ns)
-{
-    size_t rank = 0;
-    while (rank < p->time_count && p->times_ns[rank] < time_ns) {
-        rank++;
-    }
-    return rank;
-}
-
-static void add_time(struct picture *p, int64_t time_ns)
-{
-    size_t at = rank_of(p, time_ns);
-    if (time_ns != INT64_MAX && (at == p->time_count || p->times_ns[at] != time_ns)) {
-        p->time_count++;
-        memmove(&p->times_ns[at + 1], &p->times_ns[at], (p->time_count - 1 - at) * sizeof(time_ns));
-        p->times_ns[at] = time_ns;
-    }
-}
-
-static int part_of(int pixels, int64_t part, int64_t whole)
-{
-    return whole > 0 ? (int)((double)pixels * (double)part / (double)whole) : 0;
-}
-
-static void make_axis(struct picture *p)
-{
-    for (size_t i = 0; i < p->w->calls.count; i++) {
-        const struct shown_call *call = &p->w->calls.items[i];
-        add_time(p, call->sent_ns);
-        add_time(p, call->answered_ns);
-        for (size_t k = 0; k < call->earlier.count; k++) {
-            add_time(p, call->earlier.items[k].at_ns);
-        }
-    }
-    const int64_t *times = p->times_ns;
-    int gaps = (int)p->time_count - 1;
-    int room = AXIS_RIGHT - AXIS_LEFT - 2 * AXIS_PAD;
-    int least =
-        gaps > 0 && (p->frame->clock == NULL || gaps * GAP_LEAST > room) ? room / gaps : GAP_LEAST;
-    p->decimals = 3;
-    for (int i = 0; i <= gaps; i++) {
-        p->xs[i] = AXIS_LEFT + AXIS_PAD + i * least +
-                   part_of(room - gaps * least, times[i] - times[0], times[gaps] - times[0]);
-        int64_t gap_ns = i > 0 ? times[i] - times[i - 1] : SEC_NS;
-        int decimals = gap_ns >= MS_NS ? 3 : gap_ns >= 100 * US_NS ? 4 : gap_ns >= US_NS ? 6 : 9;
-        p->decimals = decimals > p->decimals ? decimals : p->decimals;
-    }
-}
-
-static int x_of(const struct picture *p, int64_t time_ns)
-{
-    const int64_t *times = p->times_ns;
-    size_t last = p->time_count - 1;
-    size_t at = rank_of(p, time_ns);
-    int64_t pad_ns = (times[last] - times[0]) / 8 + 1;
-    if (at == 0) {
-        return time_ns < times[0] - pad_ns
-                   ? AXIS_LEFT
-                   : p->xs[0] - part_of(AXIS_PAD, times[0] - time_ns, pad_ns);
-    }
-    if (at > last) {
-        return time_ns > times[last] + pad_ns
-                   ? AXIS_RIGHT
-                   : p->xs[last] + part_of(AXIS_RIGHT - p->xs[last], time_ns - times[last], pad_ns);
-    }
-    return p->xs[at - 1] +
-           part_of(p->xs[at] - p->xs[at - 1], time_ns - times[at - 1], times[at] - times[at - 1]);
-}
-
-/* Returns seconds, with enough decimals to tell the times of the picture apart. */
-static const char *seconds(const struct picture *p, int64_t ns)
-{
-    struct buf text = {.mem = p->mem};
-    int64_t unit = 1;
-    for (int i = p->decimals; i < 9; i++) {
-        unit *= 10;
-    }
-    int64_t units = ((ns < 0 ? -ns : ns) + unit / 2) / unit;
-    buf_printf(&text, "%s%lld.%0*lld", ns < 0 ? "-" : "", (long long)(units / (SEC_NS / unit)),
-               p->decimals, (long long)(units % (SEC_NS / unit)));
-    return buf_cstr(&text);
-}
 
 /* Texts -----------------------------------------------------------------------------------------*/
 
@@ -187,7 +92,7 @@ static const char *objection_to(const struct picture *p, const struct shown_call
     buf_printf(&text, "Wrong: it contradicts call %zu", index + 1);
     if (other->answered_ns < call->sent_ns && p->frame->clock != NULL) {
         buf_printf(&text, ", answered %s s before this one was sent",
-                   seconds(p, call->sent_ns - other->answered_ns));
+                   axis_seconds(&p->axis, p->mem, call->sent_ns - other->answered_ns));
     } else if (other->answered_ns < call->sent_ns) {
         buf_add_str(&text, ", answered before this one was sent");
     }
@@ -216,7 +121,7 @@ static void put_words(struct picture *p, size_t index)
     for (size_t i = 0; i < call->earlier.count; i++) {
         const struct shown_message *m = &call->earlier.items[i];
         buf_clear(&text);
-        buf_printf(&text, "at %s: %s", seconds(p, m->at_ns), m->text);
+        buf_printf(&text, "at %s: %s", axis_seconds(&p->axis, p->mem, m->at_ns), m->text);
         put_dot(p, LABELS_X - 10, p->y + LINE - 4, m);
         put_fields(p, m->received ? "received" : "sent", buf_cstr(&text), false, 3);
     }
@@ -252,7 +157,7 @@ static int arrow_x(const struct picture *p)
         return 0;
     }
     const struct shown_call *call = &p->w->calls.items[index];
-    return x_of(p, call->answered_ns != INT64_MAX ? call->answered_ns : call->sent_ns);
+    return axis_x(&p->axis, call->answered_ns != INT64_MAX ? call->answered_ns : call->sent_ns);
 }
 
 static void draw_bar(struct picture *p, const struct shown_call *call, int y)
@@ -262,14 +167,14 @@ static void draw_bar(struct picture *p, const struct shown_call *call, int y)
                                         [PART_WITNESS] = "#0072b2",
                                         [PART_CAUSE] = "#e69f00"};
     bool answered = call->answered_ns != INT64_MAX;
-    int from = x_of(p, call->sent_ns);
-    int to = x_of(p, call->answered_ns);
+    int from = axis_x(&p->axis, call->sent_ns);
+    int to = axis_x(&p->axis, call->answered_ns);
     to = to > from + 3 ? to : from + 3;
     put_box(&p->front, from, y, to - from, BAR,
             answered || call->part != PART_OTHER ? fills[call->part] : "#dcdcdc");
     for (size_t i = 0; i < call->earlier.count; i++) {
         const struct shown_message *m = &call->earlier.items[i];
-        put_dot(p, x_of(p, m->at_ns), y + BAR / 2, m);
+        put_dot(p, axis_x(&p->axis, m->at_ns), y + BAR / 2, m);
     }
     if (!answered) {
         put(p, to, y + BAR + 13, "text-anchor=\"end\" font-size=\"11\"", "no answer");
@@ -277,8 +182,8 @@ static void draw_bar(struct picture *p, const struct shown_call *call, int y)
     if (p->frame->clock == NULL) {
         return;
     }
-    const char *sent = seconds(p, call->sent_ns);
-    const char *ended = answered ? seconds(p, call->answered_ns) : "";
+    const char *sent = axis_seconds(&p->axis, p->mem, call->sent_ns);
+    const char *ended = answered ? axis_seconds(&p->axis, p->mem, call->answered_ns) : "";
     int left = from - 4 - (int)text_width(sent, FONT_SMALL);
     int right = to + 4 + (int)text_width(ended, FONT_SMALL);
     int arrow = call->part == PART_WRONG ? arrow_x(p) : 0;
@@ -302,8 +207,8 @@ static void draw_arrow(struct picture *p)
     int down = first < second ? 1 : -1;
     int x = arrow_x(p);
     int y = p->tops[second] + BAR_Y + BAR / 2;
-    int from = x_of(p, wrong->sent_ns);
-    int to = x_of(p, wrong->answered_ns);
+    int from = axis_x(&p->axis, wrong->sent_ns);
+    int to = axis_x(&p->axis, wrong->answered_ns);
     /* The arrow ends at the nearer end of the bar, or at its edge if it comes from above or below.
      */
     int right = x < from - 8 ? 1 : x > to + 8 ? -1 : 0;
@@ -329,9 +234,9 @@ static void draw_lane(struct picture *p, const struct lane *lane)
             s.to_ns = lane->spans.items[++i].to_ns;
         }
         /* A run's first state has begun in its warm-up. */
-        bool first = s.from_ns <= 0 && p->times_ns[0] >= 0;
-        int from = first ? AXIS_LEFT : x_of(p, s.from_ns);
-        int width = x_of(p, s.to_ns) - from;
+        bool first = s.from_ns <= 0 && p->axis.times_ns[0] >= 0;
+        int from = first ? AXIS_LEFT : axis_x(&p->axis, s.from_ns);
+        int width = axis_x(&p->axis, s.to_ns) - from;
         const char *words = lane_label(&s, width, p->mem);
         if (width <= 0 || s.state == LANE_ABSENT) {
             continue;
@@ -354,7 +259,7 @@ static bool is_present(const struct picture *p, const struct lane *lane)
     for (size_t i = 0; i < lane->spans.count; i++) {
         const struct lane_span *s = &lane->spans.items[i];
         if (s->state != LANE_ABSENT && s->state != LANE_NEVER &&
-            x_of(p, s->to_ns) > x_of(p, s->from_ns)) {
+            axis_x(&p->axis, s->to_ns) > axis_x(&p->axis, s->from_ns)) {
             return true;
         }
     }
@@ -384,8 +289,8 @@ static void draw_calls(struct picture *p)
         draw_bar(p, call, y + BAR_Y);
     }
     put_box(&p->back, MARGIN - 6, p->y, WIDTH - 2 * MARGIN + 12, 1, "#d8d8d8");
-    for (size_t i = 0; i < p->time_count; i++) {
-        put_box(&p->back, p->xs[i], top, 1, p->y - top, "#e4e4e4");
+    for (size_t i = 0; i < p->axis.time_count; i++) {
+        put_box(&p->back, p->axis.xs[i], top, 1, p->y - top, "#e4e4e4");
     }
     draw_arrow(p);
 }
@@ -430,7 +335,8 @@ void calls_draw(const struct wrong_answer *w, const struct calls_frame *frame, s
     }
     p.y += 14;
     if (w->calls.count > 0) {
-        make_axis(&p);
+        p.axis = (struct calls_axis){.left = AXIS_LEFT, .right = AXIS_RIGHT};
+        axis_make(&p.axis, w, frame->clock != NULL);
         draw_calls(&p);
     }
     draw_notes(&p);

@@ -1,0 +1,357 @@
+/* Chooses the steps and the events of members that belong to a failure. */
+#include "failure_history.h"
+
+#define RIVAL_NS          (100 * MS_NS) /* a shorter time with two leaders is usual */
+#define HEAL              "heal "
+#define COMPACTIONS_SHOWN 2 /* beside the calls that ask for them */
+#define WARNINGS_SHOWN    3
+#define VOTES_SHOWN       5 /* without a leader, if the topic has no votes */
+
+static bool is_in_scene(const struct history *h, const char *name)
+{
+    for (size_t i = 0; i < h->journal->member_count; i++) {
+        if (strcmp(h->journal->members[i].spec->name, name) == 0) {
+            return (h->scene->members & bit(i)) != 0;
+        }
+    }
+    return false;
+}
+
+static enum clue clue_of_row(const struct history *h, const struct row *row)
+{
+    struct slice text = slice_str(row->text);
+    if (row->time_ns < h->journal->zero_ns && h->scene->time_ns >= h->journal->zero_ns) {
+        return CLUE_END_OF_LIST; /* the warm-up */
+    }
+    if (strcmp(row->who, "step") == 0 || strcmp(row->who, "settle") == 0) {
+        uint64_t named = scene_members_in(h->journal, row->text);
+        return named == 0 || (named & h->scene->members) != 0 ? CLUE_STEPS : CLUE_OTHER_STEPS;
+    }
+    if (strcmp(row->who, "op") == 0) {
+        return text_find(text, "snapshot restore ") >= 0 ? CLUE_EPOCH : CLUE_END_OF_LIST;
+    }
+    if (slice_starts_with(text, "leader")) {
+        return CLUE_LEADERS;
+    }
+    if (!is_in_scene(h, row->who)) {
+        return CLUE_END_OF_LIST;
+    }
+    if (slice_starts_with(text, "configuration: ")) {
+        return CLUE_MEMBERSHIP;
+    }
+    bool restarts =
+        slice_starts_with(text, "boot ") || slice_starts_with(text, "exits ") ||
+        slice_starts_with(text, "crashes ") ||
+        (slice_starts_with(text, "took a snapshot") && strstr(h->scene->text, "snap") != NULL) ||
+        (text_find(text, " a snapshot at ") >= 0 && !slice_starts_with(text, "took "));
+    bool is_role = h->scene->members != UINT64_MAX && text_find(text, ", term ") >= 0;
+    return restarts ? CLUE_RESTARTS : is_role ? CLUE_ROLES : CLUE_END_OF_LIST;
+}
+
+/* Appends when the fault of a row has ended, if a later row says that. */
+static void add_end(struct history *h, const struct row *fault)
+{
+    const struct row *end = h->journal->rows.items + h->journal->rows.count;
+    for (const struct row *row = fault + 1; row < end; row++) {
+        if (slice_starts_with(slice_str(row->text), HEAL) &&
+            strcmp(row->text + strlen(HEAL), fault->text) == 0) {
+            buf_add_str(&h->text, ", until ");
+            format_time(h->journal, row->time_ns, &h->text);
+            return;
+        }
+    }
+}
+
+/* True if the row ends a fault that an earlier row has begun. */
+static bool is_end(const struct history *h, const struct row *row)
+{
+    for (const struct row *fault = row;
+         slice_starts_with(slice_str(row->text), HEAL) && fault-- > h->journal->rows.items;) {
+        if (strcmp(row->text + strlen(HEAL), fault->text) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void add_compactions(struct history *h)
+{
+    const struct record *record = h->journal->record;
+    revision_t listed = 0;
+    size_t count = 0;
+    for (size_t i = record->compactions.count; i-- > 0 && count < COMPACTIONS_SHOWN;) {
+        const struct record_compaction *c = &record->compactions.items[i];
+        if ((h->scene->members & bit(c->member)) != 0 && c->time_ns <= h->scene->time_ns &&
+            c->revision != listed) {
+            buf_printf(&h->text, "%s is compacted at revision %lld",
+                       h->journal->members[c->member].spec->name, (long long)c->revision);
+            history_note(h, CLUE_COMPACTIONS, c->time_ns);
+            listed = c->revision;
+            count++;
+        }
+    }
+}
+
+/* True if the last configuration in an earlier row of the scene is the same. */
+static bool repeats_config(const struct history *h, const struct row *row)
+{
+    for (const struct row *before = row; before-- > h->journal->rows.items;) {
+        if (clue_of_row(h, before) == CLUE_MEMBERSHIP) {
+            return strcmp(before->text, row->text) == 0;
+        }
+    }
+    return false;
+}
+
+static void add_rows(struct history *h)
+{
+    for (size_t i = h->journal->rows.count; i-- > 0;) {
+        const struct row *row = &h->journal->rows.items[i];
+        enum clue clue = clue_of_row(h, row);
+        if (history_wants(h, clue, row->time_ns) && !is_end(h, row) &&
+            !(clue == CLUE_MEMBERSHIP && repeats_config(h, row))) {
+            buf_printf(&h->text, "%s: %s", row->who, row->text);
+            add_end(h, row);
+            history_note(h, clue, row->time_ns);
+        }
+    }
+}
+
+static void add_faults_in_force(struct history *h)
+{
+    struct buf faults = {.mem = h->scene->mem};
+    page_faults_in_force(h->scene, &faults);
+    if (faults.len > 0) {
+        buf_printf(&h->text, "in force: %s", buf_cstr(&faults));
+        history_note(h, CLUE_IN_FORCE, h->scene->time_ns)->order = UINT32_MAX;
+    }
+}
+
+static void add_epoch(struct history *h, size_t index)
+{
+    const struct epoch *e = &h->journal->epochs.items[index];
+    bool restored = e->origin == EPOCH_DECREED && !e->forced;
+    buf_printf(&h->text, "%s %s", h->journal->members[e->member].spec->name,
+               e->origin == EPOCH_FOUNDED ? "founds another cluster"
+               : e->origin == EPOCH_REWOUND
+                   ? "begins a new cluster with a quorum of emptied disks or old copies"
+               : e->forced  ? "forces a new cluster"
+               : e->of_etcd ? "begins a cluster that is restored from a backup in etcd's format"
+                            : "begins a cluster that is restored from a backup");
+    if (e->origin == EPOCH_DECREED) {
+        epoch_words_start(h->journal, index, &h->text);
+        buf_add_str(&h->text, "; it lacks ");
+        epoch_words_lost(h->journal, index, &h->text);
+    }
+    history_note(h, CLUE_EPOCH, e->time_ns);
+    if (restored) { /* for the command that has restored it */
+        h->room[CLUE_EPOCH] = 1;
+    }
+}
+
+/* Adds how the clusters of the members have begun, except for the first one. */
+static void add_epochs(struct history *h)
+{
+    const struct journal *journal = h->journal;
+    bool *has = mem_zalloc(h->scene->mem, journal->epochs.count + 1, sizeof(bool));
+    for (size_t i = 0; i < journal->member_count; i++) {
+        size_t epoch = epoch_of_machine(journal, i, h->scene->time_ns);
+        if ((h->scene->members & bit(i)) != 0 && epoch < journal->epochs.count) {
+            has[epoch] = true;
+        }
+    }
+    for (size_t i = journal->epochs.count; i-- > 1;) {
+        if (has[i]) {
+            has[journal->epochs.items[i].parent] = true;
+            add_epoch(h, i);
+        }
+    }
+}
+
+/* Adds the last warnings, each text of a member once. */
+static void add_warnings(struct history *h)
+{
+    const struct warning *listed[WARNINGS_SHOWN];
+    size_t count = 0;
+    for (size_t i = h->journal->warnings.count; i-- > 0 && count < WARNINGS_SHOWN;) {
+        const struct warning *w = &h->journal->warnings.items[i];
+        uint64_t members = bit(w->member) | (w->about != SIZE_MAX ? bit(w->about) : 0);
+        bool is_new = (h->scene->members & members) != 0 &&
+                      w->time_ns >= h->scene->from_ns - RECENT_NS &&
+                      w->time_ns >= h->journal->zero_ns;
+        /* Each end of a member and each cut causes this one. */
+        is_new = is_new && (h->scene->f->verdict == VERDICT_STALLED ||
+                            strcmp(w->text, "peer became inactive") != 0);
+        for (size_t k = 0; k < count; k++) {
+            is_new =
+                is_new && (listed[k]->member != w->member || strcmp(listed[k]->text, w->text) != 0);
+        }
+        if (is_new && history_wants(h, CLUE_WARNINGS, w->time_ns)) {
+            listed[count++] = w;
+            buf_printf(&h->text, "%s warns", h->journal->members[w->member].spec->name);
+            if (w->about != SIZE_MAX) {
+                buf_printf(&h->text, " about %s", h->journal->members[w->about].spec->name);
+            }
+            buf_printf(&h->text, ": %s", w->text);
+            history_note(h, CLUE_WARNINGS, w->time_ns);
+        }
+    }
+}
+
+/* Adds the last time in which a member led although another one had been elected. */
+static void add_rival_leader(struct history *h)
+{
+    const struct role_change *roles = h->journal->roles.items;
+    const struct role_change *leads[SCENARIO_MEMBERS_MAX] = {NULL};
+    const struct role_change *old = NULL;
+    const struct role_change *new = NULL;
+    int64_t until_ns = h->scene->time_ns;
+    for (size_t i = 0; i < h->journal->roles.count && roles[i].time_ns <= h->scene->time_ns; i++) {
+        const struct role_change *c = &roles[i];
+        bool begins = !c->down && c->role == OBS_LEADER;
+        if (old != NULL && leads[c->member] == old) {
+            until_ns = c->time_ns;
+        }
+        leads[c->member] = begins ? c : NULL;
+        for (size_t k = 0; k < h->journal->member_count && begins; k++) {
+            if (leads[k] != NULL && leads[k]->term < c->term && leads[k] != old) {
+                old = leads[k];
+                new = c;
+                until_ns = h->scene->time_ns;
+            }
+        }
+    }
+    if (old != NULL &&
+        until_ns - new->time_ns >= RIVAL_NS &&until_ns >= h->scene->from_ns - RECENT_NS) {
+        buf_printf(&h->text, "%s has led term %llu for ",
+                   h->journal->members[old->member].spec->name, (unsigned long long)old->term);
+        print_took(until_ns - new->time_ns, &h->text);
+        buf_printf(&h->text, " after %s was elected in term %llu",
+                   h->journal->members[new->member].spec->name, (unsigned long long)new->term);
+        history_note(h, CLUE_LEADERS, until_ns);
+    }
+}
+
+/* If there is no leader at the failure, adds how often each member has campaigned since the last
+ * one. */
+static void add_campaigns(struct history *h)
+{
+    const struct journal *journal = h->journal;
+    size_t campaigns[SCENARIO_MEMBERS_MAX] = {0};
+    uint64_t leaders = 0;
+    int64_t since_ns = NEVER_NS;
+    for (size_t i = 0;
+         i < journal->roles.count && journal->roles.items[i].time_ns <= h->scene->time_ns; i++) {
+        const struct role_change *c = &journal->roles.items[i];
+        if (leaders != 0) {
+            memset(campaigns, 0, sizeof(campaigns));
+            since_ns = c->time_ns;
+        }
+        leaders = !c->down && c->role == OBS_LEADER ? leaders | bit(c->member)
+                                                    : leaders & ~bit(c->member);
+        campaigns[c->member] +=
+            !c->down && (c->role == OBS_CANDIDATE || c->role == OBS_PRE_CANDIDATE);
+    }
+    if (leaders != 0 || since_ns == NEVER_NS || h->scene->f->verdict != VERDICT_STALLED) {
+        return;
+    }
+    buf_add_str(&h->text, "no leader since ");
+    format_time(journal, since_ns, &h->text);
+    buf_add_str(&h->text, "; campaigns:");
+    for (size_t i = 0, count = 0; i < journal->member_count; i++) {
+        if (journal->members[i].ever_started) {
+            buf_printf(&h->text, "%s %zu of %s", count++ > 0 ? "," : "", campaigns[i],
+                       journal->members[i].spec->name);
+        }
+    }
+    history_note(h, CLUE_LEADERS, h->scene->time_ns);
+    h->scene->from_ns = since_ns < h->scene->from_ns ? since_ns : h->scene->from_ns;
+    h->room[CLUE_VOTES] = h->room[CLUE_VOTES] > 0 ? h->room[CLUE_VOTES] : VOTES_SHOWN;
+}
+
+/* The messages by which etcd tells what polling does not show. */
+static enum clue clue_of_log(struct slice text)
+{
+    static const struct {
+        const char *message;
+        enum clue clue;
+    } messages[] = {
+        {"compact tree index", CLUE_COMPACTIONS}, {"alarm raised", CLUE_ALARMS},
+        {"found different", CLUE_ALARMS},         {"same compact revision", CLUE_ALARMS},
+        {"failed to save", CLUE_DAMAGE},          {"restarting local member", CLUE_RESTARTS},
+        {"applied snapshot", CLUE_RESTARTS},      {"repaired", CLUE_DAMAGE}};
+    for (size_t i = 0; i < sizeof(messages) / sizeof(messages[0]); i++) {
+        if (slice_starts_with(text, messages[i].message)) {
+            return messages[i].clue;
+        }
+    }
+    return CLUE_END_OF_LIST;
+}
+
+static enum clue clue_of_line(const struct record_line *line, bool in_scene)
+{
+    struct slice kind = slice_str(line->kind);
+    struct slice text = slice_str(line->text);
+    if (slice_eq_str(kind, "vote") ||
+        (slice_eq_str(kind, "role") &&
+         (slice_starts_with(text, "candidate") || text_find(text, " votes ") >= 0))) {
+        return CLUE_VOTES;
+    }
+    if (!in_scene) {
+        return CLUE_END_OF_LIST;
+    }
+    if (slice_eq_str(kind, "append") || slice_eq_str(kind, "truncate") ||
+        slice_eq_str(kind, "persisted") || slice_eq_str(kind, "commit")) {
+        return CLUE_LOG;
+    }
+    return slice_eq_str(kind, "damage") ? CLUE_DAMAGE
+           : slice_eq_str(kind, "log")  ? clue_of_log(text)
+                                        : CLUE_END_OF_LIST;
+}
+
+static void add_without_caller(struct slice line, struct buf *out)
+{
+    ptrdiff_t at = text_find(line, "(caller: ");
+    struct slice rest = slice_from(line, at >= 0 ? (size_t)at : line.len);
+    buf_add(out, line.ptr, line.len - rest.len);
+    (void)slice_cut(&rest, ',');
+    buf_add_str(out, rest.len > 0 ? "(" : "");
+    buf_add_slice(out, slice_from(rest, 1));
+}
+
+static void add_lines(struct history *h)
+{
+    const struct record *record = h->journal->record;
+    for (size_t i = record->lines.count; i-- > 0;) {
+        const struct record_line *line = &record->lines.items[i];
+        size_t member = scene_member_of(h->journal, line->node);
+        bool in_warm_up =
+            line->time_ns < h->journal->zero_ns && h->scene->time_ns >= h->journal->zero_ns;
+        if (member == SIZE_MAX || (in_warm_up && strcmp(line->kind, "log") == 0)) {
+            continue;
+        }
+        enum clue clue = clue_of_line(line, (h->scene->members & bit(member)) != 0);
+        if (history_wants(h, clue, line->time_ns)) {
+            buf_printf(&h->text, "%s %s: ", h->journal->members[member].spec->name, line->kind);
+            add_without_caller(slice_str(line->text), &h->text);
+            history_note(h, clue, line->time_ns);
+        }
+    }
+}
+
+void history_add_members(struct history *h)
+{
+    /* Of items with the same time, those that are added later are listed first. */
+    add_faults_in_force(h);
+    add_campaigns(h);
+    add_epochs(h);
+    add_warnings(h);
+    if (h->journal->record != NULL) {
+        add_lines(h);
+    }
+    if (h->journal->record != NULL && scene_has_clue(h->scene, CLUE_COMPACTIONS)) {
+        add_compactions(h);
+    }
+    add_rival_leader(h);
+    add_rows(h);
+}

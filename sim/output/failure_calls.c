@@ -46,8 +46,15 @@ void page_moment(const struct journal *journal, int64_t time_ns, const char *tex
 
 static void add_cut(const char *text, size_t most, struct buf *out)
 {
-    bool cuts = strlen(text) > most;
-    buf_printf(out, "%.*s%s", (int)(cuts ? most - strlen("...") : most), text, cuts ? "..." : "");
+    if (strlen(text) <= most) {
+        buf_add_str(out, text);
+        return;
+    }
+    size_t len = most - strlen("...");
+    while (len > 0 && ((uint8_t)text[len] & 0xC0) == 0x80) {
+        len--; /* within a character of UTF-8 */
+    }
+    buf_printf(out, "%.*s...", (int)len, text);
 }
 
 void page_exchange(const struct journal *journal, int64_t time_ns, struct exchange_text text,

@@ -111,19 +111,22 @@ static void page_others(const struct journal *journal, const struct failure *f, 
 }
 
 /* The other failures of a run on an unmodified server. */
-static void page_further(const struct journal *journal, struct buf *out)
+static void page_further(const struct journal *journal, struct mem *mem, struct buf *out)
 {
     struct run_summary sum = journal_summary(journal);
-    struct buf text = {.mem = journal->mem};
     for (size_t i = 0; i < sum.further_count; i++) {
-        buf_clear(&text);
-        format_names(journal, sum.further[i].reason, &text);
-        size_t first = strcspn(buf_cstr(&text), "\n");
-        buf_printf(out, "\nALSO  %.*s\n", (int)first, buf_cstr(&text));
-        page_text(buf_cstr(&text) + first + (first < text.len ? 1 : 0), 4, out);
+        const struct failure *f = journal->failures.items;
+        while (f->text != sum.further[i].reason) {
+            f++;
+        }
+        const struct scene scene = scene_of(journal, f, mem);
+        buf_printf(out, "\nALSO  %.*s\n", (int)strcspn(scene.text, "\n"), scene.text);
+        page_details(&scene, true, out);
         bug_match_write(&sum.further[i].match, 4, out);
+        if (scene.proof != NULL) {
+            page_contradiction(&scene, out);
+        }
     }
-    buf_fini(&text);
 }
 
 /* Points to the first failure above that is no known bug, if the worst one is. */
@@ -294,7 +297,7 @@ void print_failure_page(const struct journal *journal, struct buf *out)
     page_details(&scene, true, out);
     page_others(journal, f, out);
     page_evidence(&scene, out);
-    page_further(journal, out);
+    page_further(journal, scene.mem, out);
     page_safety(journal, f, out);
     if (page_count_lines(slice_from(buf_slice(out), start)) + after > LAST_LINES) {
         buf_printf(out, "\nin short: %.*s\n", (int)strcspn(scene.text, "\n"), scene.text);

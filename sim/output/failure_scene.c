@@ -1,4 +1,5 @@
 /* Decides what a failure is about: its calls, members, keys and leases. */
+#include "base/assert.h"
 #include "base/text.h"
 #include "failure.h"
 #include "journal/call_parts.h"
@@ -125,6 +126,7 @@ static void read_proof(struct scene *scene)
         scene->wrong = call->wrong ? call : scene->wrong;
         scene->earlier = call->witness ? call->index : scene->earlier;
     }
+    ASSERT(scene->wrong != NULL);
     if (scene->wrong->answered_ns != INT64_MAX) {
         scene->time_ns = scene->failed_ns = scene->wrong->answered_ns;
     }

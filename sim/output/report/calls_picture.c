@@ -86,7 +86,8 @@ static const char *objection_to(const struct picture *p, const struct shown_call
     struct buf text = {.mem = p->mem};
     size_t index = find_part(p->w, PART_WITNESS);
     if (index == SIZE_MAX) {
-        return p->w->calls.count > 1 ? "Wrong, given the other calls." : "Wrong in itself.";
+        return p->w->calls.count > 1 || *p->w->proviso != '\0' ? "Wrong, given the other calls."
+                                                               : "Wrong in itself.";
     }
     const struct shown_call *other = &p->w->calls.items[index];
     buf_printf(&text, "Wrong: it contradicts call %zu", index + 1);

@@ -132,6 +132,10 @@ static void write_reason(struct page *p)
         reason.len = (size_t)rule + 1 + strcspn(p->r->sum.reason + rule + 1, "\n");
     }
     xml_escape(p->out, reason);
+    const char *model = strstr(p->r->sum.reason + reason.len, "\nmodel: ");
+    if (model != NULL) {
+        xml_escape(p->out, slice_of(model, 1 + strcspn(model + 1, "\n")));
+    }
 }
 
 static void write_wrong_answer(struct page *p)

@@ -22,6 +22,19 @@ static void play_hanging(const char *text, const char *fingerprint)
     play_changed(text, 1999 * MS_NS, hang, fingerprint);
 }
 
+static void test_a_stall_names_the_command_that_has_failed(void **state)
+{
+    struct fixture f;
+    (void)state;
+    setup(&f, HEAD "timeline: [" PUT "]\n", false);
+    f.event.run = hang;
+    engine_set(f.run->engine, &f.event, f.run->journal->zero_ns + 1999 * MS_NS);
+    go(&f);
+    assert_told(&f,
+                "the last command of the settle phase, a write, has ended with: Error: context");
+    teardown(&f);
+}
+
 static void test_progress_is_demanded_unless_the_scenario_says_otherwise(void **state)
 {
     (void)state;
@@ -93,6 +106,7 @@ static void test_only_an_alarm_of_the_load_is_disarmed(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_a_stall_names_the_command_that_has_failed),
         cmocka_unit_test(test_progress_is_demanded_unless_the_scenario_says_otherwise),
         cmocka_unit_test(test_without_a_budget_only_damage_beyond_it_excuses),
         cmocka_unit_test(test_lost_members_excuse_only_if_no_quorum_is_left),

@@ -11,6 +11,9 @@
 #define TURN_KEYS 4000
 /* A write visits this part of the keys that a read visits in a turn. */
 #define WRITE_SHARE 4
+/* The transaction by which a member puts the key of a Lock or Campaign has one compare and two
+ * operations. */
+#define CLAIM_STEPS 3
 /* A large read first finds its keys, and then sends them. */
 #define READ_PASSES 2
 
@@ -93,6 +96,8 @@ static void see_call(struct pass *p)
         see_range(p, deletion->key, deletion->range_end);
     } else if (call->method == METHOD_TXN) {
         see_txn(p, request);
+    } else if (p->first && (call->method == METHOD_LOCK || call->method == METHOD_CAMPAIGN)) {
+        p->write->steps += CLAIM_STEPS;
     }
     pb_free(p->journal->mem, request);
 }

@@ -259,6 +259,9 @@ void page_faults_in_force(const struct scene *scene, struct buf *out)
     const struct journal *journal = scene->journal;
     const struct oracle_sample *sample = journal_sample_at(journal, scene->time_ns - 1);
     const char *separator = "";
+    if (journal->end_ns > 0 && scene->time_ns > journal->end_ns) {
+        return; /* the journal does not record which faults the settle phase has ended */
+    }
     for (size_t i = 0; i < journal->member_count && sample != NULL; i++) {
         if ((sample->ever_started & ~sample->running & bit(i)) != 0 &&
             config_has(&sample->newest, sample->ids[i])) {

@@ -52,6 +52,10 @@ bool facts_settled(const struct facts *facts, struct period *settled)
 {
     const struct journal *journal = facts->journal;
     *settled = (struct period){journal->end_ns, journal_now(journal)};
+    /* A leader can stay paused until the phase needs it for a quorum. */
+    if (journal->settle.leader_healed_ns > settled->from_ns) {
+        settled->from_ns = journal->settle.leader_healed_ns;
+    }
     for (size_t i = 0; i < journal->roles.count; i++) {
         const struct role_change *change = &journal->roles.items[i];
         if (change->role == OBS_LEADER && change->time_ns > settled->from_ns) {

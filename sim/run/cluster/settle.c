@@ -286,6 +286,9 @@ static void heal(struct settle *s, uint64_t before)
         if (added) {
             member_heal(m);
         }
+        if (added && m->view->running && m->view->role == OBS_LEADER) {
+            s->cluster->journal->settle.leader_healed_ns = cluster_now(s->cluster);
+        }
         bool planned = m->start_ns != NOT_PLANNED_NS;
         if (!m->view->running &&
             (planned ? added : config_has(&s->cluster->journal->newest, m->view->id))) {

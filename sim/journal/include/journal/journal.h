@@ -17,8 +17,9 @@
 /* The result of the settle phase. */
 struct settle_record {
     bool done;
-    uint64_t healed;   /* the members that it has healed; 0: it was excused */
-    int64_t agreed_ns; /* when they had the same state */
+    uint64_t healed;          /* the members that it has healed; 0: it was excused */
+    int64_t agreed_ns;        /* when they had the same state */
+    int64_t leader_healed_ns; /* when it last healed a member that was leading; 0: never */
 };
 
 /* How far a polled member had applied its log. */

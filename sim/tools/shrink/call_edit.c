@@ -337,6 +337,21 @@ bool draft_remove_field(struct draft *d, size_t from, size_t to)
     return false;
 }
 
+bool draft_unnest(struct draft *d, size_t from, size_t to)
+{
+    struct call_item *item;
+    for (size_t i = from; i < to && (item = draft_call(d, i)) != NULL; i++) {
+        for (struct field f = {0}; item->method != NULL && field_next(item->fields, &f);) {
+            const char *flat = field_unnest(d->mem, item->fields, &f);
+            if (flat != NULL) {
+                item->fields = flat;
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
 bool draft_unpad(struct draft *d, size_t from, size_t to)
 {
     bool any = false;

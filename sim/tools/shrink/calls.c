@@ -155,6 +155,7 @@ bool calls_thin_out(struct shrinking *sh, size_t parts)
         any = thin_out(sh, draft_remove_calls, count_calls, SIZE_MAX) || any;
         any = change_each(sh, draft_remove_calls_only, count_calls) || any;
         any = change_each(sh, draft_remove_field, count_fields) || any;
+        any = change_each(sh, draft_unnest, count_calls) || any;
     }
     any = thin_out(sh, draft_fold_calls, count_calls, parts) || any;
     return change_each(sh, draft_halve_times, count_calls) || any;

@@ -82,3 +82,15 @@ const char *field_remove(struct mem *mem, const char *text, const struct field *
     buf_add_str(&out, text + field->end + (first && text[field->end] == ',' ? 2 : 0));
     return unwrap(mem, buf_cstr(&out));
 }
+
+const char *field_unnest(struct mem *mem, const char *text, const struct field *field)
+{
+    struct field branch = *field;
+    if (!slice_starts_with(field->value, "{request_txn: {") || !field_next(text, &branch) ||
+        !field_next(text, &branch) || branch.end + strlen("}}") != field->end ||
+        slice_eq_str(branch.name, "compare") || !slice_starts_with(branch.value, "[{")) {
+        return NULL;
+    }
+    return field_set(mem, text, field, "%.*s", (int)branch.value.len - 2,
+                     (const char *)branch.value.ptr + 1);
+}

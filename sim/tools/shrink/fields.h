@@ -23,5 +23,8 @@ bool field_number(const struct field *field, int64_t *number);
 const char *field_set(struct mem *mem, const char *text, const struct field *field,
                       const char *format, ...) __attribute__((format(printf, 4, 5)));
 const char *field_remove(struct mem *mem, const char *text, const struct field *field);
+/* If the field is an operation that is a transaction with one branch and no compare: returns the
+ * text with the operations of that branch in its place. Otherwise returns NULL. */
+const char *field_unnest(struct mem *mem, const char *text, const struct field *field);
 
 #endif

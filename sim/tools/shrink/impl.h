@@ -185,6 +185,8 @@ bool draft_fold_calls(struct draft *d, size_t from, size_t to);
 bool draft_drop_detail(struct draft *d, enum detail detail, size_t from, size_t to);
 /* Rounds pauses and timeouts up to one digit. */
 bool draft_round_pauses(struct draft *d, size_t from, size_t to);
+/* Replaces the first nested transaction that has only one branch by its operations. */
+bool draft_unnest(struct draft *d, size_t from, size_t to);
 /* Makes large values short. */
 bool draft_unpad(struct draft *d, size_t from, size_t to);
 /* Replaces equal calls that follow each other by one with `times`. */

@@ -206,6 +206,23 @@ static void test_a_list_is_split_at_a_fault_unless_a_stream_is_open(void **state
     teardown(&f);
 }
 
+static void test_only_a_transaction_with_one_branch_is_unnested(void **state)
+{
+    static const char text[] = "{success: [{request_txn: {compare: [{}]}}, {request_txn: {}}, "
+                               "{request_txn: {success: [{a: 1}], failure: [{b: 2}]}}, "
+                               "{request_txn: {failure: [{c: 3}, {d: 4}]}}, {e: 5}]}";
+    struct mem_pool *pool = mem_pool_new(1 << 20, -1);
+    size_t count = 0;
+    (void)state;
+    for (struct field field = {0}; field_next(text, &field);) {
+        const char *flat = field_unnest(mem_pool_mem(pool), text, &field);
+        count += flat != NULL;
+        assert_true(flat == NULL || strstr(flat, "[{b: 2}]}}, {c: 3}, {d: 4}, {e: 5}]}") != NULL);
+    }
+    assert_int_equal(count, 1);
+    mem_pool_free(pool);
+}
+
 static void test_each_field_can_be_removed(void **state)
 {
     static const char text[] = "{a: \"x, }\\\"\", b: [{}, {c: 1}], d: {text: e, bytes: 9}}";
@@ -237,6 +254,7 @@ int main(void)
         cmocka_unit_test(test_writes_are_folded_into_one),
         cmocka_unit_test(test_a_list_is_split_at_a_fault_unless_a_stream_is_open),
         cmocka_unit_test(test_each_field_can_be_removed),
+        cmocka_unit_test(test_only_a_transaction_with_one_branch_is_unnested),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

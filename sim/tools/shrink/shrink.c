@@ -398,7 +398,8 @@ static void explain(struct shrinking *sh)
                    shrink->complete ? ": written as `calls` they did not fail" : "");
     }
     if (!shrink->complete) {
-        buf_printf(out, "not smaller: the %stime was over (--time allows more)\n",
+        buf_printf(out,
+                   "not smaller: a stage used up its share of the %stime (--time allows more)\n",
                    shrink->unmodified ? "" : "CPU ");
         return;
     }
@@ -542,6 +543,11 @@ int shrink_run(struct shrink *shrink, const struct scenario *s, const struct run
         }
         explain(&sh);
         err = verify(&sh, why);
+    }
+    if (err == 0 && shrink->target != NULL) {
+        buf_add_str(&shrink->text, "# It fails with");
+        target_add_options(shrink->target, &shrink->text);
+        buf_add_str(&shrink->text, "\n");
     }
     shrink->cpu_ns = workers_clock_ns(&sh) + sh.helpers_ns;
     shrinking_end(&sh);

@@ -28,6 +28,20 @@ static bool has_answer(const struct journal *journal, size_t step)
     return false;
 }
 
+/* True if a member has acknowledged a Put or Txn of a client of `load`. It may be a part of a
+ * longer request, such as the life of a lease, which a fault has ended later. */
+static bool has_written(const struct journal *journal)
+{
+    for (size_t i = 0; i < journal->calls.calls.count; i++) {
+        const struct call *call = &journal->calls.calls.items[i];
+        if (call->route->client->source == SOURCE_LOAD && call->end == CALL_END_OK &&
+            (call->method == METHOD_PUT || call->method == METHOD_TXN)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static struct asked count_requests(const struct journal *journal)
 {
     struct asked asked = {0};
@@ -42,6 +56,7 @@ static struct asked count_requests(const struct journal *journal)
     for (size_t i = 0; i < journal->s->step_count && asked.acknowledged == 0; i++) {
         asked.acknowledged += has_answer(journal, i) ? 1 : 0;
     }
+    asked.acknowledged += asked.acknowledged == 0 && has_written(journal) ? 1 : 0;
     return asked;
 }
 
@@ -119,7 +134,8 @@ static bool clients_must_succeed(const struct journal *journal)
     bool able = journal->client_count > 0 && journal->s->load_count == 0;
     for (size_t i = 0; i < journal->s->load_count; i++) {
         const struct load_spec *load = &journal->s->loads[i];
-        able = able || (!load->site_given && load->hold == HOLD_NOTHING &&
+        bool sends = !load->recorded || load->request_count > 0;
+        able = able || (sends && !load->site_given && load->hold == HOLD_NOTHING &&
                         (load->timeout_ns == 0 || load->timeout_ns >= journal->oracle.bound_ns));
     }
     const struct probe_spec *probe = &journal->s->probe;

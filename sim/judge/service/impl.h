@@ -87,7 +87,7 @@ struct hand_over {
 
 /* The snapshots, files and compactions of a member's process. */
 struct upkeep {
-    index_t snapshot; /* index of the newest; before the first, the commit index at the start */
+    index_t snapshot;            /* index of the newest; 0: none */
     int64_t snapshot_due_ns;     /* since when another one is due; 0: none is */
     size_t taken;                /* number of snapshots */
     index_t first;               /* of the log */
@@ -102,6 +102,7 @@ struct upkeep {
     bool removes;
     revision_t compacted;
     revision_t removed;
+    uint64_t bytes; /* size of the key space */
     int64_t removed_ns;
     /* A revision that the member has had as leader and has not compacted, and when; 0: none. */
     revision_t aging;

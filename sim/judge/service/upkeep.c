@@ -229,8 +229,12 @@ static void judge_removal(struct service_judges *judges, const struct member_vie
     bool pending = store->removed <= store->compacted;
     /* A further compaction begins again at the revision of the one before. */
     bool begins = store->compacted != u->compacted && store->removed == u->compacted;
+    /* Within a revision, progress shows only in the size. The limit below follows from the present
+     * size, so it does not cover the time for records that are gone. */
+    bool shrinks = store->bytes < u->bytes;
     u->compacted = store->compacted;
-    if (!pending || !u->removes || begins || store->removed != u->removed) {
+    u->bytes = store->bytes;
+    if (!pending || !u->removes || begins || shrinks || store->removed != u->removed) {
         if (u->removes && store->removed != u->removed) {
             rule_held(journal, RULE_COMPACTION_ENDS);
         }
@@ -287,8 +291,8 @@ void upkeep_observed(struct service_judges *judges, const struct member_view *m,
     switch (e->kind) {
     case OBS_BOOT:
         mem_free(judges->journal->mem, u->segment_ends.items);
-        *u = (struct upkeep){.snapshot = e->boot.commit,
-                             .first = e->boot.first,
+        /* If the member starts from a snapshot, OBS_SNAPSHOT_RESTORED follows. */
+        *u = (struct upkeep){.first = e->boot.first,
                              .longest = m->last > u->longest ? m->last : u->longest};
         break;
     case OBS_APPEND: u->longest = m->last > u->longest ? m->last : u->longest; break;

@@ -27,10 +27,10 @@ struct recovery {
     size_t caught; /* how often it has applied the entry `awaited` */
 };
 
-/* A transaction, or a deletion of a range. */
+/* A transaction, a deletion of a range, or the revocation of a lease. */
 struct long_write {
     size_t call;
-    uint64_t steps;  /* its comparisons and operations */
+    uint64_t steps;  /* its comparisons and operations, or the keys of its lease */
     uint64_t ranges; /* those of them that delete or compare a range */
     uint64_t keys;   /* in these ranges, if `counted` */
     bool counted;
@@ -42,11 +42,23 @@ struct long_deletions {
     size_t calls_seen;
     struct map keys;
     struct map leased;
+    struct map attached;   /* pairs of a key and a lease */
+    struct map lease_keys; /* the number of such pairs (uint64_t) for each lease */
     uint64_t key_count;
     uint64_t leased_count;
     struct buf names;        /* the bytes of all keys, one after the other */
     ARRAY(size_t) name_ends; /* of each key in `names` */
     ARRAY(struct long_write) writes;
+};
+
+/* How an index of the log has changed during the run. */
+struct index_mark {
+    int64_t time_ns;
+    index_t index;
+};
+
+struct index_marks {
+    ARRAY(struct index_mark) marks;
 };
 
 /* The peer URLs that the cluster has of a member. */
@@ -63,6 +75,10 @@ struct following {
     struct recovery recoveries[SCENARIO_MEMBERS_MAX];
     size_t offices[SCENARIO_MEMBERS_MAX]; /* 1 + the index of its open office; 0: it has none */
     struct long_deletions deletions;
+    /* True if a member has less than the default --max-turn-keys. Only then are marks recorded. */
+    bool short_turns;
+    struct index_marks appended; /* the last index of the leader */
+    struct index_marks applied[SCENARIO_MEMBERS_MAX];
     struct periods *cuts;                  /* see cuts_of */
     uint64_t cut_to[SCENARIO_MEMBERS_MAX]; /* the members to which each could not send at last */
     uint64_t sent_bytes;                   /* by all clients; 0: not counted yet */
@@ -97,6 +113,10 @@ void present_leader_disturbed(struct facts *facts, size_t member);
 /* To be called with each answer about the present leader, and with each event of a member. */
 void prompt_update(struct facts *facts);
 void prompt_observed(struct facts *facts, const struct member_view *m, const struct obs_event *e);
+
+/* long_deletions.c */
+void backlog_init(struct facts *facts);
+void backlog_observed(struct facts *facts, const struct member_view *m, const struct obs_event *e);
 
 /* addresses.c */
 /* To be called when a member has applied a membership change. */

@@ -1,5 +1,6 @@
 /* A member deletes or compares many keys in many turns, and the entries behind them wait. It also
- * reads them in many turns. */
+ * reads them in many turns. With a small --max-turn-keys, a backlog of small entries takes many
+ * turns too. */
 #include "base/hash.h"
 #include "impl.h"
 #include "pb/rpc.pb-c.h"
@@ -24,7 +25,85 @@ struct pass {
     struct long_deletions *d;
     struct long_write *write;
     bool first;
+    bool short_turns;
 };
+
+/* The entries that a leader had appended and a member had not applied at some time. */
+struct backlog {
+    uint64_t entries;
+    int64_t since_ns; /* when the oldest was appended; NOT_YET_NS: there is none */
+};
+
+void backlog_init(struct facts *facts)
+{
+    facts->following->short_turns =
+        flag_lowest(facts->journal, "max-turn-keys", TURN_KEYS) < TURN_KEYS;
+}
+
+static void mark(struct journal *journal, struct index_marks *of, index_t index)
+{
+    if (of->marks.count == 0 || of->marks.items[of->marks.count - 1].index != index) {
+        *PUSH(journal, of->marks) = (struct index_mark){journal_now(journal), index};
+    }
+}
+
+void backlog_observed(struct facts *facts, const struct member_view *m, const struct obs_event *e)
+{
+    struct following *f = facts->following;
+    if (!f->short_turns) {
+        return;
+    }
+    mark(facts->journal, &f->applied[m->index], m->applied);
+    if (e->kind == OBS_APPEND && m->role == OBS_LEADER) {
+        mark(facts->journal, &f->appended, m->last);
+    }
+}
+
+/* Returns the number of marks up to this time. */
+static size_t marks_until(const struct index_marks *of, int64_t at_ns)
+{
+    size_t low = 0;
+    size_t high = of->marks.count;
+    while (low < high) {
+        size_t middle = (low + high) / 2;
+        if (of->marks.items[middle].time_ns <= at_ns) {
+            low = middle + 1;
+        } else {
+            high = middle;
+        }
+    }
+    return low;
+}
+
+static struct backlog backlog_at(const struct following *f, size_t member, int64_t at_ns)
+{
+    struct backlog backlog = {.since_ns = NOT_YET_NS};
+    size_t known = marks_until(&f->applied[member], at_ns);
+    if (known == 0) {
+        return backlog;
+    }
+    index_t applied = f->applied[member].marks.items[known - 1].index;
+    const struct index_mark *appended = f->appended.marks.items;
+    size_t count = marks_until(&f->appended, at_ns);
+    for (size_t i = count; i-- > 0 && appended[i].index > applied;) {
+        backlog = (struct backlog){appended[count - 1].index - applied, appended[i].time_ns};
+    }
+    return backlog;
+}
+
+static void attach(struct pass *p, uint64_t key, int64_t lease)
+{
+    struct long_deletions *d = p->d;
+    if (map_put(&d->attached, hash64(&lease, sizeof(lease), key), d) != NULL) {
+        return;
+    }
+    uint64_t *keys = map_get(&d->lease_keys, (uint64_t)lease);
+    if (keys == NULL) {
+        keys = mem_zalloc(p->journal->mem, 1, sizeof(*keys));
+        (void)map_put(&d->lease_keys, (uint64_t)lease, keys);
+    }
+    (*keys)++;
+}
 
 static void see_put(struct pass *p, const Etcdserverpb__PutRequest *put)
 {
@@ -39,6 +118,9 @@ static void see_put(struct pass *p, const Etcdserverpb__PutRequest *put)
         *PUSH(p->journal, d->name_ends) = d->names.len;
     }
     d->leased_count += put->lease != 0 && map_put(&d->leased, key, d) == NULL;
+    if (put->lease != 0 && p->short_turns) {
+        attach(p, key, put->lease);
+    }
 }
 
 static void see_range(struct pass *p, ProtobufCBinaryData from, ProtobufCBinaryData to)
@@ -87,7 +169,7 @@ static void see_call(struct pass *p)
 {
     const struct call *call = &p->journal->calls.calls.items[p->write->call];
     bool writes = call->method == METHOD_PUT || call->method == METHOD_DELETE_RANGE ||
-                  call->method == METHOD_TXN;
+                  call->method == METHOD_TXN || call->method == METHOD_LEASE_REVOKE;
     void *request = writes ? call_request(call, p->journal->mem) : NULL;
     if (call->method == METHOD_PUT) {
         see_put(p, request);
@@ -96,22 +178,33 @@ static void see_call(struct pass *p)
         see_range(p, deletion->key, deletion->range_end);
     } else if (call->method == METHOD_TXN) {
         see_txn(p, request);
+    } else if (p->first && call->method == METHOD_LEASE_REVOKE) {
+        const Etcdserverpb__LeaseRevokeRequest *revocation = request;
+        const uint64_t *keys = map_get(&p->d->lease_keys, (uint64_t)revocation->id);
+        p->write->steps += keys != NULL ? *keys : 0;
     } else if (p->first && (call->method == METHOD_LOCK || call->method == METHOD_CAMPAIGN)) {
         p->write->steps += CLAIM_STEPS;
     }
     pb_free(p->journal->mem, request);
 }
 
-static void add_new_calls(struct journal *journal, struct long_deletions *d)
+static void add_new_calls(struct journal *journal, struct following *f)
 {
+    struct long_deletions *d = &f->deletions;
     if (d->calls_seen == 0) {
         map_init(&d->keys, journal->mem);
         map_init(&d->leased, journal->mem);
+        map_init(&d->attached, journal->mem);
+        map_init(&d->lease_keys, journal->mem);
         buf_init(&d->names, journal->mem);
     }
     for (; d->calls_seen < journal->calls.calls.count; d->calls_seen++) {
         struct long_write write = {.call = d->calls_seen};
-        see_call(&(struct pass){.journal = journal, .d = d, .write = &write, .first = true});
+        see_call(&(struct pass){.journal = journal,
+                                .d = d,
+                                .write = &write,
+                                .first = true,
+                                .short_turns = f->short_turns});
         if (write.steps + write.ranges > 0) {
             *PUSH(journal, d->writes) = write;
         }
@@ -153,18 +246,26 @@ static uint64_t largest_turns(const struct journal *journal, const struct long_d
     return d->leased_count / at_once;
 }
 
-/* Returns the turns of all writes that were sent before this time and may be unfinished. A write
- * that fits into one turn counts as none. */
-static uint64_t queued_turns(struct journal *journal, struct long_deletions *d, size_t member,
-                             uint64_t at_once, int64_t at_ns)
+/* Returns the turns of all writes that were sent before this time and may be unfinished, and of the
+ * other entries in the member's backlog. A write that fits into one turn counts as such an entry.
+ */
+static uint64_t queued_turns(struct journal *journal, struct following *f, size_t member,
+                             uint64_t turn_keys, int64_t at_ns)
 {
+    struct long_deletions *d = &f->deletions;
+    struct backlog backlog = backlog_at(f, member, at_ns);
+    uint64_t at_once = turn_keys >= WRITE_SHARE ? turn_keys / WRITE_SHARE : 1;
     uint64_t sum = 0;
+    uint64_t long_entries = 0;
     for (size_t i = 0; i < d->writes.count; i++) {
         struct long_write *write = &d->writes.items[i];
         const struct call *call = &journal->calls.calls.items[write->call];
         uint64_t most = (write->steps + write->ranges * d->key_count) / at_once;
+        /* A call that ended before the oldest entry of the backlog was appended is not in it. */
+        bool in_backlog = backlog.entries > 0 && call->sent_order != CALL_NONE &&
+                          call->end_ns >= backlog.since_ns;
         if (most == 0 || call->sent_ns > at_ns ||
-            !is_unfinished(journal, member, call, most, at_ns)) {
+            !(in_backlog || is_unfinished(journal, member, call, most, at_ns))) {
             continue;
         }
         if (!write->counted) {
@@ -172,9 +273,10 @@ static uint64_t queued_turns(struct journal *journal, struct long_deletions *d, 
             write->counted = true;
         }
         uint64_t turns = (write->steps + write->keys) / at_once;
-        sum += is_unfinished(journal, member, call, turns, at_ns) ? turns : 0;
+        sum += in_backlog || is_unfinished(journal, member, call, turns, at_ns) ? turns : 0;
+        long_entries += in_backlog && turns > 0;
     }
-    return sum;
+    return sum + (backlog.entries > long_entries ? backlog.entries - long_entries : 0) / turn_keys;
 }
 
 int64_t facts_deletion_ns(const struct facts *facts, size_t member, int64_t accepted_ns,
@@ -183,11 +285,17 @@ int64_t facts_deletion_ns(const struct facts *facts, size_t member, int64_t acce
     struct journal *journal = facts->journal;
     struct long_deletions *d = &facts->following->deletions;
     uint64_t flag = flag_lowest(journal, "max-turn-keys", TURN_KEYS);
-    add_new_calls(journal, d);
-    uint64_t largest = largest_turns(journal, d, member, flag > 0 ? flag : 1, accepted_ns);
-    uint64_t queued =
-        queued_turns(journal, d, member, flag >= WRITE_SHARE ? flag / WRITE_SHARE : 1, accepted_ns);
+    uint64_t turn_keys = flag > 0 ? flag : 1;
+    add_new_calls(journal, facts->following);
+    uint64_t largest = largest_turns(journal, d, member, turn_keys, accepted_ns);
+    uint64_t queued = queued_turns(journal, facts->following, member, turn_keys, accepted_ns);
     return turns_ns(journal, member, largest > queued ? largest : queued, accepted_ns, until_ns);
+}
+
+int64_t facts_leader_backlog_ns(const struct facts *facts, size_t leader, const struct call *call)
+{
+    bool waits = facts->following->short_turns && call->method == METHOD_LEASE_TIME_TO_LIVE;
+    return waits ? facts_deletion_ns(facts, leader, call->sent_ns, call->end_ns) : 0;
 }
 
 /* True if the call may read a range of keys, and not only single ones. */
@@ -207,7 +315,7 @@ int64_t facts_slow_read_ns(const struct facts *facts, size_t member, const struc
     struct journal *journal = facts->journal;
     struct long_deletions *d = &facts->following->deletions;
     uint64_t flag = flag_lowest(journal, "max-turn-keys", TURN_KEYS);
-    add_new_calls(journal, d);
+    add_new_calls(journal, facts->following);
     uint64_t each = READ_PASSES * d->key_count / (flag > 0 ? flag : 1);
     uint64_t turns = 0;
     if (each == 0 || !reads_range(journal, call)) {

@@ -155,12 +155,17 @@ static bool is_local(struct journal *journal, const struct call *call)
            call->method == METHOD_LEASE_LEASES || call_is_serializable_range(call, journal->mem);
 }
 
-/* Returns how long the call may wait until its member has applied a large deletion. */
-static int64_t deletion_ns(const struct waiting *w, const struct call *call, size_t member)
+/* Returns how long the call may wait until its member or the leader has applied a large deletion or
+ * a backlog. Both apply at the same time. */
+static int64_t deletion_ns(const struct waiting *w, const struct call *call, size_t member,
+                           size_t leader)
 {
-    return is_local(w->journal, call)
-               ? 0
-               : facts_deletion_ns(w->facts, member, call->sent_ns, call->end_ns);
+    if (is_local(w->journal, call)) {
+        return 0;
+    }
+    int64_t own_ns = facts_deletion_ns(w->facts, member, call->sent_ns, call->end_ns);
+    int64_t leader_ns = facts_leader_backlog_ns(w->facts, leader, call);
+    return own_ns > leader_ns ? own_ns : leader_ns;
 }
 
 /* Returns when a prompt member had to answer the call, if it did not; otherwise NOT_YET_NS. */
@@ -175,7 +180,7 @@ static int64_t missed_when_prompt(struct waiting *w, const struct call *call, si
     if (call->end_ns <= due_ns || may_wait(w, call)) {
         return NOT_YET_NS;
     }
-    due_ns += transfer_ns(w, call) + deletion_ns(w, call, member) +
+    due_ns += transfer_ns(w, call) + deletion_ns(w, call, member, time->leader) +
               facts_slow_read_ns(w->facts, member, call);
     if (call->end_ns <= due_ns || due_ns >= time->to_ns || due_ns >= w->journal->end_ns) {
         return NOT_YET_NS;
@@ -313,7 +318,8 @@ static enum excuse_name excuse_of(struct waiting *w, const struct call *call)
     const struct prompt_time *time = prompt_during(w->facts, member, call->sent_ns, call->sent_ns);
     int64_t until_ns = call->end_ns < time->to_ns ? call->end_ns : time->to_ns;
     until_ns = until_ns < w->journal->end_ns ? until_ns : w->journal->end_ns;
-    int64_t late_ns = until_ns - call->sent_ns - bound_ns(w, time) - deletion_ns(w, call, member);
+    int64_t late_ns =
+        until_ns - call->sent_ns - bound_ns(w, time) - deletion_ns(w, call, member, time->leader);
     if (may_wait(w, call) || late_ns <= 0) {
         return EXCUSE_CALL_WAITS;
     }

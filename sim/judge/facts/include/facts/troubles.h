@@ -91,9 +91,13 @@ bool facts_settled(const struct facts *facts, struct period *settled);
 /* long_deletions.c */
 /* Returns how long a write that a member has accepted at this time may wait behind others: behind
  * one range or lease, counted as all keys that clients have put (with any lease), or behind all
- * unfinished writes, each with its steps and keys. A slow processor counts up to `until_ns`. */
+ * unfinished writes, each with its steps and keys. With a small --max-turn-keys these include all
+ * entries that the member has not applied. A slow processor counts up to `until_ns`. */
 int64_t facts_deletion_ns(const struct facts *facts, size_t member, int64_t accepted_ns,
                           int64_t until_ns);
+/* Returns how long a call that a follower forwards may wait until a leader with a small
+ * --max-turn-keys has applied its backlog. Only LeaseTimeToLive does. */
+int64_t facts_leader_backlog_ns(const struct facts *facts, size_t leader, const struct call *call);
 /* Returns how much longer a read of a range may take because the member's processor is slow. It
  * shares its turns with the other such reads, each counted as all keys that clients have put. */
 int64_t facts_slow_read_ns(const struct facts *facts, size_t member, const struct call *call);

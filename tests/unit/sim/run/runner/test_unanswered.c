@@ -196,6 +196,11 @@ static void test_a_call_waits_only_for_the_turns_of_a_deletion_on_its_member(voi
     expect(DELETION_BESIDE("n2"), "get a", WAITS(RANGE, 2600), WRONG);
     expect(DELETION_BESIDE("n3"), "get a", WAITS(RANGE, 2200), WRONG);
     expect(DELETION_BESIDE("n2"), "get a --consistency s", WAITS(RANGE, 2200), WRONG);
+    /* Only LeaseTimeToLive also waits for the leader. */
+    expect(DELETION_BESIDE("n1"), "lease timetolive 1", WAITS(LEASE_TIME_TO_LIVE, 2200), "");
+    expect(DELETION_BESIDE("n1"), "lease timetolive 1", WAITS(LEASE_TIME_TO_LIVE, 2600), WRONG);
+    expect(DELETION_BESIDE("n3"), "lease timetolive 1", WAITS(LEASE_TIME_TO_LIVE, 2200), WRONG);
+    expect(DELETION_BESIDE("n1"), "get a", WAITS(RANGE, 2200), WRONG);
     /* A read of the 100 keys takes 200 turns of its own. */
     expect(DELETION_BESIDE("n2"), "get d --prefix --consistency s", WAITS(RANGE, 3200), "");
     EXCUSED(EXCUSE_SLOW_RANGE);
@@ -203,6 +208,21 @@ static void test_a_call_waits_only_for_the_turns_of_a_deletion_on_its_member(voi
     BEYOND(EXCUSE_SLOW_RANGE);
     expect(DELETION_BESIDE("n3"), "get d --prefix --consistency s", WAITS(RANGE, 2200), WRONG);
     machines = "";
+}
+
+/* n2 has applied about 10 of the 100 puts when it gets the call. The others add about 0.9 s. */
+static void test_a_call_waits_only_for_the_entries_that_its_member_has_not_applied(void **state)
+{
+    (void)state;
+#define PUTS_AT(time)                                    \
+    "{at: 2s, cpu: {member: n2, slow: 10ms}, for: 7s}, " \
+    "{at: " time ", calls: {Put: {key: b}, times: 100, at-once: 100}, via: n1}"
+    machines = "flags: {max-turn-keys: 1}\n";
+    expect(PUTS_AT("4950ms"), "get a", WAITS(RANGE, 2100), "");
+    expect(PUTS_AT("4950ms"), "get a", WAITS(RANGE, 2600), WRONG);
+    expect(PUTS_AT("3s"), "get a", WAITS(RANGE, 1600), WRONG);
+    machines = "";
+    expect(PUTS_AT("4950ms"), "get a", WAITS(RANGE, 1600), WRONG);
 }
 
 /* Round trips of 40 ms raise the limit to about 1.4 s, and the 15 of this answer by 0.6 s. */
@@ -251,6 +271,7 @@ int main(void)
         cmocka_unit_test(test_a_member_without_a_quorum_answers_from_its_own_state_at_once),
         cmocka_unit_test(test_a_call_waits_only_for_the_turns_of_a_deletion_on_its_member),
         cmocka_unit_test(test_no_answer_is_due_if_a_client_has_held_calls_back),
+        cmocka_unit_test(test_a_call_waits_only_for_the_entries_that_its_member_has_not_applied),
         cmocka_unit_test(test_a_large_answer_adds_the_time_of_its_transfer),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -34,10 +34,15 @@ struct backlog {
     int64_t since_ns; /* when the oldest was appended; NOT_YET_NS: there is none */
 };
 
+static uint64_t turn_keys_of(const struct journal *journal)
+{
+    uint64_t flag = flag_lowest(journal, "max-turn-keys", TURN_KEYS);
+    return flag > 0 ? flag : 1;
+}
+
 void backlog_init(struct facts *facts)
 {
-    facts->following->short_turns =
-        flag_lowest(facts->journal, "max-turn-keys", TURN_KEYS) < TURN_KEYS;
+    facts->following->short_turns = turn_keys_of(facts->journal) < TURN_KEYS;
 }
 
 static void mark(struct journal *journal, struct index_marks *of, index_t index)
@@ -284,18 +289,26 @@ int64_t facts_deletion_ns(const struct facts *facts, size_t member, int64_t acce
 {
     struct journal *journal = facts->journal;
     struct long_deletions *d = &facts->following->deletions;
-    uint64_t flag = flag_lowest(journal, "max-turn-keys", TURN_KEYS);
-    uint64_t turn_keys = flag > 0 ? flag : 1;
+    uint64_t turn_keys = turn_keys_of(journal);
     add_new_calls(journal, facts->following);
     uint64_t largest = largest_turns(journal, d, member, turn_keys, accepted_ns);
     uint64_t queued = queued_turns(journal, facts->following, member, turn_keys, accepted_ns);
     return turns_ns(journal, member, largest > queued ? largest : queued, accepted_ns, until_ns);
 }
 
-int64_t facts_leader_backlog_ns(const struct facts *facts, size_t leader, const struct call *call)
+int64_t facts_leader_backlog_ns(const struct facts *facts, size_t leader, int64_t at_ns,
+                                int64_t until_ns)
 {
-    bool waits = facts->following->short_turns && call->method == METHOD_LEASE_TIME_TO_LIVE;
-    return waits ? facts_deletion_ns(facts, leader, call->sent_ns, call->end_ns) : 0;
+    struct journal *journal = facts->journal;
+    struct following *f = facts->following;
+    if (!f->short_turns) {
+        return 0;
+    }
+    uint64_t turn_keys = turn_keys_of(journal);
+    add_new_calls(journal, f);
+    uint64_t expiry = f->deletions.leased_count / turn_keys;
+    uint64_t queued = queued_turns(journal, f, leader, turn_keys, at_ns);
+    return turns_ns(journal, leader, expiry > queued ? expiry : queued, at_ns, until_ns);
 }
 
 /* True if the call may read a range of keys, and not only single ones. */
@@ -314,9 +327,8 @@ int64_t facts_slow_read_ns(const struct facts *facts, size_t member, const struc
 {
     struct journal *journal = facts->journal;
     struct long_deletions *d = &facts->following->deletions;
-    uint64_t flag = flag_lowest(journal, "max-turn-keys", TURN_KEYS);
     add_new_calls(journal, facts->following);
-    uint64_t each = READ_PASSES * d->key_count / (flag > 0 ? flag : 1);
+    uint64_t each = READ_PASSES * d->key_count / turn_keys_of(journal);
     uint64_t turns = 0;
     if (each == 0 || !reads_range(journal, call)) {
         return 0;

@@ -61,8 +61,10 @@ static bool may_wait(const struct waiting *w, const struct call *call)
 
 /* True if the leader may have had another membership change in its log, so that it ignored this
  * one, as etcd does. */
-static bool met_other_change(struct waiting *w, const struct call *call, int64_t due_ns)
+static bool met_other_change(struct waiting *w, const struct call *call, size_t member,
+                             int64_t due_ns)
 {
+    size_t leader = prompt_after(w->facts, member, call->sent_ns)->leader;
     const struct call_log *log = &w->journal->calls;
     /* A follower may answer before the leader has applied the entry. */
     int64_t applied_ns = w->limits->write_ns + w->aftermath_ns;
@@ -75,15 +77,22 @@ static bool met_other_change(struct waiting *w, const struct call *call, int64_t
         }
         bool refused = other->end == CALL_END_ERROR &&
                        load_outcome_of(call_bytes_read(other->answer, &w->scratch)) == LOAD_REFUSED;
-        possible =
-            (other->end != CALL_END_OK && !refused) || other->end_ns >= call->sent_ns - applied_ns;
+        possible = (other->end != CALL_END_OK && !refused) ||
+                   other->end_ns >= call->sent_ns - applied_ns ||
+                   other->end_ns + facts_leader_backlog_ns(w->facts, leader, other->end_ns,
+                                                           call->sent_ns) >=
+                       call->sent_ns - applied_ns;
         if (!possible && !refused && other->method == METHOD_MEMBER_ADD) {
             Etcdserverpb__MemberAddRequest *add = call_request(other, w->journal->mem);
             possible = add->autopromote;
             pb_free(w->journal->mem, &add->base);
         }
     }
-    return possible && periods_meet(&w->facts->changes, call->sent_ns, due_ns);
+    /* The leader applies the other change after its backlog, possibly after the timeline. */
+    int64_t backlog_ns =
+        facts_leader_backlog_ns(w->facts, leader, call->sent_ns, w->journal->end_ns);
+    return possible && (periods_meet(&w->facts->changes, call->sent_ns, due_ns + backlog_ns) ||
+                        (backlog_ns > 0 && call->sent_ns + backlog_ns >= w->journal->end_ns));
 }
 
 /* When they are due -----------------------------------------------------------------------------*/
@@ -164,7 +173,10 @@ static int64_t deletion_ns(const struct waiting *w, const struct call *call, siz
         return 0;
     }
     int64_t own_ns = facts_deletion_ns(w->facts, member, call->sent_ns, call->end_ns);
-    int64_t leader_ns = facts_leader_backlog_ns(w->facts, leader, call);
+    /* Only the leader knows the time to live, and it answers after a read round. */
+    int64_t leader_ns = call->method == METHOD_LEASE_TIME_TO_LIVE
+                            ? facts_leader_backlog_ns(w->facts, leader, call->sent_ns, call->end_ns)
+                            : 0;
     return own_ns > leader_ns ? own_ns : leader_ns;
 }
 
@@ -299,7 +311,7 @@ static bool judge_call(struct waiting *w, const struct call *call)
     int64_t since_ns = call->sent_ns - w->aftermath_ns;
     int64_t due_ns = missed_when_prompt(w, call, member);
     if (due_ns != NOT_YET_NS && !facts_client_fault(w->facts, member, since_ns, due_ns)) {
-        if (!is_change(call->method) || !met_other_change(w, call, due_ns)) {
+        if (!is_change(call->method) || !met_other_change(w, call, member, due_ns)) {
             fail(journal, call, member, "has not answered a call that MUST pass", RULE_CALL_PROMPT,
                  due_ns);
             return false;
@@ -323,7 +335,7 @@ static enum excuse_name excuse_of(struct waiting *w, const struct call *call)
     if (may_wait(w, call) || late_ns <= 0) {
         return EXCUSE_CALL_WAITS;
     }
-    if (is_change(call->method) && met_other_change(w, call, call->end_ns)) {
+    if (is_change(call->method) && met_other_change(w, call, member, call->end_ns)) {
         return EXCUSE_CHANGE_IN_LOG;
     }
     late_ns -= facts_slow_read_ns(w->facts, member, call);

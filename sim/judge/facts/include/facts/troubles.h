@@ -95,9 +95,10 @@ bool facts_settled(const struct facts *facts, struct period *settled);
  * entries that the member has not applied. A slow processor counts up to `until_ns`. */
 int64_t facts_deletion_ns(const struct facts *facts, size_t member, int64_t accepted_ns,
                           int64_t until_ns);
-/* Returns how long a call that a follower forwards may wait until a leader with a small
- * --max-turn-keys has applied its backlog. Only LeaseTimeToLive does. */
-int64_t facts_leader_backlog_ns(const struct facts *facts, size_t leader, const struct call *call);
+/* Returns how long a leader with a small --max-turn-keys may need to apply the backlog that it has
+ * at this time. A slow processor counts up to `until_ns`. */
+int64_t facts_leader_backlog_ns(const struct facts *facts, size_t leader, int64_t at_ns,
+                                int64_t until_ns);
 /* Returns how much longer a read of a range may take because the member's processor is slow. It
  * shares its turns with the other such reads, each counted as all keys that clients have put. */
 int64_t facts_slow_read_ns(const struct facts *facts, size_t member, const struct call *call);

@@ -201,6 +201,9 @@ static void test_a_call_waits_only_for_the_turns_of_a_deletion_on_its_member(voi
     expect(DELETION_BESIDE("n1"), "lease timetolive 1", WAITS(LEASE_TIME_TO_LIVE, 2600), WRONG);
     expect(DELETION_BESIDE("n3"), "lease timetolive 1", WAITS(LEASE_TIME_TO_LIVE, 2200), WRONG);
     expect(DELETION_BESIDE("n1"), "get a", WAITS(RANGE, 2200), WRONG);
+    /* The leader's backlog excuses a membership change only beside another one. */
+    expect(DELETION_BESIDE("n1"), UPDATE("n3"), WAITS(MEMBER_UPDATE, 2200), WRONG);
+    expect(DELETION_BESIDE("n1") ", " OTHER("4s"), UPDATE("n3"), WAITS(MEMBER_UPDATE, 2200), WRONG);
     /* A read of the 100 keys takes 200 turns of its own. */
     expect(DELETION_BESIDE("n2"), "get d --prefix --consistency s", WAITS(RANGE, 3200), "");
     EXCUSED(EXCUSE_SLOW_RANGE);

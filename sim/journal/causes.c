@@ -15,6 +15,15 @@ static bool is_quiet(const char *kind)
     return false;
 }
 
+/* True for the result of an attempt to connect, and for the end of a connection. */
+static bool opens_or_ends(const struct engine_line *line)
+{
+    struct slice text = slice_str(line->text);
+    return strcmp(line->kind, "net") == 0 &&
+           (slice_starts_with(text, "connect ") || slice_starts_with(text, "end of ") ||
+            (slice_starts_with(text, "connection ") && strstr(line->text, " failed: ") != NULL));
+}
+
 struct record *record_new(struct journal *journal)
 {
     struct record *record = mem_zalloc(journal->mem, 1, sizeof(*record));
@@ -77,13 +86,13 @@ void record_line(struct journal *journal, const struct engine_line *line)
         event->kind = line->kind;
         event->node = line->node;
     }
-    if (quiet) {
+    if (quiet && !opens_or_ends(line)) {
         return;
     }
     struct record_line *kept = PUSH(journal, journal->record->lines);
     *kept = (struct record_line){line->time_ns, line->event, line->node, line->kind,
                                  mem_strdup(journal->mem, line->text, strlen(line->text))};
-    if (event->line == 0) {
+    if (!quiet && event->line == 0) {
         event->line = (uint32_t)journal->record->lines.count;
     }
 }

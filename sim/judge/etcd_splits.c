@@ -3,9 +3,11 @@
 #include "base/duration.h"
 #include "base/fmt.h"
 #include "etcd.h"
+#include "journal/call_parts.h"
 #include "pb/rpc.pb-c.h"
 
 #define POLLS_EARLY_NS (250 * MS_NS)
+#define BATCH_NS       (200 * MS_NS) /* until etcd has written an applied entry to its database */
 
 static const char *name_of(const struct journal *journal, size_t member)
 {
@@ -122,6 +124,33 @@ static bool may_have_enabled_auth(const struct journal *journal, int64_t time_ns
     return false;
 }
 
+/* Returns the first change of users, roles or the auth switch before a write, which only the member
+ * that has applied the write can have applied without a check; NULL: there is none. Such a change
+ * takes no revision, so the members differ only by a later write. */
+static const struct call *unchecked_change(const struct journal *journal,
+                                           const struct divergence *d, const struct call *write)
+{
+    const struct incidents *all = journal->incidents;
+    for (const struct call *call = call_at(journal, 0); call < write; call++) {
+        const char *user = call->route->user;
+        if (call->method <= METHOD_AUTH_ENABLE || call->sent_ns >= write->sent_ns ||
+            !call_may_change(call) || call_is_refused(call) ||
+            (user != NULL && strcmp(user, "root") == 0) ||
+            incident_during(all, INCIDENT_ALARM, d->applied_by, call->sent_ns, call->end_ns) ==
+                NULL) {
+            continue;
+        }
+        const struct incident *both =
+            incident_during(all, INCIDENT_ALARM, d->skipped_by, call->sent_ns, call->sent_ns);
+        if ((both == NULL || call->end != CALL_END_OK || both->to_ns - BATCH_NS < call->end_ns) &&
+            may_have_enabled_auth(journal, call->sent_ns) &&
+            incident_checks_again(all, d->skipped_by, call->sent_ns, proven_ns(d)) != NULL) {
+            return call;
+        }
+    }
+    return NULL;
+}
+
 static struct answers_split *unchecked_write(struct journal *journal, const struct incidents *all,
                                              const struct divergence *d)
 {
@@ -138,6 +167,9 @@ static struct answers_split *unchecked_write(struct journal *journal, const stru
         !may_have_enabled_auth(journal, call->end_ns)) {
         return NULL;
     }
+    const struct call *change = unchecked_change(journal, d, call);
+    call = change != NULL ? change : call;
+    user = call->route->user;
     const char *evidence = journal_text(
         journal,
         "%s applied the %s of %s during an alarm without a check; %s did not, and has loaded that "
@@ -145,8 +177,10 @@ static struct answers_split *unchecked_write(struct journal *journal, const stru
         alarm->name, call_method_name(call->method),
         user != NULL ? user : "a client without a user", checks->name,
         etcd_seconds(journal, checks->from_ns));
-    return etcd_split_of(journal, BUG_ALARM_SKIPS_PERMISSIONS, d->applied_by, call->sent_ns,
-                         evidence);
+    struct answers_split *split =
+        etcd_split_of(journal, BUG_ALARM_SKIPS_PERMISSIONS, d->applied_by, call->sent_ns, evidence);
+    split->call = (uint32_t)(call - journal->calls.calls.items);
+    return split;
 }
 
 /* Returns a start or snapshot of the member that lacks the write, after this time; or NULL. */

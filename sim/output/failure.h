@@ -44,6 +44,12 @@ enum clue {
     CLUE_WARNINGS, /* of the members, if they are built in */
     CLUE_VOTES,    /* votes and campaigns of all members */
     CLUE_LOG,      /* entries that the members append, truncate, sync and commit */
+    CLUE_LOSS,     /* synced data that a member has lost, and what preceded that */
+    CLUE_READ,     /* the read index with which the failed call was answered */
+    CLUE_SERVER,   /* what the member of the failed call has done meanwhile, or which members ran */
+    CLUE_CUT,      /* faults that cut off or pause the member of the failed or the earlier call */
+    CLUE_DIALS,    /* the last attempts to connect, for a stall or a rule about clients */
+    CLUE_UNDIALLED, /* the members that another one has not dialled since its start */
     CLUE_COUNT
 };
 
@@ -90,15 +96,21 @@ struct scene {
     uint32_t earlier;                       /* likewise, see CLUE_EARLIER */
     uint64_t members;                       /* all, if the failure names none */
     struct subjects subjects;
-    struct subjects names; /* of users and roles, as keys */
-    int64_t from_ns;       /* when the first of the calls was made, or else `time_ns` */
-    int64_t time_ns;       /* the page shows what has happened up to this time */
-    int64_t failed_ns;     /* when the rule was broken, which a judge may notice later */
-    uint64_t event;        /* of that time */
+    struct subjects names;  /* of users and roles, as keys */
+    int64_t from_ns;        /* when the first of the calls was made, or else `time_ns` */
+    int64_t time_ns;        /* the page shows what has happened up to this time */
+    int64_t failed_ns;      /* when the rule was broken, which a judge may notice later */
+    uint64_t event;         /* of that time */
+    const char *operations; /* see page_operations */
     struct divergence_told diverged;
     struct buf summary;  /* the lines that are repeated at the end of a long page */
     size_t summary_room; /* how many lines it should have at most */
 };
+
+/* failure_operations.c */
+/* Returns the line that names the operations of a transaction which its error is about, or an error
+ * in the text `expected`; "" if there are none. */
+const char *page_operations(const struct scene *scene, uint32_t index, const char *expected);
 
 /* failure_topics.c */
 /* The scene needs its failure, and the members that this names. */
@@ -113,6 +125,8 @@ struct scene scene_of(const struct journal *journal, const struct failure *f, st
 /* True if the text of a call has one of the scene's users or roles, or turns authentication on or
  * off. */
 bool scene_has_name(const struct scene *scene, const char *text);
+/* Returns the number after the first `mark` in a text; 0: there is none. */
+uint64_t number_after(const char *text, const char *mark);
 /* Returns the members that a text names. */
 uint64_t scene_members_in(const struct journal *journal, const char *text);
 /* True if the call is one of those that have failed as a whole. */

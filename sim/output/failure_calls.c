@@ -1,8 +1,11 @@
 /* Calls and requests on the failure page. */
 #include "failure.h"
+#include "pb/rpc.pb-c.h"
+#include "rules/table.h"
 
 #define CALLS_SHOWN   12
 #define CALL_LINES    5
+#define WRONG_LINES   20 /* for the request whose answer is wrong */
 #define MESSAGE_LINES 2
 #define LINE_BYTES    76 /* that fit into a wrapped line, about */
 #define OPS_MAX       6
@@ -114,6 +117,27 @@ void page_call(const struct scene *scene, uint32_t index, const struct subjects 
     page_moment(scene->journal, call->end_ns, buf_cstr(&text), lines / 2, out);
 }
 
+/* Appends the next progress notification after a wrong one, which may answer another request. */
+static void print_next_progress(const struct scene *scene, uint32_t wrong, struct buf *out)
+{
+    const struct call_log *log = &scene->journal->calls;
+    const struct call_message *m = &log->messages.items[wrong];
+    while (m->next != CALL_NONE && log->messages.items[m->next].at_ns < scene->failed_ns + SEC_NS) {
+        m = &log->messages.items[m->next];
+        const Etcdserverpb__WatchResponse *response =
+            m->received ? call_message_unpack(log, m, scene->mem) : NULL;
+        if (response != NULL && response->n_events == 0 && !response->created &&
+            !response->canceled) {
+            struct buf text = {.mem = scene->mem};
+            buf_add_str(&text, "-> ");
+            call_write_message(log, m, &scene->subjects, &text);
+            buf_add_str(&text, " (the next progress notification)");
+            page_moment(scene->journal, m->at_ns, buf_cstr(&text), MESSAGE_LINES, out);
+            return;
+        }
+    }
+}
+
 static void print_call(const struct scene *scene, const struct contradicting_call *told,
                        struct buf *out)
 {
@@ -125,7 +149,8 @@ static void print_call(const struct scene *scene, const struct contradicting_cal
                    call_member_name(journal->s, call), told->request);
         page_moment(journal, told->sent_ns, buf_cstr(&text), 1, out);
     } else {
-        page_request(scene, told->index, &scene->subjects, CALL_LINES, out);
+        page_request(scene, told->index, &scene->subjects, told->wrong ? WRONG_LINES : CALL_LINES,
+                     out);
     }
     for (size_t i = 0; i < told->earlier.count; i++) {
         const struct contradicting_message *m = &told->earlier.items[i];
@@ -146,6 +171,10 @@ static void print_call(const struct scene *scene, const struct contradicting_cal
     page_exchange(journal, told->answered_ns,
                   (struct exchange_text){buf_cstr(&text), NULL, told->wrong ? "wrong" : NULL},
                   CALL_LINES, out);
+    if (told->wrong && told->message != CALL_NONE && call->method == METHOD_WATCH &&
+        scene->f->row == rule_at(RULE_WATCH_PROGRESS)) {
+        print_next_progress(scene, told->message, out);
+    }
 }
 
 void page_contradiction(const struct scene *scene, struct buf *out)

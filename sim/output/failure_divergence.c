@@ -6,8 +6,9 @@
 #include "pb/rpc.pb-c.h"
 #include "rules/table.h"
 
-#define CALL_LINES      8
+#define CALL_LINES      16
 #define REVISIONS_BYTES 20
+#define WHOLE_BYTES     120 /* of a request that the summary does not shorten */
 #define SUSPECTS_SHOWN  3
 #define FORWARD_NS      (200 * MS_NS) /* from a client to the log of the leader, usually */
 
@@ -33,6 +34,11 @@ static void tell(struct scene *scene, const char *text, uint32_t call, const str
     page_text(text, 4, out);
     page_text(text, 4, &scene->summary);
     if (call != CALL_NONE) {
+        const char *operations = page_operations(scene, call, "");
+        struct buf request = {.mem = scene->mem};
+        call_write_request(&scene->journal->calls.calls.items[call], brief, &request);
+        page_text(operations, 4, out);
+        page_text(request.len > WHOLE_BYTES ? operations : "", 4, &scene->summary);
         page_call(scene, call, brief, CALL_LINES, out);
     }
 }
@@ -74,7 +80,9 @@ static void write_sighting(const struct scene *scene, const struct sighting *see
                (long long)seen->revision, seen->writer + 1, call_method_name(writer->method),
                writer->route->client->name);
     if (seen->shown_by != seen->writer) {
-        buf_printf(text, " in its answer to call %u", seen->shown_by + 1);
+        const struct call *shown_by = &scene->journal->calls.calls.items[seen->shown_by];
+        buf_printf(text, " in its answer to a %s (call %u)", call_method_name(shown_by->method),
+                   seen->shown_by + 1);
     }
 }
 
@@ -188,7 +196,7 @@ static bool page_polled(struct scene *scene, struct buf *out)
     }
     tell(scene, buf_cstr(&text), d.call, &keys.subjects, out);
     page_proof(scene, &d, out);
-    bool reads = is_other || d.kind == DIVERGED_BY_REFUSED_READ;
+    bool reads = (is_other && keys.lowest > 0) || d.kind == DIVERGED_BY_REFUSED_READ;
     scene->diverged.certain = call != NULL && (d.rivals == 0 || is_other);
     scene->diverged.explains = !is_other && (reads || d.kind == DIVERGED_BY_DENIED_READ);
     scene->earlier = call != NULL && reads ? find_compaction(scene, call, keys.lowest) : CALL_NONE;
@@ -211,15 +219,6 @@ static bool page_polled(struct scene *scene, struct buf *out)
 }
 
 /* The built-in server ---------------------------------------------------------------------------*/
-
-/* Returns the number after the first `mark` in a text; 0: there is none. */
-static uint64_t number_after(const char *text, const char *mark)
-{
-    const char *at = strstr(text, mark);
-    uint64_t number = 0;
-    at = at != NULL ? at + strlen(mark) : "";
-    return slice_to_u64(slice_of(at, strspn(at, "0123456789")), &number) == 0 ? number : 0;
-}
 
 /* Finds when a leader last appended the entry, and when a member first applied it. */
 static bool find_entry(const struct scene *scene, index_t index, int64_t *appended_ns,
@@ -385,7 +384,7 @@ static bool page_built_in(struct scene *scene, struct buf *out)
     scene->diverged.certain = count == 1;
     for (size_t i = 1; i < count; i++) {
         note_call(scene, calls[i]);
-        page_call(scene, calls[i], &none, CALL_LINES / 2, out);
+        page_call(scene, calls[i], &none, CALL_LINES / 4, out);
     }
     return true;
 }

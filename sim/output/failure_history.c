@@ -10,6 +10,8 @@
 #define FEW_PROOFS    4 /* a longer proof is not listed again */
 #define SUMMARY_LINES 2
 #define PROOFS_MOST   3
+#define LOSS_MOST     4
+#define DIALS_FIRST   2 /* in the summary, before the clues of the topic */
 #define ITEM_LINES    3
 
 /* How many of each clue are listed. */
@@ -17,14 +19,14 @@ static const uint8_t limits[CLUE_COUNT] = {
     [CLUE_WRITES] = 4,       [CLUE_LOCKS] = 3,       [CLUE_HOLDER] = 4,
     [CLUE_LEASE] = 4,        [CLUE_RENEWALS] = 4,    [CLUE_STREAM] = 5,
     [CLUE_WATCHES] = 2,      [CLUE_ROLES] = 3,       [CLUE_SENT] = 2,
-    [CLUE_READER] = 2,       [CLUE_COMPACTIONS] = 2, [CLUE_ALARMS] = 3,
+    [CLUE_READER] = 2,       [CLUE_COMPACTIONS] = 2, [CLUE_ALARMS] = 4,
     [CLUE_PERMISSIONS] = 10, [CLUE_MEMBERSHIP] = 6,  [CLUE_MAINTENANCE] = 2,
     [CLUE_WAITING] = 4,      [CLUE_CLIENT] = 6,      [CLUE_TRANSFERS] = 2,
     [CLUE_CHANGES] = 8,      [CLUE_SERVED] = 1,      [CLUE_ANY_CALL] = FEW_CALLS,
 
     [CLUE_STEPS] = 6,        [CLUE_LEADERS] = 3,     [CLUE_RESTARTS] = 4,
     [CLUE_DAMAGE] = 5,       [CLUE_VOTES] = 10,      [CLUE_LOG] = 8,
-    [CLUE_WARNINGS] = 3};
+    [CLUE_WARNINGS] = 3,     [CLUE_CUT] = 2,         [CLUE_DIALS] = 5};
 
 /* Puts the names of members in the place of their IDs. */
 static void name_ids(const struct journal *journal, struct slice text, struct buf *out)
@@ -66,6 +68,18 @@ struct history_item *history_note(struct history *h, enum clue clue, int64_t tim
     return &h->items.items[item.number];
 }
 
+static void print_item(const struct history *h, const struct history_item *item, size_t lines,
+                       struct buf *out)
+{
+    struct exchange_text text = item->text;
+    struct buf marked = {.mem = h->scene->mem};
+    if (item->time_ns < h->journal->zero_ns) {
+        buf_printf(&marked, "(warm-up) %s", text.request);
+        text.request = buf_cstr(&marked);
+    }
+    page_exchange(h->journal, item->time_ns, text, lines, out);
+}
+
 /* The summary -----------------------------------------------------------------------------------*/
 
 struct choice {
@@ -95,8 +109,13 @@ static bool is_telling(const struct history *h, const struct history_item *item)
         ": the lease has ended", "settle: ",          "op: ",
         ": AuthEnable as "};
     const char *text = item->text.request;
-    if (item->clue == CLUE_FAILED || item->clue == CLUE_EARLIER) {
+    if (item->clue == CLUE_FAILED || item->clue == CLUE_EARLIER || item->clue == CLUE_LOSS ||
+        item->clue == CLUE_DIALS || item->clue == CLUE_UNDIALLED) {
         return true;
+    }
+    if (item->clue == CLUE_WARNINGS && strstr(text, ": alarm ") != NULL &&
+        !scene_has_clue(h->scene, CLUE_ALARMS)) {
+        return false;
     }
     /* A start with flags or another directory is more than the end of a fault. */
     bool is_plain =
@@ -132,8 +151,7 @@ static bool choose(struct choice *c, enum clue clue)
         if (c->lines[i] == 0 && item->clue == clue && is_telling(h, item)) {
             struct buf text = {.mem = h->scene->mem};
             size_t most = SUMMARY_LINES + (clue == CLUE_FAILED || clue == CLUE_CLIENT);
-            page_exchange(h->journal, item->time_ns, item->text, c->room < most ? c->room : most,
-                          &text);
+            print_item(h, item, c->room < most ? c->room : most, &text);
             c->lines[i] = (uint8_t)page_count_lines(buf_slice(&text));
             c->room -= c->lines[i];
             return true;
@@ -162,8 +180,22 @@ static void choose_clues(struct choice *c)
     const struct scene *scene = c->h->scene;
     const enum clue *clues = scene->topic->clues;
     (void)choose(c, CLUE_EPOCH);
+    (void)choose(c, CLUE_SERVER);
+    for (size_t k = 0; k < DIALS_FIRST && choose(c, CLUE_UNDIALLED); k++) {
+    }
     if (scene->f->calls.client != NULL) {
         (void)choose(c, CLUE_CLIENT);
+    }
+    for (size_t k = 0; k < LOSS_MOST && scene->members != UINT64_MAX; k++) {
+        (void)choose(c, CLUE_LOSS);
+    }
+    /* The failure is about members, and not about a call. */
+    if (scene->call == CALL_NONE && scene->f->calls.client == NULL &&
+        scene->members != UINT64_MAX) {
+        (void)choose(c, CLUE_WARNINGS);
+    }
+    for (size_t k = 0; k < DIALS_FIRST; k++) {
+        (void)choose(c, CLUE_DIALS);
     }
     for (size_t k = 0; k < TOPIC_CLUES; k++) {
         if (clues[k] == CLUE_STEPS) {
@@ -182,6 +214,8 @@ static void choose_clues(struct choice *c)
                choose(c, clues[k])) {
         }
     }
+    while (choose(c, CLUE_LOSS) || choose(c, CLUE_DIALS)) {
+    }
 }
 
 static void summarize(const struct history *h)
@@ -197,8 +231,7 @@ static void summarize(const struct history *h)
     }
     for (size_t i = 0; i < h->items.count; i++) {
         if (c.lines[i] > 0) {
-            page_exchange(h->journal, h->items.items[i].time_ns, h->items.items[i].text, c.lines[i],
-                          &scene->summary);
+            print_item(h, &h->items.items[i], c.lines[i], &scene->summary);
         }
     }
 }
@@ -218,6 +251,27 @@ static int by_time(const void *one, const void *other)
     return (a->number < b->number) - (a->number > b->number);
 }
 
+/* What has preceded a loss may also have been found for another clue. */
+static void drop_repetitions(struct history *h)
+{
+    struct history_item *items = h->items.items;
+    size_t kept = 0;
+    for (size_t i = 0; i < h->items.count; i++) {
+        size_t k = 0;
+        while (k < kept && !((items[k].clue == CLUE_LOSS || items[i].clue == CLUE_LOSS) &&
+                             items[k].time_ns == items[i].time_ns &&
+                             strcmp(items[k].text.request, items[i].text.request) == 0)) {
+            k++;
+        }
+        if (k < kept) {
+            items[k].clue = CLUE_LOSS;
+        } else {
+            items[kept++] = items[i];
+        }
+    }
+    h->items.count = kept;
+}
+
 void page_history(struct scene *scene, struct buf *out)
 {
     static const enum clue always[] = {CLUE_STEPS,    CLUE_OTHER_STEPS, CLUE_LEADERS,
@@ -235,6 +289,7 @@ void page_history(struct scene *scene, struct buf *out)
     for (size_t i = 0; i < sizeof(always) / sizeof(always[0]); i++) {
         h.room[always[i]] = scene_has_clue(scene, always[i]) ? limits[always[i]] : ALWAYS_SHOWN;
     }
+    h.room[CLUE_DIALS] = limits[CLUE_DIALS];
     h.brief.few_values = true;
     h.room[CLUE_CLIENT] =
         scene->f->calls.client != NULL ? limits[CLUE_CLIENT] : h.room[CLUE_CLIENT];
@@ -253,12 +308,13 @@ void page_history(struct scene *scene, struct buf *out)
         return;
     }
     qsort(h.items.items, h.items.count, sizeof(h.items.items[0]), by_time);
+    drop_repetitions(&h);
     buf_add_str(out, "\n  what led to it\n");
     for (size_t i = 0; i < h.items.count; i++) {
         const struct history_item *item = &h.items.items[i];
         if (item->clue != CLUE_PROOF || scene->proof == NULL ||
             scene->proof->calls.count <= FEW_PROOFS) {
-            page_exchange(h.journal, item->time_ns, item->text, ITEM_LINES, out);
+            print_item(&h, item, ITEM_LINES, out);
         }
     }
     summarize(&h);

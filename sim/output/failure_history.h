@@ -51,5 +51,23 @@ struct history_item *history_add_message(struct history *h, const struct call_me
 
 /* failure_history_members.c */
 void history_add_members(struct history *h);
+void history_add_row(struct history *h, const struct row *row, enum clue clue);
+
+/* failure_history_trace.c, for recorded runs */
+void history_add_trace(struct history *h);
+/* Returns the last line of this node and kind before another line; NULL: there is none. */
+const struct record_line *history_line_before(const struct history *h,
+                                              const struct record_line *line, uint32_t node,
+                                              const char *kind);
+/* Returns the first line after a time, or the end of the record. */
+const struct record_line *history_line_after(const struct history *h, int64_t time_ns);
+
+static inline bool is_line(const struct record_line *line, uint32_t node, const char *kind)
+{
+    return line->node == node && strcmp(line->kind, kind) == 0;
+}
+
+/* failure_history_dials.c, for recorded runs */
+void history_add_dials(struct history *h);
 
 #endif

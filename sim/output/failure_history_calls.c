@@ -15,6 +15,12 @@ static bool has_error(const struct history *h, const struct call *call, int erro
     return has;
 }
 
+static bool is_denied(const struct history *h, const struct call *call)
+{
+    return call->status == GRPC_PERMISSION_DENIED || call->status == GRPC_UNAUTHENTICATED ||
+           has_error(h, call, ERR_ETCD_USER_EMPTY);
+}
+
 static bool changes_alarm(const struct history *h, const struct call *call)
 {
     const Etcdserverpb__AlarmRequest *request = call_request(call, h->scene->mem);
@@ -48,10 +54,8 @@ static enum clue clue_of_method(const struct history *h, const struct call *call
     case METHOD_PUT:
     case METHOD_DELETE_RANGE:
     case METHOD_TXN:
-        return call->status == GRPC_PERMISSION_DENIED || call->status == GRPC_UNAUTHENTICATED ||
-                       has_error(h, call, ERR_ETCD_USER_EMPTY)
-                   ? CLUE_END_OF_LIST
-                   : clue_of_keys(h, call, CLUE_WRITES, CONCERNS_WRITE);
+        return is_denied(h, call) ? CLUE_END_OF_LIST
+                                  : clue_of_keys(h, call, CLUE_WRITES, CONCERNS_WRITE);
     case METHOD_LOCK:
     case METHOD_UNLOCK:
     case METHOD_CAMPAIGN:
@@ -72,7 +76,7 @@ static enum clue clue_of_method(const struct history *h, const struct call *call
     case METHOD_LEASE_REVOKE:
     case METHOD_LEASE_TIME_TO_LIVE: return clue_of_keys(h, call, CLUE_LEASE, CONCERNS_LEASE);
     case METHOD_COMPACT: return !call_is_refused(call) ? CLUE_COMPACTIONS : 0;
-    case METHOD_ALARM: return changes_alarm(h, call) ? CLUE_ALARMS : 0;
+    case METHOD_ALARM: return changes_alarm(h, call) && !is_denied(h, call) ? CLUE_ALARMS : 0;
     case METHOD_MEMBER_ADD:
     case METHOD_MEMBER_REMOVE:
     case METHOD_MEMBER_UPDATE:
@@ -154,14 +158,21 @@ static void write_stream(struct history *h, const struct call *call)
     const struct call_log *log = &h->journal->calls;
     size_t events = 0;
     int64_t revision = 0;
+    int64_t created = 0;
     for (uint32_t i = call->first_message; i != CALL_NONE; i = log->messages.items[i].next) {
         const Etcdserverpb__WatchResponse *response =
             log->messages.items[i].received
                 ? call_message_unpack(log, &log->messages.items[i], h->scene->mem)
                 : NULL;
+        if (created == 0 && response != NULL && response->created && response->header != NULL) {
+            created = response->header->revision;
+        }
         events += response != NULL ? response->n_events : 0;
         revision =
             response != NULL && response->header != NULL ? response->header->revision : revision;
+    }
+    if (created != 0) {
+        buf_printf(&h->text, "created at revision %lld, ", (long long)created);
     }
     buf_printf(&h->text, "%zu event%s by revision %lld; ", events, events == 1 ? "" : "s",
                (long long)revision);

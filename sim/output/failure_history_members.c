@@ -17,6 +17,36 @@ static bool is_in_scene(const struct history *h, const char *name)
     return false;
 }
 
+/* Returns when the fault of a row has ended, if a later row says that; otherwise INT64_MAX. */
+static int64_t healed_ns(const struct history *h, const struct row *fault)
+{
+    const struct row *end = h->journal->rows.items + h->journal->rows.count;
+    for (const struct row *row = fault + 1; row < end; row++) {
+        if (slice_starts_with(slice_str(row->text), HEAL) &&
+            strcmp(row->text + strlen(HEAL), fault->text) == 0) {
+            return row->time_ns;
+        }
+    }
+    return INT64_MAX;
+}
+
+/* True if the step cuts off or pauses a member of the scene, or that of the earlier call. */
+static bool is_cut(const struct history *h, struct slice step, uint64_t named)
+{
+    uint64_t members = h->scene->members;
+    if (h->scene->earlier != CALL_NONE) {
+        size_t member = journal_find_endpoint(
+            h->journal, h->journal->calls.calls.items[h->scene->earlier].route->endpoint);
+        members |= member != SIZE_MAX ? bit(member) : 0;
+    }
+    if (slice_starts_with(step, "partition, bridged ")) {
+        return true; /* it names only the bridge */
+    }
+    return (named & members) != 0 &&
+           (slice_starts_with(step, "isolate ") || slice_starts_with(step, "partition ") ||
+            slice_starts_with(step, "pause "));
+}
+
 static enum clue clue_of_row(const struct history *h, const struct row *row)
 {
     struct slice text = slice_str(row->text);
@@ -25,6 +55,10 @@ static enum clue clue_of_row(const struct history *h, const struct row *row)
     }
     if (strcmp(row->who, "step") == 0 || strcmp(row->who, "settle") == 0) {
         uint64_t named = scene_members_in(h->journal, row->text);
+        if (h->room[CLUE_CUT] > 0 && is_cut(h, text, named) &&
+            healed_ns(h, row) >= h->scene->from_ns - SEC_NS) {
+            return CLUE_CUT;
+        }
         return named == 0 || (named & h->scene->members) != 0 ? CLUE_STEPS : CLUE_OTHER_STEPS;
     }
     if (strcmp(row->who, "op") == 0) {
@@ -46,20 +80,6 @@ static enum clue clue_of_row(const struct history *h, const struct row *row)
         (text_find(text, " a snapshot at ") >= 0 && !slice_starts_with(text, "took "));
     bool is_role = h->scene->members != UINT64_MAX && text_find(text, ", term ") >= 0;
     return restarts ? CLUE_RESTARTS : is_role ? CLUE_ROLES : CLUE_END_OF_LIST;
-}
-
-/* Appends when the fault of a row has ended, if a later row says that. */
-static void add_end(struct history *h, const struct row *fault)
-{
-    const struct row *end = h->journal->rows.items + h->journal->rows.count;
-    for (const struct row *row = fault + 1; row < end; row++) {
-        if (slice_starts_with(slice_str(row->text), HEAL) &&
-            strcmp(row->text + strlen(HEAL), fault->text) == 0) {
-            buf_add_str(&h->text, ", until ");
-            format_time(h->journal, row->time_ns, &h->text);
-            return;
-        }
-    }
 }
 
 /* True if the row ends a fault that an earlier row has begun. */
@@ -103,6 +123,17 @@ static bool repeats_config(const struct history *h, const struct row *row)
     return false;
 }
 
+void history_add_row(struct history *h, const struct row *row, enum clue clue)
+{
+    buf_printf(&h->text, "%s: %s", row->who, row->text);
+    int64_t until_ns = healed_ns(h, row);
+    if (until_ns != INT64_MAX) {
+        buf_add_str(&h->text, ", until ");
+        format_time(h->journal, until_ns, &h->text);
+    }
+    history_note(h, clue, row->time_ns);
+}
+
 static void add_rows(struct history *h)
 {
     for (size_t i = h->journal->rows.count; i-- > 0;) {
@@ -110,9 +141,7 @@ static void add_rows(struct history *h)
         enum clue clue = clue_of_row(h, row);
         if (history_wants(h, clue, row->time_ns) && !is_end(h, row) &&
             !(clue == CLUE_MEMBERSHIP && repeats_config(h, row))) {
-            buf_printf(&h->text, "%s: %s", row->who, row->text);
-            add_end(h, row);
-            history_note(h, clue, row->time_ns);
+            history_add_row(h, row, clue);
         }
     }
 }
@@ -345,6 +374,10 @@ void history_add_members(struct history *h)
     add_faults_in_force(h);
     add_campaigns(h);
     add_epochs(h);
+    if (h->journal->record != NULL) {
+        history_add_trace(h);
+        history_add_dials(h);
+    }
     add_warnings(h);
     if (h->journal->record != NULL) {
         add_lines(h);

@@ -60,6 +60,7 @@ static void page_details(const struct scene *scene, bool with_law, struct buf *o
         buf_add_slice(&text, model);
     }
     page_text(buf_cstr(&text), 4, out);
+    page_text(scene->operations, 4, out);
 }
 
 static void add_first_lines(struct slice text, size_t most, struct buf *out)

@@ -179,11 +179,36 @@ static void print_running(const struct scene *scene, size_t i, size_t leader, st
     }
 }
 
+/* Names the members that the settle phase has cut off from those that it has healed, and returns
+ * them. */
+static uint64_t print_left_out(const struct scene *scene, struct buf *out)
+{
+    const struct journal *journal = scene->journal;
+    uint64_t healed = journal->settle.healed;
+    uint64_t left_out = 0;
+    struct buf text = {.mem = scene->mem};
+    for (size_t i = 0; i < journal->member_count && healed != 0; i++) {
+        if ((healed & bit(i)) == 0 && journal->members[i].running &&
+            !is_connected(journal, i, (size_t)__builtin_ctzll(healed))) {
+            buf_printf(&text, "%s %s",
+                       left_out == 0 ? "the settle phase heals only a quorum, and leaves cut off:"
+                                     : "",
+                       name_of(journal, i));
+            left_out |= bit(i);
+        }
+    }
+    page_text(buf_cstr(&text), 4, out);
+    return left_out;
+}
+
 void page_reasons(struct scene *scene, struct buf *out)
 {
     const struct journal *journal = scene->journal;
     size_t leader = journal_leader(journal);
-    bool later = scene->f->event < journal->engine->event;
+    /* The faults that came after a call was due do not explain it. */
+    bool later = scene->f->event < journal->engine->event ||
+                 (scene->call != CALL_NONE && (scene->topic->parts & PART_STALL) == 0 &&
+                  scene->f->verdict == VERDICT_STALLED && scene->time_ns < journal_now(journal));
     bool stalls =
         (scene->topic->parts & PART_STALL) != 0 ||
         (scene->f->verdict == VERDICT_STALLED && scene->f->row != rule_at(RULE_CHECK_QUORUM));
@@ -191,6 +216,7 @@ void page_reasons(struct scene *scene, struct buf *out)
     struct buf text = {.mem = scene->mem};
     struct buf ended = {.mem = scene->mem};
     uint64_t stuck = 0;
+    uint64_t left_out = stalls && !later ? print_left_out(scene, &text) : 0;
     /* What became of members after a failed call does not explain it. */
     for (size_t i = 0; i < journal->member_count &&
                        (!later || (stalls && (scene->call == CALL_NONE || is_general)));
@@ -202,7 +228,7 @@ void page_reasons(struct scene *scene, struct buf *out)
         /* A member that is no voter delays no other. */
         bool matters = is_general || config_votes(&journal->newest, m->id) ||
                        (scene_members_in(journal, scene->text) & bit(i)) != 0;
-        if (!matters) {
+        if (!matters || (left_out & bit(i)) != 0) {
             continue;
         }
         if (m->wiped && m->ever_started) {

@@ -32,6 +32,14 @@ static bool has_word(const char *text, const char *word)
     return false;
 }
 
+uint64_t number_after(const char *text, const char *mark)
+{
+    const char *at = strstr(text, mark);
+    uint64_t number = 0;
+    at = at != NULL ? at + strlen(mark) : "";
+    return slice_to_u64(slice_of(at, strspn(at, "0123456789")), &number) == 0 ? number : 0;
+}
+
 uint64_t scene_members_in(const struct journal *journal, const char *text)
 {
     uint64_t set = 0;
@@ -194,6 +202,28 @@ static uint32_t only_call(const struct scene *scene)
     return count == 1 ? found : CALL_NONE;
 }
 
+/* Ends the scene with the first watch that was resumed after the event that the client has missed.
+ */
+static void end_at_gap(struct scene *scene)
+{
+    const struct call_log *log = &scene->journal->calls;
+    int64_t missed = (int64_t)number_after(scene->text, "missed the event of revision ");
+    for (size_t i = 0; i < log->calls.count && missed != 0; i++) {
+        const struct call *call = &log->calls.items[i];
+        const Etcdserverpb__WatchRequest *request =
+            call->method == METHOD_WATCH && scene_is_of_client(scene, call)
+                ? call_request(call, scene->mem)
+                : NULL;
+        if (request != NULL && call->sent_ns < scene->time_ns &&
+            request->request_union_case ==
+                ETCDSERVERPB__WATCH_REQUEST__REQUEST_UNION_CREATE_REQUEST &&
+            message_concerns(&request->base, &scene->subjects) != 0 &&
+            request->create_request->start_revision > missed) {
+            scene->time_ns = call->sent_ns;
+        }
+    }
+}
+
 static void read_client(struct scene *scene)
 {
     const struct failure_calls *of = &scene->f->calls;
@@ -210,6 +240,7 @@ static void read_client(struct scene *scene)
             read_call(scene, i);
         }
     }
+    end_at_gap(scene);
 }
 
 uint64_t scene_event_at(const struct scene *scene, int64_t time_ns)
@@ -272,6 +303,27 @@ static void read_names(struct scene *scene)
     }
 }
 
+/* A rule about the data of one member names it first; the others are its leader or its vote. */
+static void narrow_to_first(struct scene *scene)
+{
+    const char *id = scene->f->row->id;
+    const char *details = strchr(scene->text, '\n');
+    if (details == NULL ||
+        (strcmp(id, "durable/kept") != 0 && strcmp(id, "config/emptied-disk") != 0)) {
+        return;
+    }
+    for (struct slice rest = slice_str(details + 1); rest.len > 0;) {
+        struct slice line = slice_cut(&rest, '\n');
+        struct slice word = slice_cut(&line, ' ');
+        for (size_t i = 0; i < scene->journal->member_count; i++) {
+            if (slice_eq_str(word, scene->journal->members[i].spec->name)) {
+                scene->members = bit(i);
+                return;
+            }
+        }
+    }
+}
+
 struct scene scene_of(const struct journal *journal, const struct failure *f, struct mem *mem)
 {
     struct buf text = {.mem = mem};
@@ -291,6 +343,7 @@ struct scene scene_of(const struct journal *journal, const struct failure *f, st
         read_proof(&scene);
     } else {
         scene.members = scene_members_in(journal, scene.text);
+        narrow_to_first(&scene);
         add_named_subjects(&scene.subjects, buf_slice(&text), mem);
         if (scene.call != CALL_NONE) {
             read_call(&scene, scene.call);
@@ -298,6 +351,9 @@ struct scene scene_of(const struct journal *journal, const struct failure *f, st
             read_client(&scene);
         }
     }
+    scene.operations = scene.call != CALL_NONE && f->row == rule_at(RULE_WRONG_ERROR)
+                           ? page_operations(&scene, scene.call, scene.text)
+                           : "";
     scene.topic = topic_of(&scene);
     scene.event = scene_event_at(&scene, scene.failed_ns);
     if (scene_has_clue(&scene, CLUE_PERMISSIONS) && scene.call != CALL_NONE) {

@@ -18,7 +18,7 @@ static const struct topic topics[] = {
      0},
     {"auth/", {CLUE_RESTARTS, CLUE_PERMISSIONS, CLUE_ALARMS}, 0},
     {"linearizability/stale-read",
-     {CLUE_STEPS, CLUE_LEADERS, CLUE_ROLES, CLUE_RESTARTS, CLUE_CLIENT},
+     {CLUE_READ, CLUE_CUT, CLUE_LEADERS, CLUE_STEPS, CLUE_ROLES, CLUE_RESTARTS, CLUE_CLIENT},
      PART_EVENTS},
     {"linearizability/wrong-error",
      {CLUE_ALARMS, CLUE_COMPACTIONS, CLUE_LEASE, CLUE_WRITES, CLUE_RESTARTS},
@@ -40,6 +40,7 @@ static const struct topic topics[] = {
      PART_STALL | PART_EVENTS},
     {"durable/", {CLUE_DAMAGE, CLUE_LOG, CLUE_RESTARTS}, 0},
     {"state/", {CLUE_RESTARTS, CLUE_ALARMS, CLUE_CHANGES, CLUE_DAMAGE, CLUE_COMPACTIONS}, 0},
+    {"config/emptied-disk", {CLUE_RESTARTS, CLUE_RESTARTS, CLUE_DAMAGE, CLUE_STEPS}, PART_EVENTS},
     {"config/", {CLUE_MEMBERSHIP, CLUE_RESTARTS, CLUE_LEADERS, CLUE_STEPS}, PART_EVENTS},
     {"call/",
      {CLUE_STEPS, CLUE_ROLES, CLUE_LEADERS, CLUE_TRANSFERS, CLUE_RESTARTS, CLUE_STREAM, CLUE_READER,
@@ -62,7 +63,8 @@ static const struct topic topics[] = {
      0},
     {"Raft", {CLUE_DAMAGE, CLUE_LEADERS, CLUE_RESTARTS, CLUE_MEMBERSHIP, CLUE_LOG}, PART_EVENTS},
     {"Members and their roles",
-     {CLUE_MEMBERSHIP, CLUE_STEPS, CLUE_TRANSFERS, CLUE_LEADERS, CLUE_RESTARTS, CLUE_WARNINGS},
+     {CLUE_MEMBERSHIP, CLUE_CUT, CLUE_STEPS, CLUE_TRANSFERS, CLUE_LEADERS, CLUE_RESTARTS,
+      CLUE_WARNINGS},
      0},
     {"Limits and upkeep",
      {CLUE_COMPACTIONS, CLUE_RESTARTS, CLUE_STEPS, CLUE_ALARMS, CLUE_WARNINGS},
@@ -80,7 +82,10 @@ static const struct topic topic_of_start = {"",
                                             PART_EVENTS};
 
 const struct topic topic_of_divergence = {
-    "", {CLUE_ALARMS, CLUE_RESTARTS, CLUE_DAMAGE, CLUE_COMPACTIONS}, 0};
+    "", {CLUE_ALARMS, CLUE_RESTARTS, CLUE_DAMAGE, CLUE_COMPACTIONS, CLUE_PERMISSIONS}, 0};
+
+/* For an error that depends on the request alone. */
+static const struct topic topic_of_request = {"", {CLUE_FAILED}, 0};
 
 bool scene_has_clue(const struct scene *scene, enum clue clue)
 {
@@ -117,6 +122,10 @@ const struct topic *topic_of(const struct scene *scene)
         !journal_is_polled(scene->journal) &&
         !has_served(scene->journal, (size_t)__builtin_ctzll(scene->members), f->time_ns)) {
         return &topic_of_start;
+    }
+    if (*scene->operations != '\0' &&
+        strstr(scene->text, err_text(ERR_ETCD_DUPLICATE_KEY)) != NULL) {
+        return &topic_of_request;
     }
     while (!slice_starts_with(slice_str(f->row->id), topic->prefix) &&
            strcmp(f->row->subject, topic->prefix) != 0) {

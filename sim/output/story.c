@@ -119,6 +119,7 @@ static void add_deciding(const struct journal *journal, const struct failure *f,
         buf_add(&page, model + 1, strcspn(model + 1, "\n"));
         page_text(buf_cstr(&page), INDENT, out);
     }
+    page_text(scene.operations, INDENT, out);
     (void)page_divergence(&scene, out);
     buf_clear(&scene.summary);
     scene.summary_room = DECIDING_LINES;

@@ -259,8 +259,8 @@ bool known_unchecked(struct audit *a, const struct exchange *x)
     const struct incident *alarm = audit_alarm_during(a, x);
     return alarm != NULL &&
            audit_allows(a, BUG_ALARM_SKIPS_PERMISSIONS, alarm->member, alarm->from_ns,
-                        "%s had an alarm since %s when it applied the %s of %s, which only "
-                        "another user may make",
+                        "%s had an alarm since %s when it applied the %s of %s, which lacks "
+                        "the permission for it",
                         alarm->name, audit_seconds(a, alarm->from_ns),
                         call_method_name(call->method), user_words(a, x));
 }

@@ -199,9 +199,11 @@ static void check_real_time(struct audit *a, const struct exchange *x)
     int64_t told = audit_floor(a, x->call->sent_order);
     const struct exchange *witness = witness_of(a, told);
     if (x->role != ROLE_WRITER) {
+        bool is_read = x->call->method == METHOD_RANGE || x->call->method == METHOD_TXN;
         audit_fail(a, RULE_STALE_READ, x, witness,
-                   "a read saw revision %u, though %lld had been answered before it was called",
-                   x->revision, (long long)told);
+                   "%s%s saw revision %u, though %lld had been answered before it was called",
+                   is_read ? "a read" : "a call of ",
+                   is_read ? "" : call_method_name(x->call->method), x->revision, (long long)told);
     } else if (witness != NULL && is_kv(witness) && witness->role == ROLE_LOCAL) {
         audit_fail(a, RULE_FUTURE_READ, witness, x,
                    "a serializable read saw revision %lld, but the write of %u was called only "

@@ -322,6 +322,71 @@ static void test_the_page_marks_a_call_that_was_never_sent(void **state)
         last_lines(&f, HEAD "until: 40s\nload: {requests: [{at: 0s, put: 1}, {at: 9s, get: 1}]}\n",
                    39 * SEC_NS, leave_unsent);
     assert_has(lines, "Range {key: \"load-1/1\"} -> 10.000 not sent <- fails");
+    assert_has(lines, "last dials 10.0.0.1:2379 (n1): open");
+    teardown(&f);
+}
+
+static void change_the_error(struct engine_event *event)
+{
+    struct journal *journal = run_of(event)->journal;
+    refuse(journal, last_call(journal, METHOD_TXN), ERR_ETCD_LEASE_NOT_FOUND);
+    last_call(journal, METHOD_TXN)->status = GRPC_NOT_FOUND;
+}
+
+static void test_the_page_names_the_operations_that_write_a_key_twice(void **state)
+{
+    struct fixture f;
+    (void)state;
+    const char *lines =
+        last_lines(&f,
+                   HEAD "until: 2s\ntimeline:\n  - at: 0s\n    calls:\n      - Txn:\n"
+                        "          success: [{request_put: {key: b}}]\n"
+                        "          failure: [{request_put: {key: x}},\n"
+                        "                    {request_txn: {success: [{request_put: {key: b}}]}},\n"
+                        "                    {request_delete_range: {key: a, range_end: c}}]\n",
+                   SEC_NS, change_the_error);
+    assert_has(buf_cstr(&f.told),
+               "operations: failure[1].success[0] puts \"b\"; failure[2] deletes \"a\" to \"c\"\n");
+    assert_has(lines, "operations: failure[1].success[0] puts");
+    teardown(&f);
+}
+
+static void age_the_read(struct engine_event *event)
+{
+    struct journal *journal = run_of(event)->journal;
+    struct call *call = last_call(journal, METHOD_RANGE);
+    Etcdserverpb__RangeResponse *response = call_response(call, journal->mem);
+    response->header->revision--;
+    replace_answer(journal, call, response);
+}
+
+static void test_the_page_of_a_stale_read_has_the_fault_that_cut_off_the_writer(void **state)
+{
+    struct fixture f;
+    (void)state;
+    const char *lines = last_lines(
+        &f,
+        "version: 1\nscenario: t\nmembers: [n1, n2, n3]\nleader: n1\nuntil: 3s\ntimeline:\n"
+        "  - {at: 0s, via: n2, ctl: put a 1}\n  - {at: 500ms, partition: {isolate: n2}, for: 1s}\n"
+        "  - {at: 1s, via: n1, ctl: get b}\n",
+        2 * SEC_NS, age_the_read);
+    assert_has(lines, "0.500 step: isolate n2, until 1.500");
+    teardown(&f);
+}
+
+static void test_the_page_has_the_synced_entries_that_a_start_has_lost(void **state)
+{
+    struct fixture f;
+    (void)state;
+    const char *lines = last_lines(
+        &f,
+        "version: 1\nscenario: t\nmembers: [n1, n2, n3, n4, n5]\nleader: n1\nuntil: 10s\n"
+        "timeline:\n  - {at: 0s, disk: {member: n2, lie: true, drop: 100%}}\n"
+        "  - {at: 100ms, via: n1, calls: [{Put: {key: a}, times: 20}]}\n"
+        "  - {at: 1s, power-off: n2, for: 100ms}\n",
+        2 * SEC_NS, forge_leader);
+    assert_has(lines, "n2 starts with less than it had synced: through ");
+    assert_has(lines, "1.000 n2 damage: ");
     teardown(&f);
 }
 
@@ -367,6 +432,9 @@ int main(void)
         cmocka_unit_test(test_the_page_marks_the_watch_that_has_missed_an_event),
         cmocka_unit_test(test_the_page_of_a_denial_has_the_permissions_of_the_user),
         cmocka_unit_test(test_the_page_names_a_forced_start_between_the_calls),
+        cmocka_unit_test(test_the_page_names_the_operations_that_write_a_key_twice),
+        cmocka_unit_test(test_the_page_of_a_stale_read_has_the_fault_that_cut_off_the_writer),
+        cmocka_unit_test(test_the_page_has_the_synced_entries_that_a_start_has_lost),
         cmocka_unit_test(test_the_page_marks_a_call_that_was_never_sent),
         cmocka_unit_test(test_the_page_names_the_addition_that_has_repeated_a_url),
         cmocka_unit_test(test_the_page_has_the_lost_writes_of_only_the_members_that_it_names),

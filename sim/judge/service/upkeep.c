@@ -206,13 +206,17 @@ static void judge_next_snapshot(struct service_judges *judges, const struct memb
     }
 }
 
-/* True if a client may not have read an answer, for which a compaction waits. */
+/* True if a client may not have read an answer, for which a compaction waits: it has stopped
+ * reading, or an earlier read of keys has only just been answered, or not yet. */
 static bool may_have_slow_reader(const struct facts *facts, size_t member, int64_t from_ns)
 {
     const struct journal *journal = facts->journal;
     for (size_t i = 0; i < journal->calls.calls.count; i++) {
         const struct call *call = &journal->calls.calls.items[i];
-        if (call->resumed_ns >= from_ns && call->route->endpoint != NULL &&
+        bool reads = (call->method == METHOD_RANGE || call->method == METHOD_TXN) &&
+                     call->sent_order != CALL_NONE && call->sent_ns <= from_ns &&
+                     call->end_ns >= journal_now(journal) - facts->limits.upkeep_ns;
+        if ((reads || call->resumed_ns >= from_ns) && call->route->endpoint != NULL &&
             journal_find_endpoint(journal, call->route->endpoint) == member) {
             return true;
         }

@@ -253,6 +253,10 @@ static void test_a_compaction_may_wait_only_for_the_clients_of_its_member(void *
     EXCUSED(EXCUSE_UNREAD_ANSWER);
     play_changed(UNREAD("n2"), 0, hide_removal, "upkeep/compaction");
     BEYOND(EXCUSE_UNREAD_ANSWER);
+    play_changed(ONE
+                 "until: 4s\nsettle: none\n" PUTS
+                 "timeline: [{at: 990ms, ctl: get a --from-key}, {at: 1s, ctl: compaction 5}]\n",
+                 0, hide_removal, "upkeep/compaction");
 }
 
 static void shorten_retention(struct engine_event *event)

@@ -170,10 +170,34 @@ bool known_gap(struct audit *a, const struct watcher *w, int64_t revision)
                   (long long)revision, name_of(a, w), behind);
 }
 
+/* Returns when the client first asked to cancel the watch, before its latest response; or
+ * CALL_NONE. The event can overtake the answers to requests that the member took before the
+ * cancellation. */
+static uint32_t cancellation_of(struct audit *a, const struct watcher *w)
+{
+    for (const struct call_message *m = NULL;
+         (m = audit_message(a, w->stream, m)) != NULL && m->order < w->heard;) {
+        const Etcdserverpb__WatchRequest *request = !m->received && m->order > w->created
+                                                        ? call_message_unpack(a->log, m, a->scratch)
+                                                        : NULL;
+        if (request != NULL &&
+            request->request_union_case ==
+                ETCDSERVERPB__WATCH_REQUEST__REQUEST_UNION_CANCEL_REQUEST &&
+            request->cancel_request->watch_id == w->id) {
+            return m->order;
+        }
+    }
+    return CALL_NONE;
+}
+
 bool known_missing_prev_kv(struct audit *a, const struct watcher *w, const Mvccpb__Event *event)
 {
-    return a->facts->incidents != NULL && w->canceled != 0 && event->kv->version != 1 &&
+    if (a->facts->incidents == NULL || event->kv->version == 1) {
+        return false;
+    }
+    uint32_t asked = cancellation_of(a, w);
+    return asked != CALL_NONE &&
            ALLOWS(BUG_CANCELED_WATCH,
                   "the client asked at %s to cancel the watch, before its event of revision %lld",
-                  audit_seconds(a, time_of(a, w->canceled)), (long long)event->kv->mod_revision);
+                  audit_seconds(a, time_of(a, asked)), (long long)event->kv->mod_revision);
 }

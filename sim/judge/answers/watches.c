@@ -17,9 +17,6 @@ static void aim_cancellations(struct stream *s)
             return;
         }
         c->target = map_get(&s->by_id, (uint64_t)c->id);
-        if (c->target != NULL && c->target->canceled == 0) {
-            c->target->canceled = c->asked;
-        }
     }
 }
 

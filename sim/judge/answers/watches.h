@@ -15,7 +15,6 @@ struct watcher {
     int64_t expected;              /* watcher_expect has checked up to this revision */
     int64_t born;                  /* the revision in the answer to its request */
     const struct watcher *earlier; /* the one that had its ID before; NULL: none */
-    uint32_t canceled;             /* the time at which the client asked to end it; 0: it has not */
     uint32_t created;              /* the time at which it was requested */
     uint32_t heard;                /* the time of its last response */
     bool ended;

@@ -234,6 +234,16 @@ KNOWN(canceled_watch_lacks_prev_kv, BUG_CANCELED_WATCH, "3.5.16", "watch/differ"
     answer(METHOD_WATCH, 3, PUT(3, 2));
 }
 
+KNOWN(event_without_prev_kv_overtakes_a_creation, BUG_CANCELED_WATCH, "3.5.16", "watch/differ")
+{
+    put_until(2, 2);
+    ok(METHOD_WATCH, "'create_request':{" A ",'prev_kv':true}", 2, "'created':true");
+    put_until(3, 3);
+    send_request("'create_request':{" B "}");
+    send_request(wrong ? "'cancel_request':{'watch_id':1}" : "'cancel_request':{}");
+    answer(METHOD_WATCH, 3, PUT(3, 2));
+}
+
 /* The first member leads, has this trouble from 1s to 9s, and is replaced at 3s unless `wrong`. */
 static void leader_has(enum incident_kind trouble)
 {
@@ -521,6 +531,7 @@ int main(void)
         cmocka_unit_test(test_slow_watch_skips_compacted_events),
         cmocka_unit_test(test_watch_gets_events_of_its_predecessor),
         cmocka_unit_test(test_canceled_watch_lacks_prev_kv),
+        cmocka_unit_test(test_event_without_prev_kv_overtakes_a_creation),
         cmocka_unit_test(test_stalled_leader_ends_a_renewed_lease),
         cmocka_unit_test(test_paused_leader_ends_a_renewed_lease),
         cmocka_unit_test(test_stalled_leader_renews_a_revoked_lease),

@@ -312,6 +312,9 @@ static void find_call(struct search *s)
         }
         struct suspect c = weigh(s, i);
         d->rivals = c.rank > best.rank ? 0 : d->rivals + (c.rank == best.rank && c.rank > 0);
+        if (c.rank > 0 && c.rank >= best.rank && d->rivals < DIVERGENCE_FITTING_MAX) {
+            d->fitting[d->rivals] = i;
+        }
         if (c.rank > best.rank || (c.rank > 0 && c.rank == best.rank && c.most < best.most)) {
             best = c;
             d->call = i;

@@ -209,13 +209,26 @@ static int64_t last_ns(const struct incidents *all, enum incident_kind kind, siz
     return it != NULL ? it->from_ns : NEVER_NS;
 }
 
+/* True if the member that lacks the write had this alarm from its database during the call, and
+ * the alarm forbids the call. */
+static bool was_forbidden(const struct incidents *all, const struct divergence *d, size_t alarm,
+                          const struct incident *loads, const struct call *call)
+{
+    int64_t raised_ns = last_ns(all, alarms[alarm].raised, d->skipped_by, proven_ns(d));
+    return (alarms[alarm].raised == INCIDENT_CORRUPT || call->method == METHOD_PUT) &&
+           raised_ns < loads->from_ns && loads->from_ns <= call->end_ns &&
+           raised_ns > last_ns(all, alarms[alarm].ends, d->skipped_by, call->end_ns);
+}
+
 /* A running member follows only the alarm that has changed last; one that loads the alarms from its
- * database follows both. The first alarm may be older than the process that has lifted it. */
-static struct answers_split *lifted_alarm(struct journal *journal, const struct divergence *d)
+ * database follows both. The first alarm may be older than the process that has lifted it. A call
+ * that is not the first choice of the search needs the alarm in the logs of both members. */
+static struct answers_split *lifted_for(struct journal *journal, const struct divergence *d,
+                                        uint32_t index)
 {
     const struct incidents *all = journal->incidents;
-    const struct call *call = d->call != CALL_NONE ? call_at(journal, d->call) : NULL;
-    for (size_t i = 0; i < 2 && call != NULL; i++) {
+    const struct call *call = call_at(journal, index);
+    for (size_t i = 0; i < 2; i++) {
         int64_t raised_ns = last_ns(all, alarms[i].raised, d->applied_by, call->end_ns);
         int64_t other_ns = last_ns(all, alarms[1 - i].raised, d->applied_by, call->end_ns);
         int64_t ended_ns = last_ns(all, alarms[1 - i].ends, d->applied_by, call->end_ns);
@@ -224,18 +237,32 @@ static struct answers_split *lifted_alarm(struct journal *journal, const struct 
                       changed_ns >= raised_ns &&
                       changed_ns >= last_ns(all, INCIDENT_PROCESS, d->applied_by, call->sent_ns);
         const struct incident *loads = lifted ? reloaded(all, d, raised_ns) : NULL;
-        if (loads != NULL) {
+        if (loads != NULL && (index == d->call || was_forbidden(all, d, i, loads, call))) {
             const char *evidence = journal_text(
                 journal,
                 "%s applied a %s during the alarm %s of %s, after a change of the other alarm; %s "
                 "did not, and has loaded the alarms from its database",
                 name_of(journal, d->applied_by), call_method_name(call->method), alarms[i].name,
                 etcd_seconds(journal, raised_ns), loads->name);
-            return etcd_split_of(journal, BUG_ALARM_LIFTS_OTHER, d->applied_by, changed_ns,
-                                 evidence);
+            struct answers_split *split =
+                etcd_split_of(journal, BUG_ALARM_LIFTS_OTHER, d->applied_by, changed_ns, evidence);
+            split->call = index;
+            return split;
         }
     }
     return NULL;
+}
+
+static struct answers_split *lifted_alarm(struct journal *journal, const struct divergence *d)
+{
+    if (d->call == CALL_NONE) {
+        return NULL;
+    }
+    struct answers_split *split = lifted_for(journal, d, d->call);
+    for (size_t i = 0; split == NULL && i <= d->rivals && i < DIVERGENCE_FITTING_MAX; i++) {
+        split = lifted_for(journal, d, d->fitting[i]);
+    }
+    return split;
 }
 
 /* Returns the last incident of the member with this user between the times; NULL: there is none. */

@@ -38,6 +38,8 @@ enum divergence_proof {
     PROOF_POLLS      /* after the entry `index` the members were at the revisions of `seen` */
 };
 
+#define DIVERGENCE_FITTING_MAX 16
+
 struct divergence {
     bool found;
     size_t applied_by; /* indexes of members */
@@ -48,6 +50,7 @@ struct divergence {
     uint32_t call; /* index in the journal's calls, or CALL_NONE */
     enum divergence_kind kind;
     size_t rivals; /* number of other calls that fit the evidence equally well */
+    uint32_t fitting[DIVERGENCE_FITTING_MAX]; /* the first of these 1 + `rivals` calls */
     enum divergence_proof proof;
     struct sighting seen[2];
     index_t index;

@@ -311,6 +311,27 @@ KNOWN(disarming_lifts_an_alarm_that_the_member_has_loaded, BUG_ALARM_LIFTS_OTHER
     lags(1, 0, 1);
 }
 
+/* Polls do not show which of the two writes the second member lacks. */
+KNOWN(alarm_is_lifted_for_the_later_of_two_writes, BUG_ALARM_LIFTS_OTHER, "3.5.30")
+{
+    ok(METHOD_PUT, A, 2, "");
+    at(S(1));
+    for (size_t i = 0; i < 2; i++) {
+        logs(i, "alarm raised", ",\"alarm\":\"CORRUPT\"");
+        logs(i, "alarm raised", ",\"alarm\":\"NOSPACE\"");
+    }
+    at(S(2));
+    if (!wrong) {
+        restarts(1);
+    }
+    ok(METHOD_DELETE_RANGE, A, 3, "'deleted':1");
+    at(S(3));
+    if (wrong) {
+        restarts(1);
+    }
+    lags(1, 0, 2);
+}
+
 KNOWN(member_that_missed_a_revocation_applies_a_write, BUG_OLD_USER_DIVERGES, "3.5.30")
 {
     for (size_t i = 0; i < 2; i++) {
@@ -487,6 +508,7 @@ int main(void)
         cmocka_unit_test(test_restarted_member_refuses_a_write_of_an_alarm),
         cmocka_unit_test(test_disarming_one_alarm_lifts_the_other),
         cmocka_unit_test(test_disarming_lifts_an_alarm_that_the_member_has_loaded),
+        cmocka_unit_test(test_alarm_is_lifted_for_the_later_of_two_writes),
         cmocka_unit_test(test_member_that_missed_a_revocation_applies_a_write),
         cmocka_unit_test(test_only_some_members_disable_authentication),
         cmocka_unit_test(test_corruption_check_asks_another_cluster),

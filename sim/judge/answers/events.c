@@ -24,7 +24,7 @@ static void fail_missing(struct audit *a, const struct watcher *w, enum rule_nam
 static bool miss(struct audit *a, const struct watcher *w, enum rule_name rule,
                  const struct model_version *change, const struct exchange *witness)
 {
-    if (known_missed_deletion(a, w, change)) {
+    if (known_missed_deletion(a, w, change) || known_skipped_history(a, w, change->revision)) {
         return false;
     }
     bool skips = known_gap(a, w, change->revision);

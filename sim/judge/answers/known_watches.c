@@ -1,10 +1,14 @@
 /* The evidence for etcd's known bugs of watches. */
+#include "base/duration.h"
 #include "fields.h"
 #include "suspects.h"
 #include "watches.h"
 
 /* So many responses can wait in a member for one stream (etcd: chanBufLen). */
 #define STREAM_BUFFER 128
+/* Every 100 ms a member reads the history for all watches that are behind; a disk can delay that.
+ */
+#define CATCH_UP_NS (500 * MS_NS)
 
 static size_t member_of(const struct audit *a, const struct watcher *w)
 {
@@ -150,6 +154,93 @@ bool known_missed_deletion(struct audit *a, const struct watcher *w,
                   "%s was deleted at revision %lld, at which the history was compacted before the "
                   "watch read it",
                   fields_quoted(a->scratch, change->key->name), (long long)change->revision);
+}
+
+/* Returns the answer to the stream's request for a watch with this number, from 1; NULL if there is
+ * none, or if it refuses the watch. */
+static const struct call_message *acceptance(struct audit *a, const struct exchange *stream,
+                                             size_t number)
+{
+    for (const struct call_message *m = NULL; (m = audit_message(a, stream, m)) != NULL;) {
+        const Etcdserverpb__WatchResponse *response =
+            m->received ? call_message_unpack(a->log, m, a->scratch) : NULL;
+        if (response != NULL && response->created && --number == 0) {
+            return response->canceled ? NULL : m;
+        }
+    }
+    return NULL;
+}
+
+/* True if the watch got an event between its acceptance and its latest response. */
+static bool had_event(struct audit *a, const struct watcher *w, const struct call_message *m)
+{
+    while ((m = audit_message(a, w->stream, m)) != NULL && m->order < w->heard) {
+        const Etcdserverpb__WatchResponse *response =
+            m->received ? call_message_unpack(a->log, m, a->scratch) : NULL;
+        if (response != NULL && response->watch_id == w->id && response->n_events > 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Returns when the stream asked for a watch from revision -1 that can have been catching up between
+ * the times; or CALL_NONE. After a compaction such a watch is canceled without harm. */
+static uint32_t negative_watch(struct audit *a, const struct exchange *stream, int64_t from_ns,
+                               int64_t to_ns)
+{
+    size_t number = 0;
+    const struct call_message *m = NULL;
+    do {
+        uint32_t order = m != NULL ? m->order : stream->call->sent_order;
+        const Etcdserverpb__WatchRequest *request =
+            m == NULL     ? call_request(stream->call, a->scratch)
+            : m->received ? NULL
+                          : call_message_unpack(a->log, m, a->scratch);
+        if (request == NULL || request->request_union_case !=
+                                   ETCDSERVERPB__WATCH_REQUEST__REQUEST_UNION_CREATE_REQUEST) {
+            continue;
+        }
+        number++;
+        const struct call_message *accepted =
+            request->create_request->start_revision == -1 && time_of(a, order) <= to_ns
+                ? acceptance(a, stream, number)
+                : NULL;
+        if (accepted != NULL && accepted->at_ns + CATCH_UP_NS >= from_ns &&
+            audit_compacted(a, audit_span_between(a, order, order), false) <= 0) {
+            return order;
+        }
+    } while ((m = audit_message(a, stream, m)) != NULL);
+    return CALL_NONE;
+}
+
+bool known_skipped_history(struct audit *a, const struct watcher *w, int64_t revision)
+{
+    const struct call_message *accepted = a->facts->incidents != NULL && w->first <= w->born
+                                              ? acceptance(a, w->stream, w->number)
+                                              : NULL;
+    if (accepted == NULL || had_event(a, w, accepted)) {
+        return false;
+    }
+    /* Both watches were still behind when the missing revision had been written. */
+    int64_t written_ns = time_of(a, revision_at(a, revision)->not_before);
+    int64_t from_ns = written_ns > time_of(a, w->created) ? written_ns : time_of(a, w->created);
+    int64_t to_ns = accepted->at_ns + CATCH_UP_NS;
+    for (const struct exchange *x = a->exchanges;
+         x < a->exchanges + a->log->calls.count && from_ns <= to_ns; x++) {
+        uint32_t asked = x->outcome == OUTCOME_STREAM && x->call->method == METHOD_WATCH &&
+                                 audit_member(a, x) == member_of(a, w)
+                             ? negative_watch(a, x, from_ns, to_ns)
+                             : CALL_NONE;
+        if (asked != CALL_NONE) {
+            return ALLOWS(BUG_NEGATIVE_WATCH,
+                          "%s accepted the watch from revision -1 of %s, while the watch of %s "
+                          "was catching up from revision %lld",
+                          name_of(a, w), audit_seconds(a, time_of(a, asked)),
+                          audit_seconds(a, time_of(a, w->created)), (long long)w->first);
+        }
+    }
+    return false;
 }
 
 bool known_gap(struct audit *a, const struct watcher *w, int64_t revision)

@@ -33,6 +33,7 @@ bool known_stray_event(struct audit *a, struct watcher *w, const Mvccpb__Event *
 bool known_open_range(struct audit *a, const struct watcher *w, uint32_t order);
 bool known_missed_deletion(struct audit *a, const struct watcher *w,
                            const struct model_version *change);
+bool known_skipped_history(struct audit *a, const struct watcher *w, int64_t revision);
 /* True if the watch may have skipped everything from this revision up to its present response. */
 bool known_gap(struct audit *a, const struct watcher *w, int64_t revision);
 bool known_missing_prev_kv(struct audit *a, const struct watcher *w, const Mvccpb__Event *event);

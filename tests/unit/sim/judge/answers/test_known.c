@@ -197,6 +197,28 @@ KNOWN(watch_misses_a_compacted_deletion, BUG_WATCH_MISSES_DELETE, "3.4.23", "wat
     answer(METHOD_WATCH, 4, "'events':[{'kv':" KV(A, 4, 4, 1) "}]");
 }
 
+static void skips_history(const char *other_watch, int64_t delay_ns)
+{
+    put_until(2, 2);
+    ok(METHOD_WATCH, other_watch, 2, "'created':true");
+    now += delay_ns;
+    ok(METHOD_WATCH, "'create_request':{" A ",'start_revision':2}", 2, "'created':true");
+    put_until(3, 3);
+    answer(METHOD_WATCH, 3, PUT(3, 2));
+}
+
+#define FROM(revision) "'create_request':{" B ",'start_revision':" #revision "}"
+
+KNOWN(negative_watch_drops_events_of_another, BUG_NEGATIVE_WATCH, "3.5.16", "watch/missing")
+{
+    skips_history(wrong ? FROM(1) : FROM(-1), 0);
+}
+
+KNOWN(negative_watch_harms_only_while_it_is_behind, BUG_NEGATIVE_WATCH, "3.4.23", "watch/missing")
+{
+    skips_history(FROM(-1), wrong ? SEC_NS : SEC_NS / 10);
+}
+
 KNOWN(slow_watch_skips_compacted_events, BUG_SLOW_WATCH, "3.4.23", "watch/missing")
 {
     ok(METHOD_WATCH, "'create_request':{" A "}", 1, "'created':true");
@@ -528,6 +550,8 @@ int main(void)
         cmocka_unit_test(test_watch_goes_back_after_a_snapshot),
         cmocka_unit_test(test_watch_from_now_gets_a_concurrent_write),
         cmocka_unit_test(test_watch_misses_a_compacted_deletion),
+        cmocka_unit_test(test_negative_watch_drops_events_of_another),
+        cmocka_unit_test(test_negative_watch_harms_only_while_it_is_behind),
         cmocka_unit_test(test_slow_watch_skips_compacted_events),
         cmocka_unit_test(test_watch_gets_events_of_its_predecessor),
         cmocka_unit_test(test_canceled_watch_lacks_prev_kv),

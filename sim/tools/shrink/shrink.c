@@ -380,9 +380,12 @@ static int check_file(struct shrinking *sh, struct buf *why)
     int64_t end_ns = sh->end_ns;
     sh->end_ns += finish_time_ns(sh->shrink);
     bool same = attempt(sh, &d, 4 * sh->shrink->seeds);
+    bool over = is_over(sh);
     sh->end_ns = end_ns;
     draft_fini(&d);
-    if (!same) {
+    if (!same && over) {
+        buf_add_str(why, "the time was over before the run could be repeated; --time allows more");
+    } else if (!same) {
         buf_printf(why, "the run fails with %s, but its recording does not", sh->shrink->fails);
     }
     return same ? 0 : ERR_INVALID;

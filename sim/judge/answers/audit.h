@@ -109,7 +109,8 @@ struct audit {
     int64_t newest;
     uint64_t cluster;
     ARRAY(struct compaction) compactions;
-    ARRAY(int64_t) bumps;      /* the revisions that stand for those of restores, newest first */
+    ARRAY(int64_t) bumps;        /* the revisions that stand for those of restores, newest first */
+    const struct call_log *sent; /* the calls with the revisions that they really had */
     int64_t skipped_revisions; /* by how much later revisions are lower here than in the answers */
 
     struct model model;
@@ -138,6 +139,8 @@ struct unpacked {
 void audit_shorten_bumps(struct audit *a);
 /* Returns the last revision up to this one that stands for a bump; -1: none. */
 int64_t audit_last_bump(const struct audit *a, int64_t revision);
+/* Returns the size of a request as it was sent. Smaller revisions take fewer bytes. */
+size_t audit_request_bytes(const struct audit *a, const struct exchange *x);
 
 /* index.c */
 void audit_index(struct audit *a);

@@ -82,6 +82,7 @@ static const struct call_log *shortened_log(struct audit *a)
 void audit_shorten_bumps(struct audit *a)
 {
     const struct answers_facts *real = a->facts;
+    a->sent = a->log;
     for (size_t i = a->epoch; i != 0; i = real->epochs[i].parent) {
         const struct answers_epoch *e = &real->epochs[i];
         if (e->bump > 0) {
@@ -111,4 +112,10 @@ int64_t audit_last_bump(const struct audit *a, int64_t revision)
         }
     }
     return -1;
+}
+
+size_t audit_request_bytes(const struct audit *a, const struct exchange *x)
+{
+    const struct call *call = &a->sent->calls.items[x->call - a->log->calls.items];
+    return call_bytes_read(call->request, &(struct buf){.mem = a->scratch}).len;
 }

@@ -278,7 +278,7 @@ static bool exceeds_limit(struct audit *a, const struct exchange *x, const struc
         return ops_max < QUEUE_OPS;
     }
     if (x->error == ERR_ETCD_TOO_LARGE) {
-        size_t bytes = pb_packed_size(u->request) + (queues ? LEASE_BYTES : 0);
+        size_t bytes = audit_request_bytes(a, x) + (queues ? LEASE_BYTES : 0);
         /* A lock or election repeats its name in the transaction that it makes. */
         return (is_kv(x) ? bytes : 8 * bytes) + ENTRY_HEAD_BYTES > a->facts->request_bytes_max;
     }

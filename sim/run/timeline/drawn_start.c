@@ -10,7 +10,10 @@ static bool can_lose_data(struct timeline *t, const struct member *m)
     }
     /* Without its data, the only initial member would create the cluster again. */
     bool alone = m->spec->listed && t->s->listed_count == 1;
-    return m->view->wiped || (!alone && cluster_can_wipe(&t->cluster, m->index));
+    if (alone) {
+        return m->view->wiped && m->view->added;
+    }
+    return m->view->wiped || cluster_can_wipe(&t->cluster, m->index);
 }
 
 /* True if the step would load a copy from before the current cluster epoch. The disk budget knows

@@ -7,7 +7,7 @@ from: {seed: 3}
 members: [n1, n2]
 leader: n1
 flags: {strict-reconfig-check: false, election-timeout: 250, heartbeat-interval: 50}
-load: {mix: {put: 1}, rate: 5/s}
+load: [{requests: [{at: 100ms, client: 1, put: 1}]}]
 timeline:
   - {at: 500ms, ctl: "member add n3 --peer-urls=${n3.peer}", expect: ok}
   - {start: n3}

@@ -58,7 +58,7 @@ static void test_mistakes_are_reported(void **state)
         {HEAD "dns: {_s._tcp.test: [a.test]}\n", "a server is a host name and a port"},
         {HEAD "timeline: [{at: 1s, dns: {a.test: n1}, for: 1s}]\n", "something that can be undone"},
         {HEAD "timeline: [{at: 1s, start: {member: n1, address: here}}]\n",
-         "`address` is an address"},
+         "`address` is an IPv4 address"},
         {"version: 1\nscenario: t\nmembers: {a: {name: \"a:1\"}}\nuntil: 1s\n",
          "`name` is a host name"},
     };

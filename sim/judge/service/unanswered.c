@@ -22,6 +22,7 @@ struct waiting {
     int64_t aftermath_ns;
     size_t summed; /* number of calls whose requests are in `bytes` */
     uint64_t bytes;
+    uint64_t largest; /* the bytes of the largest of these requests */
 };
 
 /* Which calls are judged ------------------------------------------------------------------------*/
@@ -97,6 +98,20 @@ static bool met_other_change(struct waiting *w, const struct call *call, size_t 
 
 /* When they are due -----------------------------------------------------------------------------*/
 
+/* Returns the number of ranges in the branches of a transaction. Each can return the same value. */
+static uint64_t count_reads(struct journal *journal, const struct call *call)
+{
+    Etcdserverpb__TxnRequest *txn = call_request(call, journal->mem);
+    uint64_t count = 0;
+    for (size_t i = 0; txn != NULL && i < txn->n_success + txn->n_failure; i++) {
+        const Etcdserverpb__RequestOp *op =
+            i < txn->n_success ? txn->success[i] : txn->failure[i - txn->n_success];
+        count += op->request_case == ETCDSERVERPB__REQUEST_OP__REQUEST_REQUEST_RANGE;
+    }
+    pb_free(journal->mem, (ProtobufCMessage *)txn);
+    return count;
+}
+
 /* Returns the time to transfer all that clients have sent until the call, which it may read; or its
  * answer, which is larger if a transaction reads a value many times. */
 static int64_t transfer_ns(struct waiting *w, const struct call *call)
@@ -104,9 +119,13 @@ static int64_t transfer_ns(struct waiting *w, const struct call *call)
     const struct call_log *log = &w->journal->calls;
     for (; w->summed < log->calls.count && log->calls.items[w->summed].queued_ns <= call->sent_ns;
          w->summed++) {
-        w->bytes += call_bytes_read(log->calls.items[w->summed].request, &w->scratch).len;
+        uint64_t len = call_bytes_read(log->calls.items[w->summed].request, &w->scratch).len;
+        w->bytes += len;
+        w->largest = len > w->largest ? len : w->largest;
     }
-    uint64_t answer = call_bytes_read(call->answer, &w->scratch).len;
+    uint64_t answer = call->method == METHOD_TXN && call->end != CALL_END_OK
+                          ? count_reads(w->journal, call) * w->largest
+                          : call_bytes_read(call->answer, &w->scratch).len;
     return limits_carry_ns(w->limits, answer > w->bytes ? answer : w->bytes);
 }
 

@@ -241,7 +241,8 @@ static void test_a_large_answer_adds_the_time_of_its_transfer(void **state)
     EXCUSED(EXCUSE_LARGE_DATA);
     expect(LARGE_ANSWER, "get a", (struct forgery){METHOD_TXN, 0, 2200, ANSWERED}, WRONG);
     BEYOND(EXCUSE_LARGE_DATA);
-    expect(LARGE_ANSWER, "get a", WAITS(TXN, 1900), WRONG);
+    expect(LARGE_ANSWER, "get a", WAITS(TXN, 1900), "");
+    expect(LARGE_ANSWER, "get a", WAITS(TXN, 2200), WRONG);
     machines = "";
 }
 

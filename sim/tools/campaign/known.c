@@ -91,8 +91,13 @@ static bool word_names_bug(struct slice word, const struct bug *bug)
     return bug != NULL && (slice_eq_str(word, CAMPAIGN_ETCD_BUGS) || bug_is_called(bug, word));
 }
 
+/* True if the word begins with these whole parts, or is their beginning with a star at its end. */
 static bool begins_with_parts(struct slice word, const char *parts)
 {
+    if (parts != NULL && word.len > 1 && word.ptr[word.len - 1] == '*' &&
+        word.len - 1 <= strlen(parts) && memcmp(word.ptr, parts, word.len - 1) == 0) {
+        return true;
+    }
     return parts != NULL && slice_starts_with(word, parts) &&
            (word.len == strlen(parts) ? strchr(parts, '/') != NULL
                                       : word.ptr[strlen(parts)] == '/');

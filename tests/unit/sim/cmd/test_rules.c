@@ -146,6 +146,8 @@ static void test_a_failure_names_its_rule_which_known_accepts(void **state)
     assert_int_equal(quorate("campaign failing.yaml --seeds 1 --known stale-read,expect/end"), 0);
     assert_int_equal(quorate("campaign failing.yaml --seeds 1 --known expect/end,stale-red"), 2);
     assert_says("\"stale-red\" is no file, no known bug of etcd and no rule");
+    assert_int_equal(quorate("campaign failing.yaml --seeds 1 --known 'expect/*'"), 0);
+    assert_int_equal(quorate("campaign failing.yaml --seeds 1 --known 'expekt/*'"), 2);
 }
 
 static void test_sums_are_the_same_for_any_workers_and_shards(void **state)

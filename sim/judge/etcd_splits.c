@@ -220,6 +220,13 @@ static bool was_forbidden(const struct incidents *all, const struct divergence *
            raised_ns > last_ns(all, alarms[alarm].ends, d->skipped_by, call->end_ns);
 }
 
+/* True for the writes that the alarm NOSPACE allows. */
+static bool only_deletes(const struct call *call)
+{
+    return call->method == METHOD_DELETE_RANGE || call->method == METHOD_LEASE_REVOKE ||
+           call->method == METHOD_UNLOCK || call->method == METHOD_RESIGN;
+}
+
 /* A running member follows only the alarm that has changed last; one that loads the alarms from its
  * database follows both. The first alarm may be older than the process that has lifted it. A call
  * that is not the first choice of the search needs the alarm in the logs of both members. */
@@ -237,7 +244,9 @@ static struct answers_split *lifted_for(struct journal *journal, const struct di
                       changed_ns >= raised_ns &&
                       changed_ns >= last_ns(all, INCIDENT_PROCESS, d->applied_by, call->sent_ns);
         const struct incident *loads = lifted ? reloaded(all, d, raised_ns) : NULL;
-        if (loads != NULL && (index == d->call || was_forbidden(all, d, i, loads, call))) {
+        bool fits =
+            index == d->call && (alarms[i].raised == INCIDENT_CORRUPT || !only_deletes(call));
+        if (loads != NULL && (fits || was_forbidden(all, d, i, loads, call))) {
             const char *evidence = journal_text(
                 journal,
                 "%s applied a %s during the alarm %s of %s, after a change of the other alarm; %s "

@@ -354,7 +354,7 @@ static enum excuse_name excuse_of(struct waiting *w, const struct call *call)
     if (may_wait(w, call) || late_ns <= 0) {
         return EXCUSE_CALL_WAITS;
     }
-    if (is_change(call->method) && met_other_change(w, call, member, call->end_ns)) {
+    if (is_change(call->method) && met_other_change(w, call, member, until_ns)) {
         return EXCUSE_CHANGE_IN_LOG;
     }
     late_ns -= facts_slow_read_ns(w->facts, member, call);

@@ -233,7 +233,7 @@ static void add_rival_leader(struct history *h)
     const struct role_change *roles = h->journal->roles.items;
     const struct role_change *leads[SCENARIO_MEMBERS_MAX] = {NULL};
     const struct role_change *old = NULL;
-    const struct role_change *new = NULL;
+    const struct role_change *elected = NULL;
     int64_t until_ns = h->scene->time_ns;
     for (size_t i = 0; i < h->journal->roles.count && roles[i].time_ns <= h->scene->time_ns; i++) {
         const struct role_change *c = &roles[i];
@@ -245,18 +245,19 @@ static void add_rival_leader(struct history *h)
         for (size_t k = 0; k < h->journal->member_count && begins; k++) {
             if (leads[k] != NULL && leads[k]->term < c->term && leads[k] != old) {
                 old = leads[k];
-                new = c;
+                elected = c;
                 until_ns = h->scene->time_ns;
             }
         }
     }
-    if (old != NULL &&
-        until_ns - new->time_ns >= RIVAL_NS &&until_ns >= h->scene->from_ns - RECENT_NS) {
+    if (old != NULL && until_ns - elected->time_ns >= RIVAL_NS &&
+        until_ns >= h->scene->from_ns - RECENT_NS) {
         buf_printf(&h->text, "%s has led term %llu for ",
                    h->journal->members[old->member].spec->name, (unsigned long long)old->term);
-        print_took(until_ns - new->time_ns, &h->text);
+        print_took(until_ns - elected->time_ns, &h->text);
         buf_printf(&h->text, " after %s was elected in term %llu",
-                   h->journal->members[new->member].spec->name, (unsigned long long)new->term);
+                   h->journal->members[elected->member].spec->name,
+                   (unsigned long long)elected->term);
         history_note(h, CLUE_LEADERS, until_ns);
     }
 }

@@ -78,8 +78,8 @@ static void print_left_out(struct printing *t)
     /* What else could have failed matters less than what has. */
     bool is_brief = journal->failures.count > 0 && !t->story;
     if (is_brief && unchecked > 0) {
-        buf_printf(t->out, "unchecked  %zu rules on this platform; --story names them\n",
-                   unchecked);
+        buf_printf(t->out, "unchecked  %zu rule%s in this run; --story has the names\n", unchecked,
+                   unchecked == 1 ? "" : "s");
     }
     for (enum need need = 0; need < NEED_COUNT && !is_brief; need++) {
         buf_clear(&text);

@@ -279,7 +279,8 @@ static const struct incident *about_user(const struct incidents *all, enum incid
                                          size_t member, const char *user, int64_t from_ns,
                                          int64_t to_ns)
 {
-    for (const struct incident *it = all->items + all->count; it-- > all->items;) {
+    for (size_t i = all->count; i-- > 0;) {
+        const struct incident *it = &all->items[i];
         if (it->kind == kind && it->member == member && it->from_ns >= from_ns &&
             it->from_ns <= to_ns && it->number == incident_name(slice_str(user))) {
             return it;

@@ -145,7 +145,7 @@ plant(lease_not_kept "lease/" 60
 plant(compaction_of_new_deletions "watch/missing,linearizability/,node/assertion/.*mvcc_check" 150
     compact.c "record_is_tombstone(record) && record->mod < m->compacted;" "record_is_tombstone(record);")
 # A backup in the format of etcd has its keys without their leases.
-plant(backup_without_leases "answer/backup,linearizability/phantom" 100
+plant(backup_without_leases "answer/backup,linearizability/phantom,lease/keys" 100
     etcd.c "add_field(&parts->tail, 6 << 3, (uint64_t)record->lease);" " ")
 set(MODULE watch)
 # The number of watches for /metrics never falls, which only --self-check notices.

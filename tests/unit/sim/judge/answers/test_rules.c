@@ -152,6 +152,19 @@ SHOWN(the_list_of_roles_has_those_that_were_added, "auth: differ", BROKEN(RULE_A
     ok(METHOD_ROLE_LIST, "", 1, wrong ? "'roles':['s']" : "'roles':['r']");
 }
 
+LIMIT(only_a_limit_of_one_operation_refuses_a_lock, "linearizability: wrong-error")
+{
+    facts.txn_ops_max = wrong ? 2 : 1;
+    refuse(METHOD_LOCK, "'name':'bA=='", ERR_ETCD_TOO_MANY_OPS);
+}
+
+/* The request has 3 bytes and its lease 10. Eight times that and the head of an entry are 168. */
+LIMIT(a_lock_is_too_large_only_by_the_size_of_its_transaction, "linearizability: wrong-error")
+{
+    facts.request_bytes_max = wrong ? 168 : 167;
+    refuse(METHOD_LOCK, "'name':'bA=='", ERR_ETCD_TOO_LARGE);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -170,6 +183,8 @@ int main(void)
         cmocka_unit_test(test_only_an_application_can_end_a_lease_early),
         cmocka_unit_test(test_only_an_application_can_disable_authentication_unseen),
         cmocka_unit_test(test_the_list_of_roles_has_those_that_were_added),
+        cmocka_unit_test(test_only_a_limit_of_one_operation_refuses_a_lock),
+        cmocka_unit_test(test_a_lock_is_too_large_only_by_the_size_of_its_transaction),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

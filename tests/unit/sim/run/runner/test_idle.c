@@ -56,6 +56,17 @@ static void test_run_without_clients_passes_by_its_settle_phase(void **state)
     expect(HEAD, VERDICT_PASS, "");
 }
 
+/* The client begins the life of a lease: a grant, and then a write. It does not get to its end. */
+static void test_an_unfinished_request_counts_only_after_an_acknowledged_write(void **state)
+{
+    (void)state;
+#define LEASE_AT(at)                                                                     \
+    "version: 1\nscenario: t\nmembers: [n1]\nmachines: {sync: 100ms}\nuntil: 2s\nload: " \
+    "{requests: [{at: " at ", client: 1, lease: }]}\n"
+    expect(LEASE_AT("1500ms"), VERDICT_PASS, "");
+    expect(LEASE_AT("1999ms"), VERDICT_UNDECIDED, "run/idle");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -64,6 +75,7 @@ int main(void)
         cmocka_unit_test(test_run_whose_commands_all_fail_unexpectedly_is_undecided),
         cmocka_unit_test(test_recurring_step_after_the_end_of_the_run_is_undecided),
         cmocka_unit_test(test_run_without_clients_passes_by_its_settle_phase),
+        cmocka_unit_test(test_an_unfinished_request_counts_only_after_an_acknowledged_write),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

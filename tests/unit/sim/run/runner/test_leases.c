@@ -241,6 +241,21 @@ static void test_one_jump_of_a_clock_excuses_late_streams_only_for_the_bound(voi
     assert_int_equal(calm_after_ns("{at: 1s, clock: {member: n3, jump: 1s}}", "false"), SEC_NS);
 }
 
+static void test_a_leader_that_is_healed_at_once_gets_no_more_time_for_leases(void **state)
+{
+    struct fixture f;
+    struct period settled;
+    (void)state;
+    setup(&f,
+          "version: 1\nscenario: t\nmembers: [n1, n2]\nleader: n1\nuntil: 1100ms\n"
+          "timeline: [{at: 1s, pause: n1}]\n",
+          false);
+    go(&f);
+    assert_true(facts_settled(f.run->judge->facts, &settled));
+    assert_int_equal(settled.from_ns, f.run->journal->end_ns);
+    teardown(&f);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -255,6 +270,7 @@ int main(void)
             test_late_leases_are_judged_again_once_a_put_succeeds_after_the_alarm_corrupt),
         cmocka_unit_test(test_backoff_excuses_late_streams_only_for_the_length_of_the_cut),
         cmocka_unit_test(test_one_jump_of_a_clock_excuses_late_streams_only_for_the_bound),
+        cmocka_unit_test(test_a_leader_that_is_healed_at_once_gets_no_more_time_for_leases),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

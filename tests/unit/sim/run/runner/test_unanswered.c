@@ -260,6 +260,28 @@ static void test_no_answer_is_due_if_a_client_has_held_calls_back(void **state)
     machines = "";
 }
 
+/* Each of 20 locks takes three turns of up to 10 ms, and a revocation one for each of 60 keys. */
+static void test_a_call_waits_only_for_the_turns_of_queued_locks_and_revocations(void **state)
+{
+    (void)state;
+#define SLOW_N2 "{at: 4s, cpu: {member: n2, slow: 10ms}, for: 5s}, "
+#define LOCKS_AT(time)                                                          \
+    SLOW_N2 "{at: " time ", via: n1, expect: {error: deadline}, calls: {Lock: " \
+            "{name: l, lease: 0}, times: 20, at-once: 20, timeout: 200ms}}"
+#define REVOKE(lease)                                                                      \
+    "{at: 1s, calls: [{LeaseGrant: {ID: 1, TTL: 60}}, {LeaseGrant: {ID: 2, TTL: 60}}]}, "  \
+    "{at: 2s, repeat: {times: 60, steps: [{ctl: 'put k${round} x --lease 1'}]}}, " SLOW_N2 \
+    "{at: 4990ms, via: n1, calls: {LeaseRevoke: {ID: " lease "}}}"
+    machines = "flags: {max-turn-keys: 4}\n";
+    expect(LOCKS_AT("4950ms"), "get a", WAITS(RANGE, 1800), "");
+    expect(LOCKS_AT("4950ms"), "get a", WAITS(RANGE, 2100), WRONG);
+    expect(LOCKS_AT("4s"), "get a", WAITS(RANGE, 1500), WRONG);
+    expect(REVOKE("1"), "get a", WAITS(RANGE, 1800), "");
+    expect(REVOKE("1"), "get a", WAITS(RANGE, 2100), WRONG);
+    expect(REVOKE("2"), "get a", WAITS(RANGE, 1700), WRONG);
+    machines = "";
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -277,6 +299,7 @@ int main(void)
         cmocka_unit_test(test_no_answer_is_due_if_a_client_has_held_calls_back),
         cmocka_unit_test(test_a_call_waits_only_for_the_entries_that_its_member_has_not_applied),
         cmocka_unit_test(test_a_large_answer_adds_the_time_of_its_transfer),
+        cmocka_unit_test(test_a_call_waits_only_for_the_turns_of_queued_locks_and_revocations),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

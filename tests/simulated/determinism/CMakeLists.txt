@@ -8,7 +8,6 @@ set_target_properties(toy_hash PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINAR
 quorate_tests(LIBS toy)
 
 # Builds everything with other compilers. The first build is slow, later ones are incremental.
-set(variants ${CMAKE_CURRENT_SOURCE_DIR}/variants.sh ${CMAKE_SOURCE_DIR} ${CMAKE_BINARY_DIR}/variants ${CMAKE_BINARY_DIR}/bin
-    $<TARGET_FILE:toy_hash>)
-quorate_test(clang slow CORES 2 TIMEOUT 3600 COST 1000 COMMAND ${variants} clang-O2 clang-O0-sanitized)
-quorate_test(sanitizers sanitized CORES 2 TIMEOUT 3600 COMMAND ${variants} gcc-sanitized)
+quorate_test(variants hashes CORES 2 TIMEOUT 3600
+             COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/variants.sh ${CMAKE_SOURCE_DIR} ${CMAKE_BINARY_DIR}/variants
+                     ${CMAKE_BINARY_DIR}/bin $<TARGET_FILE:toy_hash>)

@@ -3,7 +3,7 @@
 # hashes: for the toy programs with 20 seeds, and for every scenario with 2 seeds, or 5 if QUORATE_FULL is
 # set, and for one with stock etcd in the simulator. The gcc build with sanitizers is the
 # preset `dev`, which other tests use, too.
-#   variants.sh SOURCE BUILD BIN-OF-THE-REFERENCE TOY-OF-THE-REFERENCE VARIANT...
+#   variants.sh SOURCE BUILD BIN-OF-THE-REFERENCE TOY-OF-THE-REFERENCE
 set -euo pipefail
 source=$1 build=$2 bin=$3 toy=$4
 failed=0
@@ -56,15 +56,8 @@ work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 cd "$work"
 expected=$(hashes "$bin" "$toy")
-for variant in "${@:5}"; do
-    case $variant in
-        gcc-sanitized)
-            cmake -S "$source" --preset dev >/dev/null
-            compare "$variant" "$source/build-dev"
-            ;;
-        clang-O2) clang_variant "$variant" OFF -O2 ;;
-        clang-O0-sanitized) clang_variant "$variant" ON -O0 ;;
-        *) echo "no variant $variant" && exit 2 ;;
-    esac
-done
+cmake -S "$source" --preset dev >/dev/null
+compare gcc-sanitized "$source/build-dev"
+clang_variant clang-O2 OFF -O2
+clang_variant clang-O0-sanitized ON -O0
 exit $failed

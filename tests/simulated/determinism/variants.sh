@@ -10,22 +10,26 @@ failed=0
 seeds=2
 [ -n "${QUORATE_FULL:-}" ] && seeds=5
 
-# Prints a line "SCENARIO SEED HASH". Only the hash is compared, so the run may fail its expectations.
+# Prints a line "SCENARIO SEED HASH" for each case. The run has to pass: a sanitizer reports leaks after the hash.
 # shellcheck disable=SC2317 # xargs calls it
 hash_of() {
-    "$1/quorate" run "$2" --seed "$3" "${@:4}" --json |
-        sed -E 's/.*"scenario":"([^"]*)","seed":([0-9]*).*"trace_hash":"([0-9a-f]*)".*/\1 \2 \3/'
+    local runs command=("$1/quorate" run "$2" --seed "$3" "${@:4}")
+    runs=$("${command[@]}" --json) &&
+        sed -nE 's/.*"scenario":"([^"]*)","seed":([0-9]*).*"trace_hash":"([0-9a-f]+)".*/\1 \2 \3/p' <<<"$runs" |
+        grep . && return
+    echo "failed, or printed no hash: ${command[*]}" >&2
+    return 1
 }
 export -f hash_of
 
 hashes() {
     local programs=$1 toy_hash=$2
-    "$toy_hash" 1 20
+    "$toy_hash" 1 20 || return
     for scenario in "$source"/scenarios/*.yaml; do
         for seed in $(seq $seeds); do
             printf '%s\0' "$programs" "$scenario" "$seed"
         done
-    done | xargs -0 -n 3 -P "$(nproc)" bash -c 'hash_of "$@"' hash_of | sort
+    done | xargs -0 -n 3 -P "$(nproc)" bash -c 'hash_of "$@"' hash_of | sort || return
     if [ "$(uname -m)" = x86_64 ]; then
         hash_of "$programs" "$source/scenarios/two-member-stall.yaml" 1 --on sim:etcd
     fi
@@ -36,7 +40,10 @@ hashes() {
 compare() {
     local name=$1 folder=$2 got
     cmake --build "$folder" --target toy_hash quorate -- --quiet
-    if got=$(hashes "$folder/bin" "$folder/tests/toy_hash") && [ "$got" = "$expected" ]; then
+    if ! got=$(hashes "$folder/bin" "$folder/tests/toy_hash"); then
+        echo "$name: a run failed"
+        failed=1
+    elif [ "$got" = "$expected" ]; then
         echo "$name: the same $(wc -l <<<"$got") hashes"
     else
         echo "$name: other hashes"

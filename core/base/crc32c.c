@@ -281,8 +281,10 @@ static const uint32_t table[8][256] = {
 };
 /* clang-format on */
 
-static uint32_t by_table(uint32_t c, const uint8_t *p, size_t len)
+uint32_t crc32c_portable(uint32_t crc, const void *ptr, size_t len)
 {
+    const uint8_t *p = ptr;
+    uint32_t c = ~crc;
     while (len >= 8) {
         uint32_t low = load_u32(p) ^ c;
         uint32_t high = load_u32(p + 4);
@@ -295,11 +297,10 @@ static uint32_t by_table(uint32_t c, const uint8_t *p, size_t len)
     for (; len > 0; len--, p++) {
         c = table[0][(c ^ *p) & 0xFF] ^ c >> 8;
     }
-    return c;
+    return ~c;
 }
 
-/* Builds with sanitizers use only the tables, so that tests cover both ways. */
-#if defined(__x86_64__) && !defined(QUORATE_SANITIZE)
+#ifdef __x86_64__
 #define HAS_INSTRUCTION
 
 /* Uses the CRC-32C instruction of processors with SSE 4.2. */
@@ -357,5 +358,5 @@ uint32_t crc32c(uint32_t crc, const void *ptr, size_t len)
         return ~by_blocks(~crc, ptr, len);
     }
 #endif
-    return ~by_table(~crc, ptr, len);
+    return crc32c_portable(crc, ptr, len);
 }

@@ -9,6 +9,8 @@
 /* Returns the checksum of `len` bytes. To continue a checksum over several parts, pass that of the
  * earlier parts as `crc`; otherwise 0. */
 uint32_t crc32c(uint32_t crc, const void *ptr, size_t len);
+/* The same checksum from tables, which crc32c uses on processors without an instruction for it. */
+uint32_t crc32c_portable(uint32_t crc, const void *ptr, size_t len);
 
 uint64_t hash64(const void *ptr, size_t len, uint64_t seed);
 

@@ -7,6 +7,7 @@
 #include <cmocka.h>
 
 #include "base/hash.h"
+#include "base/rng.h"
 
 /* The test vectors of RFC 3720, appendix B.4. */
 static void test_crc32c_of_the_rfc_vectors(void **state)
@@ -46,6 +47,22 @@ static void test_crc32c_of_long_inputs_equals_that_of_their_bytes(void **state)
     }
 }
 
+/* The random bytes are enough to use every entry of the tables. */
+static void test_crc32c_is_the_same_on_every_processor(void **state)
+{
+    uint8_t bytes[2008];
+    struct rng rng = rng_stream(1, "test.crc", 0);
+    (void)state;
+    for (size_t len = 0; len <= sizeof(bytes) - 8; len++) {
+        uint8_t *start = bytes + rng_below(&rng, 8);
+        uint32_t earlier = (uint32_t)rng_below(&rng, UINT32_MAX);
+        for (size_t i = 0; i < len; i++) {
+            start[i] = (uint8_t)rng_below(&rng, 256);
+        }
+        assert_int_equal(crc32c_portable(earlier, start, len), crc32c(earlier, start, len));
+    }
+}
+
 static void test_hash64_is_xxh64(void **state)
 {
     (void)state;
@@ -59,6 +76,7 @@ int main(void)
         cmocka_unit_test(test_crc32c_of_the_rfc_vectors),
         cmocka_unit_test(test_crc32c_continues_at_any_cut),
         cmocka_unit_test(test_crc32c_of_long_inputs_equals_that_of_their_bytes),
+        cmocka_unit_test(test_crc32c_is_the_same_on_every_processor),
         cmocka_unit_test(test_hash64_is_xxh64),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

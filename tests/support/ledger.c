@@ -4,6 +4,7 @@
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <stdlib.h>
 
 #include <cmocka.h>
 
@@ -25,14 +26,24 @@ static struct slice take_line(struct slice *text)
     return line;
 }
 
-static bool holds(struct slice keys, struct slice key)
+static int compare_lines(const void *a, const void *b)
 {
-    while (keys.len > 0) {
-        if (slice_eq(take_line(&keys), key)) {
-            return true;
-        }
+    return slice_cmp(*(const struct slice *)a, *(const struct slice *)b);
+}
+
+/* Returns the lines of a text in sorted order. The caller frees them with test_free. */
+static struct slice *sorted_lines(struct slice text, size_t *count)
+{
+    *count = 0;
+    for (struct slice rest = text; rest.len > 0; take_line(&rest)) {
+        ++*count;
     }
-    return false;
+    struct slice *lines = test_calloc(*count, sizeof(*lines));
+    for (size_t i = 0; i < *count; i++) {
+        lines[i] = take_line(&text);
+    }
+    qsort(lines, *count, sizeof(*lines), compare_lines);
+    return lines;
 }
 
 uint64_t ledger_check(struct sim_cluster *cluster, struct node *reader, uint64_t seed,
@@ -45,16 +56,19 @@ uint64_t ledger_check(struct sim_cluster *cluster, struct node *reader, uint64_t
     if (!sim_run_until_ended(cluster, reader, 60 * SEC_NS) || node_exit_code(reader) != 0) {
         ledger_fail(seed, "the last read failed: ", node_output(reader, ENV_STDERR));
     }
-    struct slice keys = node_output(reader, ENV_STDOUT);
+    size_t count = 0;
+    struct slice *keys = sorted_lines(node_output(reader, ENV_STDOUT), &count);
     while (told.len > 0) {
         struct slice line = take_line(&told);
         if (slice_starts_with(line, "ok ")) {
             acknowledged++;
-            if (!holds(keys, slice_from(line, 3))) {
-                ledger_fail(seed, "acknowledged and lost: ", slice_from(line, 3));
+            struct slice key = slice_from(line, 3);
+            if (bsearch(&key, keys, count, sizeof(*keys), compare_lines) == NULL) {
+                ledger_fail(seed, "acknowledged and lost: ", key);
             }
         }
     }
+    test_free(keys);
     return acknowledged;
 }
 

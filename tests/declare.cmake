@@ -45,11 +45,13 @@ function(quorate_test_code target)
     set_target_properties(${target} PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests)
 endfunction()
 
-# quorate_tests(LIBS library... [SUPPORT source...] [JOB job] [SLOW name...] [REAL name...] [UNSANITIZED name...])
+# quorate_tests(LIBS library... [SUPPORT source...] [JOB job] [SLOW name...] [REAL name...] [UNSANITIZED name...]
+#               [LONG name...] [SYMBOLS])
 # Declares a program and a test for each test_NAME.c of the folder. The SUPPORT files are compiled once and linked
-# into each program. The tests belong to JOB (quick), except those named after SLOW and REAL.
+# into each program. The tests belong to JOB (quick), except those named after SLOW and REAL. The LONG ones start
+# early, so that none of them runs alone at the end. SYMBOLS is for programs that read their own symbol table.
 function(quorate_tests)
-    cmake_parse_arguments(T "" "JOB" "LIBS;SUPPORT;SLOW;REAL;UNSANITIZED" JOB quick ${ARGN})
+    cmake_parse_arguments(T "SYMBOLS" "JOB" "LIBS;SUPPORT;SLOW;REAL;UNSANITIZED;LONG" JOB quick ${ARGN})
     file(GLOB sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/test_*.c)
     set(support)
     if(T_SUPPORT)
@@ -63,6 +65,10 @@ function(quorate_tests)
         full_name(program ${name})
         add_executable(${program} ${source} ${support})
         quorate_test_code(${program} ${T_LIBS})
+        # Symbols and line numbers take a third of the time to link. The other presets have them.
+        if(PLAIN_BUILD AND NOT T_SYMBOLS)
+            target_link_options(${program} PRIVATE -s)
+        endif()
         set(how ${T_JOB})
         if(name IN_LIST T_SLOW)
             set(how slow)
@@ -71,6 +77,9 @@ function(quorate_tests)
         endif()
         if(NOT name IN_LIST T_UNSANITIZED)
             list(APPEND how SANITIZED)
+        endif()
+        if(name IN_LIST T_LONG)
+            list(APPEND how COST 30)
         endif()
         quorate_test(${name} ${how} COMMAND $<TARGET_FILE:${program}>)
     endforeach()

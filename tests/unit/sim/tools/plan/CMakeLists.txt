@@ -1,1 +1,1 @@
-quorate_tests(LIBS plan runner)
+quorate_tests(LIBS plan runner LONG plan)

@@ -1,1 +1,1 @@
-quorate_tests(LIBS symbols)
+quorate_tests(LIBS symbols SYMBOLS)

@@ -5,6 +5,7 @@ if(MOLD)
     check_linker_flag(C -fuse-ld=mold COMPILER_KNOWS_MOLD)
     add_link_options($<$<BOOL:${COMPILER_KNOWS_MOLD}>:-fuse-ld=mold>)
 endif()
+# A build ID is a hash of the whole program, which takes time to compute.
 add_link_options(LINKER:--build-id=none)
 
 find_program(PYTHON3 python3 REQUIRED)

@@ -2,7 +2,7 @@
 # Checks that builds of one commit with different compilers, optimisations and sanitizers give the same trace
 # hashes: for the toy programs with 20 seeds, and for every scenario with 2 seeds, or 5 if QUORATE_FULL is
 # set, and for one with stock etcd in the simulator. The gcc build with sanitizers is the
-# preset `dev`, which other tests use, too.
+# preset `sanitized`, which other tests use, too.
 #   variants.sh SOURCE BUILD BIN-OF-THE-REFERENCE TOY-OF-THE-REFERENCE
 set -euo pipefail
 source=$1 build=$2 bin=$3 toy=$4
@@ -63,7 +63,7 @@ work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 cd "$work"
 expected=$(hashes "$bin" "$toy")
-cmake -S "$source" --preset dev >/dev/null
+cmake -S "$source" --preset sanitized >/dev/null
 compare gcc-sanitized "$source/build-dev"
 clang_variant clang-O2 OFF -O2
 clang_variant clang-O0-sanitized ON -O0

@@ -95,8 +95,7 @@ static bool met_other_change(struct waiting *w, const struct call *call, int64_t
     /* A follower may answer before the leader has applied the entry. */
     int64_t applied_ns = w->limits->write_ns + facts_lag_ns(w->facts, due_ns);
     bool possible = false;
-    for (const struct call *other = log->calls.items;
-         other < log->calls.items + log->calls.count && !possible; other++) {
+    ARRAY_EACH (other, log->calls) {
         if (other == call || !is_change(other->method) || other->sent_ns > due_ns ||
             peer_urls_are_malformed(w->journal, other)) {
             continue;
@@ -107,7 +106,7 @@ static bool met_other_change(struct waiting *w, const struct call *call, int64_t
             return true; /* polling shows no change that leaves the voters and learners as they are
                           */
         }
-        possible =
+        possible |=
             (other->end != CALL_END_OK && !refused) || other->end_ns >= call->sent_ns - applied_ns;
         if (!possible && !refused && other->method == METHOD_MEMBER_ADD) {
             Etcdserverpb__MemberAddRequest *add = call_request(other, w->journal->mem);

@@ -115,6 +115,12 @@ class Independence(Case):
         run = self.run_json(self.scenario("members: 1\nsettle: 0s", "at: 0s, ctl: put a 1"))
         self.assertEqual((run["verdict"], run["outcome"]["lost_writes"]), ("pass", None))
 
+    def test_raft_may_drop_one_of_two_membership_changes_more_than_once(self):
+        removals = [f"at: {at}, ctl: member remove {member} --command-timeout=3s, via: n1"
+                    for at in ("0s", "6s") for member in (1234, 1235)]
+        file = self.scenario("members: [n1, n2, n3]\nleader: n1", *removals, "at: 10s, ctl: put a 1")
+        self.assertEqual(self.run_json(file, ETCD)["verdict"], "pass")
+
     def test_random_additions_do_not_use_the_machine_of_a_declared_learner(self):
         file = self.scenario("members: {n1: , n2: , n3: , n4: {learner: true}}\nprobe: {put: 1s}\nuntil: 10s\n"
                              "nemesis: {membership: {mean-every: 1s, kinds: [add]}}")

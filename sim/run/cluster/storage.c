@@ -37,6 +37,14 @@ static void count_in(struct file_series *now, const struct file_series *before, 
     }
 }
 
+/* A goroutine saves each snapshot, so a new file can have a lower number than an older one. */
+static void count_late_files(struct file_series *now, const struct file_series *before)
+{
+    if (now->count > before->count) {
+        now->created = MAX(now->created, before->created + (now->count - before->count));
+    }
+}
+
 /* The names are TERM-INDEX.snap and SEQUENCE-INDEX.wal, with hexadecimal numbers. */
 static void list_file(void *data, const char *name, bool durable)
 {
@@ -81,6 +89,7 @@ void member_list_files(const struct member *m, bool at_once)
     l.now.snapshots.created = l.before.snapshots.created;
     l.now.segments.created = l.before.segments.created;
     machine_disk_visit(m->host, m->data, list_file, &l);
+    count_late_files(&l.now.snapshots, &l.before.snapshots);
     l.now.snapshots.unlocked = l.now.snapshots.count;
     /* WAL.ReleaseLockTo keeps the lock of the segment that has the snapshot's entry. */
     l.now.segments.unlocked = l.covered > 0 ? l.covered - 1 : 0;

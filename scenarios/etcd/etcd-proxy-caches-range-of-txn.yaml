@@ -6,5 +6,12 @@ about: |
 members: [n1]
 apps:
   proxy: {tool: grpc-proxy}
-load: [{endpoints: proxy, keys: 1, rate: 100/s open, mix: {random-txn: 1, txn: 1, get-serializable: 2}}]
+load:
+  - endpoints: proxy
+    keys: 1
+    requests:
+      - {at: 1400ms, get-serializable: 1}
+      - {at: 1410ms, put: 1}
+      - {at: 1420ms, txn: 1}   # its comparison fails, so it reads the key
+      - {at: 1520ms, get-serializable: 1}
 until: 2s

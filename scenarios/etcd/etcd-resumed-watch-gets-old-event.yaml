@@ -9,5 +9,5 @@ apps:
 timeline:
   - {at: 0s, calls: {Put: {key: load-0/1, value: old}}}
   - {at: 100ms, start: watcher}
-  - {at: 500ms, crash: n1, for: 10ms}
-until: 4s
+  - {at: 300ms, crash: n1, for: 1ms}
+until: 3s

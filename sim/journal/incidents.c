@@ -173,6 +173,8 @@ static const struct {
     {"starting defragment\"", INCIDENT_DEFRAGMENTS, BEGINS, NULL},
     {"finished defragment\"", INCIDENT_DEFRAGMENTS, ENDS, NULL},
     {"failed to revoke lease\"", INCIDENT_DROPS_EXPIRY, MOMENT, "\"lease-id\":\""},
+    {"starting initial corruption check\"", INCIDENT_INITIAL_CHECK, BEGINS, NULL},
+    {"initial corruption checking passed", INCIDENT_INITIAL_CHECK, ENDS, NULL},
     {"received signal; shutting down\"", INCIDENT_STOPPING, BEGINS, NULL},
 };
 

@@ -15,6 +15,7 @@ struct backup {
     revision_t compacted;
     struct mvcc_loader *loader;
     struct mvcc *store;
+    bool has_ungranted; /* a role has a permission that no client has granted */
 };
 
 static bool take_meta(struct backup *b, struct slice key, struct slice value)
@@ -53,7 +54,7 @@ static bool take_role(struct backup *b, struct slice name, struct slice value)
         pb_unpack(b->mem, &authpb__role__descriptor, value, &pb_limits_response, &message) == 0;
     const Authpb__Role *role = (Authpb__Role *)message;
     for (size_t i = 0; sound && i < role->n_keypermission; i++) {
-        sound = was_granted(b, name, role->keypermission[i]);
+        b->has_ungranted |= !was_granted(b, name, role->keypermission[i]);
     }
     pb_free(b->mem, message);
     return sound;
@@ -141,6 +142,9 @@ static const char *mistake_of(struct journal *journal, size_t index, struct slic
     if (rule_needs(journal, RULE_BACKUP, NEED_COMPARABLE,
                    !has_other_clients(journal) && !journal->s->data.readable) &&
         !read_bucket(&b, "authRoles", take_role)) {
+        return "its roles cannot be restored";
+    }
+    if (b.has_ungranted) {
         return "a role has a permission that no client has granted";
     }
     if (!restore(&b)) {

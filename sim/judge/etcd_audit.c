@@ -7,7 +7,10 @@
 static bool was_requested(const struct journal *journal, enum call_method method, uint64_t id)
 {
     ARRAY_EACH (call, journal->calls.calls) {
-        if (call->method == method && call->sent_order != CALL_NONE && !call_is_refused(call) &&
+        /* A follower repeats a promotion at the next member if the leader does not respond. */
+        bool is_refused =
+            call_is_refused(call) && !call_has_error(call, ERR_ETCD_NOT_LEARNER, journal->mem);
+        if (call->method == method && call->sent_order != CALL_NONE && !is_refused &&
             target_of(journal, call) == id) {
             return true;
         }
@@ -44,17 +47,56 @@ static bool is_from_backup(const struct journal *journal, uint64_t id)
     return false;
 }
 
+/* True if a restore has made a member with this ID that has never started. etcd 3.4 stores a
+ * restored member only when it publishes its name. */
+static bool is_restored_and_unstarted(const struct journal *journal, uint64_t id)
+{
+    ARRAY_EACH (epoch, journal->epochs) {
+        if (epoch->origin != EPOCH_DECREED || epoch->forced) {
+            continue;
+        }
+        ARRAY_EACH (change, journal->configs) {
+            if (change->time_ns >= epoch->time_ns && change->member == epoch->member) {
+                return config_has(&change->config, id) &&
+                       journal_find_ever(journal, id) == SIZE_MAX;
+            }
+        }
+    }
+    return false;
+}
+
+/* True if the ID was that of a member before a forced start that has discarded entries. The entry
+ * that removes it then has an index that the database counts as applied. */
+static bool was_forced_out_after_discard(const struct journal *journal, uint64_t id)
+{
+    const struct incident *discards = incident_during(journal->incidents, INCIDENT_DISCARDS,
+                                                      SIZE_MAX, INT64_MIN, journal_now(journal));
+    ARRAY_EACH (change, journal->configs) {
+        if (discards != NULL && change->time_ns < discards->from_ns &&
+            config_has(&change->config, id)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static enum bug_name bug_of_stored_member(const struct journal *journal,
                                           const struct state_difference *d)
 {
     uint64_t id = 0;
-    if (slice_hex_to_u64(d->name, &id) != 0 || d->found == NULL) {
+    if (slice_hex_to_u64(d->name, &id) != 0) {
         return BUG_COUNT;
+    }
+    if (d->found == NULL) {
+        return is_restored_and_unstarted(journal, id) ? BUG_RESTORE_KEEPS_MEMBERS : BUG_COUNT;
     }
     if (d->expected != NULL) {
         return lacks_changes(journal, d, id) ? BUG_MEMBER_CHANGE_NOT_STORED : BUG_COUNT;
     }
-    return is_from_backup(journal, id) ? BUG_RESTORE_KEEPS_MEMBERS : BUG_COUNT;
+    if (is_from_backup(journal, id)) {
+        return BUG_RESTORE_KEEPS_MEMBERS;
+    }
+    return was_forced_out_after_discard(journal, id) ? BUG_FORCED_DROPS_ENTRY : BUG_COUNT;
 }
 
 static struct bug_match match_at(struct journal *journal, enum bug_name bug, size_t member)
@@ -149,17 +191,19 @@ static enum bug_name bug_of_leak(struct journal *journal, const struct failure *
                                                compact->sent_ns, f->time_ns) != NULL;
         return interrupted ? BUG_COMPACT_NEVER_RETURNS : BUG_COUNT;
     }
-    if (strcmp(f->place, "etcd_debugging_mvcc_watcher_total/in-process") == 0 &&
-        (unfinished_call(journal, METHOD_LOCK, member, f->time_ns) != NULL ||
-         unfinished_call(journal, METHOD_CAMPAIGN, member, f->time_ns) != NULL ||
-         unfinished_call(journal, METHOD_OBSERVE, member, f->time_ns) != NULL)) {
+    /* These calls watch inside the server. */
+    bool left_waiting = unfinished_call(journal, METHOD_LOCK, member, f->time_ns) != NULL ||
+                        unfinished_call(journal, METHOD_CAMPAIGN, member, f->time_ns) != NULL ||
+                        unfinished_call(journal, METHOD_OBSERVE, member, f->time_ns) != NULL;
+    if (strcmp(f->place, "etcd_debugging_mvcc_watcher_total/in-process") == 0 && left_waiting) {
         return BUG_CANCELED_LOCK_LEAKS;
     }
     const struct watch_signs signs = watch_signs_of(journal, member, f->time_ns);
     if (strcmp(f->place, "etcd_debugging_mvcc_pending_events_total") == 0 && signs.filtered) {
         return BUG_FILTERED_EVENTS_PENDING;
     }
-    if (strcmp(f->place, "etcd_debugging_mvcc_watcher_total/negative") == 0 && signs.canceled) {
+    if (strcmp(f->place, "etcd_debugging_mvcc_watcher_total/negative") == 0 &&
+        (signs.canceled || left_waiting)) {
         return BUG_WATCHER_COUNTED_TWICE;
     }
     return BUG_COUNT;

@@ -29,10 +29,16 @@ static void add_incident(struct journal *journal, enum incident_kind kind, size_
         kind, member, journal->members[member].spec->name, from_ns, to_ns, NULL, 0};
 }
 
-static void add_faults(const struct facts *facts, unsigned effect, enum incident_kind kind)
+/* With a `package`, takes only failpoints in its functions. */
+static void add_faults(const struct facts *facts, unsigned effect, const char *package,
+                       enum incident_kind kind)
 {
     struct journal *journal = facts->journal;
     ARRAY_EACH (f, journal->faults) {
+        if (package != NULL &&
+            (f->function == NULL || !slice_starts_with(slice_str(f->function), package))) {
+            continue;
+        }
         for (size_t m = 0; m < journal->member_count && (f->effects & effect) != 0; m++) {
             if ((f->victims & bit(m)) != 0) {
                 add_incident(journal, kind, m, f->from_ns,
@@ -46,9 +52,10 @@ void etcd_add_incidents(const struct facts *facts)
 {
     struct journal *journal = facts->journal;
     const struct role_change *roles = journal->roles.items;
-    add_faults(facts, PAUSES_MEMBER, INCIDENT_PAUSE);
-    add_faults(facts, STRAINS_DISK, INCIDENT_DISK_FAULT);
-    add_faults(facts, SILENCES_HOST, INCIDENT_POWER_OFF);
+    add_faults(facts, PAUSES_MEMBER, NULL, INCIDENT_PAUSE);
+    add_faults(facts, STRAINS_DISK, NULL, INCIDENT_DISK_FAULT);
+    add_faults(facts, HOLDS_THREAD, "lease.", INCIDENT_LEASES_HELD);
+    add_faults(facts, SILENCES_HOST, NULL, INCIDENT_POWER_OFF);
     for (size_t i = 0; i < journal->roles.count; i++) {
         if (roles[i].down || roles[i].role != OBS_LEADER) {
             continue;

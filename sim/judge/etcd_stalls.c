@@ -148,12 +148,47 @@ static struct bug_match match_join(struct journal *journal, int64_t from_ns, int
     return (struct bug_match){0};
 }
 
-/* The member asks one peer after the other. Each request ends after the timeout of 5s and two
- * election timeouts. An election follows. */
+/* Returns how long a starting member can wait for its peers. It asks one after the other, and each
+ * request ends after the timeout of 5s and two election timeouts. */
+static int64_t longest_wait_ns(const struct journal *journal, int64_t further_requests)
+{
+    int64_t members = (int64_t)(journal->newest.voter_count + journal->newest.learner_count);
+    return (MAX(members - 1, 1) + further_requests) *
+           (6 * SEC_NS + 2 * journal->oracle.timeouts.election_ns);
+}
+
+/* A member responds to its peers only after its own check. Its first attempt to publish its name
+ * can then time out too. */
+static struct bug_match match_initial_check(struct journal *journal, int64_t to_ns)
+{
+    const struct incidents *all = journal->incidents;
+    ARRAY_EACH (it, *all) {
+        int64_t seen_ns = it->from_ns + STALL_NS;
+        if (it->kind != INCIDENT_INITIAL_CHECK || it->to_ns < seen_ns || it->from_ns > to_ns ||
+            seen_ns > journal_now(journal) || to_ns - it->from_ns > longest_wait_ns(journal, 1) ||
+            stuck_in(journal, INCIDENT_RETURNING, it->member, it->from_ns, to_ns) == NULL) {
+            continue;
+        }
+        for (size_t m = 0; m < journal->member_count; m++) {
+            const struct incident *other =
+                stuck_in(journal, INCIDENT_INITIAL_CHECK, m, seen_ns, seen_ns);
+            if (m != it->member && other != NULL) {
+                return etcd_match(journal, BUG_INITIAL_CHECK_WAITS, it->member, to_ns,
+                                  journal_text(journal,
+                                               "%s has not served since it began its initial check "
+                                               "at %s, and %s was in its own check meanwhile",
+                                               it->name, etcd_seconds(journal, it->from_ns),
+                                               other->name));
+            }
+        }
+    }
+    return (struct bug_match){0};
+}
+
+/* An election follows the wait. */
 static struct bug_match match_second_voter(struct journal *journal, int64_t from_ns, int64_t to_ns)
 {
-    int64_t peers = journal->newest.voter_count > 2 ? (int64_t)journal->newest.voter_count - 1 : 1;
-    int64_t longest_ns = peers * (6 * SEC_NS + 2 * journal->oracle.timeouts.election_ns);
+    int64_t longest_ns = longest_wait_ns(journal, 0);
     for (size_t m = 0; m < journal->member_count; m++) {
         const struct incident *it =
             incident_during(journal->incidents, INCIDENT_OPENING, m, from_ns, to_ns);
@@ -175,6 +210,15 @@ static struct bug_match match_second_voter(struct journal *journal, int64_t from
         }
     }
     return (struct bug_match){0};
+}
+
+/* Two added members that wait for a quorum look like two that wait for each other. */
+static struct bug_match match_added(struct journal *journal, int64_t from_ns, int64_t to_ns)
+{
+    const struct bug_match join = match_join(journal, from_ns, to_ns);
+    const struct bug_match quorum = match_second_voter(journal, from_ns, to_ns);
+    bool takes_join = join.bug != NULL || (is_match(&join) && quorum.bug == NULL);
+    return takes_join ? join : quorum;
 }
 
 /* Returns the fault of another member that can have left a leader's request unanswered up to this
@@ -352,8 +396,8 @@ void etcd_name_stall(struct journal *journal, struct failure *f)
         f->match = is_match(&f->match) ? f->match : match_unchecked_switch(journal, to_ns);
     }
     if (!is_step || waits) {
-        f->match = is_match(&f->match) ? f->match : match_join(journal, from_ns, to_ns);
-        f->match = is_match(&f->match) ? f->match : match_second_voter(journal, from_ns, to_ns);
+        f->match = is_match(&f->match) ? f->match : match_added(journal, from_ns, to_ns);
+        f->match = is_match(&f->match) ? f->match : match_initial_check(journal, to_ns);
         f->match = is_match(&f->match) ? f->match : match_no_leader(journal, from_ns, to_ns);
     }
     if (!is_step || exits) {

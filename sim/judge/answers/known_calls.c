@@ -103,12 +103,14 @@ bool known_cached_range(struct audit *a, const struct exchange *x,
 
 /* Leases ----------------------------------------------------------------------------------------*/
 
-/* If the incident is a pause or a fault of the disk of a leader that was replaced meanwhile,
- * returns until when that leader did not know it; otherwise INT64_MIN. */
+/* If the incident has stopped the Raft loop of a leader that was replaced meanwhile, returns until
+ * when that leader did not know it; otherwise INT64_MIN. The loop waits for the disk, and for the
+ * lock of the leases when the leader steps down. */
 static int64_t unaware_until_ns(const struct audit *a, const struct incident *trouble)
 {
     const struct incidents *all = a->facts->incidents;
-    if (trouble->kind != INCIDENT_PAUSE && trouble->kind != INCIDENT_DISK_FAULT) {
+    if (trouble->kind != INCIDENT_PAUSE && trouble->kind != INCIDENT_DISK_FAULT &&
+        trouble->kind != INCIDENT_LEASES_HELD) {
         return INT64_MIN;
     }
     const struct incident *office =
@@ -127,7 +129,11 @@ static int64_t unaware_until_ns(const struct audit *a, const struct incident *tr
 
 static const char *trouble_words(const struct incident *trouble)
 {
-    return trouble->kind == INCIDENT_PAUSE ? "was paused" : "got a fault of its disk";
+    switch (trouble->kind) {
+    case INCIDENT_PAUSE: return "was paused";
+    case INCIDENT_LEASES_HELD: return "was held in the code of leases";
+    default: return "got a fault of its disk";
+    }
 }
 
 /* Returns when the lease expires at the earliest on a leader that sees no renewal after this time.

@@ -39,10 +39,12 @@
     X(LOG_FAILED, "log-failed", "fails to write to its log")                                  \
     X(DEFRAGMENTS, "defragments", "has begun a defragmentation, and has not finished it")     \
     X(DROPS_EXPIRY, "drops-expiry", "cannot propose the end of the expired lease `number`")   \
+    X(INITIAL_CHECK, "initial-check", "compares its hash with its peers before it serves")    \
     X(STOPPING, "stopping", "has got SIGTERM")                                                \
     /* From the faults and roles in the journal; the judges add these. */                     \
     X(PAUSE, "pause", "is paused")                                                            \
     X(DISK_FAULT, "disk-fault", "has a fault of its disk")                                    \
+    X(LEASES_HELD, "leases-held", "has a thread held in the code of leases")                  \
     X(POWER_OFF, "power-off", "has no power")                                                 \
     X(LEADER, "leader", "takes itself for the leader")
 

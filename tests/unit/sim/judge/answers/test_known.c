@@ -298,6 +298,11 @@ KNOWN(stalled_leader_ends_a_renewed_lease, BUG_RENEWED_LEASE_ENDS, "3.4.23", "le
     renewed_lease_ends(INCIDENT_DISK_FAULT);
 }
 
+KNOWN(held_leader_ends_a_renewed_lease, BUG_RENEWED_LEASE_ENDS, "3.4.23", "lease/early")
+{
+    renewed_lease_ends(INCIDENT_LEASES_HELD);
+}
+
 KNOWN(paused_leader_ends_a_renewed_lease, BUG_LEASE_ENDS_AFTER_PAUSE, "3.5.30", "lease/early")
 {
     renewed_lease_ends(INCIDENT_PAUSE);
@@ -739,6 +744,7 @@ int main(void)
         cmocka_unit_test(test_canceled_watch_lacks_prev_kv),
         cmocka_unit_test(test_event_without_prev_kv_overtakes_a_creation),
         cmocka_unit_test(test_stalled_leader_ends_a_renewed_lease),
+        cmocka_unit_test(test_held_leader_ends_a_renewed_lease),
         cmocka_unit_test(test_paused_leader_ends_a_renewed_lease),
         cmocka_unit_test(test_stalled_leader_renews_a_revoked_lease),
         cmocka_unit_test(test_paused_leader_renews_a_revoked_lease),

@@ -1,5 +1,6 @@
 /* Forged journals in which members of etcd end, stall or diverge, each in two forms: with the cause
  * of a known bug, and (`wrong`) without it. */
+#include "etcd.h"
 #include "impl.h"
 #include "limit.h"
 
@@ -217,6 +218,86 @@ KNOWN(added_members_wait_for_each_other, BUG_JOIN_WAITS, "3.5.30")
     }
     logs(wrong ? 2 : 0, "starting local member", "");
     at(S(20));
+    fails(RULE_SETTLE, "");
+}
+
+static int64_t waited_ns;
+
+static void two_added_members_wait(void)
+{
+    journal->newest = (struct oracle_config){.voter_count = 3, .learner_count = 1};
+    journal->oracle.timeouts.election_ns = S(1);
+    for (size_t i = 1; i <= 2; i++) {
+        journal->members[i].added = true;
+        logs(i, "opened backend db", "");
+    }
+    at(waited_ns);
+    fails(RULE_SETTLE, "");
+}
+
+static void test_added_members_that_wait_for_a_quorum_are_no_regression(void **state)
+{
+    (void)state;
+    waited_ns = S(20);
+    assert_ptr_equal(judge(two_added_members_wait, "etcd 3.7.1").bug, bug_at(BUG_SECOND_VOTER));
+    waited_ns = S(30); /* longer than the timeouts for three peers */
+    const struct bug_match match = judge(two_added_members_wait, "etcd 3.7.1");
+    assert_true(match.bug == NULL && match.resembles == bug_at(BUG_JOIN_WAITS));
+}
+
+static void configures(member_id_t first, member_id_t second)
+{
+    at(now + MS_NS);
+    *PUSH(journal, journal->configs) = (struct config_change){
+        .time_ns = now, .config = {.voters = {first, second}, .voter_count = 2}};
+}
+
+static const struct bug *bug_of_stored_member(const char *id, bool is_stored)
+{
+    const struct state_difference d = {.between = DIFFERS_ON_DISK,
+                                       .kind = STATE_MEMBER,
+                                       .name = slice_str(id),
+                                       .found = is_stored ? "a voter" : NULL,
+                                       .expected = is_stored ? NULL : "a voter"};
+    return etcd_match_difference(journal, &d).bug;
+}
+
+static void test_a_forced_start_explains_a_stored_member_only_after_a_discard(void **state)
+{
+    (void)state;
+    begin("etcd 3.5.16");
+    configures(0xa, 0xb);
+    assert_null(bug_of_stored_member("b", true));
+    at(S(1));
+    logs(0, "discarding uncommitted WAL entries", "");
+    configures(0xa, 0xc);
+    assert_ptr_equal(bug_of_stored_member("b", true), bug_at(BUG_FORCED_DROPS_ENTRY));
+    assert_null(bug_of_stored_member("c", true));
+    mem_pool_free(pool);
+}
+
+static void test_a_restore_explains_a_missing_member_only_if_it_never_started(void **state)
+{
+    (void)state;
+    begin("etcd 3.4.23");
+    configures(0xa, 0xd);
+    assert_null(bug_of_stored_member("d", false));
+    *PUSH(journal, journal->epochs) = (struct epoch){.origin = EPOCH_DECREED, .time_ns = now};
+    assert_ptr_equal(bug_of_stored_member("d", false), bug_at(BUG_RESTORE_KEEPS_MEMBERS));
+    assert_null(bug_of_stored_member("a", false));
+    assert_null(bug_of_stored_member("e", false));
+    mem_pool_free(pool);
+}
+
+KNOWN(restarted_members_wait_in_their_initial_checks, BUG_INITIAL_CHECK_WAITS, "3.7.1")
+{
+    for (size_t i = 0; i < 2; i++) {
+        logs(i, "restarting local member", "");
+        logs(i, "starting initial corruption check", "");
+    }
+    at(wrong ? S(1) : S(7));
+    logs(1, "initial corruption checking passed; no corruption", "");
+    at(S(11));
     fails(RULE_SETTLE, "");
 }
 
@@ -579,6 +660,10 @@ int main(void)
         cmocka_unit_test(test_shorter_timeout_prevents_an_election),
         cmocka_unit_test(test_dead_stream_blocks_votes),
         cmocka_unit_test(test_added_members_wait_for_each_other),
+        cmocka_unit_test(test_restarted_members_wait_in_their_initial_checks),
+        cmocka_unit_test(test_added_members_that_wait_for_a_quorum_are_no_regression),
+        cmocka_unit_test(test_a_forced_start_explains_a_stored_member_only_after_a_discard),
+        cmocka_unit_test(test_a_restore_explains_a_missing_member_only_if_it_never_started),
         cmocka_unit_test(test_leader_waits_for_a_paused_member),
         cmocka_unit_test(test_hashes_differ_only_during_a_compaction),
         cmocka_unit_test(test_refused_transaction_is_applied),

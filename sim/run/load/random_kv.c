@@ -14,7 +14,7 @@ Etcdserverpb__RangeRequest *draw_read(struct activity *a)
         range->sort_target = (Etcdserverpb__RangeRequest__SortTarget)rng_below(&a->rng, 5);
     }
     range->serializable = one_in(a, 4);
-    range->keys_only = one_in(a, 6);
+    range->keys_only = one_in(a, 6) && !avoids(a, AVOID_KEYS_ONLY);
     range->count_only = rarely(a, 10);
     range->min_mod_revision = rarely(a, 12) ? draw_revision(a) : 0;
     range->max_mod_revision = rarely(a, 12) ? draw_revision(a) : 0;

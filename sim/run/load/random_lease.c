@@ -70,7 +70,7 @@ static void read_leased_keys(struct activity *a, activity_step *next)
     Etcdserverpb__RangeRequest *range = MESSAGE(a, range_request);
     range->key = activity_text(a, "%s-leased/", a->actor->prefix);
     range->range_end = prefix_end(a, range->key);
-    range->keys_only = true;
+    range->keys_only = !avoids(a, AVOID_KEYS_ONLY);
     activity_call(a, &client_range, range, next);
 }
 

@@ -125,18 +125,25 @@ static void write_key(struct activity *a, struct resuming *r)
     activity_call_within(a, &client_put, put, SEC_NS, written);
 }
 
+static void ask_progress(const struct activity *a, const struct resuming *r)
+{
+    if (!avoids(a, AVOID_PROGRESS_REQUESTS)) {
+        client_watcher_ask_progress(r->watcher);
+    }
+}
+
 static void use_watches(struct activity *a)
 {
     struct resuming *r = a->state;
     if (a->rounds-- == 0) {
-        client_watcher_ask_progress(r->watcher);
+        ask_progress(a, r);
         activity_sleep(a, PROGRESS_NS, report);
         return;
     }
     if (r->count == 0 || (r->count < WATCHES && one_in(a, 4))) {
         begin_watch(a, r);
     } else if (one_in(a, 8)) {
-        client_watcher_ask_progress(r->watcher);
+        ask_progress(a, r);
     }
     write_key(a, r);
 }

@@ -90,6 +90,13 @@ class Avoidance(Case):
         self.assertIn("filtered-events-stay-pending", self.bugs(self.scenario(self.WATCHES)))
         self.assertNotIn("filtered-events-stay-pending", self.bugs(self.scenario(self.WATCHES + "avoid: [watch-filters]")))
 
+    def test_clients_leave_out_progress_requests_and_keys_only(self):
+        load = "load: {clients: 2, mix: {random-resume: 1, random-range: 2, random-lease: 2}, rate: 40/s open}\nuntil: 2s\n"
+        for avoid, expected in ("", True), ("avoid: [progress-requests, keys-only]", False):
+            self.quorate("run", self.scenario(load + avoid), "--db", f"{expected}.db")
+            calls = self.quorate("replay", "--db", f"{expected}.db", "--calls").split("settle-")[0]
+            self.assertEqual([word in calls for word in ("progress_request", "keys_only")], [expected] * 2)
+
     def test_most_seeds_avoid_a_trigger_but_only_if_the_server_has_its_bug(self):
         file = self.scenario("avoid: known-bugs\ntimeline: [{ctl: put a 1}]")
         runs = [self.avoided(file, ETCD, f"--seed={seed}") for seed in range(1, 9)]

@@ -23,6 +23,45 @@ bool removal_was_requested(const struct journal *journal, member_id_t id)
     return false;
 }
 
+static bool adds_url(const struct journal *journal, const struct call *call, const char *url)
+{
+    Etcdserverpb__MemberAddRequest *add = call_request(call, journal->mem);
+    bool found = false;
+    for (size_t i = 0; i < add->n_peerurls; i++) {
+        found |= strcmp(add->peerurls[i], url) == 0;
+    }
+    pb_free(journal->mem, &add->base);
+    return found;
+}
+
+/* True if the member's address was added again after a removal, and its new process has started
+ * without data under the removed ID. It then stops as a removed member, which it is not. */
+static bool joined_with_removed_id(const struct journal *journal, const struct member_view *m)
+{
+    const struct incidents *all = journal->incidents;
+    const struct incident *start =
+        incident_during(all, INCIDENT_NEW_MEMBER, m->index, journal_now(journal), INT64_MAX);
+    int64_t removed_ns = INT64_MAX;
+    if (start == NULL) {
+        return false;
+    }
+    const struct incident *process =
+        incident_during(all, INCIDENT_PROCESS, m->index, start->from_ns, start->from_ns);
+    ARRAY_EACH (it, *all) {
+        if (it->kind == INCIDENT_REMOVED && it->number == start->number) {
+            removed_ns = MIN(removed_ns, it->from_ns);
+        }
+    }
+    ARRAY_EACH (call, journal->calls.calls) {
+        if (call->method == METHOD_MEMBER_ADD && call->end == CALL_END_OK &&
+            call->end_ns > removed_ns && call->end_ns < process->from_ns &&
+            adds_url(journal, call, m->spec->peer_url)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* etcd means a removed member to stop, and its own tests accept any exit code then. If the member
  * learns of its removal before it serves clients, newer versions report that stop as an error. */
 static bool stopped_as_removed(const struct journal *journal, const struct member_view *m,
@@ -113,7 +152,14 @@ void judge_exit(struct journal *journal, const struct member_view *m, bool expec
     enum excuse_name excuse =
         code != 0 ? excuse_of_error(journal, m, why) : excuse_of_success(journal, m);
     bool defect = last_words_are_a_defect(slice_str(m->last_lines), code);
-    if (!defect && (expected || (code == 0 && may_be_removed))) {
+    if (!defect && !expected && joined_with_removed_id(journal, m)) {
+        const char *text =
+            journal_text(journal, "%s was added again, but started with its removed ID and exited",
+                         m->spec->name);
+        struct breach breach = {.text = text, .place = "removed-id", .members = bit(m->index)};
+        rule_broken(journal, RULE_NODE_EXIT, breach)->exited =
+            memcpy(mem_alloc(journal->mem, sizeof(*m)), m, sizeof(*m));
+    } else if (!defect && (expected || (code == 0 && may_be_removed))) {
         rule_held(journal, RULE_NODE_EXIT);
     } else if (!defect && excuse != EXCUSE_NONE) {
         const char *text =

@@ -122,6 +122,17 @@ class Races(Case):
         is_old = b"Version: 3.4." in subprocess.check_output(["etcd", "--version"])
         self.assertEqual([row["result"] == "shows" for row in rows], [is_old] * 3)
 
+    def test_a_member_that_was_added_again_may_not_exit_as_the_removed_one(self):
+        def scenario(*hold):
+            return self.scenario(
+                "at: 0s, crash: n3", *hold, "at: 500ms, ctl: 'member remove ${n3.id}', via: n2",
+                "ctl: 'member add n3 --peer-urls=${n3.peer}', via: n2", "start: {member: n3, dir: empty}",
+                "at: 3s, ctl: put a 1, via: n2", members=4, head="leader: n2\nflags: {strict-reconfig-check: false}")
+        self.quorate("run", scenario(), *ON)
+        hold = "at: 100ms, pause: {member: n1, in: etcdserver.EtcdServer.applyConfChange}, for: 1500ms"
+        self.assertRegex(self.quorate("run", scenario(hold), *ON, code=ABORTED),
+                         r"fingerprint: node/exit/removed-id\nknown: +join-takes-removed-id")
+
     def test_a_wrong_answer_during_a_hold_fails_and_is_named_by_the_held_function(self):
         said = self.quorate("run", self.scenario(
             "at: 0s, calls: {LeaseGrant: {ID: 7, TTL: 60}}, via: n1",

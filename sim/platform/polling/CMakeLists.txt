@@ -1,1 +1,1 @@
-quorate_module(polling DEPS rafthttp engine env base LIBS client peer membership)
+quorate_module(polling DEPS rafthttp engine env base LIBS client peer)

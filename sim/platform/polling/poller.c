@@ -5,7 +5,6 @@
 #include "base/fmt.h"
 #include "base/json_read.h"
 #include "client/client.h"
-#include "membership/membership.h"
 #include "pb/rpc.pb-c.h"
 #include "peer/fetch.h"
 
@@ -73,20 +72,43 @@ static void on_call_failed(struct client_call *failed)
 
 /* The member list -------------------------------------------------------------------------------*/
 
-static bool read_config(struct mem *mem, struct slice json, struct polled_config *config)
+/* Reads the fields of one member, up to the end of its object. */
+static bool read_member(struct json_reader *r, struct polled_config *config)
 {
-    struct membership list;
-    membership_init(&list, mem);
-    bool valid = membership_read_json(&list, json) == 0;
-    for (size_t i = 0; i < list.count; i++) {
-        if (list.members[i]->is_learner) {
-            config->learners[config->learner_count++] = list.members[i]->id;
+    member_id_t id = 0;
+    bool is_learner = false;
+    bool valid = true;
+    while (valid && json_next(r) == JSON_KEY) {
+        if (json_text_is(r, "id")) {
+            valid = json_next(r) == JSON_NUMBER && json_to_u64(r, &id) == 0;
+        } else if (json_text_is(r, "isLearner")) {
+            is_learner = json_next(r) == JSON_TRUE;
         } else {
-            config->voters[config->voter_count++] = list.members[i]->id;
+            valid = json_skip(r) == 0;
         }
     }
-    membership_fini(&list);
-    return valid;
+    if (!valid || id == 0 || config->voter_count + config->learner_count == MEMBERS_MAX) {
+        return false;
+    }
+    if (is_learner) {
+        config->learners[config->learner_count++] = id;
+    } else {
+        config->voters[config->voter_count++] = id;
+    }
+    return r->token == JSON_OBJECT_END;
+}
+
+/* The URLs are skipped, because etcd lists some that core/membership would reject. Members are in
+ * the order of their IDs. */
+static bool read_config(struct slice json, struct polled_config *config)
+{
+    struct json_reader r;
+    json_reader_init(&r, json);
+    bool valid = json_next(&r) == JSON_ARRAY;
+    while (valid && json_next(&r) == JSON_OBJECT) {
+        valid = read_member(&r, config);
+    }
+    return valid && r.token == JSON_ARRAY_END;
 }
 
 static bool has_id(const member_id_t *ids, member_id_t id)
@@ -106,7 +128,7 @@ static void on_members(struct peer_fetch *fetched, int err, int status, struct s
     struct polled *state = &p->state;
     struct polled_config config = {.voter_count = 0};
     p->listens = p->listens || err == 0;
-    if (err != 0 || status != 200 || !read_config(p->env->mem, body, &config)) {
+    if (err != 0 || status != 200 || !read_config(body, &config)) {
         finish(p, POLL_FAILED);
         return;
     }

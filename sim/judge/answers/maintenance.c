@@ -64,7 +64,10 @@ static void check_status(struct audit *a, const struct exchange *x,
     bool says_no_leader = false;
     for (size_t i = 0; i < status->n_errors; i++) {
         says_no_leader |= strcmp(status->errors[i], err_text(ERR_ETCD_NO_LEADER)) == 0;
-        if (strstr(status->errors[i], "alarm:") == NULL && (i > 0 || !says_no_leader)) {
+        /* The text of an alarm leaves out the type NONE, which is a failure of the Alarm call. */
+        bool is_alarm = strstr(status->errors[i], "alarm:") != NULL ||
+                        slice_starts_with(slice_str(status->errors[i]), "memberID:");
+        if (!is_alarm && (i > 0 || !says_no_leader)) {
             audit_fail(a, RULE_WRONG_FIELD, x, NULL, "an error of the status is no alarm");
         }
     }

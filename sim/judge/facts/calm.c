@@ -28,6 +28,17 @@ static void add_predictions(const struct journal *journal, struct periods *troub
     }
 }
 
+/* No member lags while none runs, so a member that has exited by itself shows only here. */
+static void add_lost_quorums(const struct journal *journal, struct periods *troubles)
+{
+    const struct oracle_track *track = &journal->oracle.writes;
+    for (size_t i = 0; i < track->count; i++) {
+        if (track->spans[i].state == ORACLE_CANNOT) {
+            periods_add(troubles, journal->mem, track->spans[i].from_ns, track->spans[i].to_ns);
+        }
+    }
+}
+
 /* An unmodified server can need longer than the oracle's bound to recover, which other rules
  * report. So its troubles last until all running members are seen to be prompt. */
 static void add_lags(const struct facts *facts, struct periods *troubles)
@@ -93,6 +104,7 @@ struct periods facts_calm(const struct facts *facts)
     }
     if (facts_are_polled(facts)) {
         add_lags(facts, &troubles);
+        add_lost_quorums(journal, &troubles);
         add_events(journal, &troubles,
                    facts->limits.steady_ns + facts_lag_ns(facts, journal->end_ns));
     } else {

@@ -132,7 +132,7 @@ static const char *mistake_of_success(const struct journal *journal, struct clai
                       (m->id == claim.added && m->islearner && m->autopromote != add->autopromote);
         }
         pb_free(journal->mem, &add->base);
-        if (differs) {
+        if (differs && journal_can(journal, CAN_AUTO_PROMOTE)) { /* etcd has no such field */
             return "autoPromote of the new learner is not as requested";
         }
         return learners > flag_highest(journal, "max-learners", 1)

@@ -69,6 +69,7 @@ static const struct checker after_run[] = {
     {"member-responses", judge_member_answers, INPUT_ONE_STATE, RULE_MEMBER_STATE},
     {"admission", judge_admission, 0, RULE_LEARNER_SERVES},
     {"broken-calls", judge_broken_calls, 0, RULE_GRPC},
+    {"http-responses", judge_http_responses, 0, RULE_HTTP_RESPONSE},
     {"limits", judge_enforced, 0, RULE_LIMITS},
     {"written-files", judge_written_files, 0, RULE_FILE_DURABLE},
     {"backups", judge_backups, INPUT_ONE_STATE, RULE_COUNT},

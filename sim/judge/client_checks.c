@@ -215,6 +215,9 @@ void judge_client_checks(const struct facts *facts)
     for (size_t i = 0; i < journal->client_checks.count && failures_so_far(journal) == failures;
          i++) {
         const struct client_check *check = &journal->client_checks.items[i];
+        if (check->subject > LOAD_CHECK_HEALTH) {
+            continue; /* see http_responses.c */
+        }
         enum rule_name rule = rules[check->subject];
         if (!rule_applies(journal, rule) ||
             !rule_needs(journal, rule, NEED_USUAL_FLAGS, rule != RULE_HTTP || !other_pages)) {

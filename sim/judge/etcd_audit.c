@@ -1,6 +1,7 @@
 /* Names the known bugs of etcd among the findings of the final audit. */
 #include "etcd.h"
 #include "journal/call_parts.h"
+#include "journal/http_requests.h"
 #include "journal/member_state.h"
 
 /* True if a call of this method for the member with this ID may have taken effect. */
@@ -179,6 +180,29 @@ static const struct call *unfinished_call(const struct journal *journal, enum ca
     return NULL;
 }
 
+/* True if the member's process has accepted a WebSocket for a watch, or has not responded to a
+ * malformed watch request. */
+static bool has_odd_watch(const struct journal *journal, size_t member, int64_t time_ns)
+{
+    const struct incident *process =
+        incident_during(journal->incidents, INCIDENT_PROCESS, member, INT64_MIN, time_ns);
+    ARRAY_EACH (response, journal->client_checks) {
+        const struct client_check *sent = journal_request_of(journal, response);
+        if (sent == NULL || sent->time_ns < process->from_ns) {
+            continue;
+        }
+        const struct http_request request = http_request_of(sent);
+        bool is_odd = slice_eq_str(request.kind, "websocket-watch")
+                          ? slice_starts_with(slice_str(response->text), "101:")
+                          : slice_eq_str(request.kind, "gateway-watch-broken") &&
+                                strcmp(response->text, LOAD_NO_RESPONSE) == 0;
+        if (is_odd && slice_eq_str(request.endpoint, journal->members[member].spec->client_url)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static enum bug_name bug_of_leak(struct journal *journal, const struct failure *f, size_t member)
 {
     if (strcmp(f->place, "v3rpc.(*serverWatchStream).recvLoop/send") == 0) {
@@ -197,6 +221,11 @@ static enum bug_name bug_of_leak(struct journal *journal, const struct failure *
                         unfinished_call(journal, METHOD_OBSERVE, member, f->time_ns) != NULL;
     if (strcmp(f->place, "etcd_debugging_mvcc_watcher_total/in-process") == 0 && left_waiting) {
         return BUG_CANCELED_LOCK_LEAKS;
+    }
+    if ((strcmp(f->place, "v3rpc.(*watchServer).Watch/select") == 0 ||
+         strcmp(f->place, "etcd_debugging_mvcc_watch_stream_total") == 0) &&
+        has_odd_watch(journal, member, f->time_ns)) {
+        return BUG_GATEWAY_WATCH;
     }
     const struct watch_signs signs = watch_signs_of(journal, member, f->time_ns);
     if (strcmp(f->place, "etcd_debugging_mvcc_pending_events_total") == 0 && signs.filtered) {

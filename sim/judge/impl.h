@@ -55,6 +55,9 @@ void judge_final_losses(const struct facts *facts);
 /* final_state.c */
 void judge_final_state(const struct facts *facts);
 
+/* http_responses.c */
+void judge_http_responses(const struct facts *facts);
+
 /* repeats.c */
 void judge_repeats(const struct facts *facts);
 

@@ -3,6 +3,7 @@
 #include "impl.h"
 #include "journal/call_fields.h"
 #include "journal/call_parts.h"
+#include "journal/http_requests.h"
 #include "journal/incident.h"
 #include "journal/last_words.h"
 #include "pb/rpc.pb-c.h"
@@ -114,6 +115,15 @@ static enum excuse_name excuse_of_success(const struct journal *journal,
     return journal->epochs.count > 1 || other_data ? EXCUSE_REMOVAL_UNKNOWN : EXCUSE_NONE;
 }
 
+static const char *pending_page(struct journal *journal)
+{
+    size_t count = journal->client_checks.count;
+    if (count == 0 || journal->client_checks.items[count - 1].subject != LOAD_CHECK_REQUEST) {
+        return NULL;
+    }
+    return journal_copy(journal, http_request_of(&journal->client_checks.items[count - 1]).words);
+}
+
 /* Returns the last request of `random-edges` if it is still waiting for its response; otherwise
  * NULL. That workload sends one request at a time, so this one is the likely cause of an exit. */
 static const char *pending_edge_request(struct journal *journal)
@@ -128,7 +138,7 @@ static const char *pending_edge_request(struct journal *journal)
         }
     }
     if (call == NULL || call->end_order != CALL_NONE) {
-        return NULL;
+        return pending_page(journal);
     }
     struct buf fields = {.mem = journal->mem};
     ProtobufCMessage *request = call_request(call, journal->mem);

@@ -52,7 +52,7 @@ void activity_check(struct activity *a, enum load_check subject, bool held, cons
     struct buf text = {.mem = env->mem};
     struct buf line = {.mem = env->mem};
     va_list args;
-    if (!held || subject == LOAD_CHECK_HEALTH) {
+    if (!held || subject >= LOAD_CHECK_HEALTH) {
         va_start(args, format);
         buf_vprintf(&text, format, args);
         va_end(args);

@@ -3,13 +3,10 @@
 #include "base/assert.h"
 #include "base/macros.h"
 #include "base/varint.h"
-#include "load/load.h"
-#include "pb/election.pb-c.h"
 
 #define FIELDS_MAX        600 /* in one request */
 #define DEPTH_MAX         12
-#define TXN_OPS_MAX       128   /* the default of --max-txn-ops */
-#define BOLT_KEY_MAX      32768 /* the longest key of etcd's database */
+#define TXN_OPS_MAX       128 /* the default of --max-txn-ops */
 #define REQUEST_BYTES_MAX (1536 * 1024)
 #define LEASE_TTL_MAX     INT64_C(9000000000)
 #define BCRYPT_BYTES_MAX  72
@@ -23,15 +20,6 @@
 static bool is_named(const ProtobufCFieldDescriptor *field, const char *name)
 {
     return strcmp(field->name, name) == 0;
-}
-
-/* True for the fields whose edge values meet a known bug of etcd that ends or spoils the run. */
-static bool is_spared(const struct edges *e, const ProtobufCFieldDescriptor *field)
-{
-    bool is_name = field->type == PROTOBUF_C_TYPE_STRING &&
-                   (e->method == &client_user_add || e->method == &client_role_add);
-    return !e->has_known_bugs &&
-           (is_name || is_named(field, "sort_target") || e->method == &client_alarm);
 }
 
 /* Numbers ---------------------------------------------------------------------------------------*/
@@ -76,16 +64,22 @@ static uint64_t member_id(struct edges *e, bool is_edge)
 {
     struct activity *a = e->activity;
     uint64_t unknown = (uint64_t)extreme_number(a);
-    /* The testbed follows the membership through commands, so no request may change it. */
-    bool may_succeed = e->method == &client_member_remove || e->method == &client_member_update;
-    return is_edge || may_succeed ? unknown : a->actor->member;
+    bool is_harmful = e->method == &client_member_remove || e->method == &client_member_update;
+    bool names_learner = one_in(a, 2) || is_harmful || e->method == &client_member_promote;
+    if (is_edge) {
+        return unknown;
+    }
+    if (names_learner && e->learner != 0) {
+        return e->learner;
+    }
+    return is_harmful ? unknown : a->actor->member;
 }
 
 static int64_t enum_number(struct edges *e, const ProtobufCFieldDescriptor *field, bool is_edge)
 {
     const ProtobufCEnumDescriptor *type = field->descriptor;
     struct activity *a = e->activity;
-    if (is_edge && e->has_unknown_enums && !is_spared(e, field)) {
+    if (is_edge && e->has_unknown_enums) {
         return ANY_OF(a, -1, type->values[type->n_values - 1].value + 1, INT32_MAX, INT32_MIN);
     }
     return type->values[rng_below(&a->rng, type->n_values)].value;
@@ -124,8 +118,9 @@ static struct slice large_text(struct edges *e, struct slice start)
 {
     struct activity *a = e->activity;
     int64_t bytes =
-        one_in(a, 8) ? REQUEST_BYTES_MAX + ANY_OF(a, -1024, 1) : BOLT_KEY_MAX + ANY_OF(a, 0, 1);
-    e->has_large_values = bytes <= BOLT_KEY_MAX + 1; /* one request of the largest size is enough */
+        one_in(a, 8) ? REQUEST_BYTES_MAX + ANY_OF(a, -1024, 1) : EDGE_NAME_MAX + ANY_OF(a, 0, 1);
+    e->has_large_values =
+        bytes <= EDGE_NAME_MAX + 1; /* one request of the largest size is enough */
     return padded(e, start, (size_t)bytes);
 }
 
@@ -149,25 +144,37 @@ static struct slice key(struct edges *e, const ProtobufCFieldDescriptor *field, 
     return e->key = is_named(field, "name") ? ANY_TEXT(e, names) : ANY_TEXT(e, keys);
 }
 
+static struct slice peer_url(struct edges *e, bool is_edge)
+{
+    static const struct slice invalid[] = {TEXT(""),
+                                           TEXT(" "),
+                                           TEXT("127.0.0.1:1"),
+                                           TEXT("http://"),
+                                           TEXT("http://%"),
+                                           TEXT("http://[::1"),
+                                           TEXT("ftp://127.0.0.1:1"),
+                                           TEXT("http://:/"),
+                                           TEXT("http://a"),
+                                           TEXT("http://127.0.0.1:1/x")};
+    /* Members dial these, so only simulated ones get them. No simulated machine has such a host. */
+    static const struct slice valid[] = {
+        TEXT("http://" EDGE_NETWORK "1:2380"),    TEXT("http://" EDGE_NETWORK "2:2380"),
+        TEXT("https://" EDGE_NETWORK "1:2380"),   TEXT("HTTP://" EDGE_NETWORK "1:2380"),
+        TEXT("http://" EDGE_NETWORK "1:0"),       TEXT("http://" EDGE_NETWORK "1:65536"),
+        TEXT("http://" EDGE_NETWORK "1:"),        TEXT("http://" EDGE_NETWORK "1:1?a=b#c"),
+        TEXT("http://a:b@" EDGE_NETWORK "1:1"),   TEXT("http://[::ffff:" EDGE_NETWORK "1]:2380"),
+        TEXT("http://" EDGE_NETWORK "test:2380"), TEXT("unix://" EDGE_NETWORK "socket:1")};
+    return e->changes_members && !is_edge ? ANY_TEXT(e, valid) : ANY_TEXT(e, invalid);
+}
+
 static struct slice string(struct edges *e, const ProtobufCFieldDescriptor *field, bool is_edge)
 {
     static const struct slice users[] = {TEXT(EDGE_USER), TEXT(EDGE_USER), TEXT("bob"),
                                          TEXT("root")};
     static const struct slice odd[] = {TEXT(" "),        TEXT("root"), TEXT("Root"), TEXT("a/b"),
                                        TEXT("\xc3\xa4"), TEXT("%s"),   TEXT("\n"),   TEXT("a.1")};
-    /* None is valid, because the testbed follows the membership through commands. */
-    static const struct slice urls[] = {TEXT(""),
-                                        TEXT(" "),
-                                        TEXT("127.0.0.1:1"),
-                                        TEXT("http://"),
-                                        TEXT("http://%"),
-                                        TEXT("http://[::1"),
-                                        TEXT("ftp://127.0.0.1:1"),
-                                        TEXT("http://:/"),
-                                        TEXT("http://a"),
-                                        TEXT("http://127.0.0.1:1/x")};
     if (is_named(field, "peerURLs")) {
-        return ANY_TEXT(e, urls);
+        return peer_url(e, is_edge);
     }
     if (!is_named(field, "password")) {
         return is_edge ? ANY_TEXT(e, odd) : ANY_TEXT(e, users);
@@ -180,8 +187,12 @@ static struct slice string(struct edges *e, const ProtobufCFieldDescriptor *fiel
 
 static struct slice text(struct edges *e, const ProtobufCFieldDescriptor *field, bool is_edge)
 {
-    bool is_large =
-        is_edge && e->has_large_values && !is_spared(e, field) && one_in(e->activity, 3);
+    /* Long names are cheap, and they become keys of etcd's database. */
+    bool is_name = field->type == PROTOBUF_C_TYPE_STRING && !is_named(field, "peerURLs");
+    if (is_edge && is_name && one_in(e->activity, 5)) {
+        return padded(e, slice_str("a"), EDGE_NAME_MAX + !one_in(e->activity, 3));
+    }
+    bool is_large = is_edge && e->has_large_values && one_in(e->activity, 3);
     if (is_named(field, "value")) {
         return is_large ? large_text(e, edges_value(e)) : edges_value(e);
     }
@@ -291,59 +302,6 @@ static void add_message(struct edges *e, const ProtobufCMessageDescriptor *type,
     }
 }
 
-/* The testbed logs in as root to clean up, and at the end of the run. */
-static void keep_root_password(const struct client_method *method, void *request)
-{
-    Etcdserverpb__AuthUserAddRequest *add = request;
-    Etcdserverpb__AuthUserChangePasswordRequest *change = request;
-    if (method == &client_user_add && strcmp(add->name, "root") == 0) {
-        add->password = pb_string(LOAD_ROOT_PASSWORD);
-        add->options = NULL;
-    } else if (method == &client_user_change_password && strcmp(change->name, "root") == 0) {
-        change->password = pb_string(LOAD_ROOT_PASSWORD);
-    }
-}
-
-/* Without a lease etcd attaches the key to a new one, whose ID no response has, so the checkers
- * could not explain the key's later deletion. */
-static void give_leader_a_lease(struct activity *a, V3electionpb__ProclaimRequest *proclaim)
-{
-    if (proclaim->leader != NULL && proclaim->leader->lease == 0) {
-        size_t size = sizeof(*proclaim->leader);
-        proclaim->leader = memcpy(activity_alloc(a, size), proclaim->leader, size);
-        proclaim->leader->lease = 1;
-    }
-}
-
-static void spare_watch(const struct edges *e, Etcdserverpb__WatchCreateRequest *create)
-{
-    if (e->is_restricted && slice_eq(pb_slice(create->range_end), slice_of("", 1))) {
-        create->range_end.data[0] = 'z';
-    }
-    if (create->start_revision == -1) {
-        create->start_revision = -2;
-    }
-}
-
-/* Changes a request whose fields together meet one of the bugs of AVOID_EDGE_VALUES. */
-static void spare_combinations(const struct edges *e, void *request)
-{
-    Etcdserverpb__AlarmRequest *alarm = request;
-    Etcdserverpb__AuthRoleGrantPermissionRequest *grant = request;
-    Etcdserverpb__WatchRequest *watch = request;
-    if (e->method == &client_alarm &&
-        alarm->action == ETCDSERVERPB__ALARM_REQUEST__ALARM_ACTION__ACTIVATE &&
-        (e->has_users || alarm->alarm == ETCDSERVERPB__ALARM_TYPE__NONE)) {
-        alarm->action = ETCDSERVERPB__ALARM_REQUEST__ALARM_ACTION__DEACTIVATE;
-    } else if (e->method == &client_role_grant_permission && grant->perm == NULL) {
-        grant->name = pb_string("nobody");
-    } else if (e->method == &client_watch &&
-               watch->request_union_case ==
-                   ETCDSERVERPB__WATCH_REQUEST__REQUEST_UNION_CREATE_REQUEST) {
-        spare_watch(e, watch->create_request);
-    }
-}
-
 void *edges_request(struct edges *e, const struct client_method *method)
 {
     struct activity *a = e->activity;
@@ -359,12 +317,6 @@ void *edges_request(struct edges *e, const struct client_method *method)
     /* The fields of an unpacked message are freed with it, so only a copy may be changed. */
     size_t size = method->request->sizeof_message;
     void *request = memcpy(activity_alloc(a, size), unpacked, size);
-    keep_root_password(method, request);
-    if (!e->has_known_bugs) {
-        spare_combinations(e, request);
-    }
-    if (method == &client_proclaim) {
-        give_leader_a_lease(a, request);
-    }
+    edges_restrict(e, request);
     return request;
 }

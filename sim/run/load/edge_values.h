@@ -11,6 +11,8 @@
 
 #define EDGE_USER     "alice"
 #define EDGE_PASSWORD "word"
+#define EDGE_NAME_MAX 32768       /* the longest key of etcd's database */
+#define EDGE_NETWORK  "10.253.0." /* is in each peer URL of the learners that requests add */
 
 struct edges {
     struct activity *activity;
@@ -18,13 +20,14 @@ struct edges {
     int64_t compacted;
     bool has_users;     /* authentication is enabled, or one request can enable it */
     bool is_restricted; /* the next request is sent as EDGE_USER */
+    uint64_t learner;   /* the ID of the last one that a request has added; 0: none */
     uint64_t values;    /* number of those drawn so far */
     /* Most rounds leave out each of these, so that a server that cannot bear one of them is still
      * tested with the others. */
     bool has_unknown_enums;
     bool has_long_lists;
     bool has_large_values;
-    bool has_known_bugs; /* the values that trigger them */
+    bool changes_members; /* requests add, update and remove learners that never start */
 
     /* Private fields. */
     const struct client_method *method;
@@ -33,10 +36,15 @@ struct edges {
     struct slice key; /* the last one that was drawn */
 };
 
-/* Returns a request that lives as long as the activity. It changes neither the membership nor the
+/* Returns a request that lives as long as the activity. It changes neither the voters nor the
  * password of root, unless the server accepts what it has to reject. */
 void *edges_request(struct edges *e, const struct client_method *method);
 /* Returns a value that no other request writes. */
 struct slice edges_value(struct edges *e);
+
+/* edge_restrictions.c */
+bool edges_avoid(const struct edges *e, enum bug_trigger trigger);
+/* Changes what the run must not send in a request of e->method. */
+void edges_restrict(const struct edges *e, void *request);
 
 #endif

@@ -23,6 +23,9 @@ static const struct {
              {&client_lease_time_to_live, "+lease/timetolive"},
              {&client_lease_leases, "+lease/leases"},
              {&client_member_add, "cluster/member/add"},
+             {&client_member_remove, "cluster/member/remove"},
+             {&client_member_update, "cluster/member/update"},
+             {&client_member_promote, "cluster/member/promote"},
              {&client_member_list, "cluster/member/list"},
              {&client_alarm, "maintenance/alarm"},
              {&client_status, "maintenance/status"},
@@ -188,12 +191,17 @@ static void abandon(struct http_call *call, enum grpc_status status, const char 
                        .kind = CLIENT_ABANDONED, .status = status, .bytes = slice_str(text)});
 }
 
-static void refuse(const struct exchange *e, struct slice answer)
+static void report_malformed(const struct exchange *e, struct slice answer)
 {
     activity_check(e->activity, LOAD_CHECK_HTTP, false,
                    "%s has a malformed answer to %s, with the status %d: %.*s",
                    wire_endpoint(e->wire), e->target, e->status,
                    (int)(answer.len < 200 ? answer.len : 200), (const char *)answer.ptr);
+}
+
+static void refuse(const struct exchange *e, struct slice answer)
+{
+    report_malformed(e, answer);
     abandon(e->data, GRPC_CANCELED, "context canceled");
 }
 
@@ -214,8 +222,11 @@ static void read_error(const struct exchange *e, struct slice text)
         }
     }
     const struct http_call *call = e->data;
-    if (r.token == JSON_END && code > 0 && code <= GRPC_UNAUTHENTICATED &&
-        e->status == (call->parsed > 0 ? 200 : http_statuses[code])) {
+    if (r.token == JSON_END && code > 0 && code <= GRPC_UNAUTHENTICATED) {
+        /* Newer gateways have other statuses, and their errors are judged all the same. */
+        if (e->status != (call->parsed > 0 ? 200 : http_statuses[code])) {
+            report_malformed(e, text);
+        }
         finish(e->data, (enum grpc_status)code, buf_slice(&message));
     } else {
         refuse(e, text);

@@ -37,6 +37,11 @@ void http_call_start(struct http_call *call, struct wire *w, const void *const *
 /* Returns an exchange with the header fields of gRPC. */
 struct exchange *grpc_exchange_new(struct activity *a, const char *path);
 
+/* random_http.c */
+/* Returns a route that sends calls as JSON over HTTP/1.1, to the endpoint that it is aimed at. */
+struct route *gateway_route_new(struct activity *a);
+void gateway_route_aim(struct route *route, size_t endpoint);
+
 /* pages.c; no step waits for these requests. */
 void ask_health(struct activity *a, struct wire *w);
 /* Asks for any page, or sends malformed JSON. */

@@ -1,31 +1,26 @@
 /* `random-edges`: a round sets up keys, history, leases and users, sends requests of edge_values.h
- * one after the other to one member, and deletes all data.
+ * and edge_pages.c one after the other, and deletes all data.
  *
  * Each round thus begins in the same state, except for the revision. Two servers get the same
  * requests again in the next round, even if one request has had different effects on them. */
+#include "arguments.h"
 #include "base/macros.h"
-#include "edge_values.h"
+#include "edge_round.h"
+#include "http_call.h"
 #include "load/load.h"
 #include "load/script.h"
-#include "pb/fields.h"
 #include "template.h"
 
 #define ROUND_REQUESTS 60
-/* A run has about 13 rounds, so several have ended before the first one with a known crash. */
-#define KNOWN_BUGS_ONE_IN 10
 /* etcd serves the watches that have to catch up every 100 ms. */
 #define STREAM_NS (130 * MS_NS)
 #define WAITER_NS (100 * MS_NS) /* for a lock or an election, which may have a holder */
-/* Some streams and waiters last long enough for the rules about silent members. */
+/* Most requests to another member than the round's own end early, because it may lack a quorum. */
+#define VISIT_NS (100 * MS_NS)
+#define PAGE_NS  (2 * SEC_NS)
+/* Some streams, waiters and visits last long enough for the rules about silent members. */
 #define PATIENT_NS     (1300 * MS_NS)
 #define PATIENT_ONE_IN 30
-
-enum caller {
-    ROOT,
-    USER,
-    ANONYMOUS,
-    CALLERS
-};
 
 enum stage {
     WITH_KEYS,
@@ -48,9 +43,10 @@ static const struct {
     {WITH_KEYS, &client_put, "key=a value=$value"},
     {WITH_KEYS, &client_delete_range, "key=c"},
     {WITH_KEYS, &client_put, "key=b value=$value lease=1"},
+    /* Only one of these keys is that of a lock, because two with one revision would both win. */
     {WITH_KEYS, &client_txn,
      "success{ request_put{ key=d/1 value=$value/1 lease=2 } } "
-     "success{ request_put{ key=d/2 value=$value/2 } }"},
+     "success{ request_put{ key=d/z value=$value/2 } }"},
     {WITH_KEYS, &client_campaign, "name=lock lease=1 value=$value"},
     {WITH_KEYS, &client_put, "key=a value=$value"},
     {WITH_COMPACTION, &client_compact, "revision=$compacted physical=1"},
@@ -75,31 +71,43 @@ static const struct client_method *const cluster_methods[] = {
     &client_move_leader};
 #define METHODS (SCRIPT_METHODS + COUNT(cluster_methods))
 
-struct round {
-    struct edges edges;
-    struct client *clients[CALLERS];
-    unsigned stages; /* set of enum stage */
-    uint64_t weights[METHODS];
-    size_t position; /* in `setup`, later in `cleanup` */
-    const struct client_method *stream_method;
-    int64_t messages_left;        /* of the open stream */
-    const ProtobufCMessage *list; /* what the cleanup is removing; NULL: not listed yet */
-    size_t removed;
-};
+_Static_assert(METHODS <= ROUND_METHODS_MAX, "each method has a weight");
 
 static const struct client_method *method_at(size_t i)
 {
     return i < SCRIPT_METHODS ? script_methods[i] : cluster_methods[i - SCRIPT_METHODS];
 }
 
-static void call(struct activity *a, const struct client_method *method, const void *request,
-                 activity_step *next)
+/* Chooses the endpoint of the next call, from 1. */
+static void aim(struct activity *a, size_t endpoint)
 {
+    struct round *r = a->state;
+    r->endpoint = endpoint;
+    a->call.prefers = a->stream.prefers = r->roams ? (uint8_t)endpoint : 0;
+}
+
+/* Aims at the round's own member, which changes if it has just failed to respond. */
+static void aim_home(struct activity *a)
+{
+    struct round *r = a->state;
+    bool has_failed =
+        a->call.status == GRPC_DEADLINE_EXCEEDED || a->call.status == GRPC_UNAVAILABLE;
+    if (r->roams && has_failed && r->endpoint == r->home) {
+        r->home = r->home % a->actor->config.endpoint_count + 1;
+    }
+    aim(a, r->home);
+}
+
+void round_call(struct activity *a, const struct client_method *method, const void *request,
+                activity_step *next)
+{
+    a->route = NULL;
+    aim_home(a);
     activity_call_within(a, method, request, a->actor->timeout_ns, next);
 }
 
-static void call_template(struct activity *a, const struct client_method *method, const char *text,
-                          activity_step *next)
+void round_call_template(struct activity *a, const struct client_method *method, const char *text,
+                         activity_step *next)
 {
     struct round *r = a->state;
     struct template_variable values[] = {
@@ -111,90 +119,7 @@ static void call_template(struct activity *a, const struct client_method *method
                                                  {values, COUNT(values), COUNT(values)}};
     ProtobufCMessage *request = template_fill(&variables, method->request, text);
     *ARRAY_PUSH(variables.mem, a->unpacked) = request;
-    call(a, method, request, next);
-}
-
-/* The cleanup -----------------------------------------------------------------------------------*/
-
-static void *disarming(struct activity *a, const void *item)
-{
-    const Etcdserverpb__AlarmMember *alarm = item;
-    Etcdserverpb__AlarmRequest *request = MESSAGE(a, alarm_request);
-    request->action = ETCDSERVERPB__ALARM_REQUEST__ALARM_ACTION__DEACTIVATE;
-    request->memberid = alarm->memberid;
-    request->alarm = alarm->alarm;
-    return request;
-}
-
-static void *revoking(struct activity *a, const void *item)
-{
-    Etcdserverpb__LeaseRevokeRequest *request = MESSAGE(a, lease_revoke_request);
-    request->id = ((const Etcdserverpb__LeaseStatus *)item)->id;
-    return request;
-}
-
-static void *deleting_user(struct activity *a, const void *name)
-{
-    Etcdserverpb__AuthUserDeleteRequest *request = MESSAGE(a, auth_user_delete_request);
-    request->name = pb_string(name);
-    return request;
-}
-
-static void *deleting_role(struct activity *a, const void *name)
-{
-    Etcdserverpb__AuthRoleDeleteRequest *request = MESSAGE(a, auth_role_delete_request);
-    request->role = pb_string(name);
-    return request;
-}
-
-/* The list is the second field of each of these responses. */
-static const struct {
-    const struct client_method *lists;
-    const struct client_method *removes;
-    void *(*request)(struct activity *a, const void *item);
-} cleanup[] = {
-    {&client_alarm, &client_alarm, disarming},
-    {&client_lease_leases, &client_lease_revoke, revoking},
-    {&client_user_list, &client_user_delete, deleting_user},
-    {&client_role_list, &client_role_delete, deleting_role},
-};
-
-static void list_next(struct activity *a);
-
-static void remove_next(struct activity *a)
-{
-    struct round *r = a->state;
-    const ProtobufCMessageDescriptor *type = cleanup[r->position].lists->response;
-    if (r->list == NULL && activity_response(a) != NULL) {
-        r->list = activity_unpack(a, type, activity_pack(a, activity_response(a)));
-    }
-    if (r->list == NULL || r->removed == field_count(r->list, &type->fields[1])) {
-        r->position++;
-        list_next(a);
-        return;
-    }
-    const void *item = *(const void *const *)field_at(r->list, &type->fields[1], r->removed++);
-    call(a, cleanup[r->position].removes, cleanup[r->position].request(a, item), remove_next);
-}
-
-static void list_next(struct activity *a)
-{
-    struct round *r = a->state;
-    r->list = NULL;
-    r->removed = 0;
-    if (r->position < COUNT(cleanup)) {
-        call_template(a, cleanup[r->position].lists, "", remove_next);
-    } else {
-        call_template(a, &client_delete_range, "key=$zero range_end=$zero", activity_end);
-    }
-}
-
-static void begin_cleanup(struct activity *a)
-{
-    struct round *r = a->state;
-    r->position = 0;
-    a->client = r->clients[ROOT];
-    call_template(a, &client_auth_disable, "", list_next);
+    round_call(a, method, request, next);
 }
 
 /* The requests ----------------------------------------------------------------------------------*/
@@ -221,10 +146,10 @@ static void use_stream(struct activity *a)
         activity_sleep(a, method == &client_watch ? STREAM_NS : STREAM_NS / 10, use_stream);
     } else if (method == &client_watch || method == &client_observe) {
         a->client = r->clients[ROOT];
-        call_template(a, &client_txn,
-                      "success{ request_put{ key=a value=$value } } "
-                      "success{ request_delete_range{ key=d/2 } }",
-                      await_events);
+        round_call_template(a, &client_txn,
+                            "success{ request_put{ key=a value=$value } } "
+                            "success{ request_delete_range{ key=d/z } }",
+                            await_events);
     } else {
         await_events(a);
     }
@@ -249,30 +174,92 @@ static size_t draw_method(struct activity *a, const struct round *r)
     return i;
 }
 
-static void send_next(struct activity *a)
+static void note_learner(struct activity *a)
 {
     struct round *r = a->state;
-    if (a->rounds-- == 0) {
-        activity_report(a, LOAD_OK, 0, slice_str(""));
-        activity_sleep(a, MS_NS, begin_cleanup);
-        return;
+    const Etcdserverpb__MemberAddResponse *added = activity_response(a);
+    if (added != NULL && added->member != NULL) {
+        r->edges.learner = added->member->id;
     }
+    send_next(a);
+}
+
+/* The gateway takes all requests of a stream in one body, and the stream ends with its timeout. */
+static void stream_json(struct activity *a, const struct client_method *method)
+{
+    struct round *r = a->state;
+    struct http_call *call = activity_alloc(a, sizeof(*call));
+    const void *request = edges_request(&r->edges, method);
+    *call = (struct http_call){.activity = a, .method = method, .json = true, .streams = true};
+    http_call_start(call, wire_open(a, r->endpoint, false), &request, 1, STREAM_NS);
+    activity_sleep(a, STREAM_NS + MS_NS, send_next);
+}
+
+static void send_call(struct activity *a, int64_t timeout_ns)
+{
+    struct round *r = a->state;
     size_t index = draw_method(a, r);
     const struct client_method *method = method_at(index);
     bool has_auth = (r->stages & 1U << WITH_AUTH) != 0;
+    bool talks = method == &client_watch || method == &client_lease_keep_alive;
     a->client = r->clients[has_auth ? ANY_OF(a, ROOT, ROOT, USER, USER, ANONYMOUS) : ANONYMOUS];
     r->edges.is_restricted = a->client == r->clients[USER];
-    if (index < SCRIPT_STREAMS) {
-        bool talks = method == &client_watch || method == &client_lease_keep_alive;
+    a->route = r->gateway;
+    if (r->gateway != NULL) {
+        gateway_route_aim(r->gateway, r->endpoint);
+    }
+    /* The gateway cannot encode a negative filter. */
+    if (talks && r->gateway != NULL && !r->edges.has_unknown_enums &&
+        a->client == r->clients[ANONYMOUS]) {
+        stream_json(a, method);
+    } else if (index < SCRIPT_STREAMS) {
         r->stream_method = method;
         r->messages_left = talks ? ANY_OF(a, 1, 1, 2, 3) : 1;
         use_stream(a);
     } else if (method == &client_lock || method == &client_campaign) {
-        int64_t timeout_ns = one_in(a, PATIENT_ONE_IN) ? PATIENT_NS : WAITER_NS;
+        timeout_ns = one_in(a, PATIENT_ONE_IN) ? PATIENT_NS : WAITER_NS;
         activity_call_within(a, method, edges_request(&r->edges, method), timeout_ns,
                              after_waiting);
     } else {
-        call(a, method, edges_request(&r->edges, method), send_next);
+        activity_call_within(a, method, edges_request(&r->edges, method), timeout_ns,
+                             method == &client_member_add ? note_learner : send_next);
+    }
+}
+
+static void note_token(struct activity *a)
+{
+    struct round *r = a->state;
+    const Etcdserverpb__AuthenticateResponse *login = activity_response(a);
+    r->token = (const char *)activity_text(a, "%s", login != NULL ? login->token : "").data;
+    send_next(a);
+}
+
+static void send_next(struct activity *a)
+{
+    struct round *r = a->state;
+    if (r->has_pages && r->token == NULL) {
+        a->client = r->clients[ANONYMOUS];
+        round_call_template(a, &client_authenticate, "name=root password=" LOAD_ROOT_PASSWORD,
+                            note_token);
+        return;
+    }
+    if (a->rounds-- == 0) {
+        activity_report(a, LOAD_OK, 0, slice_str(""));
+        activity_sleep(a, MS_NS, round_clean_up);
+        return;
+    }
+    /* How much a request draws can depend on the server, as for the chunks of its body. */
+    a->rng.key = rng_hash(r->seed, (uint64_t)a->rounds);
+    a->rng.n = 0;
+    aim_home(a);
+    if (r->roams && one_in(a, 2)) {
+        aim(a, 1 + rng_below(&a->rng, a->actor->config.endpoint_count));
+    }
+    bool is_short = r->endpoint != r->home && !one_in(a, PATIENT_ONE_IN);
+    if (r->has_pages && one_in(a, 2)) {
+        round_send_page(a, is_short ? VISIT_NS : PAGE_NS, send_next);
+    } else {
+        send_call(a, is_short ? VISIT_NS : a->actor->timeout_ns);
     }
 }
 
@@ -283,10 +270,12 @@ static void set_up(struct activity *a)
     struct round *r = a->state;
     if (r->position > 0 && activity_response(a) == NULL) {
         activity_report(a, load_outcome_of(buf_slice(&a->call.text)), 0, buf_slice(&a->call.text));
-        activity_sleep(a, MS_NS, begin_cleanup);
+        activity_sleep(a, MS_NS, round_clean_up);
         return;
     }
     if (r->position == 1) {
+        const Etcdserverpb__RangeResponse *first = activity_response(a);
+        r->cluster = first->header != NULL ? first->header->cluster_id : 0;
         r->edges.first_revision = a->actor->newest + 1;
         r->edges.compacted = r->edges.first_revision + ANY_OF(a, 1, 2, 3, 3, 4, 5);
     }
@@ -298,7 +287,7 @@ static void set_up(struct activity *a)
         return;
     }
     size_t step = r->position++;
-    call_template(a, setup[step].method, setup[step].request, set_up);
+    round_call_template(a, setup[step].method, setup[step].request, set_up);
 }
 
 /* Returns the number of fields, including those of nested messages down to this depth. */
@@ -319,17 +308,31 @@ static void draw_weights(struct activity *a, struct round *r)
 {
     for (size_t i = 0; i < METHODS; i++) {
         uint64_t weight = 1 + 2 * count_fields(method_at(i)->request, 1);
-        r->weights[i] = one_in(a, 4) ? 10 * weight : weight;
+        bool is_preferred = one_in(a, 4) || (i >= SCRIPT_METHODS && r->edges.changes_members);
+        r->weights[i] = is_preferred ? 10 * weight : weight;
     }
+}
+
+static struct client *connect_as(struct activity *a, const char *user, const char *password)
+{
+    const struct round *r = a->state;
+    return r->roams ? activity_connect(a, user, password)
+                    : activity_connect_to(a, r->home - 1, user, password);
 }
 
 void random_edges(struct activity *a)
 {
-    struct round *r = activity_alloc(a, sizeof(*r));
-    size_t endpoint = rng_below(&a->rng, a->actor->config.endpoint_count);
-    r->clients[ROOT] = activity_connect_to(a, endpoint, "root", LOAD_ROOT_PASSWORD);
-    r->clients[USER] = activity_connect_to(a, endpoint, EDGE_USER, EDGE_PASSWORD);
-    r->clients[ANONYMOUS] = a->client = activity_connect_to(a, endpoint, NULL, NULL);
+    const struct env *env = a->actor->env;
+    struct round *r = a->state = activity_alloc(a, sizeof(*r));
+    bool has_http = a->actor->config.tls == NULL;
+    r->seed = rng_u64(&a->rng);
+    r->roams = argument(env, "roams") != NULL;
+    r->home = 1 + rng_below(&a->rng, a->actor->config.endpoint_count);
+    r->clients[ROOT] = connect_as(a, "root", LOAD_ROOT_PASSWORD);
+    r->clients[USER] = connect_as(a, EDGE_USER, EDGE_PASSWORD);
+    r->clients[ANONYMOUS] = a->client = connect_as(a, NULL, NULL);
+    r->gateway = one_in(a, 4) && has_http ? gateway_route_new(a) : NULL;
+    r->has_pages = one_in(a, 3) && has_http;
     r->stages = 1U << WITH_KEYS;
     r->stages |= (unsigned)ANY_OF(a, 0, 1U << WITH_USERS, 1U << WITH_USERS | 1U << WITH_AUTH,
                                   1U << WITH_USERS | 1U << WITH_AUTH);
@@ -337,12 +340,11 @@ void random_edges(struct activity *a)
     r->stages |= one_in(a, 2) && a->request == 1 ? 0 : 1U << WITH_COMPACTION;
     r->edges.activity = a;
     r->edges.has_users = (r->stages & 1U << WITH_USERS) != 0;
-    r->edges.has_known_bugs = one_in(a, KNOWN_BUGS_ONE_IN) && !avoids(a, AVOID_EDGE_VALUES);
-    r->edges.has_unknown_enums = one_in(a, 3) || r->edges.has_known_bugs;
+    r->edges.has_unknown_enums = one_in(a, 2);
     r->edges.has_long_lists = one_in(a, 4);
-    r->edges.has_large_values = one_in(a, 10) || r->edges.has_known_bugs;
+    r->edges.has_large_values = one_in(a, 8);
+    r->edges.changes_members = one_in(a, 4) && argument(env, "changes-members") != NULL;
     draw_weights(a, r);
-    a->state = r;
-    a->rounds = ROUND_REQUESTS;
+    a->rounds = r->has_pages ? 2 * ROUND_REQUESTS : ROUND_REQUESTS;
     set_up(a);
 }

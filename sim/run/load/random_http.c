@@ -12,6 +12,7 @@ struct http_route {
     struct route route;
     bool json;
     bool http2;
+    bool is_aimed; /* the life cycle chooses the endpoint, and nothing is sent beside its calls */
     struct wire *wire;
     struct wire *pages; /* over HTTP/1.1 a call would wait for the pages before it */
     size_t endpoint;
@@ -129,7 +130,9 @@ static void on_answer(struct http_call *call, enum grpc_status status, struct sl
 static void send_call(struct activity *a, struct http_route *r)
 {
     r->wire = wire_is_open(r->wire) ? r->wire : wire_open(a, r->endpoint, r->http2);
-    (r->json ? ask_beside : send_beside)(a, r);
+    if (!r->is_aimed) {
+        (r->json ? ask_beside : send_beside)(a, r);
+    }
     http_call_start(r->call, r->wire, &r->request, 1, r->timeout_ns);
 }
 
@@ -167,7 +170,7 @@ static bool take_call(struct activity *a, const struct client_method *method, co
                       int64_t timeout_ns)
 {
     struct http_route *r = container_of(a->route, struct http_route, route);
-    if (!client_is_ready(a->client, r->endpoint)) {
+    if (!r->is_aimed && !client_is_ready(a->client, r->endpoint)) {
         r->endpoint = draw_endpoint(a);
         r->wire = r->pages = NULL;
     }
@@ -190,6 +193,20 @@ static bool take_call(struct activity *a, const struct client_method *method, co
         send_call(a, r);
     }
     return true;
+}
+
+struct route *gateway_route_new(struct activity *a)
+{
+    struct http_route *r = activity_alloc(a, sizeof(*r));
+    *r = (struct http_route){.route.call = take_call, .json = true, .is_aimed = true};
+    return &r->route;
+}
+
+void gateway_route_aim(struct route *route, size_t endpoint)
+{
+    struct http_route *r = container_of(route, struct http_route, route);
+    r->wire = endpoint == r->endpoint ? r->wire : NULL;
+    r->endpoint = endpoint;
 }
 
 static void begin(struct activity *a, bool json)

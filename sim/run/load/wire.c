@@ -282,11 +282,10 @@ static void end_part(struct activity_part *part)
     release(w);
 }
 
-struct wire *wire_open(struct activity *a, size_t endpoint, bool http2)
+struct wire *wire_open_url(struct activity *a, struct slice name, bool http2)
 {
     struct env *env = a->actor->env;
     struct wire *w = mem_zalloc(env->mem, 1, sizeof(*w));
-    struct slice name = a->actor->config.endpoints[endpoint - 1];
     struct url url;
     int err = endpoint_parse(name, &url);
     ASSERT(err == 0);
@@ -312,6 +311,16 @@ struct wire *wire_open(struct activity *a, size_t endpoint, bool http2)
     activity_add_part(a, &w->part);
     env_stream_connect(env, &w->stream, url.host, url.port);
     return w;
+}
+
+struct wire *wire_open(struct activity *a, size_t endpoint, bool http2)
+{
+    return wire_open_url(a, a->actor->config.endpoints[endpoint - 1], http2);
+}
+
+void wire_close(struct wire *w)
+{
+    hang_up(w);
 }
 
 bool wire_is_open(const struct wire *w)

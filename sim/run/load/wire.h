@@ -7,7 +7,7 @@
 #include "activity.h"
 #include "http2/http2.h"
 
-#define WIRE_FIELDS 6
+#define WIRE_FIELDS 10
 
 struct wire;
 
@@ -19,10 +19,11 @@ struct exchange {
     struct http2_field fields[WIRE_FIELDS];
     size_t field_count;
     struct slice request;
-    bool breaks_off; /* over HTTP/2: the client never ends the request */
+    bool breaks_off; /* the client never ends the request */
     /* These may be NULL. `done` is called in a turn of its own, and may end the activity. */
     void (*sending)(struct exchange *e);
-    void (*received)(struct exchange *e); /* `answer` has grown */
+    void (*header)(struct exchange *e, struct slice line); /* over HTTP/1.1 */
+    void (*received)(struct exchange *e);                  /* `answer` has grown */
     void (*done)(struct exchange *e);
     void *data;
 
@@ -47,6 +48,9 @@ struct exchange {
 
 /* Connects to the endpoint with this number, from 1. The activity's end closes the connection. */
 struct wire *wire_open(struct activity *a, size_t endpoint, bool http2);
+struct wire *wire_open_url(struct activity *a, struct slice name, bool http2);
+/* Closes the connection before the activity ends. */
+void wire_close(struct wire *w);
 bool wire_is_open(const struct wire *w);
 const char *wire_endpoint(const struct wire *w);
 int64_t wire_age_ns(const struct wire *w);

@@ -2,6 +2,8 @@
 #include "base/text.h"
 #include "wire_impl.h"
 
+#define NO_LENGTH (UINT64_MAX - 1)
+
 void wire_write_request(struct wire *w, const struct exchange *e)
 {
     struct activity *a = w->activity;
@@ -27,9 +29,9 @@ void wire_write_request(struct wire *w, const struct exchange *e)
             buf_add_str(&out, "\r\n");
             rest = slice_from(rest, len);
         }
-        buf_add_str(&out, "0\r\n\r\n");
+        buf_add_str(&out, e->breaks_off ? "" : "0\r\n\r\n");
     } else {
-        buf_printf(&out, "Content-Length: %zu\r\n\r\n", e->request.len);
+        buf_printf(&out, "Content-Length: %zu\r\n\r\n", e->request.len + e->breaks_off);
         buf_add_slice(&out, e->request);
     }
     env_stream_write(w->env, &w->stream, buf_slice(&out));
@@ -41,15 +43,22 @@ static bool read_head(struct wire *w, struct exchange *e, struct slice line)
 {
     uint64_t status = 0;
     if (e->status == 0) {
-        w->left = 0;
+        w->left = NO_LENGTH;
         bool known = slice_eq_str(slice_cut(&line, ' '), "HTTP/1.1") &&
                      slice_to_u64(slice_cut(&line, ' '), &status) == 0;
         e->status = (int)status;
         return known;
     }
+    if (e->header != NULL) {
+        e->header(e, line);
+    }
     if (line.len == 0 && e->status == 100) {
         e->status = 0;
     } else if (line.len == 0) {
+        bool ends_with_connection = !w->open && e->status >= 400;
+        if (w->left == NO_LENGTH ? !ends_with_connection : strcmp(e->method, "HEAD") == 0) {
+            w->left = 0;
+        }
         w->reading = w->left == UINT64_MAX ? READ_CHUNK_SIZE : READ_BODY;
     } else if (slice_eq_str(line, "Transfer-Encoding: chunked")) {
         w->left = UINT64_MAX;

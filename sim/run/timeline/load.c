@@ -4,6 +4,7 @@
 
 #include "base/assert.h"
 #include "base/duration.h"
+#include "scenario/edges.h"
 
 #define ADDRESSES 250
 
@@ -93,6 +94,43 @@ static const char *requests_of(struct timeline *t, const struct load_spec *load,
     return buf_cstr(&text);
 }
 
+static bool sends_edges(const struct load_spec *load)
+{
+    bool sends = load->mix[LOAD_OP_EDGES] > 0;
+    for (size_t i = 0; i < load->request_count; i++) {
+        sends = sends || load->requests[i].op == LOAD_OP_EDGES;
+    }
+    return sends;
+}
+
+/* Returns the flag --peers: the peer URL of each member among the endpoints. */
+static const char *peers_of(struct timeline *t, const struct load_spec *load)
+{
+    struct buf text = {.mem = t->mem};
+    buf_add_str(&text, "--peers=");
+    for (struct slice rest = slice_str(endpoints_of(t, &load->endpoints)); rest.len > 0;) {
+        const char *endpoint = journal_shared(t->journal, slice_cut(&rest, ','));
+        size_t member = journal_find_endpoint(t->journal, endpoint);
+        buf_printf(&text, "%s,", member != SIZE_MAX ? t->members[member].spec->peer_url : "");
+    }
+    return buf_cstr(&text);
+}
+
+/* Only in the simulator may members dial the URLs that a request makes up. */
+static void add_edge_arguments(struct timeline *t, const struct load_spec *load,
+                               struct arguments *args)
+{
+    if (!scenario_compares_responses(t->s)) {
+        *PUSH(t, *args) = "--roams=1";
+    }
+    if (journal_can(t->journal, HAS_VIRTUAL_TIME)) {
+        *PUSH(t, *args) = "--changes-members=1";
+    }
+    if (journal_can(t->journal, HAS_VIRTUAL_TIME) && journal_is_etcd(t->journal)) {
+        *PUSH(t, *args) = peers_of(t, load);
+    }
+}
+
 static void add_request_arguments(struct timeline *t, const struct probe *client,
                                   struct arguments *args)
 {
@@ -117,6 +155,9 @@ static void add_request_arguments(struct timeline *t, const struct probe *client
     }
     if (t->s->avoided != 0) {
         *PUSH(t, *args) = journal_text(j, "--avoided=%llu", (unsigned long long)t->s->avoided);
+    }
+    if (sends_edges(load)) {
+        add_edge_arguments(t, load, args);
     }
     if (load->retries > 0) {
         *PUSH(t, *args) = journal_text(j, "--retries=%llu", (unsigned long long)load->retries);

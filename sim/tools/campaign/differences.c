@@ -15,7 +15,8 @@
 #define SHOWN_BYTES     500 /* on the terminal */
 
 struct exchange {
-    enum call_method method;
+    unsigned method;   /* enum call_method, or RESPONSES_PAGE */
+    struct slice page; /* the kind of an HTTP request */
     bool may_change;
     struct slice request;
     struct slice error; /* empty: none */
@@ -56,10 +57,14 @@ static void shift_revisions(ProtobufCMessage *message, int64_t start, int64_t by
 
 static struct exchange take_exchange(struct mem *mem, struct reader *r)
 {
-    struct exchange x = {.method = (enum call_method)read_u8(r)};
+    struct exchange x = {.method = read_u8(r)};
     x.may_change = read_u8(r) != 0;
     x.request = take_bytes(r);
     x.error = take_bytes(r);
+    if (x.method == RESPONSES_PAGE) {
+        x.page = take_bytes(r);
+        return x;
+    }
     for (struct reader messages = reader_of(take_bytes(r)); messages.len > 0;) {
         ProtobufCMessage *message;
         int err = pb_unpack(mem, call_methods[x.method]->response, take_bytes(&messages),
@@ -146,7 +151,9 @@ static void count_difference(struct campaign *c, const struct kept_responses *ru
         what = slice_from(what, strlen(nested));
     }
     struct response_difference *d = NULL;
-    const char *rpc = call_method_name(x[TESTED].method);
+    const char *rpc = x[TESTED].method == RESPONSES_PAGE
+                          ? "HTTP"
+                          : call_method_name((enum call_method)x[TESTED].method);
     for (size_t i = 0; i < c->responses.differences.count && d == NULL; i++) {
         struct response_difference *it = &c->responses.differences.items[i];
         d = strcmp(it->rpc, rpc) == 0 && slice_eq(buf_slice(&it->what), what) ? it : NULL;
@@ -168,6 +175,24 @@ static void count_difference(struct campaign *c, const struct kept_responses *ru
     }
 }
 
+/* The response to an HTTP request begins with its status. */
+static void name_page_difference(const struct exchange *x, struct buf *out)
+{
+    struct slice statuses[SIDES];
+    for (enum side side = 0; side < SIDES; side++) {
+        struct slice response = x[side].error;
+        statuses[side] = slice_cut(&response, ':');
+    }
+    buf_printf(out, "%.*s, ", (int)x[TESTED].page.len, (const char *)x[TESTED].page.ptr);
+    buf_add_slice(out, statuses[BASELINE]);
+    if (slice_eq(statuses[BASELINE], statuses[TESTED])) {
+        buf_add_str(out, " with other content");
+    } else {
+        buf_add_str(out, " -> ");
+        buf_add_slice(out, statuses[TESTED]);
+    }
+}
+
 /* Counts the differences of two exchanges. Returns false if the states may differ afterwards. */
 static bool compare_exchanges(struct campaign *c, const struct kept_responses *run,
                               const struct exchange *x)
@@ -175,7 +200,10 @@ static bool compare_exchanges(struct campaign *c, const struct kept_responses *r
     const struct buf empty = {.mem = c->mem};
     struct fields f = {.header = empty, .body = empty, .path = empty};
     bool have_failed = x[TESTED].error.len > 0 && x[BASELINE].error.len > 0;
-    if (!slice_eq(x[TESTED].error, x[BASELINE].error)) {
+    bool have_same_error = slice_eq(x[TESTED].error, x[BASELINE].error);
+    if (!have_same_error && x[TESTED].method == RESPONSES_PAGE) {
+        name_page_difference(x, &f.body);
+    } else if (!have_same_error) {
         for (enum side side = SIDES; side-- > 0;) {
             buf_add_slice(&f.body, x[side].error.len > 0 ? x[side].error : slice_str("OK"));
             buf_add_str(&f.body, side == BASELINE ? " -> " : "");
@@ -224,6 +252,11 @@ static bool are_alike(struct slice a, struct slice b)
     }
 }
 
+static bool is_harmless(const struct exchange *x)
+{
+    return !x->may_change || x->error.len > 0;
+}
+
 /* Takes a round from each reader. That of the baseline may have none left. */
 static void compare_round(struct campaign *c, const struct kept_responses *run, struct reader *runs)
 {
@@ -239,16 +272,18 @@ static void compare_round(struct campaign *c, const struct kept_responses *run, 
         is_in_step = is_in_step && rounds[BASELINE].len > 0;
         if (is_in_step) {
             x[BASELINE] = take_exchange(c->mem, &rounds[BASELINE]);
-            is_in_step = x[BASELINE].method == x[TESTED].method &&
-                         are_alike(x[BASELINE].request, x[TESTED].request);
+            is_in_step = x[BASELINE].method == x[TESTED].method;
         }
+        bool is_compared = is_in_step && are_alike(x[BASELINE].request, x[TESTED].request);
         for (size_t i = 0; i < x[BASELINE].messages.count; i++) {
             shift_revisions(x[BASELINE].messages.items[i], start[BASELINE],
                             start[TESTED] - start[BASELINE]);
         }
-        c->responses.compared += is_in_step;
-        c->responses.skipped += !is_in_step;
-        is_in_step = is_in_step && compare_exchanges(c, run, x);
+        c->responses.compared += is_compared;
+        c->responses.skipped += !is_compared;
+        is_in_step = is_compared
+                         ? compare_exchanges(c, run, x)
+                         : is_in_step && is_harmless(&x[TESTED]) && is_harmless(&x[BASELINE]);
         drop_exchange(c->mem, &x[TESTED]);
         drop_exchange(c->mem, &x[BASELINE]);
     }
@@ -315,8 +350,8 @@ void differences_tell(const struct campaign *c, struct buf *out)
                (unsigned long long)all->compared);
     if (all->skipped > 0) {
         buf_printf(out,
-                   "  %llu more were not compared: the states differed, or the baseline's "
-                   "run had ended\n",
+                   "  %llu more were not compared: the requests or states differed, or the "
+                   "baseline's run had ended\n",
                    (unsigned long long)all->skipped);
     }
     if (all->runs_dropped > 0) {

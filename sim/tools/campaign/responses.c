@@ -8,7 +8,7 @@
 #include "grpc/wire.h"
 #include "impl.h"
 #include "journal/call_fields.h"
-#include "journal/journal.h"
+#include "journal/http_requests.h"
 #include "pb/fields.h"
 #include "pb/rpc.pb-c.h"
 #include "scenario/edges.h"
@@ -20,17 +20,29 @@
 #define CHOSEN_ID_DIGITS 10     /* at least, in hexadecimal */
 
 /* They name the cluster or the build, or depend on its timing or the layout of its files. */
-static const char *const varying[] = {
-    "ResponseHeader.cluster_id", "ResponseHeader.member_id", "ResponseHeader.raft_term",
-    "StatusResponse.version",    "StatusResponse.dbSize",    "StatusResponse.dbSizeInUse",
-    "StatusResponse.raftIndex",  "StatusResponse.raftTerm",  "StatusResponse.raftAppliedIndex",
-    "HashResponse.hash",         "HashKVResponse.hash",      "AuthenticateResponse.token"};
-/* etcd takes these lists from Go maps. */
-static const char *const unordered[] = {"LeaseLeasesResponse.leases", "AlarmResponse.alarms",
-                                        "LeaseTimeToLiveResponse.keys", "StatusResponse.errors"};
+static const char *const varying[] = {"ResponseHeader.cluster_id",
+                                      "ResponseHeader.member_id",
+                                      "ResponseHeader.raft_term",
+                                      "StatusResponse.version",
+                                      "StatusResponse.dbSize",
+                                      "StatusResponse.dbSizeInUse",
+                                      "StatusResponse.raftIndex",
+                                      "StatusResponse.raftTerm",
+                                      "StatusResponse.raftAppliedIndex",
+                                      "HashResponse.hash",
+                                      "HashKVResponse.hash",
+                                      "AuthenticateResponse.token",
+                                      "Member.ID"};
+/* etcd takes these lists from Go maps, or sorts them by IDs. */
+static const char *const unordered[] = {
+    "LeaseLeasesResponse.leases", "AlarmResponse.alarms",      "LeaseTimeToLiveResponse.keys",
+    "StatusResponse.errors",      "MemberAddResponse.members", "MemberUpdateResponse.members",
+    "MemberListResponse.members"};
 
 struct packer {
+    const struct journal *journal;
     const struct call_log *log;
+    size_t check; /* the first of the clients' checks that is not packed yet */
     struct mem *mem;
     int64_t expiry_ns;      /* from then on, a lease of the round may have expired */
     uint64_t auth_revision; /* the first one in the round; 0: none yet */
@@ -90,6 +102,10 @@ static int compare_items(const void *a, const void *b, void *ctx)
     uint8_t y[32];
     const ProtobufCMessage *one = *(const ProtobufCMessage *const *)a;
     const ProtobufCMessage *two = *(const ProtobufCMessage *const *)b;
+    if (one->descriptor == &etcdserverpb__member__descriptor) {
+        return strcmp(((const Etcdserverpb__Member *)one)->name,
+                      ((const Etcdserverpb__Member *)two)->name);
+    }
     if (pb_packed_size(one) > sizeof(x) || pb_packed_size(two) > sizeof(y)) {
         return 0;
     }
@@ -262,6 +278,24 @@ static void add_exchange(struct packer *p, const struct call *call, struct buf *
     buf_fini(&messages);
 }
 
+/* Packs the HTTP requests that have ended by this time (LOAD_CHECK_REQUEST in load/load.h). */
+static void add_pages(struct packer *p, int64_t until_ns, struct buf *out)
+{
+    const struct client_check *checks = p->journal->client_checks.items;
+    for (; p->check < p->journal->client_checks.count && checks[p->check].time_ns <= until_ns;
+         p->check++) {
+        const struct client_check *response = &checks[p->check];
+        const struct client_check *request = journal_request_of(p->journal, response);
+        if (request != NULL && response->time_ns < p->expiry_ns) {
+            buf_add_u8(out, RESPONSES_PAGE);
+            buf_add_u8(out, false);
+            add_bytes(out, http_request_of(request).words);
+            add_bytes(out, slice_str(response->text));
+            add_bytes(out, http_request_of(request).kind);
+        }
+    }
+}
+
 static bool has_lost_connection(const struct packer *p, const struct call *call)
 {
     struct buf scratch = {.mem = p->mem};
@@ -320,6 +354,7 @@ static bool add_round(struct packer *p, const struct attempts *calls, size_t *at
     buf_add_u64(out, (uint64_t)revision_of(p, calls->items[*at]));
     for (; *at < calls->count && calls->items[*at]->queued_ns < next_ns; ++*at) {
         const struct call *call = calls->items[*at];
+        add_pages(p, call->queued_ns, &exchanges);
         if (op->return_ns != NEVER_NS && call->queued_ns > op->return_ns) {
             is_clean = is_clean && call->end == CALL_END_OK;
         } else if (call->end_ns < p->expiry_ns) {
@@ -333,21 +368,13 @@ static bool add_round(struct packer *p, const struct attempts *calls, size_t *at
     return is_clean;
 }
 
-static bool is_comparable(const struct journal *journal)
-{
-    struct scenario s = *journal->s;
-    s.avoids_known_bugs = false; /* it is drawn, but is no fault */
-    return scenario_sends_only_edges(&s) && !scenario_draws_faults(&s) && s.step_count == 0 &&
-           s.app_count == 0 && s.probe.put_ns == 0;
-}
-
 void responses_pack(const struct journal *journal, struct buf *out)
 {
-    struct packer p = {.log = &journal->calls, .mem = out->mem};
+    struct packer p = {.journal = journal, .log = &journal->calls, .mem = out->mem};
     struct attempts calls = {0};
     const struct op *round = NULL;
     size_t at = 0;
-    if (!is_comparable(journal)) {
+    if (!scenario_compares_responses(journal->s)) {
         return;
     }
     list_calls(&p, &calls);

@@ -8,12 +8,15 @@
  *   exchange  u8 method, u8 may change the state, bytes request text, bytes error, bytes messages
  *   messages  the bytes of each response; none after the error of a unary call
  *
- * "bytes" is a u32 length and so many bytes. */
+ * An HTTP request that is no call has the method RESPONSES_PAGE, its response in place of the
+ * error, and its kind in place of the messages. "bytes" is a u32 length and so many bytes. */
 #ifndef CAMPAIGN_RESPONSES_H
 #define CAMPAIGN_RESPONSES_H
 
 #include "base/array.h"
 #include "base/json.h"
+
+#define RESPONSES_PAGE 255
 
 struct campaign;
 struct journal;

@@ -18,4 +18,13 @@ static inline bool scenario_sends_only_edges(const struct scenario *s)
     return load->mix[LOAD_OP_EDGES] > 0 && !has_others;
 }
 
+/* True if that client has the cluster to itself, so that two servers must respond alike. */
+static inline bool scenario_compares_responses(const struct scenario *scenario)
+{
+    struct scenario s = *scenario;
+    s.avoids_known_bugs = false; /* it is drawn, but is no fault */
+    return scenario_sends_only_edges(&s) && !scenario_draws_faults(&s) && s.step_count == 0 &&
+           s.app_count == 0 && s.probe.put_ns == 0;
+}
+
 #endif

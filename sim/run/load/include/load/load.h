@@ -65,6 +65,9 @@
  *   --name=NAME             the value of the N-th request, if a put, is "NAME-N"
  *   --requests='AT_NS KIND KEY BYTES …': these requests instead of drawn ones, each at its time.
  *                           KIND is the place in --mix, KEY the number of a key, a seed or 0
+ *   --peers=URL,URL…        the peer URL of each endpoint, if `random-edges` may send HTTP to it
+ *   --changes-members=1     `random-edges` may add learners that never start
+ *   --roams=1               a round of `random-edges` uses all endpoints instead of one
  *   --value-bytes=N         fills values up to this length with dots
  *   --value-bytes-max=N     draws the length between both numbers */
 extern const struct env_program load_program;
@@ -74,8 +77,17 @@ enum load_check {
     LOAD_CHECK_COMMAND,
     /* It has held if the member has said that it is healthy. Its text has the nanoseconds since the
      * request, the endpoint and the page. */
-    LOAD_CHECK_HEALTH
+    LOAD_CHECK_HEALTH,
+    /* An HTTP request that is no call of the API is being sent. The text has the member's client
+     * URL, a word for the kind of request, and the request. */
+    LOAD_CHECK_REQUEST,
+    /* The end of the client's last such request. It has held if the text is a response, in words
+     * that do not vary between runs; otherwise the text is one of the two below. */
+    LOAD_CHECK_RESPONSE
 };
+
+#define LOAD_CONNECTION_CLOSED "connection closed"
+#define LOAD_NO_RESPONSE       "no response"
 
 enum load_outcome {
     LOAD_OK,

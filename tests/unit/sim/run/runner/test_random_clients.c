@@ -209,6 +209,60 @@ static void test_failed_comparisons_of_clients_fail_the_run(void **state)
     teardown(&f);
 }
 
+static const char *forged_response;
+
+/* Adds a request to n3 and its end, which have taken two seconds. */
+static void forge_exchange(struct engine_event *event)
+{
+    struct journal *j = container_of(event, struct fixture, event)->run->journal;
+    struct client_check check = {.time_ns = journal_now(j) - 2 * SEC_NS,
+                                 .client = "load-1.1",
+                                 .subject = LOAD_CHECK_REQUEST,
+                                 .held = true,
+                                 .text = "http://10.0.0.3:2379 health GET /health"};
+    *PUSH(j, j->client_checks) = check;
+    check.time_ns = journal_now(j);
+    check.subject = LOAD_CHECK_RESPONSE;
+    check.held = false;
+    check.text = forged_response;
+    *PUSH(j, j->client_checks) = check;
+}
+
+static void play_with_response(struct fixture *f, const char *text, const char *response)
+{
+    setup(f, text, false);
+    forged_response = response;
+    f->event.run = forge_exchange;
+    engine_set(f->run->engine, &f->event, f->run->journal->zero_ns + 7 * SEC_NS);
+    go(f);
+}
+
+#define NO_QUORUM IDLE "timeline: [{at: 1s, crash: [n1, n2]}]\n"
+
+static void test_http_requests_need_a_response_unless_a_fault_prevents_it(void **state)
+{
+    struct fixture f;
+    (void)state;
+    play_with_response(&f, IDLE, LOAD_NO_RESPONSE);
+    assert_told(&f, "n3 did not respond: GET /health");
+    BROKEN(RULE_HTTP_RESPONSE);
+    teardown(&f);
+
+    play_with_response(&f, NO_QUORUM, LOAD_CONNECTION_CLOSED);
+    assert_told(&f, "n3 closed the connection: GET /health");
+    BROKEN(RULE_HTTP_RESPONSE);
+    teardown(&f);
+
+    play_with_response(&f, NO_QUORUM, LOAD_NO_RESPONSE);
+    UNJUDGED(RULE_HTTP_RESPONSE, NEEDS_PROMPT_MEMBER);
+    teardown(&f);
+
+    play_with_response(&f, IDLE "timeline: [{at: 6s, crash: n3, for: 100ms}]\n",
+                       LOAD_CONNECTION_CLOSED);
+    UNJUDGED(RULE_HTTP_RESPONSE, NEEDS_PROMPT_MEMBER);
+    teardown(&f);
+}
+
 #define ALARMED                                                                                 \
     IDLE "timeline: [{at: 1s, via: n3, calls: [{Alarm: {action: ACTIVATE, memberID: 7, alarm: " \
          "NOSPACE}}]}]\n"
@@ -255,6 +309,7 @@ int main(void)
         cmocka_unit_test(test_a_lock_that_is_refused_is_reported_with_the_error),
         cmocka_unit_test(test_requests_pass_as_json_as_grpc_and_as_commands),
         cmocka_unit_test(test_failed_comparisons_of_clients_fail_the_run),
+        cmocka_unit_test(test_http_requests_need_a_response_unless_a_fault_prevents_it),
         cmocka_unit_test(test_health_agrees_with_leaders_and_alarms),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

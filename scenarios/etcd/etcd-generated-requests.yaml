@@ -1,0 +1,20 @@
+version: 1
+scenario: etcd-generated-requests
+about: |
+  Requests that neither etcdctl nor `calls` can send. Each case is one iteration of `random-edges`, whose seed generates
+  the request of a known bug; `quorate explain` describes the bug, and the failure shows the request.
+members: [n1]
+flags: {bcrypt-cost: 4}
+vary:
+  request:
+    member-update: {draws: 279979633, end: 2s, also: empty-lease-lookup}
+    null-item: {draws: 636726221, end: 400ms, also: invalid-member-update}
+    gateway-watch: {draws: 918771229, end: 200ms, also: invalid-member-update}
+    peer-version: {draws: 387741693, end: 2600ms, also: invalid-member-update}
+    lease-lookup: {draws: 279979633, end: 4s, also: invalid-member-update}
+    snapshot-length: {draws: 712713344, end: 2600ms, also: odd-gateway-watches}
+load:
+  requests: [{at: 0s, client: 1, random-edges: "${draws}"}]
+avoid: [long-names, unknown-alarm-actions, unknown-alarm-types, alarm-without-type, unknown-sort-targets,
+        missing-permission, alarm-with-auth, open-ended-watch, negative-watch, learner-update, "${also}"]
+until: "${end}"

@@ -4,9 +4,8 @@ about: |
   One fault while a full database raises the NOSPACE alarm, which is then disarmed.
 members: 3
 flags: {heartbeat-interval: 60, election-timeout: 300, quota-backend-bytes: 1MiB, snapshot-count: 20}
-load:
-  - {clients: 3, keys: {count: 8}, values: 10B..1KiB, rate: 50/s open, timeout: 1s,
-     mix: {put: 20, delete: 10, txn: 4, clear: 1, random-put: 6, random-delete: 3, random-txn: 5, get: 4}}
+configuration: random
+load: mixed-writes
 timeline:
   - {at: 1s, calls: {Put: {key: large, value: {bytes: 1100000}}, timeout: 1s}}
   - {at: 1100ms, ctl: alarm disarm --command-timeout=1s}

@@ -1,19 +1,24 @@
 version: 1
 scenario: hunt-downgrade
 about: |
-  One fault while a cluster of etcd 3.6 or later validates, enables and cancels a downgrade.
-vary: {to: ["3.5", "3.6"]}
+  One fault while a cluster validates, enables and cancels a downgrade. In the case `swapped`, the members really get
+  the previous minor version from `--program old=PATH`, one after the other, and are then upgraded again.
+vary:
+  binaries:
+    kept: {once: 1s..1400ms, chance: 0.5%}
+    swapped: {once: 2s..12s, chance: 0.03%}
 members: 3
-flags: {heartbeat-interval: 60, election-timeout: 300}
-load:
-  - {clients: 3, keys: {count: 8}, values: 10B..1KiB, rate: 50/s open, timeout: 1s,
-     mix: {put: 20, delete: 10, txn: 4, clear: 1, random-put: 6, random-delete: 3, random-txn: 5, get: 4}}
+flags: {heartbeat-interval: 60, election-timeout: 300, snapshot-count: 20, experimental-downgrade-check-time: 100ms}
+configuration: random
+load: mixed-writes
 timeline:
-  - {at: 1s, ctl: "downgrade validate ${to}"}
-  - {ctl: "downgrade enable ${to}"}
-  - {at: 6s, ctl: downgrade cancel}
-  - {at: 7s}
+  - {at: 1s, ctl: downgrade validate previous}
+  - {ctl: downgrade enable previous}
+  - {if: binaries == kept, after: 250ms, ctl: downgrade cancel}
+  - {if: binaries == swapped, after: 6s, rolling-restart: {member: all, program: old, down: 50ms, pause: 100ms}}
+  - {if: binaries == swapped, after: 1s, rolling-restart: {member: all, program: first, down: 50ms, pause: 100ms}}
+  - {after: 500ms}
 nemesis:
-  failpoints: {once: 1s..6200ms, chance: 0.5%, for: 10ms..500ms}
+  failpoints: {once: "${once}", chance: "${chance}", for: 10ms..500ms}
 avoid: known-bugs
 audit: full

@@ -4,9 +4,8 @@ about: |
   One fault while the leader writes a checkpoint of a lease, which it does every five minutes.
 members: 1
 flags: {heartbeat-interval: 60, election-timeout: 300, experimental-enable-lease-checkpoint: true}
-load:
-  - {clients: 3, keys: {count: 8}, values: 10B..1KiB, rate: 50/s open, timeout: 1s,
-     mix: {put: 20, delete: 10, txn: 4, clear: 1, random-put: 6, random-delete: 3, random-txn: 5, get: 4}}
+configuration: random
+load: mixed-writes
 timeline:
   - {at: 0s, calls: [{LeaseGrant: {ID: 7, TTL: 900}}, {Put: {key: leased, lease: 7}}]}
   - {at: 1s, clock: {member: n1, forward: 301s}}

@@ -8,9 +8,8 @@ vary:
     expired: {ttl: 1, once: 1s..1600ms}
 members: 3
 flags: {heartbeat-interval: 60, election-timeout: 300}
-load:
-  - {clients: 3, keys: {count: 8}, values: 10B..1KiB, rate: 50/s open, timeout: 1s,
-     mix: {put: 20, delete: 10, txn: 4, clear: 1, random-put: 6, random-delete: 3, random-txn: 5, get: 4}}
+configuration: random
+load: mixed-writes
 timeline:
   - {at: 0s, calls: [{LeaseGrant: {ID: 7, TTL: "${ttl}"}}, {LeaseGrant: {ID: 8, TTL: 600}}]}
   - {calls: [{Put: {key: a, lease: 7}}, {Put: {key: b, lease: 7}}, {Put: {key: c, lease: 7}}, {Put: {key: c, lease: 8}}]}

@@ -7,9 +7,8 @@ learners: [n3]
 members: [n1, n2]
 flags: {heartbeat-interval: 60, election-timeout: 300, strict-reconfig-check: false, snapshot-count: 20,
         auth-token: "jwt,sign-method=HS256,priv-key=/etc/hosts"}
-load:
-  - {clients: 3, keys: {count: 8}, values: 10B..1KiB, rate: 50/s open, timeout: 1s,
-     mix: {put: 20, delete: 10, txn: 4, clear: 1, random-put: 6, random-delete: 3, random-txn: 5, get: 4}}
+configuration: random
+load: mixed-writes
 timeline:
   - {at: 0s, ctl: user add root:secret}
   - {ctl: user grant-role root root}

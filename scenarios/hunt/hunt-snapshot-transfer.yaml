@@ -4,10 +4,11 @@ about: |
   One fault while a follower that keeps serving its watchers receives and installs a snapshot.
 leader: n1
 members: [n1, n2, n3]
-flags: {heartbeat-interval: 60, election-timeout: 300, snapshot-count: 10, experimental-snapshot-catchup-entries: 1}
+flags: {heartbeat-interval: 60, election-timeout: 300, snapshot-count: 10, experimental-snapshot-catchup-entries: 1,
+        initial-election-tick-advance: false}   # else n1 and n2 skip ticks when n3 returns, and may campaign
+configuration: random
 load:
-  - {clients: 3, keys: {count: 8}, values: 10B..1KiB, rate: 50/s open, timeout: 1s,
-     mix: {put: 20, delete: 10, txn: 4, clear: 1, random-put: 6, random-delete: 3, random-txn: 5, get: 4}}
+  - mixed-writes
   - {name: cache, hold: watch, endpoints: [n3]}
 timeline:
   - {at: 0s, partition: {isolate: n3}, keep: clients, for: 1500ms}

@@ -6,9 +6,9 @@ leader: n1
 tls: true
 members: [n1, n2, n3]
 flags: {heartbeat-interval: 60, election-timeout: 300}
+configuration: random
 load:
-  - {clients: 3, keys: {count: 8}, values: 10B..1KiB, rate: 50/s open, timeout: 1s,
-     mix: {put: 20, delete: 10, txn: 4, clear: 1, random-put: 6, random-delete: 3, random-txn: 5, get: 4}}
+  - mixed-writes
   - {name: session, hold: lease, ttl: 2s, renew-by: stream}
 timeline:
   - {at: 1s, ctl: "move-leader ${n2.id} --command-timeout=1s", via: n1}

@@ -5,9 +5,8 @@ about: |
   record, which the member then repairs.
 members: 1
 flags: {heartbeat-interval: 60, election-timeout: 300, snapshot-count: 30, max-wals: 1}
-load:
-  - {clients: 3, keys: {count: 8}, values: 10B..1KiB, rate: 50/s open, timeout: 1s,
-     mix: {put: 20, delete: 10, txn: 4, clear: 1, random-put: 6, random-delete: 3, random-txn: 5, get: 4}}
+configuration: random
+load: mixed-writes
 timeline:
   - {at: 0s, calls: {Txn: {failure: [{request_put: {key: a, value: {bytes: 1000000}}}]}, times: 62}}   # only in the WAL
   - {at: 2s, disk: {member: n1, tear: 50%}}

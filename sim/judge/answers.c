@@ -370,6 +370,7 @@ static void check(const struct facts *known, struct answers_findings *found)
         .zero_ns = journal->zero_ns,
         .etcd = journal_is_etcd(journal),
         .without_deadlines = !has_deadlines(known) && journal_can(journal, HAS_VIRTUAL_TIME),
+        .has_corrupt_data = facts_had(known, DAMAGES_DATA, NOT_YET_NS),
         .auth_strict = is_auth_strict(journal),
         .every_rule = journal_can(journal, RUNS_PROGRAM), /* it may have bugs that are known */
         .other_clients = has_other_clients(journal) || journal->s->data.readable,

@@ -221,6 +221,26 @@ static void name_election(struct journal *journal, struct failure *f)
     }
 }
 
+/* A member that never starts also fails the warm-up or the settle phase. */
+static void name_repeated_url(struct journal *journal, struct failure *f)
+{
+    bool is_symptom = f->row == rule_at(RULE_FORMED) || f->row == rule_at(RULE_SETTLE) ||
+                      f->row == rule_at(RULE_NODE_EXIT);
+    if (!is_symptom || !configuration_has(&journal->s->configuration, OPTION_REPEATED_URLS)) {
+        return;
+    }
+    for (size_t i = 0; i < journal->member_count && f->match.bug == NULL; i++) {
+        const struct member_view *m = &journal->members[i];
+        if (m->last_lines != NULL &&
+            strstr(m->last_lines, "bind: address already in use") != NULL) {
+            const char *evidence = journal_text(journal, "on %s, %s", m->spec->name,
+                                                bug_at(BUG_REPEATED_URL)->evidence);
+            f->match = etcd_match(journal, BUG_REPEATED_URL, i, f->time_ns, evidence);
+            note_end_of_run(journal, f);
+        }
+    }
+}
+
 void etcd_name_failures(struct journal *journal, size_t first)
 {
     for (size_t i = first; i < journal->failures.count && journal_is_etcd(journal); i++) {
@@ -238,6 +258,7 @@ void etcd_name_failures(struct journal *journal, size_t first)
                                   journal->mem)) {
             etcd_name_corrupt_alarm(journal, f);
         }
+        name_repeated_url(journal, f);
         etcd_name_call(journal, f);
         etcd_name_audit_failure(journal, f);
         etcd_name_by_signs(journal, f);

@@ -100,6 +100,8 @@ static void print_drawn(struct printing *t)
         buf_clear(&t->scratch);
         buf_printf(&t->scratch, "%s: %s", scenario_focuses[drawn->focus], drawn->text);
         print_list(t, "focus", buf_cstr(&t->scratch));
+    }
+    if (drawn->flags != NULL) {
         print_list(t, "flags", drawn->flags);
     }
     buf_clear(&t->scratch);
@@ -519,12 +521,13 @@ void output_print(const struct journal *journal, const struct print_options *opt
 
 void json_drawn(const struct run_drawn *drawn, struct json *j)
 {
-    if (drawn->focus == FOCUS_NONE) {
-        return;
+    if (drawn->focus != FOCUS_NONE) {
+        json_key_cstr(j, "focus", scenario_focuses[drawn->focus]);
+        json_key_cstr(j, "drawn", drawn->text);
     }
-    json_key_cstr(j, "focus", scenario_focuses[drawn->focus]);
-    json_key_cstr(j, "drawn", drawn->text);
-    json_key_cstr(j, "drawn_flags", drawn->flags);
+    if (drawn->flags != NULL && (drawn->focus != FOCUS_NONE || *drawn->flags != '\0')) {
+        json_key_cstr(j, "drawn_flags", drawn->flags);
+    }
 }
 
 static void json_shares(const struct run_summary *sum, struct json *j)

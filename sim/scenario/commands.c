@@ -55,8 +55,17 @@ enum tool_command scenario_tool_command(const struct ctl_action *ctl, struct mem
 {
     struct ctl_line line;
     bool may_restore = false;
-    if (word_is(ctl, 0, "migrate") || word_is(ctl, 0, "downgrade")) {
-        return word_is(ctl, 0, "migrate") ? TOOL_MIGRATE : TOOL_DOWNGRADE;
+    static const char *const only_of_etcd[] = {[TOOL_BACKUP] = "backup",
+                                               [TOOL_HASHKV] = "hashkv",
+                                               [TOOL_MIGRATE] = "migrate",
+                                               [TOOL_DOWNGRADE] = "downgrade"};
+    for (enum tool_command tool = TOOL_BACKUP; tool <= TOOL_DOWNGRADE; tool++) {
+        if (word_is(ctl, 0, only_of_etcd[tool])) {
+            return tool;
+        }
+    }
+    if (ctl->names_program && word_is(ctl, 0, "snapshot") && word_is(ctl, 1, "status")) {
+        return TOOL_STATUS;
     }
     for (size_t i = 0; i < ctl->word_count; i++) {
         may_restore = may_restore || word_is(ctl, i, "restore");

@@ -501,6 +501,17 @@ static void read_one(struct parser *p, const struct tree *t)
     }
 }
 
+/* `load: mixed-writes` fills a few keys with a history of every kind of write. */
+static const char mixed_writes[] =
+    "{clients: 3, keys: {count: 8}, values: 10B..1KiB, rate: 50/s open, timeout: 1s, mix: {put: "
+    "20, delete: 10, txn: 4, clear: 1, random-put: 6, random-delete: 3, random-txn: 5, get: 4}}";
+
+static const struct tree *group_of(struct parser *p, const struct tree *t)
+{
+    bool is_named = t->kind == TREE_SCALAR && strcmp(t->text, "mixed-writes") == 0;
+    return is_named ? tree_read(slice_str(mixed_writes), p->m, p->mem) : t;
+}
+
 void load_read(struct parser *p, const struct tree *t)
 {
     size_t count = t->kind == TREE_LIST ? t->count : 1;
@@ -511,7 +522,7 @@ void load_read(struct parser *p, const struct tree *t)
     }
     p->s->loads = mem_zalloc(p->mem, count, sizeof(p->s->loads[0]));
     for (size_t i = 0; i < count; i++) {
-        read_one(p, t->kind == TREE_LIST ? t->items[i] : t);
+        read_one(p, group_of(p, t->kind == TREE_LIST ? t->items[i] : t));
     }
 }
 

@@ -431,8 +431,8 @@ void scenario_nemesis_words(const struct scenario *s, enum nemesis_kind kind, st
 
 bool scenario_draws_faults(const struct scenario *s)
 {
-    bool draws =
-        s->swarm || s->avoids_known_bugs || s->listed_least != 0 || s->failpoints.chance_ppm != 0;
+    bool draws = s->swarm || s->avoids_known_bugs || s->configuration.is_random ||
+                 s->listed_least != 0 || s->failpoints.chance_ppm != 0;
     for (size_t i = 0; i < NEMESIS_KINDS; i++) {
         draws = draws || s->nemesis[i].mean_ns != 0;
     }

@@ -275,6 +275,7 @@ void load_read(struct parser *p, const struct tree *t);
 
 /* swarm.c */
 void swarm_read(struct parser *p, void *into, const struct tree *t);
+void configuration_read(struct parser *p, void *into, const struct tree *t);
 void avoid_read(struct parser *p, void *into, const struct tree *t);
 
 /* nemesis.c: random faults */

@@ -16,10 +16,11 @@ void action_program(struct parser *p, void *into, const struct tree *t)
 
 void command_program_read(struct parser *p, struct step_reading *r)
 {
-    const struct action *a = &r->step->action;
+    struct action *a = &r->step->action;
     if (r->program == NULL) {
         return;
     }
+    a->ctl.names_program = true;
     if (a->kind == ACTION_CTL && scenario_tool_command(&a->ctl, p->mem) != TOOL_NONE) {
         action_program(p, r, r->program);
     } else if (a->kind == ACTION_START || a->restart.kind != RESTART_NONE) {
@@ -30,6 +31,6 @@ void command_program_read(struct parser *p, struct step_reading *r)
     } else {
         mistake_add(p->m, r->program->at,
                     "`program` belongs to `start`, `restart`, `rolling-restart`, and to the "
-                    "commands `snapshot restore`, `downgrade` and `migrate`");
+                    "commands of etcd's own tools, such as `snapshot restore` and `downgrade`");
     }
 }

@@ -200,6 +200,7 @@ void scenario_schema(struct buf *out)
     nemesis_schema(&j);
     swarm_schema(&j);
     avoid_schema(&j);
+    configuration_schema(&j);
     steps_schema(&j);
     actions_schema(&j);
     restart_schema(&j);

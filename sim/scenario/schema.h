@@ -37,6 +37,7 @@ void load_schema(struct json *j);
 void apps_schema(struct json *j);
 void nemesis_schema(struct json *j);
 void swarm_schema(struct json *j);
+void configuration_schema(struct json *j);
 void avoid_schema(struct json *j);
 void steps_schema(struct json *j);
 void actions_schema(struct json *j);

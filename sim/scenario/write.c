@@ -260,7 +260,13 @@ static void add_settings(const struct scenario *s, struct buf *out)
         buf_add_u8(out, '\n');
     }
     if (s->tls != TLS_NOWHERE) {
-        buf_printf(out, "tls: %s\n", tree_get(s->root, "tls")->text);
+        const struct tree *written = tree_get(s->root, "tls");
+        buf_printf(out, "tls: %s\n", written != NULL ? written->text : "members");
+    }
+    if (s->configuration.options != 0) {
+        buf_add_str(out, "configuration: [");
+        configuration_write(&s->configuration, out);
+        buf_add_str(out, "]\n");
     }
     if (s->flags.count > 0) {
         write_flags(out, &s->flags);

@@ -167,8 +167,14 @@ static void add_disk_fault(const struct writer *w, const struct disk_fault *faul
     switch (fault->kind) {
     case DISK_FAULT_SLOW: write_range(out, fault->low_ns, fault->high_ns); break;
     case DISK_FAULT_FAIL:
-        buf_printf(out, "{op: %s, count: %llu}", disk_op_name(fault->op),
-                   (unsigned long long)fault->count);
+        buf_printf(out, "{op: %s, count: %llu%s", disk_op_name(fault->op),
+                   (unsigned long long)fault->count,
+                   fault->err == ERR_NO_SPACE ? ", error: no-space" : "");
+        if (fault->file != NULL) {
+            buf_add_str(out, ", file: ");
+            write_text(out, fault->file);
+        }
+        buf_add_u8(out, '}');
         break;
     case DISK_FAULT_FULL: buf_printf(out, "%lluB", (unsigned long long)fault->bytes); break;
     case DISK_FAULT_RATE: buf_printf(out, "%lluB/s", (unsigned long long)fault->bytes); break;

@@ -21,6 +21,13 @@ static bool is_stored(const struct audit *a, int type)
     return type != 0 && (is_known || a->facts->etcd);
 }
 
+/* etcd's corruption check names the member 0 if it cannot tell whose data is wrong. */
+static bool blames_cluster(const struct audit *a, uint64_t member, int type)
+{
+    return a->facts->etcd && a->facts->has_corrupt_data && member == 0 &&
+           type == ETCDSERVERPB__ALARM_TYPE__CORRUPT;
+}
+
 /* Members raise alarms themselves too, so an answer may show further ones for started members. */
 static const char *mistake_of_alarms(struct audit *a, const struct exchange *x,
                                      const struct alarm_changes *changes)
@@ -45,6 +52,7 @@ static const char *mistake_of_alarms(struct audit *a, const struct exchange *x,
         }
         if (request->action != ACTIVATE && a->facts->start_count > 0 &&
             answers_name(a->facts, member, NULL) == NULL && !a->other_writers &&
+            !blames_cluster(a, member, type) &&
             !alarm_may_change(&alarm_find(changes, member, type)->raises, NULL, x->call)) {
             return "the answer has an alarm that nobody has raised";
         }

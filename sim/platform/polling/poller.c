@@ -256,7 +256,8 @@ static void on_vars(struct peer_fetch *fetched, int err, int status, struct slic
 static void ask_vars(struct poller *p)
 {
     p->without_status = true;
-    fetch(p, p->ports.client_host, p->ports.client, "/debug/vars", on_vars);
+    fetch(p, p->ports.client_host, p->ports.http != 0 ? p->ports.http : p->ports.client,
+          "/debug/vars", on_vars);
 }
 
 /* Status ----------------------------------------------------------------------------------------*/

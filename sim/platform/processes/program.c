@@ -231,7 +231,7 @@ static void start_poller(struct real_task *t, const struct command_line *c,
 {
     static const struct env_program program = {"poller", begin_poller};
     const struct polled_ports ports = {LOOPBACK, LOOPBACK, c->polled_client->ports[SIDE_INNER],
-                                       c->polled_peer->ports[SIDE_INNER]};
+                                       c->polled_peer->ports[SIDE_INNER], 0};
     t->node = uv_world_start(c->p->world, &(struct uv_node_options){.program = &program,
                                                                     .output = ignore_output,
                                                                     .observer = &t->poller_handle,

@@ -157,6 +157,7 @@ static void start_poller(struct simulated_task *t, const struct node_start *memb
     struct simulated *sim = simulated_of(&t->task);
     struct url client;
     struct url peer;
+    struct url http;
     if (!listen_url(&t->task, member, "--listen-client-urls=", &client) ||
         !listen_url(&t->task, member, "--listen-peer-urls=", &peer)) {
         return; /* the member refuses to start */
@@ -174,13 +175,15 @@ static void start_poller(struct simulated_task *t, const struct node_start *memb
                                      .never_busy = true};
     int err = node_start(simulated_node(t->poller), &start);
     ASSERT(err == 0);
+    bool has_http = listen_url(&t->task, member, "--listen-client-http-urls=", &http);
     t->client_port = client.port;
     t->peer_port = peer.port;
     quiet_begin(t, election_ns(member));
     t->polled.wake = wake_poller;
     t->polled.is_quiet = quiet_member;
     polling_add(&sim->polling, &t->polled,
-                &(struct polled_ports){client.host, peer.host, client.port, peer.port},
+                &(struct polled_ports){client.host, peer.host, client.port, peer.port,
+                                       has_http ? http.port : 0},
                 member->observer);
 }
 
@@ -205,14 +208,43 @@ static void on_program_ended(struct node *node, void *data)
     }
 }
 
+/* Replaces the arguments, which are already spelled for the server. */
+static void move_flags(struct simulated_task *t, enum flag_source source, struct node_start *start)
+{
+    struct platform *platform = t->task.machine->platform;
+    struct mem *mem = platform->mem;
+    const char **args = mem_zalloc(mem, 3, sizeof(args[0]));
+    args[0] = start->args[0];
+    if (source == FLAGS_IN_FILE) {
+        struct buf flag = {.mem = mem};
+        const char *text = target_flags_as_file(start->args, mem);
+        buf_printf(&flag, "--config-file=%s",
+                   platform_give_file(platform, t->task.machine, "etcd.yaml", text));
+        args[1] = buf_cstr(&flag);
+    } else {
+        const struct flag_list moved = target_flags_as_variables(start->args, mem);
+        struct env_var *vars = mem_zalloc(mem, start->var_count + moved.count, sizeof(vars[0]));
+        memcpy(vars, start->vars, start->var_count * sizeof(vars[0]));
+        for (size_t i = 0; i < moved.count; i++) {
+            vars[start->var_count++] = (struct env_var){moved.items[i].name, moved.items[i].value};
+        }
+        start->vars = vars;
+    }
+    start->args = args;
+    start->arg_count = source == FLAGS_IN_FILE ? 2 : 1;
+}
+
 static bool start_member(struct simulated_task *t, const struct target *server,
-                         const struct node_start *built_in)
+                         enum flag_source source, const struct node_start *built_in)
 {
     struct simulated *sim = simulated_of(&t->task);
     struct node_start start = *built_in;
     const char **args = target_arguments(server, built_in->args, built_in->arg_count,
                                          sim->platform.mem, &start.arg_count);
     start.args = args;
+    if (source != FLAGS_IN_ARGUMENTS) {
+        move_flags(t, source, &start);
+    }
     start.observer = NULL;
     start.ended = on_program_ended;
     t->program = program_at(sim, server->path, true);
@@ -290,8 +322,9 @@ bool unmodified_start(struct simulated_task *t, const struct task_start *start,
         }
         t->message = start->message;
         t->polled.epoch = start->epoch;
-        return start_member(
-            t, start->server != NULL ? start->server : simulated_of(&t->task)->target, node);
+        return start_member(t,
+                            start->server != NULL ? start->server : simulated_of(&t->task)->target,
+                            start->flag_source, node);
     }
     t->observer = start->observer;
     t->relay = (struct observer){.event = relay_event, .call = relay_call};

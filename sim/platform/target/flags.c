@@ -130,13 +130,18 @@ static const char *spelled(const struct target *target, const char *arg, struct 
     return buf_cstr(&own);
 }
 
+static bool has_any_spelling(const struct target *target, const char *name)
+{
+    const struct renamed *row = renamed_as(target, slice_str(name));
+    return row != NULL ? has_new_spelling(target, row) || has_flag(target, OLD, row->name)
+                       : has_flag(target, "", name);
+}
+
 bool target_ignores(const struct target *target, struct slice flag)
 {
-    const struct renamed *row = renamed_as(target, flag);
     for (size_t i = 0; i < COUNT(tuning) && target->etcd; i++) {
         if (slice_eq_str(flag, tuning[i])) {
-            return row != NULL ? !has_new_spelling(target, row) && !has_flag(target, OLD, row->name)
-                               : !has_flag(target, "", tuning[i]);
+            return !has_any_spelling(target, tuning[i]);
         }
     }
     return false;
@@ -254,6 +259,21 @@ void flags_try_together(const struct target *target, const struct flag_list *fla
         again = try_together(target, flags, mem_pool_mem(pool));
     }
     mem_pool_free(pool);
+}
+
+void target_keep_known_flags(const struct target *target, struct flag_list *flags)
+{
+    for (size_t k = 0; k <= target->program_count; k++) {
+        const struct target *server = k == 0 ? target : &target->programs[k - 1];
+        size_t kept = 0;
+        flags_try_together(server, flags);
+        for (size_t i = 0; i < flags->count; i++) {
+            if (has_any_spelling(server, flags->items[i].name)) {
+                flags->items[kept++] = flags->items[i];
+            }
+        }
+        flags->count = kept;
+    }
 }
 
 bool target_accepts(const struct target *target, const struct flag *flag, struct buf *why)

@@ -176,7 +176,8 @@ static bool has_word(const struct ctl_action *ctl, const char *word)
 static void check_command(struct checking *c, const struct action *a)
 {
     bool has_paths = has_word(&a->ctl, "snapshot") || has_word(&a->ctl, "defrag") ||
-                     has_word(&a->ctl, "migrate");
+                     has_word(&a->ctl, "migrate") || has_word(&a->ctl, "backup") ||
+                     has_word(&a->ctl, "hashkv");
     if (has_word(&a->ctl, "--auto-promote")) {
         need(c, a->at, CAN_AUTO_PROMOTE);
     }
@@ -338,6 +339,17 @@ static void check_tools(struct checking *c)
     }
 }
 
+static void check_configuration(struct checking *c)
+{
+    const struct configuration *configuration = &c->s->configuration;
+    if (configuration->options != 0 &&
+        (c->target == NULL || !c->target->etcd || !c->target->simulated)) {
+        refuse(c, configuration->at, "the options of `configuration` need --on sim:etcd");
+    } else if (configuration_has(configuration, OPTION_PEER_AUTO_TLS) && c->s->tls == TLS_NOWHERE) {
+        refuse(c, configuration->at, "`peer-auto-tls` needs `tls: members`");
+    }
+}
+
 struct refusals target_refusals(const struct target *target, const struct scenario *s,
                                 struct buf *out)
 {
@@ -354,6 +366,7 @@ struct refusals target_refusals(const struct target *target, const struct scenar
         check_data(&c, s);
     }
     check_tools(&c);
+    check_configuration(&c);
     if (s->tls != TLS_NOWHERE) {
         need(&c, s->tls_at, HAS_MEMBER_TLS);
     }

@@ -21,6 +21,9 @@ static bool help_has_flag(const char *help, struct slice name)
 
 static const char *const commands[][2] = {[TOOL_RESTORE] = {"snapshot", "restore"},
                                           [TOOL_DEFRAG] = {"defrag"},
+                                          [TOOL_STATUS] = {"snapshot", "status"},
+                                          [TOOL_BACKUP] = {"backup"},
+                                          [TOOL_HASHKV] = {"hashkv"},
                                           [TOOL_MIGRATE] = {"migrate"},
                                           [TOOL_DOWNGRADE] = {"downgrade"}};
 
@@ -134,6 +137,25 @@ static bool accept_word(const struct target *target, enum tool_command command, 
     return false;
 }
 
+/* Returns false and appends the reason if this version lacks a command that only etcd has. */
+static bool has_command(const struct target *target, enum tool_command command, struct buf *why)
+{
+    static const int since[] = {[TOOL_STATUS] = 4,
+                                [TOOL_BACKUP] = 5,
+                                [TOOL_HASHKV] = 6,
+                                [TOOL_MIGRATE] = 6,
+                                [TOOL_DOWNGRADE] = 5};
+    int minor = target_api_minor(target);
+    bool was_removed = command == TOOL_BACKUP && minor > 5;
+    if (target != NULL && target->etcd && minor >= since[command] && !was_removed) {
+        return true;
+    }
+    buf_printf(why, "`%s` needs etcd 3.%d%s, not %s; the step's `program` says whose tool runs",
+               commands[command][0], since[command], command == TOOL_BACKUP ? "" : " or later",
+               target != NULL ? target->version : "quorated");
+    return false;
+}
+
 bool tools_accept(const struct target *target, const struct ctl_action *ctl, struct buf *why)
 {
     enum tool_command command = scenario_tool_command(ctl, why->mem);
@@ -146,14 +168,11 @@ bool tools_accept(const struct target *target, const struct ctl_action *ctl, str
         (command == TOOL_DEFRAG && (target == NULL || !target->etcd))) {
         return true;
     }
-    if (command >= TOOL_MIGRATE &&
-        (target == NULL || !target->etcd || strverscmp(target->version, "etcd 3.6") < 0)) {
-        buf_printf(
-            why, "`%s` needs etcd 3.6 or later, not %s; the step's `program` says whose tool runs",
-            commands[command][0], target != NULL ? target->version : "quorated");
+    if (command >= TOOL_STATUS && !has_command(target, command, why)) {
         return false;
     }
-    const char *help = help_of(target, command, why);
+    bool is_built_in = command == TOOL_DOWNGRADE && target_api_minor(target) == 5;
+    const char *help = is_built_in ? "" : help_of(target, command, why);
     bool accepted = help != NULL;
     for (size_t i = 0; i < ctl->word_count && accepted; i++) {
         const struct word *w = &ctl->words[i];

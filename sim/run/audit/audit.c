@@ -163,6 +163,7 @@ void final_audit(const struct audit_driver *driver)
     auditing_compare_states(&a);
     auditing_check_goroutines(&a);
     auditing_check_gauges(&a);
+    auditing_check_files(&a);
     keep_asked_stacks(&a);
     if (a.stalled == 0) {
         auditing_restart_one(&a);

@@ -74,6 +74,7 @@ const struct member_state *auditing_read_database(struct auditing *a, size_t mem
 /* leaks.c */
 void auditing_check_goroutines(struct auditing *a);
 void auditing_check_gauges(struct auditing *a);
+void auditing_check_files(struct auditing *a);
 
 /* shutdown.c */
 void auditing_restart_one(struct auditing *a);

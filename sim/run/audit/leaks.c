@@ -61,6 +61,24 @@ static struct leak find_gauge(struct auditing *a, size_t member)
     return leak;
 }
 
+/* The fingerprint has the name of the file without its random digits. */
+static struct leak find_file(struct auditing *a, size_t member)
+{
+    struct slice files = slice_str(member_stray_files(&a->cluster->members[member]));
+    struct slice file = slice_cut(&files, '\n');
+    struct leak leak = {.is_known = true};
+    if (file.len == 0) {
+        return leak;
+    }
+    leak.words =
+        journal_text(a->journal, "has the temporary file %s", journal_copy(a->journal, file));
+    while (file.len > 1 && strchr(".0123456789", file.ptr[file.len - 1]) != NULL) {
+        file.len--;
+    }
+    leak.name = journal_copy(a->journal, file);
+    return leak;
+}
+
 /* A member passes as soon as it is seen without a leak. Requests may run until etcd's timeout. */
 static void check(struct auditing *a, enum rule_name rule, uint64_t members,
                   struct leak (*find)(struct auditing *, size_t))
@@ -112,4 +130,37 @@ void auditing_check_goroutines(struct auditing *a)
 void auditing_check_gauges(struct auditing *a)
 {
     check(a, RULE_AUDIT_GAUGES, auditing_required(a), find_gauge);
+}
+
+static bool had_failing_removal(const struct scenario *s, size_t member)
+{
+    for (const struct step *step = s->steps; step < s->steps + s->step_count; step++) {
+        const struct disk_fault_spec *spec = &step->action.disk.faults[DISK_FAULT_FAIL];
+        if (step->action.kind != ACTION_DISK || !spec->present || spec->fault.op != DISK_REMOVE) {
+            continue;
+        }
+        for (size_t i = 0; i < step->action.who.count; i++) {
+            const struct who *who = &step->action.who.items[i];
+            if (who->kind != WHO_MEMBER || who->member == member) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
+void auditing_check_files(struct auditing *a)
+{
+    uint64_t members = 0;
+    if (!journal_is_etcd(a->journal) || !journal_can(a->journal, SEES_STORAGE)) {
+        return;
+    }
+    EACH_MEMBER (i, a->journal->audit.read & journal_running(a->journal) & ~a->stalled) {
+        if (had_failing_removal(a->journal->s, i) && find_file(a, i).name != NULL) {
+            rule_excused(a->journal, RULE_AUDIT_FILES, EXCUSE_FAILED_REMOVAL);
+        } else {
+            members |= bit(i);
+        }
+    }
+    check(a, RULE_AUDIT_FILES, members, find_file);
 }

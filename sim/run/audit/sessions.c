@@ -1,5 +1,6 @@
 /* A session is one attempt of the audit's client at one member. */
 #include "base/assert.h"
+#include "base/url.h"
 #include "impl.h"
 
 #define FIRST_RETRY_NS (100 * MS_NS)
@@ -95,6 +96,22 @@ static void on_call(struct observer *observer, const struct client_event *event)
     }
 }
 
+/* Returns the first URL of the flags that serve /metrics, if another machine can reach it. */
+static const char *metrics_url(const struct auditing *a, const struct member_spec *m)
+{
+    static const char *const flags[] = {"listen-metrics-urls", "listen-client-http-urls"};
+    for (size_t i = 0; i < COUNT(flags) && journal_is_etcd(a->journal); i++) {
+        const char *value = member_flag(m, a->cluster->flags, flags[i]);
+        struct slice urls = slice_str(value != NULL ? value : "");
+        struct url url;
+        if (url_parse(slice_cut(&urls, ','), &url) == 0 && !url.secure &&
+            (strcmp(url.host, "0.0.0.0") == 0 || strcmp(url.host, m->host) == 0)) {
+            return journal_text(a->journal, "http://%s:%d", m->host, url.port);
+        }
+    }
+    return m->client_url;
+}
+
 static struct session *start_session(struct auditing *a, enum audit_part part, size_t member)
 {
     struct journal *journal = a->journal;
@@ -118,7 +135,8 @@ static struct session *start_session(struct auditing *a, enum audit_part part, s
         "audit",
         journal_text(journal, "--name=%s", name),
         journal_text(journal, "--part=%d", (int)part),
-        journal_text(journal, "--endpoints=%s", m->spec->client_url),
+        journal_text(journal, "--endpoints=%s",
+                     part == AUDIT_METRICS ? metrics_url(a, m->spec) : m->spec->client_url),
         journal_text(journal, "--timeout-ns=%lld", (long long)timeout_ns),
         journal_text(journal, "--commit-ns=%lld", (long long)a->commit_ns),
         journal_text(journal, "--password=%s",

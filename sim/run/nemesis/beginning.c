@@ -29,8 +29,9 @@ static struct dns_record *add_record(struct nemesis *nemesis, struct dns_list *d
     return &dns->items[dns->count++];
 }
 
-static void list_in_dns(struct nemesis *nemesis, struct scenario *s)
+void beginning_list_in_dns(struct nemesis *nemesis)
 {
+    struct scenario *s = nemesis->scenario;
     struct dns_record *record = add_record(nemesis, &s->dns);
     record->name = "_etcd-server._tcp." DOMAIN;
     record->server_count = s->listed_count;
@@ -59,11 +60,9 @@ bool trait_ipv6(struct nemesis *nemesis, struct rng *rng, struct scenario *s)
     return true;
 }
 
-bool trait_names(struct nemesis *nemesis, struct rng *rng, struct scenario *s)
+void beginning_use_names(struct nemesis *nemesis)
 {
-    if (!is_open(nemesis, s)) {
-        return false;
-    }
+    struct scenario *s = nemesis->scenario;
     for (struct member_spec *m = s->members; m < s->members + s->member_count; m++) {
         m->dns_name = journal_text(nemesis->journal, "%s." DOMAIN, m->name);
         m->listen_url = m->peer_url;
@@ -72,12 +71,20 @@ bool trait_names(struct nemesis *nemesis, struct rng *rng, struct scenario *s)
         *add_record(nemesis, &s->dns) =
             (struct dns_record){.name = m->dns_name, .address = m->host};
     }
+}
+
+bool trait_names(struct nemesis *nemesis, struct rng *rng, struct scenario *s)
+{
+    if (!is_open(nemesis, s)) {
+        return false;
+    }
+    beginning_use_names(nemesis);
     if (s->tls != TLS_NOWHERE) {
         return true; /* certificates name neither the domain nor the addresses of moves */
     }
     /* etcd 3.4.23 exits unless the domain also has records for TLS. */
     if (rng_chance(rng, 500000) && !journal_is_etcd(nemesis->journal)) {
-        list_in_dns(nemesis, s);
+        beginning_list_in_dns(nemesis);
     }
     s->nemesis[NEMESIS_MEMBERSHIP].variants |=
         nemesis->journal->given->nemesis[NEMESIS_MEMBERSHIP].variants & 1U << DRAW_MOVE;

@@ -249,7 +249,14 @@ bool trait_moves(struct nemesis *nemesis, struct rng *rng, struct scenario *s);
 /* recovery.c */
 void recovery_draw(struct nemesis *nemesis, struct attack *attack);
 
+/* configuration.c */
+void configuration_draw(struct nemesis *nemesis);
+
 /* beginning.c */
+/* Gives the members host names in their peer URLs. */
+void beginning_use_names(struct nemesis *nemesis);
+/* Lets members with such names find each other through SRV records. */
+void beginning_list_in_dns(struct nemesis *nemesis);
 bool trait_ipv6(struct nemesis *nemesis, struct rng *rng, struct scenario *s);
 bool trait_names(struct nemesis *nemesis, struct rng *rng, struct scenario *s);
 bool trait_discovery(struct nemesis *nemesis, struct rng *rng, struct scenario *s);

@@ -10,6 +10,7 @@
 
 #define ORDINARY_NS  (500 * MS_NS) /* the time before the interval that shows what is ordinary */
 #define FILE_FACTOR  4             /* of the chance; there are few calls on files */
+#define AIMED_PPM    800000        /* for each file, if only one kind of call gets traps */
 #define FILE_OPS_MAX 10
 #define ENDINGS      (1U << FAILPOINT_CRASH | 1U << FAILPOINT_POWER_OFF)
 
@@ -30,8 +31,11 @@ struct single_trap {
 struct single_fault {
     struct nemesis *nemesis;
     struct rng rng;
+    uint32_t kinds; /* from which it is picked */
     enum failpoint_kind kind;
     enum ending ending;
+    /* The only kind of call that gets traps, for an I/O error; FILE_OP_ANY: all failpoints do. */
+    enum file_op op;
     struct engine_event next;
     /* For each member, the spells of its failpoints when the ordinary time began. */
     struct {
@@ -121,16 +125,25 @@ static enum disk_op draw_failing_op(struct single_fault *f, const struct failpoi
     }
 }
 
-/* Lets the call at the trap fail, or else one of the member's next calls on files. */
-static void fail_disk(struct single_fault *f, const struct single_trap *trap)
+/* Lets the call at the failpoint fail, or else one of the member's next calls on files. A call that
+ * needs space fails for the lack of it in half of the runs: once, or as long as the disk is full.
+ */
+static void fail_disk(struct single_fault *f, size_t member, const struct failpoint *at,
+                      int64_t duration_ns)
 {
     size_t index;
-    struct step *step = add_step(f, ACTION_DISK, trap->step.member->index, &index);
+    struct step *step = add_step(f, ACTION_DISK, member, &index);
     struct disk_fault fault = draw_disk_fault(&f->rng, DISK_FAULT_FAIL);
-    fault.op = draw_failing_op(f, &trap->step.trap.at);
-    fault.file = trap->step.trap.at.file;
-    step->duration.low = step->duration.high = ORDINARY_NS;
-    step->action.disk.faults[DISK_FAULT_FAIL] =
+    fault.op = draw_failing_op(f, at);
+    fault.file = at->file;
+    if (fault.op != DISK_REMOVE && fault.op != DISK_TRUNCATE && rng_chance(&f->rng, 500000)) {
+        fault.err = ERR_NO_SPACE;
+        if (fault.op != DISK_SYNC && fault.op != DISK_RENAME && rng_chance(&f->rng, 500000)) {
+            fault = draw_disk_fault(&f->rng, DISK_FAULT_FULL);
+        }
+    }
+    step->duration.low = step->duration.high = duration_ns;
+    step->action.disk.faults[fault.kind] =
         (struct disk_fault_spec){.present = true, .at = step->at, .fault = fault};
     nemesis_after(f->nemesis, index, SIZE_MAX, 0);
 }
@@ -157,7 +170,7 @@ static void on_hold_reached(struct failpoint_trap *reached)
     f->has_happened = true;
     if (f->kind == FAILPOINT_IO_ERROR) {
         hold->duration.low = hold->duration.high = MS_NS;
-        fail_disk(f, trap);
+        fail_disk(f, trap->step.member->index, &trap->step.trap.at, ORDINARY_NS);
     } else if (f->kind != FAILPOINT_PAUSE && f->ending == END_AFTER_HOLD) {
         int64_t delay_ns = rng_range(&f->rng, 20, 250) * MS_NS;
         hold->duration.low = hold->duration.high = delay_ns + MS_NS;
@@ -187,7 +200,7 @@ static void on_interval_end(struct engine_event *event)
 {
     struct single_fault *f = container_of(event, struct single_fault, next);
     struct nemesis *nemesis = f->nemesis;
-    uint32_t endings = nemesis->scenario->failpoints.kinds & ENDINGS;
+    uint32_t endings = f->kinds & ENDINGS;
     uint64_t running = journal_running(nemesis->journal);
     disarm_all(f);
     if (f->has_happened) {
@@ -225,9 +238,25 @@ static void draw_traps(struct single_fault *f, struct member *m, uint32_t chance
         struct failpoint at = uses[i].at;
         bool is_ordinary = is_same_binary && uses[i].spells != f->before[m->index].spells[i];
         uint32_t ppm = chance_ppm * (at.function == NULL ? FILE_FACTOR : 1);
+        if (f->op != FILE_OP_ANY) {
+            ppm = at.function == NULL && at.op == f->op ? AIMED_PPM : 0;
+        }
         if (!is_ordinary && failpoint_is_wanted(draws, &uses[i]) && rng_chance(&f->rng, ppm)) {
             at.nth = (uint64_t)ONE_OF(&f->rng, 1, 1, 1, 1, 1, 2, 3, 5);
             arm(f, m, at, holds ? on_hold_reached : on_end_reached);
+        }
+    }
+}
+
+/* An offline tool has no failpoints, so the disk of a stopped member fails without a trap. */
+static void fail_stopped_member(struct single_fault *f)
+{
+    const struct timeline *t = f->nemesis->timeline;
+    const struct range *once = &t->s->failpoints.once;
+    for (size_t i = 0; i < t->member_count && !f->has_happened; i++) {
+        if (t->members[i].view->stopping && !t->members[i].view->running) {
+            fail_disk(f, i, &(struct failpoint){.op = f->op}, once->high - once->low);
+            f->has_happened = true;
         }
     }
 }
@@ -241,8 +270,11 @@ static void on_interval(struct engine_event *event)
     uint32_t chance_ppm = 2 * draws->chance_ppm / (uint32_t)ONE_OF(&f->rng, 1, 2, 4);
     f->armed_ns = journal_now(t->journal);
     look_at_members(t);
+    if (f->op != FILE_OP_ANY && !t->failpoints_ended) {
+        fail_stopped_member(f);
+    }
     for (size_t i = 0; i < t->member_count && !t->failpoints_ended; i++) {
-        if (t->members[i].node != NULL) {
+        if (t->members[i].node != NULL && !f->has_happened) {
             draw_traps(f, &t->members[i], chance_ppm);
         }
     }
@@ -267,6 +299,18 @@ static void on_ordinary(struct engine_event *event)
     set_next(f, t->s->failpoints.once.low, on_interval);
 }
 
+static bool has_downgrade(const struct nemesis *nemesis)
+{
+    const struct scenario *s = nemesis->scenario;
+    for (const struct step *step = s->steps; step < s->steps + s->step_count; step++) {
+        if (step->action.kind == ACTION_CTL &&
+            scenario_tool_command(&step->action.ctl, nemesis->mem) == TOOL_DOWNGRADE) {
+            return true;
+        }
+    }
+    return false;
+}
+
 void single_fault_begin(struct nemesis *nemesis)
 {
     const struct failpoint_draws *draws = &nemesis->scenario->failpoints;
@@ -276,8 +320,21 @@ void single_fault_begin(struct nemesis *nemesis)
     struct single_fault *f = mem_zalloc(nemesis->mem, 1, sizeof(*f));
     f->nemesis = nemesis;
     f->rng = engine_rng(nemesis->journal->engine, "failpoints", 0);
-    f->kind = (enum failpoint_kind)draw_element(&f->rng, draws->kinds);
+    f->kinds = draws->kinds;
+    if (nemesis_avoids(nemesis, AVOID_EXIT_IN_DOWNGRADE) && has_downgrade(nemesis) &&
+        (draws->kinds & bit(FAILPOINT_PAUSE)) != 0) {
+        f->kinds = 1U << FAILPOINT_PAUSE;
+    }
+    f->kind = (enum failpoint_kind)draw_element(&f->rng, f->kinds);
     f->ending = (enum ending)rng_below(&f->rng, ENDING_COUNT);
+    /* Calls on files are few, so a function would nearly always be reached before them. */
+    if (f->kind == FAILPOINT_IO_ERROR && draws->prefixes.count == 0 &&
+        rng_chance(&f->rng, 666666)) {
+        f->op = (enum file_op)ONE_OF(&f->rng, FILE_OP_CREATE, FILE_OP_CREATE, FILE_OP_WRITE,
+                                     FILE_OP_WRITE, FILE_OP_SYNC, FILE_OP_SYNC, FILE_OP_RENAME,
+                                     FILE_OP_RENAME, FILE_OP_REMOVE, FILE_OP_ALLOCATE,
+                                     FILE_OP_TRUNCATE);
+    }
     set_next(f, draws->once.low > ORDINARY_NS ? draws->once.low - ORDINARY_NS : 0, on_ordinary);
 }
 

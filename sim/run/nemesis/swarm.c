@@ -167,6 +167,7 @@ struct nemesis *nemesis_new(struct journal *journal, const struct scenario *s)
     if (s->swarm) {
         draw_swarm(nemesis, &rng, drawn);
     }
+    configuration_draw(nemesis);
     single_fault_draw_clients(nemesis, &rng);
     if (!s->swarm) {
         avoid_requests(nemesis);

@@ -1,14 +1,24 @@
 /* Commands for which an unmodified server's own tool runs in the place of quoratectl. */
 #include "impl.h"
 #include "journal/command.h"
+#include "load/downgrade.h"
 #include "target/target.h"
 
 #define ADDED_WORDS 3
 
+static const struct target *server_of(const struct timeline *t, size_t index)
+{
+    return target_program(t->journal->options.target, t->s->steps[index].action.program);
+}
+
+static bool is_built_in(const struct timeline *t, size_t index, enum tool_command tool)
+{
+    return tool == TOOL_DOWNGRADE && target_api_minor(server_of(t, index)) == 5;
+}
+
 static const char *path_of(struct timeline *t, size_t index, enum tool_command tool)
 {
-    const struct target *server =
-        target_program(t->journal->options.target, t->s->steps[index].action.program);
+    const struct target *server = server_of(t, index);
     return server != NULL ? target_tool(server, tool, t->mem) : NULL;
 }
 
@@ -49,7 +59,8 @@ const char *tool_obstacle(struct timeline *t, size_t index, enum tool_command to
                                 start->args[i]);
         }
     }
-    return path_of(t, index, tool) == NULL ? "the server's tool is not beside it" : NULL;
+    bool is_missing = !is_built_in(t, index, tool) && path_of(t, index, tool) == NULL;
+    return is_missing ? "the server's tool is not beside it" : NULL;
 }
 
 static bool has_flag(const struct task_start *start, const char *flag)
@@ -71,8 +82,13 @@ bool tool_launch(struct timeline *t, size_t index, enum tool_command tool, uint6
                                            "--initial-cluster=default=http://localhost:2380"};
     const char **args = mem_zalloc(t->mem, start.arg_count + ADDED_WORDS, sizeof(args[0]));
     size_t count = 0;
-    start.tool = path_of(t, index, tool);
-    args[count++] = strrchr(start.tool, '/') + 1;
+    if (is_built_in(t, index, tool)) {
+        start.program = &downgrade_program;
+        args[count++] = downgrade_program.name;
+    } else {
+        start.tool = path_of(t, index, tool);
+        args[count++] = strrchr(start.tool, '/') + 1;
+    }
     if (tool == TOOL_DOWNGRADE) {
         struct buf endpoints = {.mem = t->mem};
         const char *password = root_password(&t->journal->calls, 0, t->mem);
@@ -82,8 +98,11 @@ bool tool_launch(struct timeline *t, size_t index, enum tool_command tool, uint6
             args[count++] = journal_text(t->journal, "--user=root:%s", password);
         }
     }
-    memcpy(args + count, start.args, start.arg_count * sizeof(args[0]));
-    count += start.arg_count;
+    for (size_t i = 0; i < start.arg_count; i++) {
+        bool is_previous = tool >= TOOL_MIGRATE && strcmp(start.args[i], "previous") == 0;
+        int minor = target_api_minor(server_of(t, index));
+        args[count++] = is_previous ? journal_text(t->journal, "3.%d", minor - 1) : start.args[i];
+    }
     for (size_t i = 0; i < 2 && tool == TOOL_RESTORE; i++) {
         if (!has_flag(&start, defaults[i])) {
             args[count++] = defaults[i];

@@ -93,6 +93,47 @@ static void test_a_hanging_shutdown_names_its_goroutine(void **state)
     BROKEN(RULE_AUDIT_STOPS);
 }
 
+/* The backup takes the place of a file that a defragmentation has left. */
+static void run_with_stray_file(struct fixture *f, const char *failing_op)
+{
+    static char text[512];
+    fmt(text, sizeof(text),
+        HEAD "members: [n1]\naudit: full\ntimeline:\n"
+             "  - {ctl: snapshot save data/member/snap/db.tmp.42, host: n1, expect: ok}\n"
+             "  - {disk: {member: n1, fail: {op: %s}}, for: 10ms}\n",
+        failing_op);
+    setup(f, text, false);
+    go_on(f, "sim:etcd");
+}
+
+static void test_a_file_may_stay_only_if_its_removal_could_fail(void **state)
+{
+    struct fixture f;
+    (void)state;
+    run_with_stray_file(&f, "rename");
+    BROKEN(RULE_AUDIT_FILES);
+    BEYOND(EXCUSE_FAILED_REMOVAL);
+    assert_failure(&f, "audit/temporary-file/db.tmp", "n1 still has the temporary file db.tmp.42");
+    teardown(&f);
+    run_with_stray_file(&f, "remove");
+    EXCUSED(EXCUSE_FAILED_REMOVAL);
+    teardown(&f);
+}
+
+static void test_a_corruption_check_that_raises_no_alarm_is_found(void **state)
+{
+    char text[4096] = "";
+    struct fixture f;
+    FILE *file = fopen("scenarios/hunt/hunt-corruption.yaml", "r");
+    (void)state;
+    assert_non_null(file);
+    assert_in_range(fread(text, 1, sizeof(text) - 1, file), 1, sizeof(text) - 2);
+    assert_int_equal(fclose(file), 0);
+    run_broken(&f, text, "etcdserver.(*EtcdServer).monitorKVHash", FUNCTION_DOES_NOTHING);
+    assert_failure(&f, "step/", "alarm list");
+    teardown(&f);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -102,6 +143,8 @@ int main(void)
         cmocka_unit_test(test_a_lease_that_is_not_stored_is_found),
         cmocka_unit_test(test_what_a_closed_stream_leaves_behind_is_found),
         cmocka_unit_test(test_a_hanging_shutdown_names_its_goroutine),
+        cmocka_unit_test(test_a_file_may_stay_only_if_its_removal_could_fail),
+        cmocka_unit_test(test_a_corruption_check_that_raises_no_alarm_is_found),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

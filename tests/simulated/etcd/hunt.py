@@ -111,6 +111,49 @@ class Avoidance(Case):
         self.assertIn("watch-filters", self.quorate("run", self.scenario("avoid: [watch-filter]\nuntil: 1s"), code=INVALID))
 
 
+class Configurations(Case):
+    SET_AND_PUT = "flags: {max-txn-ops: 1, backend-batch-interval: 10ms, auto-compaction-retention: 1}\n" \
+                  "timeline: [{calls: {Txn: {compare: [{key: a}, {key: b}]}}, expect: {error: too many operations}}]\n"
+
+    def log(self, text):
+        return self.quorate("run", self.scenario(text), ETCD, "--trace")
+
+    def test_flags_take_effect_from_a_file_and_from_variables(self):
+        self.assertIn("/etc/tls/etcd.yaml", self.log(self.SET_AND_PUT + "configuration: [config-file]"))
+        self.assertIn("ETCD_MAX_TXN_OPS", self.log(self.SET_AND_PUT + "configuration: [environment]"))
+
+    def test_members_sign_tokens_with_the_given_keys(self):
+        for method, key in ("RS256", "rsa"), ("ES256", "ec"):
+            self.log(f"flags: {{auth-token: 'jwt,sign-method={method},priv-key=/etc/tls/jwt-{key}.pem'}}\n"
+                     "timeline: [{ctl: put a 1}]\naudit: full")
+
+    def test_seeds_pick_different_configurations_which_pass_and_are_recorded(self):
+        file = self.scenario("configuration: random\navoid: [repeated-urls, unix-socket]\n"
+                             "flags: {max-wals: 3}\ntimeline: [{ctl: put a 1, expect: ok}]\naudit: full")
+        picks = set()
+        for seed in range(1, 7):
+            run = self.quorate("run", file, ETCD, f"--seed={seed}", "--json")
+            picks.add(run.get("drawn_flags", ""))
+            self.assertNotIn("max-wals", run.get("drawn_flags", ""))
+        self.assertEqual(len(picks), 6)
+        self.quorate("record", file, ETCD, "--seed=6", "-o", "recorded.yaml")
+        recorded = pathlib.Path("recorded.yaml").read_text()
+        for name in re.findall(r"[a-z]+(?:-[a-z]+)+(?=[=,\]])|verify|environment", run.get("drawn_flags", "")):
+            self.assertIn(name, recorded)
+        self.quorate("run", "recorded.yaml", ETCD)
+
+    def test_options_that_cannot_work_are_refused(self):
+        for options, words, message in (("config-file, environment", [ETCD], "keep one"),
+                                        ("peer-auto-tls", [ETCD], "needs `tls: members`"),
+                                        ("verify", [], "need --on sim:etcd")):
+            file = self.scenario(f"configuration: [{options}]\nuntil: 1s")
+            self.assertIn(message, self.quorate("run", file, *words, code=INVALID))
+
+    def test_a_torn_wal_is_repaired(self):
+        logs = (self.quorate("run", "hunt-wal-repair", ETCD, f"--seed={seed}", "--trace") for seed in range(1, 9))
+        self.assertTrue(any('"msg":"repaired"' in log for log in logs))
+
+
 class Once(Case):
     def faults(self, file, *words):
         said = self.quorate("run", file, ETCD, "--trace", *words)
@@ -132,6 +175,16 @@ class Once(Case):
     def test_an_io_error_is_a_fault_of_the_disk(self):
         file = self.defragmentation("once: 1s..1200ms, chance: 50%, kinds: io-error")
         self.assertRegex(self.quorate("run", file, ETCD, "--story"), r"disk of n1, fail ")
+
+    def test_io_errors_hit_several_kinds_of_calls_and_are_recorded(self):
+        file = self.scenario("timeline: [{at: 900ms, stop: n1, for: 400ms}, {at: 1500ms}]\naudit: none\n"
+                             "nemesis: {failpoints: {once: 1s..1200ms, kinds: io-error}}")
+        seen = set()
+        for seed in range(1, 13):
+            self.quorate("record", file, ETCD, f"--seed={seed}", "-o", f"{seed}.yaml")
+            seen.update(re.findall(r"op: \w+|no-space|full", pathlib.Path(f"{seed}.yaml").read_text()))
+        self.assertLessEqual({"op: rename", "no-space"}, seen)
+        self.assertGreater(len(seen), 4, seen)
 
     def test_a_run_whose_fault_never_came_says_so(self):
         file = self.defragmentation("once: 1s..1200ms, kinds: pause, in: auth.")

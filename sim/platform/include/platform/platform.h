@@ -89,6 +89,13 @@ struct task {
 #define TASK_ASSERTIONS "/dev/quorate-assertions"
 #define TASK_HISTORY    "/dev/quorate-history"
 
+/* Where a simulated etcd member finds the flags of task_start.args. */
+enum flag_source {
+    FLAGS_IN_ARGUMENTS,
+    FLAGS_IN_VARIABLES,
+    FLAGS_IN_FILE
+};
+
 struct task_start {
     const struct env_program *program; /* a client; NULL: the server under test */
     bool external; /* instead the program args[0] of this machine, which is searched in PATH */
@@ -99,6 +106,7 @@ struct task_start {
     size_t arg_count;
     const struct env_var *vars;
     size_t var_count;
+    enum flag_source flag_source;
     struct slice input;
     /* Makes a server a member: receives its events, and its errors are logged to stderr. In the
      * simulator, that of an external program receives the gRPC calls on its connections. */

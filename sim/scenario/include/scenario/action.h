@@ -165,6 +165,7 @@ struct ctl_action {
     size_t call_count;
     struct result_use *uses;
     size_t use_count;
+    bool names_program; /* the step has `program` */
 };
 
 /* The commands for which an unmodified server's own tool runs in the place of quoratectl. */
@@ -172,7 +173,10 @@ enum tool_command {
     TOOL_NONE,
     TOOL_RESTORE, /* snapshot restore */
     TOOL_DEFRAG,  /* defrag --data-dir; only on etcd */
-    TOOL_MIGRATE, /* only etcd has this one and the next */
+    TOOL_STATUS,  /* snapshot status with `program`; this one and all further ones only on etcd */
+    TOOL_BACKUP,
+    TOOL_HASHKV,
+    TOOL_MIGRATE,
     TOOL_DOWNGRADE
 };
 

@@ -20,6 +20,7 @@
 #include "base/mem.h"
 #include "base/slice.h"
 #include "scenario/app.h"
+#include "scenario/configuration.h"
 #include "scenario/expect.h"
 #include "scenario/focus.h"
 #include "scenario/load.h"
@@ -128,6 +129,7 @@ struct scenario {
      * oracle allows for it. A recorded run has that of its original, in `from`. */
     int64_t known_delay_ns;
     struct flag_list flags;
+    struct configuration configuration;
     struct dns_list dns;
     bool leader_given;
     size_t leader; /* index of the member that leads when the timeline begins */

@@ -58,6 +58,7 @@ struct answers_facts {
     bool etcd; /* stock etcd: allows the harmless differences of docs/server/differences.md */
     bool without_deadlines; /* the run lacks a precondition of the rules about silence */
     bool auth_strict; /* every member refuses to renew a lease, or tell its time, without a user */
+    bool has_corrupt_data;  /* a fault has damaged the data of a member */
     bool other_clients;     /* an application whose calls are not in the log uses the cluster */
     bool every_rule;        /* fill in the verdict's `further` */
     bool without_values;    /* the caller uses the second method itself */

@@ -28,5 +28,7 @@ struct certificate {
 /* These append PEM. A certificate that is no authority's serves clients and servers. */
 void certificate_write(const struct certificate *certificate, struct buf *out);
 void key_write(const struct key_owner *owner, struct buf *out);
+/* The same with an RSA key of 1,024 bits, for signed tokens. */
+void rsa_key_write(const struct key_owner *owner, struct buf *out);
 
 #endif

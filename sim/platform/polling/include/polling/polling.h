@@ -23,6 +23,7 @@ struct polled_ports {
     const char *peer_host;
     uint16_t client;
     uint16_t peer;
+    uint16_t http; /* of --listen-client-http-urls; 0: the client port serves HTTP */
 };
 
 /* One process of a member. The platform zeroes it once, and keeps it at a fixed address. */

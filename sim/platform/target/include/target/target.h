@@ -45,6 +45,12 @@ bool target_renames(const struct target *target, const struct flag *flag, struct
  * and borrows the texts of `args`, except those that this version spells in another way. */
 const char **target_arguments(const struct target *target, const char *const *args,
                               size_t arg_count, struct mem *mem, size_t *count);
+/* These take a result of target_arguments for etcd. They return the environment variables, or the
+ * text of the configuration file, with the same meaning. */
+struct flag_list target_flags_as_variables(const char *const *args, struct mem *mem);
+const char *target_flags_as_file(const char *const *args, struct mem *mem);
+/* Removes the flags that one of the target's servers lacks in every spelling. It runs them. */
+void target_keep_known_flags(const struct target *target, struct flag_list *flags);
 /* Returns false and appends the reason if members cannot be started with this flag. */
 bool target_accepts(const struct target *target, const struct flag *flag, struct buf *why);
 

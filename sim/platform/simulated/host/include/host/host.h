@@ -109,7 +109,7 @@ struct disk *host_disk(struct host *host);
 
 /* Adds or replaces a read-only file that unmodified programs see, and that is not on the disk. Both
  * texts have to live as long as the world. host_given_file returns NULL if there is none. */
-#define HOST_GIVEN_MAX 3
+#define HOST_GIVEN_MAX 8
 void host_give_file(struct host *host, const char *path, const char *text);
 const char *host_given_file(const struct host *host, const char *path);
 

@@ -1,0 +1,13 @@
+version: 1
+scenario: etcd-restart-during-downgrade
+about: |
+  A member is down while a downgrade is canceled. Its database still says that the downgrade is enabled, so etcd 3.5
+  refuses to start, and never learns of the cancellation.
+members: [n1, n2, n3]
+timeline:
+  - {at: 0s, ctl: downgrade enable previous, expect: ok}
+  - {after: 300ms, stop: n3}
+  - {after: 3s, ctl: downgrade cancel, via: n1, expect: ok}
+  - {start: n3}
+  - {after: 1s}
+settle: none

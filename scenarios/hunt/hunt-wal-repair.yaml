@@ -1,0 +1,17 @@
+version: 1
+scenario: hunt-wal-repair
+about: |
+  A power failure tears a large record of the WAL. One fault hits the member while it starts and repairs the file.
+members: 1
+flags: {heartbeat-interval: 60, election-timeout: 300, snapshot-count: 20}
+configuration: random
+load: mixed-writes
+timeline:
+  - {at: 350ms, disk: {member: n1, tear: 100%, slow: 30ms}, for: 200ms}
+  - {at: 350ms, calls: {Put: {key: torn, value: {bytes: 100000}}, times: 8, at-once: 8, timeout: 200ms}}
+  - {at: 420ms, power-off: n1, for: 590ms}
+  - {at: 2s}
+nemesis:
+  failpoints: {once: 1s..1200ms, chance: 0.4%, for: 10ms..500ms}
+avoid: known-bugs
+audit: full

@@ -98,7 +98,7 @@ static bool read_member(struct json_reader *r, struct polled_config *config)
     return r->token == JSON_OBJECT_END;
 }
 
-/* The URLs are skipped, because etcd lists some that core/membership would reject. Members are in
+/* The URLs are skipped, because etcd may list more than core/membership accepts. Members are in
  * the order of their IDs. */
 static bool read_config(struct slice json, struct polled_config *config)
 {

@@ -3,6 +3,8 @@
  *
  * Nothing is drawn here, and only the offending value changes. So a run that avoids a bug sends all
  * other edge values, and the same ones as a run that does not avoid it. */
+#include "base/limits.h"
+#include "base/macros.h"
 #include "edge_values.h"
 #include "load/load.h"
 #include "pb/election.pb-c.h"
@@ -34,6 +36,20 @@ static void give_leader_a_lease(struct activity *a, V3electionpb__ProclaimReques
         size_t size = sizeof(*proclaim->leader);
         proclaim->leader = memcpy(activity_alloc(a, size), proclaim->leader, size);
         proclaim->leader->lease = 1;
+    }
+}
+
+/* A voter that never starts could cost the cluster its quorum, and the audit reads only so many
+ * URLs of a stored member. */
+static void restrict_member_change(const struct client_method *method, void *request)
+{
+    Etcdserverpb__MemberAddRequest *add = request;
+    Etcdserverpb__MemberUpdateRequest *update = request;
+    if (method == &client_member_add) {
+        add->islearner = true;
+        add->n_peerurls = MIN(add->n_peerurls, MEMBER_URLS_MAX);
+    } else if (method == &client_member_update) {
+        update->n_peerurls = MIN(update->n_peerurls, MEMBER_URLS_MAX);
     }
 }
 
@@ -144,9 +160,8 @@ void edges_restrict(const struct edges *e, void *request)
     keep_root_password(e->method, request);
     if (e->method == &client_proclaim) {
         give_leader_a_lease(e->activity, request);
-    } else if (e->method == &client_member_add && e->changes_members) {
-        /* A voter that never starts could cost the cluster its quorum. */
-        ((Etcdserverpb__MemberAddRequest *)request)->islearner = true;
+    } else if (e->changes_members) {
+        restrict_member_change(e->method, request);
     }
     avoid_known_bugs(e, request);
 }

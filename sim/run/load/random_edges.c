@@ -18,6 +18,8 @@
 /* Most requests to another member than the round's own end early, because it may lack a quorum. */
 #define VISIT_NS (100 * MS_NS)
 #define PAGE_NS  (2 * SEC_NS)
+/* The checkers learn a configuration of etcd by polling, so each has to last for two polls. */
+#define POLLED_NS (100 * MS_NS)
 /* Some streams, waiters and visits last long enough for the rules about silent members. */
 #define PATIENT_NS     (1300 * MS_NS)
 #define PATIENT_ONE_IN 30
@@ -174,14 +176,14 @@ static size_t draw_method(struct activity *a, const struct round *r)
     return i;
 }
 
-static void note_learner(struct activity *a)
+static void after_member_change(struct activity *a)
 {
     struct round *r = a->state;
     const Etcdserverpb__MemberAddResponse *added = activity_response(a);
-    if (added != NULL && added->member != NULL) {
+    if (a->call.method == &client_member_add && added != NULL && added->member != NULL) {
         r->edges.learner = added->member->id;
     }
-    send_next(a);
+    activity_sleep(a, activity_response(a) != NULL ? POLLED_NS : 0, send_next);
 }
 
 /* The gateway takes all requests of a stream in one body, and the stream ends with its timeout. */
@@ -222,7 +224,7 @@ static void send_call(struct activity *a, int64_t timeout_ns)
                              after_waiting);
     } else {
         activity_call_within(a, method, edges_request(&r->edges, method), timeout_ns,
-                             method == &client_member_add ? note_learner : send_next);
+                             index >= SCRIPT_METHODS ? after_member_change : send_next);
     }
 }
 

@@ -24,7 +24,8 @@ static const struct machine *member_of(const struct simulated *sim,
 
 /* Returns what `data` of the connection points to. An observed program is also followed to proxies.
  */
-static void *begin_reading(struct simulated *sim, const struct native_connection *c)
+static void *begin_reading(struct simulated *sim, const struct native_connection *c,
+                           struct slice first)
 {
     struct platform *platform = &sim->platform;
     struct simulated_task *t = (void *)platform->tasks.items[node_number(c->node) - 1];
@@ -37,7 +38,10 @@ static void *begin_reading(struct simulated *sim, const struct native_connection
     }
     struct traffic *traffic =
         traffic_new(platform->mem, platform->engine, node_number(c->node), server->name);
-    fmt(endpoint, sizeof(endpoint), "http://%s:%d", c->remote_address, c->remote_port);
+    bool is_secure =
+        t->observer != NULL && traffic_detect_tls(traffic, first, native_random_bytes(c->node));
+    fmt(endpoint, sizeof(endpoint), "%s://%s:%d", is_secure ? "https" : "http", c->remote_address,
+        c->remote_port);
     traffic_observe(traffic, t->observer, endpoint);
     return traffic;
 }
@@ -47,7 +51,7 @@ static void look(struct native_tap *tap, struct native_connection *c, bool answe
 {
     struct simulated *sim = container_of(tap, struct simulated, applications_tap);
     if (c->data == NULL && !sim->detached) {
-        c->data = begin_reading(sim, c);
+        c->data = begin_reading(sim, c, bytes);
     }
     if (c->data != &unread && !sim->detached) {
         traffic_read(c->data, answer, bytes);

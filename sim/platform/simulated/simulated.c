@@ -114,7 +114,11 @@ static bool sim_start(struct task *task, const struct task_start *start)
                               .data = task};
     ((struct simulated_task *)task)->is_application = start->external;
     if (start->external) {
-        return applications_start((struct simulated_task *)task, &node);
+        bool has_started = applications_start((struct simulated_task *)task, &node);
+        if (has_started && start->keeps_input_open) {
+            native_keep_input_open(simulated_node(task));
+        }
+        return has_started;
     }
     if (simulated_of(task)->target != NULL) {
         return unmodified_start((struct simulated_task *)task, start, &node);

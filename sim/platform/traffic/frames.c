@@ -54,7 +54,7 @@ static struct stream *stream_of(struct traffic *t, uint32_t id, bool opens)
     struct stream *s = mem_alloc(t->mem, sizeof(*s));
     *s = (struct stream){
         .id = id, .messages = {{.mem = t->mem}, {.mem = t->mem}}, .status = {.mem = t->mem}};
-    s->observed.error.mem = s->observed.response.mem = t->mem;
+    s->observed.token.mem = s->observed.error.mem = s->observed.response.mem = t->mem;
     list_push_back(&t->streams, &s->link);
     return s;
 }

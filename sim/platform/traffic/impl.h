@@ -8,6 +8,7 @@
 #include "base/list.h"
 #include "pb/pb.h"
 #include "rafthttp/http.h"
+#include "tls.h"
 #include "traffic/traffic.h"
 
 #define MESSAGE_BYTES_MAX  ((size_t)64 << 10) /* of a longer message only the size is shown */
@@ -26,6 +27,7 @@ struct observed_call {
     bool needs_leader;
     bool is_open; /* it was reported as sent, and not yet as ended */
     uint64_t status;
+    struct buf token;
     struct buf error;
     struct buf response; /* of a unary call */
 };
@@ -49,8 +51,9 @@ struct traffic {
         TRAFFIC_HTTP2,
         TRAFFIC_UNREADABLE
     } kind;
-    bool began;         /* with a "P", which does not yet tell the kind */
-    struct buf held[2]; /* an incomplete frame of HTTP/2, or body of HTTP/1.1 */
+    struct tls_reader *tls; /* NULL: the bytes are not decrypted */
+    bool began;             /* with a "P", which does not yet tell the kind */
+    struct buf held[2];     /* an incomplete frame of HTTP/2, or body of HTTP/1.1 */
     /* HTTP/1.1 */
     struct http_reader http[2];
     struct api_call call;

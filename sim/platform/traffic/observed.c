@@ -5,17 +5,18 @@
 #include "env/observer.h"
 #include "impl.h"
 
-static const struct client_method *const methods[] = {&client_range,
-                                                      &client_put,
-                                                      &client_delete_range,
-                                                      &client_txn,
-                                                      &client_compact,
-                                                      &client_watch,
-                                                      &client_lease_revoke,
-                                                      &client_lease_grant,
-                                                      &client_lease_time_to_live,
-                                                      &client_lease_leases,
-                                                      &client_lease_keep_alive};
+/* clang-format off */
+static const struct client_method *const methods[] = {
+    &client_range, &client_put, &client_delete_range, &client_txn, &client_compact, &client_watch,
+    &client_lease_revoke, &client_lease_grant, &client_lease_time_to_live, &client_lease_leases,
+    &client_lease_keep_alive, &client_member_list, &client_status, &client_alarm,
+    &client_defragment, &client_hash_kv, &client_move_leader, &client_snapshot,
+    &client_auth_enable, &client_auth_disable, &client_auth_status, &client_authenticate,
+    &client_user_add, &client_user_get, &client_user_list, &client_user_delete,
+    &client_user_change_password, &client_user_grant_role, &client_user_revoke_role,
+    &client_role_add, &client_role_get, &client_role_list, &client_role_delete,
+    &client_role_grant_permission, &client_role_revoke_permission};
+/* clang-format on */
 
 void traffic_observe(struct traffic *t, struct observer *observer, const char *endpoint)
 {
@@ -43,6 +44,8 @@ void observed_field(struct observed_call *call, struct slice name, struct slice 
         }
     } else if (slice_eq_str(name, "hasleader")) {
         call->needs_leader = true;
+    } else if (slice_eq_str(name, "token") && call->token.len == 0) {
+        buf_add_slice(&call->token, value);
     } else if (slice_eq_str(name, "grpc-message")) {
         buf_clear(&call->error);
         add_decoded(&call->error, value);
@@ -70,8 +73,10 @@ void observed_message(struct traffic *t, struct observed_call *call, bool answer
     if (!call->is_open) {
         call->is_open = true;
         report(t, call, (struct client_event){.kind = CLIENT_QUEUED, .bytes = bytes});
-        report(t, call, (struct client_event){.kind = CLIENT_SENT});
-    } else if (call->method == &client_watch || call->method == &client_lease_keep_alive) {
+        const char *token = call->token.len > 0 ? buf_cstr(&call->token) : NULL;
+        report(t, call, (struct client_event){.kind = CLIENT_SENT, .user = token});
+    } else if (call->method == &client_watch || call->method == &client_lease_keep_alive ||
+               call->method == &client_snapshot) {
         report(t, call,
                (struct client_event){.kind = answer ? CLIENT_MESSAGE_IN : CLIENT_MESSAGE_OUT,
                                      .bytes = bytes});
@@ -107,6 +112,7 @@ void observed_end(struct traffic *t, struct observed_call *call, enum stream_end
     if (t->observer != NULL && call->is_open) {
         report(t, call, end_event(call, end));
     }
+    buf_fini(&call->token);
     buf_fini(&call->error);
     buf_fini(&call->response);
 }

@@ -24,6 +24,10 @@ struct traffic *traffic_new(struct mem *mem, struct engine *engine, uint32_t nod
 void traffic_free(struct traffic *t)
 {
     frames_free(t);
+    if (t->tls != NULL) {
+        tls_reader_fini(t->tls);
+        mem_free(t->mem, t->tls);
+    }
     for (size_t i = 0; i < 2; i++) {
         buf_fini(&t->held[i]);
         buf_fini(&t->http[i].head);
@@ -90,22 +94,48 @@ static bool read_http(struct traffic *t, bool answer, struct slice bytes)
     return part == HTTP_NOTHING;
 }
 
-void traffic_read(struct traffic *t, bool answer, struct slice bytes)
+static bool read_plain(struct traffic *t, bool answer, struct slice bytes)
 {
-    if (t->kind == TRAFFIC_UNREADABLE || bytes.len == 0) {
-        return;
+    if (bytes.len == 0) {
+        return true;
     }
     /* Only a server of HTTP/2 sends before its client, whose first bytes are "PRI". */
     if (t->kind == TRAFFIC_NEW && !answer && !t->began && bytes.ptr[0] == 'P') {
         t->began = true;
-        traffic_read(t, answer, slice_from(bytes, 1));
-        return;
+        return read_plain(t, answer, slice_from(bytes, 1));
     }
     if (t->kind == TRAFFIC_NEW) {
         t->kind = answer || (t->began && bytes.ptr[0] == 'R') ? TRAFFIC_HTTP2 : TRAFFIC_HTTP1;
-        traffic_read(t, false, slice_str(t->began ? "P" : ""));
+        if (!read_plain(t, false, slice_str(t->began ? "P" : ""))) {
+            return false;
+        }
     }
-    if (!(t->kind == TRAFFIC_HTTP2 ? frames_read : read_http)(t, answer, bytes)) {
+    return (t->kind == TRAFFIC_HTTP2 ? frames_read : read_http)(t, answer, bytes);
+}
+
+static bool read_encrypted(struct traffic *t, bool answer, struct slice bytes)
+{
+    struct buf plain = {.mem = t->mem};
+    bool good =
+        tls_reader_take(t->tls, answer, bytes, &plain) && read_plain(t, answer, buf_slice(&plain));
+    buf_fini(&plain);
+    return good;
+}
+
+bool traffic_detect_tls(struct traffic *t, struct slice first, struct rng client_bytes)
+{
+    if (first.len == 0 || first.ptr[0] != TLS_HANDSHAKE) {
+        return false;
+    }
+    t->tls = mem_alloc(t->mem, sizeof(*t->tls));
+    tls_reader_init(t->tls, t->mem, client_bytes);
+    return true;
+}
+
+void traffic_read(struct traffic *t, bool answer, struct slice bytes)
+{
+    if (t->kind != TRAFFIC_UNREADABLE &&
+        !(t->tls != NULL ? read_encrypted : read_plain)(t, answer, bytes)) {
         t->kind = TRAFFIC_UNREADABLE;
         engine_trace(t->engine, t->node, "request",
                      "to %s: the connection cannot be read; it may be encrypted", t->member);

@@ -108,6 +108,7 @@ struct task_start {
     size_t var_count;
     enum flag_source flag_source;
     struct slice input;
+    bool keeps_input_open; /* in the simulator, an external program reads no end after `input` */
     /* Makes a server a member: receives its events, and its errors are logged to stderr. In the
      * simulator, that of an external program receives the gRPC calls on its connections. */
     struct observer *observer;

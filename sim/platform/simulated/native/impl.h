@@ -57,6 +57,8 @@ struct native {
     ARRAY(char *) names;   /* of hosts, for which addresses.c has made up addresses */
     native_reader *reader; /* see native_open_pipes; NULL: none */
     void *reader_data;
+    bool keeps_input_open;
+    struct rng random_bytes;
     struct files *files;
     struct node_traps *traps; /* NULL: the run has no failpoints */
     bool was_slowed;          /* options.slowed has been called */

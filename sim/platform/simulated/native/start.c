@@ -107,15 +107,30 @@ static void describe(struct native *native, const struct exec *exec, struct stub
     const struct host *host = node_host(native->node);
     exec_describe(exec, &start->program);
     failpoints_load(native, exec->program);
-    start->has_open_input = native->reader != NULL;
+    start->has_open_input = native->reader != NULL || native->keeps_input_open;
     start->is_application = program->user_files != NULL;
     fmt(start->host_name, sizeof(start->host_name), "%s", host_name(host));
     set_text(native, exec, start);
     start->address = address_number(native, host_address(host));
     start->clock_ns = env_now_ns(native->env);
     start->schedule_key = env_random(native->env, "native.schedule").key;
-    start->bytes_key = env_random(native->env, "native.bytes").key;
+    native->random_bytes = env_random(native->env, "native.bytes");
+    start->bytes_key = native->random_bytes.key;
     start->real_cpuid = program->options.real_cpuid;
+    if (native->keeps_input_open && native->input.len > 0) {
+        memcpy(native_post(native, STUB_TYPED, native->input.len)->payload, native->input.ptr,
+               native->input.len);
+    }
+}
+
+struct rng native_random_bytes(struct node *node)
+{
+    return ((const struct native *)node_attached(node))->random_bytes;
+}
+
+void native_keep_input_open(struct node *node)
+{
+    ((struct native *)node_attached(node))->keeps_input_open = true;
 }
 
 static void on_stop(void *data, int signal)

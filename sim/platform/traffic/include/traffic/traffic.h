@@ -1,12 +1,13 @@
 /* Reads the bytes of one connection from an application to a member, and writes its requests and
  * their answers into the trace, as lines of the kinds "request" and "answer".
  *
- * It knows gRPC and etcd's JSON API, and cannot read TLS. It never changes or ends a
+ * It knows gRPC and etcd's JSON API. It never changes or ends a
  * connection. Messages of the Auth service are not shown, because they have passwords.
  */
 #ifndef TRAFFIC_TRAFFIC_H
 #define TRAFFIC_TRAFFIC_H
 
+#include "base/rng.h"
 #include "base/slice.h"
 
 struct engine;
@@ -16,9 +17,12 @@ struct traffic;
 /* The lines belong to `node`. `member` is a name, which has to live as long as the result. */
 struct traffic *traffic_new(struct mem *mem, struct engine *engine, uint32_t node,
                             const char *member);
-/* Also reports the gRPC calls for keys, leases and watches as events of a client (client/event.h).
- * The endpoint is copied. With a NULL observer, nothing more is reported. */
+/* Also reports gRPC calls as events of a client (client/event.h), whose `user` is the token of the
+ * call. The endpoint is copied. With a NULL observer, nothing more is reported. */
 void traffic_observe(struct traffic *traffic, struct observer *observer, const char *endpoint);
+/* Returns true if these first bytes of a connection begin a handshake of TLS. It is then decrypted
+ * with the random bytes of the client's process; see tls.h. */
+bool traffic_detect_tls(struct traffic *traffic, struct slice first, struct rng client_bytes);
 /* The calls that are still open are reported as abandoned. */
 void traffic_free(struct traffic *traffic);
 /* Reads the next bytes that the application has sent, or with `answer` received. */

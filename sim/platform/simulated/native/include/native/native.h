@@ -91,6 +91,11 @@ bool native_machine_failed(const struct native_program *program);
 int native_start(struct node *node, struct native_program *program,
                  const struct node_start *start) MUST_CHECK;
 
+/* Returns the stream from which the running process gets its random bytes, 8 at a time. */
+struct rng native_random_bytes(struct node *node);
+/* To be called right after native_start. Standard input does not end after start->input. */
+void native_keep_input_open(struct node *node);
+
 /* To be called right after native_start. Standard input then stays open, and `reader` gets the
  * bytes of stdout in the node's turns. The node's output has only stderr. */
 typedef void native_reader(void *data, struct slice bytes);

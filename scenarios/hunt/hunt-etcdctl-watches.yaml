@@ -13,3 +13,4 @@ nemesis:
   partition: {mean-every: 8s, for: 100ms..3s}
   link: {mean-every: 4s, for: 100ms..2s, delay: 100ms, reset: 20%}
 until: 8s
+avoid: known-bugs

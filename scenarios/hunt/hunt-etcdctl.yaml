@@ -14,3 +14,4 @@ nemesis:
   pause: {mean-every: 8s, for: 100ms..3s}
   partition: {mean-every: 6s, for: 100ms..4s}
 until: 8s
+avoid: known-bugs

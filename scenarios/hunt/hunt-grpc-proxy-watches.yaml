@@ -16,3 +16,4 @@ nemesis:
   pause: {mean-every: 8s, for: 100ms..3s}
   partition: {mean-every: 6s, for: 100ms..3s}
 until: 7s
+avoid: known-bugs

@@ -5,7 +5,7 @@ about: |
   and are partitioned.
 members: 3
 apps:
-  proxy: {tool: grpc-proxy}
+  proxy: {tool: grpc-proxy, options: [none, ordering]}
   ctl: {tool: etcdctl, endpoints: proxy}
 load:
   - {clients: 3, endpoints: proxy, keys: 4, rate: 30/s open, timeout: 2s,
@@ -15,3 +15,4 @@ nemesis:
   pause: {mean-every: 8s, for: 100ms..3s}
   partition: {mean-every: 6s, for: 100ms..3s}
 until: 7s
+avoid: known-bugs

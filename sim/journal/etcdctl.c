@@ -1,10 +1,11 @@
 #include "journal/etcdctl.h"
 
 #include "base/each.h"
+#include "base/text.h"
 #include "pb/pb.h"
 #include "pb/rpc.pb-c.h"
 
-const struct call *etcdctl_next_call(const struct etcdctl_command *c, const struct call *previous)
+const struct call *etcdctl_next_any(const struct etcdctl_command *c, const struct call *previous)
 {
     const struct call_log *log = c->client->log;
     size_t i =
@@ -15,6 +16,98 @@ const struct call *etcdctl_next_call(const struct etcdctl_command *c, const stru
         }
     }
     return NULL;
+}
+
+const struct call *etcdctl_next_call(const struct etcdctl_command *c, const struct call *previous)
+{
+    do {
+        previous = etcdctl_next_any(c, previous);
+    } while (previous != NULL && previous->method == METHOD_AUTHENTICATE);
+    return previous;
+}
+
+/* `value` is NULL for a deletion. */
+static void add_change(const char *prefix, ProtobufCBinaryData key,
+                       const ProtobufCBinaryData *value, struct buf *out)
+{
+    bool has_prefix = slice_starts_with(pb_slice(key), prefix);
+    buf_printf(out, "%s %s", value != NULL ? "put" : "del", has_prefix ? "" : "(other prefix) ");
+    text_printable(out, slice_from(pb_slice(key), has_prefix ? strlen(prefix) : 0));
+    if (value != NULL) {
+        buf_add_str(out, " = ");
+        text_printable(out, pb_slice(*value));
+    }
+    buf_add_u8(out, '\n');
+}
+
+static void add_events(const struct etcdctl_command *c, const struct call *stream, struct buf *out)
+{
+    const struct call_log *log = c->client->log;
+    for (uint32_t i = stream->first_message; i != CALL_NONE; i = log->messages.items[i].next) {
+        const struct call_message *m = &log->messages.items[i];
+        Etcdserverpb__WatchResponse *r = m->received ? call_message_unpack(log, m, log->mem) : NULL;
+        for (size_t k = 0; r != NULL && k < r->n_events && r->events[k]->kv != NULL; k++) {
+            const Mvccpb__Event *event = r->events[k];
+            bool is_put = event->type == MVCCPB__EVENT__EVENT_TYPE__PUT;
+            add_change(c->key, event->kv->key, is_put ? &event->kv->value : NULL, out);
+        }
+        pb_free(log->mem, (ProtobufCMessage *)r);
+    }
+}
+
+void mirror_add_received(const struct etcdctl_command *c, struct buf *out)
+{
+    struct mem *mem = c->client->log->mem;
+    size_t reads = 0;
+    for (const struct call *call = NULL; (call = etcdctl_next_call(c, call)) != NULL;) {
+        Etcdserverpb__RangeResponse *r =
+            call->method == METHOD_RANGE ? call_response(call, mem) : NULL;
+        /* The first read only finds the revision. */
+        reads += r != NULL;
+        for (size_t i = 0; r != NULL && reads > 1 && i < r->n_kvs; i++) {
+            add_change(c->key, r->kvs[i]->key, &r->kvs[i]->value, out);
+        }
+        pb_free(mem, (ProtobufCMessage *)r);
+        if (call->method == METHOD_WATCH) {
+            add_events(c, call, out);
+        }
+    }
+}
+
+static void add_writes(const struct etcdctl_command *c, const Etcdserverpb__TxnRequest *txn,
+                       struct buf *out)
+{
+    for (size_t i = 0; i < txn->n_success; i++) {
+        const Etcdserverpb__RequestOp *op = txn->success[i];
+        if (op->request_case == ETCDSERVERPB__REQUEST_OP__REQUEST_REQUEST_PUT) {
+            add_change(c->destination, op->request_put->key, &op->request_put->value, out);
+        } else if (op->request_case == ETCDSERVERPB__REQUEST_OP__REQUEST_REQUEST_DELETE_RANGE) {
+            add_change(c->destination, op->request_delete_range->key, NULL, out);
+        }
+    }
+}
+
+void mirror_add_written(const struct etcdctl_command *c, struct buf *out)
+{
+    struct mem *mem = c->client->log->mem;
+    size_t acknowledged = out->len;
+    for (const struct call *call = NULL; (call = etcdctl_next_call(c, call)) != NULL;) {
+        void *request = call->method == METHOD_PUT || call->method == METHOD_TXN
+                            ? call_request(call, mem)
+                            : NULL;
+        if (request == NULL) {
+            continue;
+        }
+        out->len = acknowledged; /* an attempt replaces a failed one before it */
+        if (call->method == METHOD_PUT) {
+            const Etcdserverpb__PutRequest *put = request;
+            add_change(c->destination, put->key, &put->value, out);
+        } else {
+            add_writes(c, request, out);
+        }
+        acknowledged = call->end == CALL_END_OK ? out->len : acknowledged;
+        pb_free(mem, request);
+    }
 }
 
 static void extend(struct watched_span *span, int64_t start, const Etcdserverpb__WatchResponse *r)

@@ -79,6 +79,7 @@ static const struct checker after_run[] = {
     {"resumed-watches", judge_resumed_watches, INPUT_ONE_STATE, RULE_RESUMES},
     {"client-output", judge_client_checks, INPUT_ONE_STATE, RULE_COUNT},
     {"etcdctl", judge_etcdctl, INPUT_ONE_STATE, RULE_ETCDCTL_OUTPUT},
+    {"proxy-cache", judge_proxy_cache, INPUT_ONE_STATE, RULE_PROXY_CACHE},
     {"availability", judge_all_predictions, 0, RULE_SERVED},
     {"refusals", judge_refusals, 0, RULE_REFUSAL},
     {"leader-transfers", judge_transfers, 0, RULE_TRANSFER},

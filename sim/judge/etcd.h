@@ -68,6 +68,9 @@ struct bug_match etcd_match_difference(struct journal *journal, const struct sta
 /* Sets the match of a failure that the audit itself has reported. */
 void etcd_name_audit_failure(struct journal *journal, struct failure *f);
 
+/* etcd_proxies.c: sets the match of a failure of `tool/hang`. */
+void etcd_name_tool_hang(struct journal *journal, struct failure *f);
+
 /* etcd_signs.c: sets the match of a failure that has none. */
 void etcd_name_by_signs(struct journal *journal, struct failure *f);
 

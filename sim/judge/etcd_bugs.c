@@ -253,6 +253,8 @@ void etcd_name_failures(struct journal *journal, size_t first)
         } else if (f->row == rule_at(RULE_SETTLE) || f->row == rule_at(RULE_SERVED) ||
                    f->row == rule_at(RULE_ELECTION_ENDS) || f->row == rule_at(RULE_STEP)) {
             etcd_name_stall(journal, f);
+        } else if (f->row == rule_at(RULE_TOOL_HANG)) {
+            etcd_name_tool_hang(journal, f);
         } else if (f->row == rule_at(RULE_REFUSAL) &&
                    call_has_error(call_at(journal, f->calls.failed - 1), ERR_ETCD_CORRUPT,
                                   journal->mem)) {

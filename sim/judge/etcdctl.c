@@ -1,41 +1,17 @@
 /* Judges etcdctl and its client library. The calls on its connections are part of the history, so
  * the model has checked what the servers did. Here each command is compared with its calls. */
-#include "journal/etcdctl.h"
+#include "etcdctl.h"
 #include "answers/answers.h"
-#include "base/duration.h"
-#include "base/json.h"
-#include "base/json_read.h"
 #include "base/text.h"
-#include "impl.h"
 #include "journal/call_parts.h"
-#include "pb/json.h"
-#include "pb/rpc.pb-c.h"
+#include "journal/last_words.h"
 #include "scenario/target.h"
 
-#define SHOWN_BYTES 300
-#define START_NS    SEC_NS /* for a process to start and to exit */
 /* The client waits for its first renewal for --dial-timeout plus a second. */
 #define FIRST_RENEWAL_NS ((ETCDCTL_TIMEOUT_S + 1) * SEC_NS)
 
-/* The key of one `lock` or `elect`, by revisions. */
-struct claim {
-    const struct etcdctl_command *command;
-    int64_t created;
-    int64_t held;      /* at which it has printed its key; 0: it has not */
-    int64_t last_seen; /* the newest at which the key is known to exist */
-};
-
-struct judging {
-    struct journal *journal;
-    const struct call_log *log;
-    struct mem *mem;
-    const struct etcdctl_command *c;
-    ARRAY(struct claim) claims;
-};
-
-/* Ends a case of the rule; with a `mistake`, as broken. */
-static void conclude(struct judging *j, enum rule_name rule, const char *place,
-                     const struct call *call, const char *mistake)
+void conclude(struct judging *j, enum rule_name rule, const char *place, const struct call *call,
+              const char *mistake)
 {
     const struct etcdctl_command *c = j->c;
     if (mistake == NULL) {
@@ -43,19 +19,20 @@ static void conclude(struct judging *j, enum rule_name rule, const char *place,
     } else if (!journal_has_failure(j->journal, rule_at(rule), place)) {
         const char *text = journal_text(j->journal, "%s: `%s` from %ss %s", c->client->name,
                                         c->line, failure_time(j->journal, c->started_ns), mistake);
-        const char *tail = journal_copy(j->journal, last_lines_of(buf_slice(&c->messages), 3));
+        const char *tail =
+            journal_copy(j->journal, c->panic != NULL ? slice_str(c->panic)
+                                                      : last_lines_of(buf_slice(&c->messages), 3));
         rule_broken(j->journal, rule,
                     (struct breach){.details = text,
                                     .place = place,
                                     .instance = c->client->name,
                                     .tail = *tail != '\0' ? tail : NULL,
-                                    .call = call});
+                                    .call = j->log == &j->journal->calls ? call : NULL});
     }
 }
 
-/* Ends a case as broken by a known bug of the client library, which has the version of etcd. */
-static void conclude_known(struct judging *j, enum rule_name rule, const char *place,
-                           const struct call *call, const char *mistake, enum bug_name bug)
+void conclude_known(struct judging *j, enum rule_name rule, const char *place,
+                    const struct call *call, const char *mistake, enum bug_name bug)
 {
     size_t before = j->journal->failures.count;
     conclude(j, rule, place, call, mistake);
@@ -67,138 +44,13 @@ static void conclude_known(struct judging *j, enum rule_name rule, const char *p
     }
 }
 
-#define EACH_CALL(call, j) \
-    for (const struct call *call = NULL; ((call) = etcdctl_next_call((j)->c, call)) != NULL;)
-
-static const struct call_message *next_message(const struct judging *j, const struct call *call,
-                                               const struct call_message *previous)
-{
-    uint32_t next = previous != NULL ? previous->next : call->first_message;
-    return next != CALL_NONE ? &j->log->messages.items[next] : NULL;
-}
-
-/* Output ----------------------------------------------------------------------------------------*/
-
-/* Returns the values in the JSON that are not defaults. Their names differ between commands and
- * releases. */
-static const char *values_in(struct judging *j, struct slice json)
-{
-    struct buf values = {.mem = j->mem};
-    struct json_reader r;
-    json_reader_init(&r, json);
-    while (json_next(&r) > JSON_END) {
-        bool has_text = r.token == JSON_STRING || r.token == JSON_NUMBER;
-        if (r.token == JSON_TRUE) {
-            buf_add_str(&values, "true ");
-        } else if (has_text && r.text.len > 0 && !slice_eq_str(r.text, "0")) {
-            buf_add_slice(&values, r.text);
-            buf_add_u8(&values, ' ');
-        }
-    }
-    buf_add_str(&values, r.token == JSON_END ? "" : "(malformed)");
-    return buf_cstr(&values);
-}
-
-/* Takes the next printed line, and returns how it differs from the response; NULL: it does not. */
-static const char *difference(struct judging *j, struct slice *printed, const void *response)
-{
-    struct buf text = {.mem = j->mem};
-    struct json json;
-    struct slice line = slice_cut(printed, '\n');
-    json_init(&json, &text);
-    pb_json_write(&json, response);
-    if (strcmp(values_in(j, line), values_in(j, buf_slice(&text))) == 0) {
-        return NULL;
-    }
-    line = line.len > 0 ? line : slice_str("nothing");
-    return journal_text(j->journal, "has not printed its response\nreceived: %.*s\nprinted: %.*s",
-                        SHOWN_BYTES, buf_cstr(&text), (int)MIN(line.len, SHOWN_BYTES),
-                        (const char *)line.ptr);
-}
-
-static bool request_has(struct judging *j, const struct call *call, const char *text)
-{
-    struct buf scratch = {.mem = j->mem};
-    return text == NULL || text_find(call_bytes_read(call->request, &scratch), text) >= 0;
-}
-
-/* Commands with one request ---------------------------------------------------------------------*/
-
-static bool was_refused_by_learner(struct judging *j, const struct call *call)
-{
-    return call_has_error(call, ERR_ETCD_LEARNER_RPC, j->mem);
-}
-
-static void judge_attempt(struct judging *j, const struct call *call, bool is_last)
-{
-    bool of_learner = was_refused_by_learner(j, call);
-    bool had_no_effect =
-        call->end == CALL_END_UNPROCESSED || of_learner ||
-        (call->end == CALL_END_ERROR && answers_judges_error(error_of(j->journal, call)));
-    if (!is_last && call->method >= METHOD_PUT && call->method <= METHOD_COMPACT) {
-        conclude(j, RULE_ETCDCTL_RETRY, "repeated-write", call,
-                 had_no_effect ? NULL : "has repeated a write that may have taken effect");
-    }
-    /* Its time may be over before a later attempt is sent. */
-    bool has_time =
-        !j->c->signaled && !j->c->disturbed && j->c->ended_ns - j->c->started_ns < START_NS;
-    if (!of_learner || !j->c->has_other_endpoints || call != etcdctl_next_call(j->c, NULL)) {
-        return;
-    }
-    if (!is_last) {
-        rule_held(j->journal, RULE_ETCDCTL_RETRY);
-    } else if (has_time) {
-        conclude_known(j, RULE_ETCDCTL_RETRY, "learner", call,
-                       "has given up after a learner has refused it", BUG_LEARNER_NOT_RETRIED);
-    }
-}
-
-static const char *mistake_in_result(struct judging *j, const struct call *last)
-{
-    const struct etcdctl_command *c = j->c;
-    struct slice printed = buf_slice(&c->printed);
-    const void *response = last != NULL ? call_response(last, j->mem) : NULL;
-    if (last != NULL && !(request_has(j, last, c->key) && request_has(j, last, c->value))) {
-        return "has sent another key or value";
-    }
-    if (response == NULL) {
-        bool succeeds = printed.len > 0 || (c->code == 0 && !c->signaled);
-        return succeeds ? "has succeeded without a response" : NULL;
-    }
-    /* The response may have come together with a signal or the deadline. */
-    bool is_late = c->disturbed || (c->limit_ns != 0 && c->ended_ns - c->started_ns >= START_NS);
-    if (printed.len == 0 && (c->signaled || (c->code != 0 && is_late))) {
-        return NULL;
-    }
-    if (c->code != 0 && !c->signaled) {
-        return journal_text(j->journal, "has exited with code %d after a response", c->code);
-    }
-    const char *mistake = c->kind == COMMAND_UNARY ? difference(j, &printed, response) : NULL;
-    return mistake == NULL && printed.len > 0 ? "has printed more than its response" : mistake;
-}
-
-static void judge_unary(struct judging *j)
-{
-    const struct etcdctl_command *c = j->c;
-    const struct call *last = NULL;
-    EACH_CALL (call, j) {
-        judge_attempt(j, call, etcdctl_next_call(c, call) == NULL);
-        last = call;
-    }
-    conclude(j, RULE_ETCDCTL_OUTPUT, c->name, last, mistake_in_result(j, last));
-    if (c->limit_ns != 0 && !c->disturbed) {
-        bool is_late = c->ended_ns - c->started_ns > c->limit_ns + START_NS;
-        conclude(j, RULE_TOOL_HANG, c->name, last, is_late ? "has ignored its timeouts" : NULL);
-    }
-}
-
 /* Streams ---------------------------------------------------------------------------------------*/
 
 /* Returns the message if the command has to print it; otherwise NULL. */
 static const void *printable(struct judging *j, const struct call_message *m)
 {
     void *response = m->received ? call_message_unpack(j->log, m, j->mem) : NULL;
-    if (response == NULL || j->c->kind == COMMAND_KEEP_ALIVE) {
+    if (response == NULL || j->c->kind != COMMAND_WATCH) {
         const Etcdserverpb__LeaseKeepAliveResponse *renewal = response;
         return renewal != NULL && renewal->ttl > 0 ? response : NULL;
     }
@@ -207,10 +59,11 @@ static const void *printable(struct judging *j, const struct call_message *m)
     return watched->n_events > 0 ? watched : NULL;
 }
 
-/* Removes the first lines of a watch's output if they have no events, such as its cancellation. */
+/* Removes the first lines of a watch's JSON if they have no events, such as its cancellation. */
 static void skip_lines_without_events(const struct judging *j, struct slice *printed)
 {
-    for (struct slice rest = *printed; rest.len > 0 && j->c->kind == COMMAND_WATCH;
+    for (struct slice rest = *printed;
+         rest.len > 0 && j->c->kind == COMMAND_WATCH && j->c->format == OUTPUT_JSON;
          *printed = rest) {
         if (text_find(slice_cut(&rest, '\n'), "\"kv\"") >= 0) {
             return;
@@ -229,7 +82,7 @@ static void judge_printed_messages(struct judging *j)
             if (response == NULL || (printed.len == 0 && (c->disturbed || m->at_ns > c->due_ns))) {
                 continue;
             }
-            const char *mistake = difference(j, &printed, response);
+            const char *mistake = printed_difference(j, &printed, response);
             conclude(j, RULE_ETCDCTL_OUTPUT, c->name, call, mistake);
             if (mistake != NULL) {
                 return;
@@ -357,7 +210,8 @@ static void read_claim(struct judging *j)
     const Etcdserverpb__RangeResponse *own = read != NULL ? call_response(read, j->mem) : NULL;
     if (printed.len > 0) {
         conclude(j, RULE_ETCDCTL_OUTPUT, j->c->name, read,
-                 own != NULL ? difference(j, &printed, own) : "has succeeded without a response");
+                 own != NULL ? printed_difference(j, &printed, own)
+                             : "has succeeded without a response");
         claim.held =
             own != NULL && own->header != NULL && own->n_kvs > 0 ? own->header->revision : 0;
         claim.last_seen = MAX(claim.last_seen, claim.held);
@@ -376,6 +230,7 @@ static void judge_exclusion(struct judging *j, const struct claim *holder)
     j->c = holder->command;
     ARRAY_EACH (other, j->claims) {
         if (other->created == 0 || other->created >= holder->created ||
+            other->command->client->log != j->c->client->log ||
             strcmp(other->command->key, j->c->key) != 0) {
             continue;
         }
@@ -390,13 +245,75 @@ static void judge_exclusion(struct judging *j, const struct claim *holder)
     }
 }
 
+static void judge_mirror(struct judging *j)
+{
+    struct buf received = {.mem = j->mem};
+    struct buf written = {.mem = j->mem};
+    const char *mistake = NULL;
+    mirror_add_received(j->c, &received);
+    mirror_add_written(j->c, &written);
+    struct slice source = buf_slice(&received);
+    for (struct slice rest = buf_slice(&written); rest.len > 0 && mistake == NULL;) {
+        struct slice wanted = slice_cut(&source, '\n');
+        struct slice change = slice_cut(&rest, '\n');
+        if (!slice_eq(change, wanted)) {
+            mistake = journal_text(
+                j->journal,
+                "has written another change than the next one\nreceived: %s\nwritten: %s",
+                shown_line(j, wanted), shown_line(j, change));
+        }
+    }
+    conclude(j, RULE_ETCDCTL_OUTPUT, j->c->name, NULL, mistake);
+}
+
+static bool mentions(const char *text, const char *part)
+{
+    return strstr(text, part) != NULL;
+}
+
+static void report_crash(struct judging *j)
+{
+    const struct etcdctl_command *c = j->c;
+    struct buf place = {.mem = j->mem};
+    buf_add_str(&place, "crash");
+    struct slice cause = last_words_cause(slice_str(c->panic), &place);
+    const char *mistake = journal_text(j->journal, "has crashed\n%s", shown_line(j, cause));
+    bool has_odd_comparison =
+        (mentions(c->line, "lease(") && mentions(c->panic, "panic: bad value")) ||
+        (mentions(c->line, ") >= ") && mentions(c->panic, "panic: Unknown result op"));
+    if (c->has_single_quotes && mentions(c->panic, "command.argify")) {
+        conclude_known(j, RULE_ETCDCTL_OUTPUT, "single-quotes", NULL, mistake, BUG_SINGLE_QUOTES);
+    } else if ((c->method == METHOD_ALARM || c->method == METHOD_MEMBER_LIST) &&
+               mentions(c->panic, "(*fieldsPrinter).hdr")) {
+        conclude_known(j, RULE_ETCDCTL_OUTPUT, "missing-header", NULL, mistake,
+                       BUG_FIELDS_NEED_HEADER);
+    } else if (has_odd_comparison) {
+        conclude_known(j, RULE_ETCDCTL_OUTPUT, buf_cstr(&place), NULL, mistake, BUG_ODD_COMPARISON);
+    } else {
+        conclude(j, RULE_ETCDCTL_OUTPUT, buf_cstr(&place), NULL, mistake);
+    }
+}
+
 static void judge_command(struct judging *j)
 {
     enum etcdctl_kind kind = j->c->kind;
-    if (kind == COMMAND_UNARY || kind == COMMAND_COMPACTION) {
-        judge_unary(j);
+    j->log = j->c->client->log;
+    if (j->c->panic != NULL) {
+        report_crash(j);
+        return;
+    }
+    if (!judge_request(j)) {
+        return;
+    }
+    if (j->c->has_password) {
+        judge_logins(j);
+    }
+    if (kind <= COMMAND_INSPECT) {
+        judge_short_command(j);
     } else if (kind == COMMAND_CLAIM) {
         read_claim(j);
+    } else if (kind == COMMAND_MIRROR) {
+        judge_mirror(j);
     } else {
         judge_printed_messages(j);
     }
@@ -415,7 +332,7 @@ void judge_etcdctl(const struct facts *facts)
         return;
     }
     struct mem_pool *pool = mem_pool_new(UINT64_MAX, -1);
-    struct judging j = {.journal = journal, .log = &journal->calls, .mem = mem_pool_mem(pool)};
+    struct judging j = {.journal = journal, .mem = mem_pool_mem(pool)};
     for (size_t i = 0; i < journal->etcdctl_commands.count; i++) {
         j.c = journal->etcdctl_commands.items[i];
         if (j.c->ended_ns != INT64_MAX) {

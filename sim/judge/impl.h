@@ -67,4 +67,7 @@ void judge_resumed_watches(const struct facts *facts);
 /* etcdctl.c */
 void judge_etcdctl(const struct facts *facts);
 
+/* proxy_cache.c */
+void judge_proxy_cache(const struct facts *facts);
+
 #endif

@@ -163,7 +163,12 @@ static const struct key_rule app_keys[] = {
      "Runs this tool of the etcd under test, in place of a command from --app"},
     {"commands", tool_read_commands, "texts",
      "Commands that `tool: etcdctl` picks from: put, get, del, txn, compaction, lease, watch, "
-     "lock, elect; default: all"},
+     "lock, elect, status, maintenance, snapshot, make-mirror, misuse, auth; default: put to "
+     "elect"},
+    {"user", tool_read_user, "text", "NAME:PASSWORD with which `tool: etcdctl` authenticates"},
+    {"options", tool_read_options, "texts",
+     "Configurations of `tool: grpc-proxy`, of which each seed picks one: none, ordering, "
+     "resolver, namespace, leasing; default: none"},
     {"instances", NUMBER(IN(struct app_spec, count), 1, SCENARIO_INSTANCES_MAX), "1..64",
      "Number of instances of the application; default: 1"},
     {"running", NUMBER(IN(struct app_spec, running), 0, SCENARIO_INSTANCES_MAX), "0..64",

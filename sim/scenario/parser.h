@@ -173,6 +173,8 @@ bool value_hosts(struct parser *p, const struct tree *t, struct who_list *out);
 void tool_read(struct parser *p, void *into, const struct tree *t);
 void tool_read_commands(struct parser *p, void *into, const struct tree *t);
 /* Rejects the keys of the application `t` that do not fit its tool. */
+void tool_read_options(struct parser *p, void *into, const struct tree *t);
+void tool_read_user(struct parser *p, void *into, const struct tree *t);
 void tool_check(struct parser *p, const struct app_spec *app, const struct tree *t);
 /* True for an application that is a proxy, or for one of its instances. */
 bool who_is_proxy(const struct scenario *s, const struct who *who);

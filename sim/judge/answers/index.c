@@ -164,8 +164,10 @@ static void index_answer(struct audit *a, struct exchange *x, const struct unpac
     const Etcdserverpb__ResponseHeader *header =
         u->response != NULL ? *header_of(u->response) : NULL;
     enum call_method method = x->call->method;
-    if (header == NULL &&
-        (method == METHOD_DEFRAGMENT || method == METHOD_MOVE_LEADER || method == METHOD_ALARM)) {
+    /* The member list of the gRPC proxy has the proxies. */
+    bool lists_proxies = method == METHOD_MEMBER_LIST && x->call->route->proxied;
+    if (header == NULL && (method == METHOD_DEFRAGMENT || method == METHOD_MOVE_LEADER ||
+                           method == METHOD_ALARM || lists_proxies)) {
         x->outcome = OUTCOME_IGNORED; /* etcd's answer has no header */
         return;
     }

@@ -276,7 +276,7 @@ static void judge_tokens(struct enforcing *e)
     size_t failures = failures_so_far(e->journal);
     for (size_t i = 0; i < log->calls.count && failures_so_far(e->journal) == failures; i++) {
         struct call *call = &log->calls.items[i];
-        if (call->route->user != NULL && rule_applies(e->journal, RULE_TOKEN_EXPIRES) &&
+        if (call->route->login != CALL_NONE && rule_applies(e->journal, RULE_TOKEN_EXPIRES) &&
             rule_needs(e->journal, RULE_TOKEN_EXPIRES, NEED_USUAL_FLAGS, e->token_ns != 0)) {
             judge_token(e, call, &last);
         }

@@ -325,16 +325,46 @@ static void check_data(struct checking *c, const struct scenario *s)
     }
 }
 
+/* True if each client of the proxy is an etcdctl that has no other endpoints. */
+static bool has_own_clients(const struct scenario *s, size_t proxy)
+{
+    for (size_t i = 0; i < s->instance_count; i++) {
+        const struct instance_spec *client = &s->instances[i];
+        size_t count = app_mentions(s, proxy, &client->endpoints);
+        if (count > 0 &&
+            (count < client->endpoints.count || s->apps[client->app].tool != APP_ETCDCTL)) {
+            return false;
+        }
+    }
+    return !app_serves_load(s, proxy);
+}
+
+static bool changes_certificates(const struct scenario *s)
+{
+    for (size_t i = 0; i < s->step_count; i++) {
+        if (s->steps[i].action.kind == ACTION_TLS) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static void check_tools(struct checking *c)
 {
     for (const struct app_spec *app = c->s->apps; app < c->s->apps + c->s->app_count; app++) {
         if (app->tool == APP_NO_TOOL || !need(c, app->at, RUNS_ETCD_TOOLS)) {
             continue;
         }
-        if (c->s->tls != TLS_NOWHERE || c->s->member_count == 0) {
-            refuse(c, app->at, "`tool` needs members, and no `tls`");
-        } else if (app->tool == APP_ETCDCTL && target_etcdctl(c->target, c->out->mem) == NULL) {
-            refuse(c, app->at, "`tool: etcdctl` needs etcdctl beside %s", c->target->path);
+        if (c->s->member_count == 0 || changes_certificates(c->s)) {
+            refuse(c, app->at, "`tool` needs members, and no steps that change certificates");
+        } else if (app->options >> PROXY_NAMESPACE != 0 &&
+                   !has_own_clients(c->s, (size_t)(app - c->s->apps))) {
+            refuse(c, app->at,
+                   "with `namespace` or `leasing`, the clients of a proxy have to be `tool: "
+                   "etcdctl` without other endpoints");
+        } else if ((app->tool == APP_ETCDCTL || c->s->tls == TLS_ALL) &&
+                   target_etcdctl(c->target, c->out->mem) == NULL) {
+            refuse(c, app->at, "this `tool` needs etcdctl beside %s", c->target->path);
         }
     }
 }

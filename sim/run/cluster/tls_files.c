@@ -27,6 +27,17 @@ struct hosts {
     size_t cap;
 };
 
+static void add_instances(const struct cluster *cluster, enum app_tool tool, struct hosts *hosts)
+{
+    const struct scenario *s = cluster->journal->s;
+    for (size_t i = 0; i < s->instance_count; i++) {
+        if (s->apps[s->instances[i].app].tool == tool) {
+            *PUSH(cluster, *hosts) =
+                journal_text(cluster->journal, INSTANCE_ADDRESS_PREFIX "%zu", i + 1);
+        }
+    }
+}
+
 /* A certificate names all addresses that its member ever has, and that of all real processes. */
 static struct hosts hosts_of(const struct member *m)
 {
@@ -43,6 +54,7 @@ static struct hosts hosts_of(const struct member *m)
             *PUSH(m->cluster, hosts) = a->address;
         }
     }
+    add_instances(m->cluster, APP_GATEWAY, &hosts); /* they pass the handshake on */
     return hosts;
 }
 
@@ -54,7 +66,7 @@ static void write_files(struct cluster *cluster, const struct member *m, bool is
     struct tls_party *party = m != NULL ? &tls->members[m->index] : &tls->clients;
     const struct key_owner owner =
         m != NULL ? owner_of(cluster, m->spec->name, AUTHORITIES + 1 + m->index)
-                  : owner_of(cluster, "client", AUTHORITIES);
+                  : owner_of(cluster, TLS_CLIENT_NAME, AUTHORITIES);
     struct machine *machine = m != NULL ? m->host : NULL;
     struct buf text = {.mem = cluster->mem};
     if (party->paths.key == NULL) {
@@ -135,6 +147,33 @@ void cluster_tls_init(struct cluster *cluster)
     change_all(cluster, TLS_TRUST, 1U << AUTHORITY_OLD);
     change_all(cluster, TLS_RENEW, 1U << AUTHORITY_OLD);
     cluster->platform->client_files = cluster->tls->clients.paths;
+}
+
+const struct tls_files *cluster_tls_proxy_files(struct cluster *cluster)
+{
+    struct cluster_tls *tls = cluster->tls;
+    if (tls->proxies.key != NULL) {
+        return &tls->proxies;
+    }
+    /* etcd refuses to start a proxy with a common name, which all its clients would act as. */
+    const struct key_owner owner = owner_of(cluster, "", AUTHORITIES + 1 + SCENARIO_MEMBERS_MAX);
+    const struct key_owner signer = authority_of(cluster, tls->clients.signer);
+    struct hosts hosts = {0};
+    struct buf text = {.mem = cluster->mem};
+    add_instances(cluster, APP_GRPC_PROXY, &hosts);
+    key_write(&owner, &text);
+    tls->proxies.key =
+        platform_give_file(cluster->platform, NULL, "proxy-key.pem", buf_cstr(&text));
+    buf_clear(&text);
+    certificate_write(
+        &(struct certificate){&owner, &signer, ++tls->serial, false, hosts.items, hosts.count},
+        &text);
+    tls->proxies.certificate =
+        platform_give_file(cluster->platform, NULL, "proxy-cert.pem", buf_cstr(&text));
+    tls->proxies.authorities = tls->clients.paths.authorities;
+    mem_free(cluster->mem, hosts.items);
+    buf_fini(&text);
+    return &tls->proxies;
 }
 
 uint64_t cluster_tls_repair(struct cluster *cluster)

@@ -22,6 +22,7 @@ struct tls_party {
 struct cluster_tls {
     struct tls_party members[SCENARIO_MEMBERS_MAX];
     struct tls_party clients; /* without TLS its paths are NULL */
+    struct tls_files proxies; /* NULL until they are needed */
     uint64_t serial;          /* of the newest certificate */
     bool doubtful;            /* it counts in journal.bad_link_count */
     size_t fault;             /* index in journal.faults of the one in force; SIZE_MAX: none */

@@ -133,6 +133,10 @@ static void on_slowed(struct task *task, void *data)
         return;
     }
     journal_add_row(journal, ROW_PLAIN, view->name, "never sleeps, so the simulator slows it down");
+    if (process->slowed != NULL) {
+        process->slowed(process);
+        return;
+    }
     if (!view->ever_slowed && journal->options.warn != NULL) {
         struct buf text = {.mem = journal->mem};
         buf_printf(&text, "%s is busy at ", view->name);
@@ -194,18 +198,21 @@ static void on_reported(struct task *task, const struct task_report *report, voi
     }
 }
 
-static const char *endpoints_for(struct timeline *t, const struct who_list *endpoints)
+const char *app_endpoints(struct timeline *t, const struct who_list *endpoints)
 {
     struct buf listed = {.mem = t->mem};
     struct buf secure = {.mem = t->mem};
     struct url url;
     real_add_endpoints(t, &listed);
     const char *urls = endpoints != NULL ? endpoints_of(t, endpoints) : buf_cstr(&listed);
-    if (!journal_has_tls_port(t->journal)) {
+    if (!proxies_serve_tls(t, endpoints)) {
         return urls;
     }
     for (struct slice rest = slice_str(urls); url_parse(slice_cut(&rest, ','), &url) == 0;) {
-        buf_printf(&secure, "https://%s:%d%s", url.host, APPLICATION_TLS_PORT,
+        buf_printf(&secure, "https://%s:%d%s", url.host,
+                   slice_starts_with(slice_str(url.host), INSTANCE_ADDRESS_PREFIX)
+                       ? PROXY_PORT
+                       : APPLICATION_TLS_PORT,
                    rest.len > 0 ? "," : "");
     }
     return buf_cstr(&secure);
@@ -218,11 +225,16 @@ bool app_process_start(struct app_process *process, const char *const *args,
     struct timeline *t = process->timeline;
     const struct tls_files *tls = &t->platform->client_files;
     ARRAY(struct env_var) all = {0};
-    *PUSH(t, all) = (struct env_var){"ETCDCTL_ENDPOINTS", endpoints_for(t, endpoints)};
+    const char *urls = process->endpoint != NULL ? process->endpoint : app_endpoints(t, endpoints);
+    *PUSH(t, all) = (struct env_var){"ETCDCTL_ENDPOINTS", urls};
     if (tls->key != NULL) {
         *PUSH(t, all) = (struct env_var){"ETCDCTL_CACERT", tls->authorities};
         *PUSH(t, all) = (struct env_var){"ETCDCTL_CERT", tls->certificate};
         *PUSH(t, all) = (struct env_var){"ETCDCTL_KEY", tls->key};
+    }
+    if (tls->key != NULL && process->observer != NULL) {
+        /* Its calls are decrypted, which post-quantum keys would prevent. */
+        *PUSH(t, all) = (struct env_var){"GODEBUG", "tlsmlkem=0,tlskyber=0"};
     }
     for (size_t i = 0; i < t->s->app_count; i++) {
         *PUSH(t, all) = app_hosts_var(t, &t->s->apps[i]);
@@ -239,6 +251,7 @@ bool app_process_start(struct app_process *process, const char *const *args,
                                .vars = all.items,
                                .var_count = all.count,
                                .input = process->input,
+                               .keeps_input_open = process->keeps_input_open,
                                .observer = process->observer,
                                .printed = on_line,
                                .slowed = on_slowed,

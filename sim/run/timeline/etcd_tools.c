@@ -1,68 +1,69 @@
-/* Applications that are tools of the etcd under test: how proxies are started, and the check after
- * the settle phase that no tool hangs. */
+/* Applications that are tools of the etcd under test, and the checks that none spins or hangs. */
 #include "base/duration.h"
+#include "base/macros.h"
 #include "instances.h"
+#include "journal/command.h"
 #include "journal/etcdctl.h"
 #include "journal/judging.h"
 #include "scenario/target.h"
+#include "target/target.h"
 
-#define PROXY_PORT 23790
 /* The back-off of gRPC grows with the length of an outage, so that of the timeline is added. */
 #define RECOVERY_NS   MIN_NS
 #define READ_PAUSE_NS SEC_NS
 
-static const char *address_of(const struct instance *proxy)
+/* Returns the name of the proxy, or of the newest command. */
+static const char *name_of(const struct instance *instance)
 {
-    return journal_text(proxy->process.timeline->journal, "%s:%d", proxy->machine->address,
-                        PROXY_PORT);
+    if (instance->etcdctl != NULL) {
+        return etcdctl_last(instance)->name;
+    }
+    return instance->app->tool == APP_GATEWAY ? "gateway" : "grpc-proxy";
 }
 
-static const char *url_of(const struct instance *proxy)
+static void report(struct instance *instance, const char *place, const char *what)
 {
-    return journal_text(proxy->process.timeline->journal, "http://%s", address_of(proxy));
+    struct journal *journal = instance->process.timeline->journal;
+    const char *tail = app_process_tail(&instance->process);
+    rule_broken(
+        journal, RULE_TOOL_HANG,
+        (struct breach){.details = journal_text(journal, "%s: %s", instance->spec->name, what),
+                        .instance = instance->spec->name,
+                        .tail = *tail != '\0' ? tail : NULL,
+                        .place = place});
 }
 
-void proxies_add_urls(struct timeline *t, const struct who_list *list, struct buf *out)
+static void on_slowed(struct app_process *process)
 {
-    for (uint64_t set = instances_resolve(t, list, false); set != 0; set &= set - 1) {
-        buf_printf(out, "%s%s", out->len > 0 ? "," : "",
-                   url_of(&t->instances[__builtin_ctzll(set)]));
+    struct instance *instance = container_of(process, struct instance, process);
+    struct journal *journal = process->timeline->journal;
+    bool has_lost_resolver =
+        instance->option == PROXY_RESOLVER &&
+        strstr(app_process_tail(process), err_text(ERR_ETCD_COMPACTED)) != NULL;
+    const char *place =
+        has_lost_resolver ? RESOLVER_SPINS : journal_text(journal, "%s-spins", name_of(instance));
+    if (!journal_has_failure(journal, rule_at(RULE_TOOL_HANG), place)) {
+        report(instance, place, "never sleeps, so it would use a whole CPU");
     }
 }
 
 void etcd_tool_make(struct instance *instance)
 {
-    struct journal *journal = instance->process.timeline->journal;
+    if (instance->app->tool == APP_NO_TOOL) {
+        return;
+    }
+    instance->process.slowed = on_slowed;
     if (instance->app->tool == APP_ETCDCTL) {
         etcdctl_make(instance);
-    } else if (instance->app->tool == APP_GRPC_PROXY) {
-        *PUSH(journal, journal->calls.proxies) = url_of(instance);
+    } else {
+        proxy_make(instance);
     }
 }
 
 const char *const *etcd_tool_arguments(struct instance *instance)
 {
-    struct timeline *t = instance->process.timeline;
-    bool is_gateway = instance->app->tool == APP_GATEWAY;
-    struct arguments args = {0};
-    if (instance->app->tool == APP_ETCDCTL) {
-        return etcdctl_arguments(instance);
-    }
-    *PUSH(t, args) = t->journal->options.target->path;
-    *PUSH(t, args) = is_gateway ? "gateway" : "grpc-proxy";
-    *PUSH(t, args) = "start";
-    *PUSH(t, args) = journal_text(t->journal, "--listen-addr=%s", address_of(instance));
-    *PUSH(t, args) =
-        journal_text(t->journal, "--endpoints=%s", endpoints_of(t, &instance->spec->endpoints));
-    if (is_gateway) {
-        /* By default the gateway avoids a member for a minute after one failed dial. */
-        *PUSH(t, args) = "--retry-delay=1s";
-    } else {
-        *PUSH(t, args) =
-            journal_text(t->journal, "--advertise-client-url=%s", address_of(instance));
-    }
-    *PUSH(t, args) = NULL;
-    return args.items;
+    return instance->app->tool == APP_ETCDCTL ? etcdctl_arguments(instance)
+                                              : proxy_arguments(instance);
 }
 
 /* After the settle phase ------------------------------------------------------------------------*/
@@ -107,21 +108,57 @@ static void on_read(struct task *task, void *data)
     if (!t->app_checks->awaits_tools) {
         return;
     }
-    proxy->has_served = task->exit_code == 0;
+    proxy->served += task->exit_code == 0;
+    proxy->has_served = proxy->served > 0 && proxy_next_page(proxy) == NULL;
     if (proxy->has_served) {
         rule_held(t->journal, RULE_TOOL_HANG);
         instances_look(t);
     } else {
-        engine_set(t->engine, &proxy->read_due, journal_now(t->journal) + READ_PAUSE_NS);
+        int64_t pause_ns = task->exit_code == 0 ? 0 : READ_PAUSE_NS;
+        engine_set(t->engine, &proxy->read_due, journal_now(t->journal) + pause_ns);
     }
+}
+
+/* The testbed's own client has no TLS in the simulator. */
+static void read_with_etcdctl(struct instance *proxy)
+{
+    struct timeline *t = proxy->process.timeline;
+    const struct tls_files *tls = &t->platform->client_files;
+    const char *password = root_password(&t->journal->calls, proxy->reads++, t->mem);
+    const char *args[] = {
+        target_etcdctl(t->journal->options.target, t->mem),
+        "get",
+        "settle",
+        journal_text(t->journal, "--endpoints=https://%s:%d", proxy->machine->address, PROXY_PORT),
+        journal_text(t->journal, "--cacert=%s", tls->authorities),
+        journal_text(t->journal, "--cert=%s", tls->certificate),
+        journal_text(t->journal, "--key=%s", tls->key),
+        password != NULL ? journal_text(t->journal, "--user=root:%s", password) : "--user="};
+    if (proxy->reader == NULL) {
+        proxy->reader =
+            task_new(t->client_host, journal_text(t->journal, "%s-read", proxy->spec->name));
+    }
+    (void)task_start(proxy->reader, &(struct task_start){.external = true,
+                                                         .args = args,
+                                                         .arg_count = COUNT(args),
+                                                         .ended = on_read,
+                                                         .data = proxy});
 }
 
 static void read_through(struct engine_event *event)
 {
     struct instance *proxy = container_of(event, struct instance, read_due);
     struct timeline *t = proxy->process.timeline;
+    if (proxy->served > 0) {
+        proxy_read_page(proxy, on_read);
+        return;
+    }
+    if (proxy_serves_tls(proxy)) {
+        read_with_etcdctl(proxy);
+        return;
+    }
     const char *words[] = {"get", "settle",
-                           journal_text(t->journal, "--endpoints=%s", url_of(proxy))};
+                           journal_text(t->journal, "--endpoints=%s", proxy_url(proxy))};
     const char *name = journal_text(t->journal, "%s-read-%zu", proxy->spec->name, proxy->reads + 1);
     ctl_launch(t, name, t->settle.set, words, 3, proxy->reads++, on_read, proxy);
 }
@@ -145,25 +182,20 @@ int64_t etcd_tools_await(struct timeline *t)
 
 static void report_hang(struct timeline *t, struct instance *instance, int64_t waited_ns)
 {
-    const char *name = instance->app->tool == APP_GATEWAY ? "gateway" : "grpc-proxy";
-    const char *what = "has served no read";
-    const char *tail = app_process_tail(&instance->process);
+    const char *page = proxy_next_page(instance);
+    const char *what =
+        page != NULL ? journal_text(t->journal, "has not served %s", page) : "has served no read";
     if (instance->etcdctl != NULL) {
         const struct etcdctl_command *c = etcdctl_last(instance);
-        bool is_behind = c->kind == COMMAND_WATCH && !c->signaled;
+        bool is_behind = (c->kind == COMMAND_WATCH || c->kind == COMMAND_MIRROR) && !c->signaled;
         struct buf since = {.mem = t->mem};
         format_time(t->journal, c->started_ns, &since);
-        name = c->name;
         what = journal_text(t->journal, "`%s` from %ss has not %s", c->line, buf_cstr(&since),
                             is_behind ? "caught up" : "ended");
     }
-    const char *text = journal_text(t->journal, "%s: %s, %llds after the cluster has settled",
-                                    instance->spec->name, what, (long long)(waited_ns / SEC_NS));
-    rule_broken(t->journal, RULE_TOOL_HANG,
-                (struct breach){.details = text,
-                                .instance = instance->spec->name,
-                                .tail = *tail != '\0' ? tail : NULL,
-                                .place = name});
+    report(instance, name_of(instance),
+           journal_text(t->journal, "%s, %llds after the cluster has settled", what,
+                        (long long)(waited_ns / SEC_NS)));
 }
 
 void etcd_tools_judge(struct timeline *t, int64_t waited_ns)

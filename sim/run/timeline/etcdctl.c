@@ -1,246 +1,208 @@
 /* An instance of `tool: etcdctl` runs one random command after another until the timeline ends.
  * Commands that never exit by themselves get SIGTERM once they have done their work, so one that
  * is still running at the end of the run hangs. judge/etcdctl.c checks what they have done. */
-#include "journal/etcdctl.h"
+#include "etcdctl.h"
 #include "base/duration.h"
+#include "base/macros.h"
 #include "base/text.h"
-#include "instances.h"
-#include "pb/pb.h"
-#include "pb/rpc.pb-c.h"
+#include "scenario/target.h"
 #include "target/target.h"
 
-/* The groups of `load` are numbered from 1, so a watch of LOAD_KEY_PREFIX sees their keys too. */
-#define KEY_PREFIX  LOAD_KEY_PREFIX "0/"
-#define KEYS        3
 #define LOOK_NS     (200 * MS_NS)
-#define LEASE_USES  3
 #define PIECE_BYTES 65536 /* the simulator passes on a longer line in pieces */
 
-struct etcdctl {
-    struct instance *instance;
-    struct rng rng;
-    struct etcdctl_command *command; /* the newest */
-    uint64_t values;                 /* that it has written */
-    uint64_t lease;                  /* that the next commands use */
-    size_t lease_uses;               /* how many these are */
-    struct engine_event look;        /* whether the command has done its work */
-    bool gives_up;                   /* a claim also ends if it is still waiting */
-    int64_t wanted;                  /* the revision that a watch has to reach; -1: not chosen */
-};
+/* Command lines ---------------------------------------------------------------------------------*/
 
-static struct timeline *timeline_of(const struct etcdctl *e)
-{
-    return e->instance->process.timeline;
-}
-
-static bool one_in(struct etcdctl *e, uint64_t n)
-{
-    return rng_below(&e->rng, n) == 0;
-}
-
-static void look_after(struct etcdctl *e, int64_t wait_ns)
+void etcdctl_look_after(struct etcdctl *e, int64_t wait_ns)
 {
     struct timeline *t = timeline_of(e);
     engine_set(t->engine, &e->look, journal_now(t->journal) + wait_ns);
 }
 
-/* Command lines ---------------------------------------------------------------------------------*/
-
-static const char *draw_key(struct etcdctl *e)
+void etcdctl_add(struct etcdctl *e, const char *format, ...)
 {
-    return e->command->key = journal_text(timeline_of(e)->journal, KEY_PREFIX "%d",
-                                          (int)rng_range(&e->rng, 1, KEYS));
+    struct timeline *t = timeline_of(e);
+    struct buf word = {.mem = t->mem};
+    va_list args;
+    va_start(args, format);
+    buf_vprintf(&word, format, args);
+    va_end(args);
+    *PUSH(t, e->words) = journal_shared(t->journal, slice_str(buf_cstr(&word)));
+    buf_fini(&word);
 }
 
-static const char *next_value(struct etcdctl *e)
+void etcdctl_begin(struct etcdctl *e, enum etcdctl_kind kind, enum call_method method,
+                   const char *words)
 {
-    return e->command->value =
-               journal_text(timeline_of(e)->journal, "%s-%llu", e->instance->spec->name,
-                            (unsigned long long)++e->values);
-}
-
-/* Returns a revision that existed a short or a long while ago. */
-static long long draw_revision(struct etcdctl *e)
-{
-    int64_t newest = known_change(&timeline_of(e)->journal->calls, "", 1, INT64_MAX);
-    int64_t revision = newest - ONE_OF(&e->rng, 0, 1, 5, 30);
-    return revision > 1 ? revision : 1;
-}
-
-static void add_option(struct etcdctl *e, struct buf *line, uint64_t n, const char *option)
-{
-    if (one_in(e, n)) {
-        buf_printf(line, " %s", option);
+    struct timeline *t = timeline_of(e);
+    struct buf name = {.mem = t->mem};
+    for (struct slice rest = slice_str(words); rest.len > 0;) {
+        struct slice word = text_word(&rest);
+        *PUSH(t, e->words) = journal_shared(t->journal, word);
+        buf_printf(&name, "%s%.*s", name.len > 0 ? "-" : "", (int)word.len, (const char *)word.ptr);
     }
+    e->command->kind = kind;
+    e->command->method = method;
+    e->command->name = journal_shared(t->journal, buf_slice(&name));
+    e->command->limit_ns = kind <= COMMAND_INSPECT ? e->command->limit_ns : 0;
+    buf_fini(&name);
 }
 
-static void draw_put(struct etcdctl *e, struct buf *line)
+void etcdctl_expect(struct etcdctl *e, const ProtobufCMessage *request)
 {
-    buf_printf(line, "put %s", draw_key(e));
-    buf_printf(line, " %s", next_value(e));
-    add_option(e, line, 2, "--prev-kv");
+    struct buf packed = {.mem = timeline_of(e)->journal->mem};
+    pb_pack(request, &packed);
+    (void)buf_cstr(&packed); /* an empty request needs an address too */
+    e->command->request = buf_slice(&packed);
 }
 
-static void draw_get(struct etcdctl *e, struct buf *line)
+static void draw_line(struct etcdctl *e)
 {
-    buf_printf(line, "get %s", draw_key(e));
-    add_option(e, line, 3, "--from-key --limit=2");
-    add_option(e, line, 3, "--consistency=s");
-    if (one_in(e, 4)) {
-        buf_printf(line, " --rev=%lld", draw_revision(e));
+    static etcdctl_draw *const draws[ETCDCTL_USES] = {[ETCDCTL_PUT] = etcdctl_put,
+                                                      [ETCDCTL_GET] = etcdctl_get,
+                                                      [ETCDCTL_DEL] = etcdctl_del,
+                                                      [ETCDCTL_TXN] = etcdctl_txn,
+                                                      [ETCDCTL_COMPACTION] = etcdctl_compaction,
+                                                      [ETCDCTL_LEASE] = etcdctl_lease,
+                                                      [ETCDCTL_WATCH] = etcdctl_watch,
+                                                      [ETCDCTL_LOCK] = etcdctl_lock,
+                                                      [ETCDCTL_ELECT] = etcdctl_elect,
+                                                      [ETCDCTL_STATUS] = etcdctl_status,
+                                                      [ETCDCTL_MAINTENANCE] = etcdctl_maintenance,
+                                                      [ETCDCTL_SNAPSHOT] = etcdctl_snapshot,
+                                                      [ETCDCTL_MIRROR] = etcdctl_mirror,
+                                                      [ETCDCTL_MISUSE] = etcdctl_misuse,
+                                                      [ETCDCTL_AUTH] = etcdctl_auth};
+    uint32_t uses = e->instance->app->uses != 0 ? e->instance->app->uses : ETCDCTL_USUAL;
+    etcdctl_draw *draw = e->sequel;
+    while (draw == NULL) {
+        uint64_t use = rng_below(&e->rng, ETCDCTL_USES);
+        draw = (uses >> use & 1) != 0 ? draws[use] : NULL;
     }
+    e->sequel = NULL;
+    draw(e);
 }
 
-static void draw_del(struct etcdctl *e, struct buf *line)
+/* Returns the command as a user would type it, with its input on the same line. */
+static const char *line_of(struct etcdctl *e, const char *binary)
 {
-    buf_printf(line, "del %s", draw_key(e));
-    add_option(e, line, 2, "--prev-kv");
-}
-
-static void draw_txn(struct etcdctl *e, struct buf *line)
-{
-    const char *key = draw_key(e);
-    const char *value = next_value(e);
-    const char *compare = one_in(e, 3) ? "=" : ">";
-    buf_add_str(line, "txn");
-    e->command->limit_ns = 0; /* it ignores --command-timeout */
-    e->instance->process.input = slice_str(journal_text(
-        timeline_of(e)->journal, "version(\"%s\") %s \"0\"\n\nput %s %s\nget %s\n\nget %s\n\n", key,
-        compare, key, value, key, key));
-}
-
-static void draw_compaction(struct etcdctl *e, struct buf *line)
-{
-    e->command->kind = COMMAND_COMPACTION;
-    buf_printf(line, "compaction %lld", draw_revision(e));
-}
-
-static void draw_grant(struct etcdctl *e, struct buf *line)
-{
-    e->command->name = "lease-grant";
-    buf_printf(line, "lease grant %d", (int)rng_range(&e->rng, 2, 5));
-}
-
-/* A lease gets a key, is kept alive, and is then described or revoked. */
-static void draw_lease_use(struct etcdctl *e, struct buf *line)
-{
-    unsigned long long id = e->lease;
-    size_t left = --e->lease_uses;
-    if (left == 2) {
-        draw_put(e, line);
-        buf_printf(line, " --lease=%llx", id);
-    } else if (left == 1) {
-        e->command->kind = COMMAND_KEEP_ALIVE;
-        e->command->name = "lease-keep-alive";
-        buf_printf(line, "lease keep-alive %llx", id);
-        look_after(e, rng_range(&e->rng, SEC_NS, 8 * SEC_NS));
-    } else if (one_in(e, 2)) {
-        e->command->name = "lease-timetolive";
-        buf_printf(line, "lease timetolive %llx --keys", id);
-        e->command->limit_ns = 0; /* it ignores --command-timeout */
-    } else {
-        e->command->name = "lease-revoke";
-        buf_printf(line, "lease revoke %llx", id);
+    struct timeline *t = timeline_of(e);
+    struct buf typed = {.mem = t->mem};
+    struct buf line = {.mem = t->mem};
+    buf_add_str(&typed, strrchr(binary, '/') + 1);
+    ARRAY_EACH (word, e->words) {
+        buf_add_u8(&typed, ' ');
+        text_shell_word(&typed, *word);
     }
-}
-
-static void draw_watch(struct etcdctl *e, struct buf *line)
-{
-    e->command->kind = COMMAND_WATCH;
-    e->command->key = one_in(e, 2) ? LOAD_KEY_PREFIX : one_in(e, 2) ? KEY_PREFIX : draw_key(e);
-    buf_printf(line, "watch --prefix %s", e->command->key);
-    add_option(e, line, 2, "--prev-kv");
-    if (one_in(e, 2)) {
-        int64_t ahead = ONE_OF(&e->rng, 0, 0, 1, 40);
-        buf_printf(line, " --rev=%lld", draw_revision(e) + ahead);
+    buf_add_str(&typed, e->instance->process.input.len > 0 ? " <<< " : "");
+    buf_add_slice(&typed, e->instance->process.input);
+    for (struct slice rest = buf_slice(&typed); rest.len > 0;) {
+        text_printable(&line, slice_cut(&rest, '\n'));
+        buf_add_str(&line, rest.len > 0 ? "\\n" : "");
     }
-    look_after(e, rng_range(&e->rng, SEC_NS, 10 * SEC_NS));
+    const char *text = journal_shared(t->journal, buf_slice(&line));
+    buf_fini(&typed);
+    buf_fini(&line);
+    return text;
 }
 
-static void begin_claim(struct etcdctl *e, const char *name)
+static struct etcdctl_command *command_new(struct etcdctl *e)
 {
-    e->command->kind = COMMAND_CLAIM;
-    e->command->key = name;
-    e->gives_up = one_in(e, 4);
-    look_after(e, rng_range(&e->rng, 100 * MS_NS, 4 * SEC_NS));
+    struct timeline *t = timeline_of(e);
+    struct journal *journal = t->journal;
+    struct etcdctl_command *c = mem_alloc(journal->mem, sizeof(*c));
+    size_t endpoints = etcdctl_endpoint_count(e);
+    bool has_password = e->instance->app->user != NULL;
+    /* It dials and calls. A login may first try each endpoint. */
+    int64_t timeouts = 2 + (has_password ? (int64_t)endpoints : 0);
+    *c = (struct etcdctl_command){.endpoints = 1,
+                                  .has_password = has_password,
+                                  .has_other_endpoints = endpoints > 1,
+                                  .limit_ns = timeouts * ETCDCTL_TIMEOUT_S * SEC_NS,
+                                  .started_ns = journal_now(journal),
+                                  .ended_ns = INT64_MAX,
+                                  .printed.mem = journal->mem,
+                                  .messages.mem = journal->mem};
+    *PUSH(journal, journal->etcdctl_commands) = c;
+    return c;
 }
 
-static void draw_lock(struct etcdctl *e, struct buf *line)
+const char *etcdctl_endpoints(const struct etcdctl *e)
 {
-    buf_printf(line, "lock etcdctl-lock --ttl=%d", (int)rng_range(&e->rng, 2, 5));
-    begin_claim(e, "etcdctl-lock");
+    const char *only = e->instance->process.endpoint;
+    return only != NULL ? only : app_endpoints(timeline_of(e), &e->instance->spec->endpoints);
 }
 
-static void draw_elect(struct etcdctl *e, struct buf *line)
+void etcdctl_pick_endpoint(struct etcdctl *e)
 {
-    buf_printf(line, "elect etcdctl-election %s", next_value(e));
-    begin_claim(e, "etcdctl-election");
-}
-
-static void (*const draws[ETCDCTL_USES])(struct etcdctl *e, struct buf *line) = {
-    [ETCDCTL_PUT] = draw_put,
-    [ETCDCTL_GET] = draw_get,
-    [ETCDCTL_DEL] = draw_del,
-    [ETCDCTL_TXN] = draw_txn,
-    [ETCDCTL_COMPACTION] = draw_compaction,
-    [ETCDCTL_LEASE] = draw_grant,
-    [ETCDCTL_WATCH] = draw_watch,
-    [ETCDCTL_LOCK] = draw_lock,
-    [ETCDCTL_ELECT] = draw_elect};
-
-static void draw_line(struct etcdctl *e, struct buf *line)
-{
-    uint32_t uses = e->instance->app->uses;
-    uint64_t use;
-    if (e->lease_uses > 0) {
-        draw_lease_use(e, line);
-        return;
+    struct slice urls = slice_str(etcdctl_endpoints(e));
+    for (uint64_t skipped = rng_below(&e->rng, etcdctl_endpoint_count(e)); skipped > 0; skipped--) {
+        (void)slice_cut(&urls, ',');
     }
-    do {
-        use = rng_below(&e->rng, ETCDCTL_USES);
-    } while (uses != 0 && (uses >> use & 1) == 0);
-    draws[use](e, line);
+    e->instance->process.endpoint = journal_shared(timeline_of(e)->journal, slice_cut(&urls, ','));
+}
+
+static bool has_simple_tokens(const struct etcdctl *e)
+{
+    const struct scenario *s = timeline_of(e)->s;
+    const char *kind = member_flag(&s->members[0], &s->flags, "auth-token");
+    return e->instance->app->user != NULL && (kind == NULL || strcmp(kind, "simple") == 0);
+}
+
+size_t etcdctl_endpoint_count(const struct etcdctl *e)
+{
+    const char *urls = etcdctl_endpoints(e);
+    size_t count = 1;
+    for (; *urls != '\0'; urls++) {
+        count += *urls == ',';
+    }
+    return count;
 }
 
 const char *const *etcdctl_arguments(struct instance *instance)
 {
+    static const char *const formats[] = {"json", "simple", "fields", "protobuf", "table"};
     struct etcdctl *e = instance->etcdctl;
+    struct app_process *process = &instance->process;
     struct timeline *t = timeline_of(e);
-    struct journal *journal = t->journal;
-    struct buf line = {.mem = t->mem};
+    const struct target *target = t->journal->options.target;
     struct arguments args = {0};
-    if (journal->phase > RUN_TIMELINE) {
+    if (t->journal->phase > RUN_TIMELINE) {
         return NULL;
     }
-    struct call_client *client =
-        call_log_client(&journal->calls, instance->spec->name, SOURCE_TOOL);
-    struct etcdctl_command *c = e->command = mem_alloc(journal->mem, sizeof(*c));
-    *c = (struct etcdctl_command){
-        .client = client,
-        .has_other_endpoints = strchr(endpoints_of(t, &instance->spec->endpoints), ',') != NULL,
-        .limit_ns = 2 * SEC_NS * ETCDCTL_TIMEOUT_S,
-        .started_ns = journal_now(journal),
-        .ended_ns = INT64_MAX,
-        .printed.mem = journal->mem,
-        .messages.mem = journal->mem};
-    *PUSH(journal, journal->etcdctl_commands) = c;
+    process->endpoint = NULL;
+    if (has_simple_tokens(e) && avoids(e, AVOID_TOKEN_ELSEWHERE)) {
+        etcdctl_pick_endpoint(e);
+    }
+    e->previous = e->command;
+    struct etcdctl_command *c = e->command = command_new(e);
     e->wanted = -1;
-    instance->process.observer = &client->observer;
-    instance->process.input = slice_str("");
-    draw_line(e, &line);
-    c->limit_ns = c->kind <= COMMAND_COMPACTION ? c->limit_ns : 0;
-    c->line = journal_text(journal, "etcdctl %s", buf_cstr(&line));
-    journal_add_row(journal, ROW_STORY, instance->spec->name, c->line);
+    e->words.count = 0;
+    process->observer = etcdctl_record(instance, c);
+    process->input = slice_str("");
+    process->keeps_input_open = false;
+    draw_line(e);
 
-    buf_printf(&line, " --write-out=json --dial-timeout=%ds --command-timeout=%ds",
-               ETCDCTL_TIMEOUT_S, ETCDCTL_TIMEOUT_S);
-    *PUSH(t, args) = target_etcdctl(journal->options.target, t->mem);
-    for (struct slice rest = buf_slice(&line); rest.len > 0;) {
-        *PUSH(t, args) = journal_shared(journal, text_word(&rest));
+    bool is_offline = c->kind == COMMAND_INSPECT;
+    *PUSH(t, args) =
+        is_offline ? target_tool(target, TOOL_RESTORE, t->mem) : target_etcdctl(target, t->mem);
+    *PUSH(t, args) = journal_text(t->journal, "--write-out=%s", formats[c->format]);
+    if (!is_offline) {
+        *PUSH(t, args) = journal_text(t->journal, "--dial-timeout=%ds", ETCDCTL_TIMEOUT_S);
+        *PUSH(t, args) = journal_text(t->journal, "--command-timeout=%ds", ETCDCTL_TIMEOUT_S);
+    }
+    if (!is_offline && c->has_password) {
+        *PUSH(t, args) = journal_text(t->journal, "--user=%s", instance->app->user);
+    }
+    ARRAY_EACH (word, e->words) {
+        *PUSH(t, args) = *word;
     }
     *PUSH(t, args) = NULL;
-    c->name = c->name != NULL ? c->name : args.items[1];
-    buf_fini(&line);
+    if (c->format != OUTPUT_JSON) {
+        etcdctl_add(e, "%s", args.items[1]);
+    }
+    c->line = line_of(e, args.items[0]);
+    journal_add_row(t->journal, ROW_STORY, instance->spec->name, c->line);
     return args.items;
 }
 
@@ -248,7 +210,7 @@ const char *const *etcdctl_arguments(struct instance *instance)
 
 static bool has_caught_up(struct etcdctl *e)
 {
-    const struct call_log *log = &timeline_of(e)->journal->calls;
+    const struct call_log *log = e->command->client->log;
     bool has = false;
     if (e->wanted < 0) {
         e->wanted = known_change(log, e->command->key, 1, INT64_MAX);
@@ -261,11 +223,32 @@ static bool has_caught_up(struct etcdctl *e)
     return has;
 }
 
+/* True if the mirror has sent the changes that it had received when its watch had caught up. */
+static bool has_mirrored(struct etcdctl *e)
+{
+    struct buf changes = {.mem = timeline_of(e)->mem};
+    if (e->mirrored_bytes == SIZE_MAX && has_caught_up(e)) {
+        mirror_add_received(e->command, &changes);
+        e->mirrored_bytes = changes.len;
+        buf_clear(&changes);
+    }
+    mirror_add_written(e->command, &changes);
+    bool has = changes.len >= e->mirrored_bytes;
+    buf_fini(&changes);
+    return has;
+}
+
 static bool has_done_its_work(struct etcdctl *e)
 {
     const struct etcdctl_command *c = e->command;
     if (c->kind == COMMAND_WATCH) {
-        return has_caught_up(e);
+        /* An interactive one waits for the next line. */
+        bool is_over =
+            c->is_interactive && text_find(buf_slice(&c->messages), "watch was canceled") >= 0;
+        return is_over || has_caught_up(e);
+    }
+    if (c->kind == COMMAND_MIRROR) {
+        return has_mirrored(e);
     }
     return c->printed.len > 0 || (c->kind == COMMAND_CLAIM && e->gives_up);
 }
@@ -286,14 +269,27 @@ static void on_look(struct engine_event *event)
     if (c->due_ns == 0 && has_done_its_work(e)) {
         c->due_ns = journal_now(timeline_of(e)->journal);
     }
-    look_after(e, LOOK_NS);
+    etcdctl_look_after(e, LOOK_NS);
+}
+
+/* True for a line that etcdctl writes to stderr, which arrives together with stdout. */
+static bool is_message(const struct etcdctl_command *c, const char *line)
+{
+    static const char *const starts[] = {"{\"level\":", "Error: ", "watch was canceled",
+                                         "In etcd v3.6, the operation"};
+    for (size_t i = 0; i < COUNT(starts); i++) {
+        if (slice_starts_with(slice_str(line), starts[i])) {
+            return true;
+        }
+    }
+    return c->format == OUTPUT_JSON && *line != '{';
 }
 
 void etcdctl_read_line(struct instance *instance, const char *line)
 {
     struct etcdctl_command *c = instance->etcdctl->command;
     bool continues = c->printed.len > 0 && c->printed.ptr[c->printed.len - 1] != '\n';
-    if (!continues && (*line != '{' || slice_starts_with(slice_str(line), "{\"level\":"))) {
+    if (!continues && is_message(c, line)) {
         buf_printf(&c->messages, "%s\n", line);
         return;
     }
@@ -305,20 +301,6 @@ void etcdctl_read_line(struct instance *instance, const char *line)
 void etcdctl_note_pause(struct instance *instance)
 {
     instance->etcdctl->command->disturbed = true;
-}
-
-static void take_lease(struct etcdctl *e)
-{
-    struct mem *mem = timeline_of(e)->mem;
-    for (const struct call *call = NULL; (call = etcdctl_next_call(e->command, call)) != NULL;) {
-        Etcdserverpb__LeaseGrantResponse *granted =
-            call->method == METHOD_LEASE_GRANT ? call_response(call, mem) : NULL;
-        if (granted != NULL) {
-            e->lease = (uint64_t)granted->id;
-            e->lease_uses = LEASE_USES;
-            pb_free(mem, &granted->base);
-        }
-    }
 }
 
 int64_t etcdctl_ended(struct instance *instance)
@@ -333,17 +315,17 @@ int64_t etcdctl_ended(struct instance *instance)
     c->due_ns = instance->doomed ? 0 : c->due_ns;
     c->signaled = c->signaled || instance->doomed;
     c->disturbed = c->disturbed || process->view->clock_changed;
+    if (c->kind == COMMAND_RENEWAL && !c->signaled) {
+        c->due_ns = c->ended_ns;
+    }
     if (process->panic.len > 0 || process->crash.signal != 0) {
-        c->signaled = true; /* it has no result to check */
-        c->due_ns = 0;
-        app_process_fail(process, RULE_INSTANCE_EXIT,
-                         journal_text(journal, "%s: `%s` crashed", instance->spec->name, c->line),
-                         "");
+        c->panic = journal_copy(journal, slice_str(app_process_tail(process)));
     }
-    if (c->kind == COMMAND_UNARY) {
-        take_lease(e);
+    if (e->follow_up != NULL) {
+        e->follow_up(e);
+        e->follow_up = NULL;
     }
-    return e->lease_uses > 0 ? 0 : rng_range(&e->rng, 100 * MS_NS, 1500 * MS_NS);
+    return e->sequel != NULL ? 0 : rng_range(&e->rng, 100 * MS_NS, 1500 * MS_NS);
 }
 
 const struct etcdctl_command *etcdctl_last(const struct instance *instance)

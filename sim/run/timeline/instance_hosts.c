@@ -5,7 +5,7 @@
 
 const char *instance_address(struct timeline *t, size_t index)
 {
-    return journal_text(t->journal, "10.254.255.%zu", index + 1);
+    return journal_text(t->journal, INSTANCE_ADDRESS_PREFIX "%zu", index + 1);
 }
 
 void instances_publish(struct timeline *t)

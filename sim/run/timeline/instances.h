@@ -61,6 +61,9 @@ struct app_process {
     bool (*read)(struct app_process *process, const char *line);
     struct observer *observer; /* receives the calls of the next process; may be NULL */
     struct slice input;        /* of the next process */
+    bool keeps_input_open;
+    const char *endpoint; /* the only one of the next process; NULL: it has the usual ones */
+    void (*slowed)(struct app_process *process); /* it never sleeps; may be NULL */
     void (*ended)(struct app_process *process);
 };
 
@@ -83,8 +86,14 @@ struct instance {
     int64_t wall_offset_ns;
     uint64_t finally_left;   /* the patterns of `finally` for which the run waits */
     struct etcdctl *etcdctl; /* NULL: the instance runs another program */
+    enum proxy_option option;
+    /* The calls as the clients of a proxy see them; NULL: they are those of the journal. */
+    struct call_log *own_calls;
     /* Of a proxy, after the settle phase. */
-    bool has_served;
+    struct task *reader; /* etcdctl, if the proxy serves TLS */
+    struct task *page_reader;
+    size_t served;   /* how many of its requests: a read, and then its pages */
+    bool has_served; /* all of them */
     size_t reads;
     struct engine_event read_due;
 };
@@ -128,6 +137,8 @@ void app_process_init(struct app_process *process, struct timeline *t, size_t in
 bool app_process_start(struct app_process *process, const char *const *args,
                        const struct who_list *endpoints, const struct env_var *vars,
                        size_t var_count);
+/* Returns the URLs at which an application reaches these members or proxies; NULL: all members. */
+const char *app_endpoints(struct timeline *t, const struct who_list *endpoints);
 /* Records the state in the view, with the line that has led to it; NULL: there is none. */
 void app_process_note(struct app_process *process, const char *line);
 /* Returns the last lines of the newest process. */
@@ -175,6 +186,26 @@ void app_reports_end(struct app_process *process);
 /* app_settle.c */
 /* Stops the event loop if it has waited for instances, and these have printed or ended. */
 void instances_look(struct timeline *t);
+
+/* proxies.c */
+#define PROXY_PORT         23790
+#define PROXY_METRICS_PORT 23791
+
+void proxy_make(struct instance *proxy);
+const char *const *proxy_arguments(struct instance *proxy);
+/* Returns the URL that stands for the proxy in the journal, whether or not it serves TLS. */
+const char *proxy_url(const struct instance *proxy);
+/* True if the run has client TLS, and no proxy of the list (NULL: none) has to do without it. */
+bool proxies_serve_tls(const struct timeline *t, const struct who_list *list);
+bool proxy_serves_tls(const struct instance *proxy);
+/* Returns the prefix that the proxy gives to all keys; NULL: none. */
+const char *proxy_namespace(const struct instance *proxy);
+
+/* proxy_pages.c */
+/* Returns the path of the page that the proxy has to serve next; NULL: none. */
+const char *proxy_next_page(const struct instance *proxy);
+/* Starts a client for that page, which exits with 0 if the page is good. */
+void proxy_read_page(struct instance *proxy, void (*ended)(struct task *task, void *proxy));
 
 /* etcd_tools.c */
 /* Prepares an instance of a tool. */

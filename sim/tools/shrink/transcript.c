@@ -53,7 +53,7 @@ static void join_attempts(struct transcript *t)
     }
     for (size_t i = 0; i < log->calls.count; i++) {
         const struct call_route *route = log->calls.items[i].route;
-        if (route->user != NULL) {
+        if (route->login != CALL_NONE) {
             t->requests[t->requests[route->login].first].logs_in = true;
         }
     }
@@ -146,7 +146,7 @@ static void add_request(struct transcript *t, struct request *r)
         .streams = method < SCRIPT_STREAMS,
         .window = LOAD_WINDOW,
         .via = member != SIZE_MAX ? copy_of(t->mem, t->journal->s->members[member].name) : NULL,
-        .user = r->sent->route->user != NULL ? user_of(t, r->sent->route) : NULL,
+        .user = r->sent->route->login != CALL_NONE ? user_of(t, r->sent->route) : NULL,
         .needs_leader = first->needs_leader,
         .seen.end_ns = ended ? journal_time(t->journal, last->end_ns) : INT64_MAX};
     if (!item.streams && last->end == CALL_END_ABANDONED) {

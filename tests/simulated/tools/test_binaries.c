@@ -50,6 +50,24 @@ static void expect(const char *text, const char *binary, const char *function, e
     teardown(&f);
 }
 
+/* Runs the scenario on the unchanged etcd, which may only show its known bugs. */
+static void assert_passes_with_cases(struct fixture *f, const enum rule_name *rules, size_t count)
+{
+    go_on(f, "sim:etcd");
+    ARRAY_EACH (failure, f->run->journal->failures) {
+        if (failure->match.bug == NULL) {
+            fail_msg("%s", failure->text);
+        }
+    }
+    for (size_t i = 0; i < count; i++) {
+        const struct rule_tally *tally = &f->run->journal->tally;
+        if (tally->rules[rules[i]].held + tally->rules[rules[i]].broken == 0) {
+            fail_msg("%s had no case", rule_at(rules[i])->id);
+        }
+    }
+    teardown(f);
+}
+
 static void test_unchanged_tools_pass_and_each_rule_has_cases(void **state)
 {
     static const enum rule_name rules[] = {RULE_ETCDCTL_OUTPUT, RULE_ETCDCTL_WATCH,
@@ -66,19 +84,7 @@ static void test_unchanged_tools_pass_and_each_rule_has_cases(void **state)
               "timeline: [{at: 1500ms, crash: gateway, for: 100ms}]\n"
               "until: 4s\n",
           false);
-    go_on(&f, "sim:etcd");
-    ARRAY_EACH (failure, f.run->journal->failures) {
-        if (failure->match.bug == NULL) {
-            fail_msg("%s", failure->text);
-        }
-    }
-    for (size_t i = 0; i < COUNT(rules); i++) {
-        const struct rule_tally *tally = &f.run->journal->tally;
-        if (tally->rules[rules[i]].held + tally->rules[rules[i]].broken == 0) {
-            fail_msg("%s had no case", rule_at(rules[i])->id);
-        }
-    }
-    teardown(&f);
+    assert_passes_with_cases(&f, rules, COUNT(rules));
 }
 
 static void test_two_holders_of_a_lock_are_found(void **state)
@@ -92,7 +98,7 @@ static void test_two_holders_of_a_lock_are_found(void **state)
 static void test_a_missing_output_is_found(void **state)
 {
     (void)state;
-    expect(ONE "apps: {c: {tool: etcdctl, commands: put}}\nuntil: 1s\n", "etcdctl",
+    expect(ONE "apps: {c: {tool: etcdctl, commands: put, instances: 8}}\nuntil: 1s\n", "etcdctl",
            "command.printJSON", FUNCTION_DOES_NOTHING, "etcdctl/output/put", "printed: nothing");
     BROKEN(RULE_ETCDCTL_OUTPUT);
 }
@@ -126,6 +132,68 @@ static void test_a_wrong_response_of_the_proxy_is_found(void **state)
            FUNCTION_DOES_NOTHING, "linearizability/lost-write", "is missing");
 }
 
+/* Without the decrypted calls, each command would have succeeded without a response. */
+static void test_calls_over_tls_are_read_and_checked(void **state)
+{
+    static const enum rule_name rules[] = {RULE_ETCDCTL_OUTPUT, RULE_SAME_REVISION};
+    struct fixture f;
+    (void)state;
+    setup(&f,
+          ONE "tls: true\napps:\n"
+              "  proxy: {tool: grpc-proxy, options: namespace}\n"
+              "  gateway: {tool: gateway}\n"
+              "  inside: {tool: etcdctl, commands: [put, get], endpoints: proxy}\n"
+              "  outside: {tool: etcdctl, commands: [put, get], endpoints: gateway}\n"
+              "  operator: {tool: etcdctl, commands: [status, snapshot]}\n"
+              "avoid: [headerless-fields]\nuntil: 3s\n",
+          false);
+    assert_passes_with_cases(&f, rules, COUNT(rules));
+}
+
+static void test_a_forbidden_command_that_succeeds_is_found(void **state)
+{
+#define WITHOUT_ROLE(key)                                                                          \
+    ONE "tls: true\nflags: {bcrypt-cost: 4}\nuntil: 1s\n"                                          \
+        "apps: {c: {tool: etcdctl, running: 0, commands: del" key "}}\n"                           \
+        "timeline:\n"                                                                              \
+        "  - {at: 0s, calls: [{UserAdd: {name: root, password: r}}, {UserGrantRole: {user: root, " \
+        "role: root}},\n"                                                                          \
+        "     {UserAdd: {name: client, password: c}}, {UserAdd: {name: ann, password: a}}, "       \
+        "{AuthEnable: {}}]}\n"                                                                     \
+        "  - {start: c}\n"
+    const char *check = "auth.(*authStore).isOpPermitted";
+    (void)state;
+    expect(WITHOUT_ROLE(""), "etcd", check, FUNCTION_DOES_NOTHING, "auth/permitted", "client");
+    expect(WITHOUT_ROLE(", user: 'ann:a'"), "etcd", check, FUNCTION_DOES_NOTHING, "auth/permitted",
+           "ann");
+}
+
+static void test_a_proxy_that_never_invalidates_its_cache_is_found(void **state)
+{
+    (void)state;
+    expect(ONE
+           "apps: {p: {tool: grpc-proxy}}\nuntil: 3s\n"
+           "load: {endpoints: p, keys: 1, rate: 30/s open, mix: {put: 1, get-serializable: 2}}\n",
+           "etcd", "cache.(*cache).Invalidate", FUNCTION_DOES_NOTHING, "proxy/cache/serializable",
+           "had acknowledged the write");
+}
+
+static void test_a_proxy_without_its_health_page_is_found(void **state)
+{
+    (void)state;
+    expect(ONE "apps: {p: {tool: grpc-proxy}}\nload: {rate: 5/s}\nuntil: 1s\n", "etcd",
+           "grpcproxy.checkHealth", FUNCTION_HANGS, "tool/hang/grpc-proxy",
+           "has not served /health");
+}
+
+static void test_a_snapshot_status_without_output_is_found(void **state)
+{
+    (void)state;
+    expect(ONE "apps: {c: {tool: etcdctl, commands: snapshot}}\nuntil: 1s\n", "etcdctl",
+           "etcdutl.printJSON|command.printJSON", FUNCTION_DOES_NOTHING,
+           "etcdctl/output/snapshot-status", "totalSize");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -135,6 +203,11 @@ int main(void)
         cmocka_unit_test(test_a_lease_that_is_not_renewed_is_found),
         cmocka_unit_test(test_a_command_and_a_gateway_that_hang_are_found),
         cmocka_unit_test(test_a_wrong_response_of_the_proxy_is_found),
+        cmocka_unit_test(test_calls_over_tls_are_read_and_checked),
+        cmocka_unit_test(test_a_forbidden_command_that_succeeds_is_found),
+        cmocka_unit_test(test_a_proxy_that_never_invalidates_its_cache_is_found),
+        cmocka_unit_test(test_a_proxy_without_its_health_page_is_found),
+        cmocka_unit_test(test_a_snapshot_status_without_output_is_found),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

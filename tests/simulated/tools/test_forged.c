@@ -17,6 +17,9 @@ struct forgery {
     struct call_client *client;
     struct etcdctl_command command;
     const struct client_method *method; /* of the open call */
+    const char *endpoint;
+    const void *call;  /* identifies the next call */
+    const void *login; /* likewise, the login whose token it has; NULL: none */
 };
 
 /* The run has put the key `a` at the revisions 2, 3 and 4. */
@@ -28,26 +31,34 @@ static void begin(struct forgery *g, enum etcdctl_kind kind)
           false);
     go(&g->f);
     g->journal = g->f.run->journal;
+    g->endpoint = "http://10.0.0.1:2379";
+    g->call = g;
+    g->login = NULL;
     g->target = (struct target){.version = "etcd 3.5.30"};
     g->client = call_log_client(&g->journal->calls, "c", SOURCE_TOOL);
-    g->command = (struct etcdctl_command){.kind = kind,
-                                          .name = "command",
-                                          .line = "etcdctl command",
-                                          .key = "a",
-                                          .client = g->client,
-                                          .has_other_endpoints = true,
-                                          .started_ns = journal_now(g->journal),
-                                          .ended_ns = journal_now(g->journal),
-                                          .signaled = kind == COMMAND_WATCH,
-                                          .printed.mem = g->journal->mem,
-                                          .messages.mem = g->journal->mem};
+    g->command =
+        (struct etcdctl_command){.kind = kind,
+                                 .name = "command",
+                                 .line = "etcdctl command",
+                                 .key = "a",
+                                 .method = kind == COMMAND_UNARY ? METHOD_PUT : METHOD_WATCH,
+                                 .endpoints = 1,
+                                 .client = g->client,
+                                 .has_other_endpoints = true,
+                                 .started_ns = journal_now(g->journal),
+                                 .ended_ns = journal_now(g->journal),
+                                 .signaled = kind == COMMAND_WATCH,
+                                 .printed.mem = g->journal->mem,
+                                 .messages.mem = g->journal->mem};
 }
 
 static void tell(struct forgery *g, struct client_event event)
 {
-    event.call = g;
+    event.call = g->call;
     event.method = g->method;
-    event.endpoint = "http://10.0.0.1:2379";
+    event.endpoint = g->endpoint;
+    event.user = g->login != NULL ? "ann" : NULL;
+    event.login = g->login;
     g->client->observer.call(&g->client->observer, &event);
 }
 
@@ -71,6 +82,12 @@ static void open_call(struct forgery *g, const struct client_method *method, con
 static void receive(struct forgery *g, const char *response)
 {
     tell(g, (struct client_event){.kind = CLIENT_MESSAGE_IN,
+                                  .bytes = packed(g, g->method->response, response)});
+}
+
+static void respond(struct forgery *g, const char *response)
+{
+    tell(g, (struct client_event){.kind = CLIENT_FINISHED,
                                   .bytes = packed(g, g->method->response, response)});
 }
 
@@ -104,6 +121,7 @@ static const char *end(struct forgery *g, const char *fingerprint)
     *PUSH(journal, journal->etcdctl_commands) = &g->command;
     journal->options.target = &g->target;
     judge_etcdctl(&(struct facts){.journal = journal});
+    judge_proxy_cache(&(struct facts){.journal = journal});
     journal->options.target = NULL;
     evidence_note(&journal->tally);
     assert_int_equal(journal->failures.count, fingerprint != NULL);
@@ -209,6 +227,194 @@ static void test_a_lease_is_renewed_and_kept_for_its_ttl(void **state)
     keep_alive(3 * SEC_NS, "etcdctl/keep-alive/idle");
 }
 
+static void test_a_request_has_to_be_that_of_the_command_line(void **state)
+{
+    (void)state;
+    for (int differs = 0; differs < 2; differs++) {
+        struct forgery g;
+        begin(&g, COMMAND_UNARY);
+        g.command.code = 1;
+        g.command.request = packed(&g, client_put.request, "{\"key\":\"YQ==\",\"prev_kv\":true}");
+        open_call(&g, &client_put,
+                  differs ? "{\"key\":\"YQ==\"}" : "{\"key\":\"YQ==\",\"prev_kv\":true}");
+        fail_call(&g, "connection lost");
+        end(&g, differs ? "etcdctl/output/command-request" : NULL);
+    }
+}
+
+static void test_each_format_has_to_show_the_response(void **state)
+{
+#define FIELDS(version)                                                                            \
+    "\"Revision\" : 4\n\"PrevKey\" : \"a\"\n\"PrevCreateRevision\" : 0\n\"PrevModRevision\" : 0\n" \
+    "\"PrevVersion\" : " version "\n\"PrevValue\" : \"x\"\n\"PrevLease\" : 0\n"
+    static const struct {
+        enum etcdctl_format format;
+        const char *right;
+        const char *wrong;
+    } cases[] = {
+        {OUTPUT_SIMPLE, "OK\na\nx\n", "OK\nx\na\n"},
+        {OUTPUT_SIMPLE, "OK\na\nx\n", "OK\na\nx\nx\n"},
+        {OUTPUT_FIELDS, FIELDS("2"), FIELDS("21")},
+        {OUTPUT_PROTOBUF, "\n\2\30\4\22\10\n\1a \2*\1x\n", "\n\2\30\4\n"},
+    };
+    (void)state;
+    for (size_t i = 0; i < 2 * sizeof(cases) / sizeof(cases[0]); i++) {
+        struct forgery g;
+        begin(&g, COMMAND_UNARY);
+        g.command.format = cases[i / 2].format;
+        open_call(&g, &client_put, "{\"key\":\"YQ==\"}");
+        respond(&g, "{\"header\":{\"revision\":4},\"prev_kv\":{\"key\":\"YQ==\",\"version\":2,"
+                    "\"value\":\"eA==\"}}");
+        buf_add_str(&g.command.printed, i % 2 == 0 ? cases[i / 2].right : cases[i / 2].wrong);
+        end(&g, i % 2 == 0 ? NULL : "etcdctl/output/command");
+    }
+}
+
+static void test_a_report_covers_each_endpoint(void **state)
+{
+    static const struct {
+        const char *second; /* the endpoint of the second call */
+        const char *printed;
+        int code;
+        bool is_right;
+    } cases[] = {{"http://10.0.0.2:2379", "71\n72\n", 0, true},
+                 {"http://10.0.0.1:2379", "71\n72\n", 0, false},
+                 {"http://10.0.0.2:2379", "71\n71\n", 0, false},
+                 {"http://10.0.0.2:2379", "71\n72\n", 1, false}};
+    (void)state;
+    for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+        struct forgery g;
+        begin(&g, COMMAND_REPORT);
+        g.command.method = METHOD_HASH_KV;
+        g.command.endpoints = 2;
+        g.command.code = cases[i].code;
+        open_call(&g, &client_hash_kv, "{}");
+        respond(&g, "{\"hash\":71}");
+        g.endpoint = cases[i].second;
+        open_call(&g, &client_hash_kv, "{}");
+        respond(&g, "{\"hash\":72}");
+        buf_add_str(&g.command.printed, cases[i].printed);
+        end(&g, cases[i].is_right ? NULL : "etcdctl/output/command");
+    }
+}
+
+static void test_a_mirror_writes_what_it_has_received(void **state)
+{
+    (void)state;
+    for (int differs = 0; differs < 2; differs++) {
+        struct forgery g;
+        begin(&g, COMMAND_MIRROR);
+        g.command.destination = "b";
+        watch(&g, 2, 4, 2);
+        open_call(&g, &client_put, differs ? "{\"key\":\"YQ==\"}" : "{\"key\":\"Yg==\"}");
+        respond(&g, "{}");
+        end(&g, differs ? "etcdctl/output/command" : NULL);
+    }
+}
+
+static void test_a_mistyped_command_has_to_fail(void **state)
+{
+    (void)state;
+    for (int code = 0; code < 2; code++) {
+        struct forgery g;
+        begin(&g, COMMAND_MISUSE);
+        g.command.code = code;
+        buf_add_str(&g.command.messages, "Error: bad\n");
+        end(&g, code == 0 ? "etcdctl/output/command" : NULL);
+    }
+}
+
+static void log_in(struct forgery *g, const void *login)
+{
+    g->call = login;
+    open_call(g, &client_authenticate, "{\"name\":\"ann\"}");
+    respond(g, "{\"token\":\"t\"}");
+    g->call = g;
+}
+
+/* A put is rejected for token 1, and is repeated with this one after a login; 0: it is not. */
+static void put_after_rejection(size_t token, const char *fingerprint)
+{
+    struct forgery g;
+    const char logins[2] = {0};
+    begin(&g, COMMAND_UNARY);
+    g.command.has_password = true;
+    g.command.code = 1;
+    log_in(&g, &logins[0]);
+    g.login = &logins[0];
+    open_call(&g, &client_put, "{}");
+    fail_call(&g, err_text(ERR_ETCD_AUTH_TOKEN));
+    if (token != 0) {
+        log_in(&g, &logins[1]);
+        g.login = &logins[token - 1];
+        open_call(&g, &client_put, "{}");
+        fail_call(&g, "connection lost");
+    }
+    end(&g, fingerprint);
+}
+
+static void test_a_rejected_token_is_replaced(void **state)
+{
+    (void)state;
+    put_after_rejection(2, NULL);
+    put_after_rejection(1, "etcdctl/login/old-token");
+    put_after_rejection(0, "etcdctl/login/command");
+    BROKEN(RULE_ETCDCTL_LOGIN);
+}
+
+static void test_a_token_is_dropped_once_authentication_is_off(void **state)
+{
+    (void)state;
+    for (int keeps = 0; keeps < 2; keeps++) {
+        struct forgery g;
+        begin(&g, COMMAND_WATCH);
+        g.command.has_password = true;
+        log_in(&g, &keeps);
+        open_call(&g, &client_authenticate, "{}");
+        fail_call(&g, err_text(ERR_ETCD_AUTH_OFF));
+        g.login = keeps ? &keeps : NULL;
+        open_call(&g, &client_watch, "{}");
+        fail_call(&g, err_text(keeps ? ERR_ETCD_AUTH_TOKEN : ERR_ETCD_USER_EMPTY));
+        end(&g, keeps ? "etcdctl/login/after-disable" : NULL);
+    }
+}
+
+static void read_serializably(struct forgery *g, int member, int revision)
+{
+    open_call(g, &client_range, "{\"key\":\"YQ==\",\"serializable\":true}");
+    respond(g, journal_text(g->journal, "{\"header\":{\"member_id\":%d,\"revision\":%d}}", member,
+                            revision));
+}
+
+static void test_a_proxy_does_not_serve_what_it_has_overwritten(void **state)
+{
+    static const struct {
+        bool overlaps; /* another read runs during the write of revision 5 at member 1 */
+        int member, revision;
+        const char *fingerprint;
+    } cases[] = {{false, 1, 5, NULL},
+                 {false, 2, 4, NULL},
+                 {true, 1, 4, NULL},
+                 {false, 1, 4, "proxy/cache/serializable"}};
+    (void)state;
+    for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+        struct forgery g;
+        begin(&g, COMMAND_CLAIM);
+        *PUSH(g.journal, g.journal->calls.proxies) = g.endpoint;
+        open_call(&g, &client_put, "{\"key\":\"YQ==\"}");
+        if (cases[i].overlaps) {
+            g.call = cases;
+            read_serializably(&g, 1, 4);
+            g.call = &g;
+            g.method = &client_put;
+        }
+        respond(&g, "{\"header\":{\"member_id\":1,\"revision\":5}}");
+        read_serializably(&g, cases[i].member, cases[i].revision);
+        end(&g, cases[i].fingerprint);
+    }
+    BROKEN(RULE_PROXY_CACHE);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -217,6 +423,14 @@ int main(void)
         cmocka_unit_test(test_a_watch_prints_what_it_has_received),
         cmocka_unit_test(test_only_a_refused_write_is_repeated),
         cmocka_unit_test(test_a_lease_is_renewed_and_kept_for_its_ttl),
+        cmocka_unit_test(test_a_request_has_to_be_that_of_the_command_line),
+        cmocka_unit_test(test_each_format_has_to_show_the_response),
+        cmocka_unit_test(test_a_report_covers_each_endpoint),
+        cmocka_unit_test(test_a_mirror_writes_what_it_has_received),
+        cmocka_unit_test(test_a_mistyped_command_has_to_fail),
+        cmocka_unit_test(test_a_rejected_token_is_replaced),
+        cmocka_unit_test(test_a_token_is_dropped_once_authentication_is_off),
+        cmocka_unit_test(test_a_proxy_does_not_serve_what_it_has_overwritten),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

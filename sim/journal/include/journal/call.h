@@ -113,8 +113,8 @@ struct call_client {
 struct call_route {
     const struct call_client *client;
     const char *endpoint; /* as the client was given it; NULL: the call was not sent */
-    const char *user;     /* the user whose token was sent; NULL: none */
-    uint32_t login;       /* with a user: index of the Authenticate call that returned the token */
+    const char *user;     /* the user whose token or certificate was sent; NULL: none */
+    uint32_t login;       /* index of the Authenticate call that returned the token, or CALL_NONE */
     bool proxied;         /* the endpoint is etcd's gRPC proxy */
 };
 

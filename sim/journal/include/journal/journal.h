@@ -143,6 +143,7 @@ struct journal {
     ARRAY(struct instance_event) instance_events;
     ARRAY(struct app_goal) goals;
     ARRAY(struct etcdctl_command *) etcdctl_commands; /* see journal/etcdctl.h */
+    bool has_writing_proxy;        /* a gRPC proxy makes writes that are not in `calls` */
     ARRAY(const char *) app_calls; /* the lines of the history that applications have written */
     const char *app_history;       /* the verdict on those calls, in words; NULL: none */
     ARRAY(struct clock_jump) jumps;
@@ -216,8 +217,10 @@ static inline bool journal_has_applications(const struct journal *journal)
 static inline bool has_other_clients(const struct journal *journal)
 {
     return journal->options.apps.beside != NULL || journal->options.console != NULL ||
-           journal->s->app_count > scenario_tool_count(journal->s);
+           journal->s->app_count > scenario_tool_count(journal->s) || journal->has_writing_proxy;
 }
+
+#define INSTANCE_ADDRESS_PREFIX "10.254.255." /* the index of the instance, plus 1, follows */
 
 /* In the simulator the testbed's own clients have no TLS, so applications get it at a further port.
  */

@@ -53,15 +53,36 @@ enum etcdctl_use {
     ETCDCTL_WATCH,
     ETCDCTL_LOCK,
     ETCDCTL_ELECT,
+    ETCDCTL_STATUS,
+    ETCDCTL_MAINTENANCE,
+    ETCDCTL_SNAPSHOT,
+    ETCDCTL_MIRROR,
+    ETCDCTL_MISUSE,
+    ETCDCTL_AUTH,
     ETCDCTL_USES
+};
+
+/* What it does without `commands`. */
+#define ETCDCTL_USUAL ((UINT32_C(1) << ETCDCTL_STATUS) - 1)
+
+/* How a gRPC proxy can be configured. */
+enum proxy_option {
+    PROXY_PLAIN,
+    PROXY_ORDERING,
+    PROXY_RESOLVER,
+    PROXY_NAMESPACE,
+    PROXY_LEASING, /* within a namespace */
+    PROXY_OPTIONS
 };
 
 struct app_spec {
     const char *name;
     struct position at;
     enum app_tool tool;
-    uint32_t uses; /* of etcdctl: a bit for each enum etcdctl_use; 0: all */
-    size_t first;  /* index of its first instance in scenario.instances; the others follow */
+    uint32_t uses;    /* of etcdctl: a bit for each enum etcdctl_use; 0: ETCDCTL_USUAL */
+    const char *user; /* of etcdctl: NAME:PASSWORD, or NULL */
+    uint32_t options; /* of a gRPC proxy: a bit for each enum proxy_option that seeds pick from */
+    size_t first;     /* index of its first instance in scenario.instances; the others follow */
     uint64_t count;
     uint64_t running;                /* so many instances start at 0s; steps start the others */
     const char *patterns[APP_SIGNS]; /* extended regular expressions of POSIX; NULL: none */
@@ -114,6 +135,10 @@ struct scenario;
 
 /* Returns how many applications of the scenario are tools of etcd. */
 size_t scenario_tool_count(const struct scenario *s);
+/* Returns how many items of the list are the application with this index, or its instances. */
+size_t app_mentions(const struct scenario *s, size_t app, const struct who_list *list);
+/* True if clients of `load` connect to the application with this index. */
+bool app_serves_load(const struct scenario *s, size_t app);
 /* Returns the command line of the application with this name; NULL: none was given. */
 const char *app_commands_find(const struct app_commands *commands, const char *name);
 /* Appends `PATH:LINE:COLUMN: text` for each application without a command. Returns their number. */

@@ -5,6 +5,8 @@
 
 #include "cluster/cluster.h"
 
+#define TLS_CLIENT_NAME "client" /* the common name in the certificate of the clients */
+
 /* Members, and perhaps the clients, which all have the same files. */
 struct tls_owners {
     uint64_t members;
@@ -16,6 +18,8 @@ void cluster_tls_init(struct cluster *cluster);
 /* Replaces files as the action says; those of clients only if they use TLS. */
 void cluster_tls_change(struct cluster *cluster, struct tls_owners owners,
                         const struct tls_action *action);
+/* Returns the files with which etcd's gRPC proxies serve and connect. Clients have to use TLS. */
+const struct tls_files *cluster_tls_proxy_files(struct cluster *cluster);
 /* If anybody could refuse a certificate, lets all trust both authorities, and gives all a valid
  * certificate from the one that more processes trust. Returns the running members that only accept
  * it after a restart. */

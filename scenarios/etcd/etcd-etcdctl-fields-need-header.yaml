@@ -1,0 +1,9 @@
+version: 1
+scenario: etcd-etcdctl-fields-need-header
+about: |
+  The client library makes the response to `alarm disarm` itself, without a header. etcdctl panics if it is to print
+  that response with --write-out=fields.
+members: [n1]
+apps:
+  operator: {tool: etcdctl, instances: 6, commands: maintenance}
+until: 6s

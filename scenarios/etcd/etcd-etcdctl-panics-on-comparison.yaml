@@ -1,0 +1,10 @@
+version: 1
+scenario: etcd-etcdctl-panics-on-comparison
+about: |
+  etcdctl passes the value of a comparison such as lease("k") = "0" to the client library as a string, and the library
+  panics.
+members: [n1]
+apps:
+  writer: {tool: etcdctl, instances: 4, commands: txn}
+avoid: [single-quotes]
+until: 5s

@@ -1,0 +1,35 @@
+version: 1
+scenario: hunt-etcdctl-auth
+about: |
+  etcdctl works with a password and with a client certificate. Simple tokens expire, users and roles change, and
+  authentication is turned off and on, while watches, keep-alives and locks run and members fail.
+members: 3
+tls: true
+flags: {auth-token-ttl: 2, bcrypt-cost: 4}
+apps:
+  admin: {tool: etcdctl, running: 0, user: "root:secret", commands: auth}
+  sessions: {tool: etcdctl, running: 0, instances: 2, user: "ann:secret", commands: [watch, lease, lock]}
+  keys: {tool: etcdctl, running: 0, user: "ann:secret", commands: [put, get, txn, status]}
+  certified: {tool: etcdctl, running: 0}
+timeline:
+  - at: 0s
+    calls:
+      - {UserAdd: {name: root, password: secret}}
+      - {UserGrantRole: {user: root, role: root}}
+      - {UserAdd: {name: ann, password: secret}}
+      - {UserAdd: {name: client, options: {no_password: true}}}
+      - {RoleAdd: {name: ann}}
+      - {RoleAdd: {name: client}}
+      - {RoleGrantPermission: {name: ann, perm: {permType: READWRITE, key: load-, range_end: load.}}}
+      - {RoleGrantPermission: {name: ann, perm: {permType: READWRITE, key: etcdctl-, range_end: etcdctl.}}}
+      - {RoleGrantPermission: {name: client, perm: {permType: READWRITE, key: load-, range_end: load.}}}
+      - {UserGrantRole: {user: ann, role: ann}}
+      - {UserGrantRole: {user: client, role: client}}
+      - {AuthEnable: {}}
+  - {start: [admin, sessions, keys, certified]}
+nemesis:
+  crash: {mean-every: 4s, for: 10ms..2s, hits: members, kinds: [once, call]}
+  pause: {mean-every: 10s, for: 100ms..3s}
+  partition: {mean-every: 8s, for: 100ms..3s}
+until: 7s
+avoid: known-bugs

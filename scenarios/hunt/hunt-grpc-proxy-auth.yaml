@@ -1,0 +1,31 @@
+version: 1
+scenario: hunt-grpc-proxy-auth
+about: |
+  etcdctl works with a password, through etcd's gRPC proxy and directly. Signed tokens expire, users and roles change,
+  and authentication is turned off and on, while watches, keep-alives and locks run and the proxy and the members fail.
+members: 3
+flags: {auth-token: "jwt,sign-method=HS256,priv-key=/etc/hosts,ttl=2s", bcrypt-cost: 4}
+apps:
+  proxy: {tool: grpc-proxy}
+  admin: {tool: etcdctl, running: 0, user: "root:secret", commands: auth, endpoints: proxy}
+  proxied: {tool: etcdctl, running: 0, instances: 2, user: "ann:secret", endpoints: proxy,
+            commands: [put, get, del, txn, lease, watch, lock]}
+  direct: {tool: etcdctl, running: 0, instances: 2, user: "ann:secret", commands: [put, watch, lock, status, maintenance]}
+  anonymous: {tool: etcdctl, running: 0, commands: [get, watch], endpoints: proxy}
+timeline:
+  - at: 0s
+    calls:
+      - {UserAdd: {name: root, password: secret}}
+      - {UserGrantRole: {user: root, role: root}}
+      - {UserAdd: {name: ann, password: secret}}
+      - {RoleAdd: {name: ann}}
+      - {RoleGrantPermission: {name: ann, perm: {permType: READWRITE, key: load-, range_end: load.}}}
+      - {RoleGrantPermission: {name: ann, perm: {permType: READWRITE, key: etcdctl-, range_end: etcdctl.}}}
+      - {UserGrantRole: {user: ann, role: ann}}
+      - {AuthEnable: {}}
+  - {start: [admin, proxied, direct, anonymous]}
+nemesis:
+  crash: {mean-every: 4s, for: 10ms..2s, hits: [members, proxy], kinds: [once, call]}
+  pause: {mean-every: 10s, for: 100ms..3s}
+until: 7s
+avoid: known-bugs

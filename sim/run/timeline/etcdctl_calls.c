@@ -1,0 +1,217 @@
+/* Records the calls that are read from the connections of one etcdctl. In the journal a call has
+ * the user for whom its token or certificate stands, the endpoint by which the journal knows the
+ * server, and its keys as the members see them. */
+#include "base/text.h"
+#include "base/url.h"
+#include "cluster/tls.h"
+#include "etcdctl.h"
+#include "journal/call_parts.h"
+
+/* Its address identifies the call of Authenticate in the logs, also after that has ended. */
+struct login {
+    const void *open_call; /* NULL: it has ended */
+    const char *user;
+    const char *token; /* NULL: it has got none */
+};
+
+struct recorder {
+    struct observer observer;
+    struct timeline *timeline;
+    const struct instance *proxy; /* one that has calls of its own; NULL: none */
+    struct call_client *own;      /* in those calls */
+    struct call_client *client;   /* in the journal */
+    ARRAY(struct login *) logins;
+};
+
+/* Users and endpoints ---------------------------------------------------------------------------*/
+
+static struct login *login_of(struct recorder *r, const struct client_event *event)
+{
+    struct timeline *t = r->timeline;
+    ProtobufCMessage *message = NULL;
+    if (event->kind == CLIENT_QUEUED) {
+        struct login *login = mem_alloc(t->mem, sizeof(*login));
+        *login = (struct login){.open_call = event->call, .user = ""};
+        if (pb_unpack(t->mem, event->method->request, event->bytes, &pb_limits_response,
+                      &message) == 0) {
+            login->user = journal_shared(
+                t->journal, slice_str(((Etcdserverpb__AuthenticateRequest *)message)->name));
+        }
+        pb_free(t->mem, message);
+        return *PUSH(t, r->logins) = login;
+    }
+    struct login **login = r->logins.items;
+    while ((*login)->open_call != event->call) {
+        login++;
+    }
+    if (event->kind == CLIENT_FINISHED && event->status == GRPC_OK &&
+        pb_unpack(t->mem, event->method->response, event->bytes, &pb_limits_response, &message) ==
+            0) {
+        (*login)->token = journal_shared(
+            t->journal, slice_str(((Etcdserverpb__AuthenticateResponse *)message)->token));
+    }
+    pb_free(t->mem, message);
+    (*login)->open_call = event->kind == CLIENT_SENT ? event->call : NULL;
+    return *login;
+}
+
+static const char *endpoint_of(struct timeline *t, const char *dialed)
+{
+    struct url url;
+    if (url_parse(slice_str(dialed), &url) != 0 || !url.secure) {
+        return dialed;
+    }
+    for (size_t i = 0; i < t->member_count; i++) {
+        if (strcmp(t->members[i].spec->host, url.host) == 0) {
+            return t->members[i].spec->client_url;
+        }
+    }
+    return journal_shared(
+        t->journal, slice_str(journal_text(t->journal, "http://%s:%d", url.host, (int)url.port)));
+}
+
+static bool is_listed(const struct call_log *log, const char *endpoint)
+{
+    ARRAY_EACH (proxy, log->proxies) {
+        if (strcmp(*proxy, endpoint) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Replaces the token in the event by its user. A token counts before a certificate, and a gRPC
+ * proxy connects with a certificate of its own. */
+static void set_user(struct recorder *r, struct client_event *event, bool is_secure)
+{
+    const char *token = event->user;
+    bool shows_certificate = is_secure && !is_listed(&r->timeline->journal->calls, event->endpoint);
+    event->user = token == NULL && shows_certificate ? TLS_CLIENT_NAME : NULL;
+    event->login = r; /* no call has this address */
+    ARRAY_EACH (login, r->logins) {
+        if (token != NULL && (*login)->token != NULL && strcmp((*login)->token, token) == 0) {
+            event->user = (*login)->user;
+            event->login = *login;
+        }
+    }
+}
+
+/* Namespaces ------------------------------------------------------------------------------------*/
+
+struct renaming {
+    struct part_visitor visitor;
+    struct mem *mem;
+    const char *prefix;
+};
+
+static void add_prefix(struct renaming *r, ProtobufCBinaryData *key, bool is_end)
+{
+    struct buf name = {.mem = r->mem};
+    if (key->len == 0) {
+        return;
+    }
+    buf_add_str(&name, r->prefix);
+    if (is_end && key->len == 1 && key->data[0] == '\0') {
+        name.ptr[name.len - 1]++; /* the end of all keys is the end of the namespace */
+    } else {
+        buf_add_slice(&name, pb_slice(*key));
+    }
+    *key = pb_bytes(buf_slice(&name));
+}
+
+static void rename_keys(struct part_visitor *visitor, const ProtobufCMessage *part)
+{
+    struct renaming *r = container_of(visitor, struct renaming, visitor);
+    uint8_t *base = (uint8_t *)(uintptr_t)part;
+    for (size_t i = 0; i < part->descriptor->n_fields; i++) {
+        const ProtobufCFieldDescriptor *field = &part->descriptor->fields[i];
+        void *value = base + field->offset;
+        bool is_end = strcmp(field->name, "range_end") == 0;
+        if (field->type != PROTOBUF_C_TYPE_BYTES) {
+            continue;
+        }
+        if (is_end || strcmp(field->name, "key") == 0) {
+            add_prefix(r, value, is_end);
+        } else if (strcmp(field->name, "keys") == 0) {
+            const size_t *count = (const void *)(base + field->quantifier_offset);
+            for (size_t k = 0; k < *count; k++) {
+                add_prefix(r, &(*(ProtobufCBinaryData **)value)[k], false);
+            }
+        }
+    }
+}
+
+/* Returns the bytes of the event with the prefix before each key. `mem` is freed as a whole. */
+static struct slice in_namespace(const struct client_event *event, const char *prefix,
+                                 struct mem *mem)
+{
+    bool is_request = event->kind == CLIENT_QUEUED || event->kind == CLIENT_MESSAGE_OUT;
+    bool is_response = event->kind == CLIENT_MESSAGE_IN ||
+                       (event->kind == CLIENT_FINISHED && event->status == GRPC_OK);
+    struct renaming renaming = {{rename_keys}, mem, prefix};
+    ProtobufCMessage *message = NULL;
+    struct buf bytes = {.mem = mem};
+    if ((!is_request && !is_response) || text_find(slice_str(event->method->path), ".Auth/") >= 0 ||
+        pb_unpack(mem, is_request ? event->method->request : event->method->response, event->bytes,
+                  &pb_limits_response, &message) != 0) {
+        return event->bytes;
+    }
+    message_visit(message, &renaming.visitor);
+    pb_pack(message, &bytes);
+    return buf_slice(&bytes);
+}
+
+/* Events ----------------------------------------------------------------------------------------*/
+
+/* Passes the event of a call at r->proxy on to the journal. Leased keys are left out, because the
+ * proxy serves them with old revisions, as no member would. */
+static void record_proxied(struct recorder *r, struct client_event event)
+{
+    bool is_about_keys = text_find(slice_str(event.method->path), ".KV/") >= 0;
+    if (r->proxy->option == PROXY_LEASING && is_about_keys) {
+        return;
+    }
+    struct mem_pool *pool = mem_pool_new(UINT64_MAX, -1);
+    event.bytes = in_namespace(&event, proxy_namespace(r->proxy), mem_pool_mem(pool));
+    r->client->observer.call(&r->client->observer, &event);
+    mem_pool_free(pool);
+}
+
+static void on_call(struct observer *observer, const struct client_event *seen)
+{
+    struct recorder *r = container_of(observer, struct recorder, observer);
+    struct client_event event = *seen;
+    event.endpoint = endpoint_of(r->timeline, seen->endpoint);
+    if (event.kind == CLIENT_SENT) {
+        set_user(r, &event, slice_starts_with(slice_str(seen->endpoint), "https:"));
+    }
+    if (event.method == &client_authenticate) {
+        event.call = login_of(r, seen);
+    }
+    if (r->own != NULL) {
+        r->own->observer.call(&r->own->observer, &event);
+    }
+    if (r->own != NULL && is_listed(r->own->log, event.endpoint)) {
+        record_proxied(r, event);
+    } else {
+        r->client->observer.call(&r->client->observer, &event);
+    }
+}
+
+struct observer *etcdctl_record(struct instance *instance, struct etcdctl_command *c)
+{
+    struct timeline *t = instance->process.timeline;
+    struct recorder *r = mem_alloc(t->mem, sizeof(*r));
+    const char *name = instance->spec->name;
+    *r = (struct recorder){.observer = {.call = on_call},
+                           .timeline = t,
+                           .client = call_log_client(&t->journal->calls, name, SOURCE_TOOL)};
+    for (uint64_t set = instances_resolve(t, &instance->spec->endpoints, false);
+         set != 0 && r->proxy == NULL; set &= set - 1) {
+        const struct instance *proxy = &t->instances[__builtin_ctzll(set)];
+        r->proxy = proxy->own_calls != NULL ? proxy : NULL;
+    }
+    r->own = r->proxy != NULL ? call_log_client(r->proxy->own_calls, name, SOURCE_TOOL) : NULL;
+    c->client = r->own != NULL ? r->own : r->client;
+    return &r->observer;
+}

@@ -19,6 +19,6 @@ timeline:
   - {if: binaries == swapped, after: 1s, rolling-restart: {member: all, program: first, down: 50ms, pause: 100ms}}
   - {after: 500ms}
 nemesis:
-  failpoints: {once: "${once}", chance: "${chance}", for: 10ms..500ms}
+  failpoints: {once: "${once}", chance: "${chance}", for: 100ms..500ms}   # longer than `down`
 avoid: known-bugs
 audit: full

@@ -142,6 +142,8 @@ static const struct {
     {"compact revision from follower must be less than or equal to leader's\","
      "\"leader-compact-revision\":-1,\"follower-compact-revision\":0,",
      INCIDENT_HASH_OF_ZERO, MOMENT, NULL},
+    {"Health check error\"", INCIDENT_HEALTH_DENIED, MOMENT, NULL},
+    {"/health error\"", INCIDENT_HEALTH_DENIED, MOMENT, NULL},
     {"granted a role to a user\"", INCIDENT_USER_CHANGED, MOMENT, USER},
     {"revoked a role from a user\"", INCIDENT_USER_CHANGED, MOMENT, USER},
     {"changed a password of a user\"", INCIDENT_USER_CHANGED, MOMENT, USER},
@@ -204,6 +206,7 @@ static const char *error_of(enum incident_kind kind)
     switch (kind) {
     case INCIDENT_DENIES: return "auth: permission denied";
     case INCIDENT_OLD_LOGIN: return "auth: revision in header is old";
+    case INCIDENT_HEALTH_DENIED: return "auth: ";
     case INCIDENT_HAS_LEARNER: return ") learners=(";
     case INCIDENT_NO_VOTERS: return "\"commit-index\":0";
     case INCIDENT_DROPS_EXPIRY: return "raft proposal dropped";

@@ -1,6 +1,7 @@
 /* Judges the `check` lines of clients (load/load.h): their own comparisons, and what members have
  * said about their health. */
 #include "base/duration.h"
+#include "etcd.h"
 #include "impl.h"
 #include "pb/rpc.pb-c.h"
 
@@ -120,13 +121,15 @@ static bool was_healthy(const struct facts *facts, const struct health *h)
            !(h->minds[CORRUPT] && corrupt);
 }
 
-static void fail(struct journal *journal, enum rule_name rule, const struct client_check *check,
-                 uint64_t members, const char *what)
+static struct failure *fail(struct journal *journal, enum rule_name rule,
+                            const struct client_check *check, uint64_t members, const char *what)
 {
     const char *text = journal_text(journal, "%s at %s: %s", check->client,
                                     failure_time(journal, check->time_ns), what);
-    rule_broken(journal, rule, (struct breach){.details = text, .members = members})
-        ->calls.until_ns = check->time_ns;
+    struct failure *failure =
+        rule_broken(journal, rule, (struct breach){.details = text, .members = members});
+    failure->calls.until_ns = check->time_ns;
+    return failure;
 }
 
 static void judge_health(const struct facts *facts, const struct client_check *check)
@@ -144,10 +147,14 @@ static void judge_health(const struct facts *facts, const struct client_check *c
         rule_held(journal, RULE_HEALTH);
         return;
     }
-    fail(journal, RULE_HEALTH, check, bit(h.member),
-         journal_text(journal, "%s of %s has %s although %s", h.page,
-                      journal->members[h.member].spec->name, check->held ? "succeeded" : "failed",
-                      check->held ? illness : "it was prompt and had no such alarm"));
+    struct failure *failure = fail(
+        journal, RULE_HEALTH, check, bit(h.member),
+        journal_text(journal, "%s of %s has %s although %s", h.page,
+                     journal->members[h.member].spec->name, check->held ? "succeeded" : "failed",
+                     check->held ? illness : "it was prompt and had no such alarm"));
+    if (!check->held) {
+        failure->match = etcd_match_failed_health(journal, h.member, h.from_ns, h.to_ns);
+    }
 }
 
 /* Returns the request of a step that has these words, and sets the file that follows them;

@@ -62,6 +62,9 @@ void etcd_name_corrupt_alarm(struct journal *journal, struct failure *f);
 
 /* etcd_calls.c: sets the match of a failure that has none. */
 void etcd_name_call(struct journal *journal, struct failure *f);
+/* Returns the bug by which a healthy member has failed a health check between the times. */
+struct bug_match etcd_match_failed_health(struct journal *journal, size_t member, int64_t from_ns,
+                                          int64_t to_ns);
 
 /* etcd_audit.c */
 struct bug_match etcd_match_difference(struct journal *journal, const struct state_difference *d);

@@ -1,6 +1,9 @@
 /* Names the known bugs of etcd by which a healthy member mishandles one call, or does not catch up
  * with a healthy leader. */
+#include "base/duration.h"
 #include "etcd.h"
+
+#define FOLLOWER_LAG_NS (100 * MS_NS)
 
 static struct bug_match match_follower_promotion(struct journal *journal, const struct call *call)
 {
@@ -70,6 +73,29 @@ static struct bug_match match_dead_connection(struct journal *journal, const str
                 journal_text(journal,
                              "%s still waited on its connection to %s, which lost power at %s",
                              it->name, off->name, etcd_seconds(journal, off->from_ns)));
+        }
+    }
+    return (struct bug_match){0};
+}
+
+struct bug_match etcd_match_failed_health(struct journal *journal, size_t member, int64_t from_ns,
+                                          int64_t to_ns)
+{
+    if (incident_during(journal->incidents, INCIDENT_HEALTH_DENIED, member, from_ns, to_ns) ==
+        NULL) {
+        return (struct bug_match){0};
+    }
+    /* A follower applies a change after its response. */
+    int64_t since_ns = from_ns - FOLLOWER_LAG_NS;
+    ARRAY_EACH (call, journal->calls.calls) {
+        if (call->method >= METHOD_AUTH_ENABLE && call_may_change(call) && call->sent_ns < to_ns &&
+            call->end_ns > since_ns) {
+            return etcd_match(
+                journal, BUG_HEALTH_DURING_AUTH_CHANGE, member, from_ns,
+                journal_text(journal,
+                             "%s denied the read of its own health check during the %s of %s",
+                             journal->members[member].spec->name, call_method_name(call->method),
+                             etcd_seconds(journal, call->sent_ns)));
         }
     }
     return (struct bug_match){0};

@@ -221,6 +221,19 @@ KNOWN(added_members_wait_for_each_other, BUG_JOIN_WAITS, "3.5.30")
     fails(RULE_SETTLE, "");
 }
 
+static void test_a_failed_health_check_needs_a_denied_read_and_a_change_of_users(void **state)
+{
+    (void)state;
+    for (unsigned causes = 0; causes < 4; causes++) {
+        begin("etcd 3.7.1");
+        ok(causes & 1 ? METHOD_ROLE_ADD : METHOD_ROLE_LIST, "", 1, "");
+        logs(0, "/health error", causes & 2 ? ",\"output\":\"auth: user name is empty\"" : "");
+        assert_ptr_equal(etcd_match_failed_health(journal, 0, 0, now + 1).bug,
+                         causes == 3 ? bug_at(BUG_HEALTH_DURING_AUTH_CHANGE) : NULL);
+        mem_pool_free(pool);
+    }
+}
+
 static int64_t waited_ns;
 
 static void two_added_members_wait(void)
@@ -661,6 +674,7 @@ int main(void)
         cmocka_unit_test(test_dead_stream_blocks_votes),
         cmocka_unit_test(test_added_members_wait_for_each_other),
         cmocka_unit_test(test_restarted_members_wait_in_their_initial_checks),
+        cmocka_unit_test(test_a_failed_health_check_needs_a_denied_read_and_a_change_of_users),
         cmocka_unit_test(test_added_members_that_wait_for_a_quorum_are_no_regression),
         cmocka_unit_test(test_a_forced_start_explains_a_stored_member_only_after_a_discard),
         cmocka_unit_test(test_a_restore_explains_a_missing_member_only_if_it_never_started),

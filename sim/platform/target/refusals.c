@@ -175,9 +175,9 @@ static bool has_word(const struct ctl_action *ctl, const char *word)
 
 static void check_command(struct checking *c, const struct action *a)
 {
+    enum tool_command tool = scenario_tool_command(&a->ctl, c->out->mem);
     bool has_paths = has_word(&a->ctl, "snapshot") || has_word(&a->ctl, "defrag") ||
-                     has_word(&a->ctl, "migrate") || has_word(&a->ctl, "backup") ||
-                     has_word(&a->ctl, "hashkv");
+                     has_word(&a->ctl, "migrate") || tool == TOOL_BACKUP || tool == TOOL_HASHKV;
     if (has_word(&a->ctl, "--auto-promote")) {
         need(c, a->at, CAN_AUTO_PROMOTE);
     }

@@ -112,9 +112,13 @@ class Refusals(Case):
                 ("ctl: 'downgrade enable ${n1.id}', program: new", old + new, "might be an option"),
                 ("ctl: snapshot restore b.db, program: new", old + new, "needs the etcdutl of etcd 3.7.1; put it beside"),
                 ("ctl: snapshot restore b.db --data-dir ../n1", old, "may lie outside"),
+                ("ctl: backup --data-dir data --backup-dir ../n1", old, "may lie outside"),
                 ("ctl: snapshot restore b.db --bump-revision 9 --mark-compacted", old, "has no --bump-revision; 3.4.27")):
             with self.subTest(step=step, words=words):
                 self.assertIn(text, self.quorate("run", self.scenario(step), *words, code=2))
+
+    def test_a_key_with_the_name_of_a_tool_makes_no_path_of_its_value(self):
+        self.quorate("run", self.scenario("ctl: put backup /a"), "--on", f"quorated={QUORATE}d")
 
     def test_a_campaign_lists_files_whose_program_is_missing(self):
         self.scenario("ctl: put a 1", name="plain")

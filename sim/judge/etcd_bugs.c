@@ -230,8 +230,8 @@ static void name_repeated_url(struct journal *journal, struct failure *f)
         return;
     }
     for (size_t i = 0; i < journal->member_count && f->match.bug == NULL; i++) {
-        const struct member_view *m = &journal->members[i];
-        if (m->last_lines != NULL &&
+        const struct member_view *m = f->exited != NULL ? f->exited : &journal->members[i];
+        if (m->index == i && m->last_lines != NULL && strstr(m->last_lines, "listen tcp") != NULL &&
             strstr(m->last_lines, "bind: address already in use") != NULL) {
             const char *evidence = journal_text(journal, "on %s, %s", m->spec->name,
                                                 bug_at(BUG_REPEATED_URL)->evidence);

@@ -277,12 +277,27 @@ static bool is_possible(struct audit *a, struct question *q)
     return false;
 }
 
+/* True if a check that this etcd is known to lack explains a success in this state. */
+static bool may_be_unchecked(struct audit *a, struct question q, const struct model_auth *auth)
+{
+    bool is_txn = q.u.op != NULL && q.u.op->request_case == OP_TXN;
+    enum bug_name bug = is_txn ? BUG_NESTED_TXN : caller_bug(a, &q);
+    if (q.error != 0 || bug == BUG_COUNT || a->facts->incidents == NULL) {
+        return false;
+    }
+    q.skips_nested = is_txn;
+    q.unguarded = !is_txn;
+    return question_agrees(a, &q, auth) &&
+           known_old_response(a, q.x, bug, "succeeded without the permission for it");
+}
+
 /* Drops the states that the answer rules out, so that a change without an answer is decided. */
 static void narrow(struct audit *a, struct question *q)
 {
     const struct period *period = last_period(a->permissions);
     if (period->states.count == 1 || period->from >= q->span.from ||
-        question_agrees(a, q, &period->states.items[0].auth)) {
+        question_agrees(a, q, &period->states.items[0].auth) ||
+        may_be_unchecked(a, *q, &period->states.items[0].auth)) {
         return;
     }
     struct period before = next_period(a, q->x->call->end_order);

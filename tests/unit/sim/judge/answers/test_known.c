@@ -564,6 +564,26 @@ KNOWN(watch_of_all_keys_from_a_permitted_one, BUG_WATCH_FROM_KEY, "3.5.30", "aut
     ok(METHOD_WATCH, "'create_request':{" ALL "}", 2, "'created':true");
 }
 
+KNOWN(call_without_a_user_does_not_prove_an_unanswered_disabling, BUG_CALLS_NEED_NO_USER, "3.5.16",
+      "auth/refused")
+{
+    enable_auth();
+    ok(METHOD_AUTHENTICATE, "'name':'root','password':'old'", 1, "'token':'t'");
+    user = "root";
+    refuse(METHOD_AUTH_DISABLE, "", ERR_ETCD_TIMEOUT);
+    put_until(2, 2);
+    user = NULL;
+    if (wrong) {
+        ok(METHOD_RANGE, B, 2, "");
+    } else {
+        ok(METHOD_LEASE_GRANT, "'ID':1,'TTL':5", 2, "'ID':1,'TTL':5");
+    }
+    user = "root";
+    put_until(3, 3);
+    user = NULL;
+    refuse(METHOD_PUT, A, ERR_ETCD_USER_EMPTY);
+}
+
 KNOWN(role_has_a_permission_twice, BUG_PERMISSION_TWICE, "3.5.30", "auth/differ")
 {
     ok(METHOD_ROLE_ADD, "'name':'r'", 1, "");
@@ -770,6 +790,7 @@ int main(void)
         cmocka_unit_test(test_new_token_is_not_rejected_by_its_issuer),
         cmocka_unit_test(test_new_token_is_not_rejected_after_its_use),
         cmocka_unit_test(test_watch_of_all_keys_from_a_permitted_one),
+        cmocka_unit_test(test_call_without_a_user_does_not_prove_an_unanswered_disabling),
         cmocka_unit_test(test_role_has_a_permission_twice),
         cmocka_unit_test(test_a_known_bug_hides_no_later_failure),
         cmocka_unit_test(test_the_version_of_the_member_that_answers_counts),

@@ -134,6 +134,8 @@ void job_report(struct campaign *c, const struct pool_job *job, struct run *run,
     add_text(out, sum.not_done);
     if (sum.drawn.focus != FOCUS_NONE) {
         add_text(out, sum.drawn.text);
+    }
+    if (sum.drawn.flags != NULL) {
         add_text(out, sum.drawn.flags);
     }
     for (size_t i = 0; i < sum.further_count + sum.secondary_count; i++) {
@@ -247,6 +249,8 @@ int job_read(struct mem *mem, struct slice answer, struct run_result *out)
     out->sum.not_done = out->not_done = take_text(mem, &r);
     if (out->sum.drawn.focus != FOCUS_NONE) {
         out->sum.drawn.text = out->drawn = take_text(mem, &r);
+    }
+    if (out->sum.drawn.flags != NULL) {
         out->sum.drawn.flags = out->drawn_flags = take_text(mem, &r);
     }
     take_further(mem, &r, &out->sum);

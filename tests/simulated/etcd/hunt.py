@@ -4,6 +4,7 @@ import os
 import pathlib
 import re
 import shutil
+import sqlite3
 import subprocess
 import sys
 import tempfile
@@ -141,6 +142,14 @@ class Configurations(Case):
         for name in re.findall(r"[a-z]+(?:-[a-z]+)+(?=[=,\]])|verify|environment", run.get("drawn_flags", "")):
             self.assertIn(name, recorded)
         self.quorate("run", "recorded.yaml", ETCD)
+
+    def test_a_campaign_stores_the_configuration_of_each_passing_run(self):
+        file = self.scenario("configuration: random\navoid: [repeated-urls, unix-socket]\ntimeline: [{ctl: put a 1}]")
+        self.quorate("campaign", file, ETCD, "--seeds=1..2", "--db=r.db")
+        stored = "\n".join(sqlite3.connect("r.db").iterdump())
+        for seed in 1, 2:
+            flags = self.quorate("run", file, ETCD, f"--seed={seed}", "--json")["drawn_flags"]
+            self.assertIn(json.dumps(flags), stored)
 
     def test_options_that_cannot_work_are_refused(self):
         for options, words, message in (("config-file, environment", [ETCD], "keep one"),

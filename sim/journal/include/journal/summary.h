@@ -94,11 +94,11 @@ struct run_failure {
     struct reason_layout layout;
 };
 
-/* What the seed has drawn with `swarm`. */
+/* What the seed has drawn with `swarm` and `configuration`. */
 struct run_drawn {
-    enum focus_kind focus; /* FOCUS_NONE: nothing, and the texts are NULL */
+    enum focus_kind focus; /* FOCUS_NONE: there is no swarm, and `text` is NULL */
     const char *text;      /* the length, the kinds of requests and faults, and the traits */
-    const char *flags;     /* of the members, as on a command line */
+    const char *flags;     /* of the members, as on a command line; may be NULL */
 };
 
 /* The result of a run. Its strings live as long as the run. A summary contains everything for the

@@ -1,5 +1,7 @@
 #include "polling/views.h"
 
+#include "base/macros.h"
+
 static bool same_config(const struct polled_config *a, const struct polled_config *b)
 {
     return memcmp(a, b, sizeof(*a)) == 0;
@@ -77,6 +79,8 @@ static struct standing standing_by_poll(const struct view *view, const struct po
 {
     struct standing s = view->standing;
     bool campaigns = now->leader == 0 && (s.role == OBS_CANDIDATE || s.role == OBS_PRE_CANDIDATE);
+    /* A candidate that has received a higher term follows, whether or not it has a leader. */
+    campaigns &= s.role != OBS_CANDIDATE || now->term <= s.term || now->term > view->received_term;
     s.leader = now->leader;
     s.term = now->term > s.term ? now->term : s.term;
     if (view->heard.leader == now->leader && view->heard.term > s.term) {
@@ -131,6 +135,7 @@ void view_message(struct view *view, const struct etcd_message *m, bool sent)
         note_entries(&view->plain, m);
     }
     if (!sent) {
+        view->received_term = MAX(view->received_term, etcd_message_own_term(m));
         if (etcd_message_is_of_leader(m) && m->term >= view->heard.term) {
             view->heard = (struct standing){OBS_LEADER, m->term, m->from};
         }

@@ -57,6 +57,7 @@ struct view {
     index_t commit;
     term_t vote_term;
     term_t resigned_term;  /* the last term in which it has ceased to lead */
+    term_t received_term;  /* the highest term of a sender */
     struct standing heard; /* the sender of the newest message that it has got from a leader */
     struct plain_entries plain;
     /* True if the last poll shows new entries without a revision. etcd reads its revision before

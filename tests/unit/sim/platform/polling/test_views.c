@@ -156,6 +156,19 @@ static void test_late_messages_and_polls_change_nothing(void **state)
     assert_string_equal(t.text, "boot; leader 5/1; follower 5/0; ");
 }
 
+static void test_a_candidate_that_gets_a_higher_term_follows(void **state)
+{
+    struct told t = {.observer.event = on_told, .view.observer = &t.observer};
+    const struct etcd_message m = {.type = ETCD_VOTE, .from = 3, .to = 1, .term = 7};
+    (void)state;
+    send_to_2(&t, ETCD_VOTE, 5, 0);
+    t.view.poll_is_outdated = false;
+    answer(&t, 6, 0);
+    view_message(&t.view, &m, false);
+    answer(&t, 7, 0);
+    assert_string_equal(t.text, "boot; candidate 5/0; vote 5/1; candidate 6/0; follower 7/0; ");
+}
+
 static void test_a_follower_that_cannot_send_has_the_term_of_its_leader(void **state)
 {
     struct told t = {.observer.event = on_told, .view.observer = &t.observer};
@@ -191,6 +204,7 @@ int main(void)
         cmocka_unit_test(test_plain_entries_begin_after_a_gap_a_change_or_a_snapshot),
         cmocka_unit_test(test_messages_show_an_election_before_any_poll),
         cmocka_unit_test(test_late_messages_and_polls_change_nothing),
+        cmocka_unit_test(test_a_candidate_that_gets_a_higher_term_follows),
         cmocka_unit_test(test_a_follower_that_cannot_send_has_the_term_of_its_leader),
         cmocka_unit_test(test_an_old_revision_is_not_reported_with_a_new_index),
         cmocka_unit_test(test_only_changes_are_reported),

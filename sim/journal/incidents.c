@@ -144,6 +144,7 @@ static const struct {
      INCIDENT_HASH_OF_ZERO, MOMENT, NULL},
     {"Health check error\"", INCIDENT_HEALTH_DENIED, MOMENT, NULL},
     {"/health error\"", INCIDENT_HEALTH_DENIED, MOMENT, NULL},
+    {"invalid auth token\"", INCIDENT_REJECTS_TOKEN, MOMENT, NULL},
     {"granted a role to a user\"", INCIDENT_USER_CHANGED, MOMENT, USER},
     {"revoked a role from a user\"", INCIDENT_USER_CHANGED, MOMENT, USER},
     {"changed a password of a user\"", INCIDENT_USER_CHANGED, MOMENT, USER},

@@ -66,19 +66,20 @@ static bool is_restored_and_unstarted(const struct journal *journal, uint64_t id
     return false;
 }
 
-/* True if the ID was that of a member before a forced start that has discarded entries. The entry
+/* True if a forced member had this ID in its configuration, and has discarded entries. The entry
  * that removes it then has an index that the database counts as applied. */
 static bool was_forced_out_after_discard(const struct journal *journal, uint64_t id)
 {
     const struct incident *discards = incident_during(journal->incidents, INCIDENT_DISCARDS,
                                                       SIZE_MAX, INT64_MIN, journal_now(journal));
+    bool was_member = false;
     ARRAY_EACH (change, journal->configs) {
-        if (discards != NULL && change->time_ns < discards->from_ns &&
-            config_has(&change->config, id)) {
-            return true;
+        if (discards != NULL && change->member == discards->member &&
+            change->time_ns < discards->from_ns) {
+            was_member = config_has(&change->config, id);
         }
     }
-    return false;
+    return was_member;
 }
 
 static enum bug_name bug_of_stored_member(const struct journal *journal,

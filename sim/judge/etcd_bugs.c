@@ -79,6 +79,21 @@ static bool has_served(const struct journal *journal, size_t member, int64_t fro
     return false;
 }
 
+/* True if an earlier process of the member has ended without SIGTERM, and none has served since. */
+static bool is_recovering(const struct journal *journal, const struct incident *process)
+{
+    const struct incidents *all = journal->incidents;
+    ARRAY_EACH (it, *all) {
+        if (it->kind == INCIDENT_PROCESS && it->member == process->member && it != process &&
+            it->to_ns <= process->from_ns &&
+            incident_during(all, INCIDENT_STOPPING, it->member, it->from_ns, it->to_ns) == NULL &&
+            !has_served(journal, it->member, it->to_ns + POLL_LAG_NS, process->to_ns)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static struct bug_match match_exit(struct journal *journal, const struct failure *f,
                                    const struct incident *process)
 {
@@ -96,6 +111,11 @@ static struct bug_match match_exit(struct journal *journal, const struct failure
                !has_served(journal, process->member, process->from_ns, f->time_ns)) {
         bug = BUG_COMPACTOR_BEFORE_START;
         evidence = "met a nil pointer in a call from its compactor, before it served clients";
+    } else if ((strstr(words, "must be <= WAL.HardState.commit") != NULL ||
+                strstr(words, "isn't equal to snapshot index") != NULL) &&
+               is_recovering(journal, process)) {
+        bug = BUG_VERIFY_AFTER_CRASH;
+        evidence = "failed an assertion about its consistent index, before it served after a crash";
     } else if (strstr(words, "crc mismatch") != NULL && failed != NULL &&
                !has_served(journal, process->member, failed->from_ns + POLL_LAG_NS, f->time_ns)) {
         bug = BUG_LOG_AFTER_FAILED_WRITE;

@@ -8,7 +8,7 @@ static bool is_proxied_watch_with_token(const struct call *call)
     return call->method == METHOD_WATCH && call->route->proxied && call->route->login != CALL_NONE;
 }
 
-/* True if the proxy may have had to resume a watch: only then does a member check its token again.
+/* True if the proxy may have had to resume a watch, and a member has then rejected a token.
  * Later clients of the same keys share that watch. */
 static bool may_have_resumed(const struct journal *journal, const struct call_log *log,
                              const char *proxy)
@@ -18,7 +18,9 @@ static bool may_have_resumed(const struct journal *journal, const struct call_lo
             continue;
         }
         ARRAY_EACH (fault, journal->faults) {
-            if (fault->from_ns <= call->end_ns && fault->to_ns >= call->sent_ns) {
+            if (fault->from_ns <= call->end_ns && fault->to_ns >= call->sent_ns &&
+                incident_during(journal->incidents, INCIDENT_REJECTS_TOKEN, SIZE_MAX,
+                                MAX(fault->from_ns, call->sent_ns), call->end_ns) != NULL) {
                 return true;
             }
         }

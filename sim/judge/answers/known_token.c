@@ -1,6 +1,7 @@
-/* The evidence for new-token-rejected. A simple token ends with the index that a member waits for
- * before it looks the token up. Since 3.5.3, etcd takes that index before it has moved on to the
- * entry of the Authenticate. */
+/* The evidence for the hazards of a new simple token at a member that lags. The token ends with the
+ * index that a member waits for before it looks the token up. Since 3.5.3, etcd takes that index
+ * before it has moved on to the entry of the Authenticate. Every version reads the revision of its
+ * users and roles before that wait. */
 #include "base/duration.h"
 #include "question.h"
 #include "suspects.h"
@@ -37,12 +38,12 @@ static bool had_token(struct audit *a, const struct exchange *x, const struct ex
     return false;
 }
 
-bool known_new_token(struct audit *a, const struct exchange *x, uint32_t order)
+bool known_new_token(struct audit *a, const struct exchange *x, uint32_t order, enum bug_name bug)
 {
     const struct exchange *login = exchange_at(a, x->call->route->login);
     return a->facts->incidents != NULL && login != NULL && issued_simple_token(a, login) &&
            time_of(a, order) - login->call->end_ns < NEW_TOKEN_NS && !had_token(a, x, login) &&
-           audit_allows(a, BUG_NEW_TOKEN, audit_member(a, x), time_of(a, order),
+           audit_allows(a, bug, audit_member(a, x), time_of(a, order),
                         "another member had issued the simple token at %s, less than a second "
                         "before it was rejected",
                         audit_seconds(a, login->call->end_ns));

@@ -551,6 +551,18 @@ static bool may_have_overlapped_enabling(struct audit *a, const struct exchange 
     return request->keys && enabled && changed;
 }
 
+/* True if no response shows that the member of the call had applied every earlier change. */
+static bool may_lack_change(struct audit *a, const struct exchange *x)
+{
+    ARRAY_EACH (change, a->permissions->sent) {
+        if ((*change)->call->sent_order < x->call->sent_order &&
+            !caller_has_applied(a, x, *change)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static void check_answer(struct audit *a, const struct exchange *x)
 {
     struct question q = {.x = x, .span = audit_span(a, x), .error = x->error};
@@ -560,6 +572,10 @@ static void check_answer(struct audit *a, const struct exchange *x)
         return;
     }
     if (outdated && !audit_may_be_outdated(a, x, x->call->end_order)) {
+        if (may_lack_change(a, x) &&
+            known_new_token(a, x, x->call->end_order, BUG_NEW_TOKEN_OUTDATED)) {
+            return;
+        }
         audit_fail(
             a, RULE_AUTH_REFUSED, x, exchange_at(a, x->call->route->login),
             "only etcd gives this error, and only if users or roles have changed since the login");
@@ -582,7 +598,7 @@ static void check_answer(struct audit *a, const struct exchange *x)
         return;
     }
     if (rejects_token) {
-        if (!known_new_token(a, x, x->call->end_order)) {
+        if (!known_new_token(a, x, x->call->end_order, BUG_NEW_TOKEN)) {
             audit_fail(a, RULE_AUTH_REFUSED, x, exchange_at(a, x->call->route->login),
                        "a token was rejected although no fault, change or time can have ended it");
         }

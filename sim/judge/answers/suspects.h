@@ -80,6 +80,6 @@ bool known_unchecked(struct audit *a, const struct exchange *x);
 bool known_auth_differs(struct audit *a, const struct exchange *change, int64_t time_ns);
 /* True if the member may have rejected the call's token, at `order`, because it had not yet applied
  * the Authenticate. */
-bool known_new_token(struct audit *a, const struct exchange *x, uint32_t order);
+bool known_new_token(struct audit *a, const struct exchange *x, uint32_t order, enum bug_name bug);
 
 #endif

@@ -87,7 +87,7 @@ static const char *take_refusal(struct audit *a, const struct stream *s, const s
                : w->stream->call->route->user != NULL &&
                      strstr(reason, err_text(ERR_ETCD_AUTH_TOKEN)) != NULL &&
                      (audit_may_reject_token(a, w->stream, order) ||
-                      known_new_token(a, w->stream, order))) {
+                      known_new_token(a, w->stream, order, BUG_NEW_TOKEN))) {
         return NULL;
     }
     return "refuses a watch for a reason that does not apply";

@@ -25,6 +25,7 @@
     X(HASH_OF_ZERO, "hash-of-zero", "checks a follower with the hash kept for revision 0")    \
     X(USER_CHANGED, "user-changed", "changes the user whose incident_name() is `number`")     \
     X(HEALTH_DENIED, "health-denied", "denies the read of a health check")                    \
+    X(REJECTS_TOKEN, "rejects-token", "finds a token invalid")                                \
     X(DENIES, "denies", "denies an entry to that user")                                       \
     X(OLD_LOGIN, "old-login", "refuses an entry because that user logged in before a change") \
     X(REMOVED, "removed", "has applied the removal of the member with the ID `number`")       \

@@ -548,6 +548,15 @@ KNOWN(new_token_is_not_rejected_after_its_use, BUG_NEW_TOKEN, "3.5.30", "auth/re
     refuse(METHOD_PUT, A, ERR_ETCD_AUTH_TOKEN);
 }
 
+KNOWN(new_token_is_not_outdated_at_its_issuer, BUG_NEW_TOKEN_OUTDATED, "3.5.30", "auth/refused")
+{
+    issue("'token':'t.9'");
+    called = wrong ? "n1" : "n2";
+    ask(METHOD_PUT, A);
+    report(METHOD_PUT, CLIENT_FINISHED, slice_str("etcdserver: revision of auth store is old"),
+           ERR_ETCD_USER_EMPTY);
+}
+
 KNOWN(watch_of_all_keys_from_a_permitted_one, BUG_WATCH_FROM_KEY, "3.5.30", "auth/permitted")
 {
     ok(METHOD_ROLE_ADD, "'name':'r'", 1, "");
@@ -789,6 +798,7 @@ int main(void)
         cmocka_unit_test(test_new_token_is_not_signed),
         cmocka_unit_test(test_new_token_is_not_rejected_by_its_issuer),
         cmocka_unit_test(test_new_token_is_not_rejected_after_its_use),
+        cmocka_unit_test(test_new_token_is_not_outdated_at_its_issuer),
         cmocka_unit_test(test_watch_of_all_keys_from_a_permitted_one),
         cmocka_unit_test(test_call_without_a_user_does_not_prove_an_unanswered_disabling),
         cmocka_unit_test(test_role_has_a_permission_twice),

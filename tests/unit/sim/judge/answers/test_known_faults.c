@@ -183,6 +183,17 @@ KNOWN(log_is_damaged_after_a_failed_write, BUG_LOG_AFTER_FAILED_WRITE, "3.5.30")
     exits("walpb: crc mismatch");
 }
 
+KNOWN(verification_fails_after_a_crash, BUG_VERIFY_AFTER_CRASH, "3.5.30")
+{
+    if (wrong) {
+        logs(0, "received signal; shutting down", "");
+    }
+    at(S(1));
+    restarts(0);
+    at(S(2));
+    exits("backend.ConsistentIndex (28) must be <= WAL.HardState.commit (27)");
+}
+
 KNOWN(shorter_timeout_prevents_an_election, BUG_NO_LEADER, "3.5.30")
 {
     set_flag(&specs[2].flags, "election-timeout", "400");
@@ -279,6 +290,7 @@ static void test_a_forced_start_explains_a_stored_member_only_after_a_discard(vo
 {
     (void)state;
     begin("etcd 3.5.16");
+    configures(0xa, 0xd);
     configures(0xa, 0xb);
     assert_null(bug_of_stored_member("b", true));
     at(S(1));
@@ -286,6 +298,7 @@ static void test_a_forced_start_explains_a_stored_member_only_after_a_discard(vo
     configures(0xa, 0xc);
     assert_ptr_equal(bug_of_stored_member("b", true), bug_at(BUG_FORCED_DROPS_ENTRY));
     assert_null(bug_of_stored_member("c", true));
+    assert_null(bug_of_stored_member("d", true));
     mem_pool_free(pool);
 }
 
@@ -670,6 +683,7 @@ int main(void)
         cmocka_unit_test(test_last_voter_is_removed),
         cmocka_unit_test(test_compactor_runs_before_the_start),
         cmocka_unit_test(test_log_is_damaged_after_a_failed_write),
+        cmocka_unit_test(test_verification_fails_after_a_crash),
         cmocka_unit_test(test_shorter_timeout_prevents_an_election),
         cmocka_unit_test(test_dead_stream_blocks_votes),
         cmocka_unit_test(test_added_members_wait_for_each_other),

@@ -1,0 +1,14 @@
+version: 1
+scenario: etcd-verification-fails-after-crash
+about: |
+  etcd does not write its WAL when only the commit index changes, so after a crash the database can be ahead of it. A
+  member whose next start fails verifies its files, and then reports its own assertion instead of the error.
+members: [n1, n2]
+leader: n1
+configuration: [verify]
+timeline:
+  - {at: 0s, ctl: put a 1, via: n1}
+  - {after: 500ms, power-off: [n1, n2]}
+  - {disk: {member: n1, fail: {op: remove}}, for: 500ms}
+  - {start: n1}
+until: 2s

@@ -9,7 +9,7 @@ vary:
   request:
     member-update: {draws: 279979633, end: 2s, also: empty-lease-lookup}
     null-item: {draws: 636726221, end: 400ms, also: invalid-member-update}
-    gateway-watch: {draws: 918771229, end: 800ms, also: invalid-member-update}
+    gateway-watch: {draws: 993558503, end: 3s, also: invalid-peer-version}
     peer-version: {draws: 387741693, end: 2600ms, also: invalid-member-update}
     lease-lookup: {draws: 279979633, end: 4s, also: invalid-member-update}
     snapshot-length: {draws: 712713344, end: 2600ms, also: odd-gateway-watches}

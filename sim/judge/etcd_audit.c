@@ -204,8 +204,26 @@ static bool has_odd_watch(const struct journal *journal, size_t member, int64_t 
     return false;
 }
 
+static bool has_ended_in_defragmentation(const struct incidents *all, size_t member)
+{
+    ARRAY_EACH (it, *all) {
+        bool has_ended =
+            it->kind == INCIDENT_PROCESS && it->member == member && it->to_ns != INT64_MAX;
+        if (has_ended &&
+            (incident_during(all, INCIDENT_DEFRAGMENTS, member, it->to_ns, it->to_ns) != NULL ||
+             incident_during(all, INCIDENT_DEFRAGMENTING, member, it->to_ns, it->to_ns) != NULL)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static enum bug_name bug_of_leak(struct journal *journal, const struct failure *f, size_t member)
 {
+    if (strcmp(f->place, "db.tmp") == 0) {
+        return has_ended_in_defragmentation(journal->incidents, member) ? BUG_DEFRAGMENT_LEAVES_FILE
+                                                                        : BUG_COUNT;
+    }
     if (strcmp(f->place, "v3rpc.(*serverWatchStream).recvLoop/send") == 0) {
         return BUG_WATCH_GOROUTINE_LEAK;
     }
@@ -250,7 +268,7 @@ static bool follows_from_split(const struct journal *journal, const struct failu
 void etcd_name_audit_failure(struct journal *journal, struct failure *f)
 {
     if (f->row == rule_at(RULE_AUDIT_GOROUTINES) || f->row == rule_at(RULE_AUDIT_GAUGES) ||
-        f->row == rule_at(RULE_AUDIT_STOPS)) {
+        f->row == rule_at(RULE_AUDIT_STOPS) || f->row == rule_at(RULE_AUDIT_FILES)) {
         size_t member = (size_t)__builtin_ctzll(f->members);
         f->match = match_at(journal, bug_of_leak(journal, f, member), member);
     } else if (f->row == rule_at(RULE_AUDIT_RESPONDS) && journal->split != NULL &&

@@ -70,7 +70,7 @@ class EdgeValues(Case):
         shows = {"long-name-stops-members": True, "unknown-alarm-action-panics": True,
                  "unknown-sort-target-panics": True, "unknown-alarm-type-panics": not is_3_4,
                  "alarm-without-type": is_3_4, "missing-permission-panics": is_3_4,
-                 "invalid-member-update-panics": True, "json-null-item-panics": is_3_4, "gateway-watch-leaks": not is_3_4,
+                 "invalid-member-update-panics": True, "json-null-item-panics": is_3_4, "gateway-watch-leaks": True,
                  "invalid-peer-version-panics": True, "empty-lease-lookup-panics": True,
                  "huge-snapshot-length-panics": is_3_4}
         rows = self.quorate("bugs", "--only", ",".join(shows), "--jobs=1", "--json")["bugs"]

@@ -245,6 +245,28 @@ static void test_a_failed_health_check_needs_a_denied_read_and_a_change_of_users
     }
 }
 
+static void copy_of_the_database_stays(void)
+{
+    logs(0, "starting defragment", "");
+    if (wrong) {
+        logs(0, "finished defragment", "");
+    }
+    at(S(1));
+    restarts(0);
+    fails_with(RULE_AUDIT_FILES, (struct breach){.place = "db.tmp", .members = bit(0)});
+}
+
+static void test_a_copy_of_the_database_stays_only_after_a_crash_and_since_3_7(void **state)
+{
+    (void)state;
+    wrong = false;
+    assert_ptr_equal(judge(copy_of_the_database_stays, "etcd 3.7.1").bug,
+                     bug_at(BUG_DEFRAGMENT_LEAVES_FILE));
+    assert_null(judge(copy_of_the_database_stays, "etcd 3.6.14").bug);
+    wrong = true;
+    assert_null(judge(copy_of_the_database_stays, "etcd 3.7.1").bug);
+}
+
 static int64_t waited_ns;
 
 static void two_added_members_wait(void)
@@ -689,6 +711,7 @@ int main(void)
         cmocka_unit_test(test_added_members_wait_for_each_other),
         cmocka_unit_test(test_restarted_members_wait_in_their_initial_checks),
         cmocka_unit_test(test_a_failed_health_check_needs_a_denied_read_and_a_change_of_users),
+        cmocka_unit_test(test_a_copy_of_the_database_stays_only_after_a_crash_and_since_3_7),
         cmocka_unit_test(test_added_members_that_wait_for_a_quorum_are_no_regression),
         cmocka_unit_test(test_a_forced_start_explains_a_stored_member_only_after_a_discard),
         cmocka_unit_test(test_a_restore_explains_a_missing_member_only_if_it_never_started),

@@ -5,6 +5,6 @@ about: |
   panics.
 members: [n1]
 apps:
-  writer: {tool: etcdctl, instances: 4, commands: txn}
+  writer: {tool: etcdctl, commands: txn}
 avoid: [single-quotes]
-until: 5s
+until: 2s

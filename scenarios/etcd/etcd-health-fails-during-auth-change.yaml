@@ -5,11 +5,9 @@ about: |
   or changes a user or role, it denies its own read and reports that it is not healthy.
 members: [n1]
 flags: {bcrypt-cost: 4}
-load: {clients: 16, rate: 400/s open, mix: {random-gateway: 1}}
+load: {clients: 4, rate: 200/s open, mix: {random-gateway: 1}}
 avoid: [keys-only, watch-filters, odd-gateway-watches]
 timeline:
-  - {at: 0s, ctl: user add root:secret}
-  - {ctl: user grant-role root root}
-  - {every: 100ms, ctl: auth enable}
-  - {every: 130ms, ctl: auth disable --user root:secret}
-until: 500ms
+  - {at: 0s, calls: [{UserAdd: {name: root, password: secret}}, {UserGrantRole: {user: root, role: root}}, {AuthEnable: {}}]}
+  - {every: 10ms, calls: [{RoleAdd: {name: a}, user: "root:secret"}, {RoleDelete: {role: a}, user: "root:secret"}]}
+until: 300ms

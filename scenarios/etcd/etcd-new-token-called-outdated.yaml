@@ -7,8 +7,7 @@ members: [n1, n2, n3]
 leader: n1
 flags: {bcrypt-cost: 4}
 timeline:
-  - {at: 0s, calls: [{UserAdd: {name: root, password: secret}}, {UserGrantRole: {user: root, role: root}}], via: n1}
-  - {calls: [{AuthEnable: {}}], via: n1}
+  - {at: 0s, calls: [{UserAdd: {name: root, password: secret}}, {UserGrantRole: {user: root, role: root}}, {AuthEnable: {}}]}
   - {at: 1s, partition: {isolate: n3}, keep: clients, for: 200ms}
   - {at: 1010ms, calls: [{RoleAdd: {name: app}, user: "root:secret"}], via: n1}
   - {calls: [{Put: {key: a}, user: "root:secret"}], via: [n3, n1]}

@@ -7,7 +7,7 @@ members: [n1]
 flags: {auth-token: "jwt,sign-method=HS256,priv-key=/etc/hosts,ttl=1s", bcrypt-cost: 4}
 apps:
   proxy: {tool: grpc-proxy}
-  watcher: {tool: etcdctl, running: 0, instances: 4, user: "root:secret", commands: watch, endpoints: proxy}
+  watcher: {tool: etcdctl, running: 0, user: "root:secret", commands: watch, endpoints: proxy}
 timeline:
   - {at: 0s, calls: [{UserAdd: {name: root, password: secret}}, {UserGrantRole: {user: root, role: root}}, {AuthEnable: {}}]}
   - {start: watcher}

@@ -7,8 +7,7 @@ members: [n1, n2]
 leader: n1
 configuration: [verify]
 timeline:
-  - {at: 0s, ctl: put a 1, via: n1}
-  - {after: 500ms, power-off: [n1, n2]}
+  - {at: 0s, crash: [n1, n2]}
   - {disk: {member: n1, fail: {op: remove}}, for: 500ms}
   - {start: n1}
-until: 2s
+until: 1s

@@ -1,103 +1,10 @@
-/* Histories with a known bug of etcd, each in two forms: with its cause, and (`wrong`) with the
- * same fingerprint but without that cause. All calls count as those of the first member. */
-#include "answers/stored.h"
-#include "journal/incident.h"
-#include "limit.h"
-#include "rules/bugs.h"
+/* The known bugs of etcd in keys, watches, leases and locks, and how a bug is told from the rest.
+ */
+#include "known.h"
 
 #define PUT(revision, version) "'events':[{'kv':" KV(A, 2, revision, version) "}]"
 #define PROGRESS               "'watch_id':-1"
 #define NAME                   "'name':'bA=='"
-
-static struct incidents incidents;
-static struct answers_findings found;
-
-static size_t first_member(const void *data, const char *endpoint)
-{
-    (void)data;
-    (void)endpoint;
-    return 0;
-}
-
-static void happens(enum incident_kind kind, size_t member, int64_t from_ns, int64_t to_ns)
-{
-    *ARRAY_PUSH(mem, incidents) = (struct incident){kind, member, "n", from_ns, to_ns, NULL, 0};
-}
-
-static void runs(size_t member, const char *version, int64_t from_ns)
-{
-    happens(INCIDENT_PROCESS, member, from_ns, INT64_MAX);
-    incidents.items[incidents.count - 1].version = version;
-}
-
-/* Judges the history as `replay` does, from its stored text. */
-static void judge(void (*history)(void), const char *version, bool other_cause)
-{
-    if (pool != NULL) {
-        mem_pool_free(pool);
-    }
-    pool = mem_pool_new(1 << 26, -1);
-    mem = mem_pool_mem(pool);
-    struct buf text = {.mem = mem};
-    incidents = (struct incidents){0};
-    facts = (struct answers_facts){
-        .etcd = true, .election_ns = SEC_NS, .incidents = &incidents, .member_at = first_member};
-    now = 0;
-    term = 2;
-    user = NULL;
-    called = "n1";
-    wrong = other_cause;
-    call_log_init(&calls, mem, now_ns, NULL);
-    client = call_log_client(&calls, "c", SOURCE_COMMAND);
-    runs(0, version, 0);
-    history();
-    answers_store(&calls, &facts, &text);
-    assert_int_equal(answers_judge_stored(buf_slice(&text), NULL, mem, &found), 0);
-}
-
-static void assert_finding(size_t index, const char *rule, const char *bug)
-{
-    assert_true(index < found.list.count);
-    const struct answers_finding *f = &found.list.items[index];
-    assert_string_equal(f->rule->id, rule);
-    assert_string_equal(f->match.bug != NULL ? f->match.bug->name : "", bug);
-}
-
-static void check_bug(void (*history)(void), enum bug_name name, const char *version,
-                      const char *rule)
-{
-    const struct bug *bug = bug_at(name);
-    judge(history, version, false);
-    assert_finding(0, rule, bug->name);
-    assert_int_equal(found.list.count, 1);
-    judge(history, version, true);
-    assert_finding(0, rule, "");
-    assert_null(found.list.items->match.resembles);
-    const char *other = bug->fixed[0] != NULL   ? bug->fixed[0]
-                        : bug->since[0] != NULL ? "3.4.0"
-                                                : NULL;
-    if (other != NULL) {
-        judge(history, other, false);
-        assert_finding(0, rule, "");
-        assert_ptr_equal(found.list.items->match.resembles, bug);
-    }
-}
-
-#define KNOWN(name, bug, version, rule)              \
-    static void name(void);                          \
-    static void test_##name(void **state)            \
-    {                                                \
-        (void)state;                                 \
-        check_bug(name, bug, "etcd " version, rule); \
-    }                                                \
-    static void name(void)
-
-static void put_until(int first, int last)
-{
-    for (int revision = first; revision <= last; revision++) {
-        ok(METHOD_PUT, A, revision, "");
-    }
-}
 
 KNOWN(stale_read_of_a_former_leader, BUG_STALE_READ, "3.5.16", "linearizability/stale-read")
 {
@@ -401,209 +308,6 @@ KNOWN(election_without_its_key, BUG_ELECTION_WITHOUT_LEASE, "3.5.30", "lock/no k
                       "'leader':{" NAME "," LOCK_2 ",'rev':3,'lease':2}");
 }
 
-static void enable_auth(void)
-{
-    ok(METHOD_USER_ADD, "'name':'root','password':'old'", 1, "");
-    ok(METHOD_USER_GRANT_ROLE, "'user':'root','role':'root'", 1, "");
-    ok(METHOD_AUTH_ENABLE, "", 1, "");
-}
-
-KNOWN(write_without_a_user_during_an_alarm, BUG_ALARM_SKIPS_PERMISSIONS, "3.5.30", "auth/permitted")
-{
-    enable_auth();
-    happens(INCIDENT_ALARM, 0, 0, wrong ? now : INT64_MAX);
-    ok(METHOD_DELETE_RANGE, A, 1, "");
-}
-
-KNOWN(unanswered_change_during_an_alarm, BUG_ALARM_SKIPS_PERMISSIONS, "3.5.30", "auth/permitted")
-{
-    enable_auth();
-    happens(INCIDENT_ALARM, 0, 0, now + !wrong * SEC_NS);
-    ask(METHOD_AUTH_DISABLE, "");
-    now += 2 * SEC_NS;
-    ok(METHOD_RANGE, A, 1, "");
-}
-
-KNOWN(token_rejected_after_disable, BUG_TOKEN_AFTER_DISABLE, "3.4.23", "auth/refused")
-{
-    enable_auth();
-    ok(METHOD_AUTHENTICATE, "'name':'root','password':'old'", 1, "'token':'t'");
-    user = "root";
-    ok(METHOD_AUTH_DISABLE, "", 1, "");
-    now += 2 * SEC_NS;
-    refuse(METHOD_RANGE, A, wrong ? ERR_ETCD_DENIED : ERR_ETCD_AUTH_TOKEN);
-}
-
-KNOWN(watch_denied_after_disable, BUG_TOKEN_AFTER_DISABLE, "3.4.23", "watch/response")
-{
-    enable_auth();
-    ok(METHOD_AUTHENTICATE, "'name':'root','password':'old'", 1, "'token':'t'");
-    user = "root";
-    ok(METHOD_AUTH_DISABLE, "", 1, "");
-#define REFUSED "'watch_id':-1,'created':true,'canceled':true,'cancel_reason':"
-    ok(METHOD_WATCH, "'create_request':{" A "}", 1,
-       wrong ? REFUSED "'busy'" : REFUSED "'etcdserver: permission denied'");
-}
-
-KNOWN(only_a_restarted_member_refuses_a_change, BUG_ALARM_SKIPS_PERMISSIONS, "3.5.30",
-      "auth/permitted")
-{
-    enable_auth();
-    runs(1, incidents.items[0].version, 0);
-    happens(INCIDENT_ALARM, 1, 1, INT64_MAX);
-    runs(0, incidents.items[0].version, wrong ? 0 : now);
-    refuse(METHOD_ROLE_ADD, "'name':'r'", ERR_ETCD_USER_EMPTY);
-    ok(METHOD_AUTHENTICATE, "'name':'root','password':'old'", 1, "'token':'t'");
-    user = "root";
-    ok(METHOD_ROLE_GET, "'role':'r'", 1, "");
-}
-
-KNOWN(old_password_works, BUG_OLD_PASSWORD, "3.5.30", "auth/permitted")
-{
-    enable_auth();
-    ok(METHOD_AUTHENTICATE, "'name':'root','password':'old'", 1, "'token':'t'");
-    user = "root";
-    ok(METHOD_USER_CHANGE_PASSWORD, "'name':'root','password':'new'", 1, "");
-    now += wrong ? 2 * SEC_NS : 0;
-    ok(METHOD_RANGE, A, 1, "");
-    now += SEC_NS / 10;
-    ok(METHOD_AUTHENTICATE, "'name':'root','password':'old'", 1, "'token':'t'");
-}
-
-KNOWN(deleted_user_still_has_no_password, BUG_OLD_PASSWORD, "3.5.30", "auth/refused")
-{
-    ok(METHOD_USER_ADD, "'name':'u','options':{'no_password':true}", 1, "");
-    enable_auth();
-    ok(METHOD_AUTHENTICATE, "'name':'root','password':'old'", 1, "'token':'t'");
-    user = "root";
-    ok(METHOD_USER_DELETE, "'name':'u'", 1, "");
-    now += wrong ? 2 * SEC_NS : 0;
-    ok(METHOD_RANGE, A, 1, "");
-    now += SEC_NS / 10;
-    refuse(METHOD_AUTHENTICATE, "'name':'u','password':'any'", ERR_ETCD_NO_PASSWORD);
-}
-
-/* Without the deletion, only the disabled authentication contradicts the response. */
-KNOWN(deleted_user_is_found_beside_an_open_disable, BUG_OLD_PASSWORD, "3.5.30", "auth/refused")
-{
-    ok(METHOD_USER_ADD, "'name':'u','options':{'no_password':true}", 1, "");
-    enable_auth();
-    ok(METHOD_AUTHENTICATE, "'name':'root','password':'old'", 1, "'token':'t'");
-    user = "root";
-    if (wrong) {
-        ok(METHOD_AUTH_DISABLE, "", 1, "");
-    } else {
-        ok(METHOD_USER_DELETE, "'name':'u'", 1, "");
-        ask(METHOD_AUTH_DISABLE, "");
-    }
-    refuse(METHOD_AUTHENTICATE, "'name':'u','password':'any'", ERR_ETCD_NO_PASSWORD);
-}
-
-KNOWN(root_lacks_its_new_role, BUG_OLD_PASSWORD, "3.5.30", "auth/refused")
-{
-    enable_auth();
-    now += wrong ? 2 * SEC_NS : 0;
-    ok(METHOD_AUTHENTICATE, "'name':'root','password':'old'", 1, "'token':'t'");
-    user = "root";
-    refuse(METHOD_ROLE_ADD, "'name':'r'", ERR_ETCD_DENIED);
-}
-
-/* n1 issues the token, and the following calls go to another endpoint. */
-static void issue(const char *response)
-{
-    facts.token_ttl_ns = 300 * SEC_NS;
-    enable_auth();
-    begin_calm();
-    ok(METHOD_AUTHENTICATE, "'name':'root','password':'old'", 1, response);
-    user = "root";
-    called = "n2";
-}
-
-KNOWN(token_is_rejected_only_while_it_is_new, BUG_NEW_TOKEN, "3.5.30", "auth/refused")
-{
-    issue("'token':'t.9'");
-    now += wrong ? SEC_NS : SEC_NS / 2;
-    refuse(METHOD_PUT, A, ERR_ETCD_AUTH_TOKEN);
-}
-
-KNOWN(new_token_is_not_signed, BUG_NEW_TOKEN, "3.5.30", "auth/refused")
-{
-    issue(wrong ? "'token':'head.claims.9'" : "'token':'t.9'");
-    refuse(METHOD_PUT, A, ERR_ETCD_AUTH_TOKEN);
-}
-
-KNOWN(new_token_is_not_rejected_by_its_issuer, BUG_NEW_TOKEN, "3.5.30", "auth/refused")
-{
-    issue("'token':'t.9'");
-    called = wrong ? "n1" : "n2";
-    refuse(METHOD_PUT, A, ERR_ETCD_AUTH_TOKEN);
-}
-
-KNOWN(new_token_is_not_rejected_after_its_use, BUG_NEW_TOKEN, "3.5.30", "auth/refused")
-{
-    issue("'token':'t.9'");
-    called = wrong ? "n2" : "n3";
-    ok(METHOD_RANGE, A, 1, "");
-    called = "n2";
-    refuse(METHOD_PUT, A, ERR_ETCD_AUTH_TOKEN);
-}
-
-KNOWN(new_token_is_not_outdated_at_its_issuer, BUG_NEW_TOKEN_OUTDATED, "3.5.30", "auth/refused")
-{
-    issue("'token':'t.9'");
-    called = wrong ? "n1" : "n2";
-    ask(METHOD_PUT, A);
-    report(METHOD_PUT, CLIENT_FINISHED, slice_str("etcdserver: revision of auth store is old"),
-           ERR_ETCD_USER_EMPTY);
-}
-
-KNOWN(watch_of_all_keys_from_a_permitted_one, BUG_WATCH_FROM_KEY, "3.5.30", "auth/permitted")
-{
-    ok(METHOD_ROLE_ADD, "'name':'r'", 1, "");
-    ok(METHOD_ROLE_GRANT_PERMISSION,
-       wrong ? "'name':'r','perm':{" B "}" : "'name':'r','perm':{" A "}", 1, "");
-    ok(METHOD_USER_ADD, "'name':'u','password':'p'", 1, "");
-    ok(METHOD_USER_GRANT_ROLE, "'user':'u','role':'r'", 1, "");
-    enable_auth();
-    ok(METHOD_AUTHENTICATE, "'name':'root','password':'old'", 1, "'token':'t'");
-    user = "root";
-    put_until(2, 2);
-    ok(METHOD_AUTHENTICATE, "'name':'u','password':'p'", 2, "'token':'t'");
-    user = "u";
-    ok(METHOD_WATCH, "'create_request':{" ALL "}", 2, "'created':true");
-}
-
-KNOWN(call_without_a_user_does_not_prove_an_unanswered_disabling, BUG_CALLS_NEED_NO_USER, "3.5.16",
-      "auth/refused")
-{
-    enable_auth();
-    ok(METHOD_AUTHENTICATE, "'name':'root','password':'old'", 1, "'token':'t'");
-    user = "root";
-    refuse(METHOD_AUTH_DISABLE, "", ERR_ETCD_TIMEOUT);
-    put_until(2, 2);
-    user = NULL;
-    if (wrong) {
-        ok(METHOD_RANGE, B, 2, "");
-    } else {
-        ok(METHOD_LEASE_GRANT, "'ID':1,'TTL':5", 2, "'ID':1,'TTL':5");
-    }
-    user = "root";
-    put_until(3, 3);
-    user = NULL;
-    refuse(METHOD_PUT, A, ERR_ETCD_USER_EMPTY);
-}
-
-KNOWN(role_has_a_permission_twice, BUG_PERMISSION_TWICE, "3.5.30", "auth/differ")
-{
-    ok(METHOD_ROLE_ADD, "'name':'r'", 1, "");
-    ok(METHOD_ROLE_GRANT_PERMISSION,
-       wrong ? "'name':'r','perm':{" B "}" : "'name':'r','perm':{" A "}", 1, "");
-    ok(METHOD_ROLE_GRANT_PERMISSION, "'name':'r','perm':{" ALL "}", 1, "");
-    ok(METHOD_ROLE_GRANT_PERMISSION, "'name':'r','perm':{" ALL "}", 1, "");
-    ok(METHOD_ROLE_GET, "'role':'r'", 1,
-       wrong ? "'perm':[{" ALL "},{" ALL "},{" B "}]" : "'perm':[{" A "},{" ALL "},{" ALL "}]");
-}
-
 static void keys_only_and_then_a_wrong_count(void)
 {
     keys_only_without_leases();
@@ -618,12 +322,6 @@ static void early_progress_and_then_a_missing_event(void)
     answer(METHOD_WATCH, 4, PUT(4, 3));
 }
 
-static void alarm_and_then_a_read_without_a_user(void)
-{
-    write_without_a_user_during_an_alarm();
-    ok(METHOD_RANGE, A, 1, "");
-}
-
 static void test_a_known_bug_hides_no_later_failure(void **state)
 {
     (void)state;
@@ -633,9 +331,6 @@ static void test_a_known_bug_hides_no_later_failure(void **state)
     judge(early_progress_and_then_a_missing_event, "etcd 3.4.23", false);
     assert_finding(0, "watch/missing", "");
     assert_finding(1, "watch/missing", "progress-before-events");
-    judge(alarm_and_then_a_read_without_a_user, "etcd 3.5.30", false);
-    assert_finding(0, "auth/permitted", "");
-    assert_finding(1, "auth/permitted", "alarm-skips-permissions");
 }
 
 static void progress_after_an_upgrade(void)
@@ -785,23 +480,6 @@ int main(void)
         cmocka_unit_test(test_lock_without_its_key),
         cmocka_unit_test(test_lock_waits_with_the_key_of_an_abandoned_call),
         cmocka_unit_test(test_election_without_its_key),
-        cmocka_unit_test(test_write_without_a_user_during_an_alarm),
-        cmocka_unit_test(test_unanswered_change_during_an_alarm),
-        cmocka_unit_test(test_token_rejected_after_disable),
-        cmocka_unit_test(test_watch_denied_after_disable),
-        cmocka_unit_test(test_only_a_restarted_member_refuses_a_change),
-        cmocka_unit_test(test_old_password_works),
-        cmocka_unit_test(test_deleted_user_still_has_no_password),
-        cmocka_unit_test(test_deleted_user_is_found_beside_an_open_disable),
-        cmocka_unit_test(test_root_lacks_its_new_role),
-        cmocka_unit_test(test_token_is_rejected_only_while_it_is_new),
-        cmocka_unit_test(test_new_token_is_not_signed),
-        cmocka_unit_test(test_new_token_is_not_rejected_by_its_issuer),
-        cmocka_unit_test(test_new_token_is_not_rejected_after_its_use),
-        cmocka_unit_test(test_new_token_is_not_outdated_at_its_issuer),
-        cmocka_unit_test(test_watch_of_all_keys_from_a_permitted_one),
-        cmocka_unit_test(test_call_without_a_user_does_not_prove_an_unanswered_disabling),
-        cmocka_unit_test(test_role_has_a_permission_twice),
         cmocka_unit_test(test_a_known_bug_hides_no_later_failure),
         cmocka_unit_test(test_the_version_of_the_member_that_answers_counts),
         cmocka_unit_test(test_each_version_has_its_own_order_of_errors),

@@ -52,18 +52,19 @@ static bool is_from_backup(const struct journal *journal, uint64_t id)
  * restored member only when it publishes its name. */
 static bool is_restored_and_unstarted(const struct journal *journal, uint64_t id)
 {
+    bool is_restored = false;
     ARRAY_EACH (epoch, journal->epochs) {
         if (epoch->origin != EPOCH_DECREED || epoch->forced) {
             continue;
         }
         ARRAY_EACH (change, journal->configs) {
             if (change->time_ns >= epoch->time_ns && change->member == epoch->member) {
-                return config_has(&change->config, id) &&
-                       journal_find_ever(journal, id) == SIZE_MAX;
+                is_restored |= config_has(&change->config, id);
+                break;
             }
         }
     }
-    return false;
+    return is_restored && journal_find_ever(journal, id) == SIZE_MAX;
 }
 
 /* True if a forced member had this ID in its configuration, and has discarded entries. The entry

@@ -33,7 +33,7 @@ static void reject_request(struct judging *j, const struct call *call, const cha
     }
 }
 
-/* True if a valid command has failed before any call, and not for its connection or its time. */
+/* True if a valid command has failed before its request, and not for its connection or its time. */
 static bool was_rejected(const struct etcdctl_command *c)
 {
     struct slice messages = buf_slice(&c->messages);
@@ -41,7 +41,7 @@ static bool was_rejected(const struct etcdctl_command *c)
                           c->code == BAD_ARGUMENTS || text_find(messages, "Usage:") >= 0 ||
                           text_find(messages, "Invalid command") >= 0;
     return is_about_usage && c->kind != COMMAND_MISUSE && !c->signaled &&
-           etcdctl_next_any(c, NULL) == NULL;
+           etcdctl_next_call(c, NULL) == NULL;
 }
 
 bool judge_request(struct judging *j)

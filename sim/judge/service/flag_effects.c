@@ -141,10 +141,16 @@ static void judge_periodic(const struct facts *facts, enum obs_work work, const 
                           !facts_hit(facts, time->leader, UNSTEADY_TIME, time->from_ns, to_ns);
             for (int64_t at_ns = time->from_ns; judged && at_ns + period_ns < to_ns;
                  at_ns += period_ns) {
-                demand(journal,
-                       has_worked(&journal->members[time->leader], work, at_ns, at_ns + period_ns),
-                       time->leader, flag,
-                       "as a leader without faults, it has left out an interval");
+                bool worked =
+                    has_worked(&journal->members[time->leader], work, at_ns, at_ns + period_ns);
+                demand(
+                    journal, worked, time->leader, flag,
+                    worked
+                        ? NULL
+                        : journal_text(
+                              journal,
+                              "as a leader without faults, it has left out an interval after %ss",
+                              failure_time(journal, at_ns)));
             }
         }
     }

@@ -205,25 +205,40 @@ static bool has_odd_watch(const struct journal *journal, size_t member, int64_t 
     return false;
 }
 
-static bool has_ended_in_defragmentation(const struct incidents *all, size_t member)
+static bool defragments(const struct incidents *all, size_t member, int64_t from_ns, int64_t to_ns)
+{
+    return incident_during(all, INCIDENT_DEFRAGMENTS, member, from_ns, to_ns) != NULL ||
+           incident_during(all, INCIDENT_DEFRAGMENTING, member, from_ns, to_ns) != NULL;
+}
+
+/* True if the incident can have left the copy of a defragmentation behind. etcd does not fsync the
+ * directory after it renames that copy, and a stopped member is defragmented by a tool. */
+static bool may_leave_copy(const struct incidents *all, const struct incident *it)
+{
+    switch (it->kind) {
+    case INCIDENT_PROCESS:
+        return it->to_ns != INT64_MAX && defragments(all, it->member, it->to_ns, it->to_ns);
+    case INCIDENT_POWER_OFF: return defragments(all, it->member, INT64_MIN, it->from_ns);
+    case INCIDENT_DISK_FAULT:
+        return incident_during(all, INCIDENT_PROCESS, it->member, it->from_ns, it->from_ns) == NULL;
+    default: return false;
+    }
+}
+
+static enum bug_name bug_of_copy(const struct incidents *all, size_t member)
 {
     ARRAY_EACH (it, *all) {
-        bool has_ended =
-            it->kind == INCIDENT_PROCESS && it->member == member && it->to_ns != INT64_MAX;
-        if (has_ended &&
-            (incident_during(all, INCIDENT_DEFRAGMENTS, member, it->to_ns, it->to_ns) != NULL ||
-             incident_during(all, INCIDENT_DEFRAGMENTING, member, it->to_ns, it->to_ns) != NULL)) {
-            return true;
+        if (it->member == member && may_leave_copy(all, it)) {
+            return BUG_DEFRAGMENT_LEAVES_FILE;
         }
     }
-    return false;
+    return BUG_COUNT;
 }
 
 static enum bug_name bug_of_leak(struct journal *journal, const struct failure *f, size_t member)
 {
     if (strcmp(f->place, "db.tmp") == 0) {
-        return has_ended_in_defragmentation(journal->incidents, member) ? BUG_DEFRAGMENT_LEAVES_FILE
-                                                                        : BUG_COUNT;
+        return bug_of_copy(journal->incidents, member);
     }
     if (strcmp(f->place, "v3rpc.(*serverWatchStream).recvLoop/send") == 0) {
         return BUG_WATCH_GOROUTINE_LEAK;

@@ -116,6 +116,12 @@ static struct bug_match match_exit(struct journal *journal, const struct failure
                is_recovering(journal, process)) {
         bug = BUG_VERIFY_AFTER_CRASH;
         evidence = "failed an assertion about its consistent index, before it served after a crash";
+    } else if (strstr(words, "failed to find any PEM data") != NULL &&
+               configuration_has(&journal->s->configuration, OPTION_PEER_AUTO_TLS) &&
+               incident_during(journal->incidents, INCIDENT_POWER_OFF, m->index, INT64_MIN,
+                               process->from_ns) != NULL) {
+        bug = BUG_AUTO_TLS_NOT_SYNCED;
+        evidence = "found its own certificate or key empty after a power failure";
     } else if (strstr(words, "crc mismatch") != NULL && failed != NULL &&
                !has_served(journal, process->member, failed->from_ns + POLL_LAG_NS, f->time_ns)) {
         bug = BUG_LOG_AFTER_FAILED_WRITE;

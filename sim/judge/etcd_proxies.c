@@ -1,7 +1,10 @@
 /* Names the known bugs by which etcd's gRPC proxy spins, or lets a client wait for ever. */
+#include "base/duration.h"
 #include "etcd.h"
 #include "journal/etcdctl.h"
 #include "scenario/target.h"
+
+#define REFUSAL_NS (100 * MS_NS)
 
 static bool is_proxied_watch_with_token(const struct call *call)
 {
@@ -28,12 +31,21 @@ static bool may_have_resumed(const struct journal *journal, const struct call_lo
     return false;
 }
 
+/* True if the watch has no response, and a member has rejected a token just after its request. */
+static bool was_refused_at_once(const struct journal *journal, const struct call *call)
+{
+    return call->first_message == CALL_NONE &&
+           incident_during(journal->incidents, INCIDENT_REJECTS_TOKEN, SIZE_MAX, call->sent_ns,
+                           call->sent_ns + REFUSAL_NS) != NULL;
+}
+
 static bool waits_on_lost_watch(const struct journal *journal, const struct etcdctl_command *c,
                                 int64_t time_ns)
 {
     for (const struct call *call = NULL; (call = etcdctl_next_call(c, call)) != NULL;) {
         if (is_proxied_watch_with_token(call) && call->end_ns >= time_ns &&
-            may_have_resumed(journal, c->client->log, call->route->endpoint)) {
+            (was_refused_at_once(journal, call) ||
+             may_have_resumed(journal, c->client->log, call->route->endpoint))) {
             return true;
         }
     }

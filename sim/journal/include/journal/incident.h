@@ -25,7 +25,7 @@
     X(HASH_OF_ZERO, "hash-of-zero", "checks a follower with the hash kept for revision 0")    \
     X(USER_CHANGED, "user-changed", "changes the user whose incident_name() is `number`")     \
     X(HEALTH_DENIED, "health-denied", "denies the read of a health check")                    \
-    X(REJECTS_TOKEN, "rejects-token", "finds a token invalid")                                \
+    X(REJECTS_TOKEN, "rejects-token", "finds a token invalid or outdated")                    \
     X(DENIES, "denies", "denies an entry to that user")                                       \
     X(OLD_LOGIN, "old-login", "refuses an entry because that user logged in before a change") \
     X(REMOVED, "removed", "has applied the removal of the member with the ID `number`")       \
@@ -41,6 +41,7 @@
     X(LOG_FAILED, "log-failed", "fails to write to its log")                                  \
     X(DEFRAGMENTS, "defragments", "has begun a defragmentation, and has not finished it")     \
     X(DROPS_EXPIRY, "drops-expiry", "cannot propose the end of the expired lease `number`")   \
+    X(READ_STATE_WAITS, "read-state-waits", "has blocked its Raft loop for 1 s on a read")    \
     X(INITIAL_CHECK, "initial-check", "compares its hash with its peers before it serves")    \
     X(STOPPING, "stopping", "has got SIGTERM")                                                \
     /* From the faults and roles in the journal; the judges add these. */                     \

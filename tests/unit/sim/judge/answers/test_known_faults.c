@@ -194,6 +194,14 @@ KNOWN(verification_fails_after_a_crash, BUG_VERIFY_AFTER_CRASH, "3.5.30")
     exits("backend.ConsistentIndex (28) must be <= WAL.HardState.commit (27)");
 }
 
+KNOWN(write_waits_behind_a_late_read_state, BUG_LATE_READ_STATES, "3.7.1")
+{
+    logs(0, "timed out sending read state", "");
+    at(wrong ? S(1) : MS_NS);
+    fails(RULE_STEP, "");
+    journal->failures.items->checker = "step/ctl/@1";
+}
+
 KNOWN(shorter_timeout_prevents_an_election, BUG_NO_LEADER, "3.5.30")
 {
     set_flag(&specs[2].flags, "election-timeout", "400");
@@ -256,15 +264,27 @@ static void copy_of_the_database_stays(void)
     fails_with(RULE_AUDIT_FILES, (struct breach){.place = "db.tmp", .members = bit(0)});
 }
 
+static void power_failure_undoes_the_renaming(void)
+{
+    logs(wrong ? 1 : 0, "starting defragment", "");
+    logs(wrong ? 1 : 0, "finished defragment", "");
+    at(S(1));
+    suffers(0, SILENCES_HOST, S(1));
+    restarts(0);
+    fails_with(RULE_AUDIT_FILES, (struct breach){.place = "db.tmp", .members = bit(0)});
+}
+
 static void test_a_copy_of_the_database_stays_only_after_a_crash_and_since_3_7(void **state)
 {
     (void)state;
     wrong = false;
+    assert_non_null(judge(power_failure_undoes_the_renaming, "etcd 3.7.1").bug);
     assert_ptr_equal(judge(copy_of_the_database_stays, "etcd 3.7.1").bug,
                      bug_at(BUG_DEFRAGMENT_LEAVES_FILE));
     assert_null(judge(copy_of_the_database_stays, "etcd 3.6.14").bug);
     wrong = true;
     assert_null(judge(copy_of_the_database_stays, "etcd 3.7.1").bug);
+    assert_null(judge(power_failure_undoes_the_renaming, "etcd 3.7.1").bug);
 }
 
 static int64_t waited_ns;
@@ -706,6 +726,7 @@ int main(void)
         cmocka_unit_test(test_compactor_runs_before_the_start),
         cmocka_unit_test(test_log_is_damaged_after_a_failed_write),
         cmocka_unit_test(test_verification_fails_after_a_crash),
+        cmocka_unit_test(test_write_waits_behind_a_late_read_state),
         cmocka_unit_test(test_shorter_timeout_prevents_an_election),
         cmocka_unit_test(test_dead_stream_blocks_votes),
         cmocka_unit_test(test_added_members_wait_for_each_other),

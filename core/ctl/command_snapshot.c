@@ -221,7 +221,14 @@ static void came(struct client_call *call, struct slice bytes)
     }
     const Etcdserverpb__SnapshotResponse *answer = (const Etcdserverpb__SnapshotResponse *)message;
     buf_add(&save->gathering, answer->blob.data, answer->blob.len);
+    bool is_stuck = answer->blob.len == 0 && answer->remaining_bytes > 0;
     pb_free(session->ctl->mem, message);
+    /* etcd sends empty parts without end once it has failed to read its database. */
+    if (is_stuck) {
+        reject(save, "the member sends an empty part of the snapshot; check its disk, or save from "
+                     "another member");
+        return;
+    }
     if (!save->begun && flag_bool(&save->ctl->flags, F_ETCD_FORMAT) &&
         !bolt_is_database(buf_slice(&save->gathering))) {
         reject(save, "the member is too old to save a database of etcd; upgrade it, or leave out "

@@ -172,6 +172,22 @@ static void read_stream(const struct journal *journal, const struct call *call, 
     }
 }
 
+static bool has_empty_part(const struct journal *journal, const struct call *call)
+{
+    const struct call_log *log = &journal->calls;
+    bool found = false;
+    for (uint32_t i = call->first_message; i != CALL_NONE && !found;
+         i = log->messages.items[i].next) {
+        Etcdserverpb__SnapshotResponse *part =
+            call_message_unpack(log, &log->messages.items[i], journal->mem);
+        if (part != NULL) {
+            found = part->blob.len == 0 && part->remaining_bytes > 0;
+            pb_free(journal->mem, &part->base);
+        }
+    }
+    return found;
+}
+
 void judge_find_epoch_starts(struct journal *journal)
 {
     struct buf bytes = {.mem = journal->mem};
@@ -216,6 +232,13 @@ void judge_backups(const struct facts *facts)
     size_t failures = journal->failures.count;
     for (size_t i = 0; i < journal->calls.calls.count && journal->failures.count == failures; i++) {
         const struct call *call = &journal->calls.calls.items[i];
+        if (call->method == METHOD_SNAPSHOT && has_empty_part(journal, call)) {
+            rule_broken(journal, RULE_BACKUP,
+                        (struct breach){.details = "the stream has an empty part before its end",
+                                        .place = "empty-part",
+                                        .call = call});
+            continue;
+        }
         if (call->method != METHOD_SNAPSHOT || call->end != CALL_END_OK) {
             continue;
         }

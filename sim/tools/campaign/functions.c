@@ -100,8 +100,9 @@ void functions_tell(const struct campaign *c, bool verbose, struct buf *out)
             add_names(p, &names);
         }
     }
-    buf_printf(out, "\n%zu of etcd's %zu functions never ran in a run with failpoints%s\n", missed,
-               count, verbose ? "" : "; --verbose lists them");
+    buf_printf(out, "\n%zu of etcd's %zu functions never ran%s\n", missed, count,
+               verbose ? "" : "; --verbose lists them");
+    buf_printf(out, "%*sonly runs with random failpoints are counted\n", INDENT, "");
     add_paragraph(&whole, out);
     add_paragraph(&partly, out);
     buf_add_str(out, buf_cstr(&names));

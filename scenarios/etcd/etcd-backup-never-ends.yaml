@@ -1,8 +1,8 @@
 version: 1
 scenario: etcd-backup-never-ends
 about: |
-  A read of the database fails during a backup. The member ignores that error, takes it for the end of the file, and
-  sends empty parts as fast as it can, because the size that it has announced is never reached.
+  A read of the database fails during a backup. The Snapshot RPC discards that error. It then sends empty chunks in an
+  endless loop, because the number of bytes sent never reaches the size of the database.
 members: [n1]
 timeline:
   - {at: 0s, ctl: put a 1}

@@ -43,7 +43,7 @@ struct side {
     /* the run was repeated, because the results file does not have its whole trace */
     bool replayed;
     char hash[17];
-    struct store_line *lines;
+    struct resultdb_line *lines;
     size_t count;
     size_t cap;
     struct part parts[PARTS_MAX];
@@ -61,12 +61,12 @@ static void on_line(struct run_sink *sink, const struct run_line *line)
 {
     struct side *side = container_of(sink, struct side, sink);
     ARRAY_ROOM(side->mem, side->lines, side->count, side->cap);
-    side->lines[side->count++] = (struct store_line){.time_ns = line->time_ns,
-                                                     .event = line->event,
-                                                     .cause = line->cause,
-                                                     .node = copy(side, line->node),
-                                                     .kind = copy(side, line->kind),
-                                                     .text = copy(side, line->text)};
+    side->lines[side->count++] = (struct resultdb_line){.time_ns = line->time_ns,
+                                                        .event = line->event,
+                                                        .cause = line->cause,
+                                                        .node = copy(side, line->node),
+                                                        .kind = copy(side, line->kind),
+                                                        .text = copy(side, line->text)};
 }
 
 /* Reads the trace of a run from the results file, or repeats the run if the file does not have all
@@ -88,7 +88,7 @@ static int side_read(struct side *side, const char *db, const char *id,
     }
     fmt(side->hash, sizeof(side->hash), "%s", side->kept.run.trace_hash);
     if (side->kept.run.events > 0) {
-        err = store_read_lines(db, &side->kept.run, mem, &side->lines, &side->count);
+        err = resultdb_read_lines(db, &side->kept.run, mem, &side->lines, &side->count);
         if (err != 0) {
             cmd_say(stderr, "quorate: %s: its trace cannot be read\n", db);
         }
@@ -121,7 +121,7 @@ static int side_read(struct side *side, const char *db, const char *id,
     return 0;
 }
 
-static bool is_decision(const struct store_line *line)
+static bool is_decision(const struct resultdb_line *line)
 {
     static const char *const kinds[] = {"role", "vote",  "config", "step",     "start",
                                         "end",  "power", "pause",  "truncate", "stop"};
@@ -179,7 +179,7 @@ static struct part *part_at(struct side *side, const char *node)
 static void side_index(struct side *side)
 {
     for (size_t i = 0; i < side->count; i++) {
-        const struct store_line *line = &side->lines[i];
+        const struct resultdb_line *line = &side->lines[i];
         bool boots = strcmp(line->kind, "boot") == 0 &&
                      slice_starts_with(slice_str(line->text), TRACE_BOOT_WORDS);
         if (!boots && !is_decision(line)) {
@@ -199,18 +199,18 @@ static void side_index(struct side *side)
     }
     for (size_t i = 0; i < side->part_count; i++) {
         for (size_t k = 0; k < side->parts[i].count; k++) {
-            struct store_line *line = &side->lines[side->parts[i].lines[k]];
+            struct resultdb_line *line = &side->lines[side->parts[i].lines[k]];
             line->text = named(side, line->text);
         }
     }
 }
 
-static bool same_words(const struct store_line *a, const struct store_line *b)
+static bool same_words(const struct resultdb_line *a, const struct resultdb_line *b)
 {
     return strcmp(a->kind, b->kind) == 0 && strcmp(a->text, b->text) == 0;
 }
 
-static bool same_line(const struct store_line *a, const struct store_line *b)
+static bool same_line(const struct resultdb_line *a, const struct resultdb_line *b)
 {
     return a->time_ns == b->time_ns && a->event == b->event && a->cause == b->cause &&
            strcmp(a->node, b->node) == 0 && same_words(a, b);
@@ -254,7 +254,7 @@ static void tell_line(const struct side *side, const char *name, size_t at)
     struct buf text;
     buf_init(&text, side->mem);
     if (at < side->count) {
-        const struct store_line *line = &side->lines[at];
+        const struct resultdb_line *line = &side->lines[at];
         struct run_line told = {line->time_ns, line->event, line->cause, line->node,
                                 line->kind,    line->text,  ""};
         run_line_write(&told, &text);
@@ -303,7 +303,7 @@ static void tell_decision(struct side *a, struct side *b)
 
 static void tell_side(const struct side *side, const char *name)
 {
-    const struct store_run *run = &side->kept.run;
+    const struct resultdb_run *run = &side->kept.run;
     cmd_say(stdout, "%s: %s  %s  trace-hash %s%s\n", name, run->id, run->verdict, side->hash,
             side->replayed ? "  (its lines were not kept: run again)" : "");
     if (side->replayed && !side->kept.same_build) {

@@ -7,8 +7,8 @@
 
 #include "base/mem.h"
 #include "campaign/campaign.h"
-#include "store/rules.h"
-#include "store/shard.h"
+#include "resultdb/rules.h"
+#include "resultdb/shard.h"
 
 struct merge {
     const char *into;
@@ -18,10 +18,10 @@ struct merge {
     bool unrecorded; /* true if a file does not record how its campaign ended */
 };
 
-static int copy_file(struct merge *m, struct store *store, const char *path, struct buf *why)
+static int copy_file(struct merge *m, struct resultdb *store, const char *path, struct buf *why)
 {
-    struct store_merged merged;
-    int err = store_merge(store, path, &merged, why);
+    struct resultdb_merged merged;
+    int err = resultdb_merge(store, path, &merged, why);
     if (err != 0) {
         return err;
     }
@@ -37,14 +37,14 @@ static int copy_file(struct merge *m, struct store *store, const char *path, str
 }
 
 /* Prints which shards are missing or have failed, and returns the exit code. */
-static int tell_shards(const struct merge *m, struct store *store, struct mem *mem)
+static int tell_shards(const struct merge *m, struct resultdb *store, struct mem *mem)
 {
-    struct store_shard *shards = NULL;
+    struct resultdb_shard *shards = NULL;
     size_t count = 0;
     struct buf out;
     buf_init(&out, mem);
-    if (store_shards_merged(store, mem, &shards, &count) != 0) {
-        cmd_say(stderr, "quorate: %s: %s\n", m->into, store_error(store));
+    if (resultdb_shards_merged(store, mem, &shards, &count) != 0) {
+        cmd_say(stderr, "quorate: %s: %s\n", m->into, resultdb_error(store));
         return EXIT_INVALID;
     }
     int code = campaign_judge_shards(shards, count, &out);
@@ -56,13 +56,13 @@ static int tell_shards(const struct merge *m, struct store *store, struct mem *m
 }
 
 /* Prints how each rule has fared in the runs of the file. */
-static int tell_rules(const struct merge *m, struct store *store, struct mem *mem)
+static int tell_rules(const struct merge *m, struct resultdb *store, struct mem *mem)
 {
-    struct store_rules *rules = mem_zalloc(mem, 1, sizeof(*rules));
+    struct resultdb_rules *rules = mem_zalloc(mem, 1, sizeof(*rules));
     struct buf out = {.mem = mem};
     struct json j;
-    if (store_rules_read(store, rules) != 0) {
-        cmd_say(stderr, "quorate: %s: %s\n", m->into, store_error(store));
+    if (resultdb_rules_read(store, rules) != 0) {
+        cmd_say(stderr, "quorate: %s: %s\n", m->into, resultdb_error(store));
         return ERR_IO;
     }
     if (rules->uncounted_runs > 0) {
@@ -101,10 +101,10 @@ static int run(const struct command *command, int count, char **words)
         return EXIT_INVALID;
     }
     struct mem_pool *pool = mem_pool_new(UINT64_C(1) << 30, -1);
-    struct store *store = NULL;
+    struct resultdb *store = NULL;
     struct buf why;
     buf_init(&why, mem_pool_mem(pool));
-    int err = store_open(m.into, why.mem, &store, &why);
+    int err = resultdb_open(m.into, why.mem, &store, &why);
     for (int i = 0; i < files && err == 0; i++) {
         err = copy_file(&m, store, words[i], &why);
     }
@@ -115,7 +115,7 @@ static int run(const struct command *command, int count, char **words)
     if (err == 0 && m.rules && tell_rules(&m, store, why.mem) != 0) {
         code = EXIT_INVALID;
     }
-    store_close(store);
+    resultdb_close(store);
     mem_pool_free(pool);
     return code;
 }

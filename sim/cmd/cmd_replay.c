@@ -146,7 +146,7 @@ static int tell(const struct replay *r, struct run *run)
 static struct run_calls stored_calls(const struct replay *r)
 {
     struct run_calls calls = {.s = r->kept.s};
-    struct slice text = store_read_artifact(r->db, &r->kept.run, "journal", r->mem);
+    struct slice text = resultdb_read_artifact(r->db, &r->kept.run, "journal", r->mem);
     calls.log = answers_stored_calls(text, r->mem, &calls.zero_ns);
     if (calls.log == NULL) {
         cmd_say(stderr, "quorate: the calls of this run are %s\n",
@@ -161,10 +161,11 @@ static int print_stored_lines(const struct replay *r, struct line_printer *print
 {
     struct call_printer both = call_printer_of(print, r->mem);
     both.calls = stored_calls(r);
-    struct store_line *lines = NULL;
+    struct resultdb_line *lines = NULL;
     size_t count = 0;
-    int err = store_read_lines(r->db, &r->kept.run, r->mem, &lines, &count);
-    for (const struct store_line *l = lines; l < lines + count && l->time_ns <= r->until_ns; l++) {
+    int err = resultdb_read_lines(r->db, &r->kept.run, r->mem, &lines, &count);
+    for (const struct resultdb_line *l = lines; l < lines + count && l->time_ns <= r->until_ns;
+         l++) {
         const struct run_line line = {l->time_ns, l->event, 0, l->node, l->kind, l->text, ""};
         both.sink.line(&both.sink, &line);
     }
@@ -176,7 +177,7 @@ static int print_stored_lines(const struct replay *r, struct line_printer *print
  * They rest on what polling and the steps have shown at each moment, which is not stored. */
 static enum verdict other_verdicts(const struct replay *r, enum verdict stored, struct buf *out)
 {
-    struct slice lines = store_read_artifact(r->db, &r->kept.run, "verdicts", r->mem);
+    struct slice lines = resultdb_read_artifact(r->db, &r->kept.run, "verdicts", r->mem);
     enum verdict worst = stored == VERDICT_STOPPED ? stored : VERDICT_PASS;
     if (lines.len == 0) {
         return stored; /* nothing failed, or the file is of an earlier version */
@@ -198,7 +199,7 @@ static enum verdict other_verdicts(const struct replay *r, enum verdict stored, 
 /* True if the stored run has broken this rule, whose ID is a whole fingerprint. */
 static bool had_broken(const struct replay *r, const struct rule *rule)
 {
-    struct slice lines = store_read_artifact(r->db, &r->kept.run, "verdicts", r->mem);
+    struct slice lines = resultdb_read_artifact(r->db, &r->kept.run, "verdicts", r->mem);
     bool had = false;
     while (lines.len > 0 && !had) {
         struct slice line = slice_cut(&lines, '\n');
@@ -230,7 +231,7 @@ static bool is_excused(const struct replay *r, const struct answers_findings *no
 /* Judges the stored answers of a run on real processes, and returns the verdict of the run. */
 static enum verdict judge_again(const struct replay *r, enum verdict stored, struct buf *out)
 {
-    struct slice text = store_read_artifact(r->db, &r->kept.run, "journal", r->mem);
+    struct slice text = resultdb_read_artifact(r->db, &r->kept.run, "journal", r->mem);
     const char *version = *r->kept.run.programs == '\0' ? r->kept.run.server : NULL;
     struct answers_findings now;
     enum verdict verdict = VERDICT_PASS;
@@ -269,10 +270,10 @@ static enum verdict judge_again(const struct replay *r, enum verdict stored, str
 /* The stored page of an earlier release may have only the end of a panic's stack. */
 static void add_panics(const struct replay *r, struct buf *out)
 {
-    struct store_line *lines = NULL;
+    struct resultdb_line *lines = NULL;
     size_t count = 0;
     if (strstr(buf_cstr(out), "panic: ") != NULL ||
-        store_read_lines(r->db, &r->kept.run, r->mem, &lines, &count) != 0) {
+        resultdb_read_lines(r->db, &r->kept.run, r->mem, &lines, &count) != 0) {
         return;
     }
     for (size_t i = 0; i < count; i++) {
@@ -286,7 +287,7 @@ static void add_panics(const struct replay *r, struct buf *out)
 /* Shows a run on real processes as it was stored, because it cannot be repeated. */
 static int show_stored(const struct replay *r, struct line_printer *print)
 {
-    const struct store_run *run = &r->kept.run;
+    const struct resultdb_run *run = &r->kept.run;
     struct buf out = {.mem = r->mem};
     enum verdict verdict = kept_verdict(&r->kept);
     if (r->state != NULL || r->files != NULL || r->break_event != 0 || r->exec != NULL ||
@@ -306,7 +307,7 @@ static int show_stored(const struct replay *r, struct line_printer *print)
         return EXIT_INVALID;
     }
     if (!r->trace) {
-        buf_add_slice(&out, store_read_artifact(r->db, run, "story", r->mem));
+        buf_add_slice(&out, resultdb_read_artifact(r->db, run, "story", r->mem));
     }
     if (!r->trace && verdict == VERDICT_ABORTED) {
         add_panics(r, &out);

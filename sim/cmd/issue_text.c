@@ -75,13 +75,13 @@ static bool add_repetition(struct issue *it)
 }
 
 /* Returns the message of a line of a JSON log; of any other line its beginning. */
-static struct slice message_of(const struct store_line *line)
+static struct slice message_of(const struct resultdb_line *line)
 {
     const char *at = strstr(line->text, "\"msg\":\"");
     return at != NULL ? slice_of(at, 7 + strcspn(at + 7, "\"")) : slice_str(line->text);
 }
 
-static void add_line(const struct store_line *line, struct buf *out)
+static void add_line(const struct resultdb_line *line, struct buf *out)
 {
     const char *text = (const char *)message_of(line).ptr;
     bool is_indented = slice_starts_with(slice_str(text), STORED_TAB);
@@ -98,17 +98,17 @@ static void add_line(const struct store_line *line, struct buf *out)
 /* Adds the first warning or error of each kind and member, and the beginning of the first panic. */
 static void add_logs(struct issue *it)
 {
-    const struct store_line *shown[LOG_LINES];
-    struct store_line *lines = NULL;
+    const struct resultdb_line *shown[LOG_LINES];
+    struct resultdb_line *lines = NULL;
     struct buf text = {.mem = it->mem};
     size_t count = 0;
     size_t kinds = 0;
     size_t stack = 0;
-    if (store_read_lines(it->db, &it->kept.run, it->mem, &lines, &count) != 0) {
+    if (resultdb_read_lines(it->db, &it->kept.run, it->mem, &lines, &count) != 0) {
         return;
     }
     for (size_t i = 0; i < count; i++) {
-        const struct store_line *line = &lines[i];
+        const struct resultdb_line *line = &lines[i];
         if (line->time_ns < 0 || strcmp(line->kind, "log") != 0 ||
             strstr(line->text, "\"level\":\"info\"") || strstr(line->text, "\"level\":\"debug\"")) {
             continue;
@@ -144,9 +144,9 @@ static void add_option(struct buf *out, const char *name, const char *value)
 /* The paths of this machine mean nothing to the reader. */
 static void add_recipe(struct issue *it)
 {
-    const struct store_run *run = &it->kept.run;
+    const struct resultdb_run *run = &it->kept.run;
     struct buf command = {.mem = it->mem};
-    store_run_command("scenario.yaml", run->scenario, run->seed, &command);
+    resultdb_run_command("scenario.yaml", run->scenario, run->seed, &command);
     add_option(&command, "--on", mem_strdup(it->mem, run->platform, strcspn(run->platform, "=")));
     add_option(&command, "--flag", run->flags);
     add_option(&command, "--env", run->env);
@@ -184,7 +184,8 @@ static bool add_all(struct issue *it, struct platforms *platforms)
     }
     buf_add_str(&it->out, "### What happened\n");
     if (kept_is_real(&it->kept)) {
-        add_block(&it->out, "text", store_read_artifact(it->db, &it->kept.run, "story", it->mem));
+        add_block(&it->out, "text",
+                  resultdb_read_artifact(it->db, &it->kept.run, "story", it->mem));
     } else if (kept_choose_platform(&it->kept, platforms, it->mem) != 0 ||
                !platforms_accept(platforms, it->kept.s, it->mem) || !add_repetition(it)) {
         return false;

@@ -16,14 +16,14 @@ int kept_open(const char *path, const char *id, struct mem *mem, struct kept *ke
     buf_init(&mistakes, mem);
     kept->s = NULL;
     kept->target = NULL;
-    int err = store_read_run(path, id, mem, &kept->run, &why);
+    int err = resultdb_read_run(path, id, mem, &kept->run, &why);
     if (err != 0) {
         cmd_say(stderr, "quorate: %s\n", buf_cstr(&why));
         return err;
     }
     if (kept->run.text.len == 0) {
         buf_clear(&why);
-        store_run_command(kept->run.path, kept->run.scenario, kept->run.seed, &why);
+        resultdb_run_command(kept->run.path, kept->run.scenario, kept->run.seed, &why);
         if (*kept->run.platform != '\0') {
             buf_add_str(&why, " --on ");
             text_shell_word(&why, kept->run.platform);
@@ -90,7 +90,7 @@ static void add_changed_files(const struct kept *kept, struct mem *mem, struct b
 
 int kept_choose_platform(struct kept *kept, struct platforms *platforms, struct mem *mem)
 {
-    struct store_run *run = &kept->run;
+    struct resultdb_run *run = &kept->run;
     struct buf changed = {.mem = mem};
     /* A results file never chooses a program that is to run outside of the simulator. */
     if (platforms->on == NULL && kept_is_real(kept) && strchr(run->platform, '=') != NULL) {

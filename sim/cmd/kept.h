@@ -4,11 +4,11 @@
 
 #include "base/mem.h"
 #include "platforms.h"
+#include "resultdb/read.h"
 #include "runner/runner.h"
-#include "store/read.h"
 
 struct kept {
-    struct store_run run;
+    struct resultdb_run run;
     struct scenario *s;
     const struct target *target; /* set by kept_choose_platform; NULL: the built-in server */
     struct app_commands apps;    /* likewise, from the command line */

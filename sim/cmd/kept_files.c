@@ -77,7 +77,7 @@ void kept_compare_files(struct kept *kept, const char *db, const struct run *run
     struct buf changed = {.mem = mem};
     size_t count = 0;
     run_checksums(run, &now);
-    struct slice then = store_read_artifact(db, &kept->run, "files", mem);
+    struct slice then = resultdb_read_artifact(db, &kept->run, "files", mem);
     if (then.len == 0) {
         return;
     }

@@ -17,9 +17,9 @@
 /* Only the final trace hash is stored, but the stored trace shows how many events had run. */
 static bool has_same_event_count(const struct replay *r, uint64_t events)
 {
-    struct store_line *lines = NULL;
+    struct resultdb_line *lines = NULL;
     size_t count = 0;
-    if (store_read_lines(r->db, &r->kept.run, r->mem, &lines, &count) != 0) {
+    if (resultdb_read_lines(r->db, &r->kept.run, r->mem, &lines, &count) != 0) {
         return true;
     }
     for (size_t i = 0; i < count; i++) {

@@ -11,8 +11,8 @@
 /* A seed does not repeat a run on real processes, so its recording takes the scenario's place. */
 static int take_recording(struct subject *subject, struct mem *mem)
 {
-    const struct store_run *run = &subject->kept.run;
-    struct slice text = store_read_artifact(subject->db, run, "recording", mem);
+    const struct resultdb_run *run = &subject->kept.run;
+    struct slice text = resultdb_read_artifact(subject->db, run, "recording", mem);
     struct buf mistakes = {.mem = mem};
     size_t wrong = 0;
     scenario_free(subject->s);

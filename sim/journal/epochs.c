@@ -63,9 +63,9 @@ revision_t epoch_shared(const struct journal *journal, size_t epoch)
     if (e->polled) {
         return e->first > e->bump ? e->first - e->bump : 0;
     }
-    revision_t here = check_revision(e->check, e->kept);
+    revision_t here = invariants_revision(e->check, e->kept);
     return here > e->bump ? here - e->bump
-                          : check_revision(journal->epochs.items[e->parent].check, e->kept);
+                          : invariants_revision(journal->epochs.items[e->parent].check, e->kept);
 }
 
 /* Returns the last revision that is no loss. The first one belongs to no write. */
@@ -135,7 +135,7 @@ uint64_t checks_performed(const struct journal *journal)
 {
     uint64_t performed = 0;
     for (size_t i = 0; i < journal->epochs.count; i++) {
-        performed += check_performed(journal->epochs.items[i].check);
+        performed += invariants_performed(journal->epochs.items[i].check);
     }
     return performed;
 }
@@ -144,7 +144,7 @@ uint64_t checks_violations(const struct journal *journal)
 {
     uint64_t violations = 0;
     for (size_t i = 0; i < journal->epochs.count; i++) {
-        violations += check_violation_count(journal->epochs.items[i].check);
+        violations += invariants_violation_count(journal->epochs.items[i].check);
     }
     return violations;
 }

@@ -26,7 +26,7 @@ struct checker {
 static void count_raft(const struct facts *facts)
 {
     for (size_t i = 0; i < facts->journal->epochs.count; i++) {
-        check_add_held(facts->journal->epochs.items[i].check, &facts->journal->tally);
+        invariants_add_held(facts->journal->epochs.items[i].check, &facts->journal->tally);
     }
 }
 

@@ -1,1 +1,1 @@
-quorate_module(output DEPS figures journal store)
+quorate_module(output DEPS figures journal resultdb)

@@ -116,13 +116,14 @@ void json_app_commands(const struct scenario *s, const struct app_commands *apps
     }
 }
 
-void save_instances(const struct journal *journal, struct store *store, int64_t number)
+void save_instances(const struct journal *journal, struct resultdb *store, int64_t number)
 {
     for (size_t i = 0; i < journal->instance_events.count; i++) {
         const struct instance_event *e = &journal->instance_events.items[i];
-        STORE_ROW(store, STORE_INSTANCE, store_int(number),
-                  store_int(journal_time(journal, e->time_ns)),
-                  store_text(journal->instances[e->instance].name), store_text(states[e->state]),
-                  e->line != NULL ? store_text(e->line) : store_null());
+        RESULTDB_ROW(store, RESULTDB_INSTANCE, resultdb_int(number),
+                     resultdb_int(journal_time(journal, e->time_ns)),
+                     resultdb_text(journal->instances[e->instance].name),
+                     resultdb_text(states[e->state]),
+                     e->line != NULL ? resultdb_text(e->line) : resultdb_null());
     }
 }

@@ -339,7 +339,7 @@ static bool page_built_in(struct scene *scene, struct buf *out)
     }
     const struct record_line *line = &record->lines.items[scene->f->line - 1];
     size_t member = scene_member_of(scene->journal, line->node);
-    const struct check_states *states = &scene->f->violation->states;
+    const struct invariants_states *states = &scene->f->violation->states;
     const revision_t *revisions = states->revisions;
     index_t index = states->index;
     if (member == SIZE_MAX) {

@@ -144,7 +144,7 @@ const struct topic *topic_of(const struct scene *scene)
 
 /* A part of the server. */
 struct server_part {
-    unsigned state;   /* its bit in check_states.parts */
+    unsigned state;   /* its bit in invariants_states.parts */
     const char *path; /* in the place of an assertion that has failed there */
 };
 

@@ -136,17 +136,17 @@ void json_figures(const struct journal *journal, struct json *j)
     figures_fini(&figures);
 }
 
-void run_save_figures(const struct scenario *s, const struct figures *figures, struct store *store,
-                      int64_t number)
+void run_save_figures(const struct scenario *s, const struct figures *figures,
+                      struct resultdb *store, int64_t number)
 {
     struct buf key = {.mem = figures->mem};
     for (size_t i = 0; i < figures->list.count; i++) {
         const struct figure *f = &figures->list.items[i];
         buf_clear(&key);
         figure_write_key(f->kind, &key);
-        STORE_ROW(store, STORE_FIGURE, store_int(number),
-                  store_text(scenario_group_name(s, f->group)), store_slice(buf_slice(&key)),
-                  store_int(f->value));
+        RESULTDB_ROW(store, RESULTDB_FIGURE, resultdb_int(number),
+                     resultdb_text(scenario_group_name(s, f->group)),
+                     resultdb_slice(buf_slice(&key)), resultdb_int(f->value));
     }
     buf_fini(&key);
 }

@@ -26,7 +26,7 @@ void print_instance_state(const struct journal *journal, const struct instance_v
 void json_goals(const struct journal *journal, struct json *j);
 /* Adds keys to an open object. */
 void json_app_commands(const struct scenario *s, const struct app_commands *apps, struct json *j);
-void save_instances(const struct journal *journal, struct store *store, int64_t number);
+void save_instances(const struct journal *journal, struct resultdb *store, int64_t number);
 
 /* Writes only the metrics that the lines of the outcome do not repeat. */
 void print_concise_figures(const struct journal *journal, struct buf *out);
@@ -114,6 +114,7 @@ void print_platform_notes(const struct journal *journal, bool concise, struct bu
 
 /* known_bugs.c */
 void json_failures(const struct journal *journal, const struct run_summary *sum, struct json *j);
-void save_bugs(const struct run_summary *sum, struct mem *mem, struct store *store, int64_t number);
+void save_bugs(const struct run_summary *sum, struct mem *mem, struct resultdb *store,
+               int64_t number);
 
 #endif

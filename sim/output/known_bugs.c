@@ -47,7 +47,7 @@ void json_failures(const struct journal *journal, const struct run_summary *sum,
 }
 
 static void save_match(const char *fingerprint, const struct bug_match *match, struct mem *mem,
-                       struct store *store, int64_t number)
+                       struct resultdb *store, int64_t number)
 {
     const struct bug *bug = match->bug != NULL ? match->bug : match->resembles;
     struct buf reference = {.mem = mem};
@@ -56,15 +56,16 @@ static void save_match(const char *fingerprint, const struct bug_match *match, s
     }
     const char *fix = bug_fix(bug, match->version);
     bug_write_reference(bug, &reference);
-    STORE_ROW(store, STORE_BUG, store_int(number), store_text(fingerprint), store_text(bug->name),
-              store_text(bug->hazard ? "hazard" : "bug"), store_text(buf_cstr(&reference)),
-              store_text(match->version), store_int(match->bug != NULL),
-              store_text(fix != NULL ? fix : ""), store_text(match->evidence),
-              store_text(match->undecided));
+    RESULTDB_ROW(store, RESULTDB_BUG, resultdb_int(number), resultdb_text(fingerprint),
+                 resultdb_text(bug->name), resultdb_text(bug->hazard ? "hazard" : "bug"),
+                 resultdb_text(buf_cstr(&reference)), resultdb_text(match->version),
+                 resultdb_int(match->bug != NULL), resultdb_text(fix != NULL ? fix : ""),
+                 resultdb_text(match->evidence), resultdb_text(match->undecided));
     buf_fini(&reference);
 }
 
-void save_bugs(const struct run_summary *sum, struct mem *mem, struct store *store, int64_t number)
+void save_bugs(const struct run_summary *sum, struct mem *mem, struct resultdb *store,
+               int64_t number)
 {
     save_match(sum->fingerprint, &sum->match, mem, store, number);
     for (size_t i = 0; i < sum->further_count + sum->secondary_count; i++) {

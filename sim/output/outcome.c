@@ -90,13 +90,13 @@ void json_outcome(const struct journal *journal, struct json *j)
     }
 }
 
-static struct store_value measured(int64_t value)
+static struct resultdb_value measured(int64_t value)
 {
-    return value == NOT_MEASURED ? store_null() : store_int(value);
+    return value == NOT_MEASURED ? resultdb_null() : resultdb_int(value);
 }
 
 void run_save_outcome(const struct run_outcome *o, const struct target *target, struct mem *mem,
-                      struct store *store, int64_t number)
+                      struct resultdb *store, int64_t number)
 {
     struct buf summary = {.mem = mem};
     struct buf harms = {.mem = mem};
@@ -106,11 +106,12 @@ void run_save_outcome(const struct run_outcome *o, const struct target *target, 
     outcome_harms_json(o, &j);
     outcome_write_summary(o, SIZE_MAX, &summary);
     outcome_write_lines(o, &lines);
-    STORE_ROW(store, STORE_OUTCOME, store_int(number), store_text(output_server(target)),
-              store_text(grade_name(outcome_grade(o))), store_slice(buf_slice(&summary)),
-              store_slice(buf_slice(&harms)), store_text(recovery_name(o->recovery)),
-              measured(o->outage_ns), measured(o->lost_writes), measured(o->lost_leases),
-              measured(o->lost_locks), measured(o->missed_events), store_slice(buf_slice(&lines)));
+    RESULTDB_ROW(store, RESULTDB_OUTCOME, resultdb_int(number),
+                 resultdb_text(output_server(target)), resultdb_text(grade_name(outcome_grade(o))),
+                 resultdb_slice(buf_slice(&summary)), resultdb_slice(buf_slice(&harms)),
+                 resultdb_text(recovery_name(o->recovery)), measured(o->outage_ns),
+                 measured(o->lost_writes), measured(o->lost_leases), measured(o->lost_locks),
+                 measured(o->missed_events), resultdb_slice(buf_slice(&lines)));
     buf_fini(&summary);
     buf_fini(&harms);
     buf_fini(&lines);

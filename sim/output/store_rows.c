@@ -2,7 +2,7 @@
 #include "impl.h"
 
 #include "figures/no_space.h"
-#include "store/rules.h"
+#include "resultdb/rules.h"
 
 #include "base/duration.h"
 #include "base/fmt.h"
@@ -13,14 +13,15 @@
 
 struct saving {
     const struct journal *journal;
-    struct store *store;
+    struct resultdb *store;
     int64_t number;
     struct buf text; /* buffer for a text that is only needed for a moment */
 };
 
-static struct store_value time_value(const struct saving *s, int64_t engine_ns)
+static struct resultdb_value time_value(const struct saving *s, int64_t engine_ns)
 {
-    return engine_ns == NEVER_NS ? store_null() : store_int(journal_time(s->journal, engine_ns));
+    return engine_ns == NEVER_NS ? resultdb_null()
+                                 : resultdb_int(journal_time(s->journal, engine_ns));
 }
 
 static const char *rendered(struct saving *s, const char *text)
@@ -41,13 +42,13 @@ static void save_steps(struct saving *s)
         const struct step_record *st = &s->journal->steps[i];
         buf_clear(&expected);
         format_expected(&step->expect, &expected);
-        STORE_ROW(s->store, STORE_STEP, store_int(s->number), store_int((int64_t)i + 1),
-                  store_int(step->at.line), store_int(step->at.column),
-                  step->label != NULL ? store_text(step->label) : store_null(),
-                  store_text(scenario_step_title(s->journal->s, i, &title)),
-                  time_value(s, st->fired_ns), time_value(s, st->finished_ns),
-                  store_text(buf_cstr(&expected)), store_text(st->got),
-                  st->judged ? store_int(st->met) : store_null());
+        RESULTDB_ROW(s->store, RESULTDB_STEP, resultdb_int(s->number), resultdb_int((int64_t)i + 1),
+                     resultdb_int(step->at.line), resultdb_int(step->at.column),
+                     step->label != NULL ? resultdb_text(step->label) : resultdb_null(),
+                     resultdb_text(scenario_step_title(s->journal->s, i, &title)),
+                     time_value(s, st->fired_ns), time_value(s, st->finished_ns),
+                     resultdb_text(buf_cstr(&expected)), resultdb_text(st->got),
+                     st->judged ? resultdb_int(st->met) : resultdb_null());
     }
 }
 
@@ -69,12 +70,12 @@ static void save_ops(struct saving *s)
 {
     for (size_t i = first_op(s->journal); i < s->journal->ops.count; i++) {
         const struct op *op = &s->journal->ops.items[i];
-        STORE_ROW(s->store, STORE_OP, store_int(s->number), store_int((int64_t)i + 1),
-                  store_text(op->client), store_text(op->kind), store_text(op->arg),
-                  time_value(s, op->call_ns), time_value(s, op->return_ns),
-                  store_text(load_outcome_name(op->outcome)),
-                  op->revision != 0 ? store_int(op->revision) : store_null(),
-                  store_text(op->result));
+        RESULTDB_ROW(s->store, RESULTDB_OP, resultdb_int(s->number), resultdb_int((int64_t)i + 1),
+                     resultdb_text(op->client), resultdb_text(op->kind), resultdb_text(op->arg),
+                     time_value(s, op->call_ns), time_value(s, op->return_ns),
+                     resultdb_text(load_outcome_name(op->outcome)),
+                     op->revision != 0 ? resultdb_int(op->revision) : resultdb_null(),
+                     resultdb_text(op->result));
     }
 }
 
@@ -82,9 +83,9 @@ static void save_faults(struct saving *s)
 {
     for (size_t i = 0; i < s->journal->faults.count; i++) {
         const struct fault *f = &s->journal->faults.items[i];
-        STORE_ROW(s->store, STORE_FAULT, store_int(s->number), store_int((int64_t)i + 1),
-                  store_text(f->label), store_text(f->kind), store_text(f->target),
-                  time_value(s, f->from_ns), time_value(s, f->to_ns));
+        RESULTDB_ROW(s->store, RESULTDB_FAULT, resultdb_int(s->number),
+                     resultdb_int((int64_t)i + 1), resultdb_text(f->label), resultdb_text(f->kind),
+                     resultdb_text(f->target), time_value(s, f->from_ns), time_value(s, f->to_ns));
     }
 }
 
@@ -137,9 +138,9 @@ static void save_holds(struct saving *s)
         }
         buf_clear(&s->text);
         buf_printf(&s->text, "%s.%zu", load->name, all[i].number);
-        STORE_ROW(s->store, STORE_HOLD, store_int(s->number), store_slice(buf_slice(&s->text)),
-                  store_text(scenario_holds[load->hold]), time_value(s, all[i].time_ns),
-                  time_value(s, to_ns));
+        RESULTDB_ROW(s->store, RESULTDB_HOLD, resultdb_int(s->number),
+                     resultdb_slice(buf_slice(&s->text)), resultdb_text(scenario_holds[load->hold]),
+                     time_value(s, all[i].time_ns), time_value(s, to_ns));
     }
 }
 
@@ -155,10 +156,10 @@ static void save_roles(struct saving *s)
             format_names(s->journal, buf_cstr(&mark), &s->text);
             buf_fini(&mark);
         }
-        STORE_ROW(s->store, STORE_ROLE, store_int(s->number), time_value(s, r->time_ns),
-                  store_text(s->journal->members[r->member].spec->name),
-                  store_text(r->down ? "down" : obs_role_name(r->role)),
-                  store_int((int64_t)r->term), store_text(buf_cstr(&s->text)));
+        RESULTDB_ROW(s->store, RESULTDB_ROLE, resultdb_int(s->number), time_value(s, r->time_ns),
+                     resultdb_text(s->journal->members[r->member].spec->name),
+                     resultdb_text(r->down ? "down" : obs_role_name(r->role)),
+                     resultdb_int((int64_t)r->term), resultdb_text(buf_cstr(&s->text)));
     }
 }
 
@@ -185,12 +186,12 @@ static void save_configs(struct saving *s)
     for (size_t i = 0; i < s->journal->configs.count; i++) {
         const struct config_change *c = &s->journal->configs.items[i];
         const struct oracle_config *o = &c->config;
-        STORE_ROW(s->store, STORE_CONFIG, store_int(s->number), time_value(s, c->time_ns),
-                  store_text(s->journal->members[c->member].spec->name),
-                  store_int((int64_t)o->index),
-                  store_text(ids_text(s, o->voters, o->voter_count, &voters)),
-                  store_text(ids_text(s, o->learners, o->learner_count, &learners)),
-                  store_int((int64_t)oracle_quorum(o->voter_count)));
+        RESULTDB_ROW(s->store, RESULTDB_CONFIG, resultdb_int(s->number), time_value(s, c->time_ns),
+                     resultdb_text(s->journal->members[c->member].spec->name),
+                     resultdb_int((int64_t)o->index),
+                     resultdb_text(ids_text(s, o->voters, o->voter_count, &voters)),
+                     resultdb_text(ids_text(s, o->learners, o->learner_count, &learners)),
+                     resultdb_int((int64_t)oracle_quorum(o->voter_count)));
     }
 }
 
@@ -214,10 +215,10 @@ static void save_track(struct saving *s, const struct oracle_track *track, enum 
                 buf_add_str(&why, "\nNo member leads them that can commit an entry.");
             }
         }
-        STORE_ROW(s->store, STORE_AVAILABILITY, store_int(s->number),
-                  store_text(scenario_service_name(service)), store_text("predicted"),
-                  time_value(s, span->from_ns), time_value(s, track->spans[i].to_ns),
-                  store_text(state), store_text(rendered(s, buf_cstr(&why))));
+        RESULTDB_ROW(s->store, RESULTDB_AVAILABILITY, resultdb_int(s->number),
+                     resultdb_text(scenario_service_name(service)), resultdb_text("predicted"),
+                     time_value(s, span->from_ns), time_value(s, track->spans[i].to_ns),
+                     resultdb_text(state), resultdb_text(rendered(s, buf_cstr(&why))));
     }
 }
 
@@ -228,9 +229,9 @@ static void save_elections(struct saving *s)
         const struct election *e = &journal->oracle.elections.items[i];
         int64_t to_ns = e->to_ns < journal->end_ns ? e->to_ns : journal->end_ns;
         if (to_ns > e->from_ns) {
-            STORE_ROW(s->store, STORE_ELECTING, store_int(s->number), time_value(s, e->from_ns),
-                      time_value(s, to_ns),
-                      time_value(s, e->limit_ns != INT64_MAX ? e->limit_ns : NEVER_NS));
+            RESULTDB_ROW(s->store, RESULTDB_ELECTING, resultdb_int(s->number),
+                         time_value(s, e->from_ns), time_value(s, to_ns),
+                         time_value(s, e->limit_ns != INT64_MAX ? e->limit_ns : NEVER_NS));
         }
     }
 }
@@ -247,11 +248,12 @@ static void save_observed(struct saving *s, enum service service)
             continue;
         }
         if (last != NULL) {
-            STORE_ROW(s->store, STORE_AVAILABILITY, store_int(s->number),
-                      store_text(scenario_service_name(service)), store_text("observed"),
-                      time_value(s, last->call_ns),
-                      time_value(s, op != NULL ? op->call_ns : s->journal->end_ns),
-                      store_text(last->outcome == LOAD_OK ? "served" : "failed"), store_text(""));
+            RESULTDB_ROW(s->store, RESULTDB_AVAILABILITY, resultdb_int(s->number),
+                         resultdb_text(scenario_service_name(service)), resultdb_text("observed"),
+                         time_value(s, last->call_ns),
+                         time_value(s, op != NULL ? op->call_ns : s->journal->end_ns),
+                         resultdb_text(last->outcome == LOAD_OK ? "served" : "failed"),
+                         resultdb_text(""));
         }
         last = op;
     }
@@ -261,9 +263,10 @@ static void save_failures(struct saving *s)
 {
     for (size_t i = 0; i < s->journal->failures.count; i++) {
         const struct failure *f = &s->journal->failures.items[i];
-        STORE_ROW(s->store, STORE_VIOLATION, store_int(s->number), store_int((int64_t)i + 1),
-                  time_value(s, f->time_ns), store_text(f->checker), store_text(f->rule),
-                  store_text(f->place), store_text(rendered(s, f->text)));
+        RESULTDB_ROW(s->store, RESULTDB_VIOLATION, resultdb_int(s->number),
+                     resultdb_int((int64_t)i + 1), time_value(s, f->time_ns),
+                     resultdb_text(f->checker), resultdb_text(f->rule), resultdb_text(f->place),
+                     resultdb_text(rendered(s, f->text)));
     }
 }
 
@@ -273,8 +276,8 @@ static void save_artifact(struct saving *s, const char *name,
     buf_clear(&s->text);
     write(s->journal, &s->text);
     if (s->text.len > 0) {
-        STORE_ROW(s->store, STORE_ARTIFACT, store_int(s->number), store_text(name),
-                  store_slice(buf_slice(&s->text)));
+        RESULTDB_ROW(s->store, RESULTDB_ARTIFACT, resultdb_int(s->number), resultdb_text(name),
+                     resultdb_slice(buf_slice(&s->text)));
     }
 }
 
@@ -295,8 +298,8 @@ static void save_pictures(struct saving *s)
             fmt(name, sizeof(name), "contradiction-%zu", count);
         }
         if (s->text.len > 0) {
-            STORE_ROW(s->store, STORE_ARTIFACT, store_int(s->number), store_text(name),
-                      store_slice(buf_slice(&s->text)));
+            RESULTDB_ROW(s->store, RESULTDB_ARTIFACT, resultdb_int(s->number), resultdb_text(name),
+                         resultdb_slice(buf_slice(&s->text)));
         }
     }
 }
@@ -305,15 +308,16 @@ static void save_probes(struct saving *s)
 {
     const struct probe_site *sites = probe_sites();
     for (size_t i = 0; i < probe_count(); i++) {
-        STORE_ROW(s->store, STORE_PROBE, store_int(s->number), store_text(sites[i].name),
-                  store_int((int64_t)s->journal->platform.probe_hits[i]));
+        RESULTDB_ROW(s->store, RESULTDB_PROBE, resultdb_int(s->number),
+                     resultdb_text(sites[i].name),
+                     resultdb_int((int64_t)s->journal->platform.probe_hits[i]));
     }
 }
 
 static void save_metric(struct saving *s, const char *name, uint64_t value)
 {
-    STORE_ROW(s->store, STORE_METRIC, store_int(s->number), store_text(name),
-              store_int((int64_t)value));
+    RESULTDB_ROW(s->store, RESULTDB_METRIC, resultdb_int(s->number), resultdb_text(name),
+                 resultdb_int((int64_t)value));
 }
 
 static void save_metrics(struct saving *s)
@@ -369,14 +373,15 @@ static void write_knobs(const struct scenario *sc, const struct run_summary *sum
     json_object_end(&j);
 }
 
-struct store_source run_source(const struct scenario *sc, const struct run_summary *sum, bool whole)
+struct resultdb_source run_source(const struct scenario *sc, const struct run_summary *sum,
+                                  bool whole)
 {
-    return (struct store_source){sc->path, whole ? sc->text : slice_str(""),
-                                 verdict_name(sum->verdict), sum->fingerprint, sum->trace_hash};
+    return (struct resultdb_source){sc->path, whole ? sc->text : slice_str(""),
+                                    verdict_name(sum->verdict), sum->fingerprint, sum->trace_hash};
 }
 
 void run_save_summary(const struct scenario *sc, uint64_t seed, const char *build,
-                      const struct run_summary *sum, bool whole, struct store *store,
+                      const struct run_summary *sum, bool whole, struct resultdb *store,
                       int64_t number)
 {
     struct mem_pool *pool = mem_pool_new(UINT64_C(1) << 26, -1);
@@ -385,17 +390,17 @@ void run_save_summary(const struct scenario *sc, uint64_t seed, const char *buil
     struct buf knobs;
     buf_init(&knobs, mem_pool_mem(pool));
     write_knobs(sc, sum, &knobs);
-    STORE_ROW(store, STORE_RUN, store_int(number), store_text(store_id(store)),
-              store_text(sc->name), store_int((int64_t)seed), store_text(build),
-              store_text(sc->path), whole ? store_slice(sc->text) : store_text(""),
-              store_text(buf_cstr(&knobs)), store_text(verdict_name(sum->verdict)),
-              store_text(sum->fingerprint), store_text(sum->reason), store_text(hash),
-              store_int((int64_t)sum->members), store_int((int64_t)sum->events),
-              store_int((int64_t)sum->ops), store_int((int64_t)sum->ops_ok),
-              store_int((int64_t)sum->ops_refused), store_int((int64_t)sum->ops_unknown),
-              store_int(sum->sim_ns), store_int(sum->wall_ns), store_int(sum->cpu_ns),
-              store_int(sum->bound_ns), store_int(sum->must_ns), store_int(sum->cannot_ns),
-              store_int(sum->may_ns));
+    RESULTDB_ROW(store, RESULTDB_RUN, resultdb_int(number), resultdb_text(resultdb_id(store)),
+                 resultdb_text(sc->name), resultdb_int((int64_t)seed), resultdb_text(build),
+                 resultdb_text(sc->path), whole ? resultdb_slice(sc->text) : resultdb_text(""),
+                 resultdb_text(buf_cstr(&knobs)), resultdb_text(verdict_name(sum->verdict)),
+                 resultdb_text(sum->fingerprint), resultdb_text(sum->reason), resultdb_text(hash),
+                 resultdb_int((int64_t)sum->members), resultdb_int((int64_t)sum->events),
+                 resultdb_int((int64_t)sum->ops), resultdb_int((int64_t)sum->ops_ok),
+                 resultdb_int((int64_t)sum->ops_refused), resultdb_int((int64_t)sum->ops_unknown),
+                 resultdb_int(sum->sim_ns), resultdb_int(sum->wall_ns), resultdb_int(sum->cpu_ns),
+                 resultdb_int(sum->bound_ns), resultdb_int(sum->must_ns),
+                 resultdb_int(sum->cannot_ns), resultdb_int(sum->may_ns));
     save_bugs(sum, knobs.mem, store, number);
     mem_pool_free(pool);
 }
@@ -413,7 +418,7 @@ static void save_run(struct saving *s, const char *build)
     figures_fini(&figures);
 }
 
-void output_save(const struct journal *journal, const char *build, struct store *store,
+void output_save(const struct journal *journal, const char *build, struct resultdb *store,
                  int64_t number)
 {
     struct saving s = {.journal = journal, .store = store, .number = number};
@@ -443,6 +448,6 @@ void output_save(const struct journal *journal, const char *build, struct store 
     save_artifact(&s, "remarks", write_remarks);
     save_probes(&s);
     save_metrics(&s);
-    store_rules_write(store, number, &journal->tally, true);
+    resultdb_rules_write(store, number, &journal->tally, true);
     buf_fini(&s.text);
 }

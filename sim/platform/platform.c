@@ -3,7 +3,7 @@
 
 #include "base/probe.h"
 
-void platform_init(struct platform *platform, const struct platform_driver *driver, struct mem *mem,
+void platform_init(struct platform *platform, const struct platform_ops *driver, struct mem *mem,
                    struct engine *engine)
 {
     *platform = (struct platform){.driver = driver, .mem = mem, .engine = engine};
@@ -138,14 +138,14 @@ void task_signal(struct task *task, enum task_signal signal)
 
 bool task_goroutines(struct task *task, struct buf *out)
 {
-    const struct platform_driver *driver = task->machine->platform->driver;
+    const struct platform_ops *driver = task->machine->platform->driver;
     return task->state == TASK_RUNNING && driver->goroutines != NULL &&
            driver->goroutines(task, out);
 }
 
 bool task_stacks(struct task *task, struct buf *out)
 {
-    const struct platform_driver *driver = task->machine->platform->driver;
+    const struct platform_ops *driver = task->machine->platform->driver;
     return task->state == TASK_RUNNING && driver->stacks != NULL && driver->stacks(task, out);
 }
 

@@ -10,7 +10,7 @@ enum {
     STORE = 1 << ON_SIM_STORE,
     /* A store has only the abilities that name it. */
     SIMULATED = BUILT_IN | SIM_ETCD | 1 << ON_SIM_QUORATED,
-    ALL = SIMULATED | ETCD | QUORATED
+    ETCD_API = SIMULATED | ETCD | QUORATED
 };
 
 const struct ability_row abilities[ABILITY_COUNT] = {

@@ -74,8 +74,8 @@ uint64_t ledger_check(struct sim_cluster *cluster, struct node *reader, uint64_t
 
 void ledger_sound(struct sim_cluster *cluster, uint64_t seed)
 {
-    if (check_violation_count(cluster->check) > 0) {
-        const struct check_violation *v = check_violation(cluster->check, 0);
+    if (invariants_violation_count(cluster->check) > 0) {
+        const struct invariants_violation *v = invariants_violation(cluster->check, 0);
         ledger_fail(seed, v->rule->law, slice_str(v->text));
     }
     struct node *broken = world_first_fault(cluster->world);

@@ -35,7 +35,7 @@ static void on_event(struct observer *observer, const struct obs_event *event)
     default: break;
     }
     const struct engine *engine = world_engine(cluster->world);
-    check_event(member->place, engine->now_ns, engine->event, event);
+    invariants_event(member->place, engine->now_ns, engine->event, event);
     if (cluster->tap != NULL) {
         cluster->tap(cluster, member, event);
     }
@@ -51,7 +51,7 @@ static void on_ended(struct node *node, void *data)
     struct sim_member *member = data;
     (void)node;
     if (member->place != NULL) {
-        check_ended(member->place);
+        invariants_ended(member->place);
     }
 }
 
@@ -75,7 +75,7 @@ void sim_cluster_init(struct sim_cluster *cluster, const struct world_options *o
     ASSERT(count > 0 && count <= SIM_MEMBERS_MAX);
     *cluster = (struct sim_cluster){.count = count, .leader_since_ns = -1, .observed = observed};
     cluster->world = world_new(options);
-    cluster->check = observed ? check_new() : NULL;
+    cluster->check = observed ? invariants_new() : NULL;
     for (size_t i = 0; i < count; i++) {
         struct sim_member *member = &cluster->members[i];
         char name[16];
@@ -87,9 +87,9 @@ void sim_cluster_init(struct sim_cluster *cluster, const struct world_options *o
         member->node = node_new(member->host, name);
         member->cluster = cluster;
         member->observer.event = on_event;
-        member->place =
-            observed ? check_place_new(cluster->check, i, name, survives, host_disk(member->host))
-                     : NULL;
+        member->place = observed ? invariants_place_new(cluster->check, i, name, survives,
+                                                        host_disk(member->host))
+                                 : NULL;
         endpoints += fmt(cluster->endpoints + endpoints, sizeof(cluster->endpoints) - endpoints,
                          "%s%s:2379", i > 0 ? "," : "", address);
         initial += fmt(cluster->initial + initial, sizeof(cluster->initial) - initial,
@@ -101,7 +101,7 @@ void sim_cluster_init(struct sim_cluster *cluster, const struct world_options *o
 void sim_cluster_fini(struct sim_cluster *cluster)
 {
     if (cluster->check != NULL) {
-        check_free(cluster->check);
+        invariants_free(cluster->check);
     }
     world_free(cluster->world);
 }
@@ -234,9 +234,9 @@ const char *sim_trouble(struct sim_cluster *cluster)
     if (broken != NULL) {
         fmt(cluster->trouble, sizeof(cluster->trouble), "%s: %s", node_name(broken),
             node_fault_text(broken));
-    } else if (cluster->check != NULL && check_violation_count(cluster->check) > 0) {
+    } else if (cluster->check != NULL && invariants_violation_count(cluster->check) > 0) {
         fmt(cluster->trouble, sizeof(cluster->trouble), "%s",
-            check_violation(cluster->check, 0)->text);
+            invariants_violation(cluster->check, 0)->text);
     }
     return cluster->trouble;
 }

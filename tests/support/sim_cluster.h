@@ -3,8 +3,8 @@
 #ifndef TESTS_SUPPORT_SIM_CLUSTER_H
 #define TESTS_SUPPORT_SIM_CLUSTER_H
 
-#include "check/check.h"
 #include "host/host.h"
+#include "invariants/invariants.h"
 
 #define SIM_MEMBERS_MAX 7
 #define SIM_FLAGS_MAX   4
@@ -13,7 +13,7 @@ struct sim_cluster;
 
 struct sim_member {
     struct observer observer;
-    struct check_place *place;
+    struct invariants_place *place;
     struct sim_cluster *cluster;
     struct host *host;
     struct node *node;
@@ -27,7 +27,8 @@ struct sim_member {
 
 struct sim_cluster {
     struct world *world;
-    struct check *check; /* checks every event against the rules; NULL: events are not checked */
+    struct invariants
+        *check; /* checks every event against the rules; NULL: events are not checked */
     size_t count;
     struct sim_member members[SIM_MEMBERS_MAX];
     int64_t leader_since_ns; /* time at which the newest leader was elected; -1: there was none */

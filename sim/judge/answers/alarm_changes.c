@@ -36,10 +36,10 @@ static size_t index_of(const struct alarm_changes *changes, uint64_t member, int
     return i;
 }
 
-struct alarm_changes alarm_changes_of(struct audit *a)
+struct alarm_changes alarm_changes_of(struct verifier *a)
 {
     struct alarm_changes changes = {0};
-    AUDIT_EACH (x, a) {
+    VERIFIER_EACH (x, a) {
         if (x->call->method != METHOD_ALARM || x->call->sent_order == CALL_NONE ||
             x->outcome == OUTCOME_FAILED) {
             continue;

@@ -21,11 +21,11 @@ ORDER_BY(by_beginning, struct certainty, it->from)
 
 /* Returns the times after `since` in which answers show an alarm of this type, sorted. Each lasts
  * at least as long as the earlier ones. */
-static struct certainties find_times(struct audit *a, const struct alarm_changes *changes, int type,
-                                     uint32_t since)
+static struct certainties find_times(struct verifier *a, const struct alarm_changes *changes,
+                                     int type, uint32_t since)
 {
     struct certainties times = {0};
-    AUDIT_EACH (x, a) {
+    VERIFIER_EACH (x, a) {
         if (x->call->method != METHOD_ALARM || x->call->end != CALL_END_OK) {
             continue;
         }
@@ -59,9 +59,9 @@ static bool is_within(const struct certainties *times, const struct call *call)
 
 /* Returns when an answer first showed that the cluster has feature level 1, which leases and the
  * refusals of CORRUPT need. */
-static uint32_t level_shown(struct audit *a)
+static uint32_t level_shown(struct verifier *a)
 {
-    AUDIT_EACH (x, a) {
+    VERIFIER_EACH (x, a) {
         if (x->call->method == METHOD_LEASE_GRANT && x->outcome == OUTCOME_OK) {
             return x->call->end_order;
         }
@@ -70,7 +70,7 @@ static uint32_t level_shown(struct audit *a)
 }
 
 /* True if an alarm of this type refuses what the successful call has done. */
-static bool is_forbidden(struct audit *a, const struct exchange *x, int type)
+static bool is_forbidden(struct verifier *a, const struct exchange *x, int type)
 {
     bool corrupt = type == ETCDSERVERPB__ALARM_TYPE__CORRUPT;
     enum call_method method = x->call->method;
@@ -79,7 +79,7 @@ static bool is_forbidden(struct audit *a, const struct exchange *x, int type)
                (corrupt && (method == METHOD_COMPACT || method == METHOD_LEASE_REVOKE));
     }
     struct unpacked u;
-    audit_unpack(a, x, &u);
+    verifier_unpack(a, x, &u);
     for (size_t i = 0; i < u.steps.count; i++) {
         const Etcdserverpb__RequestOp *op = u.steps.items[i];
         if (op->request_case == OP_PUT || (corrupt && op->request_case == OP_DELETE)) {
@@ -89,19 +89,19 @@ static bool is_forbidden(struct audit *a, const struct exchange *x, int type)
     return false;
 }
 
-static void check_type(struct audit *a, const struct alarm_changes *changes, int type,
+static void check_type(struct verifier *a, const struct alarm_changes *changes, int type,
                        const char *name, uint32_t since)
 {
     struct certainties times = find_times(a, changes, type, since);
-    AUDIT_EACH (x, a) {
+    VERIFIER_EACH (x, a) {
         if (x->outcome == OUTCOME_OK && is_within(&times, x->call) && is_forbidden(a, x, type)) {
-            audit_fail(a, RULE_WRONG_ERROR, x, NULL, "the request succeeded during the alarm %s",
-                       name);
+            verifier_fail(a, RULE_WRONG_ERROR, x, NULL, "the request succeeded during the alarm %s",
+                          name);
         }
     }
 }
 
-void audit_alarmed_writes(struct audit *a, const struct alarm_changes *changes)
+void verifier_alarmed_writes(struct verifier *a, const struct alarm_changes *changes)
 {
     if (!a->facts->etcd && !a->other_writers && a->facts->epoch_count == 1) {
         check_type(a, changes, ETCDSERVERPB__ALARM_TYPE__NOSPACE, "NOSPACE", 0);

@@ -14,7 +14,7 @@ static bool shows(const Etcdserverpb__AlarmResponse *response, size_t count, uin
 }
 
 /* etcd stores an alarm of an unknown type, and quorated ignores it. */
-static bool is_stored(const struct audit *a, int type)
+static bool is_stored(const struct verifier *a, int type)
 {
     bool is_known =
         protobuf_c_enum_descriptor_get_value(&etcdserverpb__alarm_type__descriptor, type) != NULL;
@@ -22,14 +22,14 @@ static bool is_stored(const struct audit *a, int type)
 }
 
 /* etcd's corruption check names the member 0 if it cannot tell whose data is wrong. */
-static bool blames_cluster(const struct audit *a, uint64_t member, int type)
+static bool blames_cluster(const struct verifier *a, uint64_t member, int type)
 {
     return a->facts->etcd && a->facts->has_corrupt_data && member == 0 &&
            type == ETCDSERVERPB__ALARM_TYPE__CORRUPT;
 }
 
 /* Members raise alarms themselves too, so an answer may show further ones for started members. */
-static const char *mistake_of_alarms(struct audit *a, const struct exchange *x,
+static const char *mistake_of_alarms(struct verifier *a, const struct exchange *x,
                                      const struct alarm_changes *changes)
 {
     const Etcdserverpb__AlarmRequest *request = call_request(x->call, a->scratch);
@@ -74,20 +74,20 @@ static const char *mistake_of_alarms(struct audit *a, const struct exchange *x,
     return NULL;
 }
 
-void audit_alarms(struct audit *a)
+void verifier_alarms(struct verifier *a)
 {
     if (a->epoch != 0) {
         return; /* the answers have no header, so those of all epochs are judged with the first */
     }
     struct alarm_changes changes = alarm_changes_of(a);
-    AUDIT_EACH (x, a) {
+    VERIFIER_EACH (x, a) {
         if (x->call->method == METHOD_ALARM && x->call->end == CALL_END_OK) {
             arena_empty(&a->arena);
             const char *mistake = mistake_of_alarms(a, x, &changes);
             if (mistake != NULL) {
-                audit_fail(a, RULE_WRONG_FIELD, x, NULL, "%s", mistake);
+                verifier_fail(a, RULE_WRONG_FIELD, x, NULL, "%s", mistake);
             }
         }
     }
-    audit_alarmed_writes(a, &changes);
+    verifier_alarmed_writes(a, &changes);
 }

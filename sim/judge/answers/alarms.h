@@ -35,7 +35,7 @@ struct alarm_changes {
 };
 
 /* alarm_changes.c */
-struct alarm_changes alarm_changes_of(struct audit *a);
+struct alarm_changes alarm_changes_of(struct verifier *a);
 /* Returns an alarm without changes if no request names this one. */
 const struct alarm *alarm_find(const struct alarm_changes *changes, uint64_t member, int type);
 /* True if another request of the list may have taken effect before the call `before`, and after the
@@ -48,6 +48,6 @@ const struct call *alarm_last_answered(const struct alarm_list *list, const stru
 uint32_t alarm_first_after(const struct alarm_list *list, const struct call *call);
 
 /* alarmed_writes.c */
-void audit_alarmed_writes(struct audit *a, const struct alarm_changes *changes);
+void verifier_alarmed_writes(struct verifier *a, const struct alarm_changes *changes);
 
 #endif

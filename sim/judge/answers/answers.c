@@ -7,14 +7,14 @@
 #define OTHER_EPOCH   "it is not known which state a new cluster epoch began with"
 
 static const struct {
-    void (*run)(struct audit *a);
+    void (*run)(struct verifier *a);
     bool needed; /* later checks rely on it, so none runs after it has failed */
 } checks[] = {
-    {audit_index, true},        {audit_order, true},       {lease_book_fill, true},
-    {audit_replay, true},       {audit_permissions, true}, {audit_watches, false},
-    {audit_locks, false},       {audit_waiters, false},    {audit_lease_calls, false},
-    {audit_errors, false},      {audit_members, false},    {audit_alarms, false},
-    {audit_maintenance, false},
+    {verifier_index, true},        {verifier_order, true},       {lease_book_fill, true},
+    {verifier_replay, true},       {verifier_permissions, true}, {verifier_watches, false},
+    {verifier_locks, false},       {verifier_waiters, false},    {verifier_lease_calls, false},
+    {verifier_errors, false},      {verifier_members, false},    {verifier_alarms, false},
+    {verifier_maintenance, false},
 };
 
 static bool has_unknown_origin(const struct answers_facts *facts, size_t epoch)
@@ -25,7 +25,7 @@ static bool has_unknown_origin(const struct answers_facts *facts, size_t epoch)
     return epoch != 0;
 }
 
-static void judge_epoch(struct audit *a)
+static void judge_epoch(struct verifier *a)
 {
     struct mem_pool *pool = mem_pool_new(UINT64_MAX, -1);
     struct mem_pool *history = mem_pool_new(UINT64_MAX, -1);
@@ -41,12 +41,12 @@ static void judge_epoch(struct audit *a)
     model_init(&a->model);
     a->pendings = mem_zalloc(a->mem, 1, sizeof(*a->pendings));
     a->leases = mem_zalloc(a->mem, 1, sizeof(*a->leases));
-    audit_shorten_bumps(a);
+    verifier_shorten_bumps(a);
     a->other_writers = a->facts->other_clients || has_unknown_origin(a->facts, a->epoch);
     for (size_t i = 0; i < sizeof(checks) / sizeof(checks[0]) && !a->stopped; i++) {
         checks[i].run(a);
         if (!checks[i].needed) {
-            audit_resume(a);
+            verifier_resume(a);
         }
     }
     /* This is last, because the others say more precisely what is wrong. */
@@ -59,7 +59,7 @@ static void judge_epoch(struct audit *a)
         skipped[ANSWERS_VALUES] = skipped[ANSWERS_PERMISSIONS] = skipped[ANSWERS_LEASE_TIMES] =
             a->facts->other_clients ? OTHER_CLIENTS : OTHER_EPOCH;
     } else if (a->newest > 0 && !a->facts->without_values) {
-        audit_values(a);
+        verifier_values(a);
     }
     mem_pool_free(pool);
 }
@@ -99,7 +99,8 @@ void answers_judge(const struct call_log *log, const struct answers_facts *facts
     all.epoch_count = all.epoch_count > 0 ? all.epoch_count : 1;
     *verdict = (struct answers_verdict){.call = CALL_NONE, .witness = CALL_NONE};
     for (size_t epoch = 0; epoch < all.epoch_count && verdict->rule == NULL; epoch++) {
-        judge_epoch(&(struct audit){.log = log, .facts = &all, .verdict = verdict, .epoch = epoch});
+        judge_epoch(
+            &(struct verifier){.log = log, .facts = &all, .verdict = verdict, .epoch = epoch});
     }
     count_excuses(verdict);
 }

@@ -89,20 +89,20 @@ struct compaction {
     int64_t revision;
 };
 
-struct audit {
+struct verifier {
     const struct call_log *log;
     const struct answers_facts *facts;
     struct answers_verdict *verdict;
     struct mem *mem; /* freed as a whole */
     struct arena arena;
-    struct mem *scratch; /* the arena; emptied by audit_unpack */
+    struct mem *scratch; /* the arena; emptied by verifier_unpack */
     size_t epoch;
     bool other_writers; /* the log lacks some of the calls */
     bool reported[RULE_COUNT];
-    bool resumed;               /* audit_resume has cleared `stopped` */
+    bool resumed;               /* verifier_resume has cleared `stopped` */
     bool stopped;               /* a rule is broken, or the history cannot be judged */
     size_t watch;               /* the one that is being checked, as in the verdict */
-    struct objection objection; /* of the next audit_fail */
+    struct objection objection; /* of the next verifier_fail */
 
     struct exchange *exchanges; /* one for each call of the log */
     uint32_t *call_at;          /* by order: the index of the call */
@@ -123,7 +123,7 @@ struct audit {
     struct permissions *permissions;
 };
 
-#define AUDIT_EACH(x, a)                      \
+#define VERIFIER_EACH(x, a)                   \
     for (struct exchange *x = (a)->exchanges; \
          (x) < (a)->exchanges + (a)->log->calls.count && !(a)->stopped; (x)++)
 
@@ -140,20 +140,20 @@ struct unpacked {
 
 /* bumps.c */
 /* Replaces `log` and `facts` if the epoch descends from a restore with --bump-revision. */
-void audit_shorten_bumps(struct audit *a);
+void verifier_shorten_bumps(struct verifier *a);
 /* Returns the last revision up to this one that stands for a bump; -1: none. */
-int64_t audit_last_bump(const struct audit *a, int64_t revision);
+int64_t verifier_last_bump(const struct verifier *a, int64_t revision);
 /* Returns the size of a request as it was sent. Smaller revisions take fewer bytes. */
-size_t audit_request_bytes(const struct audit *a, const struct exchange *x);
+size_t verifier_request_bytes(const struct verifier *a, const struct exchange *x);
 
 /* index.c */
-void audit_index(struct audit *a);
-void audit_unpack(struct audit *a, const struct exchange *x, struct unpacked *u);
+void verifier_index(struct verifier *a);
+void verifier_unpack(struct verifier *a, const struct exchange *x, struct unpacked *u);
 /* Returns the next message of a stream; the first one after NULL. */
-const struct call_message *audit_message(const struct audit *a, const struct exchange *x,
-                                         const struct call_message *previous);
+const struct call_message *verifier_message(const struct verifier *a, const struct exchange *x,
+                                            const struct call_message *previous);
 
-static inline struct slice copy_of(struct audit *a, struct slice s)
+static inline struct slice copy_of(struct verifier *a, struct slice s)
 {
     return slice_of(mem_strdup(a->mem, (const char *)s.ptr, s.len), s.len);
 }
@@ -183,134 +183,137 @@ static inline Etcdserverpb__ResponseHeader **header_of(void *response)
 {
     return &((Etcdserverpb__CompactionResponse *)response)->header;
 }
-static inline struct revision *revision_at(const struct audit *a, int64_t revision)
+static inline struct revision *revision_at(const struct verifier *a, int64_t revision)
 {
     return &a->revisions.items[revision];
 }
-static inline struct exchange *exchange_at(const struct audit *a, uint32_t index)
+static inline struct exchange *exchange_at(const struct verifier *a, uint32_t index)
 {
     return index != CALL_NONE ? &a->exchanges[index] : NULL;
 }
-static inline struct exchange *writer_of(const struct audit *a, int64_t revision)
+static inline struct exchange *writer_of(const struct verifier *a, int64_t revision)
 {
     return exchange_at(a, revision_at(a, revision)->writer);
 }
 /* Returns the call that has first shown this revision or a later one. */
-static inline struct exchange *witness_of(const struct audit *a, int64_t revision)
+static inline struct exchange *witness_of(const struct verifier *a, int64_t revision)
 {
     return exchange_at(a, a->call_at[revision_at(a, revision)->seen]);
 }
-static inline int64_t time_of(const struct audit *a, uint32_t order)
+static inline int64_t time_of(const struct verifier *a, uint32_t order)
 {
     return order != CALL_NONE ? a->time_at[order] : INT64_MAX;
 }
 
 /* order.c */
 /* Checks a header that was received at this time, and notes its revision. */
-void audit_header(struct audit *a, struct exchange *x, const Etcdserverpb__ResponseHeader *header,
-                  uint32_t order);
-void audit_order(struct audit *a);
+void verifier_header(struct verifier *a, struct exchange *x,
+                     const Etcdserverpb__ResponseHeader *header, uint32_t order);
+void verifier_order(struct verifier *a);
 /* These return the newest revision that certainly, or possibly, existed at a time. */
-int64_t audit_floor(const struct audit *a, uint32_t order);
-int64_t audit_ceiling(const struct audit *a, uint32_t order);
+int64_t verifier_floor(const struct verifier *a, uint32_t order);
+int64_t verifier_ceiling(const struct verifier *a, uint32_t order);
 /* Returns the last order that is not after a time. */
-uint32_t audit_order_at(const struct audit *a, int64_t time_ns);
+uint32_t verifier_order_at(const struct verifier *a, int64_t time_ns);
 /* Returns the time without any fault that contains this one, or NULL. */
-const struct answers_calm *audit_calm_at(const struct audit *a, int64_t time_ns);
+const struct answers_calm *verifier_calm_at(const struct verifier *a, int64_t time_ns);
 /* Likewise, but NULL if the client of the call may wait in vain at this time: because it stops
  * reading later, holds calls back, or has not noticed that the member's machine is off. */
-const struct answers_calm *audit_calm_of(const struct audit *a, const struct exchange *x,
-                                         int64_t time_ns);
+const struct answers_calm *verifier_calm_of(const struct verifier *a, const struct exchange *x,
+                                            int64_t time_ns);
 /* Returns how long a member may lag, or delay a response, without any fault. */
-static inline int64_t audit_patience_ns(const struct audit *a)
+static inline int64_t verifier_patience_ns(const struct verifier *a)
 {
     return a->facts->election_ns + a->facts->delay_ns;
 }
 /* Returns the span of the states that a member, which may lag, can have had during the call. */
-struct span audit_span_of_member(const struct audit *a, const struct exchange *x);
-struct span audit_span(const struct audit *a, const struct exchange *x);
-struct span audit_span_between(const struct audit *a, uint32_t from, uint32_t to);
-struct span audit_span_of_revision(const struct audit *a, int64_t revision);
+struct span verifier_span_of_member(const struct verifier *a, const struct exchange *x);
+struct span verifier_span(const struct verifier *a, const struct exchange *x);
+struct span verifier_span_between(const struct verifier *a, uint32_t from, uint32_t to);
+struct span verifier_span_of_revision(const struct verifier *a, int64_t revision);
 
 /* errors.c */
 /* Sets the outcome and error of a call that has ended with an error. */
-void audit_classify(struct audit *a, struct exchange *x);
+void verifier_classify(struct verifier *a, struct exchange *x);
 /* Returns the highest revision that was certainly, or possibly, compacted before the span. */
-int64_t audit_compacted(const struct audit *a, struct span span, bool possibly);
+int64_t verifier_compacted(const struct verifier *a, struct span span, bool possibly);
 /* True if a compaction at exactly this revision may have been made before this time. */
-bool audit_may_be_compacted_at(struct audit *a, int64_t revision, uint32_t order);
+bool verifier_may_be_compacted_at(struct verifier *a, int64_t revision, uint32_t order);
 /* Returns the model's error for the steps, in the possible state that best explains the answer. */
-int audit_check(struct audit *a, const struct exchange *x, const struct model_steps *steps);
-void audit_wrong_error(struct audit *a, const struct exchange *x, int expected);
-void audit_errors(struct audit *a);
+int verifier_check(struct verifier *a, const struct exchange *x, const struct model_steps *steps);
+void verifier_wrong_error(struct verifier *a, const struct exchange *x, int expected);
+void verifier_errors(struct verifier *a);
 
 /* replay.c */
-void audit_replay(struct audit *a);
+void verifier_replay(struct verifier *a);
 /* Carries out a step, and compares its response with `result`, which may be NULL. */
-void audit_step(struct audit *a, const struct exchange *x, const Etcdserverpb__RequestOp *op,
-                void *result);
+void verifier_step(struct verifier *a, const struct exchange *x, const Etcdserverpb__RequestOp *op,
+                   void *result);
 
 /* permissions.c */
-void audit_permissions(struct audit *a);
+void verifier_permissions(struct verifier *a);
 /* True if a member may have permitted the stream to renew the lease by this time. */
-bool audit_may_renew(struct audit *a, const struct exchange *x, int64_t lease, uint32_t order);
+bool verifier_may_renew(struct verifier *a, const struct exchange *x, int64_t lease,
+                        uint32_t order);
 /* True if a member may have permitted, or refused, a request of the call by this time. `range` is
  * what a watch reads, and `shown` the revision in the answer to it, or 0. */
-bool audit_may_permit(struct audit *a, const struct exchange *x, struct model_range range,
-                      uint32_t order, int64_t shown, bool refused);
+bool verifier_may_permit(struct verifier *a, const struct exchange *x, struct model_range range,
+                         uint32_t order, int64_t shown, bool refused);
 /* True if a member may have rejected the token of the call by this time. */
-bool audit_may_reject_token(struct audit *a, const struct exchange *x, uint32_t order);
+bool verifier_may_reject_token(struct verifier *a, const struct exchange *x, uint32_t order);
 /* True if etcd may have given AUTH_REVISION_OLD by this time, for a change since the login. */
-bool audit_may_be_outdated(struct audit *a, const struct exchange *x, uint32_t order);
-bool audit_is_auth_error(int error);
+bool verifier_may_be_outdated(struct verifier *a, const struct exchange *x, uint32_t order);
+bool verifier_is_auth_error(int error);
 
-void audit_watches(struct audit *a);
+void verifier_watches(struct verifier *a);
 /* Called by the replay at the revision of a successful Lock or Campaign. */
-void audit_lock_granted(struct audit *a, const struct exchange *x, const struct unpacked *u);
-void audit_locks(struct audit *a);
-void audit_waiters(struct audit *a);
-void audit_members(struct audit *a);
-void audit_alarms(struct audit *a);
-void audit_maintenance(struct audit *a);
-void audit_values(struct audit *a);
+void verifier_lock_granted(struct verifier *a, const struct exchange *x, const struct unpacked *u);
+void verifier_locks(struct verifier *a);
+void verifier_waiters(struct verifier *a);
+void verifier_members(struct verifier *a);
+void verifier_alarms(struct verifier *a);
+void verifier_maintenance(struct verifier *a);
+void verifier_values(struct verifier *a);
 
 /* variants.c */
 /* Limits how many different values a property of a member has in all answers. `seen` is the state.
  */
-void audit_variant(struct audit *a, struct map *seen, const struct exchange *x, uint64_t member,
-                   const char *property, const char *value, size_t most);
+void verifier_variant(struct verifier *a, struct map *seen, const struct exchange *x,
+                      uint64_t member, const char *property, const char *value, size_t most);
 /* Returns how often the member was started; at least 1. */
-size_t audit_starts(const struct audit *a, uint64_t member);
+size_t verifier_starts(const struct verifier *a, uint64_t member);
 
 /* failure.c */
 /* Returns the name under which the member was started; `otherwise` if it never was. */
 const char *answers_name(const struct answers_facts *facts, uint64_t member, const char *otherwise);
-/* Records the first violation since the start or audit_resume, and stops the audit. `witness` may
- * be NULL. The text is one sentence, which a line "model: …" with the model's state may follow. */
-void audit_fail(struct audit *a, enum rule_name rule, const struct exchange *x,
-                const struct exchange *witness, const char *format, ...)
+/* Records the first violation since the start or verifier_resume, and stops the audit. `witness`
+ * may be NULL. The text is one sentence, which a line "model: …" with the model's state may follow.
+ */
+void verifier_fail(struct verifier *a, enum rule_name rule, const struct exchange *x,
+                   const struct exchange *witness, const char *format, ...)
     __attribute__((format(printf, 5, 6)));
 /* For its arguments: these note what the failure is about, and return that for "%s" and "%llx". */
-const char *audit_key(struct audit *a, struct slice key);
-unsigned long long audit_lease(struct audit *a, int64_t id);
-/* Counts a case of the rule, before it is checked. audit_fail takes it back. */
-static inline void audit_held(struct audit *a, enum rule_name rule)
+const char *verifier_key(struct verifier *a, struct slice key);
+unsigned long long verifier_lease(struct verifier *a, int64_t id);
+/* Counts a case of the rule, before it is checked. verifier_fail takes it back. */
+static inline void verifier_held(struct verifier *a, enum rule_name rule)
 {
     a->verdict->tally.rules[rule].held++;
 }
 /* Returns `holds`. If that is false, lists the rule as not judged for these NEEDS_…. */
-static inline bool audit_needs(const struct audit *a, enum rule_name rule, unsigned needs,
-                               bool holds)
+static inline bool verifier_needs(const struct verifier *a, enum rule_name rule, unsigned needs,
+                                  bool holds)
 {
     a->verdict->tally.rules[rule].lacks |= holds ? 0 : needs;
     return holds;
 }
 
-static inline void audit_excused(struct audit *a, enum rule_name rule, enum excuse_name excuse)
+static inline void verifier_excused(struct verifier *a, enum rule_name rule,
+                                    enum excuse_name excuse)
 {
     tally_excused(&a->verdict->tally, rule, excuse, 1);
 }
 /* Lets the audit go on after a violation, if the facts ask for every rule. */
-void audit_resume(struct audit *a);
+void verifier_resume(struct verifier *a);
 
 #endif

@@ -20,7 +20,7 @@ static int64_t shortened(const struct answers_facts *facts, size_t epoch, int64_
     return revision;
 }
 
-static void shorten_message(const struct audit *a, ProtobufCMessage *message, bool request)
+static void shorten_message(const struct verifier *a, ProtobufCMessage *message, bool request)
 {
     for (unsigned i = 0; message != NULL && i < message->descriptor->n_fields; i++) {
         const ProtobufCFieldDescriptor *field = &message->descriptor->fields[i];
@@ -46,7 +46,7 @@ static void shorten_message(const struct audit *a, ProtobufCMessage *message, bo
 }
 
 /* Replaces the bytes by those of the shortened message, unless they are malformed. */
-static void shorten(struct audit *a, struct call_log *log, const struct call_bytes **bytes,
+static void shorten(struct verifier *a, struct call_log *log, const struct call_bytes **bytes,
                     ProtobufCMessage *message, bool request)
 {
     struct buf packed = {.mem = a->scratch};
@@ -58,7 +58,7 @@ static void shorten(struct audit *a, struct call_log *log, const struct call_byt
     arena_empty(&a->arena);
 }
 
-static const struct call_log *shortened_log(struct audit *a)
+static const struct call_log *shortened_log(struct verifier *a)
 {
     const struct call_log *from = a->log;
     struct call_log *log = mem_alloc(a->mem, sizeof(*log));
@@ -79,7 +79,7 @@ static const struct call_log *shortened_log(struct audit *a)
     return log;
 }
 
-void audit_shorten_bumps(struct audit *a)
+void verifier_shorten_bumps(struct verifier *a)
 {
     const struct answers_facts *real = a->facts;
     a->sent = a->log;
@@ -104,7 +104,7 @@ void audit_shorten_bumps(struct audit *a)
     a->facts = facts;
 }
 
-int64_t audit_last_bump(const struct audit *a, int64_t revision)
+int64_t verifier_last_bump(const struct verifier *a, int64_t revision)
 {
     for (size_t i = 0; i < a->bumps.count; i++) {
         if (a->bumps.items[i] <= revision) {
@@ -114,7 +114,7 @@ int64_t audit_last_bump(const struct audit *a, int64_t revision)
     return -1;
 }
 
-size_t audit_request_bytes(const struct audit *a, const struct exchange *x)
+size_t verifier_request_bytes(const struct verifier *a, const struct exchange *x)
 {
     const struct call *call = &a->sent->calls.items[x->call - a->log->calls.items];
     return call_bytes_read(call->request, &(struct buf){.mem = a->scratch}).len;

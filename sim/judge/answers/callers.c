@@ -19,7 +19,7 @@ struct demand {
     enum caller strict;
 };
 
-static struct demand demand_of(const struct question *q)
+static struct demand demand_of(const struct permission_query *q)
 {
     const Etcdserverpb__AlarmRequest *alarm = q->u.request;
     const Etcdserverpb__LeaseTimeToLiveRequest *look = q->u.request;
@@ -44,12 +44,12 @@ static struct demand demand_of(const struct question *q)
     }
 }
 
-bool caller_is_checked(const struct question *q)
+bool caller_is_checked(const struct permission_query *q)
 {
     return demand_of(q).strict != ANYBODY;
 }
 
-enum bug_name caller_bug(const struct audit *a, const struct question *q)
+enum bug_name caller_bug(const struct verifier *a, const struct permission_query *q)
 {
     const struct call *call = q->x->call;
     if (!a->facts->etcd || q->error != 0 || demand_of(q).usual != USER) {
@@ -62,31 +62,35 @@ enum bug_name caller_bug(const struct audit *a, const struct question *q)
 }
 
 /* Checks the permissions for the keys of the leases that the call reads or changes. */
-static int permit_keys(struct audit *a, const struct question *q, const struct model_auth *auth)
+static int permit_keys(struct verifier *a, const struct permission_query *q,
+                       const struct model_auth *auth)
 {
     const Etcdserverpb__LeaseRevokeRequest *revoke = q->u.request;
     const Etcdserverpb__LeaseTimeToLiveRequest *look = q->u.request;
     const Etcdserverpb__LeaseLeasesResponse *list = q->u.response;
     int err = 0;
     switch (q->x->call->method) {
-    case METHOD_LEASE_REVOKE: return question_permit_lease(a, q, auth, revoke->id, ACCESS_WRITE);
+    case METHOD_LEASE_REVOKE:
+        return permission_query_permit_lease(a, q, auth, revoke->id, ACCESS_WRITE);
     case METHOD_LEASE_TIME_TO_LIVE:
         return look->keys && !q->unguarded
-                   ? question_permit_lease(a, q, auth, look->id, ACCESS_READ)
+                   ? permission_query_permit_lease(a, q, auth, look->id, ACCESS_READ)
                    : 0;
     case METHOD_LEASE_KEEP_ALIVE:
-        return a->facts->auth_strict ? question_permit_lease(a, q, auth, q->renewed, ACCESS_WRITE)
-                                     : 0;
+        return a->facts->auth_strict
+                   ? permission_query_permit_lease(a, q, auth, q->renewed, ACCESS_WRITE)
+                   : 0;
     case METHOD_LEASE_LEASES:
         for (size_t i = 0; a->facts->auth_strict && err == 0 && i < list->n_leases; i++) {
-            err = question_permit_lease(a, q, auth, list->leases[i]->id, ACCESS_READ);
+            err = permission_query_permit_lease(a, q, auth, list->leases[i]->id, ACCESS_READ);
         }
         return err;
     default: return 0;
     }
 }
 
-int caller_permit(struct audit *a, const struct question *q, const struct model_auth *auth)
+int caller_permit(struct verifier *a, const struct permission_query *q,
+                  const struct model_auth *auth)
 {
     const struct call *call = q->x->call;
     bool has_user = call->route->user != NULL;
@@ -121,10 +125,10 @@ static bool any_member_started(const struct answers_facts *facts, int64_t from_n
     return false;
 }
 
-struct span caller_span(const struct audit *a, const struct exchange *x)
+struct span caller_span(const struct verifier *a, const struct exchange *x)
 {
     const struct call *call = x->call;
-    struct span span = audit_span_of_member(a, x);
+    struct span span = verifier_span_of_member(a, x);
     uint32_t first = call->sent_order - MIN(call->sent_order, EARLIER_EVENTS_MAX);
     for (uint32_t order = call->sent_order - 1; order > MAX(first, span.from); order--) {
         const struct exchange *other = exchange_at(a, a->call_at[order]);
@@ -135,14 +139,14 @@ struct span caller_span(const struct audit *a, const struct exchange *x)
         }
         if (!any_member_started(a->facts, earlier->sent_ns, call->end_ns)) {
             span.from = MAX(span.from, earlier->sent_order);
-            span.low = 2 * audit_floor(a, span.from);
+            span.low = 2 * verifier_floor(a, span.from);
         }
         break;
     }
     return span;
 }
 
-bool caller_has_applied(const struct audit *a, const struct exchange *x,
+bool caller_has_applied(const struct verifier *a, const struct exchange *x,
                         const struct exchange *change)
 {
     const struct call *call = x->call;

@@ -6,7 +6,7 @@
 #include "suspects.h"
 
 struct collector {
-    struct audit *audit;
+    struct verifier *verifier;
     struct map *by_revision;
     struct map by_change;
     const struct exchange *by;
@@ -15,7 +15,7 @@ struct collector {
 static void add(struct collector *c, const Mvccpb__KeyValue *kv, int64_t revision, unsigned open,
                 bool deletion)
 {
-    struct audit *a = c->audit;
+    struct verifier *a = c->verifier;
     if (revision < 2 || revision > a->newest || writer_of(a, revision) != NULL) {
         return;
     }
@@ -57,7 +57,7 @@ static void add_events(struct collector *c, const Etcdserverpb__WatchResponse *r
         const Mvccpb__Event *event = response->events[i];
         if (event->type == MVCCPB__EVENT__EVENT_TYPE__DELETE && event->kv != NULL) {
             /* An answered deletion of a range may have hit a key that only this event names. */
-            (void)model_key(&c->audit->model, pb_slice(event->kv->key));
+            (void)model_key(&c->verifier->model, pb_slice(event->kv->key));
             add(c, event->kv, event->kv->mod_revision, 0, true);
         } else {
             add_kv(c, event->kv, 0);
@@ -80,15 +80,15 @@ static void add_response(struct collector *c, const void *response)
     }
 }
 
-void clues_collect(struct audit *a, struct map *clues)
+void clues_collect(struct verifier *a, struct map *clues)
 {
-    struct collector c = {.audit = a, .by_revision = clues};
+    struct collector c = {.verifier = a, .by_revision = clues};
     struct unpacked u;
     map_init(&c.by_change, a->mem);
-    AUDIT_EACH (x, a) {
+    VERIFIER_EACH (x, a) {
         c.by = x;
         for (const struct call_message *m = NULL;
-             x->outcome == OUTCOME_STREAM && (m = audit_message(a, x, m)) != NULL;) {
+             x->outcome == OUTCOME_STREAM && (m = verifier_message(a, x, m)) != NULL;) {
             arena_empty(&a->arena);
             if (m->received) {
                 add_response(&c, call_message_unpack(a->log, m, a->scratch));
@@ -97,7 +97,7 @@ void clues_collect(struct audit *a, struct map *clues)
         if (x->outcome != OUTCOME_OK || x->revision <= a->model.revision) {
             continue;
         }
-        audit_unpack(a, x, &u);
+        verifier_unpack(a, x, &u);
         add_response(&c, u.response);
         for (size_t i = 0; i < u.results.count; i++) {
             struct view view = view_of(u.steps.items[i], u.results.items[i]);

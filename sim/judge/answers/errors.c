@@ -72,7 +72,7 @@ static int find(const int *list, struct slice text)
     return *list;
 }
 
-bool audit_is_auth_error(int error)
+bool verifier_is_auth_error(int error)
 {
     return error != 0 && find(auth_errors, slice_str(text_of(error))) != 0;
 }
@@ -84,7 +84,7 @@ bool answers_judges_error(struct slice text)
 
 /* The cache of the gRPC proxy refuses a compacted revision before a member can validate the range.
  */
-static bool is_refused_by_cache(struct audit *a, const struct call *call, int error)
+static bool is_refused_by_cache(struct verifier *a, const struct call *call, int error)
 {
     if (!call->route->proxied || call->method != METHOD_RANGE || error != ERR_ETCD_COMPACTED) {
         return false;
@@ -96,7 +96,7 @@ static bool is_refused_by_cache(struct audit *a, const struct call *call, int er
 }
 
 /* True if etcd has rejected a change of users or roles for a defect that its request really has. */
-static bool is_malformed_change(struct audit *a, const struct call *call, struct slice text)
+static bool is_malformed_change(struct verifier *a, const struct call *call, struct slice text)
 {
     if (call->method == METHOD_ROLE_GRANT_PERMISSION) {
         const Etcdserverpb__AuthRoleGrantPermissionRequest *grant = call_request(call, a->scratch);
@@ -120,17 +120,17 @@ bool answers_rejects_password(const struct call *call, struct slice text, struct
     return is_long;
 }
 
-void audit_classify(struct audit *a, struct exchange *x)
+void verifier_classify(struct verifier *a, struct exchange *x)
 {
     const struct call *call = x->call;
     struct slice text = call_bytes_read(call->answer, &(struct buf){.mem = a->scratch});
     int error = find(model_errors, text) + find(auth_errors, text);
     int refusal = find(refusals, text);
     /* These errors can end a stream, or a Lock or Campaign that has put its key and waits. */
-    bool interrupts = error == 0 || audit_is_auth_error(error) || error == ERR_ETCD_COMPACTED ||
+    bool interrupts = error == 0 || verifier_is_auth_error(error) || error == ERR_ETCD_COMPACTED ||
                       error == ELECTION_NOT_LEADER;
     if (x->outcome == OUTCOME_STREAM && !interrupts) {
-        audit_wrong_error(a, x, 0);
+        verifier_wrong_error(a, x, 0);
     }
     if (x->outcome == OUTCOME_STREAM || (is_claim(x) && interrupts)) {
         return;
@@ -162,37 +162,37 @@ void audit_classify(struct audit *a, struct exchange *x)
     bool passed_on =
         call->route->proxied || (call->method >= METHOD_LOCK && call->method <= METHOD_RESIGN);
     if (call->status != status && !(passed_on && call->status == GRPC_UNKNOWN)) {
-        audit_fail(a, RULE_WRONG_ERROR, x, NULL, "an error has the gRPC status %d instead of %d",
-                   call->status, status);
+        verifier_fail(a, RULE_WRONG_ERROR, x, NULL, "an error has the gRPC status %d instead of %d",
+                      call->status, status);
     }
 }
 
-void audit_wrong_error(struct audit *a, const struct exchange *x, int expected)
+void verifier_wrong_error(struct verifier *a, const struct exchange *x, int expected)
 {
     a->objection.error = expected;
-    audit_fail(a, RULE_WRONG_ERROR, x, NULL, "the model expects %s", text_of(expected));
+    verifier_fail(a, RULE_WRONG_ERROR, x, NULL, "the model expects %s", text_of(expected));
 }
 
 /* Returns the highest revision at which a member may have compacted without a request. */
-static int64_t compacted_by_itself(const struct audit *a, struct span span)
+static int64_t compacted_by_itself(const struct verifier *a, struct span span)
 {
     int64_t highest = span.high / 2;
     if (a->facts->kept_ns > 0 && span.to != CALL_NONE) {
         int64_t old =
-            audit_ceiling(a, audit_order_at(a, time_of(a, span.to) - a->facts->kept_ns) + 1);
+            verifier_ceiling(a, verifier_order_at(a, time_of(a, span.to) - a->facts->kept_ns) + 1);
         highest = old < highest ? old : highest;
     }
     /* One revision after `newest` stands for all that no client has seen. */
     return highest <= a->newest ? highest - a->facts->kept_revisions : highest;
 }
 
-int64_t audit_compacted(const struct audit *a, struct span span, bool possibly)
+int64_t verifier_compacted(const struct verifier *a, struct span span, bool possibly)
 {
     if (possibly && a->other_writers) {
         return span.high / 2;
     }
     int64_t highest = possibly && a->facts->auto_compaction ? compacted_by_itself(a, span) : -1;
-    int64_t bump = audit_last_bump(a, (possibly ? span.high : span.low) / 2);
+    int64_t bump = verifier_last_bump(a, (possibly ? span.high : span.low) / 2);
     highest = bump > highest ? bump : highest;
     for (size_t i = a->compactions.count; i-- > 0;) {
         const struct compaction *c = &a->compactions.items[i];
@@ -200,24 +200,24 @@ int64_t audit_compacted(const struct audit *a, struct span span, bool possibly)
             (c->revision > span.high / 2 && span.high / 2 <= a->newest)) {
             continue;
         }
-        struct span own = audit_span(a, c->by);
+        struct span own = verifier_span(a, c->by);
         highest = (possibly ? !precedes(span, own) : precedes(own, span)) ? c->revision : highest;
     }
     return highest;
 }
 
-bool audit_may_be_compacted_at(struct audit *a, int64_t revision, uint32_t order)
+bool verifier_may_be_compacted_at(struct verifier *a, int64_t revision, uint32_t order)
 {
-    bool requested =
-        a->facts->auto_compaction || a->other_writers || audit_last_bump(a, revision) == revision;
+    bool requested = a->facts->auto_compaction || a->other_writers ||
+                     verifier_last_bump(a, revision) == revision;
     for (size_t i = 0; i < a->compactions.count; i++) {
         requested |= a->compactions.items[i].revision == revision;
     }
-    return requested && revision <= audit_compacted(a, audit_span_between(a, 0, order), true);
+    return requested && revision <= verifier_compacted(a, verifier_span_between(a, 0, order), true);
 }
 
 /* Returns the put without the need for its key, if that is in doubt. */
-static const Etcdserverpb__RequestOp *without_doubt(struct audit *a,
+static const Etcdserverpb__RequestOp *without_doubt(struct verifier *a,
                                                     const Etcdserverpb__RequestOp *op)
 {
     const Etcdserverpb__PutRequest *put = op->request_put;
@@ -230,15 +230,15 @@ static const Etcdserverpb__RequestOp *without_doubt(struct audit *a,
     return model_op(a->scratch, copy);
 }
 
-int audit_check(struct audit *a, const struct exchange *x, const struct model_steps *steps)
+int verifier_check(struct verifier *a, const struct exchange *x, const struct model_steps *steps)
 {
     struct model_steps checked = {0};
-    struct span span = audit_span(a, x);
+    struct span span = verifier_span(a, x);
     for (size_t i = 0; i < steps->count; i++) {
         const Etcdserverpb__RequestOp *op = steps->items[i];
         int64_t id = op->request_case == OP_PUT ? op->request_put->lease : 0;
         if (op->request_case == OP_RANGE && op->request_range->revision != 0) {
-            a->model.compacted = audit_compacted(a, span, x->error == ERR_ETCD_COMPACTED);
+            a->model.compacted = verifier_compacted(a, span, x->error == ERR_ETCD_COMPACTED);
         }
         if (id != 0 && x->error == 0) {
             lease_has_key(a, x, id, a->model.revision, span);
@@ -254,12 +254,12 @@ int audit_check(struct audit *a, const struct exchange *x, const struct model_st
         }
         *ARRAY_PUSH(a->scratch, checked) = op;
     }
-    return model_check(&a->model, &checked, x->error != 0 ? audit_etcd_minor(a, x) : 0);
+    return model_check(&a->model, &checked, x->error != 0 ? verifier_etcd_minor(a, x) : 0);
 }
 
 /* Chooses the branches of compares in doubt by the bits of a number. */
 struct guess {
-    struct audit *audit;
+    struct verifier *verifier;
     unsigned bits;
     unsigned used;
 };
@@ -269,18 +269,18 @@ struct guess {
 static enum model_branch guess_branch(void *data, const Etcdserverpb__TxnRequest *txn)
 {
     struct guess *guess = data;
-    enum model_branch branch = keys_branch(guess->audit, txn);
+    enum model_branch branch = keys_branch(guess->verifier, txn);
     if (branch != BRANCH_BOTH) {
         return branch;
     }
     return guess->bits >> guess->used++ % GUESSES_MAX & 1 ? BRANCH_FAILURE : BRANCH_SUCCESS;
 }
 
-static int op_error(struct audit *a, const struct exchange *x, const Etcdserverpb__RequestOp *op)
+static int op_error(struct verifier *a, const struct exchange *x, const Etcdserverpb__RequestOp *op)
 {
     int err = 0;
     for (unsigned bits = 0, used = 0; err != x->error && bits < 1U << used; bits++) {
-        struct guess guess = {.audit = a, .bits = bits};
+        struct guess guess = {.verifier = a, .bits = bits};
         struct model_steps steps = {0};
         model_steps(a->scratch, op, guess_branch, &guess, &steps);
         if (guess.used > GUESSES_MAX) {
@@ -290,12 +290,12 @@ static int op_error(struct audit *a, const struct exchange *x, const Etcdserverp
         }
         used = guess.used > used ? guess.used : used;
         err = x->call->method == METHOD_PROCLAIM && steps.count == 1 ? ELECTION_NOT_LEADER
-                                                                     : audit_check(a, x, &steps);
+                                                                     : verifier_check(a, x, &steps);
     }
     return err;
 }
 
-static int leader_error(struct audit *a, const V3electionpb__LeaderRequest *request)
+static int leader_error(struct verifier *a, const V3electionpb__LeaderRequest *request)
 {
     struct model_range rivals = model_rivals(a->scratch, pb_slice(request->name));
     MODEL_EACH_AT (key, &a->model, rivals, a->model.revision) {
@@ -306,11 +306,11 @@ static int leader_error(struct audit *a, const V3electionpb__LeaderRequest *requ
     return ELECTION_NO_LEADER;
 }
 
-static int hash_error(struct audit *a, const struct exchange *x,
+static int hash_error(struct verifier *a, const struct exchange *x,
                       const Etcdserverpb__HashKVRequest *request)
 {
     bool refused = x->error == ERR_ETCD_COMPACTED;
-    int64_t compacted = audit_compacted(a, audit_span(a, x), refused);
+    int64_t compacted = verifier_compacted(a, verifier_span(a, x), refused);
     if (request->revision <= 0) {
         return 0;
     }
@@ -323,7 +323,7 @@ static int hash_error(struct audit *a, const struct exchange *x,
     return request->revision > a->model.revision ? ERR_ETCD_FUTURE_REV : 0;
 }
 
-static int error_at(struct audit *a, const struct exchange *x, const struct unpacked *u,
+static int error_at(struct verifier *a, const struct exchange *x, const struct unpacked *u,
                     int64_t revision)
 {
     a->model.revision = revision;
@@ -331,7 +331,8 @@ static int error_at(struct audit *a, const struct exchange *x, const struct unpa
     case METHOD_LEADER: return leader_error(a, u->request);
     case METHOD_HASH_KV: return hash_error(a, x, u->request);
     case METHOD_COMPACT:
-        a->model.compacted = audit_compacted(a, audit_span(a, x), x->error == ERR_ETCD_COMPACTED);
+        a->model.compacted =
+            verifier_compacted(a, verifier_span(a, x), x->error == ERR_ETCD_COMPACTED);
         return model_compact_check(&a->model,
                                    ((Etcdserverpb__CompactionRequest *)u->request)->revision);
     case METHOD_PROCLAIM:
@@ -340,7 +341,7 @@ static int error_at(struct audit *a, const struct exchange *x, const struct unpa
     }
 }
 
-static bool exceeds_limit(struct audit *a, const struct exchange *x, const struct unpacked *u)
+static bool exceeds_limit(struct verifier *a, const struct exchange *x, const struct unpacked *u)
 {
     size_t ops_max = a->facts->txn_ops_max;
     bool queues = x->call->method == METHOD_LOCK || x->call->method == METHOD_CAMPAIGN;
@@ -348,7 +349,7 @@ static bool exceeds_limit(struct audit *a, const struct exchange *x, const struc
         return ops_max < QUEUE_OPS;
     }
     if (x->error == ERR_ETCD_TOO_LARGE) {
-        size_t bytes = audit_request_bytes(a, x) + (queues ? LEASE_BYTES : 0);
+        size_t bytes = verifier_request_bytes(a, x) + (queues ? LEASE_BYTES : 0);
         /* A lock or election repeats its name in the transaction that it makes. */
         return (is_kv(x) ? bytes : 8 * bytes) + ENTRY_HEAD_BYTES > a->facts->request_bytes_max;
     }
@@ -358,7 +359,7 @@ static bool exceeds_limit(struct audit *a, const struct exchange *x, const struc
 }
 
 /* Before 3.6, etcd does not validate the options for sorting, and they decide no other error. */
-static void drop_sort_options(struct audit *a, const Etcdserverpb__RequestOp *op)
+static void drop_sort_options(struct verifier *a, const Etcdserverpb__RequestOp *op)
 {
     struct model_steps all = {0};
     model_steps(a->scratch, op, NULL, NULL, &all);
@@ -371,14 +372,14 @@ static void drop_sort_options(struct audit *a, const Etcdserverpb__RequestOp *op
     }
 }
 
-static void check_error(struct audit *a, const struct exchange *x)
+static void check_error(struct verifier *a, const struct exchange *x)
 {
-    struct span span = audit_span(a, x);
+    struct span span = verifier_span(a, x);
     int64_t first = span.low > 2 ? span.low / 2 : 1;
     struct unpacked u;
-    audit_unpack(a, x, &u);
+    verifier_unpack(a, x, &u);
     if (u.op != NULL && a->facts->etcd && x->error != ERR_ETCD_INVALID_SORT &&
-        audit_etcd_minor(a, x) < 6) {
+        verifier_etcd_minor(a, x) < 6) {
         drop_sort_options(a, u.op);
     }
     if (exceeds_limit(a, x, &u)) {
@@ -397,14 +398,14 @@ static void check_error(struct audit *a, const struct exchange *x)
             lease_is_absent(a, x, u.steps.items[i]->request_put->lease, span);
         }
     }
-    audit_wrong_error(a, x, err);
+    verifier_wrong_error(a, x, err);
 }
 
-void audit_errors(struct audit *a)
+void verifier_errors(struct verifier *a)
 {
-    AUDIT_EACH (x, a) {
+    VERIFIER_EACH (x, a) {
         if (x->outcome == OUTCOME_FAILED
-                ? !audit_is_auth_error(x->error) && !is_lease_call(x)
+                ? !verifier_is_auth_error(x->error) && !is_lease_call(x)
                 : x->outcome == OUTCOME_OK && x->call->method == METHOD_COMPACT) {
             check_error(a, x);
         }

@@ -4,24 +4,25 @@
 #include "suspects.h"
 #include "watches.h"
 
-static void fail_missing(struct audit *a, const struct watcher *w, enum rule_name rule,
+static void fail_missing(struct verifier *a, const struct watcher *w, enum rule_name rule,
                          const struct model_version *change, const struct exchange *witness)
 {
-    audit_fail(a, rule, w->stream, witness, "the watch %s %s the %s of %s at revision %lld%s",
-               fields_text(a->scratch, w->request),
-               rule == RULE_WATCH_WHOLE ? "got only a part of a revision in one response, without"
-               : rule == RULE_WATCH_SILENT
-                   ? "waited for over an election timeout without any fault, and did not get"
-               : w->notified ? "got a later progress notification, but not"
-                             : "got a later event, but not",
-               change->version > 0 ? "put" : "deletion", audit_key(a, change->key->name),
-               (long long)change->revision,
-               ((const struct version *)change)->open & OPEN_REVISION ? " or before" : "");
+    verifier_fail(a, rule, w->stream, witness, "the watch %s %s the %s of %s at revision %lld%s",
+                  fields_text(a->scratch, w->request),
+                  rule == RULE_WATCH_WHOLE
+                      ? "got only a part of a revision in one response, without"
+                  : rule == RULE_WATCH_SILENT
+                      ? "waited for over an election timeout without any fault, and did not get"
+                  : w->notified ? "got a later progress notification, but not"
+                                : "got a later event, but not",
+                  change->version > 0 ? "put" : "deletion", verifier_key(a, change->key->name),
+                  (long long)change->revision,
+                  ((const struct version *)change)->open & OPEN_REVISION ? " or before" : "");
 }
 
 /* Fails for a missing event, unless a known bug is allowed. Returns true if that also explains the
  * lack of the following events. */
-static bool miss(struct audit *a, const struct watcher *w, enum rule_name rule,
+static bool miss(struct verifier *a, const struct watcher *w, enum rule_name rule,
                  const struct model_version *change, const struct exchange *witness)
 {
     if (known_missed_deletion(a, w, change) || known_skipped_history(a, w, change->revision)) {
@@ -34,7 +35,7 @@ static bool miss(struct audit *a, const struct watcher *w, enum rule_name rule,
     return skips;
 }
 
-void watcher_advance(struct audit *a, struct watcher *w, int64_t revision, enum rule_name rule)
+void watcher_advance(struct verifier *a, struct watcher *w, int64_t revision, enum rule_name rule)
 {
     bool skips = false;
     for (; w->through < revision && !a->stopped; w->through++) {
@@ -60,7 +61,7 @@ void watcher_advance(struct audit *a, struct watcher *w, int64_t revision, enum 
     }
 }
 
-void watcher_expect(struct audit *a, struct watcher *w, int64_t revision)
+void watcher_expect(struct verifier *a, struct watcher *w, int64_t revision)
 {
     /* A copy advances, because later notifications may still name these revisions. */
     struct watcher copy = *w;
@@ -68,14 +69,14 @@ void watcher_expect(struct audit *a, struct watcher *w, int64_t revision)
         copy.through = w->expected;
         copy.partial.count = 0;
     }
-    audit_held(a, RULE_WATCH_SILENT);
+    verifier_held(a, RULE_WATCH_SILENT);
     watcher_advance(a, &copy, revision, RULE_WATCH_SILENT);
     w->expected = copy.through;
 }
 
 /* Finds the change that an event reports, and adds it to `partial`. Returns NULL after a failure.
  */
-static struct model_version *find_change(struct audit *a, struct watcher *w,
+static struct model_version *find_change(struct verifier *a, struct watcher *w,
                                          const Mvccpb__Event *event)
 {
     ASSERT(event->kv != NULL);
@@ -94,22 +95,22 @@ static struct model_version *find_change(struct audit *a, struct watcher *w,
         for (; at > w->partial.items && at[-1] >= i; at--) {
             /* The order of the changes of a gap is not known. */
             if (at[-1] == i || r->last_gap != change->revision) {
-                audit_fail(a, RULE_WATCH_ORDER, w->stream, exchange_at(a, r->writer),
-                           "the event %s comes twice, or after a later one of its revision",
-                           fields_text(a->scratch, event));
+                verifier_fail(a, RULE_WATCH_ORDER, w->stream, exchange_at(a, r->writer),
+                              "the event %s comes twice, or after a later one of its revision",
+                              fields_text(a->scratch, event));
             }
             at[0] = at[-1];
         }
         *at = i;
         return change;
     }
-    audit_fail(a, RULE_WATCH_DIFFER, w->stream, exchange_at(a, r->writer),
-               "the model has no event %s for the watch %s", fields_text(a->scratch, event),
-               fields_text(a->scratch, w->request));
+    verifier_fail(a, RULE_WATCH_DIFFER, w->stream, exchange_at(a, r->writer),
+                  "the model has no event %s for the watch %s", fields_text(a->scratch, event),
+                  fields_text(a->scratch, w->request));
     return NULL;
 }
 
-static void compare_event(struct audit *a, const struct watcher *w, const Mvccpb__Event *event,
+static void compare_event(struct verifier *a, const struct watcher *w, const Mvccpb__Event *event,
                           struct model_version *change, uint32_t order)
 {
     int64_t revision = change->revision;
@@ -127,26 +128,26 @@ static void compare_event(struct audit *a, const struct watcher *w, const Mvccpb
         /* etcd does not look for the previous version of a key that was created. */
         a->model.compacted = change->version == 1 || known_missing_prev_kv(a, w, event)
                                  ? revision
-                                 : audit_compacted(a, audit_span_between(a, 0, order), true);
+                                 : verifier_compacted(a, verifier_span_between(a, 0, order), true);
     }
     const char *difference =
         fields_difference(a->scratch, model_event(&a->model, w->request, change), event);
     if (difference != NULL) {
-        audit_fail(a, RULE_WATCH_DIFFER, w->stream, writer_of(a, revision),
-                   "in the event for %s at revision %lld, %s", audit_key(a, change->key->name),
-                   (long long)revision, difference);
+        verifier_fail(a, RULE_WATCH_DIFFER, w->stream, writer_of(a, revision),
+                      "in the event for %s at revision %lld, %s",
+                      verifier_key(a, change->key->name), (long long)revision, difference);
     }
     /* Any other put in the time of the watch would be known from its event. */
     const struct version *old = version_at(change->key, revision - 1);
     if (change->version > 1 && old != NULL && old->base.revision >= w->first &&
         !(old->open & OPEN_ORIGIN) && old->base.version + 1 != change->version) {
-        audit_fail(a, RULE_WATCH_MISSING, w->stream, NULL,
-                   "a watch got version %lld of %s after %lld", (long long)change->version,
-                   audit_key(a, change->key->name), (long long)old->base.version);
+        verifier_fail(a, RULE_WATCH_MISSING, w->stream, NULL,
+                      "a watch got version %lld of %s after %lld", (long long)change->version,
+                      verifier_key(a, change->key->name), (long long)old->base.version);
     }
 }
 
-void watcher_take_events(struct audit *a, struct watcher *w,
+void watcher_take_events(struct verifier *a, struct watcher *w,
                          const Etcdserverpb__WatchResponse *response, uint32_t order)
 {
     size_t strays = 0;
@@ -157,22 +158,22 @@ void watcher_take_events(struct audit *a, struct watcher *w,
             continue;
         }
         long long revision = event->kv != NULL ? event->kv->mod_revision : 0;
-        audit_held(a, RULE_WATCH_EARLY);
-        audit_held(a, RULE_WATCH_ORDER);
-        audit_held(a, RULE_WATCH_MISSING);
-        audit_held(a, RULE_WATCH_DIFFER);
+        verifier_held(a, RULE_WATCH_EARLY);
+        verifier_held(a, RULE_WATCH_ORDER);
+        verifier_held(a, RULE_WATCH_MISSING);
+        verifier_held(a, RULE_WATCH_DIFFER);
         if (revision < w->first) {
-            audit_fail(a, RULE_WATCH_EARLY, w->stream, NULL,
-                       "a watch from revision %lld got an event of revision %lld",
-                       (long long)w->first, revision);
+            verifier_fail(a, RULE_WATCH_EARLY, w->stream, NULL,
+                          "a watch from revision %lld got an event of revision %lld",
+                          (long long)w->first, revision);
         } else if (revision <= w->through) {
-            audit_fail(a, RULE_WATCH_ORDER, w->stream, NULL,
-                       "a watch got an event of revision %lld after all of revision %lld", revision,
-                       (long long)w->through);
+            verifier_fail(a, RULE_WATCH_ORDER, w->stream, NULL,
+                          "a watch got an event of revision %lld after all of revision %lld",
+                          revision, (long long)w->through);
         } else if (revision > response->header->revision) {
-            audit_fail(a, RULE_WRONG_HEADER, w->stream, NULL,
-                       "a response for revision %lld has an event of revision %lld",
-                       (long long)response->header->revision, revision);
+            verifier_fail(a, RULE_WRONG_HEADER, w->stream, NULL,
+                          "a response for revision %lld has an event of revision %lld",
+                          (long long)response->header->revision, revision);
         } else {
             watcher_advance(a, w, revision - 1, RULE_WATCH_MISSING);
             struct model_version *change = a->stopped ? NULL : find_change(a, w, event);
@@ -183,7 +184,7 @@ void watcher_take_events(struct audit *a, struct watcher *w,
     }
     if (!response->fragment && strays < response->n_events) {
         if (w->partial.count > 1) {
-            audit_held(a, RULE_WATCH_WHOLE);
+            verifier_held(a, RULE_WATCH_WHOLE);
         }
         watcher_advance(a, w, w->through + 1, RULE_WATCH_WHOLE);
     }

@@ -17,7 +17,7 @@ bool answers_own(const char *fingerprint)
     return false;
 }
 
-static void add_time(const struct audit *a, struct buf *out, int64_t time_ns)
+static void add_time(const struct verifier *a, struct buf *out, int64_t time_ns)
 {
     long long us = (time_ns - a->facts->zero_ns) / 1000;
     buf_add_str(out, us < 0 ? "-" : "");
@@ -35,7 +35,7 @@ const char *answers_name(const struct answers_facts *facts, uint64_t member, con
     return otherwise;
 }
 
-static void add_call(struct audit *a, struct buf *out, const struct exchange *x)
+static void add_call(struct verifier *a, struct buf *out, const struct exchange *x)
 {
     const struct call *call = x->call;
     const void *request = call_request(call, a->scratch);
@@ -67,7 +67,7 @@ static void add_call(struct audit *a, struct buf *out, const struct exchange *x)
 }
 
 /* Returns where the text of this violation belongs, or NULL if it is not reported. */
-static char *add_violation(struct audit *a, enum rule_name rule, const struct exchange *x,
+static char *add_violation(struct verifier *a, enum rule_name rule, const struct exchange *x,
                            const struct exchange *witness)
 {
     struct answers_verdict *v = a->verdict;
@@ -95,7 +95,7 @@ static char *add_violation(struct audit *a, enum rule_name rule, const struct ex
     return further->text;
 }
 
-void audit_resume(struct audit *a)
+void verifier_resume(struct verifier *a)
 {
     if (a->stopped && a->facts->every_rule) {
         a->stopped = false;
@@ -103,20 +103,20 @@ void audit_resume(struct audit *a)
     }
 }
 
-const char *audit_key(struct audit *a, struct slice key)
+const char *verifier_key(struct verifier *a, struct slice key)
 {
     objection_add_key(&a->objection, key);
     return fields_quoted(a->scratch, key);
 }
 
-unsigned long long audit_lease(struct audit *a, int64_t id)
+unsigned long long verifier_lease(struct verifier *a, int64_t id)
 {
     a->objection.lease = id;
     return (unsigned long long)id;
 }
 
-void audit_fail(struct audit *a, enum rule_name rule, const struct exchange *x,
-                const struct exchange *witness, const char *format, ...)
+void verifier_fail(struct verifier *a, enum rule_name rule, const struct exchange *x,
+                   const struct exchange *witness, const char *format, ...)
 {
     struct buf text = {.mem = a->scratch};
     va_list args;

@@ -9,19 +9,19 @@
 #include "leases.h"
 
 /* Sets whether the model's next revision is a gap. */
-static void set_gap(struct audit *a, bool gap)
+static void set_gap(struct verifier *a, bool gap)
 {
     struct revision *r = revision_at(a, a->model.revision + 1);
     r->last_gap = gap ? (uint32_t)a->model.revision + 1 : r[-1].last_gap;
     r->gaps = r[-1].gaps + gap;
 }
 
-static void carry_out(struct audit *a, const struct exchange *x, const struct model_steps *steps)
+static void carry_out(struct verifier *a, const struct exchange *x, const struct model_steps *steps)
 {
     set_gap(a, false);
     revision_at(a, a->model.revision + 1)->writer = (uint32_t)(x - a->exchanges);
     for (size_t i = 0; i < steps->count; i++) {
-        audit_step(a, x, steps->items[i], NULL);
+        verifier_step(a, x, steps->items[i], NULL);
     }
 }
 
@@ -36,7 +36,7 @@ struct match {
 
 /* etcd accepts a transaction in which one nested transaction deletes what an earlier one has put.
  */
-static bool is_deleted_later(struct audit *a, struct model_key *key,
+static bool is_deleted_later(struct verifier *a, struct model_key *key,
                              const struct pending_write *put)
 {
     const struct pending_set *set;
@@ -50,7 +50,7 @@ static bool is_deleted_later(struct audit *a, struct model_key *key,
     return false;
 }
 
-static struct match match_of(struct audit *a, const struct clue *clue)
+static struct match match_of(struct verifier *a, const struct clue *clue)
 {
     struct match match = {.plain = true, .named = true};
     const struct pending_set *set;
@@ -71,10 +71,10 @@ static struct match match_of(struct audit *a, const struct clue *clue)
     return match;
 }
 
-static bool puts_value(struct audit *a, const struct exchange *x, const struct clue *clue)
+static bool puts_value(struct verifier *a, const struct exchange *x, const struct clue *clue)
 {
     struct unpacked u;
-    audit_unpack(a, x, &u);
+    verifier_unpack(a, x, &u);
     for (size_t i = 0; i < u.steps.count; i++) {
         const Etcdserverpb__PutRequest *put = u.steps.items[i]->request_put;
         if (u.steps.items[i]->request_case == OP_PUT &&
@@ -86,12 +86,12 @@ static bool puts_value(struct audit *a, const struct exchange *x, const struct c
     return false;
 }
 
-static void fail_clue(struct audit *a, const struct clue *clue)
+static void fail_clue(struct verifier *a, const struct clue *clue)
 {
     long long revision = a->model.revision + 1;
     const struct exchange *source = NULL;
     const struct exchange *late = NULL;
-    AUDIT_EACH (x, a) {
+    VERIFIER_EACH (x, a) {
         bool early = x->call->sent_order < revision_at(a, revision)->seen;
         if ((early ? x->outcome != OUTCOME_IGNORED : x->outcome == OUTCOME_UNKNOWN) &&
             puts_value(a, x, clue)) {
@@ -99,27 +99,27 @@ static void fail_clue(struct audit *a, const struct clue *clue)
         }
     }
     if (source == NULL && late != NULL) {
-        audit_fail(a, RULE_REAL_TIME, clue->by, late,
-                   "an answer shows %s of revision %lld, whose put was called only after that "
-                   "revision had been answered",
-                   audit_key(a, clue->key->name), revision);
+        verifier_fail(a, RULE_REAL_TIME, clue->by, late,
+                      "an answer shows %s of revision %lld, whose put was called only after that "
+                      "revision had been answered",
+                      verifier_key(a, clue->key->name), revision);
         return;
     }
     bool twice = source != NULL && may_have_effect(source);
-    audit_fail(a,
-               source == NULL ? RULE_PHANTOM
-               : twice        ? RULE_TWICE
-                              : RULE_REFUSED_TOOK_EFFECT,
-               clue->by, source, "an answer shows %s of revision %lld, %s",
-               audit_key(a, clue->key->name), revision,
-               source == NULL ? "which no request wrote"
-               : twice        ? "whose put took effect at another revision too"
-                              : "whose put was refused");
+    verifier_fail(a,
+                  source == NULL ? RULE_PHANTOM
+                  : twice        ? RULE_TWICE
+                                 : RULE_REFUSED_TOOK_EFFECT,
+                  clue->by, source, "an answer shows %s of revision %lld, %s",
+                  verifier_key(a, clue->key->name), revision,
+                  source == NULL ? "which no request wrote"
+                  : twice        ? "whose put took effect at another revision too"
+                                 : "whose put was refused");
 }
 
 /* The way through a pending transaction to one of its puts. */
 struct way {
-    struct audit *audit;
+    struct verifier *verifier;
     const Etcdserverpb__RequestOp *put;
     bool blocked;   /* a compare leads elsewhere */
     bool ambiguous; /* a branch beside the way is not known */
@@ -141,7 +141,7 @@ static bool leads_to(Etcdserverpb__RequestOp *const *ops, size_t count, const vo
 static enum model_branch follow(void *data, const Etcdserverpb__TxnRequest *txn)
 {
     struct way *way = data;
-    enum model_branch branch = keys_branch(way->audit, txn);
+    enum model_branch branch = keys_branch(way->verifier, txn);
     branch &= leads_to(txn->success, txn->n_success, way->put)   ? BRANCH_SUCCESS
               : leads_to(txn->failure, txn->n_failure, way->put) ? BRANCH_FAILURE
                                                                  : BRANCH_BOTH;
@@ -151,20 +151,20 @@ static enum model_branch follow(void *data, const Etcdserverpb__TxnRequest *txn)
 }
 
 /* Carries out the only call that explains a clue. Returns false if its steps are not known. */
-static bool place(struct audit *a, const struct clue *clue, const struct pending_write *put)
+static bool place(struct verifier *a, const struct clue *clue, const struct pending_write *put)
 {
     struct pending_call *call = put->call;
     struct model_steps steps = {0};
     struct unpacked u;
-    audit_unpack(a, call->by, &u);
-    struct way way = {.audit = a, .put = u.steps.items[put->step]};
+    verifier_unpack(a, call->by, &u);
+    struct way way = {.verifier = a, .put = u.steps.items[put->step]};
     call->first = call->last = a->model.revision + 1;
     model_steps(a->scratch, u.op, follow, &way, &steps);
     if (way.blocked) {
-        audit_fail(a, RULE_WRONG_COMPARE, clue->by, call->by,
-                   "a transaction put %s at revision %lld, though its compares choose the other "
-                   "branch",
-                   audit_key(a, clue->key->name), (long long)call->first);
+        verifier_fail(a, RULE_WRONG_COMPARE, clue->by, call->by,
+                      "a transaction put %s at revision %lld, though its compares choose the other "
+                      "branch",
+                      verifier_key(a, clue->key->name), (long long)call->first);
     } else if (!way.ambiguous) {
         call->placed = true;
         carry_out(a, call->by, &steps);
@@ -179,7 +179,7 @@ struct removal {
     bool vague;                     /* it may delete fewer or other keys */
 };
 
-static struct removal removal_of(struct audit *a, const struct exchange *x,
+static struct removal removal_of(struct verifier *a, const struct exchange *x,
                                  const struct unpacked *u)
 {
     struct model *m = &a->model;
@@ -211,25 +211,26 @@ static struct removal removal_of(struct audit *a, const struct exchange *x,
     return removal;
 }
 
-void gaps_check_removal(struct audit *a, const struct exchange *x, const struct unpacked *u)
+void gaps_check_removal(struct verifier *a, const struct exchange *x, const struct unpacked *u)
 {
     struct removal removal = removal_of(a, x, u);
     for (size_t i = 0; i < removal.keys.count; i++) {
         struct model_key *key = removal.keys.items[i];
         if (key_doubt(a, key, x->revision) == 0) {
-            audit_fail(a, removal.lease != NULL ? RULE_LEASE_KEYS : RULE_WRONG_COUNT, x,
-                       writer_of(a, x->revision),
-                       "a request had to delete %s, but made no revision", audit_key(a, key->name));
+            verifier_fail(a, removal.lease != NULL ? RULE_LEASE_KEYS : RULE_WRONG_COUNT, x,
+                          writer_of(a, x->revision),
+                          "a request had to delete %s, but made no revision",
+                          verifier_key(a, key->name));
         }
         key_absent(a, x, key, x->revision);
     }
 }
 
 /* Carries out the removal if nothing else can have deleted its keys just before it. */
-static bool place_removal(struct audit *a, const struct exchange *x)
+static bool place_removal(struct verifier *a, const struct exchange *x)
 {
     struct unpacked u;
-    audit_unpack(a, x, &u);
+    verifier_unpack(a, x, &u);
     struct removal removal = removal_of(a, x, &u);
     ASSERT(removal.vague || removal.keys.count > 0);
     if (removal.vague || key_doubt(a, removal.keys.items[0], x->revision) &
@@ -245,7 +246,7 @@ static bool place_removal(struct audit *a, const struct exchange *x)
 
 /* Returns true if an answered removal has certainly made the next revision. Otherwise those that
  * may have made it become pending. */
-static bool place_removals(struct audit *a)
+static bool place_removals(struct verifier *a)
 {
     uint32_t revision = (uint32_t)a->model.revision + 1;
     const struct revision *r = revision_at(a, revision);
@@ -253,7 +254,7 @@ static bool place_removals(struct audit *a)
     struct unpacked u;
     for (struct exchange *x = exchange_at(a, r->readers); x != NULL; x = exchange_at(a, x->next)) {
         if (x->role == ROLE_REMOVER && x->call->sent_order < r->seen) {
-            audit_unpack(a, x, &u);
+            verifier_unpack(a, x, &u);
             struct removal removal = removal_of(a, x, &u);
             if (removal.vague || removal.keys.count > 0) {
                 *ARRAY_PUSH(a->mem, found) = x;
@@ -262,7 +263,7 @@ static bool place_removals(struct audit *a)
     }
     bool placed = found.count == 1 && place_removal(a, found.items[0]);
     for (size_t i = 0; !placed && i < found.count; i++) {
-        audit_unpack(a, found.items[i], &u);
+        verifier_unpack(a, found.items[i], &u);
         struct pending_call *call = pendings_add(a, found.items[i], &u.steps);
         if (call != NULL) {
             call->first = call->last = revision;
@@ -275,7 +276,7 @@ static bool place_removals(struct audit *a)
     return placed;
 }
 
-void gaps_fill(struct audit *a, const struct clue *clues)
+void gaps_fill(struct verifier *a, const struct clue *clues)
 {
     bool complete = false; /* the revision has no other change than that of the only clue */
     set_gap(a, true);
@@ -321,7 +322,7 @@ void gaps_fill(struct audit *a, const struct clue *clues)
 
 ORDER_BY(by_time, int64_t, *it)
 
-void gaps_count(struct audit *a)
+void gaps_count(struct verifier *a)
 {
     struct pendings *p = a->pendings;
     lease_book_add_causes(a);
@@ -332,9 +333,9 @@ void gaps_count(struct audit *a)
             p->causes_ns.items[i] <= time_of(a, revision_at(a, revision)->seen)) {
             continue;
         }
-        audit_fail(a, RULE_PHANTOM, witness_of(a, revision), NULL,
-                   "no request wrote revision %u: up to it, answers leave %zu of the revisions "
-                   "unexplained, and unanswered writes and ending leases can explain %zu",
-                   revision, i + 1, i);
+        verifier_fail(a, RULE_PHANTOM, witness_of(a, revision), NULL,
+                      "no request wrote revision %u: up to it, answers leave %zu of the revisions "
+                      "unexplained, and unanswered writes and ending leases can explain %zu",
+                      revision, i + 1, i);
     }
 }

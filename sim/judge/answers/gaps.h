@@ -17,12 +17,12 @@ struct clue {
 };
 
 /* Fills the map with lists of clues, by revision. */
-void clues_collect(struct audit *a, struct map *clues);
+void clues_collect(struct verifier *a, struct map *clues);
 /* Makes the model's next revision from the clues and the pending writes. */
-void gaps_fill(struct audit *a, const struct clue *clues);
+void gaps_fill(struct verifier *a, const struct clue *clues);
 /* Checks that the keys are gone which an Unlock, Resign or LeaseRevoke had to delete. */
-void gaps_check_removal(struct audit *a, const struct exchange *x, const struct unpacked *u);
+void gaps_check_removal(struct verifier *a, const struct exchange *x, const struct unpacked *u);
 /* Checks that each of these revisions can have a cause of its own. */
-void gaps_count(struct audit *a);
+void gaps_count(struct verifier *a);
 
 #endif

@@ -5,14 +5,14 @@
 #include "pb/election.pb-c.h"
 #include "pb/lock.pb-c.h"
 
-const struct call_message *audit_message(const struct audit *a, const struct exchange *x,
-                                         const struct call_message *previous)
+const struct call_message *verifier_message(const struct verifier *a, const struct exchange *x,
+                                            const struct call_message *previous)
 {
     uint32_t next = previous != NULL ? previous->next : x->call->first_message;
     return next != CALL_NONE ? &a->log->messages.items[next] : NULL;
 }
 
-static void pair_steps(struct audit *a, struct unpacked *u, const Etcdserverpb__RequestOp *op,
+static void pair_steps(struct verifier *a, struct unpacked *u, const Etcdserverpb__RequestOp *op,
                        void *result)
 {
     *ARRAY_PUSH(a->scratch, u->steps) = op;
@@ -54,7 +54,7 @@ static void adopt_lease(const struct exchange *x, const struct unpacked *u, cons
     }
 }
 
-void audit_unpack(struct audit *a, const struct exchange *x, struct unpacked *u)
+void verifier_unpack(struct verifier *a, const struct exchange *x, struct unpacked *u)
 {
     arena_empty(&a->arena);
     *u = (struct unpacked){.request = call_request(x->call, a->scratch)};
@@ -102,7 +102,7 @@ static enum role role_of(const struct exchange *x, const struct unpacked *u)
 
 /* Decides what an answer of the epoch `other` means here. An epoch inherits the changes of its
  * ancestors up to a revision. Changes that make no revision are in doubt at that very revision. */
-static void inherit(const struct audit *a, struct exchange *x, size_t other, int64_t revision)
+static void inherit(const struct verifier *a, struct exchange *x, size_t other, int64_t revision)
 {
     int64_t kept = INT64_MAX;
     size_t epoch = a->epoch;
@@ -121,7 +121,7 @@ static void inherit(const struct audit *a, struct exchange *x, size_t other, int
     }
 }
 
-static void find_epoch(struct audit *a, struct exchange *x,
+static void find_epoch(struct verifier *a, struct exchange *x,
                        const Etcdserverpb__ResponseHeader *header)
 {
     const struct answers_facts *facts = a->facts;
@@ -138,10 +138,10 @@ static void find_epoch(struct audit *a, struct exchange *x,
     }
 }
 
-static void index_stream(struct audit *a, struct exchange *x)
+static void index_stream(struct verifier *a, struct exchange *x)
 {
     for (const struct call_message *m = NULL;
-         !a->stopped && (m = audit_message(a, x, m)) != NULL;) {
+         !a->stopped && (m = verifier_message(a, x, m)) != NULL;) {
         if (!m->received) {
             continue;
         }
@@ -154,12 +154,12 @@ static void index_stream(struct audit *a, struct exchange *x)
         if (x->outcome == OUTCOME_IGNORED) {
             return;
         }
-        audit_header(a, x, header, m->order);
+        verifier_header(a, x, header, m->order);
         a->verdict->judged++;
     }
 }
 
-static void index_answer(struct audit *a, struct exchange *x, const struct unpacked *u)
+static void index_answer(struct verifier *a, struct exchange *x, const struct unpacked *u)
 {
     const Etcdserverpb__ResponseHeader *header =
         u->response != NULL ? *header_of(u->response) : NULL;
@@ -175,11 +175,11 @@ static void index_answer(struct audit *a, struct exchange *x, const struct unpac
     if (x->outcome != OUTCOME_OK) {
         return;
     }
-    audit_header(a, x, header, x->call->end_order);
-    audit_held(a, RULE_WRONG_FIELD);
+    verifier_header(a, x, header, x->call->end_order);
+    verifier_held(a, RULE_WRONG_FIELD);
     if (u->misshapen) {
-        audit_fail(a, RULE_WRONG_FIELD, x, NULL,
-                   "the responses of a transaction are not those of the branch that it names");
+        verifier_fail(a, RULE_WRONG_FIELD, x, NULL,
+                      "the responses of a transaction are not those of the branch that it names");
     }
 }
 
@@ -197,11 +197,11 @@ static enum outcome outcome_of(const struct call *call)
                                                : OUTCOME_UNKNOWN;
 }
 
-static void index_call(struct audit *a, struct exchange *x)
+static void index_call(struct verifier *a, struct exchange *x)
 {
     struct unpacked u;
     x->outcome = outcome_of(x->call);
-    audit_unpack(a, x, &u);
+    verifier_unpack(a, x, &u);
     if (u.request == NULL) {
         x->outcome = OUTCOME_IGNORED; /* the server cannot read it either */
         return;
@@ -213,7 +213,7 @@ static void index_call(struct audit *a, struct exchange *x)
         index_answer(a, x, &u);
     }
     if (x->outcome != OUTCOME_IGNORED && x->call->end == CALL_END_ERROR) {
-        audit_classify(a, x);
+        verifier_classify(a, x);
     }
     if (x->outcome == OUTCOME_FAILED) {
         find_epoch(a, x, NULL);
@@ -222,7 +222,7 @@ static void index_call(struct audit *a, struct exchange *x)
         !x->inherited && (x->outcome == OUTCOME_OK || x->outcome == OUTCOME_FAILED);
     if ((x->outcome == OUTCOME_FAILED || x->outcome == OUTCOME_REFUSED) && is_kv(x) &&
         call_may_change(x->call) && !a->other_writers) {
-        audit_held(a, RULE_REFUSED_TOOK_EFFECT);
+        verifier_held(a, RULE_REFUSED_TOOK_EFFECT);
     }
     if (a->stopped || !may_have_effect(x)) {
         return;
@@ -234,7 +234,7 @@ static void index_call(struct audit *a, struct exchange *x)
     pendings_index(a, x, &u);
 }
 
-static void set_order(struct audit *a, uint32_t order, size_t call, int64_t time_ns)
+static void set_order(struct verifier *a, uint32_t order, size_t call, int64_t time_ns)
 {
     if (order != CALL_NONE) {
         a->call_at[order] = (uint32_t)call;
@@ -242,7 +242,7 @@ static void set_order(struct audit *a, uint32_t order, size_t call, int64_t time
     }
 }
 
-void audit_index(struct audit *a)
+void verifier_index(struct verifier *a)
 {
     const struct call_log *log = a->log;
     a->orders = log->order + 1;
@@ -259,7 +259,7 @@ void audit_index(struct audit *a)
     }
     set_order(a, 0, CALL_NONE, INT64_MIN);
     set_order(a, a->orders, CALL_NONE, a->time_at[a->orders - 1]);
-    AUDIT_EACH (x, a) {
+    VERIFIER_EACH (x, a) {
         if (x->call->sent_order != CALL_NONE) {
             index_call(a, x);
         }

@@ -3,7 +3,7 @@
 #include "fields.h"
 #include "leases.h"
 
-#define NAME(key) audit_key(a, (key)->name)
+#define NAME(key) verifier_key(a, (key)->name)
 
 /* Returns the last put or deletion up to a revision, or NULL. */
 static struct version *last_change(const struct model_key *key, int64_t revision)
@@ -17,7 +17,7 @@ static int64_t sure_until(const struct version *v)
     return v == NULL ? 1 : v->sure_until > v->base.revision ? v->sure_until : v->base.revision;
 }
 
-static unsigned doubt_of(struct audit *a, struct model_key *key, int64_t revision,
+static unsigned doubt_of(struct verifier *a, struct model_key *key, int64_t revision,
                          struct pending_call **deleter)
 {
     const struct version *v = last_change(key, revision);
@@ -51,7 +51,7 @@ static unsigned doubt_of(struct audit *a, struct model_key *key, int64_t revisio
     return doubt;
 }
 
-unsigned key_doubt(struct audit *a, struct model_key *key, int64_t revision)
+unsigned key_doubt(struct verifier *a, struct model_key *key, int64_t revision)
 {
     struct pending_call *deleter;
     return doubt_of(a, key, revision, &deleter);
@@ -59,7 +59,7 @@ unsigned key_doubt(struct audit *a, struct model_key *key, int64_t revision)
 
 /* Checks that something can have deleted this version between two revisions. If only one thing
  * can, it did, and so it explains no deletion at another time. */
-static void explain_deletion(struct audit *a, const struct exchange *x, const struct version *v,
+static void explain_deletion(struct verifier *a, const struct exchange *x, const struct version *v,
                              int64_t first, int64_t last)
 {
     struct pending_call *deleter;
@@ -75,14 +75,15 @@ static void explain_deletion(struct audit *a, const struct exchange *x, const st
     } else if (v->base.lease != 0 && gap > v->base.revision) {
         lease_fail_key_gone(a, x, &v->base, gap);
     } else {
-        audit_fail(a, RULE_LOST_WRITE, x, writer_of(a, v->base.revision),
-                   "%s of revision %lld is missing at revision %lld, and no request can have "
-                   "deleted it",
-                   NAME(v->base.key), (long long)v->base.revision, (long long)last);
+        verifier_fail(a, RULE_LOST_WRITE, x, writer_of(a, v->base.revision),
+                      "%s of revision %lld is missing at revision %lld, and no request can have "
+                      "deleted it",
+                      NAME(v->base.key), (long long)v->base.revision, (long long)last);
     }
 }
 
-void key_absent(struct audit *a, const struct exchange *x, struct model_key *key, int64_t revision)
+void key_absent(struct verifier *a, const struct exchange *x, struct model_key *key,
+                int64_t revision)
 {
     const struct version *old = version_at(key, revision);
     if (old != NULL) {
@@ -101,22 +102,22 @@ void key_absent(struct audit *a, const struct exchange *x, struct model_key *key
     }
 }
 
-void key_deleted(struct audit *a, const struct exchange *x, struct model_key *key)
+void key_deleted(struct verifier *a, const struct exchange *x, struct model_key *key)
 {
     int64_t gap = a->model.revision + 1;
     const struct version *old = version_at(key, gap - 1);
     if (old != NULL) {
         explain_deletion(a, x, old, gap, gap);
     } else if (key_doubt(a, key, gap - 1) == 0 || !(key_doubt(a, key, gap) & MAY_BE_GONE)) {
-        audit_fail(a, RULE_WATCH_DIFFER, x, NULL, "no request can have deleted %s at revision %lld",
-                   NAME(key), (long long)gap);
+        verifier_fail(a, RULE_WATCH_DIFFER, x, NULL,
+                      "no request can have deleted %s at revision %lld", NAME(key), (long long)gap);
     }
     (void)model_change(&a->model, key);
 }
 
 /* Fixes the open create revision and version of `v`, which `kv` shows. The version must count the
  * known puts since the creation, and may count one unseen put for each gap between them. */
-static void fix_origin(struct audit *a, const struct exchange *x, struct version *v,
+static void fix_origin(struct verifier *a, const struct exchange *x, struct version *v,
                        const Mvccpb__KeyValue *kv)
 {
     struct model_key *key = v->base.key;
@@ -136,11 +137,11 @@ static void fix_origin(struct audit *a, const struct exchange *x, struct version
     int64_t least = known + (creates ? 1 : first->base.version);
     if (first->base.version == 0 || kv->version < least || kv->version > least + unseen ||
         kv->create_revision != (creates ? first->base.revision : first->base.create)) {
-        audit_fail(a, RULE_WRONG_VALUE, x, writer_of(a, v->base.revision),
-                   "no order of the requests gives %s of revision %lld the create revision %lld "
-                   "and the version %lld",
-                   NAME(key), (long long)kv->mod_revision, (long long)kv->create_revision,
-                   (long long)kv->version);
+        verifier_fail(a, RULE_WRONG_VALUE, x, writer_of(a, v->base.revision),
+                      "no order of the requests gives %s of revision %lld the create revision %lld "
+                      "and the version %lld",
+                      NAME(key), (long long)kv->mod_revision, (long long)kv->create_revision,
+                      (long long)kv->version);
         return;
     }
     for (int64_t i = 0; i <= known; i++) {
@@ -157,34 +158,34 @@ static void fix_origin(struct audit *a, const struct exchange *x, struct version
     }
 }
 
-static void fail_version(struct audit *a, const struct exchange *x, const Mvccpb__KeyValue *kv,
+static void fail_version(struct verifier *a, const struct exchange *x, const Mvccpb__KeyValue *kv,
                          const struct version *v, int64_t revision)
 {
-    const char *name = audit_key(a, pb_slice(kv->key));
+    const char *name = verifier_key(a, pb_slice(kv->key));
     long long mod = kv->mod_revision;
     if (mod > revision || mod < 2) {
-        audit_fail(a, RULE_WRONG_VALUE, x, NULL,
-                   "an answer for revision %lld shows %s of revision %lld", (long long)revision,
-                   name, mod);
+        verifier_fail(a, RULE_WRONG_VALUE, x, NULL,
+                      "an answer for revision %lld shows %s of revision %lld", (long long)revision,
+                      name, mod);
     } else if (v == NULL || v->base.revision < mod) {
-        audit_fail(a, RULE_PHANTOM, x, writer_of(a, mod),
-                   "an answer shows %s of revision %lld, which has not changed that key", name,
-                   mod);
+        verifier_fail(a, RULE_PHANTOM, x, writer_of(a, mod),
+                      "an answer shows %s of revision %lld, which has not changed that key", name,
+                      mod);
     } else {
-        audit_fail(a, RULE_STALE_READ, x, writer_of(a, v->base.revision),
-                   "an answer for revision %lld shows %s of revision %lld, which was %s at %lld",
-                   (long long)revision, name, mod, v->base.version > 0 ? "replaced" : "deleted",
-                   (long long)v->base.revision);
+        verifier_fail(a, RULE_STALE_READ, x, writer_of(a, v->base.revision),
+                      "an answer for revision %lld shows %s of revision %lld, which was %s at %lld",
+                      (long long)revision, name, mod, v->base.version > 0 ? "replaced" : "deleted",
+                      (long long)v->base.revision);
     }
 }
 
-void key_shown(struct audit *a, const struct exchange *x, const Mvccpb__KeyValue *kv, unsigned open,
-               int64_t revision)
+void key_shown(struct verifier *a, const struct exchange *x, const Mvccpb__KeyValue *kv,
+               unsigned open, int64_t revision)
 {
     struct model *m = &a->model;
     struct version *v = last_change(model_key(m, pb_slice(kv->key)), revision);
-    audit_held(a, RULE_PHANTOM);
-    audit_held(a, RULE_TWICE);
+    verifier_held(a, RULE_PHANTOM);
+    verifier_held(a, RULE_TWICE);
     if (v == NULL || v->base.version == 0 || v->base.revision != kv->mod_revision) {
         fail_version(a, x, kv, v, revision);
         return;
@@ -208,14 +209,14 @@ void key_shown(struct audit *a, const struct exchange *x, const Mvccpb__KeyValue
     if (difference != NULL) {
         enum rule_name rule =
             x->call->method == METHOD_WATCH ? RULE_WATCH_DIFFER : RULE_WRONG_VALUE;
-        audit_fail(a, expected->lease != kv->lease ? RULE_LEASE_KEYS : rule, x,
-                   writer_of(a, v->base.revision), "in %s of revision %lld, %s", NAME(v->base.key),
-                   (long long)v->base.revision, difference);
+        verifier_fail(a, expected->lease != kv->lease ? RULE_LEASE_KEYS : rule, x,
+                      writer_of(a, v->base.revision), "in %s of revision %lld, %s",
+                      NAME(v->base.key), (long long)v->base.revision, difference);
     }
-    lease_has_key(a, x, kv->lease, revision, audit_span_of_revision(a, revision));
+    lease_has_key(a, x, kv->lease, revision, verifier_span_of_revision(a, revision));
 }
 
-static bool is_decided(struct audit *a, const Etcdserverpb__Compare *compare)
+static bool is_decided(struct verifier *a, const Etcdserverpb__Compare *compare)
 {
     static const unsigned fields[] = {OPEN_ORIGIN, OPEN_ORIGIN, OPEN_REVISION, OPEN_VALUE,
                                       OPEN_LEASE};
@@ -229,9 +230,9 @@ static bool is_decided(struct audit *a, const Etcdserverpb__Compare *compare)
     return !pendings_hide_keys(a, MODEL_RANGE(compare), a->model.revision);
 }
 
-enum model_branch keys_branch(void *audit, const Etcdserverpb__TxnRequest *txn)
+enum model_branch keys_branch(void *verifier, const Etcdserverpb__TxnRequest *txn)
 {
-    struct audit *a = audit;
+    struct verifier *a = verifier;
     enum model_branch branch = BRANCH_SUCCESS;
     for (size_t i = 0; i < txn->n_compare; i++) {
         if (!is_decided(a, txn->compare[i])) {
@@ -243,7 +244,7 @@ enum model_branch keys_branch(void *audit, const Etcdserverpb__TxnRequest *txn)
     return branch;
 }
 
-bool key_may_have_lease(struct audit *a, struct model_key *key, int64_t id, bool attached,
+bool key_may_have_lease(struct verifier *a, struct model_key *key, int64_t id, bool attached,
                         struct span span)
 {
     for (int64_t revision = span.high / 2; revision >= span.low / 2;) {

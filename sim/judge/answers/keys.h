@@ -107,44 +107,46 @@ static inline struct version *version_at(const struct model_key *key, int64_t re
 
 /* pending.c */
 /* Notes what a call may have written beyond what its answer shows. */
-void pendings_index(struct audit *a, const struct exchange *x, const struct unpacked *u);
+void pendings_index(struct verifier *a, const struct exchange *x, const struct unpacked *u);
 /* Adds the writes of these steps as one pending call. */
-struct pending_call *pendings_add(struct audit *a, const struct exchange *x,
+struct pending_call *pendings_add(struct verifier *a, const struct exchange *x,
                                   const struct model_steps *steps);
 /* True if the call may have made one of the gaps after the revision `after`, up to `until`. */
-bool pending_fits(const struct audit *a, const struct pending_call *call, int64_t after,
+bool pending_fits(const struct verifier *a, const struct pending_call *call, int64_t after,
                   int64_t until);
 /* Iterates over the sets that cover the key. *cursor begins at 0. Returns NULL at the end. */
-const struct pending_set *pendings_of(const struct audit *a, struct model_key *key, size_t *cursor);
+const struct pending_set *pendings_of(const struct verifier *a, struct model_key *key,
+                                      size_t *cursor);
 /* Returns the doubts that pending calls cast on a key in these gaps. If only one can have deleted
  * it, sets *deleter. */
-unsigned pendings_doubt(const struct audit *a, struct model_key *key, int64_t after, int64_t until,
-                        struct pending_call **deleter);
+unsigned pendings_doubt(const struct verifier *a, struct model_key *key, int64_t after,
+                        int64_t until, struct pending_call **deleter);
 /* True if the range may have keys whose names the judge does not know. */
-bool pendings_hide_keys(const struct audit *a, struct model_range range, int64_t revision);
+bool pendings_hide_keys(const struct verifier *a, struct model_range range, int64_t revision);
 
 /* vacancies.c */
 /* Notes that the keys of a range that are absent in the model at a revision certainly were so. */
-void vacancy_add(struct audit *a, struct model_range range, int64_t revision);
+void vacancy_add(struct verifier *a, struct model_range range, int64_t revision);
 /* Returns the last gap up to a revision after which that was noted for the key, before any
  * further change of it; 0: none. */
-int64_t vacancy_last(const struct audit *a, const struct model_key *key, int64_t revision);
+int64_t vacancy_last(const struct verifier *a, const struct model_key *key, int64_t revision);
 
 /* keys.c. Functions with a call `x` take its answer as a fact, and fail if that is impossible. */
-unsigned key_doubt(struct audit *a, struct model_key *key, int64_t revision);
+unsigned key_doubt(struct verifier *a, struct model_key *key, int64_t revision);
 /* `x` shows this version at a revision, except for the `open` fields. */
-void key_shown(struct audit *a, const struct exchange *x, const Mvccpb__KeyValue *kv, unsigned open,
-               int64_t revision);
+void key_shown(struct verifier *a, const struct exchange *x, const Mvccpb__KeyValue *kv,
+               unsigned open, int64_t revision);
 /* `x` shows that the key does not exist at a revision. */
-void key_absent(struct audit *a, const struct exchange *x, struct model_key *key, int64_t revision);
+void key_absent(struct verifier *a, const struct exchange *x, struct model_key *key,
+                int64_t revision);
 /* `x` shows that the gap that the model is at has deleted the key. */
-void key_deleted(struct audit *a, const struct exchange *x, struct model_key *key);
+void key_deleted(struct verifier *a, const struct exchange *x, struct model_key *key);
 /* True if the key may have been attached to the lease, or not attached, at a state of the span. */
-bool key_may_have_lease(struct audit *a, struct model_key *key, int64_t id, bool attached,
+bool key_may_have_lease(struct verifier *a, struct model_key *key, int64_t id, bool attached,
                         struct span span);
 /* Returns the branches that a transaction can take at the model's revision. `audit` is the audit.
  */
-enum model_branch keys_branch(void *audit, const Etcdserverpb__TxnRequest *txn);
+enum model_branch keys_branch(void *verifier, const Etcdserverpb__TxnRequest *txn);
 
 /* What the response of a step shows of the state before it. */
 struct view {
@@ -158,7 +160,7 @@ struct view {
 /* view.c */
 struct view view_of(const Etcdserverpb__RequestOp *op, const void *result);
 /* Ends the doubts that a view decides. Returns false if the response depends on remaining ones. */
-bool view_learn(struct audit *a, const struct exchange *x, const Etcdserverpb__RequestOp *op,
+bool view_learn(struct verifier *a, const struct exchange *x, const Etcdserverpb__RequestOp *op,
                 const struct view *view);
 
 #endif

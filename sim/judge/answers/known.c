@@ -18,7 +18,7 @@ struct suspects {
     struct evidence at_failure[FAILURES_MAX];
 };
 
-size_t audit_member(const struct audit *a, const struct exchange *x)
+size_t verifier_member(const struct verifier *a, const struct exchange *x)
 {
     size_t member = a->facts->member_at(a->facts->data, x->call->route->endpoint);
     /* Behind a proxy, only the header tells the member. */
@@ -32,7 +32,7 @@ size_t audit_member(const struct audit *a, const struct exchange *x)
     return member != SIZE_MAX ? member : NO_MEMBER;
 }
 
-unsigned audit_etcd_minor(const struct audit *a, const struct exchange *x)
+unsigned verifier_etcd_minor(const struct verifier *a, const struct exchange *x)
 {
     const struct answers_facts *f = a->facts;
     if (f->incidents == NULL) {
@@ -42,14 +42,14 @@ unsigned audit_etcd_minor(const struct audit *a, const struct exchange *x)
     return etcd_minor(incident_version(f->incidents, member, x->call->sent_ns));
 }
 
-const char *audit_member_name(struct audit *a, size_t member)
+const char *verifier_member_name(struct verifier *a, size_t member)
 {
     const struct incident *process =
         incident_during(a->facts->incidents, INCIDENT_PROCESS, member, INT64_MIN, INT64_MAX);
     return process != NULL ? process->name : "a member";
 }
 
-const char *audit_seconds(struct audit *a, int64_t time_ns)
+const char *verifier_seconds(struct verifier *a, int64_t time_ns)
 {
     struct buf text = {.mem = a->scratch};
     long long ms = (time_ns - a->facts->zero_ns) / MS_NS;
@@ -75,8 +75,8 @@ static const char *only_version(const struct incidents *all)
     return version;
 }
 
-bool audit_allows(struct audit *a, enum bug_name bug, size_t member, int64_t time_ns,
-                  const char *evidence, ...)
+bool verifier_allows(struct verifier *a, enum bug_name bug, size_t member, int64_t time_ns,
+                     const char *evidence, ...)
 {
     const struct answers_facts *facts = a->facts;
     const char *version = incident_version(facts->incidents, member, time_ns);
@@ -101,7 +101,7 @@ bool audit_allows(struct audit *a, enum bug_name bug, size_t member, int64_t tim
     return false;
 }
 
-void suspects_note_failure(struct audit *a, size_t number)
+void suspects_note_failure(struct verifier *a, size_t number)
 {
     if (a->facts->suspects != NULL) {
         a->facts->suspects->at_failure[number] = a->facts->suspects->now;

@@ -8,7 +8,7 @@
 
 #define NEW_TOKEN_NS SEC_NS /* a member without faults has applied the Authenticate by then */
 
-static bool issued_simple_token(struct audit *a, const struct exchange *login)
+static bool issued_simple_token(struct verifier *a, const struct exchange *login)
 {
     const Etcdserverpb__AuthenticateResponse *response = call_response(login->call, a->scratch);
     const char *dot = response != NULL ? strchr(response->token, '.') : NULL;
@@ -22,7 +22,7 @@ static bool same_endpoint(const struct call *one, const struct call *other)
 }
 
 /* True if a response of the call's member has shown, before the call, that it has the token. */
-static bool had_token(struct audit *a, const struct exchange *x, const struct exchange *login)
+static bool had_token(struct verifier *a, const struct exchange *x, const struct exchange *login)
 {
     if (same_endpoint(login->call, x->call) || login->call->end_order <= caller_span(a, x).from) {
         return true;
@@ -38,13 +38,14 @@ static bool had_token(struct audit *a, const struct exchange *x, const struct ex
     return false;
 }
 
-bool known_new_token(struct audit *a, const struct exchange *x, uint32_t order, enum bug_name bug)
+bool known_new_token(struct verifier *a, const struct exchange *x, uint32_t order,
+                     enum bug_name bug)
 {
     const struct exchange *login = exchange_at(a, x->call->route->login);
     return a->facts->incidents != NULL && login != NULL && issued_simple_token(a, login) &&
            time_of(a, order) - login->call->end_ns < NEW_TOKEN_NS && !had_token(a, x, login) &&
-           audit_allows(a, bug, audit_member(a, x), time_of(a, order),
-                        "another member had issued the simple token at %s, less than a second "
-                        "before it was rejected",
-                        audit_seconds(a, login->call->end_ns));
+           verifier_allows(a, bug, verifier_member(a, x), time_of(a, order),
+                           "another member had issued the simple token at %s, less than a second "
+                           "before it was rejected",
+                           verifier_seconds(a, login->call->end_ns));
 }

@@ -10,24 +10,24 @@
  */
 #define CATCH_UP_NS (500 * MS_NS)
 
-static size_t member_of(const struct audit *a, const struct watcher *w)
+static size_t member_of(const struct verifier *a, const struct watcher *w)
 {
-    return audit_member(a, w->stream);
+    return verifier_member(a, w->stream);
 }
 
-static const char *name_of(struct audit *a, const struct watcher *w)
+static const char *name_of(struct verifier *a, const struct watcher *w)
 {
-    return audit_member_name(a, member_of(a, w));
+    return verifier_member_name(a, member_of(a, w));
 }
 
-#define ALLOWS(bug, ...) audit_allows(a, bug, member_of(a, w), time_of(a, w->heard), __VA_ARGS__)
+#define ALLOWS(bug, ...) verifier_allows(a, bug, member_of(a, w), time_of(a, w->heard), __VA_ARGS__)
 
 /* Returns the highest revision that the member of the stream had shown before this time. */
-static int64_t shown_before(struct audit *a, const struct exchange *stream, uint32_t order)
+static int64_t shown_before(struct verifier *a, const struct exchange *stream, uint32_t order)
 {
     int64_t shown = stream->member_floor;
     for (const struct call_message *m = NULL;
-         (m = audit_message(a, stream, m)) != NULL && m->order < order;) {
+         (m = verifier_message(a, stream, m)) != NULL && m->order < order;) {
         const Etcdserverpb__WatchResponse *response =
             m->received ? call_message_unpack(a->log, m, a->scratch) : NULL;
         if (response != NULL && response->header->revision > shown) {
@@ -43,13 +43,13 @@ static int64_t shown_before(struct audit *a, const struct exchange *stream, uint
     return shown;
 }
 
-static const struct incident *snapshot_since(const struct audit *a, const struct watcher *w)
+static const struct incident *snapshot_since(const struct verifier *a, const struct watcher *w)
 {
     return incident_during(a->facts->incidents, INCIDENT_SNAPSHOT, member_of(a, w),
                            time_of(a, w->created), time_of(a, w->heard));
 }
 
-bool known_progress(struct audit *a, const struct watcher *w, int64_t revision, uint32_t asked)
+bool known_progress(struct verifier *a, const struct watcher *w, int64_t revision, uint32_t asked)
 {
     if (a->facts->incidents == NULL || revision == w->through) {
         return false;
@@ -68,7 +68,7 @@ bool known_progress(struct audit *a, const struct watcher *w, int64_t revision, 
     return ALLOWS(BUG_PROGRESS_BEFORE_EVENTS,
                   "%s answered the request for progress of %s with revision %lld, when the events "
                   "of a watch had reached revision %lld",
-                  name_of(a, w), audit_seconds(a, time_of(a, asked)), (long long)revision,
+                  name_of(a, w), verifier_seconds(a, time_of(a, asked)), (long long)revision,
                   (long long)w->through);
 }
 
@@ -85,7 +85,8 @@ static bool is_of_earlier_watch(const struct watcher *w, const Mvccpb__KeyValue 
 
 /* True if the event is for a watch that was requested with the same ID, and is not confirmed yet.
  */
-static bool known_early_event(struct audit *a, const struct watcher *w, const Mvccpb__KeyValue *kv)
+static bool known_early_event(struct verifier *a, const struct watcher *w,
+                              const Mvccpb__KeyValue *kv)
 {
     for (struct watcher *later = w->next; later != NULL && w->id != 0; later = later->next) {
         if (later->request->watch_id == w->id && later->heard == 0 &&
@@ -101,7 +102,7 @@ static bool known_early_event(struct audit *a, const struct watcher *w, const Mv
     return false;
 }
 
-bool known_stray_event(struct audit *a, struct watcher *w, const Mvccpb__Event *event)
+bool known_stray_event(struct verifier *a, struct watcher *w, const Mvccpb__Event *event)
 {
     if (a->facts->incidents == NULL || event->kv == NULL) {
         return false;
@@ -128,12 +129,12 @@ bool known_stray_event(struct audit *a, struct watcher *w, const Mvccpb__Event *
     if (snapshot != NULL && revision >= w->first) {
         return ALLOWS(BUG_WATCH_GOES_BACK,
                       "%s installed a snapshot at %s, and then sent revision %lld again",
-                      name_of(a, w), audit_seconds(a, snapshot->from_ns), revision);
+                      name_of(a, w), verifier_seconds(a, snapshot->from_ns), revision);
     }
     if (snapshot != NULL && revision > w->born) {
         return ALLOWS(BUG_WATCH_FROM_FUTURE,
                       "%s installed a snapshot at %s, while a watch waited for revision %lld",
-                      name_of(a, w), audit_seconds(a, snapshot->from_ns), (long long)w->first);
+                      name_of(a, w), verifier_seconds(a, snapshot->from_ns), (long long)w->first);
     }
     if (w->request->start_revision == 0 && w->through == w->born && revision < w->first &&
         revision > shown_before(a, w->stream, w->created) &&
@@ -146,39 +147,39 @@ bool known_stray_event(struct audit *a, struct watcher *w, const Mvccpb__Event *
     return false;
 }
 
-bool known_needless_cancellation(struct audit *a, const struct watcher *w, int64_t compacted)
+bool known_needless_cancellation(struct verifier *a, const struct watcher *w, int64_t compacted)
 {
     const struct incident *snapshot = a->facts->incidents != NULL ? snapshot_since(a, w) : NULL;
     return snapshot != NULL && compacted > w->first &&
            ALLOWS(BUG_WATCH_GOES_BACK,
                   "%s installed a snapshot at %s, and then set a watch back before the compacted "
                   "revision %lld",
-                  name_of(a, w), audit_seconds(a, snapshot->from_ns), (long long)compacted);
+                  name_of(a, w), verifier_seconds(a, snapshot->from_ns), (long long)compacted);
 }
 
 /* etcd marks a response as a cancellation only if its compact revision is not 0. */
-bool known_silent_end(struct audit *a, const struct watcher *w, uint32_t order)
+bool known_silent_end(struct verifier *a, const struct watcher *w, uint32_t order)
 {
     return a->facts->incidents != NULL && w->request->start_revision < 0 &&
-           audit_may_be_compacted_at(a, 0, order) &&
+           verifier_may_be_compacted_at(a, 0, order) &&
            ALLOWS(BUG_NEGATIVE_WATCH,
                   "%s accepted a watch from a negative revision, and dropped it for a compaction "
                   "at revision 0",
                   name_of(a, w));
 }
 
-bool known_open_range(struct audit *a, const struct watcher *w, uint32_t order)
+bool known_open_range(struct verifier *a, const struct watcher *w, uint32_t order)
 {
     const struct model_range first = {.key = model_watch_range(w->request).key};
     return a->facts->incidents != NULL &&
            slice_eq(pb_slice(w->request->range_end), slice_of("", 1)) &&
-           audit_may_permit(a, w->stream, first, order, w->born, false) &&
+           verifier_may_permit(a, w->stream, first, order, w->born, false) &&
            ALLOWS(BUG_WATCH_FROM_KEY,
                   "the watch is for all keys from %s on, and its user may read that key",
                   fields_quoted(a->scratch, first.key));
 }
 
-bool known_missed_deletion(struct audit *a, const struct watcher *w,
+bool known_missed_deletion(struct verifier *a, const struct watcher *w,
                            const struct model_version *change)
 {
     if (a->facts->incidents == NULL || change->version != 0) {
@@ -200,10 +201,10 @@ bool known_missed_deletion(struct audit *a, const struct watcher *w,
 
 /* Returns the answer to the stream's request for a watch with this number, from 1; NULL if there is
  * none, or if it refuses the watch. */
-static const struct call_message *acceptance(struct audit *a, const struct exchange *stream,
+static const struct call_message *acceptance(struct verifier *a, const struct exchange *stream,
                                              size_t number)
 {
-    for (const struct call_message *m = NULL; (m = audit_message(a, stream, m)) != NULL;) {
+    for (const struct call_message *m = NULL; (m = verifier_message(a, stream, m)) != NULL;) {
         const Etcdserverpb__WatchResponse *response =
             m->received ? call_message_unpack(a->log, m, a->scratch) : NULL;
         if (response != NULL && response->created && --number == 0) {
@@ -214,9 +215,9 @@ static const struct call_message *acceptance(struct audit *a, const struct excha
 }
 
 /* True if the watch got an event between its acceptance and its latest response. */
-static bool had_event(struct audit *a, const struct watcher *w, const struct call_message *m)
+static bool had_event(struct verifier *a, const struct watcher *w, const struct call_message *m)
 {
-    while ((m = audit_message(a, w->stream, m)) != NULL && m->order < w->heard) {
+    while ((m = verifier_message(a, w->stream, m)) != NULL && m->order < w->heard) {
         const Etcdserverpb__WatchResponse *response =
             m->received ? call_message_unpack(a->log, m, a->scratch) : NULL;
         if (response != NULL && response->watch_id == w->id && response->n_events > 0) {
@@ -228,7 +229,7 @@ static bool had_event(struct audit *a, const struct watcher *w, const struct cal
 
 /* Returns when the stream asked for a watch from revision -1 that can have been catching up between
  * the times; or CALL_NONE. After a compaction such a watch is canceled without harm. */
-static uint32_t negative_watch(struct audit *a, const struct exchange *stream, int64_t from_ns,
+static uint32_t negative_watch(struct verifier *a, const struct exchange *stream, int64_t from_ns,
                                int64_t to_ns)
 {
     size_t number = 0;
@@ -249,14 +250,14 @@ static uint32_t negative_watch(struct audit *a, const struct exchange *stream, i
                 ? acceptance(a, stream, number)
                 : NULL;
         if (accepted != NULL && accepted->at_ns + CATCH_UP_NS >= from_ns &&
-            audit_compacted(a, audit_span_between(a, order, order), false) <= 0) {
+            verifier_compacted(a, verifier_span_between(a, order, order), false) <= 0) {
             return order;
         }
-    } while ((m = audit_message(a, stream, m)) != NULL);
+    } while ((m = verifier_message(a, stream, m)) != NULL);
     return CALL_NONE;
 }
 
-bool known_skipped_history(struct audit *a, const struct watcher *w, int64_t revision)
+bool known_skipped_history(struct verifier *a, const struct watcher *w, int64_t revision)
 {
     const struct call_message *accepted = a->facts->incidents != NULL && w->first <= w->born
                                               ? acceptance(a, w->stream, w->number)
@@ -271,29 +272,29 @@ bool known_skipped_history(struct audit *a, const struct watcher *w, int64_t rev
     for (const struct exchange *x = a->exchanges;
          x < a->exchanges + a->log->calls.count && from_ns <= to_ns; x++) {
         uint32_t asked = x->outcome == OUTCOME_STREAM && x->call->method == METHOD_WATCH &&
-                                 audit_member(a, x) == member_of(a, w)
+                                 verifier_member(a, x) == member_of(a, w)
                              ? negative_watch(a, x, from_ns, to_ns)
                              : CALL_NONE;
         if (asked != CALL_NONE) {
             return ALLOWS(BUG_NEGATIVE_WATCH,
                           "%s accepted the watch from revision -1 of %s, while the watch of %s "
                           "was catching up from revision %lld",
-                          name_of(a, w), audit_seconds(a, time_of(a, asked)),
-                          audit_seconds(a, time_of(a, w->created)), (long long)w->first);
+                          name_of(a, w), verifier_seconds(a, time_of(a, asked)),
+                          verifier_seconds(a, time_of(a, w->created)), (long long)w->first);
         }
     }
     return false;
 }
 
-bool known_gap(struct audit *a, const struct watcher *w, int64_t revision)
+bool known_gap(struct verifier *a, const struct watcher *w, int64_t revision)
 {
     if (a->facts->incidents == NULL) {
         return false;
     }
-    int64_t compacted = audit_compacted(a, audit_span_between(a, 0, w->heard), true);
+    int64_t compacted = verifier_compacted(a, verifier_span_between(a, 0, w->heard), true);
     size_t behind = 0;
     for (const struct call_message *m = NULL;
-         (m = audit_message(a, w->stream, m)) != NULL && m->order < w->heard;) {
+         (m = verifier_message(a, w->stream, m)) != NULL && m->order < w->heard;) {
         behind += m->received && m->order > revision_at(a, revision)->not_before;
     }
     return compacted > revision && behind >= STREAM_BUFFER &&
@@ -306,10 +307,10 @@ bool known_gap(struct audit *a, const struct watcher *w, int64_t revision)
 /* Returns when the client first asked to cancel the watch, before its latest response; or
  * CALL_NONE. The event can overtake the answers to requests that the member took before the
  * cancellation. */
-static uint32_t cancellation_of(struct audit *a, const struct watcher *w)
+static uint32_t cancellation_of(struct verifier *a, const struct watcher *w)
 {
     for (const struct call_message *m = NULL;
-         (m = audit_message(a, w->stream, m)) != NULL && m->order < w->heard;) {
+         (m = verifier_message(a, w->stream, m)) != NULL && m->order < w->heard;) {
         const Etcdserverpb__WatchRequest *request = !m->received && m->order > w->created
                                                         ? call_message_unpack(a->log, m, a->scratch)
                                                         : NULL;
@@ -323,7 +324,7 @@ static uint32_t cancellation_of(struct audit *a, const struct watcher *w)
     return CALL_NONE;
 }
 
-bool known_missing_prev_kv(struct audit *a, const struct watcher *w, const Mvccpb__Event *event)
+bool known_missing_prev_kv(struct verifier *a, const struct watcher *w, const Mvccpb__Event *event)
 {
     if (a->facts->incidents == NULL || event->kv->version == 1) {
         return false;
@@ -332,5 +333,5 @@ bool known_missing_prev_kv(struct audit *a, const struct watcher *w, const Mvccp
     return asked != CALL_NONE &&
            ALLOWS(BUG_CANCELED_WATCH,
                   "the client asked at %s to cancel the watch, before its event of revision %lld",
-                  audit_seconds(a, time_of(a, asked)), (long long)event->kv->mod_revision);
+                  verifier_seconds(a, time_of(a, asked)), (long long)event->kv->mod_revision);
 }

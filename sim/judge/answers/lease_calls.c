@@ -13,29 +13,29 @@ struct renewal {
     const Etcdserverpb__LeaseKeepAliveResponse *response; /* NULL: there is none */
 };
 
-static struct lease *unprepared(struct audit *a, int64_t id)
+static struct lease *unprepared(struct verifier *a, int64_t id)
 {
     return (struct lease *)model_lease(&a->model, id);
 }
 
-static void touch(struct audit *a, struct lease *lease, const struct lease_fact *fact)
+static void touch(struct verifier *a, struct lease *lease, const struct lease_fact *fact)
 {
     int64_t time_ns = time_of(a, fact->span.to != CALL_NONE ? fact->span.to : fact->span.from);
     lease->touched_ns = time_ns > lease->touched_ns ? time_ns : lease->touched_ns;
 }
 
-static const struct call_message *next_message(const struct audit *a, const struct exchange *x,
+static const struct call_message *next_message(const struct verifier *a, const struct exchange *x,
                                                const struct call_message *m, bool received)
 {
     do {
-        m = audit_message(a, x, m);
+        m = verifier_message(a, x, m);
     } while (m != NULL && m->received != received);
     return m;
 }
 
 /* Visits the requests of a LeaseKeepAlive stream, each with its response. */
-static void each_renewal(struct audit *a, const struct exchange *x,
-                         void (*visit)(struct audit *a, const struct renewal *renewal))
+static void each_renewal(struct verifier *a, const struct exchange *x,
+                         void (*visit)(struct verifier *a, const struct renewal *renewal))
 {
     const struct call_message *out = NULL;
     const struct call_message *in = next_message(a, x, NULL, true);
@@ -45,8 +45,8 @@ static void each_renewal(struct audit *a, const struct exchange *x,
             out != NULL ? call_message_unpack(a->log, out, a->scratch)
                         : call_request(x->call, a->scratch);
         struct renewal renewal = {.fact.by = x, .id = request->id};
-        renewal.fact.span = audit_span_between(a, out != NULL ? out->order : x->call->sent_order,
-                                               in != NULL ? in->order : CALL_NONE);
+        renewal.fact.span = verifier_span_between(a, out != NULL ? out->order : x->call->sent_order,
+                                                  in != NULL ? in->order : CALL_NONE);
         if (in != NULL) {
             renewal.response = call_message_unpack(a->log, in, a->scratch);
             /* A gRPC proxy that cannot renew responds as LeaseTimeToLive does. */
@@ -57,20 +57,20 @@ static void each_renewal(struct audit *a, const struct exchange *x,
         visit(a, &renewal);
     } while ((out = next_message(a, x, out, false)) != NULL);
     if (in != NULL) {
-        audit_fail(a, RULE_WRONG_FIELD, x, NULL, "a stream has more responses than requests");
+        verifier_fail(a, RULE_WRONG_FIELD, x, NULL, "a stream has more responses than requests");
     }
 }
 
 /* True if a replaced leader of etcd may have answered. That it lacks a newer lease is judged, but
  * is no evidence against other answers. */
-static bool may_not_know(struct audit *a, const struct exchange *x, int64_t id)
+static bool may_not_know(struct verifier *a, const struct exchange *x, int64_t id)
 {
     const struct lease *lease = unprepared(a, id);
     return a->facts->etcd && lease->grants.count > 0 &&
            x->term < lease->grants.items[lease->grants.count - 1].fact.by->term;
 }
 
-static void note_renewal(struct audit *a, const struct renewal *renewal)
+static void note_renewal(struct verifier *a, const struct renewal *renewal)
 {
     struct lease *lease = unprepared(a, renewal->id);
     touch(a, lease, &renewal->fact);
@@ -82,7 +82,7 @@ static void note_renewal(struct audit *a, const struct renewal *renewal)
     }
 }
 
-static void note_grant(struct audit *a, int64_t id, struct lease_fact fact)
+static void note_grant(struct verifier *a, int64_t id, struct lease_fact fact)
 {
     if (id == 0) {
         *ARRAY_PUSH(a->mem, a->leases->anonymous) = fact;
@@ -96,11 +96,11 @@ static void note_grant(struct audit *a, int64_t id, struct lease_fact fact)
     }
 }
 
-static void note_call(struct audit *a, const struct exchange *x)
+static void note_call(struct verifier *a, const struct exchange *x)
 {
-    struct lease_fact fact = {.by = x, .span = audit_span(a, x)};
+    struct lease_fact fact = {.by = x, .span = verifier_span(a, x)};
     struct unpacked u;
-    audit_unpack(a, x, &u);
+    verifier_unpack(a, x, &u);
     if (x->call->method == METHOD_LEASE_GRANT && may_have_effect(x)) {
         const Etcdserverpb__LeaseGrantRequest *request = u.request;
         const Etcdserverpb__LeaseGrantResponse *response = call_response(x->call, a->scratch);
@@ -117,7 +117,7 @@ static void note_call(struct audit *a, const struct exchange *x)
     } else if (x->call->method == METHOD_LEASE_TIME_TO_LIVE && u.response != NULL) {
         const Etcdserverpb__LeaseTimeToLiveResponse *response = u.response;
         struct lease *lease = unprepared(a, response->id);
-        fact.span = audit_span_between(a, x->call->sent_order, x->call->end_order);
+        fact.span = verifier_span_between(a, x->call->sent_order, x->call->end_order);
         if (response->grantedttl == 0 && !may_not_know(a, x, response->id)) {
             *ARRAY_PUSH(a->mem, lease->absences) = fact;
         }
@@ -141,7 +141,7 @@ ORDER_BY(by_time, int64_t, *it)
 
 /* Counts a lease from its grant until a minute after its time to live, for the times without a
  * leader. */
-static size_t most_at_once(struct audit *a)
+static size_t most_at_once(struct verifier *a)
 {
     ARRAY(int64_t) begins = {0};
     ARRAY(int64_t) ends = {0};
@@ -167,19 +167,20 @@ static size_t most_at_once(struct audit *a)
 }
 
 /* etcd opens a session for Proclaim and Resign, and grants it a lease if the request names none. */
-static void note_session(struct audit *a, const struct exchange *x)
+static void note_session(struct verifier *a, const struct exchange *x)
 {
     /* Both requests begin with the leader key. */
     const V3electionpb__ResignRequest *request = call_request(x->call, a->scratch);
     if (request->leader != NULL && request->leader->lease == 0) {
-        note_grant(a, 0,
-                   (struct lease_fact){.by = x, .span = audit_span(a, x), .ttl = MODEL_CLAIM_TTL});
+        note_grant(
+            a, 0,
+            (struct lease_fact){.by = x, .span = verifier_span(a, x), .ttl = MODEL_CLAIM_TTL});
     }
 }
 
-void lease_book_fill(struct audit *a)
+void lease_book_fill(struct verifier *a)
 {
-    AUDIT_EACH (x, a) {
+    VERIFIER_EACH (x, a) {
         bool opens_session = x->call->method == METHOD_PROCLAIM || x->call->method == METHOD_RESIGN;
         if (opens_session && a->facts->etcd && x->outcome != OUTCOME_IGNORED) {
             note_session(a, x);
@@ -194,21 +195,21 @@ void lease_book_fill(struct audit *a)
     a->leases->most_at_once = most_at_once(a);
 }
 
-static void expect(struct audit *a, const struct exchange *x, const char *field, int64_t got,
+static void expect(struct verifier *a, const struct exchange *x, const char *field, int64_t got,
                    int64_t least, int64_t most)
 {
     if (got < least || got > most) {
-        audit_fail(a, RULE_WRONG_FIELD, x, NULL, "%s is %lld, and the model expects %s%lld", field,
-                   (long long)got,
-                   least == most ? ""
-                   : got < least ? "at least "
-                                 : "at most ",
-                   (long long)(got < least ? least : most));
+        verifier_fail(a, RULE_WRONG_FIELD, x, NULL, "%s is %lld, and the model expects %s%lld",
+                      field, (long long)got,
+                      least == most ? ""
+                      : got < least ? "at least "
+                                    : "at most ",
+                      (long long)(got < least ? least : most));
     }
 }
 
 /* Checks a granted time to live. Each member raises it to a minimum of its own. */
-static void expect_granted(struct audit *a, const struct exchange *x, int64_t id, int64_t ttl)
+static void expect_granted(struct verifier *a, const struct exchange *x, int64_t id, int64_t ttl)
 {
     const struct lease *lease = lease_of(a, id);
     int64_t longest = model_granted_ttl(0, a->facts->election_ns);
@@ -221,9 +222,9 @@ static void expect_granted(struct audit *a, const struct exchange *x, int64_t id
         possible |= may_be_less && ttl > 0 && ttl < granted;
     }
     if (!possible) {
-        audit_fail(a, RULE_WRONG_FIELD, x,
-                   lease->grants.count > 0 ? lease->grants.items[0].fact.by : NULL,
-                   "the lease was not granted for %lld s", (long long)ttl);
+        verifier_fail(a, RULE_WRONG_FIELD, x,
+                      lease->grants.count > 0 ? lease->grants.items[0].fact.by : NULL,
+                      "the lease was not granted for %lld s", (long long)ttl);
     }
 }
 
@@ -234,7 +235,7 @@ static void expect_granted(struct audit *a, const struct exchange *x, int64_t id
 
 /* Without any fault, a renewal is answered within an election timeout, or its stream ends. That of
  * an expired lease waits for the end of the lease, and so do the later ones of its stream. */
-static void check_renewal_time(struct audit *a, const struct renewal *renewal)
+static void check_renewal_time(struct verifier *a, const struct renewal *renewal)
 {
     const struct exchange *x = renewal->fact.by;
     int64_t sent_ns = time_of(a, renewal->fact.span.from);
@@ -243,29 +244,30 @@ static void check_renewal_time(struct audit *a, const struct renewal *renewal)
     int64_t ending_ns = GRACE_NS + (1 + (int64_t)a->leases->most_at_once / 100) * PAUSE_NS;
     int64_t wait_ns = ending_ns > a->facts->election_ns ? ending_ns : a->facts->election_ns;
     int64_t due_ns = sent_ns + wait_ns + a->facts->delay_ns;
-    const struct answers_calm *calm = audit_calm_of(a, x, sent_ns);
+    const struct answers_calm *calm = verifier_calm_of(a, x, sent_ns);
     if (calm == NULL || calm->to_ns <= due_ns || (renewal->response == NULL && end_ns <= due_ns)) {
         return;
     }
-    audit_held(a, RULE_LEASE_SILENT);
+    verifier_held(a, RULE_LEASE_SILENT);
     if (end_ns > due_ns) {
-        audit_fail(a, RULE_LEASE_SILENT, x, NULL,
-                   "a renewal of the lease %llx got no answer for over an election timeout without "
-                   "any fault",
-                   audit_lease(a, renewal->id));
+        verifier_fail(
+            a, RULE_LEASE_SILENT, x, NULL,
+            "a renewal of the lease %llx got no answer for over an election timeout without "
+            "any fault",
+            verifier_lease(a, renewal->id));
     }
 }
 
-static void check_renewal(struct audit *a, const struct renewal *renewal)
+static void check_renewal(struct verifier *a, const struct renewal *renewal)
 {
     const struct exchange *x = renewal->fact.by;
     check_renewal_time(a, renewal);
     if (renewal->response == NULL) {
         return;
     }
-    if (a->facts->auth_strict && !audit_may_renew(a, x, renewal->id, renewal->fact.span.to)) {
-        audit_fail(a, RULE_AUTH_PERMITTED, x, NULL, "a client without %s has renewed a lease",
-                   x->call->route->user == NULL ? "a user" : "write permission for its keys");
+    if (a->facts->auth_strict && !verifier_may_renew(a, x, renewal->id, renewal->fact.span.to)) {
+        verifier_fail(a, RULE_AUTH_PERMITTED, x, NULL, "a client without %s has renewed a lease",
+                      x->call->route->user == NULL ? "a user" : "write permission for its keys");
     }
     expect(a, x, "ID", renewal->response->id, renewal->id, renewal->id);
     if (renewal->fact.ttl != 0) {
@@ -276,15 +278,15 @@ static void check_renewal(struct audit *a, const struct renewal *renewal)
     }
 }
 
-static void check_grant(struct audit *a, const struct exchange *x, const struct unpacked *u)
+static void check_grant(struct verifier *a, const struct exchange *x, const struct unpacked *u)
 {
     const Etcdserverpb__LeaseGrantRequest *request = u->request;
     const Etcdserverpb__LeaseGrantResponse *response = u->response;
     lease_of(a, request->id)->base.exists =
-        x->error != 0 && lease_may_exist(a, request->id, audit_span(a, x));
+        x->error != 0 && lease_may_exist(a, request->id, verifier_span(a, x));
     int err = model_grant_check(&a->model, request);
     if (err != x->error) {
-        audit_wrong_error(a, x, err);
+        verifier_wrong_error(a, x, err);
     } else if (response != NULL) {
         bool chosen = request->id == 0;
         expect(a, x, "ID", response->id, chosen ? 1 : request->id,
@@ -292,11 +294,11 @@ static void check_grant(struct audit *a, const struct exchange *x, const struct 
         expect(a, x, "TTL", response->ttl, model_granted_ttl(request->ttl, 1),
                model_granted_ttl(request->ttl, a->facts->election_ns));
         expect(a, x, "the length of error", (int64_t)strlen(response->error), 0, 0);
-        lease_is_absent(a, x, response->id, audit_span(a, x));
+        lease_is_absent(a, x, response->id, verifier_span(a, x));
     }
 }
 
-static void check_keys(struct audit *a, const struct exchange *x,
+static void check_keys(struct verifier *a, const struct exchange *x,
                        const Etcdserverpb__LeaseTimeToLiveResponse *response, struct span span)
 {
     const struct model_lease *lease = model_lease(&a->model, response->id);
@@ -304,22 +306,24 @@ static void check_keys(struct audit *a, const struct exchange *x,
     for (size_t i = 0; i < response->n_keys; i++) {
         struct model_key *key = model_key(&a->model, pb_slice(response->keys[i]));
         if (key->rank == listed || !key_may_have_lease(a, key, lease->id, true, span)) {
-            audit_fail(a, RULE_LEASE_KEYS, x, NULL, "%s is listed twice, or is no key of the lease",
-                       audit_key(a, key->name));
+            verifier_fail(a, RULE_LEASE_KEYS, x, NULL,
+                          "%s is listed twice, or is no key of the lease",
+                          verifier_key(a, key->name));
         }
         key->rank = listed;
     }
     for (size_t i = 0; i < lease->keys.count; i++) {
         struct model_key *key = lease->keys.items[i];
         if (key->rank != listed && !key_may_have_lease(a, key, lease->id, false, span)) {
-            audit_fail(a, RULE_LEASE_KEYS, x, writer_of(a, model_get(key, span.high / 2)->revision),
-                       "the keys of the lease lack %s", audit_key(a, key->name));
+            verifier_fail(a, RULE_LEASE_KEYS, x,
+                          writer_of(a, model_get(key, span.high / 2)->revision),
+                          "the keys of the lease lack %s", verifier_key(a, key->name));
         }
     }
 }
 
 /* A new leader adds an election timeout to the remaining time. Seconds are rounded down. */
-static void check_remaining(struct audit *a, const struct exchange *x,
+static void check_remaining(struct verifier *a, const struct exchange *x,
                             const Etcdserverpb__LeaseTimeToLiveResponse *response)
 {
     const struct answers_facts *facts = a->facts;
@@ -332,13 +336,13 @@ static void check_remaining(struct audit *a, const struct exchange *x,
         to_ns += facts->early_ns != NULL ? facts->early_ns(facts->data, from_ns, to_ns) : 0;
         least = response->grantedttl - (to_ns - from_ns) / SEC_NS - 1;
     }
-    const struct answers_calm *calm = audit_calm_at(a, x->call->sent_ns);
+    const struct answers_calm *calm = verifier_calm_at(a, x->call->sent_ns);
     if (calm != NULL && calm->to_ns > x->call->end_ns && !lease->anonymous && !a->other_writers) {
         /* The time runs since the last request that may have renewed the lease, and since the last
          * election. */
         int64_t from_ns = lease->touched_ns > calm->from_ns ? lease->touched_ns : calm->from_ns;
         /* The leader's clock may be slow by a hundredth. */
-        int64_t passed_ns = (x->call->sent_ns - from_ns) / 100 * 99 - 2 * audit_patience_ns(a);
+        int64_t passed_ns = (x->call->sent_ns - from_ns) / 100 * 99 - 2 * verifier_patience_ns(a);
         if (passed_ns > 0) {
             int64_t left = response->grantedttl - passed_ns / SEC_NS - 1;
             most = left > 0 ? left : 0;
@@ -347,11 +351,12 @@ static void check_remaining(struct audit *a, const struct exchange *x,
     expect(a, x, "TTL", response->ttl, least, most);
 }
 
-static void check_time_to_live(struct audit *a, const struct exchange *x, const struct unpacked *u)
+static void check_time_to_live(struct verifier *a, const struct exchange *x,
+                               const struct unpacked *u)
 {
     const Etcdserverpb__LeaseTimeToLiveRequest *request = u->request;
     const Etcdserverpb__LeaseTimeToLiveResponse *response = u->response;
-    struct span span = audit_span_between(a, x->call->sent_order, x->call->end_order);
+    struct span span = verifier_span_between(a, x->call->sent_order, x->call->end_order);
     expect(a, x, "ID", response->id, request->id, request->id);
     if (!request->keys || response->grantedttl == 0) {
         expect(a, x, "the number of keys", (int64_t)response->n_keys, 0, 0);
@@ -374,38 +379,38 @@ static void check_time_to_live(struct audit *a, const struct exchange *x, const 
     }
 }
 
-static void check_list(struct audit *a, const struct exchange *x,
+static void check_list(struct verifier *a, const struct exchange *x,
                        const Etcdserverpb__LeaseLeasesResponse *response)
 {
-    struct span span = audit_span(a, x);
+    struct span span = verifier_span(a, x);
     struct map listed;
     /* etcd reads the revision and the leases at different moments. */
     span.to = x->call->end_order;
-    span.high = 2 * audit_ceiling(a, span.to) + 1;
+    span.high = 2 * verifier_ceiling(a, span.to) + 1;
     map_init(&listed, a->scratch);
     for (size_t i = 0; i < response->n_leases; i++) {
         lease_exists(a, x, response->leases[i]->id, span);
         if (map_put(&listed, (uint64_t)response->leases[i]->id, a) != NULL) {
-            audit_fail(a, RULE_WRONG_FIELD, x, NULL, "a lease is listed twice");
+            verifier_fail(a, RULE_WRONG_FIELD, x, NULL, "a lease is listed twice");
         }
     }
     lease_others_are_absent(a, x, &listed, span);
 }
 
-static void check_call(struct audit *a, const struct exchange *x)
+static void check_call(struct verifier *a, const struct exchange *x)
 {
     struct unpacked u;
-    audit_unpack(a, x, &u);
+    verifier_unpack(a, x, &u);
     enum call_method method = x->call->method;
     const Etcdserverpb__LeaseRevokeRequest *revoke = u.request;
     if (method == METHOD_LEASE_GRANT) {
         check_grant(a, x, &u);
     } else if (method == METHOD_LEASE_REVOKE && x->error == ERR_ETCD_LEASE_NOT_FOUND) {
-        lease_is_absent(a, x, revoke->id, audit_span(a, x));
+        lease_is_absent(a, x, revoke->id, verifier_span(a, x));
     } else if (x->error != 0) {
-        audit_wrong_error(a, x, 0);
+        verifier_wrong_error(a, x, 0);
     } else if (method == METHOD_LEASE_REVOKE) {
-        lease_exists(a, x, revoke->id, audit_span(a, x));
+        lease_exists(a, x, revoke->id, verifier_span(a, x));
     } else if (method == METHOD_LEASE_TIME_TO_LIVE) {
         check_time_to_live(a, x, &u);
     } else {
@@ -413,10 +418,10 @@ static void check_call(struct audit *a, const struct exchange *x)
     }
 }
 
-void audit_lease_calls(struct audit *a)
+void verifier_lease_calls(struct verifier *a)
 {
-    AUDIT_EACH (x, a) {
-        if (!is_lease_call(x) || audit_is_auth_error(x->error)) {
+    VERIFIER_EACH (x, a) {
+        if (!is_lease_call(x) || verifier_is_auth_error(x->error)) {
             continue;
         }
         if (x->outcome == OUTCOME_STREAM) {

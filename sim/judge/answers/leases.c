@@ -25,7 +25,7 @@ static bool is_answered(const struct lease_fact *fact)
     return fact->by->outcome == OUTCOME_OK;
 }
 
-static void renew(const struct audit *a, struct grant *grant, const struct lease_fact *fact)
+static void renew(const struct verifier *a, struct grant *grant, const struct lease_fact *fact)
 {
     const struct answers_facts *facts = a->facts;
     int64_t from_ns = fact == &grant->fact ? fact->by->call->sent_ns : time_of(a, fact->span.from);
@@ -72,7 +72,7 @@ static struct grant *only_grant(struct lease *lease, struct span span)
     return found;
 }
 
-static int64_t doubtful_after(const struct audit *a, const struct lease *lease,
+static int64_t doubtful_after(const struct verifier *a, const struct lease *lease,
                               const struct grant *grant)
 {
     int64_t time_ns = grant->expires_ns;
@@ -85,14 +85,14 @@ static int64_t doubtful_after(const struct audit *a, const struct lease *lease,
     return time_ns;
 }
 
-static void prepare(struct audit *a, struct lease *lease)
+static void prepare(struct verifier *a, struct lease *lease)
 {
     lease->prepared = true;
     if (lease->grants.count == 0 && a->leases->anonymous.count > 0 && lease->base.id != 0) {
         lease->anonymous = true;
         struct grant *grant = ARRAY_PUSH(a->mem, lease->grants);
         grant->fact.by = a->leases->anonymous.items[0].by;
-        grant->fact.span = audit_span_between(a, 0, CALL_NONE);
+        grant->fact.span = verifier_span_between(a, 0, CALL_NONE);
     }
     for (size_t i = 0; i < lease->grants.count; i++) {
         struct grant *grant = &lease->grants.items[i];
@@ -116,8 +116,8 @@ static void prepare(struct audit *a, struct lease *lease)
         const struct lease_fact *revoke = &lease->revokes.items[i];
         struct grant *grant = is_answered(revoke) ? only_grant(lease, revoke->span) : NULL;
         if (grant != NULL && grant->expires_ns == INT64_MAX) {
-            audit_fail(a, RULE_LEASE_ENDED, revoke->by, grant->renewer,
-                       "a lease was revoked twice");
+            verifier_fail(a, RULE_LEASE_ENDED, revoke->by, grant->renewer,
+                          "a lease was revoked twice");
         } else if (grant != NULL) {
             grant->expires_ns = INT64_MAX;
             grant->renewer = revoke->by;
@@ -128,7 +128,7 @@ static void prepare(struct audit *a, struct lease *lease)
     }
 }
 
-struct lease *lease_of(struct audit *a, int64_t id)
+struct lease *lease_of(struct verifier *a, int64_t id)
 {
     struct lease *lease = (struct lease *)model_lease(&a->model, id);
     if (!lease->prepared) {
@@ -137,20 +137,20 @@ struct lease *lease_of(struct audit *a, int64_t id)
     return lease;
 }
 
-bool lease_is_unique(struct audit *a, int64_t id)
+bool lease_is_unique(struct verifier *a, int64_t id)
 {
     return lease_of(a, id)->grants.count == 1;
 }
 
 /* Returns the time in which a leader ends a lease that is not renewed. A new one adds an election
  * timeout. */
-static int64_t longest_life_ns(const struct audit *a, const struct grant *grant)
+static int64_t longest_life_ns(const struct verifier *a, const struct grant *grant)
 {
     return lease_ttl_ns(model_granted_ttl(grant->fact.ttl, a->facts->election_ns)) + EXPIRY_NS +
-           audit_patience_ns(a);
+           verifier_patience_ns(a);
 }
 
-static struct answers_lease seen_at(const struct audit *a, const struct lease *lease,
+static struct answers_lease seen_at(const struct verifier *a, const struct lease *lease,
                                     const struct grant *grant, int64_t now_ns)
 {
     return (struct answers_lease){
@@ -161,7 +161,7 @@ static struct answers_lease seen_at(const struct audit *a, const struct lease *l
 }
 
 /* True if the lease has lived for longer than it would without faults. */
-static bool is_late(const struct audit *a, const struct lease *lease, const struct grant *grant,
+static bool is_late(const struct verifier *a, const struct lease *lease, const struct grant *grant,
                     int64_t now_ns)
 {
     const struct answers_facts *facts = a->facts;
@@ -176,7 +176,7 @@ static bool is_late(const struct audit *a, const struct lease *lease, const stru
 /* True if a leader had the time and the quorum to end the lease. A renewal without a response may
  * arrive just before the lease expires, so each can add a whole time to live. A grant without one
  * may take effect at any time. */
-static bool leader_had_time(const struct audit *a, const struct lease *lease,
+static bool leader_had_time(const struct verifier *a, const struct lease *lease,
                             const struct grant *grant, int64_t now_ns)
 {
     const struct answers_facts *facts = a->facts;
@@ -190,8 +190,8 @@ static bool leader_had_time(const struct audit *a, const struct lease *lease,
 }
 
 /* True if the lease had to have ended by this time. */
-static bool is_overdue(const struct audit *a, const struct lease *lease, const struct grant *grant,
-                       int64_t now_ns)
+static bool is_overdue(const struct verifier *a, const struct lease *lease,
+                       const struct grant *grant, int64_t now_ns)
 {
     const struct answers_facts *facts = a->facts;
     int64_t queue_ns = (int64_t)(a->leases->most_at_once / EXPIRIES_A_SECOND) * SEC_NS;
@@ -210,7 +210,7 @@ static bool is_overdue(const struct audit *a, const struct lease *lease, const s
     return leader_had_time(a, lease, grant, now_ns);
 }
 
-bool lease_may_exist(struct audit *a, int64_t id, struct span span)
+bool lease_may_exist(struct verifier *a, int64_t id, struct span span)
 {
     const struct lease *lease = lease_of(a, id);
     int64_t now_ns = time_of(a, span.from);
@@ -236,7 +236,7 @@ static bool may_be_revoked(const struct lease *lease, struct span from, struct s
 }
 
 /* Returns a grant that is certainly in force during the span, or NULL. */
-static const struct grant *grant_in_force(struct audit *a, int64_t id, struct span span)
+static const struct grant *grant_in_force(struct verifier *a, int64_t id, struct span span)
 {
     const struct lease *lease = lease_of(a, id);
     for (size_t i = 0; i < lease->grants.count && !a->other_writers; i++) {
@@ -250,20 +250,20 @@ static const struct grant *grant_in_force(struct audit *a, int64_t id, struct sp
     return NULL;
 }
 
-bool lease_may_be_absent(struct audit *a, int64_t id, struct span span)
+bool lease_may_be_absent(struct verifier *a, int64_t id, struct span span)
 {
     return grant_in_force(a, id, span) == NULL;
 }
 
-bool lease_may_delete(struct audit *a, int64_t id, int64_t after, int64_t until)
+bool lease_may_delete(struct verifier *a, int64_t id, int64_t after, int64_t until)
 {
     const struct lease *lease = lease_of(a, id);
     after = lease->grants.count == 1 && lease->with_key > after ? lease->with_key : after;
     if (after >= until) {
         return false;
     }
-    struct span from = audit_span_of_revision(a, after + 1);
-    struct span to = audit_span_of_revision(a, until);
+    struct span from = verifier_span_of_revision(a, after + 1);
+    struct span to = verifier_span_of_revision(a, until);
     ARRAY_EACH (grant, lease->grants) {
         if (overlaps(grant, from, to) && grant->expires_ns <= time_of(a, to.to)) {
             return true;
@@ -284,7 +284,7 @@ static const struct grant *last_grant(const struct lease *lease, struct span spa
 }
 
 /* True if each life of the lease that can overlap the span is late. */
-static bool all_are_late(const struct audit *a, const struct lease *lease, struct span span)
+static bool all_are_late(const struct verifier *a, const struct lease *lease, struct span span)
 {
     ARRAY_EACH (grant, lease->grants) {
         if (overlaps(grant, span, span) && !is_late(a, lease, grant, time_of(a, span.from))) {
@@ -297,7 +297,7 @@ static bool all_are_late(const struct audit *a, const struct lease *lease, struc
 /* Returns the LeaseTimeToLive by which the grant is taken as ended, if the grant cannot have ended
  * by then; otherwise NULL. etcd answers that call without Raft, so the mistake is in that response,
  * and not in the later ones that show the lease. */
-static const struct lease_fact *false_end(struct audit *a, const struct lease *lease,
+static const struct lease_fact *false_end(struct verifier *a, const struct lease *lease,
                                           const struct grant *grant)
 {
     ARRAY_EACH (absence, lease->absences) {
@@ -310,61 +310,62 @@ static const struct lease_fact *false_end(struct audit *a, const struct lease *l
     return NULL;
 }
 
-void lease_exists(struct audit *a, const struct exchange *x, int64_t id, struct span span)
+void lease_exists(struct verifier *a, const struct exchange *x, int64_t id, struct span span)
 {
     const struct lease *lease = lease_of(a, id);
     const struct grant *grant = last_grant(lease, span);
     if (lease_may_exist(a, id, span)) {
-        audit_held(a, RULE_LEASE_ENDED);
+        verifier_held(a, RULE_LEASE_ENDED);
         a->verdict->late_lease |= !a->other_writers && all_are_late(a, lease, span);
         return;
     }
     const struct lease_fact *end = grant != NULL ? false_end(a, lease, grant) : NULL;
     if (grant == NULL) {
-        audit_fail(a, RULE_PHANTOM, x, NULL,
-                   "an answer needs the lease %llx, which was not granted", audit_lease(a, id));
+        verifier_fail(a, RULE_PHANTOM, x, NULL,
+                      "an answer needs the lease %llx, which was not granted",
+                      verifier_lease(a, id));
     } else if (overlaps(grant, span, span)) {
-        audit_fail(a, RULE_LEASE_LATE, x, grant->renewer,
-                   "the lease %llx or its key exists after the lease must have expired",
-                   audit_lease(a, id));
+        verifier_fail(a, RULE_LEASE_LATE, x, grant->renewer,
+                      "the lease %llx or its key exists after the lease must have expired",
+                      verifier_lease(a, id));
     } else if (end != NULL) {
         lease_is_absent(a, end->by, id, end->span);
     } else if (!known_late_renewal(a, x, grant, span)) {
-        audit_fail(a, RULE_LEASE_ENDED, x, grant->over.by,
-                   "the lease %llx or its key exists after the lease has ended",
-                   audit_lease(a, id));
+        verifier_fail(a, RULE_LEASE_ENDED, x, grant->over.by,
+                      "the lease %llx or its key exists after the lease has ended",
+                      verifier_lease(a, id));
     }
 }
 
-static void fail_early(struct audit *a, const struct exchange *x, const struct grant *grant,
+static void fail_early(struct verifier *a, const struct exchange *x, const struct grant *grant,
                        const char *what, uint32_t order)
 {
     if (grant->expires_ns == INT64_MAX) {
-        audit_fail(a, RULE_LEASE_EARLY, x, grant->renewer,
-                   "%s was gone before the lease was revoked", what);
+        verifier_fail(a, RULE_LEASE_EARLY, x, grant->renewer,
+                      "%s was gone before the lease was revoked", what);
         return;
     }
-    audit_fail(a, RULE_LEASE_EARLY, x, grant->renewer,
-               "%s was gone %lld ms before the lease could expire", what,
-               (long long)((grant->expires_ns - time_of(a, order) + MS_NS - 1) / MS_NS));
+    verifier_fail(a, RULE_LEASE_EARLY, x, grant->renewer,
+                  "%s was gone %lld ms before the lease could expire", what,
+                  (long long)((grant->expires_ns - time_of(a, order) + MS_NS - 1) / MS_NS));
 }
 
-void lease_is_absent(struct audit *a, const struct exchange *x, int64_t id, struct span span)
+void lease_is_absent(struct verifier *a, const struct exchange *x, int64_t id, struct span span)
 {
     const struct grant *grant = grant_in_force(a, id, span);
     if (grant != NULL) {
         fail_early(a, x, grant, "a lease", span.to);
     } else if (lease_of(a, id)->grants.count > 0 && !a->other_writers) {
-        audit_held(a, RULE_LEASE_EARLY);
+        verifier_held(a, RULE_LEASE_EARLY);
         if (lease_of(a, id)->revokes.count == 0) {
-            audit_held(a, RULE_LEASE_LATE);
+            verifier_held(a, RULE_LEASE_LATE);
         }
     }
 }
 
 ORDER_BY(by_first_grant, struct lease *, (*it)->grants.items[0].fact.span.from)
 
-static void sort_by_grant(struct audit *a, struct lease_book *book)
+static void sort_by_grant(struct verifier *a, struct lease_book *book)
 {
     for (size_t i = 0; i < a->model.leases.count; i++) {
         struct lease *lease = lease_of(a, a->model.leases.items[i]->id);
@@ -376,7 +377,7 @@ static void sort_by_grant(struct audit *a, struct lease_book *book)
                 a->mem);
 }
 
-void lease_others_are_absent(struct audit *a, const struct exchange *x, const struct map *ids,
+void lease_others_are_absent(struct verifier *a, const struct exchange *x, const struct map *ids,
                              struct span span)
 {
     struct lease_book *book = a->leases;
@@ -405,7 +406,7 @@ void lease_others_are_absent(struct audit *a, const struct exchange *x, const st
     }
 }
 
-void lease_has_key(struct audit *a, const struct exchange *x, int64_t id, int64_t revision,
+void lease_has_key(struct verifier *a, const struct exchange *x, int64_t id, int64_t revision,
                    struct span span)
 {
     if (id != 0) {
@@ -415,30 +416,30 @@ void lease_has_key(struct audit *a, const struct exchange *x, int64_t id, int64_
     }
 }
 
-void lease_deleted_key(struct audit *a, const struct exchange *x, int64_t id, int64_t first,
+void lease_deleted_key(struct verifier *a, const struct exchange *x, int64_t id, int64_t first,
                        int64_t last)
 {
     struct span span = {0, revision_at(a, last)->seen, 2 * first, 2 * last};
-    audit_held(a, RULE_LEASE_KEYS);
+    verifier_held(a, RULE_LEASE_KEYS);
     end_grants(lease_of(a, id), &(struct lease_fact){.by = x, .span = span});
 }
 
-void lease_fail_key_gone(struct audit *a, const struct exchange *x, const struct model_version *v,
-                         int64_t gap)
+void lease_fail_key_gone(struct verifier *a, const struct exchange *x,
+                         const struct model_version *v, int64_t gap)
 {
-    const char *name = audit_key(a, v->key->name);
-    struct span span = audit_span_of_revision(a, gap);
+    const char *name = verifier_key(a, v->key->name);
+    struct span span = verifier_span_of_revision(a, gap);
     const struct grant *grant = grant_in_force(a, v->lease, span);
     if (grant != NULL) {
         fail_early(a, x, grant, name, span.to);
     } else {
-        audit_fail(a, RULE_LEASE_KEYS, x, writer_of(a, v->revision),
-                   "%s was deleted while its lease %llx still had keys", name,
-                   audit_lease(a, v->lease));
+        verifier_fail(a, RULE_LEASE_KEYS, x, writer_of(a, v->revision),
+                      "%s was deleted while its lease %llx still had keys", name,
+                      verifier_lease(a, v->lease));
     }
 }
 
-void lease_book_add_causes(struct audit *a)
+void lease_book_add_causes(struct verifier *a)
 {
     for (size_t i = 0; i < a->leases->anonymous.count; i++) {
         const struct exchange *x = a->leases->anonymous.items[i].by;

@@ -53,34 +53,34 @@ struct lease_book {
 
 /* leases.c */
 int64_t lease_ttl_ns(int64_t ttl);
-struct lease *lease_of(struct audit *a, int64_t id);
+struct lease *lease_of(struct verifier *a, int64_t id);
 /* True if the ID was granted once. */
-bool lease_is_unique(struct audit *a, int64_t id);
-bool lease_may_exist(struct audit *a, int64_t id, struct span span);
-bool lease_may_be_absent(struct audit *a, int64_t id, struct span span);
+bool lease_is_unique(struct verifier *a, int64_t id);
+bool lease_may_exist(struct verifier *a, int64_t id, struct span span);
+bool lease_may_be_absent(struct verifier *a, int64_t id, struct span span);
 /* True if the lease may have ended after the revision `after`, up to `until`. */
-bool lease_may_delete(struct audit *a, int64_t id, int64_t after, int64_t until);
+bool lease_may_delete(struct verifier *a, int64_t id, int64_t after, int64_t until);
 
 /* These take the answer of `x` as a fact, and fail if it is impossible. */
-void lease_exists(struct audit *a, const struct exchange *x, int64_t id, struct span span);
-void lease_is_absent(struct audit *a, const struct exchange *x, int64_t id, struct span span);
+void lease_exists(struct verifier *a, const struct exchange *x, int64_t id, struct span span);
+void lease_is_absent(struct verifier *a, const struct exchange *x, int64_t id, struct span span);
 /* The same for all leases whose IDs are not in the map. To be called in the order of the calls. */
-void lease_others_are_absent(struct audit *a, const struct exchange *x, const struct map *ids,
+void lease_others_are_absent(struct verifier *a, const struct exchange *x, const struct map *ids,
                              struct span span);
 /* Does nothing for the ID 0. */
-void lease_has_key(struct audit *a, const struct exchange *x, int64_t id, int64_t revision,
+void lease_has_key(struct verifier *a, const struct exchange *x, int64_t id, int64_t revision,
                    struct span span);
 /* The end of the lease has made one of these revisions. */
-void lease_deleted_key(struct audit *a, const struct exchange *x, int64_t id, int64_t first,
+void lease_deleted_key(struct verifier *a, const struct exchange *x, int64_t id, int64_t first,
                        int64_t last);
 /* Fails because a key is gone at this gap, where its lease cannot have ended. */
-void lease_fail_key_gone(struct audit *a, const struct exchange *x, const struct model_version *v,
-                         int64_t gap);
+void lease_fail_key_gone(struct verifier *a, const struct exchange *x,
+                         const struct model_version *v, int64_t gap);
 /* Adds the ends of leases to the possible causes of revisions. */
-void lease_book_add_causes(struct audit *a);
+void lease_book_add_causes(struct verifier *a);
 
 /* lease_calls.c */
-void lease_book_fill(struct audit *a);
-void audit_lease_calls(struct audit *a);
+void lease_book_fill(struct verifier *a);
+void verifier_lease_calls(struct verifier *a);
 
 #endif

@@ -24,13 +24,13 @@ struct victories {
     size_t cap;
 };
 
-static void campaign_won(struct audit *a, const struct exchange *x, const struct unpacked *u)
+static void campaign_won(struct verifier *a, const struct exchange *x, const struct unpacked *u)
 {
     const V3electionpb__CampaignRequest *request = u->request;
     const V3electionpb__LeaderKey *got = ((V3electionpb__CampaignResponse *)u->response)->leader;
     if (got == NULL || got->rev < 2 || got->rev > x->revision) {
-        audit_fail(a, RULE_WRONG_FIELD, x, NULL,
-                   "the leader's key has no possible create revision");
+        verifier_fail(a, RULE_WRONG_FIELD, x, NULL,
+                      "the leader's key has no possible create revision");
         return;
     }
     V3electionpb__LeaderKey expected = *got;
@@ -39,7 +39,7 @@ static void campaign_won(struct audit *a, const struct exchange *x, const struct
     expected.lease = request->lease;
     const char *difference = fields_difference(a->scratch, &expected, got);
     if (difference != NULL) {
-        audit_fail(a, RULE_WRONG_FIELD, x, NULL, "leader.%s", difference);
+        verifier_fail(a, RULE_WRONG_FIELD, x, NULL, "leader.%s", difference);
         return;
     }
     Mvccpb__KeyValue *kv = model_message(a->scratch, &mvccpb__key_value__descriptor);
@@ -49,7 +49,7 @@ static void campaign_won(struct audit *a, const struct exchange *x, const struct
     key_shown(a, x, kv, OPEN_VALUE | OPEN_LEASE, got->rev);
 }
 
-void audit_lock_granted(struct audit *a, const struct exchange *x, const struct unpacked *u)
+void verifier_lock_granted(struct verifier *a, const struct exchange *x, const struct unpacked *u)
 {
     const Etcdserverpb__PutRequest *put = u->op->request_put;
     struct model_key *key = model_key(&a->model, pb_slice(put->key));
@@ -57,7 +57,8 @@ void audit_lock_granted(struct audit *a, const struct exchange *x, const struct 
         campaign_won(a, x, u);
     } else if (put->lease == 0 ||
                !slice_eq(pb_slice(((V3lockpb__LockResponse *)u->response)->key), key->name)) {
-        audit_fail(a, RULE_WRONG_FIELD, x, NULL, "the key of a lock is not its name and its lease");
+        verifier_fail(a, RULE_WRONG_FIELD, x, NULL,
+                      "the key of a lock is not its name and its lease");
     } else if (version_at(key, x->revision) == NULL && key_doubt(a, key, x->revision) != 0) {
         const struct pending_list *puts = &key_of(key)->pending->puts;
         struct version *v =
@@ -71,21 +72,21 @@ void audit_lock_granted(struct audit *a, const struct exchange *x, const struct 
     }
 }
 
-static bool may_exist(struct audit *a, const struct victory *won, int64_t revision)
+static bool may_exist(struct verifier *a, const struct victory *won, int64_t revision)
 {
     const struct version *v = version_at(won->key, revision);
     if (key_doubt(a, won->key, revision) & MAY_BE_PUT) {
         return true;
     }
     return v != NULL && (v->base.lease == 0 || v->open & OPEN_LEASE ||
-                         lease_may_exist(a, v->base.lease, audit_span_of_revision(a, revision)));
+                         lease_may_exist(a, v->base.lease, verifier_span_of_revision(a, revision)));
 }
 
 /* If a Lock that has won without its key has waited for all older keys, returns the last revision
  * at which it may have had the key; otherwise 0. */
-static int64_t waited_until(struct audit *a, const struct victory *won, int64_t first)
+static int64_t waited_until(struct verifier *a, const struct victory *won, int64_t first)
 {
-    int64_t before = audit_floor(a, won->by->call->sent_order);
+    int64_t before = verifier_floor(a, won->by->call->sent_order);
     int64_t last = first;
     bool waited = false;
     while (last >= before && !may_exist(a, won, last)) {
@@ -106,7 +107,7 @@ static int64_t waited_until(struct audit *a, const struct victory *won, int64_t 
 
 /* True if a Lock may have found the key of an earlier call that its client had just given up. The
  * member of that call deletes the key, while the later call waits with it. */
-static bool may_have_lost_old_key(struct audit *a, const struct victory *won)
+static bool may_have_lost_old_key(struct verifier *a, const struct victory *won)
 {
     const struct call *call = won->by->call;
     if (a->facts->incidents == NULL || call->method != METHOD_LOCK) {
@@ -132,7 +133,7 @@ static bool may_have_lost_old_key(struct audit *a, const struct victory *won)
 
 /* Adds a victory at the last revision from `first` on at which its key may exist. Older keys only
  * become fewer, so the key was the oldest one then if it ever was. */
-static void add(struct audit *a, struct victories *all, struct victory won, int64_t first)
+static void add(struct verifier *a, struct victories *all, struct victory won, int64_t first)
 {
     /* All these requests begin with the name. */
     const V3electionpb__LeaderRequest *request = call_request(won.by->call, a->scratch);
@@ -147,46 +148,46 @@ static void add(struct audit *a, struct victories *all, struct victory won, int6
         }
     }
     if (may_have_lost_old_key(a, &won) &&
-        known_lost_key(a, won.by, won.key->name, audit_floor(a, won.by->call->sent_order))) {
+        known_lost_key(a, won.by, won.key->name, verifier_floor(a, won.by->call->sent_order))) {
         return;
     }
-    audit_held(a, RULE_LOCK_WITHOUT_KEY);
-    audit_held(a, RULE_TWO_HOLDERS);
+    verifier_held(a, RULE_LOCK_WITHOUT_KEY);
+    verifier_held(a, RULE_TWO_HOLDERS);
     if (won.revision < first || !model_covers(won.rivals, won.key->name)) {
-        audit_fail(a, RULE_LOCK_WITHOUT_KEY, won.by, NULL,
-                   "%s has won, but at revision %lld it was deleted or its lease had ended",
-                   audit_key(a, won.key->name), (long long)first);
+        verifier_fail(a, RULE_LOCK_WITHOUT_KEY, won.by, NULL,
+                      "%s has won, but at revision %lld it was deleted or its lease had ended",
+                      verifier_key(a, won.key->name), (long long)first);
     }
     *ARRAY_PUSH(a->mem, *all) = won;
 }
 
-static void add_claim(struct audit *a, struct victories *all, const struct exchange *x)
+static void add_claim(struct verifier *a, struct victories *all, const struct exchange *x)
 {
     struct unpacked u;
-    audit_unpack(a, x, &u);
+    verifier_unpack(a, x, &u);
     struct victory won = {
         .by = x, .key = model_key(&a->model, model_op_range(u.op).key), .revision = x->revision};
     const struct version *v = version_at(won.key, x->revision);
     if (x->call->method == METHOD_CAMPAIGN) {
         /* The header is that of the put, before the wait. */
         won.created = ((V3electionpb__CampaignResponse *)u.response)->leader->rev;
-        won.revision = audit_ceiling(a, x->call->end_order);
+        won.revision = verifier_ceiling(a, x->call->end_order);
     } else if (v != NULL && !(v->open & OPEN_ORIGIN)) {
         won.created = v->base.create;
     } else if (v != NULL && v->open & OPEN_REVISION && !a->other_writers) {
         const struct exchange *first = key_of(won.key)->pending->puts.items[0].call->by;
-        won.created = audit_floor(a, first->call->sent_order) + 1;
+        won.created = verifier_floor(a, first->call->sent_order) + 1;
     }
     add(a, all, won, x->revision);
 }
 
-static void add_leader(struct audit *a, struct victories *all, const struct exchange *x,
+static void add_leader(struct verifier *a, struct victories *all, const struct exchange *x,
                        const V3electionpb__LeaderResponse *response)
 {
     const Mvccpb__KeyValue *kv = response->kv;
     int64_t last = response->header->revision;
     if (kv == NULL || kv->mod_revision < 2 || kv->mod_revision > last) {
-        audit_fail(a, RULE_WRONG_FIELD, x, NULL, "the leader's key has no possible revision");
+        verifier_fail(a, RULE_WRONG_FIELD, x, NULL, "the leader's key has no possible revision");
         return;
     }
     /* An observer may get a value that was replaced before the response was sent. */
@@ -200,26 +201,27 @@ static void add_leader(struct audit *a, struct victories *all, const struct exch
 
 /* An observer gets the leaders in their order, and each value that a leader proclaims, once. After
  * a compaction the member may have to read the present value instead. */
-static void check_succession(struct audit *a, const struct exchange *x,
+static void check_succession(struct verifier *a, const struct exchange *x,
                              const Mvccpb__KeyValue *last, const Mvccpb__KeyValue *kv,
                              uint32_t order)
 {
     if (kv->create_revision < last->create_revision) {
-        audit_fail(a, RULE_WATCH_ORDER, x, NULL, "an observer saw a leader after its successor");
+        verifier_fail(a, RULE_WATCH_ORDER, x, NULL, "an observer saw a leader after its successor");
     } else if (kv->create_revision == last->create_revision && kv->version != last->version + 1 &&
                slice_eq(pb_slice(kv->key), pb_slice(last->key)) &&
                (kv->version < last->version ||
-                audit_compacted(a, audit_span_between(a, 0, order), true) <= last->mod_revision)) {
-        audit_fail(a, kv->version > last->version ? RULE_WATCH_MISSING : RULE_WATCH_ORDER, x, NULL,
-                   "an observer got version %lld of %s after %lld", (long long)kv->version,
-                   audit_key(a, pb_slice(kv->key)), (long long)last->version);
+                verifier_compacted(a, verifier_span_between(a, 0, order), true) <=
+                    last->mod_revision)) {
+        verifier_fail(a, kv->version > last->version ? RULE_WATCH_MISSING : RULE_WATCH_ORDER, x,
+                      NULL, "an observer got version %lld of %s after %lld", (long long)kv->version,
+                      verifier_key(a, pb_slice(kv->key)), (long long)last->version);
     }
 }
 
-static void add_observations(struct audit *a, struct victories *all, const struct exchange *x)
+static void add_observations(struct verifier *a, struct victories *all, const struct exchange *x)
 {
     for (const struct call_message *m, *last = NULL;
-         !a->stopped && (m = audit_message(a, x, last)) != NULL; last = m) {
+         !a->stopped && (m = verifier_message(a, x, last)) != NULL; last = m) {
         arena_empty(&a->arena);
         const V3electionpb__LeaderResponse *response = call_message_unpack(a->log, m, a->scratch);
         add_leader(a, all, x, response);
@@ -249,16 +251,17 @@ struct rival {
 ORDER_BY(by_revision, struct rival, it->version->base.revision)
 
 /* True if a Campaign has lost its key, and the rival may have been gone before the answer. */
-static bool has_outwaited(struct audit *a, const struct victory *won, const struct version *rival)
+static bool has_outwaited(struct verifier *a, const struct victory *won,
+                          const struct version *rival)
 {
-    int64_t last = audit_ceiling(a, won->by->call->end_order);
+    int64_t last = verifier_ceiling(a, won->by->call->end_order);
     return won->ended && won->by->call->method == METHOD_CAMPAIGN &&
            (version_at(rival->base.key, last) != rival ||
             key_doubt(a, rival->base.key, last) & MAY_BE_GONE);
 }
 
 /* Returns false if the rival may be gone, and so concerns no later victory either. */
-static bool check_rival(struct audit *a, const struct victory *won, struct rival *rival)
+static bool check_rival(struct verifier *a, const struct victory *won, struct rival *rival)
 {
     const struct version *v = rival->version;
     if (version_at(v->base.key, won->revision) != v ||
@@ -272,18 +275,18 @@ static bool check_rival(struct audit *a, const struct victory *won, struct rival
     } else if ((created < won->created || (locks && rival->holder != NULL)) &&
                !(has_outwaited(a, won, v) &&
                  known_lost_key(a, won->by, won->key->name, won->revision))) {
-        const char *winner = audit_key(a, won->key->name); /* the page begins with its key */
-        audit_fail(a, won->ended ? RULE_LOCK_WITHOUT_KEY : RULE_TWO_HOLDERS, won->by,
-                   rival->holder != NULL ? rival->holder : writer_of(a, created),
-                   "%s has won, though the older key %s existed at revision %lld%s", winner,
-                   audit_key(a, v->base.key->name), (long long)won->revision,
-                   won->ended ? ", after which the winner's key was gone" : "");
+        const char *winner = verifier_key(a, won->key->name); /* the page begins with its key */
+        verifier_fail(a, won->ended ? RULE_LOCK_WITHOUT_KEY : RULE_TWO_HOLDERS, won->by,
+                      rival->holder != NULL ? rival->holder : writer_of(a, created),
+                      "%s has won, though the older key %s existed at revision %lld%s", winner,
+                      verifier_key(a, v->base.key->name), (long long)won->revision,
+                      won->ended ? ", after which the winner's key was gone" : "");
     }
     return true;
 }
 
 /* Checks the victories of one name, and returns their number. */
-static size_t check_name(struct audit *a, const struct victory *won, size_t most)
+static size_t check_name(struct verifier *a, const struct victory *won, size_t most)
 {
     ARRAY(struct rival) puts = {0};
     MODEL_EACH (key, &a->model, won->rivals) {
@@ -309,10 +312,10 @@ static size_t check_name(struct audit *a, const struct victory *won, size_t most
     return i;
 }
 
-void audit_locks(struct audit *a)
+void verifier_locks(struct verifier *a)
 {
     struct victories all = {0};
-    AUDIT_EACH (x, a) {
+    VERIFIER_EACH (x, a) {
         if (x->outcome == OUTCOME_OK && is_claim(x) && !x->inherited) {
             add_claim(a, &all, x);
         } else if (x->outcome == OUTCOME_OK && x->call->method == METHOD_LEADER) {

@@ -11,7 +11,7 @@ struct hash_seen {
     uint32_t hash;
 };
 
-static bool follows_compaction_at_zero(const struct audit *a, const struct exchange *x)
+static bool follows_compaction_at_zero(const struct verifier *a, const struct exchange *x)
 {
     bool follows = false;
     for (size_t i = 0; i < a->compactions.count; i++) {
@@ -22,7 +22,7 @@ static bool follows_compaction_at_zero(const struct audit *a, const struct excha
 }
 
 /* All members have the same hash for the same kept revisions. */
-static void check_hash(struct audit *a, const struct exchange *x, const struct unpacked *u,
+static void check_hash(struct verifier *a, const struct exchange *x, const struct unpacked *u,
                        struct map *hashes)
 {
     const Etcdserverpb__HashKVResponse *response = u->response;
@@ -36,11 +36,11 @@ static void check_hash(struct audit *a, const struct exchange *x, const struct u
     revision = revision != 0 ? revision : x->revision;
     /* etcd 3.5 remembers the hash that it had when it compacted at a revision. */
     bool remembered = a->facts->etcd && compacted < revision &&
-                      audit_may_be_compacted_at(a, revision, x->call->end_order);
-    if ((compacted < audit_compacted(a, audit_span(a, x), false) && !remembered) ||
+                      verifier_may_be_compacted_at(a, revision, x->call->end_order);
+    if ((compacted < verifier_compacted(a, verifier_span(a, x), false) && !remembered) ||
         (revision > 0 && revision < compacted) || revision > x->revision ||
-        compacted > audit_compacted(a, audit_span(a, x), true)) {
-        audit_fail(a, RULE_WRONG_FIELD, x, NULL, "the member cannot have had these revisions");
+        compacted > verifier_compacted(a, verifier_span(a, x), true)) {
+        verifier_fail(a, RULE_WRONG_FIELD, x, NULL, "the member cannot have had these revisions");
     }
     struct hash_seen *seen = mem_alloc(a->mem, sizeof(*seen));
     *seen = (struct hash_seen){x, response->hash};
@@ -48,17 +48,17 @@ static void check_hash(struct audit *a, const struct exchange *x, const struct u
         map_put(hashes, hash64_mix(hash64_mix(0, (uint64_t)revision), (uint64_t)compacted), seen);
     /* The hash of etcd changes while it removes compacted revisions. */
     if (seen == NULL ||
-        !audit_needs(a, RULE_WRONG_HASH, NEEDS_COMPARABLE, !a->facts->etcd || compacted <= 0)) {
+        !verifier_needs(a, RULE_WRONG_HASH, NEEDS_COMPARABLE, !a->facts->etcd || compacted <= 0)) {
         return;
     }
-    audit_held(a, RULE_WRONG_HASH);
+    verifier_held(a, RULE_WRONG_HASH);
     if (seen->hash != response->hash) {
-        audit_fail(a, RULE_WRONG_HASH, x, seen->by, "two hashes of revision %lld differ",
-                   (long long)revision);
+        verifier_fail(a, RULE_WRONG_HASH, x, seen->by, "two hashes of revision %lld differ",
+                      (long long)revision);
     }
 }
 
-static void check_status(struct audit *a, const struct exchange *x,
+static void check_status(struct verifier *a, const struct exchange *x,
                          const Etcdserverpb__StatusResponse *status, struct map *variants)
 {
     bool says_no_leader = false;
@@ -68,7 +68,7 @@ static void check_status(struct audit *a, const struct exchange *x,
         bool is_alarm = strstr(status->errors[i], "alarm:") != NULL ||
                         slice_starts_with(slice_str(status->errors[i]), "memberID:");
         if (!is_alarm && (i > 0 || !says_no_leader)) {
-            audit_fail(a, RULE_WRONG_FIELD, x, NULL, "an error of the status is no alarm");
+            verifier_fail(a, RULE_WRONG_FIELD, x, NULL, "an error of the status is no alarm");
         }
     }
     /* etcd reads the fields at different moments. */
@@ -76,15 +76,16 @@ static void check_status(struct audit *a, const struct exchange *x,
                                   status->raftappliedindex <= status->raftindex &&
                                   status->raftterm == status->header->raft_term);
     if (!fit || status->dbsize <= 0 || says_no_leader != (status->leader == 0)) {
-        audit_fail(a, RULE_WRONG_FIELD, x, NULL, "the fields of the status contradict each other");
+        verifier_fail(a, RULE_WRONG_FIELD, x, NULL,
+                      "the fields of the status contradict each other");
     }
-    audit_variant(a, variants, x, x->member, "version", status->version,
-                  audit_starts(a, x->member));
+    verifier_variant(a, variants, x, x->member, "version", status->version,
+                     verifier_starts(a, x->member));
 }
 
 /* A complete backup ends with the SHA-256 of all bytes before. `remaining_bytes` does not count the
  * hash, and is 0 if the member does not know the size. */
-static void check_snapshot(struct audit *a, const struct exchange *x)
+static void check_snapshot(struct verifier *a, const struct exchange *x)
 {
     struct buf tail = {.mem = a->mem};
     struct sha256_ctx sha;
@@ -93,7 +94,7 @@ static void check_snapshot(struct audit *a, const struct exchange *x)
     uint64_t announced = 0;
     bool agree = true;
     sha256_init(&sha);
-    for (const struct call_message *m = NULL; (m = audit_message(a, x, m)) != NULL;) {
+    for (const struct call_message *m = NULL; (m = verifier_message(a, x, m)) != NULL;) {
         arena_empty(&a->arena);
         const Etcdserverpb__SnapshotResponse *part = call_message_unpack(a->log, m, a->scratch);
         size += part->blob.len;
@@ -108,33 +109,33 @@ static void check_snapshot(struct audit *a, const struct exchange *x)
         }
     }
     sha256_digest(&sha, sizeof(digest), digest);
-    audit_held(a, RULE_WRONG_HASH);
+    verifier_held(a, RULE_WRONG_HASH);
     if (!slice_eq(buf_slice(&tail), slice_of(digest, sizeof(digest)))) {
-        audit_fail(a, RULE_WRONG_HASH, x, NULL,
-                   "the backup does not end with the checksum of its bytes");
+        verifier_fail(a, RULE_WRONG_HASH, x, NULL,
+                      "the backup does not end with the checksum of its bytes");
     } else if (!agree || (announced != 0 && announced + sizeof(digest) != size)) {
-        audit_fail(a, RULE_WRONG_FIELD, x, NULL,
-                   "remaining_bytes does not fit the size of the backup");
+        verifier_fail(a, RULE_WRONG_FIELD, x, NULL,
+                      "remaining_bytes does not fit the size of the backup");
     }
     buf_fini(&tail);
 }
 
-void audit_maintenance(struct audit *a)
+void verifier_maintenance(struct verifier *a)
 {
     struct map hashes;
     struct map variants;
     struct unpacked u;
     map_init(&hashes, a->mem);
     map_init(&variants, a->mem);
-    AUDIT_EACH (x, a) {
+    VERIFIER_EACH (x, a) {
         enum call_method method = x->call->method;
         if (method == METHOD_SNAPSHOT && x->call->end == CALL_END_OK && a->epoch == 0) {
             check_snapshot(a, x);
         } else if (x->outcome == OUTCOME_OK && method == METHOD_HASH_KV) {
-            audit_unpack(a, x, &u);
+            verifier_unpack(a, x, &u);
             check_hash(a, x, &u, &hashes);
         } else if (x->outcome == OUTCOME_OK && method == METHOD_STATUS) {
-            audit_unpack(a, x, &u);
+            verifier_unpack(a, x, &u);
             check_status(a, x, u.response, &variants);
         }
     }

@@ -5,7 +5,7 @@
 #include "audit.h"
 
 struct lists {
-    struct audit *audit;
+    struct verifier *verifier;
     struct map variants;
     ARRAY(const Etcdserverpb__MemberUpdateRequest *) updates; /* all that were sent */
 };
@@ -25,7 +25,7 @@ static const Etcdserverpb__Member *find(struct member_list list, uint64_t id)
     return NULL;
 }
 
-static const char *joined(struct audit *a, char *const *urls, size_t count)
+static const char *joined(struct verifier *a, char *const *urls, size_t count)
 {
     struct buf text = {.mem = a->scratch};
     for (size_t i = 0; i < count; i++) {
@@ -60,8 +60,8 @@ static bool share_url(const Etcdserverpb__Member *a, const Etcdserverpb__Member 
 
 static void check_member(struct lists *l, const struct exchange *x, const Etcdserverpb__Member *m)
 {
-    struct audit *a = l->audit;
-    size_t starts = audit_starts(a, m->id);
+    struct verifier *a = l->verifier;
+    size_t starts = verifier_starts(a, m->id);
     bool updated = a->other_writers;
     for (size_t i = 0; i < l->updates.count; i++) {
         const Etcdserverpb__MemberUpdateRequest *update = l->updates.items[i];
@@ -69,24 +69,24 @@ static void check_member(struct lists *l, const struct exchange *x, const Etcdse
             updated || (update->id == m->id && has_urls(m, update->peerurls, update->n_peerurls));
     }
     if (m->id == 0 || m->n_peerurls == 0 || (m->autopromote && !m->islearner)) {
-        audit_fail(a, RULE_WRONG_FIELD, x, NULL,
-                   "a member has no ID or no peer URL, or is a voter with autoPromote");
+        verifier_fail(a, RULE_WRONG_FIELD, x, NULL,
+                      "a member has no ID or no peer URL, or is a voter with autoPromote");
     }
     if (!updated) {
-        audit_variant(a, &l->variants, x, m->id, "peer URLs", joined(a, m->peerurls, m->n_peerurls),
-                      1);
+        verifier_variant(a, &l->variants, x, m->id, "peer URLs",
+                         joined(a, m->peerurls, m->n_peerurls), 1);
     }
     if (m->islearner) {
-        audit_variant(a, &l->variants, x, m->id, "autoPromote", m->autopromote ? "true" : "false",
-                      1);
+        verifier_variant(a, &l->variants, x, m->id, "autoPromote",
+                         m->autopromote ? "true" : "false", 1);
     }
     /* Until a member has published both, it has no name, or one that the others have given it. */
     if (*m->name != '\0' && m->n_clienturls > 0) {
-        audit_variant(a, &l->variants, x, m->id, "name", m->name, starts);
+        verifier_variant(a, &l->variants, x, m->id, "name", m->name, starts);
     }
     if (m->n_clienturls > 0) {
-        audit_variant(a, &l->variants, x, m->id, "client URLs",
-                      joined(a, m->clienturls, m->n_clienturls), starts);
+        verifier_variant(a, &l->variants, x, m->id, "client URLs",
+                         joined(a, m->clienturls, m->n_clienturls), starts);
     }
 }
 
@@ -143,31 +143,31 @@ static struct member_list list_of(const struct exchange *x, const void *response
                : (struct member_list){other->members, other->n_members};
 }
 
-void audit_members(struct audit *a)
+void verifier_members(struct verifier *a)
 {
-    struct lists l = {.audit = a};
+    struct lists l = {.verifier = a};
     struct unpacked u;
     map_init(&l.variants, a->mem);
-    AUDIT_EACH (x, a) {
+    VERIFIER_EACH (x, a) {
         if (x->call->method == METHOD_MEMBER_UPDATE && x->call->sent_order != CALL_NONE) {
             *ARRAY_PUSH(a->mem, l.updates) = call_request(x->call, a->mem);
         }
     }
-    AUDIT_EACH (x, a) {
+    VERIFIER_EACH (x, a) {
         enum call_method method = x->call->method;
         if (x->outcome != OUTCOME_OK || method < METHOD_MEMBER_ADD ||
             method > METHOD_MEMBER_PROMOTE) {
             continue;
         }
-        audit_unpack(a, x, &u);
+        verifier_unpack(a, x, &u);
         struct member_list list = list_of(x, u.response);
         const char *mistake = mistake_of(x, &u, list);
         if (mistake != NULL) {
-            audit_fail(a, RULE_WRONG_FIELD, x, NULL, "%s", mistake);
+            verifier_fail(a, RULE_WRONG_FIELD, x, NULL, "%s", mistake);
         } else if (method == METHOD_MEMBER_ADD) {
             const Etcdserverpb__Member *m = ((Etcdserverpb__MemberAddResponse *)u.response)->member;
-            audit_variant(a, &l.variants, x, m->id, "peer URLs",
-                          joined(a, m->peerurls, m->n_peerurls), 1);
+            verifier_variant(a, &l.variants, x, m->id, "peer URLs",
+                             joined(a, m->peerurls, m->n_peerurls), 1);
             check_member(&l, x, m);
         }
         for (size_t i = 0; i < list.count; i++) {

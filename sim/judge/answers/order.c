@@ -7,7 +7,7 @@
 /* Limits the memory for the revisions of calls that the log lacks. */
 #define OTHER_REVISIONS_MAX 30000000
 
-static void add_revisions(struct audit *a, int64_t last)
+static void add_revisions(struct verifier *a, int64_t last)
 {
     while ((int64_t)a->revisions.count <= last) {
         *ARRAY_PUSH(a->model.history, a->revisions) =
@@ -29,7 +29,7 @@ static bool is_made_by_proxy(const struct exchange *x, const Etcdserverpb__Respo
     return x->call->route->proxied && x->call->method == METHOD_WATCH && header->cluster_id == 0;
 }
 
-static const char *header_mistake(struct audit *a, const struct exchange *x,
+static const char *header_mistake(struct verifier *a, const struct exchange *x,
                                   const Etcdserverpb__ResponseHeader *header)
 {
     enum call_method method = x->call->method;
@@ -57,13 +57,13 @@ static const char *header_mistake(struct audit *a, const struct exchange *x,
     return NULL;
 }
 
-void audit_header(struct audit *a, struct exchange *x, const Etcdserverpb__ResponseHeader *header,
-                  uint32_t order)
+void verifier_header(struct verifier *a, struct exchange *x,
+                     const Etcdserverpb__ResponseHeader *header, uint32_t order)
 {
-    audit_held(a, RULE_WRONG_HEADER);
+    verifier_held(a, RULE_WRONG_HEADER);
     const char *mistake = header_mistake(a, x, header);
     if (mistake != NULL) {
-        audit_fail(a, RULE_WRONG_HEADER, x, NULL, "the header of an answer %s", mistake);
+        verifier_fail(a, RULE_WRONG_HEADER, x, NULL, "the header of an answer %s", mistake);
         return;
     }
     if (is_made_by_proxy(x, header)) {
@@ -71,8 +71,9 @@ void audit_header(struct audit *a, struct exchange *x, const Etcdserverpb__Respo
     }
     int64_t beyond = header->revision - 1 - REVISIONS_PER_CALL * (int64_t)a->log->calls.count;
     if (beyond > 0 && !a->other_writers) {
-        audit_fail(a, RULE_PHANTOM, x, NULL, "all requests together cannot have made revision %lld",
-                   (long long)header->revision);
+        verifier_fail(a, RULE_PHANTOM, x, NULL,
+                      "all requests together cannot have made revision %lld",
+                      (long long)header->revision);
         return;
     }
     if (beyond > OTHER_REVISIONS_MAX) {
@@ -91,7 +92,7 @@ void audit_header(struct audit *a, struct exchange *x, const Etcdserverpb__Respo
 }
 
 /* Returns the last revision whose time `seen` or `not_before` is before `order`. */
-static int64_t last_before(const struct audit *a, uint32_t order, bool seen)
+static int64_t last_before(const struct verifier *a, uint32_t order, bool seen)
 {
     const struct revision *r = revision_at(a, 2);
     size_t at;
@@ -99,18 +100,18 @@ static int64_t last_before(const struct audit *a, uint32_t order, bool seen)
     return 1 + (int64_t)at;
 }
 
-int64_t audit_floor(const struct audit *a, uint32_t order)
+int64_t verifier_floor(const struct verifier *a, uint32_t order)
 {
     return last_before(a, order, true);
 }
 
-int64_t audit_ceiling(const struct audit *a, uint32_t order)
+int64_t verifier_ceiling(const struct verifier *a, uint32_t order)
 {
     return last_before(a, order, false);
 }
 
 /* Narrows the times of a span by its places. */
-static struct span narrowed(const struct audit *a, struct span span)
+static struct span narrowed(const struct verifier *a, struct span span)
 {
     uint32_t from = revision_at(a, span.low / 2)->not_before;
     uint32_t to = revision_at(a, (span.high + 1) / 2)->seen;
@@ -119,29 +120,30 @@ static struct span narrowed(const struct audit *a, struct span span)
     return span;
 }
 
-struct span audit_span_of_revision(const struct audit *a, int64_t revision)
+struct span verifier_span_of_revision(const struct verifier *a, int64_t revision)
 {
     return narrowed(a, (struct span){0, CALL_NONE, 2 * revision, 2 * revision});
 }
 
-struct span audit_span_between(const struct audit *a, uint32_t from, uint32_t to)
+struct span verifier_span_between(const struct verifier *a, uint32_t from, uint32_t to)
 {
-    return (struct span){from, to, 2 * audit_floor(a, from) + 1, 2 * audit_ceiling(a, to) + 1};
+    return (struct span){from, to, 2 * verifier_floor(a, from) + 1,
+                         2 * verifier_ceiling(a, to) + 1};
 }
 
-struct span audit_span(const struct audit *a, const struct exchange *x)
+struct span verifier_span(const struct verifier *a, const struct exchange *x)
 {
     int64_t place = 2 * (int64_t)x->revision;
     struct span span = {x->call->sent_order, x->call->end_order, place + 1, place + 1};
     if (x->outcome != OUTCOME_OK || x->revision == 0) {
-        span =
-            audit_span_between(a, span.from, x->outcome == OUTCOME_UNKNOWN ? CALL_NONE : span.to);
+        span = verifier_span_between(a, span.from,
+                                     x->outcome == OUTCOME_UNKNOWN ? CALL_NONE : span.to);
     } else if (x->role == ROLE_WRITER) {
         span.low = span.high = place;
     } else if (x->role == ROLE_REMOVER) {
         span.low = place;
     } else if (x->role == ROLE_BOUNDED) {
-        span.low = 2 * audit_floor(a, span.from) + 1;
+        span.low = 2 * verifier_floor(a, span.from) + 1;
     }
     if (x->role == ROLE_LOCAL) {
         span.from = 0;
@@ -150,14 +152,14 @@ struct span audit_span(const struct audit *a, const struct exchange *x)
     return narrowed(a, span);
 }
 
-uint32_t audit_order_at(const struct audit *a, int64_t time_ns)
+uint32_t verifier_order_at(const struct verifier *a, int64_t time_ns)
 {
     size_t at;
     BISECT(at, a->orders - 1, a->time_at[at + 1] <= time_ns);
     return (uint32_t)at;
 }
 
-const struct answers_calm *audit_calm_at(const struct audit *a, int64_t time_ns)
+const struct answers_calm *verifier_calm_at(const struct verifier *a, int64_t time_ns)
 {
     size_t at;
     BISECT(at, a->facts->calm_count, a->facts->calms[at].from_ns <= time_ns);
@@ -165,8 +167,8 @@ const struct answers_calm *audit_calm_at(const struct audit *a, int64_t time_ns)
     return calm != NULL && calm->everywhere && time_ns < calm->to_ns ? calm : NULL;
 }
 
-const struct answers_calm *audit_calm_of(const struct audit *a, const struct exchange *x,
-                                         int64_t time_ns)
+const struct answers_calm *verifier_calm_of(const struct verifier *a, const struct exchange *x,
+                                            int64_t time_ns)
 {
     const struct answers_facts *facts = a->facts;
     /* etcdctl may be paused or cut off, which no calm accounts for. */
@@ -174,7 +176,7 @@ const struct answers_calm *audit_calm_of(const struct audit *a, const struct exc
     const struct answers_calm *calm =
         time_ns < x->call->resumed_ns || facts->without_deadlines || takes_faults
             ? NULL
-            : audit_calm_at(a, time_ns);
+            : verifier_calm_at(a, time_ns);
     if (calm != NULL && facts->epoch_count > 1 &&
         facts->epoch_of(facts->data, 0, x->call->route->endpoint, time_ns) != a->epoch) {
         return NULL; /* a call without a response is part of every epoch */
@@ -185,40 +187,42 @@ const struct answers_calm *audit_calm_of(const struct audit *a, const struct exc
                : NULL;
 }
 
-struct span audit_span_of_member(const struct audit *a, const struct exchange *x)
+struct span verifier_span_of_member(const struct verifier *a, const struct exchange *x)
 {
-    int64_t known_ns = x->call->sent_ns - audit_patience_ns(a);
-    const struct answers_calm *calm = audit_calm_at(a, known_ns);
-    struct span span = audit_span(a, x);
-    span.from = calm != NULL && x->call->end_ns <= calm->to_ns ? audit_order_at(a, known_ns) : 0;
-    span.low = span.from != 0 ? 2 * audit_floor(a, span.from) : 0;
+    int64_t known_ns = x->call->sent_ns - verifier_patience_ns(a);
+    const struct answers_calm *calm = verifier_calm_at(a, known_ns);
+    struct span span = verifier_span(a, x);
+    span.from = calm != NULL && x->call->end_ns <= calm->to_ns ? verifier_order_at(a, known_ns) : 0;
+    span.low = span.from != 0 ? 2 * verifier_floor(a, span.from) : 0;
     return span;
 }
 
-static void check_real_time(struct audit *a, const struct exchange *x)
+static void check_real_time(struct verifier *a, const struct exchange *x)
 {
     int64_t next = (int64_t)x->revision + (x->role != ROLE_WRITER);
-    audit_held(a, x->role == ROLE_WRITER ? RULE_REAL_TIME : RULE_STALE_READ);
+    verifier_held(a, x->role == ROLE_WRITER ? RULE_REAL_TIME : RULE_STALE_READ);
     if (revision_at(a, next)->seen > x->call->sent_order) {
         return;
     }
-    int64_t told = audit_floor(a, x->call->sent_order);
+    int64_t told = verifier_floor(a, x->call->sent_order);
     const struct exchange *witness = witness_of(a, told);
     if (x->role != ROLE_WRITER) {
         bool is_read = x->call->method == METHOD_RANGE || x->call->method == METHOD_TXN;
-        audit_fail(a, RULE_STALE_READ, x, witness,
-                   "%s%s saw revision %u, though %lld had been answered before it was called",
-                   is_read ? "a read" : "a call of ",
-                   is_read ? "" : call_method_name(x->call->method), x->revision, (long long)told);
+        verifier_fail(a, RULE_STALE_READ, x, witness,
+                      "%s%s saw revision %u, though %lld had been answered before it was called",
+                      is_read ? "a read" : "a call of ",
+                      is_read ? "" : call_method_name(x->call->method), x->revision,
+                      (long long)told);
     } else if (witness != NULL && is_kv(witness) && witness->role == ROLE_LOCAL) {
-        audit_fail(a, RULE_FUTURE_READ, witness, x,
-                   "a serializable read saw revision %lld, but the write of %u was called only "
-                   "after its answer",
-                   (long long)told, x->revision);
+        verifier_fail(a, RULE_FUTURE_READ, witness, x,
+                      "a serializable read saw revision %lld, but the write of %u was called only "
+                      "after its answer",
+                      (long long)told, x->revision);
     } else {
-        audit_fail(a, RULE_REAL_TIME, x, witness,
-                   "a write took revision %u, though %lld had been answered before it was called",
-                   x->revision, (long long)told);
+        verifier_fail(
+            a, RULE_REAL_TIME, x, witness,
+            "a write took revision %u, though %lld had been answered before it was called",
+            x->revision, (long long)told);
     }
 }
 
@@ -231,7 +235,7 @@ struct process {
 };
 
 /* Returns the process that has answered the call; NULL if the member started during the call. */
-static struct process *process_of(struct audit *a, struct map *members, const struct exchange *x,
+static struct process *process_of(struct verifier *a, struct map *members, const struct exchange *x,
                                   int64_t now_ns)
 {
     const struct answers_facts *facts = a->facts;
@@ -251,13 +255,13 @@ static struct process *process_of(struct audit *a, struct map *members, const st
         }
     }
     if (facts->start_count > 0 && p->started_ns == INT64_MIN) {
-        audit_fail(a, RULE_WRONG_HEADER, x, NULL, "no member with the ID %llx was started",
-                   (unsigned long long)x->member);
+        verifier_fail(a, RULE_WRONG_HEADER, x, NULL, "no member with the ID %llx was started",
+                      (unsigned long long)x->member);
     }
     return p->started_ns < x->call->sent_ns ? p : NULL;
 }
 
-static void check_members(struct audit *a)
+static void check_members(struct verifier *a)
 {
     struct map members;
     map_init(&members, a->mem);
@@ -277,21 +281,21 @@ static void check_members(struct audit *a)
         } else if (order != x->call->sent_order) {
             continue;
         } else if (x->revision != 0 && x->revision < revision) {
-            audit_fail(a, RULE_BACKWARDS, x, p->by_revision,
-                       "a member answered revision %u, and to a later request revision %u",
-                       revision, x->revision);
+            verifier_fail(a, RULE_BACKWARDS, x, p->by_revision,
+                          "a member answered revision %u, and to a later request revision %u",
+                          revision, x->revision);
         } else if (x->term < term) {
-            audit_fail(a, RULE_WRONG_HEADER, x, p->by_term,
-                       "a member answered in term %u, and to a later request in term %u", term,
-                       x->term);
+            verifier_fail(a, RULE_WRONG_HEADER, x, p->by_term,
+                          "a member answered in term %u, and to a later request in term %u", term,
+                          x->term);
         } else if (revision != 0) {
-            audit_held(a, RULE_BACKWARDS);
+            verifier_held(a, RULE_BACKWARDS);
             x->member_floor = revision;
         }
     }
 }
 
-static void place(struct audit *a, struct exchange *x)
+static void place(struct verifier *a, struct exchange *x)
 {
     struct revision *r = revision_at(a, x->revision);
     uint32_t index = (uint32_t)(x - a->exchanges);
@@ -299,13 +303,13 @@ static void place(struct audit *a, struct exchange *x)
         x->next = r->readers;
         r->readers = index;
         if (x->role == ROLE_LOCAL && is_kv(x)) {
-            audit_held(a, RULE_FUTURE_READ);
+            verifier_held(a, RULE_FUTURE_READ);
         }
     } else if (r->writer != CALL_NONE) {
-        audit_fail(a, RULE_SAME_REVISION, x, exchange_at(a, r->writer),
-                   "two writes have revision %u", x->revision);
+        verifier_fail(a, RULE_SAME_REVISION, x, exchange_at(a, r->writer),
+                      "two writes have revision %u", x->revision);
     } else {
-        audit_held(a, RULE_SAME_REVISION);
+        verifier_held(a, RULE_SAME_REVISION);
         r->writer = index;
     }
     /* A linearizable call that saw a revision precedes the next one. */
@@ -315,7 +319,7 @@ static void place(struct audit *a, struct exchange *x)
     }
 }
 
-void audit_order(struct audit *a)
+void verifier_order(struct verifier *a)
 {
     /* The revision of a bump exists, whether or not an answer shows it. */
     add_revisions(a, a->bumps.count > 0 ? a->bumps.items[0] : 1);
@@ -327,7 +331,7 @@ void audit_order(struct audit *a)
     for (int64_t i = a->newest; i >= 0; i--) {
         r[i].seen = r[i + 1].seen < r[i].seen ? r[i + 1].seen : r[i].seen;
     }
-    AUDIT_EACH (x, a) {
+    VERIFIER_EACH (x, a) {
         if (x->outcome == OUTCOME_OK) {
             x->role = known_stale_read(a, x) ? ROLE_LOCAL : x->role;
             place(a, x);
@@ -338,7 +342,7 @@ void audit_order(struct audit *a)
             r[i].not_before = r[i - 1].not_before;
         }
     }
-    AUDIT_EACH (x, a) {
+    VERIFIER_EACH (x, a) {
         if (x->outcome == OUTCOME_OK && x->role != ROLE_LOCAL) {
             check_real_time(a, x);
         }

@@ -2,7 +2,7 @@
 #include "base/hash.h"
 #include "keys.h"
 
-static struct pending_set *set_of(struct audit *a, struct model_range range)
+static struct pending_set *set_of(struct verifier *a, struct model_range range)
 {
     struct pendings *all = a->pendings;
     if (range.end.len == 0) {
@@ -30,7 +30,7 @@ static uint32_t sent(const struct pending_write *write)
     return write->call->by->call->sent_order;
 }
 
-static void add_write(struct audit *a, struct pending_list *list, struct pending_write write)
+static void add_write(struct verifier *a, struct pending_list *list, struct pending_write write)
 {
     struct pending_write *at = ARRAY_PUSH(a->mem, *list);
     for (; at > list->items && sent(at - 1) > sent(&write); at--) {
@@ -39,7 +39,7 @@ static void add_write(struct audit *a, struct pending_list *list, struct pending
     *at = write;
 }
 
-static struct pending_call *add_call(struct audit *a, const struct exchange *x)
+static struct pending_call *add_call(struct verifier *a, const struct exchange *x)
 {
     struct pending_call *call = mem_zalloc(a->mem, 1, sizeof(*call));
     *call = (struct pending_call){.by = x, .last = INT64_MAX};
@@ -49,7 +49,7 @@ static struct pending_call *add_call(struct audit *a, const struct exchange *x)
     return call;
 }
 
-struct pending_call *pendings_add(struct audit *a, const struct exchange *x,
+struct pending_call *pendings_add(struct verifier *a, const struct exchange *x,
                                   const struct model_steps *steps)
 {
     struct pending_call *call = NULL;
@@ -78,7 +78,7 @@ struct pending_call *pendings_add(struct audit *a, const struct exchange *x,
 
 /* A Lock or Campaign puts its key, and deletes it again if it fails. Without a lease and an answer,
  * only the beginning of the key is known. */
-static void index_claim(struct audit *a, const struct exchange *x, const struct unpacked *u)
+static void index_claim(struct verifier *a, const struct exchange *x, const struct unpacked *u)
 {
     struct model_range range = model_op_range(u->op);
     if (u->op->request_put->lease == 0) {
@@ -98,7 +98,7 @@ static void index_claim(struct audit *a, const struct exchange *x, const struct 
     }
 }
 
-void pendings_index(struct audit *a, const struct exchange *x, const struct unpacked *u)
+void pendings_index(struct verifier *a, const struct exchange *x, const struct unpacked *u)
 {
     for (size_t i = 0; i < u->steps.count; i++) {
         const Etcdserverpb__PutRequest *put = u->steps.items[i]->request_put;
@@ -116,20 +116,21 @@ void pendings_index(struct audit *a, const struct exchange *x, const struct unpa
     }
 }
 
-bool pending_fits(const struct audit *a, const struct pending_call *call, int64_t after,
+bool pending_fits(const struct verifier *a, const struct pending_call *call, int64_t after,
                   int64_t until)
 {
     const struct exchange *x = call->by;
     int64_t last = call->last < until ? call->last : until;
     if (x->outcome == OUTCOME_OK && revision_at(a, last)->not_before > x->call->end_order) {
-        last = audit_ceiling(a, x->call->end_order);
+        last = verifier_ceiling(a, x->call->end_order);
     }
     int64_t gap = revision_at(a, last)->last_gap;
     return !call->placed && gap > after && gap >= call->first &&
            x->call->sent_order < revision_at(a, gap)->seen;
 }
 
-const struct pending_set *pendings_of(const struct audit *a, struct model_key *key, size_t *cursor)
+const struct pending_set *pendings_of(const struct verifier *a, struct model_key *key,
+                                      size_t *cursor)
 {
     while (*cursor < a->pendings->ranges.count) {
         const struct pending_set *set = a->pendings->ranges.items[(*cursor)++];
@@ -141,7 +142,7 @@ const struct pending_set *pendings_of(const struct audit *a, struct model_key *k
 }
 
 /* Returns a call of the list that fits the gaps and is not `except`, or NULL. */
-static struct pending_call *find(const struct audit *a, const struct pending_list *list,
+static struct pending_call *find(const struct verifier *a, const struct pending_list *list,
                                  int64_t after, int64_t until, const struct pending_call *except)
 {
     for (size_t i = 0; i < list->count && sent(&list->items[i]) < revision_at(a, until)->seen;
@@ -153,8 +154,8 @@ static struct pending_call *find(const struct audit *a, const struct pending_lis
     return NULL;
 }
 
-unsigned pendings_doubt(const struct audit *a, struct model_key *key, int64_t after, int64_t until,
-                        struct pending_call **deleter)
+unsigned pendings_doubt(const struct verifier *a, struct model_key *key, int64_t after,
+                        int64_t until, struct pending_call **deleter)
 {
     const struct pending_set *set;
     struct pending_call *first = NULL;
@@ -172,7 +173,7 @@ unsigned pendings_doubt(const struct audit *a, struct model_key *key, int64_t af
     return doubt | (first != NULL ? MAY_BE_DELETED : 0);
 }
 
-bool pendings_hide_keys(const struct audit *a, struct model_range range, int64_t revision)
+bool pendings_hide_keys(const struct verifier *a, struct model_range range, int64_t revision)
 {
     for (size_t i = 0; i < a->pendings->ranges.count; i++) {
         const struct pending_set *set = a->pendings->ranges.items[i];

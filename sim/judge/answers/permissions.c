@@ -55,14 +55,14 @@ static struct period *last_period(const struct permissions *p)
     return &p->periods.items[p->periods.count - 1];
 }
 
-static void give_up(struct audit *a, uint32_t order)
+static void give_up(struct verifier *a, uint32_t order)
 {
     a->permissions->known_until = order;
     a->verdict->skipped[ANSWERS_PERMISSIONS] =
         "too many changes of users and roles ran at once or got no answer";
 }
 
-static void add_state(struct audit *a, struct state state)
+static void add_state(struct verifier *a, struct state state)
 {
     struct permissions *p = a->permissions;
     struct period *period = last_period(p);
@@ -92,7 +92,7 @@ static void add_state(struct audit *a, struct state state)
 }
 
 /* Returns true if the change succeeds in this state. */
-static bool apply(struct audit *a, struct model_auth *auth, const struct change *c)
+static bool apply(struct verifier *a, struct model_auth *auth, const struct change *c)
 {
     struct model_auth as_root = *auth;
     a->verdict->auth_steps++;
@@ -108,7 +108,7 @@ static bool apply(struct audit *a, struct model_auth *auth, const struct change 
 }
 
 /* Adds the states that running changes lead to. */
-static void expand(struct audit *a)
+static void expand(struct verifier *a)
 {
     struct permissions *p = a->permissions;
     for (size_t k = 0; k < last_period(p)->states.count && p->known_until == CALL_NONE; k++) {
@@ -126,7 +126,7 @@ static void expand(struct audit *a)
 }
 
 /* Begins a period without states, and returns the one before it. */
-static struct period next_period(struct audit *a, uint32_t order)
+static struct period next_period(struct verifier *a, uint32_t order)
 {
     struct period before = *last_period(a->permissions);
     *ARRAY_PUSH(a->mem, a->permissions->periods) =
@@ -134,10 +134,10 @@ static struct period next_period(struct audit *a, uint32_t order)
     return before;
 }
 
-static void change_sent(struct audit *a, const struct exchange *x)
+static void change_sent(struct verifier *a, const struct exchange *x)
 {
     struct permissions *p = a->permissions;
-    struct change change = {x, call_request(x->call, a->mem), audit_span(a, x), 0};
+    struct change change = {x, call_request(x->call, a->mem), verifier_span(a, x), 0};
     struct change *slot = NULL;
     for (size_t i = 0; i < CHANGES_MAX; i++) {
         const struct exchange *other = p->changes[i].by;
@@ -165,18 +165,18 @@ static void change_sent(struct audit *a, const struct exchange *x)
 
 /* Returns the first time from this one on at which the cluster has been restored from a database of
  * etcd; CALL_NONE: there is none. */
-static uint32_t next_database(const struct audit *a, uint32_t from)
+static uint32_t next_database(const struct verifier *a, uint32_t from)
 {
     uint32_t next = CALL_NONE;
     for (size_t i = a->epoch; i != 0; i = a->facts->epochs[i].parent) {
         const struct answers_epoch *epoch = &a->facts->epochs[i];
-        uint32_t order = epoch->of_etcd ? audit_order_at(a, epoch->began_ns) + 1 : 0;
+        uint32_t order = epoch->of_etcd ? verifier_order_at(a, epoch->began_ns) + 1 : 0;
         next = order >= from ? order : next;
     }
     return next;
 }
 
-static void database_restored(struct audit *a, uint32_t order)
+static void database_restored(struct verifier *a, uint32_t order)
 {
     struct period before = next_period(a, order);
     for (size_t i = 0; i < before.states.count; i++) {
@@ -189,7 +189,7 @@ static void database_restored(struct audit *a, uint32_t order)
 
 /* True if a known bug of etcd has given the members different users or roles by the end of the
  * call. No permission is judged afterwards. */
-static bool members_differ(struct audit *a, const struct exchange *x)
+static bool members_differ(struct verifier *a, const struct exchange *x)
 {
     const struct exchange *end = a->exchanges + a->log->calls.count;
     const struct exchange *enables = a->exchanges;
@@ -210,7 +210,7 @@ static bool members_differ(struct audit *a, const struct exchange *x)
 }
 
 /* Returns the line of a failure that says what the model knows of the call's user. */
-static const char *model_line(struct audit *a, const struct exchange *x,
+static const char *model_line(struct verifier *a, const struct exchange *x,
                               const struct model_auth *auth)
 {
     struct buf text = {.mem = a->scratch};
@@ -226,7 +226,7 @@ static const char *model_line(struct audit *a, const struct exchange *x,
     return buf_cstr(&text);
 }
 
-static void change_answered(struct audit *a, const struct exchange *x)
+static void change_answered(struct verifier *a, const struct exchange *x)
 {
     struct permissions *p = a->permissions;
     size_t slot = 0;
@@ -248,14 +248,14 @@ static void change_answered(struct audit *a, const struct exchange *x)
         const char *line = model_line(a, x, &auth);
         int err =
             model_auth_apply(&auth, a->mem, x->call->route->user, p->changes[slot].request, NULL);
-        audit_fail(a, RULE_AUTH_PERMITTED, x, NULL,
-                   "a change has succeeded, and the model expects %s%s",
-                   err != 0 ? err_text(err) : "another revision", line);
+        verifier_fail(a, RULE_AUTH_PERMITTED, x, NULL,
+                      "a change has succeeded, and the model expects %s%s",
+                      err != 0 ? err_text(err) : "another revision", line);
     }
 }
 
 /* True if a state during the call gives its answer. */
-static bool is_possible(struct audit *a, struct question *q)
+static bool is_possible(struct verifier *a, struct permission_query *q)
 {
     const struct permissions *p = a->permissions;
     size_t end = p->periods.count;
@@ -266,7 +266,7 @@ static bool is_possible(struct audit *a, struct question *q)
         const struct period *period = &p->periods.items[i];
         ARRAY_EACH (s, period->states) {
             if (s->low <= q->span.high && s->high >= q->span.low &&
-                question_agrees(a, q, &s->auth)) {
+                permission_query_agrees(a, q, &s->auth)) {
                 return true;
             }
         }
@@ -278,7 +278,8 @@ static bool is_possible(struct audit *a, struct question *q)
 }
 
 /* True if a check that this etcd is known to lack explains a success in this state. */
-static bool may_be_unchecked(struct audit *a, struct question q, const struct model_auth *auth)
+static bool may_be_unchecked(struct verifier *a, struct permission_query q,
+                             const struct model_auth *auth)
 {
     bool is_txn = q.u.op != NULL && q.u.op->request_case == OP_TXN;
     enum bug_name bug = is_txn ? BUG_NESTED_TXN : caller_bug(a, &q);
@@ -287,22 +288,22 @@ static bool may_be_unchecked(struct audit *a, struct question q, const struct mo
     }
     q.skips_nested = is_txn;
     q.unguarded = !is_txn;
-    return question_agrees(a, &q, auth) &&
+    return permission_query_agrees(a, &q, auth) &&
            known_old_response(a, q.x, bug, "succeeded without the permission for it");
 }
 
 /* Drops the states that the answer rules out, so that a change without an answer is decided. */
-static void narrow(struct audit *a, struct question *q)
+static void narrow(struct verifier *a, struct permission_query *q)
 {
     const struct period *period = last_period(a->permissions);
     if (period->states.count == 1 || period->from >= q->span.from ||
-        question_agrees(a, q, &period->states.items[0].auth) ||
+        permission_query_agrees(a, q, &period->states.items[0].auth) ||
         may_be_unchecked(a, *q, &period->states.items[0].auth)) {
         return;
     }
     struct period before = next_period(a, q->x->call->end_order);
     for (size_t i = 1; i < before.states.count; i++) {
-        if (question_agrees(a, q, &before.states.items[i].auth)) {
+        if (permission_query_agrees(a, q, &before.states.items[i].auth)) {
             add_state(a, before.states.items[i]);
         }
     }
@@ -310,22 +311,23 @@ static void narrow(struct audit *a, struct question *q)
 }
 
 /* True if users or roles may have changed between the login and `order`. */
-static bool may_have_changed_since(struct audit *a, const struct exchange *login, uint32_t order)
+static bool may_have_changed_since(struct verifier *a, const struct exchange *login, uint32_t order)
 {
-    struct span span = audit_span_between(a, login->call->sent_order, order);
+    struct span span = verifier_span_between(a, login->call->sent_order, order);
     for (size_t i = a->permissions->sent.count; i-- > 0;) {
         const struct exchange *change = a->permissions->sent.items[i];
-        if (change->call->sent_order < order && !precedes(audit_span(a, change), span)) {
+        if (change->call->sent_order < order && !precedes(verifier_span(a, change), span)) {
             return true;
         }
     }
     return false;
 }
 
-static bool may_have_lost_token(struct audit *a, const struct exchange *x, uint32_t order)
+static bool may_have_lost_token(struct verifier *a, const struct exchange *x, uint32_t order)
 {
     const struct exchange *login = exchange_at(a, x->call->route->login);
-    const struct answers_calm *calm = login != NULL ? audit_calm_at(a, login->call->sent_ns) : NULL;
+    const struct answers_calm *calm =
+        login != NULL ? verifier_calm_at(a, login->call->sent_ns) : NULL;
     /* Tokens expire, and a member loses them when it restarts or installs a snapshot. */
     if (calm == NULL || a->other_writers || time_of(a, order) > calm->to_ns ||
         time_of(a, order) - login->call->sent_ns >= a->facts->token_ttl_ns) {
@@ -336,7 +338,8 @@ static bool may_have_lost_token(struct audit *a, const struct exchange *x, uint3
 
 /* Returns the AuthDisable after which the member of the call has certainly had authentication
  * disabled, from the start of the call until `order`; NULL: there is none. */
-static const struct exchange *disabled_by(struct audit *a, const struct exchange *x, uint32_t order)
+static const struct exchange *disabled_by(struct verifier *a, const struct exchange *x,
+                                          uint32_t order)
 {
     const struct exchange *disable = NULL;
     ARRAY_EACH (change, a->permissions->sent) {
@@ -350,39 +353,39 @@ static const struct exchange *disabled_by(struct audit *a, const struct exchange
     ARRAY_EACH (change, a->permissions->sent) {
         const struct call *call = (*change)->call;
         if (call->method == METHOD_AUTH_ENABLE && call->sent_order < order &&
-            !precedes(audit_span(a, *change), audit_span(a, disable))) {
+            !precedes(verifier_span(a, *change), verifier_span(a, disable))) {
             return NULL;
         }
     }
     return disable;
 }
 
-static bool known_token_checked(struct audit *a, const struct exchange *x)
+static bool known_token_checked(struct verifier *a, const struct exchange *x)
 {
     return known_old_response(
         a, x, BUG_TOKEN_AFTER_DISABLE,
         "had a token, and was refused after the member had applied AuthDisable");
 }
 
-bool audit_may_reject_token(struct audit *a, const struct exchange *x, uint32_t order)
+bool verifier_may_reject_token(struct verifier *a, const struct exchange *x, uint32_t order)
 {
     return disabled_by(a, x, order) != NULL ? known_token_checked(a, x)
                                             : may_have_lost_token(a, x, order);
 }
 
-static void count_answer(struct audit *a, const struct exchange *x)
+static void count_answer(struct verifier *a, const struct exchange *x)
 {
-    if (audit_is_auth_error(x->error)) {
-        audit_held(a, RULE_AUTH_REFUSED);
+    if (verifier_is_auth_error(x->error)) {
+        verifier_held(a, RULE_AUTH_REFUSED);
     } else if (x->call->route->user != NULL) {
-        audit_held(a, RULE_AUTH_PERMITTED);
+        verifier_held(a, RULE_AUTH_PERMITTED);
     }
     if (x->error == 0 && x->call->method >= METHOD_AUTH_ENABLE) {
-        audit_held(a, RULE_AUTH_DIFFER);
+        verifier_held(a, RULE_AUTH_DIFFER);
     }
 }
 
-bool audit_may_be_outdated(struct audit *a, const struct exchange *x, uint32_t order)
+bool verifier_may_be_outdated(struct verifier *a, const struct exchange *x, uint32_t order)
 {
     const struct exchange *login = exchange_at(a, x->call->route->login);
     return a->facts->etcd && login != NULL && may_have_changed_since(a, login, order);
@@ -390,7 +393,7 @@ bool audit_may_be_outdated(struct audit *a, const struct exchange *x, uint32_t o
 
 /* The functions below ask the question again, as a known bug of etcd would answer it. */
 
-static bool is_possible_for_root(struct audit *a, struct question q)
+static bool is_possible_for_root(struct verifier *a, struct permission_query q)
 {
     const struct exchange *x = q.x;
     struct call_route route = *x->call->route;
@@ -405,7 +408,7 @@ static bool is_possible_for_root(struct audit *a, struct question q)
 
 /* True if the user's record decides the result of the login, and gives another one in a state
  * during the call. In further states, such as after an unanswered AuthDisable, it may not count. */
-static bool contradicts_record(struct audit *a, struct question q)
+static bool contradicts_record(struct verifier *a, struct permission_query q)
 {
     static const int results[] = {0, ERR_ETCD_AUTH_FAILED, ERR_ETCD_NO_PASSWORD};
     int answered = q.error;
@@ -419,22 +422,24 @@ static bool contradicts_record(struct audit *a, struct question q)
     return is_result && expects_other;
 }
 
-static bool has_old_password(struct audit *a, struct question q)
+static bool has_old_password(struct verifier *a, struct permission_query q)
 {
     const struct call *call = q.x->call;
     if (call->method != METHOD_AUTHENTICATE || !contradicts_record(a, q)) {
         return false;
     }
-    q.span = audit_span_between(a, audit_order_at(a, call->sent_ns - OLD_RECORD_NS), q.span.to);
+    q.span =
+        verifier_span_between(a, verifier_order_at(a, call->sent_ns - OLD_RECORD_NS), q.span.to);
     return is_possible(a, &q) &&
-           audit_allows(a, BUG_OLD_PASSWORD, audit_member(a, q.x), call->end_ns,
-                        "the answer to the login of %s is right for the password that the user had "
-                        "less than a second earlier",
-                        audit_seconds(a, call->sent_ns));
+           verifier_allows(
+               a, BUG_OLD_PASSWORD, verifier_member(a, q.x), call->end_ns,
+               "the answer to the login of %s is right for the password that the user had "
+               "less than a second earlier",
+               verifier_seconds(a, call->sent_ns));
 }
 
 /* The old record may also be that from before the user got the role root. */
-static bool lacks_new_root_role(struct audit *a, const struct question *q)
+static bool lacks_new_root_role(struct verifier *a, const struct permission_query *q)
 {
     const struct call *call = q->x->call;
     const struct permissions *p = a->permissions;
@@ -447,17 +452,18 @@ static bool lacks_new_root_role(struct audit *a, const struct question *q)
         }
         const Etcdserverpb__AuthUserGrantRoleRequest *grant = call_request(change, a->scratch);
         if (strcmp(grant->role, "root") == 0 && strcmp(grant->user, call->route->user) == 0) {
-            return audit_allows(a, BUG_OLD_PASSWORD, audit_member(a, q->x), call->end_ns,
-                                "the user was denied at %s, as is right without the role root that "
-                                "it had got less than a second earlier",
-                                audit_seconds(a, call->sent_ns));
+            return verifier_allows(
+                a, BUG_OLD_PASSWORD, verifier_member(a, q->x), call->end_ns,
+                "the user was denied at %s, as is right without the role root that "
+                "it had got less than a second earlier",
+                verifier_seconds(a, call->sent_ns));
         }
     }
     return false;
 }
 
 /* etcd compares a new permission only with the first one that has its key. */
-static bool has_permission_twice(struct audit *a, struct question q)
+static bool has_permission_twice(struct verifier *a, struct permission_query q)
 {
     Etcdserverpb__AuthRoleGetResponse *role = q.u.response;
     if (q.x->call->method != METHOD_ROLE_GET || role == NULL) {
@@ -477,12 +483,12 @@ static bool has_permission_twice(struct audit *a, struct question q)
     bool twice = count < role->n_perm;
     role->n_perm = count;
     return twice && shares_key && is_possible(a, &q) &&
-           audit_allows(a, BUG_PERMISSION_TWICE, audit_member(a, q.x), q.x->call->end_ns,
-                        "the role has one range twice, beside another range with the same key");
+           verifier_allows(a, BUG_PERMISSION_TWICE, verifier_member(a, q.x), q.x->call->end_ns,
+                           "the role has one range twice, beside another range with the same key");
 }
 
 /* True if the call has succeeded only because an older etcd lacks one of its checks. */
-static bool lacks_newer_check(struct audit *a, struct question q)
+static bool lacks_newer_check(struct verifier *a, struct permission_query q)
 {
     if (q.error != 0 || q.u.op == NULL || (q.u.op->request_case != OP_TXN && !is_claim(q.x))) {
         return false;
@@ -498,7 +504,7 @@ static bool lacks_newer_check(struct audit *a, struct question q)
                                                     "lacks a permission for a nested transaction");
 }
 
-static bool lacks_guard(struct audit *a, struct question q)
+static bool lacks_guard(struct verifier *a, struct permission_query q)
 {
     const struct call *call = q.x->call;
     enum bug_name bug = caller_bug(a, &q);
@@ -510,18 +516,19 @@ static bool lacks_guard(struct audit *a, struct question q)
     if (a->facts->incidents == NULL || call->route->client->source >= SOURCE_SETTLE) {
         return !a->facts->auth_strict;
     }
-    return audit_allows(a, bug, audit_member(a, q.x), call->end_ns, "the %s of %s succeeded %s",
-                        call_method_name(call->method), audit_seconds(a, call->sent_ns),
-                        call->route->user == NULL ? "without a user"
-                                                  : "for a user who may not read the lease's keys");
+    return verifier_allows(
+        a, bug, verifier_member(a, q.x), call->end_ns, "the %s of %s succeeded %s",
+        call_method_name(call->method), verifier_seconds(a, call->sent_ns),
+        call->route->user == NULL ? "without a user"
+                                  : "for a user who may not read the lease's keys");
 }
 
-static bool is_known_bug(struct audit *a, const struct question *q)
+static bool is_known_bug(struct verifier *a, const struct permission_query *q)
 {
     if (lacks_newer_check(a, *q) || lacks_guard(a, *q)) {
         return true;
     }
-    if (audit_alarm_during(a, q->x) != NULL && is_possible_for_root(a, *q)) {
+    if (verifier_alarm_during(a, q->x) != NULL && is_possible_for_root(a, *q)) {
         return known_unchecked(a, q->x);
     }
     return a->facts->incidents != NULL && (has_old_password(a, *q) || lacks_new_root_role(a, q) ||
@@ -531,7 +538,7 @@ static bool is_known_bug(struct audit *a, const struct question *q)
 /* etcd compares the revision of users and roles before and after a LeaseTimeToLive with keys, if
  * authentication is on at its end. Enabling alone does not raise that revision. Returns true if
  * this can have failed a call that began without authentication, and so without a token. */
-static bool may_have_overlapped_enabling(struct audit *a, const struct exchange *x)
+static bool may_have_overlapped_enabling(struct verifier *a, const struct exchange *x)
 {
     const struct call *call = x->call;
     if (!a->facts->etcd || call->method != METHOD_LEASE_TIME_TO_LIVE || call->route->user != NULL) {
@@ -543,7 +550,8 @@ static bool may_have_overlapped_enabling(struct audit *a, const struct exchange 
     bool changed = false;
     for (size_t i = 0; i < a->permissions->sent.count; i++) {
         const struct exchange *change = a->permissions->sent.items[i];
-        if (change->call->sent_order < call->end_order && !precedes(audit_span(a, change), span)) {
+        if (change->call->sent_order < call->end_order &&
+            !precedes(verifier_span(a, change), span)) {
             enabled |= change->call->method == METHOD_AUTH_ENABLE;
             changed |= change->call->method != METHOD_AUTH_ENABLE;
         }
@@ -552,7 +560,7 @@ static bool may_have_overlapped_enabling(struct audit *a, const struct exchange 
 }
 
 /* True if no response shows that the member of the call had applied every earlier change. */
-static bool may_lack_change(struct audit *a, const struct exchange *x)
+static bool may_lack_change(struct verifier *a, const struct exchange *x)
 {
     ARRAY_EACH (change, a->permissions->sent) {
         if ((*change)->call->sent_order < x->call->sent_order &&
@@ -563,20 +571,20 @@ static bool may_lack_change(struct audit *a, const struct exchange *x)
     return false;
 }
 
-static void check_answer(struct audit *a, const struct exchange *x)
+static void check_answer(struct verifier *a, const struct exchange *x)
 {
-    struct question q = {.x = x, .span = audit_span(a, x), .error = x->error};
+    struct permission_query q = {.x = x, .span = verifier_span(a, x), .error = x->error};
     bool outdated = x->error == AUTH_REVISION_OLD;
     if (outdated && may_have_overlapped_enabling(a, x)) {
-        audit_held(a, RULE_AUTH_REFUSED);
+        verifier_held(a, RULE_AUTH_REFUSED);
         return;
     }
-    if (outdated && !audit_may_be_outdated(a, x, x->call->end_order)) {
+    if (outdated && !verifier_may_be_outdated(a, x, x->call->end_order)) {
         if (may_lack_change(a, x) &&
             known_new_token(a, x, x->call->end_order, BUG_NEW_TOKEN_OUTDATED)) {
             return;
         }
-        audit_fail(
+        verifier_fail(
             a, RULE_AUTH_REFUSED, x, exchange_at(a, x->call->route->login),
             "only etcd gives this error, and only if users or roles have changed since the login");
         return;
@@ -585,8 +593,8 @@ static void check_answer(struct audit *a, const struct exchange *x)
     const struct exchange *disable = rejects_token ? disabled_by(a, x, x->call->end_order) : NULL;
     if (disable != NULL) {
         if (!known_token_checked(a, x)) {
-            audit_fail(a, RULE_AUTH_REFUSED, x, disable,
-                       "a token was rejected although authentication is disabled");
+            verifier_fail(a, RULE_AUTH_REFUSED, x, disable,
+                          "a token was rejected although authentication is disabled");
         }
         return;
     }
@@ -594,20 +602,21 @@ static void check_answer(struct audit *a, const struct exchange *x)
     bool for_token = x->error == ERR_ETCD_AUTH_TOKEN || x->error == ERR_ETCD_USER_EMPTY;
     if (outdated || (for_token && x->call->route->user != NULL &&
                      may_have_lost_token(a, x, x->call->end_order))) {
-        audit_excused(a, RULE_AUTH_REFUSED, EXCUSE_TOKEN_LOST);
+        verifier_excused(a, RULE_AUTH_REFUSED, EXCUSE_TOKEN_LOST);
         return;
     }
     if (rejects_token) {
         if (!known_new_token(a, x, x->call->end_order, BUG_NEW_TOKEN)) {
-            audit_fail(a, RULE_AUTH_REFUSED, x, exchange_at(a, x->call->route->login),
-                       "a token was rejected although no fault, change or time can have ended it");
+            verifier_fail(
+                a, RULE_AUTH_REFUSED, x, exchange_at(a, x->call->route->login),
+                "a token was rejected although no fault, change or time can have ended it");
         }
         return;
     }
-    audit_unpack(a, x, &q.u);
+    verifier_unpack(a, x, &q.u);
     q.token_ended = x->error == 0 && is_kv(x) && x->role == ROLE_WRITER && !a->facts->etcd &&
                     token_has_ended(a, &a->permissions->credentials, x);
-    if (question_is_local(a, &q)) {
+    if (permission_query_is_local(a, &q)) {
         q.span = caller_span(a, x);
     }
     /* Keys are read with the permissions of their revision, however far the member lags. */
@@ -620,28 +629,28 @@ static void check_answer(struct audit *a, const struct exchange *x)
     } else if (is_known_bug(a, &q)) {
         return;
     } else if (q.difference != NULL) {
-        audit_fail(a, RULE_AUTH_DIFFER, x, NULL, "%s", q.difference);
+        verifier_fail(a, RULE_AUTH_DIFFER, x, NULL, "%s", q.difference);
     } else {
-        audit_fail(a, x->error != 0 ? RULE_AUTH_REFUSED : RULE_AUTH_PERMITTED, x,
-                   q.token_ended ? exchange_at(a, x->call->route->login) : NULL,
-                   "the model expects %s%s", q.expected != 0 ? err_text(q.expected) : "no error",
-                   q.token_ended && q.expected == ERR_ETCD_AUTH_TOKEN
-                       ? "\nmodel: the user was deleted or got a new password after the login"
-                       : model_line(a, x, q.auth));
+        verifier_fail(a, x->error != 0 ? RULE_AUTH_REFUSED : RULE_AUTH_PERMITTED, x,
+                      q.token_ended ? exchange_at(a, x->call->route->login) : NULL,
+                      "the model expects %s%s", q.expected != 0 ? err_text(q.expected) : "no error",
+                      q.token_ended && q.expected == ERR_ETCD_AUTH_TOKEN
+                          ? "\nmodel: the user was deleted or got a new password after the login"
+                          : model_line(a, x, q.auth));
     }
 }
 
-static void check_granted_range(struct audit *a, const struct exchange *x)
+static void check_granted_range(struct verifier *a, const struct exchange *x)
 {
-    const struct question q = {.x = x, .u.request = call_request(x->call, a->scratch)};
-    if (question_has_invalid_range(a, &q) &&
+    const struct permission_query q = {.x = x, .u.request = call_request(x->call, a->scratch)};
+    if (permission_query_has_invalid_range(a, &q) &&
         !known_old_response(a, x, BUG_EMPTY_PERMISSION, "has an empty key or range")) {
-        audit_wrong_error(a, x, ERR_ETCD_AUTH_MANAGEMENT);
+        verifier_wrong_error(a, x, ERR_ETCD_AUTH_MANAGEMENT);
     }
 }
 
 /* The other checks ignore such a response, which shows neither its revision nor its epoch. */
-static bool succeeded_without_header(const struct audit *a, const struct exchange *x)
+static bool succeeded_without_header(const struct verifier *a, const struct exchange *x)
 {
     enum call_method method = x->call->method;
     return x->outcome == OUTCOME_IGNORED && x->call->end == CALL_END_OK &&
@@ -650,13 +659,13 @@ static bool succeeded_without_header(const struct audit *a, const struct exchang
             method == METHOD_SNAPSHOT);
 }
 
-void audit_permissions(struct audit *a)
+void verifier_permissions(struct verifier *a)
 {
     struct permissions *p = a->permissions = mem_zalloc(a->mem, 1, sizeof(*p));
     p->known_until = a->other_writers ? 0 : CALL_NONE;
     ARRAY_PUSH(a->mem, p->periods)->high = INT64_MAX;
     add_state(a, (struct state){0});
-    AUDIT_EACH (x, a) {
+    VERIFIER_EACH (x, a) {
         if (is_change(x)) {
             *ARRAY_PUSH(a->mem, p->sent) = x;
             credentials_note(a, &p->credentials, x);
@@ -680,30 +689,30 @@ void audit_permissions(struct audit *a)
             change_answered(a, x);
         } else if (answered ? !x->inherited && (p->ever_enabled || is_auth(x))
                             : order == x->call->end_order && x->outcome == OUTCOME_FAILED &&
-                                  audit_is_auth_error(x->error)) {
+                                  verifier_is_auth_error(x->error)) {
             check_answer(a, x);
         }
     }
 }
 
-bool audit_may_permit(struct audit *a, const struct exchange *x, struct model_range range,
-                      uint32_t order, int64_t shown, bool refused)
+bool verifier_may_permit(struct verifier *a, const struct exchange *x, struct model_range range,
+                         uint32_t order, int64_t shown, bool refused)
 {
-    struct question q = {.x = x, .span = audit_span(a, x), .watched = range};
+    struct permission_query q = {.x = x, .span = verifier_span(a, x), .watched = range};
     const char *user = x->call->route->user;
     q.span.to = order;
     q.span.low = 2 * shown > q.span.low ? 2 * shown : q.span.low;
     q.error = !refused ? 0 : user != NULL ? ERR_ETCD_DENIED : ERR_ETCD_USER_EMPTY;
     /* etcd 3.4 gives the same reason for a token that it does not know. */
     return order >= a->permissions->known_until ||
-           (refused && user != NULL && a->facts->etcd && audit_may_reject_token(a, x, order)) ||
+           (refused && user != NULL && a->facts->etcd && verifier_may_reject_token(a, x, order)) ||
            is_possible(a, &q);
 }
 
-bool audit_may_renew(struct audit *a, const struct exchange *x, int64_t lease, uint32_t order)
+bool verifier_may_renew(struct verifier *a, const struct exchange *x, int64_t lease, uint32_t order)
 {
-    struct question q = {.x = x, .renewed = lease};
-    q.span = x->call->route->user != NULL ? caller_span(a, x) : audit_span(a, x);
+    struct permission_query q = {.x = x, .renewed = lease};
+    q.span = x->call->route->user != NULL ? caller_span(a, x) : verifier_span(a, x);
     q.span.to = order;
     return order >= a->permissions->known_until || is_possible(a, &q);
 }

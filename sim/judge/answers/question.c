@@ -17,12 +17,12 @@ static int by_range(const void *a, const void *b, void *ctx)
 
 /* True if the password of the user may have been set during its login. A member then refuses the
  * login, even if the password is the same as before. */
-static bool met_new_password(struct audit *a, const struct question *q)
+static bool met_new_password(struct verifier *a, const struct permission_query *q)
 {
     const Etcdserverpb__AuthenticateRequest *login = q->u.request;
-    AUDIT_EACH (x, a) {
+    VERIFIER_EACH (x, a) {
         if (x->call->method != METHOD_USER_CHANGE_PASSWORD || !may_have_effect(x) ||
-            precedes(audit_span(a, x), q->span) || precedes(q->span, audit_span(a, x))) {
+            precedes(verifier_span(a, x), q->span) || precedes(q->span, verifier_span(a, x))) {
             continue;
         }
         const Etcdserverpb__AuthUserChangePasswordRequest *change =
@@ -34,7 +34,7 @@ static bool met_new_password(struct audit *a, const struct question *q)
     return false;
 }
 
-bool question_has_invalid_range(const struct audit *a, const struct question *q)
+bool permission_query_has_invalid_range(const struct verifier *a, const struct permission_query *q)
 {
     const Etcdserverpb__AuthRoleGrantPermissionRequest *grant = q->u.request;
     if (q->x->call->method != METHOD_ROLE_GRANT_PERMISSION || grant->perm == NULL) {
@@ -47,26 +47,26 @@ bool question_has_invalid_range(const struct audit *a, const struct question *q)
 
 /* True if the server may reject a permission for what it is. etcd stores one of an unknown type,
  * which then permits nothing; quorated rejects it. */
-static bool has_invalid_permission(const struct audit *a, const struct question *q)
+static bool has_invalid_permission(const struct verifier *a, const struct permission_query *q)
 {
     const Etcdserverpb__AuthRoleGrantPermissionRequest *grant = q->u.request;
     bool has_unknown_type = q->x->call->method == METHOD_ROLE_GRANT_PERMISSION &&
                             grant->perm != NULL &&
                             (uint32_t)grant->perm->permtype > AUTHPB__PERMISSION__TYPE__READWRITE;
-    return (has_unknown_type && !a->facts->etcd) || question_has_invalid_range(a, q);
+    return (has_unknown_type && !a->facts->etcd) || permission_query_has_invalid_range(a, q);
 }
 
-bool question_is_local(const struct audit *a, const struct question *q)
+bool permission_query_is_local(const struct verifier *a, const struct permission_query *q)
 {
     const struct call *call = q->x->call;
     if (call->method == METHOD_LEASE_REVOKE && call->route->user != NULL && q->error == 0) {
         return false; /* its keys are checked when its entry is applied */
     }
-    return caller_is_checked(q) || (q->error != 0 && question_has_invalid_range(a, q));
+    return caller_is_checked(q) || (q->error != 0 && permission_query_has_invalid_range(a, q));
 }
 
 /* etcd 3.4 looks for the role before it looks at the permission, which may be missing. */
-static const void *request_as_checked(struct audit *a, const struct question *q)
+static const void *request_as_checked(struct verifier *a, const struct permission_query *q)
 {
     const Etcdserverpb__AuthRoleGrantPermissionRequest *grant = q->u.request;
     if (!a->facts->etcd || q->x->call->method != METHOD_ROLE_GRANT_PERMISSION ||
@@ -80,11 +80,11 @@ static const void *request_as_checked(struct audit *a, const struct question *q)
     return complete;
 }
 
-static void ask_auth(struct audit *a, struct question *q, struct model_auth auth)
+static void ask_auth(struct verifier *a, struct permission_query *q, struct model_auth auth)
 {
     const struct call *call = q->x->call;
     void *expected = model_message(a->scratch, call_methods[call->method]->response);
-    bool is_public = call->method == METHOD_AUTH_STATUS && audit_etcd_minor(a, q->x) >= 7;
+    bool is_public = call->method == METHOD_AUTH_STATUS && verifier_etcd_minor(a, q->x) >= 7;
     const char *user = is_public ? "root" : call->route->user;
     q->expected = model_auth_apply(&auth, a->scratch, user, request_as_checked(a, q), expected);
     if ((q->error == ERR_ETCD_AUTH_MANAGEMENT && has_invalid_permission(a, q)) ||
@@ -113,8 +113,9 @@ static void ask_auth(struct audit *a, struct question *q, struct model_auth auth
     q->difference = fields_difference(a->scratch, expected, q->u.response);
 }
 
-int question_permit_lease(struct audit *a, const struct question *q, const struct model_auth *auth,
-                          int64_t id, enum model_access access)
+int permission_query_permit_lease(struct verifier *a, const struct permission_query *q,
+                                  const struct model_auth *auth, int64_t id,
+                                  enum model_access access)
 {
     const struct model_lease *lease = model_lease(&a->model, id);
     struct span span = q->span;
@@ -122,7 +123,7 @@ int question_permit_lease(struct audit *a, const struct question *q, const struc
     if (span.low > 0 && (q->u.op != NULL || q->x->call->method == METHOD_LEASE_REVOKE)) {
         span.low--; /* includes the state before its own write */
     }
-    span.high = 2 * audit_ceiling(a, q->renewed != 0 ? span.to : q->x->call->end_order) + 1;
+    span.high = 2 * verifier_ceiling(a, q->renewed != 0 ? span.to : q->x->call->end_order) + 1;
     for (size_t i = 0; err == 0 && i < lease->keys.count; i++) {
         struct model_key *key = lease->keys.items[i];
         if (key_may_have_lease(a, key, id, q->error != 0, span) == (q->error != 0)) {
@@ -134,7 +135,7 @@ int question_permit_lease(struct audit *a, const struct question *q, const struc
 }
 
 /* Lists a transaction and its own operations, without nested transactions. */
-static void outer_steps(struct audit *a, const Etcdserverpb__RequestOp *op,
+static void outer_steps(struct verifier *a, const Etcdserverpb__RequestOp *op,
                         struct model_steps *steps)
 {
     const Etcdserverpb__TxnRequest *txn = op->request_txn;
@@ -162,7 +163,8 @@ static bool has_empty_range(const struct model_steps *steps)
     return empty;
 }
 
-static int permit_op(struct audit *a, const struct question *q, const struct model_auth *auth)
+static int permit_op(struct verifier *a, const struct permission_query *q,
+                     const struct model_auth *auth)
 {
     const char *user = q->x->call->route->user;
     bool lax = a->facts->etcd && q->error == 0;
@@ -183,13 +185,15 @@ static int permit_op(struct audit *a, const struct question *q, const struct mod
         }
         err = model_permit_step(auth, a->scratch, user, all.items[i]);
         if (err == 0 && all.items[i]->request_case == OP_PUT) {
-            err = question_permit_lease(a, q, auth, all.items[i]->request_put->lease, ACCESS_WRITE);
+            err = permission_query_permit_lease(a, q, auth, all.items[i]->request_put->lease,
+                                                ACCESS_WRITE);
         }
     }
     return err;
 }
 
-static int permit(struct audit *a, const struct question *q, const struct model_auth *auth)
+static int permit(struct verifier *a, const struct permission_query *q,
+                  const struct model_auth *auth)
 {
     const char *user = q->x->call->route->user;
     const V3electionpb__LeaderRequest *leader = q->u.request;
@@ -217,7 +221,8 @@ static int permit(struct audit *a, const struct question *q, const struct model_
     return q->error == not_root || q->error == ERR_ETCD_DENIED ? q->error : 0;
 }
 
-bool question_agrees(struct audit *a, struct question *q, const struct model_auth *auth)
+bool permission_query_agrees(struct verifier *a, struct permission_query *q,
+                             const struct model_auth *auth)
 {
     q->auth = auth;
     q->difference = NULL;

@@ -6,7 +6,7 @@
 #include "model/auth.h"
 #include "rules/bugs.h"
 
-struct question {
+struct permission_query {
     const struct exchange *x;
     struct unpacked u;
     struct model_range watched; /* instead of `u`, for the creation of a watch */
@@ -26,29 +26,32 @@ struct question {
 };
 
 /* True for the grant of a permission without any key; in etcd also of one from the empty key. */
-bool question_has_invalid_range(const struct audit *a, const struct question *q);
-bool question_agrees(struct audit *a, struct question *q, const struct model_auth *auth);
+bool permission_query_has_invalid_range(const struct verifier *a, const struct permission_query *q);
+bool permission_query_agrees(struct verifier *a, struct permission_query *q,
+                             const struct model_auth *auth);
 /* True if the member decides the question when the call arrives, by its own state. */
-bool question_is_local(const struct audit *a, const struct question *q);
+bool permission_query_is_local(const struct verifier *a, const struct permission_query *q);
 
 /* Checks the keys of a lease: to explain a refusal, those that may be attached during the call, and
  * otherwise those that are attached all the time. */
-int question_permit_lease(struct audit *a, const struct question *q, const struct model_auth *auth,
-                          int64_t id, enum model_access access);
+int permission_query_permit_lease(struct verifier *a, const struct permission_query *q,
+                                  const struct model_auth *auth, int64_t id,
+                                  enum model_access access);
 
 /* callers.c */
 
 /* True for the lease and maintenance calls, which caller_permit decides. */
-bool caller_is_checked(const struct question *q);
+bool caller_is_checked(const struct permission_query *q);
 /* Returns the error that a client without the role root has to get, or 0. */
-int caller_permit(struct audit *a, const struct question *q, const struct model_auth *auth);
+int caller_permit(struct verifier *a, const struct permission_query *q,
+                  const struct model_auth *auth);
 /* Returns the bug by which an older etcd lets the call succeed; BUG_COUNT: there is none. */
-enum bug_name caller_bug(const struct audit *a, const struct question *q);
+enum bug_name caller_bug(const struct verifier *a, const struct permission_query *q);
 /* Returns the states that the member can have had during the call. It has applied at least what was
  * acknowledged before the last write or login that it has served itself. */
-struct span caller_span(const struct audit *a, const struct exchange *x);
+struct span caller_span(const struct verifier *a, const struct exchange *x);
 /* True if the member had certainly applied the change of users or roles when it got the call. */
-bool caller_has_applied(const struct audit *a, const struct exchange *x,
+bool caller_has_applied(const struct verifier *a, const struct exchange *x,
                         const struct exchange *change);
 
 /* tokens.c */
@@ -67,8 +70,8 @@ struct credentials {
 };
 
 /* To be called with all changes of users and roles, in the order of their calls. */
-void credentials_note(struct audit *a, struct credentials *all, const struct exchange *change);
+void credentials_note(struct verifier *a, struct credentials *all, const struct exchange *change);
 /* True if the user of the call was certainly deleted or got a password between its login and it. */
-bool token_has_ended(struct audit *a, const struct credentials *all, const struct exchange *x);
+bool token_has_ended(struct verifier *a, const struct credentials *all, const struct exchange *x);
 
 #endif

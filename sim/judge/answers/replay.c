@@ -6,7 +6,7 @@
 #include "leases.h"
 #include "suspects.h"
 
-static void *put(struct audit *a, const Etcdserverpb__RequestOp *op)
+static void *put(struct verifier *a, const Etcdserverpb__RequestOp *op)
 {
     struct model *m = &a->model;
     const Etcdserverpb__PutRequest *request = op->request_put;
@@ -24,7 +24,7 @@ static void *put(struct audit *a, const Etcdserverpb__RequestOp *op)
 }
 
 /* Deletes a range of which it is not known which keys exist. */
-static void *delete_in_doubt(struct audit *a, const Etcdserverpb__RequestOp *op)
+static void *delete_in_doubt(struct verifier *a, const Etcdserverpb__RequestOp *op)
 {
     struct model *m = &a->model;
     MODEL_EACH (key, m, model_op_range(op)) {
@@ -63,8 +63,8 @@ static void adopt(const Etcdserverpb__RequestOp *op, void *expected, const void 
     }
 }
 
-void audit_step(struct audit *a, const struct exchange *x, const Etcdserverpb__RequestOp *op,
-                void *result)
+void verifier_step(struct verifier *a, const struct exchange *x, const Etcdserverpb__RequestOp *op,
+                   void *result)
 {
     struct view view = view_of(op, result);
     if (op->request_case != OP_PUT && op->request_case != OP_DELETE && !view.counted) {
@@ -91,15 +91,15 @@ void audit_step(struct audit *a, const struct exchange *x, const Etcdserverpb__R
     if (x->call->method != METHOD_TXN) {
         *header_of(expected) = *header_of(result); /* order.c has checked it */
     }
-    audit_held(a, RULE_WRONG_VALUE);
+    verifier_held(a, RULE_WRONG_VALUE);
     const char *difference = fields_difference(a->scratch, expected, result);
     if (difference != NULL) {
-        audit_fail(a, RULE_WRONG_VALUE, x, NULL, "in the response for %s, %s",
-                   audit_key(a, model_op_range(op).key), difference);
+        verifier_fail(a, RULE_WRONG_VALUE, x, NULL, "in the response for %s, %s",
+                      verifier_key(a, model_op_range(op).key), difference);
     }
 }
 
-static void check_branch(struct audit *a, const struct exchange *x, const struct unpacked *u,
+static void check_branch(struct verifier *a, const struct exchange *x, const struct unpacked *u,
                          size_t step)
 {
     const Etcdserverpb__TxnRequest *txn = u->steps.items[step]->request_txn;
@@ -108,40 +108,41 @@ static void check_branch(struct audit *a, const struct exchange *x, const struct
     enum model_branch possible = keys_branch(a, txn);
     a->verdict->inexact += possible == BRANCH_BOTH;
     if (possible != BRANCH_BOTH) {
-        audit_held(a, RULE_WRONG_COMPARE);
+        verifier_held(a, RULE_WRONG_COMPARE);
     }
     if (!(possible & (succeeded ? BRANCH_SUCCESS : BRANCH_FAILURE))) {
         const struct model_key *key =
             txn->n_compare > 0 ? model_first(&a->model, MODEL_RANGE(txn->compare[0])) : NULL;
         const struct model_version *v = key != NULL ? model_get(key, a->model.revision) : NULL;
-        audit_fail(a, RULE_WRONG_COMPARE, x, v != NULL ? writer_of(a, v->revision) : NULL,
-                   "a transaction %s, though its compares %s at revision %lld",
-                   succeeded ? "succeeded" : "failed", succeeded ? "do not hold" : "hold",
-                   (long long)a->model.revision);
+        verifier_fail(a, RULE_WRONG_COMPARE, x, v != NULL ? writer_of(a, v->revision) : NULL,
+                      "a transaction %s, though its compares %s at revision %lld",
+                      succeeded ? "succeeded" : "failed", succeeded ? "do not hold" : "hold",
+                      (long long)a->model.revision);
     }
     if (step > 0 && result != NULL &&
         (result->header == NULL || pb_packed_size(&result->header->base) > 0)) {
-        audit_fail(a, RULE_WRONG_HEADER, x, NULL, "a nested transaction must have an empty header");
+        verifier_fail(a, RULE_WRONG_HEADER, x, NULL,
+                      "a nested transaction must have an empty header");
     }
 }
 
-static void replay_request(struct audit *a, const struct exchange *x, const struct unpacked *u)
+static void replay_request(struct verifier *a, const struct exchange *x, const struct unpacked *u)
 {
     int err = u->op != NULL ? model_validate(a->scratch, u->op, SIZE_MAX) : ELECTION_NO_KEY;
     /* etcd 3.4 does not check the order of a sort. */
     if (err == 0 || (err == ERR_ETCD_INVALID_SORT && a->facts->etcd)) {
-        err = audit_check(a, x, &u->steps);
+        err = verifier_check(a, x, &u->steps);
     }
-    audit_held(a, RULE_WRONG_ERROR);
+    verifier_held(a, RULE_WRONG_ERROR);
     if (err != 0) {
-        audit_wrong_error(a, x, err);
+        verifier_wrong_error(a, x, err);
     }
     /* A transaction that only reads may show the keys that it has compared. */
     bool reads = x->role != ROLE_WRITER;
     for (int pass = 0; pass < 2; pass++) {
         for (size_t i = 0; i < u->steps.count && !a->stopped; i++) {
             if (pass != reads) {
-                audit_step(a, x, u->steps.items[i], is_kv(x) ? u->results.items[i] : NULL);
+                verifier_step(a, x, u->steps.items[i], is_kv(x) ? u->results.items[i] : NULL);
             } else if (u->steps.items[i]->request_case == OP_TXN) {
                 check_branch(a, x, u, i);
             }
@@ -149,20 +150,20 @@ static void replay_request(struct audit *a, const struct exchange *x, const stru
     }
 }
 
-static void replay_call(struct audit *a, const struct exchange *x)
+static void replay_call(struct verifier *a, const struct exchange *x)
 {
     struct unpacked u;
-    audit_unpack(a, x, &u);
+    verifier_unpack(a, x, &u);
     if (is_kv(x) || x->role == ROLE_WRITER) {
         replay_request(a, x, &u);
     } else if (x->role == ROLE_REMOVER) {
         gaps_check_removal(a, x, &u);
     } else if (is_claim(x)) {
-        audit_lock_granted(a, x, &u);
+        verifier_lock_granted(a, x, &u);
     }
 }
 
-void audit_replay(struct audit *a)
+void verifier_replay(struct verifier *a)
 {
     struct model *m = &a->model;
     struct map clues;
@@ -179,7 +180,7 @@ void audit_replay(struct audit *a)
         r[1].gaps = r->gaps;
         if (r[1].writer != CALL_NONE) {
             replay_call(a, exchange_at(a, r[1].writer));
-        } else if (audit_last_bump(a, m->revision + 1) == m->revision + 1) {
+        } else if (verifier_last_bump(a, m->revision + 1) == m->revision + 1) {
             m->wrote = true;
         } else if (!a->stopped) {
             if (!collected && m->revision < a->newest) {

@@ -2,7 +2,7 @@
  */
 #include "question.h"
 
-static const char *user_set_by(struct audit *a, const struct exchange *x, const char **password)
+static const char *user_set_by(struct verifier *a, const struct exchange *x, const char **password)
 {
     const Etcdserverpb__AuthUserAddRequest *add;
     const Etcdserverpb__AuthUserChangePasswordRequest *change;
@@ -21,7 +21,7 @@ static const char *user_set_by(struct audit *a, const struct exchange *x, const 
     }
 }
 
-void credentials_note(struct audit *a, struct credentials *all, const struct exchange *change)
+void credentials_note(struct verifier *a, struct credentials *all, const struct exchange *change)
 {
     struct credential c = {.by = change};
     c.user = user_set_by(a, change, &c.password);
@@ -32,24 +32,25 @@ void credentials_note(struct audit *a, struct credentials *all, const struct exc
 
 /* True if the login can have succeeded after the change: it may be later, and its password may have
  * been set then or afterwards. */
-static bool may_follow(struct audit *a, const struct credentials *all, const struct exchange *login,
-                       const struct credential *change)
+static bool may_follow(struct verifier *a, const struct credentials *all,
+                       const struct exchange *login, const struct credential *change)
 {
-    struct span span = audit_span(a, change->by);
-    if (precedes(audit_span(a, login), span)) {
+    struct span span = verifier_span(a, change->by);
+    if (precedes(verifier_span(a, login), span)) {
         return false;
     }
     const Etcdserverpb__AuthenticateRequest *request = call_request(login->call, a->scratch);
     ARRAY_EACH (c, *all) {
         if (c->password != NULL && strcmp(c->user, change->user) == 0 &&
-            strcmp(c->password, request->password) == 0 && !precedes(audit_span(a, c->by), span)) {
+            strcmp(c->password, request->password) == 0 &&
+            !precedes(verifier_span(a, c->by), span)) {
             return true;
         }
     }
     return false;
 }
 
-bool token_has_ended(struct audit *a, const struct credentials *all, const struct exchange *x)
+bool token_has_ended(struct verifier *a, const struct credentials *all, const struct exchange *x)
 {
     const char *user = x->call->route->user;
     const struct exchange *login = user != NULL ? exchange_at(a, x->call->route->login) : NULL;
@@ -62,7 +63,7 @@ bool token_has_ended(struct audit *a, const struct credentials *all, const struc
             c->by->call->method == METHOD_USER_ADD || strcmp(c->user, user) != 0) {
             continue;
         }
-        if (precedes(audit_span(a, c->by), audit_span(a, x))) {
+        if (precedes(verifier_span(a, c->by), verifier_span(a, x))) {
             return !may_follow(a, all, login, c);
         }
     }

@@ -18,7 +18,7 @@ struct vacancy {
     ARRAY(struct vacant_time) gaps; /* ascending */
 };
 
-static struct vacancy *vacancy_of(struct audit *a, struct model_range range)
+static struct vacancy *vacancy_of(struct verifier *a, struct model_range range)
 {
     struct pendings *all = a->pendings;
     uint64_t hash = hash64(range.key.ptr, range.key.len, hash64(range.end.ptr, range.end.len, 0));
@@ -40,7 +40,7 @@ static size_t gaps_until(const struct vacancy *v, int64_t revision)
     return at;
 }
 
-void vacancy_add(struct audit *a, struct model_range range, int64_t revision)
+void vacancy_add(struct verifier *a, struct model_range range, int64_t revision)
 {
     int64_t gap = revision_at(a, revision)->last_gap;
     if (gap == 0) {
@@ -58,7 +58,7 @@ void vacancy_add(struct audit *a, struct model_range range, int64_t revision)
     }
 }
 
-int64_t vacancy_last(const struct audit *a, const struct model_key *key, int64_t revision)
+int64_t vacancy_last(const struct verifier *a, const struct model_key *key, int64_t revision)
 {
     int64_t last = 0;
     size_t next = model_versions_until(key, revision);

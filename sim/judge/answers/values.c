@@ -13,20 +13,20 @@
 #define STEPS_EACH 16
 
 struct values {
-    struct audit *audit;
+    struct verifier *verifier;
     struct history *history;
     ARRAY(uint32_t) calls; /* for each request of the history */
 };
 
 /* Returns the hash of a value, so that large ones need no memory. */
-static struct slice digest(struct audit *a, ProtobufCBinaryData value)
+static struct slice digest(struct verifier *a, ProtobufCBinaryData value)
 {
     uint8_t *bytes = mem_alloc(a->mem, sizeof(uint64_t));
     store_u64(bytes, hash64(value.data, value.len, 0));
     return slice_of(bytes, sizeof(uint64_t));
 }
 
-static bool is_left_out(struct audit *a, struct model_range range)
+static bool is_left_out(struct verifier *a, struct model_range range)
 {
     MODEL_EACH (key, &a->model, range) {
         if (key_of(key)->implicit) {
@@ -49,7 +49,7 @@ static int by_key(const void *a, const void *b, void *ctx)
     return slice_cmp(((const struct history_kv *)a)->key, ((const struct history_kv *)b)->key);
 }
 
-static void set_read(struct audit *a, struct history_op *h, const struct view *view)
+static void set_read(struct verifier *a, struct history_op *h, const struct view *view)
 {
     struct history_kv *kvs = mem_zalloc(a->scratch, view->kv_count, sizeof(*kvs));
     h->kind = HISTORY_RANGE;
@@ -66,7 +66,7 @@ static void set_read(struct audit *a, struct history_op *h, const struct view *v
 }
 
 /* Marks a put as a compare-and-swap if its transaction requires a value of the key, or none. */
-static void set_swap(struct audit *a, struct history_op *h, const Etcdserverpb__TxnRequest *txn)
+static void set_swap(struct verifier *a, struct history_op *h, const Etcdserverpb__TxnRequest *txn)
 {
     const Etcdserverpb__Compare *c = txn->compare[0];
     if (c->result != ETCDSERVERPB__COMPARE__COMPARE_RESULT__EQUAL || c->range_end.len > 0 ||
@@ -84,7 +84,7 @@ static void set_swap(struct audit *a, struct history_op *h, const Etcdserverpb__
 static void add_step(struct values *v, const struct exchange *x, const struct unpacked *u,
                      size_t step)
 {
-    struct audit *a = v->audit;
+    struct verifier *a = v->verifier;
     const Etcdserverpb__RequestOp *op = u->steps.items[step];
     const Etcdserverpb__TxnRequest *txn = u->op->request_txn;
     struct model_range range = model_op_range(op);
@@ -120,13 +120,13 @@ static void add_step(struct values *v, const struct exchange *x, const struct un
     *ARRAY_PUSH(a->mem, v->calls) = (uint32_t)(x - a->exchanges);
 }
 
-void audit_values(struct audit *a)
+void verifier_values(struct verifier *a)
 {
     static const char *const alone[] = {"the values alone do not show it",
                                         "the values alone show it too",
                                         "whether the values alone show it was not decided"};
     struct answers_verdict *verdict = a->verdict;
-    struct values v = {.audit = a};
+    struct values v = {.verifier = a};
     struct box_limits limits = box_limits_default();
     struct box_verdict box;
     struct unpacked u;
@@ -136,9 +136,9 @@ void audit_values(struct audit *a)
     }
     v.history = history_borrowing(a->mem);
     a->stopped = false;
-    AUDIT_EACH (x, a) {
+    VERIFIER_EACH (x, a) {
         if (may_have_effect(x) && !is_claim(x)) {
-            audit_unpack(a, x, &u);
+            verifier_unpack(a, x, &u);
             for (size_t i = 0; i < u.steps.count; i++) {
                 add_step(&v, x, &u, i);
             }
@@ -152,10 +152,10 @@ void audit_values(struct audit *a)
     } else if (box.result == BOX_UNDECIDED) {
         verdict->skipped[ANSWERS_VALUES] = "the search for an order reached its limit";
     } else if (box.result == BOX_REJECTS && v.calls.count > 0) {
-        audit_fail(a, RULE_NO_ORDER, exchange_at(a, v.calls.items[box.shown[0]]),
-                   box.shown_count > 1 ? exchange_at(a, v.calls.items[box.shown[1]]) : NULL,
-                   "no order of the requests gives the values of this answer");
+        verifier_fail(a, RULE_NO_ORDER, exchange_at(a, v.calls.items[box.shown[0]]),
+                      box.shown_count > 1 ? exchange_at(a, v.calls.items[box.shown[1]]) : NULL,
+                      "no order of the requests gives the values of this answer");
     } else if (v.calls.count > 0) {
-        audit_held(a, RULE_NO_ORDER);
+        verifier_held(a, RULE_NO_ORDER);
     }
 }

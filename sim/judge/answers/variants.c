@@ -8,8 +8,8 @@ struct variants {
     ARRAY(uint64_t) values; /* their hashes */
 };
 
-void audit_variant(struct audit *a, struct map *seen, const struct exchange *x, uint64_t member,
-                   const char *property, const char *value, size_t most)
+void verifier_variant(struct verifier *a, struct map *seen, const struct exchange *x,
+                      uint64_t member, const char *property, const char *value, size_t most)
 {
     uint64_t key = hash64(property, strlen(property), member);
     uint64_t hash = hash64(value, strlen(value), 0);
@@ -26,13 +26,14 @@ void audit_variant(struct audit *a, struct map *seen, const struct exchange *x, 
     }
     *ARRAY_PUSH(a->mem, v->values) = hash;
     if (v->values.count > most) {
-        audit_fail(a, RULE_WRONG_FIELD, x, v->first,
-                   "the member %llx has the %s \"%s\", and no start or request explains the change",
-                   (unsigned long long)member, property, value);
+        verifier_fail(
+            a, RULE_WRONG_FIELD, x, v->first,
+            "the member %llx has the %s \"%s\", and no start or request explains the change",
+            (unsigned long long)member, property, value);
     }
 }
 
-size_t audit_starts(const struct audit *a, uint64_t member)
+size_t verifier_starts(const struct verifier *a, uint64_t member)
 {
     size_t count = 0;
     for (size_t i = 0; i < a->facts->start_count; i++) {

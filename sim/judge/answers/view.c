@@ -43,7 +43,7 @@ static bool is_doubtful(const struct version *v, unsigned doubt)
     return doubt & (v != NULL ? MAY_BE_GONE : MAY_BE_PUT);
 }
 
-static struct model_key *first_of(struct audit *a, const struct census *c)
+static struct model_key *first_of(struct verifier *a, const struct census *c)
 {
     return c->sparse ? model_first_at(&a->model, c->range, c->revision)
                      : model_first(&a->model, c->range);
@@ -54,7 +54,7 @@ static struct model_key *next_of(const struct census *c, const struct model_key 
     return c->sparse ? model_next_at(key, c->range, c->revision) : model_next(key, c->range);
 }
 
-static bool is_long(struct audit *a, struct model_range range)
+static bool is_long(struct verifier *a, struct model_range range)
 {
     size_t count = 0;
     MODEL_EACH (key, &a->model, range) {
@@ -65,7 +65,7 @@ static bool is_long(struct audit *a, struct model_range range)
     return false;
 }
 
-static void count_keys(struct audit *a, struct census *c)
+static void count_keys(struct verifier *a, struct census *c)
 {
     c->certain = c->doubtful = 0;
     for (struct model_key *key = first_of(a, c); key != NULL; key = next_of(c, key)) {
@@ -82,7 +82,7 @@ static void count_keys(struct audit *a, struct census *c)
     }
 }
 
-static void show_keys(struct audit *a, const struct exchange *x, const struct view *view,
+static void show_keys(struct verifier *a, const struct exchange *x, const struct view *view,
                       struct census *c)
 {
     c->rank = a->pendings->ranks;
@@ -90,45 +90,45 @@ static void show_keys(struct audit *a, const struct exchange *x, const struct vi
     for (size_t i = 0; i < view->kv_count && !a->stopped; i++) {
         struct model_key *key = model_key(&a->model, pb_slice(view->kvs[i]->key));
         if (key->rank > c->rank || !model_covers(c->range, key->name)) {
-            audit_fail(a, RULE_WRONG_VALUE, x, NULL,
-                       "an answer shows %s twice, or outside of its range",
-                       audit_key(a, key->name));
+            verifier_fail(a, RULE_WRONG_VALUE, x, NULL,
+                          "an answer shows %s twice, or outside of its range",
+                          verifier_key(a, key->name));
         }
         key->rank = a->pendings->ranks - i;
         key_shown(a, x, view->kvs[i], view->open, c->revision);
     }
 }
 
-static void check_count(struct audit *a, const struct exchange *x, const struct view *view,
+static void check_count(struct verifier *a, const struct exchange *x, const struct view *view,
                         const struct census *c, bool unbounded)
 {
     int64_t most = c->certain + c->doubtful;
-    audit_held(a, RULE_WRONG_COUNT);
+    verifier_held(a, RULE_WRONG_COUNT);
     if (c->certain > 0) {
-        audit_held(a, x->call->route->client->source == SOURCE_SETTLE ? RULE_NOT_DURABLE
-                                                                      : RULE_LOST_WRITE);
+        verifier_held(a, x->call->route->client->source == SOURCE_SETTLE ? RULE_NOT_DURABLE
+                                                                         : RULE_LOST_WRITE);
     }
     if (view->count < c->certain && view->count == (int64_t)view->kv_count) {
         key_absent(a, x, c->hidden, c->revision);
     }
     if (view->count < c->certain || (view->count > most && !unbounded)) {
         const struct version *v = c->hidden != NULL ? version_at(c->hidden, c->revision) : NULL;
-        audit_fail(a, RULE_WRONG_COUNT, x, v != NULL ? writer_of(a, v->base.revision) : NULL,
-                   "an answer counts %lld keys at revision %lld, and the model expects %s%lld",
-                   (long long)view->count, (long long)c->revision,
-                   c->doubtful == 0     ? ""
-                   : view->count > most ? "at most "
-                                        : "at least ",
-                   (long long)(view->count > most ? most : c->certain));
+        verifier_fail(a, RULE_WRONG_COUNT, x, v != NULL ? writer_of(a, v->base.revision) : NULL,
+                      "an answer counts %lld keys at revision %lld, and the model expects %s%lld",
+                      (long long)view->count, (long long)c->revision,
+                      c->doubtful == 0     ? ""
+                      : view->count > most ? "at most "
+                                           : "at least ",
+                      (long long)(view->count > most ? most : c->certain));
     } else if (view->count > c->certain && view->count < most && !unbounded && c->lease != 0 &&
                lease_is_unique(a, c->lease)) {
-        audit_fail(a, RULE_LEASE_KEYS, x, NULL,
-                   "one key of the lease %llx was deleted before another",
-                   audit_lease(a, c->lease));
+        verifier_fail(a, RULE_LEASE_KEYS, x, NULL,
+                      "one key of the lease %llx was deleted before another",
+                      verifier_lease(a, c->lease));
     }
 }
 
-bool view_learn(struct audit *a, const struct exchange *x, const Etcdserverpb__RequestOp *op,
+bool view_learn(struct verifier *a, const struct exchange *x, const Etcdserverpb__RequestOp *op,
                 const struct view *view)
 {
     const Etcdserverpb__RangeRequest *read =
@@ -163,7 +163,8 @@ bool view_learn(struct audit *a, const struct exchange *x, const Etcdserverpb__R
             v->sure_until = doubt != 0 ? (uint32_t)c.revision : v->sure_until;
             if (v->base.lease != 0 && !(v->open & OPEN_LEASE)) {
                 lease_has_key(a, x, v->base.lease, c.revision,
-                              past ? audit_span_of_revision(a, c.revision) : audit_span(a, x));
+                              past ? verifier_span_of_revision(a, c.revision)
+                                   : verifier_span(a, x));
             }
         }
     }

@@ -62,7 +62,7 @@ static void take_request(struct stream *s, const Etcdserverpb__WatchRequest *req
 
 /* The functions below return what is wrong with a response, or NULL. */
 
-static const char *take_refusal(struct audit *a, const struct stream *s, const struct watcher *w,
+static const char *take_refusal(struct verifier *a, const struct stream *s, const struct watcher *w,
                                 const Etcdserverpb__WatchResponse *response, uint32_t order)
 {
     const char *reason = response->cancel_reason;
@@ -73,7 +73,7 @@ static const char *take_refusal(struct audit *a, const struct stream *s, const s
     if ((err != 0 && strcmp(reason, err_text(err)) == 0) ||
         (w->request->start_revision < 0 && strcmp(reason, err_text(ERR_ETCD_COMPACTED)) == 0) ||
         (strstr(reason, AUTH_REVISION_OLD_TEXT) != NULL &&
-         audit_may_be_outdated(a, w->stream, order))) {
+         verifier_may_be_outdated(a, w->stream, order))) {
         return NULL;
     }
     /* The gRPC proxy first reads the range from a member, and passes on the error of that call. */
@@ -83,17 +83,17 @@ static const char *take_refusal(struct audit *a, const struct stream *s, const s
     }
     bool denied = strstr(reason, err_text(ERR_ETCD_DENIED)) != NULL ||
                   strstr(reason, err_text(ERR_ETCD_USER_EMPTY)) != NULL;
-    if (denied ? audit_may_permit(a, w->stream, model_watch_range(w->request), order, 0, true)
+    if (denied ? verifier_may_permit(a, w->stream, model_watch_range(w->request), order, 0, true)
                : w->stream->call->route->user != NULL &&
                      strstr(reason, err_text(ERR_ETCD_AUTH_TOKEN)) != NULL &&
-                     (audit_may_reject_token(a, w->stream, order) ||
+                     (verifier_may_reject_token(a, w->stream, order) ||
                       known_new_token(a, w->stream, order, BUG_NEW_TOKEN))) {
         return NULL;
     }
     return "refuses a watch for a reason that does not apply";
 }
 
-static const char *take_creation(struct audit *a, struct stream *s,
+static const char *take_creation(struct verifier *a, struct stream *s,
                                  const Etcdserverpb__WatchResponse *response, uint32_t order)
 {
     if (s->answered == s->watchers.count || response->compact_revision != 0) {
@@ -119,10 +119,11 @@ static const char *take_creation(struct audit *a, struct stream *s,
         return "gives the watch another ID than the model";
     }
     w->born = response->header->revision;
-    if (!audit_may_permit(a, w->stream, model_watch_range(request), order, w->born, false) &&
+    if (!verifier_may_permit(a, w->stream, model_watch_range(request), order, w->born, false) &&
         !known_open_range(a, w, order)) {
-        audit_fail(a, RULE_AUTH_PERMITTED, w->stream, NULL,
-                   "the user may not read what it watches: %s", fields_text(a->scratch, request));
+        verifier_fail(a, RULE_AUTH_PERMITTED, w->stream, NULL,
+                      "the user may not read what it watches: %s",
+                      fields_text(a->scratch, request));
     }
     w->first =
         request->start_revision != 0 ? request->start_revision : response->header->revision + 1;
@@ -135,7 +136,7 @@ static const char *take_creation(struct audit *a, struct stream *s,
 
 /* True if the watch cannot have been behind: it began with the next revision, and neither a fault
  * nor the size of its stream has delayed its events. */
-static bool has_kept_up(const struct audit *a, const struct stream *s, const struct watcher *w,
+static bool has_kept_up(const struct verifier *a, const struct stream *s, const struct watcher *w,
                         uint32_t order)
 {
     const struct answers_facts *facts = a->facts;
@@ -144,14 +145,14 @@ static bool has_kept_up(const struct audit *a, const struct stream *s, const str
     if (facts->installed == NULL || w->request->start_revision != 0) {
         return false;
     }
-    return audit_needs(a, RULE_WATCH_RESPONSE, NEEDS_ORDINARY,
-                       !facts->without_deadlines && !s->is_large) &&
+    return verifier_needs(a, RULE_WATCH_RESPONSE, NEEDS_ORDINARY,
+                          !facts->without_deadlines && !s->is_large) &&
            s->calm != NULL && s->calm_from_ns <= from_ns && time_of(a, order) < s->calm->to_ns &&
            call->resumed_ns == 0 &&
            !facts->installed(facts->data, call->route->endpoint, from_ns, time_of(a, order));
 }
 
-static const char *take_cancellation(struct audit *a, struct stream *s, struct watcher *w,
+static const char *take_cancellation(struct verifier *a, struct stream *s, struct watcher *w,
                                      const Etcdserverpb__WatchResponse *response, uint32_t order)
 {
     int64_t compacted = response->compact_revision;
@@ -168,29 +169,30 @@ static const char *take_cancellation(struct audit *a, struct stream *s, struct w
     if (has_kept_up(a, s, w, order)) {
         return "ends a watch as compacted that had no reason to be behind";
     }
-    return audit_may_be_compacted_at(a, compacted, order) ? NULL
-                                                          : "names a compaction that was not made";
+    return verifier_may_be_compacted_at(a, compacted, order)
+               ? NULL
+               : "names a compaction that was not made";
 }
 
 /* A client resumes after the revision of a notification, so that must not go back. */
-static void take_progress(struct audit *a, struct watcher *w, int64_t revision, uint32_t asked)
+static void take_progress(struct verifier *a, struct watcher *w, int64_t revision, uint32_t asked)
 {
     if (known_progress(a, w, revision, asked)) {
         return;
     }
-    audit_held(a, RULE_WATCH_PROGRESS);
+    verifier_held(a, RULE_WATCH_PROGRESS);
     if (revision < w->through) {
-        audit_fail(a, RULE_WATCH_PROGRESS, w->stream, NULL,
-                   "the watch %s got a progress notification for revision %lld, and waits for %lld",
-                   fields_text(a->scratch, w->request), (long long)revision,
-                   (long long)w->through + 1);
+        verifier_fail(
+            a, RULE_WATCH_PROGRESS, w->stream, NULL,
+            "the watch %s got a progress notification for revision %lld, and waits for %lld",
+            fields_text(a->scratch, w->request), (long long)revision, (long long)w->through + 1);
     }
     w->notified = true;
     watcher_advance(a, w, revision, RULE_WATCH_MISSING);
     w->notified = false;
 }
 
-static const char *take_stream_progress(struct audit *a, struct stream *s, int64_t revision)
+static const char *take_stream_progress(struct verifier *a, struct stream *s, int64_t revision)
 {
     if (s->progress_answered == s->progress.count) {
         return "answers no request";
@@ -209,7 +211,7 @@ static const char *take_stream_progress(struct audit *a, struct stream *s, int64
     return NULL;
 }
 
-static const char *take_response(struct audit *a, struct stream *s,
+static const char *take_response(struct verifier *a, struct stream *s,
                                  const Etcdserverpb__WatchResponse *response, uint32_t order)
 {
     struct watcher *w = map_get(&s->by_id, (uint64_t)response->watch_id);
@@ -254,10 +256,10 @@ static const char *take_response(struct audit *a, struct stream *s,
                                                        : NULL;
 }
 
-static size_t stream_bytes(struct audit *a, const struct exchange *x)
+static size_t stream_bytes(struct verifier *a, const struct exchange *x)
 {
     size_t bytes = 0;
-    for (const struct call_message *m = NULL; (m = audit_message(a, x, m)) != NULL;) {
+    for (const struct call_message *m = NULL; (m = verifier_message(a, x, m)) != NULL;) {
         bytes += call_bytes_length(m->bytes);
     }
     return bytes;
@@ -265,20 +267,20 @@ static size_t stream_bytes(struct audit *a, const struct exchange *x)
 
 /* Responses within an election timeout count as one. After a large one, the deadlines begin again.
  */
-static void note_burst(struct audit *a, struct stream *s, const struct call_message *m)
+static void note_burst(struct verifier *a, struct stream *s, const struct call_message *m)
 {
     if (m->at_ns - s->burst_ns > a->facts->election_ns || s->burst_bytes > CALL_ORDINARY_BYTES) {
         s->burst_ns = m->at_ns;
         s->burst_bytes = 0;
     }
     s->burst_bytes += call_bytes_length(m->bytes);
-    if (s->calm != NULL &&
-        !audit_needs(a, RULE_WATCH_SILENT, NEEDS_ORDINARY, s->burst_bytes <= CALL_ORDINARY_BYTES)) {
+    if (s->calm != NULL && !verifier_needs(a, RULE_WATCH_SILENT, NEEDS_ORDINARY,
+                                           s->burst_bytes <= CALL_ORDINARY_BYTES)) {
         s->calm = NULL;
     }
 }
 
-static void check_stream(struct audit *a, const struct exchange *x)
+static void check_stream(struct verifier *a, const struct exchange *x)
 {
     struct stream s = {.exchange = x, .is_large = stream_bytes(a, x) >= CALL_ORDINARY_BYTES};
     struct mem *mem = &s.requests.mem;
@@ -288,7 +290,7 @@ static void check_stream(struct audit *a, const struct exchange *x)
     silence_begin(a, &s, x->call->sent_ns);
     take_request(&s, call_request(x->call, mem), x->call->sent_order);
     for (const struct call_message *m = NULL;
-         !a->stopped && (m = audit_message(a, x, m)) != NULL;) {
+         !a->stopped && (m = verifier_message(a, x, m)) != NULL;) {
         if (!m->received) {
             take_request(&s, call_message_unpack(a->log, m, mem), m->order);
             continue;
@@ -301,11 +303,11 @@ static void check_stream(struct audit *a, const struct exchange *x)
         if (response->watch_id == -1 && !response->created) {
             s.progress_heard = m->order;
         }
-        audit_held(a, RULE_WATCH_RESPONSE);
+        verifier_held(a, RULE_WATCH_RESPONSE);
         const char *mistake = take_response(a, &s, response, m->order);
         if (mistake != NULL) {
-            audit_fail(a, RULE_WATCH_RESPONSE, x, NULL, "the response %s %s",
-                       fields_text(a->scratch, response), mistake);
+            verifier_fail(a, RULE_WATCH_RESPONSE, x, NULL, "the response %s %s",
+                          fields_text(a->scratch, response), mistake);
         }
         aim_cancellations(&s);
     }
@@ -315,12 +317,12 @@ static void check_stream(struct audit *a, const struct exchange *x)
     arena_empty(&s.requests);
 }
 
-void audit_watches(struct audit *a)
+void verifier_watches(struct verifier *a)
 {
-    AUDIT_EACH (x, a) {
+    VERIFIER_EACH (x, a) {
         if (x->outcome == OUTCOME_STREAM && x->call->method == METHOD_WATCH) {
             check_stream(a, x);
-            audit_resume(a);
+            verifier_resume(a);
         }
     }
 }

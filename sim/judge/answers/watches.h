@@ -58,16 +58,16 @@ struct stream {
 /* Returns the oldest cancellation whose watch still exists, or NULL. */
 const struct cancellation *stream_open_cancellation(struct stream *s);
 /* Notes that the stream was opened, or got a response, at this time. */
-void silence_begin(struct audit *a, struct stream *s, int64_t now_ns);
+void silence_begin(struct verifier *a, struct stream *s, int64_t now_ns);
 /* Checks that the stream has all responses that were due by this time. */
-void silence_check(struct audit *a, struct stream *s, int64_t now_ns);
+void silence_check(struct verifier *a, struct stream *s, int64_t now_ns);
 
 /* Takes the events of a response that was received at this time. */
-void watcher_take_events(struct audit *a, struct watcher *w,
+void watcher_take_events(struct verifier *a, struct watcher *w,
                          const Etcdserverpb__WatchResponse *response, uint32_t order);
 /* Checks that the watch has received everything up to the revision, or else breaks `rule`. */
-void watcher_advance(struct audit *a, struct watcher *w, int64_t revision, enum rule_name rule);
+void watcher_advance(struct verifier *a, struct watcher *w, int64_t revision, enum rule_name rule);
 /* Checks that the watch waits for no event up to a revision that was made long ago. */
-void watcher_expect(struct audit *a, struct watcher *w, int64_t revision);
+void watcher_expect(struct verifier *a, struct watcher *w, int64_t revision);
 
 #endif

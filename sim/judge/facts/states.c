@@ -63,15 +63,15 @@ static void note_store(struct facts *facts, struct member_facts *known, const st
             ? facts->following->has_quota
             : e->kind != OBS_APPLY && (e->store.removed != last->removed || resized)) {
         *PUSH(facts->journal, known->stores) =
-            (struct store_seen){journal_now(facts->journal), e->store};
+            (struct key_space_seen){journal_now(facts->journal), e->store};
     }
 }
 
-struct store_range facts_store_during(const struct facts *facts, size_t member, int64_t from_ns,
-                                      int64_t to_ns)
+struct key_space_range facts_key_space_during(const struct facts *facts, size_t member,
+                                              int64_t from_ns, int64_t to_ns)
 {
     const struct member_facts *known = &facts->members[member];
-    struct store_range range = {.least_bytes = UINT64_MAX};
+    struct key_space_range range = {.least_bytes = UINT64_MAX};
     size_t at;
     BISECT(at, known->stores.count, known->stores.items[at].time_ns < from_ns);
     range.least_bytes = at == 0 ? 0 : range.least_bytes;
@@ -106,7 +106,7 @@ struct size_range facts_database_during(const struct facts *facts, size_t member
                                         int64_t to_ns)
 {
     const struct member_facts *known = &facts->members[member];
-    const struct store_seen *polls = known->stores.items;
+    const struct key_space_seen *polls = known->stores.items;
     int64_t lag_ns = facts_view_lag_ns(facts);
     struct size_range range = {0, UINT64_MAX};
     size_t before;

@@ -19,7 +19,7 @@ static bool config_has_voter(const struct config *config, member_id_t id)
     return ids_have(config->voters, config->voter_count, id);
 }
 
-bool config_lets_lead(const struct check *c, const struct config *config, member_id_t id)
+bool config_lets_lead(const struct invariants *c, const struct config *config, member_id_t id)
 {
     size_t at = 0;
     while (at < c->configs.count && c->configs.items[at] != config) {
@@ -30,7 +30,7 @@ bool config_lets_lead(const struct check *c, const struct config *config, member
             !ids_have(config->voters + config->voter_count, config->learner_count, id));
 }
 
-static struct outcome *outcome_at(struct check *c, index_t index)
+static struct outcome *outcome_at(struct invariants *c, index_t index)
 {
     while (c->outcomes.count < index) {
         *ARRAY_PUSH(c->mem, c->outcomes) = (struct outcome){0};
@@ -58,7 +58,8 @@ static unsigned write_difference(const struct outcome *a, const struct outcome *
     return parts;
 }
 
-void check_state_at(struct check *c, struct member *m, index_t index, const struct obs_event *obs)
+void invariants_state_at(struct invariants *c, struct member *m, index_t index,
+                         const struct obs_event *obs)
 {
     struct outcome *outcome = outcome_at(c, index);
     bool applies = obs->kind == OBS_APPLY;
@@ -72,10 +73,10 @@ void check_state_at(struct check *c, struct member *m, index_t index, const stru
         *outcome = own;
     } else if (outcome->state_hash != own.state_hash || outcome->revision != own.revision) {
         struct buf difference = {.mem = c->mem};
-        const struct check_states states = {index,
-                                            {own.revision, outcome->revision},
-                                            {own.state_hash, outcome->state_hash},
-                                            write_difference(&own, outcome, &difference)};
+        const struct invariants_states states = {index,
+                                                 {own.revision, outcome->revision},
+                                                 {own.state_hash, outcome->state_hash},
+                                                 write_difference(&own, outcome, &difference)};
         violate(c, RULE_STATE_HASH,
                 "after entry %llu %s is at revision %lld with state %016llx, %s was at revision "
                 "%lld with state %016llx%s",
@@ -87,7 +88,7 @@ void check_state_at(struct check *c, struct member *m, index_t index, const stru
     }
 }
 
-void check_apply(struct check *c, struct member *m, const struct obs_event *obs)
+void invariants_apply(struct invariants *c, struct member *m, const struct obs_event *obs)
 {
     index_t index = obs->apply.index;
     c->performed++;
@@ -112,7 +113,7 @@ void check_apply(struct check *c, struct member *m, const struct obs_event *obs)
                 m->place->name, (unsigned long long)index, (unsigned long long)obs->apply.term,
                 (unsigned long long)cell.term);
     }
-    check_state_at(c, m, index, obs);
+    invariants_state_at(c, m, index, obs);
 }
 
 static bool same_ids(const member_id_t *a, size_t a_count, const member_id_t *b, size_t b_count)
@@ -130,7 +131,7 @@ static size_t missing(const member_id_t *a, size_t a_count, const member_id_t *b
     return count;
 }
 
-static void check_step(struct check *c, const struct member *m, const struct config *from,
+static void check_step(struct invariants *c, const struct member *m, const struct config *from,
                        const struct config *to)
 {
     size_t came = missing(to->voters, to->voter_count, from->voters, from->voter_count);
@@ -143,7 +144,7 @@ static void check_step(struct check *c, const struct member *m, const struct con
     }
 }
 
-static struct config *config_new(struct check *c, const struct obs_event *obs)
+static struct config *config_new(struct invariants *c, const struct obs_event *obs)
 {
     size_t count = obs->config.voter_count + obs->config.learner_count;
     struct config *config = mem_zalloc(c->mem, 1, sizeof(*config) + count * sizeof(member_id_t));
@@ -163,7 +164,7 @@ static struct config *config_new(struct check *c, const struct obs_event *obs)
 
 /* Returns the configuration of the entry in this event. The first member that reports it defines
  * it; a later report that differs is a violation. */
-static const struct config *config_at(struct check *c, const struct member *m,
+static const struct config *config_at(struct invariants *c, const struct member *m,
                                       const struct obs_event *obs)
 {
     size_t at;
@@ -194,7 +195,7 @@ static const struct config *config_at(struct check *c, const struct member *m,
 
 /* Returns the configuration that a snapshot at this index must contain: the newest one that was
  * made by an entry up to this index. */
-static const struct config *config_before(struct check *c, const struct member *m,
+static const struct config *config_before(struct invariants *c, const struct member *m,
                                           const struct obs_event *obs)
 {
     size_t at;
@@ -204,7 +205,7 @@ static const struct config *config_before(struct check *c, const struct member *
     return config_at(c, m, &known);
 }
 
-void check_config(struct check *c, struct member *m, const struct obs_event *obs)
+void invariants_config(struct invariants *c, struct member *m, const struct obs_event *obs)
 {
     c->performed++;
     /* The first entries of a new cluster count as one change: a member that creates the cluster
@@ -228,7 +229,7 @@ void check_config(struct check *c, struct member *m, const struct obs_event *obs
     }
 }
 
-void check_read(struct check *c, struct member *m, const struct obs_event *obs)
+void invariants_read(struct invariants *c, struct member *m, const struct obs_event *obs)
 {
     c->performed++;
     c->tested[RULE_READ_APPLIED] += !obs->read.serializable;

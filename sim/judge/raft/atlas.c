@@ -3,22 +3,22 @@
 
 #include "internal.h"
 
-void check_damaged(struct check_place *place, bool on)
+void invariants_damaged(struct invariants_place *place, bool on)
 {
     place->damaged = on;
 }
 
 /* True if the member would have every committed entry after a power failure. */
-static bool is_whole(const struct check *c, const struct member *m)
+static bool is_whole(const struct invariants *c, const struct member *m)
 {
     index_t last = c->committed.count;
     return m != NULL && !m->place->damaged && m->durable >= last &&
            !cells_differ(cell_at(m, last), c->committed.items[last - 1]);
 }
 
-bool check_can_lose(const struct check_place *place, struct buf *who)
+bool invariants_can_lose(const struct invariants_place *place, struct buf *who)
 {
-    const struct check *c = place->check;
+    const struct invariants *c = place->invariants;
     size_t whole = 0;
     if (c->configs.count == 0 || c->committed.count == 0) {
         if (who != NULL) {
@@ -28,9 +28,9 @@ bool check_can_lose(const struct check_place *place, struct buf *who)
     }
     const struct config *config = c->configs.items[c->configs.count - 1];
     for (size_t i = 0; i < config->voter_count; i++) {
-        const struct member *m = check_member_find(c, config->voters[i]);
+        const struct member *m = invariants_member_find(c, config->voters[i]);
         /* The machines (places) are compared by name, because a member may still refer to its place
-         * in an older check, from which check_fork copied this one. */
+         * in an older check, from which invariants_fork copied this one. */
         if (is_whole(c, m) && strcmp(m->place->name, place->name) != 0) {
             if (who != NULL) {
                 buf_printf(who, "%s%s", whole > 0 ? ", " : "", m->place->name);
@@ -51,7 +51,7 @@ bool check_can_lose(const struct check_place *place, struct buf *who)
 /* Returns the term of the member's newest durable vote if no entry of that term is committed; 0:
  * there is no such vote. Without it, the member could help to elect a second leader in that term.
  * Once an entry is committed, a quorum of the other voters is in that term or a later one. */
-static term_t open_vote(const struct check *c, const struct member *m)
+static term_t open_vote(const struct invariants *c, const struct member *m)
 {
     const struct ballots *votes = &m->durable_votes;
     term_t newest = votes->count > 0 ? votes->items[votes->count - 1].term : 0;
@@ -59,9 +59,9 @@ static term_t open_vote(const struct check *c, const struct member *m)
     return last != 0 && newest > last ? newest : 0;
 }
 
-bool check_can_forget(const struct check_place *place, struct buf *who)
+bool invariants_can_forget(const struct invariants_place *place, struct buf *who)
 {
-    const struct check *c = place->check;
+    const struct invariants *c = place->invariants;
     list_each (it, &c->members) {
         const struct member *m = container_of(it, struct member, link);
         if (m->place == place && m->durable > c->committed.count) {
@@ -82,5 +82,5 @@ bool check_can_forget(const struct check_place *place, struct buf *who)
             return false;
         }
     }
-    return check_can_lose(place, who);
+    return invariants_can_lose(place, who);
 }

@@ -1,14 +1,14 @@
 /* Creates checks, finds the member of an event, and passes the event to its rules. */
-#include "check/check.h"
+#include "invariants/invariants.h"
 
 #include "base/bits.h"
 #include "base/map.h"
 #include "internal.h"
 
-struct check *check_new(void)
+struct invariants *invariants_new(void)
 {
     struct mem_pool *pool = mem_pool_new(UINT64_MAX, -1);
-    struct check *c = mem_zalloc(mem_pool_mem(pool), 1, sizeof(*c));
+    struct invariants *c = mem_zalloc(mem_pool_mem(pool), 1, sizeof(*c));
     c->pool = pool;
     c->mem = mem_pool_mem(pool);
     map_init(&c->by_id, c->mem);
@@ -16,20 +16,20 @@ struct check *check_new(void)
     return c;
 }
 
-void check_free(struct check *c)
+void invariants_free(struct invariants *c)
 {
     if (c != NULL) {
         mem_pool_free(c->pool);
     }
 }
 
-struct check_place *check_place_new(struct check *c, size_t index, const char *name,
-                                    bool (*survives)(void *disk, const char *path, uint64_t offset,
-                                                     uint64_t len),
-                                    void *disk)
+struct invariants_place *invariants_place_new(struct invariants *c, size_t index, const char *name,
+                                              bool (*survives)(void *disk, const char *path,
+                                                               uint64_t offset, uint64_t len),
+                                              void *disk)
 {
-    struct check_place *place = mem_zalloc(c->mem, 1, sizeof(*place));
-    place->check = c;
+    struct invariants_place *place = mem_zalloc(c->mem, 1, sizeof(*place));
+    place->invariants = c;
     place->index = index;
     place->name = mem_strdup(c->mem, name, strlen(name));
     place->survives = survives;
@@ -37,33 +37,33 @@ struct check_place *check_place_new(struct check *c, size_t index, const char *n
     return place;
 }
 
-struct member *check_member_find(const struct check *c, member_id_t id)
+struct member *invariants_member_find(const struct invariants *c, member_id_t id)
 {
     return map_get(&c->by_id, id);
 }
 
-const char *place_name(struct check *c, const struct check_place *place)
+const char *place_name(struct invariants *c, const struct invariants_place *place)
 {
     c->about |= bit(place->index);
     return place->name;
 }
 
-const char *member_name(struct check *c, member_id_t id)
+const char *member_name(struct invariants *c, member_id_t id)
 {
-    const struct member *m = check_member_find(c, id);
+    const struct member *m = invariants_member_find(c, id);
     return m == NULL ? "?" : place_name(c, m->place);
 }
 
 /* Returns what is known about the member on this machine. After its data directory was copied, the
  * same member may run on several machines. A copy counts from its first boot on, because the
  * process may refuse the directory; before that, NULL is returned. */
-static struct member *member_at(struct check_place *place, member_id_t id, bool boots)
+static struct member *member_at(struct invariants_place *place, member_id_t id, bool boots)
 {
-    struct check *c = place->check;
+    struct invariants *c = place->invariants;
     if (place->member != NULL && place->member->id == id && !boots) {
         return place->member;
     }
-    struct member *newest = check_member_find(c, id);
+    struct member *newest = invariants_member_find(c, id);
     struct member **link = &newest;
     while (*link != NULL && strcmp((*link)->place->name, place->name) != 0) {
         link = &(*link)->copy;
@@ -99,7 +99,7 @@ static void forget_durable(struct member *m)
     m->boot = 0;
 }
 
-static void boot(struct check *c, struct member *m, const struct obs_event *obs)
+static void boot(struct invariants *c, struct member *m, const struct obs_event *obs)
 {
     if (m->was_running) {
         c->performed++;
@@ -109,8 +109,8 @@ static void boot(struct check *c, struct member *m, const struct obs_event *obs)
                     (unsigned long long)m->boot);
         }
     }
-    check_boot_votes(c, m, obs);
-    check_boot_log(c, m, obs);
+    invariants_boot_votes(c, m, obs);
+    invariants_boot_log(c, m, obs);
     m->running = true;
     m->was_running = true;
     m->boot = obs->boot.boot;
@@ -130,10 +130,10 @@ static void end(struct member *m)
     m->leader = 0;
 }
 
-void check_event(struct check_place *place, int64_t now_ns, uint64_t event,
-                 const struct obs_event *obs)
+void invariants_event(struct invariants_place *place, int64_t now_ns, uint64_t event,
+                      const struct obs_event *obs)
 {
-    struct check *c = place->check;
+    struct invariants *c = place->invariants;
     struct member *m =
         obs->member != 0 ? member_at(place, obs->member, obs->kind == OBS_BOOT) : NULL;
     if (m == NULL) {
@@ -146,16 +146,16 @@ void check_event(struct check_place *place, int64_t now_ns, uint64_t event,
     switch (obs->kind) {
     case OBS_BOOT: boot(c, m, obs); break;
     case OBS_EXIT: end(m); break;
-    case OBS_ROLE: check_role(c, m, obs); break;
-    case OBS_VOTE: check_vote(c, m, obs); break;
-    case OBS_APPEND: check_append(c, m, obs); break;
-    case OBS_TRUNCATE: check_truncate(c, m, obs); break;
-    case OBS_PERSISTED: check_persisted(c, m, obs); break;
-    case OBS_COMMIT: check_commit(c, m, obs); break;
-    case OBS_APPLY: check_apply(c, m, obs); break;
-    case OBS_CONFIG: check_config(c, m, obs); break;
-    case OBS_SNAPSHOT: check_snapshot(c, m, obs); break;
-    case OBS_READ: check_read(c, m, obs); break;
+    case OBS_ROLE: invariants_role(c, m, obs); break;
+    case OBS_VOTE: invariants_vote(c, m, obs); break;
+    case OBS_APPEND: invariants_append(c, m, obs); break;
+    case OBS_TRUNCATE: invariants_truncate(c, m, obs); break;
+    case OBS_PERSISTED: invariants_persisted(c, m, obs); break;
+    case OBS_COMMIT: invariants_commit(c, m, obs); break;
+    case OBS_APPLY: invariants_apply(c, m, obs); break;
+    case OBS_CONFIG: invariants_config(c, m, obs); break;
+    case OBS_SNAPSHOT: invariants_snapshot(c, m, obs); break;
+    case OBS_READ: invariants_read(c, m, obs); break;
     case OBS_REQUEST:
     case OBS_ANSWER:
     case OBS_TRANSFER:
@@ -165,7 +165,7 @@ void check_event(struct check_place *place, int64_t now_ns, uint64_t event,
     }
 }
 
-void check_ended(struct check_place *place)
+void invariants_ended(struct invariants_place *place)
 {
     messages_ended(place, false);
     if (place->member != NULL) {
@@ -173,10 +173,10 @@ void check_ended(struct check_place *place)
     }
 }
 
-void check_amnesia(struct check_place *place)
+void invariants_amnesia(struct invariants_place *place)
 {
     messages_ended(place, true);
-    list_each (it, &place->check->members) {
+    list_each (it, &place->invariants->members) {
         struct member *m = container_of(it, struct member, link);
         if (m->place == place) {
             forget_durable(m);
@@ -184,17 +184,17 @@ void check_amnesia(struct check_place *place)
     }
 }
 
-uint64_t check_violation_count(const struct check *c)
+uint64_t invariants_violation_count(const struct invariants *c)
 {
     return c->violation_count;
 }
 
-const struct check_violation *check_violation(const struct check *c, size_t i)
+const struct invariants_violation *invariants_violation(const struct invariants *c, size_t i)
 {
-    return i < c->violation_count && i < CHECK_VIOLATIONS_MAX ? &c->violations[i] : NULL;
+    return i < c->violation_count && i < INVARIANTS_VIOLATIONS_MAX ? &c->violations[i] : NULL;
 }
 
-void check_add_held(const struct check *c, struct rule_tally *tally)
+void invariants_add_held(const struct invariants *c, struct rule_tally *tally)
 {
     for (size_t i = 0; i < RULE_COUNT; i++) {
         tally->rules[i].held += c->tested[i];
@@ -202,12 +202,12 @@ void check_add_held(const struct check *c, struct rule_tally *tally)
     }
 }
 
-uint64_t check_performed(const struct check *c)
+uint64_t invariants_performed(const struct invariants *c)
 {
     return c->performed;
 }
 
-index_t check_committed(const struct check *c)
+index_t invariants_committed(const struct invariants *c)
 {
     return c->committed.count;
 }

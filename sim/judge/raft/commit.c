@@ -12,7 +12,7 @@ static bool holds(const struct member *voter, index_t index, struct cell cell)
     return false;
 }
 
-static void check_quorum(struct check *c, const struct member *m, index_t index)
+static void check_quorum(struct invariants *c, const struct member *m, index_t index)
 {
     struct cell cell = cell_at(m, index);
     size_t count = 0;
@@ -24,7 +24,7 @@ static void check_quorum(struct check *c, const struct member *m, index_t index)
         return;
     }
     for (size_t i = 0; i < m->config->voter_count; i++) {
-        count += holds(check_member_find(c, m->config->voters[i]), index, cell);
+        count += holds(invariants_member_find(c, m->config->voters[i]), index, cell);
     }
     if (count >= config_quorum(m->config)) {
         return;
@@ -32,7 +32,7 @@ static void check_quorum(struct check *c, const struct member *m, index_t index)
     struct buf who;
     buf_init(&who, c->mem);
     for (size_t i = 0; i < m->config->voter_count; i++) {
-        const struct member *voter = check_member_find(c, m->config->voters[i]);
+        const struct member *voter = invariants_member_find(c, m->config->voters[i]);
         buf_printf(&who, "%s%s: durable through %llu%s", i == 0 ? "" : ", ",
                    member_name(c, m->config->voters[i]),
                    (unsigned long long)(voter == NULL ? 0 : voter->durable),
@@ -46,7 +46,7 @@ static void check_quorum(struct check *c, const struct member *m, index_t index)
             config_quorum(m->config), buf_cstr(&who));
 }
 
-void check_config_age(struct check *c, const struct member *m)
+void invariants_config_age(struct invariants *c, const struct member *m)
 {
     c->performed++;
     c->tested[RULE_CONF_STALE] += m->config != NULL && c->configs.count > 2;
@@ -67,7 +67,7 @@ void check_config_age(struct check *c, const struct member *m)
 
 /* Reports a leader of a later term that lacks the entry which a leader of an earlier term commits
  * now. */
-static void check_successor(struct check *c, const struct member *m, index_t index)
+static void check_successor(struct invariants *c, const struct member *m, index_t index)
 {
     for (size_t i = c->terms.count; i > 0 && c->terms.items[i - 1]->term > m->term; i--) {
         const struct term_log *term = c->terms.items[i - 1];
@@ -88,13 +88,13 @@ static void check_successor(struct check *c, const struct member *m, index_t ind
 
 /* True for the first entries of a new cluster, which all initial members commit without a
  * leader. */
-static bool is_bootstrap(struct check *c, const struct member *m, index_t index)
+static bool is_bootstrap(struct invariants *c, const struct member *m, index_t index)
 {
     const struct term_log *first = term_log_at(c, 1, false);
     return cell_at(m, index).term == 1 && (first == NULL || first->leader == NULL);
 }
 
-static void commit_new(struct check *c, struct member *m, index_t index)
+static void commit_new(struct invariants *c, struct member *m, index_t index)
 {
     if (m->role == OBS_LEADER) {
         term_t term = cell_at(m, index).term;
@@ -106,7 +106,7 @@ static void commit_new(struct check *c, struct member *m, index_t index)
                     (unsigned long long)m->term);
         }
         check_quorum(c, m, index);
-        check_config_age(c, m);
+        invariants_config_age(c, m);
         check_successor(c, m, index);
         term_log_at(c, m->term, true)->committed = index;
     } else if (is_bootstrap(c, m, index)) {
@@ -123,7 +123,7 @@ static void commit_new(struct check *c, struct member *m, index_t index)
     }
 }
 
-void check_commit(struct check *c, struct member *m, const struct obs_event *obs)
+void invariants_commit(struct invariants *c, struct member *m, const struct obs_event *obs)
 {
     index_t index = obs->commit.index;
     c->performed++;

@@ -14,7 +14,7 @@ static void *copy_items(struct mem *mem, const void *items, size_t count, size_t
     return copy;
 }
 
-static void copy_terms(struct check *c, const struct check *from, index_t kept)
+static void copy_terms(struct invariants *c, const struct invariants *from, index_t kept)
 {
     for (size_t i = 0; i < from->terms.count; i++) {
         const struct term_log *old = from->terms.items[i];
@@ -29,7 +29,7 @@ static void copy_terms(struct check *c, const struct check *from, index_t kept)
 
 /* Copies the durable term of the member that began the epoch, and its log as far as the epoch
  * continues it: the member must not lose them in the new epoch either. */
-static void copy_survivor(struct check *c, const struct member *old, index_t kept)
+static void copy_survivor(struct invariants *c, const struct member *old, index_t kept)
 {
     struct member *m = mem_zalloc(c->mem, 1, sizeof(*m));
     index_t last = member_last(old) < kept ? member_last(old) : kept;
@@ -52,10 +52,11 @@ static void copy_survivor(struct check *c, const struct member *old, index_t kep
     (void)map_put(&c->by_id, m->id, m);
 }
 
-struct check *check_fork(struct check *from, member_id_t survivor, index_t kept, index_t last)
+struct invariants *invariants_fork(struct invariants *from, member_id_t survivor, index_t kept,
+                                   index_t last)
 {
-    struct check *c = check_new();
-    const struct member *old = check_member_find(from, survivor);
+    struct invariants *c = invariants_new();
+    const struct member *old = invariants_member_find(from, survivor);
     size_t count = kept < from->committed.count ? (size_t)kept : from->committed.count;
     c->committed.items =
         copy_items(c->mem, from->committed.items, count, sizeof(*from->committed.items));
@@ -83,26 +84,26 @@ struct check *check_fork(struct check *from, member_id_t survivor, index_t kept,
     return c;
 }
 
-struct check *check_split(struct check *from, index_t kept)
+struct invariants *invariants_split(struct invariants *from, index_t kept)
 {
-    return check_fork(from, 0, kept, 0);
+    return invariants_fork(from, 0, kept, 0);
 }
 
-void check_forget_state(struct check *c, index_t index)
+void invariants_forget_state(struct invariants *c, index_t index)
 {
     if (index > 0 && index <= c->outcomes.count) {
         c->outcomes.items[index - 1].by = NULL;
     }
 }
 
-void check_drop_alarms(struct check *c, index_t index)
+void invariants_drop_alarms(struct invariants *c, index_t index)
 {
     if (index > 0 && index <= c->outcomes.count) {
         c->outcomes.items[index - 1].state_hash &= ~OBS_ALARM_BITS;
     }
 }
 
-void check_begin_at_database(struct check *c)
+void invariants_begin_at_database(struct invariants *c)
 {
     for (size_t i = 0; i < c->committed.count; i++) {
         c->committed.items[i].term = 1;
@@ -114,7 +115,7 @@ void check_begin_at_database(struct check *c)
     }
 }
 
-index_t check_common(const struct check *c, const struct check_place *place)
+index_t invariants_common(const struct invariants *c, const struct invariants_place *place)
 {
     const struct member *m = place->member;
     index_t index = m != NULL ? member_last(m) : 0;
@@ -127,7 +128,7 @@ index_t check_common(const struct check *c, const struct check_place *place)
 }
 
 /* Adds the entries of the member's log to those of their terms, if no other member has. */
-static void adopt_entries(struct check *c, const struct member *m)
+static void adopt_entries(struct invariants *c, const struct member *m)
 {
     for (index_t i = m->base + 1; i <= member_last(m); i++) {
         struct cell cell = cell_at(m, i);
@@ -145,9 +146,9 @@ static struct ballots copy_ballots(struct mem *mem, const struct ballots *from)
                             from->count, from->count + 1};
 }
 
-void check_adopt(struct check_place *to, struct check_place *from)
+void invariants_adopt(struct invariants_place *to, struct invariants_place *from)
 {
-    struct check *c = to->check;
+    struct invariants *c = to->invariants;
     const struct member *old = from->member;
     struct member *m = mem_alloc(c->mem, sizeof(*m));
     *m = *old;
@@ -165,16 +166,16 @@ void check_adopt(struct check_place *to, struct check_place *from)
         m->config =
             c->configs.items[i]->index == old->config->index ? c->configs.items[i] : m->config;
     }
-    m->copy = check_member_find(c, m->id);
+    m->copy = invariants_member_find(c, m->id);
     list_push_back(&c->members, &m->link);
     (void)map_put(&c->by_id, m->id, m);
     to->member = m;
     adopt_entries(c, m);
-    check_ended(from);
-    check_amnesia(from);
+    invariants_ended(from);
+    invariants_amnesia(from);
 }
 
-void check_decreed(struct check *c, const struct member *m)
+void invariants_decreed(struct invariants *c, const struct member *m)
 {
     while (c->committed.count < c->decreed_last && c->committed.count < member_last(m)) {
         struct cell next = cell_at(m, c->committed.count + 1);
@@ -183,9 +184,9 @@ void check_decreed(struct check *c, const struct member *m)
     }
 }
 
-bool check_names(const struct check *c, member_id_t id)
+bool invariants_names(const struct invariants *c, member_id_t id)
 {
-    if (check_member_find(c, id) != NULL) {
+    if (invariants_member_find(c, id) != NULL) {
         return true;
     }
     for (size_t i = 0; i < c->configs.count; i++) {
@@ -197,7 +198,7 @@ bool check_names(const struct check *c, member_id_t id)
     return false;
 }
 
-revision_t check_revision(const struct check *c, index_t index)
+revision_t invariants_revision(const struct invariants *c, index_t index)
 {
     size_t at = index < c->outcomes.count ? (size_t)index : c->outcomes.count;
     while (at > 0 && c->outcomes.items[at - 1].by == NULL) {

@@ -1,14 +1,14 @@
-/* Internals of `struct check`: votes.c checks elections, log.c logs, snapshot.c snapshots, commit.c
- * commits, apply.c applied entries and configurations; epoch.c starts a new cluster epoch, atlas.c
- * finds undamaged copies, words.c writes the texts. */
-#ifndef CHECK_INTERNAL_H
-#define CHECK_INTERNAL_H
+/* Internals of `struct invariants`: votes.c checks elections, log.c logs, snapshot.c snapshots,
+ * commit.c commits, apply.c applied entries and configurations; epoch.c starts a new cluster epoch,
+ * atlas.c finds undamaged copies, words.c writes the texts. */
+#ifndef INVARIANTS_INTERNAL_H
+#define INVARIANTS_INTERNAL_H
 
 #include "base/array.h"
 #include "base/each.h"
 #include "base/list.h"
 #include "base/map.h"
-#include "check/check.h"
+#include "invariants/invariants.h"
 #include "rules/table.h"
 
 /* What a check knows of a log entry: its term, and a hash chained over it and all entries before
@@ -66,7 +66,7 @@ struct outcome {
 struct member {
     struct list link;
     member_id_t id;
-    struct check_place *place;
+    struct invariants_place *place;
     /* the same member on another machine, which has a copy of its data directory; NULL: none. The
      * one that booted last comes first. */
     struct member *copy;
@@ -114,8 +114,8 @@ struct member {
     const struct config *config; /* the configuration that is active on the member; NULL: none */
 };
 
-struct check_place {
-    struct check *check;
+struct invariants_place {
+    struct invariants *invariants;
     size_t index;
     char *name;
     bool (*survives)(void *disk, const char *path, uint64_t offset, uint64_t len);
@@ -124,7 +124,7 @@ struct check_place {
     struct member *member; /* the member whose event came last */
 };
 
-struct check {
+struct invariants {
     struct mem_pool *pool; /* owns all that belongs to the check */
     struct mem *mem;
     struct list members; /* the members in the order of their first event */
@@ -148,7 +148,8 @@ struct check {
     uint32_t tested[RULE_COUNT];    /* the number of cases in which each rule has held */
     uint32_t undecided[RULE_COUNT]; /* the number of cases that lack something to compare with */
     uint64_t violation_count;
-    struct check_violation violations[CHECK_VIOLATIONS_MAX + 1]; /* the last one is not kept */
+    struct invariants_violation
+        violations[INVARIANTS_VIOLATIONS_MAX + 1]; /* the last one is not kept */
     /* The event that is being checked. */
     int64_t now_ns;
     uint64_t event;
@@ -156,72 +157,73 @@ struct check {
     uint64_t about; /* its place, and those for which place_name was called */
 };
 
-struct member *check_member_find(const struct check *c, member_id_t id);
+struct member *invariants_member_find(const struct invariants *c, member_id_t id);
 /* These return a name for the text of a violation, and add the member to those that it is about. */
-const char *place_name(struct check *c, const struct check_place *place);
-const char *member_name(struct check *c, member_id_t id);
+const char *place_name(struct invariants *c, const struct invariants_place *place);
+const char *member_name(struct invariants *c, member_id_t id);
 static inline index_t member_last(const struct member *m)
 {
     return m->base + m->count;
 }
 
 /* words.c: records a violation. The text is formatted as by printf. */
-struct check_violation *violate(struct check *c, enum rule_name rule, const char *format, ...)
-    __attribute__((format(printf, 3, 4)));
+struct invariants_violation *violate(struct invariants *c, enum rule_name rule, const char *format,
+                                     ...) __attribute__((format(printf, 3, 4)));
 /* Returns a configuration as text, such as "n1 n2 n3, quorum 2". */
-const char *config_words(struct check *c, const struct config *config);
+const char *config_words(struct invariants *c, const struct config *config);
 
 /* votes.c: elections. */
-void check_boot_votes(struct check *c, struct member *m, const struct obs_event *obs);
-void check_role(struct check *c, struct member *m, const struct obs_event *obs);
-void check_vote(struct check *c, struct member *m, const struct obs_event *obs);
+void invariants_boot_votes(struct invariants *c, struct member *m, const struct obs_event *obs);
+void invariants_role(struct invariants *c, struct member *m, const struct obs_event *obs);
+void invariants_vote(struct invariants *c, struct member *m, const struct obs_event *obs);
 /* Records that this term and vote are durable. That makes all votes of the member in lower terms
  * durable, too. */
-void votes_durable(struct check *c, struct member *m, term_t term, member_id_t vote);
+void votes_durable(struct invariants *c, struct member *m, term_t term, member_id_t vote);
 /* Returns the last entry that a leader of this term or an earlier one has committed; without such a
  * leader, the last entry that was committed without one. */
-index_t committed_through(const struct check *c, term_t term);
+index_t committed_through(const struct invariants *c, term_t term);
 
 /* message_rules.c: elections of stock etcd. */
 /* Forgets what is known of the processes on this machine, and with disk_lost_data of its votes. */
-void messages_ended(struct check_place *place, bool disk_lost_data);
+void messages_ended(struct invariants_place *place, bool disk_lost_data);
 
 /* log.c: the members' logs. */
-struct term_log *term_log_at(struct check *c, term_t term, bool create);
+struct term_log *term_log_at(struct invariants *c, term_t term, bool create);
 /* Returns the member's log entry at the index; {0, 0} if it is not known. */
 struct cell cell_at(const struct member *m, index_t index);
 /* Drops the newest entries of the member's log, so that `count` entries after `base` remain. */
 void cells_keep(struct member *m, size_t count);
 /* Frees the member's copy of entries that it knows are committed. */
-void cells_share(const struct check *c, struct member *m);
-void check_boot_log(struct check *c, struct member *m, const struct obs_event *obs);
-void check_append(struct check *c, struct member *m, const struct obs_event *obs);
-void check_truncate(struct check *c, struct member *m, const struct obs_event *obs);
-void check_persisted(struct check *c, struct member *m, const struct obs_event *obs);
+void cells_share(const struct invariants *c, struct member *m);
+void invariants_boot_log(struct invariants *c, struct member *m, const struct obs_event *obs);
+void invariants_append(struct invariants *c, struct member *m, const struct obs_event *obs);
+void invariants_truncate(struct invariants *c, struct member *m, const struct obs_event *obs);
+void invariants_persisted(struct invariants *c, struct member *m, const struct obs_event *obs);
 
 /* snapshot.c: snapshots. */
-void check_snapshot(struct check *c, struct member *m, const struct obs_event *obs);
+void invariants_snapshot(struct invariants *c, struct member *m, const struct obs_event *obs);
 
 /* commit.c: commits. */
-void check_commit(struct check *c, struct member *m, const struct obs_event *obs);
+void invariants_commit(struct invariants *c, struct member *m, const struct obs_event *obs);
 /* Reports a leader whose configuration is more than one change older than the newest. */
-void check_config_age(struct check *c, const struct member *m);
+void invariants_config_age(struct invariants *c, const struct member *m);
 
 /* epoch.c: marks the entries that began the epoch as committed, once the log of the member that
  * began it is known. */
-void check_decreed(struct check *c, const struct member *m);
+void invariants_decreed(struct invariants *c, const struct member *m);
 
 /* apply.c: applied entries and configurations. */
 /* Compares the state of a member after this index with the state that the first member reported for
  * it. */
-void check_state_at(struct check *c, struct member *m, index_t index, const struct obs_event *obs);
-void check_apply(struct check *c, struct member *m, const struct obs_event *obs);
-void check_config(struct check *c, struct member *m, const struct obs_event *obs);
-void check_read(struct check *c, struct member *m, const struct obs_event *obs);
+void invariants_state_at(struct invariants *c, struct member *m, index_t index,
+                         const struct obs_event *obs);
+void invariants_apply(struct invariants *c, struct member *m, const struct obs_event *obs);
+void invariants_config(struct invariants *c, struct member *m, const struct obs_event *obs);
+void invariants_read(struct invariants *c, struct member *m, const struct obs_event *obs);
 bool ids_have(const member_id_t *ids, size_t count, member_id_t id);
 /* True if the member may lead with this configuration: it is a voter, or the configuration is the
  * one that removed it, of which the other members may not know yet. */
-bool config_lets_lead(const struct check *c, const struct config *config, member_id_t id);
+bool config_lets_lead(const struct invariants *c, const struct config *config, member_id_t id);
 static inline size_t config_quorum(const struct config *config)
 {
     return config->voter_count / 2 + 1;

@@ -6,7 +6,7 @@
 
 #define SHARE_MIN 1024 /* copies of committed entries are freed in groups of at least this size */
 
-struct term_log *term_log_at(struct check *c, term_t term, bool create)
+struct term_log *term_log_at(struct invariants *c, term_t term, bool create)
 {
     size_t low;
     BISECT(low, c->terms.count, c->terms.items[low]->term < term);
@@ -35,7 +35,8 @@ struct cell cell_at(const struct member *m, index_t index)
         return (struct cell){0, 0};
     }
     size_t at = (size_t)(index - m->base - 1);
-    return at < m->shared ? m->place->check->committed.items[index - 1] : m->cells[at - m->shared];
+    return at < m->shared ? m->place->invariants->committed.items[index - 1]
+                          : m->cells[at - m->shared];
 }
 
 void cells_keep(struct member *m, size_t count)
@@ -44,7 +45,7 @@ void cells_keep(struct member *m, size_t count)
     m->shared = m->shared < count ? m->shared : count;
 }
 
-void cells_share(const struct check *c, struct member *m)
+void cells_share(const struct invariants *c, struct member *m)
 {
     size_t known = m->commit > m->base ? (size_t)(m->commit - m->base) : 0;
     size_t before = m->shared;
@@ -63,7 +64,7 @@ void cells_share(const struct check *c, struct member *m)
     memmove(m->cells, m->cells + freed, (m->count - m->shared) * sizeof(*m->cells));
 }
 
-static void push(struct check *c, struct member *m, struct cell cell)
+static void push(struct invariants *c, struct member *m, struct cell cell)
 {
     size_t own = m->count - m->shared;
     m->cells = array_room(c->mem, m->cells, own, &m->cap, sizeof(*m->cells));
@@ -73,7 +74,7 @@ static void push(struct check *c, struct member *m, struct cell cell)
 
 /* One leader creates the entries of a term, one after the other. An entry of this term must
  * therefore be known already or be the next one. */
-static void match(struct check *c, const struct member *m, struct term_log *log, index_t index,
+static void match(struct invariants *c, const struct member *m, struct term_log *log, index_t index,
                   uint64_t chain)
 {
     c->performed++;
@@ -100,7 +101,7 @@ static void match(struct check *c, const struct member *m, struct term_log *log,
     }
 }
 
-static void append_one(struct check *c, struct member *m, const struct obs_entry *entry,
+static void append_one(struct invariants *c, struct member *m, const struct obs_entry *entry,
                        struct term_log **log)
 {
     struct cell before = cell_at(m, member_last(m));
@@ -125,7 +126,7 @@ static void append_one(struct check *c, struct member *m, const struct obs_entry
 }
 
 /* Replaces the member's log by the one that it read at its boot. */
-static void replace_log(struct check *c, struct member *m, index_t first)
+static void replace_log(struct invariants *c, struct member *m, index_t first)
 {
     struct cell base = {0, CHAIN_EMPTY};
     if (first > 1) {
@@ -138,7 +139,7 @@ static void replace_log(struct check *c, struct member *m, index_t first)
     m->log_to_come = false;
 }
 
-static void log_was_read(struct check *c, struct member *m)
+static void log_was_read(struct invariants *c, struct member *m)
 {
     const struct cell now = cell_at(m, m->boot_durable);
     const struct cell then = m->durable_cell;
@@ -150,7 +151,7 @@ static void log_was_read(struct check *c, struct member *m)
     }
 }
 
-void check_append(struct check *c, struct member *m, const struct obs_event *obs)
+void invariants_append(struct invariants *c, struct member *m, const struct obs_event *obs)
 {
     index_t first = obs->append.first;
     index_t last = member_last(m);
@@ -166,14 +167,14 @@ void check_append(struct check *c, struct member *m, const struct obs_event *obs
         return;
     } else if (first <= last) {
         const struct obs_event cut = {.truncate = {first}};
-        check_truncate(c, m, &cut);
+        invariants_truncate(c, m, &cut);
     }
     for (size_t i = 0; i < obs->append.count; i++) {
         append_one(c, m, &obs->append.entries[i], &log);
     }
     if (boot) {
         log_was_read(c, m);
-        check_decreed(c, m);
+        invariants_decreed(c, m);
         return;
     }
     term_t newest = obs->append.count > 0 ? cell_at(m, member_last(m)).term : 0;
@@ -190,7 +191,7 @@ void check_append(struct check *c, struct member *m, const struct obs_event *obs
     }
 }
 
-void check_truncate(struct check *c, struct member *m, const struct obs_event *obs)
+void invariants_truncate(struct invariants *c, struct member *m, const struct obs_event *obs)
 {
     index_t from = obs->truncate.index;
     c->performed++;
@@ -232,7 +233,7 @@ void check_truncate(struct check *c, struct member *m, const struct obs_event *o
     m->own_last = m->own_last < from - 1 ? m->own_last : from - 1;
 }
 
-void check_boot_log(struct check *c, struct member *m, const struct obs_event *obs)
+void invariants_boot_log(struct invariants *c, struct member *m, const struct obs_event *obs)
 {
     index_t last = obs->boot.last;
     c->performed++;
@@ -268,9 +269,9 @@ void check_boot_log(struct check *c, struct member *m, const struct obs_event *o
     m->own_last = 0;
 }
 
-void check_persisted(struct check *c, struct member *m, const struct obs_event *obs)
+void invariants_persisted(struct invariants *c, struct member *m, const struct obs_event *obs)
 {
-    const struct check_place *place = m->place;
+    const struct invariants_place *place = m->place;
     c->performed++;
     c->tested[RULE_DURABLE_TRUE] += place->survives != NULL && obs->persisted.file != NULL;
     if (place->survives != NULL && obs->persisted.file != NULL &&

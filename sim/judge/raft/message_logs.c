@@ -21,7 +21,7 @@ void logs_received(struct sender *s, const struct etcd_message *m)
     s->process.told = commit > s->process.told ? commit : s->process.told;
 }
 
-void logs_polled(struct check *c, struct sender *s, const struct obs_event *obs)
+void logs_polled(struct invariants *c, struct sender *s, const struct obs_event *obs)
 {
     struct sender_process *p = &s->process;
     p->serves |= obs->kind == OBS_PUBLISHED;
@@ -42,7 +42,7 @@ void logs_polled(struct check *c, struct sender *s, const struct obs_event *obs)
     }
 }
 
-static void check_entry(struct check *c, const struct sender *s, const struct election *e,
+static void check_entry(struct invariants *c, const struct sender *s, const struct election *e,
                         struct last_entry entry)
 {
     if (entry.term == 0) {
@@ -82,7 +82,7 @@ static void check_entry(struct check *c, const struct sender *s, const struct el
 }
 
 /* A heartbeat has only what its receiver is known to hold, so only appends count. */
-static void check_commit_index(struct check *c, struct sender *s, struct election *e,
+static void check_commit_index(struct invariants *c, struct sender *s, struct election *e,
                                index_t commit)
 {
     bool rises = commit > e->commit && e->commit_low != UINT64_MAX;
@@ -99,7 +99,7 @@ static void check_commit_index(struct check *c, struct sender *s, struct electio
 }
 
 /* A leader accepts a membership change only after it has applied all that may be earlier ones. */
-static void check_change(struct check *c, const struct sender *s, struct election *e,
+static void check_change(struct invariants *c, const struct sender *s, struct election *e,
                          const struct etcd_message *m)
 {
     if (m->change <= e->change) {
@@ -118,7 +118,7 @@ static void check_change(struct check *c, const struct sender *s, struct electio
     e->change = m->change;
 }
 
-static void note_match(struct check *c, struct sender *s, struct election *e, index_t index)
+static void note_match(struct invariants *c, struct sender *s, struct election *e, index_t index)
 {
     struct last_entry *acknowledged = &s->disk.acknowledged;
     size_t i = 0;
@@ -137,7 +137,7 @@ static void note_match(struct check *c, struct sender *s, struct election *e, in
 
 /* Only the append of a later leader removes acknowledged entries, and only uncommitted ones.
  * Without a restart, the term has to show that the campaign came after the acknowledgement. */
-static void check_kept(struct check *c, const struct sender *s, const struct etcd_message *m)
+static void check_kept(struct invariants *c, const struct sender *s, const struct etcd_message *m)
 {
     const struct last_entry *acknowledged = &s->disk.acknowledged;
     const struct election *e =
@@ -160,7 +160,7 @@ static void check_kept(struct check *c, const struct sender *s, const struct etc
 }
 
 /* The first message of a process has at least the term in which the one before has answered. */
-static void check_term(struct check *c, struct sender *s, term_t term)
+static void check_term(struct invariants *c, struct sender *s, term_t term)
 {
     if (s->disk.boot_term == 0 || term == 0) {
         return;
@@ -174,7 +174,8 @@ static void check_term(struct check *c, struct sender *s, term_t term)
     s->disk.boot_term = 0;
 }
 
-void logs_sent(struct check *c, struct sender *s, struct election *e, const struct etcd_message *m)
+void logs_sent(struct invariants *c, struct sender *s, struct election *e,
+               const struct etcd_message *m)
 {
     bool campaigns = m->type == ETCD_VOTE || m->type == ETCD_PRE_VOTE;
     check_term(c, s, etcd_message_own_term(m));

@@ -50,10 +50,10 @@ static void polled_config(struct messages *all, struct sender *s, const struct o
     }
 }
 
-void check_polled(struct check_place *place, const struct obs_event *obs)
+void invariants_polled(struct invariants_place *place, const struct obs_event *obs)
 {
     if (obs->member != 0) {
-        logs_polled(place->check, sender_at(place, obs->member), obs);
+        logs_polled(place->invariants, sender_at(place, obs->member), obs);
     }
     if (obs->member == 0 || (obs->kind != OBS_CONFIG && obs->kind != OBS_APPLY)) {
         return;
@@ -64,7 +64,7 @@ void check_polled(struct check_place *place, const struct obs_event *obs)
         s->process.applied = obs->apply.index;
     }
     if (obs->kind == OBS_CONFIG) {
-        polled_config(place->check->messages, s, obs);
+        polled_config(place->invariants->messages, s, obs);
     } else if (e != NULL) {
         const struct last_entry *last = election_campaign(e, s->id);
         s->process.polled_since = last == NULL || obs->apply.index > last->index;
@@ -83,13 +83,14 @@ static size_t votes_in(const struct voter_set *set, const struct election *e, st
         count += granted;
         if (names != NULL) {
             buf_printf(names, "%s%s: %s", i == 0 ? "" : ", ",
-                       sender_name(e->leader->place->check, set->ids[i]), granted ? "yes" : "no");
+                       sender_name(e->leader->place->invariants, set->ids[i]),
+                       granted ? "yes" : "no");
         }
     }
     return count;
 }
 
-void sender_count_votes(struct check *c, struct sender *s)
+void sender_count_votes(struct invariants *c, struct sender *s)
 {
     const struct messages *all = c->messages;
     const struct election *e = s->process.uncounted;
@@ -125,7 +126,8 @@ void sender_count_votes(struct check *c, struct sender *s)
 }
 
 /* Until the open commit is decided, later ones are not counted. */
-void sender_count_holders(struct check *c, struct sender *s, const struct election *e, bool rises)
+void sender_count_holders(struct invariants *c, struct sender *s, const struct election *e,
+                          bool rises)
 {
     struct open_commit *open = &s->process.commit;
     if (open->index == 0 && rises) {

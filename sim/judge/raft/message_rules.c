@@ -5,12 +5,12 @@
 
 #define U(x) ((unsigned long long)(x))
 
-struct sender *sender_at(struct check_place *place, member_id_t id)
+struct sender *sender_at(struct invariants_place *place, member_id_t id)
 {
-    struct messages *all = place->check->messages;
+    struct messages *all = place->invariants->messages;
     if (all == NULL) {
-        all = place->check->messages = mem_zalloc(place->check->mem, 1, sizeof(*all));
-        all->mem = place->check->mem;
+        all = place->invariants->messages = mem_zalloc(place->invariants->mem, 1, sizeof(*all));
+        all->mem = place->invariants->mem;
         map_init(&all->by_term, all->mem);
         map_init(&all->entries, all->mem);
     }
@@ -25,7 +25,7 @@ struct sender *sender_at(struct check_place *place, member_id_t id)
     return s;
 }
 
-const char *sender_name(struct check *c, member_id_t id)
+const char *sender_name(struct invariants *c, member_id_t id)
 {
     for (size_t i = c->messages->senders.count; i-- > 0;) {
         if (c->messages->senders.items[i]->id == id) {
@@ -35,14 +35,14 @@ const char *sender_name(struct check *c, member_id_t id)
     return "?";
 }
 
-void messages_ended(struct check_place *place, bool disk_lost_data)
+void messages_ended(struct invariants_place *place, bool disk_lost_data)
 {
-    struct messages *all = place->check->messages;
+    struct messages *all = place->invariants->messages;
     for (size_t i = 0; all != NULL && i < all->senders.count; i++) {
         struct sender *s = all->senders.items[i];
         if (s->place == place) {
-            place->check->undecided[RULE_LEADER_VOTES] += s->process.uncounted != NULL;
-            place->check->undecided[RULE_COMMIT_QUORUM] += s->process.commit.index != 0;
+            place->invariants->undecided[RULE_LEADER_VOTES] += s->process.uncounted != NULL;
+            place->invariants->undecided[RULE_COMMIT_QUORUM] += s->process.commit.index != 0;
             s->process = (struct sender_process){.config = 0};
             s->losses += disk_lost_data;
             s->disk = disk_lost_data ? (struct sender_disk){0} : s->disk;
@@ -76,7 +76,7 @@ const struct last_entry *election_campaign(const struct election *e, member_id_t
     return NULL;
 }
 
-static void check_up_to_date(struct check *c, const struct sender *s, const struct election *e,
+static void check_up_to_date(struct invariants *c, const struct sender *s, const struct election *e,
                              member_id_t candidate)
 {
     const struct last_entry *asked = election_campaign(e, candidate);
@@ -95,7 +95,7 @@ static void check_up_to_date(struct check *c, const struct sender *s, const stru
     }
 }
 
-static void sent_vote(struct check *c, struct sender *s, const struct etcd_message *m)
+static void sent_vote(struct invariants *c, struct sender *s, const struct etcd_message *m)
 {
     struct election *e = election_of(c->messages, m);
     member_id_t candidate = etcd_message_vote(m);
@@ -122,7 +122,7 @@ static void sent_vote(struct check *c, struct sender *s, const struct etcd_messa
 }
 
 /* Compares the log with which a leader has asked for votes with the commits of earlier terms. */
-static void check_complete(struct check *c, const struct sender *s, const struct election *e)
+static void check_complete(struct invariants *c, const struct sender *s, const struct election *e)
 {
     const struct last_entry *last = election_campaign(e, s->id);
     if (last == NULL) {
@@ -144,7 +144,7 @@ static void check_complete(struct check *c, const struct sender *s, const struct
     }
 }
 
-static void sent_as_leader(struct check *c, struct sender *s, const struct etcd_message *m)
+static void sent_as_leader(struct invariants *c, struct sender *s, const struct etcd_message *m)
 {
     struct election *e = election_of(c->messages, m);
     if (e->leader != s) {
@@ -161,7 +161,8 @@ static void sent_as_leader(struct check *c, struct sender *s, const struct etcd_
     sender_count_votes(c, s);
 }
 
-static void sent_as_follower(struct check *c, const struct sender *s, const struct etcd_message *m)
+static void sent_as_follower(struct invariants *c, const struct sender *s,
+                             const struct etcd_message *m)
 {
     const struct election *e = election_of(c->messages, m);
     c->tested[RULE_KNOWN_LEADER] += e->leader != NULL;
@@ -193,10 +194,10 @@ static void follow_log(struct sender_process *p, const struct etcd_message *m, b
     }
 }
 
-void check_message(struct check_place *place, int64_t now_ns, uint64_t event,
-                   const struct etcd_message *m, bool sent)
+void invariants_message(struct invariants_place *place, int64_t now_ns, uint64_t event,
+                        const struct etcd_message *m, bool sent)
 {
-    struct check *c = place->check;
+    struct invariants *c = place->invariants;
     struct sender *s = sender_at(place, sent ? m->from : m->to);
     c->now_ns = now_ns;
     c->event = event;

@@ -49,7 +49,7 @@ struct election {
 
 /* A member on one machine. */
 struct sender {
-    const struct check_place *place;
+    const struct invariants_place *place;
     member_id_t id;
     uint32_t losses; /* how often its disk may have lost durable data */
     /* What its answers have shown to be durable. */
@@ -97,20 +97,22 @@ struct messages {
 
 /* message_rules.c */
 /* Returns the member on this machine, which is added if it is new. */
-struct sender *sender_at(struct check_place *place, member_id_t id);
-const char *sender_name(struct check *c, member_id_t id);
+struct sender *sender_at(struct invariants_place *place, member_id_t id);
+const char *sender_name(struct invariants *c, member_id_t id);
 /* Returns the last entry with which the member has asked for votes; NULL: it has not asked. */
 const struct last_entry *election_campaign(const struct election *e, member_id_t candidate);
 
 /* message_quorums.c: judges `uncounted`, as far as the configurations are known. */
-void sender_count_votes(struct check *c, struct sender *s);
+void sender_count_votes(struct invariants *c, struct sender *s);
 
 /* Likewise for the commit index in an append; `rises` is true if the leader has raised it. */
-void sender_count_holders(struct check *c, struct sender *s, const struct election *e, bool rises);
+void sender_count_holders(struct invariants *c, struct sender *s, const struct election *e,
+                          bool rises);
 
 /* message_logs.c */
-void logs_polled(struct check *c, struct sender *s, const struct obs_event *obs);
+void logs_polled(struct invariants *c, struct sender *s, const struct obs_event *obs);
 void logs_received(struct sender *s, const struct etcd_message *m);
-void logs_sent(struct check *c, struct sender *s, struct election *e, const struct etcd_message *m);
+void logs_sent(struct invariants *c, struct sender *s, struct election *e,
+               const struct etcd_message *m);
 
 #endif

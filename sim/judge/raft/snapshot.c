@@ -4,7 +4,7 @@
 
 /* Replaces the whole log by an installed snapshot. Until the snapshot is durable, a restart may
  * read the old log again; of that log, only the committed part must still be there. */
-static void replace_by_snapshot(struct check *c, struct member *m, index_t index)
+static void replace_by_snapshot(struct invariants *c, struct member *m, index_t index)
 {
     m->base = index;
     m->base_cell = c->committed.items[index - 1];
@@ -16,7 +16,7 @@ static void replace_by_snapshot(struct check *c, struct member *m, index_t index
     m->commit = index > m->commit ? index : m->commit;
 }
 
-void check_snapshot(struct check *c, struct member *m, const struct obs_event *obs)
+void invariants_snapshot(struct invariants *c, struct member *m, const struct obs_event *obs)
 {
     static const char *const verbs[] = {"takes", "installs", "restores"};
     index_t index = obs->snapshot.index;
@@ -42,7 +42,7 @@ void check_snapshot(struct check *c, struct member *m, const struct obs_event *o
                     m->place->name, (unsigned long long)index, (unsigned long long)m->applied,
                     (unsigned long long)m->durable);
         }
-        check_state_at(c, m, index, obs);
+        invariants_state_at(c, m, index, obs);
         return;
     }
     if (index < m->applied || obs->snapshot.revision < m->revision) {
@@ -58,5 +58,5 @@ void check_snapshot(struct check *c, struct member *m, const struct obs_event *o
     }
     m->applied = index;
     m->revision = obs->snapshot.revision;
-    check_state_at(c, m, index, obs);
+    invariants_state_at(c, m, index, obs);
 }

@@ -2,7 +2,7 @@
 #include "base/bisect.h"
 #include "internal.h"
 
-static void ballots_add(struct check *c, struct ballots *b, term_t term, member_id_t candidate)
+static void ballots_add(struct invariants *c, struct ballots *b, term_t term, member_id_t candidate)
 {
     if (b->count > 0 && b->items[b->count - 1].term >= term) {
         /* nothing to add, because the vote was reported before. If it was for a different
@@ -20,7 +20,7 @@ static member_id_t ballots_find(const struct ballots *b, term_t term)
     return at < b->count && b->items[at].term == term ? b->items[at].candidate : 0;
 }
 
-void votes_durable(struct check *c, struct member *m, term_t term, member_id_t vote)
+void votes_durable(struct invariants *c, struct member *m, term_t term, member_id_t vote)
 {
     c->performed++;
     if (term < m->durable_term) {
@@ -53,7 +53,7 @@ void votes_durable(struct check *c, struct member *m, term_t term, member_id_t v
     ballots_add(c, &m->durable_votes, term, vote);
 }
 
-void check_boot_votes(struct check *c, struct member *m, const struct obs_event *obs)
+void invariants_boot_votes(struct invariants *c, struct member *m, const struct obs_event *obs)
 {
     term_t term = obs->boot.term;
     member_id_t vote = obs->boot.vote;
@@ -76,9 +76,10 @@ void check_boot_votes(struct check *c, struct member *m, const struct obs_event 
 }
 
 /* Compares the log of a voter with the one with which the candidate has asked for votes. */
-static void check_up_to_date(struct check *c, const struct member *m, member_id_t id, term_t term)
+static void check_up_to_date(struct invariants *c, const struct member *m, member_id_t id,
+                             term_t term)
 {
-    const struct member *candidate = check_member_find(c, id);
+    const struct member *candidate = invariants_member_find(c, id);
     term_t own_term = cell_at(m, member_last(m)).term;
     if (candidate == NULL || candidate == m || candidate->copy != NULL ||
         candidate->campaign_term != term || candidate->campaign_last_term == 0) {
@@ -101,7 +102,7 @@ static void check_up_to_date(struct check *c, const struct member *m, member_id_
     }
 }
 
-void check_vote(struct check *c, struct member *m, const struct obs_event *obs)
+void invariants_vote(struct invariants *c, struct member *m, const struct obs_event *obs)
 {
     term_t term = obs->vote.term;
     member_id_t candidate = obs->vote.candidate;
@@ -127,16 +128,17 @@ void check_vote(struct check *c, struct member *m, const struct obs_event *obs)
 }
 
 /* Returns the candidate that got the voter's durable vote in this term; 0: no vote. */
-static member_id_t durable_vote(const struct check *c, member_id_t id, term_t term)
+static member_id_t durable_vote(const struct invariants *c, member_id_t id, term_t term)
 {
     member_id_t vote = 0;
-    for (const struct member *m = check_member_find(c, id); m != NULL && vote == 0; m = m->copy) {
+    for (const struct member *m = invariants_member_find(c, id); m != NULL && vote == 0;
+         m = m->copy) {
         vote = ballots_find(&m->durable_votes, term);
     }
     return vote;
 }
 
-static const char *votes_words(struct check *c, const struct member *m)
+static const char *votes_words(struct invariants *c, const struct member *m)
 {
     struct buf *out = &(struct buf){.mem = c->mem};
     for (size_t i = 0; i < m->config->voter_count; i++) {
@@ -147,7 +149,7 @@ static const char *votes_words(struct check *c, const struct member *m)
     return buf_cstr(out);
 }
 
-static void check_votes(struct check *c, const struct member *m, const struct obs_event *obs)
+static void check_votes(struct invariants *c, const struct member *m, const struct obs_event *obs)
 {
     size_t granted = 0;
     for (size_t i = 0; i < m->config->voter_count; i++) {
@@ -169,7 +171,7 @@ static void check_votes(struct check *c, const struct member *m, const struct ob
     }
 }
 
-index_t committed_through(const struct check *c, term_t term)
+index_t committed_through(const struct invariants *c, term_t term)
 {
     for (size_t i = c->terms.count; i > 0; i--) {
         const struct term_log *log = c->terms.items[i - 1];
@@ -180,7 +182,7 @@ index_t committed_through(const struct check *c, term_t term)
     return c->committed_at_first;
 }
 
-static void elected(struct check *c, struct member *m, const struct obs_event *obs)
+static void elected(struct invariants *c, struct member *m, const struct obs_event *obs)
 {
     struct term_log *term = term_log_at(c, m->term, true);
     c->performed++;
@@ -202,7 +204,7 @@ static void elected(struct check *c, struct member *m, const struct obs_event *o
      * entries and configurations that were committed in earlier terms, but not those of newer
      * terms. */
     if (term == c->terms.items[c->terms.count - 1]) {
-        check_config_age(c, m);
+        invariants_config_age(c, m);
     }
     index_t owed = committed_through(c, m->term - 1);
     if (owed > 0) {
@@ -221,7 +223,7 @@ static void elected(struct check *c, struct member *m, const struct obs_event *o
     }
 }
 
-static void check_known_leader(struct check *c, const struct member *m)
+static void check_known_leader(struct invariants *c, const struct member *m)
 {
     const struct term_log *term = term_log_at(c, m->term, false);
     bool campaigns = m->role == OBS_PRE_CANDIDATE || m->role == OBS_CANDIDATE;
@@ -235,7 +237,7 @@ static void check_known_leader(struct check *c, const struct member *m)
     }
 }
 
-void check_role(struct check *c, struct member *m, const struct obs_event *obs)
+void invariants_role(struct invariants *c, struct member *m, const struct obs_event *obs)
 {
     term_t before = m->term;
     bool led = m->role == OBS_LEADER;

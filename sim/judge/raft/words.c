@@ -3,7 +3,7 @@
 
 #define ELECTIONS_SHOWN 5
 
-const char *config_words(struct check *c, const struct config *config)
+const char *config_words(struct invariants *c, const struct config *config)
 {
     struct buf *out = &(struct buf){.mem = c->mem};
     for (size_t i = 0; i < config->voter_count; i++) {
@@ -17,7 +17,7 @@ const char *config_words(struct check *c, const struct config *config)
     return buf_cstr(out);
 }
 
-static void write_state(struct check *c, struct buf *out)
+static void write_state(struct invariants *c, struct buf *out)
 {
     buf_printf(out, "%-10s %6s  %-13s %8s %8s %8s %8s  %s\n", "member", "term", "role", "log",
                "durable", "commit", "applied", "configuration");
@@ -32,7 +32,7 @@ static void write_state(struct check *c, struct buf *out)
 }
 
 /* Of stock etcd no logs are known, so its state is the newest elections. */
-static void write_elections(struct check *c, struct buf *out)
+static void write_elections(struct invariants *c, struct buf *out)
 {
     size_t count = c->messages->elections.count;
     buf_printf(out, "%6s  %-10s %8s  %s\n", "term", "leader", "commit", "votes");
@@ -50,18 +50,19 @@ static void write_elections(struct check *c, struct buf *out)
     }
 }
 
-struct check_violation *violate(struct check *c, enum rule_name rule, const char *format, ...)
+struct invariants_violation *violate(struct invariants *c, enum rule_name rule, const char *format,
+                                     ...)
 {
     /* The run goes on after a deferred rule, whose repetitions must leave room for others. */
-    for (size_t i = 0; c->messages != NULL && check_violation(c, i) != NULL; i++) {
+    for (size_t i = 0; c->messages != NULL && invariants_violation(c, i) != NULL; i++) {
         if (c->violations[i].rule == rule_at(rule) && rule_at(rule)->deferred) {
-            return &c->violations[CHECK_VIOLATIONS_MAX];
+            return &c->violations[INVARIANTS_VIOLATIONS_MAX];
         }
     }
     uint64_t n = c->violation_count++;
     c->tested[rule] -= c->tested[rule] > 0;
-    if (n >= CHECK_VIOLATIONS_MAX) {
-        return &c->violations[CHECK_VIOLATIONS_MAX];
+    if (n >= INVARIANTS_VIOLATIONS_MAX) {
+        return &c->violations[INVARIANTS_VIOLATIONS_MAX];
     }
     struct buf text;
     buf_init(&text, c->mem);
@@ -69,7 +70,7 @@ struct check_violation *violate(struct check *c, enum rule_name rule, const char
     va_start(args, format);
     buf_vprintf(&text, format, args);
     va_end(args);
-    struct check_violation *v = &c->violations[n];
+    struct invariants_violation *v = &c->violations[n];
     v->time_ns = c->now_ns;
     v->event = c->event;
     v->members = c->about;

@@ -109,7 +109,7 @@ static void judge_quota(struct enforcing *e, const struct call *call, struct wei
     uint64_t bytes =
         facts_are_polled(e->facts)
             ? facts_database_during(e->facts, member, call->sent_ns, call->end_ns).least_bytes
-            : facts_store_during(e->facts, member, call->sent_ns, call->end_ns).least_bytes;
+            : facts_key_space_during(e->facts, member, call->sent_ns, call->end_ns).least_bytes;
     if (bytes + weight.cost < e->quota_bytes) {
         return;
     }
@@ -177,7 +177,7 @@ static void judge_compaction(struct enforcing *e, const struct call *call)
     if (!physical || member == SIZE_MAX) {
         return;
     }
-    if (facts_store_during(e->facts, member, call->sent_ns, call->end_ns).most_removed <=
+    if (facts_key_space_during(e->facts, member, call->sent_ns, call->end_ns).most_removed <=
         revision) {
         fail_member_answer(e->journal, call, RULE_COMPACTION_ENDS,
                            "a physical compaction was answered before its records were removed");

@@ -94,7 +94,7 @@ static bool knew_leader(const struct journal *journal, const struct claim *claim
 static const char *mistake_of_status(const struct journal *journal, struct claim *claim)
 {
     const Etcdserverpb__StatusResponse *status = claim->status;
-    const struct check *check =
+    const struct invariants *check =
         journal->epochs.items[epoch_of_answer(journal, claim->about, claim->call->end_ns)].check;
     if (!knew_leader(journal, claim, status->leader, status->raftterm, false)) {
         return "the member did not have this leader and term";
@@ -106,10 +106,10 @@ static const char *mistake_of_status(const struct journal *journal, struct claim
     if (facts_are_polled(claim->facts)) {
         return NULL; /* indexes and revisions are only known from Status itself */
     }
-    if (status->raftindex > check_committed(check)) {
+    if (status->raftindex > invariants_committed(check)) {
         return "raftIndex names an entry that was never committed";
     }
-    return check_revision(check, status->raftappliedindex) != status->header->revision
+    return invariants_revision(check, status->raftappliedindex) != status->header->revision
                ? "the revision is not that after the entry raftAppliedIndex"
                : NULL;
 }

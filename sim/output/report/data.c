@@ -3,7 +3,7 @@
 #include "impl.h"
 
 #include "base/text.h"
-#include "store/read.h"
+#include "resultdb/read.h"
 
 /* Maximum number of rows read by one query; a figure or page could not show more. */
 #define ROWS_MAX 1000000
@@ -55,7 +55,7 @@ int report_open(const char *path, struct mem *mem, struct report_file **out, str
     bool has_runs = sqlite3_prepare_v2(file->db, "SELECT run, id, verdict FROM run", -1, &query,
                                        NULL) == SQLITE_OK;
     sqlite3_finalize(query);
-    if (version != STORE_VERSION || !has_runs) {
+    if (version != RESULTDB_VERSION || !has_runs) {
         return refuse(file, ERR_FORMAT, "not a results file of this version", why);
     }
     *out = file;
@@ -158,7 +158,7 @@ static void read_command(struct reading *g)
 {
     struct summary *s = &g->r->sum;
     struct buf out = {.mem = g->r->mem};
-    store_run_command(s->path, s->scenario, (uint64_t)s->seed, &out);
+    resultdb_run_command(s->path, s->scenario, (uint64_t)s->seed, &out);
     begin(g, "SELECT knobs ->> 'platform', knobs ->> 'flags', knobs ->> 'until_ns', "
              "knobs ->> 'server', knobs ->> 'not_done', json_remove(knobs, '$.not_done'), "
              "knobs ->> 'env' FROM run WHERE run = ? AND json_valid(knobs)");
@@ -201,7 +201,7 @@ static void read_command(struct reading *g)
         buf_printf(&out, " --max-events %lld", (long long)s->events);
     }
     buf_add_str(&out, strcmp(s->verdict, "nondeterministic") == 0 ? " --twice" : "");
-    store_add_apps(g->file->db, g->r->number, &out);
+    resultdb_add_apps(g->file->db, g->r->number, &out);
     s->command = buf_cstr(&out);
 }
 

@@ -37,8 +37,8 @@ struct layout {
 
 /* Computes the positions of all elements. The report has to live longer than the figure, which
  * allocates from the report's memory. */
-void figure_init(struct layout *f, const struct report *r);
+void chart_init(struct layout *f, const struct report *r);
 /* Adds a line with a text at a position; an empty text becomes a space. */
-void figure_put(struct buf *block, int64_t x, int64_t y, const char *text);
+void chart_put(struct buf *block, int64_t x, int64_t y, const char *text);
 
 #endif

@@ -438,14 +438,14 @@ void marks_wrong_answer(const struct report *r, struct marks *out);
 void marks_violations(const struct report *r, struct marks *out);
 
 /* The figure's geometry, in pixels. */
-#define FIGURE_WIDTH 1200
-#define FIGURE_LEFT  200
-#define FIGURE_RIGHT 1176
-#define FONT_SIZE    12
-#define FONT_SMALL   11
-#define MARK_GAP     7
+#define CHART_WIDTH 1200
+#define CHART_LEFT  200
+#define CHART_RIGHT 1176
+#define FONT_SIZE   12
+#define FONT_SMALL  11
+#define MARK_GAP    7
 
 /* Returns the x position of a time on the figure. */
-int64_t figure_x(const struct report *r, int64_t time_ns);
+int64_t chart_x(const struct report *r, int64_t time_ns);
 
 #endif

@@ -30,19 +30,19 @@ static void begin_chart(struct report *r, const char *name)
     buf_printf(out,
                "<svg width=\"%d\" viewBox=\"0 0 %d %d\" font-size=\"11\">\n"
                "<text x=\"16\" y=\"%d\" font-size=\"13\">",
-               FIGURE_WIDTH, FIGURE_WIDTH, BOTTOM + 34, BOTTOM / 2);
-    xml_escape(out, slice_str(text_fit(r->mem, name, FONT_SIZE, FIGURE_LEFT - 60)));
+               CHART_WIDTH, CHART_WIDTH, BOTTOM + 34, BOTTOM / 2);
+    xml_escape(out, slice_str(text_fit(r->mem, name, FONT_SIZE, CHART_LEFT - 60)));
     buf_add_str(out, "</text>\n");
     for (int i = 0; i <= DECADES; i++) {
         int y = BOTTOM - i * DECADE_PX;
         buf_printf(out,
                    "<path d=\"M%d %dH%d\" stroke=\"#e4e4e4\"/>"
                    "<text x=\"%d\" y=\"%d\" text-anchor=\"end\">%s</text>\n",
-                   FIGURE_LEFT, y, FIGURE_RIGHT, FIGURE_LEFT - 6, y + 4, labels[i]);
+                   CHART_LEFT, y, CHART_RIGHT, CHART_LEFT - 6, y + 4, labels[i]);
     }
     for (int64_t at = r->from_ns / step * step; at <= r->to_ns; at += step) {
         buf_printf(out, "<text x=\"%lld\" y=\"%d\" text-anchor=\"middle\">",
-                   (long long)figure_x(r, at), BOTTOM + 16);
+                   (long long)chart_x(r, at), BOTTOM + 16);
         tick_words(out, at);
         buf_add_str(out, "</text>\n");
     }
@@ -56,14 +56,14 @@ static void add_bar(struct report *r, sqlite3_stmt *query, int column, const cha
         return;
     }
     int64_t from_ns = r->from_ns + sqlite3_column_int64(query, 1) * r->bin_ns;
-    int64_t x = figure_x(r, from_ns);
+    int64_t x = chart_x(r, from_ns);
     double decades = sqlite3_column_double(query, column);
     int height = decades > DECADES ? DECADES * DECADE_PX
                  : decades < 0.1   ? 2
                                    : (int)(decades * DECADE_PX);
     buf_printf(&r->latency,
                "<rect class=\"%s\" x=\"%lld\" y=\"%d\" width=\"%lld\" height=\"%d\"/>\n", class,
-               (long long)x, BOTTOM - height, (long long)(figure_x(r, from_ns + r->bin_ns) - x),
+               (long long)x, BOTTOM - height, (long long)(chart_x(r, from_ns + r->bin_ns) - x),
                whole ? height : 3);
 }
 

@@ -13,7 +13,7 @@
 #define ABOVE_FIGURE   (-100) /* where gnuplot clips the lines of the voters, if there are none */
 #define HOLDERS_MAX    16
 
-void figure_put(struct buf *block, int64_t x, int64_t y, const char *text)
+void chart_put(struct buf *block, int64_t x, int64_t y, const char *text)
 {
     buf_printf(block, "%lld\t%lld\t", (long long)x, (long long)y);
     text_field(block, *text != '\0' ? text : " ");
@@ -36,7 +36,7 @@ static bool put_inside(struct layout *f, int64_t from_ns, int64_t to_ns, int64_t
                        const char *style, const char *text)
 {
     from_ns = from_ns < f->r->from_ns ? f->r->from_ns : from_ns;
-    int64_t width = figure_x(f->r, to_ns) - figure_x(f->r, from_ns);
+    int64_t width = chart_x(f->r, to_ns) - chart_x(f->r, from_ns);
     if (text_width(text, FONT_SMALL) + 6 > width) {
         return false;
     }
@@ -51,14 +51,14 @@ static bool put_inside(struct layout *f, int64_t from_ns, int64_t to_ns, int64_t
 
 static void heading(struct layout *f, const char *text)
 {
-    figure_put(&f->headings, 16, f->y + HEADING_HEIGHT / 2 - 2, text);
+    chart_put(&f->headings, 16, f->y + HEADING_HEIGHT / 2 - 2, text);
     f->y += HEADING_HEIGHT;
 }
 
 static void lane_text(struct layout *f, const struct lane_span *s, int64_t middle)
 {
     const char *words =
-        lane_label(s, figure_x(f->r, s->to_ns) - figure_x(f->r, s->from_ns), f->r->mem);
+        lane_label(s, chart_x(f->r, s->to_ns) - chart_x(f->r, s->from_ns), f->r->mem);
     if (words != NULL) {
         (void)put_inside(f, s->from_ns, s->to_ns, middle, lane_state_name(s->state), words);
     }
@@ -93,8 +93,8 @@ static void lay_lanes(struct layout *f)
     heading(f, "Members");
     for (size_t i = 0; i < f->r->lanes.count; i++) {
         const struct lane *lane = &f->r->lanes.items[i];
-        figure_put(&f->names, FIGURE_LEFT - 10, f->y + LANE_HEIGHT / 2,
-                   text_fit_name(f->r->mem, lane->name, FONT_SIZE, FIGURE_LEFT - 30));
+        chart_put(&f->names, CHART_LEFT - 10, f->y + LANE_HEIGHT / 2,
+                  text_fit_name(f->r->mem, lane->name, FONT_SIZE, CHART_LEFT - 30));
         lane_boxes(f, lane, true);
         lane_boxes(f, lane, false);
         f->y += LANE_PITCH;
@@ -108,8 +108,8 @@ static void lay_instances(struct layout *f)
     }
     for (size_t i = 0; i < f->r->instances.count; i++) {
         const struct lane *lane = &f->r->instances.items[i];
-        figure_put(&f->names, FIGURE_LEFT - 10, f->y + LANE_HEIGHT / 2,
-                   text_fit_name(f->r->mem, lane->name, FONT_SIZE, FIGURE_LEFT - 30));
+        chart_put(&f->names, CHART_LEFT - 10, f->y + LANE_HEIGHT / 2,
+                  text_fit_name(f->r->mem, lane->name, FONT_SIZE, CHART_LEFT - 30));
         /* Other states are drawn over "ready", because short ones get a width that can be seen. */
         size_t count = lane->spans.count;
         for (size_t n = 0; n < 2 * count; n++) {
@@ -143,14 +143,14 @@ static void lay_holders(struct layout *f)
         put_box(&f->lanes, h->from_ns, to_ns, f->y, LANE_HEIGHT, style);
         (void)put_inside(f, h->from_ns, to_ns, f->y + LANE_HEIGHT / 2, style, buf_cstr(&words));
         if (i + 1 == r->holds.count || strcmp(h[1].client, h->client) != 0) {
-            figure_put(&f->names, FIGURE_LEFT - 10, f->y + LANE_HEIGHT / 2,
-                       text_fit_name(r->mem, h->client, FONT_SIZE, FIGURE_LEFT - 30));
+            chart_put(&f->names, CHART_LEFT - 10, f->y + LANE_HEIGHT / 2,
+                      text_fit_name(r->mem, h->client, FONT_SIZE, CHART_LEFT - 30));
             f->y += LANE_PITCH;
             lanes++;
         }
     }
     if (i < r->holds.count) {
-        figure_put(&f->small, FIGURE_LEFT - 10, f->y + LANE_HEIGHT / 2, "further ones not shown");
+        chart_put(&f->small, CHART_LEFT - 10, f->y + LANE_HEIGHT / 2, "further ones not shown");
         f->y += LANE_PITCH;
     }
 }
@@ -175,10 +175,10 @@ static void lay_counts(struct layout *f)
         struct buf text;
         buf_init(&text, r->mem);
         buf_printf(&text, "%lld", (long long)n);
-        figure_put(&f->small, FIGURE_LEFT - 10, f->zero - n * f->unit, buf_cstr(&text));
+        chart_put(&f->small, CHART_LEFT - 10, f->zero - n * f->unit, buf_cstr(&text));
     }
     for (size_t i = 0; i < 3; i++) {
-        figure_put(&f->notes, 52, f->keys + (int64_t)i * 16, keys[i]);
+        chart_put(&f->notes, 52, f->keys + (int64_t)i * 16, keys[i]);
     }
     f->y = f->zero + 10;
 }
@@ -208,7 +208,7 @@ static void lay_band(struct layout *f, const struct band *band)
             }
         }
     }
-    figure_put(&f->small, FIGURE_LEFT - 10, f->y + BAND_HEIGHT / 2, band->source);
+    chart_put(&f->small, CHART_LEFT - 10, f->y + BAND_HEIGHT / 2, band->source);
     f->y += BAND_PITCH;
 }
 
@@ -252,7 +252,7 @@ static void lay_bands(struct layout *f)
         if (observed != NULL) {
             lay_band(f, observed);
         }
-        figure_put(&f->notes, 16, (from + f->y) / 2 - 1, services[i].words);
+        chart_put(&f->notes, 16, (from + f->y) / 2 - 1, services[i].words);
         f->y += 6;
     }
 }
@@ -297,9 +297,9 @@ static void lay_group(struct layout *f, const struct client_group *group)
     group_boxes(f, group, "served");
     group_boxes(f, group, "late");
     group_boxes(f, group, "failed");
-    figure_put(&f->names, FIGURE_LEFT - 10, f->y + 9,
-               text_fit(mem, group->name, FONT_SIZE, FIGURE_LEFT - 30));
-    figure_put(&f->small, FIGURE_LEFT - 10, f->y + 25, buf_cstr(&text));
+    chart_put(&f->names, CHART_LEFT - 10, f->y + 9,
+              text_fit(mem, group->name, FONT_SIZE, CHART_LEFT - 30));
+    chart_put(&f->small, CHART_LEFT - 10, f->y + 25, buf_cstr(&text));
     f->y += CLIENT_PITCH;
 }
 
@@ -334,8 +334,8 @@ static void lay_marks(struct layout *f, const char *title, const struct marks *m
     heading(f, title);
     if (marks->bare > 0) {
         buf_printf(&text, "%zu without label", marks->bare);
-        figure_put(&f->notes, 16, f->y + (int64_t)marks->rows * MARK_PITCH + MARK_PITCH / 2,
-                   buf_cstr(&text));
+        chart_put(&f->notes, 16, f->y + (int64_t)marks->rows * MARK_PITCH + MARK_PITCH / 2,
+                  buf_cstr(&text));
     }
     for (size_t i = 0; i < marks->items.count; i++) {
         const struct mark *m = &marks->items.items[i];
@@ -351,17 +351,17 @@ static void lay_marks(struct layout *f, const char *title, const struct marks *m
             continue;
         }
         if (m->inside) {
-            put_label(&f->labels, figure_x(f->r, m->from_ns) + 2 * MARK_GAP, y, m->text);
+            put_label(&f->labels, chart_x(f->r, m->from_ns) + 2 * MARK_GAP, y, m->text);
         } else if (m->left) {
-            put_label(&f->labels_left, figure_x(f->r, m->from_ns) - MARK_GAP - 2, y, m->text);
+            put_label(&f->labels_left, chart_x(f->r, m->from_ns) - MARK_GAP - 2, y, m->text);
         } else {
-            put_label(&f->labels, figure_x(f->r, m->to_ns) + MARK_GAP + 2, y, m->text);
+            put_label(&f->labels, chart_x(f->r, m->to_ns) + MARK_GAP + 2, y, m->text);
         }
     }
     f->y += (int64_t)(marks->bare > 0 ? marks->rows + 1 : marks->rows) * MARK_PITCH + 2;
 }
 
-void figure_init(struct layout *f, const struct report *r)
+void chart_init(struct layout *f, const struct report *r)
 {
     struct buf *const blocks[] = {&f->lanes, &f->hollow, &f->inside, &f->headings, &f->names,
                                   &f->notes, &f->small,  &f->marks,  &f->labels,   &f->labels_left};
@@ -392,5 +392,5 @@ void figure_init(struct layout *f, const struct report *r)
     lay_marks(f, "Violations", &f->violations);
     f->axis = f->y + 6;
     f->y = f->axis + 40;
-    figure_put(&f->small, FIGURE_LEFT - 24, f->axis + 14, r->sum.clock);
+    chart_put(&f->small, CHART_LEFT - 24, f->axis + 14, r->sum.clock);
 }

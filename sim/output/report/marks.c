@@ -12,7 +12,7 @@
 #define MARKS_MAX   4000
 #define MARK_RADIUS 5
 
-int64_t figure_x(const struct report *r, int64_t time_ns)
+int64_t chart_x(const struct report *r, int64_t time_ns)
 {
     int64_t from_ns = r->from_ns;
     int64_t to_ns = r->to_ns;
@@ -20,8 +20,8 @@ int64_t figure_x(const struct report *r, int64_t time_ns)
     time_ns = time_ns < from_ns ? from_ns : time_ns > to_ns ? to_ns : time_ns;
     /* The position is computed in microseconds, so that the product overflows only after
      * centuries. */
-    int64_t width = FIGURE_RIGHT - FIGURE_LEFT;
-    return FIGURE_LEFT + (time_ns - from_ns) / US_NS * width / ((to_ns - from_ns) / US_NS + 1);
+    int64_t width = CHART_RIGHT - CHART_LEFT;
+    return CHART_LEFT + (time_ns - from_ns) / US_NS * width / ((to_ns - from_ns) / US_NS + 1);
 }
 
 struct extent {
@@ -74,11 +74,11 @@ static void place(struct placing *p, struct mark mark)
     struct mark *m = ARRAY_PUSH(r->mem, p->out->items);
     *m = mark;
     m->text = text_fit(r->mem, m->text, FONT_SMALL, LABEL_MAX);
-    int64_t from = figure_x(r, m->from_ns) - MARK_RADIUS;
-    int64_t to = figure_x(r, m->to_ns) + MARK_RADIUS;
+    int64_t from = chart_x(r, m->from_ns) - MARK_RADIUS;
+    int64_t to = chart_x(r, m->to_ns) + MARK_RADIUS;
     int64_t width = text_width(m->text, FONT_SMALL) + MARK_GAP;
-    bool right = to + width <= FIGURE_RIGHT + 12;
-    m->left = !right && from - width >= FIGURE_LEFT;
+    bool right = to + width <= CHART_RIGHT + 12;
+    m->left = !right && from - width >= CHART_LEFT;
     m->inside = !right && !m->left;
     if (m->inside) {
         m->text = text_fit(r->mem, m->text, FONT_SMALL, to - from - 4 * MARK_GAP);

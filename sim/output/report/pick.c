@@ -1,6 +1,6 @@
 /* Finds the run that the user asked for. */
 #include "impl.h"
-#include "store/read.h"
+#include "resultdb/read.h"
 
 #define CHOICES_MAX 30
 
@@ -65,7 +65,7 @@ static int pick_newest(struct report_file *file, int64_t *run)
 
 int report_pick(struct report_file *file, const char *wanted, int64_t *run, struct buf *why)
 {
-    int err = wanted == NULL ? pick_newest(file, run) : store_pick(file->db, wanted, run);
+    int err = wanted == NULL ? pick_newest(file, run) : resultdb_pick(file->db, wanted, run);
     if (err == ERR_IO) {
         buf_printf(why, "%s: %s", file->path, sqlite3_errmsg(file->db));
     } else if (err != 0 && wanted == NULL) {

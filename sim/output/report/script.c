@@ -135,12 +135,12 @@ static void write_legend(struct layout *f, struct buf *out)
         if (!is_drawn(entries[i].mark ? &f->marks : &f->lanes, entries[i].style)) {
             continue;
         }
-        if (x + width > FIGURE_RIGHT + 14) {
+        if (x + width > CHART_RIGHT + 14) {
             x = 16;
             f->y += 18;
         }
         buf_printf(&swatches, "%lld\t%lld\t%s\n", (long long)x, (long long)f->y, entries[i].style);
-        figure_put(&texts, x + 20, f->y, entries[i].text);
+        chart_put(&texts, x + 20, f->y, entries[i].text);
         x += width;
     }
     write_block(out, "swatches", "x, y, style", &swatches);
@@ -157,7 +157,7 @@ static void write_title(const struct layout *f, int64_t badge_width, struct buf 
     buf_init(&text, f->r->mem);
     buf_init(&block, f->r->mem);
     buf_init(&reason, f->r->mem);
-    figure_put(&block, 16, 26, text_fit(f->r->mem, s->id, 21, FIGURE_RIGHT - 40 - badge_width));
+    chart_put(&block, 16, 26, text_fit(f->r->mem, s->id, 21, CHART_RIGHT - 40 - badge_width));
     write_block(out, "title", "x, y, text", &block);
     buf_clear(&block);
     if (s->real) {
@@ -170,30 +170,30 @@ static void write_title(const struct layout *f, int64_t badge_width, struct buf 
                (long long)s->ops, (long long)s->ops_ok, (long long)s->ops_refused,
                (long long)s->ops_unknown, s->clock);
     tick_words(&text, (f->r->to_ns - f->r->from_ns) / MS_NS * MS_NS);
-    figure_put(&block, 16, 50, text_fit(f->r->mem, buf_cstr(&text), FONT_SIZE, FIGURE_RIGHT - 16));
+    chart_put(&block, 16, 50, text_fit(f->r->mem, buf_cstr(&text), FONT_SIZE, CHART_RIGHT - 16));
     buf_clear(&text);
     buf_printf(&text, "outcome: %s (%s)", grade_name(f->r->outcome.grade), f->r->outcome.summary);
-    figure_put(f->r->outcome.grade >= GRADE_DEGRADED ? &reason : &block, 16, 70,
-               text_fit(f->r->mem, buf_cstr(&text), FONT_SIZE, FIGURE_RIGHT - 16));
+    chart_put(f->r->outcome.grade >= GRADE_DEGRADED ? &reason : &block, 16, 70,
+              text_fit(f->r->mem, buf_cstr(&text), FONT_SIZE, CHART_RIGHT - 16));
     if (*s->reason != '\0') {
         buf_clear(&text);
         buf_printf(&text, "%s (%s)",
                    calls_explain_run(f->r) ? f->r->wrong.objection
                                            : text_first_line(f->r->mem, s->reason),
                    s->fingerprint);
-        figure_put(&reason, 16, 90,
-                   text_fit(f->r->mem, buf_cstr(&text), FONT_SIZE, FIGURE_RIGHT - 16));
+        chart_put(&reason, 16, 90,
+                  text_fit(f->r->mem, buf_cstr(&text), FONT_SIZE, CHART_RIGHT - 16));
     }
     write_block(out, "subtitle", "x, y, text", &block);
     write_block(out, "reason", "x, y, text", &reason);
     buf_clear(&block);
-    figure_put(&block, FIGURE_RIGHT - badge_width / 2, 26, s->verdict);
+    chart_put(&block, CHART_RIGHT - badge_width / 2, 26, s->verdict);
     write_block(out, "badge", "x, y, text", &block);
 }
 
 static void write_settings(const struct layout *f, int64_t badge_width, struct buf *out)
 {
-    buf_printf(out, "width = %d; left = %d; right = %d\n", FIGURE_WIDTH, FIGURE_LEFT, FIGURE_RIGHT);
+    buf_printf(out, "width = %d; left = %d; right = %d\n", CHART_WIDTH, CHART_LEFT, CHART_RIGHT);
     buf_printf(out, "height = %lld; top = %lld; axis = %lld\n", (long long)f->y, (long long)f->top,
                (long long)f->axis);
     buf_printf(out, "# the window, in seconds of %s\nt0 = ", f->r->sum.clock);
@@ -337,7 +337,7 @@ void report_script(const struct report *r, struct buf *out)
     int64_t badge_width = text_width(r->sum.verdict, 14) + 28;
     struct buf legend;
     buf_init(&legend, r->mem);
-    figure_init(f, r);
+    chart_init(f, r);
     /* The legend is written first, because its lines change the height of the figure. */
     write_legend(f, &legend);
     buf_printf(out,
@@ -351,7 +351,7 @@ void report_script(const struct report *r, struct buf *out)
     write_blocks(f, out);
     buf_add_slice(out, buf_slice(&legend));
     buf_printf(out, "# x, y, length\n$keys << EOD\n16\t%lld\t28\nEOD\n", (long long)f->keys);
-    buf_printf(out, "$axis << EOD\n%d\t%lld\t%d\nEOD\n\n", FIGURE_LEFT, (long long)f->axis,
-               FIGURE_RIGHT - FIGURE_LEFT);
+    buf_printf(out, "$axis << EOD\n%d\t%lld\t%d\nEOD\n\n", CHART_LEFT, (long long)f->axis,
+               CHART_RIGHT - CHART_LEFT);
     buf_add_str(out, plot_text);
 }

@@ -2,7 +2,7 @@
 #include "base/duration.h"
 #include "base/text.h"
 #include "impl.h"
-#include "store/read.h"
+#include "resultdb/read.h"
 
 #define EACH(path)                                                                  \
     "SELECT key, value FROM run, json_each(knobs, '$." path "') WHERE run = ? AND " \
@@ -60,7 +60,7 @@ static void add_command(sqlite3 *db, int64_t run, struct buf *out)
     sqlite3_finalize(query);
 }
 
-void store_add_apps(sqlite3 *db, int64_t run, struct buf *out)
+void resultdb_add_apps(sqlite3 *db, int64_t run, struct buf *out)
 {
     add_app_options(db, run, out);
     add_wait_option(db, run, out);

@@ -4,21 +4,21 @@
 #include "base/assert.h"
 #include "impl.h"
 
-int store_collect(struct store *store)
+int resultdb_collect(struct resultdb *store)
 {
     ASSERT(!store->begun && store->collect == NULL);
     store->err = 0;
-    if (store_sql(store, "BEGIN IMMEDIATE; COMMIT") != 0 ||
-        store_sql(store, "CREATE TEMP TABLE line (n INTEGER, time_ns INTEGER, cause INTEGER, "
-                         "node TEXT, kind TEXT, text TEXT); BEGIN") != 0 ||
+    if (resultdb_sql(store, "BEGIN IMMEDIATE; COMMIT") != 0 ||
+        resultdb_sql(store, "CREATE TEMP TABLE line (n INTEGER, time_ns INTEGER, cause INTEGER, "
+                            "node TEXT, kind TEXT, text TEXT); BEGIN") != 0 ||
         sqlite3_prepare_v2(store->db, "INSERT INTO temp.line VALUES (?, ?, ?, ?, ?, ?)", -1,
                            &store->collect, NULL) != SQLITE_OK) {
-        return store_fail(store);
+        return resultdb_fail(store);
     }
     return 0;
 }
 
-void store_line(struct store *store, const struct store_line *line)
+void resultdb_line(struct resultdb *store, const struct resultdb_line *line)
 {
     const char *const texts[] = {line->node, line->kind, line->text};
     sqlite3_stmt *insert = store->collect;
@@ -33,12 +33,12 @@ void store_line(struct store *store, const struct store_line *line)
         sqlite3_bind_text(insert, 4 + i, texts[i], -1, SQLITE_STATIC);
     }
     if (sqlite3_step(insert) != SQLITE_DONE) {
-        (void)store_fail(store);
+        (void)resultdb_fail(store);
     }
     sqlite3_reset(insert);
 }
 
-void store_drop_lines(struct store *store, uint64_t event)
+void resultdb_drop_lines(struct resultdb *store, uint64_t event)
 {
     char sql[200];
     ASSERT(store->collect != NULL);
@@ -48,32 +48,32 @@ void store_drop_lines(struct store *store, uint64_t event)
                      "DELETE FROM temp.line WHERE rowid < (SELECT rowid FROM temp.line "
                      "WHERE n >= %llu ORDER BY rowid LIMIT 1)",
                      (unsigned long long)event);
-    if (store->err == 0 && store_sql(store, sql) != 0) {
-        (void)store_fail(store);
+    if (store->err == 0 && resultdb_sql(store, sql) != 0) {
+        (void)resultdb_fail(store);
     }
 }
 
-int store_first_line(struct store *store, int64_t *event)
+int resultdb_first_line(struct resultdb *store, int64_t *event)
 {
-    return store_ask(store, "SELECT coalesce(min(n), 0x7fffffffffffffff) FROM temp.line", event);
+    return resultdb_ask(store, "SELECT coalesce(min(n), 0x7fffffffffffffff) FROM temp.line", event);
 }
 
-int store_take_lines(struct store *store, int64_t run)
+int resultdb_take_lines(struct resultdb *store, int64_t run)
 {
     char sql[200];
     sqlite3_snprintf(sizeof(sql), sql,
                      "INSERT INTO main.event SELECT %lld, n, time_ns, cause, node, kind, text "
                      "FROM temp.line ORDER BY rowid",
                      (long long)run);
-    return store_sql(store, sql);
+    return resultdb_sql(store, sql);
 }
 
-void store_collect_end(struct store *store)
+void resultdb_collect_end(struct resultdb *store)
 {
     if (store->collect == NULL) {
         return;
     }
     sqlite3_finalize(store->collect);
     store->collect = NULL;
-    (void)store_sql(store, "DROP TABLE IF EXISTS temp.line");
+    (void)resultdb_sql(store, "DROP TABLE IF EXISTS temp.line");
 }

@@ -25,16 +25,16 @@ static void add_versions(struct buf *out)
     buf_add_str(out, "\"}");
 }
 
-void store_libraries_write(struct store *store, int64_t run)
+void resultdb_libraries_write(struct resultdb *store, int64_t run)
 {
     struct buf versions;
     buf_init(&versions, store->mem);
     add_versions(&versions);
-    STORE_ROW(store, STORE_LIBRARY, store_int(run), store_slice(buf_slice(&versions)));
+    RESULTDB_ROW(store, RESULTDB_LIBRARY, resultdb_int(run), resultdb_slice(buf_slice(&versions)));
     buf_fini(&versions);
 }
 
-const char *store_libraries_changed(sqlite3 *db, int64_t run, struct mem *mem)
+const char *resultdb_libraries_changed(sqlite3 *db, int64_t run, struct mem *mem)
 {
     static const char sql[] =
         "SELECT group_concat(printf('  %s: %s then, %s now', a.key, a.value, b.value), char(10)) "

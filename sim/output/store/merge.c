@@ -12,15 +12,15 @@
 #include "impl.h"
 
 struct merging {
-    struct store *store;
-    struct store_merged *merged;
+    struct resultdb *store;
+    struct resultdb_merged *merged;
     /* list of the columns of table `run` after its number and its ID, for a SELECT */
     struct buf columns;
     int64_t last; /* number of the last run that this file had before */
     int64_t next; /* number that the next copied run gets */
 };
 
-static int attach(struct store *store, const char *path)
+static int attach(struct resultdb *store, const char *path)
 {
     sqlite3_stmt *query = NULL;
     int err = ERR_IO;
@@ -34,7 +34,7 @@ static int attach(struct store *store, const char *path)
 }
 
 /* Appends the names of the table's columns from column `from` on, each as `, t."NAME"`. */
-static int add_columns(struct store *store, const char *table, int from, struct buf *out)
+static int add_columns(struct resultdb *store, const char *table, int from, struct buf *out)
 {
     sqlite3_stmt *query = NULL;
     int err = ERR_IO;
@@ -55,13 +55,13 @@ static int add_columns(struct store *store, const char *table, int from, struct 
 }
 
 /* False for a table that the release which wrote the other file did not have. */
-static bool other_has(struct store *store, const char *table)
+static bool other_has(struct resultdb *store, const char *table)
 {
     return sqlite3_table_column_metadata(store->db, "other", table, NULL, NULL, NULL, NULL, NULL,
                                          NULL) == SQLITE_OK;
 }
 
-static int copy_table(struct store *store, const char *table)
+static int copy_table(struct resultdb *store, const char *table)
 {
     if (!other_has(store, table)) {
         return 0;
@@ -74,28 +74,28 @@ static int copy_table(struct store *store, const char *table)
                " FROM other.%s t JOIN moved ON moved.old = t.run "
                "ORDER BY moved.fresh, t.rowid",
                table);
-    err = err == 0 ? store_sql(store, buf_cstr(&sql)) : err;
+    err = err == 0 ? resultdb_sql(store, buf_cstr(&sql)) : err;
     buf_fini(&sql);
     return err;
 }
 
-static int drop_replaced(struct store *store, const char *table)
+static int drop_replaced(struct resultdb *store, const char *table)
 {
     struct buf sql;
     buf_init(&sql, store->mem);
     buf_printf(&sql, "DELETE FROM main.%s WHERE run IN (SELECT gone FROM moved)", table);
-    int err = store_sql(store, buf_cstr(&sql));
+    int err = resultdb_sql(store, buf_cstr(&sql));
     buf_fini(&sql);
     return err;
 }
 
 /* Copies the row of a run and notes its new number, unless this file has that run already. */
-static int copy_run(struct merging *m, int64_t other, struct store_newcomer *run)
+static int copy_run(struct merging *m, int64_t other, struct resultdb_newcomer *run)
 {
-    struct store *store = m->store;
+    struct resultdb *store = m->store;
     struct buf base;
     struct buf sql;
-    struct store_place place;
+    struct resultdb_place place;
     const char *id = run->id;
     const char *build = strrchr(id, '@');
     /* The number after "#" is chosen again, because the other file may have numbered the runs
@@ -105,7 +105,7 @@ static int copy_run(struct merging *m, int64_t other, struct store_newcomer *run
     buf_init(&sql, store->mem);
     buf_add(&base, id, number != NULL ? (size_t)(number - id) : strlen(id));
     run->id = buf_cstr(&base);
-    int err = store_place(store, run, &place);
+    int err = resultdb_place(store, run, &place);
     if (err == 0 && !place.present) {
         int64_t own = place.old;
         buf_printf(&sql,
@@ -113,13 +113,13 @@ static int copy_run(struct merging *m, int64_t other, struct store_newcomer *run
                    "%lld); INSERT INTO main.run SELECT %lld, '",
                    (long long)own, (long long)other, (long long)m->next, (long long)own,
                    (long long)m->next);
-        for (const char *at = store_id(store); *at != '\0'; at++) {
+        for (const char *at = resultdb_id(store); *at != '\0'; at++) {
             buf_add_str(&sql, *at == '\'' ? "'" : "");
             buf_add_u8(&sql, (uint8_t)*at);
         }
         buf_printf(&sql, "'%s FROM other.run t WHERE run = %lld", buf_cstr(&m->columns),
                    (long long)other);
-        err = store_sql(store, buf_cstr(&sql));
+        err = resultdb_sql(store, buf_cstr(&sql));
         m->next++;
         m->merged->added += own == 0;
         m->merged->replaced += own != 0;
@@ -148,7 +148,7 @@ static int copy_runs(struct merging *m)
         err = 0;
         while (err == 0 && (step = sqlite3_step(query)) == SQLITE_ROW) {
             const char *text = text_at(query, 3);
-            struct store_newcomer run = {
+            struct resultdb_newcomer run = {
                 .id = text_at(query, 1),
                 .source = {text_at(query, 2),
                            slice_of(text, (size_t)sqlite3_column_bytes(query, 3)),
@@ -166,34 +166,36 @@ static int copy_runs(struct merging *m)
     return err;
 }
 
-static int copy_all(struct store *store, struct store_merged *merged)
+static int copy_all(struct resultdb *store, struct resultdb_merged *merged)
 {
     struct merging m = {.store = store, .merged = merged};
     buf_init(&m.columns, store->mem);
-    int err = store_sql(store, "CREATE TEMP TABLE moved (old INTEGER PRIMARY KEY, fresh INTEGER, "
-                               "gone INTEGER)");
+    int err =
+        resultdb_sql(store, "CREATE TEMP TABLE moved (old INTEGER PRIMARY KEY, fresh INTEGER, "
+                            "gone INTEGER)");
     err = err == 0 ? add_columns(store, "run", 2, &m.columns) : err;
-    err = err == 0 ? store_ask(store, "SELECT coalesce(max(run), 0) FROM main.run", &m.last) : err;
+    err =
+        err == 0 ? resultdb_ask(store, "SELECT coalesce(max(run), 0) FROM main.run", &m.last) : err;
     m.next = m.last + 1;
     err = err == 0 ? copy_runs(&m) : err;
-    for (size_t i = 0; i < STORE_TABLE_COUNT && err == 0; i++) {
-        if (i != STORE_RUN) {
-            err = drop_replaced(store, store_tables[i].name);
-            err = err == 0 ? copy_table(store, store_tables[i].name) : err;
+    for (size_t i = 0; i < RESULTDB_TABLE_COUNT && err == 0; i++) {
+        if (i != RESULTDB_RUN) {
+            err = drop_replaced(store, resultdb_tables[i].name);
+            err = err == 0 ? copy_table(store, resultdb_tables[i].name) : err;
         }
     }
     if (err == 0 && other_has(store, "shard")) {
-        err = store_shards_copy(store);
+        err = resultdb_shards_copy(store);
     }
     if (err == 0 && other_has(store, "goal")) {
-        err = store_goals_copy(store);
+        err = resultdb_goals_copy(store);
     }
     buf_fini(&m.columns);
-    return err == 0 ? store_sql(store, "DROP TABLE moved") : err;
+    return err == 0 ? resultdb_sql(store, "DROP TABLE moved") : err;
 }
 
 /* True if the attached file is this one, which cannot be locked twice. */
-static bool is_own_file(struct store *store, const char *path)
+static bool is_own_file(struct resultdb *store, const char *path)
 {
     struct stat own;
     struct stat other;
@@ -201,51 +203,52 @@ static bool is_own_file(struct store *store, const char *path)
            own.st_dev == other.st_dev && own.st_ino == other.st_ino;
 }
 
-static int count_contents(struct store *store, struct store_merged *merged)
+static int count_contents(struct resultdb *store, struct resultdb_merged *merged)
 {
     int64_t runs = 0;
     int64_t shards = 0;
-    int err = store_ask(store, "SELECT count(*) FROM other.run", &runs);
+    int err = resultdb_ask(store, "SELECT count(*) FROM other.run", &runs);
     if (err == 0 && other_has(store, "shard")) {
-        err = store_ask(store, "SELECT count(*) FROM other.shard", &shards);
-        err = err == 0 ? store_shards_note(store) : err;
+        err = resultdb_ask(store, "SELECT count(*) FROM other.shard", &shards);
+        err = err == 0 ? resultdb_shards_note(store) : err;
     }
     merged->runs = (uint64_t)runs;
     merged->shards = (uint64_t)shards;
     return err;
 }
 
-int store_merge(struct store *store, const char *path, struct store_merged *merged, struct buf *why)
+int resultdb_merge(struct resultdb *store, const char *path, struct resultdb_merged *merged,
+                   struct buf *why)
 {
     ASSERT(!store->begun);
     int64_t version = 0;
-    *merged = (struct store_merged){0};
+    *merged = (struct resultdb_merged){0};
     /* Checked before ATTACH, which would create a missing file. */
     if (access(path, R_OK) != 0) {
         buf_printf(why, "%s: cannot be read", path);
         return ERR_IO;
     }
     int err = attach(store, path);
-    err = err == 0 ? store_ask(store, "PRAGMA other.user_version", &version) : err;
-    if (err == 0 && version != STORE_VERSION) {
+    err = err == 0 ? resultdb_ask(store, "PRAGMA other.user_version", &version) : err;
+    if (err == 0 && version != RESULTDB_VERSION) {
         err = ERR_FORMAT;
     }
     if (err == 0 && is_own_file(store, path)) {
         err = count_contents(store, merged);
     } else if (err == 0) {
-        err = store_sql(store, "BEGIN IMMEDIATE");
+        err = resultdb_sql(store, "BEGIN IMMEDIATE");
         err = err == 0 ? count_contents(store, merged) : err;
         err = err == 0 ? copy_all(store, merged) : err;
-        err = err == 0 ? store_sql(store, "COMMIT") : err;
+        err = err == 0 ? resultdb_sql(store, "COMMIT") : err;
     }
     if (err != 0) {
         buf_printf(why, "%s: %s", path,
                    err == ERR_FORMAT ? "not a results file of this version"
                                      : sqlite3_errmsg(store->db));
         if (sqlite3_get_autocommit(store->db) == 0) {
-            (void)store_sql(store, "ROLLBACK");
+            (void)resultdb_sql(store, "ROLLBACK");
         }
     }
-    (void)store_sql(store, "DETACH other");
+    (void)resultdb_sql(store, "DETACH other");
     return err;
 }

@@ -30,9 +30,9 @@ static bool is_failure(const char *verdict)
     return verdict == NULL || (strcmp(verdict, "pass") != 0 && strcmp(verdict, "stopped") != 0);
 }
 
-static void bind(sqlite3_stmt *query, const struct store_newcomer *n)
+static void bind(sqlite3_stmt *query, const struct resultdb_newcomer *n)
 {
-    const struct store_source *source = &n->source;
+    const struct resultdb_source *source = &n->source;
     char hash[17];
     fmt(hash, sizeof(hash), "%016llx", (unsigned long long)source->trace_hash);
     sqlite3_bind_text(query, 1, n->id, -1, SQLITE_TRANSIENT);
@@ -53,10 +53,10 @@ enum relation {
     PRESENT    /* it is the same run with more of its trace, or a copy of the same rows */
 };
 
-static enum relation relation_of(sqlite3_stmt *row, const struct store_newcomer *n)
+static enum relation relation_of(sqlite3_stmt *row, const struct resultdb_newcomer *n)
 {
     int64_t first_event = sqlite3_column_type(row, COLUMN_FIRST_EVENT) == SQLITE_NULL
-                              ? STORE_NO_EVENT
+                              ? RESULTDB_NO_EVENT
                               : sqlite3_column_int64(row, COLUMN_FIRST_EVENT);
     bool copy = sqlite3_column_int(row, COLUMN_SAME_TIMES) != 0;
     if (sqlite3_column_int(row, COLUMN_SAME_SCENARIO) == 0 ||
@@ -68,7 +68,7 @@ static enum relation relation_of(sqlite3_stmt *row, const struct store_newcomer 
         return first_event < n->first_event || (copy && first_event == n->first_event) ? PRESENT
                                                                                        : REPEATED;
     }
-    bool says_less = first_event != STORE_NO_EVENT && n->first_event == STORE_NO_EVENT &&
+    bool says_less = first_event != RESULTDB_NO_EVENT && n->first_event == RESULTDB_NO_EVENT &&
                      !is_failure(n->source.verdict);
     return says_less || is_failure((const char *)sqlite3_column_text(row, COLUMN_VERDICT))
                ? UNRELATED
@@ -84,7 +84,8 @@ static void set_numbered_id(struct buf *out, const char *id, unsigned number)
     }
 }
 
-int store_place(struct store *store, const struct store_newcomer *n, struct store_place *place)
+int resultdb_place(struct resultdb *store, const struct resultdb_newcomer *n,
+                   struct resultdb_place *place)
 {
     if (store->rivals == NULL &&
         sqlite3_prepare_v2(store->db, rivals_sql, -1, &store->rivals, NULL) != SQLITE_OK) {
@@ -94,7 +95,7 @@ int store_place(struct store *store, const struct store_newcomer *n, struct stor
     enum relation best = UNRELATED;
     unsigned number = 1;
     int step = SQLITE_ROW;
-    *place = (struct store_place){.old = 0};
+    *place = (struct resultdb_place){.old = 0};
     set_numbered_id(&store->id, n->id, number);
     bind(row, n);
     while (best < REPEATED && (step = sqlite3_step(row)) == SQLITE_ROW) {
@@ -102,7 +103,8 @@ int store_place(struct store *store, const struct store_newcomer *n, struct stor
         enum relation relation = relation_of(row, n);
         if (relation > best) {
             best = relation;
-            *place = (struct store_place){sqlite3_column_int64(row, COLUMN_RUN), best == PRESENT};
+            *place =
+                (struct resultdb_place){sqlite3_column_int64(row, COLUMN_RUN), best == PRESENT};
             set_numbered_id(&store->id, id, 1);
         } else if (best == UNRELATED && strcmp(id, buf_cstr(&store->id)) == 0) {
             set_numbered_id(&store->id, n->id, ++number);

@@ -1,4 +1,4 @@
-#include "store/read.h"
+#include "resultdb/read.h"
 
 #include "base/mem.h"
 #include "base/text.h"
@@ -28,10 +28,10 @@ static int open_file(const char *path, sqlite3 **db, struct buf *why)
 {
     sqlite3_stmt *query = NULL;
     int err = ERR_IO;
-    if (store_connect(path, SQLITE_OPEN_READONLY, db) == 0 &&
+    if (resultdb_connect(path, SQLITE_OPEN_READONLY, db) == 0 &&
         sqlite3_prepare_v2(*db, "PRAGMA user_version", -1, &query, NULL) == SQLITE_OK &&
         sqlite3_step(query) == SQLITE_ROW) {
-        err = sqlite3_column_int(query, 0) == STORE_VERSION ? 0 : ERR_FORMAT;
+        err = sqlite3_column_int(query, 0) == RESULTDB_VERSION ? 0 : ERR_FORMAT;
     }
     if (err != 0) {
         buf_printf(why, "%s: %s", path,
@@ -65,7 +65,7 @@ static void list_runs(sqlite3 *db, const char *start, struct buf *why)
     sqlite3_finalize(query);
 }
 
-static void read_run(sqlite3_stmt *query, struct mem *mem, struct store_run *run)
+static void read_run(sqlite3_stmt *query, struct mem *mem, struct resultdb_run *run)
 {
     run->number = sqlite3_column_int64(query, 0);
     run->id = column_copy(query, 1, mem);
@@ -112,7 +112,7 @@ static int ask(sqlite3 *db, const char *sql, const char *wanted, int64_t *number
     return err;
 }
 
-int store_pick(sqlite3 *db, const char *wanted, int64_t *number)
+int resultdb_pick(sqlite3 *db, const char *wanted, int64_t *number)
 {
     static const char *const ways[] = {
         "SELECT run FROM run WHERE id = ?1",
@@ -132,7 +132,7 @@ int store_pick(sqlite3 *db, const char *wanted, int64_t *number)
     "(SELECT group_concat(" expression ", " separator ") FROM json_each(" KNOB("programs") ") p)"
 
 /* Reads the row of the run that `id` names. */
-static int find_run(sqlite3 *db, const char *id, struct mem *mem, struct store_run *run,
+static int find_run(sqlite3 *db, const char *id, struct mem *mem, struct resultdb_run *run,
                     struct buf *why)
 {
     /* clang-format off */
@@ -148,7 +148,7 @@ static int find_run(sqlite3 *db, const char *id, struct mem *mem, struct store_r
     const char *wanted = id != NULL ? id : "";
     sqlite3_stmt *query = NULL;
     int64_t number = 0;
-    int err = store_pick(db, wanted, &number);
+    int err = resultdb_pick(db, wanted, &number);
     if (err == ERR_NOT_FOUND) {
         buf_printf(why, "no run \"%s\"; there are:", wanted);
         list_runs(db, "", why);
@@ -163,20 +163,20 @@ static int find_run(sqlite3 *db, const char *id, struct mem *mem, struct store_r
         err = ERR_IO;
     } else {
         read_run(query, mem, run);
-        run->changed_libraries = store_libraries_changed(db, number, mem);
+        run->changed_libraries = resultdb_libraries_changed(db, number, mem);
         struct buf apps = {.mem = mem};
-        store_add_apps(db, number, &apps);
+        resultdb_add_apps(db, number, &apps);
         run->apps = buf_cstr(&apps);
     }
     sqlite3_finalize(query);
     return err;
 }
 
-int store_read_run(const char *path, const char *id, struct mem *mem, struct store_run *run,
-                   struct buf *why)
+int resultdb_read_run(const char *path, const char *id, struct mem *mem, struct resultdb_run *run,
+                      struct buf *why)
 {
     sqlite3 *db = NULL;
-    *run = (struct store_run){.number = 0};
+    *run = (struct resultdb_run){.number = 0};
     int err = open_file(path, &db, why);
     if (err == 0) {
         buf_printf(why, "%s: ", path);
@@ -186,8 +186,8 @@ int store_read_run(const char *path, const char *id, struct mem *mem, struct sto
     return err;
 }
 
-int store_read_lines(const char *path, const struct store_run *run, struct mem *mem,
-                     struct store_line **lines, size_t *count)
+int resultdb_read_lines(const char *path, const struct resultdb_run *run, struct mem *mem,
+                        struct resultdb_line **lines, size_t *count)
 {
     static const char sql[] = "SELECT time_ns, n, cause, node, kind, text FROM event "
                               "WHERE run = ?1 ORDER BY rowid";
@@ -204,12 +204,13 @@ int store_read_lines(const char *path, const struct store_run *run, struct mem *
     if (err == 0) {
         sqlite3_bind_int64(query, 1, run->number);
         while (n < run->events && sqlite3_step(query) == SQLITE_ROW) {
-            (*lines)[n++] = (struct store_line){.time_ns = sqlite3_column_int64(query, 0),
-                                                .event = (uint64_t)sqlite3_column_int64(query, 1),
-                                                .cause = (uint64_t)sqlite3_column_int64(query, 2),
-                                                .node = column_copy(query, 3, mem),
-                                                .kind = column_copy(query, 4, mem),
-                                                .text = column_copy(query, 5, mem)};
+            (*lines)[n++] =
+                (struct resultdb_line){.time_ns = sqlite3_column_int64(query, 0),
+                                       .event = (uint64_t)sqlite3_column_int64(query, 1),
+                                       .cause = (uint64_t)sqlite3_column_int64(query, 2),
+                                       .node = column_copy(query, 3, mem),
+                                       .kind = column_copy(query, 4, mem),
+                                       .text = column_copy(query, 5, mem)};
         }
         err = n == run->events ? 0 : ERR_IO;
     }
@@ -220,8 +221,8 @@ int store_read_lines(const char *path, const struct store_run *run, struct mem *
     return err;
 }
 
-struct slice store_read_artifact(const char *path, const struct store_run *run, const char *name,
-                                 struct mem *mem)
+struct slice resultdb_read_artifact(const char *path, const struct resultdb_run *run,
+                                    const char *name, struct mem *mem)
 {
     static const char sql[] = "SELECT text FROM artifact WHERE run = ?1 AND name = ?2";
     struct buf why = {.mem = mem};
@@ -241,7 +242,7 @@ struct slice store_read_artifact(const char *path, const struct store_run *run, 
     return slice_str(text);
 }
 
-void store_run_command(const char *path, const char *scenario, uint64_t seed, struct buf *out)
+void resultdb_run_command(const char *path, const char *scenario, uint64_t seed, struct buf *out)
 {
     buf_add_str(out, "quorate run ");
     shipped_add_argument(out, path);

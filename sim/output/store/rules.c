@@ -1,11 +1,11 @@
 /* Writes and reads how the cases of rules have ended in the runs of a results file. */
-#include "store/rules.h"
+#include "resultdb/rules.h"
 
 #include "impl.h"
 
 /* The rows of each run follow each other, and end with the run's own. */
 static const char rows_of_runs[] =
-    "WITH counted AS (SELECT run FROM metric WHERE name = '" STORE_ALL_RULES "') "
+    "WITH counted AS (SELECT run FROM metric WHERE name = '" RESULTDB_ALL_RULES "') "
     "SELECT run, 0, id, held, excused, broken, lacks FROM rule WHERE run IN counted UNION ALL "
     "SELECT run, 1, id, 0, cases, 0, '' FROM excuse WHERE run IN counted UNION ALL "
     "SELECT run, 2, '', 0, 0, 0, '' FROM counted ORDER BY 1, 2";
@@ -50,13 +50,13 @@ static bool take_row(sqlite3_stmt *query, struct rule_tally *tally)
     return false;
 }
 
-int store_rules_read(struct store *store, struct store_rules *rules)
+int resultdb_rules_read(struct resultdb *store, struct resultdb_rules *rules)
 {
     struct rule_tally tally = {0};
     sqlite3_stmt *query = NULL;
     int64_t runs = 0;
     int step = SQLITE_ERROR;
-    if (store_ask(store, "SELECT count(*) FROM run", &runs) == 0 &&
+    if (resultdb_ask(store, "SELECT count(*) FROM run", &runs) == 0 &&
         sqlite3_prepare_v2(store->db, rows_of_runs, -1, &query, NULL) == SQLITE_OK) {
         while ((step = sqlite3_step(query)) == SQLITE_ROW) {
             if (sqlite3_column_int(query, 1) < 2) {
@@ -67,13 +67,13 @@ int store_rules_read(struct store *store, struct store_rules *rules)
             tally = (struct rule_tally){0};
         }
     }
-    int err = step == SQLITE_DONE ? 0 : store_fail(store);
+    int err = step == SQLITE_DONE ? 0 : resultdb_fail(store);
     sqlite3_finalize(query);
     rules->uncounted_runs = (uint64_t)runs - rules->sums.runs;
     return err;
 }
 
-static void write_rule(struct store *store, int64_t run, size_t rule,
+static void write_rule(struct resultdb *store, int64_t run, size_t rule,
                        const struct rule_count *count)
 {
     struct buf lacks = {.mem = store->mem};
@@ -82,13 +82,14 @@ static void write_rule(struct store *store, int64_t run, size_t rule,
             buf_printf(&lacks, "%s%s", lacks.len > 0 ? " " : "", need_at(i)->name);
         }
     }
-    STORE_ROW(store, STORE_RULE, store_int(run), store_text(rule_at(rule)->id),
-              store_int(count->held), store_int(count->excused), store_int(count->broken),
-              store_text(buf_cstr(&lacks)));
+    RESULTDB_ROW(store, RESULTDB_RULE, resultdb_int(run), resultdb_text(rule_at(rule)->id),
+                 resultdb_int(count->held), resultdb_int(count->excused),
+                 resultdb_int(count->broken), resultdb_text(buf_cstr(&lacks)));
     buf_fini(&lacks);
 }
 
-void store_rules_write(struct store *store, int64_t run, const struct rule_tally *tally, bool all)
+void resultdb_rules_write(struct resultdb *store, int64_t run, const struct rule_tally *tally,
+                          bool all)
 {
     for (size_t i = 0; i < rule_count(); i++) {
         const struct rule_count *count = &tally->rules[i];
@@ -98,11 +99,12 @@ void store_rules_write(struct store *store, int64_t run, const struct rule_tally
     }
     for (size_t i = 1; i < excuse_end(); i++) {
         if (tally->excuses[i] > 0) {
-            STORE_ROW(store, STORE_EXCUSE, store_int(run), store_text(excuse_at(i)->id),
-                      store_int(tally->excuses[i]));
+            RESULTDB_ROW(store, RESULTDB_EXCUSE, resultdb_int(run), resultdb_text(excuse_at(i)->id),
+                         resultdb_int(tally->excuses[i]));
         }
     }
     if (all) {
-        STORE_ROW(store, STORE_METRIC, store_int(run), store_text(STORE_ALL_RULES), store_int(1));
+        RESULTDB_ROW(store, RESULTDB_METRIC, resultdb_int(run), resultdb_text(RESULTDB_ALL_RULES),
+                     resultdb_int(1));
     }
 }

@@ -1,4 +1,4 @@
-#include "store/shard.h"
+#include "resultdb/shard.h"
 
 #include "impl.h"
 
@@ -8,7 +8,7 @@
     "instr('-undecided unmet stalled unsafe nondeterministic aborted', " verdict ")"
 #define WAS_WORSE SEVERITY("verdict") " > " SEVERITY("excluded.verdict")
 
-int store_shard_write(struct store *store, const struct store_shard *shard, bool overrules)
+int resultdb_shard_write(struct resultdb *store, const struct resultdb_shard *shard, bool overrules)
 {
     char *sql = sqlite3_mprintf(
         "INSERT INTO shard VALUES (%Q, %Q, %Q, %lld, %lld, %d, %Q) ON CONFLICT DO UPDATE SET "
@@ -16,40 +16,41 @@ int store_shard_write(struct store *store, const struct store_shard *shard, bool
         " AND (NOT %d OR verdict = 'nondeterministic'), verdict, excluded.verdict)",
         shard->campaign, shard->seeds, shard->build, (long long)shard->shard,
         (long long)shard->shards, shard->finished, shard->verdict, overrules);
-    int err = sql != NULL && store_sql(store, sql) == 0 ? 0 : store_fail(store);
+    int err = sql != NULL && resultdb_sql(store, sql) == 0 ? 0 : resultdb_fail(store);
     sqlite3_free(sql);
     return err;
 }
 
 #define ANY_REACHED " ON CONFLICT DO UPDATE SET reached = reached OR excluded.reached"
 
-int store_goal_write(struct store *store, const char *campaign, const char *name, bool reached)
+int resultdb_goal_write(struct resultdb *store, const char *campaign, const char *name,
+                        bool reached)
 {
     char *sql = sqlite3_mprintf("INSERT INTO goal VALUES (%Q, %Q, %d)" ANY_REACHED, campaign, name,
                                 reached);
-    int err = sql != NULL && store_sql(store, sql) == 0 ? 0 : store_fail(store);
+    int err = sql != NULL && resultdb_sql(store, sql) == 0 ? 0 : resultdb_fail(store);
     sqlite3_free(sql);
     return err;
 }
 
-int store_goals_copy(struct store *store)
+int resultdb_goals_copy(struct resultdb *store)
 {
-    return store_sql(store,
-                     "INSERT INTO main.goal SELECT * FROM other.goal WHERE true" ANY_REACHED);
+    return resultdb_sql(store,
+                        "INSERT INTO main.goal SELECT * FROM other.goal WHERE true" ANY_REACHED);
 }
 
-int store_shards_note(struct store *store)
+int resultdb_shards_note(struct resultdb *store)
 {
-    return store_sql(store, MERGED_TABLE "INSERT INTO merged SELECT campaign FROM other.shard");
+    return resultdb_sql(store, MERGED_TABLE "INSERT INTO merged SELECT campaign FROM other.shard");
 }
 
-int store_shards_copy(struct store *store)
+int resultdb_shards_copy(struct resultdb *store)
 {
-    return store_sql(store, "INSERT INTO main.shard SELECT * FROM other.shard WHERE true "
-                            "ON CONFLICT DO UPDATE SET finished = finished OR excluded.finished, "
-                            "verdict = iif(" WAS_WORSE
-                            " OR (finished AND NOT excluded.finished AND " SEVERITY(
-                                "excluded.verdict") " = 0), verdict, excluded.verdict)");
+    return resultdb_sql(
+        store, "INSERT INTO main.shard SELECT * FROM other.shard WHERE true "
+               "ON CONFLICT DO UPDATE SET finished = finished OR excluded.finished, "
+               "verdict = iif(" WAS_WORSE " OR (finished AND NOT excluded.finished AND " SEVERITY(
+                   "excluded.verdict") " = 0), verdict, excluded.verdict)");
 }
 
 static const char *column_text(sqlite3_stmt *query, int column, struct mem *mem)
@@ -58,13 +59,13 @@ static const char *column_text(sqlite3_stmt *query, int column, struct mem *mem)
     return text != NULL ? mem_strdup(mem, text, strlen(text)) : "";
 }
 
-int store_shards_merged(struct store *store, struct mem *mem, struct store_shard **shards,
-                        size_t *count)
+int resultdb_shards_merged(struct resultdb *store, struct mem *mem, struct resultdb_shard **shards,
+                           size_t *count)
 {
-    ARRAY(struct store_shard) rows = {NULL, 0, 0};
+    ARRAY(struct resultdb_shard) rows = {NULL, 0, 0};
     sqlite3_stmt *query = NULL;
     int step = SQLITE_ERROR;
-    if (store_sql(store, MERGED_TABLE) == 0 &&
+    if (resultdb_sql(store, MERGED_TABLE) == 0 &&
         sqlite3_prepare_v2(store->db,
                            "SELECT campaign, seeds, build, shard, shards, finished, verdict, "
                            "(SELECT group_concat(name, '\n    ') FROM goal "
@@ -72,7 +73,7 @@ int store_shards_merged(struct store *store, struct mem *mem, struct store_shard
                            "FROM shard WHERE campaign IN merged ORDER BY campaign, shard",
                            -1, &query, NULL) == SQLITE_OK) {
         while ((step = sqlite3_step(query)) == SQLITE_ROW) {
-            struct store_shard *row = ARRAY_PUSH(mem, rows);
+            struct resultdb_shard *row = ARRAY_PUSH(mem, rows);
             row->campaign = column_text(query, 0, mem);
             row->seeds = column_text(query, 1, mem);
             row->build = column_text(query, 2, mem);
@@ -83,7 +84,7 @@ int store_shards_merged(struct store *store, struct mem *mem, struct store_shard
             row->missed_goals = column_text(query, 7, mem);
         }
     }
-    int err = step == SQLITE_DONE ? 0 : store_fail(store);
+    int err = step == SQLITE_DONE ? 0 : resultdb_fail(store);
     sqlite3_finalize(query);
     *shards = rows.items;
     *count = rows.count;

@@ -8,7 +8,7 @@
  * trace. */
 #define BUSY_MS (10 * 60 * 1000)
 
-const struct store_shape store_tables[STORE_TABLE_COUNT] = {
+const struct resultdb_shape resultdb_tables[RESULTDB_TABLE_COUNT] = {
     {"run", 25},   {"step", 11},    {"event", 7},        {"op", 10},       {"fault", 7},
     {"role", 6},   {"config", 7},   {"availability", 7}, {"violation", 7}, {"probe", 3},
     {"metric", 3}, {"artifact", 3}, {"figure", 4},       {"electing", 4},  {"library", 2},
@@ -16,7 +16,7 @@ const struct store_shape store_tables[STORE_TABLE_COUNT] = {
     {"hold", 5},
 };
 
-int store_connect(const char *path, int flags, sqlite3 **db)
+int resultdb_connect(const char *path, int flags, sqlite3 **db)
 {
     int err = sqlite3_open_v2(path, db, flags, NULL) == SQLITE_OK ? 0 : ERR_IO;
     if (err == 0) {
@@ -25,12 +25,12 @@ int store_connect(const char *path, int flags, sqlite3 **db)
     return err;
 }
 
-int store_sql(struct store *store, const char *sql)
+int resultdb_sql(struct resultdb *store, const char *sql)
 {
     return sqlite3_exec(store->db, sql, NULL, NULL, NULL) == SQLITE_OK ? 0 : ERR_IO;
 }
 
-int store_ask(struct store *store, const char *sql, int64_t *value)
+int resultdb_ask(struct resultdb *store, const char *sql, int64_t *value)
 {
     sqlite3_stmt *query = NULL;
     int err = ERR_IO;
@@ -43,60 +43,60 @@ int store_ask(struct store *store, const char *sql, int64_t *value)
     return err;
 }
 
-static int is_empty(struct store *store, bool *empty)
+static int is_empty(struct resultdb *store, bool *empty)
 {
     int64_t count = 0;
-    int err = store_ask(store, "SELECT count(*) FROM sqlite_schema", &count);
+    int err = resultdb_ask(store, "SELECT count(*) FROM sqlite_schema", &count);
     *empty = count == 0;
     return err;
 }
 
 /* Without an index, replacing or showing one run would read the rows of all runs. */
-static int add_indexes(struct store *store)
+static int add_indexes(struct resultdb *store)
 {
     char sql[128];
     int err = 0;
-    for (size_t i = STORE_RUN + 1; i < STORE_TABLE_COUNT && err == 0; i++) {
+    for (size_t i = RESULTDB_RUN + 1; i < RESULTDB_TABLE_COUNT && err == 0; i++) {
         sqlite3_snprintf(sizeof(sql), sql, "CREATE INDEX IF NOT EXISTS %s_of_run ON %s (run)",
-                         store_tables[i].name, store_tables[i].name);
-        err = store_sql(store, sql);
+                         resultdb_tables[i].name, resultdb_tables[i].name);
+        err = resultdb_sql(store, sql);
     }
     return err;
 }
 
 /* Creates the schema in a new file, and checks the version of an existing one. The schema is
  * created in one transaction, because several processes may create the same file at once. */
-static int prepare_file(struct store *store)
+static int prepare_file(struct resultdb *store)
 {
     int64_t version = 0;
     bool empty = false;
     int err = is_empty(store, &empty);
     if (err == 0 && empty) {
         /* Each table and index takes a page, even in a file with one summary. */
-        err = store_sql(store, "PRAGMA page_size = 2048; BEGIN IMMEDIATE");
+        err = resultdb_sql(store, "PRAGMA page_size = 2048; BEGIN IMMEDIATE");
         err = err == 0 ? is_empty(store, &empty) : err;
         if (err == 0 && empty) {
-            err = store_sql(store, store_schema);
-            err = err == 0 ? store_sql(store, "PRAGMA user_version = 1") : err;
+            err = resultdb_sql(store, resultdb_schema);
+            err = err == 0 ? resultdb_sql(store, "PRAGMA user_version = 1") : err;
         }
-        err = err == 0 ? store_sql(store, "COMMIT") : err;
+        err = err == 0 ? resultdb_sql(store, "COMMIT") : err;
     }
-    err = err == 0 ? store_ask(store, "PRAGMA user_version", &version) : err;
-    err = err == 0 && version != STORE_VERSION ? ERR_FORMAT : err;
+    err = err == 0 ? resultdb_ask(store, "PRAGMA user_version", &version) : err;
+    err = err == 0 && version != RESULTDB_VERSION ? ERR_FORMAT : err;
     /* Adds the tables and indexes that a file of an earlier release lacks. */
-    err = err == 0 ? store_sql(store, store_schema) : err;
+    err = err == 0 ? resultdb_sql(store, resultdb_schema) : err;
     return err == 0 ? add_indexes(store) : err;
 }
 
-static int prepare_inserts(struct store *store)
+static int prepare_inserts(struct resultdb *store)
 {
     struct buf sql;
     int err = 0;
     buf_init(&sql, store->mem);
-    for (size_t i = 0; i < STORE_TABLE_COUNT && err == 0; i++) {
+    for (size_t i = 0; i < RESULTDB_TABLE_COUNT && err == 0; i++) {
         buf_clear(&sql);
-        buf_printf(&sql, "INSERT INTO %s VALUES (", store_tables[i].name);
-        for (size_t j = 0; j < store_tables[i].columns; j++) {
+        buf_printf(&sql, "INSERT INTO %s VALUES (", resultdb_tables[i].name);
+        for (size_t j = 0; j < resultdb_tables[i].columns; j++) {
             buf_add_str(&sql, j == 0 ? "?" : ", ?");
         }
         buf_add_str(&sql, ")");
@@ -109,60 +109,60 @@ static int prepare_inserts(struct store *store)
     return err;
 }
 
-int store_open(const char *path, struct mem *mem, struct store **out, struct buf *why)
+int resultdb_open(const char *path, struct mem *mem, struct resultdb **out, struct buf *why)
 {
-    struct store *store = mem_zalloc(mem, 1, sizeof(*store));
+    struct resultdb *store = mem_zalloc(mem, 1, sizeof(*store));
     store->mem = mem;
     buf_init(&store->id, mem);
     *out = NULL;
-    int err = store_connect(path, SQLITE_OPEN_READWRITE | SQLITE_OPEN_CREATE, &store->db);
+    int err = resultdb_connect(path, SQLITE_OPEN_READWRITE | SQLITE_OPEN_CREATE, &store->db);
     /* The database does not sync, for speed: results lost in a power failure can be computed
      * again. */
-    err = err == 0 ? store_sql(store, "PRAGMA synchronous = OFF") : err;
+    err = err == 0 ? resultdb_sql(store, "PRAGMA synchronous = OFF") : err;
     err = err == 0 ? prepare_file(store) : err;
     err = err == 0 ? prepare_inserts(store) : err;
     if (err != 0) {
         const char *text =
             err == ERR_FORMAT ? "not a results file of this version" : sqlite3_errmsg(store->db);
         buf_printf(why, "%s: %s", path, text);
-        store_close(store);
+        resultdb_close(store);
         return err;
     }
     *out = store;
     return 0;
 }
 
-void store_close(struct store *store)
+void resultdb_close(struct resultdb *store)
 {
     if (store == NULL) {
         return;
     }
-    for (size_t i = 0; i < STORE_TABLE_COUNT; i++) {
+    for (size_t i = 0; i < RESULTDB_TABLE_COUNT; i++) {
         sqlite3_finalize(store->insert[i]);
     }
     sqlite3_finalize(store->collect);
     sqlite3_finalize(store->rivals);
     if (sqlite3_get_autocommit(store->db) == 0) {
-        (void)store_sql(store, "ROLLBACK");
+        (void)resultdb_sql(store, "ROLLBACK");
     }
     sqlite3_close(store->db);
     buf_fini(&store->id);
     mem_free(store->mem, store);
 }
 
-static int drop_run(struct store *store, int64_t run)
+static int drop_run(struct resultdb *store, int64_t run)
 {
     char sql[128];
     int err = 0;
-    for (size_t i = 0; i < STORE_TABLE_COUNT && run != 0 && err == 0; i++) {
-        sqlite3_snprintf(sizeof(sql), sql, "DELETE FROM %s WHERE run = %lld", store_tables[i].name,
-                         (long long)run);
-        err = store_sql(store, sql);
+    for (size_t i = 0; i < RESULTDB_TABLE_COUNT && run != 0 && err == 0; i++) {
+        sqlite3_snprintf(sizeof(sql), sql, "DELETE FROM %s WHERE run = %lld",
+                         resultdb_tables[i].name, (long long)run);
+        err = resultdb_sql(store, sql);
     }
     return err;
 }
 
-int store_fail(struct store *store)
+int resultdb_fail(struct resultdb *store)
 {
     if (store->err == 0) {
         fmt(store->error, sizeof(store->error), "%s",
@@ -172,27 +172,27 @@ int store_fail(struct store *store)
     return store->err;
 }
 
-int store_begin(struct store *store, const char *id, const struct store_source *source,
-                int64_t *run)
+int resultdb_begin(struct resultdb *store, const char *id, const struct resultdb_source *source,
+                   int64_t *run)
 {
     ASSERT(!store->begun);
-    struct store_newcomer newcomer = {id, *source, STORE_NO_EVENT, -1, -1, INT64_MAX};
-    struct store_place place;
+    struct resultdb_newcomer newcomer = {id, *source, RESULTDB_NO_EVENT, -1, -1, INT64_MAX};
+    struct resultdb_place place;
     bool collected = store->collect != NULL;
-    if (collected && store->err == 0 && store_sql(store, "COMMIT") != 0) {
-        return store_fail(store);
+    if (collected && store->err == 0 && resultdb_sql(store, "COMMIT") != 0) {
+        return resultdb_fail(store);
     }
     if (collected && store->err != 0) {
         return store->err;
     }
     store->err = 0;
-    if (store_sql(store, "BEGIN IMMEDIATE") != 0) {
-        return store_fail(store);
+    if (resultdb_sql(store, "BEGIN IMMEDIATE") != 0) {
+        return resultdb_fail(store);
     }
     store->begun = true;
-    if ((collected && store_first_line(store, &newcomer.first_event) != 0) ||
-        store_place(store, &newcomer, &place) != 0) {
-        return store_fail(store);
+    if ((collected && resultdb_first_line(store, &newcomer.first_event) != 0) ||
+        resultdb_place(store, &newcomer, &place) != 0) {
+        return resultdb_fail(store);
     }
     if (place.present) {
         store->present = true;
@@ -200,38 +200,38 @@ int store_begin(struct store *store, const char *id, const struct store_source *
         return 0;
     }
     if (drop_run(store, place.old) != 0 ||
-        store_ask(store, "SELECT coalesce(max(run), 0) + 1 FROM run", run) != 0 ||
-        (collected && store_take_lines(store, *run) != 0)) {
-        return store_fail(store);
+        resultdb_ask(store, "SELECT coalesce(max(run), 0) + 1 FROM run", run) != 0 ||
+        (collected && resultdb_take_lines(store, *run) != 0)) {
+        return resultdb_fail(store);
     }
-    store_libraries_write(store, *run);
+    resultdb_libraries_write(store, *run);
     return 0;
 }
 
-const char *store_id(struct store *store)
+const char *resultdb_id(struct resultdb *store)
 {
     return buf_cstr(&store->id);
 }
 
-int store_end(struct store *store)
+int resultdb_end(struct resultdb *store)
 {
     ASSERT(store->begun);
-    if (store->err != 0 || store_sql(store, "COMMIT") != 0) {
-        (void)store_fail(store);
-        (void)store_sql(store, "ROLLBACK");
+    if (store->err != 0 || resultdb_sql(store, "COMMIT") != 0) {
+        (void)resultdb_fail(store);
+        (void)resultdb_sql(store, "ROLLBACK");
     }
     store->begun = false;
     store->present = false;
-    store_collect_end(store);
+    resultdb_collect_end(store);
     return store->err;
 }
 
-static int bind(sqlite3_stmt *insert, int at, const struct store_value *value)
+static int bind(sqlite3_stmt *insert, int at, const struct resultdb_value *value)
 {
     switch (value->kind) {
-    case STORE_NULL: return sqlite3_bind_null(insert, at);
-    case STORE_INT: return sqlite3_bind_int64(insert, at, value->num);
-    case STORE_TEXT:
+    case RESULTDB_NULL: return sqlite3_bind_null(insert, at);
+    case RESULTDB_INT: return sqlite3_bind_int64(insert, at, value->num);
+    case RESULTDB_TEXT:
         return sqlite3_bind_text(insert, at,
                                  value->text.len > 0 ? (const char *)value->text.ptr : "",
                                  (int)value->text.len, SQLITE_STATIC);
@@ -239,12 +239,12 @@ static int bind(sqlite3_stmt *insert, int at, const struct store_value *value)
     UNREACHABLE();
 }
 
-void store_row(struct store *store, enum store_table table, const struct store_value *values,
-               size_t count)
+void resultdb_row(struct resultdb *store, enum resultdb_table table,
+                  const struct resultdb_value *values, size_t count)
 {
     ASSERT(store->begun);
-    ASSERT(table < STORE_TABLE_COUNT);
-    ASSERT(count == store_tables[table].columns);
+    ASSERT(table < RESULTDB_TABLE_COUNT);
+    ASSERT(count == resultdb_tables[table].columns);
     sqlite3_stmt *insert = store->insert[table];
     int result = SQLITE_OK;
     if (store->err != 0 || store->present) {
@@ -254,12 +254,12 @@ void store_row(struct store *store, enum store_table table, const struct store_v
         result = bind(insert, (int)i + 1, &values[i]);
     }
     if (result != SQLITE_OK || sqlite3_step(insert) != SQLITE_DONE) {
-        (void)store_fail(store);
+        (void)resultdb_fail(store);
     }
     sqlite3_reset(insert);
 }
 
-const char *store_error(const struct store *store)
+const char *resultdb_error(const struct resultdb *store)
 {
     return store->error;
 }

@@ -262,7 +262,7 @@ static void free_platform(struct platform *platform)
     mem_pool_free(((struct processes *)platform)->pool);
 }
 
-static const struct platform_driver driver = {
+static const struct platform_ops driver = {
     .machine_size = sizeof(struct real_machine),
     .task_size = sizeof(struct real_task),
     .add_machine = add_machine,

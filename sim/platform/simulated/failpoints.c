@@ -28,4 +28,4 @@ static size_t look(struct platform *platform, struct task *task, const struct fa
                            is_server ? sim->target->path : NULL, uses);
 }
 
-const struct failpoint_driver simulated_failpoints = {use, add_trap, remove_trap, look};
+const struct failpoint_ops simulated_failpoints = {use, add_trap, remove_trap, look};

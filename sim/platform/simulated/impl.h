@@ -92,7 +92,7 @@ void applications_end_line(struct simulated_task *t);
 void applications_checksums(const struct platform *platform, struct buf *out);
 
 /* failpoints.c */
-extern const struct failpoint_driver simulated_failpoints;
+extern const struct failpoint_ops simulated_failpoints;
 
 /* messages.c */
 /* Sets sim->tap, which passes on the Raft messages of members that are stock etcd. */

@@ -394,7 +394,7 @@ static void sim_free_image(struct platform *platform, struct image *image)
     disk_image_free((struct disk_image *)image);
 }
 
-static const struct platform_driver driver = {
+static const struct platform_ops driver = {
     .machine_size = sizeof(struct simulated_machine),
     .task_size = sizeof(struct simulated_task),
     .add_machine = sim_add_machine,

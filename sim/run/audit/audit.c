@@ -124,7 +124,7 @@ static void keep_asked_stacks(struct auditing *a)
     }
 }
 
-void final_audit(const struct audit_driver *driver)
+void final_audit(const struct audit_host *driver)
 {
     struct timeline *t = driver->timeline;
     struct journal *journal = t->journal;

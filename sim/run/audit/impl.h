@@ -16,7 +16,7 @@
 #define TIMEOUTS_PER_PART 4
 
 struct auditing {
-    const struct audit_driver *driver;
+    const struct audit_host *driver;
     struct journal *journal;
     struct cluster *cluster;
     struct mem *mem;

@@ -52,7 +52,7 @@ size_t decree_epoch(struct member *m, size_t used_in)
                                        : 0,
                           .saved_by = restore != NULL ? backup_saved_by(m, restore) : 0,
                           .bump = restore != NULL ? restore->bump : 0,
-                          .check = check_new()});
+                          .check = invariants_new()});
 }
 
 void decree_note_end(struct member *m)

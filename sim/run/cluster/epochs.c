@@ -12,7 +12,8 @@ static void places_make(struct cluster *cluster, struct epoch *epoch)
     for (size_t i = 0; i < cluster->member_count; i++) {
         struct member *m = &cluster->members[i];
         if (m->host != NULL) {
-            epoch->places[i] = check_place_new(epoch->check, i, m->spec->name, survives, m->host);
+            epoch->places[i] =
+                invariants_place_new(epoch->check, i, m->spec->name, survives, m->host);
         }
     }
 }
@@ -21,14 +22,14 @@ void epochs_init(struct cluster *cluster)
 {
     struct epoch *first = PUSH(cluster, cluster->journal->epochs);
     first->member = SIZE_MAX;
-    first->check = check_new();
+    first->check = invariants_new();
     places_make(cluster, first);
 }
 
 void epochs_fini(struct cluster *cluster)
 {
     for (size_t i = cluster->journal->epochs.count; i > 0; i--) {
-        check_free(cluster->journal->epochs.items[i - 1].check);
+        invariants_free(cluster->journal->epochs.items[i - 1].check);
     }
     cluster->journal->epochs.count = 0;
 }
@@ -174,13 +175,13 @@ void member_disk_came_from(struct member *m, const struct member *from, int64_t 
 void member_check_ended(struct member *m)
 {
     for (size_t i = 0; i < m->cluster->journal->epochs.count; i++) {
-        check_ended(m->cluster->journal->epochs.items[i].places[m->index]);
+        invariants_ended(m->cluster->journal->epochs.items[i].places[m->index]);
     }
 }
 
 void member_check_amnesia(struct member *m)
 {
     for (size_t i = 0; i < m->cluster->journal->epochs.count; i++) {
-        check_amnesia(m->cluster->journal->epochs.items[i].places[m->index]);
+        invariants_amnesia(m->cluster->journal->epochs.items[i].places[m->index]);
     }
 }

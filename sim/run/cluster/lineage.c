@@ -59,7 +59,7 @@ static size_t epoch_by_ids(const struct member *m, const struct obs_event *e)
         bool other =
             epoch->cluster != 0 && e->boot.cluster != 0 && epoch->cluster != e->boot.cluster;
         int score = 4 * config_has(&epoch->newest, e->member) +
-                    2 * check_names(epoch->check, e->member) + (i == cluster->journal->epoch);
+                    2 * invariants_names(epoch->check, e->member) + (i == cluster->journal->epoch);
         if (!other && (joins || epoch->id == id) && score >= best_score) {
             best = i;
             best_score = score;
@@ -81,14 +81,14 @@ static size_t begin_decreed(struct member *m, const struct obs_event *e, size_t 
         parent = kept > 0 ? backup_epoch(m, backup_restored_for(m)) : cluster->journal->epoch;
     }
     bool of_etcd = restored && kept > 0 && backup_is_database(m, backup_restored_for(m));
-    struct check *check =
-        check_fork(epoch_at(cluster, parent)->check, kept > 0 && !of_etcd ? e->member : 0, kept,
-                   m->begun.epoch.last);
+    struct invariants *check =
+        invariants_fork(epoch_at(cluster, parent)->check, kept > 0 && !of_etcd ? e->member : 0,
+                        kept, m->begun.epoch.last);
     if (restored) {
-        check_drop_alarms(check, kept);
+        invariants_drop_alarms(check, kept);
     }
     if (of_etcd) {
-        check_begin_at_database(check);
+        invariants_begin_at_database(check);
     }
     return epoch_begin(m, (struct epoch){.origin = EPOCH_DECREED,
                                          .cluster = e->boot.cluster,
@@ -106,7 +106,7 @@ static size_t begin_founded(struct member *m, uint64_t cluster_id)
     return epoch_begin(m, (struct epoch){.origin = EPOCH_FOUNDED,
                                          .cluster = cluster_id,
                                          .parent = m->cluster->journal->epoch,
-                                         .check = check_new()});
+                                         .check = invariants_new()});
 }
 
 static void route_boot(struct member *m, const struct obs_event *e)
@@ -130,7 +130,7 @@ static void route_boot(struct member *m, const struct obs_event *e)
 /* While a member with a new or replaced disk has not served
  * --------------------------------------*/
 
-static struct check_place *place_of(const struct member *m)
+static struct invariants_place *place_of(const struct member *m)
 {
     return epoch_at(m->cluster, m->view->epoch)->places[m->index];
 }
@@ -143,7 +143,7 @@ static bool has_booted(const struct member *m)
 static void adopt(struct member *m, size_t index)
 {
     struct epoch *epoch = epoch_at(m->cluster, index);
-    check_adopt(epoch->places[m->index], place_of(m));
+    invariants_adopt(epoch->places[m->index], place_of(m));
     epoch_enter(m, m->view->id, last_move(m)->log, index);
     if (m->view->config.index >= epoch->newest.index) {
         epoch->newest = m->view->config;
@@ -179,7 +179,7 @@ static bool campaigns(enum obs_role role)
 static uint64_t rewound_quorum(const struct member *m, const struct oracle_config *config)
 {
     const struct cluster *cluster = m->cluster;
-    const struct check *check = epoch_at(cluster, m->view->epoch)->check;
+    const struct invariants *check = epoch_at(cluster, m->view->epoch)->check;
     uint64_t set = 0;
     uint64_t lacking = 0; /* bit k is voter k: a copied directory runs under the ID of its owner */
     for (size_t i = 0; i < cluster->member_count; i++) {
@@ -190,7 +190,7 @@ static uint64_t rewound_quorum(const struct member *m, const struct oracle_confi
         set |= bit(i);
         for (size_t k = 0; k < config->voter_count; k++) {
             bool lacks = config->voters[k] == other->view->id &&
-                         check_common(check, place_of(other)) < check_committed(check);
+                         invariants_common(check, place_of(other)) < invariants_committed(check);
             lacking |= lacks ? bit(k) : 0;
         }
     }
@@ -212,7 +212,7 @@ static void begin_rewound(struct member *m, uint64_t set)
                                                  .parent = m->view->epoch,
                                                  .kept = kept,
                                                  .commit_max = kept,
-                                                 .check = check_split(parent->check, kept)});
+                                                 .check = invariants_split(parent->check, kept)});
     for (size_t i = 0; i < cluster->member_count; i++) {
         if ((set & bit(i)) != 0) {
             adopt(&cluster->members[i], index);
@@ -253,7 +253,7 @@ static void route_election(struct member *m, const struct obs_event *e)
     }
     if (epoch->origin == EPOCH_REWOUND && !epoch->served && role == OBS_LEADER && !votes) {
         /* The first leader commits all entries of its log. */
-        epoch->kept = check_common(epoch_at(m->cluster, epoch->parent)->check, place_of(m));
+        epoch->kept = invariants_common(epoch_at(m->cluster, epoch->parent)->check, place_of(m));
     }
 }
 
@@ -290,7 +290,7 @@ static void look_for_founders(struct member *m)
     for (size_t i = 0; i < cluster->member_count; i++) {
         struct member *other = &cluster->members[i];
         if ((set & bit(i)) != 0) {
-            check_ended(place_of(other));
+            invariants_ended(place_of(other));
             epoch_enter(other, other->view->id, last_move(other)->log, index);
         }
     }

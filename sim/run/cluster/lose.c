@@ -30,13 +30,13 @@ static bool others_are_undamaged(const struct cluster *cluster, size_t member, s
 
 /* Tells the checks of all epochs which disks may have lost or damaged durable data, and returns the
  * member's place in the check of the current epoch. */
-static const struct check_place *with_damage(struct cluster *cluster, size_t member)
+static const struct invariants_place *with_damage(struct cluster *cluster, size_t member)
 {
     const struct epoch *newest = &cluster->journal->epochs.items[cluster->journal->epoch];
     for (size_t i = 0; i < cluster->member_count; i++) {
         const struct member *m = &cluster->members[i];
         for (size_t e = 0; e < cluster->journal->epochs.count && m->host != NULL; e++) {
-            check_damaged(cluster->journal->epochs.items[e].places[i], is_damaged(m));
+            invariants_damaged(cluster->journal->epochs.items[e].places[i], is_damaged(m));
         }
     }
     return newest->places[member];
@@ -47,7 +47,7 @@ bool cluster_can_lose(struct cluster *cluster, size_t member, struct buf *who)
     if (!journal_can(cluster->journal, SEES_EVENTS)) {
         return others_are_undamaged(cluster, member, who);
     }
-    return check_can_lose(with_damage(cluster, member), who);
+    return invariants_can_lose(with_damage(cluster, member), who);
 }
 
 bool cluster_can_forget(struct cluster *cluster, size_t member, struct buf *who)
@@ -55,7 +55,7 @@ bool cluster_can_forget(struct cluster *cluster, size_t member, struct buf *who)
     if (!journal_can(cluster->journal, SEES_EVENTS)) {
         return others_are_undamaged(cluster, member, who);
     }
-    return check_can_forget(with_damage(cluster, member), who);
+    return invariants_can_forget(with_damage(cluster, member), who);
 }
 
 static bool is_known_to_all(const struct cluster *cluster, size_t member)

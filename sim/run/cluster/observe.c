@@ -180,24 +180,25 @@ static void observe_persisted(struct member *m, const struct obs_event *e)
     newest->end = e->persisted.offset + e->persisted.length;
 }
 
-static const struct check_violation *new_violation(struct epoch *epoch)
+static const struct invariants_violation *new_violation(struct epoch *epoch)
 {
-    const struct check_violation *v = NULL;
-    if (check_violation_count(epoch->check) > epoch->seen) {
-        v = check_violation(epoch->check, epoch->seen);
-        epoch->seen = check_violation_count(epoch->check);
+    const struct invariants_violation *v = NULL;
+    if (invariants_violation_count(epoch->check) > epoch->seen) {
+        v = invariants_violation(epoch->check, epoch->seen);
+        epoch->seen = invariants_violation_count(epoch->check);
     }
     return v;
 }
 
-static const struct check_violation *check(struct member *m, const struct obs_event *e)
+static const struct invariants_violation *check(struct member *m, const struct obs_event *e)
 {
     const struct platform *platform = m->cluster->platform;
     struct epoch *epoch = &m->cluster->journal->epochs.items[m->view->epoch];
     if (platform->reports_all_events) {
-        check_event(epoch->places[m->index], platform->engine->now_ns, platform->engine->event, e);
+        invariants_event(epoch->places[m->index], platform->engine->now_ns, platform->engine->event,
+                         e);
     } else if (platform->reads_messages) {
-        check_polled(epoch->places[m->index], e);
+        invariants_polled(epoch->places[m->index], e);
     }
     return new_violation(epoch);
 }
@@ -216,20 +217,21 @@ void member_message(struct observer *observer, const struct etcd_message *messag
                message->term > m->view->term) {
         observer->worked(observer, OBS_WORK_PRE_VOTE);
     }
-    check_message(epoch->places[m->index], engine->now_ns, engine->event, message, sent);
+    invariants_message(epoch->places[m->index], engine->now_ns, engine->event, message, sent);
     /* After a deferred rule the run goes on, so none is left out. */
-    for (const struct check_violation *v;
-         (v = check_violation(epoch->check, epoch->seen)) != NULL;) {
-        epoch->seen = v->rule->deferred ? epoch->seen + 1 : check_violation_count(epoch->check);
+    for (const struct invariants_violation *v;
+         (v = invariants_violation(epoch->check, epoch->seen)) != NULL;) {
+        epoch->seen =
+            v->rule->deferred ? epoch->seen + 1 : invariants_violation_count(epoch->check);
         m->cluster->violated(m->cluster, v);
     }
 }
 
-const struct check_violation *cluster_observe(struct member *m, const struct obs_event *e)
+const struct invariants_violation *cluster_observe(struct member *m, const struct obs_event *e)
 {
     struct cluster *cluster = m->cluster;
     epoch_route(m, e);
-    const struct check_violation *violation = check(m, e);
+    const struct invariants_violation *violation = check(m, e);
     switch (e->kind) {
     case OBS_BOOT: observe_boot(m, e); break;
     case OBS_ROLE:

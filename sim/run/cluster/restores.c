@@ -73,13 +73,13 @@ void restore_check_bump(const struct member *m, const struct obs_event *e)
         return;
     }
     const struct backup_command *restore = backup_restored_for(m);
-    revision_t bump = e->snapshot.revision - check_revision(epoch->check, epoch->kept);
+    revision_t bump = e->snapshot.revision - invariants_revision(epoch->check, epoch->kept);
     if (restore == NULL || restore->bump == 0) {
         return;
     }
     if (restore->bump == bump) {
         epoch->bump = bump;
-        check_forget_state(epoch->check, epoch->kept);
+        invariants_forget_state(epoch->check, epoch->kept);
     }
     /* Any other bump leaves a state that differs from the backup's, which breaks state/hash. */
     if (m->restored_among != 0 && (bump == 0 || bump == restore->bump)) {

@@ -75,14 +75,14 @@ void run_checksums(const struct run *run, struct buf *out)
     target_add_backup_checksum(run->s, out);
 }
 
-void run_save(const struct run *run, const char *build, struct store *store, int64_t number)
+void run_save(const struct run *run, const char *build, struct resultdb *store, int64_t number)
 {
     struct buf files = {.mem = run->mem};
     output_save(run->journal, build, store, number);
     run_checksums(run, &files);
     if (files.len > 0) {
-        STORE_ROW(store, STORE_ARTIFACT, store_int(number), store_text("files"),
-                  store_slice(buf_slice(&files)));
+        RESULTDB_ROW(store, RESULTDB_ARTIFACT, resultdb_int(number), resultdb_text("files"),
+                     resultdb_slice(buf_slice(&files)));
     }
     buf_fini(&files);
 }

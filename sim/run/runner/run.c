@@ -451,7 +451,7 @@ void run_go(struct run *run)
     applications_finish(run, settle_ns(run));
     if (journal_can(run->journal, HAS_ETCD_API)) {
         cluster_read_compactions(&run->timeline->cluster);
-        final_audit(&(struct audit_driver){run->timeline, advance_audit, run});
+        final_audit(&(struct audit_host){run->timeline, advance_audit, run});
     }
     run->journal->phase = RUN_OVER;
     finish_platform(run);

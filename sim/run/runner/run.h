@@ -11,7 +11,7 @@ extern const struct timeline_events run_listener;
 
 /* The trace that run_store needs. */
 struct kept_trace {
-    ARRAY(struct store_line) lines; /* with engine times */
+    ARRAY(struct resultdb_line) lines; /* with engine times */
     uint64_t bytes;
     size_t passed; /* on real processes: so many lines were passed to the sink of the options */
 };
@@ -97,7 +97,7 @@ void real_judge(struct run *run);
 /* store_run.c */
 /* Keeps a line for run_store, and takes over its text. Its other strings live as long as the run.
  */
-void kept_add_line(struct run *run, const struct store_line *line);
+void kept_add_line(struct run *run, const struct resultdb_line *line);
 /* Keeps a line of a run on real processes, and passes it to the sink. */
 void real_keep_line(struct run *run, const struct engine_line *line);
 

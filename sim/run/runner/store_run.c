@@ -1,7 +1,7 @@
 /* Runs a scenario and stores the run in a database with its trace. If the trace is longer than the
  * limit, its newest part is kept, because it contains the failure. */
+#include "resultdb/resultdb.h"
 #include "run.h"
-#include "store/store.h"
 
 /* The trace is stored in parts, each an eighth of the limit. When all parts are full, the oldest is
  * deleted. */
@@ -12,7 +12,7 @@ struct into {
     /* must be the first field, because on_line casts the sink to this struct */
     struct run_sink sink;
     struct run_sink *next; /* also gets every line; may be NULL */
-    struct store *store;
+    struct resultdb *store;
     uint64_t part_bytes; /* maximum size of a part; 0: no limit */
     /* number of the first event in each part; the newest part comes last */
     uint64_t part_first[PARTS];
@@ -26,7 +26,7 @@ static void next_part(struct into *into, uint64_t event)
 {
     if (into->part_first[1] > 0) {
         into->kept_from = into->part_first[1];
-        store_drop_lines(into->store, into->kept_from);
+        resultdb_drop_lines(into->store, into->kept_from);
     }
     memmove(&into->part_first[0], &into->part_first[1], (PARTS - 1) * sizeof(uint64_t));
     into->part_first[PARTS - 1] = event;
@@ -41,19 +41,19 @@ static void on_line(struct run_sink *sink, const struct run_line *line)
         next_part(into, line->event);
     }
     into->bytes += LINE_BYTES + strlen(line->text);
-    const struct store_line kept = {line->time_ns, line->event, line->cause,
-                                    line->node,    line->kind,  line->text};
-    store_line(into->store, &kept);
+    const struct resultdb_line kept = {line->time_ns, line->event, line->cause,
+                                       line->node,    line->kind,  line->text};
+    resultdb_line(into->store, &kept);
     if (into->next != NULL) {
         into->next->line(into->next, line);
     }
 }
 
-static int begin(const struct run *run, struct store *store, const char *id, int64_t *number)
+static int begin(const struct run *run, struct resultdb *store, const char *id, int64_t *number)
 {
     const struct run_summary sum = run_summary(run);
-    const struct store_source source = run_source(run->s, &sum, true);
-    return store_begin(store, id, &source, number);
+    const struct resultdb_source source = run_source(run->s, &sum, true);
+    return resultdb_begin(store, id, &source, number);
 }
 
 /* Runs that cannot be repeated, or only at a high cost, keep their trace in memory. -------------*/
@@ -69,11 +69,11 @@ static void drop_oldest_lines(struct run *run)
     kept->lines.count -= count;
     kept->passed -= count < kept->passed ? count : kept->passed;
     memmove(kept->lines.items, kept->lines.items + count,
-            kept->lines.count * sizeof(struct store_line));
+            kept->lines.count * sizeof(struct resultdb_line));
     run->journal->stored.kept_from = kept->lines.items[0].event;
 }
 
-void kept_add_line(struct run *run, const struct store_line *line)
+void kept_add_line(struct run *run, const struct resultdb_line *line)
 {
     uint64_t most = run->journal->options.keep_bytes;
     *PUSH(run, run->kept.lines) = *line;
@@ -94,58 +94,58 @@ void real_keep_line(struct run *run, const struct engine_line *line)
         format_names(run->journal, line->text, &text);
     }
     const char *node = line->node != 0 ? run->platform->tasks.items[line->node - 1]->name : "";
-    kept_add_line(run, &(struct store_line){line->time_ns, line->event, 0, node, line->kind,
-                                            buf_cstr(&text)});
+    kept_add_line(run, &(struct resultdb_line){line->time_ns, line->event, 0, node, line->kind,
+                                               buf_cstr(&text)});
     /* Times of the timeline are known after the warm-up. */
     while (sink != NULL && run->journal->phase != RUN_BOOTING && kept->passed < kept->lines.count) {
-        const struct store_line *l = &kept->lines.items[kept->passed++];
+        const struct resultdb_line *l = &kept->lines.items[kept->passed++];
         sink->line(sink, &(struct run_line){journal_time(run->journal, l->time_ns), l->event, 0,
                                             l->node, l->kind, l->text, ""});
     }
 }
 
-static void save_artifacts(const struct run *run, const char *build, struct store *store,
+static void save_artifacts(const struct run *run, const char *build, struct resultdb *store,
                            int64_t number)
 {
     struct buf text = {.mem = run->mem};
     struct slice calls = run->journal->stored.calls;
     uint64_t most = run->journal->options.keep_bytes;
     if (calls.len > 0 && (most == 0 || calls.len <= most)) {
-        STORE_ROW(store, STORE_ARTIFACT, store_int(number), store_text("journal"),
-                  store_slice(calls));
+        RESULTDB_ROW(store, RESULTDB_ARTIFACT, resultdb_int(number), resultdb_text("journal"),
+                     resultdb_slice(calls));
     }
     for (size_t i = 0; i < run->journal->failures.count; i++) {
         const struct failure *f = &run->journal->failures.items[i];
         buf_printf(&text, "%s %s\n", verdict_name(f->verdict), f->checker);
     }
-    STORE_ROW(store, STORE_ARTIFACT, store_int(number), store_text("verdicts"),
-              store_slice(slice_str(buf_cstr(&text))));
+    RESULTDB_ROW(store, RESULTDB_ARTIFACT, resultdb_int(number), resultdb_text("verdicts"),
+                 resultdb_slice(slice_str(buf_cstr(&text))));
     buf_clear(&text);
     run_tell(run, build, true, &text);
-    STORE_ROW(store, STORE_ARTIFACT, store_int(number), store_text("story"),
-              store_slice(buf_slice(&text)));
+    RESULTDB_ROW(store, RESULTDB_ARTIFACT, resultdb_int(number), resultdb_text("story"),
+                 resultdb_slice(buf_slice(&text)));
     buf_clear(&text);
     run_write(run, build, &text);
-    STORE_ROW(store, STORE_ARTIFACT, store_int(number), store_text("recording"),
-              store_slice(buf_slice(&text)));
+    RESULTDB_ROW(store, RESULTDB_ARTIFACT, resultdb_int(number), resultdb_text("recording"),
+                 resultdb_slice(buf_slice(&text)));
     buf_fini(&text);
 }
 
 int run_store(struct run *run, const char *build, const char *path, struct buf *why)
 {
-    struct store *store = NULL;
+    struct resultdb *store = NULL;
     struct buf id = {.mem = run->mem};
     int64_t number = 0;
-    if (store_open(path, why->mem, &store, why) != 0) {
+    if (resultdb_open(path, why->mem, &store, why) != 0) {
         return ERR_IO;
     }
     run_id(run->s, run->journal->options.seed, build, &id);
     target_add_id(run->journal->options.target, &id);
-    int err = store_collect(store);
+    int err = resultdb_collect(store);
     for (size_t i = 0; i < run->kept.lines.count && err == 0; i++) {
-        struct store_line line = run->kept.lines.items[i];
+        struct resultdb_line line = run->kept.lines.items[i];
         line.time_ns = journal_time(run->journal, line.time_ns);
-        store_line(store, &line);
+        resultdb_line(store, &line);
     }
     err = err != 0 ? err : begin(run, store, buf_cstr(&id), &number);
     if (err == 0) {
@@ -153,14 +153,14 @@ int run_store(struct run *run, const char *build, const char *path, struct buf *
         if (!journal_can(run->journal, HAS_VIRTUAL_TIME)) {
             save_artifacts(run, build, store, number);
         }
-        err = store_end(store);
+        err = resultdb_end(store);
     }
     if (err == 0) {
-        run_saved(run, path, store_id(store));
+        run_saved(run, path, resultdb_id(store));
     } else {
-        buf_printf(why, "%s: %s", path, store_error(store));
+        buf_printf(why, "%s: %s", path, resultdb_error(store));
     }
-    store_close(store);
+    resultdb_close(store);
     return err;
 }
 
@@ -174,11 +174,11 @@ int run_into(const struct scenario *s, const struct run_options *options, const 
                         .part_bytes = options->keep_bytes / 4 * 3 / PARTS};
     struct buf id;
     *out = NULL;
-    if (store_open(path, why->mem, &into.store, why) != 0) {
+    if (resultdb_open(path, why->mem, &into.store, why) != 0) {
         return ERR_IO;
     }
     if (!target_can(options->target, HAS_VIRTUAL_TIME)) {
-        store_close(into.store);
+        resultdb_close(into.store);
         *out = run_new(s, options);
         run_go(*out);
         return run_store(*out, build, path, why);
@@ -187,7 +187,7 @@ int run_into(const struct scenario *s, const struct run_options *options, const 
     run_id(s, options->seed, build, &id);
     target_add_id(options->target, &id);
     int64_t number = 0;
-    int err = store_collect(into.store);
+    int err = resultdb_collect(into.store);
     if (err == 0) {
         recorded.sink = &into.sink;
         recorded.record = true;
@@ -204,14 +204,14 @@ int run_into(const struct scenario *s, const struct run_options *options, const 
     }
     if (err == 0) {
         run_save(*out, build, into.store, number);
-        err = store_end(into.store);
+        err = resultdb_end(into.store);
     }
     if (err == 0) {
-        run_saved(*out, path, store_id(into.store));
+        run_saved(*out, path, resultdb_id(into.store));
     } else {
-        buf_printf(why, "%s: %s", path, store_error(into.store));
+        buf_printf(why, "%s: %s", path, resultdb_error(into.store));
     }
     buf_fini(&id);
-    store_close(into.store);
+    resultdb_close(into.store);
     return err;
 }

@@ -65,9 +65,9 @@ void trace_line(struct engine_sink *sink, const struct engine_line *line)
     if (run->journal->options.keeps_trace) {
         struct buf kept = {.mem = run->mem};
         format_names(run->journal, line->text, &kept);
-        kept_add_line(run, &(struct store_line){line->time_ns, line->event, line->cause,
-                                                node != NULL ? node->name : "", line->kind,
-                                                buf_cstr(&kept)});
+        kept_add_line(run, &(struct resultdb_line){line->time_ns, line->event, line->cause,
+                                                   node != NULL ? node->name : "", line->kind,
+                                                   buf_cstr(&kept)});
     }
     if (run->journal->options.sink == NULL) {
         return;

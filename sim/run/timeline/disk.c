@@ -2,11 +2,11 @@
  *
  * Some faults can destroy durable data without being detected, or make a member unavailable until
  * it is repaired. The disk budget counts such a fault when it begins: from then on the member
- * counts as one that holds no entry (check_damaged in check/check.h). With `budget: survivable` a
- * recurring step, or one that `nemesis` has drawn, skips a member if the other voters would not
- * hold every committed entry. Any other step is always carried out; if it exceeds the budget, the
- * output says so. The logs of an unmodified program cannot be seen, so its budget counts disks
- * instead of entries (cluster/lose.c). */
+ * counts as one that holds no entry (invariants_damaged in invariants/invariants.h). With `budget:
+ * survivable` a recurring step, or one that `nemesis` has drawn, skips a member if the other voters
+ * would not hold every committed entry. Any other step is always carried out; if it exceeds the
+ * budget, the output says so. The logs of an unmodified program cannot be seen, so its budget
+ * counts disks instead of entries (cluster/lose.c). */
 
 #include "base/assert.h"
 #include "impl.h"

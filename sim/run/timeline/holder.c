@@ -10,7 +10,7 @@ const struct env_program *holder_program_of(const struct load_spec *load)
                                               : &holder_program;
 }
 
-static const char *key_of(struct timeline *t, const struct probe *client)
+static const char *key_of(struct timeline *t, const struct load_client *client)
 {
     const struct load_spec *load = &t->s->loads[client->group];
     if (load->renew_by != RENEW_BY_WRITE) {
@@ -21,7 +21,8 @@ static const char *key_of(struct timeline *t, const struct probe *client)
                : journal_text(t->journal, "record-%s", scenario_holds[load->hold]);
 }
 
-void holder_add_arguments(struct timeline *t, const struct probe *client, struct arguments *args)
+void holder_add_arguments(struct timeline *t, const struct load_client *client,
+                          struct arguments *args)
 {
     const struct load_spec *load = &t->s->loads[client->group];
     if (load->hold == HOLD_WATCH) {
@@ -42,7 +43,8 @@ void holder_add_arguments(struct timeline *t, const struct probe *client, struct
     }
 }
 
-void holder_changed(struct timeline *t, const struct probe *client, bool held, struct slice why)
+void holder_changed(struct timeline *t, const struct load_client *client, bool held,
+                    struct slice why)
 {
     const char *what = scenario_holds[t->s->loads[client->group].hold];
     if (t->journal->phase != RUN_TIMELINE) {

@@ -73,7 +73,7 @@ void instance_step_look(struct timeline *t, size_t index);
 void members_make(struct timeline *t);
 
 /* member_events.c */
-void timeline_violated(struct cluster *cluster, const struct check_violation *v);
+void timeline_violated(struct cluster *cluster, const struct invariants_violation *v);
 void timeline_observed(struct cluster *cluster, struct member *m, const struct obs_event *e);
 /* Shows that the member has begun the cluster epoch with this index. */
 void epoch_tell(struct timeline *t, const struct member *m, size_t index);
@@ -262,7 +262,7 @@ void probes_begin(struct timeline *t);
 void probes_end(struct timeline *t);
 void metrics_begin(struct timeline *t); /* metrics.c */
 /* Returns the observer with which the program of a client has to be started. */
-struct observer *client_observer(struct probe *client);
+struct observer *client_observer(struct load_client *client);
 
 /* settle.c */
 /* Returns in how many ns all these leases must have ended after the timeline, if the leader stays.
@@ -276,8 +276,10 @@ struct arguments {
     size_t cap;
 };
 const struct env_program *holder_program_of(const struct load_spec *load);
-void holder_add_arguments(struct timeline *t, const struct probe *client, struct arguments *args);
-void holder_changed(struct timeline *t, const struct probe *client, bool held, struct slice why);
+void holder_add_arguments(struct timeline *t, const struct load_client *client,
+                          struct arguments *args);
+void holder_changed(struct timeline *t, const struct load_client *client, bool held,
+                    struct slice why);
 
 /* load.c */
 /* Returns the client URLs of these members, joined by commas; of an empty list, of all voters. */

@@ -8,13 +8,14 @@
 
 #define ADDRESSES 250
 
-static struct probe *client_new_in(struct timeline *t, size_t group, size_t number)
+static struct load_client *client_new_in(struct timeline *t, size_t group, size_t number)
 {
-    struct probe *client = PUSH(t, t->clients);
+    struct load_client *client = PUSH(t, t->clients);
     size_t n = t->clients.count - 1;
     const char *address =
         journal_text(t->journal, "10.254.%zu.%zu", n / ADDRESSES, n % ADDRESSES + 1);
-    *client = (struct probe){.timeline = t, .load = true, .group = group, .number = number + 1};
+    *client =
+        (struct load_client){.timeline = t, .load = true, .group = group, .number = number + 1};
     client->name = journal_text(t->journal, "%s.%zu", t->s->loads[group].name, number + 1);
     struct machine *host = machine_new(t->platform, client->name, address);
     client->node = task_new(host, client->name);
@@ -131,7 +132,7 @@ static void add_edge_arguments(struct timeline *t, const struct load_spec *load,
     }
 }
 
-static void add_request_arguments(struct timeline *t, const struct probe *client,
+static void add_request_arguments(struct timeline *t, const struct load_client *client,
                                   struct arguments *args)
 {
     const struct load_spec *load = &t->s->loads[client->group];
@@ -165,7 +166,7 @@ static void add_request_arguments(struct timeline *t, const struct probe *client
     }
 }
 
-static void client_begin(struct timeline *t, struct probe *client)
+static void client_begin(struct timeline *t, struct load_client *client)
 {
     const struct load_spec *load = &t->s->loads[client->group];
     bool holds = load->hold != HOLD_NOTHING;

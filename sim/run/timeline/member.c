@@ -138,7 +138,7 @@ static bool has_panicked(const struct member_view *m)
 static void on_ended(struct cluster *cluster, struct member *m)
 {
     struct timeline *t = container_of(cluster, struct timeline, cluster);
-    struct note *note = &t->notes[m->index];
+    struct member_actions *note = &t->notes[m->index];
     size_t stop = note->waiting_stop;
     size_t exit = note->waiting_exit;
     if (t->journal->phase == RUN_OVER) {

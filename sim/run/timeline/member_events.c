@@ -216,14 +216,14 @@ void timeline_observed(struct cluster *cluster, struct member *m, const struct o
     }
 }
 
-static void fail(struct journal *journal, const struct check_violation *v, uint64_t members)
+static void fail(struct journal *journal, const struct invariants_violation *v, uint64_t members)
 {
     const struct breach breach = {
         .details = v->text, .place = v->place, .members = members, .violation = v};
     rule_broken(journal, (enum rule_name)rule_number(v->rule), breach);
 }
 
-void timeline_violated(struct cluster *cluster, const struct check_violation *v)
+void timeline_violated(struct cluster *cluster, const struct invariants_violation *v)
 {
     fail(cluster->journal, v, v->members);
 }
@@ -236,7 +236,7 @@ void checks_observe(struct timeline *t, struct member *m, const struct obs_event
             m->spec->name, event->member, journal_time(t->journal, journal_now(t->journal))};
     }
     size_t epochs = t->journal->epochs.count;
-    const struct check_violation *v = cluster_observe(m, event);
+    const struct invariants_violation *v = cluster_observe(m, event);
     if (t->journal->epochs.count > epochs) {
         epoch_tell(t, m, epochs);
     }

@@ -13,8 +13,8 @@ static void probe_make(struct timeline *t, const char *kind, enum service servic
     if (interval_ns == 0) {
         return;
     }
-    struct probe *probe = &t->probes[t->probe_count];
-    *probe = (struct probe){.timeline = t, .kind = kind, .service = service};
+    struct load_client *probe = &t->probes[t->probe_count];
+    *probe = (struct load_client){.timeline = t, .kind = kind, .service = service};
     probe->interval_ns = interval_ns;
     probe->name = journal_text(t->journal, "probe-%s", kind);
     /* The addresses of clients must differ from those of members. Members have addresses below
@@ -62,7 +62,7 @@ static const char *endpoints_flag(struct timeline *t, enum service service)
 void probes_begin(struct timeline *t)
 {
     for (size_t i = 0; i < t->probe_count; i++) {
-        struct probe *probe = &t->probes[i];
+        struct load_client *probe = &t->probes[i];
         const char *args[] = {
             "load",
             journal_text(t->journal, "--kind=%s", probe->kind),
@@ -100,7 +100,7 @@ static enum service service_of(struct slice kind)
     return slice_eq_str(kind, "get-serializable") ? SERVICE_SERIALIZABLE : SERVICE_COUNT;
 }
 
-static void called(struct timeline *t, struct probe *client, const struct load_note *note)
+static void called(struct timeline *t, struct load_client *client, const struct load_note *note)
 {
     ASSERT(note->request == client->ops.count + 1);
     struct op op = {.client = client->name,
@@ -122,7 +122,8 @@ static void called(struct timeline *t, struct probe *client, const struct load_n
     *PUSH(t, client->ops) = journal_add_op(t->journal, op);
 }
 
-static void ended(struct journal *journal, const struct probe *client, const struct load_note *note)
+static void ended(struct journal *journal, const struct load_client *client,
+                  const struct load_note *note)
 {
     ASSERT(note->request >= 1 && note->request <= client->ops.count);
     size_t index = client->ops.items[note->request - 1];
@@ -139,7 +140,7 @@ static void ended(struct journal *journal, const struct probe *client, const str
 
 static void on_note(void *data, const void *told)
 {
-    struct probe *client = data;
+    struct load_client *client = data;
     struct timeline *t = client->timeline;
     const struct load_note *note = told;
     switch (note->kind) {
@@ -157,7 +158,7 @@ static void on_note(void *data, const void *told)
     }
 }
 
-struct observer *client_observer(struct probe *client)
+struct observer *client_observer(struct load_client *client)
 {
     struct call_client *logged = call_log_client(&client->timeline->journal->calls, client->name,
                                                  client->load ? SOURCE_LOAD : SOURCE_PROBE);

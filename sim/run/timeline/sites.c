@@ -20,7 +20,7 @@ static size_t *sites_of_machines(struct timeline *t)
         }
     }
     for (size_t i = 0; i < t->clients.count; i++) {
-        const struct probe *client = &t->clients.items[i];
+        const struct load_client *client = &t->clients.items[i];
         const struct load_spec *load = &t->s->loads[client->group];
         sites[client->node->machine->index] = load->site;
         if (load->site_given) {

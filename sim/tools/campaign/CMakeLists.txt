@@ -1,1 +1,1 @@
-quorate_module(campaign DEPS runner scenario shipped store base)
+quorate_module(campaign DEPS runner scenario shipped resultdb base)

@@ -5,8 +5,8 @@
 #include "base/duration.h"
 #include "base/probe.h"
 #include "impl.h"
+#include "resultdb/rules.h"
 #include "rules/table.h"
-#include "store/rules.h"
 
 #define WAIT_MS     100
 #define TELL_NS     (200 * MS_NS)
@@ -133,20 +133,20 @@ static void store_result(struct campaign *c, const struct pending *p)
     run_id(s, seed, c->options.build, &id);
     target_add_id(c->options.target, &id);
     bool whole = verdict_fails(p->result.sum.verdict);
-    const struct store_source source = run_source(s, &p->result.sum, whole);
-    int err = store_begin(c->store, buf_cstr(&id), &source, &row);
+    const struct resultdb_source source = run_source(s, &p->result.sum, whole);
+    int err = resultdb_begin(c->store, buf_cstr(&id), &source, &row);
     if (err == 0) {
         run_save_summary(s, seed, c->options.build, &p->result.sum, whole, c->store, row);
         run_save_figures(s, &p->result.figures, c->store, row);
         run_save_outcome(&p->result.outcome, c->options.target, c->mem, c->store, row);
-        store_rules_write(c->store, row, &p->result.sum.tally, c->options.rules);
-        err = store_end(c->store);
+        resultdb_rules_write(c->store, row, &p->result.sum.tally, c->options.rules);
+        err = resultdb_end(c->store);
     }
     buf_fini(&id);
     if (err != 0) {
         buf_printf(&c->not_stored, "%s: %s; runs from seed %llu on are not in it", c->options.db,
-                   store_error(c->store), (unsigned long long)seed);
-        store_close(c->store);
+                   resultdb_error(c->store), (unsigned long long)seed);
+        resultdb_close(c->store);
         c->store = NULL;
     }
 }
@@ -416,9 +416,9 @@ static int run_all(struct campaign *c, struct buf *why)
     c->ended = true;
     if (c->store != NULL && shard_record(c) != 0) {
         buf_printf(&c->not_stored, "%s: %s; the campaign's verdict is not in it", c->options.db,
-                   store_error(c->store));
+                   resultdb_error(c->store));
     }
-    store_close(c->store);
+    resultdb_close(c->store);
     c->store = NULL;
     if (err == 0 && c->not_stored.len == 0 && target_can(c->options.target, HAS_VIRTUAL_TIME) &&
         !c->options.only_summaries) {
@@ -446,7 +446,7 @@ int campaign_go(struct campaign *c, struct buf *why)
     ASSERT(c->parts.count > 0 && c->begun == 0);
     includes_make_round(c);
     c->total = count_ours(c);
-    if (c->options.db != NULL && store_open(c->options.db, c->mem, &c->store, why) != 0) {
+    if (c->options.db != NULL && resultdb_open(c->options.db, c->mem, &c->store, why) != 0) {
         return ERR_IO;
     }
     /* If the disk is full already, storing the first run reports it. */
@@ -461,7 +461,7 @@ int campaign_go(struct campaign *c, struct buf *why)
     } else {
         buf_add_str(why, "no process could be started");
     }
-    store_close(c->store);
+    resultdb_close(c->store);
     pool_free(c->pool);
     c->store = NULL;
     c->pool = NULL;

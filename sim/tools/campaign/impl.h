@@ -173,7 +173,8 @@ struct campaign {
     uint64_t seeds;
     /* The following fields describe the runs that are in progress, and what ended the campaign. */
     struct pool *pool;
-    struct store *store;   /* the results file; NULL: none is wanted, or writing to it has failed */
+    struct resultdb
+        *store;            /* the results file; NULL: none is wanted, or writing to it has failed */
     struct buf not_stored; /* why results are no longer stored; empty: storing has not failed */
     /* runs that were begun, sorted by number; the first `settled` ones are counted */
     ARRAY(struct pending) pending;

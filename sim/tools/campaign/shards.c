@@ -2,7 +2,7 @@
 #include "base/fmt.h"
 #include "base/hash.h"
 #include "impl.h"
-#include "store/shard.h"
+#include "resultdb/shard.h"
 
 /* Returns a hash that is the same in all shards of a campaign. */
 static uint64_t identity(const struct campaign *c)
@@ -39,23 +39,23 @@ int shard_record(const struct campaign *c)
     fmt(campaign, sizeof(campaign), "%016llx", (unsigned long long)identity(c));
     fmt(seeds, sizeof(seeds), "%llu..%llu", (unsigned long long)c->options.seed_first,
         (unsigned long long)c->options.seed_last);
-    const struct store_shard row = {.campaign = campaign,
-                                    .seeds = seeds,
-                                    .build = c->options.build,
-                                    .shard = c->options.shard,
-                                    .shards = c->options.shards,
-                                    .finished = !campaign_unfinished(c),
-                                    .verdict = verdict_name(campaign_worst(c))};
+    const struct resultdb_shard row = {.campaign = campaign,
+                                       .seeds = seeds,
+                                       .build = c->options.build,
+                                       .shard = c->options.shard,
+                                       .shards = c->options.shards,
+                                       .finished = !campaign_unfinished(c),
+                                       .verdict = verdict_name(campaign_worst(c))};
     /* If the simulator has repeated every run, a better verdict is due to --known, --unreached or
      * more memory. */
     bool repeated = target_can(c->options.target, HAS_VIRTUAL_TIME) && c->done == c->total &&
                     campaign_worst(c) != VERDICT_UNFINISHED;
     int err = 0;
     for (size_t i = 0; i < c->goals.count && err == 0; i++) {
-        err = store_goal_write(c->store, campaign, c->goals.items[i].name,
-                               c->goals.items[i].runs > 0);
+        err = resultdb_goal_write(c->store, campaign, c->goals.items[i].name,
+                                  c->goals.items[i].runs > 0);
     }
-    return err != 0 ? err : store_shard_write(c->store, &row, repeated);
+    return err != 0 ? err : resultdb_shard_write(c->store, &row, repeated);
 }
 
 static enum verdict worse(enum verdict a, enum verdict b)
@@ -63,7 +63,7 @@ static enum verdict worse(enum verdict a, enum verdict b)
     return a > b ? a : b;
 }
 
-static enum verdict verdict_of(const struct store_shard *shard)
+static enum verdict verdict_of(const struct resultdb_shard *shard)
 {
     for (int verdict = 0; verdict < VERDICT_COUNT; verdict++) {
         if (strcmp(shard->verdict, verdict_name((enum verdict)verdict)) == 0) {
@@ -89,13 +89,14 @@ static enum verdict judge_gap(uint64_t first, uint64_t last, uint64_t shards, st
     return VERDICT_UNFINISHED;
 }
 
-static enum verdict judge_campaign(const struct store_shard *shards, size_t count, struct buf *out)
+static enum verdict judge_campaign(const struct resultdb_shard *shards, size_t count,
+                                   struct buf *out)
 {
     enum verdict worst = VERDICT_PASS;
     uint64_t next = 1;
     buf_printf(out, "campaign %.8s, seeds %s, build %s: %zu of %llu shards\n", shards->campaign,
                shards->seeds, shards->build, count, (unsigned long long)shards->shards);
-    for (const struct store_shard *s = shards; s < shards + count; s++) {
+    for (const struct resultdb_shard *s = shards; s < shards + count; s++) {
         worst = worse(worst, judge_gap(next, s->shard - 1, s->shards, out));
         worst = worse(worst, verdict_of(s));
         if (verdict_fails(verdict_of(s))) {
@@ -113,7 +114,7 @@ static enum verdict judge_campaign(const struct store_shard *shards, size_t coun
     return worse(worst, judge_gap(next, shards->shards, shards->shards, out));
 }
 
-int campaign_judge_shards(const struct store_shard *shards, size_t count, struct buf *out)
+int campaign_judge_shards(const struct resultdb_shard *shards, size_t count, struct buf *out)
 {
     enum verdict worst = VERDICT_PASS;
     for (size_t first = 0, end = 0; first < count; first = end) {

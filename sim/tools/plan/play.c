@@ -42,14 +42,14 @@ struct play {
     const char *violation; /* of a rule of Raft; NULL: none */
 };
 
-static void on_violated(struct cluster *cluster, const struct check_violation *violation)
+static void on_violated(struct cluster *cluster, const struct invariants_violation *violation)
 {
     container_of(cluster, struct play, cluster)->violation = violation->text;
 }
 
 static void on_observed(struct cluster *cluster, struct member *m, const struct obs_event *e)
 {
-    const struct check_violation *violation = cluster_observe(m, e);
+    const struct invariants_violation *violation = cluster_observe(m, e);
     if (violation != NULL) {
         on_violated(cluster, violation);
     }

@@ -151,7 +151,7 @@ static void pause_readers(int64_t seconds, bool compacts)
     }
     assert_true(sim_run_until_ended(&cluster, node, pause_ns + 60 * SEC_NS));
     assert_int_equal(whole + given_up, STREAMS);
-    assert_int_equal(check_violation_count(cluster.check), 0);
+    assert_int_equal(invariants_violation_count(cluster.check), 0);
     sim_cluster_fini(&cluster);
 }
 

@@ -299,7 +299,7 @@ static void run(uint64_t seed, enum loss loss, struct tally *tally)
     sim_run_until(&cluster, sim_now_ns(&cluster) + 5 * SEC_NS);
     read_all(&cluster, follower);
     judge(40, tally);
-    assert_int_equal(check_violation_count(cluster.check), 0);
+    assert_int_equal(invariants_violation_count(cluster.check), 0);
     sim_cluster_fini(&cluster);
 }
 
@@ -371,7 +371,7 @@ static void test_waiting_puts_are_proposed_in_batches_that_fit_a_record(void **s
     judge(8, &tally);
     assert_int_equal(tally.ok, 8);
     assert_int_equal(found, 8);
-    assert_int_equal(check_violation_count(cluster.check), 0);
+    assert_int_equal(invariants_violation_count(cluster.check), 0);
     sim_cluster_fini(&cluster);
 }
 

@@ -96,17 +96,17 @@ static void on_event(struct sim_cluster *cluster, struct sim_member *member,
 static bool can_lose(struct story *s, size_t i)
 {
     for (size_t k = 0; k < s->cluster.count; k++) {
-        check_damaged(s->cluster.members[k].place,
-                      s->lost_writes[k] || !disk_is_sound(disk_of(s, k)));
+        invariants_damaged(s->cluster.members[k].place,
+                           s->lost_writes[k] || !disk_is_sound(disk_of(s, k)));
     }
-    return check_can_lose(s->cluster.members[i].place, NULL);
+    return invariants_can_lose(s->cluster.members[i].place, NULL);
 }
 
 /* True if the member may restart on this disk after the disk has lost data without an error: see
- * check_can_forget. */
+ * invariants_can_forget. */
 static bool can_forget(struct story *s, size_t i)
 {
-    return can_lose(s, i) && check_can_forget(s->cluster.members[i].place, NULL);
+    return can_lose(s, i) && invariants_can_forget(s->cluster.members[i].place, NULL);
 }
 
 static void start(struct story *s, size_t i)
@@ -121,7 +121,7 @@ static void start(struct story *s, size_t i)
     s->corrupt_start[i] = s->corrupt_start[i] || corrupt;
     s->lost_writes[i] = broken != s->broken[i] || (corrupt && s->loses_writes[i]);
     if (corrupt) {
-        check_amnesia(s->cluster.members[i].place);
+        invariants_amnesia(s->cluster.members[i].place);
     }
     s->broken[i] = broken;
     s->failed[i] = disk_counts(disk_of(s, i))->failed;
@@ -373,7 +373,7 @@ static void let_the_misled_help(struct story *s)
     }
     for (size_t i = 0; i < s->cluster.count; i++) {
         if (node_state(s->cluster.members[i].node) != NODE_RUNNING) {
-            check_amnesia(s->cluster.members[i].place);
+            invariants_amnesia(s->cluster.members[i].place);
             start(s, i);
         }
     }
@@ -408,7 +408,7 @@ static void replace_who_is_gone(struct story *s, struct node *ctl)
         snprintf(url, sizeof(url), "--peer-urls=http://10.0.0.%zu:2380", i + 1);
         operate(s, ctl, "add", host_name(member->host), url);
         disk_wipe(disk_of(s, i));
-        check_amnesia(member->place);
+        invariants_amnesia(member->place);
         name_members(s, gone, i, initial, sizeof(initial));
         sim_member_start_as(&s->cluster, i, initial, "existing");
         gone[i] = false;

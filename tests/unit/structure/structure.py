@@ -149,7 +149,7 @@ def check_lint(root):
                                 not EXTERN_ALLOWED.search(line)):
                             yield f"{place}: a bare extern; include the header"
                         if floor == "core" and re.match(r'\s*#\s*include\s+[<"](engine|net|disk|host|'
-                                                        r"scenario|check|history|store)/", line):
+                                                        r"scenario|invariants|history|resultdb)/", line):
                             yield f"{place}: core includes sim"
 
 

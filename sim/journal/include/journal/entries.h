@@ -239,7 +239,7 @@ struct failure {
     const char *instance;
     const char *key;
     const struct objection *objection;
-    const struct check_violation *violation;
+    const struct invariants_violation *violation;
     revision_t missed;
     struct failure_calls calls;
     struct bug_match match;

@@ -25,8 +25,8 @@ struct breach {
     const char *instance; /* its name; may be NULL */
     const char *key;
     const struct objection *objection; /* to an answer; the second line of `text` is then the law */
-    const struct check_violation *violation; /* of a rule of Raft */
-    revision_t missed;                       /* the first event that a watch lacks; 0: none */
+    const struct invariants_violation *violation; /* of a rule of Raft */
+    revision_t missed;                            /* the first event that a watch lacks; 0: none */
     const struct op *op; /* the request that failed; the chain of causes begins at its answer */
     /* The call that has failed, and an earlier one that has led to the failure. Each may be NULL.
      */

@@ -2,8 +2,8 @@
 #ifndef JOURNAL_MEMBER_H
 #define JOURNAL_MEMBER_H
 
-#include "check/check.h"
 #include "env/observer.h"
+#include "invariants/invariants.h"
 #include "oracle/oracle.h"
 #include "scenario/scenario.h"
 
@@ -137,8 +137,8 @@ struct epoch {
     bool complete;       /* true once all members of a configuration have */
     index_t commit_max;
     struct oracle_config newest;
-    struct check *check;
-    struct check_place *places[SCENARIO_MEMBERS_MAX];
+    struct invariants *check;
+    struct invariants_place *places[SCENARIO_MEMBERS_MAX];
     uint64_t seen; /* how many violations cluster_observe has already returned */
 };
 

@@ -5,8 +5,8 @@
 
 #include "figures/outcome.h"
 #include "journal/summary.h"
+#include "resultdb/resultdb.h"
 #include "scenario/scenario.h"
-#include "store/store.h"
 
 struct journal;
 
@@ -36,27 +36,28 @@ void output_print(const struct journal *journal, const struct print_options *opt
 void output_json(const struct journal *journal, const char *build, struct buf *out);
 
 /* store_rows.c */
-void output_save(const struct journal *journal, const char *build, struct store *store,
+void output_save(const struct journal *journal, const char *build, struct resultdb *store,
                  int64_t number);
-/* Returns what store_begin has to know of the row that run_save_summary will write. */
-struct store_source run_source(const struct scenario *s, const struct run_summary *sum, bool whole);
+/* Returns what resultdb_begin has to know of the row that run_save_summary will write. */
+struct resultdb_source run_source(const struct scenario *s, const struct run_summary *sum,
+                                  bool whole);
 /* Stores only the row of table `run`, from a summary that may come from another process. With
  * `whole`, the row has the text of the scenario. */
 void run_save_summary(const struct scenario *s, uint64_t seed, const char *build,
-                      const struct run_summary *sum, bool whole, struct store *store,
+                      const struct run_summary *sum, bool whole, struct resultdb *store,
                       int64_t number);
 
 /* figures.c */
 /* Stores the rows of table `figure`, from figures that may come from another process. */
-void run_save_figures(const struct scenario *s, const struct figures *figures, struct store *store,
-                      int64_t number);
+void run_save_figures(const struct scenario *s, const struct figures *figures,
+                      struct resultdb *store, int64_t number);
 
 /* outcome.c */
 struct run_outcome output_outcome(const struct journal *journal);
 /* Ends a line that has `column` characters with the grade and the worst harms. */
 void output_outcome_line(const struct run_outcome *outcome, size_t column, struct buf *out);
 void run_save_outcome(const struct run_outcome *o, const struct target *target, struct mem *mem,
-                      struct store *store, int64_t number);
+                      struct resultdb *store, int64_t number);
 /* Appends the question of a scenario and its answer, if it has one. The answer is a text of the
  * file, which only its expectations confirm; so it is in doubt after a failure. */
 void output_answer(const struct scenario *s, bool in_doubt, struct buf *out);

@@ -7,7 +7,7 @@
 
 #include "platform/platform.h"
 
-struct platform_driver {
+struct platform_ops {
     /* Sizes of the platform's own structs. They are zeroed, and their common fields are set, before
      * add_machine and add_task are called. */
     size_t machine_size;
@@ -49,7 +49,7 @@ struct platform_driver {
     void (*add_address)(struct machine *machine, const char *address);
     void (*change_clock)(struct machine *machine, enum clock_change change, int64_t amount);
     void (*slow_cpu)(struct machine *machine, int64_t busy_ns);
-    const struct failpoint_driver *failpoints; /* see failpoints.h */
+    const struct failpoint_ops *failpoints; /* see failpoints.h */
     void (*trap)(struct task *task, const char *probe, uint64_t n);
     bool (*disk_keeps)(const struct machine *machine, const char *path, uint64_t offset,
                        uint64_t len);
@@ -68,7 +68,7 @@ struct platform_driver {
 };
 
 /* Sets the common fields. The platform itself sets reports_all_events and the latencies. */
-void platform_init(struct platform *platform, const struct platform_driver *driver, struct mem *mem,
+void platform_init(struct platform *platform, const struct platform_ops *driver, struct mem *mem,
                    struct engine *engine);
 /* Reports the end of a process. For TASK_ABORTED, `fault` and `fault_text` must be set. */
 void task_ended(struct task *task, enum task_state state, int exit_code);

@@ -19,7 +19,7 @@ void task_remove_trap(struct task *task, struct failpoint_trap *trap);
 size_t platform_failpoints(struct platform *platform, struct task *task,
                            const struct failpoint_use **uses);
 
-struct failpoint_driver {
+struct failpoint_ops {
     void (*use)(struct platform *platform, const char *function);
     void (*add)(struct task *task, struct failpoint_trap *trap);
     void (*remove)(struct task *task, struct failpoint_trap *trap);

@@ -152,7 +152,7 @@ struct tls_files {
 
 /* Callers only read the fields, except for `client_files`. */
 struct platform {
-    const struct platform_driver *driver;
+    const struct platform_ops *driver;
     struct mem *mem;
     struct engine *engine;
     /* True: members report every event, so that Raft's rules can be checked. False: the platform

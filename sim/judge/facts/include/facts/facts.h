@@ -32,14 +32,14 @@ struct office {
 };
 
 /* The key space of a member when it accepted or answered a request. */
-struct store_seen {
+struct key_space_seen {
     int64_t time_ns;
     struct obs_store store;
 };
 
 struct member_facts {
     /* Each change of `removed`; if members have a quota, each change at all, or each poll. */
-    ARRAY(struct store_seen) stores;
+    ARRAY(struct key_space_seen) stores;
     struct periods installs; /* when it installed a snapshot */
     uint64_t most_bytes;     /* of its key space so far */
     ARRAY(struct prompt_time) prompt;

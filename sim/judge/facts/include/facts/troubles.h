@@ -65,14 +65,14 @@ bool facts_view_is_fresh(const struct facts *facts, size_t member, int64_t from_
 /* Returns when the member's last process up to this time was started. */
 int64_t facts_started_ns(const struct facts *facts, size_t member, int64_t time_ns);
 
-struct store_range {
+struct key_space_range {
     uint64_t least_bytes; /* only if members have a quota */
     revision_t most_removed;
 };
 
 /* Returns bounds for the key space of a member when it accepted or answered requests. */
-struct store_range facts_store_during(const struct facts *facts, size_t member, int64_t from_ns,
-                                      int64_t to_ns);
+struct key_space_range facts_key_space_during(const struct facts *facts, size_t member,
+                                              int64_t from_ns, int64_t to_ns);
 
 struct size_range {
     uint64_t least_bytes;

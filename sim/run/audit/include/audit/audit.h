@@ -6,7 +6,7 @@
 
 #include "timeline/timeline.h"
 
-struct audit_driver {
+struct audit_host {
     struct timeline *timeline;
     /* Runs the world until this time, or until journal.stopping is set. */
     void (*advance)(void *data, int64_t until_ns);
@@ -15,6 +15,6 @@ struct audit_driver {
 
 /* To be called after the settle phase, when the applications have exited. Does nothing unless the
  * cluster has accepted a write there. Only the end of the platform may follow. */
-void final_audit(const struct audit_driver *driver);
+void final_audit(const struct audit_host *driver);
 
 #endif

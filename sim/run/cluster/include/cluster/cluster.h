@@ -28,8 +28,8 @@
 #include "base/array.h"
 #include "base/mem.h"
 #include "base/rng.h"
-#include "check/check.h"
 #include "env/observer.h"
+#include "invariants/invariants.h"
 #include "journal/journal.h"
 #include "oracle/oracle.h"
 #include "platform/platform.h"
@@ -161,7 +161,7 @@ struct cluster {
      * and can read the state before and after that call. */
     void (*observed)(struct cluster *cluster, struct member *m, const struct obs_event *e);
     /* Called when a message of stock etcd breaks a rule. */
-    void (*violated)(struct cluster *cluster, const struct check_violation *violation);
+    void (*violated)(struct cluster *cluster, const struct invariants_violation *violation);
     /* Called when a member's process has ended, for any reason. */
     void (*ended)(struct cluster *cluster, struct member *m);
     /* True after a change of processes, configurations, epochs, links or disks. This module sets it
@@ -240,7 +240,7 @@ bool member_met_disk_fault(const struct member *m);
 
 /* Compares an event of a member with the safety rules, and updates the state of the member and the
  * cluster. Returns the first violation since the last call; NULL: none. */
-const struct check_violation *cluster_observe(struct member *m, const struct obs_event *e);
+const struct invariants_violation *cluster_observe(struct member *m, const struct obs_event *e);
 
 /* epochs.c: cluster epochs. A cluster that is founded, forced or restored beside or after another
  * one may rightly lack committed entries, so each has its own checks. -------------------------- */

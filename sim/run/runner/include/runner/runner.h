@@ -26,8 +26,8 @@
 #include "journal/summary.h"
 #include "output/call_list.h"
 #include "output/output.h"
+#include "resultdb/resultdb.h"
 #include "scenario/scenario.h"
-#include "store/store.h"
 #include "target/target.h"
 
 struct run_options run_options_default(uint64_t seed);
@@ -101,9 +101,9 @@ void run_tell(const struct run *run, const char *build, bool story, struct buf *
 void run_tell_json(const struct run *run, const char *build, struct buf *out);
 /* Appends a line CHECKSUM NAME for each file that applications have used in the simulator. */
 void run_checksums(const struct run *run, struct buf *out);
-/* Stores everything except the lines of the trace. `number` is the one that store_begin has
+/* Stores everything except the lines of the trace. `number` is the one that resultdb_begin has
  * returned. */
-void run_save(const struct run *run, const char *build, struct store *store, int64_t number);
+void run_save(const struct run *run, const char *build, struct resultdb *store, int64_t number);
 /* Runs the scenario and stores the run with its trace in the database at `path`. If the trace is
  * longer than options->keep_bytes allows, only its newest events are stored. The sink in `options`
  * gets them all. `differs` says how the result of the same run in another process was different, or

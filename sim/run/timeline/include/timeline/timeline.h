@@ -23,7 +23,7 @@ struct disk_mark {
     enum disk_fault_kind kind;
 };
 
-struct probe {
+struct load_client {
     struct timeline *timeline;
     struct task *node;
     const char *name;
@@ -89,7 +89,7 @@ struct step_state {
 };
 
 /* What steps have done to a member, and which of them wait for it. */
-struct note {
+struct member_actions {
     /* how many requests the disk had received when the timeline began */
     uint64_t disk_requests_before;
     int64_t wall_offset_ns; /* how far a step has moved the member's wall clock */
@@ -133,7 +133,7 @@ struct timeline {
     void *listener;
     struct member *members; /* those of `cluster` */
     size_t member_count;
-    struct note notes[SCENARIO_MEMBERS_MAX];
+    struct member_actions notes[SCENARIO_MEMBERS_MAX];
     struct step_state *steps;
     struct rng rng;
     struct cluster cluster;
@@ -146,9 +146,9 @@ struct timeline {
     struct image *foreign; /* the disk of that member; NULL: the member still runs */
     struct task *service;  /* the discovery service; NULL: there is none */
     void (*service_ready)(struct timeline *t); /* called when the service has a token */
-    struct probe probes[PROBE_COUNT];
+    struct load_client probes[PROBE_COUNT];
     size_t probe_count;
-    ARRAY(struct probe) clients; /* the clients of `load` */
+    ARRAY(struct load_client) clients; /* the clients of `load` */
     ARRAY(struct site_client) site_clients;
     size_t links_hit; /* how many links of members the newest fault of the network has */
     struct engine_event boot_event;

@@ -85,7 +85,7 @@ static void last_refusal_fails(void)
 
 static void leads_with(int votes, int voters)
 {
-    static struct check_violation violation;
+    static struct invariants_violation violation;
     violation.margin = 2 * votes - voters;
     fails_with(RULE_LEADER_VOTES, (struct breach){.violation = &violation});
 }

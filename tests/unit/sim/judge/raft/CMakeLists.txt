@@ -1,1 +1,1 @@
-quorate_tests(LIBS check env base SUPPORT trio.c)
+quorate_tests(LIBS invariants env base SUPPORT trio.c)

@@ -57,7 +57,7 @@ static void test_a_restart_applies_everything_again(void **state)
     const term_t log[] = {1, 1, 1, 2};
     static const char *const voters[] = {"", "1", "12", "123"};
     trio_ready(t);
-    check_ended(t->places[2]);
+    invariants_ended(t->places[2]);
     tell_boot(t, 2, 2, 2, 1, 4, 3);
     tell_log(t, 2, log, 4);
     for (index_t i = 1; i <= 3; i++) {

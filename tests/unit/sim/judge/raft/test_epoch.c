@@ -4,20 +4,20 @@
 
 #include "trio.h"
 
-/* Forks the check after entry 4. Members report to the new `struct check` from now on. */
-static struct check *fork_with(struct trio *t, member_id_t survivor, index_t last)
+/* Forks the check after entry 4. Members report to the new `struct invariants` from now on. */
+static struct invariants *fork_with(struct trio *t, member_id_t survivor, index_t last)
 {
-    struct check *old = t->check;
-    t->check = check_fork(old, survivor, 4, last);
+    struct invariants *old = t->check;
+    t->check = invariants_fork(old, survivor, 4, last);
     for (int n = 1; n <= 3; n++) {
         char name[] = {'n', (char)('0' + n), '\0'};
-        t->places[n] = check_place_new(t->check, (size_t)n, name, NULL, NULL);
+        t->places[n] = invariants_place_new(t->check, (size_t)n, name, NULL, NULL);
     }
     return old;
 }
 
 /* Member 1 keeps entries through 4 and begins an epoch with entries 5 and 6 in term 3. */
-static struct check *fork_of_one(struct trio *t)
+static struct invariants *fork_of_one(struct trio *t)
 {
     return fork_with(t, ID(1), 6);
 }
@@ -42,16 +42,16 @@ static void test_a_new_epoch_continues_the_kept_log(void **state)
 {
     struct trio *t = *state;
     trio_ready(t);
-    struct check *old = fork_of_one(t);
+    struct invariants *old = fork_of_one(t);
     boot_survivor(t);
     trio_elect(t, 1, 4, "1", 6, 3);
     tell_propose(t, 1, 7, 4, 7);
     tell_persisted(t, 1, 7, 4, 4, 1);
     tell_commit(t, 1, 7);
     expect_none(t);
-    assert_int_equal(check_committed(t->check), 7);
-    assert_int_equal(check_committed(old), 4);
-    check_free(old);
+    assert_int_equal(invariants_committed(t->check), 7);
+    assert_int_equal(invariants_committed(old), 4);
+    invariants_free(old);
 }
 
 static void test_both_epochs_may_have_a_leader_in_the_same_term(void **state)
@@ -62,12 +62,12 @@ static void test_both_epochs_may_have_a_leader_in_the_same_term(void **state)
     trio_elect(t, 2, 4, "23", 4, 2);
     trio_replicate(t, 2, "23", 5, 4);
     tell_commit(t, 2, 5);
-    struct check *old = fork_of_one(t);
+    struct invariants *old = fork_of_one(t);
     boot_survivor(t);
     trio_elect(t, 1, 4, "1", 6, 3);
     expect_none(t);
-    assert_int_equal(check_violation_count(old), 0);
-    check_free(old);
+    assert_int_equal(invariants_violation_count(old), 0);
+    invariants_free(old);
 }
 
 static void test_the_kept_log_must_equal_the_old_one(void **state)
@@ -75,41 +75,41 @@ static void test_the_kept_log_must_equal_the_old_one(void **state)
     struct trio *t = *state;
     static const term_t terms[] = {1, 1, 2, 2, 3, 3};
     trio_ready(t);
-    struct check *old = fork_of_one(t);
+    struct invariants *old = fork_of_one(t);
     tell_boot(t, 1, 2, 3, 0, 6, 6);
     tell_log(t, 1, terms, 6);
-    assert_true(check_violation_count(t->check) > 0);
-    check_free(old);
+    assert_true(invariants_violation_count(t->check) > 0);
+    invariants_free(old);
 }
 
 static void test_only_the_first_entries_of_an_epoch_are_committed_by_decree(void **state)
 {
     struct trio *t = *state;
     trio_ready(t);
-    struct check *old = fork_of_one(t);
+    struct invariants *old = fork_of_one(t);
     tell_boot(t, 1, 2, 3, 0, 7, 7);
     expect_rule(t, RULE_COMMIT_LEADER);
     BROKEN(RULE_COMMIT_LEADER);
-    check_free(old);
+    invariants_free(old);
 }
 
 static void test_the_survivor_must_restart_with_the_kept_log(void **state)
 {
     struct trio *t = *state;
     trio_ready(t);
-    struct check *old = fork_of_one(t);
+    struct invariants *old = fork_of_one(t);
     tell_boot(t, 1, 2, 3, 0, 3, 3);
     expect_rule(t, RULE_DURABLE_KEPT);
     BROKEN(RULE_DURABLE_KEPT);
-    check_free(old);
+    invariants_free(old);
 }
 
 /* Begins an epoch with a database that was saved after entry 4, at revision 4 and with hash 4. */
-static struct check *fork_at_database(struct trio *t)
+static struct invariants *fork_at_database(struct trio *t)
 {
     trio_ready(t);
-    struct check *old = fork_with(t, 0, 4);
-    check_begin_at_database(t->check);
+    struct invariants *old = fork_with(t, 0, 4);
+    invariants_begin_at_database(t->check);
     return old;
 }
 
@@ -130,34 +130,34 @@ static void boot_restored(struct trio *t, int n, revision_t revision, uint64_t h
 static void test_a_restored_database_has_the_revision_of_its_backup(void **state)
 {
     struct trio *t = *state;
-    struct check *old = fork_at_database(t);
+    struct invariants *old = fork_at_database(t);
     boot_restored(t, 1, 5, 77);
     expect_rule(t, RULE_STATE_HASH);
-    check_free(old);
+    invariants_free(old);
 }
 
 static void test_a_restored_database_has_a_new_hash_that_all_members_share(void **state)
 {
     struct trio *t = *state;
-    struct check *old = fork_at_database(t);
+    struct invariants *old = fork_at_database(t);
     boot_restored(t, 1, 4, 77);
     boot_restored(t, 2, 4, 77);
     expect_none(t);
     boot_restored(t, 3, 4, 78);
     expect_rule(t, RULE_STATE_HASH);
-    check_free(old);
+    invariants_free(old);
 }
 
 static void test_known_revisions_and_members_are_found(void **state)
 {
     struct trio *t = *state;
     trio_ready(t);
-    struct check *old = fork_of_one(t);
-    assert_true(check_names(t->check, ID(3)));
-    assert_false(check_names(t->check, 99));
-    assert_int_equal(check_revision(t->check, 4), check_revision(old, UINT64_MAX));
-    assert_int_equal(check_revision(t->check, 0), 0);
-    check_free(old);
+    struct invariants *old = fork_of_one(t);
+    assert_true(invariants_names(t->check, ID(3)));
+    assert_false(invariants_names(t->check, 99));
+    assert_int_equal(invariants_revision(t->check, 4), invariants_revision(old, UINT64_MAX));
+    assert_int_equal(invariants_revision(t->check, 0), 0);
+    invariants_free(old);
 }
 
 int main(void)

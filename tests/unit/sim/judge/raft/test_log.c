@@ -14,7 +14,7 @@ static void test_a_good_log_passes(void **state)
     tell_persisted(t, 3, 5, 2, 2, 0);
     tell_commit(t, 3, 5);
     expect_none(t);
-    assert_int_equal(check_committed(t->check), 5);
+    assert_int_equal(invariants_committed(t->check), 5);
 }
 
 #define MANY 10000
@@ -59,7 +59,7 @@ static void test_another_log_after_many_committed_entries_is_reported(void **sta
     entries[MANY - 1].hash++;
     tell_boot(t, 2, 2, 2, 1, MANY + 1, MANY);
     tell(t, 2, log);
-    assert_int_equal(rule_number(check_violation(t->check, 0)->rule), RULE_LOG_MATCHING);
+    assert_int_equal(rule_number(invariants_violation(t->check, 0)->rule), RULE_LOG_MATCHING);
 }
 
 static void test_two_payloads_with_one_index_and_term_are_reported(void **state)
@@ -127,8 +127,8 @@ static void test_a_leader_that_truncates_its_log_is_reported(void **state)
     tell_propose(t, 1, 4, 2, 4);
     expect_none(t);
     tell_truncate(t, 1, 4);
-    assert_true(check_violation_count(t->check) > 0);
-    assert_int_equal(rule_number(check_violation(t->check, 0)->rule), RULE_APPEND_ONLY);
+    assert_true(invariants_violation_count(t->check) > 0);
+    assert_int_equal(rule_number(invariants_violation(t->check, 0)->rule), RULE_APPEND_ONLY);
 }
 
 static void test_a_deposed_leader_that_appends_is_reported(void **state)
@@ -218,7 +218,7 @@ static void test_a_commit_without_a_durable_quorum_is_reported(void **state)
     tell_append(t, 2, 5, 2, 5); /* n2 has entry 5, but has not synced it */
     tell_commit(t, 1, 5);
     expect_rule(t, RULE_COMMIT_QUORUM);
-    assert_string_equal(check_violation(t->check, 0)->text,
+    assert_string_equal(invariants_violation(t->check, 0)->text,
                         "n1 commits entry 5 in term 2, which is durable on 1 of a quorum of 2 "
                         "(n1: durable through 5, n2: durable through 4, n3: durable through 4)");
 }
@@ -242,8 +242,8 @@ static void test_a_durable_entry_of_another_term_does_not_count(void **state)
     trio_replicate(t, 2, "2", 5, 3);
     /* n2 commits its entry 5 of term 3, but only n2 has it: n3 has entry 5 of term 2 */
     tell_commit(t, 2, 5);
-    assert_true(check_violation_count(t->check) > 0);
-    assert_int_equal(rule_number(check_violation(t->check, 0)->rule), RULE_COMMIT_QUORUM);
+    assert_true(invariants_violation_count(t->check) > 0);
+    assert_int_equal(rule_number(invariants_violation(t->check, 0)->rule), RULE_COMMIT_QUORUM);
 }
 
 static void test_a_late_sync_does_not_cover_entries_that_replaced_its_own(void **state)
@@ -346,9 +346,9 @@ static void test_a_refused_copy_of_a_disk_says_nothing_about_its_member(void **s
                             .member = ID(3),
                             .persisted = {.index = 4, .term = 2, .file = "log", .length = 1}};
     trio_ready(t);
-    check_ended(t->places[3]);
-    check_event(t->places[4], 0, 0, &obs);
-    check_ended(t->places[4]);
+    invariants_ended(t->places[3]);
+    invariants_event(t->places[4], 0, 0, &obs);
+    invariants_ended(t->places[4]);
     t->lies[4] = true;
     tell_persisted(t, 3, 4, 2, 2, 0);
     expect_none(t);
@@ -358,7 +358,7 @@ static void test_a_restart_that_loses_durable_entries_is_reported(void **state)
 {
     struct trio *t = *state;
     trio_ready(t);
-    check_ended(t->places[2]);
+    invariants_ended(t->places[2]);
     tell_boot(t, 2, 2, 2, 1, 3, 3);
     expect_rule(t, RULE_DURABLE_KEPT);
 }
@@ -368,12 +368,12 @@ static void test_a_restart_with_different_entries_is_reported(void **state)
     struct trio *t = *state;
     const term_t log[] = {1, 1, 1, 1};
     trio_ready(t);
-    check_ended(t->places[2]);
+    invariants_ended(t->places[2]);
     tell_boot(t, 2, 2, 2, 1, 4, 4);
     tell_log(t, 2, log, 4);
-    assert_true(check_violation_count(t->check) > 0);
+    assert_true(invariants_violation_count(t->check) > 0);
     assert_int_equal(
-        rule_number(check_violation(t->check, check_violation_count(t->check) - 1)->rule),
+        rule_number(invariants_violation(t->check, invariants_violation_count(t->check) - 1)->rule),
         RULE_DURABLE_KEPT);
 }
 
@@ -385,10 +385,10 @@ static void test_a_restart_may_lose_or_keep_unsynced_entries(void **state)
     tell_propose(t, 1, 5, 2, 5);
     tell_append(t, 2, 5, 2, 5);
     tell_append(t, 3, 5, 2, 5);
-    check_ended(t->places[2]);
+    invariants_ended(t->places[2]);
     tell_boot(t, 2, 2, 2, 1, 4, 4);
     tell_log(t, 2, log, 4);
-    check_ended(t->places[3]);
+    invariants_ended(t->places[3]);
     tell_boot(t, 3, 2, 2, 1, 5, 4);
     tell_log(t, 3, log, 5);
     tell_persisted(t, 1, 5, 2, 2, 1);
@@ -401,7 +401,7 @@ static void test_a_boot_number_that_does_not_increase_is_reported(void **state)
 {
     struct trio *t = *state;
     trio_ready(t);
-    check_ended(t->places[2]);
+    invariants_ended(t->places[2]);
     tell_boot(t, 2, 1, 2, 1, 4, 4);
     expect_rule(t, RULE_MONOTONIC);
 }
@@ -415,12 +415,12 @@ static void test_each_copy_of_a_data_directory_counts_its_own_boots(void **state
         .member = ID(3),
         .boot = {.boot = 2, .term = 2, .vote = ID(1), .first = 1, .last = 4, .commit = 4}};
     trio_ready(t);
-    check_ended(t->places[3]);
-    check_event(t->places[4], 0, 0, &obs);
-    check_ended(t->places[4]);
+    invariants_ended(t->places[3]);
+    invariants_event(t->places[4], 0, 0, &obs);
+    invariants_ended(t->places[4]);
     tell_boot(t, 3, 2, 2, 1, 4, 4);
     expect_none(t);
-    check_ended(t->places[3]);
+    invariants_ended(t->places[3]);
     tell_boot(t, 3, 2, 2, 1, 4, 4);
     expect_rule(t, RULE_MONOTONIC);
 }
@@ -432,7 +432,7 @@ static void test_a_copied_empty_log_does_not_replace_that_of_its_member(void **s
     struct obs_event obs = {
         .kind = OBS_BOOT, .member = ID(3), .boot = {.boot = 2, .first = 1, .last = 0}};
     trio_ready(t);
-    check_event(t->places[4], 0, 0, &obs);
+    invariants_event(t->places[4], 0, 0, &obs);
     tell_propose(t, 1, 5, 2, 5);
     tell_append(t, 3, 5, 2, 5);
     tell_persisted(t, 1, 5, 2, 2, 1);
@@ -445,11 +445,11 @@ static void test_more_violations_than_are_kept_are_counted(void **state)
 {
     struct trio *t = *state;
     trio_ready(t);
-    for (int i = 0; i < CHECK_VIOLATIONS_MAX + 5; i++) {
+    for (int i = 0; i < INVARIANTS_VIOLATIONS_MAX + 5; i++) {
         tell_append(t, 2, 60, 2, 6);
     }
-    assert_int_equal(check_violation_count(t->check), CHECK_VIOLATIONS_MAX + 5);
-    assert_non_null(strstr(check_violation(t->check, 0)->state, "n2"));
+    assert_int_equal(invariants_violation_count(t->check), INVARIANTS_VIOLATIONS_MAX + 5);
+    assert_non_null(strstr(invariants_violation(t->check, 0)->state, "n2"));
 }
 
 int main(void)

@@ -8,8 +8,8 @@ static void pass(struct trio *t, enum etcd_message_type type, int from, int to, 
     m.from = ID(from);
     m.to = ID(to);
     m.term = term;
-    check_message(t->places[from], 0, ++t->events, &m, true);
-    check_message(t->places[to], 0, t->events, &m, false);
+    invariants_message(t->places[from], 0, ++t->events, &m, true);
+    invariants_message(t->places[to], 0, t->events, &m, false);
 }
 
 static void ask(struct trio *t, int from, int to, term_t term, index_t last, term_t last_term)
@@ -46,9 +46,10 @@ static void show(struct trio *t, int n, index_t applied, const char *voters)
     for (; *voters != '\0'; voters++) {
         ids[config.config.voter_count++] = ID(*voters - '0');
     }
-    check_polled(t->places[n],
-                 &(struct obs_event){.kind = OBS_APPLY, .member = ID(n), .apply.index = applied});
-    check_polled(t->places[n], &config);
+    invariants_polled(
+        t->places[n],
+        &(struct obs_event){.kind = OBS_APPLY, .member = ID(n), .apply.index = applied});
+    invariants_polled(t->places[n], &config);
 }
 
 /* Member 1 leads in term 2, and has committed entry 4, which member 2 has and member 3 lacks. */
@@ -84,7 +85,7 @@ static void test_a_second_vote_after_a_restart_is_reported(void **state)
     pass(t, ETCD_VOTE_RESULT, 2, 3, 2, (struct etcd_message){.rejected = true});
     pass(t, ETCD_PRE_VOTE_RESULT, 2, 3, 2, (struct etcd_message){.rejected = false});
     expect_none(t);
-    check_ended(t->places[2]);
+    invariants_ended(t->places[2]);
     grant(t, 2, 3, 2);
     expect_rule(t, RULE_ONE_VOTE);
 }
@@ -92,7 +93,7 @@ static void test_a_second_vote_after_a_restart_is_reported(void **state)
 static void test_a_member_whose_disk_lost_data_may_vote_again(void **state)
 {
     struct trio *t = ready(state);
-    check_amnesia(t->places[2]);
+    invariants_amnesia(t->places[2]);
     grant(t, 2, 3, 2);
     expect_none(t);
     ask(t, 2, 3, 2, 0, 0);
@@ -122,7 +123,7 @@ static void test_a_newer_leader_may_have_shortened_the_log_of_a_voter(void **sta
 static void test_a_leader_without_a_committed_entry_is_reported(void **state)
 {
     struct trio *t = ready(state);
-    check_ended(t->places[2]);
+    invariants_ended(t->places[2]);
     ask(t, 3, 2, 3, 7, 1);
     grant(t, 2, 3, 3);
     expect_none(t);
@@ -240,10 +241,10 @@ static void test_a_restart_keeps_the_acknowledged_entries(void **state)
 {
     struct trio *t = ready(state);
     acknowledge(t, 3, 1, 2, 4);
-    check_amnesia(t->places[3]);
+    invariants_amnesia(t->places[3]);
     ask(t, 3, 1, 3, 3, 1);
     expect_none(t);
-    check_ended(t->places[2]);
+    invariants_ended(t->places[2]);
     ask(t, 2, 1, 3, 3, 1);
     expect_rule(t, RULE_DURABLE_KEPT);
 }
@@ -253,7 +254,7 @@ static void test_a_restart_keeps_the_term(void **state)
     struct trio *t = ready(state);
     pass(t, ETCD_HEARTBEAT_RESULT, 2, 3, 1, (struct etcd_message){0}); /* a late copy */
     expect_none(t);
-    check_ended(t->places[2]);
+    invariants_ended(t->places[2]);
     pass(t, ETCD_HEARTBEAT_RESULT, 2, 3, 1, (struct etcd_message){0});
     expect_rule(t, RULE_MONOTONIC);
 }
@@ -262,8 +263,8 @@ static void test_a_poll_may_show_a_new_voter_before_the_append_with_its_commit(v
 {
     struct trio *t = ready(state);
     acknowledge(t, 2, 1, 2, 6);
-    check_polled(t->places[1],
-                 &(struct obs_event){.kind = OBS_COMMIT, .member = ID(1), .commit.index = 6});
+    invariants_polled(t->places[1],
+                      &(struct obs_event){.kind = OBS_COMMIT, .member = ID(1), .commit.index = 6});
     show(t, 1, 5, "1234");
     append(t, 1, 2, 2, 6, 6);
     show(t, 1, 6, "1234");
@@ -275,7 +276,7 @@ static void test_a_poll_may_show_a_new_voter_before_the_append_with_its_commit(v
 static void test_a_leader_may_log_a_removal_before_the_append_with_its_commit(void **state)
 {
     struct trio *t = ready(state);
-    check_ended(t->places[2]);
+    invariants_ended(t->places[2]);
     ask(t, 2, 1, 3, 4, 2);
     grant(t, 1, 2, 3);
     append(t, 2, 1, 3, 6, 4);
@@ -322,11 +323,11 @@ static void test_a_follower_commits_only_what_it_was_told(void **state)
 {
     struct trio *t = ready(state);
     struct obs_event commit = {.kind = OBS_COMMIT, .member = ID(2), .commit.index = 4};
-    check_polled(t->places[2], &(struct obs_event){.kind = OBS_PUBLISHED, .member = ID(2)});
-    check_polled(t->places[2], &commit);
+    invariants_polled(t->places[2], &(struct obs_event){.kind = OBS_PUBLISHED, .member = ID(2)});
+    invariants_polled(t->places[2], &commit);
     expect_none(t);
     commit.commit.index = 5;
-    check_polled(t->places[2], &commit);
+    invariants_polled(t->places[2], &commit);
     expect_rule(t, RULE_COMMIT_LEADER);
 }
 

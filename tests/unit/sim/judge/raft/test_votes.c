@@ -37,7 +37,7 @@ static void test_a_leader_without_a_quorum_of_durable_votes_is_reported(void **s
     tell_role(t, 2, OBS_LEADER, 3, 2);
     expect_rule(t, RULE_LEADER_VOTES);
     BROKEN(RULE_LEADER_VOTES);
-    assert_string_equal(check_violation(t->check, 0)->text,
+    assert_string_equal(invariants_violation(t->check, 0)->text,
                         "n2 leads in term 3 with 1 durable votes of a quorum of 2 (n1: none, n2: "
                         "n2, n3: none)");
 }
@@ -118,7 +118,7 @@ static void test_two_votes_in_a_term_across_a_restart_are_reported(void **state)
     tell_role(t, 3, OBS_FOLLOWER, 3, 0);
     tell_vote(t, 3, 3, 2);
     tell_persisted(t, 3, 4, 2, 3, 2);
-    check_ended(t->places[3]);
+    invariants_ended(t->places[3]);
     tell_boot(t, 3, 2, 3, 2, 4, 4);
     tell_log(t, 3, log, 4);
     expect_none(t);
@@ -133,7 +133,7 @@ static void test_a_vote_that_was_not_durable_may_be_lost(void **state)
     trio_ready(t);
     tell_role(t, 3, OBS_FOLLOWER, 3, 0);
     tell_vote(t, 3, 3, 2);
-    check_ended(t->places[3]);
+    invariants_ended(t->places[3]);
     tell_boot(t, 3, 2, 2, 1, 4, 4);
     tell_log(t, 3, log, 4);
     tell_role(t, 3, OBS_FOLLOWER, 3, 0);
@@ -148,7 +148,7 @@ static void test_a_restart_that_loses_a_durable_vote_is_reported(void **state)
     tell_role(t, 3, OBS_FOLLOWER, 3, 0);
     tell_vote(t, 3, 3, 2);
     tell_persisted(t, 3, 4, 2, 3, 2);
-    check_ended(t->places[3]);
+    invariants_ended(t->places[3]);
     tell_boot(t, 3, 2, 3, 0, 4, 4);
     expect_rule(t, RULE_DURABLE_KEPT);
 }
@@ -162,7 +162,7 @@ static void test_a_leader_that_lacks_a_committed_entry_is_reported(void **state)
     expect_none(t);
     trio_elect(t, 3, 3, "23", 4, 2);
     expect_rule(t, RULE_LEADER_COMPLETE);
-    const char *text = check_violation(t->check, 0)->text;
+    const char *text = invariants_violation(t->check, 0)->text;
     assert_non_null(strstr(text, "without entry 5 of term 2, which is committed"));
     assert_non_null(strstr(text, "votes: n1: none, n2: n3, n3: n3"));
 }
@@ -240,8 +240,8 @@ static void test_an_emptied_disk_need_not_keep_votes(void **state)
     tell_role(t, 3, OBS_FOLLOWER, 3, 0);
     tell_vote(t, 3, 3, 2);
     tell_persisted(t, 3, 4, 2, 3, 2);
-    check_ended(t->places[3]);
-    check_amnesia(t->places[3]);
+    invariants_ended(t->places[3]);
+    invariants_amnesia(t->places[3]);
     tell_boot(t, 3, 1, 0, 0, 0, 0);
     expect_none(t);
 }

@@ -15,9 +15,10 @@ int trio_setup(void **state)
     static const char *const names[] = {"n0", "n1", "n2", "n3", "n4"};
     static struct trio trio;
     trio = (struct trio){.pool = mem_pool_new(UINT64_MAX, 0xA5)};
-    trio.check = check_new();
+    trio.check = invariants_new();
     for (int i = 1; i < 5; i++) {
-        trio.places[i] = check_place_new(trio.check, (size_t)i, names[i], survives, &trio.lies[i]);
+        trio.places[i] =
+            invariants_place_new(trio.check, (size_t)i, names[i], survives, &trio.lies[i]);
     }
     *state = &trio;
     return 0;
@@ -26,7 +27,7 @@ int trio_setup(void **state)
 int trio_teardown(void **state)
 {
     struct trio *t = *state;
-    check_free(t->check);
+    invariants_free(t->check);
     assert_int_equal(mem_pool_mem(t->pool)->bytes, 0);
     mem_pool_free(t->pool);
     return 0;
@@ -36,7 +37,7 @@ void tell(struct trio *t, int n, struct obs_event obs)
 {
     obs.member = ID(n);
     t->events++;
-    check_event(t->places[n], (int64_t)t->events * 1000, t->events, &obs);
+    invariants_event(t->places[n], (int64_t)t->events * 1000, t->events, &obs);
 }
 
 static member_id_t id_or_none(int n)
@@ -209,22 +210,22 @@ void trio_ready(struct trio *t)
 
 void expect_none(struct trio *t)
 {
-    if (check_violation_count(t->check) > 0) {
-        print_error("%s\n", check_violation(t->check, 0)->text);
+    if (invariants_violation_count(t->check) > 0) {
+        print_error("%s\n", invariants_violation(t->check, 0)->text);
     }
-    assert_int_equal(check_violation_count(t->check), 0);
-    assert_true(check_performed(t->check) > 0);
+    assert_int_equal(invariants_violation_count(t->check), 0);
+    assert_true(invariants_performed(t->check) > 0);
 }
 
 void expect_rule(struct trio *t, enum rule_name rule)
 {
-    if (check_violation_count(t->check) != 1) {
-        for (size_t i = 0; i < check_violation_count(t->check); i++) {
-            print_error("%s\n", check_violation(t->check, i)->text);
+    if (invariants_violation_count(t->check) != 1) {
+        for (size_t i = 0; i < invariants_violation_count(t->check); i++) {
+            print_error("%s\n", invariants_violation(t->check, i)->text);
         }
     }
-    assert_int_equal(check_violation_count(t->check), 1);
-    const struct check_violation *v = check_violation(t->check, 0);
+    assert_int_equal(invariants_violation_count(t->check), 1);
+    const struct invariants_violation *v = invariants_violation(t->check, 0);
     assert_int_equal(rule_number(v->rule), rule);
     struct rule_tally tally = {0};
     tally.rules[rule_number(v->rule)].broken = 1;

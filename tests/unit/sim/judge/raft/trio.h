@@ -10,13 +10,13 @@
 
 #include <cmocka.h>
 
-#include "check/check.h"
+#include "invariants/invariants.h"
 #include "support/evidence.h"
 
 struct trio {
     struct mem_pool *pool;
-    struct check *check;
-    struct check_place *places[5];
+    struct invariants *check;
+    struct invariants_place *places[5];
     /* set by the test: the disk would lose bytes that the member reported as durable */
     bool lies[5];
     uint64_t events;

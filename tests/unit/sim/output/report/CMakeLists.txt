@@ -1,1 +1,1 @@
-quorate_tests(LIBS report store base PkgConfig::SQLITE)
+quorate_tests(LIBS report resultdb base PkgConfig::SQLITE)

@@ -13,16 +13,16 @@
 
 #include "base/duration.h"
 #include "report/report.h"
-#include "store/store.h"
+#include "resultdb/resultdb.h"
 
 #define FILE_NAME "build-test-campaign.db"
 
-static const struct store_source source = {"7", {(const uint8_t *)"7", 1}, "7", "7", 7};
+static const struct resultdb_source source = {"7", {(const uint8_t *)"7", 1}, "7", "7", 7};
 
 struct fixture {
     struct mem_pool *pool;
     struct mem *mem;
-    struct store *store;
+    struct resultdb *store;
     struct buf why;
     struct buf page;
 };
@@ -34,13 +34,13 @@ static struct fixture open_new(void)
     unlink(FILE_NAME);
     buf_init(&f.why, f.mem);
     buf_init(&f.page, f.mem);
-    assert_int_equal(store_open(FILE_NAME, f.mem, &f.store, &f.why), 0);
+    assert_int_equal(resultdb_open(FILE_NAME, f.mem, &f.store, &f.why), 0);
     return f;
 }
 
 static void close_all(struct fixture *f)
 {
-    store_close(f->store);
+    resultdb_close(f->store);
     mem_pool_free(f->pool);
     unlink(FILE_NAME);
 }
@@ -52,15 +52,16 @@ static void add(struct fixture *f, const char *build, const char *scenario, int 
     char id[100];
     int64_t run = 0;
     snprintf(id, sizeof(id), "%s/%d@%s", scenario, seed, build);
-    assert_int_equal(store_begin(f->store, id, &source, &run), 0);
-    STORE_ROW(f->store, STORE_RUN, store_int(run), store_text(id), store_text(scenario),
-              store_int(seed), store_text(build), store_text("x.yaml"), store_text(""),
-              store_text("{}"), store_text(*fingerprint != '\0' ? "unsafe" : "pass"),
-              store_text(fingerprint), store_text(""), store_text("00000000000000ff"), store_int(3),
-              store_int(1000), store_int(1), store_int(1), store_int(0), store_int(0), store_int(1),
-              store_int(1), store_int(cpu_ms * MS_NS), store_int(1), store_int(1), store_int(1),
-              store_int(1));
-    assert_int_equal(store_end(f->store), 0);
+    assert_int_equal(resultdb_begin(f->store, id, &source, &run), 0);
+    RESULTDB_ROW(
+        f->store, RESULTDB_RUN, resultdb_int(run), resultdb_text(id), resultdb_text(scenario),
+        resultdb_int(seed), resultdb_text(build), resultdb_text("x.yaml"), resultdb_text(""),
+        resultdb_text("{}"), resultdb_text(*fingerprint != '\0' ? "unsafe" : "pass"),
+        resultdb_text(fingerprint), resultdb_text(""), resultdb_text("00000000000000ff"),
+        resultdb_int(3), resultdb_int(1000), resultdb_int(1), resultdb_int(1), resultdb_int(0),
+        resultdb_int(0), resultdb_int(1), resultdb_int(1), resultdb_int(cpu_ms * MS_NS),
+        resultdb_int(1), resultdb_int(1), resultdb_int(1), resultdb_int(1));
+    assert_int_equal(resultdb_end(f->store), 0);
 }
 
 static void draw(struct fixture *f)

@@ -14,16 +14,16 @@
 
 #include "base/duration.h"
 #include "report/report.h"
-#include "store/store.h"
+#include "resultdb/resultdb.h"
 
 #define FILE_NAME "build-test-report.db"
 
-static const struct store_source scenario_file = {"7", {(const uint8_t *)"7", 1}, "7", "7", 7};
+static const struct resultdb_source scenario_file = {"7", {(const uint8_t *)"7", 1}, "7", "7", 7};
 
 struct fixture {
     struct mem_pool *pool;
     struct mem *mem;
-    struct store *store;
+    struct resultdb *store;
     struct report_file *file;
     struct report *report;
     struct buf why;
@@ -38,69 +38,73 @@ static struct fixture open_new(void)
     unlink(FILE_NAME);
     buf_init(&f.why, f.mem);
     buf_init(&f.out, f.mem);
-    assert_int_equal(store_open(FILE_NAME, f.mem, &f.store, &f.why), 0);
+    assert_int_equal(resultdb_open(FILE_NAME, f.mem, &f.store, &f.why), 0);
     return f;
 }
 
 static void close_all(struct fixture *f)
 {
     report_close(f->file);
-    store_close(f->store);
+    resultdb_close(f->store);
     mem_pool_free(f->pool);
     unlink(FILE_NAME);
 }
 
 static void begin(struct fixture *f, const char *id)
 {
-    assert_int_equal(store_begin(f->store, id, &scenario_file, &f->run), 0);
+    assert_int_equal(resultdb_begin(f->store, id, &scenario_file, &f->run), 0);
 }
 
 static void end(struct fixture *f, const char *id, const char *verdict, const char *reason)
 {
-    STORE_ROW(f->store, STORE_RUN, store_int(f->run), store_text(id), store_text("tale"),
-              store_int(7), store_text("b"), store_text("tale.yaml"),
-              store_text("scenario: <tale> & \"more\""), store_text("{}"), store_text(verdict),
-              store_text(""), store_text(reason), store_text("00000000000000ff"), store_int(3),
-              store_int(1), store_int(1), store_int(1), store_int(0), store_int(0), store_int(1),
-              store_int(1), store_int(1), store_int(1), store_int(1), store_int(1), store_int(1));
-    assert_int_equal(store_end(f->store), 0);
+    RESULTDB_ROW(f->store, RESULTDB_RUN, resultdb_int(f->run), resultdb_text(id),
+                 resultdb_text("tale"), resultdb_int(7), resultdb_text("b"),
+                 resultdb_text("tale.yaml"), resultdb_text("scenario: <tale> & \"more\""),
+                 resultdb_text("{}"), resultdb_text(verdict), resultdb_text(""),
+                 resultdb_text(reason), resultdb_text("00000000000000ff"), resultdb_int(3),
+                 resultdb_int(1), resultdb_int(1), resultdb_int(1), resultdb_int(0),
+                 resultdb_int(0), resultdb_int(1), resultdb_int(1), resultdb_int(1),
+                 resultdb_int(1), resultdb_int(1), resultdb_int(1), resultdb_int(1));
+    assert_int_equal(resultdb_end(f->store), 0);
 }
 
 static void role(struct fixture *f, int64_t at_ns, const char *member, const char *name, int term)
 {
-    STORE_ROW(f->store, STORE_ROLE, store_int(f->run), store_int(at_ns), store_text(member),
-              store_text(name), store_int(term), store_text(""));
+    RESULTDB_ROW(f->store, RESULTDB_ROLE, resultdb_int(f->run), resultdb_int(at_ns),
+                 resultdb_text(member), resultdb_text(name), resultdb_int(term), resultdb_text(""));
 }
 
 static void config(struct fixture *f, int64_t at_ns, int index, const char *voters,
                    const char *learners, int quorum)
 {
-    STORE_ROW(f->store, STORE_CONFIG, store_int(f->run), store_int(at_ns), store_text("n1"),
-              store_int(index), store_text(voters), store_text(learners), store_int(quorum));
+    RESULTDB_ROW(f->store, RESULTDB_CONFIG, resultdb_int(f->run), resultdb_int(at_ns),
+                 resultdb_text("n1"), resultdb_int(index), resultdb_text(voters),
+                 resultdb_text(learners), resultdb_int(quorum));
 }
 
 static void available(struct fixture *f, const char *source, int64_t from_ns, int64_t to_ns,
                       const char *state)
 {
-    STORE_ROW(f->store, STORE_AVAILABILITY, store_int(f->run), store_text("writes"),
-              store_text(source), store_int(from_ns), store_int(to_ns), store_text(state),
-              store_text(""));
+    RESULTDB_ROW(f->store, RESULTDB_AVAILABILITY, resultdb_int(f->run), resultdb_text("writes"),
+                 resultdb_text(source), resultdb_int(from_ns), resultdb_int(to_ns),
+                 resultdb_text(state), resultdb_text(""));
 }
 
 static void fault(struct fixture *f, const char *kind, const char *target, int64_t from_ns,
                   int64_t to_ns)
 {
-    STORE_ROW(f->store, STORE_FAULT, store_int(f->run), store_int(1), store_text("x"),
-              store_text(kind), store_text(target), store_int(from_ns),
-              to_ns > 0 ? store_int(to_ns) : store_null());
+    RESULTDB_ROW(f->store, RESULTDB_FAULT, resultdb_int(f->run), resultdb_int(1),
+                 resultdb_text("x"), resultdb_text(kind), resultdb_text(target),
+                 resultdb_int(from_ns), to_ns > 0 ? resultdb_int(to_ns) : resultdb_null());
 }
 
 static void command(struct fixture *f, const char *line, int64_t call_ns, int64_t return_ns,
                     const char *outcome)
 {
-    STORE_ROW(f->store, STORE_OP, store_int(f->run), store_int(1), store_text("ctl"),
-              store_text("put"), store_text(line), store_int(call_ns), store_int(return_ns),
-              store_text(outcome), store_null(), store_text(""));
+    RESULTDB_ROW(f->store, RESULTDB_OP, resultdb_int(f->run), resultdb_int(1), resultdb_text("ctl"),
+                 resultdb_text("put"), resultdb_text(line), resultdb_int(call_ns),
+                 resultdb_int(return_ns), resultdb_text(outcome), resultdb_null(),
+                 resultdb_text(""));
 }
 
 /* Writes a run: one member adds another at 2 s, which starts at 6 s; a learner is added; the first
@@ -241,10 +245,10 @@ static void request(struct fixture *f, const char *client, int64_t call_ns, int6
 {
     static int n;
     n++;
-    STORE_ROW(f->store, STORE_OP, store_int(f->run), store_int(n), store_text(client),
-              store_text("put"), store_text("k"), store_int(call_ns),
-              return_ns > 0 ? store_int(return_ns) : store_null(), store_text(outcome),
-              store_null(), store_text(""));
+    RESULTDB_ROW(f->store, RESULTDB_OP, resultdb_int(f->run), resultdb_int(n),
+                 resultdb_text(client), resultdb_text("put"), resultdb_text("k"),
+                 resultdb_int(call_ns), return_ns > 0 ? resultdb_int(return_ns) : resultdb_null(),
+                 resultdb_text(outcome), resultdb_null(), resultdb_text(""));
 }
 
 /* The figure shows 10 s, in intervals of 100 ms for the requests of clients. */
@@ -278,7 +282,8 @@ static void test_requests_of_clients_are_shown_by_outcome(void **state)
 
 static void artifact(struct fixture *f, const char *name, const char *text)
 {
-    STORE_ROW(f->store, STORE_ARTIFACT, store_int(f->run), store_text(name), store_text(text));
+    RESULTDB_ROW(f->store, RESULTDB_ARTIFACT, resultdb_int(f->run), resultdb_text(name),
+                 resultdb_text(text));
 }
 
 /* A step begins at 1 s, and sends its read at 4.5 s, after a write has been answered. */
@@ -357,11 +362,12 @@ static void test_hostile_text_is_escaped_on_the_page(void **state)
     struct fixture f = open_new();
     begin(&f, EVIL);
     role(&f, 0, EVIL, "leader", 1);
-    STORE_ROW(f.store, STORE_VIOLATION, store_int(f.run), store_int(1), store_int(SEC_NS),
-              store_text(EVIL), store_text(EVIL), store_text(EVIL), store_text(EVIL));
-    STORE_ROW(f.store, STORE_STEP, store_int(f.run), store_int(1), store_int(1), store_int(1),
-              store_text(EVIL), store_text(EVIL), store_null(), store_null(), store_text(EVIL),
-              store_text(EVIL), store_int(0));
+    RESULTDB_ROW(f.store, RESULTDB_VIOLATION, resultdb_int(f.run), resultdb_int(1),
+                 resultdb_int(SEC_NS), resultdb_text(EVIL), resultdb_text(EVIL),
+                 resultdb_text(EVIL), resultdb_text(EVIL));
+    RESULTDB_ROW(f.store, RESULTDB_STEP, resultdb_int(f.run), resultdb_int(1), resultdb_int(1),
+                 resultdb_int(1), resultdb_text(EVIL), resultdb_text(EVIL), resultdb_null(),
+                 resultdb_null(), resultdb_text(EVIL), resultdb_text(EVIL), resultdb_int(0));
     command(&f, EVIL, SEC_NS, SEC_NS, EVIL);
     artifact(&f, "contradiction",
              "\t\t" EVIL "\n7\t-9223372036854775807\t9223372036854775806\t" EVIL);
@@ -418,7 +424,7 @@ static void test_a_file_of_another_kind_is_refused(void **state)
     assert_int_equal(report_open("README.md", f.mem, &file, &f.why), ERR_FORMAT);
     assert_non_null(strstr(buf_cstr(&f.why), "README.md: not a results file"));
     write_tale(&f, "tale/7@b");
-    store_close(f.store);
+    resultdb_close(f.store);
     f.store = NULL;
     sqlite3 *db = NULL;
     assert_int_equal(sqlite3_open(FILE_NAME, &db), SQLITE_OK);

@@ -9,7 +9,7 @@
 
 #include "base/fmt.h"
 #include "impl.h"
-#include "store/shard.h"
+#include "resultdb/shard.h"
 
 #define OWN   "build-test-place.db"
 #define OTHER "build-test-place-other.db"
@@ -24,49 +24,49 @@ struct sample {
 
 static struct mem_pool *pool;
 
-static struct store *open_file(const char *path, bool empty)
+static struct resultdb *open_file(const char *path, bool empty)
 {
     struct buf why = {.mem = mem_pool_mem(pool)};
-    struct store *store = NULL;
+    struct resultdb *store = NULL;
     if (empty) {
         unlink(path);
     }
-    assert_int_equal(store_open(path, why.mem, &store, &why), 0);
+    assert_int_equal(resultdb_open(path, why.mem, &store, &why), 0);
     return store;
 }
 
-static void add(struct store *store, const char *id, struct sample s)
+static void add(struct resultdb *store, const char *id, struct sample s)
 {
     bool has_text = s.first_event > 0 || strcmp(s.verdict, "pass") != 0;
-    const struct store_source source = {"s.yaml", slice_str(has_text ? "text" : ""), s.verdict, "",
-                                        s.hash};
-    struct store_value row[25];
+    const struct resultdb_source source = {"s.yaml", slice_str(has_text ? "text" : ""), s.verdict,
+                                           "", s.hash};
+    struct resultdb_value row[25];
     char hash[17];
     int64_t run = 0;
     if (s.first_event > 0) {
-        assert_int_equal(store_collect(store), 0);
-        store_line(store, &(struct store_line){0, s.first_event, 0, "", "", ""});
+        assert_int_equal(resultdb_collect(store), 0);
+        resultdb_line(store, &(struct resultdb_line){0, s.first_event, 0, "", "", ""});
     }
-    assert_int_equal(store_begin(store, id, &source, &run), 0);
+    assert_int_equal(resultdb_begin(store, id, &source, &run), 0);
     fmt(hash, sizeof(hash), "%016llx", (unsigned long long)s.hash);
     for (size_t i = 0; i < 25; i++) {
-        row[i] = store_int(s.name[0]);
+        row[i] = resultdb_int(s.name[0]);
     }
-    row[0] = store_int(run);
-    row[1] = store_text(store_id(store));
-    row[5] = store_text(source.path);
-    row[6] = store_slice(source.text);
-    row[8] = store_text(s.verdict);
-    row[9] = store_text("");
-    row[10] = store_text(s.name);
-    row[11] = store_text(hash);
-    store_row(store, STORE_RUN, row, 25);
-    STORE_ROW(store, STORE_ARTIFACT, store_int(run), store_text(s.real ? "story" : "other"),
-              store_text(s.name));
-    assert_int_equal(store_end(store), 0);
+    row[0] = resultdb_int(run);
+    row[1] = resultdb_text(resultdb_id(store));
+    row[5] = resultdb_text(source.path);
+    row[6] = resultdb_slice(source.text);
+    row[8] = resultdb_text(s.verdict);
+    row[9] = resultdb_text("");
+    row[10] = resultdb_text(s.name);
+    row[11] = resultdb_text(hash);
+    resultdb_row(store, RESULTDB_RUN, row, 25);
+    RESULTDB_ROW(store, RESULTDB_ARTIFACT, resultdb_int(run),
+                 resultdb_text(s.real ? "story" : "other"), resultdb_text(s.name));
+    assert_int_equal(resultdb_end(store), 0);
 }
 
-static void assert_rows(struct store *store, const char *sql, const char *expected)
+static void assert_rows(struct resultdb *store, const char *sql, const char *expected)
 {
     sqlite3_stmt *query = NULL;
     assert_int_equal(sqlite3_prepare_v2(store->db, sql, -1, &query, NULL), SQLITE_OK);
@@ -75,7 +75,7 @@ static void assert_rows(struct store *store, const char *sql, const char *expect
     sqlite3_finalize(query);
 }
 
-static void assert_runs(struct store *store, const char *expected)
+static void assert_runs(struct resultdb *store, const char *expected)
 {
     assert_rows(store,
                 "SELECT group_concat(substr(id, 6) || reason, ' ') FROM (SELECT id, reason FROM "
@@ -84,11 +84,11 @@ static void assert_runs(struct store *store, const char *expected)
     assert_rows(store, "SELECT (SELECT count(*) FROM artifact) - count(*) FROM run", "0");
 }
 
-static void merge(struct store *store)
+static void merge(struct resultdb *store)
 {
     struct buf why = {.mem = mem_pool_mem(pool)};
-    struct store_merged merged;
-    assert_int_equal(store_merge(store, OTHER, &merged, &why), 0);
+    struct resultdb_merged merged;
+    assert_int_equal(resultdb_merge(store, OTHER, &merged, &why), 0);
 }
 
 static void test_a_run_replaces_another_only_if_no_evidence_is_lost(void **state)
@@ -122,16 +122,16 @@ static void test_a_run_replaces_another_only_if_no_evidence_is_lost(void **state
     (void)state;
     for (size_t i = 0; i < 2 * sizeof(cases) / sizeof(cases[0]); i++) {
         bool merges = i % 2 == 1;
-        struct store *own = open_file(OWN, true);
-        struct store *other = open_file(OTHER, true);
+        struct resultdb *own = open_file(OWN, true);
+        struct resultdb *other = open_file(OTHER, true);
         add(own, "s/1@x", cases[i / 2].old);
         add(merges ? other : own, "s/1@x", cases[i / 2].new);
         for (int round = 0; round < 2; round++) {
             merge(own);
             assert_runs(own, cases[i / 2].kept);
         }
-        store_close(other);
-        store_close(own);
+        resultdb_close(other);
+        resultdb_close(own);
     }
 }
 
@@ -139,8 +139,8 @@ static void test_all_failures_of_one_seed_are_kept_with_the_last_pass(void **sta
 {
     static const char *const names[] = {"a", "b", "c", "d", "e", "f", "g", "h", "i", "j", "k"};
     static const char kept[] = "a #10j #11k #12z #2b #3c #4d #5e #6f #7g #8h #9i";
-    struct store *own = open_file(OWN, true);
-    struct store *other = open_file(OTHER, true);
+    struct resultdb *own = open_file(OWN, true);
+    struct resultdb *other = open_file(OTHER, true);
     (void)state;
     for (size_t i = 0; i < 11; i++) {
         add(other, "s/1@x", (struct sample){names[i], "unmet", 1, 1, true});
@@ -150,8 +150,8 @@ static void test_all_failures_of_one_seed_are_kept_with_the_last_pass(void **sta
     merge(own);
     merge(own);
     assert_runs(own, kept);
-    store_close(other);
-    store_close(own);
+    resultdb_close(other);
+    resultdb_close(own);
 }
 
 static int count_steps(void *steps)
@@ -163,24 +163,24 @@ static int count_steps(void *steps)
 static int steps_to_replace(int runs)
 {
     const struct sample failure = {"a", "unsafe", 1, 1, false};
-    struct store *store = open_file(OWN, true);
+    struct resultdb *store = open_file(OWN, true);
     char sql[300];
     int steps = 0;
     add(store, "s/1@x", failure);
-    for (size_t i = 0; i < STORE_TABLE_COUNT; i++) {
+    for (size_t i = 0; i < RESULTDB_TABLE_COUNT; i++) {
         struct buf values = {.mem = mem_pool_mem(pool)};
-        for (size_t k = 1; k < store_tables[i].columns; k++) {
+        for (size_t k = 1; k < resultdb_tables[i].columns; k++) {
             buf_add_str(&values, ", n");
         }
         fmt(sql, sizeof(sql),
             "WITH c(n) AS (SELECT 2 UNION ALL SELECT n + 1 FROM c LIMIT %d) "
             "INSERT INTO %s SELECT n%s FROM c",
-            runs, store_tables[i].name, buf_cstr(&values));
-        assert_int_equal(store_sql(store, sql), 0);
+            runs, resultdb_tables[i].name, buf_cstr(&values));
+        assert_int_equal(resultdb_sql(store, sql), 0);
     }
     sqlite3_progress_handler(store->db, 1, count_steps, &steps);
     add(store, "s/1@x", failure);
-    store_close(store);
+    resultdb_close(store);
     return steps;
 }
 
@@ -190,17 +190,17 @@ static void test_replacing_a_run_reads_no_rows_of_other_runs(void **state)
     assert_in_range(steps_to_replace(1000), 1, steps_to_replace(10) + 100);
 }
 
-static void write_shard(struct store *store, bool finished, const char *verdict, bool overrules)
+static void write_shard(struct resultdb *store, bool finished, const char *verdict, bool overrules)
 {
-    const struct store_shard shard = {"c", "1..2", "x", 1, 1, finished, verdict, NULL};
-    assert_int_equal(store_shard_write(store, &shard, overrules), 0);
+    const struct resultdb_shard shard = {"c", "1..2", "x", 1, 1, finished, verdict, NULL};
+    assert_int_equal(resultdb_shard_write(store, &shard, overrules), 0);
 }
 
 static void test_the_failure_of_a_shard_stays(void **state)
 {
     static const char sql[] = "SELECT group_concat(finished || verdict) FROM shard";
-    struct store *own = open_file(OWN, true);
-    struct store *other = open_file(OTHER, true);
+    struct resultdb *own = open_file(OWN, true);
+    struct resultdb *other = open_file(OTHER, true);
     (void)state;
     write_shard(own, true, "stalled", false);
     write_shard(own, false, "unfinished", false);
@@ -216,8 +216,8 @@ static void test_the_failure_of_a_shard_stays(void **state)
     write_shard(other, false, "unsafe", false);
     merge(own);
     assert_rows(own, sql, "1unsafe");
-    store_close(other);
-    store_close(own);
+    resultdb_close(other);
+    resultdb_close(own);
 }
 
 int main(void)

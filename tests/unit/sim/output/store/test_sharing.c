@@ -12,7 +12,7 @@
 #include <sqlite3.h>
 
 #include "base/mem.h"
-#include "store/read.h"
+#include "resultdb/read.h"
 
 #define FILE_NAME "build-test-sharing.db"
 #define WRITERS   8
@@ -23,16 +23,16 @@
 static int open_at_once(int wait_for)
 {
     struct mem_pool *pool = mem_pool_new(1 << 22, -1);
-    struct store *store = NULL;
+    struct resultdb *store = NULL;
     struct buf why;
     char byte;
     buf_init(&why, mem_pool_mem(pool));
     (void)!read(wait_for, &byte, 1);
-    int err = store_open(FILE_NAME, mem_pool_mem(pool), &store, &why);
+    int err = resultdb_open(FILE_NAME, mem_pool_mem(pool), &store, &why);
     if (err != 0) {
         print_error("%s\n", buf_cstr(&why));
     }
-    store_close(store);
+    resultdb_close(store);
     mem_pool_free(pool);
     return err == 0 ? 0 : 1;
 }
@@ -69,15 +69,15 @@ static void test_processes_that_make_the_same_file_all_succeed(void **state)
 static void test_a_reader_waits_for_a_writer(void **state)
 {
     struct mem_pool *pool = mem_pool_new(1 << 22, -1);
-    struct store *store = NULL;
-    struct store_run run;
+    struct resultdb *store = NULL;
+    struct resultdb_run run;
     struct buf why;
     sqlite3 *writer = NULL;
     (void)state;
     unlink(FILE_NAME);
     buf_init(&why, mem_pool_mem(pool));
-    assert_int_equal(store_open(FILE_NAME, mem_pool_mem(pool), &store, &why), 0);
-    store_close(store);
+    assert_int_equal(resultdb_open(FILE_NAME, mem_pool_mem(pool), &store, &why), 0);
+    resultdb_close(store);
     int ends[2];
     assert_int_equal(pipe(ends), 0);
     pid_t child = fork();
@@ -91,7 +91,8 @@ static void test_a_reader_waits_for_a_writer(void **state)
     }
     char byte;
     assert_int_equal(read(ends[0], &byte, 1), 1);
-    assert_int_equal(store_read_run(FILE_NAME, "x", mem_pool_mem(pool), &run, &why), ERR_NOT_FOUND);
+    assert_int_equal(resultdb_read_run(FILE_NAME, "x", mem_pool_mem(pool), &run, &why),
+                     ERR_NOT_FOUND);
     assert_int_equal(waitpid(child, NULL, 0), child);
     close(ends[0]);
     close(ends[1]);

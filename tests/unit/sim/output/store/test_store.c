@@ -14,11 +14,11 @@
 #define FILE_NAME "build-test-store.db"
 
 /* The path and text of the scenario, as add_run writes them. */
-static const struct store_source source = {"7", {(const uint8_t *)"7", 1}, "7", "7", 7};
+static const struct resultdb_source source = {"7", {(const uint8_t *)"7", 1}, "7", "7", 7};
 
 struct fixture {
     struct mem_pool *pool;
-    struct store *store;
+    struct resultdb *store;
     struct buf why;
 };
 
@@ -27,13 +27,13 @@ static struct fixture open_new(void)
     struct fixture f = {.pool = mem_pool_new(1 << 20, -1)};
     unlink(FILE_NAME);
     buf_init(&f.why, mem_pool_mem(f.pool));
-    assert_int_equal(store_open(FILE_NAME, mem_pool_mem(f.pool), &f.store, &f.why), 0);
+    assert_int_equal(resultdb_open(FILE_NAME, mem_pool_mem(f.pool), &f.store, &f.why), 0);
     return f;
 }
 
 static void close_all(struct fixture *f)
 {
-    store_close(f->store);
+    resultdb_close(f->store);
     mem_pool_free(f->pool);
     unlink(FILE_NAME);
 }
@@ -51,20 +51,20 @@ static int64_t query(const char *sql)
     return value;
 }
 
-static void add_run_of(struct store *store, int64_t run, const char *id, const char *text)
+static void add_run_of(struct resultdb *store, int64_t run, const char *id, const char *text)
 {
-    struct store_value row[25];
+    struct resultdb_value row[25];
     for (size_t i = 0; i < 25; i++) {
-        row[i] = store_int(7);
+        row[i] = resultdb_int(7);
     }
-    row[0] = store_int(run);
-    row[1] = store_text(id);
-    row[6] = store_text(text);
-    row[11] = store_text("0000000000000007");
-    store_row(store, STORE_RUN, row, 25);
+    row[0] = resultdb_int(run);
+    row[1] = resultdb_text(id);
+    row[6] = resultdb_text(text);
+    row[11] = resultdb_text("0000000000000007");
+    resultdb_row(store, RESULTDB_RUN, row, 25);
 }
 
-static void add_run(struct store *store, int64_t run, const char *id)
+static void add_run(struct resultdb *store, int64_t run, const char *id)
 {
     add_run_of(store, run, id, "7");
 }
@@ -74,10 +74,11 @@ static void test_rows_are_stored_at_the_end_of_a_run(void **state)
     (void)state;
     struct fixture f = open_new();
     int64_t run = 0;
-    assert_int_equal(store_begin(f.store, "a/1@x", &source, &run), 0);
-    STORE_ROW(f.store, STORE_METRIC, store_int(run), store_text("records"), store_int(-5));
+    assert_int_equal(resultdb_begin(f.store, "a/1@x", &source, &run), 0);
+    RESULTDB_ROW(f.store, RESULTDB_METRIC, resultdb_int(run), resultdb_text("records"),
+                 resultdb_int(-5));
     add_run(f.store, run, "a/1@x");
-    assert_int_equal(store_end(f.store), 0);
+    assert_int_equal(resultdb_end(f.store), 0);
     assert_int_equal(query("SELECT value FROM metric WHERE name = 'records'"), -5);
     assert_int_equal(query("SELECT count(*) FROM run WHERE id = 'a/1@x'"), 1);
     close_all(&f);
@@ -90,10 +91,11 @@ static void test_a_repeated_run_replaces_the_one_before(void **state)
     for (int i = 0; i < 3; i++) {
         int64_t run = 0;
         const char *id = i == 1 ? "b/1@x" : "a/1@x";
-        assert_int_equal(store_begin(f.store, id, &source, &run), 0);
-        STORE_ROW(f.store, STORE_METRIC, store_int(run), store_text("turn"), store_int(i));
+        assert_int_equal(resultdb_begin(f.store, id, &source, &run), 0);
+        RESULTDB_ROW(f.store, RESULTDB_METRIC, resultdb_int(run), resultdb_text("turn"),
+                     resultdb_int(i));
         add_run(f.store, run, id);
-        assert_int_equal(store_end(f.store), 0);
+        assert_int_equal(resultdb_end(f.store), 0);
     }
     assert_int_equal(query("SELECT count(*) FROM run"), 2);
     assert_int_equal(query("SELECT count(*) FROM metric"), 2);
@@ -108,23 +110,23 @@ static void test_runs_of_different_scenarios_with_one_id_are_both_kept(void **st
     (void)state;
     struct fixture f = open_new();
     for (int i = 0; i < 4; i++) {
-        const struct store_source from = {"file.yaml", slice_str(texts[i]), "7", "7", 7};
+        const struct resultdb_source from = {"file.yaml", slice_str(texts[i]), "7", "7", 7};
         int64_t run = 0;
-        assert_int_equal(store_begin(f.store, "a/1@x", &from, &run), 0);
-        assert_string_equal(store_id(f.store), ids[i]);
+        assert_int_equal(resultdb_begin(f.store, "a/1@x", &from, &run), 0);
+        assert_string_equal(resultdb_id(f.store), ids[i]);
         add_run_of(f.store, run, ids[i], texts[i]);
-        assert_int_equal(store_end(f.store), 0);
+        assert_int_equal(resultdb_end(f.store), 0);
     }
     assert_int_equal(query("SELECT count(*) FROM run"), 2);
     assert_int_equal(query("SELECT count(*) FROM run WHERE id = 'a/1@x#2' AND text = 'other'"), 1);
     close_all(&f);
 }
 
-static void collect(struct store *store, uint64_t first, uint64_t last)
+static void collect(struct resultdb *store, uint64_t first, uint64_t last)
 {
     for (uint64_t i = first; i <= last; i++) {
-        const struct store_line line = {(int64_t)i, i, i - 1, "n1", "tick", "text"};
-        store_line(store, &line);
+        const struct resultdb_line line = {(int64_t)i, i, i - 1, "n1", "tick", "text"};
+        resultdb_line(store, &line);
     }
 }
 
@@ -132,25 +134,25 @@ static void test_the_file_is_free_while_a_trace_is_collected(void **state)
 {
     (void)state;
     struct fixture f = open_new();
-    struct store *other = NULL;
+    struct resultdb *other = NULL;
     int64_t run = 0;
-    assert_int_equal(store_open(FILE_NAME, mem_pool_mem(f.pool), &other, &f.why), 0);
-    assert_int_equal(store_collect(f.store), 0);
+    assert_int_equal(resultdb_open(FILE_NAME, mem_pool_mem(f.pool), &other, &f.why), 0);
+    assert_int_equal(resultdb_collect(f.store), 0);
     collect(f.store, 1, 20000);
-    assert_int_equal(store_begin(other, "b/1@x", &source, &run), 0);
+    assert_int_equal(resultdb_begin(other, "b/1@x", &source, &run), 0);
     add_run(other, run, "b/1@x");
-    assert_int_equal(store_end(other), 0);
-    store_drop_lines(f.store, 101);
+    assert_int_equal(resultdb_end(other), 0);
+    resultdb_drop_lines(f.store, 101);
     collect(f.store, 20001, 20010);
     assert_int_equal(query("SELECT count(*) FROM event"), 0);
-    assert_int_equal(store_begin(f.store, "a/1@x", &source, &run), 0);
+    assert_int_equal(resultdb_begin(f.store, "a/1@x", &source, &run), 0);
     add_run(f.store, run, "a/1@x");
-    assert_int_equal(store_end(f.store), 0);
+    assert_int_equal(resultdb_end(f.store), 0);
     assert_int_equal(run, 2);
     assert_int_equal(query("SELECT count(*) FROM event WHERE run = 2"), 19910);
     assert_int_equal(query("SELECT min(n) FROM event"), 101);
-    assert_int_equal(store_collect(f.store), 0);
-    store_close(other);
+    assert_int_equal(resultdb_collect(f.store), 0);
+    resultdb_close(other);
     close_all(&f);
 }
 
@@ -159,35 +161,36 @@ static void test_a_failure_to_drop_stored_lines_is_reported(void **state)
     (void)state;
     struct fixture f = open_new();
     int64_t run = 0;
-    assert_int_equal(store_collect(f.store), 0);
+    assert_int_equal(resultdb_collect(f.store), 0);
     assert_int_equal(sqlite3_exec(f.store->db, "PRAGMA query_only = ON", NULL, NULL, NULL), 0);
-    store_drop_lines(f.store, 5);
-    assert_int_not_equal(store_begin(f.store, "a/1@x", &source, &run), 0);
-    assert_string_equal(store_error(f.store), "attempt to write a readonly database");
+    resultdb_drop_lines(f.store, 5);
+    assert_int_not_equal(resultdb_begin(f.store, "a/1@x", &source, &run), 0);
+    assert_string_equal(resultdb_error(f.store), "attempt to write a readonly database");
     close_all(&f);
 }
 
 static void add_to(const char *file, const char *id, const char *text, int64_t hash)
 {
     struct mem_pool *pool = mem_pool_new(1 << 20, -1);
-    struct store *store = NULL;
+    struct resultdb *store = NULL;
     struct buf why;
     int64_t run = 0;
     buf_init(&why, mem_pool_mem(pool));
-    assert_int_equal(store_open(file, mem_pool_mem(pool), &store, &why), 0);
-    const struct store_source from = {"file.yaml", slice_str(text), "7", "7", 7};
-    assert_int_equal(store_begin(store, id, &from, &run), 0);
-    STORE_ROW(store, STORE_METRIC, store_int(run), store_text(text), store_int(hash));
-    add_run_of(store, run, store_id(store), text);
-    assert_int_equal(store_end(store), 0);
-    store_close(store);
+    assert_int_equal(resultdb_open(file, mem_pool_mem(pool), &store, &why), 0);
+    const struct resultdb_source from = {"file.yaml", slice_str(text), "7", "7", 7};
+    assert_int_equal(resultdb_begin(store, id, &from, &run), 0);
+    RESULTDB_ROW(store, RESULTDB_METRIC, resultdb_int(run), resultdb_text(text),
+                 resultdb_int(hash));
+    add_run_of(store, run, resultdb_id(store), text);
+    assert_int_equal(resultdb_end(store), 0);
+    resultdb_close(store);
     mem_pool_free(pool);
 }
 
-static struct store_merged merge(struct fixture *f, const char *file)
+static struct resultdb_merged merge(struct fixture *f, const char *file)
 {
-    struct store_merged merged;
-    assert_int_equal(store_merge(f->store, file, &merged, &f->why), 0);
+    struct resultdb_merged merged;
+    assert_int_equal(resultdb_merge(f->store, file, &merged, &f->why), 0);
     return merged;
 }
 
@@ -201,7 +204,7 @@ static void test_merge_keeps_different_scenarios_with_one_id(void **state)
     add_to(other, "a/1@x", "two", 2);
     add_to(other, "a/1@x", "it's one", 1);
     add_to(other, "a/1@x", "three", 3);
-    struct store_merged merged = merge(&f, other);
+    struct resultdb_merged merged = merge(&f, other);
     assert_int_equal(merged.runs, 3);
     assert_int_equal(merged.added, 2);
     assert_int_equal(merged.replaced, 0);
@@ -225,9 +228,10 @@ static void test_unfinished_run_is_not_stored(void **state)
     (void)state;
     struct fixture f = open_new();
     int64_t run = 0;
-    assert_int_equal(store_begin(f.store, "a/1@x", &source, &run), 0);
-    STORE_ROW(f.store, STORE_METRIC, store_int(run), store_text("records"), store_int(1));
-    store_close(f.store);
+    assert_int_equal(resultdb_begin(f.store, "a/1@x", &source, &run), 0);
+    RESULTDB_ROW(f.store, RESULTDB_METRIC, resultdb_int(run), resultdb_text("records"),
+                 resultdb_int(1));
+    resultdb_close(f.store);
     f.store = NULL;
     assert_int_equal(query("SELECT count(*) FROM metric"), 0);
     close_all(&f);
@@ -237,13 +241,13 @@ static void test_a_file_of_another_kind_is_refused(void **state)
 {
     (void)state;
     struct fixture f = open_new();
-    store_close(f.store);
+    resultdb_close(f.store);
     f.store = NULL;
     FILE *file = fopen(FILE_NAME, "wb");
     assert_non_null(file);
     fputs("this is no database, but long enough to look at", file);
     fclose(file);
-    assert_int_not_equal(store_open(FILE_NAME, mem_pool_mem(f.pool), &f.store, &f.why), 0);
+    assert_int_not_equal(resultdb_open(FILE_NAME, mem_pool_mem(f.pool), &f.store, &f.why), 0);
     assert_null(f.store);
     assert_true(f.why.len > 0);
     close_all(&f);
@@ -255,7 +259,7 @@ static void test_every_column_has_a_comment(void **state)
     char line[512];
     size_t columns = 0;
     (void)state;
-    for (const char *at = store_schema; *at != '\0';) {
+    for (const char *at = resultdb_schema; *at != '\0';) {
         size_t len = strcspn(at, "\n");
         assert_true(len < sizeof(line));
         memcpy(line, at, len);

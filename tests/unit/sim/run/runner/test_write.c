@@ -213,8 +213,8 @@ static void test_a_step_waits_for_its_event(void **state)
          "  - {at: 2s, when: vote(n2), within: 9s, ctl: put a b}\n",
          1);
     const struct step_record *steps = f.run->journal->steps;
-    const struct note *n2 = &f.run->timeline->notes[1];
-    const struct note *n3 = &f.run->timeline->notes[2];
+    const struct member_actions *n2 = &f.run->timeline->notes[1];
+    const struct member_actions *n3 = &f.run->timeline->notes[2];
     int64_t elected_ns = n2->event_ns[AIM_ELECTION] > n3->event_ns[AIM_ELECTION]
                              ? n2->event_ns[AIM_ELECTION]
                              : n3->event_ns[AIM_ELECTION];

@@ -3,12 +3,12 @@
  * The file is only opened for reading and may have any size. The results are copies in the caller's
  * memory. A run is selected by its ID, scenario/seed@build, by its number in the file, or by an
  * unambiguous beginning of its ID. */
-#ifndef STORE_READ_H
-#define STORE_READ_H
+#ifndef RESULTDB_READ_H
+#define RESULTDB_READ_H
 
-#include "store/store.h"
+#include "resultdb/resultdb.h"
 
-struct store_run {
+struct resultdb_run {
     int64_t number;
     const char *id;
     const char *scenario;
@@ -29,7 +29,7 @@ struct store_run {
     const char *checksums;     /* of that server's files; may be "" */
     const char *programs;      /* the values of --program, joined by commas */
     const char *program_files; /* a line NAME=VERSION=CHECKSUMS for each of them */
-    const char *apps;          /* the text of store_add_apps */
+    const char *apps;          /* the text of resultdb_add_apps */
     bool had_command;          /* true if a command after `--` ran beside it */
     /* time of the timeline at which an option ended the run; INT64_MAX: none did */
     int64_t until_ns;
@@ -41,26 +41,26 @@ struct sqlite3;
 
 /* Finds the run that `wanted` names, and sets *number. "" names the only run. Returns ERR_IO,
  * ERR_NOT_FOUND, or ERR_EXISTS if several runs match. */
-int store_pick(struct sqlite3 *db, const char *wanted, int64_t *number) MUST_CHECK;
+int resultdb_pick(struct sqlite3 *db, const char *wanted, int64_t *number) MUST_CHECK;
 
 /* Reads the row of the run that `id` names; NULL: the only run of the file. Returns ERR_IO,
  * ERR_FORMAT (not a results file of this version), ERR_NOT_FOUND, or ERR_EXISTS if several runs
  * match; `why` then has the reason, with a list of the runs. */
-int store_read_run(const char *path, const char *id, struct mem *mem, struct store_run *run,
-                   struct buf *why) MUST_CHECK;
+int resultdb_read_run(const char *path, const char *id, struct mem *mem, struct resultdb_run *run,
+                      struct buf *why) MUST_CHECK;
 /* Reads the lines of the run's trace in their order. The array is allocated from mem, also after an
  * error. Returns ERR_IO or ERR_FORMAT. */
-int store_read_lines(const char *path, const struct store_run *run, struct mem *mem,
-                     struct store_line **lines, size_t *count) MUST_CHECK;
+int resultdb_read_lines(const char *path, const struct resultdb_run *run, struct mem *mem,
+                        struct resultdb_line **lines, size_t *count) MUST_CHECK;
 
 /* Returns the text of a row of table `artifact`; empty: the run has none with this name. */
-struct slice store_read_artifact(const char *path, const struct store_run *run, const char *name,
-                                 struct mem *mem);
+struct slice resultdb_read_artifact(const char *path, const struct resultdb_run *run,
+                                    const char *name, struct mem *mem);
 
 /* Appends the options that named the user's programs for a run, for a shell. They may end with `--
  * COMMAND`, so no other option can follow. */
-void store_add_apps(struct sqlite3 *db, int64_t run, struct buf *out);
+void resultdb_add_apps(struct sqlite3 *db, int64_t run, struct buf *out);
 /* Appends the shell command that runs the scenario file of a stored run again. */
-void store_run_command(const char *path, const char *scenario, uint64_t seed, struct buf *out);
+void resultdb_run_command(const char *path, const char *scenario, uint64_t seed, struct buf *out);
 
 #endif

@@ -18,7 +18,7 @@
 #define STEPS_SHOWN         5 /* between two moments */
 
 struct blaming {
-    struct subject subject;
+    struct input_run subject;
     uint64_t seeds;
     uint64_t jobs;
     int64_t limit_ns;
@@ -175,7 +175,7 @@ static void tell_json(const struct blaming *b)
 
 static int blame(struct blaming *b)
 {
-    struct run_options options = subject_options(&b->subject);
+    struct run_options options = input_run_options(&b->subject);
     struct buf why;
     buf_init(&why, b->blame.mem);
     b->blame.seeds = b->seeds;
@@ -210,16 +210,16 @@ static int run(const struct command *command, int count, char **words)
     }
     struct mem_pool *pool = mem_pool_new(UINT64_C(1) << 32, -1);
     b.blame.mem = mem_pool_mem(pool);
-    if (subject_open(&b.subject, named > 0 ? words[0] : NULL, b.blame.mem) == 0) {
+    if (input_run_open(&b.subject, named > 0 ? words[0] : NULL, b.blame.mem) == 0) {
         code = blame(&b);
     }
-    subject_close(&b.subject);
+    input_run_close(&b.subject);
     mem_pool_free(pool);
     return code;
 }
 
 static const struct option options[] = {
-    SUBJECT_OPTIONS(struct blaming, subject),
+    INPUT_RUN_OPTIONS(struct blaming, subject),
     {.name = "--seeds",
      .value = "N",
      .max = SEEDS_MAX,

@@ -39,7 +39,7 @@ struct part {
 };
 
 struct side {
-    struct kept kept;
+    struct saved_run kept;
     /* the run was repeated, because the results file does not have its whole trace */
     bool replayed;
     char hash[17];
@@ -75,11 +75,11 @@ static int side_read(struct side *side, const char *db, const char *id,
                      const struct app_commands *apps, struct mem *mem)
 {
     side->mem = mem;
-    int err = kept_open(db, id, mem, &side->kept);
+    int err = saved_run_open(db, id, mem, &side->kept);
     if (err != 0) {
         return err;
     }
-    if (kept_is_real(&side->kept)) {
+    if (saved_run_is_real(&side->kept)) {
         cmd_say(stderr,
                 "quorate: %s was on real processes, whose events differ each time; `quorate run "
                 "--on A,B` compares outcomes\n",
@@ -106,11 +106,11 @@ static int side_read(struct side *side, const char *db, const char *id,
         side->lines = NULL;
         side->count = 0;
     }
-    err = kept_choose_platform(&side->kept, &(struct platforms){.apps = *apps}, mem);
+    err = saved_run_choose_platform(&side->kept, &(struct platforms){.apps = *apps}, mem);
     if (err != 0) {
         return err;
     }
-    struct run_options options = kept_options(&side->kept);
+    struct run_options options = saved_run_options(&side->kept);
     side->sink.line = on_line;
     options.sink = &side->sink;
     struct run *run = run_new(side->kept.s, &options);
@@ -313,7 +313,7 @@ static void tell_side(const struct side *side, const char *name)
             run->build, BUILD_ID);
     }
     if (strcmp(side->hash, run->trace_hash) != 0) {
-        kept_tell_libraries(&side->kept);
+        saved_run_tell_libraries(&side->kept);
     }
 }
 
@@ -352,8 +352,8 @@ static int run(const struct command *command, int count, char **words)
         side_read(&sides[1], d.db, words[1], &d.apps, mem_pool_mem(pool)) == 0) {
         code = tell_difference(&sides[0], &sides[1]);
     }
-    kept_close(&sides[0].kept);
-    kept_close(&sides[1].kept);
+    saved_run_close(&sides[0].kept);
+    saved_run_close(&sides[1].kept);
     mem_pool_free(pool);
     return code;
 }

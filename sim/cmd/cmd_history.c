@@ -131,7 +131,7 @@ static int check_folder(struct checking *c)
 static int check_own(struct checking *c, struct slice text)
 {
     struct history *h = history_new(c->r.mem);
-    struct box_limits limits = box_limits_default();
+    struct value_search_limits limits = value_search_limits_default();
     struct clients_verdict v;
     int ambiguous = history_read(h, text, &c->r.reason, &c->r.warnings);
     if (ambiguous < 0) {

@@ -47,7 +47,7 @@ static int tell_shards(const struct merge *m, struct resultdb *store, struct mem
         cmd_say(stderr, "quorate: %s: %s\n", m->into, resultdb_error(store));
         return EXIT_INVALID;
     }
-    int code = campaign_judge_shards(shards, count, &out);
+    int code = campaign_check_shards(shards, count, &out);
     cmd_show(m->json ? stderr : stdout, &out);
     if (code == EXIT_PASS && m->unrecorded) {
         return EXIT_UNDECIDED;

@@ -13,7 +13,7 @@
 #define REAL_RUNS 3 /* of the file on real processes, where each run has another timing */
 
 struct recording {
-    struct subject subject;
+    struct input_run subject;
     const char *out;
     bool json;
     struct mem *mem;
@@ -30,7 +30,7 @@ struct result {
 /* Runs the scenario. If `text` is not NULL, also writes the run to it as a scenario file. */
 static struct result play(struct recording *r, const struct scenario *s, struct buf *text)
 {
-    struct run_options options = subject_options(&r->subject);
+    struct run_options options = input_run_options(&r->subject);
     struct run *run = run_new(s, &options);
     run_go(run);
     struct run_summary sum = run_summary(run);
@@ -48,7 +48,7 @@ static struct result stored(const struct recording *r, struct buf *text)
 {
     const struct scenario *s = r->subject.s;
     buf_add_slice(text, s->text);
-    return (struct result){.verdict = kept_verdict(&r->subject.kept),
+    return (struct result){.verdict = saved_run_verdict(&r->subject.kept),
                            .fingerprint = s->from.fails != NULL ? s->from.fails : ""};
 }
 
@@ -125,7 +125,7 @@ static int record(struct recording *r)
     bool same = alike > 0;
     was.steps = again.steps;
     was.ops = r->subject.stored ? again.ops : was.ops;
-    if (r->out != NULL && subject_write(r->out, &text) != 0) {
+    if (r->out != NULL && input_run_write(r->out, &text) != 0) {
         return EXIT_INVALID;
     }
     if (r->out == NULL) {
@@ -150,16 +150,16 @@ static int run(const struct command *command, int count, char **words)
     }
     struct mem_pool *pool = mem_pool_new(UINT64_C(1) << 30, -1);
     r.mem = mem_pool_mem(pool);
-    if (subject_open(&r.subject, named > 0 ? words[0] : NULL, r.mem) == 0) {
+    if (input_run_open(&r.subject, named > 0 ? words[0] : NULL, r.mem) == 0) {
         code = record(&r);
     }
-    subject_close(&r.subject);
+    input_run_close(&r.subject);
     mem_pool_free(pool);
     return code;
 }
 
 static const struct option options[] = {
-    SUBJECT_OPTIONS(struct recording, subject),
+    INPUT_RUN_OPTIONS(struct recording, subject),
     {.name = "-o",
      .value = "FILE",
      .at = offsetof(struct recording, out),

@@ -9,7 +9,6 @@
 #include <signal.h>
 #include <stdio.h>
 
-#include "answers/stored.h"
 #include "base/duration.h"
 #include "base/fmt.h"
 #include "build.h"
@@ -17,6 +16,7 @@
 #include "journal/last_words.h"
 #include "line.h"
 #include "replay.h"
+#include "responses/stored.h"
 #include "runner/inspection.h"
 #include "runner/moments.h"
 
@@ -101,13 +101,13 @@ static int list_calls(const struct replay *r, const struct run_calls *calls)
                 calls->log->calls.count);
     }
     cmd_say(stdout, "%s", buf_cstr(&out));
-    return verdict_exit(kept_verdict(&r->kept));
+    return verdict_exit(saved_run_verdict(&r->kept));
 }
 
 /* Repeats the whole run, because a call before --until may be answered after it. */
 static int repeat_for_calls(const struct replay *r)
 {
-    struct run_options options = kept_options(&r->kept);
+    struct run_options options = saved_run_options(&r->kept);
     struct run *run = run_new(r->kept.s, &options);
     char hash[17];
     run_go(run);
@@ -147,7 +147,7 @@ static struct run_calls stored_calls(const struct replay *r)
 {
     struct run_calls calls = {.s = r->kept.s};
     struct slice text = resultdb_read_artifact(r->db, &r->kept.run, "journal", r->mem);
-    calls.log = answers_stored_calls(text, r->mem, &calls.zero_ns);
+    calls.log = responses_stored_calls(text, r->mem, &calls.zero_ns);
     if (calls.log == NULL) {
         cmd_say(stderr, "quorate: the calls of this run are %s\n",
                 text.len > 0 ? "corrupt, or written by a later version"
@@ -186,7 +186,7 @@ static enum verdict other_verdicts(const struct replay *r, enum verdict stored, 
         struct slice line = slice_cut(&lines, '\n');
         struct slice name = slice_cut(&line, ' ');
         const char *fingerprint = mem_strdup(r->mem, (const char *)line.ptr, line.len);
-        for (enum verdict v = VERDICT_PASS; v < VERDICT_COUNT && !answers_own(fingerprint); v++) {
+        for (enum verdict v = VERDICT_PASS; v < VERDICT_COUNT && !responses_own(fingerprint); v++) {
             if (slice_eq_str(name, verdict_name(v))) {
                 buf_printf(out, "         as stored: %s, %s\n", verdict_name(v), fingerprint);
                 worst = v > worst ? v : worst;
@@ -210,7 +210,7 @@ static bool had_broken(const struct replay *r, const struct rule *rule)
 }
 
 /* Prints a broken rule, with its details if the stored story does not have them. */
-static void add_broken(const struct replay *r, const struct answers_finding *f, struct buf *out)
+static void add_broken(const struct replay *r, const struct responses_finding *f, struct buf *out)
 {
     buf_printf(out, "         judged again: unsafe, %s\n", f->rule->id);
     if (!had_broken(r, f->rule)) {
@@ -221,27 +221,27 @@ static void add_broken(const struct replay *r, const struct answers_finding *f, 
 
 /* True if the stored run has blamed the machine for what these answers show: for anything after an
  * error of the machine, and for a late lease after a wait for a processor. */
-static bool is_excused(const struct replay *r, const struct answers_findings *now)
+static bool is_exempted(const struct replay *r, const struct responses_findings *now)
 {
     return had_broken(r, rule_at(RULE_MACHINE_WORKS)) ||
            (had_broken(r, rule_at(RULE_MACHINE_PROMPT)) && now->list.count == 1 &&
             now->list.items->rule->timing == TIMING_MATTERS);
 }
 
-/* Judges the stored answers of a run on real processes, and returns the verdict of the run. */
-static enum verdict judge_again(const struct replay *r, enum verdict stored, struct buf *out)
+/* Checks the stored answers of a run on real processes, and returns the verdict of the run. */
+static enum verdict check_again(const struct replay *r, enum verdict stored, struct buf *out)
 {
     struct slice text = resultdb_read_artifact(r->db, &r->kept.run, "journal", r->mem);
     const char *version = *r->kept.run.programs == '\0' ? r->kept.run.server : NULL;
-    struct answers_findings now;
+    struct responses_findings now;
     enum verdict verdict = VERDICT_PASS;
-    if (answers_judge_stored(text, version, r->mem, &now) != 0) {
+    if (answers_check_stored(text, version, r->mem, &now) != 0) {
         buf_printf(out, "         not judged again: its calls are %s\n",
                    text.len > 0 ? "corrupt, or written by a later version"
                                 : "not stored; see --keep-bytes");
         return stored;
     }
-    if (now.list.count > 0 && is_excused(r, &now)) {
+    if (now.list.count > 0 && is_exempted(r, &now)) {
         buf_printf(out, "         judged again: %s, which the machine can explain\n",
                    now.list.items->rule->id);
     } else if (now.list.count > 0) {
@@ -250,13 +250,13 @@ static enum verdict judge_again(const struct replay *r, enum verdict stored, str
             verdict = own > verdict ? own : verdict;
             add_broken(r, &now.list.items[i], out);
         }
-    } else if (now.verdict->skipped[ANSWERS_REVISIONS] != NULL) {
+    } else if (now.verdict->skipped[RESPONSES_REVISIONS] != NULL) {
         verdict = VERDICT_UNDECIDED;
         buf_printf(out, "         judged again: undecided, %s\n",
-                   now.verdict->skipped[ANSWERS_REVISIONS]);
+                   now.verdict->skipped[RESPONSES_REVISIONS]);
     } else {
         buf_printf(out, "         judged again: no contradiction in %zu answers\n",
-                   now.verdict->judged);
+                   now.verdict->checked);
     }
     enum verdict others = other_verdicts(r, stored, out);
     verdict = others > verdict ? others : verdict;
@@ -289,7 +289,7 @@ static int show_stored(const struct replay *r, struct line_printer *print)
 {
     const struct resultdb_run *run = &r->kept.run;
     struct buf out = {.mem = r->mem};
-    enum verdict verdict = kept_verdict(&r->kept);
+    enum verdict verdict = saved_run_verdict(&r->kept);
     if (r->state != NULL || r->files != NULL || r->break_event != 0 || r->exec != NULL ||
         r->debug != NULL) {
         cmd_say(stderr,
@@ -313,7 +313,7 @@ static int show_stored(const struct replay *r, struct line_printer *print)
         add_panics(r, &out);
     }
     buf_printf(&out, "replay:  the stored run on %s; no process was started\n", run->server);
-    verdict = judge_again(r, verdict, &out);
+    verdict = check_again(r, verdict, &out);
     cmd_show(stdout, &out);
     return verdict_exit(verdict);
 }
@@ -390,24 +390,24 @@ static int replay(struct replay *r)
                                  .timed = r->from_given,
                                  .from_ns = r->from_ns};
     buf_init(&scratch, r->mem);
-    if (r->platforms.on != NULL && (*r->kept.run.platform == '\0' || kept_is_real(&r->kept) ||
+    if (r->platforms.on != NULL && (*r->kept.run.platform == '\0' || saved_run_is_real(&r->kept) ||
                                     !slice_starts_with(slice_str(r->platforms.on), "sim:"))) {
         cmd_say(stderr,
                 "quorate: --on can only set the binary for a run on sim:etcd or sim:quorated; use "
                 "`quorate run` to try the scenario on another platform\n");
         return EXIT_INVALID;
     }
-    if (kept_is_real(&r->kept)) {
+    if (saved_run_is_real(&r->kept)) {
         return show_stored(r, &print);
     }
-    if (kept_choose_platform(&r->kept, &r->platforms, r->mem) != 0) {
+    if (saved_run_choose_platform(&r->kept, &r->platforms, r->mem) != 0) {
         return EXIT_INVALID;
     }
     if (r->calls) {
         return repeat_for_calls(r);
     }
     struct call_printer both = call_printer_of(&print, r->mem);
-    struct run_options options = kept_options(&r->kept);
+    struct run_options options = saved_run_options(&r->kept);
     options.stacks_of = r->state;
     options.files = r->files;
     options.record = true;
@@ -432,7 +432,7 @@ static int replay(struct replay *r)
                 (unsigned long long)print.seen);
     }
     bool is_whole = r->exec == NULL && run_summary(run).until_ns == r->kept.run.until_ns;
-    kept_compare_files(&r->kept, r->db, run, is_whole, r->mem);
+    saved_run_compare_files(&r->kept, r->db, run, is_whole, r->mem);
     int code = r->exec != NULL ? execute(r, run) : tell(r, run);
     run_free(run);
     return code;
@@ -486,10 +486,10 @@ static int run(const struct command *command, int count, char **words)
     r.trace = r.trace || r.only != NULL || r.kinds != NULL || r.from_given;
     struct mem_pool *pool = mem_pool_new(UINT64_C(1) << 32, -1);
     r.mem = mem_pool_mem(pool);
-    if (kept_open(r.db, named > 0 ? words[0] : NULL, r.mem, &r.kept) == 0) {
+    if (saved_run_open(r.db, named > 0 ? words[0] : NULL, r.mem, &r.kept) == 0) {
         code = replay(&r);
     }
-    kept_close(&r.kept);
+    saved_run_close(&r.kept);
     mem_pool_free(pool);
     return code;
 }

@@ -5,9 +5,9 @@
 #include "drawing.h"
 #include "issue_text.h"
 
-#include "answers/stored.h"
 #include "base/mem.h"
 #include "report/report.h"
+#include "responses/stored.h"
 
 struct reporting {
     const char *db;
@@ -20,7 +20,7 @@ struct reporting {
 
 static int load(struct report_file *file, int64_t run, struct report **report, struct buf *why)
 {
-    report_find_calls_with(file, answers_stored_contradiction);
+    report_find_calls_with(file, responses_stored_contradiction);
     return report_load(file, run, report, why);
 }
 

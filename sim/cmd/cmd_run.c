@@ -69,7 +69,7 @@ static void console_say(const char *text)
 
 static int console_save(const char *path, const struct buf *text)
 {
-    return subject_write(path, text);
+    return input_run_write(path, text);
 }
 
 static const struct run_console console = {STDIN_FILENO, BUILD_ID, console_say, console_save};
@@ -436,7 +436,7 @@ static int run_cases(struct running *c, struct scenario *first)
     uint32_t used = 0;
     size_t count = 0;
     for (const struct scenario *s = first; s != NULL; s = s->next) {
-        bool chosen = c->only == NULL || subject_is_case(s, c->only);
+        bool chosen = c->only == NULL || input_run_is_case(s, c->only);
         if (chosen && !platforms_accept(&c->platforms, s, c->mem)) {
             return EXIT_INVALID;
         }
@@ -448,7 +448,7 @@ static int run_cases(struct running *c, struct scenario *first)
                !c->trace && !c->json;
     c->several = count > 1 && c->only == NULL && !c->json && !c->trace;
     for (struct scenario *s = first; s != NULL; s = s->next) {
-        if (c->only != NULL && !subject_is_case(s, c->only)) {
+        if (c->only != NULL && !input_run_is_case(s, c->only)) {
             continue;
         }
         if (found && !c->json && !c->part.asked && !c->folds) {

@@ -20,7 +20,7 @@
 #define REAL_LIMIT_NS       (20 * MIN_NS)
 
 struct shrinker {
-    struct subject subject;
+    struct input_run subject;
     const char *out;
     uint64_t seeds;
     uint64_t jobs;
@@ -181,7 +181,7 @@ static void tell_json(const struct shrinker *s)
 
 static int shrink(struct shrinker *s)
 {
-    struct run_options options = subject_options(&s->subject);
+    struct run_options options = input_run_options(&s->subject);
     struct buf why;
     buf_init(&why, s->shrink.mem);
     s->shrink.seeds = s->seeds;
@@ -201,7 +201,7 @@ static int shrink(struct shrinker *s)
         cmd_say(stderr, "quorate: %s\n", buf_cstr(&why));
         return err == ERR_NOT_FOUND ? EXIT_UNDECIDED : EXIT_UNMET;
     }
-    if (s->out != NULL && subject_write(s->out, &s->shrink.text) != 0) {
+    if (s->out != NULL && input_run_write(s->out, &s->shrink.text) != 0) {
         return EXIT_INVALID;
     }
     if (s->json) {
@@ -225,16 +225,16 @@ static int run(const struct command *command, int count, char **words)
     }
     struct mem_pool *pool = mem_pool_new(UINT64_C(1) << 32, -1);
     s.shrink.mem = mem_pool_mem(pool);
-    if (subject_open(&s.subject, named > 0 ? words[0] : NULL, s.shrink.mem) == 0) {
+    if (input_run_open(&s.subject, named > 0 ? words[0] : NULL, s.shrink.mem) == 0) {
         code = shrink(&s);
     }
-    subject_close(&s.subject);
+    input_run_close(&s.subject);
     mem_pool_free(pool);
     return code;
 }
 
 static const struct option options[] = {
-    SUBJECT_OPTIONS(struct shrinker, subject),
+    INPUT_RUN_OPTIONS(struct shrinker, subject),
     {.name = "-o",
      .value = "FILE",
      .at = offsetof(struct shrinker, out),

@@ -14,7 +14,7 @@
 
 struct sweep {
     struct campaign_line line; /* must be the first field, see campaign_line.h */
-    struct subject subject;
+    struct input_run subject;
     struct campaign_meter meter;
     const char *member;
     const char *step;
@@ -65,7 +65,7 @@ static bool is_possible(const struct sweep *w)
 /* Sets the recording and the times. Returns an exit code. */
 static int record(struct sweep *w)
 {
-    const struct run_options options = subject_options(&w->subject);
+    const struct run_options options = input_run_options(&w->subject);
     size_t first = find_step(w->subject.s, w->step);
     size_t last = w->last_step != NULL ? find_step(w->subject.s, w->last_step) : first;
     int64_t unused_ns;
@@ -111,7 +111,7 @@ static struct buf with_crash(struct sweep *w, const char *nth)
 static uint64_t count_calls(struct sweep *w)
 {
     const struct buf text = with_crash(w, NEVER_NTH);
-    struct run_options options = subject_options(&w->subject);
+    struct run_options options = input_run_options(&w->subject);
     struct buf mistakes = {.mem = w->mem};
     struct scenario *s = NULL;
     size_t wrong = 0;
@@ -175,7 +175,7 @@ static int sweep(struct sweep *w)
     }
     struct buf text = with_crash(w, "\"${call}\"");
     buf_printf(&text, "vary: {call: 1..%llu}\n", calls);
-    return subject_write(w->out, &text) == 0 ? play(w) : EXIT_INVALID;
+    return input_run_write(w->out, &text) == 0 ? play(w) : EXIT_INVALID;
 }
 
 static int run(const struct command *command, int count, char **words)
@@ -187,9 +187,9 @@ static int run(const struct command *command, int count, char **words)
                       .mem = mem,
                       .recording = {.mem = mem}};
     int named = app_options_parse(command, &w, &w.subject.platforms.apps, count, words);
-    bool opened = named >= 0 && subject_open(&w.subject, named > 0 ? words[0] : NULL, mem) == 0;
+    bool opened = named >= 0 && input_run_open(&w.subject, named > 0 ? words[0] : NULL, mem) == 0;
     int code = opened ? sweep(&w) : EXIT_INVALID;
-    subject_close(&w.subject);
+    input_run_close(&w.subject);
     mem_pool_free(pool);
     return code;
 }
@@ -222,7 +222,7 @@ static const struct option options[] = {
      .time = true,
      .at = offsetof(struct sweep, down_ns),
      .text = "restart the member after this time (default: 100ms)"},
-    SUBJECT_OPTIONS(struct sweep, subject),
+    INPUT_RUN_OPTIONS(struct sweep, subject),
     {.name = "--jobs",
      .value = "N",
      .take = campaign_take_jobs,

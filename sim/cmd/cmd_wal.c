@@ -412,7 +412,7 @@ static struct place first_corrupt(const struct wal_dir *dir, const struct wal_re
 }
 
 /* Reports corrupt records. Returns EXIT_UNSAFE if there are any. */
-static int judge_records(const struct wal_dir *dir, struct wal_out *out, const struct wal_replay *r,
+static int check_records(const struct wal_dir *dir, struct wal_out *out, const struct wal_replay *r,
                          const struct buf *bytes, index_t newest)
 {
     index_t last = wal_replay_last(r);
@@ -440,7 +440,7 @@ static int judge_records(const struct wal_dir *dir, struct wal_out *out, const s
     return EXIT_UNSAFE;
 }
 
-static int judge(const struct wal_dir *dir, struct wal_out *out, const struct wal_replay *r,
+static int check(const struct wal_dir *dir, struct wal_out *out, const struct wal_replay *r,
                  const struct buf *bytes, index_t newest)
 {
     char text[200];
@@ -449,7 +449,7 @@ static int judge(const struct wal_dir *dir, struct wal_out *out, const struct wa
             (unsigned long long)r->torn);
         say(out, dir->segments[dir->segment_count - 1].name, "torn", r->tail.offset, text);
     }
-    int code = judge_records(dir, out, r, bytes, newest);
+    int code = check_records(dir, out, r, bytes, newest);
     if (r->snapshot_index > 0 && newest == 0) {
         fmt(text, sizeof(text), "the log begins after entry %llu, and there is no snapshot of it",
             (unsigned long long)r->snapshot_index);
@@ -524,7 +524,7 @@ static int verify(struct wal_dir *dir, struct wal_out *out)
     code = replay(dir, out, &r, bytes);
     if (code == EXIT_PASS) {
         code = check_snapshots(dir, out, &r, &newest);
-        int rv = code == EXIT_INVALID ? code : judge(dir, out, &r, bytes, newest);
+        int rv = code == EXIT_INVALID ? code : check(dir, out, &r, bytes, newest);
         code = rv > code ? rv : code;
     }
     if (code == EXIT_PASS) {

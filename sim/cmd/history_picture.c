@@ -94,5 +94,5 @@ int history_picture_write(const struct recorded *r, struct contradiction *calls,
     calls->among = r->requests;
     contradiction_write(calls, first_ns < 0 || first_ns > YEAR_NS ? first_ns : 0, &lines);
     report_calls_svg(buf_slice(&lines), source, r->of_jepsen, &svg);
-    return subject_write(path, &svg);
+    return input_run_write(path, &svg);
 }

@@ -13,7 +13,7 @@
 
 struct issue {
     const char *db;
-    struct kept kept;
+    struct saved_run kept;
     struct mem *mem;
     struct buf out;
 };
@@ -57,7 +57,7 @@ static void add_failure(struct issue *it, struct run *run)
 /* Returns false after a message if the run does not fail as it was stored. */
 static bool add_repetition(struct issue *it)
 {
-    struct run_options options = kept_options(&it->kept);
+    struct run_options options = saved_run_options(&it->kept);
     options.record = true;
     struct run *run = run_new(it->kept.s, &options);
     run_go(run);
@@ -152,7 +152,7 @@ static void add_recipe(struct issue *it)
     add_option(&command, "--env", run->env);
     buf_printf(&it->out, "\n### Versions\n\n* %s, %s\n",
                *run->server != '\0' ? run->server : "Quorate's own server",
-               kept_is_real(&it->kept) ? "on real processes" : "unmodified, in the simulator");
+               saved_run_is_real(&it->kept) ? "on real processes" : "unmodified, in the simulator");
     for (struct slice rest = slice_str(run->program_files); rest.len > 0;) {
         struct slice line = slice_cut(&rest, '\n');
         struct slice name = slice_cut(&line, '=');
@@ -166,7 +166,7 @@ static void add_recipe(struct issue *it)
                run->build);
     add_block(&it->out, "yaml", run->text);
     add_block(&it->out, "sh", buf_slice(&command));
-    if (!kept_is_real(&it->kept)) {
+    if (!saved_run_is_real(&it->kept)) {
         buf_printf(&it->out,
                    "\n"
                    "With the same builds this reproduces the run exactly (trace hash %s). With "
@@ -177,16 +177,16 @@ static void add_recipe(struct issue *it)
 
 static bool add_all(struct issue *it, struct platforms *platforms)
 {
-    if (verdict_exit(kept_verdict(&it->kept)) == EXIT_PASS) {
+    if (verdict_exit(saved_run_verdict(&it->kept)) == EXIT_PASS) {
         cmd_say(stderr, "quorate: %s did not fail, so there is no issue to write\n",
                 it->kept.run.id);
         return false;
     }
     buf_add_str(&it->out, "### What happened\n");
-    if (kept_is_real(&it->kept)) {
+    if (saved_run_is_real(&it->kept)) {
         add_block(&it->out, "text",
                   resultdb_read_artifact(it->db, &it->kept.run, "story", it->mem));
-    } else if (kept_choose_platform(&it->kept, platforms, it->mem) != 0 ||
+    } else if (saved_run_choose_platform(&it->kept, platforms, it->mem) != 0 ||
                !platforms_accept(platforms, it->kept.s, it->mem) || !add_repetition(it)) {
         return false;
     }
@@ -198,7 +198,7 @@ static bool add_all(struct issue *it, struct platforms *platforms)
 int issue_text_print(const char *db, const char *id, struct platforms *platforms, struct mem *mem)
 {
     struct issue it = {.db = db, .mem = mem, .out = {.mem = mem}};
-    bool written = kept_open(db, id, mem, &it.kept) == 0 && add_all(&it, platforms);
+    bool written = saved_run_open(db, id, mem, &it.kept) == 0 && add_all(&it, platforms);
     if (written) {
         cmd_show(stdout, &it.out);
     }
@@ -206,6 +206,6 @@ int issue_text_print(const char *db, const char *id, struct platforms *platforms
         cmd_warn("this scenario has random faults; minimize it with `quorate shrink` before you "
                  "report it");
     }
-    kept_close(&it.kept);
+    saved_run_close(&it.kept);
     return written ? EXIT_PASS : EXIT_INVALID;
 }

@@ -7,7 +7,7 @@
 #include "build.h"
 #include "cmd.h"
 
-int kept_open(const char *path, const char *id, struct mem *mem, struct kept *kept)
+int saved_run_open(const char *path, const char *id, struct mem *mem, struct saved_run *kept)
 {
     struct buf why;
     struct buf mistakes;
@@ -58,20 +58,20 @@ int kept_open(const char *path, const char *id, struct mem *mem, struct kept *ke
     return err;
 }
 
-bool kept_is_real(const struct kept *kept)
+bool saved_run_is_real(const struct saved_run *kept)
 {
     return *kept->run.platform != '\0' && !target_names_simulator(kept->run.platform);
 }
 
 /* platforms_open has allocated the server for this run, so it may be changed. */
-static void match_server(const struct kept *kept, const struct target *server, const char *version,
-                         const char *checksums, struct buf *changed)
+static void match_server(const struct saved_run *kept, const struct target *server,
+                         const char *version, const char *checksums, struct buf *changed)
 {
     target_hide_new_tools((struct target *)(uintptr_t)server, kept->s, checksums, changed->mem);
     target_changed_files(server, kept->s, version, checksums, changed);
 }
 
-static void add_changed_files(const struct kept *kept, struct mem *mem, struct buf *out)
+static void add_changed_files(const struct saved_run *kept, struct mem *mem, struct buf *out)
 {
     match_server(kept, kept->target, kept->run.server, kept->run.checksums, out);
     for (struct slice rest = slice_str(kept->run.program_files); rest.len > 0;) {
@@ -88,12 +88,12 @@ static void add_changed_files(const struct kept *kept, struct mem *mem, struct b
     }
 }
 
-int kept_choose_platform(struct kept *kept, struct platforms *platforms, struct mem *mem)
+int saved_run_choose_platform(struct saved_run *kept, struct platforms *platforms, struct mem *mem)
 {
     struct resultdb_run *run = &kept->run;
     struct buf changed = {.mem = mem};
     /* A results file never chooses a program that is to run outside of the simulator. */
-    if (platforms->on == NULL && kept_is_real(kept) && strchr(run->platform, '=') != NULL) {
+    if (platforms->on == NULL && saved_run_is_real(kept) && strchr(run->platform, '=') != NULL) {
         cmd_say(stderr, "quorate: the run was on %s; specify the binary: --on %s\n", run->server,
                 run->platform);
         return ERR_USAGE;
@@ -136,7 +136,7 @@ int kept_choose_platform(struct kept *kept, struct platforms *platforms, struct 
         cmd_say(stderr, "the run had --program %s; pass that option with the current paths\n",
                 run->programs);
     }
-    if (err != 0 && own && !kept_is_real(kept)) {
+    if (err != 0 && own && !saved_run_is_real(kept)) {
         cmd_say(stderr, "the run was on simulated %s; specify that binary: --on %.*s=PATH\n",
                 run->server, (int)strcspn(run->platform, "="), run->platform);
     }
@@ -149,13 +149,13 @@ int kept_choose_platform(struct kept *kept, struct platforms *platforms, struct 
     return err;
 }
 
-void kept_close(struct kept *kept)
+void saved_run_close(struct saved_run *kept)
 {
     scenario_free(kept->s);
     kept->s = NULL;
 }
 
-void kept_tell_libraries(const struct kept *kept)
+void saved_run_tell_libraries(const struct saved_run *kept)
 {
     if (kept->has_other_files) {
         cmd_say(stdout, "these files differ from those of the recorded run:\n%s\n",
@@ -167,7 +167,7 @@ void kept_tell_libraries(const struct kept *kept)
     }
 }
 
-struct run_options kept_options(const struct kept *kept)
+struct run_options saved_run_options(const struct saved_run *kept)
 {
     struct run_options options = run_options_default(kept->run.seed);
     options.target = kept->target;
@@ -181,7 +181,7 @@ struct run_options kept_options(const struct kept *kept)
     return options;
 }
 
-enum verdict kept_verdict(const struct kept *kept)
+enum verdict saved_run_verdict(const struct saved_run *kept)
 {
     enum verdict verdict = VERDICT_PASS;
     while (verdict < VERDICT_ABORTED && strcmp(verdict_name(verdict), kept->run.verdict) != 0) {

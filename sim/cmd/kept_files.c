@@ -70,8 +70,8 @@ static void add_differing(struct slice list, struct slice other, bool lacking, c
     }
 }
 
-void kept_compare_files(struct kept *kept, const char *db, const struct run *run, bool is_whole,
-                        struct mem *mem)
+void saved_run_compare_files(struct saved_run *kept, const char *db, const struct run *run,
+                             bool is_whole, struct mem *mem)
 {
     struct buf now = {.mem = mem};
     struct buf changed = {.mem = mem};

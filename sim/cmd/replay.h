@@ -24,7 +24,7 @@ struct replay {
     const char *gdb_script;
     uint64_t break_event;
     struct mem *mem;
-    struct kept kept;
+    struct saved_run kept;
     struct platforms platforms;
 };
 

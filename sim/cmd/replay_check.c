@@ -36,7 +36,7 @@ static bool has_same_event_count(const struct replay *r, uint64_t events)
 void replay_compare_beginning(const struct replay *r, const struct run *run)
 {
     if (r->kept.target != NULL || r->kept.has_other_files) {
-        kept_tell_libraries(&r->kept);
+        saved_run_tell_libraries(&r->kept);
     }
     if (!has_same_event_count(r, run_journal(run)->engine->event)) {
         cmd_warn("this is NOT the recorded run: it differs from the stored trace before --until");
@@ -57,7 +57,7 @@ static int explain_difference(const struct replay *r, const struct run_summary *
             r->kept.changed_folders);
     }
     if (r->kept.run.changed_libraries != NULL) {
-        kept_tell_libraries(&r->kept);
+        saved_run_tell_libraries(&r->kept);
         return verdict_exit(sum->verdict);
     }
     struct buf apps = {.mem = r->mem};
@@ -80,7 +80,7 @@ static int explain_difference(const struct replay *r, const struct run_summary *
 
 static void advise_campaign(const struct replay *r)
 {
-    const struct kept *kept = &r->kept;
+    const struct saved_run *kept = &r->kept;
     struct buf command = {.mem = r->mem};
     uint64_t seeds = SEEDS_FACTOR * MIN(kept->run.seed, SEEDS_MOST / SEEDS_FACTOR);
     buf_add_str(&command, "quorate campaign ");

@@ -9,7 +9,7 @@
 #include "scenario/name.h"
 
 /* A seed does not repeat a run on real processes, so its recording takes the scenario's place. */
-static int take_recording(struct subject *subject, struct mem *mem)
+static int take_recording(struct input_run *subject, struct mem *mem)
 {
     const struct resultdb_run *run = &subject->kept.run;
     struct slice text = resultdb_read_artifact(subject->db, run, "recording", mem);
@@ -22,29 +22,29 @@ static int take_recording(struct subject *subject, struct mem *mem)
     return err;
 }
 
-static int open_kept(struct subject *subject, const char *id, struct mem *mem)
+static int open_kept(struct input_run *subject, const char *id, struct mem *mem)
 {
     if (subject->seed_text != NULL || subject->case_name != NULL) {
         cmd_say(stderr, "quorate: the run in --db has its own seed and case\n");
         return ERR_USAGE;
     }
-    int err = kept_open(subject->db, id, mem, &subject->kept);
+    int err = saved_run_open(subject->db, id, mem, &subject->kept);
     subject->s = subject->kept.s;
     subject->seed = err == 0 ? subject->kept.run.seed : 0;
-    return err == 0 && kept_is_real(&subject->kept) ? take_recording(subject, mem) : err;
+    return err == 0 && saved_run_is_real(&subject->kept) ? take_recording(subject, mem) : err;
 }
 
-bool subject_is_case(const struct scenario *s, const char *name)
+bool input_run_is_case(const struct scenario *s, const char *name)
 {
     return strcmp(s->name, name) == 0 ||
            (s->case_name != NULL && scenario_case_has_name(s->case_name, name));
 }
 
-static int choose_case(struct subject *subject)
+static int choose_case(struct input_run *subject)
 {
     struct scenario *found = subject->s;
     const char *name = subject->case_name;
-    while (found != NULL && name != NULL && !subject_is_case(found, name)) {
+    while (found != NULL && name != NULL && !input_run_is_case(found, name)) {
         found = found->next;
     }
     if (found == NULL) {
@@ -58,7 +58,7 @@ static int choose_case(struct subject *subject)
     return 0;
 }
 
-static int open_file(struct subject *subject, const char *word, struct mem *mem)
+static int open_file(struct input_run *subject, const char *word, struct mem *mem)
 {
     struct buf path;
     struct buf text;
@@ -84,7 +84,7 @@ static int open_file(struct subject *subject, const char *word, struct mem *mem)
     return choose_case(subject);
 }
 
-static int open_scenario(struct subject *subject, const char *word, struct mem *mem)
+static int open_scenario(struct input_run *subject, const char *word, struct mem *mem)
 {
     if (subject->db != NULL) {
         return open_kept(subject, word, mem);
@@ -102,15 +102,16 @@ static int open_scenario(struct subject *subject, const char *word, struct mem *
     return err;
 }
 
-int subject_open(struct subject *subject, const char *word, struct mem *mem)
+int input_run_open(struct input_run *subject, const char *word, struct mem *mem)
 {
     int err = open_scenario(subject, word, mem);
     if (err == 0) {
-        err = subject->db != NULL ? kept_choose_platform(&subject->kept, &subject->platforms, mem)
-                                  : platforms_open(&subject->platforms, 1, mem);
+        err = subject->db != NULL
+                  ? saved_run_choose_platform(&subject->kept, &subject->platforms, mem)
+                  : platforms_open(&subject->platforms, 1, mem);
     }
     if (err == 0 && subject->db != NULL && subject->kept.target != NULL && !subject->stored) {
-        kept_tell_libraries(&subject->kept);
+        saved_run_tell_libraries(&subject->kept);
     }
     if (err == 0) {
         app_options_warn(&subject->platforms.apps,
@@ -119,22 +120,22 @@ int subject_open(struct subject *subject, const char *word, struct mem *mem)
     return err == 0 && !platforms_accept(&subject->platforms, subject->s, mem) ? ERR_USAGE : err;
 }
 
-struct run_options subject_options(const struct subject *subject)
+struct run_options input_run_options(const struct input_run *subject)
 {
-    struct run_options options =
-        subject->db != NULL ? kept_options(&subject->kept) : run_options_default(subject->seed);
+    struct run_options options = subject->db != NULL ? saved_run_options(&subject->kept)
+                                                     : run_options_default(subject->seed);
     options.target = subject->platforms.targets[0];
     options.apps = subject->platforms.apps;
     return options;
 }
 
-void subject_close(struct subject *subject)
+void input_run_close(struct input_run *subject)
 {
     scenario_free(subject->s);
     subject->s = NULL;
 }
 
-int subject_write(const char *path, const struct buf *text)
+int input_run_write(const char *path, const struct buf *text)
 {
     FILE *file = fopen(path, "wb");
     bool good = file != NULL && fwrite(text->ptr, 1, text->len, file) == text->len;

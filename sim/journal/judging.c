@@ -1,4 +1,4 @@
-/* Records how the cases of rules have ended, and decides which rules a run can judge. */
+/* Records how the cases of rules have ended, and decides which rules a run can check. */
 #include "journal/judging.h"
 
 #include "base/assert.h"
@@ -67,55 +67,55 @@ void rules_end(struct journal *journal)
     }
     for (enum need need = 0; need < NEED_COUNT && !journal_can(journal, RUNS_PROGRAM); need++) {
         struct buf text = {.mem = journal->mem};
-        if (rules_write_unjudged(&journal->tally, need, &text)) {
+        if (rules_write_unchecked(&journal->tally, need, &text)) {
             *PUSH(journal, journal->caveats) = (struct caveat){
-                CAVEAT_NOT_JUDGED, journal_text(journal, "not judged: %s", buf_cstr(&text)), 1};
+                CAVEAT_NOT_CHECKED, journal_text(journal, "not judged: %s", buf_cstr(&text)), 1};
         }
         buf_fini(&text);
     }
 }
 
-static void add_caveat(struct journal *journal, enum excuse_name excuse, const char *text,
+static void add_caveat(struct journal *journal, enum exemption_name exemption, const char *text,
                        size_t count)
 {
-    if (!excuse_at(excuse)->has_caveat) {
+    if (!exemption_at(exemption)->has_caveat) {
         return;
     }
-    enum caveat_kind kind = excuse_at(excuse)->caveat;
+    enum caveat_kind kind = exemption_at(exemption)->caveat;
     journal_add_caveat(journal, kind, text != NULL ? text : caveat_words(kind), count);
 }
 
-void rule_excused_as(struct journal *journal, enum rule_name rule, enum excuse_name excuse,
-                     const char *text, size_t count)
+void rule_exempted_as(struct journal *journal, enum rule_name rule, enum exemption_name exemption,
+                      const char *text, size_t count)
 {
-    tally_excused(&journal->tally, rule, excuse, count);
-    add_caveat(journal, excuse, text, count);
+    tally_exempted(&journal->tally, rule, exemption, count);
+    add_caveat(journal, exemption, text, count);
 }
 
 void rules_add(struct journal *journal, const struct rule_tally *tally, const char *const *texts)
 {
     for (size_t i = 0; i < RULE_COUNT; i++) {
         journal->tally.rules[i].held += tally->rules[i].held;
-        journal->tally.rules[i].excused += tally->rules[i].excused;
+        journal->tally.rules[i].exempted += tally->rules[i].exempted;
         journal->tally.rules[i].lacks |= tally->rules[i].lacks;
     }
-    for (enum excuse_name i = EXCUSE_NONE + 1; i < EXCUSE_COUNT; i++) {
-        journal->tally.excuses[i] += tally->excuses[i];
-        if (tally->excuses[i] > 0) {
-            add_caveat(journal, i, texts[i], tally->excuses[i]);
+    for (enum exemption_name i = EXEMPTION_NONE + 1; i < EXEMPTION_COUNT; i++) {
+        journal->tally.exemptions[i] += tally->exemptions[i];
+        if (tally->exemptions[i] > 0) {
+            add_caveat(journal, i, texts[i], tally->exemptions[i]);
         }
     }
 }
 
-void rule_excused(struct journal *journal, enum rule_name rule, enum excuse_name excuse)
+void rule_exempted(struct journal *journal, enum rule_name rule, enum exemption_name exemption)
 {
-    rule_excused_as(journal, rule, excuse, NULL, 1);
+    rule_exempted_as(journal, rule, exemption, NULL, 1);
 }
 
-static const char *part_of(struct journal *journal, struct slice of_row, const char *of_judge)
+static const char *part_of(struct journal *journal, struct slice of_row, const char *of_checker)
 {
-    ASSERT(of_row.len == 0 || of_judge == NULL);
-    return of_judge != NULL ? of_judge : journal_copy(journal, of_row);
+    ASSERT(of_row.len == 0 || of_checker == NULL);
+    return of_checker != NULL ? of_checker : journal_copy(journal, of_row);
 }
 
 static void write_text(struct journal *journal, struct failure *failure,

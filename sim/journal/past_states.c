@@ -1,4 +1,4 @@
-/* The states that members had earlier in a recorded run. Judges find some failures only at its end,
+/* The states that members had earlier in a recorded run. Checks find some failures only at its end,
  * and their page has to show the moment at which they happened. */
 #include "journal/journal.h"
 

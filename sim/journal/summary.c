@@ -91,7 +91,7 @@ struct run_summary journal_summary(const struct journal *journal)
                               .until_ns = journal->options.until_ns,
                               .tally = journal->tally};
     if (journal->settle.done) {
-        sum.settle = journal->settle.healed != 0 ? RUN_SETTLE_PROGRESS : RUN_SETTLE_EXCUSED;
+        sum.settle = journal->settle.healed != 0 ? RUN_SETTLE_PROGRESS : RUN_SETTLE_EXEMPTED;
     }
     for (size_t i = 0; i < journal->s->step_count && i < 64 && !journal->s->steps[i].drawn; i++) {
         bool fired =

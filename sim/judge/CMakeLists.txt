@@ -1,1 +1,1 @@
-quorate_module(judge DEPS answers expect service LIBS stores bolt mvcc)
+quorate_module(checkers DEPS responses expect service LIBS stores bolt mvcc)

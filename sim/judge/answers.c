@@ -1,11 +1,11 @@
-/* Gives the calls of a run to the judge of answers, with what is known of members and flags. */
-#include "answers/answers.h"
-#include "answers/fewest.h"
-#include "answers/known.h"
-#include "answers/stored.h"
+/* Gives the calls of a run to the checker of answers, with what is known of members and flags. */
 #include "base/duration.h"
 #include "base/macros.h"
 #include "impl.h"
+#include "responses/fewest.h"
+#include "responses/known.h"
+#include "responses/responses.h"
+#include "responses/stored.h"
 
 #define ROUNDS_MAX 16 /* how often a history is checked again after a known bug */
 #define PROOFS_MAX 3  /* of a run's failures; the search for each takes up to seconds */
@@ -25,38 +25,38 @@ static int64_t leases_early_ns(const void *data, int64_t from_ns, int64_t to_ns)
     return most;
 }
 
-static bool lease_is_late(const void *data, struct answers_lease lease)
+static bool lease_is_late(const void *data, struct responses_lease lease)
 {
     const struct idle_lease idle = {lease.touched_ns, lease.ttl_ns, lease.queue_ns};
     return facts_lease_is_late(data, &idle, lease.seen_ns);
 }
 
-static bool lease_is_overdue(const void *data, struct answers_lease lease)
+static bool lease_is_overdue(const void *data, struct responses_lease lease)
 {
     const struct idle_lease idle = {lease.touched_ns, lease.ttl_ns, lease.queue_ns};
     return facts_lease_is_overdue(data, &idle, lease.seen_ns);
 }
 
-static void read_calms(const struct facts *known, struct answers_facts *facts)
+static void read_calms(const struct facts *known, struct responses_facts *facts)
 {
     struct journal *journal = known->journal;
     const struct periods calm = facts_calm(known);
-    struct answers_calm *calms = mem_zalloc(journal->mem, calm.count + 1, sizeof(*calms));
+    struct responses_calm *calms = mem_zalloc(journal->mem, calm.count + 1, sizeof(*calms));
     struct period settled;
     for (size_t i = 0; i < calm.count; i++) {
-        calms[i] = (struct answers_calm){calm.items[i].from_ns, calm.items[i].to_ns, true};
+        calms[i] = (struct responses_calm){calm.items[i].from_ns, calm.items[i].to_ns, true};
     }
     facts->calms = calms;
     facts->calm_count = calm.count;
     if (facts_settled(known, &settled)) {
         /* Members that the settle phase has not healed may still have faults. */
-        calms[facts->calm_count++] = (struct answers_calm){settled.from_ns, settled.to_ns, false};
+        calms[facts->calm_count++] = (struct responses_calm){settled.from_ns, settled.to_ns, false};
     }
 }
 
 /* Sets what automatic compaction keeps at least. A member notes the revision ten times in a
  * retention, so the one at which it compacts may be a little younger. */
-static void read_retention(const struct facts *known, struct answers_facts *facts)
+static void read_retention(const struct facts *known, struct responses_facts *facts)
 {
     const struct journal *journal = known->journal;
     int64_t revisions = INT64_MAX;
@@ -178,31 +178,32 @@ static size_t fragment_bytes(const struct journal *journal)
     return bytes <= UINT32_MAX ? (size_t)bytes + (size_t)512 * 1024 : 0;
 }
 
-static const struct answers_epoch *epochs_of(struct journal *journal)
+static const struct responses_epoch *epochs_of(struct journal *journal)
 {
-    struct answers_epoch *epochs = mem_zalloc(journal->mem, journal->epochs.count, sizeof(*epochs));
+    struct responses_epoch *epochs =
+        mem_zalloc(journal->mem, journal->epochs.count, sizeof(*epochs));
     for (size_t i = 1; i < journal->epochs.count; i++) {
         const struct epoch *epoch = &journal->epochs.items[i];
         revision_t kept = epoch->first_in_doubt ? 0 : epoch_shared(journal, i);
         /* An epoch without any entry of its parent begins with the empty state. */
         bool empty = epoch->kept == 0 && !epoch->polled;
-        epochs[i] = (struct answers_epoch){.parent = empty ? 0 : epoch->parent,
-                                           .kept = empty || kept > 0 ? kept : -1,
-                                           .began_ns = epoch->time_ns,
-                                           .bump = epoch->bump,
-                                           .of_etcd = epoch->of_etcd};
+        epochs[i] = (struct responses_epoch){.parent = empty ? 0 : epoch->parent,
+                                             .kept = empty || kept > 0 ? kept : -1,
+                                             .began_ns = epoch->time_ns,
+                                             .bump = epoch->bump,
+                                             .of_etcd = epoch->of_etcd};
     }
     return epochs;
 }
 
-static const struct answers_start *starts_of(struct journal *journal)
+static const struct responses_start *starts_of(struct journal *journal)
 {
-    struct answers_start *starts =
+    struct responses_start *starts =
         mem_zalloc(journal->mem, journal->boots.count + 1, sizeof(*starts));
     for (size_t i = 0; i < journal->boots.count; i++) {
         const struct boot_seen *boot = &journal->boots.items[i];
         starts[i] =
-            (struct answers_start){boot->member, boot->name, boot->time_ns + journal->zero_ns};
+            (struct responses_start){boot->member, boot->name, boot->time_ns + journal->zero_ns};
     }
     return starts;
 }
@@ -254,7 +255,7 @@ static const struct call *call_at(const struct journal *journal, uint32_t index)
     return index != CALL_NONE ? &journal->calls.calls.items[index] : NULL;
 }
 
-static struct failure *add_finding(struct journal *journal, const struct answers_finding *f,
+static struct failure *add_finding(struct journal *journal, const struct responses_finding *f,
                                    bool with_proof)
 {
     struct breach breach = {.text = journal_copy(journal, slice_str(f->text)),
@@ -270,7 +271,7 @@ static struct failure *add_finding(struct journal *journal, const struct answers
     }
     if (with_proof && breach.call != NULL) {
         struct contradiction *proof = mem_alloc(journal->mem, sizeof(*proof));
-        answers_fewest(f, journal->mem, proof);
+        responses_fewest(f, journal->mem, proof);
         failure->calls.proof = proof;
         date_by_wrong_answer(journal, failure);
     }
@@ -302,7 +303,7 @@ static bool has_deadlines(const struct facts *known)
 }
 
 /* Returns the call of the failure whose response the history can do without; CALL_NONE: none. */
-static uint32_t dispensable_call(const struct journal *journal, const struct answers_finding *f)
+static uint32_t dispensable_call(const struct journal *journal, const struct responses_finding *f)
 {
     const uint32_t calls[] = {f->call, f->witness};
     for (size_t i = 0; i < COUNT(calls) && calls[i] != CALL_NONE; i++) {
@@ -319,7 +320,7 @@ static uint32_t dispensable_call(const struct journal *journal, const struct ans
 
 /* Reports the findings. If etcd_signs.def explains one, reports only that, and returns the call to
  * leave out; otherwise CALL_NONE. */
-static uint32_t add_findings(struct journal *journal, const struct answers_findings *found,
+static uint32_t add_findings(struct journal *journal, const struct responses_findings *found,
                              bool may_repeat)
 {
     bool is_shown = journal->record != NULL || !journal_can(journal, HAS_VIRTUAL_TIME);
@@ -340,26 +341,26 @@ static uint32_t add_findings(struct journal *journal, const struct answers_findi
 
 /* A check ends at its first wrong response. If that is a known bug, the history is checked again
  * without it. */
-static void explain(struct journal *journal, const struct answers_facts *facts,
-                    struct answers_findings *found)
+static void explain(struct journal *journal, const struct responses_facts *facts,
+                    struct responses_findings *found)
 {
     const struct call_log *log = &journal->calls;
-    const struct answers_verdict *first = NULL;
+    const struct responses_verdict *first = NULL;
     for (size_t round = 1;; round++) {
-        answers_explain(log, facts, journal->mem, found);
+        responses_explain(log, facts, journal->mem, found);
         found->first = first = first != NULL ? first : found->first;
         uint32_t call = add_findings(journal, found, facts->etcd && round < ROUNDS_MAX);
         if (call == CALL_NONE) {
             return;
         }
-        log = answers_without_response(log, call, journal->mem);
+        log = responses_without_response(log, call, journal->mem);
     }
 }
 
-static void check(const struct facts *known, struct answers_findings *found)
+static void check(const struct facts *known, struct responses_findings *found)
 {
     struct journal *journal = known->journal;
-    struct answers_facts facts = {
+    struct responses_facts facts = {
         .token_ttl_ns = token_ttl_ns(known),
         .notify_ns = notify_ns(journal),
         .delay_ns = known->limits.write_ns,
@@ -397,23 +398,23 @@ static void check(const struct facts *known, struct answers_findings *found)
     read_retention(known, &facts);
     if (!journal_can(journal, HAS_VIRTUAL_TIME) && journal->epochs.count == 1) {
         struct buf text = {.mem = journal->mem};
-        answers_store(&journal->calls, &facts, &text);
+        responses_store(&journal->calls, &facts, &text);
         journal->stored.calls = buf_slice(&text);
     }
     explain(journal, &facts, found);
 }
 
-static const char *summary(const struct journal *journal, const struct answers_verdict *verdict)
+static const char *summary(const struct journal *journal, const struct responses_verdict *verdict)
 {
     if (verdict->rule != NULL) {
         return slice_eq_str(rule_parts(verdict->rule).group, "linearizability")
                    ? "NOT linearizable"
                    : "clients got impossible answers";
     }
-    if (verdict->judged == 0) {
+    if (verdict->checked == 0) {
         return "none to judge: `probe` and `load` make requests";
     }
-    if (verdict->skipped[ANSWERS_REVISIONS] != NULL) {
+    if (verdict->skipped[RESPONSES_REVISIONS] != NULL) {
         return "linearizability not decided";
     }
     bool lost = false;
@@ -424,28 +425,28 @@ static const char *summary(const struct journal *journal, const struct answers_v
         lost = lost || (journal->epochs.items[i].served && epoch_lost(journal, i) > 0);
     }
     return lost ? "each cluster epoch is linearizable in itself; writes were lost between them"
-           : verdict->skipped[ANSWERS_VALUES] != NULL
+           : verdict->skipped[RESPONSES_VALUES] != NULL
                ? "linearizable, by revisions"
                : "linearizable; two methods agree: by revisions, and by values alone";
 }
 
-static void add_counts(struct journal *journal, const struct answers_verdict *verdict)
+static void add_counts(struct journal *journal, const struct responses_verdict *verdict)
 {
-    const char *texts[EXCUSE_COUNT] = {NULL};
-    for (enum answers_check i = 0; i < ANSWERS_CHECKS; i++) {
-        const struct excuse *excuse = answers_skipped_excuse(i);
+    const char *texts[EXEMPTION_COUNT] = {NULL};
+    for (enum responses_check i = 0; i < RESPONSES_CHECKS; i++) {
+        const struct exemption *exemption = answers_skipped_exemption(i);
         if (verdict->skipped[i] != NULL) {
-            texts[excuse_number(excuse)] =
-                journal_text(journal, "%s: %s", caveat_words(excuse->caveat), verdict->skipped[i]);
+            texts[exemption_number(exemption)] = journal_text(
+                journal, "%s: %s", caveat_words(exemption->caveat), verdict->skipped[i]);
         }
     }
     rules_add(journal, &verdict->tally, texts);
 }
 
-void judge_histories(const struct facts *known)
+void check_histories(const struct facts *known)
 {
     struct journal *journal = known->journal;
-    struct answers_findings found;
+    struct responses_findings found;
     if (journal->member_count == 0) {
         journal->histories = "none";
         return;
@@ -453,10 +454,10 @@ void judge_histories(const struct facts *known)
     check(known, &found);
     journal->histories = summary(journal, found.first);
     add_counts(journal, found.verdict);
-    journal->undecided = found.verdict->skipped[ANSWERS_REVISIONS];
+    journal->undecided = found.verdict->skipped[RESPONSES_REVISIONS];
 }
 
-void judge_undecided(const struct facts *known)
+void check_undecided(const struct facts *known)
 {
     struct journal *journal = known->journal;
     if (journal->undecided == NULL) {

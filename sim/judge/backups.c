@@ -188,7 +188,7 @@ static bool has_empty_part(const struct journal *journal, const struct call *cal
     return found;
 }
 
-void judge_find_epoch_starts(struct journal *journal)
+void check_find_epoch_starts(struct journal *journal)
 {
     struct buf bytes = {.mem = journal->mem};
     epochs_correct(journal);
@@ -219,13 +219,13 @@ void judge_find_epoch_starts(struct journal *journal)
                 "a cluster begins at revision %lld after a restore with --bump-revision=%lld",
                 (long long)e->first, (long long)e->bump);
             rule_broken(journal, RULE_RESTORE, (struct breach){.what = what});
-            e->bump = 0; /* so that the answers are still judged */
+            e->bump = 0; /* so that the answers are still checked */
         }
     }
     buf_fini(&bytes);
 }
 
-void judge_backups(const struct facts *facts)
+void check_backups(const struct facts *facts)
 {
     struct journal *journal = facts->journal;
     struct buf bytes = {.mem = journal->mem};
@@ -251,7 +251,7 @@ void judge_backups(const struct facts *facts)
             continue;
         }
         if (i > NEAR_CALLS || i + NEAR_CALLS < journal->calls.calls.count) {
-            rule_excused(journal, RULE_BACKUP, EXCUSE_FAR_ANSWERS);
+            rule_exempted(journal, RULE_BACKUP, EXEMPTION_FAR_ANSWERS);
         }
         const char *mistake = mistake_of(journal, i, buf_slice(&bytes));
         if (mistake != NULL) {

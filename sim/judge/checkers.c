@@ -2,8 +2,8 @@
  * inputs, and runs whenever the run has produced them, whatever the others have found. */
 #include "stores/checkers.h"
 #include "base/macros.h"
+#include "checkers/checkers.h"
 #include "impl.h"
-#include "judge/judge.h"
 
 /* What a checker needs beside the journal. */
 enum input {
@@ -31,13 +31,13 @@ static void count_raft(const struct facts *facts)
 }
 
 /* After a stall that is a known bug of etcd, continues with the next write that has succeeded. */
-static void judge_all_predictions(const struct facts *facts)
+static void check_all_predictions(const struct facts *facts)
 {
     struct journal *journal = facts->journal;
     const struct op *ops = journal->ops.items;
     for (size_t next = 0; next < journal->ops.count;) {
         size_t failures = journal->failures.count;
-        next = judge_predictions(facts, next);
+        next = check_predictions(facts, next);
         etcd_name_failures(journal, failures);
         if (journal->failures.count == failures ||
             journal->failures.items[failures].match.bug == NULL) {
@@ -53,50 +53,50 @@ static void judge_all_predictions(const struct facts *facts)
 }
 
 static const struct checker after_timeline[] = {
-    {"stable-leader", judge_stable_leaders, 0, RULE_STABLE_LEADER},
-    {"unfinished-steps", judge_leftovers, INPUT_TIMELINE, RULE_EXPECT_END},
-    {"recovery-losses", judge_lost_writes, INPUT_TIMELINE, RULE_EPOCH_LOST},
-    {"expected-state", judge_ends, INPUT_TIMELINE, RULE_EXPECT_END},
-    {"expected-intervals", judge_intervals, INPUT_TIMELINE, RULE_EXPECT_DURING},
-    {"expected-metrics", judge_figures, INPUT_TIMELINE, RULE_EXPECT_FIGURE},
+    {"stable-leader", check_stable_leaders, 0, RULE_STABLE_LEADER},
+    {"unfinished-steps", check_leftovers, INPUT_TIMELINE, RULE_EXPECT_END},
+    {"recovery-losses", check_lost_writes, INPUT_TIMELINE, RULE_EPOCH_LOST},
+    {"expected-state", check_ends, INPUT_TIMELINE, RULE_EXPECT_END},
+    {"expected-intervals", check_intervals, INPUT_TIMELINE, RULE_EXPECT_DURING},
+    {"expected-metrics", check_expected_figures, INPUT_TIMELINE, RULE_EXPECT_FIGURE},
 };
 
 /* Of failures with the same verdict the first is shown, so the most specific checkers lead. */
 static const struct checker after_run[] = {
-    {"history", judge_histories, 0, RULE_COUNT},
-    {"final-state", judge_final_state, 0, RULE_AUDIT_AGREE},
-    {"final-losses", judge_final_losses, INPUT_ONE_STATE, RULE_AUDIT_AGREE},
-    {"member-responses", judge_member_answers, INPUT_ONE_STATE, RULE_MEMBER_STATE},
-    {"admission", judge_admission, 0, RULE_LEARNER_SERVES},
-    {"broken-calls", judge_broken_calls, 0, RULE_GRPC},
-    {"http-responses", judge_http_responses, 0, RULE_HTTP_RESPONSE},
-    {"limits", judge_enforced, 0, RULE_LIMITS},
-    {"written-files", judge_written_files, 0, RULE_FILE_DURABLE},
-    {"backups", judge_backups, INPUT_ONE_STATE, RULE_COUNT},
-    {"application-history", judge_app_history, INPUT_WHOLE_RUN, RULE_APPLICATION_HISTORY},
-    {"history-decided", judge_undecided, 0, RULE_DECIDED},
-    {"retries", judge_repeats, 0, RULE_TWICE},
-    {"resumed-watches", judge_resumed_watches, INPUT_ONE_STATE, RULE_RESUMES},
-    {"client-output", judge_client_checks, INPUT_ONE_STATE, RULE_COUNT},
-    {"etcdctl", judge_etcdctl, INPUT_ONE_STATE, RULE_ETCDCTL_OUTPUT},
-    {"proxy-cache", judge_proxy_cache, INPUT_ONE_STATE, RULE_PROXY_CACHE},
-    {"availability", judge_all_predictions, 0, RULE_SERVED},
-    {"refusals", judge_refusals, 0, RULE_REFUSAL},
-    {"leader-transfers", judge_transfers, 0, RULE_TRANSFER},
-    {"strict-reconfiguration", judge_strict_check, 0, RULE_STRICT_CHECK},
-    {"unanswered-calls", judge_unanswered, 0, RULE_CALL_PROMPT},
-    {"split-brain", judge_split_brain, 0, RULE_ONE_CLUSTER},
-    {"reconnects", judge_reconnects, 0, RULE_RECONNECTS},
-    {"open-calls", judge_open_calls, 0, RULE_PATIENCE},
-    {"warnings", judge_warnings, 0, RULE_WARNING},
-    {"alarms", judge_alarm_members, 0, RULE_COUNT},
-    {"etcd-storage", judge_etcd_storage, 0, RULE_FILE_DURABLE},
-    {"flags", judge_flags, 0, RULE_FLAG},
-    {"idle-run", judge_vacuous, INPUT_TIMELINE | INPUT_WHOLE_RUN, RULE_SOME_SUCCESS},
-    {"untested-expectations", judge_untested, INPUT_TIMELINE, RULE_EXPECT_TESTED},
-    {"untested-applications", judge_applications, INPUT_TIMELINE | INPUT_WHOLE_RUN,
+    {"history", check_histories, 0, RULE_COUNT},
+    {"final-state", check_final_state, 0, RULE_AUDIT_AGREE},
+    {"final-losses", check_final_losses, INPUT_ONE_STATE, RULE_AUDIT_AGREE},
+    {"member-responses", check_member_answers, INPUT_ONE_STATE, RULE_MEMBER_STATE},
+    {"admission", check_admission, 0, RULE_LEARNER_SERVES},
+    {"broken-calls", check_broken_calls, 0, RULE_GRPC},
+    {"http-responses", check_http_responses, 0, RULE_HTTP_RESPONSE},
+    {"limits", check_enforced, 0, RULE_LIMITS},
+    {"written-files", check_written_files, 0, RULE_FILE_DURABLE},
+    {"backups", check_backups, INPUT_ONE_STATE, RULE_COUNT},
+    {"application-history", check_app_history, INPUT_WHOLE_RUN, RULE_APPLICATION_HISTORY},
+    {"history-decided", check_undecided, 0, RULE_DECIDED},
+    {"retries", check_repeats, 0, RULE_TWICE},
+    {"resumed-watches", check_resumed_watches, INPUT_ONE_STATE, RULE_RESUMES},
+    {"client-output", check_client_checks, INPUT_ONE_STATE, RULE_COUNT},
+    {"etcdctl", check_etcdctl, INPUT_ONE_STATE, RULE_ETCDCTL_OUTPUT},
+    {"proxy-cache", check_proxy_cache, INPUT_ONE_STATE, RULE_PROXY_CACHE},
+    {"availability", check_all_predictions, 0, RULE_SERVED},
+    {"refusals", check_refusals, 0, RULE_REFUSAL},
+    {"leader-transfers", check_transfers, 0, RULE_TRANSFER},
+    {"strict-reconfiguration", check_strict_check, 0, RULE_STRICT_CHECK},
+    {"unanswered-calls", check_unanswered, 0, RULE_CALL_PROMPT},
+    {"split-brain", check_split_brain, 0, RULE_ONE_CLUSTER},
+    {"reconnects", check_reconnects, 0, RULE_RECONNECTS},
+    {"open-calls", check_open_calls, 0, RULE_PATIENCE},
+    {"warnings", check_warnings, 0, RULE_WARNING},
+    {"alarms", check_alarm_members, 0, RULE_COUNT},
+    {"etcd-storage", check_etcd_storage, 0, RULE_FILE_DURABLE},
+    {"flags", check_flag_effects, 0, RULE_FLAG},
+    {"idle-run", check_vacuous, INPUT_TIMELINE | INPUT_WHOLE_RUN, RULE_SOME_SUCCESS},
+    {"untested-expectations", check_untested, INPUT_TIMELINE, RULE_EXPECT_TESTED},
+    {"untested-applications", check_applications, INPUT_TIMELINE | INPUT_WHOLE_RUN,
      RULE_APPLICATION_TESTED},
-    {"data-races", judge_races, 0, RULE_NODE_RACE},
+    {"data-races", check_races, 0, RULE_NODE_RACE},
 };
 
 static const struct checker of_stores[] = {
@@ -147,7 +147,7 @@ static void report_skip(struct journal *journal, const char *name, const char *r
             return;
         }
     }
-    journal_add_caveat(journal, CAVEAT_NOT_JUDGED, journal_text(journal, "%s %s", start, name), 1);
+    journal_add_caveat(journal, CAVEAT_NOT_CHECKED, journal_text(journal, "%s %s", start, name), 1);
 }
 
 static struct checker_result run_checker(const struct facts *facts, const struct checker *checker)

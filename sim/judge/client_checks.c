@@ -1,4 +1,4 @@
-/* Judges the `check` lines of clients (load/load.h): their own comparisons, and what members have
+/* Checks the `check` lines of clients (load/load.h): their own comparisons, and what members have
  * said about their health. */
 #include "base/duration.h"
 #include "etcd.h"
@@ -132,7 +132,7 @@ static struct failure *fail(struct journal *journal, enum rule_name rule,
     return failure;
 }
 
-static void judge_health(const struct facts *facts, const struct client_check *check)
+static void check_health(const struct facts *facts, const struct client_check *check)
 {
     struct journal *journal = facts->journal;
     struct health h = health_of(journal, check);
@@ -190,7 +190,7 @@ static bool was_saved(const struct journal *journal, struct slice file, int64_t 
 
 /* The nemesis reads a backup on the machine that has saved it, which has no faults. A shrunk
  * scenario may have lost the step that saves the file. */
-static void judge_drawn_restores(struct journal *journal)
+static void check_drawn_restores(struct journal *journal)
 {
     size_t failures = failures_so_far(journal);
     for (size_t i = 0; i < journal->s->step_count && failures_so_far(journal) == failures; i++) {
@@ -209,7 +209,7 @@ static void judge_drawn_restores(struct journal *journal)
     }
 }
 
-void judge_client_checks(const struct facts *facts)
+void check_client_checks(const struct facts *facts)
 {
     static const enum rule_name rules[] = {[LOAD_CHECK_HTTP] = RULE_HTTP,
                                            [LOAD_CHECK_COMMAND] = RULE_COMMAND,
@@ -218,7 +218,7 @@ void judge_client_checks(const struct facts *facts)
     bool other_pages =
         flag_is_given(journal, "enable-grpc-gateway") || flag_is_given(journal, "host-whitelist");
     size_t failures = failures_so_far(journal);
-    judge_drawn_restores(journal);
+    check_drawn_restores(journal);
     for (size_t i = 0; i < journal->client_checks.count && failures_so_far(journal) == failures;
          i++) {
         const struct client_check *check = &journal->client_checks.items[i];
@@ -231,7 +231,7 @@ void judge_client_checks(const struct facts *facts)
             continue;
         }
         if (rule == RULE_HEALTH) {
-            judge_health(facts, check);
+            check_health(facts, check);
         } else if (check->held) {
             rule_held(journal, rule);
         } else {

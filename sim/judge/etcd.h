@@ -1,6 +1,6 @@
 /* What the files that recognise known bugs of etcd share. */
-#ifndef JUDGE_ETCD_H
-#define JUDGE_ETCD_H
+#ifndef CHECKERS_ETCD_H
+#define CHECKERS_ETCD_H
 
 #include "base/duration.h"
 #include "impl.h"
@@ -42,15 +42,15 @@ const char *etcd_seconds(struct journal *journal, int64_t time_ns);
 
 /* etcd_splits.c */
 /* Returns that this bug of the member has made members differ from this time on. */
-struct answers_split *etcd_split_of(struct journal *journal, enum bug_name bug, size_t member,
-                                    int64_t from_ns, const char *evidence);
+struct responses_split *etcd_split_of(struct journal *journal, enum bug_name bug, size_t member,
+                                      int64_t from_ns, const char *evidence);
 /* If the transaction writes, returns the revision at which it also reads; otherwise 0. */
 int64_t etcd_read_of_transaction(struct journal *journal, const struct call *call);
 
 /* etcd_restarts.c */
 /* Returns the earliest of `split`, which may be NULL, and those that a start has caused. */
-struct answers_split *etcd_split_by_restart(const struct facts *facts, const struct divergence *d,
-                                            struct answers_split *split);
+struct responses_split *etcd_split_by_restart(const struct facts *facts, const struct divergence *d,
+                                              struct responses_split *split);
 
 /* etcd_alarms.c */
 /* Returns the bug by which healthy members had the alarm CORRUPT between these times. */

@@ -39,7 +39,7 @@ static bool is_from_backup(const struct journal *journal, uint64_t id)
 {
     ARRAY_EACH (epoch, journal->epochs) {
         ARRAY_EACH (change, journal->configs) {
-            if (epoch->origin == EPOCH_DECREED && !epoch->forced &&
+            if (epoch->origin == EPOCH_RECOVERED && !epoch->forced &&
                 change->time_ns < epoch->time_ns && config_has(&change->config, id)) {
                 return true;
             }
@@ -54,7 +54,7 @@ static bool is_restored_and_unstarted(const struct journal *journal, uint64_t id
 {
     bool is_restored = false;
     ARRAY_EACH (epoch, journal->epochs) {
-        if (epoch->origin != EPOCH_DECREED || epoch->forced) {
+        if (epoch->origin != EPOCH_RECOVERED || epoch->forced) {
             continue;
         }
         ARRAY_EACH (change, journal->configs) {

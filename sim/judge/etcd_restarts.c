@@ -28,8 +28,8 @@ static bool is_behind(const struct journal *journal, const struct applied_poll *
 }
 
 /* The forced member has an entry in its database that its log, and so a new member, lacks. */
-static struct answers_split *dropped_entry(struct journal *journal, const struct incident *process,
-                                           const struct divergence *d)
+static struct responses_split *
+dropped_entry(struct journal *journal, const struct incident *process, const struct divergence *d)
 {
     const struct incidents *all = journal->incidents;
     const struct incident *forced =
@@ -101,9 +101,9 @@ static revision_t revision_after(const struct facts *facts, const struct inciden
     return same ? poll->revision : 0;
 }
 
-static struct answers_split *revision_used_twice(const struct facts *facts,
-                                                 const struct incident *process,
-                                                 const struct divergence *d)
+static struct responses_split *revision_used_twice(const struct facts *facts,
+                                                   const struct incident *process,
+                                                   const struct divergence *d)
 {
     struct journal *journal = facts->journal;
     const struct incident *compaction =
@@ -130,8 +130,8 @@ static struct answers_split *revision_used_twice(const struct facts *facts,
                          evidence);
 }
 
-static struct answers_split *unsynced_write(const struct facts *facts,
-                                            const struct incident *process)
+static struct responses_split *unsynced_write(const struct facts *facts,
+                                              const struct incident *process)
 {
     struct journal *journal = facts->journal;
     if (journal->member_count > 1 ||
@@ -153,8 +153,8 @@ static struct answers_split *unsynced_write(const struct facts *facts,
 
 /* A member that restarts applies the entries again that its database lacks, and then has no client
  * to answer either. The database lacks a refused transaction until a later write is committed. */
-static struct answers_split *replayed_transaction(const struct facts *facts,
-                                                  const struct incident *process)
+static struct responses_split *replayed_transaction(const struct facts *facts,
+                                                    const struct incident *process)
 {
     struct journal *journal = facts->journal;
     for (size_t i = 0; i < journal->calls.calls.count; i++) {
@@ -176,8 +176,8 @@ static struct answers_split *replayed_transaction(const struct facts *facts,
                                                 process->name, call->route->client->name,
                                                 etcd_seconds(journal, call->sent_ns),
                                                 etcd_seconds(journal, process->to_ns));
-            struct answers_split *split = etcd_split_of(journal, BUG_REFUSED_TRANSACTION,
-                                                        process->member, call->sent_ns, evidence);
+            struct responses_split *split = etcd_split_of(journal, BUG_REFUSED_TRANSACTION,
+                                                          process->member, call->sent_ns, evidence);
             split->call = (uint32_t)i;
             return split;
         }
@@ -185,13 +185,13 @@ static struct answers_split *replayed_transaction(const struct facts *facts,
     return NULL;
 }
 
-static struct answers_split *earlier(struct answers_split *one, struct answers_split *other)
+static struct responses_split *earlier(struct responses_split *one, struct responses_split *other)
 {
     return other == NULL || (one != NULL && one->from_ns <= other->from_ns) ? one : other;
 }
 
-struct answers_split *etcd_split_by_restart(const struct facts *facts, const struct divergence *d,
-                                            struct answers_split *split)
+struct responses_split *etcd_split_by_restart(const struct facts *facts, const struct divergence *d,
+                                              struct responses_split *split)
 {
     struct journal *journal = facts->journal;
     const struct incidents *all = journal->incidents;

@@ -1,9 +1,9 @@
 /* Names the known bugs of etcd whose evidence is data: rules/table/etcd_signs.def. */
-#include "answers/known.h"
 #include "base/fmt.h"
 #include "etcd.h"
 #include "journal/call_parts.h"
 #include "journal/divergence.h"
+#include "responses/known.h"
 
 /* An incident of a member, at most `before_ns` before the time at hand. Zeros: any process. */
 struct clue {
@@ -156,7 +156,7 @@ void etcd_name_by_signs(struct journal *journal, struct failure *f)
     }
 }
 
-bool etcd_has_sign(struct journal *journal, const struct answers_finding *finding)
+bool etcd_has_sign(struct journal *journal, const struct responses_finding *finding)
 {
     const struct call *call = call_at(journal, finding->call);
     struct failure f = {.row = finding->rule,

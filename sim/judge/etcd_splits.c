@@ -14,12 +14,12 @@ static const char *name_of(const struct journal *journal, size_t member)
     return journal->members[member].spec->name;
 }
 
-struct answers_split *etcd_split_of(struct journal *journal, enum bug_name bug, size_t member,
-                                    int64_t from_ns, const char *evidence)
+struct responses_split *etcd_split_of(struct journal *journal, enum bug_name bug, size_t member,
+                                      int64_t from_ns, const char *evidence)
 {
-    struct answers_split *split = mem_alloc(journal->mem, sizeof(*split));
-    *split = (struct answers_split){etcd_match(journal, bug, member, from_ns, evidence), from_ns,
-                                    CALL_NONE};
+    struct responses_split *split = mem_alloc(journal->mem, sizeof(*split));
+    *split = (struct responses_split){etcd_match(journal, bug, member, from_ns, evidence), from_ns,
+                                      CALL_NONE};
     fmt(split->match.undecided, sizeof(split->match.undecided),
         "after %s no answer is judged, nor whether the members agree",
         etcd_seconds(journal, from_ns));
@@ -66,8 +66,8 @@ static const struct call *refused_after_polls(struct journal *journal, const str
     return NULL;
 }
 
-static struct answers_split *refused_transaction(struct journal *journal,
-                                                 const struct divergence *d)
+static struct responses_split *refused_transaction(struct journal *journal,
+                                                   const struct divergence *d)
 {
     const struct call *call = d->kind == DIVERGED_BY_REFUSED_READ ? call_at(journal, d->call)
                                                                   : refused_after_polls(journal, d);
@@ -82,14 +82,15 @@ static struct answers_split *refused_transaction(struct journal *journal,
         name_of(journal, d->skipped_by),
         call->status == GRPC_OUT_OF_RANGE ? "refused it for that" : "got it and lacks its revision",
         name_of(journal, d->applied_by));
-    struct answers_split *split =
+    struct responses_split *split =
         etcd_split_of(journal, BUG_REFUSED_TRANSACTION, d->applied_by, call->sent_ns, evidence);
     split->call = (uint32_t)(call - journal->calls.calls.items);
     return split;
 }
 
 /* The other members do not check the permission for the ranges that they leave out. */
-static struct answers_split *denied_transaction(struct journal *journal, const struct divergence *d)
+static struct responses_split *denied_transaction(struct journal *journal,
+                                                  const struct divergence *d)
 {
     if (d->kind != DIVERGED_BY_DENIED_READ) {
         return NULL;
@@ -150,8 +151,8 @@ static const struct call *unchecked_change(const struct journal *journal,
     return NULL;
 }
 
-static struct answers_split *unchecked_write(struct journal *journal, const struct incidents *all,
-                                             const struct divergence *d)
+static struct responses_split *unchecked_write(struct journal *journal, const struct incidents *all,
+                                               const struct divergence *d)
 {
     if (d->call == CALL_NONE) {
         return NULL;
@@ -176,7 +177,7 @@ static struct answers_split *unchecked_write(struct journal *journal, const stru
         alarm->name, call_method_name(call->method),
         user != NULL ? user : "a client without a user", checks->name,
         etcd_seconds(journal, checks->from_ns));
-    struct answers_split *split =
+    struct responses_split *split =
         etcd_split_of(journal, BUG_ALARM_SKIPS_PERMISSIONS, d->applied_by, call->sent_ns, evidence);
     split->call = (uint32_t)(call - journal->calls.calls.items);
     return split;
@@ -229,8 +230,8 @@ static bool only_deletes(const struct call *call)
 /* A running member follows only the alarm that has changed last; one that loads the alarms from its
  * database follows both. The first alarm may be older than the process that has lifted it. A call
  * that is not the first choice of the search needs the alarm in the logs of both members. */
-static struct answers_split *lifted_for(struct journal *journal, const struct divergence *d,
-                                        uint32_t index)
+static struct responses_split *lifted_for(struct journal *journal, const struct divergence *d,
+                                          uint32_t index)
 {
     const struct incidents *all = journal->incidents;
     const struct call *call = call_at(journal, index);
@@ -252,7 +253,7 @@ static struct answers_split *lifted_for(struct journal *journal, const struct di
                 "did not, and has loaded the alarms from its database",
                 name_of(journal, d->applied_by), call_method_name(call->method), alarms[i].name,
                 etcd_seconds(journal, raised_ns), loads->name);
-            struct answers_split *split =
+            struct responses_split *split =
                 etcd_split_of(journal, BUG_ALARM_LIFTS_OTHER, d->applied_by, changed_ns, evidence);
             split->call = index;
             return split;
@@ -261,12 +262,12 @@ static struct answers_split *lifted_for(struct journal *journal, const struct di
     return NULL;
 }
 
-static struct answers_split *lifted_alarm(struct journal *journal, const struct divergence *d)
+static struct responses_split *lifted_alarm(struct journal *journal, const struct divergence *d)
 {
     if (d->call == CALL_NONE) {
         return NULL;
     }
-    struct answers_split *split = lifted_for(journal, d, d->call);
+    struct responses_split *split = lifted_for(journal, d, d->call);
     for (size_t i = 0; split == NULL && i <= d->rivals && i < DIVERGENCE_FITTING_MAX; i++) {
         split = lifted_for(journal, d, d->fitting[i]);
     }
@@ -274,8 +275,8 @@ static struct answers_split *lifted_alarm(struct journal *journal, const struct 
 }
 
 /* The database has the end of the alarm, but an index from before the refused write. */
-static struct answers_split *replayed_after_alarm(struct journal *journal,
-                                                  const struct divergence *d)
+static struct responses_split *replayed_after_alarm(struct journal *journal,
+                                                    const struct divergence *d)
 {
     const struct incidents *all = journal->incidents;
     const struct call *call = d->call != CALL_NONE ? call_at(journal, d->call) : NULL;
@@ -333,7 +334,7 @@ static bool had_old_record(const struct incidents *all, const struct divergence 
 }
 
 /* A member that finds the old record of a user denies an entry that the others apply. */
-static struct answers_split *old_user(struct journal *journal, const struct divergence *d)
+static struct responses_split *old_user(struct journal *journal, const struct divergence *d)
 {
     const struct incidents *all = journal->incidents;
     const struct call *call = d->call != CALL_NONE ? call_at(journal, d->call) : NULL;
@@ -372,7 +373,7 @@ static int changes_after_root(const struct incidents *all, size_t member, const 
 
 /* The reverse case: a member finds the old record of root and denies a change of a user. It then
  * applies a write of that user, whose login is out of date on the others. */
-static struct answers_split *old_root(struct journal *journal, const struct divergence *d)
+static struct responses_split *old_root(struct journal *journal, const struct divergence *d)
 {
     const struct incidents *all = journal->incidents;
     const struct call *call = d->call != CALL_NONE ? call_at(journal, d->call) : NULL;
@@ -447,7 +448,7 @@ static bool is_rival(const struct divergence *d, uint32_t index)
 }
 
 /* Looks for the evidence of a bug at the other calls that can have caused the divergence. */
-static struct answers_split *by_other_call(struct journal *journal, const struct divergence *d)
+static struct responses_split *by_other_call(struct journal *journal, const struct divergence *d)
 {
     for (uint32_t i = 0; i < journal->calls.calls.count; i++) {
         bool is_indirect = is_indirect_write(journal, d, call_at(journal, i));
@@ -456,7 +457,7 @@ static struct answers_split *by_other_call(struct journal *journal, const struct
         }
         struct divergence other = *d;
         other.call = i;
-        struct answers_split *split = unchecked_write(journal, journal->incidents, &other);
+        struct responses_split *split = unchecked_write(journal, journal->incidents, &other);
         split = split != NULL ? split : lifted_for(journal, is_indirect ? &other : d, i);
         split = split != NULL ? split : replayed_after_alarm(journal, &other);
         split = split != NULL ? split : old_user(journal, &other);
@@ -469,12 +470,12 @@ static struct answers_split *by_other_call(struct journal *journal, const struct
     return NULL;
 }
 
-const struct answers_split *etcd_split(const struct facts *facts)
+const struct responses_split *etcd_split(const struct facts *facts)
 {
     struct journal *journal = facts->journal;
     const struct incidents *all = journal->incidents;
     const struct divergence d = journal_divergence(journal);
-    struct answers_split *split = NULL;
+    struct responses_split *split = NULL;
     if (d.found) {
         split = refused_transaction(journal, &d);
         split = split != NULL ? split : unchecked_write(journal, all, &d);

@@ -1,17 +1,17 @@
-/* Judges etcdctl and its client library. The calls on its connections are part of the history, so
+/* Checks etcdctl and its client library. The calls on its connections are part of the history, so
  * the model has checked what the servers did. Here each command is compared with its calls. */
 #include "etcdctl.h"
-#include "answers/answers.h"
 #include "base/text.h"
 #include "journal/call_parts.h"
 #include "journal/last_words.h"
+#include "responses/responses.h"
 #include "scenario/target.h"
 
 /* The client waits for its first renewal for --dial-timeout plus a second. */
 #define FIRST_RENEWAL_NS ((ETCDCTL_TIMEOUT_S + 1) * SEC_NS)
 
-void conclude(struct judging *j, enum rule_name rule, const char *place, const struct call *call,
-              const char *mistake)
+void conclude(struct etcdctl_check *j, enum rule_name rule, const char *place,
+              const struct call *call, const char *mistake)
 {
     const struct etcdctl_command *c = j->c;
     if (mistake == NULL) {
@@ -31,7 +31,7 @@ void conclude(struct judging *j, enum rule_name rule, const char *place, const s
     }
 }
 
-void conclude_known(struct judging *j, enum rule_name rule, const char *place,
+void conclude_known(struct etcdctl_check *j, enum rule_name rule, const char *place,
                     const struct call *call, const char *mistake, enum bug_name bug)
 {
     size_t before = j->journal->failures.count;
@@ -47,7 +47,7 @@ void conclude_known(struct judging *j, enum rule_name rule, const char *place,
 /* Streams ---------------------------------------------------------------------------------------*/
 
 /* Returns the message if the command has to print it; otherwise NULL. */
-static const void *printable(struct judging *j, const struct call_message *m)
+static const void *printable(struct etcdctl_check *j, const struct call_message *m)
 {
     void *response = m->received ? call_message_unpack(j->log, m, j->mem) : NULL;
     if (response == NULL || j->c->kind != COMMAND_WATCH) {
@@ -60,7 +60,7 @@ static const void *printable(struct judging *j, const struct call_message *m)
 }
 
 /* Removes the first lines of a watch's JSON if they have no events, such as its cancellation. */
-static void skip_lines_without_events(const struct judging *j, struct slice *printed)
+static void skip_lines_without_events(const struct etcdctl_check *j, struct slice *printed)
 {
     for (struct slice rest = *printed;
          rest.len > 0 && j->c->kind == COMMAND_WATCH && j->c->format == OUTPUT_JSON;
@@ -71,7 +71,7 @@ static void skip_lines_without_events(const struct judging *j, struct slice *pri
     }
 }
 
-static void judge_printed_messages(struct judging *j)
+static void check_printed_messages(struct etcdctl_check *j)
 {
     const struct etcdctl_command *c = j->c;
     struct slice printed = buf_slice(&c->printed);
@@ -94,8 +94,8 @@ static void judge_printed_messages(struct judging *j)
              printed.len > 0 ? "has printed more than it has received" : NULL);
 }
 
-static void judge_resumption(struct judging *j, const struct call *call, struct watched_span before,
-                             struct watched_span span)
+static void check_resumption(struct etcdctl_check *j, const struct call *call,
+                             struct watched_span before, struct watched_span span)
 {
     int64_t missed = known_change(j->log, j->c->key, before.through + 1, span.first - 1);
     /* An event from before the start of its stream is the server's error. */
@@ -120,14 +120,14 @@ static void judge_resumption(struct judging *j, const struct call *call, struct 
     conclude(j, RULE_ETCDCTL_WATCH, missed != 0 ? "missed-event" : old, call, mistake);
 }
 
-static void judge_watch(struct judging *j)
+static void check_watch(struct etcdctl_check *j)
 {
     const struct etcdctl_command *c = j->c;
     struct watched_span all = {0};
     EACH_CALL (call, j) {
         const struct watched_span span = watched_span_of(j->log, call);
         if (all.created && span.created) {
-            judge_resumption(j, call, all, span);
+            check_resumption(j, call, all, span);
         }
         all.first = all.created ? all.first : span.first;
         all.from_now = all.created ? all.from_now : span.from_now;
@@ -145,7 +145,7 @@ static void judge_watch(struct judging *j)
 
 /* The client renews after a third of the TTL, and counts the TTL from each response. It may give
  * the lease up once a response is late, whatever it receives afterwards. */
-static void judge_renewals(struct judging *j)
+static void check_renewals(struct etcdctl_check *j)
 {
     const struct etcdctl_command *c = j->c;
     int64_t expiry_ns = 0;
@@ -182,7 +182,7 @@ static void judge_renewals(struct judging *j)
 
 /* A transaction creates the key. A lock deletes it with DeleteRange, a leader with a transaction.
  */
-static void read_claim_call(struct judging *j, const struct call *call, struct claim *claim)
+static void read_claim_call(struct etcdctl_check *j, const struct call *call, struct claim *claim)
 {
     const Etcdserverpb__TxnResponse *txn =
         call->method == METHOD_TXN ? call_response(call, j->mem) : NULL;
@@ -196,7 +196,7 @@ static void read_claim_call(struct judging *j, const struct call *call, struct c
     }
 }
 
-static void read_claim(struct judging *j)
+static void read_claim(struct etcdctl_check *j)
 {
     struct claim claim = {.command = j->c};
     struct slice printed = buf_slice(&j->c->printed);
@@ -225,7 +225,7 @@ static void read_claim(struct judging *j)
     *ARRAY_PUSH(j->mem, j->claims) = claim;
 }
 
-static void judge_exclusion(struct judging *j, const struct claim *holder)
+static void check_exclusion(struct etcdctl_check *j, const struct claim *holder)
 {
     j->c = holder->command;
     ARRAY_EACH (other, j->claims) {
@@ -245,7 +245,7 @@ static void judge_exclusion(struct judging *j, const struct claim *holder)
     }
 }
 
-static void judge_mirror(struct judging *j)
+static void check_mirror(struct etcdctl_check *j)
 {
     struct buf received = {.mem = j->mem};
     struct buf written = {.mem = j->mem};
@@ -271,7 +271,7 @@ static bool mentions(const char *text, const char *part)
     return strstr(text, part) != NULL;
 }
 
-static void report_crash(struct judging *j)
+static void report_crash(struct etcdctl_check *j)
 {
     const struct etcdctl_command *c = j->c;
     struct buf place = {.mem = j->mem};
@@ -294,7 +294,7 @@ static void report_crash(struct judging *j)
     }
 }
 
-static void judge_command(struct judging *j)
+static void check_command(struct etcdctl_check *j)
 {
     enum etcdctl_kind kind = j->c->kind;
     j->log = j->c->client->log;
@@ -302,46 +302,46 @@ static void judge_command(struct judging *j)
         report_crash(j);
         return;
     }
-    if (!judge_request(j)) {
+    if (!check_etcdctl_request(j)) {
         return;
     }
     if (j->c->has_password) {
-        judge_logins(j);
+        check_logins(j);
     }
     if (kind <= COMMAND_INSPECT) {
-        judge_short_command(j);
+        check_short_command(j);
     } else if (kind == COMMAND_CLAIM) {
         read_claim(j);
     } else if (kind == COMMAND_MIRROR) {
-        judge_mirror(j);
+        check_mirror(j);
     } else {
-        judge_printed_messages(j);
+        check_printed_messages(j);
     }
     if (kind == COMMAND_WATCH && rule_applies(j->journal, RULE_ETCDCTL_WATCH)) {
-        judge_watch(j);
+        check_watch(j);
     }
     if ((kind == COMMAND_KEEP_ALIVE || kind == COMMAND_CLAIM) && !j->c->disturbed) {
-        judge_renewals(j);
+        check_renewals(j);
     }
 }
 
-void judge_etcdctl(const struct facts *facts)
+void check_etcdctl(const struct facts *facts)
 {
     struct journal *journal = facts->journal;
     if (journal->etcdctl_commands.count == 0) {
         return;
     }
     struct mem_pool *pool = mem_pool_new(UINT64_MAX, -1);
-    struct judging j = {.journal = journal, .mem = mem_pool_mem(pool)};
+    struct etcdctl_check j = {.journal = journal, .mem = mem_pool_mem(pool)};
     for (size_t i = 0; i < journal->etcdctl_commands.count; i++) {
         j.c = journal->etcdctl_commands.items[i];
         if (j.c->ended_ns != INT64_MAX) {
-            judge_command(&j);
+            check_command(&j);
         }
     }
     ARRAY_EACH (claim, j.claims) {
         if (claim->held != 0 && rule_applies(journal, RULE_ETCDCTL_LOCK)) {
-            judge_exclusion(&j, claim);
+            check_exclusion(&j, claim);
         }
     }
     mem_pool_free(pool);

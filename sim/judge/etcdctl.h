@@ -1,6 +1,6 @@
 /* What the files share that check the commands of etcdctl. */
-#ifndef JUDGE_ETCDCTL_H
-#define JUDGE_ETCDCTL_H
+#ifndef CHECKERS_ETCDCTL_H
+#define CHECKERS_ETCDCTL_H
 
 #include "base/duration.h"
 #include "base/macros.h"
@@ -19,7 +19,7 @@ struct claim {
     int64_t last_seen; /* the newest at which the key is known to exist */
 };
 
-struct judging {
+struct etcdctl_check {
     struct journal *journal;
     struct mem *mem; /* freed as a whole */
     const struct etcdctl_command *c;
@@ -30,8 +30,9 @@ struct judging {
 #define EACH_CALL(call, j) \
     for (const struct call *call = NULL; ((call) = etcdctl_next_call((j)->c, call)) != NULL;)
 
-static inline const struct call_message *
-next_message(const struct judging *j, const struct call *call, const struct call_message *previous)
+static inline const struct call_message *next_message(const struct etcdctl_check *j,
+                                                      const struct call *call,
+                                                      const struct call_message *previous)
 {
     uint32_t next = previous != NULL ? previous->next : call->first_message;
     return next != CALL_NONE ? &j->log->messages.items[next] : NULL;
@@ -39,26 +40,28 @@ next_message(const struct judging *j, const struct call *call, const struct call
 
 /* etcdctl.c */
 /* Ends a case of the rule; with a `mistake`, as broken. */
-void conclude(struct judging *j, enum rule_name rule, const char *place, const struct call *call,
-              const char *mistake);
+void conclude(struct etcdctl_check *j, enum rule_name rule, const char *place,
+              const struct call *call, const char *mistake);
 /* Ends a case as broken by a known bug of the client library, which has the version of etcd. */
-void conclude_known(struct judging *j, enum rule_name rule, const char *place,
+void conclude_known(struct etcdctl_check *j, enum rule_name rule, const char *place,
                     const struct call *call, const char *mistake, enum bug_name bug);
 
 /* etcdctl_short.c */
 /* Returns false if the command has sent another request than it should have. */
-bool judge_request(struct judging *j);
-void judge_short_command(struct judging *j);
+bool check_etcdctl_request(struct etcdctl_check *j);
+void check_short_command(struct etcdctl_check *j);
 
 /* etcdctl_logins.c */
-void judge_logins(struct judging *j);
+void check_logins(struct etcdctl_check *j);
 
 /* etcdctl_output.c */
 /* Takes the output for one response from *printed, and returns how it is wrong; NULL: it is not. */
-const char *printed_difference(struct judging *j, struct slice *printed, const void *response);
+const char *printed_difference(struct etcdctl_check *j, struct slice *printed,
+                               const void *response);
 /* Returns which of the main values of the response is not printed; NULL: all are. */
-const char *printed_lack(struct judging *j, struct slice printed, const ProtobufCMessage *response);
+const char *printed_lack(struct etcdctl_check *j, struct slice printed,
+                         const ProtobufCMessage *response);
 /* Returns the beginning of the text as one printable line. */
-const char *shown_line(struct judging *j, struct slice text);
+const char *shown_line(struct etcdctl_check *j, struct slice text);
 
 #endif

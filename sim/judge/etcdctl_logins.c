@@ -11,7 +11,7 @@ static bool names_token(struct slice error)
 }
 
 /* True if the call, or a watch on it, was refused for its token or for the lack of one. */
-static bool was_rejected(struct judging *j, const struct call *call)
+static bool was_rejected(struct etcdctl_check *j, const struct call *call)
 {
     struct buf scratch = {.mem = j->mem};
     for (const struct call_message *m = NULL;
@@ -32,7 +32,7 @@ static bool is_same_work(const struct call *one, const struct call *other)
 
 /* Returns the login with which the client library has just prepared the stream of a watch; NULL:
  * there was none. The library does not repeat a watch that is refused all the same. */
-static const struct call *login_for_watch(const struct judging *j, const struct call *watch)
+static const struct call *login_for_watch(const struct etcdctl_check *j, const struct call *watch)
 {
     const struct call *login = NULL;
     for (const struct call *call = NULL;
@@ -44,7 +44,7 @@ static const struct call *login_for_watch(const struct judging *j, const struct 
 }
 
 /* Checks what the command does after a rejection, up to its next attempt. */
-static void judge_rejection(struct judging *j, const struct call *rejected)
+static void check_rejection(struct etcdctl_check *j, const struct call *rejected)
 {
     const struct etcdctl_command *c = j->c;
     const struct call *next = rejected;
@@ -68,7 +68,7 @@ static void judge_rejection(struct judging *j, const struct call *rejected)
     }
 }
 
-void judge_logins(struct judging *j)
+void check_logins(struct etcdctl_check *j)
 {
     EACH_CALL (call, j) {
         if (!was_rejected(j, call)) {
@@ -76,7 +76,7 @@ void judge_logins(struct judging *j)
         }
         const struct call *login = login_for_watch(j, call);
         if (login == NULL) {
-            judge_rejection(j, call);
+            check_rejection(j, call);
         } else if (call->route->login != CALL_NONE &&
                    call_has_error(login, ERR_ETCD_AUTH_OFF, j->mem)) {
             conclude_known(

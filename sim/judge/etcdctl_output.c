@@ -11,7 +11,7 @@
 #define SHOWN_BYTES       300
 #define IS(message, type) ((message)->descriptor == &etcdserverpb__##type##_response__descriptor)
 
-const char *shown_line(struct judging *j, struct slice text)
+const char *shown_line(struct etcdctl_check *j, struct slice text)
 {
     struct buf shown = {.mem = j->mem};
     for (text.len = MIN(text.len, SHOWN_BYTES); text.len > 0;) {
@@ -21,7 +21,7 @@ const char *shown_line(struct judging *j, struct slice text)
     return shown.len > 0 ? buf_cstr(&shown) : "nothing";
 }
 
-static const char *message_json(struct judging *j, const ProtobufCMessage *message)
+static const char *message_json(struct etcdctl_check *j, const ProtobufCMessage *message)
 {
     struct buf text = {.mem = j->mem};
     struct json json;
@@ -34,7 +34,7 @@ static const char *message_json(struct judging *j, const ProtobufCMessage *messa
 
 /* Returns the values in the JSON that are not defaults. Their names differ between commands and
  * releases. */
-static const char *values_in(struct judging *j, struct slice json)
+static const char *values_in(struct etcdctl_check *j, struct slice json)
 {
     struct buf values = {.mem = j->mem};
     struct json_reader r;
@@ -267,7 +267,8 @@ static bool take_value(struct slice *text, struct slice value)
     return false;
 }
 
-const char *printed_lack(struct judging *j, struct slice printed, const ProtobufCMessage *response)
+const char *printed_lack(struct etcdctl_check *j, struct slice printed,
+                         const ProtobufCMessage *response)
 {
     struct values v = {.visitor = {visit_keys}, .format = j->c->format, .lines.mem = j->mem};
     if (j->c->method <= METHOD_TXN && v.format == OUTPUT_FIELDS && j->c->kind == COMMAND_UNARY) {
@@ -289,7 +290,7 @@ const char *printed_lack(struct judging *j, struct slice printed, const Protobuf
 
 /* Any format ------------------------------------------------------------------------------------*/
 
-static const char *mismatch(struct judging *j, const ProtobufCMessage *response,
+static const char *mismatch(struct etcdctl_check *j, const ProtobufCMessage *response,
                             struct slice printed)
 {
     return journal_text(j->journal, "has not printed its response\nreceived: %s\nprinted: %s",
@@ -297,7 +298,7 @@ static const char *mismatch(struct judging *j, const ProtobufCMessage *response,
                         shown_line(j, printed));
 }
 
-const char *printed_difference(struct judging *j, struct slice *printed, const void *response)
+const char *printed_difference(struct etcdctl_check *j, struct slice *printed, const void *response)
 {
     const struct etcdctl_command *c = j->c;
     struct slice all = *printed;

@@ -1,10 +1,10 @@
 /* Checks the request of each command of etcdctl, and the commands that end by themselves. */
-#include "answers/answers.h"
 #include "base/assert.h"
 #include "base/text.h"
 #include "etcdctl.h"
 #include "journal/call_fields.h"
 #include "journal/call_parts.h"
+#include "responses/responses.h"
 
 #define SNAPSHOT_HASH_BYTES 32
 
@@ -13,7 +13,7 @@
 #define BAD_FEATURE   4
 #define BAD_ARGUMENTS 128
 
-static const char *fields_of(struct judging *j, const ProtobufCMessage *request)
+static const char *fields_of(struct etcdctl_check *j, const ProtobufCMessage *request)
 {
     struct buf text = {.mem = j->mem};
     if (request == NULL) {
@@ -23,7 +23,7 @@ static const char *fields_of(struct judging *j, const ProtobufCMessage *request)
     return shown_line(j, buf_slice(&text));
 }
 
-static void reject_request(struct judging *j, const struct call *call, const char *mistake)
+static void reject_request(struct etcdctl_check *j, const struct call *call, const char *mistake)
 {
     if (j->c->has_single_quotes) {
         conclude_known(j, RULE_ETCDCTL_OUTPUT, "single-quotes", call, mistake, BUG_SINGLE_QUOTES);
@@ -44,7 +44,7 @@ static bool was_rejected(const struct etcdctl_command *c)
            etcdctl_next_call(c, NULL) == NULL;
 }
 
-bool judge_request(struct judging *j)
+bool check_etcdctl_request(struct etcdctl_check *j)
 {
     const struct etcdctl_command *c = j->c;
     const struct call *call = etcdctl_next_call(c, NULL);
@@ -86,17 +86,17 @@ static bool may_be_late(const struct etcdctl_command *c)
 
 /* Commands with one request ---------------------------------------------------------------------*/
 
-static bool was_refused_by_learner(struct judging *j, const struct call *call)
+static bool was_refused_by_learner(struct etcdctl_check *j, const struct call *call)
 {
     return call_has_error(call, ERR_ETCD_LEARNER_RPC, j->mem);
 }
 
-static void judge_attempt(struct judging *j, const struct call *call, bool is_last)
+static void check_attempt(struct etcdctl_check *j, const struct call *call, bool is_last)
 {
     bool of_learner = was_refused_by_learner(j, call);
     bool had_no_effect =
         call->end == CALL_END_UNPROCESSED || of_learner ||
-        (call->end == CALL_END_ERROR && answers_judges_error(error_of(j->journal, call)));
+        (call->end == CALL_END_ERROR && responses_checks_error(error_of(j->journal, call)));
     if (!is_last && call->method >= METHOD_PUT && call->method <= METHOD_COMPACT) {
         conclude(j, RULE_ETCDCTL_RETRY, "repeated-write", call,
                  had_no_effect ? NULL : "has repeated a write that may have taken effect");
@@ -115,7 +115,7 @@ static void judge_attempt(struct judging *j, const struct call *call, bool is_la
     }
 }
 
-static const char *mistake_in_result(struct judging *j, const struct call *last)
+static const char *mistake_in_result(struct etcdctl_check *j, const struct call *last)
 {
     const struct etcdctl_command *c = j->c;
     struct slice printed = buf_slice(&c->printed);
@@ -136,11 +136,11 @@ static const char *mistake_in_result(struct judging *j, const struct call *last)
     return mistake == NULL && printed.len > 0 ? "has printed more than its response" : mistake;
 }
 
-static void judge_unary(struct judging *j)
+static void check_unary(struct etcdctl_check *j)
 {
     const struct call *last = NULL;
     EACH_CALL (call, j) {
-        judge_attempt(j, call, etcdctl_next_call(j->c, call) == NULL);
+        check_attempt(j, call, etcdctl_next_call(j->c, call) == NULL);
         last = call;
     }
     conclude(j, RULE_ETCDCTL_OUTPUT, j->c->name, last, mistake_in_result(j, last));
@@ -149,13 +149,13 @@ static void judge_unary(struct judging *j)
 /* Reports ---------------------------------------------------------------------------------------*/
 
 /* `endpoint health` only needs to see that the member could check the permission. */
-static bool has_succeeded(struct judging *j, const struct call *call)
+static bool has_succeeded(struct etcdctl_check *j, const struct call *call)
 {
     return call->end == CALL_END_OK ||
            (call->method == METHOD_RANGE && call_has_error(call, ERR_ETCD_DENIED, j->mem));
 }
 
-static size_t endpoints_served(struct judging *j)
+static size_t endpoints_served(struct etcdctl_check *j)
 {
     size_t count = 0;
     EACH_CALL (call, j) {
@@ -170,7 +170,7 @@ static size_t endpoints_served(struct judging *j)
     return count;
 }
 
-static size_t endpoints_wanted(struct judging *j)
+static size_t endpoints_wanted(struct etcdctl_check *j)
 {
     EACH_CALL (call, j) {
         const Etcdserverpb__MemberListResponse *list =
@@ -187,7 +187,7 @@ static size_t endpoints_wanted(struct judging *j)
 }
 
 /* True if a call has failed, or has shown an alarm to a command that is not about alarms. */
-static bool has_bad_news(struct judging *j)
+static bool has_bad_news(struct etcdctl_check *j)
 {
     EACH_CALL (call, j) {
         const Etcdserverpb__AlarmResponse *alarms =
@@ -201,7 +201,7 @@ static bool has_bad_news(struct judging *j)
     return false;
 }
 
-static const char *mistake_in_report(struct judging *j)
+static const char *mistake_in_report(struct etcdctl_check *j)
 {
     const struct etcdctl_command *c = j->c;
     size_t served = endpoints_served(j);
@@ -233,7 +233,7 @@ static const char *mistake_in_report(struct judging *j)
 
 /* Other commands --------------------------------------------------------------------------------*/
 
-static const char *mistake_in_misuse(struct judging *j)
+static const char *mistake_in_misuse(struct etcdctl_check *j)
 {
     EACH_CALL (call, j) {
         if (call_may_change(call)) {
@@ -246,7 +246,7 @@ static const char *mistake_in_misuse(struct judging *j)
     return text_find(buf_slice(&j->c->messages), "Error") < 0 ? "has printed no error" : NULL;
 }
 
-static const char *mistake_in_inspection(struct judging *j)
+static const char *mistake_in_inspection(struct etcdctl_check *j)
 {
     const struct etcdctl_command *saver = j->c->saver;
     const struct call_log *log = saver->client->log;
@@ -270,11 +270,11 @@ static const char *mistake_in_inspection(struct judging *j)
                         shown_line(j, buf_slice(&j->c->printed)));
 }
 
-void judge_short_command(struct judging *j)
+void check_short_command(struct etcdctl_check *j)
 {
     const struct etcdctl_command *c = j->c;
     if (c->kind == COMMAND_UNARY) {
-        judge_unary(j);
+        check_unary(j);
     } else if (c->kind == COMMAND_REPORT && !c->signaled) {
         conclude(j, RULE_ETCDCTL_OUTPUT, c->name, NULL, mistake_in_report(j));
     } else if (c->kind == COMMAND_MISUSE && !c->signaled) {

@@ -172,7 +172,7 @@ static void check(struct journal *journal, const struct change *c)
     }
 }
 
-void judge_final_losses(const struct facts *facts)
+void check_final_losses(const struct facts *facts)
 {
     struct journal *journal = facts->journal;
     if (journal->audit.state == NULL || has_other_clients(journal)) {

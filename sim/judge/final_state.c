@@ -76,7 +76,7 @@ static void count_held(struct journal *journal, enum rule_name rule, bool was_ch
     }
 }
 
-void judge_final_state(const struct facts *facts)
+void check_final_state(const struct facts *facts)
 {
     struct journal *journal = facts->journal;
     size_t first = journal->failures.count;

@@ -1,4 +1,4 @@
-/* Judges whether the HTTP requests of `random-edges` have got a response. */
+/* Checks whether the HTTP requests of `random-edges` have got a response. */
 #include "base/duration.h"
 #include "impl.h"
 #include "journal/http_requests.h"
@@ -42,7 +42,7 @@ static bool had_to_respond(const struct facts *facts, size_t member, int64_t fro
 }
 
 /* Reports each fingerprint once, so that a known bug hides no other. */
-static void judge_response(const struct facts *facts, const struct client_check *request,
+static void check_response(const struct facts *facts, const struct client_check *request,
                            const struct client_check *response)
 {
     struct journal *journal = facts->journal;
@@ -73,13 +73,13 @@ static void judge_response(const struct facts *facts, const struct client_check 
     f->is_left_out = true;
 }
 
-void judge_http_responses(const struct facts *facts)
+void check_http_responses(const struct facts *facts)
 {
     const struct journal *journal = facts->journal;
     ARRAY_EACH (check, journal->client_checks) {
         const struct client_check *request = journal_request_of(journal, check);
         if (request != NULL) {
-            judge_response(facts, request, check);
+            check_response(facts, request, check);
         }
     }
 }

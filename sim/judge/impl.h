@@ -1,33 +1,33 @@
-/* The judges of this folder, which give the calls of a run to the judge of answers. */
-#ifndef JUDGE_IMPL_H
-#define JUDGE_IMPL_H
+/* The checkers of this folder, which give the calls of a run to the checker of answers. */
+#ifndef CHECKERS_IMPL_H
+#define CHECKERS_IMPL_H
 
-#include "answers/answers.h"
 #include "facts/details.h"
 #include "facts/flags.h"
 #include "facts/requests.h"
 #include "facts/troubles.h"
 #include "journal/incident.h"
 #include "journal/judging.h"
+#include "responses/responses.h"
 #include "rules/bugs.h"
 
 /* answers.c */
-void judge_histories(const struct facts *known);
-/* Fails the run if judge_histories could not order the answers. */
-void judge_undecided(const struct facts *known);
+void check_histories(const struct facts *known);
+/* Fails the run if check_histories could not order the answers. */
+void check_undecided(const struct facts *known);
 
 /* backups.c */
-void judge_backups(const struct facts *facts);
+void check_backups(const struct facts *facts);
 /* Calls epochs_correct, and reads the backups of those epochs whose first revision stays in doubt.
  */
-void judge_find_epoch_starts(struct journal *journal);
+void check_find_epoch_starts(struct journal *journal);
 
 /* checkers.c */
 void checkers_after_timeline(const struct facts *facts);
 void checkers_after_run(const struct facts *facts);
 
 /* client_checks.c */
-void judge_client_checks(const struct facts *facts);
+void check_client_checks(const struct facts *facts);
 
 /* etcd_bugs.c */
 /* Adds the incidents that follow from the faults and roles in the journal. */
@@ -41,33 +41,33 @@ bool etcd_explains_gap(struct journal *journal, const struct op *op, revision_t 
                        revision_t next);
 
 /* etcd_signs.c */
-struct answers_finding;
+struct responses_finding;
 /* True if etcd_name_failures will give the failure of this finding a known bug. */
-bool etcd_has_sign(struct journal *journal, const struct answers_finding *finding);
+bool etcd_has_sign(struct journal *journal, const struct responses_finding *finding);
 
 /* etcd_splits.c */
 /* Returns the known bug that has made members differ; NULL: they do not, or for another reason. */
-const struct answers_split *etcd_split(const struct facts *facts);
+const struct responses_split *etcd_split(const struct facts *facts);
 
 /* final_losses.c */
-void judge_final_losses(const struct facts *facts);
+void check_final_losses(const struct facts *facts);
 
 /* final_state.c */
-void judge_final_state(const struct facts *facts);
+void check_final_state(const struct facts *facts);
 
 /* http_responses.c */
-void judge_http_responses(const struct facts *facts);
+void check_http_responses(const struct facts *facts);
 
 /* repeats.c */
-void judge_repeats(const struct facts *facts);
+void check_repeats(const struct facts *facts);
 
 /* resumed_watches.c */
-void judge_resumed_watches(const struct facts *facts);
+void check_resumed_watches(const struct facts *facts);
 
 /* etcdctl.c */
-void judge_etcdctl(const struct facts *facts);
+void check_etcdctl(const struct facts *facts);
 
 /* proxy_cache.c */
-void judge_proxy_cache(const struct facts *facts);
+void check_proxy_cache(const struct facts *facts);
 
 #endif

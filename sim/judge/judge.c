@@ -1,72 +1,73 @@
 /* Passes the events of a run to the online checks, and starts the checkers after it. */
-#include "judge/judge.h"
+#include "checkers/checkers.h"
 
 #include "impl.h"
 
-struct judge *judge_new(struct journal *journal)
+struct checkers *checkers_new(struct journal *journal)
 {
-    struct judge *judge = mem_zalloc(journal->mem, 1, sizeof(*judge));
-    judge->facts = facts_new(journal);
-    judge->service = service_new(judge->facts);
-    return judge;
+    struct checkers *check = mem_zalloc(journal->mem, 1, sizeof(*check));
+    check->facts = facts_new(journal);
+    check->service = service_new(check->facts);
+    return check;
 }
 
-void judge_observed(struct judge *judge, const struct member_view *m, const struct obs_event *e)
+void checkers_observed(struct checkers *check, const struct member_view *m,
+                       const struct obs_event *e)
 {
-    facts_observed(judge->facts, m, e);
-    if (facts_follow_leader(judge->facts)) {
-        service_observed(judge->service, m, e);
+    facts_observed(check->facts, m, e);
+    if (facts_follow_leader(check->facts)) {
+        service_observed(check->service, m, e);
     }
-    if (journal_can(judge->facts->journal, SEES_EVENTS)) {
-        upkeep_observed(judge->service, m, e);
+    if (journal_can(check->facts->journal, SEES_EVENTS)) {
+        upkeep_observed(check->service, m, e);
     }
     if (e->kind == OBS_ROLE) {
-        judge_epochs_apart(judge->facts->journal, m);
+        check_epochs_apart(check->facts->journal, m);
     }
 }
 
-void judge_changed(struct judge *judge)
+void checkers_changed(struct checkers *check)
 {
-    step_down_update(judge->service);
-    facts_survey(judge->facts);
-    service_look(judge->service, true);
-    judge_polled_forces(judge->service);
+    step_down_update(check->service);
+    facts_survey(check->facts);
+    service_look(check->service, true);
+    check_polled_forces(check->service);
 }
 
-void judge_due(struct judge *judge)
+void checkers_due(struct checkers *check)
 {
-    service_look(judge->service, false);
+    service_look(check->service, false);
 }
 
-void judge_disturbance(struct judge *judge, uint64_t victims)
+void checkers_disturbance(struct checkers *check, uint64_t victims)
 {
-    step_down_update(judge->service);
-    facts_disturbed(judge->facts, victims);
+    step_down_update(check->service);
+    facts_disturbed(check->facts, victims);
 }
 
-void judge_timeline(struct judge *judge)
+void checkers_timeline(struct checkers *check)
 {
-    judge_step_downs(judge->service);
-    facts_end_timeline(judge->facts);
-    judge_find_epoch_starts(judge->facts->journal);
-    checkers_after_timeline(judge->facts);
+    check_step_downs(check->service);
+    facts_end_timeline(check->facts);
+    check_find_epoch_starts(check->facts->journal);
+    checkers_after_timeline(check->facts);
 }
 
-void judge_run(struct judge *judge)
+void checkers_run(struct checkers *check)
 {
-    facts_finish(judge->facts);
-    judge_find_epoch_starts(judge->facts->journal);
-    judge_promotions(judge->service);
-    if (journal_is_etcd(judge->facts->journal)) {
-        etcd_add_incidents(judge->facts);
-        judge->facts->journal->split = etcd_split(judge->facts);
-        etcd_name_failures(judge->facts->journal, 0);
+    facts_finish(check->facts);
+    check_find_epoch_starts(check->facts->journal);
+    check_promotions(check->service);
+    if (journal_is_etcd(check->facts->journal)) {
+        etcd_add_incidents(check->facts);
+        check->facts->journal->split = etcd_split(check->facts);
+        etcd_name_failures(check->facts->journal, 0);
     }
-    checkers_after_run(judge->facts);
-    judge_upkeep(judge->service);
-    size_t named = judge->facts->journal->failures.count;
-    journal_add_deferred(judge->facts->journal);
-    etcd_name_failures(judge->facts->journal, named);
-    journal_join_failures(judge->facts->journal);
-    rules_end(judge->facts->journal);
+    checkers_after_run(check->facts);
+    check_upkeep(check->service);
+    size_t named = check->facts->journal->failures.count;
+    journal_add_deferred(check->facts->journal);
+    etcd_name_failures(check->facts->journal, named);
+    journal_join_failures(check->facts->journal);
+    rules_end(check->facts->journal);
 }

@@ -184,7 +184,7 @@ static void check_log(struct journal *journal, const struct call_log *log)
     mem_pool_free(pool);
 }
 
-void judge_proxy_cache(const struct facts *facts)
+void check_proxy_cache(const struct facts *facts)
 {
     struct journal *journal = facts->journal;
     if (journal->calls.proxies.count == 0 || !rule_applies(journal, RULE_PROXY_CACHE)) {

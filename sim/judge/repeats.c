@@ -1,10 +1,10 @@
-/* Judges which calls the client library repeats. The model takes each attempt as a request of its
+/* Checks which calls the client library repeats. The model takes each attempt as a request of its
  * own, so it accepts a write that takes effect twice because its client has sent it twice, and any
  * error that the client should have overcome. */
-#include "answers/answers.h"
 #include "base/duration.h"
 #include "impl.h"
 #include "journal/call_parts.h"
+#include "responses/responses.h"
 
 /* The policy of etcd's client: so many attempts, with a pause whenever a quorum of the endpoints
  * was tried. */
@@ -22,12 +22,12 @@ struct repeating {
 };
 
 /* True if the attempt was refused before a member could act on it: unread, by a learner, or with an
- * error that the model judges, such as an invalid token. */
+ * error that the model checks, such as an invalid token. */
 static bool had_no_effect(struct repeating *r, const struct call *call)
 {
     return call->end == CALL_END_UNPROCESSED ||
            call_has_error(call, ERR_ETCD_LEARNER_RPC, r->journal->mem) ||
-           (call->end == CALL_END_ERROR && answers_judges_error(error_of(r->journal, call)));
+           (call->end == CALL_END_ERROR && responses_checks_error(error_of(r->journal, call)));
 }
 
 /* True if a second request would have an effect of its own, or fail because of the first. */
@@ -57,7 +57,7 @@ static bool fail(struct journal *journal, enum rule_name rule, const struct call
     return false;
 }
 
-static bool judge_repetition(struct repeating *r, const struct call *call)
+static bool check_repetition(struct repeating *r, const struct call *call)
 {
     struct journal *journal = r->journal;
     const struct call *calls = journal->calls.calls.items;
@@ -87,8 +87,8 @@ static bool judge_repetition(struct repeating *r, const struct call *call)
     return true;
 }
 
-/* Judges the last attempt of a request. */
-static bool judge_error(struct repeating *r, const struct call *call)
+/* Checks the last attempt of a request. */
+static bool check_error(struct repeating *r, const struct call *call)
 {
     if (call->bare) {
         return true;
@@ -105,7 +105,7 @@ static bool judge_error(struct repeating *r, const struct call *call)
     return true;
 }
 
-void judge_repeats(const struct facts *facts)
+void check_repeats(const struct facts *facts)
 {
     struct journal *journal = facts->journal;
     const struct call *calls = journal->calls.calls.items;
@@ -119,7 +119,7 @@ void judge_repeats(const struct facts *facts)
         r.attempts[i].number++;
         bool repeats = call->previous != CALL_NONE && call->sent_order != CALL_NONE;
         passed =
-            (!repeats || judge_repetition(&r, call)) && (!call->failed || judge_error(&r, call));
+            (!repeats || check_repetition(&r, call)) && (!call->failed || check_error(&r, call));
     }
     mem_free(journal->mem, r.attempts);
 }

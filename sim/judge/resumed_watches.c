@@ -1,5 +1,5 @@
-/* Judges what the watches of the client library pass on to their user, over all of their streams.
- * Each stream by itself is judged with the answers. The reports are those of `random-resume`
+/* Checks what the watches of the client library pass on to their user, over all of their streams.
+ * Each stream by itself is checked with the answers. The reports are those of `random-resume`
  * (load/load.h). */
 #include "base/bisect.h"
 #include "base/ordered.h"
@@ -115,7 +115,7 @@ static const char *mistake_in(const struct resumed *r, const struct op *op, stru
     return NULL;
 }
 
-void judge_resumed_watches(const struct facts *facts)
+void check_resumed_watches(const struct facts *facts)
 {
     struct journal *journal = facts->journal;
     struct resumed r = {.journal = journal};

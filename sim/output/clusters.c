@@ -137,7 +137,7 @@ void print_epochs(const struct journal *journal, struct buf *out)
             epoch_words_start(journal, i, &line);
         }
         buf_add_str(&line, "; ");
-        if (epoch->served || epoch->origin == EPOCH_DECREED) {
+        if (epoch->served || epoch->origin == EPOCH_RECOVERED) {
             write_lack(journal, i, &line);
         } else {
             buf_add_str(&line, "it never served clients");

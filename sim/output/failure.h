@@ -8,7 +8,7 @@
 /* The kinds of things that a page can list before a failure. */
 enum clue {
     CLUE_END_OF_LIST,
-    /* Every page has these, if the judge or the search for a divergence has named them. */
+    /* Every page has these, if the checker or the search for a divergence has named them. */
     CLUE_FAILED,  /* the call or message that has failed, or by which members have diverged */
     CLUE_EARLIER, /* the call that it contradicts, repeats or depends on */
     CLUE_PROOF,   /* the other calls that contradict it */
@@ -99,7 +99,7 @@ struct scene {
     struct subjects names;  /* of users and roles, as keys */
     int64_t from_ns;        /* when the first of the calls was made, or else `time_ns` */
     int64_t time_ns;        /* the page shows what has happened up to this time */
-    int64_t failed_ns;      /* when the rule was broken, which a judge may notice later */
+    int64_t failed_ns;      /* when the rule was broken, which a checker may notice later */
     uint64_t event;         /* of that time */
     const char *operations; /* see page_operations */
     struct divergence_told diverged;

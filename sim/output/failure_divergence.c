@@ -159,10 +159,10 @@ static void write_difference(const struct scene *scene, const struct divergence 
     }
 }
 
-/* False if the judges have found that the failure is something else than this divergence. */
+/* False if the checkers have found that the failure is something else than this divergence. */
 static bool follows_from_divergence(const struct scene *scene)
 {
-    const struct answers_split *split = scene->journal->split;
+    const struct responses_split *split = scene->journal->split;
     const struct bug_match *match = &scene->f->match;
     if (split == NULL) {
         /* A broken Raft invariant is the cause of a divergence, not its effect. */

@@ -39,7 +39,7 @@ const char *history_take_text(struct history *h);
 
 /* failure_history_calls.c */
 void history_add_calls(struct history *h);
-/* Returns what the call is to the failure if a judge or the search for a divergence has named it;
+/* Returns what the call is to the failure if a checker or the search for a divergence has named it;
  * otherwise CLUE_END_OF_LIST. `told` gets the call in the proof, or NULL. */
 enum clue history_role_of(const struct scene *scene, uint32_t index,
                           const struct contradicting_call **told);

@@ -169,7 +169,7 @@ static void add_faults_in_force(struct history *h)
 static void add_epoch(struct history *h, size_t index)
 {
     const struct epoch *e = &h->journal->epochs.items[index];
-    bool restored = e->origin == EPOCH_DECREED && !e->forced;
+    bool restored = e->origin == EPOCH_RECOVERED && !e->forced;
     buf_printf(&h->text, "%s %s", h->journal->members[e->member].spec->name,
                e->origin == EPOCH_FOUNDED ? "founds another cluster"
                : e->origin == EPOCH_REWOUND
@@ -177,7 +177,7 @@ static void add_epoch(struct history *h, size_t index)
                : e->forced  ? "forces a new cluster"
                : e->of_etcd ? "begins a cluster that is restored from a backup in etcd's format"
                             : "begins a cluster that is restored from a backup");
-    if (e->origin == EPOCH_DECREED) {
+    if (e->origin == EPOCH_RECOVERED) {
         epoch_words_start(h->journal, index, &h->text);
         buf_add_str(&h->text, "; it lacks ");
         epoch_words_lost(h->journal, index, &h->text);

@@ -36,7 +36,7 @@ static void page_title(const struct scene *scene, struct buf *out)
     buf_add_str(out, "\n");
 }
 
-/* Appends what the judge says below the title, before the line `end`. */
+/* Appends what the checker says below the title, before the line `end`. */
 static void page_details(const struct scene *scene, bool with_law, size_t end, struct buf *out)
 {
     /* A wrong answer that is blamed on the machine has no law, and is shown with its whole text. */
@@ -45,7 +45,7 @@ static void page_details(const struct scene *scene, bool with_law, size_t end, s
     struct buf text = {.mem = scene->mem};
     for (size_t i = 1; i < end && rest.len > 0; i++) {
         struct slice line = slice_cut(&rest, '\n');
-        /* The judge's own calls give way to those of the proof. */
+        /* The checker's own calls give way to those of the proof. */
         if (i == scene->f->layout.law ? with_law : proof == NULL) {
             buf_add_slice(&text, line);
             buf_add_u8(&text, '\n');
@@ -78,7 +78,7 @@ static void add_newest_lines(struct slice text, size_t head, size_t most, struct
     }
 }
 
-/* Begins the summary with what the judge says, in at most half of its lines unless the page has
+/* Begins the summary with what the checker says, in at most half of its lines unless the page has
  * nothing else to say. */
 static void begin_summary(struct scene *scene)
 {
@@ -102,7 +102,7 @@ static bool is_expectation(const struct failure *f)
     return strncmp(f->checker, "expect/", strlen("expect/")) == 0;
 }
 
-/* The other expectations of the scenario that were not met. They are judged together at the end of
+/* The other expectations of the scenario that were not met. They are checked together at the end of
  * the run, so that none follows from another one. */
 static void page_others(const struct journal *journal, const struct failure *f, struct buf *out)
 {
@@ -259,7 +259,7 @@ static void page_safety(const struct journal *journal, const struct failure *f, 
 {
     size_t left = 0;
     for (size_t i = 0; i < journal->s->step_count; i++) {
-        left += journal->steps[i].fired_ns == NEVER_NS && !journal->steps[i].judged ? 1 : 0;
+        left += journal->steps[i].fired_ns == NEVER_NS && !journal->steps[i].checked ? 1 : 0;
     }
     uint64_t unsafe = checks_violations(journal);
     unsafe += unsafe == 0 && f->verdict == VERDICT_UNSAFE ? 1 : 0;

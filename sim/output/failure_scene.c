@@ -77,7 +77,7 @@ static void read_proof(struct scene *scene)
 {
     const struct contradiction *c = scene->proof;
     read_objection(&scene->subjects, &c->objection);
-    scene->earlier = CALL_NONE; /* the proof may do without the call that the judge has named */
+    scene->earlier = CALL_NONE; /* the proof may do without the call that the checker has named */
     for (const struct contradicting_call *call = c->calls.items;
          call < c->calls.items + c->calls.count; call++) {
         scene->from_ns = call->sent_ns < scene->from_ns ? call->sent_ns : scene->from_ns;

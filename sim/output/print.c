@@ -118,7 +118,7 @@ static size_t count_unchecked(const struct journal *journal)
     return unchecked;
 }
 
-/* Names the rules that a run on an unmodified server has not judged. */
+/* Names the rules that a run on an unmodified server has not checked. */
 static void print_unchecked(struct printing *t)
 {
     const struct journal *journal = t->journal;
@@ -130,7 +130,7 @@ static void print_unchecked(struct printing *t)
     }
     for (enum need need = 0; need < NEED_COUNT && t->story; need++) {
         buf_clear(&text);
-        (void)rules_write_unjudged(&journal->tally, need, &text);
+        (void)rules_write_unchecked(&journal->tally, need, &text);
         print_list(t, "unchecked", buf_cstr(&text));
     }
 }
@@ -262,7 +262,7 @@ static void print_sums(struct printing *t, const struct run_outcome *outcome)
         bool asked = journal->s->steps[i].expect.present ||
                      journal->s->steps[i].trigger.kind == TRIGGER_WHEN;
         expected += asked ? 1 : 0;
-        met += asked && journal->steps[i].judged && journal->steps[i].met ? 1 : 0;
+        met += asked && journal->steps[i].checked && journal->steps[i].met ? 1 : 0;
     }
     if (expected > 0) {
         buf_printf(t->out, "\nsteps      %zu of %zu as expected        predicted   ", met,
@@ -559,7 +559,7 @@ static void write_unchecked(const struct journal *journal, struct buf *out)
     for (enum need need = 0; need < NEED_COUNT; need++) {
         size_t len = out->len;
         buf_add_str(out, len > 0 ? "; " : "");
-        out->len = rules_write_unjudged(&journal->tally, need, out) ? out->len : len;
+        out->len = rules_write_unchecked(&journal->tally, need, out) ? out->len : len;
     }
 }
 

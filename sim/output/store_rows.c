@@ -48,7 +48,7 @@ static void save_steps(struct saving *s)
                      resultdb_text(scenario_step_title(s->journal->s, i, &title)),
                      time_value(s, st->fired_ns), time_value(s, st->finished_ns),
                      resultdb_text(buf_cstr(&expected)), resultdb_text(st->got),
-                     st->judged ? resultdb_int(st->met) : resultdb_null());
+                     st->checked ? resultdb_int(st->met) : resultdb_null());
     }
 }
 
@@ -115,7 +115,7 @@ static void write_recoveries(const struct journal *journal, struct buf *out)
 {
     for (size_t i = 1; i < journal->epochs.count; i++) {
         const struct epoch *epoch = &journal->epochs.items[i];
-        if (epoch->origin == EPOCH_DECREED) {
+        if (epoch->origin == EPOCH_RECOVERED) {
             buf_printf(out, "%s%lld", out->len == 0 ? "[" : ",",
                        (long long)journal_time(journal, epoch->time_ns));
         }

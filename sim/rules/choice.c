@@ -71,7 +71,7 @@ static bool choose_similar(struct slice part, struct rule_choice *choice)
     return found;
 }
 
-/* Returns what has replaced an excuse or caveat that results files of earlier releases name. */
+/* Returns what has replaced an exemption or caveat that results files of earlier releases name. */
 static const char *present_name(const char *name)
 {
     static const char *const retired[][2] = {
@@ -105,9 +105,9 @@ bool rules_choose(const char *name, struct rule_choice *choice)
     name = present_name(name);
     *choice = (struct rule_choice){0};
     bool found = choose_rules(name, choice);
-    for (size_t i = EXCUSE_NONE + 1; i < EXCUSE_COUNT; i++) {
-        choice->excuses[i] = strcmp(excuse_at(i)->id, name) == 0;
-        found = found || choice->excuses[i];
+    for (size_t i = EXEMPTION_NONE + 1; i < EXEMPTION_COUNT; i++) {
+        choice->exemptions[i] = strcmp(exemption_at(i)->id, name) == 0;
+        found = found || choice->exemptions[i];
     }
     for (enum caveat_kind i = 0; i < CAVEAT_COUNT; i++) {
         choice->caveats[i] = strcmp(caveat_name(i), name) == 0;
@@ -117,11 +117,12 @@ bool rules_choose(const char *name, struct rule_choice *choice)
         choice->needs[i] = strcmp(need_at(i)->name, name) == 0;
         found = found || choice->needs[i];
     }
-    for (size_t i = EXCUSE_NONE + 1; i < EXCUSE_COUNT; i++) {
-        choice->excuses[i] |= excuse_at(i)->has_caveat && choice->caveats[excuse_at(i)->caveat];
+    for (size_t i = EXEMPTION_NONE + 1; i < EXEMPTION_COUNT; i++) {
+        choice->exemptions[i] |=
+            exemption_at(i)->has_caveat && choice->caveats[exemption_at(i)->caveat];
     }
     for (enum need i = 0; i < NEED_COUNT; i++) {
-        choice->needs[i] |= choice->caveats[CAVEAT_NOT_JUDGED];
+        choice->needs[i] |= choice->caveats[CAVEAT_NOT_CHECKED];
     }
     return found || choose_similar(slice_str(name), choice);
 }

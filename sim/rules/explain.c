@@ -59,20 +59,20 @@ static void write_rule(const struct rule *rule, struct buf *out)
             field(out, "judged if", "%s (%s)", need_at(i)->condition, need_at(i)->name);
         }
     }
-    for (size_t i = 0; i < RULE_EXCUSES_MAX && rule->excuses[i] != EXCUSE_NONE; i++) {
-        const struct excuse *excuse = excuse_at(rule->excuses[i]);
-        field(out, "excused if", "%s (%s%s%s)", excuse->reason, excuse->id,
-              excuse->has_caveat ? "; caveat " : "",
-              excuse->has_caveat ? caveat_name(excuse->caveat) : "");
+    for (size_t i = 0; i < RULE_EXEMPTIONS_MAX && rule->exemptions[i] != EXEMPTION_NONE; i++) {
+        const struct exemption *exemption = exemption_at(rule->exemptions[i]);
+        field(out, "excused if", "%s (%s%s%s)", exemption->reason, exemption->id,
+              exemption->has_caveat ? "; caveat " : "",
+              exemption->has_caveat ? caveat_name(exemption->caveat) : "");
     }
 }
 
-/* Writes the rules that list the excuse, or that have one of the preconditions. */
-static void field_rules(struct buf *out, size_t excuse, unsigned needs)
+/* Writes the rules that list the exemption, or that have one of the preconditions. */
+static void field_rules(struct buf *out, size_t exemption, unsigned needs)
 {
     struct buf list = {.mem = out->mem};
     for (size_t i = 0; i < RULE_COUNT; i++) {
-        if (rule_has_excuse(rule_at(i), excuse) || (rule_at(i)->needs & needs) != 0) {
+        if (rule_has_exemption(rule_at(i), exemption) || (rule_at(i)->needs & needs) != 0) {
             list_next(&list);
             buf_add_str(&list, rule_at(i)->id);
         }
@@ -94,14 +94,14 @@ void rules_write_text(const struct rule_choice *choice, struct buf *out)
             field(out, "means", "%s", caveat_words(i));
         }
     }
-    for (size_t i = EXCUSE_NONE + 1; i < EXCUSE_COUNT; i++) {
-        const struct excuse *excuse = excuse_at(i);
-        if (choice->excuses[i]) {
-            title(out, "excuse", excuse->id);
-            field(out, "applies if", "%s", excuse->reason);
+    for (size_t i = EXEMPTION_NONE + 1; i < EXEMPTION_COUNT; i++) {
+        const struct exemption *exemption = exemption_at(i);
+        if (choice->exemptions[i]) {
+            title(out, "excuse", exemption->id);
+            field(out, "applies if", "%s", exemption->reason);
             field(out, "caveat", "%s",
-                  excuse->has_caveat ? caveat_name(excuse->caveat)
-                                     : "none; --json and `campaign --rules` count it");
+                  exemption->has_caveat ? caveat_name(exemption->caveat)
+                                        : "none; --json and `campaign --rules` count it");
             field_rules(out, i, 0);
         }
     }
@@ -109,7 +109,7 @@ void rules_write_text(const struct rule_choice *choice, struct buf *out)
         if (choice->needs[i]) {
             title(out, "precondition", need_at(i)->name);
             field(out, "holds if", "%s", need_at(i)->condition);
-            field_rules(out, EXCUSE_NONE, 1U << i);
+            field_rules(out, EXEMPTION_NONE, 1U << i);
         }
     }
 }
@@ -126,20 +126,20 @@ static void json_rule(const struct rule *rule, struct json *j)
     json_text(j, "fingerprint", rule_fingerprint(rule));
     json_needs(j, "needs", rule->needs);
     json_key_array(j, "excuses");
-    for (size_t i = 0; i < RULE_EXCUSES_MAX && rule->excuses[i] != EXCUSE_NONE; i++) {
-        json_cstr(j, excuse_at(rule->excuses[i])->id);
+    for (size_t i = 0; i < RULE_EXEMPTIONS_MAX && rule->exemptions[i] != EXEMPTION_NONE; i++) {
+        json_cstr(j, exemption_at(rule->exemptions[i])->id);
     }
     json_array_end(j);
     json_object_end(j);
 }
 
-static void json_excuse(size_t number, struct json *j)
+static void json_exemption(size_t number, struct json *j)
 {
-    const struct excuse *excuse = excuse_at(number);
+    const struct exemption *exemption = exemption_at(number);
     json_object(j);
-    json_text(j, "id", excuse->id);
-    json_text(j, "reason", excuse->reason);
-    json_text(j, "caveat", excuse->has_caveat ? caveat_name(excuse->caveat) : "");
+    json_text(j, "id", exemption->id);
+    json_text(j, "reason", exemption->reason);
+    json_text(j, "caveat", exemption->has_caveat ? caveat_name(exemption->caveat) : "");
     json_rules_of(j, number);
     json_object_end(j);
 }
@@ -159,13 +159,13 @@ static void json_need(enum need need, struct json *j)
     json_object_end(j);
 }
 
-/* JSON names excuses and preconditions by their IDs, so it has those of the chosen rules, too. */
+/* JSON names exempts and preconditions by their IDs, so it has those of the chosen rules, too. */
 static struct rule_choice with_references(const struct rule_choice *choice)
 {
     struct rule_choice all = *choice;
     for (size_t i = 0; i < RULE_COUNT; i++) {
-        for (size_t k = 0; k < EXCUSE_COUNT && choice->rules[i]; k++) {
-            all.excuses[k] |= rule_has_excuse(rule_at(i), k);
+        for (size_t k = 0; k < EXEMPTION_COUNT && choice->rules[i]; k++) {
+            all.exemptions[k] |= rule_has_exemption(rule_at(i), k);
         }
         for (enum need k = 0; k < NEED_COUNT && choice->rules[i]; k++) {
             all.needs[k] |= (rule_at(i)->needs & 1U << k) != 0;
@@ -188,9 +188,9 @@ void rules_write_json(const struct rule_choice *choice, struct buf *out)
     }
     json_array_end(&j);
     json_key_array(&j, "excuses");
-    for (size_t i = EXCUSE_NONE + 1; i < EXCUSE_COUNT; i++) {
-        if (all.excuses[i]) {
-            json_excuse(i, &j);
+    for (size_t i = EXEMPTION_NONE + 1; i < EXEMPTION_COUNT; i++) {
+        if (all.exemptions[i]) {
+            json_exemption(i, &j);
         }
     }
     json_array_end(&j);

@@ -32,7 +32,7 @@ static inline void json_number(struct json *j, const char *key, uint64_t number)
 /* words.c */
 /* Writes the names of a set of preconditions as an array. */
 void json_needs(struct json *j, const char *key, unsigned needs);
-/* Writes the IDs of the rules that list the excuse, under the key "rules". */
-void json_rules_of(struct json *j, size_t excuse);
+/* Writes the IDs of the rules that list the exemption, under the key "rules". */
+void json_rules_of(struct json *j, size_t exemption);
 
 #endif

@@ -32,23 +32,23 @@ static void write_rule(const struct rule *rule, struct buf *out)
         }
     }
     buf_add_str(out, " |");
-    for (size_t i = 0; i < RULE_EXCUSES_MAX && rule->excuses[i] != EXCUSE_NONE; i++) {
-        buf_printf(out, "%s `%s`", i > 0 ? "," : "", excuse_at(rule->excuses[i])->id);
+    for (size_t i = 0; i < RULE_EXEMPTIONS_MAX && rule->exemptions[i] != EXEMPTION_NONE; i++) {
+        buf_printf(out, "%s `%s`", i > 0 ? "," : "", exemption_at(rule->exemptions[i])->id);
     }
     buf_add_str(out, " |\n");
 }
 
-static void write_excuses(struct buf *out)
+static void write_exemptions(struct buf *out)
 {
     buf_add_str(out, "\n## Excuses\n\n"
                      "An excuse without a caveat is counted only in `--json`, in the results file "
                      "and by `campaign --rules`.\n\n"
                      "| excuse | applies if | caveat |\n| --- | --- | --- |\n");
-    for (size_t i = EXCUSE_NONE + 1; i < EXCUSE_COUNT; i++) {
-        const struct excuse *excuse = excuse_at(i);
-        buf_printf(out, "| `%s` | %s |", excuse->id, excuse->reason);
-        if (excuse->has_caveat) {
-            buf_printf(out, " `%s`", caveat_name(excuse->caveat));
+    for (size_t i = EXEMPTION_NONE + 1; i < EXEMPTION_COUNT; i++) {
+        const struct exemption *exemption = exemption_at(i);
+        buf_printf(out, "| `%s` | %s |", exemption->id, exemption->reason);
+        if (exemption->has_caveat) {
+            buf_printf(out, " `%s`", caveat_name(exemption->caveat));
         }
         buf_add_str(out, " |\n");
     }
@@ -66,7 +66,7 @@ void rules_write_markdown(struct buf *out)
         }
         write_rule(rule_at(i), out);
     }
-    write_excuses(out);
+    write_exemptions(out);
     buf_add_str(out, "\n## Caveats\n\n| kind | meaning |\n| --- | --- |\n");
     for (enum caveat_kind i = 0; i < CAVEAT_COUNT; i++) {
         buf_printf(out, "| `%s` | %s |\n", caveat_name(i), caveat_words(i));

@@ -4,8 +4,8 @@
 #include "base/text.h"
 #include "impl.h"
 
-#define ID_COLUMNS     36
-#define EXCUSE_COLUMNS 26
+#define ID_COLUMNS        36
+#define EXEMPTION_COLUMNS 26
 
 void rule_sums_add(struct rule_sums *sums, const struct rule_tally *run)
 {
@@ -14,19 +14,19 @@ void rule_sums_add(struct rule_sums *sums, const struct rule_tally *run)
         const struct rule_count *count = &run->rules[i];
         struct rule_sum *sum = &sums->rules[i];
         sum->held += count->held > 0;
-        sum->excused += count->excused > 0;
+        sum->exempted += count->exempted > 0;
         sum->broken += count->broken > 0;
-        sum->not_judged += count->lacks != 0;
-        sum->no_case += (count->held | count->excused | count->broken | count->lacks) == 0;
+        sum->not_checked += count->lacks != 0;
+        sum->no_case += (count->held | count->exempted | count->broken | count->lacks) == 0;
         sum->held_cases += count->held;
-        sum->excused_cases += count->excused;
+        sum->exempted_cases += count->exempted;
         for (enum need k = 0; k < NEED_COUNT; k++) {
             sum->lacks[k] += count->lacks >> k & 1;
         }
     }
-    for (size_t i = 0; i < EXCUSE_COUNT; i++) {
-        sums->excuses[i].runs += run->excuses[i] > 0;
-        sums->excuses[i].cases += run->excuses[i];
+    for (size_t i = 0; i < EXEMPTION_COUNT; i++) {
+        sums->exemptions[i].runs += run->exemptions[i] > 0;
+        sums->exemptions[i].cases += run->exemptions[i];
     }
 }
 
@@ -57,27 +57,28 @@ static void write_rules(const struct rule_sums *sums, struct buf *out)
         }
         buf_printf(out, "  %-*s", ID_COLUMNS, rule_at(i)->id);
         cell(out, 7, sum->held);
-        cell(out, 7, sum->excused);
+        cell(out, 7, sum->exempted);
         cell(out, 7, sum->broken);
-        cell(out, 10, sum->not_judged);
+        cell(out, 10, sum->not_checked);
         cell(out, 7, sum->no_case);
         cell(out, 13, sum->held_cases);
         buf_add_str(out, "\n");
     }
 }
 
-static void write_excuses(const struct rule_sums *sums, struct buf *out)
+static void write_exemptions(const struct rule_sums *sums, struct buf *out)
 {
     struct buf list = {.mem = out->mem};
-    const size_t indent = 2 + EXCUSE_COLUMNS + 8 + 11 + 2;
-    buf_printf(out, "\n%-*s %7s %10s  %s\n", EXCUSE_COLUMNS + 2, "Excuses", "runs", "cases", "of");
-    for (size_t i = EXCUSE_NONE + 1; i < EXCUSE_COUNT; i++) {
-        buf_printf(out, "  %-*s", EXCUSE_COLUMNS, excuse_at(i)->id);
-        cell(out, 7, sums->excuses[i].runs);
-        cell(out, 10, sums->excuses[i].cases);
+    const size_t indent = 2 + EXEMPTION_COLUMNS + 8 + 11 + 2;
+    buf_printf(out, "\n%-*s %7s %10s  %s\n", EXEMPTION_COLUMNS + 2, "Excuses", "runs", "cases",
+               "of");
+    for (size_t i = EXEMPTION_NONE + 1; i < EXEMPTION_COUNT; i++) {
+        buf_printf(out, "  %-*s", EXEMPTION_COLUMNS, exemption_at(i)->id);
+        cell(out, 7, sums->exemptions[i].runs);
+        cell(out, 10, sums->exemptions[i].cases);
         buf_clear(&list);
         for (size_t k = 0; k < RULE_COUNT; k++) {
-            if (rule_has_excuse(rule_at(k), i)) {
+            if (rule_has_exemption(rule_at(k), i)) {
                 list_next(&list);
                 buf_add_str(&list, rule_at(k)->id);
             }
@@ -105,7 +106,7 @@ static void write_undecided(const struct rule_sums *sums, struct buf *out)
 void rule_sums_write(const struct rule_sums *sums, struct buf *out)
 {
     write_rules(sums, out);
-    write_excuses(sums, out);
+    write_exemptions(sums, out);
     write_undecided(sums, out);
 }
 
@@ -114,12 +115,12 @@ static void json_rule(const struct rule *rule, const struct rule_sum *sum, struc
     json_object(j);
     json_text(j, "id", rule->id);
     json_number(j, "held", sum->held);
-    json_number(j, "excused", sum->excused);
+    json_number(j, "excused", sum->exempted);
     json_number(j, "broken", sum->broken);
-    json_number(j, "not_judged", sum->not_judged);
+    json_number(j, "not_judged", sum->not_checked);
     json_number(j, "no_case", sum->no_case);
     json_number(j, "held_cases", sum->held_cases);
-    json_number(j, "excused_cases", sum->excused_cases);
+    json_number(j, "excused_cases", sum->exempted_cases);
     json_key_object(j, "lacks");
     for (enum need k = 0; k < NEED_COUNT; k++) {
         if (sum->lacks[k] > 0) {
@@ -138,11 +139,11 @@ void rule_sums_json(const struct rule_sums *sums, struct json *j)
     }
     json_array_end(j);
     json_key_array(j, "excuses");
-    for (size_t i = EXCUSE_NONE + 1; i < EXCUSE_COUNT; i++) {
+    for (size_t i = EXEMPTION_NONE + 1; i < EXEMPTION_COUNT; i++) {
         json_object(j);
-        json_text(j, "id", excuse_at(i)->id);
-        json_number(j, "runs", sums->excuses[i].runs);
-        json_number(j, "cases", sums->excuses[i].cases);
+        json_text(j, "id", exemption_at(i)->id);
+        json_number(j, "runs", sums->exemptions[i].runs);
+        json_number(j, "cases", sums->exemptions[i].cases);
         json_rules_of(j, i);
         json_object_end(j);
     }

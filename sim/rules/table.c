@@ -1,4 +1,4 @@
-/* The rows of all rules and excuses. */
+/* The rows of all rules and exemptions. */
 #include "rules/table.h"
 
 #include "base/assert.h"
@@ -8,17 +8,18 @@
 static const struct rule rules[RULE_COUNT] = {
 #define RULE(NAME, ID, VERDICT, ...) \
     [RULE_##NAME] = {.id = ID, .subject = SUBJECT, .verdict = VERDICT_##VERDICT, __VA_ARGS__},
-#define EXCUSE(...)
+#define EXEMPTION(...)
 #include "rules/table/all.def"
 };
 
-static const struct excuse excuses[EXCUSE_COUNT] = {
+static const struct exemption exemptions[EXEMPTION_COUNT] = {
 #define RULE(...)
-#define EXCUSE(NAME, ID, ...) [EXCUSE_##NAME] = {.id = ID, __VA_ARGS__},
+#define EXEMPTION(NAME, ID, ...) [EXEMPTION_##NAME] = {.id = ID, __VA_ARGS__},
 #include "rules/table/all.def"
 };
 
-_Static_assert(RULE_COUNT <= RULES_MAX && EXCUSE_COUNT <= EXCUSES_MAX, "a tally has room for all");
+_Static_assert(RULE_COUNT <= RULES_MAX && EXEMPTION_COUNT <= EXEMPTIONS_MAX,
+               "a tally has room for all");
 _Static_assert(CAVEAT_COUNT <= 64, "the summary of a run has a bit for each");
 
 size_t rule_count(void)
@@ -37,20 +38,20 @@ size_t rule_number(const struct rule *rule)
     return (size_t)(rule - rules);
 }
 
-size_t excuse_end(void)
+size_t exemption_end(void)
 {
-    return EXCUSE_COUNT;
+    return EXEMPTION_COUNT;
 }
 
-const struct excuse *excuse_at(size_t number)
+const struct exemption *exemption_at(size_t number)
 {
-    ASSERT(number != EXCUSE_NONE && number < EXCUSE_COUNT);
-    return &excuses[number];
+    ASSERT(number != EXEMPTION_NONE && number < EXEMPTION_COUNT);
+    return &exemptions[number];
 }
 
-size_t excuse_number(const struct excuse *excuse)
+size_t exemption_number(const struct exemption *exemption)
 {
-    return (size_t)(excuse - excuses);
+    return (size_t)(exemption - exemptions);
 }
 
 const char *rule_fingerprint(const struct rule *rule)
@@ -66,20 +67,20 @@ struct rule_parts rule_parts(const struct rule *rule)
     return parts;
 }
 
-bool rule_has_excuse(const struct rule *rule, size_t excuse)
+bool rule_has_exemption(const struct rule *rule, size_t exemption)
 {
-    for (size_t i = 0; i < RULE_EXCUSES_MAX && rule->excuses[i] != EXCUSE_NONE; i++) {
-        if (rule->excuses[i] == excuse) {
+    for (size_t i = 0; i < RULE_EXEMPTIONS_MAX && rule->exemptions[i] != EXEMPTION_NONE; i++) {
+        if (rule->exemptions[i] == exemption) {
             return true;
         }
     }
     return false;
 }
 
-void tally_excused(struct rule_tally *tally, enum rule_name rule, enum excuse_name excuse,
-                   size_t count)
+void tally_exempted(struct rule_tally *tally, enum rule_name rule, enum exemption_name exemption,
+                    size_t count)
 {
-    ASSERT(rule_has_excuse(&rules[rule], excuse));
-    tally->rules[rule].excused += (uint32_t)count;
-    tally->excuses[excuse] += (uint32_t)count;
+    ASSERT(rule_has_exemption(&rules[rule], exemption));
+    tally->rules[rule].exempted += (uint32_t)count;
+    tally->exemptions[exemption] += (uint32_t)count;
 }

@@ -1,4 +1,4 @@
-/* What one run has not judged, and what it has excused. */
+/* What one run has not checked, and what it has exempted. */
 #include "impl.h"
 #include "rules/sums.h"
 
@@ -24,7 +24,7 @@ static void write_subjects(const struct rule_tally *tally, enum need need, struc
     }
 }
 
-bool rules_write_unjudged(const struct rule_tally *tally, enum need need, struct buf *out)
+bool rules_write_unchecked(const struct rule_tally *tally, enum need need, struct buf *out)
 {
     struct buf list = {.mem = out->mem};
     size_t partly = 0;
@@ -63,11 +63,11 @@ void rule_tally_json(const struct rule_tally *tally, struct json *j)
     }
     json_array_end(j);
     json_key_array(j, "excused");
-    for (size_t i = EXCUSE_NONE + 1; i < EXCUSE_COUNT; i++) {
-        if (tally->excuses[i] > 0) {
+    for (size_t i = EXEMPTION_NONE + 1; i < EXEMPTION_COUNT; i++) {
+        if (tally->exemptions[i] > 0) {
             json_object(j);
-            json_text(j, "excuse", excuse_at(i)->id);
-            json_number(j, "cases", tally->excuses[i]);
+            json_text(j, "excuse", exemption_at(i)->id);
+            json_number(j, "cases", tally->exemptions[i]);
             json_object_end(j);
         }
     }

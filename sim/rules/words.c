@@ -50,11 +50,11 @@ void json_needs(struct json *j, const char *key, unsigned needs)
     json_array_end(j);
 }
 
-void json_rules_of(struct json *j, size_t excuse)
+void json_rules_of(struct json *j, size_t exemption)
 {
     json_key_array(j, "rules");
     for (size_t i = 0; i < RULE_COUNT; i++) {
-        if (rule_has_excuse(rule_at(i), excuse)) {
+        if (rule_has_exemption(rule_at(i), exemption)) {
             json_cstr(j, rule_at(i)->id);
         }
     }

@@ -14,8 +14,8 @@ bool action_begin(struct parser *p, struct step_reading *r, const struct tree *t
                   enum action_kind kind, const char *name)
 {
     if (r->action != NULL) {
-        mistake_add(p->m, t->at, "step has both `%s` and `%s`; one step, one action",
-                    r->action_name, name);
+        diagnostic_add(p->m, t->at, "step has both `%s` and `%s`; one step, one action",
+                       r->action_name, name);
         return false;
     }
     r->action = t;
@@ -34,13 +34,14 @@ static void read_start_member(struct parser *p, void *into, const struct tree *t
         const struct who *who = &list->items[i];
         if (who->kind != WHO_MEMBER && who->kind != WHO_SITE && who->kind != WHO_ALL &&
             who->kind != WHO_INSTANCE && who->kind != WHO_APP) {
-            mistake_add(p->m, who->at,
-                        "`start` takes names of members or sites, or `all`; to start a member that "
-                        "was chosen by its role, give that step a `for`");
+            diagnostic_add(
+                p->m, who->at,
+                "`start` takes names of members or sites, or `all`; to start a member that "
+                "was chosen by its role, give that step a `for`");
         } else if (who->kind == WHO_MEMBER && !member_allow_start(p, who->member)) {
-            mistake_add(p->m, who->at,
-                        "\"%s\" cannot be started: its peer URL is not an address of its own",
-                        p->s->members[who->member].name);
+            diagnostic_add(p->m, who->at,
+                           "\"%s\" cannot be started: its peer URL is not an address of its own",
+                           p->s->members[who->member].name);
         }
     }
 }
@@ -80,11 +81,12 @@ static void read_start_dir(struct parser *p, void *into, const struct tree *t)
         return;
     }
     if (member < 0 || !p->s->members[member].startable) {
-        mistake_add(p->m, t->at,
-                    "`dir` is own, empty, foreign, a member whose directory is copied, the `host` "
-                    "of a step above, or the label of a `save-dir` step above; \"%s\" is none of "
-                    "them",
-                    text);
+        diagnostic_add(
+            p->m, t->at,
+            "`dir` is own, empty, foreign, a member whose directory is copied, the `host` "
+            "of a step above, or the label of a `save-dir` step above; \"%s\" is none of "
+            "them",
+            text);
         return;
     }
     a->dir = DIR_MEMBER;
@@ -109,8 +111,8 @@ static void read_start_address(struct parser *p, void *into, const struct tree *
 {
     struct step_reading *r = into;
     if (value_text(p, t, "`address`", &r->step->action.address) && !is_ipv4(t->text)) {
-        mistake_add(p->m, t->at, "`address` is an IPv4 address such as 10.0.1.1, not \"%s\"",
-                    t->text);
+        diagnostic_add(p->m, t->at, "`address` is an IPv4 address such as 10.0.1.1, not \"%s\"",
+                       t->text);
     }
 }
 
@@ -122,8 +124,8 @@ static void read_start_peer(struct parser *p, void *into, const struct tree *t)
     struct url url;
     if (endpoint_parse(slice_of(t->text, t->len), &url) != 0 || url.local ||
         (url.secure && p->s->tls == TLS_NOWHERE) || !is_ipv4(url.host)) {
-        mistake_add(p->m, t->at,
-                    "`peer` is an IPv4 address and a port, for instance 10.0.0.9:2380");
+        diagnostic_add(p->m, t->at,
+                       "`peer` is an IPv4 address and a port, for instance 10.0.0.9:2380");
         return;
     }
     buf_printf(&text, "%s://%s:%d", scenario_scheme(p->s, TLS_MEMBERS), url.host, (int)url.port);
@@ -147,7 +149,7 @@ static void check_address(struct parser *p, const struct action *a)
                       other->who.items[0].member != own && strcmp(other->address, a->address) == 0);
     }
     if (taken) {
-        mistake_add(p->m, a->at, "%s is the address of another machine", a->address);
+        diagnostic_add(p->m, a->at, "%s is the address of another machine", a->address);
     }
 }
 
@@ -176,7 +178,7 @@ void action_start(struct parser *p, void *into, const struct tree *t)
     if (t->kind != TREE_MAP) {
         read_start_member(p, r, t);
     } else if (tree_get(t, "member") == NULL) {
-        mistake_add(p->m, t->at, "`start` does not say which `member`");
+        diagnostic_add(p->m, t->at, "`start` does not say which `member`");
     } else {
         MAP_READ(p, t, "`start`", start_keys, r);
     }
@@ -185,8 +187,8 @@ void action_start(struct parser *p, void *into, const struct tree *t)
     const struct tree *expect = tree_get(r->step->source, "expect");
     bool only_lost = expect == NULL || (expect->count == 1 && tree_get(expect, "lost") != NULL);
     if (several && (a->address != NULL || !only_lost)) {
-        mistake_add(p->m, t->at,
-                    "a `start` with an address, `exit` or `log` takes one member's name");
+        diagnostic_add(p->m, t->at,
+                       "a `start` with an address, `exit` or `log` takes one member's name");
     } else if (a->address != NULL && a->who.count == 1) {
         check_address(p, a);
     }
@@ -233,9 +235,9 @@ void action_crash(struct parser *p, void *into, const struct tree *t)
     if (action_begin(p, r, t, ACTION_TRAP, "crash") && MAP_READ(p, t, "`crash`", crash_keys, r) &&
         (tree_get(t, "member") == NULL || places != 1 ||
          (tree_get(t, "file") != NULL && !at_sync))) {
-        mistake_add(p->m, t->at,
-                    "`crash` takes members, or {member: n1, call: 100}, or {member: n1, probe: "
-                    "raft.step_down}, or {member: n1, sync: 4, file: wal}");
+        diagnostic_add(p->m, t->at,
+                       "`crash` takes members, or {member: n1, call: 100}, or {member: n1, probe: "
+                       "raft.step_down}, or {member: n1, sync: 4, file: wal}");
     }
 }
 
@@ -253,10 +255,11 @@ void action_pause(struct parser *p, void *into, const struct tree *t)
     const struct tree *rolling =
         tree_get(((struct step_reading *)into)->step->source, "rolling-restart");
     if (rolling != NULL) {
-        mistake_add(p->m, t->at,
-                    "the time between two members is written rolling-restart: {member: %s, pause: "
-                    "%s}",
-                    rolling->kind == TREE_SCALAR ? rolling->text : "all", t->text);
+        diagnostic_add(
+            p->m, t->at,
+            "the time between two members is written rolling-restart: {member: %s, pause: "
+            "%s}",
+            rolling->kind == TREE_SCALAR ? rolling->text : "all", t->text);
         return;
     }
     if (t->kind == TREE_MAP) {
@@ -296,9 +299,10 @@ void action_discovery(struct parser *p, void *into, const struct tree *t)
     static const char *const states[] = {"down"};
     if (action_begin(p, into, t, ACTION_DISCOVERY, "discovery") &&
         value_choice(p, t, "`discovery`", states, 1) == 0 && p->s->discovery == 0) {
-        mistake_add(p->m, t->at,
-                    "there is no discovery service; the scenario needs `discovery: 3`, the number "
-                    "of members that use it");
+        diagnostic_add(
+            p->m, t->at,
+            "there is no discovery service; the scenario needs `discovery: 3`, the number "
+            "of members that use it");
     }
 }
 
@@ -312,7 +316,7 @@ void action_exit(struct parser *p, void *into, const struct tree *t)
         return;
     }
     if (who.kind != WHO_MEMBER && !who_is_instance(&who)) {
-        mistake_add(p->m, t->at, "`exit` takes one member's name: the one that ends by itself");
+        diagnostic_add(p->m, t->at, "`exit` takes one member's name: the one that ends by itself");
         return;
     }
     who_add(p, &r->step->action.who, who);
@@ -326,7 +330,8 @@ void action_save_dir(struct parser *p, void *into, const struct tree *t)
         return;
     }
     if (who.kind != WHO_MEMBER || !p->s->members[who.member].startable) {
-        mistake_add(p->m, t->at, "`save-dir` takes the name of one member with a place of its own");
+        diagnostic_add(p->m, t->at,
+                       "`save-dir` takes the name of one member with a place of its own");
         return;
     }
     who_add(p, &r->step->action.who, who);
@@ -357,9 +362,10 @@ void action_heal(struct parser *p, void *into, const struct tree *t)
             labeled || (p->s->steps[i].label != NULL && strcmp(p->s->steps[i].label, t->text) == 0);
     }
     if (!labeled && (strcmp(t->text, "all") == 0 || strcmp(t->text, "true") == 0)) {
-        mistake_add(p->m, t->at,
-                    "a bare `heal:` ends all faults of links; `start: all` starts the members that "
-                    "are down");
+        diagnostic_add(
+            p->m, t->at,
+            "a bare `heal:` ends all faults of links; `start: all` starts the members that "
+            "are down");
         return;
     }
     const char *text;
@@ -367,12 +373,13 @@ void action_heal(struct parser *p, void *into, const struct tree *t)
         return;
     }
     if (point.kind != POINT_STEP || point.offset_ns != 0) {
-        mistake_add(p->m, t->at, "`heal` takes a label, or nothing to heal every network fault");
+        diagnostic_add(p->m, t->at, "`heal` takes a label, or nothing to heal every network fault");
     } else if (action_end_of(&p->s->steps[point.step].action) != ENDS_BY_HEAL) {
-        mistake_add(p->m, t->at,
-                    "the step \"%s\" began no fault that `heal` could end; a member returns with "
-                    "`start`, or after the step's `for`",
-                    t->text);
+        diagnostic_add(
+            p->m, t->at,
+            "the step \"%s\" began no fault that `heal` could end; a member returns with "
+            "`start`, or after the step's `for`",
+            t->text);
     } else {
         r->step->action.heal_step = point.step;
     }

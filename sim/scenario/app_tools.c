@@ -32,7 +32,7 @@ void tool_read_commands(struct parser *p, void *into, const struct tree *t)
         "elect", "status", "maintenance", "snapshot", "make-mirror", "misuse", "auth"};
     _Static_assert(COUNT(names) == ETCDCTL_USES, "each command needs a name");
     if (t->kind == TREE_LIST && t->count == 0) {
-        mistake_add(p->m, t->at, "`commands` is empty; write for instance [put, watch]");
+        diagnostic_add(p->m, t->at, "`commands` is empty; write for instance [put, watch]");
     }
     ((struct app_spec *)into)->uses = read_set(p, t, "a command", names, COUNT(names));
 }
@@ -42,7 +42,7 @@ void tool_read_options(struct parser *p, void *into, const struct tree *t)
     static const char *const names[] = {"none", "ordering", "resolver", "namespace", "leasing"};
     _Static_assert(COUNT(names) == PROXY_OPTIONS, "each option needs a name");
     if (t->kind == TREE_LIST && t->count == 0) {
-        mistake_add(p->m, t->at, "`options` is empty; write for instance [none, ordering]");
+        diagnostic_add(p->m, t->at, "`options` is empty; write for instance [none, ordering]");
     }
     ((struct app_spec *)into)->options = read_set(p, t, "an option", names, COUNT(names));
 }
@@ -55,8 +55,9 @@ void tool_read_user(struct parser *p, void *into, const struct tree *t)
     }
     const char *colon = strchr(app->user, ':');
     if (colon == NULL || colon == app->user || colon[1] == '\0') {
-        mistake_add(p->m, t->at,
-                    "`user` is NAME:PASSWORD; without it, a client with TLS is the user `client`");
+        diagnostic_add(
+            p->m, t->at,
+            "`user` is NAME:PASSWORD; without it, a client with TLS is the user `client`");
     }
 }
 
@@ -65,19 +66,19 @@ void tool_check(struct parser *p, const struct app_spec *app, const struct tree 
     static const char *const of_own_programs[] = {"ready",   "leads", "yields",  "finally",
                                                   "history", "exit",  "restart", "env"};
     if (app->uses != 0 && app->tool != APP_ETCDCTL) {
-        mistake_add(p->m, tree_get(t, "commands")->at, "`commands` needs `tool: etcdctl`");
+        diagnostic_add(p->m, tree_get(t, "commands")->at, "`commands` needs `tool: etcdctl`");
     }
     if (app->user != NULL && app->tool != APP_ETCDCTL) {
-        mistake_add(p->m, tree_get(t, "user")->at, "`user` needs `tool: etcdctl`");
+        diagnostic_add(p->m, tree_get(t, "user")->at, "`user` needs `tool: etcdctl`");
     }
     if (app->options != 0 && app->tool != APP_GRPC_PROXY) {
-        mistake_add(p->m, tree_get(t, "options")->at, "`options` needs `tool: grpc-proxy`");
+        diagnostic_add(p->m, tree_get(t, "options")->at, "`options` needs `tool: grpc-proxy`");
     }
     for (size_t i = 0; i < COUNT(of_own_programs) && app->tool != APP_NO_TOOL; i++) {
         const struct tree *value = tree_get(t, of_own_programs[i]);
         if (value != NULL) {
-            mistake_add(p->m, value->at, "`%s` is for your own applications, not for a `tool`",
-                        of_own_programs[i]);
+            diagnostic_add(p->m, value->at, "`%s` is for your own applications, not for a `tool`",
+                           of_own_programs[i]);
         }
     }
 }

@@ -61,7 +61,7 @@ void pattern_check(struct parser *p, const char *pattern, struct position at, co
     if (problem == NULL) {
         regfree(&compiled);
     } else {
-        mistake_add(p->m, at, "%s is a regular expression as for `grep -E`: %s", what, problem);
+        diagnostic_add(p->m, at, "%s is a regular expression as for `grep -E`: %s", what, problem);
     }
 }
 
@@ -77,14 +77,15 @@ static void read_patterns(struct parser *p, const struct tree *t, const char *wh
 {
     size_t count = t->kind == TREE_LIST ? t->count : 1;
     if (count > APP_PATTERNS_MAX) {
-        mistake_add(p->m, t->at, "%s has at most %d patterns", what, APP_PATTERNS_MAX);
+        diagnostic_add(p->m, t->at, "%s has at most %d patterns", what, APP_PATTERNS_MAX);
         return;
     }
     *list = (struct pattern_list){mem_zalloc(p->mem, count + 1, sizeof(list->items[0])), count};
     for (size_t i = 0; i < count; i++) {
         read_pattern(p, t->kind == TREE_LIST ? t->items[i] : t, what, &list->items[i]);
         if (list->items[i] != NULL && strchr(list->items[i], '\n') != NULL) {
-            mistake_add(p->m, t->at, "%s is tried on single lines, so it has no line break", what);
+            diagnostic_add(p->m, t->at, "%s is tried on single lines, so it has no line break",
+                           what);
         }
     }
 }
@@ -122,7 +123,7 @@ static void read_restart(struct parser *p, void *into, const struct tree *t)
     struct app_spec *app = into;
     app->restarts = value_duration(p, t, "`restart`", &app->restart_ns);
     if (app->restarts && app->restart_ns < 10 * MS_NS) {
-        mistake_add(p->m, t->at, "`restart` is 10ms or more");
+        diagnostic_add(p->m, t->at, "`restart` is 10ms or more");
     }
 }
 
@@ -131,7 +132,7 @@ static void read_env(struct parser *p, void *into, const struct tree *t)
 {
     struct flag_list *env = &((struct app_spec *)into)->env;
     if (t->kind != TREE_MAP) {
-        mistake_add(p->m, t->at, "`env` is a map of variables, for instance {APP_TTL: 5}");
+        diagnostic_add(p->m, t->at, "`env` is a map of variables, for instance {APP_TTL: 5}");
         return;
     }
     env->items = mem_zalloc(p->mem, t->count + 1, sizeof(env->items[0]));
@@ -142,10 +143,10 @@ static void read_env(struct parser *p, void *into, const struct tree *t)
         value_any_text(p, t->items[i], "the value of a variable", &var->value);
         if (strncmp(name, "APP_", 4) != 0 ||
             name[strspn(name, "ABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_")] != '\0') {
-            mistake_add(p->m, var->at,
-                        "a variable of `env` is APP_ and capital letters, digits or `_`; set "
-                        "others in the command: --app 'NAME=%s=VALUE COMMAND'",
-                        name);
+            diagnostic_add(p->m, var->at,
+                           "a variable of `env` is APP_ and capital letters, digits or `_`; set "
+                           "others in the command: --app 'NAME=%s=VALUE COMMAND'",
+                           name);
         }
     }
 }
@@ -208,7 +209,8 @@ static void read_endpoint_list(struct parser *p, const struct app_spec *app, con
             continue;
         }
         if (!who_is_named(p->s, &first) || !p->s->members[first.member].startable) {
-            mistake_add(p->m, first.at, "`endpoints` is `all`, or names of members or their sites");
+            diagnostic_add(p->m, first.at,
+                           "`endpoints` is `all`, or names of members or their sites");
         }
     }
 }
@@ -255,20 +257,20 @@ static void read_app(struct parser *p, const struct tree *key, const struct tree
         return;
     }
     if (app.running != UINT64_MAX && app.running > app.count) {
-        mistake_add(p->m, tree_get(t, "running")->at, "`running` is more than `instances`");
+        diagnostic_add(p->m, tree_get(t, "running")->at, "`running` is more than `instances`");
     }
     if (app.patterns[SIGN_YIELDS] != NULL && app.patterns[SIGN_LEADS] == NULL) {
-        mistake_add(p->m, tree_get(t, "yields")->at, "`yields` needs `leads`");
+        diagnostic_add(p->m, tree_get(t, "yields")->at, "`yields` needs `leads`");
     }
     if (app.checks[APP_FINALLY].count > 0 && !p->s->settle && !p->s->from.given) {
-        mistake_add(p->m, tree_get(t, "finally")->at,
-                    "`finally` needs a settle phase; remove `settle: none`");
+        diagnostic_add(p->m, tree_get(t, "finally")->at,
+                       "`finally` needs a settle phase; remove `settle: none`");
     }
     tool_check(p, &app, t);
     app.running = app.running < app.count ? app.running : app.count;
     if (p->s->instance_count + app.count > SCENARIO_INSTANCES_MAX) {
-        mistake_add(p->m, app.at, "all applications together have at most %d instances",
-                    SCENARIO_INSTANCES_MAX);
+        diagnostic_add(p->m, app.at, "all applications together have at most %d instances",
+                       SCENARIO_INSTANCES_MAX);
     } else {
         add_instances(p, &app);
     }
@@ -277,10 +279,11 @@ static void read_app(struct parser *p, const struct tree *key, const struct tree
 void apps_read(struct parser *p, const struct tree *t)
 {
     if (t->kind != TREE_MAP || t->count == 0 || t->count > APP_COMMANDS_MAX) {
-        mistake_add(p->m, t->at,
-                    "`apps` is a map from up to %d names to their settings: {worker: {instances: "
-                    "3}}",
-                    APP_COMMANDS_MAX);
+        diagnostic_add(
+            p->m, t->at,
+            "`apps` is a map from up to %d names to their settings: {worker: {instances: "
+            "3}}",
+            APP_COMMANDS_MAX);
         return;
     }
     p->s->apps = mem_zalloc(p->mem, t->count, sizeof(p->s->apps[0]));
@@ -324,8 +327,8 @@ void apps_check_names(struct parser *p)
         const struct app_spec *app = &p->s->apps[k];
         const char *other = namesake(p->s, app);
         if (other != NULL) {
-            mistake_add(p->m, app->at, "the name of application \"%s\" collides with %s", app->name,
-                        other);
+            diagnostic_add(p->m, app->at, "the name of application \"%s\" collides with %s",
+                           app->name, other);
         }
     }
 }
@@ -336,12 +339,12 @@ void apps_check_alone(struct parser *p, const struct tree *root)
                                        "discovery", "tls",  "spares", "learners"};
     for (size_t i = 0; i < sizeof(keys) / sizeof(keys[0]); i++) {
         if (tree_get(root, keys[i]) != NULL) {
-            mistake_add(p->m, tree_get(root, keys[i])->at, "`%s` " NEEDS_MEMBERS_TEXT, keys[i]);
+            diagnostic_add(p->m, tree_get(root, keys[i])->at, "`%s` " NEEDS_MEMBERS_TEXT, keys[i]);
         }
     }
     for (size_t i = 0; i < p->s->step_count; i++) {
         if (p->s->steps[i].action.kind == ACTION_CTL) {
-            mistake_add(p->m, p->s->steps[i].action.at, "this step " NEEDS_MEMBERS_TEXT);
+            diagnostic_add(p->m, p->s->steps[i].action.at, "this step " NEEDS_MEMBERS_TEXT);
         }
     }
 }

@@ -42,7 +42,7 @@ static int64_t read_integer(struct parser *p, const struct tree *t,
         return (int64_t)large;
     }
     if (slice_to_i64(slice_str(text), &number) != 0) {
-        mistake_add(p->m, t->at, "%s is a whole number, not \"%s\"", field->name, text);
+        diagnostic_add(p->m, t->at, "%s is a whole number, not \"%s\"", field->name, text);
     }
     return number;
 }
@@ -57,7 +57,7 @@ static bool pack_result(struct parser *p, const struct tree *t, struct buf *out)
         return false;
     }
     if (use->field == RESULT_VALUE || use->field == RESULT_OUTPUT) {
-        mistake_add(p->m, t->at, ONLY_NUMBERS);
+        diagnostic_add(p->m, t->at, ONLY_NUMBERS);
     }
     /* A number with its highest bit has the full length. */
     uint64_t mark = RESULT_MARK + p->s->steps[p->step].action.ctl.use_count;
@@ -92,13 +92,13 @@ static void pack_text(struct parser *p, const struct tree *t, const char *what, 
     memset(ids, 1, sizeof(ids));
     text = scenario_fill_members(p->s, NULL, text, p->mem);
     if (scenario_fill_members(p->s, ids, text, p->mem) != text) {
-        mistake_add(p->m, t->at,
-                    "in text, `calls` takes ${MEMBER.peer} and ${MEMBER.client}, but no ID");
+        diagnostic_add(p->m, t->at,
+                       "in text, `calls` takes ${MEMBER.peer} and ${MEMBER.client}, but no ID");
     }
     buf_add_str(out, text);
     results_read(p, t);
     if (p->s->steps[p->step].action.ctl.use_count > uses) {
-        mistake_add(p->m, t->at, ONLY_NUMBERS);
+        diagnostic_add(p->m, t->at, ONLY_NUMBERS);
     }
 }
 
@@ -111,7 +111,7 @@ static void pack_hex(struct parser *p, const struct tree *t, struct buf *out)
         buf_add_u8(out, (uint8_t)byte);
     }
     if (!good) {
-        mistake_add(p->m, t->at, "`hex` has two hexadecimal digits for each byte, such as 00ff");
+        diagnostic_add(p->m, t->at, "`hex` has two hexadecimal digits for each byte, such as 00ff");
     }
 }
 
@@ -123,7 +123,8 @@ static void pack_padding(struct parser *p, const struct tree *t, struct buf *out
     }
     p->padding += bytes;
     if (p->padding > PADDING_MAX) {
-        mistake_add(p->m, t->at, "all `bytes` of a file together are at most 32 MiB; use `times`");
+        diagnostic_add(p->m, t->at,
+                       "all `bytes` of a file together are at most 32 MiB; use `times`");
         return;
     }
     size_t dots = (size_t)bytes - out->len;
@@ -188,8 +189,8 @@ static void pack_message(struct parser *p, const struct tree *t,
         names[i] = type->fields[i].name;
     }
     if (t->kind != TREE_MAP && t->kind != TREE_NULL) {
-        mistake_add(p->m, t->at, "a %s is a map of its fields, not %s", type->short_name,
-                    tree_kind_name(t));
+        diagnostic_add(p->m, t->at, "a %s is a map of its fields, not %s", type->short_name,
+                       tree_kind_name(t));
     }
     for (size_t i = 0; i < t->count && t->kind == TREE_MAP; i++) {
         const struct tree *value = t->items[i];

@@ -26,8 +26,8 @@ static void read_via(struct parser *p, void *into, const struct tree *t)
         return;
     }
     if (who.kind != WHO_MEMBER) {
-        mistake_add(p->m, t->at,
-                    "`via` of one call is the name of a member; that of its step can be a role");
+        diagnostic_add(p->m, t->at,
+                       "`via` of one call is the name of a member; that of its step can be a role");
         return;
     }
     ((struct call_item *)into)->via = p->s->members[who.member].name;
@@ -38,7 +38,7 @@ static void read_user(struct parser *p, void *into, const struct tree *t)
     const char **user = &((struct call_item *)into)->user;
     if (value_text(p, t, "`user`", user) &&
         (strchr(*user, ':') == NULL || **user == ':' || strchr(*user, '\n') != NULL)) {
-        mistake_add(p->m, t->at, "`user` is a name and a password, such as \"root:secret\"");
+        diagnostic_add(p->m, t->at, "`user` is a name and a password, such as \"root:secret\"");
     }
 }
 
@@ -46,7 +46,7 @@ static void read_timeout(struct parser *p, void *into, const struct tree *t)
 {
     int64_t *timeout_ns = &((struct call_item *)into)->timeout_ns;
     if (value_duration(p, t, "`timeout`", timeout_ns) && *timeout_ns == 0) {
-        mistake_add(p->m, t->at, "`timeout` is longer than 0s");
+        diagnostic_add(p->m, t->at, "`timeout` is longer than 0s");
     }
 }
 
@@ -99,10 +99,10 @@ static int read_method(struct parser *p, const struct tree *t, struct call_item 
         at = is_option(t->keys[i]->text) || others++ > 0 ? at : i;
     }
     if (others != 1) {
-        mistake_add(p->m, t->at,
-                    "an item of `calls` is a pause, such as 1s, or one method with its request, "
-                    "such as {Put: {key: a, value: b}, times: 3}; its other keys are %s",
-                    key_names(p, options, OPTIONS, "and"));
+        diagnostic_add(p->m, t->at,
+                       "an item of `calls` is a pause, such as 1s, or one method with its request, "
+                       "such as {Put: {key: a, value: b}, times: 3}; its other keys are %s",
+                       key_names(p, options, OPTIONS, "and"));
         return -1;
     }
     for (size_t i = 0; i < SCRIPT_METHODS; i++) {
@@ -123,15 +123,15 @@ static int read_method(struct parser *p, const struct tree *t, struct call_item 
 static void check_options(struct parser *p, const struct tree *t, const struct call_item *item)
 {
     if (item->streams && (item->unawaited || item->timeout_ns > 0)) {
-        mistake_add(p->m, t->at,
-                    "%s is a stream, which has no `wait` or `timeout`; {%s: close} ends it",
-                    item->method, item->method);
+        diagnostic_add(p->m, t->at,
+                       "%s is a stream, which has no `wait` or `timeout`; {%s: close} ends it",
+                       item->method, item->method);
     } else if (!item->streams && item->stream > 0) {
-        mistake_add(p->m, t->at, "%s has one answer, and so no `stream`", item->method);
+        diagnostic_add(p->m, t->at, "%s has one answer, and so no `stream`", item->method);
     } else if (item->unawaited && (item->at_once > 0 || item->times > SCRIPT_AT_ONCE_MAX)) {
-        mistake_add(p->m, t->at,
-                    "with `wait: false` all `times` are sent at once, and these are at most %d",
-                    SCRIPT_AT_ONCE_MAX);
+        diagnostic_add(p->m, t->at,
+                       "with `wait: false` all `times` are sent at once, and these are at most %d",
+                       SCRIPT_AT_ONCE_MAX);
     }
 }
 
@@ -229,7 +229,7 @@ void action_calls(struct parser *p, void *into, const struct tree *t)
     ctl->text = title_of(ctl, p->mem);
     ctl->script = buf_cstr(&script);
     if (*ctl->text == '\0' && p->m->count == before) {
-        mistake_add(p->m, t->at, "`calls` needs a request, such as {Put: {key: a, value: b}}");
+        diagnostic_add(p->m, t->at, "`calls` needs a request, such as {Put: {key: a, value: b}}");
     }
 }
 

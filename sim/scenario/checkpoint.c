@@ -19,13 +19,14 @@ void checkpoint_read(struct parser *p, const struct tree *t)
         return;
     }
     if (tree_get(t, "at") == NULL) {
-        mistake_add(p->m, t->at, "`checkpoint` needs `at`, as in {at: 5s}");
+        diagnostic_add(p->m, t->at, "`checkpoint` needs `at`, as in {at: 5s}");
     } else if (!s->until_given || s->until_ns <= s->checkpoint.at_ns) {
-        mistake_add(p->m, t->at,
-                    "`checkpoint` needs an `until` that is later than `at`; otherwise the seeds of "
-                    "a group could all be the same run");
+        diagnostic_add(
+            p->m, t->at,
+            "`checkpoint` needs an `until` that is later than `at`; otherwise the seeds of "
+            "a group could all be the same run");
     } else if (s->focused && s->checkpoint.at_ns > 0) {
-        mistake_add(
+        diagnostic_add(
             p->m, t->at,
             "a focus of `swarm` picks the length of the run, so `checkpoint` must be at 0s");
     }

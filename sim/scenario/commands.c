@@ -15,8 +15,8 @@ static void resolve_words(struct parser *p, struct ctl_action *ctl)
             }
             int member = member_spec_find(p->s, part->text);
             if (member < 0) {
-                mistake_add(p->m, part->at, "unknown member \"%s\"; known here: %s", part->text,
-                            known_members(p));
+                diagnostic_add(p->m, part->at, "unknown member \"%s\"; known here: %s", part->text,
+                               known_members(p));
             } else {
                 part->member = (size_t)member;
             }
@@ -95,8 +95,8 @@ static bool expects_failure(const struct step *step)
 void command_check(struct parser *p, const struct step_reading *r)
 {
     if (r->refusal != NULL && !expects_failure(r->step)) {
-        mistake_add(p->m, r->action->at,
-                    "quoratectl refuses this line: %s; see `quoratectl --help`", r->refusal);
+        diagnostic_add(p->m, r->action->at,
+                       "quoratectl refuses this line: %s; see `quoratectl --help`", r->refusal);
     }
     struct ctl_action *ctl = &r->step->action.ctl;
     struct ctl_line line;
@@ -147,15 +147,15 @@ void action_ctl(struct parser *p, void *into, const struct tree *t)
         return;
     }
     if (ctl->word_count == 0) {
-        mistake_add(p->m, t->at,
-                    "`ctl` is a command line of quoratectl, for instance "
-                    "`put color blue`; it is empty");
+        diagnostic_add(p->m, t->at,
+                       "`ctl` is a command line of quoratectl, for instance "
+                       "`put color blue`; it is empty");
         return;
     }
     const char *first = ctl->words[0].parts[0].text;
     if (strcmp(first, "etcdctl") == 0 || strcmp(first, "quoratectl") == 0) {
-        mistake_add(p->m, t->at, "`ctl` has the words after \"%s\", for instance `put color blue`",
-                    first);
+        diagnostic_add(p->m, t->at,
+                       "`ctl` has the words after \"%s\", for instance `put color blue`", first);
         return;
     }
     struct ctl_line line;
@@ -200,7 +200,7 @@ void action_transfer(struct parser *p, void *into, const struct tree *t)
     }
     bool follower = who.kind == WHO_FOLLOWER;
     if (!follower && !who_is_named(p->s, &who)) {
-        mistake_add(
+        diagnostic_add(
             p->m, t->at,
             "`transfer` takes the one that is to lead: a member's name, a site or `follower`");
         return;
@@ -255,10 +255,10 @@ void action_compact(struct parser *p, void *into, const struct tree *t)
         return;
     }
     if (!read_revision(text, &part)) {
-        mistake_add(p->m, t->at,
-                    "`compact` takes a revision, `newest`, or how far behind it, for instance "
-                    "`newest - 100`; not \"%s\"",
-                    text);
+        diagnostic_add(p->m, t->at,
+                       "`compact` takes a revision, `newest`, or how far behind it, for instance "
+                       "`newest - 100`; not \"%s\"",
+                       text);
         return;
     }
     set_command(p, ctl, "compaction", part);

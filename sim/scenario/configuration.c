@@ -26,7 +26,8 @@ void configuration_read(struct parser *p, void *into, const struct tree *t)
         c->options |= option >= 0 ? 1U << option : 0;
     }
     if (configuration_has(c, OPTION_CONFIG_FILE) && configuration_has(c, OPTION_ENVIRONMENT)) {
-        mistake_add(p->m, t->at, "etcd ignores `environment` if it has a `config-file`; keep one");
+        diagnostic_add(p->m, t->at,
+                       "etcd ignores `environment` if it has a `config-file`; keep one");
     }
 }
 

@@ -24,7 +24,7 @@ void data_read(struct parser *p, void *into, const struct tree *t)
     *data = (struct data_spec){.given = true, .at = t->at};
     MAP_READ(p, t, "`data`", data_keys, data);
     if (t->kind == TREE_MAP && (tree_get(t, "size") != NULL) == (tree_get(t, "backup") != NULL)) {
-        mistake_add(p->m, t->at, "`data` has either `size` or `backup`");
+        diagnostic_add(p->m, t->at, "`data` has either `size` or `backup`");
     }
 }
 

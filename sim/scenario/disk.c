@@ -87,8 +87,8 @@ static void read_true_or_map(struct parser *p, struct disk_fault *fault, const s
         return;
     }
     if (t->kind != TREE_MAP) {
-        mistake_add(p->m, t->at, "%s is `true` or a map, for instance {%s: %s}", what,
-                    rules[0].name, strcmp(rules[0].name, "file") == 0 ? "wal" : "1");
+        diagnostic_add(p->m, t->at, "%s is `true` or a map, for instance {%s: %s}", what,
+                       rules[0].name, strcmp(rules[0].name, "file") == 0 ? "wal" : "1");
         return;
     }
     map_read(p, t, what, rules, count, fault);
@@ -116,7 +116,7 @@ static void read_fail(struct parser *p, void *into, const struct tree *t)
     struct disk_fault *fault = begin(into, t, DISK_FAULT_FAIL);
     fault->count = 1;
     if (MAP_READ(p, t, "`fail`", fail_keys, fault) && tree_get(t, "op") == NULL) {
-        mistake_add(p->m, t->at, "`fail` does not say which `op`: {op: sync, count: 1}");
+        diagnostic_add(p->m, t->at, "`fail` does not say which `op`: {op: sync, count: 1}");
     }
 }
 
@@ -180,7 +180,7 @@ static void read_slow(struct parser *p, void *into, const struct tree *t)
     if (t->kind != TREE_MAP) {
         value_span(p, t, "`slow`", &fault->low_ns, &fault->high_ns);
     } else if (t->count == 0) {
-        mistake_add(p->m, t->at, "`slow` says neither `by` nor `factor`");
+        diagnostic_add(p->m, t->at, "`slow` says neither `by` nor `factor`");
     } else {
         MAP_READ(p, t, "`slow`", slow_keys, fault);
     }
@@ -195,7 +195,7 @@ static void read_rate(struct parser *p, void *into, const struct tree *t)
 static bool read_true(struct parser *p, const struct tree *t, const char *what)
 {
     if (t->kind != TREE_SCALAR || strcmp(t->text, "true") != 0) {
-        mistake_add(p->m, t->at, "%s can only be `true`; otherwise leave it out", what);
+        diagnostic_add(p->m, t->at, "%s can only be `true`; otherwise leave it out", what);
         return false;
     }
     return true;
@@ -227,7 +227,7 @@ static void read_rot(struct parser *p, void *into, const struct tree *t)
     fault->bytes = 1;
     read_true_or_map(p, fault, t, "`rot`", rot_keys, 3);
     if (fault->offset != DISK_ANYWHERE && fault->file == NULL) {
-        mistake_add(p->m, t->at, "`offset` needs `file`, for instance {file: wal, offset: 100}");
+        diagnostic_add(p->m, t->at, "`offset` needs `file`, for instance {file: wal, offset: 100}");
     }
 }
 
@@ -269,7 +269,7 @@ static void read_clone(struct parser *p, void *into, const struct tree *t)
         return;
     }
     if (who.kind != WHO_MEMBER || !p->s->members[who.member].startable) {
-        mistake_add(p->m, t->at, "`clone` takes the name of the member whose disk is copied");
+        diagnostic_add(p->m, t->at, "`clone` takes the name of the member whose disk is copied");
         return;
     }
     a->disk.clone = true;
@@ -316,28 +316,30 @@ static const struct key_rule disk_keys[] = {
 };
 #define DISK_KEYS (sizeof(disk_keys) / sizeof(disk_keys[0]))
 
-static void judge(struct parser *p, const struct action *a, const struct tree *t, size_t before)
+static void check(struct parser *p, const struct action *a, const struct tree *t, size_t before)
 {
     const struct disk_fault_spec *power = &a->disk.faults[DISK_FAULT_POWER];
     const struct disk_fault *shares = &power->fault;
     bool replaced = a->disk.wipe || a->disk.clone;
     if (tree_get(t, "member") == NULL) {
-        mistake_add(p->m, t->at, "`disk` needs `member`, for instance {member: n1, stall: true}");
+        diagnostic_add(p->m, t->at,
+                       "`disk` needs `member`, for instance {member: n1, stall: true}");
         return;
     }
     if (p->m->count > before) {
         return;
     }
     if (!replaced && !disk_action_lasts(&a->disk)) {
-        mistake_add(p->m, t->at, "`disk` does not say what is wrong: %s",
-                    key_names(p, disk_keys + 1, DISK_KEYS - 1, "or"));
+        diagnostic_add(p->m, t->at, "`disk` does not say what is wrong: %s",
+                       key_names(p, disk_keys + 1, DISK_KEYS - 1, "or"));
     } else if (replaced && (disk_action_lasts(&a->disk) || (a->disk.wipe && a->disk.clone))) {
-        mistake_add(p->m, t->at,
-                    "`wipe` and `clone` replace the disk; no other fault can stand beside them");
+        diagnostic_add(p->m, t->at,
+                       "`wipe` and `clone` replace the disk; no other fault can stand beside them");
     }
     if ((uint64_t)shares->drop_ppm + shares->tear_ppm + shares->trash_ppm > 1000000) {
-        mistake_add(p->m, power->at,
-                    "drop, tear and trash are shares of the same writes: more than 100%% together");
+        diagnostic_add(
+            p->m, power->at,
+            "drop, tear and trash are shares of the same writes: more than 100%% together");
     }
 }
 
@@ -346,7 +348,7 @@ void disk_action_read(struct parser *p, struct action *a, const struct tree *t)
     size_t before = p->m->count;
     p->disk = true;
     if (map_read(p, t, "`disk`", disk_keys, DISK_KEYS, a)) {
-        judge(p, a, t, before);
+        check(p, a, t, before);
     }
     p->disk = false;
 }

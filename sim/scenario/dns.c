@@ -16,10 +16,11 @@ static void read_address(struct parser *p, const struct tree *t, struct dns_reco
     } else if (is_address(text)) {
         record->address = text;
     } else {
-        mistake_add(p->m, t->at,
-                    "a name in `dns` has a member, an address, `none` or a list of host:port, not "
-                    "\"%s\"; known members: %s",
-                    text, known_members(p));
+        diagnostic_add(
+            p->m, t->at,
+            "a name in `dns` has a member, an address, `none` or a list of host:port, not "
+            "\"%s\"; known members: %s",
+            text, known_members(p));
     }
 }
 
@@ -34,7 +35,7 @@ static void read_servers(struct parser *p, const struct tree *t, struct dns_reco
             continue;
         }
         if (endpoint_parse(slice_of(text, item->len), &url) != 0 || strchr(text, '/') != NULL) {
-            mistake_add(p->m, item->at, "a server is a host name and a port, not \"%s\"", text);
+            diagnostic_add(p->m, item->at, "a server is a host name and a port, not \"%s\"", text);
             continue;
         }
         record->servers[record->server_count++] =
@@ -45,8 +46,8 @@ static void read_servers(struct parser *p, const struct tree *t, struct dns_reco
 void dns_read(struct parser *p, struct dns_list *list, const struct tree *t)
 {
     if (t->kind != TREE_MAP) {
-        mistake_add(p->m, t->at, "`dns` is a map from names to what they mean, not %s",
-                    tree_kind_name(t));
+        diagnostic_add(p->m, t->at, "`dns` is a map from names to what they mean, not %s",
+                       tree_kind_name(t));
         return;
     }
     list->items = mem_zalloc(p->mem, t->count + 1, sizeof(list->items[0]));
@@ -60,7 +61,7 @@ void dns_read(struct parser *p, struct dns_list *list, const struct tree *t)
         }
         record->name = name->text;
         if (name->len > HOST_LEN_MAX || is_ipv4(name->text)) {
-            mistake_add(p->m, name->at, "\"%s\" is no name in DNS", name->text);
+            diagnostic_add(p->m, name->at, "\"%s\" is no name in DNS", name->text);
         } else if (t->items[i]->kind == TREE_LIST) {
             read_servers(p, t->items[i], record);
         } else {

@@ -15,10 +15,10 @@ static void unknown_name(struct expansion *e, struct position at, const char *na
     const char *names[NAMES_MAX];
     size_t count = 0;
     if (e->table_count == 0 && e->round == 0) {
-        mistake_add(p->m, at,
-                    "`${%s}` names nothing: write ${MEMBER.id}, ${MEMBER.peer} or "
-                    "${MEMBER.client}",
-                    name);
+        diagnostic_add(p->m, at,
+                       "`${%s}` names nothing: write ${MEMBER.id}, ${MEMBER.peer} or "
+                       "${MEMBER.client}",
+                       name);
         return;
     }
     for (size_t i = 0; i < e->table_count; i++) {
@@ -92,8 +92,8 @@ static const struct tree *fill_scalar(struct expansion *e, const struct tree *t)
         } else if (i == 0 && end + 1 == t->len) {
             return value;
         } else if (value->kind != TREE_SCALAR) {
-            mistake_add(p->m, tree_at(t, i), "${%s} is %s and cannot stand inside a text", name,
-                        tree_kind_name(value));
+            diagnostic_add(p->m, tree_at(t, i), "${%s} is %s and cannot stand inside a text", name,
+                           tree_kind_name(value));
         } else {
             buf_add_str(&text, value->text);
         }
@@ -145,9 +145,10 @@ static bool term_holds(struct expansion *e, const struct tree *at, const char *t
     bool equal = sign != NULL;
     sign = equal ? sign : strstr(text, "!=");
     if (sign == NULL) {
-        mistake_add(p->m, at->at,
-                    "`if` compares a name of `vary` with a word, for instance %s == %s, not \"%s\"",
-                    e->tables[0].variable, e->tables[0].cases->keys[0]->text, text);
+        diagnostic_add(
+            p->m, at->at,
+            "`if` compares a name of `vary` with a word, for instance %s == %s, not \"%s\"",
+            e->tables[0].variable, e->tables[0].cases->keys[0]->text, text);
         return true;
     }
     const char *name = text_trimmed(e->p, text, (size_t)(sign - text));
@@ -188,8 +189,8 @@ static bool condition_holds(struct expansion *e, const struct tree *t)
     const char *text;
     bool holds = false;
     if (e->table_count == 0) {
-        mistake_add(e->p->m, t->at,
-                    "`if` chooses by the cases of `vary`, and this scenario has none");
+        diagnostic_add(e->p->m, t->at,
+                       "`if` chooses by the cases of `vary`, and this scenario has none");
         return true;
     }
     if (!value_text(e->p, t, "`if`", &text)) {
@@ -258,7 +259,8 @@ static int64_t times_of(struct parser *p, const struct tree *t)
     const char *text;
     if (value_text(p, t, "`times`", &text) &&
         (slice_to_u64(slice_str(text), &times) != 0 || times < 1 || times > ROUNDS_MAX)) {
-        mistake_add(p->m, t->at, "`times` is a number from 1 to %d, not \"%s\"", ROUNDS_MAX, text);
+        diagnostic_add(p->m, t->at, "`times` is a number from 1 to %d, not \"%s\"", ROUNDS_MAX,
+                       text);
         times = 0;
     }
     return (int64_t)times;
@@ -275,16 +277,17 @@ static void gather_repeat(struct gathering *g, const struct tree *t, const struc
     const struct tree *label = tree_get(t, "as");
     struct tree *before = without(g->e, without(g->e, t, "repeat"), "as");
     if (g->e->round != 0) {
-        mistake_add(p->m, repeat->at, "`repeat` inside `repeat` is not part of the language");
+        diagnostic_add(p->m, repeat->at, "`repeat` inside `repeat` is not part of the language");
         return;
     }
     if (times == NULL || steps == NULL || repeat->count != 2) {
-        mistake_add(p->m, repeat->at, "`repeat` is a map: {times: 3, steps: [...]}");
+        diagnostic_add(p->m, repeat->at, "`repeat` is a map: {times: 3, steps: [...]}");
         return;
     }
     int64_t rounds = times_of(p, times);
     if (steps->kind != TREE_LIST || steps->count == 0) {
-        mistake_add(p->m, steps->at, "`steps` is a list of steps, not %s", tree_kind_name(steps));
+        diagnostic_add(p->m, steps->at, "`steps` is a list of steps, not %s",
+                       tree_kind_name(steps));
         return;
     }
     if (before->count > 0) {

@@ -39,8 +39,8 @@ static void read_outcome(struct parser *p, void *into, const struct tree *t)
 static void refuse_lost(struct parser *p, void *into, const struct tree *t)
 {
     (void)into;
-    mistake_add(p->m, t->at,
-                "`lost` belongs to the `start` of the member that begins a new cluster epoch");
+    diagnostic_add(p->m, t->at,
+                   "`lost` belongs to the `start` of the member that begins a new cluster epoch");
 }
 
 static const struct key_rule command_keys[] = {
@@ -88,10 +88,10 @@ void step_expect_read(struct parser *p, struct step_expect *e, const struct tree
     struct step_expect_reading r = {e, action};
     e->at = t->at;
     if (action != ACTION_CTL && action != ACTION_START && action != ACTION_EXIT) {
-        mistake_add(p->m, t->at,
-                    "`expect` belongs to `ctl`, `transfer`, `compact`, `start` or `exit`; what "
-                    "should hold over "
-                    "time stands under the scenario's own `expect`");
+        diagnostic_add(p->m, t->at,
+                       "`expect` belongs to `ctl`, `transfer`, `compact`, `start` or `exit`; what "
+                       "should hold over "
+                       "time stands under the scenario's own `expect`");
         return;
     }
     e->present = action != ACTION_CTL || t->kind != TREE_MAP || t->count > 0;
@@ -105,27 +105,27 @@ void step_expect_read(struct parser *p, struct step_expect *e, const struct tree
         bool says = e->exit.op != COMPARE_NONE || e->logs.count > 0;
         e->present = says || e->within_ns != 0;
         if (read && (e->present ? !says || e->within_ns == 0 : e->lost.op == COMPARE_NONE)) {
-            mistake_add(p->m, t->at,
-                        "`expect` of a start takes `exit`, `log` or both, with the time limit "
-                        "`within`; or `lost`, if the start begins a new cluster epoch");
+            diagnostic_add(p->m, t->at,
+                           "`expect` of a start takes `exit`, `log` or both, with the time limit "
+                           "`within`; or `lost`, if the start begins a new cluster epoch");
         }
         return;
     }
     if (t->kind == TREE_SCALAR) {
         e->ok = strcmp(t->text, "ok") == 0;
         if (!e->ok) {
-            mistake_add(p->m, t->at,
-                        "`expect` is `ok` or a map, for instance {error: \"deadline exceeded\"} "
-                        "with a part of the error's text");
+            diagnostic_add(p->m, t->at,
+                           "`expect` is `ok` or a map, for instance {error: \"deadline exceeded\"} "
+                           "with a part of the error's text");
         }
         return;
     }
     MAP_READ(p, t, "what is expected of a step", command_keys, &r);
     if (e->errors.count > 0 && e->outcome == OUTCOME_OK) {
-        mistake_add(p->m, t->at, "`error` and `outcome: ok` contradict each other");
+        diagnostic_add(p->m, t->at, "`error` and `outcome: ok` contradict each other");
     }
     if (e->errors.count > 0 && e->exit.op == COMPARE_EQ && e->exit.value == 0) {
-        mistake_add(p->m, t->at, "`error` and `exit: 0` contradict each other");
+        diagnostic_add(p->m, t->at, "`error` and `exit: 0` contradict each other");
     }
 }
 
@@ -158,7 +158,7 @@ static void read_limit(struct parser *p, void *into, const struct tree *t)
 {
     int64_t *limit_ns = into;
     if (value_duration(p, t, "`must`", limit_ns) && *limit_ns == 0) {
-        mistake_add(p->m, t->at, "`must: 0` leaves no time to answer; for instance {must: 1s}");
+        diagnostic_add(p->m, t->at, "`must: 0` leaves no time to answer; for instance {must: 1s}");
     }
 }
 
@@ -176,7 +176,7 @@ static void read_demand(struct parser *p, struct expect_reading *r, const struct
         bool read =
             MAP_READ(p, t, "a demand with a limit", limit_keys, &r->interval.limit_ns[service]);
         if (read && p->m->count == before && t->count == 0) {
-            mistake_add(p->m, t->at, "a demand with a limit is written {must: 1s}");
+            diagnostic_add(p->m, t->at, "a demand with a limit is written {must: 1s}");
         }
         r->interval.demand[service] = DEMAND_MUST;
         r->interval.demand_at[service] = t->at;
@@ -223,7 +223,7 @@ static void read_leader(struct parser *p, void *into, const struct tree *t)
         r->end.leader = END_LEADER_NONE;
     } else if (who_at(p, text, t->at, &who)) {
         if (who.kind != WHO_MEMBER && who.kind != WHO_SITE) {
-            mistake_add(p->m, t->at, "`leader` is a member's name, a site or `none`");
+            diagnostic_add(p->m, t->at, "`leader` is a member's name, a site or `none`");
             return;
         }
         r->end.leader = who.kind == WHO_SITE ? END_LEADER_SITE : END_LEADER_MEMBER;
@@ -250,8 +250,8 @@ static void read_roles(struct parser *p, void *into, const struct tree *t)
     struct expect_reading *r = into;
     r->of_end = t;
     if (t->kind != TREE_MAP) {
-        mistake_add(p->m, t->at, "`roles` is a map from members to roles, not %s",
-                    tree_kind_name(t));
+        diagnostic_add(p->m, t->at, "`roles` is a map from members to roles, not %s",
+                       tree_kind_name(t));
         return;
     }
     r->end.roles = mem_zalloc(p->mem, t->count, sizeof(r->end.roles[0]));
@@ -262,7 +262,7 @@ static void read_roles(struct parser *p, void *into, const struct tree *t)
             continue;
         }
         if (who.kind != WHO_MEMBER) {
-            mistake_add(p->m, t->keys[i]->at, "`roles` takes names of members");
+            diagnostic_add(p->m, t->keys[i]->at, "`roles` takes names of members");
             continue;
         }
         r->end.roles[r->end.role_count++] =
@@ -310,7 +310,8 @@ static void read_keys(struct parser *p, void *into, const struct tree *t)
     struct expect_reading *r = into;
     r->of_end = t;
     if (t->kind != TREE_MAP || t->count == 0) {
-        mistake_add(p->m, t->at, "`keys` is a map from keys to values, for instance {color: blue}");
+        diagnostic_add(p->m, t->at,
+                       "`keys` is a map from keys to values, for instance {color: blue}");
         return;
     }
     r->end.keys = mem_zalloc(p->mem, t->count, sizeof(r->end.keys[0]));
@@ -341,9 +342,9 @@ static void read_during(struct parser *p, struct interval_expect *e, const struc
         }
         if (e->from.kind != POINT_STEP || e->from.offset_ns != 0 ||
             !p->s->steps[e->from.step].duration.present) {
-            mistake_add(p->m, t->at,
-                        "`during` has two ends, for instance 5s .. 10s, or is the "
-                        "label of a step with `for`");
+            diagnostic_add(p->m, t->at,
+                           "`during` has two ends, for instance 5s .. 10s, or is the "
+                           "label of a step with `for`");
             return;
         }
         e->to = e->from;
@@ -355,11 +356,11 @@ static void read_during(struct parser *p, struct interval_expect *e, const struc
     good = value_point(p, t, at + 2, t->len - at - 2, steps, &e->to) && good;
     if (good && e->from.kind == POINT_ABSOLUTE && e->to.kind == POINT_ABSOLUTE &&
         e->from.offset_ns >= e->to.offset_ns) {
-        mistake_add(p->m, t->at, "this interval ends before it begins");
+        diagnostic_add(p->m, t->at, "this interval ends before it begins");
     }
     if (good && p->s->until_given && e->to.kind == POINT_ABSOLUTE &&
         e->to.offset_ns > p->s->until_ns) {
-        mistake_add(p->m, e->to.at, "this interval ends after the run does (`until`)");
+        diagnostic_add(p->m, e->to.at, "this interval ends after the run does (`until`)");
     }
 }
 
@@ -367,15 +368,15 @@ static void keep_end(struct parser *p, struct expect_reading *r, const struct tr
 {
     struct scenario *s = p->s;
     if (strcmp(r->at->text, "end") != 0) {
-        mistake_add(p->m, r->at->at,
-                    "an expectation has `at: end`; at another time, a step checks a condition: "
-                    "{at: 10s, when: leader == n1, within: 1ms}");
+        diagnostic_add(p->m, r->at->at,
+                       "an expectation has `at: end`; at another time, a step checks a condition: "
+                       "{at: 10s, when: leader == n1, within: 1ms}");
         return;
     }
     if (r->of_interval != NULL) {
-        mistake_add(p->m, r->of_interval->at,
-                    "this belongs to an interval (`during`), not to the "
-                    "end");
+        diagnostic_add(p->m, r->of_interval->at,
+                       "this belongs to an interval (`during`), not to the "
+                       "end");
     }
     r->end.at = t->at;
     r->end.figures = r->figures;
@@ -394,16 +395,16 @@ static int round_of(const struct parser *p, const struct point *point)
     return point->kind == POINT_ABSOLUTE ? 0 : p->s->steps[point->step].round;
 }
 
-/* Reports time limits that are not shorter than the interval. A request is only judged if its limit
- * ends within the interval, so with such a limit no request would be judged. */
+/* Reports time limits that are not shorter than the interval. A request is only checked if its
+ * limit ends within the interval, so with such a limit no request would be checked. */
 static void refuse_long_limits(struct parser *p, const struct interval_expect *e)
 {
     bool absolute = e->from.kind == POINT_ABSOLUTE && e->to.kind == POINT_ABSOLUTE;
     for (int i = 0; i < SERVICE_COUNT && absolute; i++) {
         if (e->limit_ns[i] > 0 && e->to.offset_ns > e->from.offset_ns &&
             e->limit_ns[i] >= e->to.offset_ns - e->from.offset_ns) {
-            mistake_add(p->m, e->demand_at[i],
-                        "this limit is as long as the interval: no late answer could be judged");
+            diagnostic_add(p->m, e->demand_at[i],
+                           "this limit is as long as the interval: no late answer could be judged");
         }
     }
 }
@@ -416,13 +417,13 @@ static void keep_interval(struct parser *p, struct expect_reading *r, const stru
     size_t before = p->m->count;
     read_during(p, e, r->during);
     if (r->of_end != NULL) {
-        mistake_add(p->m, r->of_end->at,
-                    "this is judged at the end (`at: end`), not during an "
-                    "interval");
+        diagnostic_add(p->m, r->of_end->at,
+                       "this is judged at the end (`at: end`), not during an "
+                       "interval");
     } else if (t->count == 1) {
-        mistake_add(p->m, t->at,
-                    "nothing is expected here: writes, linearizable-reads, "
-                    "serializable-reads, member-changes, or a figure such as served");
+        diagnostic_add(p->m, t->at,
+                       "nothing is expected here: writes, linearizable-reads, "
+                       "serializable-reads, member-changes, or a figure such as served");
     }
     e->at = t->at;
     e->figures = r->figures;
@@ -511,8 +512,8 @@ void expects_read(struct parser *p, struct expansion *e, const struct tree *t)
 {
     struct expanded *items = NULL;
     if (t->kind != TREE_LIST) {
-        mistake_add(p->m, t->at, "`expect` is a list, not %s: [{at: end, elections: 0}]",
-                    tree_kind_name(t));
+        diagnostic_add(p->m, t->at, "`expect` is a list, not %s: [{at: end, elections: 0}]",
+                       tree_kind_name(t));
         return;
     }
     size_t count = expand_list(e, t, false, &items);
@@ -527,9 +528,9 @@ void expects_read(struct parser *p, struct expansion *e, const struct tree *t)
             continue;
         }
         if ((r.during == NULL) == (r.at == NULL)) {
-            mistake_add(p->m, item->at,
-                        "an expectation has either `during: A .. B` or "
-                        "`at: end`");
+            diagnostic_add(p->m, item->at,
+                           "an expectation has either `during: A .. B` or "
+                           "`at: end`");
         } else if (r.at != NULL) {
             keep_end(p, &r, item);
         } else {

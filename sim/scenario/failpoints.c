@@ -46,13 +46,13 @@ void failpoint_read(struct parser *p, struct step_reading *r, const struct tree 
         return;
     }
     if (tree_get(t, "member") == NULL || in_code == (tree_get(t, "op") != NULL)) {
-        mistake_add(
+        diagnostic_add(
             p->m, t->at,
             "`%s` takes members, or {member: n1, in: backend.defragdb}, or {member: n1, op: "
             "rename, file: wal}",
             key);
     } else if (tree_get(t, in_code ? "file" : "lock") != NULL) {
-        mistake_add(p->m, t->at, "`lock` belongs to `in`, and `file` to `op`");
+        diagnostic_add(p->m, t->at, "`lock` belongs to `in`, and `file` to `op`");
     }
 }
 
@@ -85,7 +85,7 @@ static void read_kinds(struct parser *p, void *into, const struct tree *t)
     struct failpoint_draws *draws = into;
     size_t count = t->kind == TREE_LIST ? t->count : 1;
     if (count == 0) {
-        mistake_add(p->m, t->at, "`kinds` names nothing; leave it out for all");
+        diagnostic_add(p->m, t->at, "`kinds` names nothing; leave it out for all");
     }
     draws->kinds = 0;
     for (size_t i = 0; i < count; i++) {
@@ -140,10 +140,10 @@ void failpoint_draws_read(struct parser *p, void *into, const struct tree *t)
     MAP_READ(p, t, "failpoints", draw_keys, draws);
     uint32_t possible = (1U << (draws->once.present ? FAILPOINT_KINDS : FAILPOINT_IO_ERROR)) - 1;
     if ((draws->kinds & ~possible) != 0) {
-        mistake_add(p->m, t->at, "the kind io-error needs `once`; or use `disk` of `nemesis`");
+        diagnostic_add(p->m, t->at, "the kind io-error needs `once`; or use `disk` of `nemesis`");
     }
     if (draws->once.present && draws->instances != 0) {
-        mistake_add(p->m, t->at, "`once` injects its fault only into members");
+        diagnostic_add(p->m, t->at, "`once` injects its fault only into members");
     }
     draws->kinds = draws->kinds != 0 ? draws->kinds : possible;
 }

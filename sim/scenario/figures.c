@@ -20,8 +20,8 @@ static bool read_group(struct parser *p, const struct tree *key, size_t *group)
     if (find_group(p->s, key->text, group)) {
         return true;
     }
-    mistake_add(p->m, key->at, "no group of `load` %shas the name \"%s\"",
-                p->s->app_count > 0 ? "and no application " : "", key->text);
+    diagnostic_add(p->m, key->at, "no group of `load` %shas the name \"%s\"",
+                   p->s->app_count > 0 ? "and no application " : "", key->text);
     return false;
 }
 
@@ -34,13 +34,13 @@ static bool fits_scope(struct parser *p, enum figure_kind kind, size_t group, st
         return app_has_leaders(p, (size_t)(app - p->s->apps), at);
     }
     if (app != NULL) {
-        mistake_add(p->m, at, "`%s` is a figure of `load`, not of an application", type->name);
+        diagnostic_add(p->m, at, "`%s` is a figure of `load`, not of an application", type->name);
         return false;
     }
     if (type->scopes == OF_APP && (group != GROUP_EACH || p->s->app_count == 0)) {
-        mistake_add(p->m, at,
-                    "`%s` is a figure of `apps`; for the members write elections: \"<= 1\"",
-                    type->name);
+        diagnostic_add(p->m, at,
+                       "`%s` is a figure of `apps`; for the members write elections: \"<= 1\"",
+                       type->name);
         return false;
     }
     bool only_apps =
@@ -53,7 +53,7 @@ static bool fits_scope(struct parser *p, enum figure_kind kind, size_t group, st
         return app_has_leaders(p, last, at);
     }
     if (p->no_members) {
-        mistake_add(p->m, at, "`%s` " NEEDS_MEMBERS_TEXT, type->name);
+        diagnostic_add(p->m, at, "`%s` " NEEDS_MEMBERS_TEXT, type->name);
     }
     return !p->no_members;
 }
@@ -118,11 +118,11 @@ static bool read_comparison(struct parser *p, const struct tree *t, const char *
         return false;
     }
     if (e->compare.op == COMPARE_NONE && unit == UNIT_DURATION && e->compare.value != 0) {
-        mistake_add(p->m, t->at, "%s is a comparison, for instance \"<= %s\"", what, text);
+        diagnostic_add(p->m, t->at, "%s is a comparison, for instance \"<= %s\"", what, text);
         return false;
     }
     if (e->compare.op == COMPARE_NONE && unit == UNIT_SHARE && strchr(text, '.') != NULL) {
-        mistake_add(p->m, t->at, "%s is a comparison, for instance \">= %s\"", what, text);
+        diagnostic_add(p->m, t->at, "%s is a comparison, for instance \">= %s\"", what, text);
         return false;
     }
     e->compare.op = e->compare.op == COMPARE_NONE ? COMPARE_EQ : e->compare.op;
@@ -167,9 +167,9 @@ static bool is_latency_map(struct parser *p, const struct tree *t)
     if (t->kind == TREE_MAP && t->count > 0) {
         return true;
     }
-    mistake_add(p->m, t->at,
-                "`latency` is written {GROUP: {p99: \"<= 400ms\"}}, or {p99: \"<= 400ms\"} for "
-                "each group; also with p50 or max");
+    diagnostic_add(p->m, t->at,
+                   "`latency` is written {GROUP: {p99: \"<= 400ms\"}}, or {p99: \"<= 400ms\"} for "
+                   "each group; also with p50 or max");
     return false;
 }
 

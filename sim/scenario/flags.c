@@ -86,11 +86,13 @@ static const char *read_name(struct parser *p, const struct tree *key)
     for (char *c = lower; *c != '\0'; c++) {
         *c = (char)(*c == '_' ? '-' : *c >= 'A' && *c <= 'Z' ? *c - 'A' + 'a' : *c);
     }
-    const char *guess = mistake_guess(lower, names, count);
+    const char *guess = diagnostic_suggest(lower, names, count);
     if (guess != NULL) {
-        mistake_add(p->m, key->at, "unknown flag \"%s\"; did you mean \"%s\"?", key->text, guess);
+        diagnostic_add(p->m, key->at, "unknown flag \"%s\"; did you mean \"%s\"?", key->text,
+                       guess);
     } else {
-        mistake_add(p->m, key->at, "unknown flag \"%s\"; `quorated --help` lists them", key->text);
+        diagnostic_add(p->m, key->at, "unknown flag \"%s\"; `quorated --help` lists them",
+                       key->text);
     }
     return NULL;
 }
@@ -112,7 +114,7 @@ static void convert_unit(struct parser *p, const struct tree *t, struct flag *fl
     } else if (strcmp(flag->name, "election-timeout") == 0 ||
                strcmp(flag->name, "heartbeat-interval") == 0) {
         if (value_duration(p, t, "this flag", &ns) && ns % MS_NS != 0) {
-            mistake_add(p->m, t->at, "`%s` is whole milliseconds", flag->name);
+            diagnostic_add(p->m, t->at, "`%s` is whole milliseconds", flag->name);
         }
         buf_printf(&number, "%lld", (long long)(ns / MS_NS));
     }
@@ -128,25 +130,26 @@ static void read_flag(struct parser *p, struct flag_list *list, const struct tre
     }
     flag.written = strstr(key->text, flag.name) == NULL ? flag_short_name(flag.name) : NULL;
     if (flag_impossible(flag.name) != NULL) {
-        mistake_add(p->m, flag.at, "`%s` cannot be set: %s", flag.name, flag_impossible(flag.name));
+        diagnostic_add(p->m, flag.at, "`%s` cannot be set: %s", flag.name,
+                       flag_impossible(flag.name));
         return;
     }
     if (is_placing(flag.name) && !of_start) {
-        mistake_add(p->m, flag.at,
-                    "`%s` follows from the member's name and address; only the `flags` of a "
-                    "`start` may differ",
-                    flag.name);
+        diagnostic_add(p->m, flag.at,
+                       "`%s` follows from the member's name and address; only the `flags` of a "
+                       "`start` may differ",
+                       flag.name);
         return;
     }
     for (size_t i = 0; i < list->count; i++) {
         if (strcmp(list->items[i].name, flag.name) == 0) {
-            mistake_add(p->m, flag.at, "flag \"%s\" is there twice", flag.name);
+            diagnostic_add(p->m, flag.at, "flag \"%s\" is there twice", flag.name);
         }
     }
     if (value_any_text(p, value, "a flag's value", &flag.value)) {
         char digits[SERVER_FLAG_DIGITS];
         convert_unit(p, value, &flag);
-        /* The judges read numbers only in decimal. */
+        /* The checkers read numbers only in decimal. */
         flag.value = server_flag_decimal(flag.name, flag.value, digits);
         flag.value = flag.value == digits ? mem_strdup(p->mem, digits, strlen(digits)) : flag.value;
         list->items = mem_resize(p->mem, list->items, (list->count + 1) * sizeof(flag));
@@ -157,10 +160,11 @@ static void read_flag(struct parser *p, struct flag_list *list, const struct tre
 void flags_read(struct parser *p, struct flag_list *list, const struct tree *t, bool of_start)
 {
     if (t->kind != TREE_MAP) {
-        mistake_add(p->m, t->at,
-                    "`flags` is a map from flags of quorated to values, not %s: {election-timeout: "
-                    "500}",
-                    tree_kind_name(t));
+        diagnostic_add(
+            p->m, t->at,
+            "`flags` is a map from flags of quorated to values, not %s: {election-timeout: "
+            "500}",
+            tree_kind_name(t));
         return;
     }
     for (size_t i = 0; i < t->count; i++) {

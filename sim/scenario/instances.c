@@ -21,10 +21,10 @@ bool app_has_leaders(struct parser *p, size_t app, struct position at)
 {
     const struct app_spec *spec = &p->s->apps[app];
     if (spec->patterns[SIGN_LEADS] == NULL) {
-        mistake_add(p->m, at,
-                    "nothing says which instance of \"%s\" leads; give the application `leads`, "
-                    "for instance leads: \"^leading\"",
-                    spec->name);
+        diagnostic_add(p->m, at,
+                       "nothing says which instance of \"%s\" leads; give the application `leads`, "
+                       "for instance leads: \"^leading\"",
+                       spec->name);
     }
     return spec->patterns[SIGN_LEADS] != NULL;
 }
@@ -51,10 +51,10 @@ bool host_at(struct parser *p, const char *word, struct position at, struct who 
             return kind == WHO_APP || app_has_leaders(p, (size_t)index, at);
         }
     }
-    mistake_add(p->m, at,
-                "unknown instance \"%s\"; after \"%s.\" stands a number up to %llu, leader, "
-                "follower or followers",
-                word, app->name, (unsigned long long)app->count);
+    diagnostic_add(p->m, at,
+                   "unknown instance \"%s\"; after \"%s.\" stands a number up to %llu, leader, "
+                   "follower or followers",
+                   word, app->name, (unsigned long long)app->count);
     return false;
 }
 
@@ -68,7 +68,7 @@ bool instances_place(struct parser *p, const struct tree *name, size_t site)
         return true;
     }
     if (who.kind != WHO_INSTANCE && who.kind != WHO_APP) {
-        mistake_add(p->m, name->at, "a site has instances by their numbers, not by their roles");
+        diagnostic_add(p->m, name->at, "a site has instances by their numbers, not by their roles");
         return true;
     }
     for (size_t i = 0; i < p->s->instance_count; i++) {
@@ -77,8 +77,8 @@ bool instances_place(struct parser *p, const struct tree *name, size_t site)
             continue;
         }
         if (instance->site_given) {
-            mistake_add(p->m, name->at, "\"%s\" is in site \"%s\" already", instance->name,
-                        p->s->sites[instance->site].name);
+            diagnostic_add(p->m, name->at, "\"%s\" is in site \"%s\" already", instance->name,
+                           p->s->sites[instance->site].name);
         }
         instance->site_given = true;
         instance->site = site;
@@ -142,6 +142,6 @@ void instances_check_step(struct parser *p, const struct step *step)
         problem = "`clients: true` takes members; a link of an instance is worker.1 <-> all";
     }
     if (problem != NULL) {
-        mistake_add(p->m, a->at, "%s", problem);
+        diagnostic_add(p->m, a->at, "%s", problem);
     }
 }

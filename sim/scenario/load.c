@@ -150,7 +150,7 @@ static void read_mix(struct parser *p, void *into, const struct tree *t)
         sum += weight;
     }
     if (sum == 0 && p->m->count == before) {
-        mistake_add(p->m, t->at, "`mix` asks for nothing, for instance {put: 1, get: 3}");
+        diagnostic_add(p->m, t->at, "`mix` asks for nothing, for instance {put: 1, get: 3}");
     }
 }
 
@@ -181,9 +181,9 @@ static void read_skew(struct parser *p, void *into, const struct tree *t)
         good = strlen(point + 1) == 1 && slice_to_u64(slice_str(point + 1), &tenths) == 0;
     }
     if (!good || whole * 10 + tenths == 0 || whole * 10 + tenths > 30) {
-        mistake_add(p->m, t->at,
-                    "`skew` is uniform, or zipf with an exponent from 0.1 to 3.0: "
-                    "zipf 1.1");
+        diagnostic_add(p->m, t->at,
+                       "`skew` is uniform, or zipf with an exponent from 0.1 to 3.0: "
+                       "zipf 1.1");
         return;
     }
     load->zipf_tenths = (uint32_t)(whole * 10 + tenths);
@@ -220,9 +220,9 @@ static void read_values(struct parser *p, void *into, const struct tree *t)
         good = value_bytes(p, t, low + 2, t->len - low - 2, "`values`", &load->value_max);
     }
     if (good && (load->value_min > load->value_max || load->value_max > VALUE_MAX)) {
-        mistake_add(p->m, t->at,
-                    "`values` is a size or a range of sizes up to 1MiB, for instance "
-                    "10B..4KiB");
+        diagnostic_add(p->m, t->at,
+                       "`values` is a size or a range of sizes up to 1MiB, for instance "
+                       "10B..4KiB");
     }
 }
 
@@ -258,9 +258,10 @@ static void read_rate(struct parser *p, void *into, const struct tree *t)
     }
     if (!good || load->rate_ns / (int64_t)load->rate < SEC_NS / RATE_MAX ||
         load->rate_ns > PERIOD_MAX_NS) {
-        mistake_add(p->m, t->at,
-                    "`rate` is what all clients together call in a second, for instance 200/s or "
-                    "0.5/s, or 200/s open: also while answers are late");
+        diagnostic_add(
+            p->m, t->at,
+            "`rate` is what all clients together call in a second, for instance 200/s or "
+            "0.5/s, or 200/s open: also while answers are late");
     }
 }
 
@@ -268,7 +269,7 @@ static void read_timeout(struct parser *p, void *into, const struct tree *t)
 {
     int64_t *timeout_ns = &((struct load_spec *)into)->timeout_ns;
     if (value_duration(p, t, "`timeout`", timeout_ns) && *timeout_ns < MS_NS) {
-        mistake_add(p->m, t->at, "`timeout` is 1ms or more");
+        diagnostic_add(p->m, t->at, "`timeout` is 1ms or more");
     }
 }
 
@@ -289,7 +290,7 @@ static void read_retries(struct parser *p, void *into, const struct tree *t)
     if (t->kind != TREE_MAP) {
         read_times(p, into, t);
     } else if (MAP_READ(p, t, "`retries`", retry_keys, into) && tree_get(t, "times") == NULL) {
-        mistake_add(p->m, t->at, "`retries` is a number, or {times: 3, pause: 500ms}");
+        diagnostic_add(p->m, t->at, "`retries` is a number, or {times: 3, pause: 500ms}");
     }
 }
 
@@ -303,7 +304,7 @@ static void read_ttl(struct parser *p, void *into, const struct tree *t)
 {
     int64_t *ttl_ns = &((struct load_spec *)into)->ttl_ns;
     if (value_duration(p, t, "`ttl`", ttl_ns) && (*ttl_ns == 0 || *ttl_ns % SEC_NS != 0)) {
-        mistake_add(p->m, t->at, "`ttl` is whole seconds, for instance 10s");
+        diagnostic_add(p->m, t->at, "`ttl` is whole seconds, for instance 10s");
     }
 }
 
@@ -311,7 +312,7 @@ static void read_renew(struct parser *p, void *into, const struct tree *t)
 {
     int64_t *renew_ns = &((struct load_spec *)into)->renew_ns;
     if (value_duration(p, t, "`renew`", renew_ns) && *renew_ns < MS_NS) {
-        mistake_add(p->m, t->at, "`renew` is 1ms or more");
+        diagnostic_add(p->m, t->at, "`renew` is 1ms or more");
     }
 }
 
@@ -336,17 +337,17 @@ static void check_renewals(struct parser *p, struct load_spec *load, const struc
     if (load->renew_ns == 0) {
         load->renew_ns = (writes ? load->ttl_ns / 15 * 2 : load->ttl_ns / 3) / MS_NS * MS_NS;
     } else if (load->renew_ns >= load->ttl_ns) {
-        mistake_add(p->m, tree_get(t, "ttl") != NULL ? tree_get(t, "ttl")->at : renew->at,
-                    "`renew` has to be shorter than `ttl`");
+        diagnostic_add(p->m, tree_get(t, "ttl") != NULL ? tree_get(t, "ttl")->at : renew->at,
+                       "`renew` has to be shorter than `ttl`");
     } else if (writes && load->renew_ns > load->ttl_ns / 3) {
-        mistake_add(
+        diagnostic_add(
             p->m, renew->at,
             "with `renew-by: write`, `renew` is at most a third of `ttl`: a holder gives up "
             "two thirds of `ttl` later, and others take over after `ttl`");
     }
     if (load->renew_by == RENEW_BY_STREAM && load->timeout_ns > 0) {
-        mistake_add(p->m, tree_get(t, "timeout")->at,
-                    "a stream of renewals has no `timeout`; use `renew-by: call` for one");
+        diagnostic_add(p->m, tree_get(t, "timeout")->at,
+                       "a stream of renewals has no `timeout`; use `renew-by: call` for one");
     }
 }
 
@@ -359,27 +360,28 @@ static void check_hold(struct parser *p, struct load_spec *load, const struct tr
     const struct tree *lease = tree_get(t, tree_get(t, "ttl") != NULL ? "ttl" : "renew");
     lease = lease != NULL ? lease : tree_get(t, "renew-by");
     if (load->hold != HOLD_WATCH && tree_get(t, "require-leader") != NULL) {
-        mistake_add(p->m, tree_get(t, "require-leader")->at,
-                    "`require-leader` belongs to `hold: watch`");
+        diagnostic_add(p->m, tree_get(t, "require-leader")->at,
+                       "`require-leader` belongs to `hold: watch`");
     }
     if (load->hold == HOLD_NOTHING) {
         if (lease != NULL) {
-            mistake_add(p->m, lease->at,
-                        "`ttl` and `renew` belong to `hold`: {hold: lease, ttl: 10s}");
+            diagnostic_add(p->m, lease->at,
+                           "`ttl` and `renew` belong to `hold`: {hold: lease, ttl: 10s}");
         }
         return;
     }
     for (size_t i = 0; i < sizeof(of_requests) / sizeof(of_requests[0]); i++) {
         if (tree_get(t, of_requests[i]) != NULL) {
-            mistake_add(p->m, tree_get(t, of_requests[i])->at,
-                        "a group with `hold` only %s; `%s` belongs into another group",
-                        load->hold == HOLD_WATCH ? "watches" : "renews its lease", of_requests[i]);
+            diagnostic_add(p->m, tree_get(t, of_requests[i])->at,
+                           "a group with `hold` only %s; `%s` belongs into another group",
+                           load->hold == HOLD_WATCH ? "watches" : "renews its lease",
+                           of_requests[i]);
         }
     }
     if (load->hold != HOLD_WATCH) {
         check_renewals(p, load, t);
     } else if (lease != NULL) {
-        mistake_add(p->m, lease->at, "a watch has no `ttl`, `renew` or `renew-by`");
+        diagnostic_add(p->m, lease->at, "a watch has no `ttl`, `renew` or `renew-by`");
     }
 }
 
@@ -406,9 +408,9 @@ static void read_endpoints(struct parser *p, void *into, const struct tree *t)
             continue;
         }
         if (!who_is_named(p->s, &first) || !p->s->members[first.member].startable) {
-            mistake_add(p->m, who->at,
-                        "`endpoints` is `all` or a list of members' names, or a site that has "
-                        "members; `leader: n1` at the top says who leads at first");
+            diagnostic_add(p->m, who->at,
+                           "`endpoints` is `all` or a list of members' names, or a site that has "
+                           "members; `leader: n1` at the top says who leads at first");
         }
     }
 }
@@ -486,17 +488,17 @@ static void read_one(struct parser *p, const struct tree *t)
     for (size_t i = 0; i < load->request_count; i++) {
         const struct load_request *r = &load->requests[i];
         if (r->client > load->clients || (r->op < LOAD_OP_SEEDED && r->key > load->keys)) {
-            mistake_add(p->m, t->at,
-                        "a request names client %zu and key %llu; the group has %zu clients and "
-                        "%llu keys",
-                        r->client, (unsigned long long)r->key, load->clients,
-                        (unsigned long long)load->keys);
+            diagnostic_add(p->m, t->at,
+                           "a request names client %zu and key %llu; the group has %zu clients and "
+                           "%llu keys",
+                           r->client, (unsigned long long)r->key, load->clients,
+                           (unsigned long long)load->keys);
             break;
         }
     }
     for (const struct load_spec *other = p->s->loads; other < load; other++) {
         if (strcmp(other->name, load->name) == 0) {
-            mistake_add(p->m, t->at, "two groups of clients have the name \"%s\"", load->name);
+            diagnostic_add(p->m, t->at, "two groups of clients have the name \"%s\"", load->name);
         }
     }
 }
@@ -516,8 +518,8 @@ void load_read(struct parser *p, const struct tree *t)
 {
     size_t count = t->kind == TREE_LIST ? t->count : 1;
     if (count == 0 || count > GROUPS_MAX) {
-        mistake_add(p->m, t->at, "`load` is one group of clients or a list of up to %d",
-                    GROUPS_MAX);
+        diagnostic_add(p->m, t->at, "`load` is one group of clients or a list of up to %d",
+                       GROUPS_MAX);
         return;
     }
     p->s->loads = mem_zalloc(p->mem, count, sizeof(p->s->loads[0]));

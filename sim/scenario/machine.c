@@ -44,8 +44,8 @@ static void read_drift(struct parser *p, void *into, const struct tree *t)
     }
     long ppm = strtol(text, &end, 10);
     if (end == text || strcmp(end, "ppm") != 0 || ppm < -DRIFT_MAX_PPM || ppm > DRIFT_MAX_PPM) {
-        mistake_add(p->m, t->at, "`drift` is -%dppm to %dppm, for instance 200ppm, not \"%s\"",
-                    DRIFT_MAX_PPM, DRIFT_MAX_PPM, text);
+        diagnostic_add(p->m, t->at, "`drift` is -%dppm to %dppm, for instance 200ppm, not \"%s\"",
+                       DRIFT_MAX_PPM, DRIFT_MAX_PPM, text);
         return;
     }
     clock_of(into)->has_drift = true;
@@ -92,10 +92,10 @@ void action_clock(struct parser *p, void *into, const struct tree *t)
         return;
     }
     if (tree_get(t, "member") == NULL) {
-        mistake_add(p->m, t->at, "`clock` needs `member`, for instance {member: n1, jump: -5s}");
+        diagnostic_add(p->m, t->at, "`clock` needs `member`, for instance {member: n1, jump: -5s}");
     } else if (clock_action_is_empty(&r->step->action.clock)) {
-        mistake_add(p->m, t->at, "`clock` does not say what is wrong: %s",
-                    key_names(p, clock_keys + 1, clock_key_count - 1, "or"));
+        diagnostic_add(p->m, t->at, "`clock` does not say what is wrong: %s",
+                       key_names(p, clock_keys + 1, clock_key_count - 1, "or"));
     }
 }
 
@@ -103,7 +103,7 @@ static void read_slow(struct parser *p, void *into, const struct tree *t)
 {
     int64_t *slow_ns = &((struct step_reading *)into)->step->action.cpu_slow_ns;
     if (value_duration(p, t, "`slow`", slow_ns) && *slow_ns == 0) {
-        mistake_add(p->m, t->at, "`slow` is longer than 0s");
+        diagnostic_add(p->m, t->at, "`slow` is longer than 0s");
     }
 }
 
@@ -119,7 +119,7 @@ void action_cpu(struct parser *p, void *into, const struct tree *t)
     if (action_begin(p, r, t, ACTION_CPU, "cpu") &&
         map_read(p, t, "`cpu`", cpu_keys, cpu_key_count, r) &&
         (tree_get(t, "member") == NULL || tree_get(t, "slow") == NULL)) {
-        mistake_add(p->m, t->at, "`cpu` needs `member` and `slow`: {member: n1, slow: 20ms}");
+        diagnostic_add(p->m, t->at, "`cpu` needs `member` and `slow`: {member: n1, slow: 20ms}");
     }
 }
 
@@ -189,7 +189,7 @@ void scenario_step_source(const struct scenario *s, struct step *step, struct me
 {
     const struct action *a = &step->action;
     struct buf text;
-    struct mistakes none = {.mem = mem};
+    struct diagnostics none = {.mem = mem};
     buf_init(&text, mem);
     buf_printf(&text, "%s: {member: [", action_rows[a->kind].key);
     for (size_t i = 0; i < a->who.count; i++) {

@@ -26,13 +26,13 @@ bool name_is_word(struct parser *p, const char *name, struct position at)
         bool good = (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') ||
                     c == '_' || c == '-';
         if (!good) {
-            mistake_add(p->m, at, "\"%s\" is not a valid name; use letters, digits, `-` and `_`",
-                        name);
+            diagnostic_add(p->m, at, "\"%s\" is not a valid name; use letters, digits, `-` and `_`",
+                           name);
             return false;
         }
     }
     if (len == 0 || len > 64 || name[0] == '-') {
-        mistake_add(p->m, at, "a name has 1 to 64 characters and does not begin with `-`");
+        diagnostic_add(p->m, at, "a name has 1 to 64 characters and does not begin with `-`");
         return false;
     }
     return true;
@@ -63,7 +63,7 @@ static bool name_is_good(struct parser *p, const char *name, struct position at)
 {
     const char *problem = scenario_member_name_problem(name);
     if (problem != NULL) {
-        mistake_add(p->m, at, "\"%s\" %s", name, problem);
+        diagnostic_add(p->m, at, "\"%s\" %s", name, problem);
     }
     return problem == NULL;
 }
@@ -103,7 +103,7 @@ static struct member_spec *member_new(struct parser *p, const char *name, struct
 {
     struct scenario *s = p->s;
     if (s->member_count == SCENARIO_MEMBERS_MAX) {
-        mistake_add(p->m, at, "more than %d members", SCENARIO_MEMBERS_MAX);
+        diagnostic_add(p->m, at, "more than %d members", SCENARIO_MEMBERS_MAX);
         return NULL;
     }
     struct member_spec *m = &s->members[s->member_count++];
@@ -181,27 +181,28 @@ static void read_address(struct parser *p, struct member_reading *r, const struc
     char shortest[INET6_ADDRSTRLEN];
     bool parsed = endpoint_parse(slice_of(text, t->len), &url) == 0 && !url.local;
     if (parsed && !is_address(url.host) && shorten_ipv6(url.host, shortest)) {
-        mistake_add(p->m, t->at, "write this IPv6 address in its shortest form, [%s]", shortest);
+        diagnostic_add(p->m, t->at, "write this IPv6 address in its shortest form, [%s]", shortest);
         return;
     }
     if (!parsed || !is_address(url.host)) {
-        mistake_add(p->m, t->at, "%s is an address and a port, for instance %s:2380, not \"%s\"",
-                    what, strstr(text, "::") != NULL ? "[fd00::1]" : "10.0.0.1", text);
+        diagnostic_add(p->m, t->at, "%s is an address and a port, for instance %s:2380, not \"%s\"",
+                       what, strstr(text, "::") != NULL ? "[fd00::1]" : "10.0.0.1", text);
         return;
     }
     if (url.secure && p->s->tls < (t == r->peer ? TLS_MEMBERS : TLS_ALL)) {
-        mistake_add(p->m, t->at, "https needs `tls: true` at the top of the file; or use http://");
+        diagnostic_add(p->m, t->at,
+                       "https needs `tls: true` at the top of the file; or use http://");
         return;
     }
     if (r->spec->host != NULL && strcmp(r->spec->host, url.host) != 0) {
-        mistake_add(p->m, t->at, "peer and client have one host; this member's is %s",
-                    r->spec->host);
+        diagnostic_add(p->m, t->at, "peer and client have one host; this member's is %s",
+                       r->spec->host);
         return;
     }
     if (r->spec->host == NULL) {
         const struct member_spec *other = member_at_host(p->s, url.host);
         if (other != NULL) {
-            mistake_add(p->m, t->at, "%s is the host of \"%s\"", url.host, other->name);
+            diagnostic_add(p->m, t->at, "%s is the host of \"%s\"", url.host, other->name);
         }
         r->spec->host = mem_strdup(p->mem, url.host, strlen(url.host));
     }
@@ -230,7 +231,7 @@ static void read_dns_name(struct parser *p, void *into, const struct tree *t)
     if (value_text(p, t, "`name`", &r->spec->dns_name) &&
         (endpoint_parse(slice_of(t->text, t->len), &url) == 0 || is_ipv4(t->text) ||
          strpbrk(t->text, ":/ ,=") != NULL)) {
-        mistake_add(p->m, t->at, "`name` is a host name, such as n1.test, not \"%s\"", t->text);
+        diagnostic_add(p->m, t->at, "`name` is a host name, such as n1.test, not \"%s\"", t->text);
     }
 }
 
@@ -257,14 +258,14 @@ static const struct key_rule member_keys[] = {
 static void read_listed(struct parser *p, const struct tree *name, const struct tree *t)
 {
     if (name->kind != TREE_SCALAR) {
-        mistake_add(p->m, name->at, "a member is a name, not %s", tree_kind_name(name));
+        diagnostic_add(p->m, name->at, "a member is a name, not %s", tree_kind_name(name));
         return;
     }
     if (!name_is_good(p, name->text, name->at)) {
         return;
     }
     if (member_spec_find(p->s, name->text) >= 0) {
-        mistake_add(p->m, name->at, "member \"%s\" is there twice", name->text);
+        diagnostic_add(p->m, name->at, "member \"%s\" is there twice", name->text);
         return;
     }
     struct member_reading r = {.spec = member_new(p, name->text, name->at)};
@@ -276,7 +277,7 @@ static void read_listed(struct parser *p, const struct tree *name, const struct 
         MAP_READ(p, t, "a member", member_keys, &r);
     }
     if (r.peer != NULL && r.client != NULL && r.spec->peer_port == r.spec->client_port) {
-        mistake_add(p->m, r.client->at, "`peer` and `client` have the same port");
+        diagnostic_add(p->m, r.client->at, "`peer` and `client` have the same port");
     }
 }
 
@@ -292,9 +293,9 @@ static void read_number(struct parser *p, const struct tree *t)
     if (slice_to_u64(slice_of(t->text, len), &low) != 0 ||
         slice_to_u64(slice_str(dots != NULL ? dots + 2 : t->text), &high) != 0 || low == 0 ||
         low > high || high > (uint64_t)most) {
-        mistake_add(p->m, t->at,
-                    "`members` is a list of names, or how many there are, from 1 to %d: %s", most,
-                    dots != NULL ? "3..7" : "[n1, n2, n3] or 3");
+        diagnostic_add(p->m, t->at,
+                       "`members` is a list of names, or how many there are, from 1 to %d: %s",
+                       most, dots != NULL ? "3..7" : "[n1, n2, n3] or 3");
         return;
     }
     for (uint64_t i = 1; i <= high; i++) {
@@ -327,8 +328,8 @@ static void read_names(struct parser *p, const struct tree *t, bool learners_las
         member_place(p, m);
         for (size_t j = 0; j < i; j++) {
             if (strcmp(p->s->members[j].host, m->host) == 0) {
-                mistake_add(p->m, m->at, "\"%s\" and \"%s\" would both be at %s", m->name,
-                            p->s->members[j].name, m->host);
+                diagnostic_add(p->m, m->at, "\"%s\" and \"%s\" would both be at %s", m->name,
+                               p->s->members[j].name, m->host);
             }
         }
     }
@@ -341,7 +342,7 @@ void members_read(struct parser *p, const struct tree *t)
         return;
     }
     if ((t->kind != TREE_MAP && t->kind != TREE_LIST) || t->count == 0) {
-        mistake_add(
+        diagnostic_add(
             p->m, t->at,
             "`members` is a list of names, or a map from names to {peer, client, name, flags}");
         return;
@@ -351,7 +352,7 @@ void members_read(struct parser *p, const struct tree *t)
         p->s->members[p->s->listed_count++].listed = true;
     }
     if (p->s->listed_count == 0 && p->s->member_count > 0) {
-        mistake_add(p->m, t->at, "a cluster needs a member that is no learner");
+        diagnostic_add(p->m, t->at, "a cluster needs a member that is no learner");
     }
 }
 
@@ -359,9 +360,9 @@ void spares_read(struct parser *p, const struct tree *t, bool learners)
 {
     size_t before = p->s->member_count;
     if (t->kind != TREE_MAP && t->kind != TREE_LIST) {
-        mistake_add(p->m, t->at,
-                    "`%s` is a list of names, or a map from names to {peer, client, flags}",
-                    learners ? "learners" : "spares");
+        diagnostic_add(p->m, t->at,
+                       "`%s` is a list of names, or a map from names to {peer, client, flags}",
+                       learners ? "learners" : "spares");
         return;
     }
     read_names(p, t, false);
@@ -385,12 +386,12 @@ void learners_check(struct parser *p)
         const struct member_spec *m = &s->members[i];
         count += m->learner;
         if (m->learner && s->cold) {
-            mistake_add(
+            diagnostic_add(
                 p->m, m->at,
                 "learners join in the warm-up, which `boot: cold` skips; add them with a step");
         } else if (m->learner && count > allowed) {
-            mistake_add(p->m, m->at, "this learner needs flags: {max-learners: %llu}",
-                        (unsigned long long)count);
+            diagnostic_add(p->m, m->at, "this learner needs flags: {max-learners: %llu}",
+                           (unsigned long long)count);
         }
     }
 }
@@ -435,9 +436,9 @@ static void place_by_url(struct parser *p, struct member_spec *m, const struct c
         return;
     }
     if (!url.secure && p->s->tls != TLS_NOWHERE) {
-        mistake_add(p->m, ctl->words[0].parts[0].at,
-                    "with `tls`, peer URLs begin with https://; ${%s.peer} is the usual one",
-                    m->name);
+        diagnostic_add(p->m, ctl->words[0].parts[0].at,
+                       "with `tls`, peer URLs begin with https://; ${%s.peer} is the usual one",
+                       m->name);
     }
     m->startable = member_at_host(p->s, url.host) == NULL && !host_is_ipv6(url.host);
     m->host = mem_strdup(p->mem, url.host, strlen(url.host));

@@ -2,9 +2,9 @@
 
 #include "base/sort.h"
 
-void mistake_add(struct mistakes *m, struct position at, const char *format, ...)
+void diagnostic_add(struct diagnostics *m, struct position at, const char *format, ...)
 {
-    if (m->kept == MISTAKES_TOLD_MAX) {
+    if (m->kept == DIAGNOSTICS_PRINTED_MAX) {
         m->count++;
         return;
     }
@@ -24,7 +24,7 @@ void mistake_add(struct mistakes *m, struct position at, const char *format, ...
     /* The same mistake is reported only once. Most are found several times, because the file is
      * read once for each case. */
     for (size_t i = 0; i < m->kept; i++) {
-        const struct mistake *one = &m->items[i];
+        const struct diagnostic *one = &m->items[i];
         if (one->at.line == at.line && one->at.column == at.column &&
             strcmp(one->text, buf_cstr(&text)) == 0) {
             buf_fini(&text);
@@ -32,7 +32,7 @@ void mistake_add(struct mistakes *m, struct position at, const char *format, ...
         }
     }
     m->count++;
-    struct mistake *one = &m->items[m->kept++];
+    struct diagnostic *one = &m->items[m->kept++];
     one->at = at;
     one->text = mem_strdup(m->mem, (const char *)text.ptr, text.len);
     buf_fini(&text);
@@ -40,8 +40,8 @@ void mistake_add(struct mistakes *m, struct position at, const char *format, ...
 
 static int compare_places(const void *a, const void *b, void *ctx)
 {
-    const struct mistake *x = a;
-    const struct mistake *y = b;
+    const struct diagnostic *x = a;
+    const struct diagnostic *y = b;
     (void)ctx;
     if (x->at.line != y->at.line) {
         return x->at.line < y->at.line ? -1 : 1;
@@ -49,11 +49,11 @@ static int compare_places(const void *a, const void *b, void *ctx)
     return (x->at.column > y->at.column) - (x->at.column < y->at.column);
 }
 
-void mistake_tell(struct mistakes *m, const char *path, struct buf *out)
+void diagnostic_print(struct diagnostics *m, const char *path, struct buf *out)
 {
     sort_stable(m->items, m->kept, sizeof(m->items[0]), compare_places, NULL, m->mem);
     for (size_t i = 0; i < m->kept; i++) {
-        const struct mistake *one = &m->items[i];
+        const struct diagnostic *one = &m->items[i];
         buf_printf(out, "%s:%d:%d: %s\n", path, one->at.line, one->at.column, one->text);
     }
 }
@@ -83,7 +83,7 @@ static size_t distance(const char *a, size_t a_len, const char *b, size_t b_len)
     return row[b_len];
 }
 
-const char *mistake_guess(const char *word, const char *const *candidates, size_t count)
+const char *diagnostic_suggest(const char *word, const char *const *candidates, size_t count)
 {
     size_t len = strlen(word);
     size_t best = len <= 4 ? 2 : len / 4 + 2;

@@ -95,7 +95,7 @@ static void read_set(struct parser *p, const struct tree *t, const char *what,
         names[i] = variants[i].name;
     }
     if (given == 0) {
-        mistake_add(p->m, t->at, "%s names nothing; leave it out for all", what);
+        diagnostic_add(p->m, t->at, "%s names nothing; leave it out for all", what);
     }
     *set = 0;
     for (size_t i = 0; i < given; i++) {
@@ -117,7 +117,7 @@ static void read_mean(struct parser *p, void *into, const struct tree *t)
 {
     struct nemesis_spec *spec = ((struct nemesis_reading *)into)->spec;
     if (value_duration(p, t, "`mean-every`", &spec->mean_ns) && spec->mean_ns < MEAN_LEAST_NS) {
-        mistake_add(p->m, t->at, "`mean-every` is 10ms or more");
+        diagnostic_add(p->m, t->at, "`mean-every` is 10ms or more");
     }
 }
 
@@ -144,7 +144,7 @@ void nemesis_hits_read(struct parser *p, struct nemesis_spec *spec, const struct
     spec->spares_members = true;
     spec->instances = 0;
     if (count == 0) {
-        mistake_add(p->m, t->at, "`hits` names nothing; leave it out for all");
+        diagnostic_add(p->m, t->at, "`hits` names nothing; leave it out for all");
     }
     for (size_t i = 0; i < count; i++) {
         const struct tree *item = t->kind == TREE_LIST ? t->items[i] : t;
@@ -160,8 +160,8 @@ void nemesis_hits_read(struct parser *p, struct nemesis_spec *spec, const struct
             spec->instances |= who.kind == WHO_APP ? app_instances(&p->s->apps[who.member])
                                                    : UINT64_C(1) << who.member;
         } else {
-            mistake_add(p->m, item->at,
-                        "`hits` takes `members`, and names of applications or instances");
+            diagnostic_add(p->m, item->at,
+                           "`hits` takes `members`, and names of applications or instances");
         }
     }
 }
@@ -251,11 +251,11 @@ static void fit_to_instances(struct parser *p, enum nemesis_kind number, const s
     struct nemesis_spec *spec = &p->s->nemesis[number];
     spec->spares_members = true;
     if (spec->instances == 0 || spec->aims != 0) {
-        mistake_add(p->m, t->at, "`%s` " NEEDS_MEMBERS_TEXT,
-                    spec->aims != 0 ? "aim" : kinds[number].name);
+        diagnostic_add(p->m, t->at, "`%s` " NEEDS_MEMBERS_TEXT,
+                       spec->aims != 0 ? "aim" : kinds[number].name);
     } else if ((number == NEMESIS_PARTITION || number == NEMESIS_LINK) &&
                p->s->instance_count < 2) {
-        mistake_add(p->m, t->at, "`%s` needs members, or two instances", kinds[number].name);
+        diagnostic_add(p->m, t->at, "`%s` needs members, or two instances", kinds[number].name);
     }
 }
 
@@ -270,16 +270,17 @@ static void check_for_instances(struct parser *p, enum nemesis_kind number, cons
             p->s->apps[i].count > 1 && (app_instances(&p->s->apps[i]) & spec->instances) != 0;
     }
     if (number == NEMESIS_CRASH && (asked & ~CRASHES_OF_INSTANCES) != 0) {
-        mistake_add(p->m, t->at,
-                    "the `kinds` of crash for instances are once and loop; `failpoints` crashes "
-                    "them in their code");
+        diagnostic_add(p->m, t->at,
+                       "the `kinds` of crash for instances are once and loop; `failpoints` crashes "
+                       "them in their code");
     } else if (number == NEMESIS_PARTITION && (asked & ~CUTS_OF_INSTANCES) != 0) {
-        mistake_add(p->m, t->at, "`burst` sends writes to a member, so it cannot hit instances");
+        diagnostic_add(p->m, t->at, "`burst` sends writes to a member, so it cannot hit instances");
     } else if (number == NEMESIS_PARTITION && (asked & ~CUTS_OF_CLIENTS) != 0 && !has_peers) {
-        mistake_add(p->m, t->at,
-                    "bridge, ring, staggered and held need an application with several instances");
+        diagnostic_add(
+            p->m, t->at,
+            "bridge, ring, staggered and held need an application with several instances");
     } else if (spec->clients) {
-        mistake_add(
+        diagnostic_add(
             p->m, t->at,
             "`clients: true` is for members; name the client application in `hits` instead");
     }
@@ -304,7 +305,7 @@ static void read_kind(struct parser *p, enum nemesis_kind number, const struct t
         return;
     }
     if (tree_get(t, "mean-every") == NULL) {
-        mistake_add(p->m, t->at, "`%s` needs `mean-every`, for instance 10s", kind->name);
+        diagnostic_add(p->m, t->at, "`%s` needs `mean-every`, for instance 10s", kind->name);
     }
     if (p->no_members) {
         fit_to_instances(p, number, t);
@@ -320,8 +321,8 @@ static void read_kind(struct parser *p, enum nemesis_kind number, const struct t
     if ((number == NEMESIS_LINK && r.reading.of_link == NULL) ||
         (number == NEMESIS_CLOCK && clock_action_is_empty(&r.spec->clock)) ||
         (number == NEMESIS_CPU && r.spec->cpu_slow_ns == 0)) {
-        mistake_add(p->m, t->at, "`%s` does not say what is wrong at worst: %s", kind->name,
-                    key_names(p, rules + 2, count - (number == NEMESIS_LINK ? 4 : 3), "or"));
+        diagnostic_add(p->m, t->at, "`%s` does not say what is wrong at worst: %s", kind->name,
+                       key_names(p, rules + 2, count - (number == NEMESIS_LINK ? 4 : 3), "or"));
     }
 }
 
@@ -347,8 +348,8 @@ void nemesis_read(struct parser *p, const struct tree *t)
         return;
     }
     if (t->count == 0) {
-        mistake_add(p->m, t->at, "`nemesis` names no kind of fault: %s",
-                    key_names(p, rules, NEMESIS_KINDS + 1, "or"));
+        diagnostic_add(p->m, t->at, "`nemesis` names no kind of fault: %s",
+                       key_names(p, rules, NEMESIS_KINDS + 1, "or"));
     }
     for (size_t i = 0; i < NEMESIS_KINDS; i++) {
         const struct tree *value = tree_get(t, kinds[i].name);
@@ -358,7 +359,7 @@ void nemesis_read(struct parser *p, const struct tree *t)
     }
     bool has_only_one_fault = t->count == 1 && p->s->failpoints.once.present;
     if (!p->s->until_given && !has_only_one_fault) {
-        mistake_add(p->m, t->at, "`nemesis` needs `until`: when the run ends");
+        diagnostic_add(p->m, t->at, "`nemesis` needs `until`: when the run ends");
     }
 }
 

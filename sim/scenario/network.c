@@ -57,11 +57,12 @@ void arrow_read(struct parser *p, struct action *a, const struct tree *t, const 
     const char *arrow = strstr(text, "->");
     bool two = arrow != NULL && arrow > text && arrow[-1] == '<';
     if (arrow == NULL) {
-        mistake_add(p->m, t->at,
-                    a->kind == ACTION_LINK
-                        ? "%s goes from a member to a member: `n1 -> n2`, or both ways: `n1 <-> n2`"
-                        : "%s is a list of groups, {isolate: M}, `M -> M` or `M <-> M`",
-                    what);
+        diagnostic_add(
+            p->m, t->at,
+            a->kind == ACTION_LINK
+                ? "%s goes from a member to a member: `n1 -> n2`, or both ways: `n1 <-> n2`"
+                : "%s is a list of groups, {isolate: M}, `M -> M` or `M <-> M`",
+            what);
         return;
     }
     size_t left = (size_t)(arrow - text) - (two ? 1 : 0);
@@ -95,9 +96,9 @@ void partition_read(struct parser *p, struct action *a, const struct tree *t)
         a->group_count = 1;
         MAP_READ(p, t, "`partition`", partition_keys, a);
     } else if (t->kind != TREE_LIST || t->count < 2 || groups > SCENARIO_MEMBERS_MAX) {
-        mistake_add(p->m, t->at,
-                    "`partition` needs two groups or more, for instance "
-                    "[[n1], [n2, n3]], or one of isolate, bridge, ring: {isolate: n1}");
+        diagnostic_add(p->m, t->at,
+                       "`partition` needs two groups or more, for instance "
+                       "[[n1], [n2, n3]], or one of isolate, bridge, ring: {isolate: n1}");
     } else {
         for (size_t i = 0; i < groups; i++) {
             value_hosts(p, t->items[i], &a->groups[i]);

@@ -53,7 +53,7 @@ void origin_read(struct parser *p, void *into, const struct tree *t)
     (void)into;
     p->s->from.given = MAP_READ(p, t, "`from`", origin_keys, &p->s->from);
     if (p->s->from.given && tree_get(t, "seed") == NULL) {
-        mistake_add(p->m, t->at, "`from` needs `seed`, the seed of the recorded run");
+        diagnostic_add(p->m, t->at, "`from` needs `seed`, the seed of the recorded run");
     }
 }
 
@@ -75,7 +75,7 @@ static void read_time(struct parser *p, const struct tree *t, const char *what, 
                       int64_t *out)
 {
     if (value_duration(p, t, what, out) && (*out < least_ns || *out > SEC_NS)) {
-        mistake_add(p->m, t->at, "%s is %lldus to 1s", what, (long long)(least_ns / US_NS));
+        diagnostic_add(p->m, t->at, "%s is %lldus to 1s", what, (long long)(least_ns / US_NS));
     }
 }
 
@@ -91,7 +91,7 @@ static void read_sync(struct parser *p, void *into, const struct tree *t)
         read_time(p, t, "`sync`", SYNC_LEAST_NS, &s->sync_max_ns);
     } else if (value_span(p, t, "`sync`", &s->sync_min_ns, &s->sync_max_ns) &&
                (s->sync_min_ns < SYNC_LEAST_NS || s->sync_max_ns > SEC_NS)) {
-        mistake_add(p->m, t->at, "`sync` is %lldus to 1s", (long long)(SYNC_LEAST_NS / US_NS));
+        diagnostic_add(p->m, t->at, "`sync` is %lldus to 1s", (long long)(SYNC_LEAST_NS / US_NS));
     }
 }
 
@@ -152,9 +152,10 @@ static void read_request(struct parser *p, struct load_request *r, const struct 
         }
     }
     if (found != 1) {
-        mistake_add(p->m, t->at,
-                    "a request has one of the kinds of `mix`, with the number of its key: {at: 1s, "
-                    "put: 3}");
+        diagnostic_add(
+            p->m, t->at,
+            "a request has one of the kinds of `mix`, with the number of its key: {at: 1s, "
+            "put: 3}");
     }
 }
 
@@ -162,8 +163,8 @@ void requests_read(struct parser *p, void *into, const struct tree *t)
 {
     struct load_spec *load = into;
     if (t->kind != TREE_LIST || t->count > REQUESTS_MAX) {
-        mistake_add(p->m, t->at,
-                    "`requests` is a list, for instance [{at: 1s, client: 2, put: 3}]");
+        diagnostic_add(p->m, t->at,
+                       "`requests` is a list, for instance [{at: 1s, client: 2, put: 3}]");
         return;
     }
     load->recorded = true;
@@ -173,7 +174,7 @@ void requests_read(struct parser *p, void *into, const struct tree *t)
         struct load_request *r = &load->requests[i];
         read_request(p, r, t->items[i]);
         if (i > 0 && r->at_ns < r[-1].at_ns) {
-            mistake_add(p->m, t->items[i]->at, "`requests` are in the order of their times");
+            diagnostic_add(p->m, t->items[i]->at, "`requests` are in the order of their times");
         }
     }
 }

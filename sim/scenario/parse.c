@@ -12,8 +12,9 @@ static void read_version(struct parser *p, void *into, const struct tree *t)
     const char *text;
     (void)into;
     if (value_text(p, t, "`version`", &text) && strcmp(text, "1") != 0) {
-        mistake_add(p->m, t->at, "version %s of the language is unknown here; this is version %d",
-                    text, SCENARIO_VERSION);
+        diagnostic_add(p->m, t->at,
+                       "version %s of the language is unknown here; this is version %d", text,
+                       SCENARIO_VERSION);
     }
 }
 
@@ -38,7 +39,7 @@ static void read_name(struct parser *p, void *into, const struct tree *t)
     if (scenario_name_is_valid(slice_str(text))) {
         p->s->name = text;
     } else {
-        mistake_add(p->m, t->at, SCENARIO_NAME_RULE);
+        diagnostic_add(p->m, t->at, SCENARIO_NAME_RULE);
     }
 }
 
@@ -110,7 +111,8 @@ static void read_probe(struct parser *p, void *into, const struct tree *t)
     (void)into;
     probe->at = t->at;
     if (t->kind == TREE_SCALAR) {
-        mistake_add(p->m, t->at, "`probe` says which requests to send, for instance {put: 500ms}");
+        diagnostic_add(p->m, t->at,
+                       "`probe` says which requests to send, for instance {put: 500ms}");
         return;
     }
     if (!MAP_READ(p, t, "`probe`", probe_keys, probe) || p->m->count > before) {
@@ -120,7 +122,7 @@ static void read_probe(struct parser *p, void *into, const struct tree *t)
                                  probe->metrics_ns};
     for (size_t i = 0; i < sizeof(intervals) / sizeof(intervals[0]); i++) {
         if (intervals[i] != 0 && intervals[i] < MS_NS) {
-            mistake_add(p->m, t->at, "a probe's interval is 1ms or more");
+            diagnostic_add(p->m, t->at, "a probe's interval is 1ms or more");
         }
     }
 }
@@ -130,7 +132,7 @@ static void read_until(struct parser *p, void *into, const struct tree *t)
     (void)into;
     p->s->until_given = value_duration(p, t, "`until`", &p->s->until_ns);
     if (p->s->until_given && p->s->until_ns == 0) {
-        mistake_add(p->m, t->at, "`until` is 0: nothing would happen");
+        diagnostic_add(p->m, t->at, "`until` is 0: nothing would happen");
     }
 }
 
@@ -165,15 +167,15 @@ static void read_leader(struct parser *p, const struct tree *t)
         return;
     }
     if (!who_is_named(p->s, &who) || !p->s->members[who.member].listed) {
-        mistake_add(p->m, t->at, "`leader` is the name of a voter in `members`, or of its site");
+        diagnostic_add(p->m, t->at, "`leader` is the name of a voter in `members`, or of its site");
         return;
     }
     p->s->leader_given = true;
     p->s->leader = who.member;
     if (p->s->cold) {
-        mistake_add(p->m, t->at,
-                    "`leader` and `boot: cold` contradict each other: a cold cluster "
-                    "has no leader at the start");
+        diagnostic_add(p->m, t->at,
+                       "`leader` and `boot: cold` contradict each other: a cold cluster "
+                       "has no leader at the start");
     }
 }
 
@@ -199,7 +201,8 @@ static const struct tree *expand_root(struct expansion *e, const struct tree *ro
 static void read_repeat(struct parser *p, void *into, const struct tree *t)
 {
     (void)into;
-    mistake_add(p->m, t->at, "`repeat` is a step: timeline: [{repeat: {times: 3, steps: [...]}}]");
+    diagnostic_add(p->m, t->at,
+                   "`repeat` is a step: timeline: [{repeat: {times: 3, steps: [...]}}]");
 }
 
 static const struct key_rule root_keys[] = {
@@ -277,13 +280,13 @@ static void read_root(struct parser *p, struct expansion *e, const struct tree *
     const struct tree *load = tree_get(root, "load");
     const struct tree *nemesis = tree_get(root, "nemesis");
     if (tree_get(root, "version") == NULL) {
-        mistake_add(p->m, top, "`version: 1` is missing");
+        diagnostic_add(p->m, top, "`version: 1` is missing");
     }
     if (tree_get(root, "scenario") == NULL) {
-        mistake_add(p->m, top, "`scenario` is missing: the story's name");
+        diagnostic_add(p->m, top, "`scenario` is missing: the story's name");
     }
     if (members == NULL) {
-        mistake_add(p->m, top, "`members` is missing: a list of names, or a map");
+        diagnostic_add(p->m, top, "`members` is missing: a list of names, or a map");
     } else if (members->kind == TREE_LIST && members->count == 0 &&
                tree_get(root, "apps") != NULL) {
         p->no_members = true;
@@ -333,7 +336,7 @@ static void read_root(struct parser *p, struct expansion *e, const struct tree *
         nemesis_read(p, nemesis);
     }
     if (tree_get(root, "until") == NULL && p->s->step_count == 0) {
-        mistake_add(p->m, top, "`until` is missing: nothing says when the run ends");
+        diagnostic_add(p->m, top, "`until` is missing: nothing says when the run ends");
     }
     if (tree_get(root, "checkpoint") != NULL) {
         checkpoint_read(p, tree_get(root, "checkpoint"));
@@ -344,14 +347,15 @@ static void read_root(struct parser *p, struct expansion *e, const struct tree *
     for (size_t i = 0; i < p->s->step_count; i++) {
         const struct trigger *g = &p->s->steps[i].trigger;
         if (g->kind == TRIGGER_AT && p->s->until_given && g->point.offset_ns >= p->s->until_ns) {
-            mistake_add(p->m, g->at, "this step is never reached: the run ends before (`until`)");
+            diagnostic_add(p->m, g->at,
+                           "this step is never reached: the run ends before (`until`)");
         }
     }
 }
 
 /* Reads one case of the file and sets *cases to the number of cases. Returns NULL if the file is
  * not valid YAML. */
-static struct scenario *parse_case(struct slice text, const char *path, struct mistakes *m,
+static struct scenario *parse_case(struct slice text, const char *path, struct diagnostics *m,
                                    struct conditions *conditions, size_t which, size_t *cases)
 {
     struct mem_pool *pool = mem_pool_new(MEMORY_MAX, -1);
@@ -403,7 +407,7 @@ int scenario_parse(struct slice text, const char *path, struct scenario **out, s
                    size_t *count)
 {
     struct mem_pool *pool = mem_pool_new(MEMORY_MAX, -1);
-    struct mistakes *m = mem_zalloc(mem_pool_mem(pool), 1, sizeof(*m));
+    struct diagnostics *m = mem_zalloc(mem_pool_mem(pool), 1, sizeof(*m));
     struct scenario **last = out;
     struct conditions conditions = {.mem = mem_pool_mem(pool)};
     size_t cases = 1;
@@ -418,7 +422,7 @@ int scenario_parse(struct slice text, const char *path, struct scenario **out, s
      * middle of one; tree_read reports its size. */
     if (text.len <= SCENARIO_BYTES_MAX) {
         if (text_decode(text, &decoded, &place, &why) != 0) {
-            mistake_add(m, (struct position){place.line, place.column}, "%s", buf_cstr(&why));
+            diagnostic_add(m, (struct position){place.line, place.column}, "%s", buf_cstr(&why));
             cases = 0;
         }
         text = buf_slice(&decoded);
@@ -434,7 +438,7 @@ int scenario_parse(struct slice text, const char *path, struct scenario **out, s
     *count = m->count;
     int err = m->count > 0 ? ERR_INVALID : 0;
     if (err != 0) {
-        mistake_tell(m, path, mistakes);
+        diagnostic_print(m, path, mistakes);
         scenario_free(*out);
         *out = NULL;
     }

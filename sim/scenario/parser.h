@@ -23,7 +23,7 @@ struct conditions {
 
 struct parser {
     struct scenario *s;
-    struct mistakes *m;
+    struct diagnostics *m;
     struct conditions *conditions; /* shared by all cases */
     struct mem *mem;
     /* index of the step that is being read; members added by earlier steps are known */

@@ -35,11 +35,11 @@ const char *placeholders_fill(struct parser *p, const char *text, struct positio
     const char *open = strstr(text, "${");
     const char *close = open != NULL ? strchr(open, '}') : NULL;
     if (close != NULL) {
-        mistake_add(p->m, at,
-                    "%.*s is not filled in here: %s takes %s${MEMBER.peer} and ${MEMBER.client}; "
-                    "members: %s",
-                    (int)(close - open) + 1, open, what, ids ? "${MEMBER.id}, " : "",
-                    known_members(p));
+        diagnostic_add(
+            p->m, at,
+            "%.*s is not filled in here: %s takes %s${MEMBER.peer} and ${MEMBER.client}; "
+            "members: %s",
+            (int)(close - open) + 1, open, what, ids ? "${MEMBER.id}, " : "", known_members(p));
     }
     return text;
 }

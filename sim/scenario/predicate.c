@@ -45,7 +45,7 @@ static struct predicate *parse_or(struct lexer *x);
 static void fail(struct lexer *x, size_t offset, const char *what)
 {
     if (!x->failed) {
-        mistake_add(x->p->m, tree_at(x->t, offset), "%s", what);
+        diagnostic_add(x->p->m, tree_at(x->t, offset), "%s", what);
     }
     x->failed = true;
 }

@@ -7,10 +7,10 @@ void action_program(struct parser *p, void *into, const struct tree *t)
     struct action *a = action_part(into, t);
     if (value_text(p, t, "`program`", &a->program) &&
         !scenario_name_is_valid(slice_str(a->program))) {
-        mistake_add(p->m, t->at,
-                    "`program` is a name such as `new`, not \"%s\"; the command line gives the "
-                    "path: --program new=PATH",
-                    a->program);
+        diagnostic_add(p->m, t->at,
+                       "`program` is a name such as `new`, not \"%s\"; the command line gives the "
+                       "path: --program new=PATH",
+                       a->program);
     }
 }
 
@@ -24,13 +24,13 @@ void command_program_read(struct parser *p, struct step_reading *r)
     if (a->kind == ACTION_CTL && scenario_tool_command(&a->ctl, p->mem) != TOOL_NONE) {
         action_program(p, r, r->program);
     } else if (a->kind == ACTION_START || a->restart.kind != RESTART_NONE) {
-        mistake_add(p->m, r->program->at,
-                    "`program` stands inside of the action: %s: {member: %s, program: %s}",
-                    r->action_name, r->action->kind == TREE_SCALAR ? r->action->text : "all",
-                    r->program->text);
+        diagnostic_add(p->m, r->program->at,
+                       "`program` stands inside of the action: %s: {member: %s, program: %s}",
+                       r->action_name, r->action->kind == TREE_SCALAR ? r->action->text : "all",
+                       r->program->text);
     } else {
-        mistake_add(p->m, r->program->at,
-                    "`program` belongs to `start`, `restart`, `rolling-restart`, and to the "
-                    "commands of etcd's own tools, such as `snapshot restore` and `downgrade`");
+        diagnostic_add(p->m, r->program->at,
+                       "`program` belongs to `start`, `restart`, `rolling-restart`, and to the "
+                       "commands of etcd's own tools, such as `snapshot restore` and `downgrade`");
     }
 }

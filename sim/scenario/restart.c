@@ -24,7 +24,8 @@ static void read_pause(struct parser *p, void *into, const struct tree *t)
 {
     if (value_duration(p, t, "`pause`", &action_of(into)->restart.pause_ns) &&
         action_of(into)->restart.kind != RESTART_ROLLING) {
-        mistake_add(p->m, t->at, "`pause` is the time between two members of a `rolling-restart`");
+        diagnostic_add(p->m, t->at,
+                       "`pause` is the time between two members of a `rolling-restart`");
     }
 }
 
@@ -55,16 +56,17 @@ static void read_restart(struct parser *p, struct step_reading *r, const struct 
     }
     r->step->action.restart.kind = kind;
     if (t->kind == TREE_NULL || strcmp(t->text, "true") == 0) {
-        mistake_add(p->m, t->at, "`%s` names its members, for instance %s: all", name, name);
+        diagnostic_add(p->m, t->at, "`%s` names its members, for instance %s: all", name, name);
     } else if (t->kind != TREE_MAP) {
         read_member(p, r, t);
     } else if (MAP_READ(p, t, name, restart_keys, r) && tree_get(t, "member") == NULL) {
-        mistake_add(p->m, t->at, "`%s` needs `member`, for instance {member: all, down: 5s}", name);
+        diagnostic_add(p->m, t->at, "`%s` needs `member`, for instance {member: all, down: 5s}",
+                       name);
     }
     if (length != NULL) {
-        mistake_add(p->m, length->at,
-                    "how long a member is away is written %s: {member: %s, down: %s}", name,
-                    t->kind == TREE_SCALAR ? t->text : "all", length->text);
+        diagnostic_add(p->m, length->at,
+                       "how long a member is away is written %s: {member: %s, down: %s}", name,
+                       t->kind == TREE_SCALAR ? t->text : "all", length->text);
     }
 }
 

@@ -29,12 +29,13 @@ struct result_use *result_read(struct parser *p, const char *inside, struct posi
         return NULL;
     }
     if (step == SIZE_MAX || p->s->steps[step].action.kind != ACTION_CTL) {
-        mistake_add(p->m, at, "${%s} needs a command above with `as: %s`", inside, label);
+        diagnostic_add(p->m, at, "${%s} needs a command above with `as: %s`", inside, label);
     } else if (field == RESULT_FIELDS) {
-        mistake_add(p->m, at,
-                    "a step returns ${%s.lease}, ${%s.revision}, ${%s.value} or ${%s.output}, not "
-                    "\"%s\"",
-                    label, label, label, label, dot + 1);
+        diagnostic_add(
+            p->m, at,
+            "a step returns ${%s.lease}, ${%s.revision}, ${%s.value} or ${%s.output}, not "
+            "\"%s\"",
+            label, label, label, label, dot + 1);
     }
     struct buf mark = {.mem = p->mem};
     buf_printf(&mark, "${%s}", inside);

@@ -28,9 +28,9 @@ bool site_at(struct parser *p, const char *name, struct position at, size_t *sit
         names[i] = p->s->sites[i].name;
     }
     if (p->s->site_count == 0) {
-        mistake_add(p->m, at,
-                    "\"%s\" is no site; name the sites first: sites: {east: [n1, n2], west: [n3]}",
-                    name);
+        diagnostic_add(
+            p->m, at,
+            "\"%s\" is no site; name the sites first: sites: {east: [n1, n2], west: [n3]}", name);
     } else {
         unknown_word(p, at, "site", name, names, p->s->site_count);
     }
@@ -67,11 +67,11 @@ void site_place(struct parser *p, struct member_spec *m)
 {
     if (first_mention(p, m->name, &m->site) == NULL && (m->listed || m->learner) &&
         p->s->site_count > 0) {
-        mistake_add(p->m, tree_get(p->s->root, "sites")->at, "member \"%s\" is in no site",
-                    m->name);
+        diagnostic_add(p->m, tree_get(p->s->root, "sites")->at, "member \"%s\" is in no site",
+                       m->name);
     }
     if (site_find(p->s, m->name) >= 0) {
-        mistake_add(p->m, m->at, "\"%s\" names a member and a site", m->name);
+        diagnostic_add(p->m, m->at, "\"%s\" names a member and a site", m->name);
     }
 }
 
@@ -79,18 +79,19 @@ void sites_read(struct parser *p, const struct tree *t)
 {
     struct scenario *s = p->s;
     if (t->kind != TREE_MAP || t->count == 0 || t->count > SCENARIO_SITES_MAX) {
-        mistake_add(p->m, t->at,
-                    "`sites` is a map from up to %d names to their members: {east: [n1, n2], west: "
-                    "[n3]}",
-                    SCENARIO_SITES_MAX);
+        diagnostic_add(
+            p->m, t->at,
+            "`sites` is a map from up to %d names to their members: {east: [n1, n2], west: "
+            "[n3]}",
+            SCENARIO_SITES_MAX);
         return;
     }
     s->sites = mem_zalloc(p->mem, t->count, sizeof(s->sites[0]));
     for (size_t i = 0; i < t->count; i++) {
         const char *problem = scenario_member_name_problem(t->keys[i]->text);
         if (problem != NULL) {
-            mistake_add(p->m, t->keys[i]->at, "a site is named like a member, and \"%s\" %s",
-                        t->keys[i]->text, problem);
+            diagnostic_add(p->m, t->keys[i]->at, "a site is named like a member, and \"%s\" %s",
+                           t->keys[i]->text, problem);
         }
         s->sites[s->site_count++].name = t->keys[i]->text;
     }
@@ -111,11 +112,11 @@ void sites_check(struct parser *p, const struct tree *t)
                 continue;
             }
             if (member_spec_find(p->s, text) < 0) {
-                mistake_add(p->m, at, "unknown member \"%s\"; known here: %s", text,
-                            known_members(p));
+                diagnostic_add(p->m, at, "unknown member \"%s\"; known here: %s", text,
+                               known_members(p));
             } else if (first_mention(p, text, &site) != name || site != i) {
-                mistake_add(p->m, at, "\"%s\" is in site \"%s\" already", text,
-                            p->s->sites[site].name);
+                diagnostic_add(p->m, at, "\"%s\" is in site \"%s\" already", text,
+                               p->s->sites[site].name);
             }
         }
     }
@@ -127,7 +128,7 @@ static bool read_time(struct parser *p, const struct tree *t, struct range *time
         return false;
     }
     if (time->high > ROUND_TRIP_MAX_NS) {
-        mistake_add(p->m, t->at, "a round trip is at most 10s, for instance 80ms or 70ms..90ms");
+        diagnostic_add(p->m, t->at, "a round trip is at most 10s, for instance 80ms or 70ms..90ms");
     }
     return time->high <= ROUND_TRIP_MAX_NS;
 }
@@ -140,7 +141,7 @@ static void read_pair(struct parser *p, const struct tree *key, const struct tre
     size_t a = 0;
     size_t b = 0;
     if (arrow == NULL) {
-        mistake_add(p->m, key->at, "a round trip is between two sites: {east <-> west: 80ms}");
+        diagnostic_add(p->m, key->at, "a round trip is between two sites: {east <-> west: 80ms}");
         return;
     }
     size_t middle = (size_t)(arrow - key->text);
@@ -150,7 +151,7 @@ static void read_pair(struct parser *p, const struct tree *key, const struct tre
         return;
     }
     if (p->s->sites[a].round_trip[b].present) {
-        mistake_add(p->m, key->at, "the round trip between these sites is there twice");
+        diagnostic_add(p->m, key->at, "the round trip between these sites is there twice");
     }
     p->s->sites[a].round_trip[b] = time;
     p->s->sites[b].round_trip[a] = time;
@@ -162,9 +163,9 @@ void round_trips_read(struct parser *p, const struct tree *t)
     struct range all = {.present = false};
     size_t before = p->m->count;
     if (tree_get(s->root, "sites") == NULL) {
-        mistake_add(p->m, t->at,
-                    "`round-trip` is the distance between sites; name them: sites: {east: [n1, "
-                    "n2], west: [n3]}");
+        diagnostic_add(p->m, t->at,
+                       "`round-trip` is the distance between sites; name them: sites: {east: [n1, "
+                       "n2], west: [n3]}");
         return;
     }
     if (t->kind != TREE_MAP) {
@@ -179,8 +180,8 @@ void round_trips_read(struct parser *p, const struct tree *t)
                 s->sites[a].round_trip[b] = all;
                 s->sites[b].round_trip[a] = all;
             } else if (!s->sites[a].round_trip[b].present) {
-                mistake_add(p->m, t->at, "`round-trip` lacks %s <-> %s", s->sites[a].name,
-                            s->sites[b].name);
+                diagnostic_add(p->m, t->at, "`round-trip` lacks %s <-> %s", s->sites[a].name,
+                               s->sites[b].name);
             }
         }
     }

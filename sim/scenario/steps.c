@@ -29,9 +29,10 @@ static void restart_expect_read(struct parser *p, struct step_expect *e, const s
     if (t->kind == TREE_MAP && t->count == 1 && tree_get(t, "lost") != NULL) {
         step_expect_read(p, e, t, ACTION_START);
     } else {
-        mistake_add(p->m, t->at,
-                    "`expect` of a restart takes only `lost`; for `exit` or `log`, write a `stop` "
-                    "and a `start`");
+        diagnostic_add(
+            p->m, t->at,
+            "`expect` of a restart takes only `lost`; for `exit` or `log`, write a `stop` "
+            "and a `start`");
     }
 }
 
@@ -43,13 +44,13 @@ static void read_as(struct parser *p, void *into, const struct tree *t)
         return;
     }
     if (label[0] >= '0' && label[0] <= '9') {
-        mistake_add(p->m, t->at, "a label does not begin with a digit: it would read as a time");
+        diagnostic_add(p->m, t->at, "a label does not begin with a digit: it would read as a time");
         return;
     }
     if (strpbrk(label, " +\t\n") != NULL ||
         (t->len > 4 && strcmp(label + t->len - 4, ".end") == 0) || t->len > 64 ||
         strcmp(label, "end") == 0) {
-        mistake_add(p->m, t->at, "\"%s\" cannot be a label: one word, not `end`", label);
+        diagnostic_add(p->m, t->at, "\"%s\" cannot be a label: one word, not `end`", label);
         return;
     }
     for (size_t i = 0; i < p->step; i++) {
@@ -58,8 +59,8 @@ static void read_as(struct parser *p, void *into, const struct tree *t)
                            other->repeats.line == r->step->repeats.line &&
                            other->repeats.column == r->step->repeats.column;
         if (other->label != NULL && !other_round && strcmp(other->label, label) == 0) {
-            mistake_add(p->m, t->at, "label \"%s\" is taken by the step at line %d", label,
-                        p->s->steps[i].at.line);
+            diagnostic_add(p->m, t->at, "label \"%s\" is taken by the step at line %d", label,
+                           p->s->steps[i].at.line);
             return;
         }
     }
@@ -77,9 +78,9 @@ static void read_time(struct parser *p, struct step_reading *r)
 {
     struct point *point = &r->step->trigger.point;
     if (r->step->round != 0) {
-        mistake_add(p->m, r->at->at,
-                    "inside `repeat` a step has `after` or `when`: `at` would be the same time "
-                    "in each round");
+        diagnostic_add(p->m, r->at->at,
+                       "inside `repeat` a step has `after` or `when`: `at` would be the same time "
+                       "in each round");
     }
     value_duration(p, r->at, "`at`", &point->offset_ns);
     point->at = r->at->at;
@@ -87,7 +88,7 @@ static void read_time(struct parser *p, struct step_reading *r)
 
 /* Reads the times that may stand beside `when`: from when on the condition is checked, and how long
  * the step waits after it has become true. */
-static void judge_wait(struct parser *p, struct step_reading *r)
+static void check_wait(struct parser *p, struct step_reading *r)
 {
     struct trigger *g = &r->step->trigger;
     if (r->at != NULL) {
@@ -97,19 +98,19 @@ static void judge_wait(struct parser *p, struct step_reading *r)
     bool label = r->after != NULL && r->after->kind == TREE_SCALAR &&
                  strchr("0123456789", r->after->text[0]) == NULL;
     if (label && r->at != NULL) {
-        mistake_add(p->m, r->after->at,
-                    "`at` and `after: LABEL` both say from when on to wait; choose one");
+        diagnostic_add(p->m, r->after->at,
+                       "`at` and `after: LABEL` both say from when on to wait; choose one");
     } else if (label) {
         g->dated = value_point(p, r->after, 0, r->after->len, p->step, &g->point);
     } else if (r->after != NULL) {
         value_duration(p, r->after, "`after` beside `when`", &g->delay_ns);
     }
     if (g->each && (r->at != NULL || r->after != NULL)) {
-        mistake_add(p->m, r->each->at, "`each` cannot stand beside `at` or `after`");
+        diagnostic_add(p->m, r->each->at, "`each` cannot stand beside `at` or `after`");
     }
 }
 
-static void judge_trigger(struct parser *p, struct step_reading *r)
+static void check_trigger(struct parser *p, struct step_reading *r)
 {
     struct trigger *g = &r->step->trigger;
     const struct tree *given[4] = {r->when, r->at, r->after, r->every};
@@ -119,22 +120,22 @@ static void judge_trigger(struct parser *p, struct step_reading *r)
     for (int i = 0; i < 4; i++) {
         bool joins = first == 0 && i < 3; /* `at` and `after` may stand beside `when` */
         if (given[i] != NULL && first >= 0 && !joins) {
-            mistake_add(p->m, given[i]->at, "step has both `%s` and `%s`; choose one", names[first],
-                        names[i]);
+            diagnostic_add(p->m, given[i]->at, "step has both `%s` and `%s`; choose one",
+                           names[first], names[i]);
             return;
         }
         first = given[i] != NULL && first < 0 ? i : first;
     }
     if (r->each != NULL && r->when == NULL) {
-        mistake_add(p->m, r->each->at,
-                    "`each` belongs to `when`: the step fires each time it becomes true");
+        diagnostic_add(p->m, r->each->at,
+                       "`each` belongs to `when`: the step fires each time it becomes true");
     }
     if (r->within != NULL && r->when == NULL && r->step->action.kind == ACTION_EXIT) {
         value_duration(p, r->within, "`within`", &r->step->expect.within_ns);
     } else if (r->within != NULL && r->when == NULL) {
-        mistake_add(p->m, r->within->at,
-                    "`within` belongs to `when`; for what a step should take "
-                    "there is `expect: {took: ..}`");
+        diagnostic_add(p->m, r->within->at,
+                       "`within` belongs to `when`; for what a step should take "
+                       "there is `expect: {took: ..}`");
     }
     if (first >= 0) {
         g->at = given[first]->at;
@@ -149,16 +150,16 @@ static void judge_trigger(struct parser *p, struct step_reading *r)
         if (r->within == NULL && (g->each || (g->when != NULL && g->when->op == PRED_PRINTED))) {
             g->within_ns = 0;
         } else if (r->within == NULL) {
-            mistake_add(p->m, r->when->at,
-                        "`when` needs `within`: how long may it take (`within: 5s`)?");
+            diagnostic_add(p->m, r->when->at,
+                           "`when` needs `within`: how long may it take (`within: 5s`)?");
         } else {
             value_duration(p, r->within, "`within`", &g->within_ns);
         }
-        judge_wait(p, r);
+        check_wait(p, r);
     } else if (r->every != NULL) {
         g->kind = TRIGGER_EVERY;
         if (value_range(p, r->every, "`every`", true, &g->every) && g->every.low < MS_NS) {
-            mistake_add(p->m, r->every->at, "`every` is 1ms or more");
+            diagnostic_add(p->m, r->every->at, "`every` is 1ms or more");
         }
     } else if (r->at != NULL) {
         g->kind = TRIGGER_AT;
@@ -185,38 +186,38 @@ static void judge_trigger(struct parser *p, struct step_reading *r)
 
 /* Checks the triggers `every` and `each`. A step with one of them never finishes, so the run needs
  * `until`. */
-static void judge_again(struct parser *p, const struct step_reading *r)
+static void check_again(struct parser *p, const struct step_reading *r)
 {
     const struct trigger *g = &r->step->trigger;
     if (g->kind != TRIGGER_EVERY && !g->each) {
         return;
     }
     if (!p->s->until_given) {
-        mistake_add(p->m, g->at,
-                    "a step that fires again and again needs `until`: when the run ends");
+        diagnostic_add(p->m, g->at,
+                       "a step that fires again and again needs `until`: when the run ends");
     }
     if (r->step->round != 0) {
-        mistake_add(p->m, g->at, "`every` and `each` do not stand inside `repeat`");
+        diagnostic_add(p->m, g->at, "`every` and `each` do not stand inside `repeat`");
     }
     if (r->step->action.kind == ACTION_EXIT || r->step->action.kind == ACTION_SAVE_DIR) {
-        mistake_add(p->m, r->step->action.at, "`%s` happens once, not again and again",
-                    r->action_name);
+        diagnostic_add(p->m, r->step->action.at, "`%s` happens once, not again and again",
+                       r->action_name);
     }
 }
 
-static void judge_link(struct parser *p, const struct step_reading *r)
+static void check_link(struct parser *p, const struct step_reading *r)
 {
     if (r->of_link != NULL && r->step->action.kind != ACTION_LINK) {
-        mistake_add(p->m, r->of_link->at, "%s belong to `link` (`link: n1 -> n2`)",
-                    key_names(p, link_keys, link_key_count, "and"));
+        diagnostic_add(p->m, r->of_link->at, "%s belong to `link` (`link: n1 -> n2`)",
+                       key_names(p, link_keys, link_key_count, "and"));
     } else if (r->of_link == NULL && r->step->action.kind == ACTION_LINK) {
-        mistake_add(p->m, r->action->at, "`link` does not say what is wrong: %s",
-                    key_names(p, link_keys, link_key_count - 1, "or"));
+        diagnostic_add(p->m, r->action->at, "`link` does not say what is wrong: %s",
+                       key_names(p, link_keys, link_key_count - 1, "or"));
     }
 }
 
 /* Checks keys that a step may only have together with certain actions, such as `via` with `ctl`. */
-static void judge_companions(struct parser *p, struct step_reading *r)
+static void check_companions(struct parser *p, struct step_reading *r)
 {
     struct action *a = &r->step->action;
     const struct tree *ctl_only[3] = {r->via, r->host, r->input};
@@ -224,7 +225,7 @@ static void judge_companions(struct parser *p, struct step_reading *r)
     for (int i = 0; i < 3; i++) {
         if (ctl_only[i] != NULL &&
             (a->kind != ACTION_CTL || (ctl_only[i] == r->input && a->ctl.script != NULL))) {
-            mistake_add(p->m, ctl_only[i]->at, "`%s` belongs to `ctl`", names[i]);
+            diagnostic_add(p->m, ctl_only[i]->at, "`%s` belongs to `ctl`", names[i]);
             return;
         }
     }
@@ -242,24 +243,25 @@ static void judge_companions(struct parser *p, struct step_reading *r)
     if (r->keep != NULL) {
         static const char *const kept[] = {"clients"};
         if (a->kind != ACTION_PARTITION) {
-            mistake_add(p->m, r->keep->at, "`keep` belongs to `partition`");
+            diagnostic_add(p->m, r->keep->at, "`keep` belongs to `partition`");
         } else {
             a->keep_clients = value_choice(p, r->keep, "`keep`", kept, 1) == 0;
         }
     }
-    judge_link(p, r);
-    judge_again(p, r);
+    check_link(p, r);
+    check_again(p, r);
     if (a->kind == ACTION_EXIT && a->who.count == 1 && r->within == NULL) {
-        mistake_add(p->m, a->at, "`exit` needs `within`: how long may it take (`within: 5s`)?");
+        diagnostic_add(p->m, a->at, "`exit` needs `within`: how long may it take (`within: 5s`)?");
     }
     if (a->kind == ACTION_EXIT && r->when != NULL) {
-        mistake_add(p->m, r->when->at, "`exit` is a wait of its own; put `when` into a step above");
+        diagnostic_add(p->m, r->when->at,
+                       "`exit` is a wait of its own; put `when` into a step above");
     }
     if (a->kind == ACTION_SAVE_DIR && r->step->label == NULL) {
-        mistake_add(p->m, a->at, "`save-dir` needs `as`: the name by which a start finds it");
+        diagnostic_add(p->m, a->at, "`save-dir` needs `as`: the name by which a start finds it");
     }
     if (r->step->duration.present && action_end_of(a) == ENDS_AT_ONCE) {
-        mistake_add(
+        diagnostic_add(
             p->m, r->step->duration.at,
             "`for` needs something that can be undone: a start, stop, crash, power-off, "
             "pause, partition, link, expire-certificate, or a fault of a disk, clock or processor");
@@ -343,8 +345,8 @@ static void read_step(struct parser *p, const struct tree *t, const struct key_r
     if (!map_read(p, t, "a step", keys, OWN_KEYS + link_key_count, &r)) {
         return;
     }
-    judge_trigger(p, &r);
-    judge_companions(p, &r);
+    check_trigger(p, &r);
+    check_companions(p, &r);
     r.step->expect.present = r.step->action.kind == ACTION_EXIT;
     if (r.expect != NULL && r.step->action.restart.kind != RESTART_NONE) {
         restart_expect_read(p, &r.step->expect, r.expect);
@@ -356,7 +358,7 @@ static void read_step(struct parser *p, const struct tree *t, const struct key_r
     r.step->drawn = p->s->from.given && r.expect == NULL && !r.step->expect.present;
     if (r.action == NULL && r.at == NULL && r.after == NULL && r.when == NULL && r.every == NULL &&
         r.step->label == NULL && p->m->count == before) {
-        mistake_add(p->m, t->at, "this step has neither a trigger nor an action");
+        diagnostic_add(p->m, t->at, "this step has neither a trigger nor an action");
     }
 }
 
@@ -364,12 +366,12 @@ void timeline_read(struct parser *p, struct expansion *e, const struct tree *t)
 {
     struct expanded *items = NULL;
     if (t->kind != TREE_LIST) {
-        mistake_add(p->m, t->at, "`timeline` is a list of steps, not %s", tree_kind_name(t));
+        diagnostic_add(p->m, t->at, "`timeline` is a list of steps, not %s", tree_kind_name(t));
         return;
     }
     size_t count = expand_list(e, t, true, &items);
     if (count > SCENARIO_STEPS_MAX) {
-        mistake_add(p->m, t->at, "more than %d steps", SCENARIO_STEPS_MAX);
+        diagnostic_add(p->m, t->at, "more than %d steps", SCENARIO_STEPS_MAX);
         return;
     }
     p->s->steps = mem_zalloc(p->mem, count + 1, sizeof(p->s->steps[0]));

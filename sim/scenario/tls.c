@@ -80,7 +80,7 @@ static void read_authorities(struct parser *p, void *into, const struct tree *t)
     if (t->kind != TREE_LIST) {
         read_authority(p, into, t);
     } else if (t->count == 0) {
-        mistake_add(p->m, t->at, "`authorities` is old, new or [old, new]");
+        diagnostic_add(p->m, t->at, "`authorities` is old, new or [old, new]");
     }
     for (size_t i = 0; t->kind == TREE_LIST && i < t->count; i++) {
         read_authorities(p, into, t->items[i]);
@@ -106,8 +106,8 @@ static bool begin(struct parser *p, struct step_reading *r, const struct tree *t
     }
     r->step->action.tls.change = change;
     if (p->s->tls == TLS_NOWHERE) {
-        mistake_add(p->m, t->at, "`%s` needs `tls: true` at the top of the file",
-                    step_keys[change]);
+        diagnostic_add(p->m, t->at, "`%s` needs `tls: true` at the top of the file",
+                       step_keys[change]);
     }
     return true;
 }
@@ -115,8 +115,8 @@ static bool begin(struct parser *p, struct step_reading *r, const struct tree *t
 static void check_clients(struct parser *p, const struct action *a)
 {
     if (a->tls.clients && p->s->tls == TLS_MEMBERS) {
-        mistake_add(p->m, a->at,
-                    "with `tls: members` clients have no certificate; use `tls: true`");
+        diagnostic_add(p->m, a->at,
+                       "with `tls: members` clients have no certificate; use `tls: true`");
     }
 }
 
@@ -130,8 +130,9 @@ void action_renew_certificate(struct parser *p, void *into, const struct tree *t
         read_owners(p, r, t);
     } else if (MAP_READ(p, t, "`renew-certificate`", renew_keys, r) &&
                tree_get(t, "member") == NULL) {
-        mistake_add(p->m, t->at,
-                    "`renew-certificate` needs `member`: {member: [all, clients], authority: new}");
+        diagnostic_add(
+            p->m, t->at,
+            "`renew-certificate` needs `member`: {member: [all, clients], authority: new}");
     }
     check_clients(p, &r->step->action);
 }
@@ -153,9 +154,9 @@ void action_trust(struct parser *p, void *into, const struct tree *t)
     }
     if (t->kind != TREE_MAP || !MAP_READ(p, t, "`trust`", trust_keys, r) ||
         tree_get(t, "member") == NULL || tree_get(t, "authorities") == NULL) {
-        mistake_add(p->m, t->at,
-                    "`trust` says who trusts whom: {member: [all, clients], authorities: [old, "
-                    "new]}");
+        diagnostic_add(p->m, t->at,
+                       "`trust` says who trusts whom: {member: [all, clients], authorities: [old, "
+                       "new]}");
     }
     check_clients(p, &r->step->action);
 }

@@ -12,7 +12,7 @@ struct anchor {
 
 struct reading {
     yaml_parser_t parser;
-    struct mistakes *m;
+    struct diagnostics *m;
     struct mem *mem;
     bool failed; /* true after a syntax error or an exceeded limit: reading stops */
     struct anchor *anchors;
@@ -42,9 +42,9 @@ static bool next_event(struct reading *r, yaml_event_t *event)
                            ? "; inside {...}, a value with `${...}` or `: ` needs quotes"
                            : "";
     if (r->parser.context != NULL) {
-        mistake_add(r->m, place(mark), "not YAML: %s (%s)%s", problem, r->parser.context, hint);
+        diagnostic_add(r->m, place(mark), "not YAML: %s (%s)%s", problem, r->parser.context, hint);
     } else {
-        mistake_add(r->m, place(mark), "not YAML: %s", problem);
+        diagnostic_add(r->m, place(mark), "not YAML: %s", problem);
     }
     r->failed = true;
     return false;
@@ -64,7 +64,7 @@ static struct tree *tree_new(struct reading *r, enum tree_kind kind, yaml_mark_t
 static void refuse_tag(struct reading *r, const yaml_char_t *tag, struct position at)
 {
     if (tag != NULL) {
-        mistake_add(r->m, at, "tags are not part of the language; write the value alone");
+        diagnostic_add(r->m, at, "tags are not part of the language; write the value alone");
     }
 }
 
@@ -92,15 +92,15 @@ static struct tree *read_alias(struct reading *r, const yaml_event_t *event, int
         a = a->before;
     }
     if (a == NULL) {
-        mistake_add(r->m, at, "no value above is marked with &%s", name);
+        diagnostic_add(r->m, at, "no value above is marked with &%s", name);
         return tree_new(r, TREE_NULL, event->start_mark);
     }
     r->aliased += a->tree->nodes;
     if (r->aliased > TREE_ALIASED_MAX) {
-        mistake_add(r->m, at, "the aliases of this file stand for more than %d values",
-                    TREE_ALIASED_MAX);
+        diagnostic_add(r->m, at, "the aliases of this file stand for more than %d values",
+                       TREE_ALIASED_MAX);
     } else if (depth + a->tree->height - 1 > SCENARIO_DEPTH_MAX) {
-        mistake_add(r->m, at, "nested deeper than %d levels", SCENARIO_DEPTH_MAX);
+        diagnostic_add(r->m, at, "nested deeper than %d levels", SCENARIO_DEPTH_MAX);
     } else {
         return a->tree;
     }
@@ -116,7 +116,7 @@ static struct tree *read_scalar(struct reading *r, const yaml_event_t *event)
     struct tree *t = tree_new(r, TREE_SCALAR, event->start_mark);
     refuse_tag(r, event->data.scalar.tag, t->at);
     if (len > 0 && memchr(value, 0, len) != NULL) {
-        mistake_add(r->m, t->at, "text may not hold the character NUL");
+        diagnostic_add(r->m, t->at, "text may not hold the character NUL");
         len = 0;
     }
     t->text = mem_strdup(r->mem, value, len);
@@ -171,18 +171,18 @@ static void read_children(struct reading *r, struct tree *t, int depth)
                 if (t->count == MAP_KEYS_MAX) {
                     /* The number of keys is limited, because the search for duplicates takes
                      * quadratic time. */
-                    mistake_add(r->m, key->at, "more than %d keys in one map", MAP_KEYS_MAX);
+                    diagnostic_add(r->m, key->at, "more than %d keys in one map", MAP_KEYS_MAX);
                     r->failed = true;
                 } else if (key->kind != TREE_SCALAR) {
-                    mistake_add(r->m, key->at, "a key is a word, not %s", tree_kind_name(key));
+                    diagnostic_add(r->m, key->at, "a key is a word, not %s", tree_kind_name(key));
                 }
             } else {
                 const struct tree *before = tree_get(t, key->text);
                 if (key->quote == 0 && strcmp(key->text, "<<") == 0) {
-                    mistake_add(r->m, key->at,
-                                "merge keys are not part of the language; write the keys out");
+                    diagnostic_add(r->m, key->at,
+                                   "merge keys are not part of the language; write the keys out");
                 } else if (key->kind == TREE_SCALAR && before != NULL) {
-                    mistake_add(r->m, key->at, "key \"%s\" is there twice", key->text);
+                    diagnostic_add(r->m, key->at, "key \"%s\" is there twice", key->text);
                 } else if (key->kind == TREE_SCALAR) {
                     tree_add(r, t, key, item);
                 }
@@ -198,8 +198,8 @@ static struct tree *read_node(struct reading *r, const yaml_event_t *event, int 
 {
     struct tree *t = NULL;
     if (depth > SCENARIO_DEPTH_MAX) {
-        mistake_add(r->m, place(event->start_mark), "nested deeper than %d levels",
-                    SCENARIO_DEPTH_MAX);
+        diagnostic_add(r->m, place(event->start_mark), "nested deeper than %d levels",
+                       SCENARIO_DEPTH_MAX);
         r->failed = true;
         return NULL;
     }
@@ -221,34 +221,34 @@ static struct tree *read_node(struct reading *r, const yaml_event_t *event, int 
 }
 
 /* Names the likely causes of a syntax error in a text that was copied from a page or a chat. */
-static void report_pasted(struct slice text, struct mistakes *m)
+static void report_pasted(struct slice text, struct diagnostics *m)
 {
     for (int number = 1; text.len > 0; number++) {
         struct slice line = slice_cut(&text, '\n');
         if (slice_starts_with(line, "```")) {
-            mistake_add(m, (struct position){number, 1},
-                        "this is a fence of Markdown; remove the line");
+            diagnostic_add(m, (struct position){number, 1},
+                           "this is a fence of Markdown; remove the line");
         }
         for (size_t i = 0; i + 1 < line.len && line.ptr[i] != '#'; i++) {
             if (line.ptr[i] == 0xC2 && line.ptr[i + 1] == 0xA0) {
-                mistake_add(m, (struct position){number, (int)i + 1},
-                            "this is a no-break space (U+00A0); replace it by a blank");
+                diagnostic_add(m, (struct position){number, (int)i + 1},
+                               "this is a no-break space (U+00A0); replace it by a blank");
                 break;
             }
         }
     }
 }
 
-struct tree *tree_read(struct slice text, struct mistakes *m, struct mem *mem)
+struct tree *tree_read(struct slice text, struct diagnostics *m, struct mem *mem)
 {
     struct reading r = {.m = m, .mem = mem};
     struct tree *root = NULL;
     if (text.len > SCENARIO_BYTES_MAX) {
-        mistake_add(m, (struct position){1, 1}, "longer than 1 MiB");
+        diagnostic_add(m, (struct position){1, 1}, "longer than 1 MiB");
         return NULL;
     }
     if (!yaml_parser_initialize(&r.parser)) {
-        mistake_add(m, (struct position){1, 1}, "no memory for the YAML parser");
+        diagnostic_add(m, (struct position){1, 1}, "no memory for the YAML parser");
         return NULL;
     }
     yaml_parser_set_encoding(&r.parser, YAML_UTF8_ENCODING);
@@ -263,7 +263,7 @@ struct tree *tree_read(struct slice text, struct mistakes *m, struct mem *mem)
         if (event.type == YAML_STREAM_END_EVENT) {
             done = true;
         } else if (event.type == YAML_DOCUMENT_START_EVENT && root != NULL) {
-            mistake_add(m, place(event.start_mark), "one file holds one document");
+            diagnostic_add(m, place(event.start_mark), "one file holds one document");
             done = true;
         } else if (event.type != YAML_STREAM_START_EVENT &&
                    event.type != YAML_DOCUMENT_START_EVENT &&
@@ -277,7 +277,8 @@ struct tree *tree_read(struct slice text, struct mistakes *m, struct mem *mem)
     }
     yaml_parser_delete(&r.parser);
     if (root == NULL && !r.failed) {
-        mistake_add(m, (struct position){1, 1}, "the file is empty; a scenario is a map of keys");
+        diagnostic_add(m, (struct position){1, 1},
+                       "the file is empty; a scenario is a map of keys");
     }
     return r.failed ? NULL : root;
 }

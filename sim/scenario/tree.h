@@ -36,7 +36,7 @@ struct tree {
 
 /* Reads a YAML text. Returns NULL and reports a mistake if there is no tree, because of a syntax
  * error or an empty file. After other mistakes the tree contains all that could be read. */
-struct tree *tree_read(struct slice text, struct mistakes *m, struct mem *mem);
+struct tree *tree_read(struct slice text, struct diagnostics *m, struct mem *mem);
 
 /* Returns a scalar with a copy of the text, which does not stand in the file as it is. */
 struct tree *tree_text(struct mem *mem, struct position at, const char *text);

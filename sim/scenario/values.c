@@ -7,9 +7,9 @@
 void unknown_word(struct parser *p, struct position at, const char *kind, const char *word,
                   const char *const *candidates, size_t count)
 {
-    const char *guess = mistake_guess(word, candidates, count);
+    const char *guess = diagnostic_suggest(word, candidates, count);
     if (guess != NULL) {
-        mistake_add(p->m, at, "unknown %s \"%s\"; did you mean \"%s\"?", kind, word, guess);
+        diagnostic_add(p->m, at, "unknown %s \"%s\"; did you mean \"%s\"?", kind, word, guess);
         return;
     }
     struct buf list;
@@ -17,7 +17,7 @@ void unknown_word(struct parser *p, struct position at, const char *kind, const 
     for (size_t i = 0; i < count; i++) {
         buf_printf(&list, "%s%s", i > 0 ? ", " : "", candidates[i]);
     }
-    mistake_add(p->m, at, "unknown %s \"%s\"; known here: %s", kind, word, buf_cstr(&list));
+    diagnostic_add(p->m, at, "unknown %s \"%s\"; known here: %s", kind, word, buf_cstr(&list));
     buf_fini(&list);
 }
 
@@ -56,7 +56,7 @@ bool map_read(struct parser *p, const struct tree *t, const char *what,
               const struct key_rule *rules, size_t count, void *into)
 {
     if (t->kind != TREE_MAP) {
-        mistake_add(p->m, t->at, "%s is a map of keys, not %s", what, tree_kind_name(t));
+        diagnostic_add(p->m, t->at, "%s is a map of keys, not %s", what, tree_kind_name(t));
         return false;
     }
     for (size_t i = 0; i < t->count; i++) {
@@ -69,7 +69,7 @@ bool map_read(struct parser *p, const struct tree *t, const char *what,
         }
         const char *hint = rule == NULL ? key_hint(p, what, t, i) : NULL;
         if (hint != NULL) {
-            mistake_add(p->m, key->at, "unknown key \"%s\"; write %s", key->text, hint);
+            diagnostic_add(p->m, key->at, "unknown key \"%s\"; write %s", key->text, hint);
         } else if (rule == NULL) {
             const char *names[64];
             size_t known = 0;
@@ -107,7 +107,7 @@ const char *key_names(struct parser *p, const struct key_rule *rules, size_t cou
 bool value_any_text(struct parser *p, const struct tree *t, const char *what, const char **out)
 {
     if (t->kind != TREE_SCALAR) {
-        mistake_add(p->m, t->at, "%s is text, not %s", what, tree_kind_name(t));
+        diagnostic_add(p->m, t->at, "%s is text, not %s", what, tree_kind_name(t));
         return false;
     }
     *out = t->text;
@@ -120,7 +120,7 @@ bool value_text(struct parser *p, const struct tree *t, const char *what, const 
         return false;
     }
     if (t->len == 0) {
-        mistake_add(p->m, t->at, "%s is empty", what);
+        diagnostic_add(p->m, t->at, "%s is empty", what);
         return false;
     }
     return true;
@@ -131,7 +131,7 @@ bool value_texts(struct parser *p, const struct tree *t, const char *what, struc
     size_t count = t->kind == TREE_LIST ? t->count : 1;
     bool good = true;
     if (t->kind == TREE_LIST && count == 0) {
-        mistake_add(p->m, t->at, "%s is an empty list", what);
+        diagnostic_add(p->m, t->at, "%s is an empty list", what);
         return false;
     }
     out->items = mem_zalloc(p->mem, count, sizeof(out->items[0]));
@@ -185,18 +185,19 @@ bool duration_at(struct parser *p, const struct tree *t, size_t from, size_t len
 {
     struct slice text = slice_of(t->text + from, len);
     if (is_digits(t->text + from, len) && !(len == 1 && t->text[from] == '0')) {
-        mistake_add(p->m, tree_at(t, from), "\"%.*s\" needs a unit, for instance %.*ss or %.*sms",
-                    (int)len, text.ptr, (int)len, text.ptr, (int)len, text.ptr);
+        diagnostic_add(p->m, tree_at(t, from),
+                       "\"%.*s\" needs a unit, for instance %.*ss or %.*sms", (int)len, text.ptr,
+                       (int)len, text.ptr, (int)len, text.ptr);
         return false;
     }
     if (duration_parse(text, out) != 0 || *out < 0) {
-        mistake_add(p->m, tree_at(t, from),
-                    "%s is a duration, for instance 5s or 300ms, not \"%.*s\"", what, (int)len,
-                    (const char *)text.ptr);
+        diagnostic_add(p->m, tree_at(t, from),
+                       "%s is a duration, for instance 5s or 300ms, not \"%.*s\"", what, (int)len,
+                       (const char *)text.ptr);
         return false;
     }
     if (*out > INT64_C(1000) * 3600 * SEC_NS) {
-        mistake_add(p->m, tree_at(t, from), "%s is longer than 1000h", what);
+        diagnostic_add(p->m, tree_at(t, from), "%s is longer than 1000h", what);
         return false;
     }
     return true;
@@ -246,10 +247,10 @@ bool value_compare(struct parser *p, const struct tree *t, const char *what, cha
         len--;
     }
     if (slice_to_u64(slice_of(text + from, len), &value) != 0 || value > INT64_MAX / 2) {
-        mistake_add(p->m, tree_at(t, from),
-                    "%s is a number or a comparison, for instance 2 or "
-                    "\">= 2\", not \"%s\"",
-                    what, text);
+        diagnostic_add(p->m, tree_at(t, from),
+                       "%s is a number or a comparison, for instance 2 or "
+                       "\">= 2\", not \"%s\"",
+                       what, text);
         return false;
     }
     out->op = op == COMPARE_NONE ? COMPARE_EQ : op;
@@ -288,10 +289,10 @@ bool value_percent(struct parser *p, const struct tree *t, const char *what, uin
     }
     if (text[t->len - 1] != '%' || !fixed_point_read(text, t->len - 1, 4, &value) ||
         value > 1000000) {
-        mistake_add(p->m, t->at,
-                    "%s is a share from 0%% to 100%%, for instance 5%% or 0.1%%, not "
-                    "\"%s\"",
-                    what, text);
+        diagnostic_add(p->m, t->at,
+                       "%s is a share from 0%% to 100%%, for instance 5%% or 0.1%%, not "
+                       "\"%s\"",
+                       what, text);
         return false;
     }
     *ppm = (uint32_t)value;
@@ -331,9 +332,9 @@ bool value_bytes(struct parser *p, const struct tree *t, size_t from, size_t len
                  uint64_t *out)
 {
     if (!scenario_size_read(t->text + from, len, out)) {
-        mistake_add(p->m, tree_at(t, from),
-                    "%s is a number of bytes, for instance 100B or 4KiB, not \"%.*s\"", what,
-                    (int)len, t->text + from);
+        diagnostic_add(p->m, tree_at(t, from),
+                       "%s is a number of bytes, for instance 100B or 4KiB, not \"%.*s\"", what,
+                       (int)len, t->text + from);
         return false;
     }
     return true;
@@ -347,8 +348,8 @@ bool value_number(struct parser *p, const struct tree *t, const char *what, uint
         return false;
     }
     if (slice_to_u64(slice_of(text, t->len), out) != 0 || *out < low || *out > high) {
-        mistake_add(p->m, t->at, "%s is a number from %llu to %llu, not \"%s\"", what,
-                    (unsigned long long)low, (unsigned long long)high, text);
+        diagnostic_add(p->m, t->at, "%s is a number from %llu to %llu, not \"%s\"", what,
+                       (unsigned long long)low, (unsigned long long)high, text);
         return false;
     }
     return true;
@@ -369,14 +370,14 @@ bool value_rate(struct parser *p, const struct tree *t, uint64_t *bytes_per_seco
     }
     if (len < 3 || strcmp(text + len - 2, "/s") != 0 ||
         !scenario_size_read(text, len - 2, bytes_per_second)) {
-        mistake_add(p->m, t->at,
-                    "`rate` is bytes or bits in a second, for instance 100KiB/s or 4Mbit/s, not "
-                    "\"%s\"",
-                    t->text);
+        diagnostic_add(p->m, t->at,
+                       "`rate` is bytes or bits in a second, for instance 100KiB/s or 4Mbit/s, not "
+                       "\"%s\"",
+                       t->text);
         return false;
     }
     if (*bytes_per_second == 0) {
-        mistake_add(p->m, t->at, "`rate` is 0: say `%s: true`", p->disk ? "stall" : "hang");
+        diagnostic_add(p->m, t->at, "`rate` is 0: say `%s: true`", p->disk ? "stall" : "hang");
     }
     return *bytes_per_second > 0;
 }
@@ -420,7 +421,7 @@ bool value_range(struct parser *p, const struct tree *t, const char *what, bool 
             return false;
         }
         if (out->low > out->high) {
-            mistake_add(p->m, t->at, "%s ends before it begins", what);
+            diagnostic_add(p->m, t->at, "%s ends before it begins", what);
             return false;
         }
         return true;
@@ -436,10 +437,10 @@ bool value_range(struct parser *p, const struct tree *t, const char *what, bool 
     default: break;
     }
     if (!exact) {
-        mistake_add(p->m, t->at,
-                    "%s is a range, for instance 4.9s..5.1s or \"<= 5s\": no time is "
-                    "met exactly",
-                    what);
+        diagnostic_add(p->m, t->at,
+                       "%s is a range, for instance 4.9s..5.1s or \"<= 5s\": no time is "
+                       "met exactly",
+                       what);
         return false;
     }
     out->low = value;
@@ -467,8 +468,8 @@ static bool point_label(struct parser *p, const struct tree *t, size_t from, siz
             out->kind = end ? POINT_STEP_END : POINT_STEP;
             out->step = i;
             if (end && !step->duration.present) {
-                mistake_add(p->m, tree_at(t, from), "\"%s\" has no end: its step has no `for`",
-                            label);
+                diagnostic_add(p->m, tree_at(t, from), "\"%s\" has no end: its step has no `for`",
+                               label);
                 return false;
             }
             return true;
@@ -483,9 +484,9 @@ static bool point_label(struct parser *p, const struct tree *t, size_t from, siz
         names[known - 1 - i] = swap;
     }
     if (known == 0) {
-        mistake_add(p->m, tree_at(t, from),
-                    "\"%s\" is neither a time (5s, 300ms) nor a label; no step above has `as`",
-                    label);
+        diagnostic_add(p->m, tree_at(t, from),
+                       "\"%s\" is neither a time (5s, 300ms) nor a label; no step above has `as`",
+                       label);
     } else {
         unknown_word(p, tree_at(t, from), "label", label, names, known);
     }
@@ -505,7 +506,7 @@ bool value_point(struct parser *p, const struct tree *t, size_t from, size_t len
     }
     *out = (struct point){.at = tree_at(t, from)};
     if (from == end) {
-        mistake_add(p->m, out->at, "a time or a label is missing here");
+        diagnostic_add(p->m, out->at, "a time or a label is missing here");
         return false;
     }
     if (text[from] >= '0' && text[from] <= '9') {
@@ -514,7 +515,7 @@ bool value_point(struct parser *p, const struct tree *t, size_t from, size_t len
     if (slice_eq_str(slice_of(text + from, end - from), "end") && limit == p->s->step_count) {
         out->offset_ns = p->s->until_ns;
         if (!p->s->until_given) {
-            mistake_add(p->m, out->at, "`end` needs `until`; or give the last step a label");
+            diagnostic_add(p->m, out->at, "`end` needs `until`; or give the last step a label");
         }
         return p->s->until_given;
     }

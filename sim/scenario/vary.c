@@ -20,28 +20,28 @@ static void check_case(struct parser *p, const struct tree *cases, size_t index)
     const struct tree *name = cases->keys[index];
     const struct tree *values = cases->items[index];
     if (!is_name(name)) {
-        mistake_add(p->m, name->at,
-                    "the name of a case is one word of letters, digits, `-` and `_`");
+        diagnostic_add(p->m, name->at,
+                       "the name of a case is one word of letters, digits, `-` and `_`");
     }
     if (values->kind != TREE_MAP && values->kind != TREE_NULL) {
-        mistake_add(p->m, values->at, "a case is a map of values for ${...}, not %s",
-                    tree_kind_name(values));
+        diagnostic_add(p->m, values->at, "a case is a map of values for ${...}, not %s",
+                       tree_kind_name(values));
         return;
     }
     for (size_t i = 0; i < first->count && first->kind == TREE_MAP; i++) {
         if (tree_get(values, first->keys[i]->text) == NULL) {
-            mistake_add(p->m, name->at, "case \"%s\" has no value for \"%s\", but \"%s\" has",
-                        name->text, first->keys[i]->text, cases->keys[0]->text);
+            diagnostic_add(p->m, name->at, "case \"%s\" has no value for \"%s\", but \"%s\" has",
+                           name->text, first->keys[i]->text, cases->keys[0]->text);
         }
     }
     for (size_t i = 0; i < values->count; i++) {
         const struct tree *key = values->keys[i];
         if (!is_name(key) || strcmp(key->text, "round") == 0) {
-            mistake_add(p->m, key->at, "\"%s\" cannot name a value: a word, not `round`",
-                        key->text);
+            diagnostic_add(p->m, key->at, "\"%s\" cannot name a value: a word, not `round`",
+                           key->text);
         } else if (tree_get(first, key->text) == NULL) {
-            mistake_add(p->m, key->at, "case \"%s\" has a value for \"%s\", but \"%s\" has none",
-                        name->text, key->text, cases->keys[0]->text);
+            diagnostic_add(p->m, key->at, "case \"%s\" has a value for \"%s\", but \"%s\" has none",
+                           name->text, key->text, cases->keys[0]->text);
         }
     }
 }
@@ -101,8 +101,8 @@ static const struct tree *range_cases(struct parser *p, const struct tree *t)
         return NULL;
     }
     if (low > high || high - low >= CASES_MAX) {
-        mistake_add(p->m, t->at, "%s is not a range of up to %d cases, the lower number first",
-                    t->text, CASES_MAX);
+        diagnostic_add(p->m, t->at, "%s is not a range of up to %d cases, the lower number first",
+                       t->text, CASES_MAX);
         high = low;
     }
     struct tree *table = table_new(p, t, (size_t)(high - low) + 1);
@@ -125,8 +125,8 @@ static const struct tree *list_cases(struct parser *p, const struct tree *t)
         }
         for (size_t k = 0; k < i; k++) {
             if (strcmp(name_of(p, t->items[k]->text), name_of(p, item->text)) == 0) {
-                mistake_add(p->m, item->at, "two cases would have the name \"%s\"",
-                            name_of(p, item->text));
+                diagnostic_add(p->m, item->at, "two cases would have the name \"%s\"",
+                               name_of(p, item->text));
             }
         }
         add_case(p, table, item->at, item->text);
@@ -142,13 +142,15 @@ static bool read_table(struct parser *p, const struct tree *name, const struct t
                    : t->kind == TREE_MAP ? t
                                          : range_cases(p, t);
     if (table->cases == NULL || table->cases->count == 0) {
-        mistake_add(p->m, t->at,
-                    "the cases of `vary` are a list of words, a range, or a table: {timeout: [500, "
-                    "1000]}, {op: 1..20}, {order: {first: {x: 1}, last: {x: 2}}}");
+        diagnostic_add(
+            p->m, t->at,
+            "the cases of `vary` are a list of words, a range, or a table: {timeout: [500, "
+            "1000]}, {op: 1..20}, {order: {first: {x: 1}, last: {x: 2}}}");
         return false;
     }
     if (!is_name(name) || strcmp(name->text, "round") == 0) {
-        mistake_add(p->m, name->at, "\"%s\" cannot name a table: a word, not `round`", name->text);
+        diagnostic_add(p->m, name->at, "\"%s\" cannot name a table: a word, not `round`",
+                       name->text);
     }
     for (size_t i = 0; i < t->count && i < CASES_MAX && t->kind == TREE_MAP; i++) {
         check_case(p, t, i);
@@ -166,9 +168,9 @@ size_t expand_begin(struct expansion *e, struct parser *p, const struct tree *ro
         return 1;
     }
     if (vary->kind != TREE_MAP || vary->count == 0 || vary->count > TABLES_MAX) {
-        mistake_add(p->m, vary->at,
-                    "`vary` gives cases to up to %d names, for instance {timeout: [500, 1000]}",
-                    TABLES_MAX);
+        diagnostic_add(p->m, vary->at,
+                       "`vary` gives cases to up to %d names, for instance {timeout: [500, 1000]}",
+                       TABLES_MAX);
         return 1;
     }
     for (size_t i = 0; i < vary->count; i++) {
@@ -179,7 +181,7 @@ size_t expand_begin(struct expansion *e, struct parser *p, const struct tree *ro
     }
     e->table_count = vary->count;
     if (total > CASES_MAX) {
-        mistake_add(p->m, vary->items[0]->at, "more than %d cases", CASES_MAX);
+        diagnostic_add(p->m, vary->items[0]->at, "more than %d cases", CASES_MAX);
     }
     for (size_t i = 0, rest = total; i < e->table_count; i++) {
         struct table *table = &e->tables[i];

@@ -40,18 +40,18 @@ static void unknown_member(struct parser *p, const char *word, struct position a
         buf_printf(&more, "%s%s", i > 0 ? ", " : "; applications: ", p->s->apps[i].name);
     }
     if (app_named_by(p->s, word) >= 0) {
-        mistake_add(p->m, at, "\"%s\" belongs to an application; only members can stand here",
-                    word);
+        diagnostic_add(p->m, at, "\"%s\" belongs to an application; only members can stand here",
+                       word);
         return;
     }
-    const char *role = mistake_guess(word, roles + WHO_LEADER, WHO_FOLLOWERS);
+    const char *role = diagnostic_suggest(word, roles + WHO_LEADER, WHO_FOLLOWERS);
     if (strchr(word, ',') != NULL) {
         buf_printf(&more, "; several are a list: [%s]", word);
     } else if (role != NULL) {
         buf_printf(&more, "; did you mean \"%s\"?", role);
     }
-    mistake_add(p->m, at, "unknown member \"%s\"; known here: %s%s", word, known_members(p),
-                buf_cstr(&more));
+    diagnostic_add(p->m, at, "unknown member \"%s\"; known here: %s%s", word, known_members(p),
+                   buf_cstr(&more));
 }
 
 bool who_at(struct parser *p, const char *word, struct position at, struct who *out)
@@ -61,9 +61,9 @@ bool who_at(struct parser *p, const char *word, struct position at, struct who *
     *out = (struct who){.at = at};
     if (member >= 0 && p->s->listed_least != 0 && (size_t)member >= p->s->listed_least &&
         p->s->members[member].listed) {
-        mistake_add(p->m, at,
-                    "\"%s\" does not exist with every seed: there may be only %zu members", word,
-                    p->s->listed_least);
+        diagnostic_add(p->m, at,
+                       "\"%s\" does not exist with every seed: there may be only %zu members", word,
+                       p->s->listed_least);
         return false;
     }
     if (member >= 0 || site >= 0) {
@@ -75,7 +75,7 @@ bool who_at(struct parser *p, const char *word, struct position at, struct who *
         if (strcmp(word, roles[kind]) == 0) {
             out->kind = kind;
             if (p->no_members) {
-                mistake_add(p->m, at, "`%s` " NEEDS_MEMBERS_TEXT "; name an application", word);
+                diagnostic_add(p->m, at, "`%s` " NEEDS_MEMBERS_TEXT "; name an application", word);
             }
             return !p->no_members;
         }
@@ -112,11 +112,11 @@ static bool read_list(struct parser *p, const struct tree *t, bool instances, st
     size_t count = t->kind == TREE_LIST ? t->count : 1;
     bool good = true;
     if (count == 0) {
-        mistake_add(p->m, t->at, "a list of members is empty here");
+        diagnostic_add(p->m, t->at, "a list of members is empty here");
         return false;
     }
     if (count > SCENARIO_MEMBERS_MAX) {
-        mistake_add(p->m, t->at, "more than %d members in one list", SCENARIO_MEMBERS_MAX);
+        diagnostic_add(p->m, t->at, "more than %d members in one list", SCENARIO_MEMBERS_MAX);
         return false;
     }
     for (size_t i = 0; i < count; i++) {

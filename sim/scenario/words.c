@@ -37,17 +37,17 @@ static size_t read_reference(struct maker *k, size_t i)
     const char *close = strchr(text + i, '}');
     struct position at = tree_at(k->t, i + 2);
     if (close == NULL) {
-        mistake_add(p->m, tree_at(k->t, i), "`${` has no `}`");
+        diagnostic_add(p->m, tree_at(k->t, i), "`${` has no `}`");
         return k->t->len;
     }
     size_t end = (size_t)(close - text);
     const char *inside = mem_strdup(p->mem, text + i + 2, end - i - 2);
     const char *dot = strrchr(inside, '.');
     if (dot == NULL) {
-        mistake_add(p->m, at,
-                    "`${%s}` names nothing: write ${MEMBER.id}, ${MEMBER.peer} or "
-                    "${MEMBER.client}",
-                    inside);
+        diagnostic_add(p->m, at,
+                       "`${%s}` names nothing: write ${MEMBER.id}, ${MEMBER.peer} or "
+                       "${MEMBER.client}",
+                       inside);
         return end + 1;
     }
     const struct result_use *use = result_read(p, inside, at);
@@ -89,7 +89,7 @@ static size_t read_quoted(struct maker *k, size_t i, char quote)
         }
     }
     if (i >= k->t->len) {
-        mistake_add(k->p->m, tree_at(k->t, start), "this quote has no end");
+        diagnostic_add(k->p->m, tree_at(k->t, start), "this quote has no end");
         return i;
     }
     return i + 1;

@@ -401,7 +401,7 @@ static void add_load(const struct scenario *s, const struct load_spec *load, str
 }
 
 /* Writes the expectations as they stand in the file. Writes none if one of them names a step of
- * `repeat`: such an expectation is judged for each round, and the written file has no rounds. */
+ * `repeat`: such an expectation is checked for each round, and the written file has no rounds. */
 static void add_expects(const struct scenario *s, struct buf *out)
 {
     for (size_t i = 0; i < s->interval_count; i++) {

@@ -1,4 +1,4 @@
-/* Plays a scenario in which a test changes something that no judge is told of. */
+/* Plays a scenario in which a test changes something that no checker is told of. */
 #ifndef TESTS_RUNNER_CHANGED_H
 #define TESTS_RUNNER_CHANGED_H
 

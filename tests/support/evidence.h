@@ -1,8 +1,8 @@
 /* Claims by which a test shows that a row of the table of rules works. After a run, a test says
  *
  *   BROKEN(RULE_X)      the run broke this rule
- *   EXCUSED(EXCUSE_Y)   the run used this excuse, and broke no rule that lists it
- *   BEYOND(EXCUSE_Y)    the run, which lies just outside of the excuse, broke such a rule
+ *   EXEMPTED(EXEMPTION_Y)   the run used this exemption, and broke no rule that lists it
+ *   BEYOND(EXEMPTION_Y)    the run, which lies just outside of the exemption, broke such a rule
  *
  * A claim fails its test unless it holds for one of the last two runs that evidence_note has got.
  * A program that ends without having made every claim in its source file fails, too. So the claims
@@ -26,13 +26,13 @@
 
 enum evidence_kind {
     EVIDENCE_BROKEN,
-    EVIDENCE_EXCUSED,
+    EVIDENCE_EXEMPTED,
     EVIDENCE_BEYOND,
     EVIDENCE_KINDS
 };
 
 struct evidence_claims {
-    bool made[EVIDENCE_KINDS][RULES_MAX]; /* by the number of the rule or excuse */
+    bool made[EVIDENCE_KINDS][RULES_MAX]; /* by the number of the rule or exempt */
 };
 
 struct evidence {
@@ -72,9 +72,9 @@ static inline bool evidence_shows(const struct rule_tally *run, enum evidence_ki
     }
     bool broken = false;
     for (size_t i = 0; i < RULE_COUNT; i++) {
-        broken |= run->rules[i].broken > 0 && rule_has_excuse(rule_at(i), number);
+        broken |= run->rules[i].broken > 0 && rule_has_exemption(rule_at(i), number);
     }
-    return kind == EVIDENCE_BEYOND ? broken : !broken && run->excuses[number] > 0;
+    return kind == EVIDENCE_BEYOND ? broken : !broken && run->exemptions[number] > 0;
 }
 
 static inline bool evidence_claim(enum evidence_kind kind, size_t number)
@@ -84,30 +84,30 @@ static inline bool evidence_claim(enum evidence_kind kind, size_t number)
            evidence_shows(&evidence.runs[1], kind, number);
 }
 
-#define BROKEN(rule)    assert_true(evidence_claim(EVIDENCE_BROKEN, rule))
-#define EXCUSED(excuse) assert_true(evidence_claim(EVIDENCE_EXCUSED, excuse))
-#define BEYOND(excuse)  assert_true(evidence_claim(EVIDENCE_BEYOND, excuse))
+#define BROKEN(rule)        assert_true(evidence_claim(EVIDENCE_BROKEN, rule))
+#define EXEMPTED(exemption) assert_true(evidence_claim(EVIDENCE_EXEMPTED, exemption))
+#define BEYOND(exemption)   assert_true(evidence_claim(EVIDENCE_BEYOND, exemption))
 
-/* The last run names the rule as not judged, wholly or in part, for the lack of this precondition.
+/* The last run names the rule as not checked, wholly or in part, for the lack of this precondition.
  */
-#define UNJUDGED(rule, need) assert_true((evidence.runs[0].rules[rule].lacks & (need)) != 0)
+#define UNCHECKED(rule, need) assert_true((evidence.runs[0].rules[rule].lacks & (need)) != 0)
 
 /* Writes a claim as it stands in a source file. Returns false if there is no such row. */
 static inline bool evidence_spell(enum evidence_kind kind, size_t number, char text[128])
 {
-    static const char *const kinds[] = {"BROKEN", "EXCUSED", "BEYOND"};
+    static const char *const kinds[] = {"BROKEN", "EXEMPTED", "BEYOND"};
     static const char *const rules[RULES_MAX] = {
 #define RULE(NAME, ...) "RULE_" #NAME,
-#define EXCUSE(...)
+#define EXEMPTION(...)
 #include "rules/table/all.def"
     };
-    static const char *const excuses[RULES_MAX] = {
+    static const char *const exemptions[RULES_MAX] = {
         NULL,
 #define RULE(...)
-#define EXCUSE(NAME, ...) "EXCUSE_" #NAME,
+#define EXEMPTION(NAME, ...) "EXEMPTION_" #NAME,
 #include "rules/table/all.def"
     };
-    const char *name = kind == EVIDENCE_BROKEN ? rules[number] : excuses[number];
+    const char *name = kind == EVIDENCE_BROKEN ? rules[number] : exemptions[number];
     return name != NULL && snprintf(text, 128, "%s(%s)", kinds[kind], name) > 0;
 }
 

@@ -1,1 +1,1 @@
-quorate_module(answers DEPS journal base LIBS model history PkgConfig::NETTLE)
+quorate_module(responses DEPS journal base LIBS model history PkgConfig::NETTLE)

@@ -51,7 +51,7 @@ static const char *mistake_of_alarms(struct verifier *a, const struct exchange *
             return "the answer has an alarm that was not asked for";
         }
         if (request->action != ACTIVATE && a->facts->start_count > 0 &&
-            answers_name(a->facts, member, NULL) == NULL && !a->other_writers &&
+            responses_name(a->facts, member, NULL) == NULL && !a->other_writers &&
             !blames_cluster(a, member, type) &&
             !alarm_may_change(&alarm_find(changes, member, type)->raises, NULL, x->call)) {
             return "the answer has an alarm that nobody has raised";
@@ -77,7 +77,7 @@ static const char *mistake_of_alarms(struct verifier *a, const struct exchange *
 void verifier_alarms(struct verifier *a)
 {
     if (a->epoch != 0) {
-        return; /* the answers have no header, so those of all epochs are judged with the first */
+        return; /* the answers have no header, so those of all epochs are checked with the first */
     }
     struct alarm_changes changes = alarm_changes_of(a);
     VERIFIER_EACH (x, a) {

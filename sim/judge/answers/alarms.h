@@ -1,6 +1,6 @@
 /* What alarms.c, alarm_changes.c and alarmed_writes.c share. */
-#ifndef ANSWERS_ALARMS_H
-#define ANSWERS_ALARMS_H
+#ifndef RESPONSES_ALARMS_H
+#define RESPONSES_ALARMS_H
 
 #include "audit.h"
 

@@ -17,7 +17,7 @@ static const struct {
     {verifier_maintenance, false},
 };
 
-static bool has_unknown_origin(const struct answers_facts *facts, size_t epoch)
+static bool has_unknown_origin(const struct responses_facts *facts, size_t epoch)
 {
     while (epoch != 0 && facts->epochs[epoch].kept >= 0) {
         epoch = facts->epochs[epoch].parent;
@@ -25,7 +25,7 @@ static bool has_unknown_origin(const struct answers_facts *facts, size_t epoch)
     return epoch != 0;
 }
 
-static void judge_epoch(struct verifier *a)
+static void check_epoch(struct verifier *a)
 {
     struct mem_pool *pool = mem_pool_new(UINT64_MAX, -1);
     struct mem_pool *history = mem_pool_new(UINT64_MAX, -1);
@@ -56,8 +56,8 @@ static void judge_epoch(struct verifier *a)
     mem_pool_free(history); /* the check by values needs no versions, revisions or times */
     if (a->other_writers) {
         const char **skipped = a->verdict->skipped;
-        skipped[ANSWERS_VALUES] = skipped[ANSWERS_PERMISSIONS] = skipped[ANSWERS_LEASE_TIMES] =
-            a->facts->other_clients ? OTHER_CLIENTS : OTHER_EPOCH;
+        skipped[RESPONSES_VALUES] = skipped[RESPONSES_PERMISSIONS] =
+            skipped[RESPONSES_LEASE_TIMES] = a->facts->other_clients ? OTHER_CLIENTS : OTHER_EPOCH;
     } else if (a->newest > 0 && !a->facts->without_values) {
         verifier_values(a);
     }
@@ -66,41 +66,42 @@ static void judge_epoch(struct verifier *a)
 
 static const struct {
     enum rule_name rule;
-    enum excuse_name excuse;
-} skips[ANSWERS_CHECKS] = {
-    [ANSWERS_REVISIONS] = {RULE_PHANTOM, EXCUSE_ORDER_UNDECIDED},
-    [ANSWERS_VALUES] = {RULE_NO_ORDER, EXCUSE_VALUES_UNDECIDED},
-    [ANSWERS_PERMISSIONS] = {RULE_AUTH_PERMITTED, EXCUSE_PERMISSIONS_UNDECIDED},
-    [ANSWERS_ERRORS] = {RULE_WRONG_ERROR, EXCUSE_ERROR_UNDECIDED},
-    [ANSWERS_LEASE_TIMES] = {RULE_LEASE_EARLY, EXCUSE_LEASE_TIMES_UNKNOWN}};
+    enum exemption_name exemption;
+} skips[RESPONSES_CHECKS] = {
+    [RESPONSES_REVISIONS] = {RULE_PHANTOM, EXEMPTION_ORDER_UNDECIDED},
+    [RESPONSES_VALUES] = {RULE_NO_ORDER, EXEMPTION_VALUES_UNDECIDED},
+    [RESPONSES_PERMISSIONS] = {RULE_AUTH_PERMITTED, EXEMPTION_PERMISSIONS_UNDECIDED},
+    [RESPONSES_ERRORS] = {RULE_WRONG_ERROR, EXEMPTION_ERROR_UNDECIDED},
+    [RESPONSES_LEASE_TIMES] = {RULE_LEASE_EARLY, EXEMPTION_LEASE_TIMES_UNKNOWN}};
 
-const struct excuse *answers_skipped_excuse(enum answers_check check)
+const struct exemption *answers_skipped_exemption(enum responses_check check)
 {
-    return excuse_at(skips[check].excuse);
+    return exemption_at(skips[check].exemption);
 }
 
-static void count_excuses(struct answers_verdict *verdict)
+static void count_exemptions(struct responses_verdict *verdict)
 {
-    for (size_t i = 0; i < ANSWERS_CHECKS; i++) {
-        tally_excused(&verdict->tally, skips[i].rule, skips[i].excuse, verdict->skipped[i] != NULL);
+    for (size_t i = 0; i < RESPONSES_CHECKS; i++) {
+        tally_exempted(&verdict->tally, skips[i].rule, skips[i].exemption,
+                       verdict->skipped[i] != NULL);
     }
-    tally_excused(&verdict->tally, RULE_WRONG_COUNT, EXCUSE_UNANSWERED_WRITE, verdict->inexact);
-    tally_excused(&verdict->tally, RULE_LEASE_LATE, EXCUSE_LATE_LEASE, verdict->late_lease);
+    tally_exempted(&verdict->tally, RULE_WRONG_COUNT, EXEMPTION_UNANSWERED_WRITE, verdict->inexact);
+    tally_exempted(&verdict->tally, RULE_LEASE_LATE, EXEMPTION_LATE_LEASE, verdict->late_lease);
 }
 
-void answers_judge(const struct call_log *log, const struct answers_facts *facts,
-                   struct answers_verdict *verdict)
+void responses_check(const struct call_log *log, const struct responses_facts *facts,
+                     struct responses_verdict *verdict)
 {
-    struct answers_facts all = *facts;
+    struct responses_facts all = *facts;
     all.election_ns = all.election_ns > 0 ? all.election_ns : SEC_NS;
     all.txn_ops_max = all.txn_ops_max > 0 ? all.txn_ops_max : 128;
     all.request_bytes_max = all.request_bytes_max > 0 ? all.request_bytes_max : (size_t)1536 * 1024;
     all.token_ttl_ns = all.token_ttl_ns > 0 ? all.token_ttl_ns : 300 * SEC_NS;
     all.epoch_count = all.epoch_count > 0 ? all.epoch_count : 1;
-    *verdict = (struct answers_verdict){.call = CALL_NONE, .witness = CALL_NONE};
+    *verdict = (struct responses_verdict){.call = CALL_NONE, .witness = CALL_NONE};
     for (size_t epoch = 0; epoch < all.epoch_count && verdict->rule == NULL; epoch++) {
-        judge_epoch(
+        check_epoch(
             &(struct verifier){.log = log, .facts = &all, .verdict = verdict, .epoch = epoch});
     }
-    count_excuses(verdict);
+    count_exemptions(verdict);
 }

@@ -1,6 +1,6 @@
 /* An allocator for many small things that are freed together. */
-#ifndef ANSWERS_ARENA_H
-#define ANSWERS_ARENA_H
+#ifndef RESPONSES_ARENA_H
+#define RESPONSES_ARENA_H
 
 #include "base/array.h"
 

@@ -1,4 +1,4 @@
-/* The judgement of one cluster epoch. These files do it, in this order:
+/* The check of one cluster epoch. These files do it, in this order:
  *
  *   index.c        reads each call once: its outcome, its revision, what it may have written
  *   order.c        revisions against real time, and the headers of each member
@@ -9,13 +9,13 @@
  *   values.c       the check by values
  *
  * suspects.h has what they ask about the known bugs of etcd. */
-#ifndef ANSWERS_AUDIT_H
-#define ANSWERS_AUDIT_H
+#ifndef RESPONSES_AUDIT_H
+#define RESPONSES_AUDIT_H
 
-#include "answers/answers.h"
 #include "arena.h"
 #include "base/each.h"
 #include "model/kv.h"
+#include "responses/responses.h"
 #include "rules/table.h"
 
 enum outcome {
@@ -24,7 +24,7 @@ enum outcome {
     OUTCOME_FAILED,  /* it had no effect, and the model must give the same error */
     OUTCOME_REFUSED, /* it had no effect, for a reason outside of the model, such as an alarm */
     OUTCOME_UNKNOWN,
-    OUTCOME_STREAM, /* its messages are judged one by one */
+    OUTCOME_STREAM, /* its messages are checked one by one */
 };
 
 /* What the revision in the header of an answer means. */
@@ -45,7 +45,7 @@ enum {
 };
 #define AUTH_REVISION_OLD_TEXT "etcdserver: revision of auth store is old"
 
-/* A call with what the judge needs to know about it without unpacking it. */
+/* A call with what the checker needs to know about it without unpacking it. */
 struct exchange {
     const struct call *call;
     uint64_t member;
@@ -91,8 +91,8 @@ struct compaction {
 
 struct verifier {
     const struct call_log *log;
-    const struct answers_facts *facts;
-    struct answers_verdict *verdict;
+    const struct responses_facts *facts;
+    struct responses_verdict *verdict;
     struct mem *mem; /* freed as a whole */
     struct arena arena;
     struct mem *scratch; /* the arena; emptied by verifier_unpack */
@@ -100,7 +100,7 @@ struct verifier {
     bool other_writers; /* the log lacks some of the calls */
     bool reported[RULE_COUNT];
     bool resumed;               /* verifier_resume has cleared `stopped` */
-    bool stopped;               /* a rule is broken, or the history cannot be judged */
+    bool stopped;               /* a rule is broken, or the history cannot be checked */
     size_t watch;               /* the one that is being checked, as in the verdict */
     struct objection objection; /* of the next verifier_fail */
 
@@ -216,11 +216,11 @@ int64_t verifier_ceiling(const struct verifier *a, uint32_t order);
 /* Returns the last order that is not after a time. */
 uint32_t verifier_order_at(const struct verifier *a, int64_t time_ns);
 /* Returns the time without any fault that contains this one, or NULL. */
-const struct answers_calm *verifier_calm_at(const struct verifier *a, int64_t time_ns);
+const struct responses_calm *verifier_calm_at(const struct verifier *a, int64_t time_ns);
 /* Likewise, but NULL if the client of the call may wait in vain at this time: because it stops
  * reading later, holds calls back, or has not noticed that the member's machine is off. */
-const struct answers_calm *verifier_calm_of(const struct verifier *a, const struct exchange *x,
-                                            int64_t time_ns);
+const struct responses_calm *verifier_calm_of(const struct verifier *a, const struct exchange *x,
+                                              int64_t time_ns);
 /* Returns how long a member may lag, or delay a response, without any fault. */
 static inline int64_t verifier_patience_ns(const struct verifier *a)
 {
@@ -285,7 +285,8 @@ size_t verifier_starts(const struct verifier *a, uint64_t member);
 
 /* failure.c */
 /* Returns the name under which the member was started; `otherwise` if it never was. */
-const char *answers_name(const struct answers_facts *facts, uint64_t member, const char *otherwise);
+const char *responses_name(const struct responses_facts *facts, uint64_t member,
+                           const char *otherwise);
 /* Records the first violation since the start or verifier_resume, and stops the audit. `witness`
  * may be NULL. The text is one sentence, which a line "model: …" with the model's state may follow.
  */
@@ -300,7 +301,7 @@ static inline void verifier_held(struct verifier *a, enum rule_name rule)
 {
     a->verdict->tally.rules[rule].held++;
 }
-/* Returns `holds`. If that is false, lists the rule as not judged for these NEEDS_…. */
+/* Returns `holds`. If that is false, lists the rule as not checked for these NEEDS_…. */
 static inline bool verifier_needs(const struct verifier *a, enum rule_name rule, unsigned needs,
                                   bool holds)
 {
@@ -308,10 +309,10 @@ static inline bool verifier_needs(const struct verifier *a, enum rule_name rule,
     return holds;
 }
 
-static inline void verifier_excused(struct verifier *a, enum rule_name rule,
-                                    enum excuse_name excuse)
+static inline void verifier_exempted(struct verifier *a, enum rule_name rule,
+                                     enum exemption_name exemption)
 {
-    tally_excused(&a->verdict->tally, rule, excuse, 1);
+    tally_exempted(&a->verdict->tally, rule, exemption, 1);
 }
 /* Lets the audit go on after a violation, if the facts ask for every rule. */
 void verifier_resume(struct verifier *a);

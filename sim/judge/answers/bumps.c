@@ -1,16 +1,16 @@
-/* `snapshot restore --bump-revision` skips revisions, usually a billion. The judge keeps something
- * for each revision, so it judges a copy of the calls in which each bump is a single revision that
- * changes nothing. Comparisons between revisions have the same results there. */
+/* `snapshot restore --bump-revision` skips revisions, usually a billion. The checker keeps
+ * something for each revision, so it checks a copy of the calls in which each bump is a single
+ * revision that changes nothing. Comparisons between revisions have the same results there. */
 #include <string.h>
 
 #include "audit.h"
 
 /* `exact`: the number asks for the state at a revision, which is compacted if it was skipped. */
-static int64_t shortened(const struct answers_facts *facts, size_t epoch, int64_t revision,
+static int64_t shortened(const struct responses_facts *facts, size_t epoch, int64_t revision,
                          bool exact)
 {
     for (; epoch != 0; epoch = facts->epochs[epoch].parent) {
-        const struct answers_epoch *e = &facts->epochs[epoch];
+        const struct responses_epoch *e = &facts->epochs[epoch];
         if (e->bump > 0 && revision >= e->kept + e->bump) {
             revision -= e->bump - 1;
         } else if (e->bump > 0 && revision > e->kept) {
@@ -81,10 +81,10 @@ static const struct call_log *shortened_log(struct verifier *a)
 
 void verifier_shorten_bumps(struct verifier *a)
 {
-    const struct answers_facts *real = a->facts;
+    const struct responses_facts *real = a->facts;
     a->sent = a->log;
     for (size_t i = a->epoch; i != 0; i = real->epochs[i].parent) {
-        const struct answers_epoch *e = &real->epochs[i];
+        const struct responses_epoch *e = &real->epochs[i];
         if (e->bump > 0) {
             *ARRAY_PUSH(a->mem, a->bumps) = shortened(real, e->parent, e->kept, false) + 1;
             a->skipped_revisions += e->bump - 1;
@@ -94,8 +94,8 @@ void verifier_shorten_bumps(struct verifier *a)
         return;
     }
     a->log = shortened_log(a);
-    struct answers_facts *facts = memcpy(mem_alloc(a->mem, sizeof(*facts)), real, sizeof(*facts));
-    struct answers_epoch *epochs = mem_zalloc(a->mem, real->epoch_count, sizeof(*epochs));
+    struct responses_facts *facts = memcpy(mem_alloc(a->mem, sizeof(*facts)), real, sizeof(*facts));
+    struct responses_epoch *epochs = mem_zalloc(a->mem, real->epoch_count, sizeof(*epochs));
     for (size_t i = 1; i < real->epoch_count; i++) {
         epochs[i] = real->epochs[i];
         epochs[i].kept = shortened(real, epochs[i].parent, epochs[i].kept, false);

@@ -115,7 +115,7 @@ static bool was_applied(const struct exchange *x)
             (is_auth(x) && call_may_change(x->call)));
 }
 
-static bool any_member_started(const struct answers_facts *facts, int64_t from_ns, int64_t to_ns)
+static bool any_member_started(const struct responses_facts *facts, int64_t from_ns, int64_t to_ns)
 {
     for (size_t i = 0; i < facts->start_count; i++) {
         if (facts->starts[i].time_ns >= from_ns && facts->starts[i].time_ns <= to_ns) {

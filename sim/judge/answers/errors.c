@@ -77,7 +77,7 @@ bool verifier_is_auth_error(int error)
     return error != 0 && find(auth_errors, slice_str(text_of(error))) != 0;
 }
 
-bool answers_judges_error(struct slice text)
+bool responses_checks_error(struct slice text)
 {
     return find(model_errors, text) != 0 || find(auth_errors, text) != 0;
 }
@@ -102,10 +102,10 @@ static bool is_malformed_change(struct verifier *a, const struct call *call, str
         const Etcdserverpb__AuthRoleGrantPermissionRequest *grant = call_request(call, a->scratch);
         return grant->perm == NULL && slice_eq_str(text, "etcdserver: permission not given");
     }
-    return answers_rejects_password(call, text, a->scratch);
+    return responses_rejects_password(call, text, a->scratch);
 }
 
-bool answers_rejects_password(const struct call *call, struct slice text, struct mem *mem)
+bool responses_rejects_password(const struct call *call, struct slice text, struct mem *mem)
 {
     bool adds = call->method == METHOD_USER_ADD;
     if ((!adds && call->method != METHOD_USER_CHANGE_PASSWORD) ||
@@ -284,7 +284,7 @@ static int op_error(struct verifier *a, const struct exchange *x, const Etcdserv
         struct model_steps steps = {0};
         model_steps(a->scratch, op, guess_branch, &guess, &steps);
         if (guess.used > GUESSES_MAX) {
-            a->verdict->skipped[ANSWERS_ERRORS] =
+            a->verdict->skipped[RESPONSES_ERRORS] =
                 "a failed transaction has too many compares of keys with unanswered writes";
             return x->error;
         }

@@ -1,12 +1,12 @@
 /* The text of a violation: the rule, what is wrong, and the calls. */
-#include "answers/stored.h"
 #include "audit.h"
 #include "base/duration.h"
 #include "base/fmt.h"
 #include "fields.h"
+#include "responses/stored.h"
 #include "suspects.h"
 
-bool answers_own(const char *fingerprint)
+bool responses_own(const char *fingerprint)
 {
     const char *subject = rule_at(RULE_DECIDED)->subject;
     for (size_t i = 0; i < RULE_COUNT; i++) {
@@ -25,7 +25,8 @@ static void add_time(const struct verifier *a, struct buf *out, int64_t time_ns)
     buf_printf(out, "%lld.%06lld", us / 1000000, us % 1000000);
 }
 
-const char *answers_name(const struct answers_facts *facts, uint64_t member, const char *otherwise)
+const char *responses_name(const struct responses_facts *facts, uint64_t member,
+                           const char *otherwise)
 {
     for (size_t i = 0; i < facts->start_count; i++) {
         if (facts->starts[i].member == member) {
@@ -44,7 +45,7 @@ static void add_call(struct verifier *a, struct buf *out, const struct exchange 
     if (call->route->user != NULL) {
         buf_printf(out, " as %s", fields_quoted(a->scratch, slice_str(call->route->user)));
     }
-    buf_printf(out, " to %s at ", answers_name(a->facts, x->member, call->route->endpoint));
+    buf_printf(out, " to %s at ", responses_name(a->facts, x->member, call->route->endpoint));
     add_time(a, out, call->sent_ns);
     buf_printf(out, ": %s %s", call_method_name(call->method),
                request != NULL ? fields_text(a->scratch, request) : "");
@@ -70,7 +71,7 @@ static void add_call(struct verifier *a, struct buf *out, const struct exchange 
 static char *add_violation(struct verifier *a, enum rule_name rule, const struct exchange *x,
                            const struct exchange *witness)
 {
-    struct answers_verdict *v = a->verdict;
+    struct responses_verdict *v = a->verdict;
     uint32_t other =
         witness != NULL && witness != x ? (uint32_t)(witness - a->exchanges) : CALL_NONE;
     if (v->rule == NULL) {
@@ -82,10 +83,10 @@ static char *add_violation(struct verifier *a, enum rule_name rule, const struct
         suspects_note_failure(a, 0);
         return v->text;
     }
-    if (!a->resumed || a->reported[rule] || v->further_count == ANSWERS_FURTHER_MAX) {
+    if (!a->resumed || a->reported[rule] || v->further_count == RESPONSES_FURTHER_MAX) {
         return NULL;
     }
-    struct answers_further *further = &v->further[v->further_count++];
+    struct responses_further *further = &v->further[v->further_count++];
     further->rule = rule_at(rule);
     further->call = (uint32_t)(x - a->exchanges);
     further->witness = other;
@@ -153,5 +154,5 @@ void verifier_fail(struct verifier *a, enum rule_name rule, const struct exchang
         buf_printf(&text, "\nrevisions after the restore are shown lower by %lld, without its bump",
                    (long long)a->skipped_revisions);
     }
-    fmt(place, ANSWERS_TEXT_BYTES, "%s", buf_cstr(&text));
+    fmt(place, RESPONSES_TEXT_BYTES, "%s", buf_cstr(&text));
 }

@@ -1,11 +1,11 @@
-/* Leaves calls out of a history for as long as the judge objects to the same answer by the same
+/* Leaves calls out of a history for as long as the checker objects to the same answer by the same
  * rule (delta debugging).
  *
- * Leaving out a write must not itself make an answer wrong. So the judge is told that there are
+ * Leaving out a write must not itself make an answer wrong. So the checker is told that there are
  * other clients, whose calls it does not know. It then does not check permissions and the times of
  * leases; for these rules a call that is left out stays in the history, and loses only its answer.
  */
-#include "answers/fewest.h"
+#include "responses/fewest.h"
 #include "base/assert.h"
 #include "base/fmt.h"
 
@@ -15,12 +15,12 @@
 #include "proof_call.h"
 
 #define CALLS_MAX 200000 /* a longer history is not searched */
-#define WORK_MAX  600000 /* calls and auth_steps of all histories that are judged */
+#define WORK_MAX  600000 /* calls and auth_steps of all histories that are checked */
 
 struct search {
     const struct call_log *log;
-    struct answers_facts facts;
-    const struct answers_finding *first;
+    struct responses_facts facts;
+    const struct responses_finding *first;
     /* Of the smallest history so far. */
     struct objection objection;
     uint32_t witness;
@@ -88,12 +88,12 @@ static void renumber(struct call_log *log, struct mem *mem)
     log->order = count;
 }
 
-/* True if the judge has the same objection to the history of the kept calls. */
+/* True if the checker has the same objection to the history of the kept calls. */
 static bool still_objects(struct search *s)
 {
     struct mem_pool *pool = mem_pool_new(UINT64_MAX, -1);
     struct mem *mem = mem_pool_mem(pool);
-    struct answers_verdict *verdict = mem_zalloc(mem, 1, sizeof(*verdict));
+    struct responses_verdict *verdict = mem_zalloc(mem, 1, sizeof(*verdict));
     struct call_log log = {.clients.items = s->log->clients.items,
                            .clients.count = s->log->clients.count,
                            .order = s->log->order};
@@ -105,10 +105,10 @@ static bool still_objects(struct search *s)
         add_message(s, &log, mem, s->log->messages.items[i]);
     }
     renumber(&log, mem);
-    answers_judge(&log, &s->facts, verdict);
+    responses_check(&log, &s->facts, verdict);
     s->work += verdict->auth_steps;
-    struct answers_finding again = *s->first;
-    bool same = answers_find_again(verdict, &again);
+    struct responses_finding again = *s->first;
+    bool same = responses_find_again(verdict, &again);
     if (same) {
         s->objection = *again.objection;
         s->witness = again.witness;
@@ -179,7 +179,7 @@ static void search(struct search *s)
         before = size == 1 ? count : SIZE_MAX;
         count = leave_out(s, list, count, size);
     }
-    /* The call that the judge has named says more than another one that could take its place, or
+    /* The call that the checker has named says more than another one that could take its place, or
      * than none. */
     if (s->first->witness != CALL_NONE) {
         list[count] = s->first->witness;
@@ -191,8 +191,8 @@ static void search(struct search *s)
     mem_free(s->mem, list);
 }
 
-void answers_fewest(const struct answers_finding *finding, struct mem *mem,
-                    struct contradiction *out)
+void responses_fewest(const struct responses_finding *finding, struct mem *mem,
+                      struct contradiction *out)
 {
     const struct call_log *log = finding->log;
     struct search *s = mem_zalloc(mem, 1, sizeof(*s));

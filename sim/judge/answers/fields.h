@@ -1,7 +1,7 @@
 /* Compares and prints messages of any type, by their descriptors. Texts are allocated from
  * `scratch`, and are shortened for people. */
-#ifndef ANSWERS_FIELDS_H
-#define ANSWERS_FIELDS_H
+#ifndef RESPONSES_FIELDS_H
+#define RESPONSES_FIELDS_H
 
 #include "pb/pb.h"
 

@@ -1,6 +1,6 @@
 /* The revisions that no answer claims for its own write. */
-#ifndef ANSWERS_GAPS_H
-#define ANSWERS_GAPS_H
+#ifndef RESPONSES_GAPS_H
+#define RESPONSES_GAPS_H
 
 #include "audit.h"
 

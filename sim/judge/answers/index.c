@@ -1,4 +1,4 @@
-/* Reads each call once, and decides what it means for the epoch that is judged. */
+/* Reads each call once, and decides what it means for the epoch that is checked. */
 #include "fields.h"
 #include "keys.h"
 #include "leases.h"
@@ -107,7 +107,7 @@ static void inherit(const struct verifier *a, struct exchange *x, size_t other, 
     int64_t kept = INT64_MAX;
     size_t epoch = a->epoch;
     for (; epoch != other && epoch != 0; epoch = a->facts->epochs[epoch].parent) {
-        const struct answers_epoch *e = &a->facts->epochs[epoch];
+        const struct responses_epoch *e = &a->facts->epochs[epoch];
         kept = x->call->sent_ns > e->began_ns ? -1 : e->kept < kept ? e->kept : kept;
     }
     bool reads = x->role == ROLE_LOCAL || x->call->method == METHOD_LEADER ||
@@ -124,14 +124,15 @@ static void inherit(const struct verifier *a, struct exchange *x, size_t other, 
 static void find_epoch(struct verifier *a, struct exchange *x,
                        const Etcdserverpb__ResponseHeader *header)
 {
-    const struct answers_facts *facts = a->facts;
+    const struct responses_facts *facts = a->facts;
     if (facts->epoch_count == 1) {
         return;
     }
     size_t epoch = facts->epoch_of(facts->data, header != NULL ? header->member_id : 0,
                                    x->call->route->endpoint, x->call->sent_ns);
     if (epoch == SIZE_MAX) {
-        a->verdict->skipped[ANSWERS_ERRORS] = "it is not known which cluster epoch gave an answer";
+        a->verdict->skipped[RESPONSES_ERRORS] =
+            "it is not known which cluster epoch gave an answer";
         x->outcome = x->outcome == OUTCOME_OK ? OUTCOME_UNKNOWN : OUTCOME_IGNORED;
     } else if (epoch != a->epoch) {
         inherit(a, x, epoch, header != NULL ? header->revision : 0);
@@ -155,7 +156,7 @@ static void index_stream(struct verifier *a, struct exchange *x)
             return;
         }
         verifier_header(a, x, header, m->order);
-        a->verdict->judged++;
+        a->verdict->checked++;
     }
 }
 
@@ -186,7 +187,7 @@ static void index_answer(struct verifier *a, struct exchange *x, const struct un
 static enum outcome outcome_of(const struct call *call)
 {
     if (call->method == METHOD_SNAPSHOT) {
-        return OUTCOME_IGNORED; /* it has no revision; maintenance.c judges the stream */
+        return OUTCOME_IGNORED; /* it has no revision; maintenance.c checks the stream */
     }
     if (call->method == METHOD_WATCH || call->method == METHOD_LEASE_KEEP_ALIVE ||
         call->method == METHOD_OBSERVE) {
@@ -218,7 +219,7 @@ static void index_call(struct verifier *a, struct exchange *x)
     if (x->outcome == OUTCOME_FAILED) {
         find_epoch(a, x, NULL);
     }
-    a->verdict->judged +=
+    a->verdict->checked +=
         !x->inherited && (x->outcome == OUTCOME_OK || x->outcome == OUTCOME_FAILED);
     if ((x->outcome == OUTCOME_FAILED || x->outcome == OUTCOME_REFUSED) && is_kv(x) &&
         call_may_change(x->call) && !a->other_writers) {

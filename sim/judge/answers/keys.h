@@ -1,4 +1,4 @@
-/* What the judge knows about keys although some calls have no answer.
+/* What the checker knows about keys although some calls have no answer.
  *
  * A *pending* write may have taken effect, at an unknown revision. A *gap* is a revision whose
  * changes are not all known. Each version that any answer shows is put into the model at its
@@ -8,8 +8,8 @@
  * doubt. A put of a key in doubt has *open* fields, which the first answer that shows them fixes.
  *
  * So nothing is searched or guessed, and without gaps the comparison is exact. */
-#ifndef ANSWERS_KEYS_H
-#define ANSWERS_KEYS_H
+#ifndef RESPONSES_KEYS_H
+#define RESPONSES_KEYS_H
 
 #include "audit.h"
 
@@ -121,7 +121,7 @@ const struct pending_set *pendings_of(const struct verifier *a, struct model_key
  * it, sets *deleter. */
 unsigned pendings_doubt(const struct verifier *a, struct model_key *key, int64_t after,
                         int64_t until, struct pending_call **deleter);
-/* True if the range may have keys whose names the judge does not know. */
+/* True if the range may have keys whose names the checker does not know. */
 bool pendings_hide_keys(const struct verifier *a, struct model_range range, int64_t revision);
 
 /* vacancies.c */

@@ -1,11 +1,11 @@
-#include "answers/known.h"
+#include "responses/known.h"
 
 #include "base/duration.h"
 #include "suspects.h"
 
-_Static_assert(BUG_COUNT <= ANSWERS_BUGS_MAX, "the facts have a flag for each");
+_Static_assert(BUG_COUNT <= RESPONSES_BUGS_MAX, "the facts have a flag for each");
 
-#define FAILURES_MAX (1 + ANSWERS_FURTHER_MAX)
+#define FAILURES_MAX (1 + RESPONSES_FURTHER_MAX)
 
 /* The latest evidence for each bug; NULL: there is none. */
 struct evidence {
@@ -22,7 +22,7 @@ size_t verifier_member(const struct verifier *a, const struct exchange *x)
 {
     size_t member = a->facts->member_at(a->facts->data, x->call->route->endpoint);
     /* Behind a proxy, only the header tells the member. */
-    const char *name = member == SIZE_MAX ? answers_name(a->facts, x->member, NULL) : NULL;
+    const char *name = member == SIZE_MAX ? responses_name(a->facts, x->member, NULL) : NULL;
     const struct incidents *all = a->facts->incidents;
     for (size_t i = 0; name != NULL && all != NULL && i < all->count; i++) {
         if (all->items[i].kind == INCIDENT_PROCESS && strcmp(all->items[i].name, name) == 0) {
@@ -34,7 +34,7 @@ size_t verifier_member(const struct verifier *a, const struct exchange *x)
 
 unsigned verifier_etcd_minor(const struct verifier *a, const struct exchange *x)
 {
-    const struct answers_facts *f = a->facts;
+    const struct responses_facts *f = a->facts;
     if (f->incidents == NULL) {
         return 0;
     }
@@ -78,7 +78,7 @@ static const char *only_version(const struct incidents *all)
 bool verifier_allows(struct verifier *a, enum bug_name bug, size_t member, int64_t time_ns,
                      const char *evidence, ...)
 {
-    const struct answers_facts *facts = a->facts;
+    const struct responses_facts *facts = a->facts;
     const char *version = incident_version(facts->incidents, member, time_ns);
     version = version != NULL ? version : only_version(facts->incidents);
     if (version == NULL) {
@@ -108,53 +108,53 @@ void suspects_note_failure(struct verifier *a, size_t number)
     }
 }
 
-/* One judgement of the calls. */
+/* One check of the calls. */
 struct trial {
     const struct call_log *log;
-    struct answers_facts facts;
-    struct answers_verdict verdict;
+    struct responses_facts facts;
+    struct responses_verdict verdict;
     struct suspects suspects;
 };
 
-static struct trial *try(const struct call_log *log, struct answers_facts facts, struct mem *mem)
+static struct trial *try(const struct call_log *log, struct responses_facts facts, struct mem *mem)
 {
     struct trial *t = mem_zalloc(mem, 1, sizeof(*t));
     t->log = log;
     t->facts = facts;
     t->suspects.mem = mem;
     facts.suspects = &t->suspects;
-    answers_judge(log, &facts, &t->verdict);
+    responses_check(log, &facts, &t->verdict);
     return t;
 }
 
-static size_t failure_count(const struct answers_verdict *v)
+static size_t failure_count(const struct responses_verdict *v)
 {
     return v->rule != NULL ? 1 + v->further_count : 0;
 }
 
-static struct answers_finding failure_at(const struct answers_verdict *v, size_t number)
+static struct responses_finding failure_at(const struct responses_verdict *v, size_t number)
 {
     if (number == 0) {
-        return (struct answers_finding){.rule = v->rule,
-                                        .text = v->text,
-                                        .objection = &v->objection,
-                                        .call = v->call,
-                                        .witness = v->witness,
-                                        .watch = v->watch};
+        return (struct responses_finding){.rule = v->rule,
+                                          .text = v->text,
+                                          .objection = &v->objection,
+                                          .call = v->call,
+                                          .witness = v->witness,
+                                          .watch = v->watch};
     }
-    const struct answers_further *f = &v->further[number - 1];
-    return (struct answers_finding){.rule = f->rule,
-                                    .text = f->text,
-                                    .objection = &f->objection,
-                                    .call = f->call,
-                                    .witness = f->witness,
-                                    .watch = f->watch};
+    const struct responses_further *f = &v->further[number - 1];
+    return (struct responses_finding){.rule = f->rule,
+                                      .text = f->text,
+                                      .objection = &f->objection,
+                                      .call = f->call,
+                                      .witness = f->witness,
+                                      .watch = f->watch};
 }
 
-bool answers_find_again(const struct answers_verdict *verdict, struct answers_finding *f)
+bool responses_find_again(const struct responses_verdict *verdict, struct responses_finding *f)
 {
     for (size_t i = 0; i < failure_count(verdict); i++) {
-        const struct answers_finding other = failure_at(verdict, i);
+        const struct responses_finding other = failure_at(verdict, i);
         if (other.rule == f->rule && other.call == f->call && other.watch == f->watch) {
             f->objection = other.objection;
             f->witness = other.witness;
@@ -164,10 +164,10 @@ bool answers_find_again(const struct answers_verdict *verdict, struct answers_fi
     return false;
 }
 
-static bool has_failure(const struct answers_verdict *v, const struct answers_finding *f)
+static bool has_failure(const struct responses_verdict *v, const struct responses_finding *f)
 {
     for (size_t i = 0; i < failure_count(v); i++) {
-        const struct answers_finding other = failure_at(v, i);
+        const struct responses_finding other = failure_at(v, i);
         if (other.rule == f->rule && other.call == f->call &&
             strcmp(other.objection->what, f->objection->what) == 0) {
             return true;
@@ -226,8 +226,8 @@ static const struct call_log *log_before(const struct call_log *whole, int64_t t
     return log;
 }
 
-const struct call_log *answers_without_response(const struct call_log *whole, uint32_t index,
-                                                struct mem *mem)
+const struct call_log *responses_without_response(const struct call_log *whole, uint32_t index,
+                                                  struct mem *mem)
 {
     return log_before(whole, INT64_MAX, index, mem);
 }
@@ -248,14 +248,14 @@ static bool follows_from_split(const struct rule *rule)
 /* Looks for a bug that explains a failure of the trial: with `affected` one that the member has,
  * otherwise one that it should not have. Returns the trial with that bug allowed, or NULL. */
 static struct trial *explain(const struct trial *t, size_t number, bool affected, struct mem *mem,
-                             struct answers_finding *f)
+                             struct responses_finding *f)
 {
-    const struct answers_split *split = t->facts.split;
+    const struct responses_split *split = t->facts.split;
     *f = failure_at(&t->verdict, number);
     f->log = t->log;
     f->facts = &t->facts;
     if (split != NULL && (split->match.bug != NULL) == affected && follows_from_split(f->rule)) {
-        struct answers_facts facts = t->facts;
+        struct responses_facts facts = t->facts;
         facts.split = NULL;
         struct trial *next = try(log_before(t->log, split->from_ns, CALL_NONE, mem), facts, mem);
         if (!has_failure(&next->verdict, f)) {
@@ -270,14 +270,14 @@ static struct trial *explain(const struct trial *t, size_t number, bool affected
         if (match == NULL || (match->bug != NULL) != affected) {
             continue;
         }
-        struct answers_facts facts = t->facts;
+        struct responses_facts facts = t->facts;
         (affected ? facts.allowed : facts.allowed_anywhere)[bug] = true;
         struct trial *next = try(t->log, facts, mem);
         if (has_failure(&next->verdict, f)) {
             continue;
         }
-        struct answers_finding again = *f;
-        if (!answers_find_again(&next->verdict, &again)) {
+        struct responses_finding again = *f;
+        if (!responses_find_again(&next->verdict, &again)) {
             f->match = *match;
             return next;
         }
@@ -289,13 +289,13 @@ static struct trial *explain(const struct trial *t, size_t number, bool affected
     return best;
 }
 
-void answers_explain(const struct call_log *log, const struct answers_facts *facts, struct mem *mem,
-                     struct answers_findings *out)
+void responses_explain(const struct call_log *log, const struct responses_facts *facts,
+                       struct mem *mem, struct responses_findings *out)
 {
-    ARRAY(struct answers_finding) known = {0};
+    ARRAY(struct responses_finding) known = {0};
     const struct trial *strict = try(log, *facts, mem);
     const struct trial *t = strict;
-    struct answers_finding f;
+    struct responses_finding f;
     for (size_t i = 0; i < failure_count(&t->verdict);) {
         const struct trial *next = explain(t, i, true, mem, &f);
         if (next != NULL) {
@@ -305,7 +305,7 @@ void answers_explain(const struct call_log *log, const struct answers_facts *fac
         i = next != NULL ? 0 : i + 1;
     }
     const struct trial *first = t->verdict.rule != NULL ? t : strict;
-    *out = (struct answers_findings){.verdict = &t->verdict, .first = &first->verdict};
+    *out = (struct responses_findings){.verdict = &t->verdict, .first = &first->verdict};
     for (size_t i = 0; i < failure_count(&t->verdict); i++) {
         (void)explain(t, i, false, mem, ARRAY_PUSH(mem, out->list));
         *out->list.items[i].match.undecided = '\0';

@@ -61,7 +61,7 @@ static void each_renewal(struct verifier *a, const struct exchange *x,
     }
 }
 
-/* True if a replaced leader of etcd may have answered. That it lacks a newer lease is judged, but
+/* True if a replaced leader of etcd may have answered. That it lacks a newer lease is checked, but
  * is no evidence against other answers. */
 static bool may_not_know(struct verifier *a, const struct exchange *x, int64_t id)
 {
@@ -244,7 +244,7 @@ static void check_renewal_time(struct verifier *a, const struct renewal *renewal
     int64_t ending_ns = GRACE_NS + (1 + (int64_t)a->leases->most_at_once / 100) * PAUSE_NS;
     int64_t wait_ns = ending_ns > a->facts->election_ns ? ending_ns : a->facts->election_ns;
     int64_t due_ns = sent_ns + wait_ns + a->facts->delay_ns;
-    const struct answers_calm *calm = verifier_calm_of(a, x, sent_ns);
+    const struct responses_calm *calm = verifier_calm_of(a, x, sent_ns);
     if (calm == NULL || calm->to_ns <= due_ns || (renewal->response == NULL && end_ns <= due_ns)) {
         return;
     }
@@ -326,7 +326,7 @@ static void check_keys(struct verifier *a, const struct exchange *x,
 static void check_remaining(struct verifier *a, const struct exchange *x,
                             const Etcdserverpb__LeaseTimeToLiveResponse *response)
 {
-    const struct answers_facts *facts = a->facts;
+    const struct responses_facts *facts = a->facts;
     const struct lease *lease = lease_of(a, response->id);
     int64_t least = INT64_MIN;
     int64_t most = response->grantedttl + (facts->election_ns + SEC_NS - 1) / SEC_NS;
@@ -336,7 +336,7 @@ static void check_remaining(struct verifier *a, const struct exchange *x,
         to_ns += facts->early_ns != NULL ? facts->early_ns(facts->data, from_ns, to_ns) : 0;
         least = response->grantedttl - (to_ns - from_ns) / SEC_NS - 1;
     }
-    const struct answers_calm *calm = verifier_calm_at(a, x->call->sent_ns);
+    const struct responses_calm *calm = verifier_calm_at(a, x->call->sent_ns);
     if (calm != NULL && calm->to_ns > x->call->end_ns && !lease->anonymous && !a->other_writers) {
         /* The time runs since the last request that may have renewed the lease, and since the last
          * election. */

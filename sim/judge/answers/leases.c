@@ -27,7 +27,7 @@ static bool is_answered(const struct lease_fact *fact)
 
 static void renew(const struct verifier *a, struct grant *grant, const struct lease_fact *fact)
 {
-    const struct answers_facts *facts = a->facts;
+    const struct responses_facts *facts = a->facts;
     int64_t from_ns = fact == &grant->fact ? fact->by->call->sent_ns : time_of(a, fact->span.from);
     int64_t to_ns = from_ns + lease_ttl_ns(fact->ttl);
     int64_t lost_ns = facts->early_ns != NULL ? facts->early_ns(facts->data, from_ns, to_ns) : 0;
@@ -150,10 +150,10 @@ static int64_t longest_life_ns(const struct verifier *a, const struct grant *gra
            verifier_patience_ns(a);
 }
 
-static struct answers_lease seen_at(const struct verifier *a, const struct lease *lease,
-                                    const struct grant *grant, int64_t now_ns)
+static struct responses_lease seen_at(const struct verifier *a, const struct lease *lease,
+                                      const struct grant *grant, int64_t now_ns)
 {
-    return (struct answers_lease){
+    return (struct responses_lease){
         .touched_ns = lease->touched_ns,
         .ttl_ns = lease_ttl_ns(model_granted_ttl(grant->fact.ttl, a->facts->election_ns)),
         .queue_ns = (int64_t)(a->leases->most_at_once / EXPIRIES_AT_ONCE) * EXPIRIES_PAUSE_NS,
@@ -164,8 +164,8 @@ static struct answers_lease seen_at(const struct verifier *a, const struct lease
 static bool is_late(const struct verifier *a, const struct lease *lease, const struct grant *grant,
                     int64_t now_ns)
 {
-    const struct answers_facts *facts = a->facts;
-    const struct answers_lease seen = seen_at(a, lease, grant, now_ns);
+    const struct responses_facts *facts = a->facts;
+    const struct responses_lease seen = seen_at(a, lease, grant, now_ns);
     if (lease->anonymous || now_ns < seen.touched_ns || now_ns - seen.ttl_ns < seen.touched_ns) {
         return false;
     }
@@ -179,8 +179,8 @@ static bool is_late(const struct verifier *a, const struct lease *lease, const s
 static bool leader_had_time(const struct verifier *a, const struct lease *lease,
                             const struct grant *grant, int64_t now_ns)
 {
-    const struct answers_facts *facts = a->facts;
-    struct answers_lease seen = seen_at(a, lease, grant, now_ns);
+    const struct responses_facts *facts = a->facts;
+    struct responses_lease seen = seen_at(a, lease, grant, now_ns);
     if (facts->lease_is_overdue == NULL || !is_answered(&grant->fact) || now_ns < seen.touched_ns ||
         (now_ns - seen.touched_ns) / seen.ttl_ns <= (int64_t)lease->unanswered) {
         return false;
@@ -193,13 +193,13 @@ static bool leader_had_time(const struct verifier *a, const struct lease *lease,
 static bool is_overdue(const struct verifier *a, const struct lease *lease,
                        const struct grant *grant, int64_t now_ns)
 {
-    const struct answers_facts *facts = a->facts;
+    const struct responses_facts *facts = a->facts;
     int64_t queue_ns = (int64_t)(a->leases->most_at_once / EXPIRIES_A_SECOND) * SEC_NS;
     if (lease->anonymous || a->epoch + 1 + facts->later_epochs != facts->epoch_count) {
         return false;
     }
     for (size_t i = 0; i < facts->calm_count; i++) {
-        const struct answers_calm *calm = &facts->calms[i];
+        const struct responses_calm *calm = &facts->calms[i];
         int64_t from_ns = calm->from_ns > lease->touched_ns ? calm->from_ns : lease->touched_ns;
         from_ns = facts->current_since_ns > from_ns ? facts->current_since_ns : from_ns;
         int64_t due_ns = from_ns + longest_life_ns(a, grant) + queue_ns;

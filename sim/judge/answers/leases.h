@@ -1,8 +1,8 @@
 /* When leases can have existed. Grants, renewals and ends make no revision, and the time of an
- * expiry is not known. So the judge asks for each answer whether the state of the lease that it
+ * expiry is not known. So the checker asks for each answer whether the state of the lease that it
  * needs is possible during the call. */
-#ifndef ANSWERS_LEASES_H
-#define ANSWERS_LEASES_H
+#ifndef RESPONSES_LEASES_H
+#define RESPONSES_LEASES_H
 
 #include "audit.h"
 

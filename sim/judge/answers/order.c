@@ -77,7 +77,7 @@ void verifier_header(struct verifier *a, struct exchange *x,
         return;
     }
     if (beyond > OTHER_REVISIONS_MAX) {
-        a->verdict->skipped[ANSWERS_REVISIONS] = "other clients made over 30 million revisions";
+        a->verdict->skipped[RESPONSES_REVISIONS] = "other clients made over 30 million revisions";
         a->stopped = true;
         return;
     }
@@ -159,21 +159,21 @@ uint32_t verifier_order_at(const struct verifier *a, int64_t time_ns)
     return (uint32_t)at;
 }
 
-const struct answers_calm *verifier_calm_at(const struct verifier *a, int64_t time_ns)
+const struct responses_calm *verifier_calm_at(const struct verifier *a, int64_t time_ns)
 {
     size_t at;
     BISECT(at, a->facts->calm_count, a->facts->calms[at].from_ns <= time_ns);
-    const struct answers_calm *calm = at > 0 ? &a->facts->calms[at - 1] : NULL;
+    const struct responses_calm *calm = at > 0 ? &a->facts->calms[at - 1] : NULL;
     return calm != NULL && calm->everywhere && time_ns < calm->to_ns ? calm : NULL;
 }
 
-const struct answers_calm *verifier_calm_of(const struct verifier *a, const struct exchange *x,
-                                            int64_t time_ns)
+const struct responses_calm *verifier_calm_of(const struct verifier *a, const struct exchange *x,
+                                              int64_t time_ns)
 {
-    const struct answers_facts *facts = a->facts;
+    const struct responses_facts *facts = a->facts;
     /* etcdctl may be paused or cut off, which no calm accounts for. */
     bool takes_faults = x->call->route->client->source == SOURCE_TOOL;
-    const struct answers_calm *calm =
+    const struct responses_calm *calm =
         time_ns < x->call->resumed_ns || facts->without_deadlines || takes_faults
             ? NULL
             : verifier_calm_at(a, time_ns);
@@ -190,7 +190,7 @@ const struct answers_calm *verifier_calm_of(const struct verifier *a, const stru
 struct span verifier_span_of_member(const struct verifier *a, const struct exchange *x)
 {
     int64_t known_ns = x->call->sent_ns - verifier_patience_ns(a);
-    const struct answers_calm *calm = verifier_calm_at(a, known_ns);
+    const struct responses_calm *calm = verifier_calm_at(a, known_ns);
     struct span span = verifier_span(a, x);
     span.from = calm != NULL && x->call->end_ns <= calm->to_ns ? verifier_order_at(a, known_ns) : 0;
     span.low = span.from != 0 ? 2 * verifier_floor(a, span.from) : 0;
@@ -238,7 +238,7 @@ struct process {
 static struct process *process_of(struct verifier *a, struct map *members, const struct exchange *x,
                                   int64_t now_ns)
 {
-    const struct answers_facts *facts = a->facts;
+    const struct responses_facts *facts = a->facts;
     struct process *p = map_get(members, x->member);
     if (p == NULL) {
         p = mem_zalloc(a->mem, 1, sizeof(*p));
@@ -246,7 +246,7 @@ static struct process *process_of(struct verifier *a, struct map *members, const
         (void)map_put(members, x->member, p);
     }
     for (; p->next_start < facts->start_count; p->next_start++) {
-        const struct answers_start *start = &facts->starts[p->next_start];
+        const struct responses_start *start = &facts->starts[p->next_start];
         if (start->member == x->member && start->time_ns > now_ns) {
             return start->time_ns > x->call->end_ns && p->started_ns < x->call->sent_ns ? p : NULL;
         }

@@ -1,4 +1,4 @@
-/* Users, roles and permissions. Their changes make no revisions, but they are rare. So the judge
+/* Users, roles and permissions. Their changes make no revisions, but they are rare. So the checker
  * keeps for each period of time all states that the changes so far can have led to. An answer must
  * agree with one of the states during its call. */
 #include "base/duration.h"
@@ -58,7 +58,7 @@ static struct period *last_period(const struct permissions *p)
 static void give_up(struct verifier *a, uint32_t order)
 {
     a->permissions->known_until = order;
-    a->verdict->skipped[ANSWERS_PERMISSIONS] =
+    a->verdict->skipped[RESPONSES_PERMISSIONS] =
         "too many changes of users and roles ran at once or got no answer";
 }
 
@@ -169,7 +169,7 @@ static uint32_t next_database(const struct verifier *a, uint32_t from)
 {
     uint32_t next = CALL_NONE;
     for (size_t i = a->epoch; i != 0; i = a->facts->epochs[i].parent) {
-        const struct answers_epoch *epoch = &a->facts->epochs[i];
+        const struct responses_epoch *epoch = &a->facts->epochs[i];
         uint32_t order = epoch->of_etcd ? verifier_order_at(a, epoch->began_ns) + 1 : 0;
         next = order >= from ? order : next;
     }
@@ -188,7 +188,7 @@ static void database_restored(struct verifier *a, uint32_t order)
 }
 
 /* True if a known bug of etcd has given the members different users or roles by the end of the
- * call. No permission is judged afterwards. */
+ * call. No permission is checked afterwards. */
 static bool members_differ(struct verifier *a, const struct exchange *x)
 {
     const struct exchange *end = a->exchanges + a->log->calls.count;
@@ -201,7 +201,7 @@ static bool members_differ(struct verifier *a, const struct exchange *x)
         if (y->outcome != OUTCOME_IGNORED && changes_users(y) &&
             known_auth_differs(a, y, x->call->end_ns)) {
             a->permissions->known_until = y->call->sent_order;
-            a->verdict->skipped[ANSWERS_PERMISSIONS] =
+            a->verdict->skipped[RESPONSES_PERMISSIONS] =
                 "after alarm-skips-permissions, the members differ in their users or roles";
             return true;
         }
@@ -326,7 +326,7 @@ static bool may_have_changed_since(struct verifier *a, const struct exchange *lo
 static bool may_have_lost_token(struct verifier *a, const struct exchange *x, uint32_t order)
 {
     const struct exchange *login = exchange_at(a, x->call->route->login);
-    const struct answers_calm *calm =
+    const struct responses_calm *calm =
         login != NULL ? verifier_calm_at(a, login->call->sent_ns) : NULL;
     /* Tokens expire, and a member loses them when it restarts or installs a snapshot. */
     if (calm == NULL || a->other_writers || time_of(a, order) > calm->to_ns ||
@@ -602,7 +602,7 @@ static void check_answer(struct verifier *a, const struct exchange *x)
     bool for_token = x->error == ERR_ETCD_AUTH_TOKEN || x->error == ERR_ETCD_USER_EMPTY;
     if (outdated || (for_token && x->call->route->user != NULL &&
                      may_have_lost_token(a, x, x->call->end_order))) {
-        verifier_excused(a, RULE_AUTH_REFUSED, EXCUSE_TOKEN_LOST);
+        verifier_exempted(a, RULE_AUTH_REFUSED, EXEMPTION_TOKEN_LOST);
         return;
     }
     if (rejects_token) {

@@ -6,7 +6,7 @@
 #define EARLIER_MAX 4 /* messages of a stream that are told before its answer */
 
 struct telling {
-    const struct answers_finding *finding;
+    const struct responses_finding *finding;
     const struct call_log *log;
     struct mem *mem;
 };
@@ -25,7 +25,7 @@ static void describe_response(const struct telling *s, void *response, struct me
     struct buf text = {.mem = s->mem};
     const char *fields = response != NULL ? fields_text(scratch, response) : "malformed";
     if (header != NULL) {
-        out->member = answers_name(s->finding->facts, header->member_id, out->member);
+        out->member = responses_name(s->finding->facts, header->member_id, out->member);
         bool range = ((const ProtobufCMessage *)response)->descriptor ==
                      &etcdserverpb__range_response__descriptor;
         fields = strcmp(fields, "{}") != 0 ? fields : range ? "no keys" : "";
@@ -161,7 +161,7 @@ static const char *member_at(const struct telling *s, const struct call *call, s
     return named.member;
 }
 
-struct contradicting_call proof_call(const struct answers_finding *finding, uint32_t index,
+struct contradicting_call proof_call(const struct responses_finding *finding, uint32_t index,
                                      uint32_t cut, struct mem *mem)
 {
     const struct telling *s = &(struct telling){finding, finding->log, mem};

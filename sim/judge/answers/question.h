@@ -1,6 +1,6 @@
 /* Compares the answer of a call with one state of users and roles. */
-#ifndef ANSWERS_QUESTION_H
-#define ANSWERS_QUESTION_H
+#ifndef RESPONSES_QUESTION_H
+#define RESPONSES_QUESTION_H
 
 #include "audit.h"
 #include "model/auth.h"

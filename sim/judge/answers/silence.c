@@ -98,7 +98,7 @@ static void check_requests(struct verifier *a, struct stream *s, uint32_t due)
 
 static void check_calm(struct verifier *a, struct stream *s, int64_t now_ns)
 {
-    const struct answers_calm *calm = s->calm;
+    const struct responses_calm *calm = s->calm;
     if (calm == NULL) {
         return;
     }
@@ -122,7 +122,7 @@ static void check_calm(struct verifier *a, struct stream *s, int64_t now_ns)
 
 void silence_check(struct verifier *a, struct stream *s, int64_t now_ns)
 {
-    const struct answers_facts *facts = a->facts;
+    const struct responses_facts *facts = a->facts;
     const struct call *call = s->exchange->call;
     check_calm(a, s, now_ns);
     if (facts->kept_connection == NULL || call->resumed_ns != 0 || s->is_large) {

@@ -1,8 +1,8 @@
 /* Each line is a word, six numbers, and two byte strings in hexadecimal. The calls are stored as
  * the events that made them, so the log is built in the usual way. Their first numbers are the time
  * and the index of the call. */
-#include "answers/stored.h"
-#include "answers/fewest.h"
+#include "responses/stored.h"
+#include "responses/fewest.h"
 
 #include "base/fmt.h"
 #include "base/hash.h"
@@ -49,7 +49,7 @@ static const char *const incident_names[] = {
 };
 
 /* The parts of a byte string are separated by newlines. */
-static void add_evidence(const struct answers_facts *f, struct buf *out)
+static void add_evidence(const struct responses_facts *f, struct buf *out)
 {
     struct buf text = {.mem = out->mem};
     for (size_t i = 0; f->incidents != NULL && i < f->incidents->count; i++) {
@@ -72,7 +72,7 @@ static void add_evidence(const struct answers_facts *f, struct buf *out)
     buf_fini(&text);
 }
 
-static void add_facts(const struct answers_facts *f, struct buf *out)
+static void add_facts(const struct responses_facts *f, struct buf *out)
 {
     add_line(out, "server",
              (struct line){.n = {f->etcd, f->other_clients, f->auto_compaction, f->election_ns,
@@ -80,7 +80,7 @@ static void add_facts(const struct answers_facts *f, struct buf *out)
     add_line(out, "limits",
              (struct line){.n = {f->kept_revisions, f->kept_ns, f->token_ttl_ns, f->delay_ns,
                                  f->auth_strict}});
-    for (const struct answers_start *s = f->starts; s < f->starts + f->start_count; s++) {
+    for (const struct responses_start *s = f->starts; s < f->starts + f->start_count; s++) {
         add_line(out, "start",
                  (struct line){.n = {s->time_ns, (int64_t)s->member}, .first = text_of(s->name)});
     }
@@ -106,7 +106,8 @@ static uint32_t *calls_by_order(const struct call_log *log, struct mem *mem)
     return calls;
 }
 
-void answers_store(const struct call_log *log, const struct answers_facts *facts, struct buf *out)
+void responses_store(const struct call_log *log, const struct responses_facts *facts,
+                     struct buf *out)
 {
     uint32_t *calls = calls_by_order(log, out->mem);
     const struct call_message *m = log->messages.items;
@@ -162,13 +163,13 @@ void answers_store(const struct call_log *log, const struct answers_facts *facts
 struct reading {
     struct mem *mem;
     struct call_log log;
-    struct answers_facts facts;
-    ARRAY(struct answers_start) starts;
-    ARRAY(struct answers_calm) calms;
+    struct responses_facts facts;
+    ARRAY(struct responses_start) starts;
+    ARRAY(struct responses_calm) calms;
     struct map down;    /* the times at which calls were sent to a member that did not run */
     struct map members; /* by the hash of an endpoint: the index of its member, plus 1 */
     struct incidents incidents;
-    struct answers_split split;
+    struct responses_split split;
     int64_t n[NUMBERS];
     struct buf first;
     struct buf second;
@@ -313,12 +314,12 @@ static bool read_line(struct reading *r, struct slice word, struct slice line)
         return false;
     }
     if (slice_eq_str(word, "server")) {
-        r->facts = (struct answers_facts){.etcd = n[0] != 0,
-                                          .other_clients = n[1] != 0,
-                                          .auto_compaction = n[2] != 0,
-                                          .election_ns = n[3],
-                                          .txn_ops_max = (size_t)n[4],
-                                          .request_bytes_max = (size_t)n[5]};
+        r->facts = (struct responses_facts){.etcd = n[0] != 0,
+                                            .other_clients = n[1] != 0,
+                                            .auto_compaction = n[2] != 0,
+                                            .election_ns = n[3],
+                                            .txn_ops_max = (size_t)n[4],
+                                            .request_bytes_max = (size_t)n[5]};
     } else if (slice_eq_str(word, "limits")) {
         r->facts.kept_revisions = n[0];
         r->facts.kept_ns = n[1];
@@ -327,9 +328,9 @@ static bool read_line(struct reading *r, struct slice word, struct slice line)
         r->facts.auth_strict = n[4] != 0;
     } else if (slice_eq_str(word, "start")) {
         const char *name = mem_strdup(r->mem, buf_cstr(&r->first), r->first.len);
-        *ARRAY_PUSH(r->mem, r->starts) = (struct answers_start){(uint64_t)n[1], name, n[0]};
+        *ARRAY_PUSH(r->mem, r->starts) = (struct responses_start){(uint64_t)n[1], name, n[0]};
     } else if (slice_eq_str(word, "calm")) {
-        *ARRAY_PUSH(r->mem, r->calms) = (struct answers_calm){n[0], n[1], n[2] != 0};
+        *ARRAY_PUSH(r->mem, r->calms) = (struct responses_calm){n[0], n[1], n[2] != 0};
     } else if (slice_eq_str(word, "incident")) {
         read_incident(r);
     } else if (slice_eq_str(word, "split")) {
@@ -373,15 +374,15 @@ static struct reading *read_text(struct slice text, struct mem *mem)
     return valid && slice_eq_str(word, "zero") ? r : NULL;
 }
 
-const struct call_log *answers_stored_calls(struct slice text, struct mem *mem, int64_t *zero_ns)
+const struct call_log *responses_stored_calls(struct slice text, struct mem *mem, int64_t *zero_ns)
 {
     const struct reading *r = read_text(text, mem);
     *zero_ns = r != NULL ? r->facts.zero_ns : 0;
     return r != NULL ? &r->log : NULL;
 }
 
-int answers_judge_stored(struct slice text, const char *version, struct mem *mem,
-                         struct answers_findings *found)
+int answers_check_stored(struct slice text, const char *version, struct mem *mem,
+                         struct responses_findings *found)
 {
     struct reading *r = read_text(text, mem);
     if (r == NULL) {
@@ -391,17 +392,17 @@ int answers_judge_stored(struct slice text, const char *version, struct mem *mem
         *ARRAY_PUSH(mem, r->incidents) =
             (struct incident){INCIDENT_PROCESS, 0, "a member", INT64_MIN, INT64_MAX, version, 0};
     }
-    answers_explain(&r->log, &r->facts, mem, found);
+    responses_explain(&r->log, &r->facts, mem, found);
     return 0;
 }
 
-void answers_stored_contradiction(struct slice text, struct buf *out)
+void responses_stored_contradiction(struct slice text, struct buf *out)
 {
-    struct answers_findings found;
+    struct responses_findings found;
     struct contradiction fewest;
-    if (answers_judge_stored(text, NULL, out->mem, &found) == 0 && found.list.count > 0 &&
+    if (answers_check_stored(text, NULL, out->mem, &found) == 0 && found.list.count > 0 &&
         found.list.items->call != CALL_NONE) {
-        answers_fewest(found.list.items, out->mem, &fewest);
+        responses_fewest(found.list.items, out->mem, &fewest);
         contradiction_write(&fewest, found.list.items->facts->zero_ns, out);
     }
 }

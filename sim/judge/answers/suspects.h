@@ -1,8 +1,8 @@
-/* Where the judge looks for the causes of etcd's known bugs; answers/known.h describes the method.
- * The functions named known_… return true only if the effect of the bug is allowed. They return
- * false at once for other servers. */
-#ifndef ANSWERS_SUSPECTS_H
-#define ANSWERS_SUSPECTS_H
+/* Where the checker looks for the causes of etcd's known bugs; responses/known.h describes the
+ * method. The functions named known_… return true only if the effect of the bug is allowed. They
+ * return false at once for other servers. */
+#ifndef RESPONSES_SUSPECTS_H
+#define RESPONSES_SUSPECTS_H
 
 #include "audit.h"
 #include "journal/incident.h"
@@ -53,7 +53,7 @@ bool known_old_response(struct verifier *a, const struct exchange *x, enum bug_n
                         const char *fact);
 /* True if a LeaseTimeToLive may describe an earlier state of its lease. */
 bool known_stale_lease(struct verifier *a, const struct exchange *x);
-/* True if a linearizable read of an old revision may be judged as a serializable one. */
+/* True if a linearizable read of an old revision may be checked as a serializable one. */
 bool known_stale_read(struct verifier *a, const struct exchange *x);
 /* True if the response of this step does not show the leases of its keys. */
 bool known_omitted_leases(struct verifier *a, const struct exchange *x,

@@ -125,10 +125,10 @@ void verifier_values(struct verifier *a)
     static const char *const alone[] = {"the values alone do not show it",
                                         "the values alone show it too",
                                         "whether the values alone show it was not decided"};
-    struct answers_verdict *verdict = a->verdict;
+    struct responses_verdict *verdict = a->verdict;
     struct values v = {.verifier = a};
-    struct box_limits limits = box_limits_default();
-    struct box_verdict box;
+    struct value_search_limits limits = value_search_limits_default();
+    struct value_search_verdict box;
     struct unpacked u;
     if (verdict->rule != NULL &&
         !slice_eq_str(rule_parts(verdict->rule).group, "linearizability")) {
@@ -145,13 +145,13 @@ void verifier_values(struct verifier *a)
         }
     }
     limits.steps = STEPS_EACH * v.calls.count > STEPS ? STEPS_EACH * v.calls.count : STEPS;
-    box_check(v.history, &limits, &box);
+    value_search_check(v.history, &limits, &box);
     if (verdict->rule != NULL) {
         size_t len = strlen(verdict->text);
         fmt(verdict->text + len, sizeof(verdict->text) - len, "\n%s", alone[box.result]);
-    } else if (box.result == BOX_UNDECIDED) {
-        verdict->skipped[ANSWERS_VALUES] = "the search for an order reached its limit";
-    } else if (box.result == BOX_REJECTS && v.calls.count > 0) {
+    } else if (box.result == VALUE_SEARCH_UNDECIDED) {
+        verdict->skipped[RESPONSES_VALUES] = "the search for an order reached its limit";
+    } else if (box.result == VALUE_SEARCH_REJECTS && v.calls.count > 0) {
         verifier_fail(a, RULE_NO_ORDER, exchange_at(a, v.calls.items[box.shown[0]]),
                       box.shown_count > 1 ? exchange_at(a, v.calls.items[box.shown[1]]) : NULL,
                       "no order of the requests gives the values of this answer");

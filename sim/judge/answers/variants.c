@@ -1,5 +1,5 @@
-/* Properties of members that only a start or a request changes. An answer may be old, so the judge
- * does not know which value is right, only how many different ones can exist. */
+/* Properties of members that only a start or a request changes. An answer may be old, so the
+ * checker does not know which value is right, only how many different ones can exist. */
 #include "audit.h"
 #include "base/hash.h"
 

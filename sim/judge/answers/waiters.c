@@ -11,7 +11,7 @@ static struct model_range rivals_of(struct verifier *a, const struct exchange *x
     return model_rivals(a->scratch, pb_slice(request->name));
 }
 
-static int64_t end_within(const struct answers_calm *calm, int64_t end_ns)
+static int64_t end_within(const struct responses_calm *calm, int64_t end_ns)
 {
     return end_ns < calm->to_ns ? end_ns : calm->to_ns;
 }
@@ -60,7 +60,7 @@ static bool may_be_blocked(struct verifier *a, struct model_range rivals, struct
 
 static void check_claim(struct verifier *a, const struct exchange *x)
 {
-    const struct answers_calm *calm = verifier_calm_of(a, x, x->call->sent_ns);
+    const struct responses_calm *calm = verifier_calm_of(a, x, x->call->sent_ns);
     if (calm == NULL) {
         return;
     }
@@ -117,7 +117,7 @@ static bool is_put_only_by(struct verifier *a, const struct exchange *x, struct 
 static void check_withdrawal(struct verifier *a, const struct exchange *x)
 {
     const struct call *call = x->call;
-    const struct answers_calm *calm = verifier_calm_of(a, x, call->sent_ns);
+    const struct responses_calm *calm = verifier_calm_of(a, x, call->sent_ns);
     if (calm == NULL || call->end != CALL_END_ABANDONED || call->route->user != NULL ||
         call->end_ns - call->sent_ns < verifier_patience_ns(a) ||
         call->end_ns > calm->to_ns - verifier_patience_ns(a)) {
@@ -162,7 +162,7 @@ static void check_loss(struct verifier *a, const struct exchange *x)
         return;
     }
     /* A call that may have put its key is part of every epoch, but only one has answered it. */
-    const struct answers_facts *facts = a->facts;
+    const struct responses_facts *facts = a->facts;
     if (facts->epoch_count > 1 &&
         facts->epoch_of(facts->data, 0, call->route->endpoint, call->end_ns) != a->epoch) {
         return;
@@ -200,7 +200,7 @@ static void check_pause(struct verifier *a, const struct exchange *x,
                         const struct call_message *last, int64_t end_ns)
 {
     int64_t from_ns = last != NULL ? last->at_ns : x->call->sent_ns;
-    const struct answers_calm *calm = verifier_calm_of(a, x, from_ns);
+    const struct responses_calm *calm = verifier_calm_of(a, x, from_ns);
     if (calm == NULL) {
         return;
     }

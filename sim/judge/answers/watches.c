@@ -139,7 +139,7 @@ static const char *take_creation(struct verifier *a, struct stream *s,
 static bool has_kept_up(const struct verifier *a, const struct stream *s, const struct watcher *w,
                         uint32_t order)
 {
-    const struct answers_facts *facts = a->facts;
+    const struct responses_facts *facts = a->facts;
     const struct call *call = s->exchange->call;
     int64_t from_ns = time_of(a, w->created);
     if (facts->installed == NULL || w->request->start_revision != 0) {

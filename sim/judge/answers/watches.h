@@ -1,7 +1,7 @@
 /* Watches. watches.c follows the requests and responses of a stream, events.c compares the events
  * of one watch with the changes of the model, and silence.c finds responses that are overdue. */
-#ifndef ANSWERS_WATCHES_H
-#define ANSWERS_WATCHES_H
+#ifndef RESPONSES_WATCHES_H
+#define RESPONSES_WATCHES_H
 
 #include "audit.h"
 
@@ -44,11 +44,11 @@ struct stream {
     struct map canceled_ids;  /* the IDs of all of them */
     ARRAY(uint32_t) progress; /* the times of the requests for progress */
     size_t progress_answered;
-    uint32_t progress_heard;         /* the time of the last response to one */
-    int64_t heard_ns;                /* when the stream was opened, or got its last response */
-    const struct answers_calm *calm; /* NULL: it is not known when responses are due */
-    int64_t calm_from_ns;            /* the stream is known to work since this time */
-    size_t burst_bytes;              /* received since burst_ns */
+    uint32_t progress_heard;           /* the time of the last response to one */
+    int64_t heard_ns;                  /* when the stream was opened, or got its last response */
+    const struct responses_calm *calm; /* NULL: it is not known when responses are due */
+    int64_t calm_from_ns;              /* the stream is known to work since this time */
+    size_t burst_bytes;                /* received since burst_ns */
     int64_t burst_ns;
     bool is_large;      /* its responses together are no ordinary work */
     int64_t checked_ns; /* the responses that were due by this time have arrived */

@@ -1,4 +1,4 @@
-/* Judges the calls that applications have written, as `history check` judges a file. */
+/* Checks the calls that applications have written, as `history check` checks a file. */
 #include "base/macros.h"
 #include "clients/clients.h"
 #include "impl.h"
@@ -43,16 +43,16 @@ static void accept_if_tested(struct journal *journal, const struct history *hist
     if (!has_written && history_count(history) >= ATTEMPTS_MIN) {
         undecided(journal, "no write was acknowledged, and no read found a value");
     } else if (!has_read) {
-        rule_excused_as(journal, RULE_APPLICATION_TESTED, EXCUSE_APPLICATION_PARTLY,
-                        "the history has no successful read, so it cannot show a lost write", 1);
+        rule_exempted_as(journal, RULE_APPLICATION_TESTED, EXEMPTION_APPLICATION_PARTLY,
+                         "the history has no successful read, so it cannot show a lost write", 1);
     } else {
         rule_held(journal, RULE_APPLICATION_HISTORY);
     }
 }
 
-static void judge_calls(struct journal *journal, struct history *history)
+static void check_calls(struct journal *journal, struct history *history)
 {
-    const struct box_limits limits = box_limits_default();
+    const struct value_search_limits limits = value_search_limits_default();
     struct buf text = {.mem = journal->mem};
     struct buf why = {.mem = journal->mem};
     struct clients_verdict v;
@@ -88,7 +88,7 @@ static void judge_calls(struct journal *journal, struct history *history)
     }
 }
 
-void judge_app_history(const struct facts *facts)
+void check_app_history(const struct facts *facts)
 {
     struct journal *journal = facts->journal;
     for (size_t i = 0; i < journal->instance_count; i++) {
@@ -106,7 +106,7 @@ void judge_app_history(const struct facts *facts)
                        !journal_has_failure(journal, rule_at(RULE_APPLICATION_DECIDED), "history");
     if (journal->app_calls.count > 0 && is_complete) {
         struct history *history = history_new(journal->mem);
-        judge_calls(journal, history);
+        check_calls(journal, history);
         history_free(history);
     }
 }

@@ -36,9 +36,9 @@ static struct together together_of(const struct instance_view *views, size_t cou
     return all;
 }
 
-static void excuse(struct journal *journal, const char *text)
+static void exemption(struct journal *journal, const char *text)
 {
-    rule_excused_as(journal, RULE_APPLICATION_TESTED, EXCUSE_APPLICATION_PARTLY, text, 1);
+    rule_exempted_as(journal, RULE_APPLICATION_TESTED, EXEMPTION_APPLICATION_PARTLY, text, 1);
 }
 
 /* Returns true after a caveat if faults began when the application had ended. */
@@ -55,14 +55,14 @@ static bool missed_faults(struct journal *journal, const char *name, int64_t end
         return false;
     }
     const char *at = failure_time(journal, ended_ns);
-    excuse(journal,
-           journal_text(journal, "%s ended at %ss, before %s", name, at,
-                        later == all ? "the first fault"
-                                     : journal_text(journal, "%zu of the %zu faults", later, all)));
+    exemption(journal, journal_text(journal, "%s ended at %ss, before %s", name, at,
+                                    later == all ? "the first fault"
+                                                 : journal_text(journal, "%zu of the %zu faults",
+                                                                later, all)));
     return true;
 }
 
-static void judge_use(struct journal *journal, const char *name, const struct together *all)
+static void check_use(struct journal *journal, const char *name, const struct together *all)
 {
     if (missed_faults(journal, name, all->ended_ns)) {
         return;
@@ -70,7 +70,7 @@ static void judge_use(struct journal *journal, const char *name, const struct to
     if (all->connected || journal->member_count == 0) {
         rule_held(journal, RULE_APPLICATION_TESTED);
     } else {
-        excuse(journal, journal_text(journal, "%s never connected to a member", name));
+        exemption(journal, journal_text(journal, "%s never connected to a member", name));
     }
 }
 
@@ -96,7 +96,7 @@ static void fail_untested(struct journal *journal, const struct app_spec *app, c
                 (struct breach){.at = app->at, .text = text, .place = app->name});
 }
 
-static void judge_app(struct journal *journal, const struct app_spec *app)
+static void check_app(struct journal *journal, const struct app_spec *app)
 {
     const struct instance_view *views = &journal->instances[app->first];
     const struct together all = together_of(views, app->count);
@@ -132,26 +132,27 @@ static void judge_app(struct journal *journal, const struct app_spec *app)
     }
     for (const struct instance_view *v = views; v < views + app->count; v++) {
         if (v->background_error != 0) {
-            excuse(journal, journal_text(journal, "a background process of %s exited with code %d",
-                                         v->name, v->background_error));
+            exemption(journal,
+                      journal_text(journal, "a background process of %s exited with code %d",
+                                   v->name, v->background_error));
         }
         if (!v->ever_ready) {
-            excuse(journal, journal_text(journal, "%s was never %s", v->name,
-                                         v->ever_started ? "ready" : "started"));
+            exemption(journal, journal_text(journal, "%s was never %s", v->name,
+                                            v->ever_started ? "ready" : "started"));
         }
     }
-    judge_use(journal, app->name, &all);
+    check_use(journal, app->name, &all);
 }
 
-void judge_applications(const struct facts *facts)
+void check_applications(const struct facts *facts)
 {
     struct journal *journal = facts->journal;
     const struct scenario *s = journal->s;
     for (size_t i = 0; i < s->app_count; i++) {
-        judge_app(journal, &s->apps[i]);
+        check_app(journal, &s->apps[i]);
     }
     if (journal->instance_count > s->instance_count) {
         const struct together all = together_of(&journal->instances[s->instance_count], 1);
-        judge_use(journal, "the application", &all);
+        check_use(journal, "the application", &all);
     }
 }

@@ -1,4 +1,4 @@
-/* Judges the expectations for the end of the timeline. */
+/* Checks the expectations for the end of the timeline. */
 #include "base/assert.h"
 #include "base/duration.h"
 #include "impl.h"
@@ -16,7 +16,7 @@ static void fail_end(struct journal *journal, enum rule_name rule, struct positi
                                 .name = rule != RULE_EXPECT_MAY ? what : NULL});
 }
 
-static void judge_number(struct journal *journal, enum rule_name rule, const struct compare *c,
+static void check_number(struct journal *journal, enum rule_name rule, const struct compare *c,
                          const char *what, int64_t got)
 {
     if (c->op == COMPARE_NONE || !rule_applies(journal, rule)) {
@@ -32,7 +32,7 @@ static void judge_number(struct journal *journal, enum rule_name rule, const str
     }
 }
 
-static void judge_leader(struct journal *journal, const struct end_expect *e)
+static void check_leader(struct journal *journal, const struct end_expect *e)
 {
     size_t leader = journal_leader(journal);
     size_t wanted = e->leader == END_LEADER_MEMBER ? e->leader_member : SIZE_MAX;
@@ -52,7 +52,7 @@ static void judge_leader(struct journal *journal, const struct end_expect *e)
              leader == SIZE_MAX ? "none" : journal->members[leader].spec->name);
 }
 
-static void judge_roles(struct journal *journal, const struct end_expect *e)
+static void check_roles(struct journal *journal, const struct end_expect *e)
 {
     for (size_t i = 0; i < e->role_count; i++) {
         const struct role_expect *r = &e->roles[i];
@@ -68,7 +68,7 @@ static void judge_roles(struct journal *journal, const struct end_expect *e)
     }
 }
 
-void judge_ends(const struct facts *facts)
+void check_ends(const struct facts *facts)
 {
     struct journal *journal = facts->journal;
     int64_t ok = 0;
@@ -81,20 +81,20 @@ void judge_ends(const struct facts *facts)
                                      journal->end_ns);
     for (size_t i = 0; i < journal->s->end_count; i++) {
         const struct end_expect *e = &journal->s->ends[i];
-        judge_leader(journal, e);
-        judge_number(journal, RULE_EXPECT_END, &e->voters, "voters",
+        check_leader(journal, e);
+        check_number(journal, RULE_EXPECT_END, &e->voters, "voters",
                      (int64_t)journal->newest.voter_count);
-        judge_number(journal, RULE_EXPECT_END, &e->quorum, "quorum",
+        check_number(journal, RULE_EXPECT_END, &e->quorum, "quorum",
                      (int64_t)oracle_quorum(journal->newest.voter_count));
-        judge_number(journal, RULE_EXPECT_END, &e->ops_ok, "ops-ok", ok);
+        check_number(journal, RULE_EXPECT_END, &e->ops_ok, "ops-ok", ok);
         /* The percentage is rounded up, so that 15.1 % is not accepted as 15 %. */
-        judge_number(journal, RULE_EXPECT_MAY, &e->oracle_may, "oracle-may",
+        check_number(journal, RULE_EXPECT_MAY, &e->oracle_may, "oracle-may",
                      whole > 0 ? (may * 100 + whole - 1) / whole : 0);
-        judge_roles(journal, e);
+        check_roles(journal, e);
     }
 }
 
-void judge_key(struct journal *journal, const struct key_expect *e, const char *got)
+void check_expected_key(struct journal *journal, const struct key_expect *e, const char *got)
 {
     if (got == NULL) {
         rule_held(journal, RULE_EXPECT_KEY);

@@ -1,8 +1,8 @@
-/* Judges the expectations about figures, at the end and during intervals. */
+/* Checks the expectations about figures, at the end and during intervals. */
 #include "figures/figures.h"
 #include "impl.h"
 
-struct figure_judging {
+struct figure_checking {
     struct journal *journal;
     struct figures figures;
     const char *during; /* the interval as it stands in the file; NULL: the whole timeline */
@@ -19,13 +19,13 @@ static const char *subject_of(struct journal *journal, enum figure_kind kind, si
     return journal_text(journal, "%s of %s", name, scenario_group_name(journal->s, group));
 }
 
-static void begin_text(struct figure_judging *j, const char *subject, struct buf *text)
+static void begin_text(struct figure_checking *j, const char *subject, struct buf *text)
 {
     buf_printf(text, "%s %s%s", subject, j->during != NULL ? "during " : "at the end",
                j->during != NULL ? j->during : "");
 }
 
-static void judge_value(struct figure_judging *j, const struct figure_expect *e, size_t group,
+static void check_value(struct figure_checking *j, const struct figure_expect *e, size_t group,
                         int64_t value)
 {
     struct buf text = {.mem = j->journal->mem};
@@ -82,12 +82,12 @@ static const char *why_missing(enum figure_kind kind)
     return "no request in this time counts for it (`load` or `probe` sends them)";
 }
 
-static void judge_missing(struct figure_judging *j, const struct figure_expect *e, size_t group)
+static void check_missing(struct figure_checking *j, const struct figure_expect *e, size_t group)
 {
     struct buf text = {.mem = j->journal->mem};
     if (e->kind == FIGURE_SERVED && j->during == NULL && e->group != GROUP_EACH) {
         /* A client may never begin if no member answers it. */
-        judge_value(j, e, e->group, 0);
+        check_value(j, e, e->group, 0);
         return;
     }
     begin_text(j, subject_of(j->journal, e->kind, group), &text);
@@ -101,14 +101,14 @@ static void judge_missing(struct figure_judging *j, const struct figure_expect *
                 (struct breach){.at = e->compare.at, .text = buf_cstr(&text)});
 }
 
-static void judge_one(struct figure_judging *j, const struct figure_expect *e)
+static void check_one(struct figure_checking *j, const struct figure_expect *e)
 {
     const struct scenario *s = j->journal->s;
     size_t missing = e->group;
     bool found = false;
     ARRAY_EACH (f, j->figures.list) {
         if (f->kind == e->kind && (f->group == e->group || e->group == GROUP_EACH)) {
-            judge_value(j, e, f->group, f->value);
+            check_value(j, e, f->group, f->value);
             found = true;
         }
     }
@@ -120,29 +120,29 @@ static void judge_one(struct figure_judging *j, const struct figure_expect *e)
     if (found && missing == e->group) {
         rule_held(j->journal, RULE_EXPECT_ATTEMPTS);
     } else {
-        judge_missing(j, e, missing);
+        check_missing(j, e, missing);
     }
 }
 
-static void judge_list(struct journal *journal, const struct figure_expects *list,
+static void check_list(struct journal *journal, const struct figure_expects *list,
                        const char *during, int64_t from_ns, int64_t to_ns)
 {
     if (list->count == 0) {
         return;
     }
-    struct figure_judging j = {journal, figures_during(journal, from_ns, to_ns), during, from_ns,
-                               to_ns};
+    struct figure_checking j = {journal, figures_during(journal, from_ns, to_ns), during, from_ns,
+                                to_ns};
     for (size_t i = 0; i < list->count; i++) {
-        judge_one(&j, &list->items[i]);
+        check_one(&j, &list->items[i]);
     }
     figures_fini(&j.figures);
 }
 
-void judge_figures(const struct facts *facts)
+void check_expected_figures(const struct facts *facts)
 {
     struct journal *journal = facts->journal;
     for (size_t i = 0; i < journal->s->end_count; i++) {
-        judge_list(journal, &journal->s->ends[i].figures, NULL, journal->zero_ns, journal->end_ns);
+        check_list(journal, &journal->s->ends[i].figures, NULL, journal->zero_ns, journal->end_ns);
     }
     for (size_t i = 0; i < journal->s->interval_count; i++) {
         const struct interval_expect *e = &journal->s->intervals[i];
@@ -151,7 +151,7 @@ void judge_figures(const struct facts *facts)
         if (e->figures.count > 0 && (from_ns == NEVER_NS || to_ns == NEVER_NS)) {
             fail_open_interval(journal, e);
         } else {
-            judge_list(journal, &e->figures, e->text, from_ns, to_ns);
+            check_list(journal, &e->figures, e->text, from_ns, to_ns);
         }
     }
 }

@@ -1,9 +1,9 @@
-/* Judges `during`: the availability of a service between two points of the timeline. */
+/* Checks `during`: the availability of a service between two points of the timeline. */
 #include "base/assert.h"
 #include "base/duration.h"
 #include "impl.h"
 
-struct interval_judging {
+struct interval_checking {
     struct journal *journal;
     const struct interval_expect *e;
     enum service service;
@@ -12,11 +12,11 @@ struct interval_judging {
     int64_t bound;
     int64_t quiet_until; /* no step has acted between the end of the interval and this time */
     size_t attempts;
-    size_t open; /* requests that were late at the end of the interval, and were not judged */
+    size_t open; /* requests that were late at the end of the interval, and were not checked */
     const struct op *wrong;
 };
 
-static void judge_op(struct interval_judging *j, const struct op *op)
+static void check_op(struct interval_checking *j, const struct op *op)
 {
     bool returned = op->return_ns != NEVER_NS;
     bool ok = returned && op->outcome == LOAD_OK;
@@ -62,17 +62,17 @@ static int64_t quiet_until(const struct journal *journal, int64_t to_ns)
     return until_ns;
 }
 
-static void judge_ops(struct interval_judging *j, bool lasting)
+static void check_ops(struct interval_checking *j, bool lasting)
 {
     ARRAY_EACH (op, j->journal->ops) {
         bool counts = op->usual || op->fresh || (op->load && lasting);
         if (op->service == j->service && counts && op->call_ns >= j->from && op->call_ns < j->to) {
-            judge_op(j, op);
+            check_op(j, op);
         }
     }
 }
 
-static void fail_interval(struct interval_judging *j)
+static void fail_interval(struct interval_checking *j)
 {
     struct journal *journal = j->journal;
     const struct op *op = j->wrong;
@@ -118,14 +118,14 @@ void fail_open_interval(struct journal *journal, const struct interval_expect *e
     rule_broken(journal, RULE_EXPECT_INTERVAL, (struct breach){.at = e->at, .text = text});
 }
 
-static void judge_interval(struct journal *journal, const struct interval_expect *e,
+static void check_interval(struct journal *journal, const struct interval_expect *e,
                            enum service service)
 {
-    struct interval_judging j = {.journal = journal,
-                                 .e = e,
-                                 .service = service,
-                                 .from = journal_point_ns(journal, &e->from),
-                                 .to = journal_point_ns(journal, &e->to)};
+    struct interval_checking j = {.journal = journal,
+                                  .e = e,
+                                  .service = service,
+                                  .from = journal_point_ns(journal, &e->from),
+                                  .to = journal_point_ns(journal, &e->to)};
     enum demand demand = e->demand[service];
     if (demand == DEMAND_NONE || demand == DEMAND_MAY) {
         return;
@@ -142,10 +142,10 @@ static void judge_interval(struct journal *journal, const struct interval_expect
     j.quiet_until = quiet_until(journal, j.to);
     /* A client of `load` with a lasting connection may take longer, because it has to reconnect. So
      * it only counts for *must* if the other requests are too few. */
-    judge_ops(&j, demand == DEMAND_CANNOT);
+    check_ops(&j, demand == DEMAND_CANNOT);
     if (j.wrong == NULL && j.attempts < ATTEMPTS_MIN) {
         j.attempts = j.open = 0;
-        judge_ops(&j, true);
+        check_ops(&j, true);
     }
     if (j.wrong != NULL) {
         fail_interval(&j);
@@ -174,12 +174,12 @@ static void judge_interval(struct journal *journal, const struct interval_expect
     }
 }
 
-void judge_intervals(const struct facts *facts)
+void check_intervals(const struct facts *facts)
 {
     struct journal *journal = facts->journal;
     for (size_t i = 0; i < journal->s->interval_count; i++) {
         for (int service = 0; service < SERVICE_COUNT; service++) {
-            judge_interval(journal, &journal->s->intervals[i], (enum service)service);
+            check_interval(journal, &journal->s->intervals[i], (enum service)service);
         }
     }
 }

@@ -1,4 +1,4 @@
-/* Judges further cluster epochs: the writes that they lack, and whether two serve side by side. */
+/* Checks further cluster epochs: the writes that they lack, and whether two serve side by side. */
 #include "impl.h"
 
 /* Returns the next other epoch that the member entered after the step had started it; SIZE_MAX:
@@ -74,7 +74,7 @@ static bool accepts_any(const struct compare *lost)
     return lost->value == 0 && scenario_compare(lost, 0) && scenario_compare(lost, INT64_MAX);
 }
 
-static void judge_lost(struct journal *journal, size_t step)
+static void check_lost(struct journal *journal, size_t step)
 {
     const struct compare *lost = &journal->s->steps[step].expect.lost;
     const char *expected = journal_text(journal, "%s %lld writes", scenario_compare_name(lost->op),
@@ -97,12 +97,12 @@ static void judge_lost(struct journal *journal, size_t step)
     }
 }
 
-void judge_lost_writes(const struct facts *facts)
+void check_lost_writes(const struct facts *facts)
 {
     struct journal *journal = facts->journal;
     for (size_t i = 0; i < journal->s->step_count; i++) {
         if (journal->s->steps[i].expect.lost.op != COMPARE_NONE) {
-            judge_lost(journal, i);
+            check_lost(journal, i);
         }
     }
     for (size_t i = 1; i < journal->epochs.count; i++) {
@@ -114,7 +114,7 @@ void judge_lost_writes(const struct facts *facts)
                               journal->members[epoch->member].spec->name));
             continue;
         }
-        if (is_expected(journal, i) || (epoch->origin != EPOCH_DECREED && !epoch->served)) {
+        if (is_expected(journal, i) || (epoch->origin != EPOCH_RECOVERED && !epoch->served)) {
             continue;
         }
         if (epoch_lost(journal, i) > 0) {
@@ -126,7 +126,7 @@ void judge_lost_writes(const struct facts *facts)
     }
 }
 
-void judge_split_brain(const struct facts *facts)
+void check_split_brain(const struct facts *facts)
 {
     struct journal *journal = facts->journal;
     struct buf since = {.mem = journal->mem};
@@ -145,7 +145,7 @@ void judge_split_brain(const struct facts *facts)
             "neither has the later writes of the other",
             buf_cstr(&since), journal->members[epoch->member].spec->name);
         if (is_expected(journal, i)) {
-            rule_excused_as(journal, RULE_ONE_CLUSTER, EXCUSE_SPLIT_EXPECTED, text, 1);
+            rule_exempted_as(journal, RULE_ONE_CLUSTER, EXEMPTION_SPLIT_EXPECTED, text, 1);
         } else {
             rule_broken(journal, RULE_ONE_CLUSTER,
                         (struct breach){.what = text,

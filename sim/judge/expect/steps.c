@@ -1,4 +1,4 @@
-/* Judges the expectations of steps. */
+/* Checks the expectations of steps. */
 #include "impl.h"
 
 #include "base/assert.h"
@@ -132,8 +132,8 @@ static bool start_is_met(struct journal *journal, size_t index)
     return !must_exit || scenario_compare(&e->exit, m->exit_code);
 }
 
-/* Judges the log of a `start` or `exit` step whose other expectations are met. */
-static void judge_log(struct journal *journal, size_t index)
+/* Checks the log of a `start` or `exit` step whose other expectations are met. */
+static void check_log(struct journal *journal, size_t index)
 {
     const struct step_expect *e = journal->steps[index].expect;
     struct step_record *st = &journal->steps[index];
@@ -155,25 +155,25 @@ static void judge_log(struct journal *journal, size_t index)
 static void end_step(struct journal *journal, size_t index)
 {
     enum action_kind kind = journal->s->steps[index].action.kind;
-    journal->steps[index].judgements++;
+    journal->steps[index].checks++;
     if (!journal->steps[index].met) {
         fail_step(journal, index, RULE_STEP);
         return;
     }
     rule_held(journal, RULE_STEP);
     if (kind == ACTION_START || kind == ACTION_EXIT) {
-        judge_log(journal, index);
+        check_log(journal, index);
     }
 }
 
-/* Judges the expectations of a step. To be called when the step's command, process or condition has
+/* Checks the expectations of a step. To be called when the step's command, process or condition has
  * its final result. */
-void judge_step(struct journal *journal, size_t index)
+void check_expected_step(struct journal *journal, size_t index)
 {
     const struct step *step = &journal->s->steps[index];
     struct step_record *st = &journal->steps[index];
 
-    st->judged = true;
+    st->checked = true;
     st->met = true;
     if (step->trigger.kind == TRIGGER_WHEN && st->fired_ns == NEVER_NS) {
         st->met = false;
@@ -197,8 +197,8 @@ void judge_step(struct journal *journal, size_t index)
     end_step(journal, index);
 }
 
-/* Judges a command that runs until it is interrupted, such as `watch`, by what it has printed. */
-static void judge_endless(struct journal *journal, size_t index)
+/* Checks a command that runs until it is interrupted, such as `watch`, by what it has printed. */
+static void check_endless(struct journal *journal, size_t index)
 {
     const struct step_expect *e = journal->steps[index].expect;
     struct step_record *st = &journal->steps[index];
@@ -206,14 +206,14 @@ static void judge_endless(struct journal *journal, size_t index)
     bool must_end = e->ok || e->errors.count > 0 || e->exit.op != COMPARE_NONE || e->took.present ||
                     e->outcome != OUTCOME_NONE;
     st->got = journal_text(journal, "it had not finished when the run ended; stdout \"%s\"", out);
-    st->judged = true;
+    st->checked = true;
     st->met = !must_end && all_contained(&e->contains, out) &&
               (e->stdout_text == NULL || strcmp(e->stdout_text, out) == 0);
     end_step(journal, index);
 }
 
-/* Judges the steps that have not fired or not finished by the end of the timeline. */
-void judge_leftovers(const struct facts *facts)
+/* Checks the steps that have not fired or not finished by the end of the timeline. */
+void check_leftovers(const struct facts *facts)
 {
     struct journal *journal = facts->journal;
     bool is_blocked = false; /* an earlier step has failed without finishing */
@@ -221,17 +221,17 @@ void judge_leftovers(const struct facts *facts)
         struct step_record *st = &journal->steps[i];
         const struct trigger *trigger = &journal->s->steps[i].trigger;
         bool recurs = trigger->kind == TRIGGER_EVERY || trigger->each;
-        is_blocked |= st->judged && !st->met && st->finished_ns == NEVER_NS;
+        is_blocked |= st->checked && !st->met && st->finished_ns == NEVER_NS;
         if (is_blocked && st->phase == STEP_WAITING) {
             continue;
         }
         /* A command such as `watch` never lets its step fire again. */
-        if (st->judged || (recurs && !st->endless) || journal->s->steps[i].drawn ||
+        if (st->checked || (recurs && !st->endless) || journal->s->steps[i].drawn ||
             (st->phase == STEP_FINISHED && !journal->s->steps[i].expect.present)) {
             continue;
         }
         if (st->endless) {
-            judge_endless(journal, i);
+            check_endless(journal, i);
             continue;
         }
         if (*st->got == '\0') {
@@ -241,7 +241,7 @@ void judge_leftovers(const struct facts *facts)
                           ? "its condition was still false when the run ended"
                           : "it had not finished when the run ended";
         }
-        st->judged = st->is_left_over = true;
+        st->checked = st->is_left_over = true;
         is_blocked = true;
         fail_step(journal, i, RULE_STEP);
     }

@@ -3,8 +3,8 @@
 
 void note_untested(struct journal *journal, struct position at, const char *text)
 {
-    rule_excused_as(journal, RULE_EXPECT_TESTED, EXCUSE_PARTLY_TESTED,
-                    journal_text(journal, "line %d: %s", at.line, text), 1);
+    rule_exempted_as(journal, RULE_EXPECT_TESTED, EXEMPTION_PARTLY_TESTED,
+                     journal_text(journal, "line %d: %s", at.line, text), 1);
 }
 
 static void fail_untested(struct journal *journal, struct position at, const char *text)
@@ -25,7 +25,7 @@ static bool was_answered(const struct journal *journal, const struct call_client
     return false;
 }
 
-static void judge_command(struct journal *journal, const struct step *step,
+static void check_command(struct journal *journal, const struct step *step,
                           const struct step_record *st)
 {
     const struct step_expect *e = &step->expect;
@@ -44,12 +44,12 @@ static void judge_command(struct journal *journal, const struct step *step,
     }
 }
 
-static void judge_recurring(struct journal *journal, const struct step *step,
+static void check_recurring(struct journal *journal, const struct step *step,
                             const struct step_record *st)
 {
     const char *why = st->firings == 0 ? "the condition of the step was never true"
                                        : "the step had not finished once when the run ended";
-    if (step->expect.present && st->judgements == 0) {
+    if (step->expect.present && st->checks == 0) {
         fail_untested(journal, step->at, why);
     } else if (st->firings == 0 && step->action.kind != ACTION_WAIT) {
         note_untested(journal, step->at, why);
@@ -63,7 +63,7 @@ static bool is_empty(const struct end_expect *e)
            e->oracle_may.op == COMPARE_NONE && e->role_count + e->key_count + e->figures.count == 0;
 }
 
-static void judge_skipped(struct journal *journal)
+static void check_skipped(struct journal *journal)
 {
     ARRAY_EACH (entry, journal->not_done) {
         if (entry->kind == NOT_DONE_SKIPPED) {
@@ -76,21 +76,21 @@ static void judge_skipped(struct journal *journal)
     }
 }
 
-void judge_untested(const struct facts *facts)
+void check_untested(const struct facts *facts)
 {
     struct journal *journal = facts->journal;
     const struct scenario *s = journal->s;
-    judge_skipped(journal);
+    check_skipped(journal);
     for (size_t i = 0; i < s->step_count; i++) {
         const struct step *step = &s->steps[i];
         if (step->drawn) {
             continue;
         }
         if (step->trigger.each || step->trigger.kind == TRIGGER_EVERY) {
-            judge_recurring(journal, step, &journal->steps[i]);
+            check_recurring(journal, step, &journal->steps[i]);
         }
         if (step->action.kind == ACTION_CTL && step->expect.present) {
-            judge_command(journal, step, &journal->steps[i]);
+            check_command(journal, step, &journal->steps[i]);
         }
     }
     for (size_t i = 0; i < s->interval_count; i++) {

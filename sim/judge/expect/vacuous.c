@@ -58,13 +58,13 @@ static struct asked count_requests(const struct journal *journal)
     return asked;
 }
 
-/* True if the scenario has expectations about requests that were judged. Then it may be right that
+/* True if the scenario has expectations about requests that were checked. Then it may be right that
  * no request was acknowledged. */
-static bool judged_requests(const struct journal *journal)
+static bool checked_requests(const struct journal *journal)
 {
     for (size_t i = 0; i < journal->s->step_count; i++) {
         const struct step *step = &journal->s->steps[i];
-        if (step->expect.present && step->action.kind == ACTION_CTL && journal->steps[i].judged) {
+        if (step->expect.present && step->action.kind == ACTION_CTL && journal->steps[i].checked) {
             return true;
         }
     }
@@ -84,16 +84,16 @@ static bool judged_requests(const struct journal *journal)
     return false;
 }
 
-bool judge_is_idle(const struct journal *journal)
+bool check_is_idle(const struct journal *journal)
 {
     struct asked asked = count_requests(journal);
-    return asked.called > 0 && asked.acknowledged == 0 && !judged_requests(journal);
+    return asked.called > 0 && asked.acknowledged == 0 && !checked_requests(journal);
 }
 
-static bool judged_members(const struct journal *journal)
+static bool checked_members(const struct journal *journal)
 {
     for (size_t i = 0; i < journal->s->step_count; i++) {
-        if (journal->s->steps[i].expect.present && journal->steps[i].judged) {
+        if (journal->s->steps[i].expect.present && journal->steps[i].checked) {
             return true;
         }
     }
@@ -101,7 +101,7 @@ static bool judged_members(const struct journal *journal)
 }
 
 /* Fails the run if it ended before an `every` step has fired once. */
-static void judge_never_fired(struct journal *journal)
+static void check_never_fired(struct journal *journal)
 {
     for (size_t i = 0; i < journal->s->step_count; i++) {
         const struct step *step = &journal->s->steps[i];
@@ -173,30 +173,30 @@ static void note_settle(struct journal *journal)
     if (rule_has_failed(journal, RULE_SETTLE)) {
         return;
     }
-    enum excuse_name excuse = !journal->s->settle           ? EXCUSE_NO_SETTLE
-                              : !journal->settle.done       ? EXCUSE_BEYOND_BUDGET
-                              : journal->settle.healed == 0 ? EXCUSE_NO_QUORUM_LEFT
-                                                            : EXCUSE_NONE;
-    if (excuse == EXCUSE_NONE) {
+    enum exemption_name exemption = !journal->s->settle           ? EXEMPTION_NO_SETTLE
+                                    : !journal->settle.done       ? EXEMPTION_BEYOND_BUDGET
+                                    : journal->settle.healed == 0 ? EXEMPTION_NO_QUORUM_LEFT
+                                                                  : EXEMPTION_NONE;
+    if (exemption == EXEMPTION_NONE) {
         rule_held(journal, RULE_SETTLE);
         return;
     }
     const char *text =
         journal_text(journal, "no progress was demanded and no key was read after the timeline: %s",
-                     excuse_at(excuse)->reason);
+                     exemption_at(exemption)->reason);
     if (journal->member_count > 0) {
-        rule_excused_as(journal, RULE_SETTLE, excuse, text, 1);
+        rule_exempted_as(journal, RULE_SETTLE, exemption, text, 1);
     }
 }
 
-void judge_vacuous(const struct facts *facts)
+void check_vacuous(const struct facts *facts)
 {
     struct journal *journal = facts->journal;
     struct asked asked = count_requests(journal);
     bool settle_was_checked = (journal->settle.done && journal->settle.healed != 0) ||
                               rule_has_failed(journal, RULE_SETTLE);
     note_settle(journal);
-    judge_never_fired(journal);
+    check_never_fired(journal);
     if (asked.acknowledged > 0) {
         rule_held(journal, RULE_ACKNOWLEDGED_SOME);
         rule_held(journal, RULE_SOME_SUCCESS);
@@ -212,12 +212,12 @@ void judge_vacuous(const struct facts *facts)
         rule_broken(journal, RULE_ACKNOWLEDGED_SOME, (struct breach){.text = text});
         return;
     }
-    if (judged_requests(journal) ||
+    if (checked_requests(journal) ||
         (journal_has_applications(journal) && journal->client_count == 0 && asked.called == 0)) {
         return;
     }
     if (has_drawn_faults(journal)) {
-        rule_excused(journal, RULE_SOME_SUCCESS, EXCUSE_RANDOM_FAULTS);
+        rule_exempted(journal, RULE_SOME_SUCCESS, EXEMPTION_RANDOM_FAULTS);
         return;
     }
     if (asked.called > 0) {
@@ -228,7 +228,7 @@ void judge_vacuous(const struct facts *facts)
                          "this is right",
                          asked.called);
         rule_broken(journal, RULE_SOME_SUCCESS, (struct breach){.text = text});
-    } else if (!settle_was_checked && !judged_members(journal)) {
+    } else if (!settle_was_checked && !checked_members(journal)) {
         const char *text = "nothing was expected, and not one request was acknowledged";
         rule_broken(journal, RULE_SOME_CHECK, (struct breach){.text = text});
     }

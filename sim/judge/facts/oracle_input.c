@@ -129,7 +129,7 @@ void oracle_input_sum(struct facts *facts, struct oracle_track *track, struct or
 
 static enum oracle_now possible_writes(const struct oracle_view *view)
 {
-    return oracle_judge(view, 0).writes;
+    return oracle_predict(view, 0).writes;
 }
 
 void facts_survey(struct facts *facts)
@@ -148,7 +148,7 @@ void facts_survey(struct facts *facts)
         view_member(facts, i);
     }
     enum oracle_now before = journal->oracle.writes.now;
-    struct oracle_answer answer = oracle_judge(view, journal->oracle.writes.set);
+    struct oracle_answer answer = oracle_predict(view, journal->oracle.writes.set);
     if (epochs_overlap(journal)) {
         answer = (struct oracle_answer){ORACLE_UNSURE, ORACLE_UNSURE, 0};
     }

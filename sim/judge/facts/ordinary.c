@@ -1,4 +1,4 @@
-/* When the work of a cluster is ordinary. Only then do deadlines apply, so that no judge has to
+/* When the work of a cluster is ordinary. Only then do deadlines apply, so that no checker has to
  * know how fast a server is. */
 #include "impl.h"
 

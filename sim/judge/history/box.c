@@ -20,24 +20,24 @@ struct choice {
 };
 
 struct search {
-    struct box *box;
+    struct value_search *box;
     ARRAY(struct frame) frames;
     ARRAY(struct choice) choices;
 };
 
-struct box_limits box_limits_default(void)
+struct value_search_limits value_search_limits_default(void)
 {
-    return (struct box_limits){.steps = 20000000, .states = 1 << 20, .wants = 1 << 23};
+    return (struct value_search_limits){.steps = 20000000, .states = 1 << 20, .wants = 1 << 23};
 }
 
 /* Returns the answered request that is not in the order yet and whose answer came first. Every
  * request that was called after this answer must come later in the order. */
-static size_t most_urgent(const struct box *box)
+static size_t most_urgent(const struct value_search *box)
 {
     return box->returns.next[box->count];
 }
 
-static int64_t horizon(const struct box *box)
+static int64_t horizon(const struct value_search *box)
 {
     size_t op = most_urgent(box);
     return op == box->count ? INT64_MAX : box->ops[op].return_ns;
@@ -45,7 +45,8 @@ static int64_t horizon(const struct box *box)
 
 /* Returns how many requests that are not in the order yet show the key's present value, without
  * `op` (which may be NULL). A compare-and-swap shows the value that it replaces. */
-static size_t need_beside(const struct box *box, size_t key, const struct box_op *op)
+static size_t need_beside(const struct value_search *box, size_t key,
+                          const struct value_search_op *op)
 {
     bool own = op != NULL && op->kind == HISTORY_PUT && op->required && op->from == box->state[key];
     return box->need[box->state[key]] - own;
@@ -53,7 +54,7 @@ static size_t need_beside(const struct box *box, size_t key, const struct box_op
 
 /* True if an unordered request other than `op` shows the key's present value, and no unordered
  * write can produce that value again. */
-static bool is_needed(const struct box *box, size_t key, const struct box_op *op)
+static bool is_needed(const struct value_search *box, size_t key, const struct value_search_op *op)
 {
     return need_beside(box, key, op) > 0 && box->make[box->state[key]] == 0;
 }
@@ -61,30 +62,30 @@ static bool is_needed(const struct box *box, size_t key, const struct box_op *op
 /* True if ordering this request next cannot rule out a solution. That holds for a request that
  * changes nothing and fits the present state. It also holds for a put if no unordered request needs
  * the value that it writes or replaces, and no unordered delete counts the key. */
-static bool is_free(struct box *box, const struct box_op *op)
+static bool is_free(struct value_search *box, const struct value_search_op *op)
 {
     if (!op->required) {
         return false;
     }
     if (op->kind == HISTORY_PUT) {
-        return box_fits(box, op) && box->need[op->pair] == 0 &&
+        return value_search_fits(box, op) && box->need[op->pair] == 0 &&
                need_beside(box, op->first, op) == 0 && box->hope[box->state[op->first]] == 0 &&
                box->counts[op->first] == 0;
     }
-    return (op->kind == HISTORY_RANGE || op->count == 0) && box_fits(box, op);
+    return (op->kind == HISTORY_RANGE || op->count == 0) && value_search_fits(box, op);
 }
 
-static void take_free(struct box *box)
+static void take_free(struct value_search *box)
 {
     bool changed = true;
-    while (changed && !box_spent(box)) {
+    while (changed && !value_search_spent(box)) {
         changed = false;
         size_t op = box->calls.next[box->count];
         while (op != box->count && box->ops[op].call_ns <= horizon(box)) {
             size_t next = box->calls.next[op];
             box->verdict->steps++;
             if (is_free(box, &box->ops[op])) {
-                box_take(box, op);
+                value_search_take(box, op);
                 changed = true;
             }
             op = next;
@@ -95,7 +96,7 @@ static void take_free(struct box *box)
 /* True if the search has to try this write. If the outcome of a write is unknown, it is only tried
  * if it produces a value that an unordered read shows or an unordered swap replaces, or changes a
  * key that an unordered delete counts. */
-static bool is_useful(const struct box *box, const struct box_op *op)
+static bool is_useful(const struct value_search *box, const struct value_search_op *op)
 {
     bool useful = op->required;
     for (size_t k = op->first; k < op->last && !useful; k++) {
@@ -106,9 +107,9 @@ static bool is_useful(const struct box *box, const struct box_op *op)
     return useful;
 }
 
-static bool is_choice(struct box *box, const struct box_op *op)
+static bool is_choice(struct value_search *box, const struct value_search_op *op)
 {
-    if (op->kind == HISTORY_RANGE || !is_useful(box, op) || !box_fits(box, op)) {
+    if (op->kind == HISTORY_RANGE || !is_useful(box, op) || !value_search_fits(box, op)) {
         return false;
     }
     for (size_t k = op->first; k < op->last; k++) {
@@ -122,7 +123,8 @@ static bool is_choice(struct box *box, const struct box_op *op)
 }
 
 /* True if the write produces a value that the most urgent request, a read, shows. */
-static bool helps(const struct box *box, const struct box_op *op, const struct box_op *urgent)
+static bool helps(const struct value_search *box, const struct value_search_op *op,
+                  const struct value_search_op *urgent)
 {
     if (urgent->kind != HISTORY_RANGE) {
         return false;
@@ -153,8 +155,8 @@ static int compare_choices(const void *a, const void *b, void *ctx)
 /* Pushes a frame with every write that could be next, the most promising first. */
 static size_t push_frame(struct search *s)
 {
-    struct box *box = s->box;
-    const struct box_op *urgent = &box->ops[most_urgent(box)];
+    struct value_search *box = s->box;
+    const struct value_search_op *urgent = &box->ops[most_urgent(box)];
     size_t first = s->choices.count;
     size_t op = box->calls.next[box->count];
     for (; op != box->count && box->ops[op].call_ns <= urgent->return_ns;
@@ -177,7 +179,7 @@ static size_t push_frame(struct search *s)
 /* Adds a state to the hash table of visited states. */
 
 /* Returns the slot of a state in the table of visited ones, or the empty slot where it belongs. */
-static struct mark *slot_of(const struct box *box, struct mark mark)
+static struct mark *slot_of(const struct value_search *box, struct mark mark)
 {
     for (size_t at = (size_t)mark.a;; at++) {
         struct mark *slot = &box->seen[at & (box->seen_cap - 1)];
@@ -187,7 +189,7 @@ static struct mark *slot_of(const struct box *box, struct mark mark)
     }
 }
 
-static void grow_seen(struct box *box)
+static void grow_seen(struct value_search *box)
 {
     struct mark *old = box->seen;
     size_t cap = box->seen_cap;
@@ -202,7 +204,7 @@ static void grow_seen(struct box *box)
 }
 
 /* Adds the present state to the visited states. Returns false if it was visited before. */
-static bool remember(struct box *box)
+static bool remember(struct value_search *box)
 {
     struct mark mark = box->mark;
     /* a slot of the hash table is empty if it contains {0, 0} */
@@ -222,11 +224,11 @@ static bool remember(struct box *box)
 
 /* Returns the unordered read with the earliest answer that shows the key's present value; NOBODY if
  * there is none, or if an unordered write can produce the value again. */
-static size_t find_reader(const struct box *box, size_t key)
+static size_t find_reader(const struct value_search *box, size_t key)
 {
     size_t op = is_needed(box, key, NULL) ? box->returns.next[box->count] : box->count;
     for (; op != box->count; op = box->returns.next[op]) {
-        const struct box_op *o = &box->ops[op];
+        const struct value_search_op *o = &box->ops[op];
         if (o->kind == HISTORY_RANGE && key >= o->first && key < o->last &&
             box->wants[o->wants + key - o->first] == box->state[key]) {
             return op;
@@ -235,14 +237,14 @@ static size_t find_reader(const struct box *box, size_t key)
     return NOBODY;
 }
 
-static void note_stuck(struct box *box)
+static void note_stuck(struct value_search *box)
 {
     if (box->best_stuck != NOBODY && box->trail_answered <= box->best) {
         return;
     }
     box->best = box->trail_answered;
     box->best_stuck = most_urgent(box);
-    const struct box_op *op = &box->ops[box->best_stuck];
+    const struct value_search_op *op = &box->ops[box->best_stuck];
     box->best_key = op->first;
     for (size_t k = op->last; op->kind == HISTORY_RANGE && k > op->first; k--) {
         uint32_t want = box->wants[op->wants + k - 1 - op->first];
@@ -258,7 +260,7 @@ static void note_stuck(struct box *box)
     box->best_reader = op->kind == HISTORY_RANGE ? NOBODY : find_reader(box, box->best_key);
 }
 
-static void write_requests(const struct box *box, struct buf *out, size_t a, size_t b)
+static void write_requests(const struct value_search *box, struct buf *out, size_t a, size_t b)
 {
     const size_t shown[] = {a, b};
     for (size_t i = 0; i < 2 && shown[i] != NOBODY; i++) {
@@ -266,11 +268,11 @@ static void write_requests(const struct box *box, struct buf *out, size_t a, siz
         history_write_op(out, &box->j.h->ops[number]);
         box->verdict->shown[box->verdict->shown_count++] = number;
     }
-    box->verdict->result = BOX_REJECTS;
+    box->verdict->result = VALUE_SEARCH_REJECTS;
     fmt(box->verdict->text, sizeof(box->verdict->text), "%s", buf_cstr(out));
 }
 
-static void tell_stuck(struct box *box, size_t answered)
+static void tell_stuck(struct value_search *box, size_t answered)
 {
     struct buf text;
     struct slice key = box->j.keys[box->best_key];
@@ -294,10 +296,10 @@ static void tell_stuck(struct box *box, size_t answered)
 }
 
 /* Finds a read that shows a value which no write could have produced. */
-static bool find_phantom(struct box *box)
+static bool find_phantom(struct value_search *box)
 {
     for (size_t i = 0; i < box->count; i++) {
-        const struct box_op *op = &box->ops[i];
+        const struct value_search_op *op = &box->ops[i];
         for (size_t k = op->first; op->kind == HISTORY_RANGE && k < op->last; k++) {
             uint32_t want = box->wants[op->wants + k - op->first];
             if (want == PAIR_ANY || box->make[want] > 0 || want == box->absent[k]) {
@@ -319,16 +321,16 @@ static bool find_phantom(struct box *box)
 /* Searches for an order of the requests of one group. The search is depth-first: each frame has the
  * writes that could be next at its place in the order. */
 
-static enum box_result search_on(struct search *s)
+static enum value_search_result search_on(struct search *s)
 {
-    struct box *box = s->box;
+    struct value_search *box = s->box;
     for (;;) {
         take_free(box);
         if (most_urgent(box) == box->count) {
-            return BOX_ACCEPTS;
+            return VALUE_SEARCH_ACCEPTS;
         }
-        if (box_spent(box) || box->verdict->states >= box->limits.states) {
-            return BOX_UNDECIDED;
+        if (value_search_spent(box) || box->verdict->states >= box->limits.states) {
+            return VALUE_SEARCH_UNDECIDED;
         }
         if (remember(box) && push_frame(s) == 0) {
             note_stuck(box);
@@ -338,15 +340,15 @@ static enum box_result search_on(struct search *s)
             s->choices.count = s->frames.items[--s->frames.count].first;
         }
         if (s->frames.count == 0) {
-            return BOX_REJECTS;
+            return VALUE_SEARCH_REJECTS;
         }
         struct frame *top = &s->frames.items[s->frames.count - 1];
-        box_untake(box, top->trail);
-        box_take(box, s->choices.items[top->next++].op);
+        value_search_untake(box, top->trail);
+        value_search_take(box, s->choices.items[top->next++].op);
     }
 }
 
-static void judge_part(struct box *box)
+static void check_part(struct value_search *box)
 {
     size_t answered = 0;
     for (size_t i = 0; i < box->count; i++) {
@@ -354,38 +356,38 @@ static void judge_part(struct box *box)
     }
     box->verdict->parts++;
     box->best_stuck = NOBODY;
-    box_begin(box);
+    value_search_begin(box);
     if (find_phantom(box)) {
         return;
     }
     struct search s = {.box = box};
-    enum box_result result = search_on(&s);
+    enum value_search_result result = search_on(&s);
     mem_free(box->mem, s.frames.items);
     mem_free(box->mem, s.choices.items);
-    if (result == BOX_REJECTS) {
+    if (result == VALUE_SEARCH_REJECTS) {
         tell_stuck(box, answered);
-    } else if (result == BOX_UNDECIDED && box->verdict->result == BOX_ACCEPTS) {
-        box->verdict->result = BOX_UNDECIDED;
+    } else if (result == VALUE_SEARCH_UNDECIDED && box->verdict->result == VALUE_SEARCH_ACCEPTS) {
+        box->verdict->result = VALUE_SEARCH_UNDECIDED;
         fmt(box->verdict->text, sizeof(box->verdict->text),
             "the search met its limit after %llu steps and %zu states",
             (unsigned long long)box->verdict->steps, box->verdict->states);
     }
 }
 
-void box_check(const struct history *h, const struct box_limits *limits,
-               struct box_verdict *verdict)
+void value_search_check(const struct history *h, const struct value_search_limits *limits,
+                        struct value_search_verdict *verdict)
 {
-    *verdict = (struct box_verdict){.result = BOX_ACCEPTS};
-    struct box box = {
+    *verdict = (struct value_search_verdict){.result = VALUE_SEARCH_ACCEPTS};
+    struct value_search box = {
         .j = {.h = h, .mem = h->mem}, .limits = *limits, .verdict = verdict, .mem = h->mem};
-    struct box_part part = {0};
+    struct value_search_part part = {0};
     /* All groups share one step limit. When it is reached, the remaining groups are still checked,
      * because one rejected group decides the verdict. */
-    bool more = box_plan(&box);
-    while (more && verdict->result != BOX_REJECTS && box_next_part(&box, &part)) {
-        box_build(&box, &part);
-        judge_part(&box);
-        box_clear(&box);
+    bool more = value_search_plan(&box);
+    while (more && verdict->result != VALUE_SEARCH_REJECTS && value_search_next_part(&box, &part)) {
+        value_search_build(&box, &part);
+        check_part(&box);
+        value_search_clear(&box);
     }
-    box_free(&box);
+    value_search_free(&box);
 }

@@ -11,7 +11,7 @@
  * stands for every pair of the key. */
 #define PAIR_ANY UINT32_MAX
 
-struct box_op {
+struct value_search_op {
     size_t number; /* index of the request in the history */
     enum history_kind kind;
     /* true if the request was answered, so that it must be in the order; others may be left out */
@@ -28,14 +28,14 @@ struct box_op {
 };
 
 /* A request of the history that has to be ordered. */
-struct box_item {
+struct value_search_item {
     uint32_t part; /* number of the first key in the group to which the request belongs */
     uint32_t number;
 };
 
 /* A group of requests that share keys: it has the keys [first_key, last_key) and the requests
  * plan[from, to). */
-struct box_part {
+struct value_search_part {
     size_t from;
     size_t to;
     size_t first_key;
@@ -65,17 +65,17 @@ struct mark {
     uint64_t b;
 };
 
-struct box {
-    struct judge j; /* the history that is checked, with its keys */
-    struct box_limits limits;
-    struct box_verdict *verdict;
+struct value_search {
+    struct history_checker j; /* the history that is checked, with its keys */
+    struct value_search_limits limits;
+    struct value_search_verdict *verdict;
     struct mem *mem;
 
-    struct box_item *plan; /* all requests that have to be ordered, sorted by group */
+    struct value_search_item *plan; /* all requests that have to be ordered, sorted by group */
     size_t plan_count;
 
     /* The following fields describe the group that is being searched. */
-    struct box_op *ops; /* the requests of the group, sorted by the time of their call */
+    struct value_search_op *ops; /* the requests of the group, sorted by the time of their call */
     size_t count;
     uint32_t *wants;
     size_t want_count;
@@ -126,26 +126,26 @@ struct box {
 /* box_build.c: converts a history for the search. */
 /* Groups the requests by the keys that they share. Returns false if a single request has already
  * decided the verdict. */
-bool box_plan(struct box *box);
+bool value_search_plan(struct value_search *box);
 /* Replaces the group in *part by the next one, or a zeroed *part by the first one. Returns false if
  * there is no further group. */
-bool box_next_part(const struct box *box, struct box_part *part);
-/* Numbers the keys, values and requests of a group for the search. box_clear frees what it
+bool value_search_next_part(const struct value_search *box, struct value_search_part *part);
+/* Numbers the keys, values and requests of a group for the search. value_search_clear frees what it
  * allocates. */
-void box_build(struct box *box, const struct box_part *part);
-void box_clear(struct box *box);
-void box_free(struct box *box);
+void value_search_build(struct value_search *box, const struct value_search_part *part);
+void value_search_clear(struct value_search *box);
+void value_search_free(struct value_search *box);
 
 /* box_take.c: appends requests to the order, and removes them. */
 /* Begins the search in a group with an empty order. */
-void box_begin(struct box *box);
+void value_search_begin(struct value_search *box);
 /* True if the request, coming next in the order, would get the answer that it really got. Counts
  * the steps of the search. */
-bool box_fits(struct box *box, const struct box_op *op);
-void box_take(struct box *box, size_t op);
+bool value_search_fits(struct value_search *box, const struct value_search_op *op);
+void value_search_take(struct value_search *box, size_t op);
 /* Removes all but the first `count` requests from the order, the last one first. */
-void box_untake(struct box *box, size_t count);
-static inline bool box_spent(const struct box *box)
+void value_search_untake(struct value_search *box, size_t count);
+static inline bool value_search_spent(const struct value_search *box)
 {
     return box->verdict->steps > box->limits.steps;
 }

@@ -28,7 +28,8 @@ static int compare_pairs(const void *a, const void *b, void *ctx)
     return slice_cmp(x->value, y->value);
 }
 
-static void collect_pairs(struct box *box, const struct box_part *part, struct pair **pairs)
+static void collect_pairs(struct value_search *box, const struct value_search_part *part,
+                          struct pair **pairs)
 {
     const struct history_op *ops = box->j.h->ops;
     size_t most = part->last_key - part->first_key;
@@ -72,7 +73,7 @@ static void collect_pairs(struct box *box, const struct box_part *part, struct p
     *pairs = all;
 }
 
-static uint32_t pair_of(const struct box *box, const struct pair *pairs, size_t key,
+static uint32_t pair_of(const struct value_search *box, const struct pair *pairs, size_t key,
                         struct slice value)
 {
     const struct pair wanted = {key, true, value};
@@ -83,14 +84,14 @@ static uint32_t pair_of(const struct box *box, const struct pair *pairs, size_t 
 
 /* Rejects the history because of one request, and returns false. */
 
-static bool reject(struct box *box, const struct history_op *op, const char *why)
+static bool reject(struct value_search *box, const struct history_op *op, const char *why)
 {
     struct buf text;
     buf_init(&text, box->mem);
     buf_add_str(&text, why);
     history_write_op(&text, op);
     box->verdict->shown[box->verdict->shown_count++] = (size_t)(op - box->j.h->ops);
-    box->verdict->result = BOX_REJECTS;
+    box->verdict->result = VALUE_SEARCH_REJECTS;
     fmt(box->verdict->text, sizeof(box->verdict->text), "%s", buf_cstr(&text));
     buf_fini(&text);
     return false;
@@ -110,7 +111,7 @@ static bool is_well_formed(const struct history_op *op)
 
 /* Finds the keys that a request constrains. A read with a limit constrains only those that it
  * shows. */
-static void find_range(const struct box *box, const struct history_op *op, size_t *first,
+static void find_range(const struct value_search *box, const struct history_op *op, size_t *first,
                        size_t *last)
 {
     key_range(&box->j, op, first, last);
@@ -124,7 +125,7 @@ static void find_range(const struct box *box, const struct history_op *op, size_
 
 /* Adds a request to the plan, unless it constrains nothing. Returns false if this request alone
  * already decides the verdict. */
-static bool plan_op(struct box *box, size_t number, size_t *reach)
+static bool plan_op(struct value_search *box, size_t number, size_t *reach)
 {
     const struct history_op *op = &box->j.h->ops[number];
     bool answered = op->outcome == HISTORY_OK;
@@ -143,7 +144,7 @@ static bool plan_op(struct box *box, size_t number, size_t *reach)
     find_range(box, op, &first, &last);
     if (op->kind == HISTORY_RANGE) {
         if (last - first > box->limits.wants - box->want_count) {
-            box->verdict->result = BOX_UNDECIDED;
+            box->verdict->result = VALUE_SEARCH_UNDECIDED;
             fmt(box->verdict->text, sizeof(box->verdict->text),
                 "the reads speak of more than %zu keys together", box->limits.wants);
             return false;
@@ -155,16 +156,16 @@ static bool plan_op(struct box *box, size_t number, size_t *reach)
                op->count == HISTORY_ANY_COUNT ||
                reject(box, op, "a delete counts keys that no request wrote");
     }
-    box->plan[box->plan_count++] = (struct box_item){(uint32_t)first, (uint32_t)number};
+    box->plan[box->plan_count++] = (struct value_search_item){(uint32_t)first, (uint32_t)number};
     reach[first] = reach[first] < last ? last : reach[first];
     return true;
 }
 
-ORDER_BY(compare_items, struct box_item, it->part)
+ORDER_BY(compare_items, struct value_search_item, it->part)
 
 /* Groups keys that occur in one request. The keys of a request are adjacent, so a group is an
  * interval; it is named by its first key. */
-static void find_parts(struct box *box, const size_t *reach)
+static void find_parts(struct value_search *box, const size_t *reach)
 {
     uint32_t *part = mem_alloc(box->mem, (box->j.key_count + 1) * sizeof(*part));
     size_t end = 0;
@@ -179,7 +180,7 @@ static void find_parts(struct box *box, const size_t *reach)
     sort_stable(box->plan, box->plan_count, sizeof(*box->plan), compare_items, NULL, box->mem);
 }
 
-bool box_plan(struct box *box)
+bool value_search_plan(struct value_search *box)
 {
     size_t count = box->j.h->count;
     ASSERT(count < UINT32_MAX);
@@ -203,7 +204,7 @@ bool box_plan(struct box *box)
     return good;
 }
 
-bool box_next_part(const struct box *box, struct box_part *part)
+bool value_search_next_part(const struct value_search *box, struct value_search_part *part)
 {
     part->from = part->to;
     if (part->from == box->plan_count) {
@@ -220,8 +221,8 @@ bool box_next_part(const struct box *box, struct box_part *part)
 }
 
 /* Adds the value that a read shows for each key of its range. */
-static void add_wants(struct box *box, const struct pair *pairs, const struct history_op *op,
-                      struct box_op *b)
+static void add_wants(struct value_search *box, const struct pair *pairs,
+                      const struct history_op *op, struct value_search_op *b)
 {
     size_t shown = 0;
     b->wants = box->want_count;
@@ -234,16 +235,17 @@ static void add_wants(struct box *box, const struct pair *pairs, const struct hi
     }
 }
 
-static void add_op(struct box *box, const struct pair *pairs, size_t number)
+static void add_op(struct value_search *box, const struct pair *pairs, size_t number)
 {
     const struct history_op *op = &box->j.h->ops[number];
-    struct box_op *b = &box->ops[box->count++];
-    *b = (struct box_op){.number = number,
-                         .kind = op->kind,
-                         .required = op->outcome == HISTORY_OK,
-                         .count = op->count,
-                         .call_ns = op->call_ns,
-                         .return_ns = op->outcome == HISTORY_OK ? op->return_ns : INT64_MAX};
+    struct value_search_op *b = &box->ops[box->count++];
+    *b = (struct value_search_op){.number = number,
+                                  .kind = op->kind,
+                                  .required = op->outcome == HISTORY_OK,
+                                  .count = op->count,
+                                  .call_ns = op->call_ns,
+                                  .return_ns =
+                                      op->outcome == HISTORY_OK ? op->return_ns : INT64_MAX};
     find_range(box, op, &b->first, &b->last);
     if (op->kind == HISTORY_PUT) {
         b->pair = pair_of(box, pairs, b->first, op->value);
@@ -257,15 +259,15 @@ static void add_op(struct box *box, const struct pair *pairs, size_t number)
     }
 }
 
-ORDER_BY(compare_ops, struct box_op, it->call_ns)
+ORDER_BY(compare_ops, struct value_search_op, it->call_ns)
 
 /* Of the serializable reads that show the same pair, keeps only the one with the earliest answer:
  * where that one fits, the others fit too. */
-static void merge_serial(struct box *box)
+static void merge_serial(struct value_search *box)
 {
     size_t kept = 0;
     for (size_t i = 0; i < box->count; i++) {
-        struct box_op *op = &box->ops[i];
+        struct value_search_op *op = &box->ops[i];
         if (!op->serial) {
             box->ops[kept++] = *op;
             continue;
@@ -281,7 +283,7 @@ static void merge_serial(struct box *box)
     box->count = kept;
 }
 
-static size_t count_wants(const struct box *box, const struct box_part *part)
+static size_t count_wants(const struct value_search *box, const struct value_search_part *part)
 {
     size_t wants = 0;
     for (size_t i = part->from; i < part->to; i++) {
@@ -294,7 +296,7 @@ static size_t count_wants(const struct box *box, const struct box_part *part)
     return wants;
 }
 
-void box_build(struct box *box, const struct box_part *part)
+void value_search_build(struct value_search *box, const struct value_search_part *part)
 {
     struct pair *pairs;
     size_t n = part->to - part->from + 1;
@@ -331,7 +333,7 @@ static void free_all(struct mem *mem, void *const *all, size_t count)
     }
 }
 
-void box_clear(struct box *box)
+void value_search_clear(struct value_search *box)
 {
     void *const all[] = {box->ops,        box->wants,        box->values,       box->need,
                          box->make,       box->serial_of,    box->is_taken,     box->calls.prev,
@@ -343,7 +345,7 @@ void box_clear(struct box *box)
     box->undo_cap = box->seen_cap = box->seen_count = 0;
 }
 
-void box_free(struct box *box)
+void value_search_free(struct value_search *box)
 {
     void *const all[] = {box->j.keys, box->plan, box->absent, box->state, box->writer, box->counts};
     free_all(box->mem, all, sizeof(all) / sizeof(all[0]));

@@ -32,11 +32,11 @@ static void ring_return(struct ring *ring, size_t op)
     ring->prev[ring->next[op]] = op;
 }
 
-ORDER_BY(compare_returns, size_t, ((const struct box_op *)ctx)[*it].return_ns)
+ORDER_BY(compare_returns, size_t, ((const struct value_search_op *)ctx)[*it].return_ns)
 
 /* Counts the request for each key with value that it read or may write: `by` is 1 when the request
  * joins the unordered ones, and -1 when it gets its place in the order. */
-static void count_in(struct box *box, const struct box_op *op, size_t by)
+static void count_in(struct value_search *box, const struct value_search_op *op, size_t by)
 {
     for (size_t k = op->first; k < op->last; k++) {
         if (op->kind == HISTORY_RANGE) {
@@ -57,7 +57,7 @@ static void count_in(struct box *box, const struct box_op *op, size_t by)
     }
 }
 
-void box_begin(struct box *box)
+void value_search_begin(struct value_search *box)
 {
     size_t head = box->count;
     size_t *answered = mem_alloc(box->mem, (box->count + 1) * sizeof(*answered));
@@ -65,7 +65,7 @@ void box_begin(struct box *box)
     box->calls.prev[head] = box->calls.next[head] = head;
     box->returns.prev[head] = box->returns.next[head] = head;
     for (size_t i = 0; i < box->count; i++) {
-        const struct box_op *op = &box->ops[i];
+        const struct value_search_op *op = &box->ops[i];
         for (size_t k = op->first; k < op->last; k++) {
             box->state[k] = box->absent[k];
             box->writer[k] = NOBODY;
@@ -89,12 +89,12 @@ void box_begin(struct box *box)
         size_t k = box->ops[i].first;
         if (box->ops[i].serial && !box->is_taken[i] &&
             box->wants[box->ops[i].wants] == box->absent[k]) {
-            box_take(box, i);
+            value_search_take(box, i);
         }
     }
 }
 
-bool box_fits(struct box *box, const struct box_op *op)
+bool value_search_fits(struct value_search *box, const struct value_search_op *op)
 {
     if (op->kind == HISTORY_PUT) {
         return op->from == PAIR_ANY || op->from == box->state[op->first];
@@ -117,13 +117,13 @@ bool box_fits(struct box *box, const struct box_op *op)
     return op->kind == HISTORY_RANGE || op->count == HISTORY_ANY_COUNT || present == op->count;
 }
 
-static void mark_state(struct box *box, uint32_t from, uint32_t to)
+static void mark_state(struct value_search *box, uint32_t from, uint32_t to)
 {
     box->mark.a += rng_hash(LANE_STATE_A, to) - rng_hash(LANE_STATE_A, from);
     box->mark.b += rng_hash(LANE_STATE_B, to) - rng_hash(LANE_STATE_B, from);
 }
 
-static void set_key(struct box *box, size_t key, uint32_t pair, size_t writer)
+static void set_key(struct value_search *box, size_t key, uint32_t pair, size_t writer)
 {
     ARRAY_ROOM(box->mem, box->undos, box->undo_count, box->undo_cap);
     box->undos[box->undo_count++] = (struct undo){key, box->state[key], box->writer[key]};
@@ -133,17 +133,17 @@ static void set_key(struct box *box, size_t key, uint32_t pair, size_t writer)
 }
 
 /* Orders a serializable read of one key as soon as the pair that it shows is present. */
-static void serve_serial(struct box *box, size_t key)
+static void serve_serial(struct value_search *box, size_t key)
 {
     size_t op = box->serial_of[box->state[key]];
     if (op != NOBODY && !box->is_taken[op]) {
-        box_take(box, op);
+        value_search_take(box, op);
     }
 }
 
-void box_take(struct box *box, size_t i)
+void value_search_take(struct value_search *box, size_t i)
 {
-    const struct box_op *op = &box->ops[i];
+    const struct value_search_op *op = &box->ops[i];
     ASSERT(!box->is_taken[i]);
     box->is_taken[i] = true;
     box->trail[box->trail_count++] = (struct taken){i, box->undo_count};
@@ -173,11 +173,11 @@ void box_take(struct box *box, size_t i)
     }
 }
 
-void box_untake(struct box *box, size_t count)
+void value_search_untake(struct value_search *box, size_t count)
 {
     while (box->trail_count > count) {
         const struct taken *last = &box->trail[--box->trail_count];
-        const struct box_op *op = &box->ops[last->op];
+        const struct value_search_op *op = &box->ops[last->op];
         while (box->undo_count > last->undos) {
             const struct undo *undo = &box->undos[--box->undo_count];
             mark_state(box, box->state[undo->key], undo->pair);

@@ -1,4 +1,4 @@
-/* A report of etcd's robustness tests, and the store against which it is judged.
+/* A report of etcd's robustness tests, and the store against which it is checked.
  *
  * Answers carry revisions, so the search has to guess only which unanswered writes have made the
  * revisions that no answer claims. Reads of old revisions and events of watches are compared with

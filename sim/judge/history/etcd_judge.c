@@ -132,8 +132,8 @@ static void search(struct etcd_report *p)
     search_order(p->r, &p->model, p->requests.items, p->requests.count);
 }
 
-/* Reads and judges the report. *watches says whether they count, and then whether there are any. */
-static int judge(struct recorded *r, const struct recorded_file *files, size_t count, bool *watches)
+/* Reads and checks the report. *watches says whether they count, and then whether there are any. */
+static int check(struct recorded *r, const struct recorded_file *files, size_t count, bool *watches)
 {
     struct etcd_report p = {.r = r};
     map_init(&p.keys_by_hash, r->mem);
@@ -167,7 +167,7 @@ int recorded_etcd(struct recorded *r, const struct recorded_file *files, size_t 
 {
     bool watches = true;
     r->format = "etcd robustness report";
-    int err = judge(r, files, count, &watches);
+    int err = check(r, files, count, &watches);
     if (err != 0 || r->result != RECORDED_VIOLATED || !watches) {
         return err;
     }
@@ -176,7 +176,7 @@ int recorded_etcd(struct recorded *r, const struct recorded_file *files, size_t 
     buf_init(&alone.reason, r->mem);
     buf_init(&alone.warnings, r->mem);
     watches = false;
-    err = judge(&alone, files, count, &watches);
+    err = check(&alone, files, count, &watches);
     if (alone.result == RECORDED_VIOLATED) {
         r->reason = alone.reason;
         r->named = alone.named;

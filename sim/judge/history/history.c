@@ -198,7 +198,7 @@ static int compare_keys(const void *a, const void *b, void *ctx)
     return slice_cmp(*(const struct slice *)a, *(const struct slice *)b);
 }
 
-void collect_keys(struct judge *j)
+void collect_keys(struct history_checker *j)
 {
     size_t most = 0;
     for (size_t i = 0; i < j->h->count; i++) {
@@ -222,14 +222,15 @@ void collect_keys(struct judge *j)
     j->keys = mem_resize(j->mem, j->keys, (j->key_count + 1) * sizeof(*j->keys));
 }
 
-size_t key_place(const struct judge *j, struct slice key)
+size_t key_place(const struct history_checker *j, struct slice key)
 {
     size_t at;
     BISECT(at, j->key_count, slice_cmp(j->keys[at], key) < 0);
     return at;
 }
 
-void key_range(const struct judge *j, const struct history_op *op, size_t *first, size_t *last)
+void key_range(const struct history_checker *j, const struct history_op *op, size_t *first,
+               size_t *last)
 {
     *first = key_place(j, op->key);
     if (op->end.len == 0) {

@@ -20,7 +20,7 @@ struct history {
 #define NOBODY SIZE_MAX
 
 /* A history with its keys. */
-struct judge {
+struct history_checker {
     const struct history *h;
     struct mem *mem;
     struct slice *keys; /* every key that occurs in a request or answer, sorted, each once */
@@ -28,11 +28,12 @@ struct judge {
 };
 
 /* Fills `keys` with all keys of the history. The caller frees the array. */
-void collect_keys(struct judge *j);
+void collect_keys(struct history_checker *j);
 /* Returns the index of the key in `keys`, or that of the first key after it. */
-size_t key_place(const struct judge *j, struct slice key);
+size_t key_place(const struct history_checker *j, struct slice key);
 /* Finds the keys in the range of the request: keys[*first, *last). */
-void key_range(const struct judge *j, const struct history_op *op, size_t *first, size_t *last);
+void key_range(const struct history_checker *j, const struct history_op *op, size_t *first,
+               size_t *last);
 bool op_covers(const struct history_op *op, struct slice key);
 
 #endif

@@ -1,4 +1,4 @@
-/* Pairs the events of a Jepsen history into requests on registers, and judges them.
+/* Pairs the events of a Jepsen history into requests on registers, and checks them.
  *
  * A history does not say what its values consist of, how its registers began, or why a :cas has
  * failed. Before it is called wrong, the other readings that its form allows are tried. */
@@ -262,12 +262,12 @@ static bool drop_silent(struct reading *g, bool compares)
 
 /* Readings --------------------------------------------------------------------------------------*/
 
-/* Judges the requests once more. Returns true if they are linearizable now. */
+/* Checks the requests once more. Returns true if they are linearizable now. */
 static bool passes_from(const struct reading *g, struct register_value initial)
 {
     struct recorded other = *g->r;
     buf_init(&other.reason, other.mem);
-    registers_judge(&other, g->ops.items, g->ops.count, initial);
+    registers_check(&other, g->ops.items, g->ops.count, initial);
     if (other.result != RECORDED_VIOLATED || initial.hash == g->initial.hash) {
         g->r->result = other.result;
         g->r->reason = other.reason;
@@ -276,12 +276,12 @@ static bool passes_from(const struct reading *g, struct register_value initial)
     return other.result == RECORDED_LINEARIZABLE;
 }
 
-static void judge_requests(struct reading *g)
+static void check_requests(struct reading *g)
 {
     const struct datum zero = {.text = slice_str("0"), .source = slice_str("0")};
     struct recorded *r = g->r;
     (void)drop_silent(g, !g->hides_errors);
-    registers_judge(r, g->ops.items, g->ops.count, g->initial);
+    registers_check(r, g->ops.items, g->ops.count, g->initial);
     if (r->result == RECORDED_VIOLATED && drop_silent(g, false) && passes_from(g, g->initial)) {
         buf_add_str(&r->warnings, "a :cas fails without an error, although the register has the "
                                   "expected value; for Jepsen, :fail means only that it had no "
@@ -305,7 +305,7 @@ static enum recorded_result result_of(struct reading other)
     if (pair_events(&other) != 0) {
         return RECORDED_UNDECIDED;
     }
-    judge_requests(&other);
+    check_requests(&other);
     return r.result;
 }
 
@@ -401,7 +401,7 @@ int recorded_jepsen(struct recorded *r, struct slice text)
         buf_add_str(&r->reason, "no request was answered");
         return 0;
     }
-    judge_requests(&g);
+    check_requests(&g);
     memset(&g.ops, 0, sizeof(g.ops)); /* each reading grows an array of its own */
     try_other_readings(&g,
                        r->values == NULL && !g.shape.keyed && !g.shape.versioned && !signs.keyless);

@@ -87,7 +87,7 @@ static size_t describe(const struct search_op *base, struct buf *out)
 
 ORDER_BY(compare_keys, struct search_op *, ((const struct register_op *)*it)->key)
 
-static void judge_register(struct recorded *r, struct search_op **ops, size_t count,
+static void check_register(struct recorded *r, struct search_op **ops, size_t count,
                            struct register_value initial)
 {
     struct cell cell = {.model = {apply, undo, describe, initial.hash, 0},
@@ -114,7 +114,7 @@ static void judge_register(struct recorded *r, struct search_op **ops, size_t co
     mem_free(r->mem, cell.states.items);
 }
 
-void registers_judge(struct recorded *r, struct search_op **ops, size_t count,
+void registers_check(struct recorded *r, struct search_op **ops, size_t count,
                      struct register_value initial)
 {
     const char *undecided = NULL;
@@ -125,7 +125,7 @@ void registers_judge(struct recorded *r, struct search_op **ops, size_t count,
         while (end < count && compare_keys(&ops[first], &ops[end], NULL) == 0) {
             end++;
         }
-        judge_register(r, ops + first, end - first, initial);
+        check_register(r, ops + first, end - first, initial);
         if (r->result == RECORDED_UNDECIDED) {
             undecided = mem_strdup(r->mem, buf_cstr(&r->reason), r->reason.len);
         }

@@ -32,9 +32,9 @@ struct register_op {
     int64_t version;
 };
 
-/* Judges each register on its own, and sets r->result. A failed request among `ops` is a
+/* Checks each register on its own, and sets r->result. A failed request among `ops` is a
  * compare-and-swap that has found another value. */
-void registers_judge(struct recorded *r, struct search_op **ops, size_t count,
+void registers_check(struct recorded *r, struct search_op **ops, size_t count,
                      struct register_value initial);
 
 #endif

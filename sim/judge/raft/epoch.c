@@ -1,5 +1,5 @@
 /* Starts the check of a new cluster epoch. The epoch continues the log of the member that began it,
- * as far as that member kept its log. The check of the old epoch continues to judge the members
+ * as far as that member kept its log. The check of the old epoch continues to check the members
  * that still belong to it. */
 #include "base/map.h"
 #include "env/state_hash.h"
@@ -69,7 +69,7 @@ struct invariants *invariants_fork(struct invariants *from, member_id_t survivor
     c->outcomes.count = outcomes;
     c->outcomes.cap = outcomes + 1;
     c->bootstrap_last = from->bootstrap_last;
-    c->decreed_last = last;
+    c->recovered_last = last;
     copy_terms(c, from, kept);
     for (size_t i = 0; i < from->configs.count && from->configs.items[i]->index <= kept; i++) {
         struct config *config = copy_items(c->mem, from->configs.items[i], 1, sizeof(*config));
@@ -175,9 +175,9 @@ void invariants_adopt(struct invariants_place *to, struct invariants_place *from
     invariants_amnesia(from);
 }
 
-void invariants_decreed(struct invariants *c, const struct member *m)
+void invariants_recovered(struct invariants *c, const struct member *m)
 {
-    while (c->committed.count < c->decreed_last && c->committed.count < member_last(m)) {
+    while (c->committed.count < c->recovered_last && c->committed.count < member_last(m)) {
         struct cell next = cell_at(m, c->committed.count + 1);
         *ARRAY_PUSH(c->mem, c->committed) = next;
         c->committed_at_first = c->committed.count;

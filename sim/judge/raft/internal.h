@@ -136,7 +136,7 @@ struct invariants {
     index_t committed_at_first;
     index_t bootstrap_last; /* index of the last entry with which a new cluster began */
     /* index of the last entry that counts as committed because this epoch began with it */
-    index_t decreed_last;
+    index_t recovered_last;
     /* the state after applying each index: outcomes[0] is that after index 1 */
     ARRAY(struct outcome) outcomes;
     ARRAY(struct config *)
@@ -210,7 +210,7 @@ void invariants_config_age(struct invariants *c, const struct member *m);
 
 /* epoch.c: marks the entries that began the epoch as committed, once the log of the member that
  * began it is known. */
-void invariants_decreed(struct invariants *c, const struct member *m);
+void invariants_recovered(struct invariants *c, const struct member *m);
 
 /* apply.c: applied entries and configurations. */
 /* Compares the state of a member after this index with the state that the first member reported for

@@ -174,7 +174,7 @@ void invariants_append(struct invariants *c, struct member *m, const struct obs_
     }
     if (boot) {
         log_was_read(c, m);
-        invariants_decreed(c, m);
+        invariants_recovered(c, m);
         return;
     }
     term_t newest = obs->append.count > 0 ? cell_at(m, member_last(m)).term : 0;
@@ -244,7 +244,7 @@ void invariants_boot_log(struct invariants *c, struct member *m, const struct ob
         m->durable = last;
     }
     if (obs->boot.commit > c->committed.count && c->committed.count > 0 &&
-        obs->boot.commit > c->decreed_last) {
+        obs->boot.commit > c->recovered_last) {
         violate(c, RULE_COMMIT_LEADER,
                 "%s boots with entry %llu committed, but no leader committed it", m->place->name,
                 (unsigned long long)obs->boot.commit);

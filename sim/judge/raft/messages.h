@@ -102,7 +102,7 @@ const char *sender_name(struct invariants *c, member_id_t id);
 /* Returns the last entry with which the member has asked for votes; NULL: it has not asked. */
 const struct last_entry *election_campaign(const struct election *e, member_id_t candidate);
 
-/* message_quorums.c: judges `uncounted`, as far as the configurations are known. */
+/* message_quorums.c: checks `uncounted`, as far as the configurations are known. */
 void sender_count_votes(struct invariants *c, struct sender *s);
 
 /* Likewise for the commit index in an append; `rises` is true if the leader has raised it. */

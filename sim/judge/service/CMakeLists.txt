@@ -1,1 +1,1 @@
-quorate_module(service DEPS facts LIBS answers)
+quorate_module(service DEPS facts LIBS responses)

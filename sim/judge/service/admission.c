@@ -69,7 +69,7 @@ static const char *mistake_of_refusal(const struct facts *facts, size_t member,
 
 /* The client of a watch that needs a leader has to be told that its member has none. Such a client,
  * as the API server of Kubernetes is, relies on that to move to another member. */
-static void judge_waiting(const struct facts *facts, const struct call *call, size_t member,
+static void check_waiting(const struct facts *facts, const struct call *call, size_t member,
                           int64_t heard_ns)
 {
     struct journal *journal = facts->journal;
@@ -100,7 +100,7 @@ static void judge_waiting(const struct facts *facts, const struct call *call, si
     }
 }
 
-static void judge_call(const struct facts *facts, const struct call *call, size_t member)
+static void check_call(const struct facts *facts, const struct call *call, size_t member)
 {
     struct journal *journal = facts->journal;
     const struct member_facts *roles = &facts->members[member];
@@ -141,11 +141,11 @@ static void judge_call(const struct facts *facts, const struct call *call, size_
     /* Watches of commands are left out: the journal does not show when their process ended. */
     if (served && call->method == METHOD_WATCH && call->needs_leader && call->resumed_ns == 0 &&
         call->route->client->source == SOURCE_LOAD) {
-        judge_waiting(facts, call, member, served_ns);
+        check_waiting(facts, call, member, served_ns);
     }
 }
 
-void judge_admission(const struct facts *facts)
+void check_admission(const struct facts *facts)
 {
     struct journal *journal = facts->journal;
     size_t failures = failures_so_far(journal);
@@ -154,7 +154,7 @@ void judge_admission(const struct facts *facts)
         const struct call *call = &journal->calls.calls.items[i];
         size_t member = member_of(journal, call);
         if (member != SIZE_MAX) {
-            judge_call(facts, call, member);
+            check_call(facts, call, member);
         }
     }
 }

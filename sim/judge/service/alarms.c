@@ -10,7 +10,7 @@
 struct naming {
     const struct facts *facts;
     struct journal *journal;
-    struct map judged; /* the alarms that were judged, by a hash of member and type */
+    struct map checked; /* the alarms that were checked, by a hash of member and type */
 };
 
 static bool was_raised(const struct facts *facts, member_id_t id, int type, int64_t time_ns)
@@ -51,12 +51,12 @@ static uint64_t most_needed_bytes(const struct facts *facts, size_t member, int6
     return database != UINT64_MAX ? database + request : UINT64_MAX;
 }
 
-static void judge_alarm(struct naming *n, const struct call *call, member_id_t id, int type)
+static void check_alarm(struct naming *n, const struct call *call, member_id_t id, int type)
 {
     struct journal *journal = n->journal;
     size_t member = journal_find_ever(journal, id);
     if (rule_has_failed(journal, RULE_ALARM_MEMBER) ||
-        map_put(&n->judged, hash64_mix(id, (uint64_t)type), n) != NULL ||
+        map_put(&n->checked, hash64_mix(id, (uint64_t)type), n) != NULL ||
         was_raised(n->facts, id, type, call->end_ns) || !rule_applies(journal, RULE_ALARM_MEMBER) ||
         !rule_needs(journal, RULE_ALARM_MEMBER, NEED_SOUND_DISK,
                     !facts_had(n->facts, DAMAGES_DATA, call->end_ns))) {
@@ -88,7 +88,7 @@ static void judge_alarm(struct naming *n, const struct call *call, member_id_t i
 }
 
 /* The status has an alarm as "memberID:7 alarm:NOSPACE ". */
-static void judge_status(struct naming *n, const struct call *call)
+static void check_status(struct naming *n, const struct call *call)
 {
     Etcdserverpb__StatusResponse *status = call_response(call, n->journal->mem);
     for (size_t i = 0; status != NULL && i < status->n_errors; i++) {
@@ -96,32 +96,32 @@ static void judge_status(struct naming *n, const struct call *call)
         member_id_t id = 0;
         if (slice_eq_str(slice_cut(&rest, ':'), "memberID") &&
             slice_to_u64(slice_cut(&rest, ' '), &id) == 0) {
-            judge_alarm(n, call, id, slice_starts_with(rest, "alarm:NOSPACE") ? NOSPACE : CORRUPT);
+            check_alarm(n, call, id, slice_starts_with(rest, "alarm:NOSPACE") ? NOSPACE : CORRUPT);
         }
     }
     pb_free(n->journal->mem, (ProtobufCMessage *)status);
 }
 
-static void judge_list(struct naming *n, const struct call *call)
+static void check_list(struct naming *n, const struct call *call)
 {
     Etcdserverpb__AlarmResponse *list = call_response(call, n->journal->mem);
     for (size_t i = 0; list != NULL && i < list->n_alarms; i++) {
-        judge_alarm(n, call, list->alarms[i]->memberid, (int)list->alarms[i]->alarm);
+        check_alarm(n, call, list->alarms[i]->memberid, (int)list->alarms[i]->alarm);
     }
     pb_free(n->journal->mem, (ProtobufCMessage *)list);
 }
 
-void judge_alarm_members(const struct facts *facts)
+void check_alarm_members(const struct facts *facts)
 {
     struct journal *journal = facts->journal;
     struct naming n = {.facts = facts, .journal = journal};
-    map_init(&n.judged, journal->mem);
+    map_init(&n.checked, journal->mem);
     ARRAY_EACH (call, journal->calls.calls) {
         if (call->method == METHOD_STATUS) {
-            judge_status(&n, call);
+            check_status(&n, call);
         } else if (call->method == METHOD_ALARM) {
-            judge_list(&n, call);
+            check_list(&n, call);
         }
     }
-    map_fini(&n.judged);
+    map_fini(&n.checked);
 }

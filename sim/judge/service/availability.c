@@ -90,7 +90,7 @@ static bool met_other_change(const struct journal *journal, const struct op *op)
     return false;
 }
 
-static void judge_prediction(const struct facts *facts, const struct op *op)
+static void check_prediction(const struct facts *facts, const struct op *op)
 {
     const struct oracle_track *track = op->service == SERVICE_SERIALIZABLE
                                            ? &facts->journal->oracle.serializable
@@ -106,7 +106,7 @@ static void judge_prediction(const struct facts *facts, const struct op *op)
         oracle_track_during(track, op->call_ns, op->return_ns) == ORACLE_CANNOT) {
         rule_held(facts->journal, RULE_CANNOT);
     }
-    /* refusals.c judges refusals. */
+    /* refusals.c checks refusals. */
     if (op->load || (returned && op->outcome == LOAD_REFUSED)) {
         return;
     }
@@ -121,26 +121,26 @@ static void judge_prediction(const struct facts *facts, const struct op *op)
             rule_held(facts->journal, RULE_SERVED);
         }
     } else if (!op->usual) {
-        rule_excused(facts->journal, RULE_SERVED, EXCUSE_OWN_ENDPOINTS);
+        rule_exempted(facts->journal, RULE_SERVED, EXEMPTION_OWN_ENDPOINTS);
     } else if (gave_up_early(op, bound)) {
-        rule_excused(facts->journal, RULE_SERVED, EXCUSE_SHORT_TIMEOUT);
+        rule_exempted(facts->journal, RULE_SERVED, EXEMPTION_SHORT_TIMEOUT);
     } else if (met_transfer(facts, op)) {
-        rule_excused(facts->journal, RULE_SERVED, EXCUSE_TRANSFER);
+        rule_exempted(facts->journal, RULE_SERVED, EXEMPTION_TRANSFER);
     } else if (met_other_change(facts->journal, op)) {
-        rule_excused(facts->journal, RULE_SERVED, EXCUSE_OTHER_CHANGE);
+        rule_exempted(facts->journal, RULE_SERVED, EXEMPTION_OTHER_CHANGE);
     } else {
         contradict(facts, op, RULE_SERVED, bound);
     }
 }
 
-size_t judge_predictions(const struct facts *facts, size_t first)
+size_t check_predictions(const struct facts *facts, size_t first)
 {
     for (size_t i = first;
          i < facts->journal->ops.count && facts->journal->end_ns > facts->journal->zero_ns; i++) {
         const struct op *op = &facts->journal->ops.items[i];
         size_t failures = facts->journal->failures.count;
         if (!op->settling && op->service != SERVICE_COUNT && op->call_ns < facts->journal->end_ns) {
-            judge_prediction(facts, op);
+            check_prediction(facts, op);
         }
         if (facts->journal->failures.count > failures) {
             return i + 1; /* further contradictions would repeat the same failure */

@@ -1,8 +1,8 @@
 /* Calls that end without an answer of the API. Clients take them for an unknown outcome, which no
  * model contradicts, so each needs a cause in the run. Only for the simulator, where all faults are
  * known. */
-#include "answers/answers.h"
 #include "impl.h"
+#include "responses/responses.h"
 
 /* True for an error of etcd's API, or of the connection. */
 static bool is_defined(struct slice error)
@@ -37,7 +37,7 @@ static bool fail(struct journal *journal, const struct call *call, enum rule_nam
     return false;
 }
 
-static bool judge_error(const struct facts *facts, const struct call *call, size_t member,
+static bool check_error(const struct facts *facts, const struct call *call, size_t member,
                         struct slice error)
 {
     struct journal *journal = facts->journal;
@@ -49,12 +49,12 @@ static bool judge_error(const struct facts *facts, const struct call *call, size
         (call->status == GRPC_INTERNAL && !malformed && !slice_eq_str(error, err_text(ERR_IO)))) {
         return fail(journal, call, RULE_GRPC, error);
     }
-    if (is_defined(error) || answers_rejects_password(call, error, journal->mem) ||
+    if (is_defined(error) || responses_rejects_password(call, error, journal->mem) ||
         has_cause(facts, call, member)) {
         rule_held(journal, RULE_API_ERROR);
     } else if (call->route->client->source == SOURCE_COMMAND &&
                (malformed || call->status == GRPC_INVALID_ARGUMENT)) {
-        rule_excused(journal, RULE_API_ERROR, EXCUSE_OTHER_ERROR);
+        rule_exempted(journal, RULE_API_ERROR, EXEMPTION_OTHER_ERROR);
     } else if (!journal_is_etcd(journal) ||
                rule_needs(journal, RULE_API_ERROR, NEED_PROMPT_MEMBER,
                           prompt_during(facts, member, call->sent_ns, call->end_ns) != NULL)) {
@@ -63,7 +63,7 @@ static bool judge_error(const struct facts *facts, const struct call *call, size
     return true;
 }
 
-static bool judge_call(const struct facts *facts, const struct call *call)
+static bool check_call(const struct facts *facts, const struct call *call)
 {
     struct journal *journal = facts->journal;
     /* Steps may close their streams, and their hosts may have faults. */
@@ -86,7 +86,7 @@ static bool judge_call(const struct facts *facts, const struct call *call)
         return fail(journal, call, RULE_STREAM_END, slice_str("OK"));
     }
     struct slice error = error_of(journal, call);
-    if (!judge_error(facts, call, member, error)) {
+    if (!check_error(facts, call, member, error)) {
         return false;
     }
     if (endless) {
@@ -101,13 +101,13 @@ static bool judge_call(const struct facts *facts, const struct call *call)
            fail(journal, call, RULE_CONNECTION, error);
 }
 
-void judge_broken_calls(const struct facts *facts)
+void check_broken_calls(const struct facts *facts)
 {
     const struct call_log *log = &facts->journal->calls;
     ARRAY_EACH (call, log->calls) {
         bool ended = call->end == CALL_END_ERROR || call->end == CALL_END_OK;
         bool of_audit = call->route->client->source == SOURCE_AUDIT; /* which checks its errors */
-        if (!of_audit && call->sent_order != CALL_NONE && ended && !judge_call(facts, call)) {
+        if (!of_audit && call->sent_order != CALL_NONE && ended && !check_call(facts, call)) {
             break;
         }
     }

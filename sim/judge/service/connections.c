@@ -77,7 +77,7 @@ bool connection_may_end(const struct facts *facts, const struct call *call, size
     if (stops || (call->resumed_ns == 0 && !missed_ping(facts, call, member))) {
         return false;
     }
-    rule_excused(journal, RULE_CONNECTION,
-                 call->resumed_ns != 0 ? EXCUSE_SLOW_READER : EXCUSE_MISSED_PING);
+    rule_exempted(journal, RULE_CONNECTION,
+                  call->resumed_ns != 0 ? EXEMPTION_SLOW_READER : EXEMPTION_MISSED_PING);
     return true;
 }

@@ -1,29 +1,29 @@
-/* Judges what becomes of a member whose data directory the operator has emptied, or forced to
+/* Checks what becomes of a member whose data directory the operator has emptied, or forced to
  * begin a new cluster. */
 #include "impl.h"
 
 /* The member may no longer have what it has applied. */
-static void forget(struct service_judges *judges, size_t member)
+static void forget(struct service_checkers *checkers, size_t member)
 {
-    judges->notes[member].dir.applied = 0;
-    for (size_t i = 0; i < judges->journal->member_count; i++) {
-        judges->notes[i].dir.witnesses &= ~bit(member);
+    checkers->notes[member].dir.applied = 0;
+    for (size_t i = 0; i < checkers->journal->member_count; i++) {
+        checkers->notes[i].dir.witnesses &= ~bit(member);
     }
 }
 
-static void note_boot(struct service_judges *judges, const struct member_view *m,
+static void note_boot(struct service_checkers *checkers, const struct member_view *m,
                       const struct obs_event *e)
 {
-    struct data_dir *dir = &judges->notes[m->index].dir;
+    struct data_dir *dir = &checkers->notes[m->index].dir;
     bool is_other_log = e->boot.boot <= dir->boot || m->wiped;
     if (is_other_log || m->on_damaged_disk || m->epoch != dir->epoch) {
-        forget(judges, m->index);
+        forget(checkers, m->index);
     }
     if (m->id != dir->id || e->boot.last >= dir->published) {
         dir->witnesses = 0;
     } else if (e->boot.boot == 1) {
-        for (size_t i = 0; i < judges->journal->member_count; i++) {
-            const struct data_dir *other = &judges->notes[i].dir;
+        for (size_t i = 0; i < checkers->journal->member_count; i++) {
+            const struct data_dir *other = &checkers->notes[i].dir;
             bool knows = other->epoch == dir->published_in && other->applied >= dir->published;
             dir->witnesses |= knows ? bit(i) : 0;
         }
@@ -36,10 +36,10 @@ static void note_boot(struct service_judges *judges, const struct member_view *m
     dir->epoch = m->epoch;
 }
 
-static void judge_publication(struct service_judges *judges, const struct member_view *m)
+static void check_publication(struct service_checkers *checkers, const struct member_view *m)
 {
-    struct journal *journal = judges->journal;
-    struct data_dir *dir = &judges->notes[m->index].dir;
+    struct journal *journal = checkers->journal;
+    struct data_dir *dir = &checkers->notes[m->index].dir;
     size_t leader = journal_find_member(journal, m->leader);
     if (leader != SIZE_MAX && (dir->witnesses & bit(leader)) != 0 &&
         m->epoch == dir->published_in && !journal->members[leader].copied) {
@@ -58,13 +58,13 @@ static void judge_publication(struct service_judges *judges, const struct member
     dir->witnesses = 0;
 }
 
-void data_dirs_observed(struct service_judges *judges, const struct member_view *m,
+void data_dirs_observed(struct service_checkers *checkers, const struct member_view *m,
                         const struct obs_event *e)
 {
-    struct data_dir *dir = &judges->notes[m->index].dir;
+    struct data_dir *dir = &checkers->notes[m->index].dir;
     if (e->kind == OBS_APPLY && m->epoch != dir->epoch) {
         /* The process has moved to the epoch of a quorum with replaced disks. */
-        forget(judges, m->index);
+        forget(checkers, m->index);
         dir->epoch = m->epoch;
     }
     if (e->kind == OBS_APPLY && m->applied > dir->applied && !m->on_damaged_disk) {
@@ -72,15 +72,15 @@ void data_dirs_observed(struct service_judges *judges, const struct member_view 
     } else if (e->kind == OBS_EPOCH) {
         dir->begins_epoch = true;
     } else if (e->kind == OBS_BOOT) {
-        note_boot(judges, m, e);
+        note_boot(checkers, m, e);
     } else if (e->kind == OBS_PUBLISHED) {
-        judge_publication(judges, m);
+        check_publication(checkers, m);
     } else if (e->kind == OBS_EXIT && dir->witnesses != 0) {
-        rule_held(judges->journal, RULE_EMPTIED_DISK);
+        rule_held(checkers->journal, RULE_EMPTIED_DISK);
     }
 }
 
-static void judge_alone(struct journal *journal, const struct member_view *m, size_t added)
+static void check_alone(struct journal *journal, const struct member_view *m, size_t added)
 {
     if (config_votes(&m->config, m->id) &&
         m->config.voter_count + m->config.learner_count <= 1 + added) {
@@ -94,19 +94,19 @@ static void judge_alone(struct journal *journal, const struct member_view *m, si
                 (struct breach){.details = details, .members = bit(m->index)});
 }
 
-void data_dirs_update(struct service_judges *judges)
+void data_dirs_update(struct service_checkers *checkers)
 {
-    struct journal *journal = judges->journal;
+    struct journal *journal = checkers->journal;
     for (size_t i = 0; i < journal->member_count; i++) {
         const struct member_view *m = &journal->members[i];
-        struct data_dir *dir = &judges->notes[i].dir;
+        struct data_dir *dir = &checkers->notes[i].dir;
         /* The only voter also commits the rest of its log, which may remove a learner. */
         bool only_voter = m->config.voter_count == 1 && config_votes(&m->config, m->id);
         if (!dir->must_be_alone || m->replaying || (only_voter && m->applied < dir->last)) {
             continue;
         }
         dir->must_be_alone = false;
-        judge_alone(journal, m, 0);
+        check_alone(journal, m, 0);
     }
 }
 
@@ -121,18 +121,18 @@ static size_t added_since(const struct journal *journal, int64_t time_ns)
     return count;
 }
 
-void judge_polled_forces(struct service_judges *judges)
+void check_polled_forces(struct service_checkers *checkers)
 {
-    struct journal *journal = judges->journal;
+    struct journal *journal = checkers->journal;
     for (size_t i = 0; i < journal->member_count && journal->epochs.count > 1; i++) {
         const struct member_view *m = &journal->members[i];
         const struct epoch *epoch = &journal->epochs.items[m->epoch];
-        struct data_dir *dir = &judges->notes[i].dir;
+        struct data_dir *dir = &checkers->notes[i].dir;
         /* The first revision is known once the member has applied its log. */
         if (m->forced && m->running && m->published && epoch->polled && epoch->first != 0 &&
             dir->epoch != m->epoch) {
             dir->epoch = m->epoch;
-            judge_alone(journal, m, added_since(journal, epoch->time_ns));
+            check_alone(journal, m, added_since(journal, epoch->time_ns));
         }
     }
 }

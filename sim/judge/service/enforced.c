@@ -100,7 +100,7 @@ static struct bug_match match_nested(struct journal *journal, const struct call 
                                      (unsigned long long)weight.flat_cost));
 }
 
-static void judge_quota(struct enforcing *e, const struct call *call, struct weight weight)
+static void check_quota(struct enforcing *e, const struct call *call, struct weight weight)
 {
     size_t member = member_of(e->journal, call);
     if (member == SIZE_MAX || weight.cost == 0) {
@@ -130,7 +130,7 @@ static void judge_quota(struct enforcing *e, const struct call *call, struct wei
     }
 }
 
-static void judge_write(struct enforcing *e, const struct call *call)
+static void check_write(struct enforcing *e, const struct call *call)
 {
     uint64_t bytes = call_bytes_length(call->request);
     /* An operation takes at least two bytes. */
@@ -151,7 +151,7 @@ static void judge_write(struct enforcing *e, const struct call *call)
                          "the transaction has %llu operations, and --max-txn-ops is %llu",
                          (unsigned long long)weight.ops, (unsigned long long)e->txn_ops));
     } else if (e->quota_bytes != NO_LIMIT) {
-        judge_quota(e, call, weight);
+        check_quota(e, call, weight);
     }
 }
 
@@ -167,7 +167,7 @@ static void count_refusal(struct enforcing *e, const struct call *call)
     }
 }
 
-static void judge_compaction(struct enforcing *e, const struct call *call)
+static void check_compaction(struct enforcing *e, const struct call *call)
 {
     size_t member = member_of(e->journal, call);
     Etcdserverpb__CompactionRequest *request = call_request(call, e->journal->mem);
@@ -233,7 +233,7 @@ static int64_t token_used_ns(const struct enforcing *e, const struct call *call,
 }
 
 /* `last` has the latest call on each route, that is with one token at one member. */
-static void judge_token(struct enforcing *e, struct call *call, struct map *last)
+static void check_token(struct enforcing *e, struct call *call, struct map *last)
 {
     const struct facts *facts = e->facts;
     const struct call *login = &e->journal->calls.calls.items[call->route->login];
@@ -267,7 +267,7 @@ static void judge_token(struct enforcing *e, struct call *call, struct map *last
                        "the token of the request had expired");
 }
 
-static void judge_tokens(struct enforcing *e)
+static void check_tokens(struct enforcing *e)
 {
     const struct call_log *log = &e->journal->calls;
     struct map last;
@@ -278,13 +278,13 @@ static void judge_tokens(struct enforcing *e)
         struct call *call = &log->calls.items[i];
         if (call->route->login != CALL_NONE && rule_applies(e->journal, RULE_TOKEN_EXPIRES) &&
             rule_needs(e->journal, RULE_TOKEN_EXPIRES, NEED_USUAL_FLAGS, e->token_ns != 0)) {
-            judge_token(e, call, &last);
+            check_token(e, call, &last);
         }
     }
     map_fini(&last);
 }
 
-void judge_enforced(const struct facts *facts)
+void check_enforced(const struct facts *facts)
 {
     struct journal *journal = facts->journal;
     bool sees_stores = journal_can(journal, SEES_EVENTS);
@@ -311,10 +311,10 @@ void judge_enforced(const struct facts *facts)
             continue;
         }
         if (call->method <= METHOD_TXN) {
-            judge_write(&e, call);
+            check_write(&e, call);
         } else if (call->method == METHOD_COMPACT && sees_stores) {
-            judge_compaction(&e, call);
+            check_compaction(&e, call);
         }
     }
-    judge_tokens(&e);
+    check_tokens(&e);
 }

@@ -15,7 +15,7 @@ static bool runs_in(const struct journal *journal, size_t epoch, member_id_t id)
 }
 
 /* Returns false if the rule is broken. */
-static bool judge_pair(struct journal *journal, const struct member_view *follower,
+static bool check_pair(struct journal *journal, const struct member_view *follower,
                        const struct member_view *leader)
 {
     const struct epoch *epochs = journal->epochs.items;
@@ -41,11 +41,11 @@ static bool judge_pair(struct journal *journal, const struct member_view *follow
     return false;
 }
 
-void judge_epochs_apart(struct journal *journal, const struct member_view *m)
+void check_epochs_apart(struct journal *journal, const struct member_view *m)
 {
     bool holds = journal->epochs.count > 1 && journal->tally.rules[RULE_EPOCHS_APART].broken == 0;
     for (size_t i = 0; i < journal->member_count && holds; i++) {
-        holds = judge_pair(journal, m, &journal->members[i]) &&
-                judge_pair(journal, &journal->members[i], m);
+        holds = check_pair(journal, m, &journal->members[i]) &&
+                check_pair(journal, &journal->members[i], m);
     }
 }

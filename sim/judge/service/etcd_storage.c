@@ -222,7 +222,7 @@ static void check_retention(const struct inspection *s)
     }
 }
 
-void judge_etcd_storage(const struct facts *facts)
+void check_etcd_storage(const struct facts *facts)
 {
     struct journal *journal = facts->journal;
     struct inspection s = {

@@ -1,4 +1,4 @@
-/* Judges members that end by themselves, or report a data race. */
+/* Checks members that end by themselves, or report a data race. */
 #include "base/text.h"
 #include "impl.h"
 #include "journal/call_fields.h"
@@ -87,32 +87,32 @@ static bool reports_disk_fault(const struct member_view *m)
            (m->db_is_damaged && last_words_refuse_pages(slice_str(m->last_lines)));
 }
 
-/* Returns why a member may have ended with an error; EXCUSE_NONE: it may not. */
-static enum excuse_name excuse_of_error(const struct journal *journal, const struct member_view *m,
-                                        const char *why)
+/* Returns why a member may have ended with an error; EXEMPTION_NONE: it may not. */
+static enum exemption_name exemption_of_error(const struct journal *journal,
+                                              const struct member_view *m, const char *why)
 {
     struct slice words = slice_str(m->last_lines);
     if (journal->platform.driver != NULL) { /* the words of a store's errors are not known */
-        return m->disk_has_failed || m->disk_was_full || m->disk_is_damaged ? EXCUSE_DISK_FAULT
-                                                                            : EXCUSE_NONE;
+        return m->disk_has_failed || m->disk_was_full || m->disk_is_damaged ? EXEMPTION_DISK_FAULT
+                                                                            : EXEMPTION_NONE;
     }
     /* The other members refuse one whose disk was replaced, until it has served. A random fault may
      * also start another member with a copy of its directory. */
     bool replaced = m->wiped || (m->copied && journal->draws);
-    return reports_disk_fault(m)                               ? EXCUSE_DISK_FAULT
-           : last_words_panic(words).len > 0                   ? EXCUSE_NONE
-           : !m->ever_booted && last_words_refuse_start(words) ? EXCUSE_NEVER_JOINED
-           : stopped_as_removed(journal, m, why)               ? EXCUSE_REMOVED_AT_START
-           : replaced && last_words_refuse_data(words)         ? EXCUSE_DATA_REPLACED
-                                                               : EXCUSE_NONE;
+    return reports_disk_fault(m)                               ? EXEMPTION_DISK_FAULT
+           : last_words_panic(words).len > 0                   ? EXEMPTION_NONE
+           : !m->ever_booted && last_words_refuse_start(words) ? EXEMPTION_NEVER_JOINED
+           : stopped_as_removed(journal, m, why)               ? EXEMPTION_REMOVED_AT_START
+           : replaced && last_words_refuse_data(words)         ? EXEMPTION_DATA_REPLACED
+                                                               : EXEMPTION_NONE;
 }
 
 /* The same for an end without an error, of a member that the newest configuration has. */
-static enum excuse_name excuse_of_success(const struct journal *journal,
-                                          const struct member_view *m)
+static enum exemption_name exemption_of_success(const struct journal *journal,
+                                                const struct member_view *m)
 {
     bool other_data = !m->ever_booted || m->wiped || m->copied || m->foreign;
-    return journal->epochs.count > 1 || other_data ? EXCUSE_REMOVAL_UNKNOWN : EXCUSE_NONE;
+    return journal->epochs.count > 1 || other_data ? EXEMPTION_REMOVAL_UNKNOWN : EXEMPTION_NONE;
 }
 
 static const char *pending_page(struct journal *journal)
@@ -148,7 +148,7 @@ static const char *pending_edge_request(struct journal *journal)
                         buf_cstr(&fields), fields.len > REQUEST_COLUMNS ? "..." : "");
 }
 
-void judge_exit(struct journal *journal, const struct member_view *m, bool expected)
+void check_exit(struct journal *journal, const struct member_view *m, bool expected)
 {
     int code = m->exit_code;
     const char *why = logged_last(journal->mem, m, PRINTED_LINES);
@@ -159,8 +159,8 @@ void judge_exit(struct journal *journal, const struct member_view *m, bool expec
     if (journal->platform.driver != NULL && code >= 0 && code < DRIVER_EXIT_CODES) {
         expected |= journal->options.target->driver->is_normal_exit[code];
     }
-    enum excuse_name excuse =
-        code != 0 ? excuse_of_error(journal, m, why) : excuse_of_success(journal, m);
+    enum exemption_name exemption =
+        code != 0 ? exemption_of_error(journal, m, why) : exemption_of_success(journal, m);
     bool defect = last_words_are_a_defect(slice_str(m->last_lines), code);
     if (!defect && !expected && joined_with_removed_id(journal, m)) {
         const char *text =
@@ -171,11 +171,11 @@ void judge_exit(struct journal *journal, const struct member_view *m, bool expec
             memcpy(mem_alloc(journal->mem, sizeof(*m)), m, sizeof(*m));
     } else if (!defect && (expected || (code == 0 && may_be_removed))) {
         rule_held(journal, RULE_NODE_EXIT);
-    } else if (!defect && excuse != EXCUSE_NONE) {
-        const char *text =
-            journal_text(journal, "%s ended %s, which was accepted because %s", m->spec->name,
-                         code != 0 ? "with an error" : "by itself", excuse_at(excuse)->reason);
-        rule_excused_as(journal, RULE_NODE_EXIT, excuse, text, 1);
+    } else if (!defect && exemption != EXEMPTION_NONE) {
+        const char *text = journal_text(journal, "%s ended %s, which was accepted because %s",
+                                        m->spec->name, code != 0 ? "with an error" : "by itself",
+                                        exemption_at(exemption)->reason);
+        rule_exempted_as(journal, RULE_NODE_EXIT, exemption, text, 1);
     } else if (!defect && code == 0) {
         const char *text =
             journal_text(journal, "%s ended by itself, and was not removed", m->spec->name);
@@ -197,7 +197,7 @@ void judge_exit(struct journal *journal, const struct member_view *m, bool expec
     }
 }
 
-void judge_races(const struct facts *facts)
+void check_races(const struct facts *facts)
 {
     struct journal *journal = facts->journal;
     for (size_t i = 0; i < journal->races.count; i++) {

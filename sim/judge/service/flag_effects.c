@@ -1,5 +1,5 @@
-/* Judges the flags without which a member would still give right answers in time. Each is judged if
- * all members have the same value. */
+/* Checks the flags without which a member would still give right answers in time. Each is checked
+ * if all members have the same value. */
 #include "base/bisect.h"
 #include "base/duration.h"
 #include "impl.h"
@@ -59,17 +59,17 @@ static bool has_worked(const struct member_view *m, enum obs_work work, int64_t 
 
 /* At events -------------------------------------------------------------------------------------*/
 
-static void judge_campaign(struct service_judges *judges, const struct member_view *m)
+static void check_campaign(struct service_checkers *checkers, const struct member_view *m)
 {
-    struct journal *journal = judges->journal;
-    const struct judged_member *note = &judges->notes[m->index];
+    struct journal *journal = checkers->journal;
+    const struct checked_member *note = &checkers->notes[m->index];
     for (size_t i = journal->roles.count; i-- > 0 && m->role == OBS_CANDIDATE;) {
         const struct role_change *c = &journal->roles.items[i];
         if (c->role == OBS_LEADER && c->term + 1 == m->term &&
-            (may_have_handed_over(judges->facts, c->member, c->term) ||
-             judges->facts->members[c->member].transfer_term > c->term)) {
-            rule_excused_as(journal, RULE_FLAG, EXCUSE_HAND_OVER, NULL,
-                            !note->is_pre_candidate && flag_is(journal, "pre-vote", "true"));
+            (may_have_handed_over(checkers->facts, c->member, c->term) ||
+             checkers->facts->members[c->member].transfer_term > c->term)) {
+            rule_exempted_as(journal, RULE_FLAG, EXEMPTION_HAND_OVER, NULL,
+                             !note->is_pre_candidate && flag_is(journal, "pre-vote", "true"));
             return;
         }
     }
@@ -81,7 +81,7 @@ static void judge_campaign(struct service_judges *judges, const struct member_vi
     }
     static const char advance[] = "initial-election-tick-advance";
     if (!note->has_campaigned && flag_is(journal, advance, "false") &&
-        !facts_had(judges->facts, SHIFTS_CLOCK, NOT_YET_NS)) {
+        !facts_had(checkers->facts, SHIFTS_CLOCK, NOT_YET_NS)) {
         demand(journal,
                journal_now(journal) - note->booted_ns >=
                    journal->oracle.timeouts.election_least_ns / 10 * 9,
@@ -89,25 +89,25 @@ static void judge_campaign(struct service_judges *judges, const struct member_vi
     }
 }
 
-void flags_observed(struct service_judges *judges, const struct member_view *m,
+void flags_observed(struct service_checkers *checkers, const struct member_view *m,
                     const struct obs_event *e)
 {
     static const char initial[] = "experimental-initial-corrupt-check";
-    struct journal *journal = judges->journal;
-    struct judged_member *note = &judges->notes[m->index];
-    bool is_polled = facts_are_polled(judges->facts);
+    struct journal *journal = checkers->journal;
+    struct checked_member *note = &checkers->notes[m->index];
+    bool is_polled = facts_are_polled(checkers->facts);
     if (!journal_sees_elections(journal)) {
         return;
     }
     if (e->kind == OBS_BOOT) {
         note->booted_ns = is_polled
-                              ? facts_started_ns(judges->facts, m->index, journal_now(journal))
+                              ? facts_started_ns(checkers->facts, m->index, journal_now(journal))
                               : journal_now(journal);
         note->too_new = 0;
         note->wal_dir = value_of(journal, "wal-dir");
     } else if (e->kind == OBS_ROLE && m->config.voter_count > 1 &&
                (m->role == OBS_CANDIDATE || m->role == OBS_PRE_CANDIDATE)) {
-        judge_campaign(judges, m);
+        check_campaign(checkers, m);
     } else if (e->kind == OBS_PUBLISHED && !is_polled && flag_is(journal, initial, "true")) {
         demand(journal, has_worked(m, OBS_WORK_COMPARISON, note->booted_ns, INT64_MAX), m->index,
                initial, "it serves clients without a comparison of its keys");
@@ -128,7 +128,7 @@ void flags_observed(struct service_judges *judges, const struct member_view *m,
 /* After the run ---------------------------------------------------------------------------------*/
 
 /* The leader of a prompt follower has to do the work in each period. */
-static void judge_periodic(const struct facts *facts, enum obs_work work, const char *flag,
+static void check_periodic(const struct facts *facts, enum obs_work work, const char *flag,
                            int64_t more_ns)
 {
     struct journal *journal = facts->journal;
@@ -137,9 +137,9 @@ static void judge_periodic(const struct facts *facts, enum obs_work work, const 
     for (size_t m = 0; m < journal->member_count && interval_ns > 0; m++) {
         ARRAY_EACH (time, facts->members[m].prompt) {
             int64_t to_ns = time->to_ns < journal->end_ns ? time->to_ns : journal->end_ns;
-            bool judged = m != time->leader &&
-                          !facts_hit(facts, time->leader, UNSTEADY_TIME, time->from_ns, to_ns);
-            for (int64_t at_ns = time->from_ns; judged && at_ns + period_ns < to_ns;
+            bool checked = m != time->leader &&
+                           !facts_hit(facts, time->leader, UNSTEADY_TIME, time->from_ns, to_ns);
+            for (int64_t at_ns = time->from_ns; checked && at_ns + period_ns < to_ns;
                  at_ns += period_ns) {
                 bool worked =
                     has_worked(&journal->members[time->leader], work, at_ns, at_ns + period_ns);
@@ -175,8 +175,8 @@ static bool meets_call(const struct journal *journal, const struct call *call, i
     return false;
 }
 
-/* Judges a grant after which a checkpoint was due. Returns when that was; 0: none was. */
-static int64_t judge_checkpoint(const struct facts *facts, const struct call *call, size_t member,
+/* Checks a grant after which a checkpoint was due. Returns when that was; 0: none was. */
+static int64_t check_checkpoint(const struct facts *facts, const struct call *call, size_t member,
                                 int64_t interval_ns)
 {
     struct journal *journal = facts->journal;
@@ -201,7 +201,7 @@ static int64_t judge_checkpoint(const struct facts *facts, const struct call *ca
 }
 
 /* True if the call is a watch whose connection was silent for so long that a ping was due. */
-static bool judge_ping(const struct facts *facts, const struct call *call, size_t member,
+static bool check_ping(const struct facts *facts, const struct call *call, size_t member,
                        int64_t interval_ns)
 {
     struct journal *journal = facts->journal;
@@ -223,7 +223,7 @@ static bool judge_ping(const struct facts *facts, const struct call *call, size_
     return due;
 }
 
-static void judge_token(struct journal *journal, const struct call *call, size_t member)
+static void check_token(struct journal *journal, const struct call *call, size_t member)
 {
     Etcdserverpb__AuthenticateResponse *answer = call_response(call, journal->mem);
     demand(journal, strchr(answer->token, '.') != strrchr(answer->token, '.'), member, "auth-token",
@@ -232,7 +232,7 @@ static void judge_token(struct journal *journal, const struct call *call, size_t
 }
 
 /* Checks the flags whose effects only the built-in server reports. */
-static void judge_reported_work(const struct facts *facts)
+static void check_reported_work(const struct facts *facts)
 {
     struct journal *journal = facts->journal;
     bool times = flag_is(journal, "metrics", "extensive");
@@ -243,11 +243,11 @@ static void judge_reported_work(const struct facts *facts)
                                     !has_other_clients(journal)
                                 ? flag_ns(journal, "experimental-lease-checkpoint-interval")
                                 : 0;
-    int64_t judged_ns = 0;
+    int64_t checked_ns = 0;
     size_t answered[SCENARIO_MEMBERS_MAX] = {0};
     int64_t answered_ns[SCENARIO_MEMBERS_MAX] = {0};
     /* A comparison waits up to a request timeout for the other members. */
-    judge_periodic(facts, OBS_WORK_COMPARISON, "experimental-corrupt-check-time",
+    check_periodic(facts, OBS_WORK_COMPARISON, "experimental-corrupt-check-time",
                    6 * SEC_NS + 2 * journal->oracle.timeouts.election_ns);
     ARRAY_EACH (call, journal->calls.calls) {
         bool ok = call->end == CALL_END_OK;
@@ -259,10 +259,10 @@ static void judge_reported_work(const struct facts *facts)
         }
         const struct member_view *m = &journal->members[member];
         if (call->method == METHOD_WATCH) {
-            ping_ns = ping_ns > 0 && judge_ping(facts, call, member, ping_ns) ? 0 : ping_ns;
+            ping_ns = ping_ns > 0 && check_ping(facts, call, member, ping_ns) ? 0 : ping_ns;
         } else if (call->method == METHOD_LEASE_GRANT && checkpoint_ns > 0 &&
-                   call->sent_ns > judged_ns) {
-            judged_ns = judge_checkpoint(facts, call, member, checkpoint_ns);
+                   call->sent_ns > checked_ns) {
+            checked_ns = check_checkpoint(facts, call, member, checkpoint_ns);
         } else if (call->route->client->source == SOURCE_SETTLE && times) {
             demand(journal, m->worked_ns[OBS_WORK_CALL_TIMED].count > 0, member, "metrics",
                    "it has not timed a call");
@@ -277,20 +277,20 @@ static void judge_reported_work(const struct facts *facts)
     }
 }
 
-void judge_flags(const struct facts *facts)
+void check_flag_effects(const struct facts *facts)
 {
     struct journal *journal = facts->journal;
     bool signs = flag_is(journal, "auth-token", "jwt");
     /* etcd sends no heartbeat while it waits for an fsync of its WAL. */
-    judge_periodic(facts, OBS_WORK_HEARTBEAT, "heartbeat-interval",
+    check_periodic(facts, OBS_WORK_HEARTBEAT, "heartbeat-interval",
                    journal_is_etcd(journal) ? facts->limits.write_ns : 5 * MS_NS);
     ARRAY_EACH (call, journal->calls.calls) {
         if (signs && call->method == METHOD_AUTHENTICATE && call->end == CALL_END_OK &&
             member_of(journal, call) != SIZE_MAX) {
-            judge_token(journal, call, member_of(journal, call));
+            check_token(journal, call, member_of(journal, call));
         }
     }
     if (!facts_are_polled(facts)) {
-        judge_reported_work(facts);
+        check_reported_work(facts);
     }
 }

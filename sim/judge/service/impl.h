@@ -70,7 +70,7 @@ struct complete_time {
     term_t term;
     struct oracle_config config;
     int64_t since_ns;
-    bool learners_judged;
+    bool learners_checked;
 };
 
 /* A leader that was told to stop in such a time, and has no successor yet. */
@@ -112,8 +112,8 @@ struct upkeep {
     int64_t aging_ns;
 };
 
-/* What the judges remember of a member. */
-struct judged_member {
+/* What the checkers remember of a member. */
+struct checked_member {
     bool unheard; /* true while the member is leader but no quorum can reach it */
     int64_t unheard_ns;
     term_t unheard_term;
@@ -125,7 +125,7 @@ struct judged_member {
     bool is_pre_candidate;
     int64_t booted_ns;
     uint64_t too_new;    /* the ID of a request that needs a higher feature level; 0: none */
-    const char *wal_dir; /* where its process has to write first; NULL: not judged */
+    const char *wal_dir; /* where its process has to write first; NULL: not checked */
     struct data_dir dir;
     struct progress progress;
     struct upkeep upkeep;
@@ -136,10 +136,10 @@ struct judged_member {
     index_t longest; /* the highest last index that its log ever had */
 };
 
-struct service_judges {
+struct service_checkers {
     struct journal *journal;
     struct facts *facts;
-    struct judged_member notes[SCENARIO_MEMBERS_MAX];
+    struct checked_member notes[SCENARIO_MEMBERS_MAX];
     ARRAY(struct accepted) accepted;  /* in the order of time */
     ARRAY(struct proposal) proposals; /* those that may not be applied yet */
     ARRAY(struct promotion) promotions;
@@ -187,14 +187,14 @@ static inline bool has_small_batches(const struct journal *journal)
 
 /* leader_deadline.c */
 /* Fails the run if an accepted write has waited too long. */
-void deadline_check(struct service_judges *judges);
+void deadline_check(struct service_checkers *checkers);
 /* Forgets the writes that need no answer any more, after facts_look. */
-void deadline_update(struct service_judges *judges);
-void deadline_observed(struct service_judges *judges, const struct member_view *m,
+void deadline_update(struct service_checkers *checkers);
+void deadline_observed(struct service_checkers *checkers, const struct member_view *m,
                        const struct obs_event *e);
 
 /* flag_effects.c; to be called before stable_leader_observed */
-void flags_observed(struct service_judges *judges, const struct member_view *m,
+void flags_observed(struct service_checkers *checkers, const struct member_view *m,
                     const struct obs_event *e);
 
 /* stable_leader.c */
@@ -202,16 +202,16 @@ void flags_observed(struct service_judges *judges, const struct member_view *m,
  * and passes leader stickiness. It does so for a client, when it stops or is removed, for a faulty
  * disk, and for a sync that a pause or its clock makes look slow. */
 bool may_have_handed_over(const struct facts *facts, size_t leader, term_t term);
-void stable_leader_observed(struct service_judges *judges, const struct member_view *m,
+void stable_leader_observed(struct service_checkers *checkers, const struct member_view *m,
                             const struct obs_event *e);
 
 /* promotions.c */
-void promotions_observed(struct service_judges *judges, const struct member_view *m,
+void promotions_observed(struct service_checkers *checkers, const struct member_view *m,
                          const struct obs_event *e);
 
 /* data_dirs.c */
-void data_dirs_update(struct service_judges *judges);
-void data_dirs_observed(struct service_judges *judges, const struct member_view *m,
+void data_dirs_update(struct service_checkers *checkers);
+void data_dirs_observed(struct service_checkers *checkers, const struct member_view *m,
                         const struct obs_event *e);
 
 /* connections.c */
@@ -232,8 +232,8 @@ bool removal_was_requested(const struct journal *journal, member_id_t id);
 void elections_update(struct facts *facts);
 
 /* progress.c */
-void progress_update(struct service_judges *judges);
-void progress_observed(struct service_judges *judges, const struct member_view *m,
+void progress_update(struct service_checkers *checkers);
+void progress_observed(struct service_checkers *checkers, const struct member_view *m,
                        const struct obs_event *e);
 
 /* open_calls.c: returns the most that the calls to a member can need at this time. */
@@ -248,7 +248,7 @@ int64_t retention_limit_ns(const struct facts *facts);
 uint64_t most_growth(const struct call *call);
 
 /* removed.c */
-void removed_update(struct service_judges *judges);
+void removed_update(struct service_checkers *checkers);
 
 /* member_answers.c */
 struct failure *fail_member_answer(struct journal *journal, const struct call *call,

@@ -157,7 +157,7 @@ static const char *mistake_of_response(const struct journal *journal, struct cla
     const Etcdserverpb__MemberListResponse *list = response; /* all other lists have this form */
     claim->about = list->header != NULL ? list->header->member_id : 0;
     if (journal_find_ever(journal, claim->about) != claim->member) {
-        return NULL; /* the judge of answers checks headers */
+        return NULL; /* the checker of answers checks headers */
     }
     if (claim->call->method == METHOD_STATUS) {
         claim->status = response;
@@ -342,7 +342,7 @@ bool has_view_of_call(const struct facts *facts, enum rule_name rule, const stru
                    (call->method == METHOD_STATUS || !met_two_changes(facts, call)));
 }
 
-void judge_member_answers(const struct facts *facts)
+void check_member_answers(const struct facts *facts)
 {
     struct journal *journal = facts->journal;
     ARRAY_EACH (call, journal->calls.calls) {

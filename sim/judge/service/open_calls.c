@@ -57,7 +57,7 @@ static bool may_have_cut_answer(const struct facts *facts, const struct call *ca
            member_was_ending(facts, member, call->sent_ns, call->end_ns);
 }
 
-void judge_open_calls(const struct facts *facts)
+void check_open_calls(const struct facts *facts)
 {
     struct journal *journal = facts->journal;
     ARRAY_EACH (call, journal->calls.calls) {
@@ -73,9 +73,9 @@ void judge_open_calls(const struct facts *facts)
         if (took_ns >= least_ns(wait_ns)) {
             rule_held(journal, RULE_PATIENCE);
         } else if (may_time_out(facts, call, least_ns(wait_ns) - took_ns)) {
-            rule_excused(journal, RULE_PATIENCE, EXCUSE_EARLY_TIMEOUT);
+            rule_exempted(journal, RULE_PATIENCE, EXEMPTION_EARLY_TIMEOUT);
         } else if (may_have_cut_answer(facts, call)) {
-            rule_excused(journal, RULE_PATIENCE, EXCUSE_CUT_ANSWER);
+            rule_exempted(journal, RULE_PATIENCE, EXEMPTION_CUT_ANSWER);
         } else {
             fail_member_answer(journal, call, RULE_PATIENCE,
                                journal_text(journal, "the call has timed out after %lldms of %lld",

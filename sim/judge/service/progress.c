@@ -1,6 +1,6 @@
 /* What a leader without faults has to achieve for the other members: they catch up and serve
  * clients, a learner that waits for it is promoted, and a successor takes over when it stops. The
- * other judges demand nothing of a member before it has caught up. */
+ * other checkers demand nothing of a member before it has caught up. */
 #include <signal.h>
 
 #include "impl.h"
@@ -45,42 +45,42 @@ static void fail(struct journal *journal, enum rule_name rule, uint64_t members,
 
 /* True if the leader may still have waited at this time for a record of a snapshot transfer that a
  * fault has delayed or lost, without breaking the link. */
-static bool may_await_transfer(const struct service_judges *judges, const struct member_view *m,
+static bool may_await_transfer(const struct service_checkers *checkers, const struct member_view *m,
                                const struct member_view *leader, int64_t time_ns)
 {
-    const struct facts *facts = judges->facts;
+    const struct facts *facts = checkers->facts;
     int64_t from_ns = time_ns - facts->limits.snapshot_silent_ns;
     unsigned own = PAUSES_MEMBER | SLOWS_MEMBER | STRAINS_DISK;
-    bool is_unseen = !journal_can(judges->journal, SEES_STORAGE);
-    return (is_unseen || judges->notes[leader->index].upkeep.snapshot >= m->applied) &&
+    bool is_unseen = !journal_can(checkers->journal, SEES_STORAGE);
+    return (is_unseen || checkers->notes[leader->index].upkeep.snapshot >= m->applied) &&
            (facts_meet(facts, CUTS_LINKS | DELAYS_MESSAGES, from_ns, NOT_YET_NS) ||
             facts_hit(facts, m->index, own, from_ns, NOT_YET_NS) ||
             facts_hit(facts, leader->index, own, from_ns, NOT_YET_NS));
 }
 
-static bool has_to_catch_up(const struct service_judges *judges, const struct member_view *m,
+static bool has_to_catch_up(const struct service_checkers *checkers, const struct member_view *m,
                             const struct member_view *leader, int64_t from_ns)
 {
-    struct journal *journal = judges->journal;
-    bool may_need_snapshot = facts_are_polled(judges->facts) ||
-                             judges->notes[leader->index].upkeep.snapshot > m->applied;
+    struct journal *journal = checkers->journal;
+    bool may_need_snapshot = facts_are_polled(checkers->facts) ||
+                             checkers->notes[leader->index].upkeep.snapshot > m->applied;
     bool large_snapshot = may_need_snapshot &&
-                          judges->facts->members[leader->index].most_bytes > ORDINARY_STORE_BYTES;
-    return deadline_applies(judges->facts, RULE_CATCHES_UP, from_ns, journal_now(journal)) &&
-           has_live_streams(judges->facts, RULE_CATCHES_UP, from_ns, journal_now(journal)) &&
+                          checkers->facts->members[leader->index].most_bytes > ORDINARY_STORE_BYTES;
+    return deadline_applies(checkers->facts, RULE_CATCHES_UP, from_ns, journal_now(journal)) &&
+           has_live_streams(checkers->facts, RULE_CATCHES_UP, from_ns, journal_now(journal)) &&
            rule_needs(journal, RULE_CATCHES_UP, NEED_ORDINARY, !large_snapshot) &&
            rule_needs(journal, RULE_CATCHES_UP, NEED_ADDRESSES, journal->s->dns.count == 0);
 }
 
 /* Ends a case in which a member is late: with its next entry if it is `stuck`, else with serving.
  */
-static void end_late(struct service_judges *judges, const struct member_view *m,
+static void end_late(struct service_checkers *checkers, const struct member_view *m,
                      const struct member_view *leader, bool stuck)
 {
-    struct journal *journal = judges->journal;
-    struct progress *p = &judges->notes[m->index].progress;
+    struct journal *journal = checkers->journal;
+    struct progress *p = &checkers->notes[m->index].progress;
     p->follows = false;
-    if (!has_to_catch_up(judges, m, leader, stuck ? p->advanced_ns : p->closed_ns)) {
+    if (!has_to_catch_up(checkers, m, leader, stuck ? p->advanced_ns : p->closed_ns)) {
         return;
     }
     fail(journal, RULE_CATCHES_UP, bit(m->index) | bit(leader->index),
@@ -93,12 +93,12 @@ static void end_late(struct service_judges *judges, const struct member_view *m,
          stuck ? p->advanced_ns : p->closed_ns);
 }
 
-static void judge_member(struct service_judges *judges, const struct member_view *m,
+static void check_member(struct service_checkers *checkers, const struct member_view *m,
                          const struct member_view *leader)
 {
-    const struct facts *facts = judges->facts;
-    struct journal *journal = judges->journal;
-    struct progress *p = &judges->notes[m->index].progress;
+    const struct facts *facts = checkers->facts;
+    struct journal *journal = checkers->journal;
+    struct progress *p = &checkers->notes[m->index].progress;
     int64_t now_ns = journal_now(journal);
     /* A polled member shows its entries only once it serves clients. */
     bool is_seen = m->published || !facts_are_polled(facts);
@@ -109,7 +109,7 @@ static void judge_member(struct service_judges *judges, const struct member_view
     }
     if (!p->follows || !lags || m->applied != p->applied) {
         if (p->follows && p->lagged && !p->extended &&
-            has_to_catch_up(judges, m, leader, p->advanced_ns)) {
+            has_to_catch_up(checkers, m, leader, p->advanced_ns)) {
             rule_held(journal, RULE_CATCHES_UP);
         }
         p->advanced_ns = now_ns;
@@ -121,15 +121,15 @@ static void judge_member(struct service_judges *judges, const struct member_view
     p->lagged = lags;
     int64_t limit_ns = journal->oracle.bound_ns;
     bool stuck = now_ns - p->advanced_ns > limit_ns;
-    if (stuck && may_await_transfer(judges, m, leader, now_ns - limit_ns)) {
+    if (stuck && may_await_transfer(checkers, m, leader, now_ns - limit_ns)) {
         if (!p->extended) {
-            rule_excused(journal, RULE_CATCHES_UP, EXCUSE_SNAPSHOT_WAIT);
+            rule_exempted(journal, RULE_CATCHES_UP, EXEMPTION_SNAPSHOT_WAIT);
         }
         p->extended = true;
         stuck = false;
     }
     if (stuck || now_ns - p->closed_ns > limit_ns + facts->limits.request_timeout_ns) {
-        end_late(judges, m, leader, stuck);
+        end_late(checkers, m, leader, stuck);
     }
 }
 
@@ -174,19 +174,19 @@ static member_id_t waiting_learner(struct journal *journal, const struct oracle_
     return found;
 }
 
-static void judge_learners(struct service_judges *judges, const struct member_view *leader)
+static void check_learners(struct service_checkers *checkers, const struct member_view *leader)
 {
-    struct journal *journal = judges->journal;
-    struct complete_time *time = &judges->complete;
-    if (leader->config.learner_count == 0 || time->learners_judged ||
-        facts_are_polled(judges->facts) ||
-        journal_now(journal) - time->since_ns <= judges->facts->limits.promotion_ns) {
+    struct journal *journal = checkers->journal;
+    struct complete_time *time = &checkers->complete;
+    if (leader->config.learner_count == 0 || time->learners_checked ||
+        facts_are_polled(checkers->facts) ||
+        journal_now(journal) - time->since_ns <= checkers->facts->limits.promotion_ns) {
         return;
     }
-    time->learners_judged = true;
+    time->learners_checked = true;
     size_t learner = journal_find_member(journal, waiting_learner(journal, &leader->config));
     if (learner != SIZE_MAX && config_has(&leader->config, journal->members[learner].id) &&
-        is_due(judges->facts, RULE_PROMOTED, time->since_ns)) {
+        is_due(checkers->facts, RULE_PROMOTED, time->since_ns)) {
         fail(journal, RULE_PROMOTED, bit(learner),
              journal_text(journal, "%s is still a learner", journal->members[learner].spec->name),
              "all members have been without faults", time->since_ns);
@@ -214,16 +214,16 @@ static bool has_to_hand_over(const struct facts *facts, int64_t since_ns)
 }
 
 /* Follows a leader that was told to stop while all members were prompt. */
-static void judge_hand_over(struct service_judges *judges)
+static void check_hand_over(struct service_checkers *checkers)
 {
-    struct journal *journal = judges->journal;
-    const struct limits *limits = &judges->facts->limits;
-    struct hand_over *h = &judges->hand_over;
+    struct journal *journal = checkers->journal;
+    const struct limits *limits = &checkers->facts->limits;
+    struct hand_over *h = &checkers->hand_over;
     bool undisturbed = true;
     for (uint64_t rest = h->set; rest != 0; rest &= rest - 1) {
         const struct member_view *m = &journal->members[__builtin_ctzll(rest)];
         if (m->role == OBS_LEADER && m->running && m->term > h->term) {
-            if (has_to_hand_over(judges->facts, h->since_ns)) {
+            if (has_to_hand_over(checkers->facts, h->since_ns)) {
                 rule_held(journal, RULE_HANDS_OVER);
             }
             h->set = 0;
@@ -236,13 +236,13 @@ static void judge_hand_over(struct service_judges *judges)
     }
     int64_t due_ns = h->since_ns + limits->hand_over_ns;
     if (undisturbed && journal_now(journal) < due_ns) {
-        facts_due_at(judges->facts, due_ns);
+        facts_due_at(checkers->facts, due_ns);
         return;
     }
     h->set = 0;
     bool is_faulty =
-        facts_meet(judges->facts, ~(unsigned)(STARTS_MEMBER | ENDS_PROCESS), h->since_ns, due_ns);
-    if (undisturbed && !is_faulty && has_to_hand_over(judges->facts, h->since_ns)) {
+        facts_meet(checkers->facts, ~(unsigned)(STARTS_MEMBER | ENDS_PROCESS), h->since_ns, due_ns);
+    if (undisturbed && !is_faulty && has_to_hand_over(checkers->facts, h->since_ns)) {
         fail(journal, RULE_HANDS_OVER, bit(h->leader),
              journal_text(journal, "no member has taken over from %s",
                           journal->members[h->leader].spec->name),
@@ -250,15 +250,15 @@ static void judge_hand_over(struct service_judges *judges)
     }
 }
 
-static void look_at_complete(struct service_judges *judges, const struct member_view *leader)
+static void look_at_complete(struct service_checkers *checkers, const struct member_view *leader)
 {
-    const struct journal *journal = judges->journal;
-    struct complete_time *time = &judges->complete;
+    const struct journal *journal = checkers->journal;
+    struct complete_time *time = &checkers->complete;
     const struct member_view *former = &journal->members[time->leader];
-    uint64_t set = leader != NULL ? all_prompt(judges->facts, leader) : 0;
+    uint64_t set = leader != NULL ? all_prompt(checkers->facts, leader) : 0;
     if (time->set != 0 && former->running && former->stopping && former->config.voter_count > 1 &&
         former->config.learner_count == 0) {
-        judges->hand_over =
+        checkers->hand_over =
             (struct hand_over){time->set, time->leader, time->term, journal_now(journal), false};
     }
     if (set == 0) {
@@ -266,9 +266,9 @@ static void look_at_complete(struct service_judges *judges, const struct member_
     } else if (set != time->set || leader->term != time->term ||
                leader->config.index != time->config.index) {
         if (set == time->set && leader->config.learner_count < time->config.learner_count &&
-            waiting_learner(judges->journal, &time->config) != 0 &&
-            is_due(judges->facts, RULE_PROMOTED, time->since_ns)) {
-            rule_held(judges->journal, RULE_PROMOTED);
+            waiting_learner(checkers->journal, &time->config) != 0 &&
+            is_due(checkers->facts, RULE_PROMOTED, time->since_ns)) {
+            rule_held(checkers->journal, RULE_PROMOTED);
         }
         *time = (struct complete_time){.set = set,
                                        .leader = leader->index,
@@ -276,22 +276,22 @@ static void look_at_complete(struct service_judges *judges, const struct member_
                                        .config = leader->config,
                                        .since_ns = journal_now(journal)};
     } else {
-        judge_learners(judges, leader);
+        check_learners(checkers, leader);
     }
 }
 
-void progress_observed(struct service_judges *judges, const struct member_view *m,
+void progress_observed(struct service_checkers *checkers, const struct member_view *m,
                        const struct obs_event *e)
 {
-    if (e->kind == OBS_EXIT && m->index == judges->hand_over.leader) {
-        judges->hand_over.has_exited = true;
+    if (e->kind == OBS_EXIT && m->index == checkers->hand_over.leader) {
+        checkers->hand_over.has_exited = true;
     }
 }
 
-void progress_update(struct service_judges *judges)
+void progress_update(struct service_checkers *checkers)
 {
-    const struct journal *journal = judges->journal;
-    struct facts *facts = judges->facts;
+    const struct journal *journal = checkers->journal;
+    struct facts *facts = checkers->facts;
     const struct oracle_present *present = &facts->leader.now;
     const struct member_view *leader =
         present->writes == ORACLE_SOUND && is_well(&journal->members[present->leader]) &&
@@ -299,12 +299,12 @@ void progress_update(struct service_judges *judges)
             ? &journal->members[present->leader]
             : NULL;
     for (size_t i = 0; i < journal->member_count; i++) {
-        judges->notes[i].progress.follows &= facts->leader.stays;
-        judge_member(judges, &journal->members[i], leader);
+        checkers->notes[i].progress.follows &= facts->leader.stays;
+        check_member(checkers, &journal->members[i], leader);
     }
-    look_at_complete(judges, leader);
-    if (judges->hand_over.set != 0) {
-        judge_hand_over(judges);
+    look_at_complete(checkers, leader);
+    if (checkers->hand_over.set != 0) {
+        check_hand_over(checkers);
     }
     if (leader != NULL) {
         facts_due_at(facts, journal_now(journal) + facts->limits.heartbeat_ns);

@@ -1,70 +1,71 @@
-/* Judges the promotions that no client has asked for. A leader promotes a learner by itself only if
+/* Checks the promotions that no client has asked for. A leader promotes a learner by itself only if
  * that runs and has caught up; otherwise the new voter may cost the quorum. */
 #include "impl.h"
 
 /* Returns the learners that cannot have nine tenths of the leader's durable log. */
-static uint64_t find_behind(const struct service_judges *judges, const struct member_view *leader)
+static uint64_t find_behind(const struct service_checkers *checkers,
+                            const struct member_view *leader)
 {
-    index_t durable = judges->notes[leader->index].durable;
+    index_t durable = checkers->notes[leader->index].durable;
     uint64_t set = 0;
     for (size_t i = 0; i < leader->config.learner_count; i++) {
-        size_t k = journal_find_member(judges->journal, leader->config.learners[i]);
-        bool behind = k != SIZE_MAX && judges->notes[k].longest + durable / 10 < durable;
+        size_t k = journal_find_member(checkers->journal, leader->config.learners[i]);
+        bool behind = k != SIZE_MAX && checkers->notes[k].longest + durable / 10 < durable;
         set |= behind ? bit(k) : 0;
     }
     return set;
 }
 
-static void note_proposal(struct service_judges *judges, const struct member_view *m,
+static void note_proposal(struct service_checkers *checkers, const struct member_view *m,
                           const struct obs_event *e)
 {
-    const struct member_facts *known = &judges->facts->members[m->index];
+    const struct member_facts *known = &checkers->facts->members[m->index];
     size_t done = 0;
-    while (done < judges->proposals.count && judges->proposals.items[done].last <= m->applied) {
+    while (done < checkers->proposals.count && checkers->proposals.items[done].last <= m->applied) {
         done++;
     }
-    if (2 * done > judges->proposals.count) {
-        judges->proposals.count -= done;
-        memmove(judges->proposals.items, judges->proposals.items + done,
-                judges->proposals.count * sizeof(struct proposal));
+    if (2 * done > checkers->proposals.count) {
+        checkers->proposals.count -= done;
+        memmove(checkers->proposals.items, checkers->proposals.items + done,
+                checkers->proposals.count * sizeof(struct proposal));
     }
-    *PUSH(judges->journal, judges->proposals) = (struct proposal){
+    *PUSH(checkers->journal, checkers->proposals) = (struct proposal){
         .first = e->append.first,
         .last = m->last,
         .term = m->term,
         .leader = m->index,
-        .time_ns = journal_now(judges->journal),
-        .behind = find_behind(judges, m),
+        .time_ns = journal_now(checkers->journal),
+        .behind = find_behind(checkers, m),
         .after_transfer = known->transfer_term == m->term || known->had_disk_fault};
 }
 
 /* Notes a promotion when the first member applies it. */
-static void note_config(struct service_judges *judges, const struct member_view *m,
+static void note_config(struct service_checkers *checkers, const struct member_view *m,
                         const struct obs_event *e)
 {
-    const struct judged_member *note = &judges->notes[m->index];
-    for (size_t n = judges->proposals.count; n-- > 0 && !e->config.restored;) {
-        const struct proposal *p = &judges->proposals.items[n];
+    const struct checked_member *note = &checkers->notes[m->index];
+    for (size_t n = checkers->proposals.count; n-- > 0 && !e->config.restored;) {
+        const struct proposal *p = &checkers->proposals.items[n];
         if (p->first > e->config.index || p->last < e->config.index ||
             p->term != note->applied_term) {
             continue;
         }
         for (size_t i = 0; i < note->config.learner_count; i++) {
             member_id_t id = note->config.learners[i];
-            size_t count = judges->promotions.count;
-            size_t k = journal_find_member(judges->journal, id);
+            size_t count = checkers->promotions.count;
+            size_t k = journal_find_member(checkers->journal, id);
             if (config_votes(&m->config, id) && k != SIZE_MAX &&
-                (count == 0 || judges->promotions.items[count - 1].id != id)) {
-                *PUSH(judges->journal, judges->promotions) = (struct promotion){id, k, *p};
+                (count == 0 || checkers->promotions.items[count - 1].id != id)) {
+                *PUSH(checkers->journal, checkers->promotions) = (struct promotion){id, k, *p};
             }
         }
     }
 }
 
-void promotions_observed(struct service_judges *judges, const struct member_view *m,
+void promotions_observed(struct service_checkers *checkers, const struct member_view *m,
                          const struct obs_event *e)
 {
-    struct judged_member *note = &judges->notes[m->index];
+    struct checked_member *note = &checkers->notes[m->index];
     note->longest = m->last > note->longest ? m->last : note->longest;
     if (e->kind == OBS_BOOT) {
         note->durable = 0;
@@ -75,9 +76,9 @@ void promotions_observed(struct service_judges *judges, const struct member_view
     } else if (e->kind == OBS_APPLY) {
         note->applied_term = e->apply.term;
     } else if (e->kind == OBS_APPEND && e->append.by_leader && m->config.learner_count > 0) {
-        note_proposal(judges, m, e);
+        note_proposal(checkers, m, e);
     } else if (e->kind == OBS_CONFIG) {
-        note_config(judges, m, e);
+        note_config(checkers, m, e);
         note->config = m->config;
     }
 }
@@ -120,22 +121,22 @@ static const char *mistake_of(const struct facts *facts, const struct promotion 
     return (by->behind & bit(promotion->member)) != 0 ? "had a much longer log" : NULL;
 }
 
-void judge_promotions(const struct service_judges *judges)
+void check_promotions(const struct service_checkers *checkers)
 {
-    struct journal *journal = judges->journal;
-    for (size_t i = 0; i < judges->promotions.count && !rule_has_failed(journal, RULE_PROMOTION);
+    struct journal *journal = checkers->journal;
+    for (size_t i = 0; i < checkers->promotions.count && !rule_has_failed(journal, RULE_PROMOTION);
          i++) {
-        const struct promotion *promotion = &judges->promotions.items[i];
+        const struct promotion *promotion = &checkers->promotions.items[i];
         if (was_asked_for(journal, promotion) || !rule_applies(journal, RULE_PROMOTION)) {
             continue;
         }
-        const char *mistake = mistake_of(judges->facts, promotion);
+        const char *mistake = mistake_of(checkers->facts, promotion);
         if (mistake == NULL) {
             rule_held(journal, RULE_PROMOTION);
             continue;
         }
-        if (may_have_waited(judges->facts, &promotion->by)) {
-            rule_excused(journal, RULE_PROMOTION, EXCUSE_EARLIER_DECISION);
+        if (may_have_waited(checkers->facts, &promotion->by)) {
+            rule_exempted(journal, RULE_PROMOTION, EXEMPTION_EARLIER_DECISION);
             continue;
         }
         const char *text = journal_text(journal, "%s promoted %s by itself at %s, although it %s",

@@ -1,5 +1,5 @@
-/* Checks that the clients of `load` connect again after an outage. The other judges see only calls
- * that were sent, and the oracle's bound is only for new clients, which have no back-off. */
+/* Checks that the clients of `load` connect again after an outage. The other checkers see only
+ * calls that were sent, and the oracle's bound is only for new clients, which have no back-off. */
 #include "impl.h"
 
 struct reconnecting {
@@ -58,8 +58,8 @@ static void fail(struct journal *journal, const struct call *call, size_t member
                                 .call = call});
 }
 
-/* Judges a call that has waited until this time. Returns false if it fails the run. */
-static bool judge_wait(const struct reconnecting *r, const struct call *call, int64_t until_ns)
+/* Checks a call that has waited until this time. Returns false if it fails the run. */
+static bool check_wait(const struct reconnecting *r, const struct call *call, int64_t until_ns)
 {
     struct journal *journal = r->facts->journal;
     const struct call_client *client = call->route->client;
@@ -85,7 +85,7 @@ static bool judge_wait(const struct reconnecting *r, const struct call *call, in
     return true;
 }
 
-void judge_reconnects(const struct facts *facts)
+void check_reconnects(const struct facts *facts)
 {
     const struct journal *journal = facts->journal;
     struct reconnecting r = {.facts = facts, .limit_ns = journal->oracle.bound_local_ns};
@@ -104,7 +104,7 @@ void judge_reconnects(const struct facts *facts)
         if (r.endpoints == NULL) {
             find_endpoints(&r);
         }
-        if (!judge_wait(&r, call, until_ns)) {
+        if (!check_wait(&r, call, until_ns)) {
             return;
         }
     }

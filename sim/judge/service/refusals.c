@@ -1,9 +1,9 @@
-/* Judges refusals that the model of the API leaves open, because they depend on members, disks or
- * load. Each needs a cause in the run. An alarm needs one at any time. The others are judged while
+/* Checks refusals that the model of the API leaves open, because they depend on members, disks or
+ * load. Each needs a cause in the run. An alarm needs one at any time. The others are checked while
  * the oracle says *must* and the member belongs to the quorum that must serve. */
-#include "answers/answers.h"
 #include "impl.h"
 #include "pb/rpc.pb-c.h"
+#include "responses/responses.h"
 
 #define DEFAULT_QUOTA_BYTES (UINT64_C(2) << 30)
 /* What the quota counts for a key beside its name and value. */
@@ -176,7 +176,7 @@ static int refusal_of(struct slice text)
 static bool is_unknown_refusal(const struct call *call, struct slice text)
 {
     return call->method <= METHOD_TXN && load_outcome_of(text) == LOAD_REFUSED &&
-           !answers_judges_error(text);
+           !responses_checks_error(text);
 }
 
 static void fail(struct refusing *r, const struct call *call, const char *mistake)
@@ -202,7 +202,7 @@ static const char *refusal_words(struct refusing *r, int err)
     return journal_shared(r->journal, buf_slice(&r->scratch));
 }
 
-void judge_refusals(const struct facts *facts)
+void check_refusals(const struct facts *facts)
 {
     struct journal *journal = facts->journal;
     struct refusing r = {
@@ -242,7 +242,8 @@ void judge_refusals(const struct facts *facts)
         }
         if (must) {
             overloaded = overloaded || err == ERR_ETCD_TOO_MANY;
-            rule_excused_as(journal, RULE_REFUSAL, EXCUSE_REFUSAL_CAUSE, refusal_words(&r, err), 1);
+            rule_exempted_as(journal, RULE_REFUSAL, EXEMPTION_REFUSAL_CAUSE, refusal_words(&r, err),
+                             1);
         }
     }
 }

@@ -53,17 +53,17 @@ static bool has_to_end(const struct facts *facts, const struct member_view *m, s
                       knows_address(facts, m, &journal->members[leader]));
 }
 
-void removed_update(struct service_judges *judges)
+void removed_update(struct service_checkers *checkers)
 {
-    struct journal *journal = judges->journal;
+    struct journal *journal = checkers->journal;
     size_t leader = journal_leader(journal);
     int64_t now_ns = journal_now(journal);
     for (size_t i = 0; i < journal->member_count; i++) {
         const struct member_view *m = &journal->members[i];
-        struct judged_member *note = &judges->notes[i];
+        struct checked_member *note = &checkers->notes[i];
         if (leader == SIZE_MAX || !can_learn_removal(m, &journal->members[leader])) {
             if (note->removed_ns != NOT_YET_NS && !m->running && leader != SIZE_MAX &&
-                has_to_end(judges->facts, m, leader, note->removed_ns)) {
+                has_to_end(checkers->facts, m, leader, note->removed_ns)) {
                 rule_held(journal, RULE_REMOVED_ENDS);
             }
             note->removed_ns = NOT_YET_NS;
@@ -78,15 +78,15 @@ void removed_update(struct service_judges *judges)
         if (note->seldom_pings && now_ns >= due_ns) {
             if (!note->end_extended) {
                 note->end_extended = true;
-                rule_excused(journal, RULE_REMOVED_ENDS, EXCUSE_PAUSED_PINGS);
+                rule_exempted(journal, RULE_REMOVED_ENDS, EXEMPTION_PAUSED_PINGS);
             }
-            due_ns += judges->facts->limits.pings_pause_ns;
+            due_ns += checkers->facts->limits.pings_pause_ns;
         }
         if (now_ns < due_ns) {
-            facts_due_at(judges->facts, due_ns);
+            facts_due_at(checkers->facts, due_ns);
             continue;
         }
-        if (!has_to_end(judges->facts, m, leader, note->removed_ns)) {
+        if (!has_to_end(checkers->facts, m, leader, note->removed_ns)) {
             note->removed_ns = NOT_YET_NS;
             continue;
         }

@@ -1,41 +1,41 @@
-/* Passes what happens in a run to the judges that follow it. */
+/* Passes what happens in a run to the checkers that follow it. */
 #include "impl.h"
 
-struct service_judges *service_new(struct facts *facts)
+struct service_checkers *service_new(struct facts *facts)
 {
-    struct service_judges *judges = mem_zalloc(facts->journal->mem, 1, sizeof(*judges));
-    judges->journal = facts->journal;
-    judges->facts = facts;
+    struct service_checkers *checkers = mem_zalloc(facts->journal->mem, 1, sizeof(*checkers));
+    checkers->journal = facts->journal;
+    checkers->facts = facts;
     for (size_t i = 0; i < SCENARIO_MEMBERS_MAX; i++) {
-        judges->notes[i].removed_ns = NOT_YET_NS;
+        checkers->notes[i].removed_ns = NOT_YET_NS;
     }
-    return judges;
+    return checkers;
 }
 
-void service_observed(struct service_judges *judges, const struct member_view *m,
+void service_observed(struct service_checkers *checkers, const struct member_view *m,
                       const struct obs_event *e)
 {
-    flags_observed(judges, m, e);
-    stable_leader_observed(judges, m, e);
-    if (facts_are_polled(judges->facts)) {
+    flags_observed(checkers, m, e);
+    stable_leader_observed(checkers, m, e);
+    if (facts_are_polled(checkers->facts)) {
         return; /* the others need events that only the built-in server reports */
     }
-    deadline_observed(judges, m, e);
-    data_dirs_observed(judges, m, e);
-    promotions_observed(judges, m, e);
-    progress_observed(judges, m, e);
+    deadline_observed(checkers, m, e);
+    data_dirs_observed(checkers, m, e);
+    promotions_observed(checkers, m, e);
+    progress_observed(checkers, m, e);
 }
 
-void service_look(struct service_judges *judges, bool faults)
+void service_look(struct service_checkers *checkers, bool faults)
 {
-    if (!facts_follow_leader(judges->facts)) {
+    if (!facts_follow_leader(checkers->facts)) {
         return;
     }
-    deadline_check(judges);
-    facts_look(judges->facts, faults);
-    elections_update(judges->facts);
-    removed_update(judges);
-    progress_update(judges);
-    data_dirs_update(judges);
-    deadline_update(judges);
+    deadline_check(checkers);
+    facts_look(checkers->facts, faults);
+    elections_update(checkers->facts);
+    removed_update(checkers);
+    progress_update(checkers);
+    data_dirs_update(checkers);
+    deadline_update(checkers);
 }

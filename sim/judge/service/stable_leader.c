@@ -1,6 +1,6 @@
 /* Checks that a leader with a prompt quorum stays in office (thesis 3.4, 4.2.3, 6.2): it does not
  * step down by itself, and its prompt followers neither time out nor listen to a candidate. A
- * leader that learns of a later term does step down, so that is not judged. */
+ * leader that learns of a later term does step down, so that is not checked. */
 #include "impl.h"
 
 static void fail(struct journal *journal, const struct member_view *m,
@@ -32,19 +32,19 @@ static bool is_steady(const struct facts *facts, const struct prompt_time *time,
 }
 
 /* Returns the member's present prompt time if it is steady; otherwise NULL. */
-static const struct prompt_time *steady_time(struct service_judges *judges, size_t member)
+static const struct prompt_time *steady_time(struct service_checkers *checkers, size_t member)
 {
-    const struct prompt_time *time = prompt_now(judges->facts, member);
-    return time != NULL && is_steady(judges->facts, time, journal_now(judges->journal)) ? time
-                                                                                        : NULL;
+    const struct prompt_time *time = prompt_now(checkers->facts, member);
+    return time != NULL && is_steady(checkers->facts, time, journal_now(checkers->journal)) ? time
+                                                                                            : NULL;
 }
 
-static bool has_steady_quorum(struct service_judges *judges, const struct member_view *leader)
+static bool has_steady_quorum(struct service_checkers *checkers, const struct member_view *leader)
 {
     size_t count = 0;
-    for (size_t i = 0; i < judges->journal->member_count; i++) {
-        count += config_votes(&leader->config, judges->journal->members[i].id) &&
-                 steady_time(judges, i) != NULL;
+    for (size_t i = 0; i < checkers->journal->member_count; i++) {
+        count += config_votes(&leader->config, checkers->journal->members[i].id) &&
+                 steady_time(checkers, i) != NULL;
     }
     return count >= oracle_quorum(leader->config.voter_count);
 }
@@ -59,7 +59,7 @@ bool may_have_handed_over(const struct facts *facts, size_t leader, term_t term)
            journal->oracle.timeouts.sync_ns * 2 > journal->oracle.timeouts.election_ns;
 }
 
-static void judge_follower(struct service_judges *judges, const struct member_view *m,
+static void check_follower(struct service_checkers *checkers, const struct member_view *m,
                            const struct prompt_time *time)
 {
     bool campaigns = m->role == OBS_PRE_CANDIDATE || m->role == OBS_CANDIDATE;
@@ -67,15 +67,15 @@ static void judge_follower(struct service_judges *judges, const struct member_vi
         return;
     }
     if (m->role != OBS_PRE_CANDIDATE &&
-        may_have_handed_over(judges->facts, time->leader, time->term)) {
-        rule_excused(judges->journal, RULE_STABLE_LEADER, EXCUSE_HAND_OVER);
+        may_have_handed_over(checkers->facts, time->leader, time->term)) {
+        rule_exempted(checkers->journal, RULE_STABLE_LEADER, EXEMPTION_HAND_OVER);
     } else if (campaigns) {
-        fail(judges->journal, m, time, "campaign",
+        fail(checkers->journal, m, time, "campaign",
              "campaigns although no fault delays its heartbeats");
-    } else if (judges->notes[m->index].has_campaigned) {
-        rule_excused(judges->journal, RULE_STABLE_LEADER, EXCUSE_FORMER_CANDIDATE);
+    } else if (checkers->notes[m->index].has_campaigned) {
+        rule_exempted(checkers->journal, RULE_STABLE_LEADER, EXEMPTION_FORMER_CANDIDATE);
     } else {
-        fail(judges->journal, m, time, "term",
+        fail(checkers->journal, m, time, "term",
              "takes the term of a candidate although it hears its leader");
     }
 }
@@ -92,28 +92,29 @@ static bool has_unseen_reason(const struct facts *facts, const struct member_vie
     return exists && facts_are_polled(facts);
 }
 
-void stable_leader_observed(struct service_judges *judges, const struct member_view *m,
+void stable_leader_observed(struct service_checkers *checkers, const struct member_view *m,
                             const struct obs_event *e)
 {
-    struct judged_member *note = &judges->notes[m->index];
+    struct checked_member *note = &checkers->notes[m->index];
     note->has_campaigned = note->has_campaigned && e->kind != OBS_BOOT;
     if (e->kind != OBS_ROLE) {
         return;
     }
-    const struct prompt_time *time =
-        rule_applies(judges->journal, RULE_STABLE_LEADER) ? steady_time(judges, m->index) : NULL;
+    const struct prompt_time *time = rule_applies(checkers->journal, RULE_STABLE_LEADER)
+                                         ? steady_time(checkers, m->index)
+                                         : NULL;
     if (time != NULL && m->index != time->leader) {
-        judge_follower(judges, m, time);
+        check_follower(checkers, m, time);
     } else if (time != NULL && m->role != OBS_LEADER && m->term == time->term &&
-               config_votes(&m->config, m->id) && has_steady_quorum(judges, m) &&
-               !has_unseen_reason(judges->facts, m)) {
-        fail(judges->journal, m, time, "step-down", "steps down although a quorum answers it");
+               config_votes(&m->config, m->id) && has_steady_quorum(checkers, m) &&
+               !has_unseen_reason(checkers->facts, m)) {
+        fail(checkers->journal, m, time, "step-down", "steps down although a quorum answers it");
     }
     note->has_campaigned =
         note->has_campaigned || m->role == OBS_PRE_CANDIDATE || m->role == OBS_CANDIDATE;
 }
 
-void judge_stable_leaders(const struct facts *facts)
+void check_stable_leaders(const struct facts *facts)
 {
     struct journal *journal = facts->journal;
     for (size_t i = 0; i < journal->member_count; i++) {

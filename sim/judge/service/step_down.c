@@ -2,26 +2,26 @@
  * always on). This needs the true state of the links, which sim/judge/raft does not have. */
 #include "impl.h"
 
-static bool may_hear(const struct service_judges *judges, size_t leader, size_t k)
+static bool may_hear(const struct service_checkers *checkers, size_t leader, size_t k)
 {
-    const struct member_view *m = &judges->journal->members[k];
+    const struct member_view *m = &checkers->journal->members[k];
     return k == leader ||
            (m->spec->startable && m->running && !m->paused && (m->open_to & bit(leader)) != 0);
 }
 
-static bool leads_unheard(const struct service_judges *judges, size_t i)
+static bool leads_unheard(const struct service_checkers *checkers, size_t i)
 {
-    const struct member_view *m = &judges->journal->members[i];
+    const struct member_view *m = &checkers->journal->members[i];
     size_t heard = 0;
     /* A member that stops answers no polls, so its role is not known. */
-    bool unseen = m->stopping && !journal_can(judges->journal, SEES_EVENTS);
+    bool unseen = m->stopping && !journal_can(checkers->journal, SEES_EVENTS);
     if (!m->running || m->paused || unseen || m->role != OBS_LEADER || m->config.voter_count == 0) {
         return false;
     }
     for (size_t v = 0; v < m->config.voter_count; v++) {
-        size_t k = journal_find_member(judges->journal, m->config.voters[v]);
+        size_t k = journal_find_member(checkers->journal, m->config.voters[v]);
         /* A voter that the simulator does not know counts as one that the leader hears. */
-        heard += k == SIZE_MAX || may_hear(judges, i, k);
+        heard += k == SIZE_MAX || may_hear(checkers, i, k);
     }
     return heard < oracle_quorum(m->config.voter_count);
 }
@@ -40,20 +40,20 @@ static bool has_to_step_down(const struct facts *facts, size_t leader, int64_t f
                       !facts_delayed(facts, from_ns, to_ns));
 }
 
-void step_down_end(struct service_judges *judges, const struct member_view *m)
+void step_down_end(struct service_checkers *checkers, const struct member_view *m)
 {
-    struct judged_member *note = &judges->notes[m->index];
+    struct checked_member *note = &checkers->notes[m->index];
     if (!note->unheard) {
         return;
     }
     note->unheard = false;
-    const struct facts *facts = judges->facts;
-    int64_t now_ns = journal_now(judges->journal);
-    int64_t limit_ns = facts->limits.step_down_ns + judges->journal->platform.slack_ns;
+    const struct facts *facts = checkers->facts;
+    int64_t now_ns = journal_now(checkers->journal);
+    int64_t limit_ns = facts->limits.step_down_ns + checkers->journal->platform.slack_ns;
     if (now_ns - note->unheard_ns <= limit_ns) {
         if (m->running && m->role != OBS_LEADER &&
             has_to_step_down(facts, m->index, note->unheard_ns, now_ns)) {
-            rule_held(judges->journal, RULE_CHECK_QUORUM);
+            rule_held(checkers->journal, RULE_CHECK_QUORUM);
         }
         return;
     }
@@ -62,34 +62,34 @@ void step_down_end(struct service_judges *judges, const struct member_view *m)
         return;
     }
     const char *what = journal_text(
-        judges->journal,
+        checkers->journal,
         "election: check-quorum\n%s leads in term %llu, though from %s to %s nothing "
         "reached it from a quorum of its voters",
         m->spec->name, (unsigned long long)note->unheard_term,
-        failure_time(judges->journal, note->unheard_ns), failure_time(judges->journal, now_ns));
-    rule_broken(judges->journal, RULE_CHECK_QUORUM,
+        failure_time(checkers->journal, note->unheard_ns), failure_time(checkers->journal, now_ns));
+    rule_broken(checkers->journal, RULE_CHECK_QUORUM,
                 (struct breach){.what = what, .members = bit(m->index)});
 }
 
-void step_down_update(struct service_judges *judges)
+void step_down_update(struct service_checkers *checkers)
 {
     for (size_t i = 0;
-         i < judges->journal->member_count && rule_applies(judges->journal, RULE_CHECK_QUORUM);
+         i < checkers->journal->member_count && rule_applies(checkers->journal, RULE_CHECK_QUORUM);
          i++) {
-        struct judged_member *note = &judges->notes[i];
-        if (!leads_unheard(judges, i)) {
-            step_down_end(judges, &judges->journal->members[i]);
+        struct checked_member *note = &checkers->notes[i];
+        if (!leads_unheard(checkers, i)) {
+            step_down_end(checkers, &checkers->journal->members[i]);
         } else if (!note->unheard) {
             note->unheard = true;
-            note->unheard_ns = journal_now(judges->journal);
-            note->unheard_term = judges->journal->members[i].term;
+            note->unheard_ns = journal_now(checkers->journal);
+            note->unheard_term = checkers->journal->members[i].term;
         }
     }
 }
 
-void judge_step_downs(struct service_judges *judges)
+void check_step_downs(struct service_checkers *checkers)
 {
-    for (size_t i = 0; i < judges->journal->member_count; i++) {
-        step_down_end(judges, &judges->journal->members[i]);
+    for (size_t i = 0; i < checkers->journal->member_count; i++) {
+        step_down_end(checkers, &checkers->journal->members[i]);
     }
 }

@@ -1,4 +1,4 @@
-/* Judges etcd's strict reconfiguration check and the readiness of learners in both directions: a
+/* Checks etcd's strict reconfiguration check and the readiness of learners in both directions: a
  * refusal needs its cause, and a change that had to be refused must not pass. The journal does not
  * show what a member knows of the others, so each count is a range, and an answer is wrong only if
  * no configuration and no count in the range gives it. */
@@ -306,7 +306,7 @@ static const char *mistake_of(const struct change *c, int err)
                : NULL;
 }
 
-/* Returns the refusal that this file judges, or 0. */
+/* Returns the refusal that this file checks, or 0. */
 static int refusal_of(struct journal *journal, const struct call *call)
 {
     static const int refusals[] = {ERR_ETCD_UNHEALTHY, ERR_ETCD_NOT_ENOUGH_STARTED,
@@ -370,7 +370,7 @@ static const char *mistake_of_call(const struct facts *facts, const struct call 
     return mistake;
 }
 
-void judge_strict_check(const struct facts *facts)
+void check_strict_check(const struct facts *facts)
 {
     struct journal *journal = facts->journal;
 

@@ -36,7 +36,7 @@ static bool had_to_succeed(const struct facts *facts, const struct call *call, i
     return well && asked != SIZE_MAX && (then.must & bit(asked)) != 0;
 }
 
-void judge_transfers(const struct facts *facts)
+void check_transfers(const struct facts *facts)
 {
     struct journal *journal = facts->journal;
     ARRAY_EACH (call, journal->calls.calls) {

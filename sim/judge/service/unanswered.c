@@ -23,7 +23,8 @@ struct waiting {
     } around[SCENARIO_MEMBERS_MAX];
 };
 
-/* Which calls are judged ------------------------------------------------------------------------*/
+/* Which calls are checked
+ * ------------------------------------------------------------------------*/
 
 static bool is_unary(enum call_method method)
 {
@@ -76,8 +77,8 @@ static bool may_be_large(const struct waiting *w, const struct call *call, size_
 }
 
 /* True if the rule has its preconditions for a call that is due at this time. */
-static bool is_judged(const struct waiting *w, const struct call *call, size_t member,
-                      enum rule_name rule, int64_t due_ns)
+static bool is_checked(const struct waiting *w, const struct call *call, size_t member,
+                       enum rule_name rule, int64_t due_ns)
 {
     int64_t since_ns = call->sent_ns - facts_lag_ns(w->facts, due_ns);
     return deadline_applies(w->facts, rule, call->sent_ns, due_ns) &&
@@ -201,7 +202,7 @@ static int64_t timeout_due_ns(const struct waiting *w, const struct call *call)
     return due_ns;
 }
 
-/* The judgement ---------------------------------------------------------------------------------*/
+/* The check ---------------------------------------------------------------------------------*/
 
 static void fail(struct journal *journal, const struct call *call, size_t member, const char *what,
                  enum rule_name rule, int64_t time_ns)
@@ -231,12 +232,12 @@ static bool was_refused_for_leader(struct waiting *w, const struct call *call, s
            slice_eq_str(text, err_text(ERR_ETCD_STOPPED));
 }
 
-/* Judges a call that any running member has to end by this time. */
-static void judge_running(struct waiting *w, const struct call *call, size_t member,
+/* Checks a call that any running member has to end by this time. */
+static void check_running(struct waiting *w, const struct call *call, size_t member,
                           enum rule_name rule, int64_t due_ns, const char *what)
 {
     if (rule_has_failed(w->journal, rule) || !has_run(w, member, call->sent_ns, due_ns) ||
-        !is_judged(w, call, member, rule, due_ns) ||
+        !is_checked(w, call, member, rule, due_ns) ||
         !is_free_of_disk(w->facts, rule, member, call->sent_ns, due_ns)) {
         return;
     }
@@ -247,7 +248,7 @@ static void judge_running(struct waiting *w, const struct call *call, size_t mem
     }
 }
 
-static void judge_prompt(struct waiting *w, const struct call *call, size_t member)
+static void check_prompt(struct waiting *w, const struct call *call, size_t member)
 {
     struct journal *journal = w->journal;
     int64_t due_ns = prompt_due_ns(w, member, call->sent_ns, call->end_ns);
@@ -258,29 +259,29 @@ static void judge_prompt(struct waiting *w, const struct call *call, size_t memb
                          call->end_ns <= due_ns ||
                              prompt_during(w->facts, member, call->sent_ns, due_ns) == NULL);
     } else if ((call->end_ns <= due_ns && call->end == CALL_END_ABANDONED) ||
-               !is_judged(w, call, member, RULE_CALL_PROMPT, due_ns) ||
+               !is_checked(w, call, member, RULE_CALL_PROMPT, due_ns) ||
                !rule_needs(journal, RULE_CALL_PROMPT, NEED_FEATURE_LEVEL, has_level(w, call))) {
         return;
     } else if (call->end_ns <= due_ns) {
         rule_held(journal, RULE_CALL_PROMPT);
     } else if (is_change(call->method) && met_other_change(w, call, due_ns)) {
-        rule_excused(journal, RULE_CALL_PROMPT, EXCUSE_CHANGE_IN_LOG);
+        rule_exempted(journal, RULE_CALL_PROMPT, EXEMPTION_CHANGE_IN_LOG);
     } else {
         fail(journal, call, member, "has not answered a call that MUST pass", RULE_CALL_PROMPT,
              due_ns);
     }
 }
 
-static void judge_call(struct waiting *w, const struct call *call, size_t member)
+static void check_call(struct waiting *w, const struct call *call, size_t member)
 {
     if (is_prompt_method(call->method)) {
-        judge_prompt(w, call, member);
+        check_prompt(w, call, member);
     }
     if (is_local(w->journal, call)) {
-        judge_running(w, call, member, RULE_CALL_LOCAL, call->sent_ns + w->limits->local_ns,
+        check_running(w, call, member, RULE_CALL_LOCAL, call->sent_ns + w->limits->local_ns,
                       "has not answered a call that needs no other member");
     }
-    judge_running(w, call, member, RULE_CALL_TIMEOUT, timeout_due_ns(w, call),
+    check_running(w, call, member, RULE_CALL_TIMEOUT, timeout_due_ns(w, call),
                   "has not ended a call at its request timeout");
 }
 
@@ -336,7 +337,7 @@ static bool repeats_failure(const struct journal *journal)
     return false;
 }
 
-void judge_unanswered(const struct facts *facts)
+void check_unanswered(const struct facts *facts)
 {
     struct journal *journal = facts->journal;
     struct waiting w = {.facts = facts, .limits = &facts->limits, .journal = journal};
@@ -355,7 +356,7 @@ void judge_unanswered(const struct facts *facts)
                  journal_text(journal, "has refused a call that MUST pass: %s", error),
                  RULE_CALL_PROMPT, call->end_ns);
         } else if (call->end_ns - call->sent_ns > facts->limits.local_ns) {
-            judge_call(&w, call, member);
+            check_call(&w, call, member);
         } else if (call->end == CALL_END_OK && is_sender_sound(&w, call)) {
             count_quick(&w, call, member);
         }

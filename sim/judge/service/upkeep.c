@@ -1,6 +1,6 @@
 /* The work by which a member keeps its memory and its disk from growing: snapshots, the removal of
  * old files, and compactions. No answer shows whether it is done, so the last state of each
- * member is judged once, after the settle phase. */
+ * member is checked once, after the settle phase. */
 #include "base/duration.h"
 #include "env/state_hash.h"
 #include "impl.h"
@@ -20,14 +20,15 @@ static void fail(struct journal *journal, enum rule_name rule, uint64_t members,
 
 /* The state of a process ------------------------------------------------------------------------*/
 
-static void note_segment(struct service_judges *judges, struct upkeep *u, const struct obs_event *e)
+static void note_segment(struct service_checkers *checkers, struct upkeep *u,
+                         const struct obs_event *e)
 {
     if (e->persisted.file == NULL) {
         return;
     }
     if (u->segment == NULL || strcmp(u->segment, e->persisted.file) != 0) {
-        u->segment = journal_copy(judges->journal, slice_str(e->persisted.file));
-        *PUSH(judges->journal, u->segment_ends) = 0;
+        u->segment = journal_copy(checkers->journal, slice_str(e->persisted.file));
+        *PUSH(checkers->journal, u->segment_ends) = 0;
     }
     index_t *end = &u->segment_ends.items[u->segment_ends.count - 1];
     *end = u->longest > *end ? u->longest : *end;
@@ -88,11 +89,11 @@ static void note_applied(struct upkeep *u, const struct member_view *m, const st
     u->calls = e->apply.calls;
 }
 
-void upkeep_observed(struct service_judges *judges, const struct member_view *m,
+void upkeep_observed(struct service_checkers *checkers, const struct member_view *m,
                      const struct obs_event *e)
 {
-    struct journal *journal = judges->journal;
-    struct upkeep *u = &judges->notes[m->index].upkeep;
+    struct journal *journal = checkers->journal;
+    struct upkeep *u = &checkers->notes[m->index].upkeep;
     if (journal->audit.began_ns != 0) {
         return; /* its compactions and its restart would erase what the run has left undone */
     }
@@ -108,7 +109,7 @@ void upkeep_observed(struct service_judges *judges, const struct member_view *m,
                              .longest = m->last > u->longest ? m->last : u->longest};
         break;
     case OBS_APPEND: u->longest = m->last > u->longest ? m->last : u->longest; break;
-    case OBS_PERSISTED: note_segment(judges, u, e); break;
+    case OBS_PERSISTED: note_segment(checkers, u, e); break;
     case OBS_SNAPSHOT: note_snapshot(journal, u, m, e); break;
     case OBS_APPLY: note_applied(u, m, e, journal_now(journal)); break;
     default: break;
@@ -166,7 +167,7 @@ static size_t segments_after(const struct upkeep *u, index_t index)
     return count == 0 ? SIZE_MAX : u->segment_ends.count - count;
 }
 
-static void judge_files(const struct last_state *s, const struct taken_snapshot *last)
+static void check_files(const struct last_state *s, const struct taken_snapshot *last)
 {
     const struct taken_snapshot *mark = last;
     int64_t from_ns = last->time_ns - s->facts->limits.removal_ns;
@@ -190,7 +191,7 @@ static void judge_files(const struct last_state *s, const struct taken_snapshot 
     }
 }
 
-static void judge_log(const struct last_state *s, const struct taken_snapshot *last)
+static void check_log(const struct last_state *s, const struct taken_snapshot *last)
 {
     static const char flag[] = "experimental-snapshot-catchup-entries";
     struct journal *journal = s->journal;
@@ -207,7 +208,7 @@ static void judge_log(const struct last_state *s, const struct taken_snapshot *l
     }
 }
 
-static void judge_snapshots(const struct last_state *s)
+static void check_snapshots(const struct last_state *s)
 {
     const struct upkeep *u = s->u;
     if (s->m->applied / 2 >= u->snapshot_count &&
@@ -218,12 +219,12 @@ static void judge_snapshots(const struct last_state *s)
                  (unsigned long long)s->m->applied, (unsigned long long)u->snapshot);
     }
     if (u->taken.count > 0) {
-        judge_files(s, &u->taken.items[u->taken.count - 1]);
-        judge_log(s, &u->taken.items[u->taken.count - 1]);
+        check_files(s, &u->taken.items[u->taken.count - 1]);
+        check_log(s, &u->taken.items[u->taken.count - 1]);
     }
 }
 
-static void judge_compaction(const struct last_state *s)
+static void check_compaction(const struct last_state *s)
 {
     const struct obs_store *store = &s->u->store;
     bool done = store->removed > store->compacted;
@@ -259,7 +260,7 @@ int64_t retention_limit_ns(const struct facts *facts)
     return 3 * MIN(kept_ns, journal->end_ns) + facts->limits.upkeep_ns;
 }
 
-static void judge_retention(const struct last_state *s)
+static void check_retention(const struct last_state *s)
 {
     int64_t limit_ns = retention_limit_ns(s->facts);
     int64_t to_ns = MIN(s->u->seen_ns, s->journal->end_ns - 1);
@@ -273,7 +274,7 @@ static void judge_retention(const struct last_state *s)
     }
 }
 
-static void judge_calls(const struct last_state *s)
+static void check_calls(const struct last_state *s)
 {
     const struct upkeep *u = s->u;
     if (!had_time(s, RULE_CALLS_FREED, u->seen_ns - s->facts->limits.state_known_ns, u->seen_ns) ||
@@ -290,12 +291,12 @@ static void judge_calls(const struct last_state *s)
              u->calls.pending, u->calls.watches, needed.pending, needed.watches);
 }
 
-void judge_upkeep(const struct service_judges *judges)
+void check_upkeep(const struct service_checkers *checkers)
 {
-    struct journal *journal = judges->journal;
-    const struct facts *facts = judges->facts;
+    struct journal *journal = checkers->journal;
+    const struct facts *facts = checkers->facts;
     for (size_t i = 0; i < journal->member_count && !journal->halted; i++) {
-        const struct upkeep *u = &judges->notes[i].upkeep;
+        const struct upkeep *u = &checkers->notes[i].upkeep;
         const struct last_state s = {
             facts,
             journal,
@@ -305,16 +306,16 @@ void judge_upkeep(const struct service_judges *judges)
             .sound_disk = !periods_meet(&facts->members[i].bad_disk, u->boot_ns, NOT_YET_NS),
             .sound_links = !facts_commands_have_hosts(facts) &&
                            !facts_client_fault(facts, i, u->boot_ns, u->seen_ns)};
-        judge_retention(&s);
+        check_retention(&s);
         if (u->seen_ns != 0) {
-            judge_snapshots(&s);
-            judge_compaction(&s);
-            judge_calls(&s);
+            check_snapshots(&s);
+            check_compaction(&s);
+            check_calls(&s);
         }
     }
 }
 
-void judge_written_files(const struct facts *facts)
+void check_written_files(const struct facts *facts)
 {
     struct journal *journal = facts->journal;
     for (size_t i = 0; i < journal->s->step_count; i++) {

@@ -1,6 +1,6 @@
 /* Warnings of members. A member recovers from much that should not happen: it dials a link again,
- * cuts its log, or asks for another snapshot. That hides its own mistakes from the other judges, so
- * each such warning needs a cause in the run. */
+ * cuts its log, or asks for another snapshot. That hides its own mistakes from the other checkers,
+ * so each such warning needs a cause in the run. */
 #include "impl.h"
 
 enum cause {
@@ -109,7 +109,7 @@ static bool has_cause(const struct facts *facts, const struct warning *w, enum c
 }
 
 /* Returns false if the warning fails the run. */
-static bool judge_warning(const struct facts *facts, const struct warning *w, unsigned causes)
+static bool check_warning(const struct facts *facts, const struct warning *w, unsigned causes)
 {
     struct journal *journal = facts->journal;
     for (unsigned rest = causes; rest != 0; rest &= rest - 1) {
@@ -130,14 +130,14 @@ static bool judge_warning(const struct facts *facts, const struct warning *w, un
     return false;
 }
 
-void judge_warnings(const struct facts *facts)
+void check_warnings(const struct facts *facts)
 {
     const struct journal *journal = facts->journal;
     ARRAY_EACH (w, journal->warnings) {
         const struct slice text = slice_str(w->text);
         for (size_t k = 0; k < sizeof(warnings) / sizeof(warnings[0]); k++) {
             if (slice_starts_with(text, warnings[k].beginning) &&
-                !judge_warning(facts, w, warnings[k].causes)) {
+                !check_warning(facts, w, warnings[k].causes)) {
                 return;
             }
         }

@@ -193,7 +193,8 @@ static size_t check_final_reads(struct store_history *h)
 
 /* Linearizability -------------------------------------------------------------------------------*/
 
-static void reject(struct store_history *h, const struct box_verdict *v, bool has_lost_writes)
+static void reject(struct store_history *h, const struct value_search_verdict *v,
+                   bool has_lost_writes)
 {
     ASSERT(v->shown_count > 0);
     size_t a = v->shown[0];
@@ -211,8 +212,8 @@ void check_store_history(const struct facts *facts)
 {
     struct journal *journal = facts->journal;
     struct store_history h = {.journal = journal, .history = history_new(journal->mem)};
-    const struct box_limits limits = box_limits_default();
-    struct box_verdict v;
+    const struct value_search_limits limits = value_search_limits_default();
+    struct value_search_verdict v;
     ARRAY_EACH (call, journal->calls.calls) {
         bool writes = (call->method == METHOD_PUT || call->method == METHOD_TXN) &&
                       call->sent_order != CALL_NONE;
@@ -221,19 +222,19 @@ void check_store_history(const struct facts *facts)
         }
     }
     size_t lost = check_final_reads(&h);
-    box_check(h.history, &limits, &v);
+    value_search_check(h.history, &limits, &v);
     switch (v.result) {
-    case BOX_ACCEPTS:
+    case VALUE_SEARCH_ACCEPTS:
         journal->histories =
             journal_text(journal, "linearizable, by values; %u keys were read at the end",
                          journal->tally.rules[RULE_STORE_DURABLE].held);
         rule_held(journal, RULE_STORE_LINEARIZABLE);
         break;
-    case BOX_REJECTS:
+    case VALUE_SEARCH_REJECTS:
         journal->histories = "NOT linearizable";
         reject(&h, &v, lost > 0);
         break;
-    case BOX_UNDECIDED:
+    case VALUE_SEARCH_UNDECIDED:
         journal->histories = "linearizability not decided";
         journal->undecided = journal_copy(journal, slice_str(v.text));
         break;

@@ -1,1 +1,1 @@
-quorate_module(figures DEPS journal answers)
+quorate_module(figures DEPS journal responses)

@@ -1,12 +1,12 @@
 /* Finds the outcome of a run in its journal and figures. */
 #include "impl.h"
 
-#include "answers/answers.h"
 #include "base/each.h"
 #include "base/fmt.h"
 #include "base/text.h"
 #include "figures/no_space.h"
 #include "journal/call_parts.h"
+#include "responses/responses.h"
 #include "rules/table.h"
 
 /* So many last writes have to fail before a cluster with a leader counts as not serving. A single
@@ -26,7 +26,7 @@ static bool last_writes_failed(const struct journal *journal)
         if (op->service != SERVICE_WRITES || op->settling || !request_ended(journal, op)) {
             continue;
         }
-        if (op->outcome == LOAD_OK || answers_judges_error(slice_str(op->result)) ||
+        if (op->outcome == LOAD_OK || responses_checks_error(slice_str(op->result)) ||
             op->return_ns < journal->end_ns - journal->oracle.bound_ns) {
             break;
         }

@@ -1,12 +1,12 @@
 /* The figures that come from the requests of clients: share served, latency and write outages. */
 #include "impl.h"
 
-#include "answers/answers.h"
 #include "base/bisect.h"
 #include "base/each.h"
 #include "base/sort.h"
 #include "base/text.h"
 #include "figures/no_space.h"
+#include "responses/responses.h"
 
 static int by_value(const void *a, const void *b, void *ctx)
 {
@@ -128,7 +128,7 @@ static bool is_mistaken(const struct journal *journal, const struct op *op)
          i++) {
         mistaken |= calls[i].route->client->source == SOURCE_COMMAND &&
                     calls[i].end == CALL_END_ERROR && calls[i].end_ns <= op->return_ns &&
-                    answers_judges_error(call_bytes_read(calls[i].answer, &scratch));
+                    responses_checks_error(call_bytes_read(calls[i].answer, &scratch));
     }
     buf_fini(&scratch);
     return mistaken;

@@ -1,10 +1,10 @@
 /* How long each group of clients has waited for the cluster, whatever kind of requests it sends. */
 #include "impl.h"
 
-#include "answers/answers.h"
 #include "base/each.h"
 #include "base/fmt.h"
 #include "base/macros.h"
+#include "responses/responses.h"
 
 static bool is_random(const struct op *op)
 {
@@ -31,7 +31,7 @@ static bool rejects_request(struct slice error)
             return true;
         }
     }
-    return answers_judges_error(error);
+    return responses_checks_error(error);
 }
 
 bool request_was_invalid(const struct op *op)

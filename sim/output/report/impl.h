@@ -89,7 +89,7 @@ struct step_row {
     int64_t finished_ns;
     const char *expected;
     const char *got;
-    int64_t met; /* 1: the step's expectation was met; 0: it was not met; -1: it was not judged */
+    int64_t met; /* 1: the step's expectation was met; 0: it was not met; -1: it was not checked */
 };
 
 struct op_row {

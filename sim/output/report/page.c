@@ -71,7 +71,7 @@ static bool has_wrong_call(const struct report *r)
     return false;
 }
 
-/* Leaves out the judge's objection and its calls if the picture of the wrong answer has them. */
+/* Leaves out the checker's objection and its calls if the picture of the wrong answer has them. */
 static void write_reason(struct page *p)
 {
     struct slice reason = slice_str(p->r->sum.reason);

@@ -28,7 +28,7 @@ static unsigned needs_named(struct slice names)
     return needs;
 }
 
-/* Returns false if this build has no such rule or excuse. */
+/* Returns false if this build has no such rule or exempt. */
 static bool take_row(sqlite3_stmt *query, struct rule_tally *tally)
 {
     struct slice id = column_text(query, 2);
@@ -41,9 +41,9 @@ static bool take_row(sqlite3_stmt *query, struct rule_tally *tally)
             return true;
         }
     }
-    for (size_t i = 1; !is_rule && i < excuse_end(); i++) {
-        if (slice_eq_str(id, excuse_at(i)->id)) {
-            tally->excuses[i] = (uint32_t)sqlite3_column_int64(query, 4);
+    for (size_t i = 1; !is_rule && i < exemption_end(); i++) {
+        if (slice_eq_str(id, exemption_at(i)->id)) {
+            tally->exemptions[i] = (uint32_t)sqlite3_column_int64(query, 4);
             return true;
         }
     }
@@ -83,7 +83,7 @@ static void write_rule(struct resultdb *store, int64_t run, size_t rule,
         }
     }
     RESULTDB_ROW(store, RESULTDB_RULE, resultdb_int(run), resultdb_text(rule_at(rule)->id),
-                 resultdb_int(count->held), resultdb_int(count->excused),
+                 resultdb_int(count->held), resultdb_int(count->exempted),
                  resultdb_int(count->broken), resultdb_text(buf_cstr(&lacks)));
     buf_fini(&lacks);
 }
@@ -93,14 +93,14 @@ void resultdb_rules_write(struct resultdb *store, int64_t run, const struct rule
 {
     for (size_t i = 0; i < rule_count(); i++) {
         const struct rule_count *count = &tally->rules[i];
-        if ((count->excused | count->broken | count->lacks) != 0 || (all && count->held > 0)) {
+        if ((count->exempted | count->broken | count->lacks) != 0 || (all && count->held > 0)) {
             write_rule(store, run, i, count);
         }
     }
-    for (size_t i = 1; i < excuse_end(); i++) {
-        if (tally->excuses[i] > 0) {
-            RESULTDB_ROW(store, RESULTDB_EXCUSE, resultdb_int(run), resultdb_text(excuse_at(i)->id),
-                         resultdb_int(tally->excuses[i]));
+    for (size_t i = 1; i < exemption_end(); i++) {
+        if (tally->exemptions[i] > 0) {
+            RESULTDB_ROW(store, RESULTDB_EXEMPTION, resultdb_int(run),
+                         resultdb_text(exemption_at(i)->id), resultdb_int(tally->exemptions[i]));
         }
     }
     if (all) {

@@ -10,7 +10,7 @@ static size_t name_length(const char *text)
     return text[len] == '=' ? len : 0;
 }
 
-/* Returns the flag that the variable would set without the judges' knowledge; NULL: none. */
+/* Returns the flag that the variable would set without the checkers' knowledge; NULL: none. */
 static const char *flag_of(const struct target *target, const char *name, struct mem *mem)
 {
     if (target->driver != NULL || !slice_starts_with(slice_str(name), "ETCD_")) {

@@ -102,7 +102,7 @@ static void check(struct auditing *a, enum rule_name rule, uint64_t members,
             } else if (leak.is_known) {
                 rule_held(journal, rule);
             } else if (journal->members[i].running && rule == RULE_AUDIT_GOROUTINES) {
-                journal_add_caveat(journal, CAVEAT_NOT_JUDGED,
+                journal_add_caveat(journal, CAVEAT_NOT_CHECKED,
                                    "the goroutines of a member could not be read", 1);
             }
         }
@@ -157,7 +157,7 @@ void auditing_check_files(struct auditing *a)
     }
     EACH_MEMBER (i, a->journal->audit.read & journal_running(a->journal) & ~a->stalled) {
         if (had_failing_removal(a->journal->s, i) && find_file(a, i).name != NULL) {
-            rule_excused(a->journal, RULE_AUDIT_FILES, EXCUSE_FAILED_REMOVAL);
+            rule_exempted(a->journal, RULE_AUDIT_FILES, EXEMPTION_FAILED_REMOVAL);
         } else {
             members |= bit(i);
         }

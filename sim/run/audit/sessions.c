@@ -22,7 +22,7 @@ struct session {
 bool auditing_goes_on(const struct auditing *a)
 {
     return journal_goes_on(a->journal) && a->cluster->platform->trouble == NULL &&
-           a->healing.stage != SETTLE_EXCUSED;
+           a->healing.stage != SETTLE_EXEMPTED;
 }
 
 static void advance(struct auditing *a, int64_t until_ns)

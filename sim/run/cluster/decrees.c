@@ -14,7 +14,7 @@ static size_t restored_with(const struct member *m, uint64_t signature)
 {
     const struct cluster *cluster = m->cluster;
     size_t index = cluster->journal->epochs.count - 1;
-    while (index > 0 && (epoch_at(cluster, index)->origin != EPOCH_DECREED ||
+    while (index > 0 && (epoch_at(cluster, index)->origin != EPOCH_RECOVERED ||
                          epoch_at(cluster, index)->cluster != signature)) {
         index--;
     }
@@ -26,7 +26,7 @@ static size_t restored_with(const struct member *m, uint64_t signature)
     return index > 0 && joins ? index : SIZE_MAX;
 }
 
-size_t decree_epoch(struct member *m, size_t used_in)
+size_t recovery_epoch(struct member *m, size_t used_in)
 {
     struct cluster *cluster = m->cluster;
     const struct backup_command *restore = used_in == SIZE_MAX ? restore_of(m) : NULL;
@@ -42,7 +42,7 @@ size_t decree_epoch(struct member *m, size_t used_in)
         return index;
     }
     return epoch_begin(
-        m, (struct epoch){.origin = EPOCH_DECREED,
+        m, (struct epoch){.origin = EPOCH_RECOVERED,
                           .cluster = signature,
                           .id = id,
                           .parent = restore != NULL ? backup_epoch(m, restore) : used_in,
@@ -55,7 +55,7 @@ size_t decree_epoch(struct member *m, size_t used_in)
                           .check = invariants_new()});
 }
 
-void decree_note_end(struct member *m)
+void recovery_note_end(struct member *m)
 {
     bool written = journal_is_etcd(m->cluster->journal) && !m->booting && !m->view->paused &&
                    machine_disk_is(m->host, DISK_IS_WELL) &&
@@ -63,7 +63,7 @@ void decree_note_end(struct member *m)
     m->left = written ? m->shown : 0;
 }
 
-void decree_observed(struct member *m, struct epoch *epoch)
+void recovery_observed(struct member *m, struct epoch *epoch)
 {
     if (m->view->revision != m->shown) {
         m->shown = m->view->revision;

@@ -99,7 +99,7 @@ size_t epoch_begin(struct member *m, struct epoch epoch)
     epoch.time_ns = cluster_now(cluster);
     places_make(cluster, &epoch);
     *PUSH(cluster, cluster->journal->epochs) = epoch;
-    if (epoch.origin == EPOCH_DECREED && !is_alive(cluster, cluster->journal->epoch)) {
+    if (epoch.origin == EPOCH_RECOVERED && !is_alive(cluster, cluster->journal->epoch)) {
         make_current(cluster, index);
     }
     return index;
@@ -141,7 +141,7 @@ void epoch_observed(struct member *m, const struct obs_event *e)
     case OBS_APPLY:
     case OBS_SNAPSHOT:
         epoch->revision = m->view->revision > epoch->revision ? m->view->revision : epoch->revision;
-        decree_observed(m, epoch);
+        recovery_observed(m, epoch);
         return;
     case OBS_CONFIG:
         if (m->view->config.index >= epoch->newest.index) {

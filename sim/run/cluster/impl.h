@@ -51,11 +51,11 @@ uint32_t backup_saved_by(const struct member *m, const struct backup_command *re
 /* Returns the epoch of a polled member that has started with --force-new-cluster or on a restored
  * directory, and begins it if it is new; SIZE_MAX: it has done neither. `used_in` is the epoch in
  * which its directory was last used, or SIZE_MAX. */
-size_t decree_epoch(struct member *m, size_t used_in);
+size_t recovery_epoch(struct member *m, size_t used_in);
 /* To be called when a member of the epoch has reported its revision. */
-void decree_observed(struct member *m, struct epoch *epoch);
+void recovery_observed(struct member *m, struct epoch *epoch);
 /* To be called when the process of a polled member has ended. */
-void decree_note_end(struct member *m);
+void recovery_note_end(struct member *m);
 
 /* restores.c */
 /* Returns the command that has certainly written the member's data directory; NULL: none has. */

@@ -69,7 +69,7 @@ static size_t epoch_by_ids(const struct member *m, const struct obs_event *e)
 }
 
 /* Begins the epoch of a forced or restored member. `parent` is the epoch of its log. */
-static size_t begin_decreed(struct member *m, const struct obs_event *e, size_t parent)
+static size_t begin_recovered(struct member *m, const struct obs_event *e, size_t parent)
 {
     struct cluster *cluster = m->cluster;
     index_t kept = m->begun.epoch.kept;
@@ -90,7 +90,7 @@ static size_t begin_decreed(struct member *m, const struct obs_event *e, size_t 
     if (of_etcd) {
         invariants_begin_at_database(check);
     }
-    return epoch_begin(m, (struct epoch){.origin = EPOCH_DECREED,
+    return epoch_begin(m, (struct epoch){.origin = EPOCH_RECOVERED,
                                          .cluster = e->boot.cluster,
                                          .id = m->begun.epoch.epoch,
                                          .parent = parent,
@@ -115,11 +115,11 @@ static void route_boot(struct member *m, const struct obs_event *e)
     uint64_t id = m->begun.epoch.epoch;
     size_t index = epoch_of_log(m, e->boot.log);
     if (index != SIZE_MAX && id != 0 && !descends_from(cluster, index, id)) {
-        index = begin_decreed(m, e, index);
+        index = begin_recovered(m, e, index);
     }
     index = index != SIZE_MAX ? index : epoch_by_ids(m, e);
     if (index == SIZE_MAX) {
-        index = id != 0 ? begin_decreed(m, e, SIZE_MAX) : begin_founded(m, e->boot.cluster);
+        index = id != 0 ? begin_recovered(m, e, SIZE_MAX) : begin_founded(m, e->boot.cluster);
     }
     if (epoch_at(cluster, index)->cluster == 0) {
         epoch_at(cluster, index)->cluster = e->boot.cluster;
@@ -303,7 +303,7 @@ void epoch_guess(struct member *m, const char *state, const char *token,
     struct obs_event boot = {.kind = OBS_BOOT, .member = m->view->id};
     boot.boot.log = (uint32_t)hash64(m->data, strlen(m->data), 0) | 1;
     size_t used_in = epoch_of_log(m, boot.boot.log);
-    size_t decreed = decree_epoch(m, used_in);
+    size_t decreed = recovery_epoch(m, used_in);
     m->founds = strcmp(state, "existing") != 0 && used_in == SIZE_MAX && decreed == SIZE_MAX;
     if (decreed != SIZE_MAX) {
         epoch_enter(m, m->view->id, boot.boot.log, decreed);

@@ -41,7 +41,7 @@ void restore_note_start(struct member *m)
     }
 }
 
-static void judge(const struct member *m, bool held, const char *mistake)
+static void evaluate(const struct member *m, bool held, const char *mistake)
 {
     struct journal *journal = m->cluster->journal;
     if (held) {
@@ -61,14 +61,14 @@ void restore_check_id(const struct member *m, member_id_t id)
         !journal_can(m->cluster->journal, HAS_VIRTUAL_TIME)) {
         return;
     }
-    judge(m, id == founder_id(restore->peer_urls, restore->token),
-          "has another ID than its peer URL and --initial-cluster-token give");
+    evaluate(m, id == founder_id(restore->peer_urls, restore->token),
+             "has another ID than its peer URL and --initial-cluster-token give");
 }
 
 void restore_check_bump(const struct member *m, const struct obs_event *e)
 {
     struct epoch *epoch = epoch_at(m->cluster, m->view->epoch);
-    if (epoch->origin != EPOCH_DECREED || epoch->revision != 0 ||
+    if (epoch->origin != EPOCH_RECOVERED || epoch->revision != 0 ||
         e->snapshot.index != epoch->kept) {
         return;
     }
@@ -83,10 +83,11 @@ void restore_check_bump(const struct member *m, const struct obs_event *e)
     }
     /* Any other bump leaves a state that differs from the backup's, which breaks state/hash. */
     if (m->restored_among != 0 && (bump == 0 || bump == restore->bump)) {
-        judge(m, restore->bump == bump,
-              journal_text(m->cluster->journal,
-                           "begins %lld revisions after its backup, and --bump-revision was %lld",
-                           (long long)bump, (long long)restore->bump));
+        evaluate(
+            m, restore->bump == bump,
+            journal_text(m->cluster->journal,
+                         "begins %lld revisions after its backup, and --bump-revision was %lld",
+                         (long long)bump, (long long)restore->bump));
     }
 }
 

@@ -272,7 +272,7 @@ static bool choose(struct settle *s)
     }
     if (!make_quorum(s) && !choose_founders(s)) {
         s->set = 0;
-        s->stage = SETTLE_EXCUSED;
+        s->stage = SETTLE_EXEMPTED;
     }
     return s->set != 0;
 }
@@ -338,7 +338,7 @@ static void heal(struct settle *s, uint64_t before)
 bool settle_look(struct settle *s)
 {
     uint64_t before = s->set;
-    if (s->stage == SETTLE_EXCUSED || !choose(s)) {
+    if (s->stage == SETTLE_EXEMPTED || !choose(s)) {
         return false;
     }
     heal(s, before);
@@ -424,7 +424,7 @@ bool settle_start(struct settle *s)
 void settle_answered(struct settle *s, bool ok)
 {
     int64_t now = cluster_now(s->cluster);
-    if (s->stage == SETTLE_EXCUSED) {
+    if (s->stage == SETTLE_EXEMPTED) {
         return;
     }
     if (ok) {

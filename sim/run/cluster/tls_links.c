@@ -1,4 +1,4 @@
-/* What certificates do to links, as facts for the judges and as rows of the story.
+/* What certificates do to links, as facts for the checkers and as rows of the story.
  *
  * Certificates are only checked in a handshake. So two processes that could once connect may keep
  * their connections, and fail whenever they need another one: such a link is faulty, and the oracle

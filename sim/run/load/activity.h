@@ -5,7 +5,7 @@
  * activity_wait, activity_sleep and activity_end. Its draws come from its own seed, so that a
  * recorded run needs one number for it, and other activities can be removed without changing it.
  *
- * The calls of activities reach the judges through the observer of the env. An activity itself
+ * The calls of activities reach the checkers through the observer of the env. An activity itself
  * checks only what no call shows, such as the output of a command (activity_check). */
 #ifndef LOAD_ACTIVITY_H
 #define LOAD_ACTIVITY_H
@@ -96,7 +96,7 @@ struct activity {
     int64_t lease;       /* the lease of the life cycle; 0: none */
     struct client_call call;
     struct client_call stream; /* runs beside the calls */
-    struct slice report;       /* for the judges: what the calls do not show */
+    struct slice report;       /* for the checkers: what the calls do not show */
 
     /* Private fields. */
     activity_step *next;
@@ -258,7 +258,7 @@ void avoid_watch_triggers(const struct activity *a, Etcdserverpb__WatchCreateReq
 void send_watch_create(struct activity *a, Etcdserverpb__WatchCreateRequest *create);
 void send_watch_progress(struct activity *a);
 /* Asks for progress, and ends the activity with the answer, which tells up to which revision no
- * event may be missing. Without one it waits so long that the judges can tell a stream that is
+ * event may be missing. Without one it waits so long that the checkers can tell a stream that is
  * stuck. */
 void end_with_progress(struct activity *a);
 /* Creates or cancels a watch, or asks for progress. */

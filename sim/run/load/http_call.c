@@ -223,7 +223,7 @@ static void read_error(const struct exchange *e, struct slice text)
     }
     const struct http_call *call = e->data;
     if (r.token == JSON_END && code > 0 && code <= GRPC_UNAUTHENTICATED) {
-        /* Newer gateways have other statuses, and their errors are judged all the same. */
+        /* Newer gateways have other statuses, and their errors are checked all the same. */
         if (e->status != (call->parsed > 0 ? 200 : http_statuses[code])) {
             report_malformed(e, text);
         }

@@ -1,5 +1,5 @@
 /* Calls of the API on a `struct wire`, as JSON or as gRPC. They reach the observer like those of
- * the client library, so the same judges apply. */
+ * the client library, so the same checks apply. */
 #ifndef LOAD_HTTP_CALL_H
 #define LOAD_HTTP_CALL_H
 

@@ -36,7 +36,7 @@ static void looked(struct activity *a)
     }
 }
 
-/* The judges read the answer to a renewal in the call. */
+/* The checkers read the answer to a renewal in the call. */
 static void ignore_answer(struct client_call *call, struct slice bytes)
 {
     (void)call;

@@ -1,5 +1,5 @@
 /* Requests for the pages of a member, and malformed requests, each with the answer that it must
- * get. Only the judges know whether a member is healthy, so those answers are passed on. */
+ * get. Only the checkers know whether a member is healthy, so those answers are passed on. */
 #include "base/text.h"
 #include "grpc/wire.h"
 #include "http_call.h"

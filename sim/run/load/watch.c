@@ -76,7 +76,7 @@ static void received(struct client_watch *watch, const Etcdserverpb__WatchRespon
 }
 
 /* Called when the watch was cancelled. If this happened because events were compacted before they
- * arrived, begins a new watch after them; the missing events cannot be judged. */
+ * arrived, begins a new watch after them; the missing events cannot be checked. */
 static void ended(struct client_watch *watch, struct slice text,
                   const Etcdserverpb__WatchResponse *last)
 {

@@ -71,7 +71,7 @@ static void keep_kinds(struct scenario *s, uint64_t kinds)
 }
 
 /* Has faults come in so many rounds, and begin only in this share of each. In the rest the cluster
- * recovers while its clients go on; most limits of time are judged only then. */
+ * recovers while its clients go on; most limits of time are checked only then. */
 static void set_rounds(struct nemesis *nemesis, int64_t rounds, int64_t per_cent)
 {
     int64_t round_ns = nemesis->scenario->until_ns / rounds;
@@ -95,7 +95,7 @@ static void thin_out_faults(struct rng *rng, struct scenario *s)
 }
 
 /* Leaves some runs with random clients without faults, and gives those clients the requests of the
- * others. Only then the judges know when leases, watches, locks and tokens are due, and no write
+ * others. Only then the checkers know when leases, watches, locks and tokens are due, and no write
  * without an answer leaves a key in doubt. Returns true for such a run. */
 static bool draw_quiet(struct rng *rng, struct scenario *s)
 {

@@ -20,12 +20,12 @@ void applications_finish(struct run *run, int64_t settle_ns)
     struct timeline *t = run->timeline;
     if (goes_on(run) && instances_await_finally(t)) {
         wait_until(run, journal->end_ns + settle_ns);
-        instances_judge_finally(t);
+        instances_check_finally(t);
     }
     int64_t wait_ns = goes_on(run) ? etcd_tools_await(t) : 0;
     if (wait_ns > 0) {
         wait_until(run, journal_now(journal) + wait_ns);
-        etcd_tools_judge(t, wait_ns);
+        etcd_tools_check(t, wait_ns);
     }
     wait_ns = goes_on(run) ? application_await(t) : 0;
     if (wait_ns > 0) {

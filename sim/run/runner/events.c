@@ -1,4 +1,4 @@
-/* Passes the events of the timeline to the judges and the nemesis. */
+/* Passes the events of the timeline to the checkers and the nemesis. */
 #include "run.h"
 
 static void on_console_wanted(void *listener)
@@ -28,7 +28,7 @@ static void on_member_down(void *listener, struct member *m)
 static void on_member_reported(void *listener, const struct member *m, const struct obs_event *e)
 {
     struct run *run = listener;
-    judge_observed(run->judge, m->view, e);
+    checkers_observed(run->checkers, m->view, e);
     if (run->nemesis != NULL) {
         nemesis_reported(run->nemesis, m, e);
     }
@@ -37,31 +37,31 @@ static void on_member_reported(void *listener, const struct member *m, const str
 static void on_role_changed(void *listener, struct member *m)
 {
     struct run *run = listener;
-    step_down_end(run->judge->service, m->view);
+    step_down_end(run->checkers->service, m->view);
 }
 
 static void on_step_ended(void *listener, size_t index)
 {
     struct run *run = listener;
-    judge_step(run->journal, index);
+    check_expected_step(run->journal, index);
 }
 
 static void on_key_read(void *listener, const struct key_expect *e, const char *got)
 {
     struct run *run = listener;
-    judge_key(run->journal, e, got);
+    check_expected_key(run->journal, e, got);
 }
 
 static void on_clock_jumped(void *listener, uint64_t victims)
 {
     struct run *run = listener;
-    judge_disturbance(run->judge, victims);
+    checkers_disturbance(run->checkers, victims);
 }
 
 static void on_member_exited(void *listener, const struct member *m, bool expected)
 {
     struct run *run = listener;
-    judge_exit(run->journal, m->view, expected);
+    check_exit(run->journal, m->view, expected);
 }
 
 const struct timeline_events run_listener = {

@@ -45,7 +45,7 @@ static bool depends_on_time(const struct failure *f)
             (f->verdict == VERDICT_UNMET || f->verdict == VERDICT_STALLED));
 }
 
-void real_judge(struct run *run)
+void real_check(struct run *run)
 {
     for (size_t i = 0; i < run->journal->failures.count; i++) {
         struct failure *f = &run->journal->failures.items[i];

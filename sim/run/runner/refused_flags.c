@@ -92,7 +92,7 @@ static size_t check_flags(const struct scenario *s, bool all, struct buf *mistak
     struct run *run = run_new(&plain, &options);
     size_t refused = 0;
     run->engine->watch = NULL;
-    run->journal->phase = RUN_OVER; /* in this phase no event is judged */
+    run->journal->phase = RUN_OVER; /* in this phase no event is checked */
     for (size_t i = 0; i < run->journal->member_count; i++) {
         struct member *m = &run->timeline->members[i];
         refused += all || m->spec->listed ? try_flags(run, m, NULL, mistakes) : 0;

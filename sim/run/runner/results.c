@@ -46,7 +46,7 @@ struct figures run_figures(const struct run *run, int64_t from_ns, int64_t to_ns
 
 bool run_is_idle(const struct run *run)
 {
-    return judge_is_idle(run->journal);
+    return check_is_idle(run->journal);
 }
 
 void run_reason(const struct run *run, struct buf *out)

@@ -48,10 +48,10 @@ static void after_event(struct engine_watch *watch)
     if (run->timeline->cluster.changed) {
         run->timeline->cluster.changed = false;
         cluster_survey(&run->timeline->cluster, run->timeline->client_host);
-        judge_changed(run->judge);
-    } else if (facts_are_due(run->judge->facts)) {
+        checkers_changed(run->checkers);
+    } else if (facts_are_due(run->checkers->facts)) {
         cluster_survey(&run->timeline->cluster, NULL);
-        judge_due(run->judge);
+        checkers_due(run->checkers);
     }
     if (run->timeline->changed || (run->timeline->asks_disks && run->timeline->watched > 0)) {
         run->timeline->changed = false;
@@ -166,7 +166,7 @@ struct run *run_new(const struct scenario *s, const struct run_options *options)
     run->watch.after = after_event;
     run->engine->watch = &run->watch;
     run->timeline = timeline_new(run->journal, run->platform, &run_listener, run);
-    run->judge = judge_new(run->journal);
+    run->checkers = checkers_new(run->journal);
     if (run->nemesis != NULL) {
         nemesis_attach(run->nemesis, run->timeline);
     }
@@ -283,7 +283,7 @@ static enum engine_end run_with_pauses(struct run *run, int64_t until_ns, uint64
     return run->is_cut ? ENGINE_STOPPED : run_world(run, until_ns, most);
 }
 
-/* Records when the timeline ended, and judges it. Called when its time is over, when every step has
+/* Records when the timeline ended, and checks it. Called when its time is over, when every step has
  * finished, or when a failure has ended it. */
 static void end_timeline(struct run *run)
 {
@@ -296,7 +296,7 @@ static void end_timeline(struct run *run)
     commands_end(run->timeline);
     failpoint_steps_end(run->timeline);
     steps_list_not_done(run->timeline);
-    judge_timeline(run->judge);
+    checkers_timeline(run->checkers);
 }
 
 void run_loop(struct run *run, int64_t until_ns)
@@ -412,8 +412,8 @@ static void settle(struct run *run)
         run_loop(run, journal_now(journal) + settle_ns(run));
     }
     journal->settle.timed_out = !journal->settle.done && journal_goes_on(journal);
-    bool excused = run->s->unbounded && run->timeline->beyond_budget;
-    if (journal->settle.timed_out && !excused) {
+    bool exempted = run->s->unbounded && run->timeline->beyond_budget;
+    if (journal->settle.timed_out && !exempted) {
         const char *text =
             journal_text(journal, "no progress within %llds after everything was healed\n%s",
                          (long long)(settle_ns(run) / SEC_NS), settle_awaited(run->timeline));
@@ -455,11 +455,11 @@ void run_go(struct run *run)
     }
     run->journal->phase = RUN_OVER;
     finish_platform(run);
-    judge_run(run->judge);
+    checkers_run(run->checkers);
     stalls_explain(run->journal);
     driver_check(run);
-    unmodified_judge(run);
-    real_judge(run);
+    unmodified_check(run);
+    real_check(run);
     count_soundness(run);
     run->journal->platform.wall_ns = clock_ns(CLOCK_MONOTONIC) - run->started_wall_ns;
     run->journal->platform.cpu_ns = cpu_ns(run) - run->started_cpu_ns;

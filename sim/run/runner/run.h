@@ -2,7 +2,7 @@
 #ifndef RUNNER_RUN_H
 #define RUNNER_RUN_H
 
-#include "judge/judge.h"
+#include "checkers/checkers.h"
 #include "nemesis/nemesis.h"
 #include "runner/runner.h"
 #include "timeline/timeline.h"
@@ -33,7 +33,7 @@ struct run {
     struct journal *journal;
     struct timeline *timeline;
     struct nemesis *nemesis; /* NULL: the seed draws nothing */
-    struct judge *judge;
+    struct checkers *checkers;
     struct console *console;
     struct kept_trace kept;
     struct stall_sampler *stalls;
@@ -83,16 +83,16 @@ void trace_release(struct run *run);
 const struct scenario *unmodified_scenario(struct run *run, const struct scenario *s);
 /* Writes the stacks of options.stacks_of into the journal. Only platform_finish may follow. */
 void unmodified_keep_stacks(struct run *run);
-/* Replaces all failures if the platform could not go on. To be called after all judges. */
-void unmodified_judge(struct run *run);
+/* Replaces all failures if the platform could not go on. To be called after all checkers. */
+void unmodified_check(struct run *run);
 /* Lists the flags that servers do not get as written. `asked`: how many of the scenario's flags
  * were not drawn. */
 void unmodified_try_flags(struct run *run, size_t asked);
 
 /* real.c */
 struct platform *real_platform(const struct run *run);
-/* Makes failures undecided that this machine may have caused. To be called after all judges. */
-void real_judge(struct run *run);
+/* Makes failures undecided that this machine may have caused. To be called after all checkers. */
+void real_check(struct run *run);
 
 /* store_run.c */
 /* Keeps a line for run_store, and takes over its text. Its other strings live as long as the run.

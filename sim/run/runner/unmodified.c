@@ -125,7 +125,7 @@ void unmodified_keep_stacks(struct run *run)
     }
 }
 
-void unmodified_judge(struct run *run)
+void unmodified_check(struct run *run)
 {
     const struct platform *platform = run->platform;
     struct journal *journal = run->journal;

@@ -1,4 +1,4 @@
-/* Judges how the processes of applications end, and names their failures. */
+/* Checks how the processes of applications end, and names their failures. */
 #include <signal.h>
 
 #include "base/each.h"
@@ -102,7 +102,7 @@ static bool names_code(const struct compare *codes, int code)
 /* What the `exit` steps of an instance say about one exit code. */
 struct exit_steps {
     bool wait;    /* one of them waits for the end */
-    bool compare; /* one that waits has an expectation, and judges the code itself */
+    bool compare; /* one that waits has an expectation, and checks the code itself */
     bool name;    /* an expectation allows this code */
 };
 
@@ -151,9 +151,9 @@ static bool is_expected(const struct instance *instance, int code)
            (any_code && app->exit.op == COMPARE_NONE && !crashed);
 }
 
-/* Returns the code that is judged after SIGTERM: that of a crash, or else the first that is not
+/* Returns the code that is checked after SIGTERM: that of a crash, or else the first that is not
  * expected, or else any of a failure. Returns 0 for that of the first process, which is preferred
- * where a step judges it and it hides nothing. */
+ * where a step checks it and it hides nothing. */
 static int find_hidden_code(const struct instance *instance)
 {
     const struct app_process *process = &instance->process;
@@ -173,7 +173,7 @@ static int find_hidden_code(const struct instance *instance)
     return code == own || tells_failure || (steps.name && is_expected(instance, code)) ? 0 : code;
 }
 
-bool instance_judge_end(struct instance *instance)
+bool instance_check_end(struct instance *instance)
 {
     struct app_process *process = &instance->process;
     struct journal *journal = process->timeline->journal;

@@ -131,7 +131,7 @@ static void report_missing_line(struct timeline *t, struct instance *late, const
                                 .place = buf_cstr(&place)});
 }
 
-void instances_judge_finally(struct timeline *t)
+void instances_check_finally(struct timeline *t)
 {
     t->app_checks->awaits_finally = false;
     for (size_t i = 0; i < t->s->instance_count && journal_goes_on(t->journal); i++) {

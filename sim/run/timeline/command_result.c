@@ -91,7 +91,7 @@ static void fail_url(struct timeline *t, const struct call *call, const char *ur
                                 .earlier = giver != call ? giver : NULL});
 }
 
-/* Judges the answer to a `member add`, and gives the new member its ID and settings. */
+/* Checks the answer to a `member add`, and gives the new member its ID and settings. */
 static void add_member(struct timeline *t, const struct step_state *st, const struct call *call)
 {
     Etcdserverpb__MemberAddResponse *answer = call_response(call, t->mem);

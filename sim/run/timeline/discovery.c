@@ -1,5 +1,5 @@
 /* The discovery service of a scenario with `discovery`: a cluster of one server, which is no member
- * of the cluster under test. Its events are not judged; what counts is that the members find each
+ * of the cluster under test. Its events are not checked; what counts is that the members find each
  * other. */
 #include "impl.h"
 

@@ -198,7 +198,7 @@ static void report_hang(struct timeline *t, struct instance *instance, int64_t w
                         (long long)(waited_ns / SEC_NS)));
 }
 
-void etcd_tools_judge(struct timeline *t, int64_t waited_ns)
+void etcd_tools_check(struct timeline *t, int64_t waited_ns)
 {
     t->app_checks->awaits_tools = false;
     for (size_t i = 0; i < t->s->instance_count; i++) {

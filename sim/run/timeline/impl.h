@@ -112,7 +112,7 @@ bool steps_are_due(const struct timeline *t);
 void steps_limit_standstill(struct timeline *t);
 /* Limits the time for which a timeline without `until` waits for the members that a step stops. */
 void step_limit_stop(struct timeline *t, size_t index);
-/* Records the final result of the command, process or condition of a step, to be judged. */
+/* Records the final result of the command, process or condition of a step, to be checked. */
 void step_conclude(struct timeline *t, size_t index);
 
 /* not_done.c */

@@ -188,7 +188,7 @@ static void on_ended(struct app_process *process)
     instance->ready = instance->leads = instance->paused = false;
     count_start(instance);
     note_state(instance);
-    if ((killed || instance_judge_end(instance)) &&
+    if ((killed || instance_check_end(instance)) &&
         (instance->doomed ? instance->starts_again : instance->app->restarts)) {
         set_timer(instance, &instance->due, instance->doomed ? 0 : instance->app->restart_ns,
                   on_restart);

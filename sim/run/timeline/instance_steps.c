@@ -45,7 +45,7 @@ static void each(struct timeline *t, uint64_t set, void (*act)(struct instance *
     }
 }
 
-/* The fault has no effects, because it excuses nothing that members do. */
+/* The fault has no effects, because it exempts nothing that members do. */
 static void note_fault(struct step_state *st, uint64_t set)
 {
     struct timeline *t = st->timeline;

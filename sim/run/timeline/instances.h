@@ -54,7 +54,7 @@ struct app_process {
     int64_t started_ns;
     bool opened_assertions;
     ARRAY(struct stop_code) stop_codes;
-    int hidden_code; /* the one of those that is judged in place of the first process's; 0: none */
+    int hidden_code; /* the one of those that is checked in place of the first process's; 0: none */
     ARRAY(struct open_line) open_lines;
     struct map open_calls; /* by client and time: the place in journal.app_calls, plus 1 */
     /* Gets each line, and returns true if it has changed the state in the view. May be NULL. */
@@ -157,8 +157,8 @@ void app_process_stopped(struct app_process *process, enum task_report_kind kind
 /* Fails the run for the end of the process. `title` is the first line of the failure. */
 void app_process_fail(struct app_process *process, enum rule_name rule, const char *title,
                       const char *advice);
-/* Judges the end of a process that was not killed. Returns true if it is expected. */
-bool instance_judge_end(struct instance *instance);
+/* Checks the end of a process that was not killed. Returns true if it is expected. */
+bool instance_check_end(struct instance *instance);
 
 /* True if `exit` of the instance's application or an `exit` step names this code. */
 bool instance_allows_crash(const struct instance *instance, int code);

@@ -142,7 +142,7 @@ static void on_ended(struct cluster *cluster, struct member *m)
     size_t stop = note->waiting_stop;
     size_t exit = note->waiting_exit;
     if (t->journal->phase == RUN_OVER) {
-        return; /* the run is being freed, so the end of the process is not judged */
+        return; /* the run is being freed, so the end of the process is not checked */
     }
     m->view->exit_code = m->node->exit_code;
     m->view->last_lines =

@@ -64,7 +64,7 @@ static bool omits_leases(const struct target *target)
     return omits;
 }
 
-/* Reads all keys with their revisions, so that the judge of answers finds lost writes. */
+/* Reads all keys with their revisions, so that the checker of answers finds lost writes. */
 static void read_all(struct timeline *t)
 {
     const char *words[] = {"get", "", "--prefix", "--write-out=json", "--keys-only"};
@@ -156,8 +156,8 @@ static void on_disarmed(struct task *node, void *data)
 static void disarm(struct timeline *t)
 {
     static const char *const words[] = {"alarm", "disarm"};
-    rule_excused_as(t->journal, RULE_SETTLE, EXCUSE_DISARMED, excuse_at(EXCUSE_DISARMED)->reason,
-                    1);
+    rule_exempted_as(t->journal, RULE_SETTLE, EXEMPTION_DISARMED,
+                     exemption_at(EXEMPTION_DISARMED)->reason, 1);
     command(t, journal_text(t->journal, "settle-%zu", ++t->settle_tries), words, 2, on_disarmed);
 }
 

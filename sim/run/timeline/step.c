@@ -142,7 +142,7 @@ static void stop_if_blocked(struct timeline *t)
     bool has_waiting_step = false;
     for (size_t i = 0; i < t->s->step_count; i++) {
         const struct step_record *step = &journal->steps[i];
-        bool blocks = step->judged && !step->met && step->finished_ns == NEVER_NS;
+        bool blocks = step->checked && !step->met && step->finished_ns == NEVER_NS;
         if (step->phase == STEP_FIRED && !blocks && !step->endless) {
             return;
         }
@@ -308,7 +308,7 @@ void step_fire(struct timeline *t, size_t index)
         t->watched -= recurs(t, index) ? 0 : 1;
     }
     if (st->record->firings++ > 0) {
-        st->record->judged = false;
+        st->record->checked = false;
         st->record->got = "";
         st->record->victims = 0;
         st->record->op = SIZE_MAX;
@@ -425,7 +425,7 @@ void step_conclude(struct timeline *t, size_t index)
     const struct step *step = &t->s->steps[index];
     struct step_state *st = &t->steps[index];
     enum action_kind kind = step->action.kind;
-    if (st->record->judged || step->drawn || t->journal->phase != RUN_TIMELINE) {
+    if (st->record->checked || step->drawn || t->journal->phase != RUN_TIMELINE) {
         return;
     }
     if (kind == ACTION_CTL && st->node != NULL) {

@@ -344,7 +344,7 @@ size_t probes_reached(const struct campaign *c, const uint64_t *hits, size_t *al
  * probes. */
 bool probes_fail(const struct campaign *c);
 /* False for a shard or a campaign that ended early: the missing runs might reach the probes. */
-bool probes_judged(const struct campaign *c);
+bool probes_checked(const struct campaign *c);
 void probes_tell(const struct campaign *c, struct buf *out);
 /* Appends the names of the probes that should have been reached, each after a space. */
 void probes_add_missing(const struct campaign *c, struct buf *out);

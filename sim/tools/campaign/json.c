@@ -77,10 +77,10 @@ static void add_left_out(const struct campaign *c, struct json *j)
     json_array_end(j);
     json_key_array(j, "not_judged");
     for (size_t i = 0; i < rule_count(); i++) {
-        if (c->rules.rules[i].not_judged > 0) {
+        if (c->rules.rules[i].not_checked > 0) {
             json_object(j);
             json_key_cstr(j, "rule", rule_at(i)->id);
-            json_key_u64(j, "runs", c->rules.rules[i].not_judged);
+            json_key_u64(j, "runs", c->rules.rules[i].not_checked);
             json_object_end(j);
         }
     }

@@ -104,7 +104,7 @@ static void add_probes(const struct campaign *c, struct buf *out)
     buf_init(&missing, c->mem);
     probes_add_missing(c, &missing);
     buf_add_str(out, "  <testcase classname=\"campaign\" name=\"probes\" time=\"0.000\"");
-    if (!probes_judged(c)) {
+    if (!probes_checked(c)) {
         buf_add_str(
             out,
             ">\n    <skipped message=\"it needs all runs of the campaign\"/>\n  </testcase>\n");
@@ -152,7 +152,7 @@ void campaign_junit(struct campaign *c, struct buf *out)
 {
     bool probes = c->options.unreached_path != NULL;
     size_t failed = (size_t)probes_fail(c) + goals_fail(c);
-    size_t skipped = probes && !probes_judged(c);
+    size_t skipped = probes && !probes_checked(c);
     bool unfinished = campaign_unfinished(c);
     size_t refused = c->not_run.count;
     for (size_t i = 0; i < c->parts.count; i++) {

@@ -75,7 +75,7 @@ static struct slice split(struct slice line, struct slice *reason)
     return slice_of(line.ptr, len);
 }
 
-static bool is_excused(const struct campaign *c, struct slice name)
+static bool is_exempted(const struct campaign *c, struct slice name)
 {
     struct slice text = c->options.unreached;
     struct slice line;
@@ -90,7 +90,7 @@ static bool is_excused(const struct campaign *c, struct slice name)
 
 static bool is_missing(const struct campaign *c, const struct named *probe)
 {
-    return probe->hits == 0 && !is_excused(c, probe->name);
+    return probe->hits == 0 && !is_exempted(c, probe->name);
 }
 
 int campaign_check_unreached(const struct campaign *c, struct buf *mistakes)
@@ -128,14 +128,14 @@ bool probes_fail(const struct campaign *c)
     return fail;
 }
 
-bool probes_judged(const struct campaign *c)
+bool probes_checked(const struct campaign *c)
 {
     return c->ended && c->done == c->total && c->options.shards == 1;
 }
 
 void probes_add_missing(const struct campaign *c, struct buf *out)
 {
-    if (c->options.unreached_path == NULL || !probes_judged(c)) {
+    if (c->options.unreached_path == NULL || !probes_checked(c)) {
         return;
     }
     struct names all = names_new(c, c->hits);
@@ -170,7 +170,7 @@ static void tell_each(const struct campaign *c, const struct names *all, struct 
         const struct named *probe = &all->items[i];
         buf_printf(out, "    %14llu  ", (unsigned long long)probe->hits);
         buf_add_slice(out, probe->name);
-        buf_add_str(out, is_excused(c, probe->name)
+        buf_add_str(out, is_exempted(c, probe->name)
                              ? probe->hits > 0 ? "  (on the list, and reached)" : "  (on the list)"
                              : "");
         buf_add_str(out, "\n");
@@ -181,21 +181,21 @@ void probes_tell(const struct campaign *c, struct buf *out)
 {
     struct names all = names_new(c, c->hits);
     size_t reached = 0;
-    size_t excused = 0;
+    size_t exempted = 0;
     for (size_t i = 0; i < all.count; i++) {
         bool hit = all.items[i].hits > 0;
         reached += hit;
-        excused += !hit && is_excused(c, all.items[i].name);
+        exempted += !hit && is_exempted(c, all.items[i].name);
     }
     buf_printf(out, "  probes     %zu of %zu reached", reached, all.count);
     if (c->options.unreached_path != NULL) {
-        buf_printf(out, ", %zu more are listed in %s", excused, c->options.unreached_path);
+        buf_printf(out, ", %zu more are listed in %s", exempted, c->options.unreached_path);
     } else if (reached < all.count) {
         buf_add_str(out, "; never:");
         tell_never(&all, all.count - reached, out);
     }
     buf_add_str(out, "\n");
-    if (c->options.unreached_path != NULL && !probes_judged(c)) {
+    if (c->options.unreached_path != NULL && !probes_checked(c)) {
         buf_add_str(
             out, "             --unreached was not checked: it needs all runs of the campaign\n");
     }

@@ -1,4 +1,4 @@
-/* Records in the results file that a shard has begun and how it ended, and judges merged shards. */
+/* Records in the results file that a shard has begun and how it ended, and checks merged shards. */
 #include "base/fmt.h"
 #include "base/hash.h"
 #include "impl.h"
@@ -74,7 +74,7 @@ static enum verdict verdict_of(const struct resultdb_shard *shard)
 }
 
 /* Reports the shards from `first` to `last`, if there are any, as missing. */
-static enum verdict judge_gap(uint64_t first, uint64_t last, uint64_t shards, struct buf *out)
+static enum verdict check_gap(uint64_t first, uint64_t last, uint64_t shards, struct buf *out)
 {
     if (first > last) {
         return VERDICT_PASS;
@@ -89,7 +89,7 @@ static enum verdict judge_gap(uint64_t first, uint64_t last, uint64_t shards, st
     return VERDICT_UNFINISHED;
 }
 
-static enum verdict judge_campaign(const struct resultdb_shard *shards, size_t count,
+static enum verdict check_campaign(const struct resultdb_shard *shards, size_t count,
                                    struct buf *out)
 {
     enum verdict worst = VERDICT_PASS;
@@ -97,7 +97,7 @@ static enum verdict judge_campaign(const struct resultdb_shard *shards, size_t c
     buf_printf(out, "campaign %.8s, seeds %s, build %s: %zu of %llu shards\n", shards->campaign,
                shards->seeds, shards->build, count, (unsigned long long)shards->shards);
     for (const struct resultdb_shard *s = shards; s < shards + count; s++) {
-        worst = worse(worst, judge_gap(next, s->shard - 1, s->shards, out));
+        worst = worse(worst, check_gap(next, s->shard - 1, s->shards, out));
         worst = worse(worst, verdict_of(s));
         if (verdict_fails(verdict_of(s))) {
             buf_printf(out, "  shard %llu of %llu: %s%s\n", (unsigned long long)s->shard,
@@ -111,17 +111,17 @@ static enum verdict judge_campaign(const struct resultdb_shard *shards, size_t c
                    shards->missed_goals);
         worst = worse(worst, VERDICT_UNDECIDED);
     }
-    return worse(worst, judge_gap(next, shards->shards, shards->shards, out));
+    return worse(worst, check_gap(next, shards->shards, shards->shards, out));
 }
 
-int campaign_judge_shards(const struct resultdb_shard *shards, size_t count, struct buf *out)
+int campaign_check_shards(const struct resultdb_shard *shards, size_t count, struct buf *out)
 {
     enum verdict worst = VERDICT_PASS;
     for (size_t first = 0, end = 0; first < count; first = end) {
         while (end < count && strcmp(shards[end].campaign, shards[first].campaign) == 0) {
             end++;
         }
-        worst = worse(worst, judge_campaign(shards + first, end - first, out));
+        worst = worse(worst, check_campaign(shards + first, end - first, out));
     }
     return verdict_exit(worst);
 }

@@ -382,7 +382,7 @@ static void add_share(struct buf *out, int64_t part, int64_t whole)
     buf_printf(out, "%lld.%lld%%", (long long)(tenths / 10), (long long)(tenths % 10));
 }
 
-/* Names the rules that the runs on an unmodified server have not judged. */
+/* Names the rules that the runs on an unmodified server have not checked. */
 static void tell_unchecked(const struct campaign *c, bool verbose, struct buf *out)
 {
     struct rule_tally any = {0};
@@ -401,7 +401,7 @@ static void tell_unchecked(const struct campaign *c, bool verbose, struct buf *o
     }
     for (enum need need = 0; need < NEED_COUNT && verbose; need++) {
         buf_clear(&text);
-        if (rules_write_unjudged(&any, need, &text)) {
+        if (rules_write_unchecked(&any, need, &text)) {
             buf_add_str(out, "  unchecked  ");
             text_wrap(out, buf_cstr(&text), 13, 87);
         }
@@ -412,9 +412,10 @@ static void tell_unchecked(const struct campaign *c, bool verbose, struct buf *o
 static void tell_settles(const struct campaign *c, struct buf *out)
 {
     static const char *const words[] = {[RUN_SETTLE_PROGRESS] = "settled by progress",
-                                        [RUN_SETTLE_EXCUSED] = "excused (no quorum can be started)",
+                                        [RUN_SETTLE_EXEMPTED] =
+                                            "excused (no quorum can be started)",
                                         [RUN_SETTLE_NONE] = "without"};
-    static const int order[] = {RUN_SETTLE_PROGRESS, RUN_SETTLE_EXCUSED, RUN_SETTLE_NONE};
+    static const int order[] = {RUN_SETTLE_PROGRESS, RUN_SETTLE_EXEMPTED, RUN_SETTLE_NONE};
     buf_add_str(out, "  settle     ");
     for (size_t i = 0; i < sizeof(order) / sizeof(order[0]); i++) {
         if (i == 0 || c->settles[order[i]] > 0) {

@@ -1,4 +1,4 @@
-/* Counts the runs of each scenario, and judges the answers. */
+/* Counts the runs of each scenario, and checks the answers. */
 #include "state_impl.h"
 
 #include "rules/bug.h"

@@ -64,7 +64,8 @@ bool play_has_data(struct play *play);
 /* Plays the steps, and returns the result of the last one; without steps, the result for the
  * cluster as it is. All steps but the last must be known to succeed. Steps with equal results
  * (key_of) are played only once. */
-struct plan_result judge(struct plan *plan, const struct plan_step *steps, size_t count, bool lax);
+struct plan_result evaluate(struct plan *plan, const struct plan_step *steps, size_t count,
+                            bool lax);
 
 /* The text of functions.sh.in, embedded by the build. */
 extern const char plan_functions[];

@@ -55,7 +55,8 @@ static bool is_worse(const struct plan_result *a, const struct plan_result *b)
     return a->outcome != b->outcome ? a->outcome > b->outcome : b->writes && !a->writes;
 }
 
-struct plan_result judge(struct plan *plan, const struct plan_step *steps, size_t count, bool lax)
+struct plan_result evaluate(struct plan *plan, const struct plan_step *steps, size_t count,
+                            bool lax)
 {
     struct plan_state before = plan->now;
     for (size_t i = 0; i + 1 < count; i++) {

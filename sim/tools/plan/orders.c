@@ -1,4 +1,4 @@
-/* Lists the orders in which the wanted changes can be made, and judges their steps. */
+/* Lists the orders in which the wanted changes can be made, and checks their steps. */
 #include <string.h>
 
 #include "base/sort.h"
@@ -109,7 +109,7 @@ static size_t steps_of(const struct plan_order *order, struct plan_step *steps)
 
 /* Finds out which voters would stall the cluster if they died after these steps, and whether the
  * last step could be undone if it adds a member. */
-static void judge_failures(struct plan *plan, struct plan_row *row, struct plan_step *steps,
+static void check_failures(struct plan *plan, struct plan_row *row, struct plan_step *steps,
                            size_t count, bool lax)
 {
     struct plan_state state = plan->now;
@@ -122,18 +122,18 @@ static void judge_failures(struct plan *plan, struct plan_row *row, struct plan_
         }
         row->voters_up |= UINT32_C(1) << i;
         steps[count] = (struct plan_step){PLAN_DIE, i};
-        if (row->result.writes && !judge(plan, steps, count + 1, lax).writes) {
+        if (row->result.writes && !evaluate(plan, steps, count + 1, lax).writes) {
             row->fatal |= UINT32_C(1) << i;
         }
     }
     if (count > 0 && state_adds(steps[count - 1])) {
         steps[count] = (struct plan_step){PLAN_REMOVE, steps[count - 1].member};
-        row->can_undo = judge(plan, steps, count + 1, lax).outcome == PLAN_DONE;
+        row->can_undo = evaluate(plan, steps, count + 1, lax).outcome == PLAN_DONE;
     }
 }
 
 /* Finds out whether a promotion would stall the cluster if the learner had died before it. */
-static void judge_promotion(struct plan *plan, struct plan_row *row, struct plan_step *steps,
+static void check_promotion(struct plan *plan, struct plan_row *row, struct plan_step *steps,
                             size_t count, bool lax)
 {
     size_t learner = row->step.member;
@@ -142,12 +142,12 @@ static void judge_promotion(struct plan *plan, struct plan_row *row, struct plan
     }
     steps[count - 1] = (struct plan_step){PLAN_DIE, learner};
     steps[count] = row->step;
-    struct plan_result dead = judge(plan, steps, count + 1, lax);
+    struct plan_result dead = evaluate(plan, steps, count + 1, lax);
     row->is_trap = dead.outcome == PLAN_DONE && !dead.writes;
     steps[count - 1] = row->step;
 }
 
-/* Appends a step to the order and judges it. Returns false if the step fails, so that no other step
+/* Appends a step to the order and checks it. Returns false if the step fails, so that no other step
  * can follow. */
 static bool take_step(struct plan *plan, struct plan_order *order, struct plan_step step, bool lax)
 {
@@ -155,14 +155,14 @@ static bool take_step(struct plan *plan, struct plan_order *order, struct plan_s
     struct plan_row *row = &order->rows[order->count++];
     *row = (struct plan_row){.step = step, .lax = lax && !plan->lax};
     size_t count = steps_of(order, steps);
-    row->result = judge(plan, steps, count, lax);
+    row->result = evaluate(plan, steps, count, lax);
     if (row->result.outcome != PLAN_DONE) {
         order->refused = order->refused || row->result.outcome == PLAN_REFUSED;
         order->stalls = order->stalls || row->result.outcome == PLAN_UNANSWERED;
         return false;
     }
-    judge_failures(plan, row, steps, count, lax);
-    judge_promotion(plan, row, steps, count, lax);
+    check_failures(plan, row, steps, count, lax);
+    check_promotion(plan, row, steps, count, lax);
     order->stalls = order->stalls || !row->result.writes;
     order->exposed += (size_t)__builtin_popcount(row->fatal);
     return true;
@@ -180,9 +180,9 @@ static void show_lax(struct plan *plan, struct plan_order *order)
     other.count--;
     size_t count = steps_of(&other, steps);
     steps[count++] = step;
-    struct plan_row row = {.step = step, .result = judge(plan, steps, count, true), .lax = true};
+    struct plan_row row = {.step = step, .result = evaluate(plan, steps, count, true), .lax = true};
     if (row.result.outcome == PLAN_DONE) {
-        judge_failures(plan, &row, steps, count, true);
+        check_failures(plan, &row, steps, count, true);
         order->rows[order->count++] = row;
     }
 }
@@ -288,8 +288,8 @@ int plan_make(struct plan *plan, struct buf *why)
         return ERR_USAGE;
     }
     play_free(play);
-    plan->before.result = judge(plan, NULL, 0, plan->lax);
-    judge_failures(plan, &plan->before, steps, 0, plan->lax);
+    plan->before.result = evaluate(plan, NULL, 0, plan->lax);
+    check_failures(plan, &plan->before, steps, 0, plan->lax);
     if (!plan->before.result.writes && plan->trouble == NULL) {
         cures_find(plan);
     }

@@ -320,7 +320,7 @@ bool is_recurring(const struct step *step);
  * parts begin. */
 void past_note(struct shrinking *sh, const struct run *run);
 /* Replaces the run by small random parts of it, as long as they still fail in the same way. */
-void leap_down(struct shrinking *sh);
+void random_slices_shrink(struct shrinking *sh);
 
 /* times.c ---------------------------------------------------------------------------------------*/
 

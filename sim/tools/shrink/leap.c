@@ -152,7 +152,7 @@ static bool leap(struct shrinking *sh, struct leaps *leaps)
     return smaller;
 }
 
-void leap_down(struct shrinking *sh)
+void random_slices_shrink(struct shrinking *sh)
 {
     struct leaps leaps = {0};
     uint64_t since = sh->events;

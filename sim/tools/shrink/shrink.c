@@ -18,7 +18,7 @@
 /* The limit of time has so many parts. The first ones are for the leaps, and the stages that make
  * the run smaller end with the part SMALLER_PARTS; with LONG_PARTS if much is left then. */
 #define TIME_PARTS    10
-#define LEAP_PARTS    2
+#define RANDOM_SLICES 2
 #define SMALLER_PARTS 5
 #define LONG_PARTS    7
 #define MANY_STEPS    12
@@ -262,9 +262,9 @@ static void reduce(struct shrinking *sh, int64_t time_ns)
     int64_t end_ns = sh->end_ns;
     int64_t part_ns = time_ns / TIME_PARTS;
     int64_t finish_ns = finish_time_ns(shrink);
-    sh->end_ns = end_ns - (TIME_PARTS - LEAP_PARTS) * part_ns;
+    sh->end_ns = end_ns - (TIME_PARTS - RANDOM_SLICES) * part_ns;
     if (!is_small_for_applications(sh)) {
-        leap_down(sh);
+        random_slices_shrink(sh);
     }
     bool leaped = !is_over(sh);
     sh->end_ns = end_ns - (TIME_PARTS - SMALLER_PARTS) * part_ns;
@@ -495,7 +495,7 @@ static void reduce_coarsely(struct shrinking *sh)
     shrink->seeds = seeds;
 }
 
-/* Wrong answers are judged when the run is over, so all that follows the first one is needless. */
+/* Wrong answers are checked when the run is over, so all that follows the first one is needless. */
 static void end_after_failure(struct shrinking *sh)
 {
     struct draft d;

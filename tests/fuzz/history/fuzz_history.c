@@ -1,5 +1,5 @@
 /* Random bytes as a client history: the reader refuses them with a message, or the history is
- * judged, with an explanation if it is not linearizable. There must be no crash and no leak. */
+ * checked, with an explanation if it is not linearizable. There must be no crash and no leak. */
 #include "base/assert.h"
 #include "clients/clients.h"
 
@@ -16,7 +16,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     int err = history_read(h, slice_of(data, size), &mistake, &warnings);
     buf_fini(&warnings);
     ASSERT((err >= 0) == (mistake.len == 0));
-    const struct box_limits limits = {.steps = 20000, .states = 1000, .wants = 10000};
+    const struct value_search_limits limits = {.steps = 20000, .states = 1000, .wants = 10000};
     struct clients_verdict verdict;
     clients_check(h, &limits, &verdict);
     ASSERT((verdict.result == HISTORY_LINEARIZABLE) == (verdict.text[0] == '\0'));

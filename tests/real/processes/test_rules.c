@@ -1,4 +1,4 @@
-/* Which rules a run on real processes judges. */
+/* Which rules a run on real processes checks. */
 #include "unit/sim/cmd/program.h"
 
 #include "support/evidence.h"

@@ -112,11 +112,11 @@ static void test_a_file_may_stay_only_if_its_removal_could_fail(void **state)
     (void)state;
     run_with_stray_file(&f, "rename");
     BROKEN(RULE_AUDIT_FILES);
-    BEYOND(EXCUSE_FAILED_REMOVAL);
+    BEYOND(EXEMPTION_FAILED_REMOVAL);
     assert_failure(&f, "audit/temporary-file/db.tmp", "n1 still has the temporary file db.tmp.42");
     teardown(&f);
     run_with_stray_file(&f, "remove");
-    EXCUSED(EXCUSE_FAILED_REMOVAL);
+    EXEMPTED(EXEMPTION_FAILED_REMOVAL);
     teardown(&f);
 }
 

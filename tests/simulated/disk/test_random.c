@@ -131,7 +131,7 @@ static void start(struct story *s, size_t i)
 
 /* Checks a member that ended by itself. It must have had a reason: its disk failed a request or
  * held corrupt data, and the member logged an error. */
-static void judge_end(struct story *s, size_t i)
+static void check_end(struct story *s, size_t i)
 {
     const struct sim_member *member = &s->cluster.members[i];
     if (node_state(member->node) != NODE_EXITED) {
@@ -154,7 +154,7 @@ static void power_off(struct story *s, size_t i)
     struct sim_member *member = &s->cluster.members[i];
     bool ran = node_state(member->node) == NODE_RUNNING;
     if (!ran) {
-        judge_end(s, i);
+        check_end(s, i);
     }
     if (host_is_on(member->host)) {
         if (disk_has_false_syncs(disk_of(s, i)) && !can_forget(s, i)) {
@@ -263,7 +263,7 @@ static void look_after(struct story *s, size_t i)
         s->loses_writes[i] = false;
     }
     if (node_state(member->node) == NODE_EXITED && s->back_ns[i] < 0) {
-        judge_end(s, i);
+        check_end(s, i);
         s->stopped++;
         s->back_ns[i] = now + rng_range(&s->rng, 10 * MS_NS, SEC_NS);
     }
@@ -300,7 +300,7 @@ static void settle(struct story *s)
     for (size_t i = 0; i < s->cluster.count; i++) {
         disk_heal(disk_of(s, i));
         if (may_start(s, i)) {
-            judge_end(s, i);
+            check_end(s, i);
             start(s, i);
         }
     }
@@ -309,7 +309,7 @@ static void settle(struct story *s)
         /* A member that was ending because of an earlier fault when its disk was healed is started
          * too. */
         if (may_start(s, i)) {
-            judge_end(s, i);
+            check_end(s, i);
             start(s, i);
         }
     }
@@ -395,7 +395,7 @@ static void replace_who_is_gone(struct story *s, struct node *ctl)
     for (size_t i = 0; i < s->cluster.count; i++) {
         gone[i] = node_state(s->cluster.members[i].node) != NODE_RUNNING;
         if (gone[i]) {
-            judge_end(s, i);
+            check_end(s, i);
             snprintf(id, sizeof(id), "%llx", (unsigned long long)s->ids[i]);
             operate(s, ctl, "remove", id, NULL);
         }

@@ -120,8 +120,8 @@ static const char *end(struct forgery *g, const char *fingerprint)
     assert_int_equal(journal->failures.count, 0);
     *PUSH(journal, journal->etcdctl_commands) = &g->command;
     journal->options.target = &g->target;
-    judge_etcdctl(&(struct facts){.journal = journal});
-    judge_proxy_cache(&(struct facts){.journal = journal});
+    check_etcdctl(&(struct facts){.journal = journal});
+    check_proxy_cache(&(struct facts){.journal = journal});
     journal->options.target = NULL;
     evidence_note(&journal->tally);
     assert_int_equal(journal->failures.count, fingerprint != NULL);

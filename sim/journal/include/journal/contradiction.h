@@ -7,7 +7,7 @@
 
 #define OBJECTION_KEYS 2
 
-/* Why the model rejects an answer. It has no pointers, so it outlives the judge's memory. */
+/* Why the model rejects an answer. It has no pointers, so it outlives the checker's memory. */
 struct objection {
     char what[1536];  /* one sentence */
     char model[1024]; /* a line about the model's state; may be empty */
@@ -39,7 +39,7 @@ struct contradicting_call {
     const char *answer; /* of a stream: its last message that matters; "": there is none */
     int64_t sent_ns;
     int64_t answered_ns; /* INT64_MAX: never */
-    bool wrong;          /* the judge objects to this answer */
+    bool wrong;          /* the checker objects to this answer */
     bool witness;        /* this is the call that the wrong answer contradicts */
     bool cause;          /* members have diverged because of this call */
     ARRAY(struct contradicting_message) earlier; /* the last few, the oldest first */

@@ -184,7 +184,7 @@ struct client_check {
 
 struct fault {
     const char *label;
-    const char *kind; /* for output; judges ask for `effects` */
+    const char *kind; /* for output; checkers ask for `effects` */
     const char *target;
     const char *title; /* the words of its step's row; NULL: it has no step */
     int64_t from_ns;
@@ -203,7 +203,7 @@ static inline bool fault_harms(const struct fault *fault)
     return strcmp(fault->kind, "start") != 0 && strcmp(fault->kind, "settle") != 0;
 }
 
-/* What a judge knows of the calls of a failure. Zeros: nothing. */
+/* What a checker knows of the calls of a failure. Zeros: nothing. */
 struct failure_calls {
     uint32_t failed;  /* index in the journal's calls, plus 1 */
     uint32_t earlier; /* likewise: the call that it contradicts or repeats */
@@ -278,10 +278,10 @@ struct step_record {
     bool endless;        /* true if the command still ran at the end, as `watch` does */
     const struct call_client *client; /* of its command */
     const struct step_expect *expect; /* the step's, with its placeholders filled in */
-    size_t judgements;                /* how many of its firings were judged */
+    size_t checks;                    /* how many of its firings were checked */
     size_t failures;                  /* how many of those were commands that failed */
     bool is_left_over;                /* it has failed because the timeline ended */
-    bool judged;
+    bool checked;
     bool met;
     const char *got;
     /* What the writer of recorded runs (export_scenario.c) needs to know of a drawn step. */

@@ -44,7 +44,7 @@
     X(READ_STATE_WAITS, "read-state-waits", "has blocked its Raft loop for 1 s on a read")    \
     X(INITIAL_CHECK, "initial-check", "compares its hash with its peers before it serves")    \
     X(STOPPING, "stopping", "has got SIGTERM")                                                \
-    /* From the faults and roles in the journal; the judges add these. */                     \
+    /* From the faults and roles in the journal; the checkers add these. */                   \
     X(PAUSE, "pause", "is paused")                                                            \
     X(DISK_FAULT, "disk-fault", "has a fault of its disk")                                    \
     X(LEASES_HELD, "leases-held", "has a thread held in the code of leases")                  \
@@ -90,8 +90,8 @@ uint64_t incident_name(struct slice name);
 /* Returns what follows the mark in a line of a log; nothing if the line lacks it. */
 struct slice log_after(struct slice text, const char *mark);
 
-/* A bug of etcd has made members differ, so that no answer from this time on can be judged. */
-struct answers_split {
+/* A bug of etcd has made members differ, so that no answer from this time on can be checked. */
+struct responses_split {
     struct bug_match match;
     int64_t from_ns;
     uint32_t call; /* index of the call that only some have applied, or CALL_NONE */

@@ -1,4 +1,4 @@
-/* What has happened in a run. The timeline and the cluster write the journal; judges read it and
+/* What has happened in a run. The timeline and the cluster write the journal; checkers read it and
  * add predictions and failures; the output reads it. It knows no platform.
  *
  * Times are engine times; journal_time converts them to times of the timeline. */
@@ -20,7 +20,7 @@
 struct settle_record {
     bool done;
     bool timed_out;
-    uint64_t healed;          /* the members that it has healed; 0: it was excused */
+    uint64_t healed;          /* the members that it has healed; 0: it was exempted */
     int64_t agreed_ns;        /* when they had the same state */
     int64_t leader_healed_ns; /* when it last healed a member that was leading; 0: never */
 };
@@ -53,7 +53,7 @@ struct stored_record {
     const char *path;   /* NULL: the run is not stored */
     const char *id;     /* of the run in that file */
     uint64_t kept_from; /* number of the first event whose trace lines are stored; 0: all are */
-    struct slice calls; /* on real processes: the text of answers_store */
+    struct slice calls; /* on real processes: the text of responses_store */
 };
 
 /* A warning in etcd's log that counts for a figure. */
@@ -155,17 +155,17 @@ struct journal {
     struct settle_record settle;
     struct audit_record audit;
 
-    /* What the judges have found. */
+    /* What the checkers have found. */
     struct prediction oracle;
     ARRAY(struct failure) failures;
     ARRAY(struct failure) deferred; /* see struct rule; they join `failures` after the run */
     const char *histories;          /* the verdict on the histories of clients, in words */
-    const char *undecided;          /* why they could not be judged; NULL: they could */
+    const char *undecided;          /* why they could not be checked; NULL: they could */
     struct failure repeated;        /* the last failure that only repeated a recorded one */
     ARRAY(struct checker_result) checkers;
     ARRAY(struct caveat) caveats;
     struct rule_tally tally;
-    const struct answers_split *split; /* the bug of etcd that has made members differ, or NULL */
+    const struct responses_split *split; /* the bug of etcd that has made members differ, or NULL */
 
     struct record *record; /* the recorded events; NULL: the run is not recorded */
     struct platform_record platform;

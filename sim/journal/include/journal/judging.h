@@ -1,4 +1,4 @@
-/* How a judge ends each case of a rule: it has held, is excused, or is broken. */
+/* How a checker ends each case of a rule: it has held, is exempted, or is broken. */
 #ifndef JOURNAL_JUDGING_H
 #define JOURNAL_JUDGING_H
 
@@ -34,12 +34,12 @@ struct breach {
     const struct call *earlier;
 };
 
-/* True if the run has the preconditions of the rule. Otherwise it lists the rule as not judged. */
+/* True if the run has the preconditions of the rule. Otherwise it lists the rule as not checked. */
 bool rule_applies(struct journal *journal, enum rule_name rule);
 
 /* The same for a precondition of one case, which the rule's row must list. Returns `holds`. */
 bool rule_needs(struct journal *journal, enum rule_name rule, enum need need, bool holds);
-/* To be called when the run has ended: lists the rules that lack a precondition as not judged. For
+/* To be called when the run has ended: lists the rules that lack a precondition as not checked. For
  * the built-in server they are a caveat; the output names those of another one as `unchecked`. */
 void rules_end(struct journal *journal);
 
@@ -55,14 +55,14 @@ static inline bool rule_has_failed(const struct journal *journal, enum rule_name
     return journal->tally.rules[rule].broken > 0;
 }
 
-/* Counts the case, and adds the excuse's caveat. The rule's row must list the excuse. */
-void rule_excused(struct journal *journal, enum rule_name rule, enum excuse_name excuse);
+/* Counts the case, and adds the exemption's caveat. The rule's row must list the exemption. */
+void rule_exempted(struct journal *journal, enum rule_name rule, enum exemption_name exemption);
 /* The same for `count` cases, with a text for the caveat that lives as long as the run. */
-void rule_excused_as(struct journal *journal, enum rule_name rule, enum excuse_name excuse,
-                     const char *text, size_t count);
+void rule_exempted_as(struct journal *journal, enum rule_name rule, enum exemption_name exemption,
+                      const char *text, size_t count);
 
-/* Adds the held and excused cases that a library has counted, with their caveats. `texts` has the
- * text for the caveat of each excuse, or NULL. */
+/* Adds the held and exempted cases that a library has counted, with their caveats. `texts` has the
+ * text for the caveat of each exemption, or NULL. */
 void rules_add(struct journal *journal, const struct rule_tally *tally, const char *const *texts);
 
 /* Records a failure. The run continues if it can, so that this failure hides no other one. The rule

@@ -98,8 +98,8 @@ struct config_change {
 };
 
 enum epoch_origin {
-    EPOCH_FOUNDED, /* members with empty disks have created a cluster */
-    EPOCH_DECREED, /* by --force-new-cluster, or from a backup */
+    EPOCH_FOUNDED,   /* members with empty disks have created a cluster */
+    EPOCH_RECOVERED, /* by --force-new-cluster, or from a backup */
     /* A quorum with emptied disks or old copies has begun to elect a leader. It has the IDs of the
      * epoch that it has left. */
     EPOCH_REWOUND
@@ -185,7 +185,7 @@ size_t epoch_of_machine(const struct journal *journal, size_t index, int64_t tim
  * founded, or that is not known. */
 revision_t epoch_shared(const struct journal *journal, size_t epoch);
 /* Corrects the first and the highest revisions of polled epochs by the answers to clients, which
- * may have written between two polls. To be called before judges ask for them. */
+ * may have written between two polls. To be called before checkers ask for them. */
 void epochs_correct(struct journal *journal);
 /* Appends where an epoch leaves its parent: " after entry 7", " after revision 5", or nothing. */
 void epoch_words_start(const struct journal *journal, size_t epoch, struct buf *out);

@@ -1,4 +1,4 @@
-/* What the oracle has predicted in a run, and the times from which it did so. Only the judges of
+/* What the oracle has predicted in a run, and the times from which it did so. Only the checkers of
  * availability write it. */
 #ifndef JOURNAL_PREDICTION_H
 #define JOURNAL_PREDICTION_H
@@ -34,7 +34,7 @@ struct prediction {
     struct oracle_timeouts timeouts;
     int64_t bound_ns;       /* see oracle_bound_ns */
     int64_t bound_local_ns; /* see oracle_bound_local_ns */
-    /* The answers of oracle_judge, which does not know the leader. */
+    /* The answers of oracle_predict, which does not know the leader. */
     struct oracle_track writes;
     struct oracle_track serializable;
     ARRAY(struct oracle_sample) samples;

@@ -83,7 +83,7 @@ enum run_settle {
     RUN_SETTLE_NONE, /* the settle phase was switched off, was not reached, or failed */
     RUN_SETTLE_PROGRESS,
     /* progress was not demanded, because fewer voters than a quorum could be started */
-    RUN_SETTLE_EXCUSED
+    RUN_SETTLE_EXEMPTED
 };
 
 struct run_failure {

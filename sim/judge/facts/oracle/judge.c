@@ -13,7 +13,7 @@
 #define MILLION             INT64_C(1000000)
 #define ALL_SPLIT_PPM       1000 /* the chance that all elections of a bound end in split votes */
 
-struct judging {
+struct predictor {
     const struct oracle_view *view;
     uint64_t able;    /* running members with a working disk, as bits */
     uint64_t staying; /* the members in `able` that were not asked to stop, as bits */
@@ -30,7 +30,7 @@ static size_t bits(uint64_t set)
     return (size_t)__builtin_popcountll(set);
 }
 
-static void find_able(struct judging *j)
+static void find_able(struct predictor *j)
 {
     const struct oracle_view *v = j->view;
     for (size_t i = 0; i < v->count; i++) {
@@ -64,12 +64,12 @@ static uint64_t voters_of(const struct oracle_view *v, const struct oracle_confi
 
 /* True if this member could lead a configuration with these voters: it has two-way links to a
  * quorum of them. */
-static bool could_lead(const struct judging *j, size_t member, uint64_t voters, size_t quorum)
+static bool could_lead(const struct predictor *j, size_t member, uint64_t voters, size_t quorum)
 {
     return (j->able & bit(member)) != 0 && bits(j->mesh[member] & voters) >= quorum;
 }
 
-static void add_config(struct judging *j, const struct oracle_config *config)
+static void add_config(struct predictor *j, const struct oracle_config *config)
 {
     if (config->voter_count == 0) {
         return;
@@ -79,7 +79,7 @@ static void add_config(struct judging *j, const struct oracle_config *config)
     j->config_count++;
 }
 
-static void find_configs(struct judging *j)
+static void find_configs(struct predictor *j)
 {
     const struct oracle_view *v = j->view;
     add_config(j, &v->newest);
@@ -97,7 +97,7 @@ static void find_configs(struct judging *j)
     }
 }
 
-static uint64_t reached_endpoints(const struct judging *j)
+static uint64_t reached_endpoints(const struct predictor *j)
 {
     uint64_t set = 0;
     for (size_t i = 0; i < j->view->count; i++) {
@@ -109,7 +109,7 @@ static uint64_t reached_endpoints(const struct judging *j)
 
 /* True if no member can be leader in any possible configuration, or if the client reaches no
  * member. A leader whose disk stops working still commits what a quorum of the others has. */
-static bool is_never(const struct judging *j)
+static bool is_never(const struct predictor *j)
 {
     if (reached_endpoints(j) == 0) {
         return true;
@@ -125,7 +125,7 @@ static bool is_never(const struct judging *j)
     return j->config_count > 0;
 }
 
-static bool set_is_meshed(const struct judging *j, uint64_t set)
+static bool set_is_meshed(const struct predictor *j, uint64_t set)
 {
     for (size_t i = 0; i < j->view->count; i++) {
         if ((set & bit(i)) != 0 && (j->mesh[i] & set) != set) {
@@ -136,7 +136,7 @@ static bool set_is_meshed(const struct judging *j, uint64_t set)
 }
 
 /* True if no member outside the set could lead or disturb the members of the set. */
-static bool set_is_undisturbed(const struct judging *j, uint64_t set)
+static bool set_is_undisturbed(const struct predictor *j, uint64_t set)
 {
     for (size_t i = 0; i < j->view->count; i++) {
         if ((set & bit(i)) != 0 || !j->view->members[i].running) {
@@ -154,7 +154,7 @@ static bool set_is_undisturbed(const struct judging *j, uint64_t set)
     return true;
 }
 
-static bool set_is_quorum(const struct judging *j, uint64_t set)
+static bool set_is_quorum(const struct predictor *j, uint64_t set)
 {
     for (size_t c = 0; c < j->config_count; c++) {
         if (bits(set & j->voters[c]) < oracle_quorum(j->configs[c]->voter_count)) {
@@ -164,7 +164,7 @@ static bool set_is_quorum(const struct judging *j, uint64_t set)
     return j->config_count > 0 && (set & j->able) == set;
 }
 
-static bool set_holds(const struct judging *j, uint64_t set)
+static bool set_holds(const struct predictor *j, uint64_t set)
 {
     uint64_t reached = reached_endpoints(j);
     uint64_t always_voters = set;
@@ -190,7 +190,7 @@ static bool set_holds(const struct judging *j, uint64_t set)
 
 /* Returns the largest set of members that fulfils the conditions of *must*; of equally large ones
  * the one that is the smallest as a number; 0 if there is none. */
-static uint64_t find_set(const struct judging *j)
+static uint64_t find_set(const struct predictor *j)
 {
     uint64_t best = 0;
     if (set_holds(j, j->staying)) {
@@ -211,7 +211,7 @@ static uint64_t find_set(const struct judging *j)
 
 /* A member that serves clients answers serializable reads from its own state. A member that does
  * not serve clients yet can only begin to do so if writes are possible. */
-static enum oracle_now judge_serializable(const struct judging *j, bool writes_never)
+static enum oracle_now check_serializable(const struct predictor *j, bool writes_never)
 {
     bool may_serve = false;
     for (size_t i = 0; i < j->view->count; i++) {
@@ -224,9 +224,9 @@ static enum oracle_now judge_serializable(const struct judging *j, bool writes_n
     return may_serve ? ORACLE_UNSURE : ORACLE_NEVER;
 }
 
-struct oracle_answer oracle_judge(const struct oracle_view *view, uint64_t previous)
+struct oracle_answer oracle_predict(const struct oracle_view *view, uint64_t previous)
 {
-    struct judging j = {.view = view};
+    struct predictor j = {.view = view};
     struct oracle_answer answer = {ORACLE_UNSURE, ORACLE_UNSURE, 0};
     ASSERT(view->count <= ORACLE_MEMBERS_MAX);
     find_able(&j);
@@ -238,13 +238,13 @@ struct oracle_answer oracle_judge(const struct oracle_view *view, uint64_t previ
         answer.set = set_holds(&j, previous) ? previous : find_set(&j);
         answer.writes = answer.set != 0 ? ORACLE_SOUND : ORACLE_UNSURE;
     }
-    answer.serializable = judge_serializable(&j, never);
+    answer.serializable = check_serializable(&j, never);
     return answer;
 }
 
 bool oracle_set_is_quorum(const struct oracle_view *view, uint64_t set)
 {
-    struct judging j = {.view = view};
+    struct predictor j = {.view = view};
     find_able(&j);
     find_configs(&j);
     return set_is_quorum(&j, set);

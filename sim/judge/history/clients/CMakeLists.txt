@@ -1,1 +1,1 @@
-quorate_module(clients DEPS history base LIBS answers)
+quorate_module(clients DEPS history base LIBS responses)

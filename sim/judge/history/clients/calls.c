@@ -4,7 +4,8 @@
 #include "pb/pb.h"
 #include "pb/rpc.pb-c.h"
 
-/* The judge needs memory for each revision from 1 on, so whole multiples of this are subtracted. */
+/* The checker needs memory for each revision from 1 on, so whole multiples of this are subtracted.
+ */
 #define HIDDEN_UNIT 1000000
 #define ANY_MEMBER  1 /* stands for the members that a history does not name */
 
@@ -18,7 +19,7 @@ struct converting {
     ARRAY(struct history_op) ops; /* one for each call; `member` is its ID in the log */
     ARRAY(size_t) numbers;        /* for each of these, its request in the history */
     ARRAY(uint32_t) calls;        /* for each call of the log, its index in `ops` */
-    ARRAY(struct answers_start) starts;
+    ARRAY(struct responses_start) starts;
     struct map members; /* from a member of the history to its ID in the log */
     struct buf bytes;
 };
@@ -35,7 +36,7 @@ bool op_has_revisions(const struct history_op *op)
 
 static void add_start(struct converting *c, uint64_t id, int64_t time_ns)
 {
-    *ARRAY_PUSH(c->mem, c->starts) = (struct answers_start){id, "", time_ns};
+    *ARRAY_PUSH(c->mem, c->starts) = (struct responses_start){id, "", time_ns};
 }
 
 static uint64_t member_id(struct converting *c, uint64_t member)
@@ -187,7 +188,7 @@ static int compare_moments(const void *a, const void *b, void *ctx)
     return x->time_ns != y->time_ns ? (x->time_ns > y->time_ns ? 1 : -1) : x->ends - y->ends;
 }
 
-ORDER_BY(compare_starts, struct answers_start, it->time_ns)
+ORDER_BY(compare_starts, struct responses_start, it->time_ns)
 
 static void log_moment(struct converting *c, const struct moment *m)
 {
@@ -244,7 +245,7 @@ static uint32_t request_of(const struct converting *c, uint32_t call)
     return call != CALL_NONE ? (uint32_t)c->numbers.items[c->calls.items[call]] : CALL_NONE;
 }
 
-void calls_judge(const struct history *h, revision_t first, struct calls_verdict *verdict)
+void calls_check(const struct history *h, revision_t first, struct calls_verdict *verdict)
 {
     struct mem_pool *pool = mem_pool_new(UINT64_MAX / 2, -1);
     struct converting c = {.h = h, .mem = mem_pool_mem(pool), .bytes = {.mem = mem_pool_mem(pool)}};
@@ -256,19 +257,19 @@ void calls_judge(const struct history *h, revision_t first, struct calls_verdict
     for (const struct history_start *s = NULL; (s = history_next_start(h, s)) != NULL;) {
         add_start(&c, member_id(&c, s->member), s->time_ns);
     }
-    /* If any start is known, the judge expects one of each member. */
+    /* If any start is known, the checker expects one of each member. */
     for (uint64_t i = 0; c.starts.count > 0 && i <= c.members.count; i++) {
         add_start(&c, ANY_MEMBER + i, -1);
     }
     sort_stable(c.starts.items, c.starts.count, sizeof(*c.starts.items), compare_starts, NULL,
                 c.mem);
     fill_log(&c);
-    const struct answers_facts facts = {.other_clients = first != 2,
-                                        .without_values = true,
-                                        .request_bytes_max = SIZE_MAX / 2,
-                                        .starts = c.starts.items,
-                                        .start_count = c.starts.count};
-    answers_judge(&c.log, &facts, &verdict->answers);
+    const struct responses_facts facts = {.other_clients = first != 2,
+                                          .without_values = true,
+                                          .request_bytes_max = SIZE_MAX / 2,
+                                          .starts = c.starts.items,
+                                          .start_count = c.starts.count};
+    responses_check(&c.log, &facts, &verdict->answers);
     verdict->answers.call = request_of(&c, verdict->answers.call);
     verdict->answers.witness = request_of(&c, verdict->answers.witness);
     mem_pool_free(pool);

@@ -70,33 +70,34 @@ static void tell_broken_rule(const struct history *h, const struct calls_verdict
 }
 
 /* Returns the result of the method by revisions. Of a history that has only some of them, just the
- * serializable reads are judged by it, which the values cannot do. */
-static enum history_result judge_revisions(const struct history *h, struct clients_verdict *v)
+ * serializable reads are checked by it, which the values cannot do. */
+static enum history_result check_revisions(const struct history *h, struct clients_verdict *v)
 {
     struct calls_verdict by;
     if (v->first_revision == 0) {
         return HISTORY_UNDECIDED;
     }
-    calls_judge(h, v->first_revision, &by);
+    calls_check(h, v->first_revision, &by);
     const struct rule *rule = by.answers.rule;
     if (rule != NULL && (v->has_revisions || rule == rule_at(RULE_BACKWARDS) ||
                          rule == rule_at(RULE_FUTURE_READ) || rule == rule_at(RULE_TWICE))) {
         tell_broken_rule(h, &by, v);
         return HISTORY_VIOLATED;
     }
-    return v->has_revisions && by.answers.skipped[ANSWERS_REVISIONS] == NULL ? HISTORY_LINEARIZABLE
-                                                                             : HISTORY_UNDECIDED;
+    return v->has_revisions && by.answers.skipped[RESPONSES_REVISIONS] == NULL
+               ? HISTORY_LINEARIZABLE
+               : HISTORY_UNDECIDED;
 }
 
-void clients_check(const struct history *h, const struct box_limits *limits,
+void clients_check(const struct history *h, const struct value_search_limits *limits,
                    struct clients_verdict *v)
 {
     static const char *const by_revisions[] = {"linearizable", "NOT linearizable", "not decided"};
     static const char *const by_values[] = {"possible", "impossible", "not decided"};
     *v = (struct clients_verdict){.result = HISTORY_LINEARIZABLE};
     survey(h, v);
-    box_check(h, limits, &v->box);
-    enum history_result result = judge_revisions(h, v);
+    value_search_check(h, limits, &v->box);
+    enum history_result result = check_revisions(h, v);
     fmt(v->methods, sizeof(v->methods), "by revisions %s, by values %s",
         v->has_revisions || result == HISTORY_VIOLATED ? by_revisions[result] : "not told",
         by_values[v->box.result]);
@@ -106,12 +107,12 @@ void clients_check(const struct history *h, const struct box_limits *limits,
     if (v->answered == 0) {
         v->result = HISTORY_UNDECIDED;
         fmt(v->text, sizeof(v->text), "no request was answered");
-    } else if (v->box.result == BOX_REJECTS) {
+    } else if (v->box.result == VALUE_SEARCH_REJECTS) {
         violate(v, slice_str("linearizability"), slice_str("no-order"));
         memcpy(v->shown, v->box.shown, sizeof(v->shown));
         v->shown_count = v->box.shown_count;
         fmt(v->text, sizeof(v->text), "%s", v->box.text);
-    } else if (v->box.result == BOX_UNDECIDED &&
+    } else if (v->box.result == VALUE_SEARCH_UNDECIDED &&
                (result == HISTORY_UNDECIDED || v->first_revision > 2)) {
         v->result = HISTORY_UNDECIDED;
         fmt(v->text, sizeof(v->text), "%s", v->box.text);

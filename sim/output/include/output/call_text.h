@@ -23,7 +23,7 @@ struct subjects {
 void subjects_add_key(struct subjects *subjects, struct slice key);
 void subjects_add_lease(struct subjects *subjects, int64_t lease);
 
-/* Replaces each \xHH by its byte, as judges write binary keys. */
+/* Replaces each \xHH by its byte, as checkers write binary keys. */
 struct slice key_unescape(struct slice key, struct mem *mem);
 
 /* Return the key or the name of a lock, or the lease, in the message's own fields; empty or 0 if it

@@ -28,7 +28,7 @@ struct bug {
     const char *since[BUG_LINES_MAX];
     const char *fixed[BUG_LINES_MAX];
     const char *scenario; /* in scenarios/etcd, with its case after a dot; NULL: it has none */
-    bool needs_votes;     /* its rule is judged only where the messages of Raft are read */
+    bool needs_votes;     /* its rule is checked only where the messages of Raft are read */
     const char *evidence; /* what a run must show before a failure is given this name */
 };
 

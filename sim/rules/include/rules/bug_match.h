@@ -13,7 +13,8 @@ struct bug_match {
     const struct bug *resembles;
     char version[32];   /* of the member concerned */
     char evidence[320]; /* what the run has shown */
-    /* What could not be judged because of the bug, and from when on; "": the judges continued. */
+    /* What could not be checked because of the bug, and from when on; "": the checkers continued.
+     */
     char undecided[160];
 };
 

@@ -1,6 +1,6 @@
-/* What a verdict does not cover: checks that did not run or did not decide, failures that a judge
- * has excused, and faults that had no effect. Every run prints its caveats, and campaigns count the
- * runs for each kind. */
+/* What a verdict does not cover: checks that did not run or did not decide, failures that a checker
+ * has exempted, and faults that had no effect. Every run prints its caveats, and campaigns count
+ * the runs for each kind. */
 #ifndef RULES_CAVEAT_H
 #define RULES_CAVEAT_H
 
@@ -31,7 +31,7 @@
       "a call was broken off after a fault, or a mistake of its client")                          \
     X(BACKUP, "backup", "a backup was not compared with all answers")                             \
     X(EXIT, "exit", "a member ended by itself; its disk, data or membership can cause that")      \
-    X(NOT_JUDGED, "not-judged", "a rule was not judged, because the run lacks its precondition")  \
+    X(NOT_CHECKED, "not-judged", "a rule was not judged, because the run lacks its precondition") \
     X(SPLIT_BRAIN, "split-brain", "two clusters served side by side")                             \
     X(UNTESTED, "untested", "a step or expectation was not fully put to the test")                \
     X(APPLICATION, "application", "an application was not fully put to the test")                 \

@@ -7,14 +7,14 @@
 /* Some rows, by their numbers. */
 struct rule_choice {
     bool rules[RULES_MAX];
-    bool excuses[EXCUSES_MAX];
+    bool exemptions[EXEMPTIONS_MAX];
     bool caveats[CAVEAT_COUNT];
     bool needs[NEED_COUNT];
 };
 
 /* Chooses the rules that can give this fingerprint, and returns their number. */
 size_t rules_choose_by_fingerprint(const char *fingerprint, struct rule_choice *choice);
-/* Chooses all that has this name: a rule's ID, a fingerprint, an excuse, a caveat or a
+/* Chooses all that has this name: a rule's ID, a fingerprint, an exemption, a caveat or a
  * precondition. Failing that, the rules whose ID or fingerprint contains it, without a `*` at its
  * end. Returns false if there is nothing. */
 bool rules_choose(const char *name, struct rule_choice *choice);

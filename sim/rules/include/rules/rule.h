@@ -1,5 +1,6 @@
-/* The form of the rows in the table of rules. A run fails, a failure is excused, and a rule is left
- * unjudged only through a row. This header does not depend on the rows; rules/table.h has them. */
+/* The form of the rows in the table of rules. A run fails, a failure is exempted, and a rule is
+ * left unjudged only through a row. This header does not depend on the rows; rules/table.h has
+ * them. */
 #ifndef RULES_RULE_H
 #define RULES_RULE_H
 
@@ -10,9 +11,9 @@
 #include "rules/caveat.h"
 #include "rules/verdict.h"
 
-#define RULES_MAX        192
-#define EXCUSES_MAX      128
-#define RULE_EXCUSES_MAX 16
+#define RULES_MAX           192
+#define EXEMPTIONS_MAX      128
+#define RULE_EXEMPTIONS_MAX 16
 
 /* The preconditions of rules: X(NAME, name for programs, the condition, why a run lacks it).
  * Those before ORDINARY hold for a whole run, the others for each case (journal/judging.h). */
@@ -107,59 +108,59 @@ enum rule_timing {
 
 struct rule {
     const char *id; /* GROUP/NAME; no other rule has it */
-    /* How the fingerprints of its failures begin: GROUP, GROUP/NAME or GROUP/NAME/PLACE. The judge
-     * adds the other parts. NULL: with the ID. */
+    /* How the fingerprints of its failures begin: GROUP, GROUP/NAME or GROUP/NAME/PLACE. The
+     * checker adds the other parts. NULL: with the ID. */
     const char *fingerprint;
-    /* If the judge gives the NAME: how its names begin, separated by "|"; "" for any name. NULL:
+    /* If the checker gives the NAME: how its names begin, separated by "|"; "" for any name. NULL:
      * the rule has all names that no other rule of the group has. */
     const char *names;
     const char *subject; /* the heading of its file in the table */
     const char *law;     /* what has to hold, in one sentence, with its source */
-    const char *limit;   /* which cases are judged, and with what margin; may be NULL */
+    const char *limit;   /* which cases are checked, and with what margin; may be NULL */
     enum verdict verdict;
     enum rule_timing timing;
     unsigned needs; /* NEEDS_… */
     /* True if only a scenario that asks for the rule has a case of it, as with expectations. Other
-     * runs do not list it as not judged. */
+     * runs do not list it as not checked. */
     bool when_asked;
     /* True if, on an unmodified server, a later failure with the same verdict gives the run's
      * fingerprint. Each rule that is switched on for such servers needs this, so that existing
      * lists of known failures keep matching. */
     bool deferred;
-    uint8_t excuses[RULE_EXCUSES_MAX]; /* EXCUSE_…, followed by zeros */
+    uint8_t exemptions[RULE_EXEMPTIONS_MAX]; /* EXEMPTION_…, followed by zeros */
 };
 
 /* A reason for which a case that looks like a failure is accepted, or is not decided. */
-struct excuse {
+struct exemption {
     const char *id;
     const char *reason;
     bool has_caveat; /* true if the run prints a caveat for it; otherwise it is only counted */
     enum caveat_kind caveat;
 };
 
-/* How the cases of one run have ended, by the numbers of rules and excuses. */
+/* How the cases of one run have ended, by the numbers of rules and exemptions. */
 struct rule_tally {
     struct rule_count {
         uint32_t held;
-        uint32_t excused;
+        uint32_t exempted;
         uint32_t broken;
-        unsigned lacks; /* the preconditions for whose lack it, or a case, was not judged */
+        unsigned lacks; /* the preconditions for whose lack it, or a case, was not checked */
     } rules[RULES_MAX];
-    uint32_t excuses[EXCUSES_MAX];
+    uint32_t exemptions[EXEMPTIONS_MAX];
 };
 
 /* The rows are numbered from 0, in the order of the table. */
 size_t rule_count(void);
 const struct rule *rule_at(size_t number);
 size_t rule_number(const struct rule *rule);
-/* Excuses are numbered from 1 to excuse_end() - 1. */
-size_t excuse_end(void);
-const struct excuse *excuse_at(size_t number);
-size_t excuse_number(const struct excuse *excuse);
+/* Exempts are numbered from 1 to exemption_end() - 1. */
+size_t exemption_end(void);
+const struct exemption *exemption_at(size_t number);
+size_t exemption_number(const struct exemption *exemption);
 
 const char *rule_fingerprint(const struct rule *rule);
 
-/* The parts of a rule's fingerprint. Those that the judge gives are empty. */
+/* The parts of a rule's fingerprint. Those that the checker gives are empty. */
 struct rule_parts {
     struct slice group;
     struct slice name;

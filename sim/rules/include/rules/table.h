@@ -1,5 +1,5 @@
-/* The names of all rules and excuses: RULE_… and EXCUSE_…. Their rows are in rules/table/, one file
- * for each subject. Only judges include this header, so a new row rebuilds little. */
+/* The names of all rules and exemptions: RULE_… and EXEMPTION_…. Their rows are in rules/table/,
+ * one file for each subject. Only checkers include this header, so a new row rebuilds little. */
 #ifndef RULES_TABLE_H
 #define RULES_TABLE_H
 
@@ -7,23 +7,23 @@
 
 enum rule_name {
 #define RULE(NAME, ...) RULE_##NAME,
-#define EXCUSE(...)
+#define EXEMPTION(...)
 #include "rules/table/all.def"
     RULE_COUNT
 };
 
-enum excuse_name {
-    EXCUSE_NONE,
+enum exemption_name {
+    EXEMPTION_NONE,
 #define RULE(...)
-#define EXCUSE(NAME, ...) EXCUSE_##NAME,
+#define EXEMPTION(NAME, ...) EXEMPTION_##NAME,
 #include "rules/table/all.def"
-    EXCUSE_COUNT
+    EXEMPTION_COUNT
 };
 
-bool rule_has_excuse(const struct rule *rule, size_t excuse);
+bool rule_has_exemption(const struct rule *rule, size_t exemption);
 
-/* Counts cases that are excused. Aborts unless the rule's row lists the excuse. */
-void tally_excused(struct rule_tally *tally, enum rule_name rule, enum excuse_name excuse,
-                   size_t count);
+/* Counts cases that are exempted. Aborts unless the rule's row lists the exemption. */
+void tally_exempted(struct rule_tally *tally, enum rule_name rule, enum exemption_name exemption,
+                    size_t count);
 
 #endif

@@ -1,5 +1,5 @@
-/* What faults do to a cluster. Judges ask for these effects, never for the kind of an action, so a
- * new fault that has only these effects changes no judge. */
+/* What faults do to a cluster. Checkers ask for these effects, never for the kind of an action, so
+ * a new fault that has only these effects changes no checker. */
 #ifndef SCENARIO_EFFECT_H
 #define SCENARIO_EFFECT_H
 

@@ -63,7 +63,7 @@ struct step_expect {
     struct text_list logs;
     /* start, exit: time within which the expectations must be met; 0: no limit */
     int64_t within_ns;
-    /* start: how many writes may be missing in the cluster epoch that the member begins. Judged at
+    /* start: how many writes may be missing in the cluster epoch that the member begins. Checked at
      * the end, even if `present` is false. */
     struct compare lost;
 };

@@ -1,4 +1,4 @@
-/* Runs the random clients of sim/run/load against real servers, and judges their answers by the
+/* Runs the random clients of sim/run/load against real servers, and checks their answers by the
  * model.
  *
  *   model_clients etcd|quorated ENDPOINTS SEED CLIENTS SECONDS KIND=PER_SECOND...
@@ -9,9 +9,9 @@
 #include <stdlib.h>
 #include <time.h>
 
-#include "answers/answers.h"
 #include "base/duration.h"
 #include "load/load.h"
+#include "responses/responses.h"
 #include "scenario/scenario.h"
 #include "uv_world/uv_world.h"
 
@@ -109,8 +109,8 @@ static void print_counts(const struct call_log *log)
 
 static int run(struct session *s, bool etcd)
 {
-    struct answers_facts facts = {.etcd = etcd, .zero_ns = now_ns(NULL)};
-    struct answers_verdict verdict = {0};
+    struct responses_facts facts = {.etcd = etcd, .zero_ns = now_ns(NULL)};
+    struct responses_verdict verdict = {0};
     call_log_init(&s->log, s->mem, now_ns, NULL);
     s->world = uv_world_new(&(struct uv_world_options){0});
     for (int i = 1; i <= s->clients; i++) {
@@ -119,9 +119,9 @@ static int run(struct session *s, bool etcd)
     (void)uv_world_run(s->world, s->length_ns);
     uv_world_free(s->world);
     print_counts(&s->log);
-    answers_judge(&s->log, &facts, &verdict);
-    printf("judged %zu answers, %zu of them in part\n", verdict.judged, verdict.inexact);
-    for (int i = 0; i < ANSWERS_CHECKS; i++) {
+    responses_check(&s->log, &facts, &verdict);
+    printf("checked %zu answers, %zu of them in part\n", verdict.checked, verdict.inexact);
+    for (int i = 0; i < RESPONSES_CHECKS; i++) {
         if (verdict.skipped[i] != NULL) {
             printf("not checked: %s\n", verdict.skipped[i]);
         }

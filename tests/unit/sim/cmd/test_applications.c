@@ -26,14 +26,15 @@ static void test_some_instance_has_to_become_ready(void **state)
     assert_int_equal(quorate("run t.yaml --json --app 'job=echo up $QUORATE_INSTANCE; sleep 9'"),
                      0);
     assert_says("job.2 was never ready");
-    tally.excuses[EXCUSE_APPLICATION_PARTLY] = strstr(output, "application-partly-tested") != NULL;
+    tally.exemptions[EXEMPTION_APPLICATION_PARTLY] =
+        strstr(output, "application-partly-tested") != NULL;
     evidence_note(&tally);
-    EXCUSED(EXCUSE_APPLICATION_PARTLY);
+    EXEMPTED(EXEMPTION_APPLICATION_PARTLY);
     assert_int_equal(quorate("run t.yaml --app 'job=echo down; sleep 9'"), 6);
     assert_says("no instance of job printed a line that matches `ready`");
     evidence_note_output(output);
     BROKEN(RULE_APPLICATION_TESTED);
-    BEYOND(EXCUSE_APPLICATION_PARTLY);
+    BEYOND(EXEMPTION_APPLICATION_PARTLY);
 }
 
 static void test_a_run_in_which_no_instance_leads_is_undecided_unless_that_is_expected(void **state)

@@ -1,4 +1,4 @@
-/* What the commands say about rules: `explain`, the rules that a run has not judged, and the sums
+/* What the commands say about rules: `explain`, the rules that a run has not checked, and the sums
  * of a campaign. */
 #include "program.h"
 

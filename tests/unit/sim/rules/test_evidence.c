@@ -7,9 +7,9 @@
 
 #include "base/fmt.h"
 
-/* The rules that some file breaks, and the excuses of which one file has both sides. */
+/* The rules that some file breaks, and the exemptions of which one file has both sides. */
 static bool broken[RULE_COUNT];
-static bool bounded[EXCUSE_COUNT];
+static bool bounded[EXEMPTION_COUNT];
 
 /* True if the file includes support/evidence.h, itself or through headers of tests. Otherwise
  * nothing checks its claims, which can only stand in a comment. */
@@ -47,8 +47,8 @@ static int read_test(const char *path, const struct stat *about, int type, struc
     for (size_t i = 0; i < RULE_COUNT; i++) {
         broken[i] |= claims.made[EVIDENCE_BROKEN][i];
     }
-    for (size_t i = 0; i < EXCUSE_COUNT; i++) {
-        bounded[i] |= claims.made[EVIDENCE_EXCUSED][i] && claims.made[EVIDENCE_BEYOND][i];
+    for (size_t i = 0; i < EXEMPTION_COUNT; i++) {
+        bounded[i] |= claims.made[EVIDENCE_EXEMPTED][i] && claims.made[EVIDENCE_BEYOND][i];
     }
     return 0;
 }
@@ -79,8 +79,8 @@ static void test_each_excuse_has_a_run_on_both_sides(void **state)
     char outside[128];
     size_t lacking = 0;
     (void)state;
-    for (size_t i = EXCUSE_NONE + 1; i < EXCUSE_COUNT; i++) {
-        if (!bounded[i] && evidence_spell(EVIDENCE_EXCUSED, i, inside) &&
+    for (size_t i = EXEMPTION_NONE + 1; i < EXEMPTION_COUNT; i++) {
+        if (!bounded[i] && evidence_spell(EVIDENCE_EXEMPTED, i, inside) &&
             evidence_spell(EVIDENCE_BEYOND, i, outside)) {
             print_error("no test file says both %s and %s\n", inside, outside);
             lacking++;
@@ -96,13 +96,13 @@ static void test_a_claim_holds_only_for_a_run_that_shows_it(void **state)
     run.rules[RULE_CANNOT].broken = 1;
     assert_true(evidence_shows(&run, EVIDENCE_BROKEN, RULE_CANNOT));
     assert_false(evidence_shows(&run, EVIDENCE_BROKEN, RULE_SERVED));
-    assert_false(evidence_shows(&run, EVIDENCE_EXCUSED, EXCUSE_SHORT_TIMEOUT));
-    assert_false(evidence_shows(&run, EVIDENCE_BEYOND, EXCUSE_SHORT_TIMEOUT));
-    tally_excused(&run, RULE_SERVED, EXCUSE_SHORT_TIMEOUT, 1);
-    assert_true(evidence_shows(&run, EVIDENCE_EXCUSED, EXCUSE_SHORT_TIMEOUT));
+    assert_false(evidence_shows(&run, EVIDENCE_EXEMPTED, EXEMPTION_SHORT_TIMEOUT));
+    assert_false(evidence_shows(&run, EVIDENCE_BEYOND, EXEMPTION_SHORT_TIMEOUT));
+    tally_exempted(&run, RULE_SERVED, EXEMPTION_SHORT_TIMEOUT, 1);
+    assert_true(evidence_shows(&run, EVIDENCE_EXEMPTED, EXEMPTION_SHORT_TIMEOUT));
     run.rules[RULE_SERVED].broken = 1;
-    assert_false(evidence_shows(&run, EVIDENCE_EXCUSED, EXCUSE_SHORT_TIMEOUT));
-    assert_true(evidence_shows(&run, EVIDENCE_BEYOND, EXCUSE_SHORT_TIMEOUT));
+    assert_false(evidence_shows(&run, EVIDENCE_EXEMPTED, EXEMPTION_SHORT_TIMEOUT));
+    assert_true(evidence_shows(&run, EVIDENCE_BEYOND, EXEMPTION_SHORT_TIMEOUT));
 }
 
 static void test_only_files_that_check_their_claims_count(void **state)

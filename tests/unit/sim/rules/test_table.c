@@ -22,9 +22,9 @@ static void test_ids_are_unique_and_find_their_own_row(void **state)
             assert_int_equal(choice.rules[k], k == i);
         }
     }
-    for (size_t i = EXCUSE_NONE + 1; i < EXCUSE_COUNT; i++) {
-        for (size_t k = EXCUSE_NONE + 1; k < i; k++) {
-            assert_string_not_equal(excuse_at(i)->id, excuse_at(k)->id);
+    for (size_t i = EXEMPTION_NONE + 1; i < EXEMPTION_COUNT; i++) {
+        for (size_t k = EXEMPTION_NONE + 1; k < i; k++) {
+            assert_string_not_equal(exemption_at(i)->id, exemption_at(k)->id);
         }
     }
 }
@@ -44,15 +44,15 @@ static void test_each_excuse_has_a_rule_and_each_caveat_an_excuse(void **state)
 {
     /* These come from preconditions and from the list of what was not done. */
     bool printed[CAVEAT_COUNT] = {
-        [CAVEAT_NOT_JUDGED] = true, [CAVEAT_NOT_DONE] = true, [CAVEAT_NO_MEMBER] = true};
+        [CAVEAT_NOT_CHECKED] = true, [CAVEAT_NOT_DONE] = true, [CAVEAT_NO_MEMBER] = true};
     (void)state;
-    for (size_t i = EXCUSE_NONE + 1; i < EXCUSE_COUNT; i++) {
+    for (size_t i = EXEMPTION_NONE + 1; i < EXEMPTION_COUNT; i++) {
         bool listed = false;
         for (size_t k = 0; k < RULE_COUNT; k++) {
-            listed |= rule_has_excuse(rule_at(k), i);
+            listed |= rule_has_exemption(rule_at(k), i);
         }
-        assert_string_equal(listed ? "" : excuse_at(i)->id, "");
-        printed[excuse_at(i)->caveat] |= excuse_at(i)->has_caveat;
+        assert_string_equal(listed ? "" : exemption_at(i)->id, "");
+        printed[exemption_at(i)->caveat] |= exemption_at(i)->has_caveat;
     }
     for (enum caveat_kind kind = 0; kind < CAVEAT_COUNT; kind++) {
         assert_string_equal(printed[kind] ? "" : caveat_name(kind), "");
@@ -66,8 +66,8 @@ static void test_texts_fit_into_one_cell_of_the_manual(void **state)
         assert_null(strpbrk(rule_at(i)->law, "|\n"));
         assert_true(rule_at(i)->limit == NULL || strpbrk(rule_at(i)->limit, "|\n") == NULL);
     }
-    for (size_t i = EXCUSE_NONE + 1; i < EXCUSE_COUNT; i++) {
-        assert_null(strpbrk(excuse_at(i)->reason, "|\n"));
+    for (size_t i = EXEMPTION_NONE + 1; i < EXEMPTION_COUNT; i++) {
+        assert_null(strpbrk(exemption_at(i)->reason, "|\n"));
     }
 }
 

@@ -1,4 +1,4 @@
-/* The limits of time that judges apply, each with its reason. They follow from the timeouts of the
+/* The limits of time that checks apply, each with its reason. They follow from the timeouts of the
  * members and the latencies of the platform. The oracle's bounds are in oracle/oracle.h. */
 #ifndef FACTS_LIMITS_H
 #define FACTS_LIMITS_H

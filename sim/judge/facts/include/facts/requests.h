@@ -1,4 +1,4 @@
-/* What judges need to know about a request. */
+/* What checkers need to know about a request. */
 #ifndef FACTS_REQUESTS_H
 #define FACTS_REQUESTS_H
 

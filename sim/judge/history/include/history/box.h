@@ -1,6 +1,6 @@
 /* Checks a history by values alone: could a store with one copy have given these answers?
  *
- * Revisions are ignored, so it also judges histories that have none and cannot be misled by wrong
+ * Revisions are ignored, so it also checks histories that have none and cannot be misled by wrong
  * ones. It searches for an order of the requests that agrees with real time and in which a map of
  * keys to values gives the same answers (J. Wing and C. Gong, "Testing and verifying concurrent
  * objects", 1993). A state of the search is the set of requests ordered so far with the values that
@@ -16,7 +16,7 @@
 
 #include "history/history.h"
 
-struct box_limits {
+struct value_search_limits {
     uint64_t steps; /* maximum number of requests and keys that the search looks at */
     /* maximum number of visited states that are remembered, 16 bytes each; the hash table has up to
      * 4 times as many slots */
@@ -24,16 +24,17 @@ struct box_limits {
     size_t wants; /* maximum number of keys in the ranges of all reads together, 4 bytes each */
 };
 
-struct box_limits box_limits_default(void);
+struct value_search_limits value_search_limits_default(void);
 
-enum box_result {
-    BOX_ACCEPTS,
-    BOX_REJECTS,
-    BOX_UNDECIDED, /* a limit was reached, so the history was neither accepted nor rejected */
+enum value_search_result {
+    VALUE_SEARCH_ACCEPTS,
+    VALUE_SEARCH_REJECTS,
+    VALUE_SEARCH_UNDECIDED, /* a limit was reached, so the history was neither accepted nor rejected
+                             */
 };
 
-struct box_verdict {
-    enum box_result result;
+struct value_search_verdict {
+    enum value_search_result result;
     /* why the history was rejected or not decided, with the requests, one a line; "" if accepted */
     char text[1024];
     size_t shown[2]; /* numbers of the requests that `text` names */
@@ -43,7 +44,7 @@ struct box_verdict {
     size_t states;
 };
 
-void box_check(const struct history *history, const struct box_limits *limits,
-               struct box_verdict *verdict);
+void value_search_check(const struct history *history, const struct value_search_limits *limits,
+                        struct value_search_verdict *verdict);
 
 #endif

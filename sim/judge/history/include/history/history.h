@@ -43,7 +43,7 @@ struct history_op {
     enum history_kind kind;
     enum history_outcome outcome;
     bool serializable; /* RANGE: may return an old state, but only one that existed */
-    bool partial;      /* RANGE: has a limit; missing keys are not judged */
+    bool partial;      /* RANGE: has a limit; missing keys are not checked */
     struct slice key;
     /* RANGE, DELETE: end of the key range, as in etcd; empty: only `key`; "\0": all keys from `key`
      * on */

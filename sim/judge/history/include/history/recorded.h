@@ -1,4 +1,4 @@
-/* Reads and judges histories that other tools have recorded: Jepsen's histories of registers, and
+/* Reads and checks histories that other tools have recorded: Jepsen's histories of registers, and
  * reports of etcd's robustness tests. It knows neither the simulator nor files.
  *
  *   datum.c, edn.c   JSON and EDN values as trees; spelling.c says which are equal
@@ -40,7 +40,7 @@ struct recorded_calls {
     size_t count;
 };
 
-/* One judgement. The caller sets the first four fields and initialises the buffers. */
+/* One check. The caller sets the first four fields and initialises the buffers. */
 struct recorded {
     struct mem *mem;
     uint64_t steps_max;  /* of one search; its memory grows by at most 16 bytes a step */
@@ -69,7 +69,7 @@ enum recorded_notation {
 
 enum recorded_notation recorded_notation(struct mem *mem, struct slice text);
 
-/* Judges a history of Jepsen. Returns ERR_INVALID with line and cause in `reason`. */
+/* Checks a history of Jepsen. Returns ERR_INVALID with line and cause in `reason`. */
 int recorded_jepsen(struct recorded *r, struct slice text) MUST_CHECK;
 
 /* An operations.json or watch.json of a report. */
@@ -78,7 +78,7 @@ struct recorded_file {
     struct slice text;
 };
 
-/* Judges a report of etcd's robustness tests. Returns ERR_INVALID with file, line and cause. */
+/* Checks a report of etcd's robustness tests. Returns ERR_INVALID with file, line and cause. */
 int recorded_etcd(struct recorded *r, const struct recorded_file *files, size_t count) MUST_CHECK;
 
 #endif

@@ -97,7 +97,7 @@ const struct invariants_violation *invariants_violation(const struct invariants 
 /* Starts the check of a new cluster epoch, which `survivor` began (OBS_EPOCH). The log of the
  * survivor stays valid through `kept`. Its later entries through `last` count as committed although
  * no quorum has them. Everything else that `from` knows belongs to the old epoch. `from` continues
- * to judge the members of the old epoch; the caller frees both. Places have to be added to the new
+ * to check the members of the old epoch; the caller frees both. Places have to be added to the new
  * check. */
 struct invariants *invariants_fork(struct invariants *from, member_id_t survivor, index_t kept,
                                    index_t last);

@@ -1,5 +1,5 @@
 /* The periods in which the cluster refused puts because its database had reached the quota. Reads
- * and deletions still succeed then, and the oracle, which judges the quorum, predicts service. */
+ * and deletions still succeed then, and the oracle, which checks the quorum, predicts service. */
 #ifndef FIGURES_NO_SPACE_H
 #define FIGURES_NO_SPACE_H
 

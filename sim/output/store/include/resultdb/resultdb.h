@@ -43,7 +43,7 @@ enum resultdb_table {
     RESULTDB_ELECTING,
     RESULTDB_LIBRARY, /* written by resultdb_begin */
     RESULTDB_RULE,
-    RESULTDB_EXCUSE,
+    RESULTDB_EXEMPTION,
     RESULTDB_INSTANCE,
     RESULTDB_BUG,
     RESULTDB_OUTCOME,

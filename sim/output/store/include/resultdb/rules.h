@@ -8,15 +8,15 @@
 /* The metric of a run whose rows include the rules that have only held. */
 #define RESULTDB_ALL_RULES "rules.all"
 
-/* Writes the rules that were broken, excused or not judged, and the excuses. With `all`, also the
- * rules that have only held, which take several times the room of a summary. */
+/* Writes the rules that were broken, exempted or not checked, and the exemptions. With `all`, also
+ * the rules that have only held, which take several times the room of a summary. */
 void resultdb_rules_write(struct resultdb *store, int64_t run, const struct rule_tally *tally,
                           bool all);
 
 struct resultdb_rules {
     struct rule_sums sums;   /* of the runs that were written with `all` */
     uint64_t uncounted_runs; /* the others */
-    uint64_t unknown_rows;   /* of rules and excuses that this build does not have */
+    uint64_t unknown_rows;   /* of rules and exempts that this build does not have */
 };
 
 /* Adds up the runs of the file in *rules, which must be zeroed. Returns 0 or ERR_IO. */

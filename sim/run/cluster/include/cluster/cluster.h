@@ -344,7 +344,7 @@ enum settle_stage {
     SETTLE_FOLLOW, /* the stage ends when the healed members agree again; only with `change` */
     SETTLE_READ,   /* the stage ends when all keys were read */
     SETTLE_DONE,
-    SETTLE_EXCUSED /* no quorum is able to run, so the cluster need not make progress */
+    SETTLE_EXEMPTED /* no quorum is able to run, so the cluster need not make progress */
 };
 
 /* What happens to the members outside of the healed quorum. */
@@ -367,7 +367,7 @@ struct settle {
     bool under_load; /* applications write on, so some member may always be behind */
     bool change;
     /* Starts the request of this stage. The user passes its result to settle_answered. Also called
-     * once with SETTLE_EXCUSED. */
+     * once with SETTLE_EXEMPTED. */
     void (*call)(struct settle *settle, enum settle_stage stage);
     /* The following fields are set by this module. */
     enum settle_stage stage;

@@ -1,4 +1,4 @@
-/* Runs a scenario: builds its world, boots the cluster, runs the timeline and judges the result.
+/* Runs a scenario: builds its world, boots the cluster, runs the timeline and checks the result.
  *
  * Timeline zero: a run begins with a warm-up of fixed length, 10 election timeouts and 10 s. In it
  * all listed members start, form their cluster, and get peer links older than the 5 s that etcd's

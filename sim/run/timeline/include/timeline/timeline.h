@@ -1,5 +1,5 @@
 /* Plays a scenario on a platform: the warm-up, steps, clients and the settle phase. It writes what
- * happens into the journal. It knows neither judges nor the nemesis, which listen to its events. */
+ * happens into the journal. It knows neither checks nor the nemesis, which listen to its events. */
 #ifndef TIMELINE_TIMELINE_H
 #define TIMELINE_TIMELINE_H
 
@@ -200,13 +200,13 @@ void application_end(struct timeline *t);
 /* app_settle.c: these follow the settle phase in their order. Those that return a truth say
  * whether the event loop has to run; it stops when there is nothing left to wait for. */
 bool instances_await_finally(struct timeline *t);
-void instances_judge_finally(struct timeline *t);
+void instances_check_finally(struct timeline *t);
 bool instances_await_ends(struct timeline *t);
 
 /* etcd_tools.c: after the settle phase. Returns how long the event loop may run until etcdctl and
  * the proxies have shown that they do not hang; 0: there is nothing to wait for. */
 int64_t etcd_tools_await(struct timeline *t);
-void etcd_tools_judge(struct timeline *t, int64_t waited_ns);
+void etcd_tools_check(struct timeline *t, int64_t waited_ns);
 
 /* instance_hosts.c */
 /* Completes the views of the instances. To be called at the end of the run. */

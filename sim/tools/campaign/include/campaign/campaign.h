@@ -158,7 +158,7 @@ int campaign_exit(const struct campaign *c);
 struct resultdb_shard;
 /* Appends which shards of each campaign are missing or have failed, and returns the exit code of
  * the worst; a missing shard is unfinished. The shards are sorted by campaign and number. */
-int campaign_judge_shards(const struct resultdb_shard *shards, size_t count, struct buf *out);
+int campaign_check_shards(const struct resultdb_shard *shards, size_t count, struct buf *out);
 
 /* Appends the summary for a terminal, at most 100 columns wide except for paths and reasons. With
  * `verbose` it lists every scenario and every failed seed. */

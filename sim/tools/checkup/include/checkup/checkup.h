@@ -125,7 +125,7 @@ void checkup_count(struct checkup *c, const struct campaign_run *run);
  * repeated until its bug shows, and remedies get as many runs. */
 struct checkup_bug *checkup_bug_due(struct checkup *c, enum trial trial, const struct scenario *s);
 void checkup_count_bug(struct checkup *c, enum trial trial, const struct campaign_run *run);
-/* Judges the answers, and sorts them, the worst first. */
+/* Checks the answers, and sorts them, the worst first. */
 void checkup_finish(struct checkup *c);
 int checkup_exit(const struct checkup *c);
 

@@ -8,7 +8,7 @@
  *   state.c     roles and processes of members, and how steps change them
  *   read.c      reads members and wanted changes
  *   list*.c     reads member lists as etcdctl and etcd print them
- *   orders.c    lists the orders, and judges their steps
+ *   orders.c    lists the orders, and checks their steps
  *   judge.c     results of steps, with several seeds
  *   play.c      plays steps on a simulated cluster
  *   cure.c      cures of a cluster that has stalled

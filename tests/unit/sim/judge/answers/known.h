@@ -3,13 +3,13 @@
 #ifndef TEST_KNOWN_H
 #define TEST_KNOWN_H
 
-#include "answers/stored.h"
 #include "journal/incident.h"
 #include "limit.h"
+#include "responses/stored.h"
 #include "rules/bugs.h"
 
 static struct incidents incidents;
-static struct answers_findings found;
+static struct responses_findings found;
 
 static inline size_t first_member(const void *data, const char *endpoint)
 {
@@ -29,8 +29,8 @@ static inline void runs(size_t member, const char *version, int64_t from_ns)
     incidents.items[incidents.count - 1].version = version;
 }
 
-/* Judges the history as `replay` does, from its stored text. */
-static inline void judge(void (*history)(void), const char *version, bool other_cause)
+/* Checks the history as `replay` does, from its stored text. */
+static inline void check_history(void (*history)(void), const char *version, bool other_cause)
 {
     if (pool != NULL) {
         mem_pool_free(pool);
@@ -39,7 +39,7 @@ static inline void judge(void (*history)(void), const char *version, bool other_
     mem = mem_pool_mem(pool);
     struct buf text = {.mem = mem};
     incidents = (struct incidents){0};
-    facts = (struct answers_facts){
+    facts = (struct responses_facts){
         .etcd = true, .election_ns = SEC_NS, .incidents = &incidents, .member_at = first_member};
     now = 0;
     term = 2;
@@ -50,14 +50,14 @@ static inline void judge(void (*history)(void), const char *version, bool other_
     client = call_log_client(&calls, "c", SOURCE_COMMAND);
     runs(0, version, 0);
     history();
-    answers_store(&calls, &facts, &text);
-    assert_int_equal(answers_judge_stored(buf_slice(&text), NULL, mem, &found), 0);
+    responses_store(&calls, &facts, &text);
+    assert_int_equal(answers_check_stored(buf_slice(&text), NULL, mem, &found), 0);
 }
 
 static inline void assert_finding(size_t index, const char *rule, const char *bug)
 {
     assert_true(index < found.list.count);
-    const struct answers_finding *f = &found.list.items[index];
+    const struct responses_finding *f = &found.list.items[index];
     assert_string_equal(f->rule->id, rule);
     assert_string_equal(f->match.bug != NULL ? f->match.bug->name : "", bug);
 }
@@ -66,17 +66,17 @@ static inline void check_bug(void (*history)(void), enum bug_name name, const ch
                              const char *rule)
 {
     const struct bug *bug = bug_at(name);
-    judge(history, version, false);
+    check_history(history, version, false);
     assert_finding(0, rule, bug->name);
     assert_int_equal(found.list.count, 1);
-    judge(history, version, true);
+    check_history(history, version, true);
     assert_finding(0, rule, "");
     assert_null(found.list.items->match.resembles);
     const char *other = bug->fixed[0] != NULL   ? bug->fixed[0]
                         : bug->since[0] != NULL ? "3.4.0"
                                                 : NULL;
     if (other != NULL) {
-        judge(history, other, false);
+        check_history(history, other, false);
         assert_finding(0, rule, "");
         assert_ptr_equal(found.list.items->match.resembles, bug);
     }

@@ -1,5 +1,6 @@
-/* Histories for the judge of answers, each in two forms: just inside of a limit of what the judge
- * tolerates, and just outside. Messages are JSON with single quotes; keys and values are base64. */
+/* Histories for the checker of answers, each in two forms: just inside of a limit of what the
+ * checker tolerates, and just outside. Messages are JSON with single quotes; keys and values are
+ * base64. */
 #ifndef TESTS_ANSWERS_LIMIT_H
 #define TESTS_ANSWERS_LIMIT_H
 
@@ -10,9 +11,9 @@
 
 #include <cmocka.h>
 
-#include "answers/answers.h"
 #include "base/duration.h"
 #include "pb/json.h"
+#include "responses/responses.h"
 #include "support/evidence.h"
 
 #define A   "'key':'aaaa'"
@@ -28,8 +29,8 @@ static struct mem_pool *pool;
 static struct mem *mem;
 static struct call_log calls;
 static struct call_client *client;
-static struct answers_facts facts;
-static struct answers_verdict verdict;
+static struct responses_facts facts;
+static struct responses_verdict verdict;
 static int64_t now;
 static int term;                  /* in the headers of answers */
 static const char *user;          /* whose token is sent */
@@ -108,7 +109,7 @@ static inline void send_request(const char *request)
 /* No faults from 10s to 100s. */
 static inline void begin_calm(void)
 {
-    static const struct answers_calm calm = {10 * SEC_NS, 100 * SEC_NS, true};
+    static const struct responses_calm calm = {10 * SEC_NS, 100 * SEC_NS, true};
     facts.calms = &calm;
     facts.calm_count = 1;
     now = calm.from_ns;
@@ -119,7 +120,7 @@ static inline void check(void (*history)(void), const char *fingerprint)
     for (int i = 0; i < 2; i++) {
         pool = mem_pool_new(1 << 24, -1);
         mem = mem_pool_mem(pool);
-        facts = (struct answers_facts){0};
+        facts = (struct responses_facts){0};
         now = 0;
         term = 0;
         user = NULL;
@@ -127,7 +128,7 @@ static inline void check(void (*history)(void), const char *fingerprint)
         call_log_init(&calls, mem, now_ns, NULL);
         client = call_log_client(&calls, "c", SOURCE_COMMAND);
         history();
-        answers_judge(&calls, &facts, &verdict);
+        responses_check(&calls, &facts, &verdict);
         mem_pool_free(pool);
         if (verdict.rule != NULL) {
             verdict.tally.rules[rule_number(verdict.rule)].broken = 1;

@@ -16,7 +16,7 @@ KNOWN(stale_read_of_a_former_leader, BUG_STALE_READ, "3.5.16", "linearizability/
     put_until(3, 3);
     term = 2;
     /* The forged member has to restart, because its terms and revisions may not go back. */
-    static struct answers_start starts[2] = {{1, "n1", 0}, {1, "n1", 0}};
+    static struct responses_start starts[2] = {{1, "n1", 0}, {1, "n1", 0}};
     starts[1].time_ns = ++now;
     facts.starts = starts;
     facts.start_count = 2;
@@ -325,10 +325,10 @@ static void early_progress_and_then_a_missing_event(void)
 static void test_a_known_bug_hides_no_later_failure(void **state)
 {
     (void)state;
-    judge(keys_only_and_then_a_wrong_count, "etcd 3.7.1", false);
+    check_history(keys_only_and_then_a_wrong_count, "etcd 3.7.1", false);
     assert_finding(0, "linearizability/wrong-count", "");
     assert_finding(1, "lease/keys", "keys-only-omits-lease");
-    judge(early_progress_and_then_a_missing_event, "etcd 3.4.23", false);
+    check_history(early_progress_and_then_a_missing_event, "etcd 3.4.23", false);
     assert_finding(0, "watch/missing", "");
     assert_finding(1, "watch/missing", "progress-before-events");
 }
@@ -343,9 +343,9 @@ static void progress_after_an_upgrade(void)
 static void test_the_version_of_the_member_that_answers_counts(void **state)
 {
     (void)state;
-    judge(progress_after_an_upgrade, "etcd 3.4.23", false);
+    check_history(progress_after_an_upgrade, "etcd 3.4.23", false);
     assert_finding(0, "watch/missing", "");
-    judge(progress_after_an_upgrade, "etcd 3.4.23", true);
+    check_history(progress_after_an_upgrade, "etcd 3.4.23", true);
     assert_finding(0, "watch/missing", "progress-before-events");
 }
 
@@ -358,7 +358,7 @@ static void progress_of_another_server(void)
 static void test_another_server_has_no_bug_of_etcd(void **state)
 {
     (void)state;
-    judge(progress_of_another_server, "etcd 3.4.23", false);
+    check_history(progress_of_another_server, "etcd 3.4.23", false);
     assert_finding(0, "watch/missing", "");
     assert_null(found.list.items->match.resembles);
 }
@@ -366,11 +366,11 @@ static void test_another_server_has_no_bug_of_etcd(void **state)
 /* With `wrong`, an answer before the members differ is wrong too. */
 static void members_diverge(void)
 {
-    static struct answers_split split;
+    static struct responses_split split;
     put_until(2, 2);
     ok(METHOD_RANGE, A ",'count_only':true", 2, wrong ? "'count':2" : "'count':1");
-    split = (struct answers_split){bug_match_of(bug_at(BUG_REFUSED_TRANSACTION), "etcd 3.5.30", ""),
-                                   now + 1, CALL_NONE};
+    split = (struct responses_split){
+        bug_match_of(bug_at(BUG_REFUSED_TRANSACTION), "etcd 3.5.30", ""), now + 1, CALL_NONE};
     facts.split = &split;
     put_until(2, 2);
 }
@@ -378,9 +378,9 @@ static void members_diverge(void)
 static void test_answers_before_a_divergence_are_still_judged(void **state)
 {
     (void)state;
-    judge(members_diverge, "etcd 3.5.30", false);
+    check_history(members_diverge, "etcd 3.5.30", false);
     assert_finding(0, "linearizability/same-revision", "refused-transaction-applied");
-    judge(members_diverge, "etcd 3.5.30", true);
+    check_history(members_diverge, "etcd 3.5.30", true);
     assert_finding(0, "linearizability/wrong-count", "");
     assert_finding(1, "linearizability/same-revision", "refused-transaction-applied");
 }
@@ -420,7 +420,7 @@ static void test_each_version_has_its_own_order_of_errors(void **state)
     (void)state;
     for (answering = 0; answering < 3; answering++) {
         for (size_t i = 0; i < 3; i++) {
-            judge(several_errors_apply, releases[i], false);
+            check_history(several_errors_apply, releases[i], false);
             assert_int_equal(found.list.count, i != answering);
             if (i != answering) {
                 assert_finding(0, "linearizability/wrong-error", "");
@@ -442,9 +442,9 @@ static void auth_status_without_a_user(void)
 static void test_only_etcd_3_7_tells_anybody_the_auth_status(void **state)
 {
     (void)state;
-    judge(auth_status_without_a_user, "etcd 3.7.1", false);
+    check_history(auth_status_without_a_user, "etcd 3.7.1", false);
     assert_int_equal(found.list.count, 0);
-    judge(auth_status_without_a_user, "etcd 3.6.14", false);
+    check_history(auth_status_without_a_user, "etcd 3.6.14", false);
     assert_finding(0, "auth/permitted", "");
 }
 

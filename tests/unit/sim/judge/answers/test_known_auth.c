@@ -206,7 +206,7 @@ static void alarm_and_then_a_read_without_a_user(void)
 static void test_a_known_bug_hides_no_later_missing_permission(void **state)
 {
     (void)state;
-    judge(alarm_and_then_a_read_without_a_user, "etcd 3.5.30", false);
+    check_history(alarm_and_then_a_read_without_a_user, "etcd 3.5.30", false);
     assert_finding(0, "auth/permitted", "");
     assert_finding(1, "auth/permitted", "alarm-skips-permissions");
 }

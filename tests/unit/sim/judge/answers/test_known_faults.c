@@ -117,7 +117,7 @@ static void begin(const char *version)
 }
 
 /* Returns the match of the journal's failure, or without one that of its divergence. */
-static struct bug_match judge(void (*run)(void), const char *version)
+static struct bug_match match_of(void (*run)(void), const char *version)
 {
     begin(version);
     run();
@@ -136,19 +136,19 @@ static void check_bug(void (*run)(void), enum bug_name name, const char *version
 {
     const struct bug *bug = bug_at(name);
     wrong = false;
-    struct bug_match match = judge(run, version);
+    struct bug_match match = match_of(run, version);
     assert_ptr_equal(match.bug, bug);
     assert_string_not_equal(match.undecided, "");
     if (bug->fixed[0] != NULL) {
-        match = judge(run, bug->fixed[0]);
+        match = match_of(run, bug->fixed[0]);
         assert_true(match.bug == NULL && match.resembles == bug);
     }
     target.etcd = false; /* the same failure of quorated is never a bug of etcd */
-    match = judge(run, version);
+    match = match_of(run, version);
     target.etcd = true;
     assert_true(match.bug == NULL && match.resembles == NULL);
     wrong = true;
-    match = judge(run, version);
+    match = match_of(run, version);
     assert_true(match.bug == NULL && match.resembles == NULL);
 }
 
@@ -278,13 +278,13 @@ static void test_a_copy_of_the_database_stays_only_after_a_crash_and_since_3_7(v
 {
     (void)state;
     wrong = false;
-    assert_non_null(judge(power_failure_undoes_the_renaming, "etcd 3.7.1").bug);
-    assert_ptr_equal(judge(copy_of_the_database_stays, "etcd 3.7.1").bug,
+    assert_non_null(match_of(power_failure_undoes_the_renaming, "etcd 3.7.1").bug);
+    assert_ptr_equal(match_of(copy_of_the_database_stays, "etcd 3.7.1").bug,
                      bug_at(BUG_DEFRAGMENT_LEAVES_FILE));
-    assert_null(judge(copy_of_the_database_stays, "etcd 3.6.14").bug);
+    assert_null(match_of(copy_of_the_database_stays, "etcd 3.6.14").bug);
     wrong = true;
-    assert_null(judge(copy_of_the_database_stays, "etcd 3.7.1").bug);
-    assert_null(judge(power_failure_undoes_the_renaming, "etcd 3.7.1").bug);
+    assert_null(match_of(copy_of_the_database_stays, "etcd 3.7.1").bug);
+    assert_null(match_of(power_failure_undoes_the_renaming, "etcd 3.7.1").bug);
 }
 
 static int64_t waited_ns;
@@ -305,9 +305,9 @@ static void test_added_members_that_wait_for_a_quorum_are_no_regression(void **s
 {
     (void)state;
     waited_ns = S(20);
-    assert_ptr_equal(judge(two_added_members_wait, "etcd 3.7.1").bug, bug_at(BUG_SECOND_VOTER));
+    assert_ptr_equal(match_of(two_added_members_wait, "etcd 3.7.1").bug, bug_at(BUG_SECOND_VOTER));
     waited_ns = S(30); /* longer than the timeouts for three peers */
-    const struct bug_match match = judge(two_added_members_wait, "etcd 3.7.1");
+    const struct bug_match match = match_of(two_added_members_wait, "etcd 3.7.1");
     assert_true(match.bug == NULL && match.resembles == bug_at(BUG_JOIN_WAITS));
 }
 
@@ -350,7 +350,7 @@ static void test_a_restore_explains_a_missing_member_only_if_it_never_started(vo
     begin("etcd 3.4.23");
     configures(0xa, 0xd);
     assert_null(bug_of_stored_member("d", false));
-    *PUSH(journal, journal->epochs) = (struct epoch){.origin = EPOCH_DECREED, .time_ns = now};
+    *PUSH(journal, journal->epochs) = (struct epoch){.origin = EPOCH_RECOVERED, .time_ns = now};
     assert_ptr_equal(bug_of_stored_member("d", false), bug_at(BUG_RESTORE_KEEPS_MEMBERS));
     assert_null(bug_of_stored_member("a", false));
     assert_null(bug_of_stored_member("e", false));

@@ -1,4 +1,4 @@
-/* The limits of what the judge tolerates for keys, leases, locks and watches. */
+/* The limits of what the checker tolerates for keys, leases, locks and watches. */
 #include "limit.h"
 
 SHOWN(a_deletion_excuses_only_its_own_keys, "durability: acknowledged", BROKEN(RULE_NOT_DURABLE))
@@ -68,7 +68,7 @@ LIMIT(an_application_changes_keys_only_at_its_own_revisions, "linearizability: l
 SHOWN(a_member_goes_back_only_after_a_start, "serializable-reads: backwards",
       BROKEN(RULE_BACKWARDS))
 {
-    static const struct answers_start starts[] = {{1, "n1", 0}, {1, "n1", SEC_NS}};
+    static const struct responses_start starts[] = {{1, "n1", 0}, {1, "n1", SEC_NS}};
     facts.starts = starts;
     facts.start_count = 2;
     ok(METHOD_PUT, A, 2, "");
@@ -141,7 +141,7 @@ LIMIT(remaining_time_stands_still_only_for_two_election_timeouts, "answer: field
 }
 
 /* An unanswered transaction puts A at revision 3, and then deletes a key under a condition whose
- * result the judge cannot know. */
+ * result the checker cannot know. */
 #define PUT_AND_DELETE(key)                                             \
     "'success':[{'request_txn':{'success':[{'request_put':{" A "}}]}}," \
     "{'request_txn':{'compare':[{" B "}],'failure':[{'request_delete_range':{" key "}}]}}]"
@@ -179,7 +179,7 @@ SHOWN(a_lease_deletes_all_its_keys, "lease: keys", BROKEN(RULE_LEASE_KEYS))
 
 LIMIT(a_lease_must_expire_under_a_stable_leader, "lease: late")
 {
-    static const struct answers_calm calm = {.from_ns = SEC_NS, .to_ns = 20 * SEC_NS};
+    static const struct responses_calm calm = {.from_ns = SEC_NS, .to_ns = 20 * SEC_NS};
     facts.calms = &calm;
     facts.calm_count = 1;
     grant();
@@ -208,9 +208,9 @@ static size_t by_time(const void *data, uint64_t member, const char *endpoint, i
 
 static void begin_epoch(int64_t kept)
 {
-    static struct answers_epoch epochs[2];
-    epochs[1] = (struct answers_epoch){.kept = kept, .began_ns = now = SEC_NS};
-    facts = (struct answers_facts){.epochs = epochs, .epoch_count = 2, .epoch_of = by_time};
+    static struct responses_epoch epochs[2];
+    epochs[1] = (struct responses_epoch){.kept = kept, .began_ns = now = SEC_NS};
+    facts = (struct responses_facts){.epochs = epochs, .epoch_count = 2, .epoch_of = by_time};
 }
 
 LIMIT(an_epoch_loses_only_later_writes, "linearizability: lost-write")

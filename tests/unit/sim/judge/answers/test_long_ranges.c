@@ -1,4 +1,4 @@
-/* The judge does not visit the deleted keys of a long range. It has to be as strict as if it did.
+/* The checker does not visit the deleted keys of a long range. It has to be as strict as if it did.
  */
 #include "limit.h"
 

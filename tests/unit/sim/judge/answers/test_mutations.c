@@ -1,13 +1,13 @@
 /* Changes one field of one answer of a passing run, for every method and field that the run has.
- * The judge must object, unless `possible` says why the changed answer could be right too. */
+ * The checker must object, unless `possible` says why the changed answer could be right too. */
 #include "support/told.h"
 
 #include <fnmatch.h>
 
-#include "answers/answers.h"
 #include "base/fmt.h"
 #include "base/hash.h"
-#include "judge/judge.h"
+#include "checkers/checkers.h"
+#include "responses/responses.h"
 
 /* Number of answers in which each field is changed. */
 #define TRIES 2
@@ -43,14 +43,14 @@ static const struct {
     {"Alarm.alarms-", "a request at the same time may have cleared the alarm"},
 };
 
-static struct judge *judge;
+static struct checkers *checkers;
 static struct journal *journal;
 static struct call_log *calls;
 static struct mem *mem;
-static struct answers_facts facts;
+static struct responses_facts facts;
 static struct map tries;
 static bool served[METHOD_COUNT];
-static size_t objections, excused, missed;
+static size_t objections, exempted, missed;
 
 /* The answer that is being changed. */
 static const struct call_bytes **stored;
@@ -96,13 +96,13 @@ static bool meets(const struct call *call, bool (*is_of_kind)(const struct call 
     return false;
 }
 
-static void judge_with(struct slice bytes, const char *path)
+static void check_with(struct slice bytes, const char *path)
 {
     const struct call_bytes *original = *stored;
-    struct answers_verdict verdict;
+    struct responses_verdict verdict;
     *stored = call_bytes_keep(calls, bytes);
-    answers_judge(calls, &facts, &verdict);
-    judge_member_answers(judge->facts);
+    responses_check(calls, &facts, &verdict);
+    check_member_answers(checkers->facts);
     *stored = original;
     if (verdict.rule != NULL || journal->failures.count > 0) {
         journal->failures.count = 0;
@@ -112,12 +112,12 @@ static void judge_with(struct slice bytes, const char *path)
     /* The other write may have come first. */
     if (strcmp(path + strcspn(path, "."), ".header.revision") == 0 &&
         meets(changed, writes_keys, true)) {
-        excused++;
+        exempted++;
         return;
     }
     for (size_t i = 0; i < sizeof(possible) / sizeof(possible[0]); i++) {
         if (fnmatch(possible[i].fields, path, 0) == 0) {
-            excused++;
+            exempted++;
             return;
         }
     }
@@ -134,7 +134,7 @@ static void try_value(void *field, const void *value, size_t size, const char *p
         memcpy(field, value, size);
         pb_pack(whole, &bytes);
         memcpy(field, original, size);
-        judge_with(buf_slice(&bytes), path);
+        check_with(buf_slice(&bytes), path);
         buf_fini(&bytes);
     }
 }
@@ -203,29 +203,29 @@ static void change_error(struct call *call)
     if (is_due(path)) {
         stored = &call->answer;
         call->status = (uint8_t)err_grpc(other);
-        judge_with(slice_str(err_text(other)), path);
+        check_with(slice_str(err_text(other)), path);
         call->status = status;
     }
 }
 
 static void change_run(int rate, const char *mix, const char *steps)
 {
-    struct answers_verdict verdict;
+    struct responses_verdict verdict;
     struct fixture f;
     char text[1024];
     fmt(text, sizeof(text), scenario, rate, mix, steps);
     setup(&f, text, false);
     go(&f);
-    static struct answers_start starts[2];
-    facts = (struct answers_facts){.starts = starts, .start_count = f.run->journal->boots.count};
+    static struct responses_start starts[2];
+    facts = (struct responses_facts){.starts = starts, .start_count = f.run->journal->boots.count};
     for (size_t i = 0; i < facts.start_count; i++) {
         const struct boot_seen *boot = &f.run->journal->boots.items[i];
-        starts[i] = (struct answers_start){boot->member, boot->name, 0};
+        starts[i] = (struct responses_start){boot->member, boot->name, 0};
     }
-    judge = f.run->judge;
+    checkers = f.run->checkers;
     journal = f.run->journal;
     calls = &journal->calls;
-    answers_judge(calls, &facts, &verdict);
+    responses_check(calls, &facts, &verdict);
     assert_string_equal(verdict.text, "");
     for (size_t i = 0; i < calls->calls.count; i++) {
         struct call *call = &calls->calls.items[i];
@@ -263,7 +263,7 @@ static void test_the_judge_objects_to_each_changed_field(void **state)
     change_run(4, "random-users: 1, random-auth: 1", "");
     change_run(2, "random-alarm: 1", member_steps);
     mem_pool_free(pool);
-    print_message("%zu objections, %zu changes without one\n", objections, excused + missed);
+    print_message("%zu objections, %zu changes without one\n", objections, exempted + missed);
     for (int method = 0; method < METHOD_COUNT; method++) {
         if (!served[method]) {
             print_error("no call of %s was answered\n", call_method_name((enum call_method)method));

@@ -1,4 +1,4 @@
-/* The limits of what the judge tolerates in the responses of etcd's gRPC proxy. */
+/* The limits of what the checker tolerates in the responses of etcd's gRPC proxy. */
 #include "limit.h"
 
 static void use_proxy(bool uses)

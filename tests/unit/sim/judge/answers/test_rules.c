@@ -1,4 +1,4 @@
-/* Histories for the rules and excuses of answers that the tests of limits do not show. */
+/* Histories for the rules and exemptions of answers that the tests of limits do not show. */
 #include "limit.h"
 
 #define VALUE(key, create, mod, version, value)                                               \
@@ -28,7 +28,7 @@ SHOWN(two_writes_have_two_revisions, "linearizability: same-revision", BROKEN(RU
 
 SHOWN(only_an_unanswered_put_of_the_key_leaves_its_count_open, "linearizability: wrong-count",
       BROKEN(RULE_WRONG_COUNT);
-      EXCUSED(EXCUSE_UNANSWERED_WRITE); BEYOND(EXCUSE_UNANSWERED_WRITE))
+      EXEMPTED(EXEMPTION_UNANSWERED_WRITE); BEYOND(EXEMPTION_UNANSWERED_WRITE))
 {
     ask(METHOD_PUT, wrong ? B : A);
     ok(METHOD_RANGE, A ",'count_only':true", 2, "'count':1");
@@ -51,23 +51,23 @@ static void swap_without_an_answer(void)
 }
 
 SHOWN(values_need_an_order_unless_others_write, "linearizability: no-order", BROKEN(RULE_NO_ORDER);
-      EXCUSED(EXCUSE_VALUES_UNDECIDED); BEYOND(EXCUSE_VALUES_UNDECIDED))
+      EXEMPTED(EXEMPTION_VALUES_UNDECIDED); BEYOND(EXEMPTION_VALUES_UNDECIDED))
 {
     facts.other_clients = !wrong;
     swap_without_an_answer();
 }
 
 SHOWN(only_an_application_explains_countless_revisions, "linearizability: phantom",
-      EXCUSED(EXCUSE_ORDER_UNDECIDED);
-      BEYOND(EXCUSE_ORDER_UNDECIDED))
+      EXEMPTED(EXEMPTION_ORDER_UNDECIDED);
+      BEYOND(EXEMPTION_ORDER_UNDECIDED))
 {
     facts.other_clients = !wrong;
     ok(METHOD_PUT, A, 40000000, "");
 }
 
 SHOWN(only_etcd_may_write_during_an_alarm, "linearizability: wrong-error",
-      EXCUSED(EXCUSE_ERROR_UNDECIDED);
-      BEYOND(EXCUSE_ERROR_UNDECIDED))
+      EXEMPTED(EXEMPTION_ERROR_UNDECIDED);
+      BEYOND(EXEMPTION_ERROR_UNDECIDED))
 {
 #define ALARM "'memberID':7,'alarm':'NOSPACE'"
     facts.etcd = !wrong;
@@ -127,8 +127,8 @@ SHOWN(a_lock_is_not_won_after_its_key_was_deleted, "lock: no key", BROKEN(RULE_L
 }
 
 SHOWN(only_an_application_can_end_a_lease_early, "lease: early",
-      EXCUSED(EXCUSE_LEASE_TIMES_UNKNOWN);
-      BEYOND(EXCUSE_LEASE_TIMES_UNKNOWN))
+      EXEMPTED(EXEMPTION_LEASE_TIMES_UNKNOWN);
+      BEYOND(EXEMPTION_LEASE_TIMES_UNKNOWN))
 {
     facts.other_clients = !wrong;
     ok(METHOD_LEASE_GRANT, "'TTL':5", 1, "'ID':1,'TTL':5");
@@ -136,8 +136,8 @@ SHOWN(only_an_application_can_end_a_lease_early, "lease: early",
 }
 
 SHOWN(only_an_application_can_disable_authentication_unseen, "auth: permitted",
-      EXCUSED(EXCUSE_PERMISSIONS_UNDECIDED);
-      BEYOND(EXCUSE_PERMISSIONS_UNDECIDED))
+      EXEMPTED(EXEMPTION_PERMISSIONS_UNDECIDED);
+      BEYOND(EXEMPTION_PERMISSIONS_UNDECIDED))
 {
     facts.other_clients = !wrong;
     ok(METHOD_USER_ADD, "'name':'root'", 1, "");

@@ -1,4 +1,4 @@
-/* The limits of what the judge tolerates because of time, of members that lag, and of stock etcd.
+/* The limits of what the checker tolerates because of time, of members that lag, and of stock etcd.
  */
 #include "limit.h"
 
@@ -31,7 +31,7 @@ static void log_in_for_one_key(void)
 }
 
 SHOWN(a_token_is_rejected_only_after_its_time_to_live, "auth: refused", BROKEN(RULE_AUTH_REFUSED);
-      EXCUSED(EXCUSE_TOKEN_LOST); BEYOND(EXCUSE_TOKEN_LOST))
+      EXEMPTED(EXEMPTION_TOKEN_LOST); BEYOND(EXEMPTION_TOKEN_LOST))
 {
     facts.token_ttl_ns = 5 * SEC_NS;
     enable_auth();
@@ -281,8 +281,8 @@ LIMIT(etcd_permits_only_empty_ranges_without_a_permission, "auth: permitted")
 
 LIMIT(a_replaced_leader_of_etcd_may_not_deny_a_live_lease, "lease: early")
 {
-    static const struct answers_start starts[] = {{1, "n1", 0}, {1, "n1", SEC_NS}};
-    facts = (struct answers_facts){.etcd = true, .starts = starts, .start_count = 2};
+    static const struct responses_start starts[] = {{1, "n1", 0}, {1, "n1", SEC_NS}};
+    facts = (struct responses_facts){.etcd = true, .starts = starts, .start_count = 2};
     term = 3;
     ok(METHOD_LEASE_GRANT, "'TTL':5", 1, "'ID':1,'TTL':5");
     now = (wrong ? 2 : 6) * SEC_NS;
@@ -355,7 +355,7 @@ LIMIT(progress_of_etcd_passes_only_watches_that_were_requested_later, "watch: mi
 
 LIMIT(automatic_compaction_keeps_the_revisions_of_its_retention, "linearizability: wrong-error")
 {
-    facts = (struct answers_facts){.auto_compaction = true, .kept_ns = 10 * SEC_NS};
+    facts = (struct responses_facts){.auto_compaction = true, .kept_ns = 10 * SEC_NS};
     now = 20 * SEC_NS;
     ok(METHOD_PUT, A, 2, "");
     now += wrong ? 9 * SEC_NS : 11 * SEC_NS;
@@ -364,7 +364,7 @@ LIMIT(automatic_compaction_keeps_the_revisions_of_its_retention, "linearizabilit
 
 LIMIT(automatic_compaction_keeps_its_number_of_revisions, "linearizability: wrong-error")
 {
-    facts = (struct answers_facts){.auto_compaction = true, .kept_revisions = wrong ? 2 : 1};
+    facts = (struct responses_facts){.auto_compaction = true, .kept_revisions = wrong ? 2 : 1};
     ok(METHOD_PUT, A, 2, "");
     ok(METHOD_PUT, A, 3, "");
     refuse(METHOD_RANGE, A ",'revision':1", ERR_ETCD_COMPACTED);

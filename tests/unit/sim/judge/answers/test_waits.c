@@ -258,7 +258,7 @@ static size_t second_epoch_from_200s(const void *data, uint64_t member, const ch
 /* The later epoch begins before the deletion, and so has the key in both forms. */
 LIMIT(an_expired_session_is_judged_in_the_epoch_that_reported_it, "linearizability: wrong-error")
 {
-    static const struct answers_epoch epochs[] = {{0}, {.kept = 3, .began_ns = 200 * SEC_NS}};
+    static const struct responses_epoch epochs[] = {{0}, {.kept = 3, .began_ns = 200 * SEC_NS}};
     a_session_expires_only_if_its_key_was_deleted();
     facts.epochs = epochs;
     facts.epoch_count = 2;
@@ -301,9 +301,9 @@ static size_t second_epoch_from_5s(const void *data, uint64_t member, const char
 
 LIMIT(an_observer_gets_no_leader_only_if_its_cluster_epoch_has_lost_the_key, "watch: silent")
 {
-    static struct answers_epoch epochs[2];
-    epochs[1] = (struct answers_epoch){.kept = wrong ? 2 : 1, .began_ns = 5 * SEC_NS};
-    facts = (struct answers_facts){
+    static struct responses_epoch epochs[2];
+    epochs[1] = (struct responses_epoch){.kept = wrong ? 2 : 1, .began_ns = 5 * SEC_NS};
+    facts = (struct responses_facts){
         .epochs = epochs, .epoch_count = 2, .epoch_of = second_epoch_from_5s};
     ok(METHOD_PUT, LOCK_1, 2, "");
     begin_calm();

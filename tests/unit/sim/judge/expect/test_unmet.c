@@ -63,10 +63,10 @@ static void test_only_random_faults_excuse_a_run_without_a_success(void **state)
     (void)state;
 #define FAILING HEAD "timeline: [{at: 1s, ctl: compaction 9}]\n"
     play_plain(FAILING "nemesis: {pause: {mean-every: 300ms}}\n", "");
-    EXCUSED(EXCUSE_RANDOM_FAULTS);
+    EXEMPTED(EXEMPTION_RANDOM_FAULTS);
     play_plain(FAILING "nemesis: {pause: {mean-every: 1h}}\n", "run/idle");
     BROKEN(RULE_SOME_SUCCESS);
-    BEYOND(EXCUSE_RANDOM_FAULTS);
+    BEYOND(EXEMPTION_RANDOM_FAULTS);
 }
 
 static void test_a_run_without_requests_needs_some_check(void **state)

@@ -103,11 +103,11 @@ static void test_empty_output_of_a_command_without_an_answer_shows_nothing(void 
     assert_ends(NO_QUORUM "  - {ctl: get b, expect: {stdout: ''}}\n", VERDICT_UNDECIDED,
                 "printed nothing because it failed");
     BROKEN(RULE_EXPECT_TESTED);
-    BEYOND(EXCUSE_PARTLY_TESTED);
+    BEYOND(EXEMPTION_PARTLY_TESTED);
     assert_no_caveat(NO_QUORUM "  - {ctl: get b, expect: {stdout: '', exit: 1}}\n");
     assert_ends(NO_QUORUM "  - {ctl: get b, expect: {took: '<= 6s'}}\n", VERDICT_PASS,
                 "`took` was met by a command that failed");
-    EXCUSED(EXCUSE_PARTLY_TESTED);
+    EXEMPTED(EXEMPTION_PARTLY_TESTED);
 #define WATCH                                                                                     \
     THREE "until: 2s\ntimeline:\n  - {at: 0s, ctl: put a 1}\n  - {at: 1s, pause: n3}\n  - {ctl: " \
           "watch b, expect: {stdout: ''}, via: "

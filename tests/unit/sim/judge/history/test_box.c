@@ -15,7 +15,7 @@
 
 static struct mem_pool *pool;
 static struct history *h;
-static struct box_verdict verdict;
+static struct value_search_verdict verdict;
 
 static void begin(void)
 {
@@ -103,15 +103,15 @@ static void get(const char *key, const char *shown, int64_t call, int64_t ret)
     range(key, "", shown, call, ret, false);
 }
 
-static void expect(enum box_result result)
+static void expect(enum value_search_result result)
 {
-    const struct box_limits limits = box_limits_default();
-    box_check(h, &limits, &verdict);
+    const struct value_search_limits limits = value_search_limits_default();
+    value_search_check(h, &limits, &verdict);
     if (verdict.result != result) {
         print_error("%s\n", verdict.text);
     }
     assert_int_equal(verdict.result, result);
-    assert_int_equal(verdict.text[0] == '\0', result == BOX_ACCEPTS);
+    assert_int_equal(verdict.text[0] == '\0', result == VALUE_SEARCH_ACCEPTS);
 }
 
 static void test_a_plain_history_is_accepted(void **state)
@@ -124,7 +124,7 @@ static void test_a_plain_history_is_accepted(void **state)
     del("x", "", 1, 70, 80);
     get("x", "", 90, 95);
     del("x", "", 0, 96, 97);
-    expect(BOX_ACCEPTS);
+    expect(VALUE_SEARCH_ACCEPTS);
     assert_int_equal(verdict.parts, 2);
 }
 
@@ -134,7 +134,7 @@ static void test_a_stale_read_is_rejected_with_the_requests(void **state)
     put("x", "1", 10, 20);
     put("x", "2", 30, 40);
     get("x", "x=1", 50, 60);
-    expect(BOX_REJECTS);
+    expect(VALUE_SEARCH_REJECTS);
     assert_non_null(strstr(verdict.text, "of 3 that depend on each other, at best 1 fit"));
     assert_non_null(strstr(
         verdict.text, "then x is \"1\", and the first request below cannot follow: the second must "
@@ -146,7 +146,7 @@ static void test_a_lost_write_is_rejected(void **state)
     (void)state;
     put("x", "1", 10, 20);
     get("x", "", 30, 40);
-    expect(BOX_REJECTS);
+    expect(VALUE_SEARCH_REJECTS);
 }
 
 static void test_two_reads_must_agree_on_an_order(void **state)
@@ -156,9 +156,9 @@ static void test_two_reads_must_agree_on_an_order(void **state)
     put("x", "2", 10, 100);
     get("x", "x=1", 20, 30);
     get("x", "x=2", 40, 50);
-    expect(BOX_ACCEPTS);
+    expect(VALUE_SEARCH_ACCEPTS);
     get("x", "x=1", 60, 70);
-    expect(BOX_REJECTS);
+    expect(VALUE_SEARCH_REJECTS);
 }
 
 static void test_an_unknown_write_takes_effect_later_once_or_never(void **state)
@@ -167,12 +167,12 @@ static void test_an_unknown_write_takes_effect_later_once_or_never(void **state)
     put("x", "1", 10, 20);
     put("x", "2", 30, 0);
     get("x", "x=1", 40, 50);
-    expect(BOX_ACCEPTS);
+    expect(VALUE_SEARCH_ACCEPTS);
     get("x", "x=2", 60, 70);
     put("x", "3", 80, 90);
-    expect(BOX_ACCEPTS);
+    expect(VALUE_SEARCH_ACCEPTS);
     get("x", "x=2", 100, 110);
-    expect(BOX_REJECTS);
+    expect(VALUE_SEARCH_REJECTS);
 }
 
 static void test_a_refused_write_has_no_effect(void **state)
@@ -180,9 +180,9 @@ static void test_a_refused_write_has_no_effect(void **state)
     (void)state;
     put("x", "1", 10, -1);
     get("x", "", 20, 30);
-    expect(BOX_ACCEPTS);
+    expect(VALUE_SEARCH_ACCEPTS);
     get("x", "x=1", 40, 50);
-    expect(BOX_REJECTS);
+    expect(VALUE_SEARCH_REJECTS);
     assert_non_null(strstr(verdict.text, "no request can have written"));
 }
 
@@ -193,9 +193,9 @@ static void test_an_unknown_delete_explains_a_missing_key(void **state)
     del("a", "z", 0, 15, 0);
     get("x", "x=1", 30, 40);
     get("x", "", 50, 60);
-    expect(BOX_ACCEPTS);
+    expect(VALUE_SEARCH_ACCEPTS);
     get("x", "x=1", 70, 80);
-    expect(BOX_REJECTS);
+    expect(VALUE_SEARCH_REJECTS);
 }
 
 static void test_a_delete_must_return_the_number_of_existing_keys(void **state)
@@ -204,9 +204,9 @@ static void test_a_delete_must_return_the_number_of_existing_keys(void **state)
     put("a", "1", 10, 20);
     put("b", "1", 15, 40);
     del("a", "c", 1, 30, 35);
-    expect(BOX_ACCEPTS);
+    expect(VALUE_SEARCH_ACCEPTS);
     del("a", "c", 2, 50, 60);
-    expect(BOX_REJECTS);
+    expect(VALUE_SEARCH_REJECTS);
 }
 
 static void test_keys_of_one_range_are_judged_together(void **state)
@@ -215,10 +215,10 @@ static void test_keys_of_one_range_are_judged_together(void **state)
     put("a", "1", 10, 100);
     put("b", "1", 10, 100);
     range("a", "c", "a=1", 20, 90, false);
-    expect(BOX_ACCEPTS);
+    expect(VALUE_SEARCH_ACCEPTS);
     assert_int_equal(verdict.parts, 1);
     range("a", "c", "b=1", 20, 90, false);
-    expect(BOX_REJECTS);
+    expect(VALUE_SEARCH_REJECTS);
 }
 
 static void test_unrelated_keys_are_judged_separately(void **state)
@@ -228,7 +228,7 @@ static void test_unrelated_keys_are_judged_separately(void **state)
     put("b", "1", 10, 100);
     get("a", "", 20, 90);
     get("b", "b=1", 20, 90);
-    expect(BOX_ACCEPTS);
+    expect(VALUE_SEARCH_ACCEPTS);
     assert_int_equal(verdict.parts, 2);
 }
 
@@ -237,7 +237,7 @@ static void test_keys_outside_of_the_range_are_rejected(void **state)
     (void)state;
     put("b", "1", 10, 20);
     get("a", "b=1", 30, 40);
-    expect(BOX_REJECTS);
+    expect(VALUE_SEARCH_REJECTS);
 }
 
 static void test_a_serializable_read_may_show_any_earlier_state(void **state)
@@ -248,10 +248,10 @@ static void test_a_serializable_read_may_show_any_earlier_state(void **state)
     range("x", "", "x=1", 50, 60, true);
     range("x", "", "", 50, 60, true);
     range("x", "y", "x=1", 50, 60, true);
-    expect(BOX_ACCEPTS);
+    expect(VALUE_SEARCH_ACCEPTS);
     range("x", "", "x=3", 50, 60, true);
     put("x", "3", 70, 80);
-    expect(BOX_REJECTS);
+    expect(VALUE_SEARCH_REJECTS);
 }
 
 static void test_a_search_that_reaches_its_limit_is_undecided(void **state)
@@ -263,18 +263,18 @@ static void test_a_search_that_reaches_its_limit_is_undecided(void **state)
     }
     del("a", "z", 13, 20, 30);
     range("a", "z", "", 40, 50, false);
-    const struct box_limits limits = {.steps = 1000000, .states = 64, .wants = 100};
-    box_check(h, &limits, &verdict);
-    assert_int_equal(verdict.result, BOX_UNDECIDED);
+    const struct value_search_limits limits = {.steps = 1000000, .states = 64, .wants = 100};
+    value_search_check(h, &limits, &verdict);
+    assert_int_equal(verdict.result, VALUE_SEARCH_UNDECIDED);
     assert_non_null(strstr(verdict.text, "limit"));
     assert_true(verdict.states <= 64);
-    const struct box_limits quick = {.steps = 100, .states = 10000, .wants = 100};
-    box_check(h, &quick, &verdict);
-    assert_int_equal(verdict.result, BOX_UNDECIDED);
-    const struct box_limits narrow = {.steps = 1000000, .states = 10000, .wants = 3};
-    box_check(h, &narrow, &verdict);
-    assert_int_equal(verdict.result, BOX_UNDECIDED);
-    expect(BOX_REJECTS);
+    const struct value_search_limits quick = {.steps = 100, .states = 10000, .wants = 100};
+    value_search_check(h, &quick, &verdict);
+    assert_int_equal(verdict.result, VALUE_SEARCH_UNDECIDED);
+    const struct value_search_limits narrow = {.steps = 1000000, .states = 10000, .wants = 3};
+    value_search_check(h, &narrow, &verdict);
+    assert_int_equal(verdict.result, VALUE_SEARCH_UNDECIDED);
+    expect(VALUE_SEARCH_REJECTS);
 }
 
 static void test_many_unknown_writes_need_few_steps(void **state)
@@ -288,10 +288,10 @@ static void test_many_unknown_writes_need_few_steps(void **state)
             get("x", shown, 1000 + 4 * i, 1001 + 4 * i);
         }
     }
-    expect(BOX_ACCEPTS);
+    expect(VALUE_SEARCH_ACCEPTS);
     assert_true(verdict.steps < 100000);
     get("x", "x=A", 3000, 3001);
-    expect(BOX_REJECTS);
+    expect(VALUE_SEARCH_REJECTS);
     assert_true(verdict.steps < 1000000);
 }
 
@@ -439,7 +439,7 @@ static void tell_tiny(void)
 
 static void test_small_histories_agree_with_trying_every_order(void **state)
 {
-    const struct box_limits limits = box_limits_default();
+    const struct value_search_limits limits = value_search_limits_default();
     (void)state;
     int accepted = 0;
     int rejected = 0;
@@ -449,8 +449,8 @@ static void test_small_histories_agree_with_trying_every_order(void **state)
         make_tiny(&rng);
         tell_tiny();
         bool good = any_order(0, keys);
-        box_check(h, &limits, &verdict);
-        if (verdict.result != (good ? BOX_ACCEPTS : BOX_REJECTS)) {
+        value_search_check(h, &limits, &verdict);
+        if (verdict.result != (good ? VALUE_SEARCH_ACCEPTS : VALUE_SEARCH_REJECTS)) {
             fail_msg("seed %llu: %s, but %s", (unsigned long long)seed,
                      good ? "some order fits" : "no order fits", verdict.text);
         }

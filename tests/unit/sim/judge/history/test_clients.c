@@ -1,4 +1,4 @@
-/* The judgement of clients' histories: two methods for linearizability, serializable reads, and
+/* The check of clients' histories: two methods for linearizability, serializable reads, and
  * writes that take effect twice. The histories are read from text, as `quorate history check`
  * does. */
 #include <setjmp.h>
@@ -57,15 +57,15 @@ static void add(const char *text)
     buf_fini(&mistake);
 }
 
-static void judge(void)
+static void check(void)
 {
-    const struct box_limits limits = box_limits_default();
+    const struct value_search_limits limits = value_search_limits_default();
     clients_check(h, &limits, &verdict);
 }
 
 static void expect_good(void)
 {
-    judge();
+    check();
     if (verdict.result != HISTORY_LINEARIZABLE) {
         print_error("%s\n", verdict.text);
     }
@@ -77,7 +77,7 @@ static void expect_good(void)
 
 static void expect_bad(const char *checker, const char *rule, const char *words)
 {
-    judge();
+    check();
     assert_int_equal(verdict.result, HISTORY_VIOLATED);
     assert_string_equal(verdict.checker, checker);
     assert_string_equal(verdict.rule, rule);
@@ -207,7 +207,7 @@ static void test_a_history_without_answers_is_undecided(void **state)
 {
     (void)state;
     add("{'op':'put','key':'x','value':'1','call':10}\n");
-    judge();
+    check();
     assert_int_equal(verdict.result, HISTORY_UNDECIDED);
     assert_string_equal(verdict.text, "no request was answered");
 }
@@ -215,7 +215,7 @@ static void test_a_history_without_answers_is_undecided(void **state)
 static void test_a_search_at_its_limit_is_undecided_only_without_a_witness(void **state)
 {
     (void)state;
-    const struct box_limits none = {.steps = 0, .states = 0, .wants = 0};
+    const struct value_search_limits none = {.steps = 0, .states = 0, .wants = 0};
     add(PUT_1);
     clients_check(h, &none, &verdict);
     assert_int_equal(verdict.result, HISTORY_LINEARIZABLE);

@@ -11,19 +11,19 @@
 #include "base/fmt.h"
 #include "clients/clients.h"
 
-void __real_box_check(const struct history *h, const struct box_limits *limits,
-                      struct box_verdict *v);
-void __wrap_box_check(const struct history *h, const struct box_limits *limits,
-                      struct box_verdict *v);
+void __real_value_search_check(const struct history *h, const struct value_search_limits *limits,
+                               struct value_search_verdict *v);
+void __wrap_value_search_check(const struct history *h, const struct value_search_limits *limits,
+                               struct value_search_verdict *v);
 
 static bool mistaken;
 
-void __wrap_box_check(const struct history *h, const struct box_limits *limits,
-                      struct box_verdict *v)
+void __wrap_value_search_check(const struct history *h, const struct value_search_limits *limits,
+                               struct value_search_verdict *v)
 {
-    __real_box_check(h, limits, v);
+    __real_value_search_check(h, limits, v);
     if (mistaken) {
-        v->result = BOX_REJECTS;
+        v->result = VALUE_SEARCH_REJECTS;
         v->shown[0] = 0;
         v->shown_count = 1;
         fmt(v->text, sizeof(v->text), "no order of the requests explains the values");
@@ -34,7 +34,7 @@ static void test_the_values_can_reject_what_the_revisions_accept(void **state)
 {
     static const char text[] = "{\"op\":\"put\",\"key\":\"x\",\"value\":\"1\",\"call\":10,"
                                "\"return\":20,\"revision\":2,\"member\":7}\n";
-    const struct box_limits limits = box_limits_default();
+    const struct value_search_limits limits = value_search_limits_default();
     struct mem_pool *pool = mem_pool_new(UINT64_C(1) << 28, -1);
     struct history *h = history_new(mem_pool_mem(pool));
     static struct clients_verdict v;

@@ -91,14 +91,14 @@ static void get(const char *key, const char *value, revision_t mod, int64_t call
 }
 
 /* The search by values gets no steps, so that only the revisions decide. */
-static void judge(void)
+static void check(void)
 {
-    clients_check(h, &(struct box_limits){.steps = 0}, &verdict);
+    clients_check(h, &(struct value_search_limits){.steps = 0}, &verdict);
 }
 
 static void expect_good(void)
 {
-    judge();
+    check();
     if (verdict.result != HISTORY_LINEARIZABLE) {
         print_error("%s\n", verdict.text);
     }
@@ -107,7 +107,7 @@ static void expect_good(void)
 
 static void expect_bad(const char *rule)
 {
-    judge();
+    check();
     assert_int_equal(verdict.result, HISTORY_VIOLATED);
     assert_string_equal(verdict.rule, rule);
     assert_true(strlen(verdict.text) > 0);
@@ -315,7 +315,7 @@ static void test_no_answer_is_undecided(void **state)
 {
     (void)state;
     put("a", "1", 10, 0, 0);
-    judge();
+    check();
     assert_int_equal(verdict.result, HISTORY_UNDECIDED);
 }
 
@@ -386,7 +386,7 @@ static void test_a_wrong_answer_in_a_long_history_is_found(void **state)
         history_free(h);
         h = history_new(mem_pool_mem(pool));
         random_history(seed, true);
-        judge();
+        check();
         blamed += verdict.result == HISTORY_VIOLATED;
         passed += verdict.result == HISTORY_LINEARIZABLE;
     }

@@ -1,5 +1,5 @@
 /* A member that starts with --force-new-cluster (the survivor) begins a new cluster epoch with the
- * log that it kept. The checker judges each epoch separately. */
+ * log that it kept. The checker checks each epoch separately. */
 #include <string.h>
 
 #include "trio.h"

@@ -16,7 +16,7 @@ static struct forgery forgery;
 static const char *flags = "";
 static bool is_slow_reader;
 static int64_t dialled_ns; /* of the timeline, for the changed call; 0: it keeps its connection */
-static bool has_caveat;    /* true if the last run has named an excused call */
+static bool has_caveat;    /* true if the last run has named an exempted call */
 
 static void forge(struct engine_event *event)
 {
@@ -85,9 +85,9 @@ static void test_only_a_step_sends_malformed_requests(void **state)
     struct forgery malformed = {METHOD_PUT, GRPC_INTERNAL, err_text(ERR_PROTO), 0};
     expect("{at: 5s, ctl: put a 1}", malformed, NULL);
     assert_true(has_caveat);
-    EXCUSED(EXCUSE_OTHER_ERROR);
+    EXEMPTED(EXEMPTION_OTHER_ERROR);
     expect("", malformed, "the errors of etcd's API");
-    BEYOND(EXCUSE_OTHER_ERROR);
+    BEYOND(EXEMPTION_OTHER_ERROR);
 }
 
 static void test_an_answer_in_pieces_is_given_up_with_an_error_of_the_api(void **state)
@@ -190,9 +190,9 @@ static void test_a_ping_may_be_missed_only_after_a_long_fault_or_with_a_short_ti
     struct forgery closed = {METHOD_WATCH, GRPC_UNAVAILABLE, "transport is closing", 7 * SEC_NS};
     expect("{at: 500ms, pause: n2, for: 6s}", closed, NULL);
     assert_true(has_caveat);
-    EXCUSED(EXCUSE_MISSED_PING);
+    EXEMPTED(EXEMPTION_MISSED_PING);
     expect("{at: 1500ms, pause: n2, for: 5s}", closed, "keeps the connections");
-    BEYOND(EXCUSE_MISSED_PING);
+    BEYOND(EXEMPTION_MISSED_PING);
     flags = "grpc-keepalive-min-time: 1s";
     expect("", closed, "keeps the connections");
     flags = "grpc-keepalive-timeout: 50ms";
@@ -206,10 +206,10 @@ static void test_a_member_may_close_the_connection_of_a_client_that_does_not_rea
     struct forgery closed = {METHOD_WATCH, GRPC_UNAVAILABLE, "transport is closing", 7 * SEC_NS};
     is_slow_reader = true;
     expect("", closed, NULL);
-    EXCUSED(EXCUSE_SLOW_READER);
+    EXEMPTED(EXEMPTION_SLOW_READER);
     is_slow_reader = false;
     expect("", closed, "keeps the connections");
-    BEYOND(EXCUSE_SLOW_READER);
+    BEYOND(EXEMPTION_SLOW_READER);
 }
 
 int main(void)

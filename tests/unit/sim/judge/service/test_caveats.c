@@ -7,11 +7,11 @@
 
 static uint64_t hanging;
 
-/* Makes members hang without the knowledge of the judges. */
+/* Makes members hang without the knowledge of the checkers. */
 static void hang(struct engine_event *event)
 {
     struct fixture *f = container_of(event, struct fixture, event);
-    /* The others lose their links to such a member, for which the judges see no cause. */
+    /* The others lose their links to such a member, for which the checkers see no cause. */
     for (size_t i = 0; i < f->run->journal->member_count; i++) {
         f->run->timeline->members[i].observer.warned = NULL;
     }
@@ -95,9 +95,9 @@ static void test_a_leader_without_a_quorum_is_excused_only_by_the_delays_of_that
            "n1 leads");
     expect(CUT_OFF("{at: 0s, link: n2 -> n1, delay: 800ms, for: 4500ms}"), bit(0), "",
            "not judged: election/check-quorum");
-    UNJUDGED(RULE_CHECK_QUORUM, NEEDS_SOUND_LINKS);
+    UNCHECKED(RULE_CHECK_QUORUM, NEEDS_SOUND_LINKS);
     expect(CUT_OFF("{at: 3s, cpu: {member: n1, slow: 1s}}"), bit(0), "", "not judged");
-    UNJUDGED(RULE_CHECK_QUORUM, NEEDS_ORDINARY);
+    UNCHECKED(RULE_CHECK_QUORUM, NEEDS_ORDINARY);
 }
 
 static void test_a_removed_member_must_end_once_it_reaches_the_leader(void **state)
@@ -119,9 +119,9 @@ static void test_a_removed_member_gets_more_time_only_under_a_new_leader_of_many
     "\ntimeline: [" transfer "{at: 2s, ctl: 'member remove ${n3.id}', via: n2}]\n"
 #define NEW_LEADER "{at: 1500ms, ctl: 'move-leader ${n2.id}', via: n1}, "
     expect(MANY("8", NEW_LEADER, "9500ms"), bit(2), "", "caveat     a removed member of a large");
-    EXCUSED(EXCUSE_PAUSED_PINGS);
+    EXEMPTED(EXEMPTION_PAUSED_PINGS);
     expect(MANY("8", NEW_LEADER, "9800ms"), bit(2), "config/removed-ends", "n3 still runs");
-    BEYOND(EXCUSE_PAUSED_PINGS);
+    BEYOND(EXEMPTION_PAUSED_PINGS);
     expect(MANY("8", "", "6500ms"), bit(2), "config/removed-ends", "n3 still runs");
     expect(MANY("7", NEW_LEADER, "6500ms"), bit(2), "config/removed-ends", "n3 still runs");
 }
@@ -138,7 +138,7 @@ static void test_a_removed_member_is_excused_only_if_the_leader_has_just_moved(v
          "  - {at: 2s, ctl: 'move-leader ${n2.id}', via: n1}\n"                         \
          "  - {at: 2500ms, ctl: 'member remove ${n3.id}', via: n2}\n"
     expect(MOVED("1200ms"), bit(2), "", "not judged: config/removed-ends");
-    UNJUDGED(RULE_REMOVED_ENDS, NEEDS_ADDRESSES);
+    UNCHECKED(RULE_REMOVED_ENDS, NEEDS_ADDRESSES);
     expect(MOVED("700ms"), bit(2), "config/removed-ends", "n3 still runs");
 }
 
@@ -151,7 +151,7 @@ static void test_a_transfer_must_succeed_only_if_its_target_has_no_fault(void **
     expect(TRANSFER(""), bit(2), "oracle/must/transfer", "the leader did not hand over");
     BROKEN(RULE_TRANSFER);
     expect(TRANSFER(", {at: 1500ms, ctl: member remove 1234}"), bit(2), "", "verdict: pass");
-    UNJUDGED(RULE_TRANSFER, NEEDS_LONE_REQUEST);
+    UNCHECKED(RULE_TRANSFER, NEEDS_LONE_REQUEST);
     expect(TRANSFER(", {at: 2400ms, crash: n3}"), bit(2), "", "verdict: pass");
     expect(TRANSFER(", {at: 2600ms, crash: n3}"), bit(2), "oracle/must/transfer",
            "verdict: stalled");

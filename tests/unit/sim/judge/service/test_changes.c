@@ -1,5 +1,5 @@
 /* Answers to membership changes in both directions. A wrong refusal is forged. For a wrong success
- * the members run with another flag than the one that the judge reads. */
+ * the members run with another flag than the one that the checker reads. */
 #include "support/told.h"
 
 #include "base/duration.h"

@@ -35,9 +35,9 @@ static void test_timeout_excuses_a_command_only_below_the_bound(void **state)
     (void)state;
     expect(HEAD "  - {at: 4s, ctl: put a 2 --command-timeout=4s}\n", VERDICT_PASS,
            "a client gave up before its answer was due\n");
-    EXCUSED(EXCUSE_SHORT_TIMEOUT);
+    EXEMPTED(EXEMPTION_SHORT_TIMEOUT);
     expect(HEAD "  - {at: 4s, ctl: put a 2 --command-timeout=4200ms}\n", VERDICT_STALLED, WRITES);
-    BEYOND(EXCUSE_SHORT_TIMEOUT);
+    BEYOND(EXEMPTION_SHORT_TIMEOUT);
     BROKEN(RULE_SERVED);
     expect(HEAD "  - {at: 4s, ctl: get a --consistency=s --command-timeout=1s}\n", VERDICT_STALLED,
            "oracle/must/serializable-reads");
@@ -58,9 +58,9 @@ static void test_transfer_excuses_only_writes_within_an_election_timeout(void **
 #define TRANSFER HEAD "  - {at: 1s, crash: n3}\n  - {at: 2500ms, transfer: n3}\n"
     expect(TRANSFER "  - {at: 3400ms, ctl: put a 2}\n", VERDICT_PASS,
            "a write failed while the leader handed over\n");
-    EXCUSED(EXCUSE_TRANSFER);
+    EXEMPTED(EXEMPTION_TRANSFER);
     expect(TRANSFER "  - {at: 3600ms, ctl: put a 2}\n", VERDICT_STALLED, WRITES);
-    BEYOND(EXCUSE_TRANSFER);
+    BEYOND(EXEMPTION_TRANSFER);
     /* This transfer has succeeded before the write. */
     expect(HEAD "  - {at: 2500ms, transfer: n2}\n  - {at: 3100ms, ctl: put a 2}\n", VERDICT_STALLED,
            WRITES);
@@ -73,9 +73,9 @@ static void test_membership_change_is_excused_only_beside_another_one(void **sta
     (void)state;
 #define REMOVAL "  - {at: 4s, ctl: member remove 1234}\n"
     expect(HEAD REMOVAL REMOVAL, VERDICT_PASS, "failed beside another one (2 times)");
-    EXCUSED(EXCUSE_OTHER_CHANGE);
+    EXEMPTED(EXEMPTION_OTHER_CHANGE);
     expect(HEAD REMOVAL, VERDICT_STALLED, "oracle/must/member-changes");
-    BEYOND(EXCUSE_OTHER_CHANGE);
+    BEYOND(EXEMPTION_OTHER_CHANGE);
 }
 
 static void test_bound_applies_unless_a_command_chooses_its_endpoints(void **state)
@@ -83,9 +83,9 @@ static void test_bound_applies_unless_a_command_chooses_its_endpoints(void **sta
     (void)state;
     expect(HEAD "  - {at: 4s, ctl: 'put a 2 --endpoints=${n1.client}'}\n", VERDICT_PASS,
            "a command with endpoints of its own failed although the cluster worked");
-    EXCUSED(EXCUSE_OWN_ENDPOINTS);
+    EXEMPTED(EXEMPTION_OWN_ENDPOINTS);
     expect(HEAD "  - {at: 4s, ctl: put a -- --endpoints=value}\n", VERDICT_STALLED, WRITES);
-    BEYOND(EXCUSE_OWN_ENDPOINTS);
+    BEYOND(EXEMPTION_OWN_ENDPOINTS);
 }
 
 static void test_login_lifts_the_bound_only_for_serializable_reads(void **state)

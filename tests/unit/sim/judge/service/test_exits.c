@@ -1,4 +1,4 @@
-/* Which last words the excuses of an exit accept, and reports of data races. */
+/* Which last words the exemptions of an exit accept, and reports of data races. */
 #include "support/changed.h"
 
 #define SHORT           "version: 1\nscenario: t\nmembers: 1\nuntil: 1s\n"
@@ -21,7 +21,7 @@ static void report_exit(struct engine_event *event)
     struct journal *journal = run_of(event)->journal;
     ended.spec = journal->members[0].spec;
     ended.ended_as = ended.ended_as != 0 ? ended.ended_as : journal->members[0].id;
-    judge_exit(journal, &ended, expected);
+    check_exit(journal, &ended, expected);
 }
 
 static void play_exit(struct member_view state, int code, const char *words,
@@ -56,9 +56,9 @@ static void test_a_fault_excuses_only_the_error_that_reports_it(void **state)
               "gone\"}\n{\"level\":\"error\",\"msg\":\"the member has been permanently removed\"}\n"
               "{\"level\":\"error\",\"msg\":\"request sent was ignored\"}\n",
               "");
-    EXCUSED(EXCUSE_DATA_REPLACED);
+    EXEMPTED(EXEMPTION_DATA_REPLACED);
     play_exit(JOINED(.wiped = true), 1, IO_ERROR, "node/exit");
-    BEYOND(EXCUSE_DATA_REPLACED);
+    BEYOND(EXEMPTION_DATA_REPLACED);
 }
 
 static void test_a_new_member_may_end_only_for_its_settings_or_a_refusal(void **state)

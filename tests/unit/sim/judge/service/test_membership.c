@@ -1,4 +1,4 @@
-/* Rules about what members do by themselves to the membership. Each test changes what the judges
+/* Rules about what members do by themselves to the membership. Each test changes what the checkers
  * know of a correct run; tests/planted has members that really break these rules. */
 #include "support/told.h"
 
@@ -36,14 +36,14 @@ static struct run *run_of(struct engine_event *event)
 static void delay_promotion(struct engine_event *event)
 {
     struct run *run = run_of(event);
-    assert_int_equal(run->judge->service->promotions.count, 1);
-    run->judge->service->promotions.items[0].by.time_ns = journal_now(run->journal);
+    assert_int_equal(run->checkers->service->promotions.count, 1);
+    run->checkers->service->promotions.items[0].by.time_ns = journal_now(run->journal);
 }
 
 /* The leader seems to have a long log until its next sync. */
 static void lengthen_log(struct engine_event *event)
 {
-    run_of(event)->judge->service->notes[0].durable = 1000;
+    run_of(event)->checkers->service->notes[0].durable = 1000;
 }
 
 static void test_a_learner_is_promoted_automatically_only_while_it_has_a_link(void **state)
@@ -53,10 +53,10 @@ static void test_a_learner_is_promoted_automatically_only_while_it_has_a_link(vo
     expect(LEARNER("--auto-promote", ""), 6100 * MS_NS, delay_promotion, "config/promotion",
            "n1 promoted n2 by itself at 6.100, although it had no link to it");
     BROKEN(RULE_PROMOTION);
-    BEYOND(EXCUSE_EARLIER_DECISION);
+    BEYOND(EXEMPTION_EARLIER_DECISION);
     expect(LEARNER("--auto-promote", "{at: 200ms, restart: n1},"), 6100 * MS_NS, delay_promotion,
            "", "");
-    EXCUSED(EXCUSE_EARLIER_DECISION);
+    EXEMPTED(EXEMPTION_EARLIER_DECISION);
     expect(LEARNER("--learner", "{at: 2s, ctl: 'member promote ${n2.id}', expect: ok},"),
            6100 * MS_NS, delay_promotion, "", "");
 }
@@ -71,13 +71,13 @@ static void test_a_learner_is_promoted_automatically_only_with_most_of_the_log(v
 static void (*observe)(struct observer *observer, const struct obs_event *event);
 static struct run *observed_run;
 
-/* Shows the judges, but not Raft's rules, a first start with an empty log after the real one. */
+/* Shows the checkers, but not Raft's rules, a first start with an empty log after the real one. */
 static void observe_as_emptied(struct observer *observer, const struct obs_event *e)
 {
     observe(observer, e);
     if (e->kind == OBS_BOOT) {
         const struct obs_event first = {.kind = OBS_BOOT, .member = e->member, .boot.boot = 1};
-        judge_observed(observed_run->judge, &observed_run->journal->members[2], &first);
+        checkers_observed(observed_run->checkers, &observed_run->journal->members[2], &first);
     }
 }
 

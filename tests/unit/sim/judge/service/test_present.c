@@ -237,10 +237,10 @@ static void test_leader_with_a_prompt_quorum_stays_in_office(void **state)
     expect_with(WITH(LOSSY("n2")), time_out, "");
     expect_with(WITH("{at: 0s, cpu: {member: n3, slow: 1ms}, for: 10ms}"), take_term,
                 "election/stable-leader/term");
-    BEYOND(EXCUSE_HAND_OVER);
+    BEYOND(EXEMPTION_HAND_OVER);
     BROKEN(RULE_STABLE_LEADER);
     expect_with(WITH("{at: 0s, cpu: {member: n1, slow: 1ms}, for: 10ms}"), take_term, "");
-    EXCUSED(EXCUSE_HAND_OVER);
+    EXEMPTED(EXEMPTION_HAND_OVER);
 }
 
 static void take_term_later(struct engine_event *event)
@@ -255,9 +255,9 @@ static void test_only_a_former_candidate_may_learn_a_term_from_an_answer(void **
     (void)state;
 #define ISOLATED(time) WITH("{at: 0s, partition: [[n2], [n1, n3]], for: " time "}")
     expect_with(ISOLATED("2500ms"), take_term_later, "");
-    EXCUSED(EXCUSE_FORMER_CANDIDATE);
+    EXEMPTED(EXEMPTION_FORMER_CANDIDATE);
     expect_with(ISOLATED("500ms"), take_term_later, "election/stable-leader/term");
-    BEYOND(EXCUSE_FORMER_CANDIDATE);
+    BEYOND(EXEMPTION_FORMER_CANDIDATE);
 }
 
 static void answer(struct engine_event *event)
@@ -289,7 +289,7 @@ static void test_a_write_has_half_a_second_during_ordinary_work(void **state)
 #define SLOW(end) WITH("{at: 0s, cpu: {member: n3, slow: 1ms}, for: " end "}")
     expect_with(SLOW("1900ms"), answer_late, "oracle/must/answer");
     expect_with(SLOW("2100ms"), answer_late, "");
-    UNJUDGED(RULE_WRITE_DEADLINE, NEEDS_ORDINARY);
+    UNCHECKED(RULE_WRITE_DEADLINE, NEEDS_ORDINARY);
     expect_with(SCENARIO "flags: {max-turn-keys: 4}\n", answer_late, "");
     expect_with(SCENARIO "flags: {max-turn-keys: 4}\n", refuse_write, "oracle/must/answer");
 }

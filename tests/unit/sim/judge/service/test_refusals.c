@@ -76,10 +76,10 @@ static void test_strict_check_and_feature_level_need_a_member_that_was_away(void
     expect("", "{at: 1s, crash: n3, for: 8s},", REPEATED, ERR_ETCD_UNHEALTHY, WRONG);
     expect("", "{at: 1s, crash: n3, for: 12s},", REPEATED, ERR_ETCD_UNHEALTHY, "");
     expect("", "", "get a", ERR_ETCD_NOT_CAPABLE, WRONG);
-    BEYOND(EXCUSE_REFUSAL_CAUSE);
+    BEYOND(EXEMPTION_REFUSAL_CAUSE);
     BROKEN(RULE_REFUSAL);
     expect("", "{at: 1s, crash: n3},", "get a", ERR_ETCD_NOT_CAPABLE, "");
-    EXCUSED(EXCUSE_REFUSAL_CAUSE);
+    EXEMPTED(EXEMPTION_REFUSAL_CAUSE);
 }
 
 static void test_only_the_last_voter_may_not_be_removed_from_a_whole_cluster(void **state)

@@ -5,7 +5,7 @@
 #define PUT   "{at: 0s, ctl: put a 1}"
 #define WRONG "settle/no-progress"
 
-/* Makes the members hang for good, without the knowledge of the judges. */
+/* Makes the members hang for good, without the knowledge of the checkers. */
 static void hang(struct engine_event *event)
 {
     struct run *run = run_of(event);
@@ -40,9 +40,9 @@ static void test_progress_is_demanded_unless_the_scenario_says_otherwise(void **
     (void)state;
     play_hanging(HEAD "timeline: [" PUT "]\n", WRONG);
     BROKEN(RULE_SETTLE);
-    BEYOND(EXCUSE_NO_SETTLE);
+    BEYOND(EXEMPTION_NO_SETTLE);
     play_hanging(HEAD "timeline: [" PUT "]\nsettle: none\n", "");
-    EXCUSED(EXCUSE_NO_SETTLE);
+    EXEMPTED(EXEMPTION_NO_SETTLE);
 }
 
 static void test_without_a_budget_only_damage_beyond_it_excuses(void **state)
@@ -52,9 +52,9 @@ static void test_without_a_budget_only_damage_beyond_it_excuses(void **state)
     HEAD "budget: none\ntimeline: [" PUT ", {at: 1s, disk: {member: " members \
          ", rot: {file: wal}}}]\n"
     play_hanging(CORRUPT("[n1, n2, n3]"), "");
-    EXCUSED(EXCUSE_BEYOND_BUDGET);
+    EXEMPTED(EXEMPTION_BEYOND_BUDGET);
     play_hanging(CORRUPT("n3"), WRONG);
-    BEYOND(EXCUSE_BEYOND_BUDGET);
+    BEYOND(EXEMPTION_BEYOND_BUDGET);
 }
 
 static void test_lost_members_excuse_only_if_no_quorum_is_left(void **state)
@@ -63,9 +63,9 @@ static void test_lost_members_excuse_only_if_no_quorum_is_left(void **state)
 #define WIPED(members) \
     HEAD "timeline: [" PUT ", {at: 1s, disk: {member: " members ", wipe: true}}]\n"
     play_hanging(WIPED("[n2, n3]"), "");
-    EXCUSED(EXCUSE_NO_QUORUM_LEFT);
+    EXEMPTED(EXEMPTION_NO_QUORUM_LEFT);
     play_hanging(WIPED("n3"), WRONG);
-    BEYOND(EXCUSE_NO_QUORUM_LEFT);
+    BEYOND(EXEMPTION_NO_QUORUM_LEFT);
 }
 
 static enum call_source raiser;
@@ -96,10 +96,10 @@ static void test_only_an_alarm_of_the_load_is_disarmed(void **state)
     "]\nload: {clients: 1, mix: {random-alarm: 1}, rate: 10/s}\n"
     raiser = SOURCE_LOAD;
     play_changed(ALARMS, SEC_NS, leave_alarm, "");
-    EXCUSED(EXCUSE_DISARMED);
+    EXEMPTED(EXEMPTION_DISARMED);
     raiser = SOURCE_COMMAND;
     play_changed(ALARMS, SEC_NS, leave_alarm, WRONG);
-    BEYOND(EXCUSE_DISARMED);
+    BEYOND(EXEMPTION_DISARMED);
     play_changed(ALARMS "from: {seed: 1}\n", SEC_NS, leave_alarm, "");
 }
 

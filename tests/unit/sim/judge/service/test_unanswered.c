@@ -1,5 +1,5 @@
 /* When a member has to answer a call. Each test makes one call of a working cluster end later or
- * with an error, with and without an excuse. */
+ * with an error, with and without an exemption. */
 #include "support/told.h"
 
 #include "base/duration.h"
@@ -17,7 +17,7 @@ struct forgery {
 
 static struct forgery forgery;
 static const char *machines = "";
-static bool has_caveat; /* true if the last run says that it has not judged a call */
+static bool has_caveat; /* true if the last run says that it has not checked a call */
 
 static void forge(struct engine_event *event)
 {
@@ -77,7 +77,7 @@ static void test_a_prompt_member_answers_every_method(void **state)
     machines = "flags: {experimental-compaction-batch-limit: 999}\n";
     expect("", "compaction --physical 2", WAITS(COMPACT, 1500), "");
     machines = "";
-    UNJUDGED(RULE_CALL_PROMPT, NEEDS_ORDINARY);
+    UNCHECKED(RULE_CALL_PROMPT, NEEDS_ORDINARY);
     assert_true(has_caveat);
 }
 
@@ -108,7 +108,7 @@ static void test_a_limited_rate_excuses_only_later_calls(void **state)
     (void)state;
 #define NARROW(at) "{at: " at ", link: n1 -> n3, rate: 1MiB/s, for: 100ms}"
     expect(NARROW("1s"), "get a", WAITS(RANGE, 1500), "");
-    UNJUDGED(RULE_CALL_PROMPT, NEEDS_SOUND_LINKS);
+    UNCHECKED(RULE_CALL_PROMPT, NEEDS_SOUND_LINKS);
     assert_true(has_caveat);
     expect(NARROW("7s"), "get a", WAITS(RANGE, 1500), WRONG);
 }
@@ -117,7 +117,7 @@ static void test_a_late_command_is_excused_only_if_a_command_has_a_host(void **s
 {
     (void)state;
     expect("{at: 1s, ctl: put b 1, host: other}", "get a", WAITS(RANGE, 1500), "");
-    UNJUDGED(RULE_CALL_PROMPT, NEEDS_SOUND_LINKS);
+    UNCHECKED(RULE_CALL_PROMPT, NEEDS_SOUND_LINKS);
     assert_true(has_caveat);
     expect("{at: 1s, ctl: put b 1}", "get a", WAITS(RANGE, 1500), WRONG);
 }
@@ -128,9 +128,9 @@ static void test_a_membership_change_may_only_be_lost_beside_another_one(void **
 #define OTHER(at) "{at: " at ", ctl: 'member remove 1234', via: n1}"
     expect("", UPDATE("n3"), WAITS(MEMBER_UPDATE, 2000), WRONG);
     expect(OTHER("5100ms"), UPDATE("n3"), WAITS(MEMBER_UPDATE, 2000), "");
-    EXCUSED(EXCUSE_CHANGE_IN_LOG);
+    EXEMPTED(EXEMPTION_CHANGE_IN_LOG);
     expect(OTHER("4s"), UPDATE("n3"), WAITS(MEMBER_UPDATE, 2000), WRONG);
-    BEYOND(EXCUSE_CHANGE_IN_LOG);
+    BEYOND(EXEMPTION_CHANGE_IN_LOG);
     expect(OTHER("7s"), UPDATE("n3"), WAITS(MEMBER_UPDATE, 2000), WRONG);
 }
 
@@ -165,7 +165,7 @@ static void test_a_member_without_a_quorum_answers_from_its_own_state_at_once(vo
     expect(ALONE SLOW("n2"), "member list", WAITS(MEMBER_LIST, 1200), "");
     expect(ALONE ", {at: 5200ms, pause: n2, for: 1s}", "member list", WAITS(MEMBER_LIST, 1200), "");
     expect(ALONE ", " HANGS("3500ms", "n2"), "member list", WAITS(MEMBER_LIST, 1200), "");
-    UNJUDGED(RULE_CALL_LOCAL, NEEDS_SOUND_LINKS);
+    UNCHECKED(RULE_CALL_LOCAL, NEEDS_SOUND_LINKS);
     expect(ALONE ", " HANGS("2500ms", "n2"), "member list", WAITS(MEMBER_LIST, 1200), WRONG);
 }
 
@@ -199,16 +199,16 @@ static void test_only_ordinary_work_has_a_deadline(void **state)
     (void)state;
 #define SLOW_UNTIL(end) "{at: 0s, cpu: {member: n3, slow: 1ms}, for: " end "}"
     expect(SLOW_UNTIL("4100ms"), "get a", WAITS(RANGE, 2000), "");
-    UNJUDGED(RULE_CALL_PROMPT, NEEDS_ORDINARY);
+    UNCHECKED(RULE_CALL_PROMPT, NEEDS_ORDINARY);
     expect(SLOW_UNTIL("3900ms"), "get a", WAITS(RANGE, 2000), WRONG);
 #define VALUE(at, bytes) "{at: " at ", calls: {Put: {key: b, value: {bytes: " bytes "}}}}"
     expect(VALUE("4500ms", "33000"), "get a", WAITS(RANGE, 2000), "");
-    UNJUDGED(RULE_CALL_PROMPT, NEEDS_ORDINARY);
+    UNCHECKED(RULE_CALL_PROMPT, NEEDS_ORDINARY);
     expect(VALUE("4500ms", "32000"), "get a", WAITS(RANGE, 2000), WRONG);
     expect(VALUE("3500ms", "33000"), "get a", WAITS(RANGE, 2000), WRONG);
     machines = "flags: {max-turn-keys: 3999}\n";
     expect("", "get a", WAITS(RANGE, 2000), "");
-    UNJUDGED(RULE_CALL_PROMPT, NEEDS_ORDINARY);
+    UNCHECKED(RULE_CALL_PROMPT, NEEDS_ORDINARY);
     expect("", "get a", (struct forgery){METHOD_RANGE, 0, 10, ERR_ETCD_LEADER_CHANGED}, WRONG);
     machines = "";
 }

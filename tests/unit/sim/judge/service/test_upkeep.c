@@ -1,5 +1,5 @@
 /* Rules about limits, and about work that no answer shows. Each test plays a correct run, and then
- * the same one in which the judges see another flag, event, or state of a member. */
+ * the same one in which the checkers see another flag, event, or state of a member. */
 #include "support/changed.h"
 
 #include "base/fmt.h"
@@ -112,7 +112,7 @@ static void test_an_idle_token_expires(void **state)
 
 static void lower_snapshot_count(struct engine_event *event)
 {
-    run_of(event)->judge->service->notes[0].upkeep.snapshot_count = 5;
+    run_of(event)->checkers->service->notes[0].upkeep.snapshot_count = 5;
 }
 
 static void test_snapshots_are_taken(void **state)
@@ -146,7 +146,7 @@ static void report_snapshots(struct engine_event *event)
         .kind = OBS_SNAPSHOT,
         .snapshot = {.what = OBS_SNAPSHOT_TAKEN, .index = m->applied, .first = m->applied}};
     m->files = believed_files;
-    judge_observed(run->judge, m, &taken);
+    checkers_observed(run->checkers, m, &taken);
     if (run->journal->phase == RUN_TIMELINE) {
         engine_set(run->engine, event, journal_now(run->journal) + SEC_NS);
     }
@@ -222,7 +222,7 @@ static void test_a_compaction_may_wait_only_for_the_clients_of_its_member(void *
     THREE "until: 4s\nsettle: none\n" PUTS "timeline: [{at: 1s, ctl: compaction 5}, " \
           "{at: 1s, link: " n " <-> " n ", clients: true, delay: 1ms, for: 1s}]\n"
     play_changed(UNREAD("n1"), 0, hide_removal, "");
-    UNJUDGED(RULE_COMPACTION_ENDS, NEEDS_SOUND_LINKS);
+    UNCHECKED(RULE_COMPACTION_ENDS, NEEDS_SOUND_LINKS);
     play_changed(UNREAD("n2"), 0, hide_removal, "upkeep/compaction");
     play_changed(ONE
                  "until: 4s\nsettle: none\n" PUTS
@@ -259,9 +259,9 @@ static void test_a_call_does_not_time_out_early(void **state)
                  ""); /* the member ends it at 7s */
 #define JUMP ", {at: 1500ms, clock: {member: n1, forward: 1s}}"
     play_plain(WAITING("2s", JUMP), "");
-    EXCUSED(EXCUSE_EARLY_TIMEOUT);
+    EXEMPTED(EXEMPTION_EARLY_TIMEOUT);
     play_changed(WAITING("2s", JUMP), 9 * SEC_NS, lengthen_deadline, "limit/deadline");
-    BEYOND(EXCUSE_EARLY_TIMEOUT);
+    BEYOND(EXEMPTION_EARLY_TIMEOUT);
 }
 
 static enum call_method timed_out;
@@ -285,9 +285,9 @@ static void test_only_a_write_with_a_long_answer_times_out_when_its_member_stops
           "  - {at: " at ", stop: n2}\n"
     timed_out = METHOD_DELETE_RANGE;
     play_changed(STOPPED("1050ms"), 2 * SEC_NS, time_out_at_once, "");
-    EXCUSED(EXCUSE_CUT_ANSWER);
+    EXEMPTED(EXEMPTION_CUT_ANSWER);
     play_changed(STOPPED("1300ms"), 2 * SEC_NS, time_out_at_once, "limit/deadline");
-    BEYOND(EXCUSE_CUT_ANSWER);
+    BEYOND(EXEMPTION_CUT_ANSWER);
     timed_out = METHOD_PUT;
     play_changed(STOPPED("1050ms"), 2 * SEC_NS, time_out_at_once, "limit/deadline");
 }
@@ -458,7 +458,7 @@ static void test_a_member_without_faults_catches_up(void **state)
     /* The fault of the link explains the warnings about n3. */
 #define NAMED "settle: none\ndns: {n3.test: n3}\ntimeline: [{at: 0s, link: n2 -> n3, loss: 1%}]\n"
     play_changed(LAGGING NAMED, SEC_NS, pause_secretly, "");
-    UNJUDGED(RULE_CATCHES_UP, NEEDS_ADDRESSES);
+    UNCHECKED(RULE_CATCHES_UP, NEEDS_ADDRESSES);
 }
 
 /* The limit is 4.1 s, and ten election timeouts more from the end of the fault. */
@@ -470,9 +470,9 @@ static void test_a_member_waits_longer_only_for_a_snapshot_after_a_fault(void **
           "load: [{mix: {put: 1}, keys: 2, rate: 5/s, endpoints: [n1]}]\ntimeline: [{at: 500ms, " \
           "pause: n3, for: 100ms}]\n"
     play_changed(AFTER_FAULT("5", "14500ms"), SEC_NS, pause_secretly, "");
-    EXCUSED(EXCUSE_SNAPSHOT_WAIT);
+    EXEMPTED(EXEMPTION_SNAPSHOT_WAIT);
     play_changed(AFTER_FAULT("5", "15s"), SEC_NS, pause_secretly, "member/catches-up");
-    BEYOND(EXCUSE_SNAPSHOT_WAIT);
+    BEYOND(EXEMPTION_SNAPSHOT_WAIT);
     play_changed(AFTER_FAULT("1000", "6s"), SEC_NS, pause_secretly, "member/catches-up");
 }
 
@@ -505,7 +505,7 @@ static void stop_without_signal(struct engine_event *event)
 {
     struct run *run = run_of(event);
     run->journal->members[0].stopping = true;
-    judge_changed(run->judge);
+    checkers_changed(run->checkers);
 }
 
 static void test_a_leader_hands_over_before_it_stops(void **state)
@@ -528,7 +528,7 @@ static void report_exit(struct engine_event *event)
     ended.exit_code = last_words != NULL;
     ended.last_lines = last_words != NULL ? last_words : "";
     member_note_end(m, &ended);
-    judge_exit(run_of(event)->journal, &ended, false);
+    check_exit(run_of(event)->journal, &ended, false);
 }
 
 static void test_only_a_removed_member_ends_without_an_error(void **state)
@@ -537,12 +537,12 @@ static void test_only_a_removed_member_ends_without_an_error(void **state)
     play_changed(WRITTEN ", {at: 1s, ctl: 'member remove ${n3.id}'}]\n", 4 * SEC_NS, report_exit,
                  "");
     play_changed(WRITTEN "]\n", 4 * SEC_NS, report_exit, "node/exit/not-removed");
-    BEYOND(EXCUSE_REMOVAL_UNKNOWN);
+    BEYOND(EXEMPTION_REMOVAL_UNKNOWN);
     play_changed(
         WRITTEN
         ", {at: 1s, crash: all}, {start: {member: n3, flags: {force-new-cluster: true}}}]\n",
         4 * SEC_NS, report_exit, "");
-    EXCUSED(EXCUSE_REMOVAL_UNKNOWN);
+    EXEMPTED(EXEMPTION_REMOVAL_UNKNOWN);
 }
 
 static void test_a_disk_that_was_full_explains_only_an_error_about_space(void **state)
@@ -553,11 +553,11 @@ static void test_a_disk_that_was_full_explains_only_an_error_about_space(void **
           "timeline: [{at: 1s, disk: {member: n3, full: 1KiB}, for: 1s}" more "]\n"
     last_words = "cannot write the log: no space left on device\n";
     play_changed(WAS_FULL(""), 3 * SEC_NS, report_exit, "");
-    EXCUSED(EXCUSE_DISK_FAULT);
+    EXEMPTED(EXEMPTION_DISK_FAULT);
     play_changed(WAS_FULL(", {at: 2100ms, restart: n3}"), 3 * SEC_NS, report_exit, "node/exit");
     last_words = "cannot write the log: input/output error\n";
     play_changed(WAS_FULL(""), 3 * SEC_NS, report_exit, "node/exit");
-    BEYOND(EXCUSE_DISK_FAULT);
+    BEYOND(EXEMPTION_DISK_FAULT);
     last_words = NULL;
 }
 
@@ -636,20 +636,20 @@ static void test_a_rule_that_lacks_a_precondition_is_named(void **state)
 {
     (void)state;
     play_plain(CATCH_UP "timeline: [{at: 0s, disk: {member: n2, slow: 5ms}}]\n", "");
-    UNJUDGED(RULE_LOG_LENGTH, NEEDS_SOUND_DISK);
-    UNJUDGED(RULE_SNAPSHOTS, NEEDS_SOUND_DISK);
-    UNJUDGED(RULE_OLD_FILES, NEEDS_SOUND_DISK);
+    UNCHECKED(RULE_LOG_LENGTH, NEEDS_SOUND_DISK);
+    UNCHECKED(RULE_SNAPSHOTS, NEEDS_SOUND_DISK);
+    UNCHECKED(RULE_OLD_FILES, NEEDS_SOUND_DISK);
     play_plain(ONE "until: 2s\ntimeline: [{at: 0s, ctl: put a 1, host: other}]\n", "");
-    UNJUDGED(RULE_CALLS_FREED, NEEDS_SOUND_LINKS);
+    UNCHECKED(RULE_CALLS_FREED, NEEDS_SOUND_LINKS);
     play_plain(
         ONE
         "flags: {auto-compaction-mode: revision, auto-compaction-retention: 5}\nuntil: 1s\n" PUTS,
         "");
-    UNJUDGED(RULE_AUTO_COMPACTION, NEEDS_USUAL_FLAGS);
+    UNCHECKED(RULE_AUTO_COMPACTION, NEEDS_USUAL_FLAGS);
     expect_with_flag(IDLE "  - {at: 1s, clock: {member: n1, offset: 1s}}\n", "3", "");
-    UNJUDGED(RULE_TOKEN_EXPIRES, NEEDS_SOUND_CLOCKS);
+    UNCHECKED(RULE_TOKEN_EXPIRES, NEEDS_SOUND_CLOCKS);
     play_plain(WRITTEN ", {at: 3s, stop: n1}]\ndns: {n3.test: n3}\n", "");
-    UNJUDGED(RULE_HANDS_OVER, NEEDS_ADDRESSES);
+    UNCHECKED(RULE_HANDS_OVER, NEEDS_ADDRESSES);
 }
 
 /* Shows the forced member n1 as a poll would. */
@@ -659,9 +659,9 @@ static void poll_forced(struct engine_event *event)
     struct epoch *epoch = &run->journal->epochs.items[1];
     epoch->polled = true;
     epoch->first = 2;
-    run->judge->service->notes[0].dir.epoch = 0;
+    run->checkers->service->notes[0].dir.epoch = 0;
     run->journal->members[0].config.learner_count = 1;
-    judge_changed(run->judge);
+    checkers_changed(run->checkers);
     epoch->polled = false;
 }
 

@@ -288,7 +288,7 @@ static void test_no_progress_is_demanded_without_a_quorum(void **state)
     member_replace_disk(&f->cluster.members[1], NULL);
     f->settle = (struct settle){.cluster = &f->cluster, .rng = &f->rng, .call = settle_call};
     assert_false(settle_start(&f->settle));
-    assert_int_equal(f->settle.stage, SETTLE_EXCUSED);
+    assert_int_equal(f->settle.stage, SETTLE_EXEMPTED);
 }
 
 /* Lets the disk of n1 lose writes that it had reported as durable. n1 does not run afterwards. */

@@ -1,4 +1,4 @@
-/* The rules for authentication. Each is broken by hiding a recorded call from the judge. */
+/* The rules for authentication. Each is broken by hiding a recorded call from the checker. */
 #include "support/told.h"
 
 #include "base/duration.h"

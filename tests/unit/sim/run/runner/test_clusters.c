@@ -19,7 +19,7 @@
     "  - {start: {member: n1, dir: vault, data: " dir "}" LOSES
 
 /* Checks that the run passes with so many epochs, of which `current` settles, and that all answers
- * were judged by both methods. */
+ * were checked by both methods. */
 static void passes(const char *text, size_t epochs, size_t current, const char *words)
 {
     struct fixture f;
@@ -109,11 +109,11 @@ static void test_two_clusters_that_serve_are_a_split_brain(void **state)
          "  - {at: 5s, via: n2, expect: ok, ctl: "
     assert_ends(SPLIT(FORCE "}}") "get k}\n", VERDICT_UNMET, "fingerprint: epoch/split-brain");
     BROKEN(RULE_ONE_CLUSTER);
-    BEYOND(EXCUSE_SPLIT_EXPECTED);
+    BEYOND(EXEMPTION_SPLIT_EXPECTED);
     assert_ends(SPLIT("dir: empty, flags: {" ALONE("n1") "}}}") "get k}\n", VERDICT_UNMET,
                 "histories  split brain");
     passes(SPLIT(FORCE "}, expect: {lost: 1}}") "put k right}\n", 2, 1, "caveat     split brain");
-    EXCUSED(EXCUSE_SPLIT_EXPECTED);
+    EXEMPTED(EXEMPTION_SPLIT_EXPECTED);
     passes(SPLIT(FORCE "}}") "get k --consistency=s}\n", 2, 1, "histories  linearizable");
 }
 
@@ -195,7 +195,7 @@ static void test_transaction_waits_for_the_level_of_a_cluster_that_lacks_a_membe
     HEAD "members: 3\nboot: cold\nload: {rate: 50/s open, mix: {" mix ": 1}}\n" \
          "timeline: [{at: 0s, start: [n1, n2]}]\nuntil: 7s\n"
     assert_ends(TWO_OF_THREE("txn"), VERDICT_PASS, "verdict: pass");
-    UNJUDGED(RULE_WRITE_DEADLINE, NEEDS_FEATURE_LEVEL);
+    UNCHECKED(RULE_WRITE_DEADLINE, NEEDS_FEATURE_LEVEL);
     setup(&f, TWO_OF_THREE("put"), false);
     f.event.run = hang_follower;
     engine_set(f.run->engine, &f.event, 3 * SEC_NS);
@@ -212,7 +212,7 @@ static void follow_the_old_leader(struct engine_event *event)
     journal->epochs.items[n1->epoch].polled = true;
     n1->leader = journal->members[1].id;
     n1->term = journal->members[1].term;
-    judge_epochs_apart(journal, n1);
+    check_epochs_apart(journal, n1);
 }
 
 static void test_a_forced_member_must_not_follow_the_old_leader(void **state)
@@ -247,7 +247,7 @@ static void test_transaction_has_a_deadline_again_once_all_members_are_upgraded(
          "timeline: [{at: 0s, start: n1}, {at: 0s, start: {member: n2, flags: "                  \
          "{max-feature-level: 0}}}" upgrade "]\n"
     assert_false(misses_deadline(OLDER("")));
-    UNJUDGED(RULE_WRITE_DEADLINE, NEEDS_FEATURE_LEVEL);
+    UNCHECKED(RULE_WRITE_DEADLINE, NEEDS_FEATURE_LEVEL);
     assert_true(misses_deadline(OLDER(", {at: 4s, crash: n2}, {start: n2}")));
 }
 

@@ -57,7 +57,7 @@ static void test_answer_just_after_its_deadline_stalls_the_run(void **state)
     assert_int_equal(verdict_of_answer(DELAYED, MS_NS), VERDICT_STALLED);
 }
 
-/* Makes one request of the probe look answered this long after the bound, and judges again. */
+/* Makes one request of the probe look answered this long after the bound, and checks again. */
 static enum verdict verdict_of_request(const char *text, int64_t late_ns)
 {
     struct fixture f;
@@ -65,7 +65,7 @@ static enum verdict verdict_of_request(const char *text, int64_t late_ns)
     struct journal *journal = f.run->journal;
     struct op *op = &journal->ops.items[5];
     op->return_ns = op->call_ns + journal->oracle.bound_ns + late_ns;
-    (void)judge_predictions(f.run->judge->facts, 0);
+    (void)check_predictions(f.run->checkers->facts, 0);
     enum verdict verdict = run_summary(f.run).verdict;
     teardown(&f);
     return verdict;

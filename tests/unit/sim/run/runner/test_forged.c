@@ -70,9 +70,9 @@ static void test_an_added_member_has_a_url_of_its_own(void **state)
     BROKEN(RULE_ONE_URL);
 }
 
-/* Judges the backups of the last second of a passing run again, after a change of the first key
- * that a read has shown. The judge of answers would object first if the change were made during the
- * run. */
+/* Checks the backups of the last second of a passing run again, after a change of the first key
+ * that a read has shown. The checker of answers would object first if the change were made during
+ * the run. */
 static void compare_backups(const char *text)
 {
     struct fixture f;
@@ -94,7 +94,7 @@ static void compare_backups(const char *text)
         }
     }
     journal->tally = (struct rule_tally){0};
-    judge_backups(f.run->judge->facts);
+    check_backups(f.run->checkers->facts);
     evidence_note(&journal->tally);
     teardown(&f);
 }
@@ -108,9 +108,9 @@ static void test_a_backup_is_compared_only_with_near_answers(void **state)
     (void)state;
     compare_backups(BACKUPS("3s"));
     BROKEN(RULE_BACKUP);
-    BEYOND(EXCUSE_FAR_ANSWERS);
+    BEYOND(EXEMPTION_FAR_ANSWERS);
     compare_backups(BACKUPS("6s"));
-    EXCUSED(EXCUSE_FAR_ANSWERS);
+    EXEMPTED(EXEMPTION_FAR_ANSWERS);
 }
 
 static void test_a_backup_is_compared_unless_the_cluster_was_forced(void **state)
@@ -121,7 +121,7 @@ static void test_a_backup_is_compared_unless_the_cluster_was_forced(void **state
     "timeline: [{at: 500ms, crash: " down "}, {at: 600ms, start: {member: n1, flags: {" flags \
     "}}" expect "}]\n"
     compare_backups(RESTART("[n1, n2]", "force-new-cluster: true", ", expect: {lost: '>= 0'}"));
-    UNJUDGED(RULE_BACKUP, NEEDS_ONE_EPOCH);
+    UNCHECKED(RULE_BACKUP, NEEDS_ONE_EPOCH);
     compare_backups(RESTART("n1", "", ""));
     BROKEN(RULE_BACKUP);
 }

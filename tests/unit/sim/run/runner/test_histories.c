@@ -1,4 +1,4 @@
-/* Clients' histories are judged at the end of a run: an impossible answer makes it unsafe. */
+/* Clients' histories are checked at the end of a run: an impossible answer makes it unsafe. */
 #include "support/told.h"
 
 #include "base/assert.h"

@@ -1,11 +1,11 @@
 /* Leases in whole runs. tests/unit/sim/judge/answers has the rules. */
 #include "support/told.h"
 
-#include "answers/answers.h"
 #include "base/duration.h"
 #include "base/fmt.h"
 #include "judge/facts/impl.h"
 #include "pb/rpc.pb-c.h"
+#include "responses/responses.h"
 
 /* Returns the first lease whose end a client has seen. */
 static struct op *ended_lease(struct run *run)
@@ -134,7 +134,8 @@ enum lateness {
     OVERDUE
 };
 
-/* Returns what the judge makes of a lease of 3 s that is granted at 0 s, and still used at `at`. */
+/* Returns what the checker makes of a lease of 3 s that is granted at 0 s, and still used at `at`.
+ */
 static enum lateness lateness(const char *steps, const char *at)
 {
     struct fixture f;
@@ -180,9 +181,9 @@ static void test_a_slow_leader_lengthens_a_lease_by_the_time_of_its_fault(void *
     (void)state;
 #define SLOW "{at: 1s, cpu: {member: n1, slow: 60ms}, for: 3s},"
     assert_int_equal(lateness(SLOW, "7s"), EXPLAINED);
-    EXCUSED(EXCUSE_LATE_LEASE);
+    EXEMPTED(EXEMPTION_LATE_LEASE);
     assert_int_equal(lateness(SLOW, "8500ms"), OVERDUE);
-    BEYOND(EXCUSE_LATE_LEASE);
+    BEYOND(EXEMPTION_LATE_LEASE);
 }
 
 static void
@@ -199,8 +200,8 @@ test_late_leases_are_judged_again_once_a_put_succeeds_after_the_alarm_corrupt(vo
     }
     put->end = CALL_END_ERROR;
     put->status = GRPC_DATA_LOSS;
-    alarms_find(f.run->judge->facts);
-    const struct periods calm = facts_calm(f.run->judge->facts);
+    alarms_find(f.run->checkers->facts);
+    const struct periods calm = facts_calm(f.run->checkers->facts);
     assert_int_equal(calm.count, 2);
     assert_int_equal(calm.items[0].to_ns, put[-1].queued_ns);
     assert_int_equal(calm.items[1].from_ns, put[1].end_ns);
@@ -220,7 +221,7 @@ static int64_t calm_after_ns(const char *fault, const char *backoff)
     setup(&f, text, false);
     go(&f);
     struct journal *journal = f.run->journal;
-    const struct periods calm = facts_calm(f.run->judge->facts);
+    const struct periods calm = facts_calm(f.run->checkers->facts);
     int64_t after_ns =
         calm.items[calm.count - 1].from_ns - journal->zero_ns - journal->oracle.bound_ns;
     teardown(&f);
@@ -251,7 +252,7 @@ static void test_a_leader_that_is_healed_at_once_gets_no_more_time_for_leases(vo
           "timeline: [{at: 1s, pause: n1}]\n",
           false);
     go(&f);
-    assert_true(facts_settled(f.run->judge->facts, &settled));
+    assert_true(facts_settled(f.run->checkers->facts, &settled));
     assert_int_equal(settled.from_ns, f.run->journal->end_ns);
     teardown(&f);
 }

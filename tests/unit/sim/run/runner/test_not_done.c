@@ -93,7 +93,7 @@ static void test_work_that_a_flag_asks_for_has_to_be_done(void **state)
     BROKEN(RULE_FLAG);
     teardown(&f);
     PASSES("{at: 1s, restart: {member: n2, flags: {heartbeat-interval: 50}}}", NULL);
-    UNJUDGED(RULE_FLAG, NEEDS_USUAL_FLAGS);
+    UNCHECKED(RULE_FLAG, NEEDS_USUAL_FLAGS);
 }
 
 int main(void)

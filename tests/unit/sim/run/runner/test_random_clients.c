@@ -202,7 +202,7 @@ static void test_failed_comparisons_of_clients_fail_the_run(void **state)
     teardown(&f);
 
     play(&f, CLIENTS("random-gateway", "2") "flags: {enable-grpc-gateway: false}\n");
-    UNJUDGED(RULE_HTTP, NEEDS_USUAL_FLAGS);
+    UNCHECKED(RULE_HTTP, NEEDS_USUAL_FLAGS);
     teardown(&f);
     play_with_check(&f, IDLE, LOAD_CHECK_HTTP, false, "has a malformed answer");
     BROKEN(RULE_HTTP);
@@ -254,12 +254,12 @@ static void test_http_requests_need_a_response_unless_a_fault_prevents_it(void *
     teardown(&f);
 
     play_with_response(&f, NO_QUORUM, LOAD_NO_RESPONSE);
-    UNJUDGED(RULE_HTTP_RESPONSE, NEEDS_PROMPT_MEMBER);
+    UNCHECKED(RULE_HTTP_RESPONSE, NEEDS_PROMPT_MEMBER);
     teardown(&f);
 
     play_with_response(&f, IDLE "timeline: [{at: 6s, crash: n3, for: 100ms}]\n",
                        LOAD_CONNECTION_CLOSED);
-    UNJUDGED(RULE_HTTP_RESPONSE, NEEDS_PROMPT_MEMBER);
+    UNCHECKED(RULE_HTTP_RESPONSE, NEEDS_PROMPT_MEMBER);
     teardown(&f);
 }
 

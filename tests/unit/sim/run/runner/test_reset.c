@@ -45,7 +45,7 @@ static struct seen run_with_reset(const struct scenario *s, uint64_t n, bool ans
     net_fault_add(world_net(simulated_world(run->platform)), "cut", answer ? member : client,
                   answer ? client : member, &fault);
     run_go(run);
-    /* The run passes, because the oracle does not judge commands that a step sends to a chosen
+    /* The run passes, because the oracle does not check commands that a step sends to a chosen
      * member. */
     assert_int_equal(run_summary(run).verdict, VERDICT_PASS);
     assert_int_equal(run->journal->ops.count, 2);

@@ -116,12 +116,12 @@ static void test_only_a_member_that_never_joined_may_fail_to_start(void **state)
     HEAD "until: 4s\nsettle: none\ntimeline: [{at: 0s, ctl: 'member add n4 --learner " \
          "--peer-urls=${n4.peer}'}, " more "]\n"
     play_changed(ADDED("{at: 3s, start: n4}"), 2 * SEC_NS, restart_with_a_bad_flag, "");
-    EXCUSED(EXCUSE_NEVER_JOINED);
+    EXEMPTED(EXEMPTION_NEVER_JOINED);
     play_changed(ADDED("{at: 1s, start: n4}"), 2 * SEC_NS, restart_with_a_bad_flag, "node/exit");
-    BEYOND(EXCUSE_NEVER_JOINED);
+    BEYOND(EXEMPTION_NEVER_JOINED);
 }
 
-/* Judges an exit of n3 with the last line that etcd 3.5.30 has after such a stop. */
+/* Checks an exit of n3 with the last line that etcd 3.5.30 has after such a stop. */
 static void end_without_news_of_a_removal(struct engine_event *event)
 {
     struct journal *journal = run_of(event)->journal;
@@ -130,7 +130,7 @@ static void end_without_news_of_a_removal(struct engine_event *event)
     ended.ended_as = ended.ended_as != 0 ? ended.ended_as : ended.id;
     ended.last_lines =
         "{\"level\":\"fatal\",\"msg\":\"listener failed\",\"error\":\"server is stopping\"}";
-    judge_exit(journal, &ended, false);
+    check_exit(journal, &ended, false);
 }
 
 /* The same after the line by which etcd 3.6.14 says why it stops. */
@@ -165,10 +165,10 @@ static void test_only_a_removed_etcd_may_report_its_stop_as_an_error(void **stat
 #define SHORT HEAD "until: 4s\nsettle: none\n"
     play_changed(SHORT "timeline: [{at: 0s, ctl: 'member remove ${n3.id}'}]\n", 3 * SEC_NS,
                  end_like_a_stopped_etcd, "");
-    EXCUSED(EXCUSE_REMOVED_AT_START);
+    EXEMPTED(EXEMPTION_REMOVED_AT_START);
     play_changed(SHORT "timeline: [{at: 0s, ctl: 'member remove ${n3.id}', via: n1}]\n", 3 * SEC_NS,
                  end_before_polls_show_the_removal, "");
-    EXCUSED(EXCUSE_REMOVED_AT_START);
+    EXEMPTED(EXEMPTION_REMOVED_AT_START);
     /* The removal has no answer yet. That of another member is no reason to stop. */
 #define OPEN_REMOVAL(name)                                                                   \
     SHORT "timeline: [{at: 2.9s, pause: [n2, n3], for: 300ms}, {ctl: 'member remove ${" name \
@@ -182,9 +182,9 @@ static void test_only_a_removed_etcd_may_report_its_stop_as_an_error(void **stat
                        "  - {at: 1s, ctl: 'member add n3 --peer-urls=${n3.peer}', via: n1}\n"
                        "  - {at: 2s, start: n3}\n",
                  3 * SEC_NS, end_like_a_stopped_etcd, "");
-    EXCUSED(EXCUSE_REMOVED_AT_START);
+    EXEMPTED(EXEMPTION_REMOVED_AT_START);
     play_changed(SHORT, 3 * SEC_NS, end_like_a_stopped_etcd, "node/exit");
-    BEYOND(EXCUSE_REMOVED_AT_START);
+    BEYOND(EXEMPTION_REMOVED_AT_START);
 }
 
 #define NIL_POINTER                                                             \

@@ -147,7 +147,7 @@ static void test_member_that_ends_by_itself_is_aborted(void **state)
     assert_int_equal(run_summary(f.run).verdict, VERDICT_ABORTED);
     assert_int_equal(verdict_exit(VERDICT_ABORTED), 5);
     assert_told(&f, "FAIL  n2 ended by itself with code 1");
-    BEYOND(EXCUSE_DISK_FAULT);
+    BEYOND(EXEMPTION_DISK_FAULT);
     BROKEN(RULE_NODE_EXIT);
     teardown(&f);
 }
@@ -164,7 +164,7 @@ static void test_member_may_end_with_an_error_after_a_disk_fault(void **state)
     assert_int_equal(run_summary(f.run).verdict, VERDICT_PASS);
     assert_told(&f, "n2       exits by itself, code 1");
     assert_told(&f, "input/output error");
-    EXCUSED(EXCUSE_DISK_FAULT);
+    EXEMPTED(EXEMPTION_DISK_FAULT);
     teardown(&f);
 }
 

@@ -24,7 +24,7 @@
  * decides which entries are committed. *cannot* and *must* only apply to requests that were called
  * and answered while that state lasted without interruption.
  *
- * oracle_judge predicts without knowing the leader. Its *must* needs a long time without faults,
+ * oracle_predict predicts without knowing the leader. Its *must* needs a long time without faults,
  * because an election may come first. oracle_present looks at the member that leads now: without
  * one, nothing is committed until the next election; with one, faults that do not affect its quorum
  * change nothing. The prediction for writes joins both. */
@@ -100,10 +100,10 @@ struct oracle_answer {
     uint64_t set;
 };
 
-/* Judges the world at one moment. `previous` is the set of the last answer. The set stays the same
+/* Checks the world at one moment. `previous` is the set of the last answer. The set stays the same
  * while it fulfils the conditions, because they have to hold for the same set until the bound is
  * reached. */
-struct oracle_answer oracle_judge(const struct oracle_view *view, uint64_t previous);
+struct oracle_answer oracle_predict(const struct oracle_view *view, uint64_t previous);
 
 /* What the present leader can do. `writes` is
  *   ORACLE_NEVER   if no member leads that has committed an entry of its term and is connected to a
@@ -206,7 +206,8 @@ struct oracle_span {
 struct oracle_track {
     struct mem *mem;
     int64_t bound_ns;
-    /* a shorter time of ORACLE_MUST counts as ORACLE_MAY, because no request can be judged in it */
+    /* a shorter time of ORACLE_MUST counts as ORACLE_MAY, because no request can be checked in it
+     */
     int64_t least_ns;
     /* the spans in the order of time and without gaps; neighbours have different states */
     struct oracle_span *spans;
@@ -233,8 +234,9 @@ void oracle_track_move(struct oracle_track *track, int64_t now_ns, uint64_t set)
 void oracle_track_break(struct oracle_track *track, int64_t now_ns);
 /* Ends the last span at now_ns. The track must not be changed afterwards. */
 void oracle_track_end(struct oracle_track *track, int64_t now_ns);
-/* Joins the ended tracks of oracle_judge and oracle_present. At each moment *must* of either counts
- * most, and then *cannot* of `quorum`. *cannot* of `leader` alone becomes ORACLE_ELECTING. */
+/* Joins the ended tracks of oracle_predict and oracle_present. At each moment *must* of either
+ * counts most, and then *cannot* of `quorum`. *cannot* of `leader` alone becomes ORACLE_ELECTING.
+ */
 void oracle_track_join(struct oracle_track *track, const struct oracle_track *quorum,
                        const struct oracle_track *leader);
 /* Makes *may* of the times of *must* in [from, to) of an ended track. */

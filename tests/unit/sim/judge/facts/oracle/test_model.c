@@ -99,7 +99,7 @@ static bool leader_serves_all(const struct model *m, size_t leader)
     return wins(m, leader, NEWEST);
 }
 
-static enum oracle_now model_judge(const struct model *m)
+static enum oracle_now model_check(const struct model *m)
 {
     bool asked = false;
     bool led = false;
@@ -205,8 +205,8 @@ static void compare(const struct model *m, bool steady)
 {
     static struct oracle_view view;
     show(&view, m);
-    enum oracle_now expected = model_judge(m);
-    enum oracle_now got = oracle_judge(&view, 0).writes;
+    enum oracle_now expected = model_check(m);
+    enum oracle_now got = oracle_predict(&view, 0).writes;
     bool exact = steady && ((m->pre_vote && in_groups(m)) ||
                             (expected == ORACLE_NEVER && only_voters_run(m)));
     compared++;

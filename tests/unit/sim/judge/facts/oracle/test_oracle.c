@@ -48,7 +48,7 @@ static void test_a_healthy_cluster_must_serve(void **state)
 {
     (void)state;
     struct oracle_view v = healthy(3);
-    struct oracle_answer a = oracle_judge(&v, 0);
+    struct oracle_answer a = oracle_predict(&v, 0);
     assert_int_equal(a.writes, ORACLE_SOUND);
     assert_int_equal(a.serializable, ORACLE_SOUND);
     assert_int_equal(a.set, 7);
@@ -59,7 +59,7 @@ static void test_a_member_that_was_added_and_never_started_stalls_two(void **sta
     (void)state;
     struct oracle_view v = healthy(2);
     v.members[1] = (struct oracle_member){.id = 0};
-    struct oracle_answer a = oracle_judge(&v, 0);
+    struct oracle_answer a = oracle_predict(&v, 0);
     assert_int_equal(a.writes, ORACLE_NEVER);
     assert_int_equal(a.serializable, ORACLE_SOUND);
 }
@@ -69,7 +69,7 @@ static void test_member_that_never_started_stalls_two_even_if_its_id_is_known(vo
     (void)state;
     struct oracle_view v = healthy(2);
     v.members[1] = (struct oracle_member){.id = 2};
-    assert_int_equal(oracle_judge(&v, 0).writes, ORACLE_NEVER);
+    assert_int_equal(oracle_predict(&v, 0).writes, ORACLE_NEVER);
 }
 
 static void test_a_joining_member_counts_by_the_configuration_of_the_others(void **state)
@@ -79,12 +79,12 @@ static void test_a_joining_member_counts_by_the_configuration_of_the_others(void
     v.members[1].published = false;
     v.members[1].fetching = true;
     v.members[1].config.voter_count = 0;
-    assert_int_equal(oracle_judge(&v, 0).writes, ORACLE_SOUND);
+    assert_int_equal(oracle_predict(&v, 0).writes, ORACLE_SOUND);
     /* While the joining member replays its log, its configuration is an old one, in which the other
      * member is the only voter. */
     v.members[1].config = v.newest;
     v.members[1].config.voter_count = 1;
-    assert_int_equal(oracle_judge(&v, 0).writes, ORACLE_SOUND);
+    assert_int_equal(oracle_predict(&v, 0).writes, ORACLE_SOUND);
 }
 
 static void test_restarted_member_that_could_lead_by_an_old_configuration_is_unsure(void **state)
@@ -95,11 +95,11 @@ static void test_restarted_member_that_could_lead_by_an_old_configuration_is_uns
     v.members[0].fetching = true;
     v.members[0].published = false;
     v.members[0].config.voter_count = 1;
-    assert_int_equal(oracle_judge(&v, 0).writes, ORACLE_UNSURE);
+    assert_int_equal(oracle_predict(&v, 0).writes, ORACLE_UNSURE);
     /* A member that is still replaying its log learns the newest configuration from it before it
      * can campaign. */
     v.members[0].replaying = true;
-    struct oracle_answer a = oracle_judge(&v, 0);
+    struct oracle_answer a = oracle_predict(&v, 0);
     assert_int_equal(a.writes, ORACLE_NEVER);
     assert_int_equal(a.serializable, ORACLE_NEVER);
 }
@@ -112,13 +112,13 @@ static void test_a_minority_cannot_and_a_majority_must(void **state)
     cut_both(&v, 0, 2);
     /* Clients also reach the member that is cut off, which accepts their writes but cannot commit
      * them. */
-    assert_int_equal(oracle_judge(&v, 0).writes, ORACLE_UNSURE);
+    assert_int_equal(oracle_predict(&v, 0).writes, ORACLE_UNSURE);
     v.members[0].reached = false;
-    struct oracle_answer a = oracle_judge(&v, 0);
+    struct oracle_answer a = oracle_predict(&v, 0);
     assert_int_equal(a.writes, ORACLE_SOUND);
     assert_int_equal(a.set, 6);
     cut_both(&v, 1, 2);
-    assert_int_equal(oracle_judge(&v, 0).writes, ORACLE_NEVER);
+    assert_int_equal(oracle_predict(&v, 0).writes, ORACLE_NEVER);
 }
 
 static void test_one_way_links_form_no_quorum(void **state)
@@ -126,7 +126,7 @@ static void test_one_way_links_form_no_quorum(void **state)
     (void)state;
     struct oracle_view v = healthy(2);
     cut(&v, 0, 1);
-    assert_int_equal(oracle_judge(&v, 0).writes, ORACLE_NEVER);
+    assert_int_equal(oracle_predict(&v, 0).writes, ORACLE_NEVER);
 }
 
 static void test_member_that_can_only_send_disturbs_without_pre_vote(void **state)
@@ -136,9 +136,9 @@ static void test_member_that_can_only_send_disturbs_without_pre_vote(void **stat
     v.members[2].reached = false;
     cut(&v, 0, 2);
     cut(&v, 1, 2);
-    assert_int_equal(oracle_judge(&v, 0).writes, ORACLE_SOUND);
+    assert_int_equal(oracle_predict(&v, 0).writes, ORACLE_SOUND);
     v.pre_vote = false;
-    assert_int_equal(oracle_judge(&v, 0).writes, ORACLE_UNSURE);
+    assert_int_equal(oracle_predict(&v, 0).writes, ORACLE_UNSURE);
 }
 
 static void test_two_possible_quorums_are_unsure(void **state)
@@ -148,7 +148,7 @@ static void test_two_possible_quorums_are_unsure(void **state)
     cut_both(&v, 0, 2);
     /* The quorums {0, 1} and {1, 2} are both connected. The member outside of the present quorum
      * could become the leader of the other one. */
-    assert_int_equal(oracle_judge(&v, 0).writes, ORACLE_UNSURE);
+    assert_int_equal(oracle_predict(&v, 0).writes, ORACLE_UNSURE);
 }
 
 static void test_broken_disks_and_paused_members_do_not_count(void **state)
@@ -157,7 +157,7 @@ static void test_broken_disks_and_paused_members_do_not_count(void **state)
     struct oracle_view v = healthy(3);
     v.members[0].running = false;
     v.members[1].disk_works = false;
-    assert_int_equal(oracle_judge(&v, 0).writes, ORACLE_NEVER);
+    assert_int_equal(oracle_predict(&v, 0).writes, ORACLE_NEVER);
 }
 
 static void test_a_leader_with_a_broken_disk_may_commit_through_the_others(void **state)
@@ -166,9 +166,9 @@ static void test_a_leader_with_a_broken_disk_may_commit_through_the_others(void 
     struct oracle_view v = healthy(3);
     v.members[0].disk_works = false;
     cut_both(&v, 1, 2);
-    assert_int_equal(oracle_judge(&v, 0).writes, ORACLE_UNSURE);
+    assert_int_equal(oracle_predict(&v, 0).writes, ORACLE_UNSURE);
     cut(&v, 0, 2);
-    assert_int_equal(oracle_judge(&v, 0).writes, ORACLE_NEVER);
+    assert_int_equal(oracle_predict(&v, 0).writes, ORACLE_NEVER);
 }
 
 static void test_stopping_member_is_unsure(void **state)
@@ -176,11 +176,11 @@ static void test_stopping_member_is_unsure(void **state)
     (void)state;
     struct oracle_view v = healthy(3);
     v.members[2].leaving = true;
-    assert_int_equal(oracle_judge(&v, 0).writes, ORACLE_UNSURE);
+    assert_int_equal(oracle_predict(&v, 0).writes, ORACLE_UNSURE);
     v.members[1].running = false;
-    assert_int_equal(oracle_judge(&v, 0).writes, ORACLE_UNSURE);
+    assert_int_equal(oracle_predict(&v, 0).writes, ORACLE_UNSURE);
     v.members[2].running = false;
-    assert_int_equal(oracle_judge(&v, 0).writes, ORACLE_NEVER);
+    assert_int_equal(oracle_predict(&v, 0).writes, ORACLE_NEVER);
 }
 
 static void test_learner_reached_by_clients_is_unsure(void **state)
@@ -193,9 +193,9 @@ static void test_learner_reached_by_clients_is_unsure(void **state)
         c->learners[0] = 2;
         c->learner_count = 1;
     }
-    assert_int_equal(oracle_judge(&v, 0).writes, ORACLE_UNSURE);
+    assert_int_equal(oracle_predict(&v, 0).writes, ORACLE_UNSURE);
     v.members[1].reached = false;
-    assert_int_equal(oracle_judge(&v, 0).writes, ORACLE_SOUND);
+    assert_int_equal(oracle_predict(&v, 0).writes, ORACLE_SOUND);
 }
 
 static void test_must_begins_when_the_bound_has_passed(void **state)

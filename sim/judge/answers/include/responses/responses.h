@@ -1,16 +1,16 @@
-/* Judges the answers that clients got: could one copy of sim/judge/answers/model have given all of
+/* Checks the answers that clients got: could one copy of sim/judge/answers/model have given all of
  * them?
  *
- * The judge reads the calls of the journal and a few facts that can be seen from outside, so it
- * judges stock etcd too. It orders the calls by the revisions in their answers, checks that this
+ * The checker reads the calls of the journal and a few facts that can be seen from outside, so it
+ * checks stock etcd too. It orders the calls by the revisions in their answers, checks that this
  * order agrees with real time, replays it on the model, and compares every field. A second method,
- * history/box.h, judges the values without their revisions.
+ * history/box.h, checks the values without their revisions.
  *
  * A call without an answer may take effect at any later time, or never. sim/judge/answers/keys.h
- * says what the judge then still knows about a key. It reports only answers that are impossible
+ * says what the checker then still knows about a key. It reports only answers that are impossible
  * whatever such calls did. */
-#ifndef ANSWERS_ANSWERS_H
-#define ANSWERS_ANSWERS_H
+#ifndef RESPONSES_RESPONSES_H
+#define RESPONSES_RESPONSES_H
 
 #include "journal/call.h"
 #include "journal/contradiction.h"
@@ -18,17 +18,17 @@
 #include "rules/bug_match.h"
 #include "rules/rule.h"
 
-#define ANSWERS_BUGS_MAX 128
+#define RESPONSES_BUGS_MAX 128
 
 /* A start of a member's process. Afterwards the member may show older states than before. */
-struct answers_start {
+struct responses_start {
     uint64_t member;
     const char *name;
     int64_t time_ns;
 };
 
 /* A cluster epoch. Each has a history of its own, which begins with a part of its parent's. */
-struct answers_epoch {
+struct responses_epoch {
     size_t parent;
     int64_t kept; /* last revision that it shares with its parent; negative: not known */
     int64_t began_ns;
@@ -37,7 +37,7 @@ struct answers_epoch {
 };
 
 /* A time in which the current epoch had one leader and no faults, so that leases had to expire. */
-struct answers_calm {
+struct responses_calm {
     int64_t from_ns;
     int64_t to_ns;
     /* True if that holds for all running members and all clients. Then no member lags, and no watch
@@ -46,7 +46,7 @@ struct answers_calm {
 };
 
 /* A lease that was last granted or renewed by `touched_ns`, and exists at `seen_ns`. */
-struct answers_lease {
+struct responses_lease {
     int64_t touched_ns;
     int64_t ttl_ns;
     int64_t queue_ns; /* how long it may wait for the ends of other leases */
@@ -54,7 +54,7 @@ struct answers_lease {
 };
 
 /* What is known beside the calls. Zeros describe one new cluster of quorated with default flags. */
-struct answers_facts {
+struct responses_facts {
     bool etcd; /* stock etcd: allows the harmless differences of docs/server/differences.md */
     bool without_deadlines; /* the run lacks a precondition of the rules about silence */
     bool auth_strict; /* every member refuses to renew a lease, or tell its time, without a user */
@@ -74,11 +74,11 @@ struct answers_facts {
     size_t fragment_bytes;    /* longer responses of watches are divided; 0: not known */
     int64_t zero_ns;          /* the time that messages print as 0 */
 
-    const struct answers_start *starts; /* by time */
+    const struct responses_start *starts; /* by time */
     size_t start_count;
-    const struct answers_calm *calms; /* by time */
+    const struct responses_calm *calms; /* by time */
     size_t calm_count;
-    const struct answers_epoch *epochs; /* the fields of the first one are not used */
+    const struct responses_epoch *epochs; /* the fields of the first one are not used */
     size_t epoch_count;
     size_t later_epochs;      /* how many come after the one that was current at the end */
     int64_t current_since_ns; /* when that one became current */
@@ -90,8 +90,8 @@ struct answers_facts {
     int64_t (*early_ns)(const void *data, int64_t from_ns, int64_t to_ns);
     /* If every leader is known: true if one was in office for long enough to end the lease; and if,
      * moreover, no fault explains that it has not. NULL: only `calms` tell when a lease is due. */
-    bool (*lease_is_late)(const void *data, struct answers_lease lease);
-    bool (*lease_is_overdue)(const void *data, struct answers_lease lease);
+    bool (*lease_is_late)(const void *data, struct responses_lease lease);
+    bool (*lease_is_overdue)(const void *data, struct responses_lease lease);
     /* True if a member runs behind the endpoint. NULL: always. */
     bool (*runs)(const void *data, const char *endpoint, int64_t time_ns);
     /* True if no fault can have broken the connection of the call by this time. NULL: not known. */
@@ -101,71 +101,72 @@ struct answers_facts {
     int64_t grace_ns; /* a loss of up to this time does not end the lease early */
     const void *data;
 
-    /* For the known bugs of etcd, see answers/known.h. Without `incidents`, none is looked for. */
+    /* For the known bugs of etcd, see responses/known.h. Without `incidents`, none is looked for.
+     */
     const struct incidents *incidents;
     size_t (*member_at)(const void *data, const char *endpoint); /* SIZE_MAX: not known */
-    const struct answers_split *split;                           /* may be NULL */
-    /* Set by answers_explain. The effects of these bugs are allowed, by their numbers: on
+    const struct responses_split *split;                         /* may be NULL */
+    /* Set by responses_explain. The effects of these bugs are allowed, by their numbers: on
      * members that have the bug, and on the others. */
-    bool allowed[ANSWERS_BUGS_MAX];
-    bool allowed_anywhere[ANSWERS_BUGS_MAX];
+    bool allowed[RESPONSES_BUGS_MAX];
+    bool allowed_anywhere[RESPONSES_BUGS_MAX];
     struct suspects *suspects;
 };
 
-enum answers_check {
-    ANSWERS_REVISIONS,
-    ANSWERS_VALUES,
-    ANSWERS_PERMISSIONS,
-    ANSWERS_ERRORS,
-    ANSWERS_LEASE_TIMES,
-    ANSWERS_CHECKS
+enum responses_check {
+    RESPONSES_REVISIONS,
+    RESPONSES_VALUES,
+    RESPONSES_PERMISSIONS,
+    RESPONSES_ERRORS,
+    RESPONSES_LEASE_TIMES,
+    RESPONSES_CHECKS
 };
 
-#define ANSWERS_TEXT_BYTES  2560
-#define ANSWERS_FURTHER_MAX 7
+#define RESPONSES_TEXT_BYTES  2560
+#define RESPONSES_FURTHER_MAX 7
 
-struct answers_further {
+struct responses_further {
     const struct rule *rule;
     uint32_t call; /* these three as in the verdict */
     uint32_t witness;
     size_t watch;
-    char text[ANSWERS_TEXT_BYTES];
+    char text[RESPONSES_TEXT_BYTES];
     struct objection objection;
 };
 
-struct answers_verdict {
-    const struct rule *rule;       /* the first broken rule; NULL: none is broken */
-    char text[ANSWERS_TEXT_BYTES]; /* the rule, what the model expected, and the calls */
+struct responses_verdict {
+    const struct rule *rule;         /* the first broken rule; NULL: none is broken */
+    char text[RESPONSES_TEXT_BYTES]; /* the rule, what the model expected, and the calls */
     struct objection objection;
     uint32_t call;    /* index of the call with the impossible answer */
     uint32_t witness; /* index of the call that contradicts it, or CALL_NONE */
     size_t watch;     /* the number of the watch among those that the call asks for, from 1; or 0 */
     /* Other rules that are broken, each once. If the keys agree with the model, each watch stream,
-     * the locks and the leases are judged apart, so that a frequent bug does not hide a rare one.
+     * the locks and the leases are checked apart, so that a frequent bug does not hide a rare one.
      */
-    struct answers_further further[ANSWERS_FURTHER_MAX];
+    struct responses_further further[RESPONSES_FURTHER_MAX];
     size_t further_count;
     /* for each check: why it did not run or did not decide; NULL: it decided */
-    const char *skipped[ANSWERS_CHECKS];
+    const char *skipped[RESPONSES_CHECKS];
     bool
         late_lease; /* a lease lived too long, which faults or requests without an answer explain */
-    size_t judged;  /* number of answers */
+    size_t checked; /* number of answers */
     size_t auth_steps; /* changes of users and roles that were tried on a possible state */
     /* number of results of which a part depends on what calls without an answer did */
     size_t inexact;
-    struct rule_tally tally; /* the cases that have held or were excused */
+    struct rule_tally tally; /* the cases that have held or were exempted */
 };
 
-/* Returns the excuse that stands for a check that was skipped. */
-const struct excuse *answers_skipped_excuse(enum answers_check check);
+/* Returns the exemption that stands for a check that was skipped. */
+const struct exemption *answers_skipped_exemption(enum responses_check check);
 
 /* True if the model decides whether an answer may have this error. */
-bool answers_judges_error(struct slice text);
+bool responses_checks_error(struct slice text);
 /* True if `text` is the error of newer versions of bcrypt, which etcd passes on, and the call's
  * password is indeed too long for them. */
-bool answers_rejects_password(const struct call *call, struct slice text, struct mem *mem);
+bool responses_rejects_password(const struct call *call, struct slice text, struct mem *mem);
 
-void answers_judge(const struct call_log *log, const struct answers_facts *facts,
-                   struct answers_verdict *verdict);
+void responses_check(const struct call_log *log, const struct responses_facts *facts,
+                     struct responses_verdict *verdict);
 
 #endif

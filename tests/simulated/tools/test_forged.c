@@ -4,9 +4,9 @@
 
 #include "base/duration.h"
 #include "base/each.h"
+#include "checkers/impl.h"
 #include "client/event.h"
 #include "journal/etcdctl.h"
-#include "judge/impl.h"
 #include "pb/json.h"
 #include "scenario/target.h"
 

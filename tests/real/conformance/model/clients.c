@@ -1,4 +1,4 @@
-/* Runs the random clients of sim/run/load against real servers, and checks their answers by the
+/* Runs the random clients of sim/workloads against real servers, and checks their answers by the
  * model.
  *
  *   model_clients etcd|quorated ENDPOINTS SEED CLIENTS SECONDS KIND=PER_SECOND...

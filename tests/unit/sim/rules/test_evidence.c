@@ -108,7 +108,7 @@ static void test_a_claim_holds_only_for_a_run_that_shows_it(void **state)
 static void test_only_files_that_check_their_claims_count(void **state)
 {
     (void)state;
-    assert_true(is_checked("tests/unit/sim/judge/answers/test_mutations.c", 0));
+    assert_true(is_checked("tests/unit/sim/systems/etcd_api/responses/test_mutations.c", 0));
     assert_false(is_checked("tests/unit/sim/rules/test_table.c", 0));
 }
 

@@ -1,7 +1,7 @@
 /* Answers that no correct member gives, for rules that no other test breaks. */
 #include "support/changed.h"
 
-#include "judge/impl.h"
+#include "checkers/impl.h"
 #include "pb/rpc.pb-c.h"
 
 #define HEAD "version: 1\nscenario: t\n"

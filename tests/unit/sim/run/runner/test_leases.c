@@ -1,9 +1,9 @@
-/* Leases in whole runs. tests/unit/sim/judge/answers has the rules. */
+/* Leases in whole runs. tests/unit/sim/systems/etcd_api/responses has the rules. */
 #include "support/told.h"
 
 #include "base/duration.h"
 #include "base/fmt.h"
-#include "judge/facts/impl.h"
+#include "checkers/facts/impl.h"
 #include "pb/rpc.pb-c.h"
 #include "responses/responses.h"
 

@@ -6,7 +6,7 @@
 
 #include "support/told.h"
 
-#include "judge/expect/impl.h"
+#include "checkers/expect/impl.h"
 
 /* Reads a program. Its size is returned in *size; to be freed. */
 static char *read_program(const char *name, size_t *size)

@@ -1,0 +1,32 @@
+/* What the files of sim/checkers/expect share. */
+#ifndef EXPECT_IMPL_H
+#define EXPECT_IMPL_H
+
+#include "expect/expect.h"
+#include "facts/details.h"
+#include "facts/requests.h"
+#include "facts/troubles.h"
+#include "journal/judging.h"
+
+#define ATTEMPTS_MIN 3
+
+struct rewording {
+    const char *before;
+    const char *today;
+};
+
+/* intervals.c */
+void fail_open_interval(struct journal *journal, const struct interval_expect *e);
+
+/* untested.c */
+/* Adds a caveat for what stands at this place of the file. */
+void note_untested(struct journal *journal, struct position at, const char *text);
+
+/* reworded.c */
+/* Ends with a row of NULL. */
+extern const struct rewording rewordings[];
+/* True if the output has the expected text, or a message that had this text before it was
+ * reworded. */
+bool has_expected_text(const char *output, const char *expected);
+
+#endif

@@ -1,0 +1,119 @@
+/* What the files of sim/checkers/facts share. */
+#ifndef FACTS_IMPL_H
+#define FACTS_IMPL_H
+
+#include "facts/flags.h"
+#include "facts/troubles.h"
+
+/* The links between two members. */
+struct link_pair {
+    int64_t plain_ns; /* since when no fault has affected them; NOT_YET_NS: one does */
+    /* The rest is only used with `tcp-backoff`. */
+    bool cut;
+    int64_t cut_ns;    /* when the back-off began */
+    int64_t silent_ns; /* until then connections may wait for their next retransmission */
+};
+
+/* How far a member is from being prompt. */
+struct member_recovery {
+    term_t led_term; /* the last term in which it has committed an entry as leader */
+    /* since when no fault has affected its process and disk; NOT_YET_NS: one does */
+    int64_t well_since_ns;
+    /* true if it was paused or its disk had a fault, since it was last without faults */
+    bool was_held;
+    /* the entry that it has to apply next to catch up; 0: it does not follow a leader without
+     * faults */
+    index_t awaited;
+    size_t caught; /* how often it has applied the entry `awaited` */
+};
+
+/* The peer URLs that the cluster has of a member. */
+struct address {
+    const void *update; /* the last MemberUpdateRequest for it; NULL: there was none */
+    size_t call;        /* its index */
+};
+
+/* The state from which the facts are derived during the run. */
+struct following {
+    struct oracle_view view;
+    struct oracle_sum writes_sum; /* see oracle_input_sum */
+    struct oracle_sum leader_sum;
+    struct member_recovery recoveries[SCENARIO_MEMBERS_MAX];
+    size_t offices[SCENARIO_MEMBERS_MAX]; /* 1 + the index of its open office; 0: it has none */
+    bool short_turns;
+    struct periods unusual; /* a processor was slow; after facts_finish also: data was large */
+    struct periods lagging; /* a running member was not prompt */
+    struct periods *cuts;   /* see cuts_of */
+    uint64_t cut_to[SCENARIO_MEMBERS_MAX]; /* the members to which each could not send at last */
+    struct address addresses[SCENARIO_MEMBERS_MAX];
+    struct link_pair *pairs; /* see pair_of */
+    bool disturbed;          /* true during facts_disturbed */
+    bool short_memory;       /* true if a member keeps only a few entries of its log in memory */
+    bool has_quota;          /* true if a member has --quota-backend-bytes */
+    uint64_t misaddressed;   /* the members of which the cluster has no URL that works */
+    size_t calls_seen;       /* by addresses_update */
+    size_t transfers_seen;   /* calls, by transfers_update */
+    size_t transfer_call;    /* 1 + the index of the newest open MoveLeader; 0: none */
+    int64_t transfer_ns;     /* until then a leader may wait for a transfer to another member */
+    int64_t busy_ns;         /* the longest turn that a fault in force causes */
+    int64_t slow_until_ns;   /* when the last turn of an ended fault is over */
+    index_t grown;           /* the leader's last index at the newest moment of `growth` */
+};
+
+/* oracle_input.c */
+/* To be called after each answer of the oracle. Several states, in each of which nothing can be
+ * committed, may together allow it, because a leader keeps the answers that it has received. `sum`
+ * collects these states. When `ask` finds that they allow a commit, requests that began earlier are
+ * no longer predicted. */
+void oracle_input_sum(struct facts *facts, struct oracle_track *track, struct oracle_sum *sum,
+                      enum oracle_now (*ask)(const struct oracle_view *view));
+
+/* present_leader.c */
+void present_leader_observed(struct facts *facts, const struct member_view *m,
+                             const struct obs_event *e);
+/* The links of the member are dialled again. */
+void present_leader_disturbed(struct facts *facts, size_t member);
+
+/* prompt_times.c */
+/* To be called with each answer about the present leader, and with each event of a member. */
+void prompt_update(struct facts *facts);
+void prompt_observed(struct facts *facts, const struct member_view *m, const struct obs_event *e);
+
+/* ordinary.c */
+void ordinary_finish(struct facts *facts);
+
+/* addresses.c */
+/* To be called when a member has applied a membership change. */
+void addresses_update(struct facts *facts);
+void addresses_survey(struct facts *facts);
+void addresses_finish(struct facts *facts);
+
+/* faults.c */
+/* Returns until when the connections of clients may stay silent because of a fault. */
+int64_t fault_silence_end_ns(const struct journal *journal, const struct fault *fault);
+
+/* samples.c */
+/* Makes *may* of the predictions for the times in which clients reached none of the voters. */
+void samples_doubt_unreached(struct journal *journal);
+
+/* transfers.c */
+/* Follows the MoveLeader calls to polled members, which do not report their transfers. */
+void transfers_update(struct facts *facts);
+
+/* alarms.c */
+void alarms_find(struct facts *facts);
+
+/* requests.c */
+/* True if a client may have had more open calls at a member than --max-concurrent-streams. Its
+ * HTTP/2 session then holds back a call that counts as sent. */
+bool requests_exceed_streams(const struct journal *journal);
+
+/* links.c */
+void links_survey(struct facts *facts);
+
+/* states.c */
+void states_survey(struct facts *facts);
+void states_observed(struct facts *facts, const struct member_view *m, const struct obs_event *e);
+void states_finish(struct facts *facts);
+
+#endif

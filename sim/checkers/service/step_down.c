@@ -1,0 +1,95 @@
+/* Checks that a leader steps down when it receives nothing from a quorum (thesis 6.2, check-quorum;
+ * always on). This needs the true state of the links, which sim/checkers/raft does not have. */
+#include "impl.h"
+
+static bool may_hear(const struct service_checkers *checkers, size_t leader, size_t k)
+{
+    const struct member_view *m = &checkers->journal->members[k];
+    return k == leader ||
+           (m->spec->startable && m->running && !m->paused && (m->open_to & bit(leader)) != 0);
+}
+
+static bool leads_unheard(const struct service_checkers *checkers, size_t i)
+{
+    const struct member_view *m = &checkers->journal->members[i];
+    size_t heard = 0;
+    /* A member that stops answers no polls, so its role is not known. */
+    bool unseen = m->stopping && !journal_can(checkers->journal, SEES_EVENTS);
+    if (!m->running || m->paused || unseen || m->role != OBS_LEADER || m->config.voter_count == 0) {
+        return false;
+    }
+    for (size_t v = 0; v < m->config.voter_count; v++) {
+        size_t k = journal_find_member(checkers->journal, m->config.voters[v]);
+        /* A voter that the simulator does not know counts as one that the leader hears. */
+        heard += k == SIZE_MAX || may_hear(checkers, i, k);
+    }
+    return heard < oracle_quorum(m->config.voter_count);
+}
+
+/* The timers of a leader do not wait for short turns or large data. Those of etcd wait for its
+ * disk. */
+static bool has_to_step_down(const struct facts *facts, size_t leader, int64_t from_ns,
+                             int64_t to_ns)
+{
+    struct journal *journal = facts->journal;
+    bool slow = facts_meet(facts, SLOWS_MEMBER, from_ns - facts->limits.catch_up_ns, to_ns);
+    return rule_applies(journal, RULE_CHECK_QUORUM) &&
+           rule_needs(journal, RULE_CHECK_QUORUM, NEED_ORDINARY, !slow) &&
+           is_free_of_disk(facts, RULE_CHECK_QUORUM, leader, from_ns, to_ns) &&
+           rule_needs(journal, RULE_CHECK_QUORUM, NEED_SOUND_LINKS,
+                      !facts_delayed(facts, from_ns, to_ns));
+}
+
+void step_down_end(struct service_checkers *checkers, const struct member_view *m)
+{
+    struct checked_member *note = &checkers->notes[m->index];
+    if (!note->unheard) {
+        return;
+    }
+    note->unheard = false;
+    const struct facts *facts = checkers->facts;
+    int64_t now_ns = journal_now(checkers->journal);
+    int64_t limit_ns = facts->limits.step_down_ns + checkers->journal->platform.slack_ns;
+    if (now_ns - note->unheard_ns <= limit_ns) {
+        if (m->running && m->role != OBS_LEADER &&
+            has_to_step_down(facts, m->index, note->unheard_ns, now_ns)) {
+            rule_held(checkers->journal, RULE_CHECK_QUORUM);
+        }
+        return;
+    }
+    if (!has_to_step_down(facts, m->index, note->unheard_ns, note->unheard_ns + limit_ns) &&
+        !has_to_step_down(facts, m->index, now_ns - limit_ns, now_ns)) {
+        return;
+    }
+    const char *what = journal_text(
+        checkers->journal,
+        "election: check-quorum\n%s leads in term %llu, though from %s to %s nothing "
+        "reached it from a quorum of its voters",
+        m->spec->name, (unsigned long long)note->unheard_term,
+        failure_time(checkers->journal, note->unheard_ns), failure_time(checkers->journal, now_ns));
+    rule_broken(checkers->journal, RULE_CHECK_QUORUM,
+                (struct breach){.what = what, .members = bit(m->index)});
+}
+
+void step_down_update(struct service_checkers *checkers)
+{
+    for (size_t i = 0;
+         i < checkers->journal->member_count && rule_applies(checkers->journal, RULE_CHECK_QUORUM);
+         i++) {
+        struct checked_member *note = &checkers->notes[i];
+        if (!leads_unheard(checkers, i)) {
+            step_down_end(checkers, &checkers->journal->members[i]);
+        } else if (!note->unheard) {
+            note->unheard = true;
+            note->unheard_ns = journal_now(checkers->journal);
+            note->unheard_term = checkers->journal->members[i].term;
+        }
+    }
+}
+
+void check_step_downs(struct service_checkers *checkers)
+{
+    for (size_t i = 0; i < checkers->journal->member_count; i++) {
+        step_down_end(checkers, &checkers->journal->members[i]);
+    }
+}

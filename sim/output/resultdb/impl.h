@@ -1,0 +1,79 @@
+/* An open results file. Private to sim/output/resultdb. */
+#ifndef RESULTDB_IMPL_H
+#define RESULTDB_IMPL_H
+
+#include <sqlite3.h>
+
+#include "resultdb/resultdb.h"
+
+struct resultdb {
+    sqlite3 *db;
+    struct mem *mem;
+    sqlite3_stmt *insert[RESULTDB_TABLE_COUNT];
+    /* prepared statement that adds a line to the collected trace; NULL: no trace is collected */
+    sqlite3_stmt *collect;
+    sqlite3_stmt *rivals; /* prepared statement of resultdb_place; NULL: not yet */
+    bool begun;
+    bool present;  /* true if the file has the run that was begun, so that its rows are dropped */
+    struct buf id; /* ID of the run that was begun or copied last */
+    int err;       /* ERR_IO after the first failure since resultdb_collect or resultdb_begin; 0: no
+                      failure */
+    char error[200]; /* text of the last failure recorded in `err`; "": none */
+};
+
+struct resultdb_shape {
+    const char *name;
+    size_t columns;
+};
+
+extern const struct resultdb_shape resultdb_tables[RESULTDB_TABLE_COUNT];
+
+/* Opens a file with the flags of sqlite3_open_v2. Statements wait for other processes that write to
+ * it. Returns 0 or ERR_IO; the caller closes *db in both cases. */
+int resultdb_connect(const char *path, int flags, sqlite3 **db) MUST_CHECK;
+/* Records the first failure with its text, because a rollback may change SQLite's text. Returns
+ * ERR_IO. */
+int resultdb_fail(struct resultdb *store);
+/* Runs a query and returns the first column of its first row in *value. Returns 0 or ERR_IO. */
+int resultdb_ask(struct resultdb *store, const char *sql, int64_t *value);
+
+#define RESULTDB_NO_EVENT INT64_MAX
+
+/* A run that is about to be stored or copied. */
+struct resultdb_newcomer {
+    const char *id; /* without a number after "#" */
+    struct resultdb_source source;
+    int64_t first_event; /* of its trace; RESULTDB_NO_EVENT in a summary */
+    /* These two tell a copy of a run from its repetition; -1: it has just ended. */
+    int64_t wall_ns;
+    int64_t cpu_ns;
+    int64_t last_rival; /* no run with a higher number is replaced */
+};
+
+struct resultdb_place {
+    int64_t old;  /* number of the run that has the chosen ID now; 0: none */
+    bool present; /* true if that run stays, because the new one would add nothing to it */
+};
+
+/* place.c: chooses the ID of a run and puts it into store->id. Returns 0 or ERR_IO. */
+int resultdb_place(struct resultdb *store, const struct resultdb_newcomer *newcomer,
+                   struct resultdb_place *place);
+/* collect.c: resultdb_take_lines copies the collected trace to the run, resultdb_collect_end
+ * deletes the collected lines. */
+int resultdb_take_lines(struct resultdb *store, int64_t run);
+/* Returns the number of the first collected event in *event, or RESULTDB_NO_EVENT. */
+int resultdb_first_line(struct resultdb *store, int64_t *event);
+void resultdb_collect_end(struct resultdb *store);
+/* shard.c: copies the shards of the file that is attached as `other`. An unfinished shard does not
+ * replace a finished one, and the worse of two failures stays. */
+int resultdb_shards_copy(struct resultdb *store);
+int resultdb_goals_copy(struct resultdb *store);
+/* Notes the campaigns of these shards for resultdb_shards_merged. */
+int resultdb_shards_note(struct resultdb *store);
+/* libraries.c: writes a run's row of table `library`; returns resultdb_run.changed_libraries. */
+void resultdb_libraries_write(struct resultdb *store, int64_t run);
+const char *resultdb_libraries_changed(sqlite3 *db, int64_t run, struct mem *mem);
+/* Runs statements that return no rows. Returns 0 or ERR_IO. */
+int resultdb_sql(struct resultdb *store, const char *sql);
+
+#endif

@@ -1,4 +1,0 @@
-quorate_tests(LIBS oracle)
-
-# compares all changes of configurations with the model, not only a share of them
-quorate_test(whole_model slow COMMAND $<TARGET_FILE:unit.sim.judge.facts.oracle.model> all)

@@ -40,7 +40,7 @@ struct bug_match etcd_match(const struct journal *journal, enum bug_name bug, si
 /* Returns an engine time in words, such as "2.004s". */
 const char *etcd_seconds(struct journal *journal, int64_t time_ns);
 
-/* etcd_splits.c */
+/* etcd_divergences.c */
 /* Returns that this bug of the member has made members differ from this time on. */
 struct responses_split *etcd_split_of(struct journal *journal, enum bug_name bug, size_t member,
                                       int64_t from_ns, const char *evidence);
@@ -74,7 +74,7 @@ void etcd_name_audit_failure(struct journal *journal, struct failure *f);
 /* etcd_proxies.c: sets the match of a failure of `tool/hang`. */
 void etcd_name_tool_hang(struct journal *journal, struct failure *f);
 
-/* etcd_signs.c: sets the match of a failure that has none. */
+/* etcd_signatures.c: sets the match of a failure that has none. */
 void etcd_name_by_signs(struct journal *journal, struct failure *f);
 
 /* etcd_stalls.c: sets the match of a failure. */

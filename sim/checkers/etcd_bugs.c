@@ -4,7 +4,7 @@
 #include "base/fmt.h"
 #include "etcd.h"
 #include "journal/call_parts.h"
-#include "journal/last_words.h"
+#include "journal/exit_output.h"
 #include "pb/rpc.pb-c.h"
 
 /* The answer to a poll may arrive so long after the end of its process. */

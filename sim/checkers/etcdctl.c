@@ -3,7 +3,7 @@
 #include "etcdctl.h"
 #include "base/text.h"
 #include "journal/call_parts.h"
-#include "journal/last_words.h"
+#include "journal/exit_output.h"
 #include "responses/responses.h"
 #include "scenario/target.h"
 

@@ -46,7 +46,7 @@ void conclude(struct etcdctl_check *j, enum rule_name rule, const char *place,
 void conclude_known(struct etcdctl_check *j, enum rule_name rule, const char *place,
                     const struct call *call, const char *mistake, enum bug_name bug);
 
-/* etcdctl_short.c */
+/* etcdctl_requests.c */
 /* Returns false if the command has sent another request than it should have. */
 bool check_etcdctl_request(struct etcdctl_check *j);
 void check_short_command(struct etcdctl_check *j);

@@ -2,16 +2,16 @@
 #ifndef CHECKERS_IMPL_H
 #define CHECKERS_IMPL_H
 
-#include "facts/details.h"
+#include "facts/failure_details.h"
 #include "facts/flags.h"
+#include "facts/queries.h"
 #include "facts/requests.h"
-#include "facts/troubles.h"
 #include "journal/incident.h"
-#include "journal/judging.h"
+#include "journal/rule_results.h"
 #include "responses/responses.h"
 #include "rules/bugs.h"
 
-/* answers.c */
+/* responses_input.c */
 void check_histories(const struct facts *known);
 /* Fails the run if check_histories could not order the answers. */
 void check_undecided(const struct facts *known);
@@ -40,12 +40,12 @@ void etcd_name_failures(struct journal *journal, size_t first);
 bool etcd_explains_gap(struct journal *journal, const struct op *op, revision_t missed,
                        revision_t next);
 
-/* etcd_signs.c */
+/* etcd_signatures.c */
 struct responses_finding;
 /* True if etcd_name_failures will give the failure of this finding a known bug. */
 bool etcd_has_sign(struct journal *journal, const struct responses_finding *finding);
 
-/* etcd_splits.c */
+/* etcd_divergences.c */
 /* Returns the known bug that has made members differ; NULL: they do not, or for another reason. */
 const struct responses_split *etcd_split(const struct facts *facts);
 
@@ -58,7 +58,7 @@ void check_final_state(const struct facts *facts);
 /* http_responses.c */
 void check_http_responses(const struct facts *facts);
 
-/* repeats.c */
+/* retried_calls.c */
 void check_repeats(const struct facts *facts);
 
 /* resumed_watches.c */

@@ -3,7 +3,7 @@
 
 #include "base/text.h"
 #include "checkup_files.h"
-#include "drawing.h"
+#include "gnuplot_files.h"
 
 #define OWN_BYTES_MAX ((size_t)16 << 20)
 

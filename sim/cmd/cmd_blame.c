@@ -9,8 +9,8 @@
 #include "base/duration.h"
 #include "base/json.h"
 #include "build.h"
+#include "input_run.h"
 #include "shrink/blame.h"
-#include "subject.h"
 
 #define SEEDS_MAX           10000
 #define LIMIT_NS            (120 * SEC_NS)

@@ -3,7 +3,7 @@
 #include "campaign_line.h"
 #include "cmd.h"
 #include "command.h"
-#include "drawing.h"
+#include "gnuplot_files.h"
 
 #include "base/duration.h"
 #include "base/list.h"

@@ -15,7 +15,7 @@
 #include "base/fmt.h"
 #include "base/list.h"
 #include "build.h"
-#include "kept.h"
+#include "saved_run.h"
 
 #define PARTS_MAX 256 /* maximum number of parts in a trace: members, clients and the world */
 

@@ -4,7 +4,7 @@
 #include "campaign/campaign.h"
 #include "cmd.h"
 #include "command.h"
-#include "drawing.h"
+#include "gnuplot_files.h"
 #include "installed.h"
 #include "shipped/shipped.h"
 

@@ -17,7 +17,7 @@
 #include "clients/clients.h"
 #include "history/recorded.h"
 #include "history_picture.h"
-#include "subject.h"
+#include "input_run.h"
 
 #define HISTORY_BYTES_MAX ((size_t)1 << 28) /* of all files together */
 

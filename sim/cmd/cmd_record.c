@@ -8,7 +8,7 @@
 #include "base/json.h"
 #include "base/text.h"
 #include "build.h"
-#include "subject.h"
+#include "input_run.h"
 
 #define REAL_RUNS 3 /* of the file on real processes, where each run has another timing */
 

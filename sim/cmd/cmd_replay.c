@@ -12,13 +12,13 @@
 #include "base/duration.h"
 #include "base/fmt.h"
 #include "build.h"
+#include "journal/exit_output.h"
 #include "journal/journal.h"
-#include "journal/last_words.h"
-#include "line.h"
 #include "replay.h"
-#include "responses/stored.h"
+#include "responses/serialized_calls.h"
 #include "runner/inspection.h"
 #include "runner/moments.h"
+#include "trace_printer.h"
 
 #define EXIT_TIMED_OUT 124 /* as of timeout(1) */
 

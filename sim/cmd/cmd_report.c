@@ -2,12 +2,12 @@
  * draws it, and a page about the run. */
 #include "cmd.h"
 #include "command.h"
-#include "drawing.h"
+#include "gnuplot_files.h"
 #include "issue_text.h"
 
 #include "base/mem.h"
 #include "report/report.h"
-#include "responses/stored.h"
+#include "responses/serialized_calls.h"
 
 struct reporting {
     const char *db;

@@ -11,8 +11,8 @@
 #include "base/json.h"
 #include "base/text.h"
 #include "build.h"
+#include "input_run.h"
 #include "shrink/shrink.h"
-#include "subject.h"
 
 #define SEEDS_MAX           100
 #define LIMIT_NS            (120 * SEC_NS)

@@ -6,8 +6,8 @@
 #include "campaign_line.h"
 #include "cmd.h"
 #include "command.h"
+#include "input_run.h"
 #include "runner/failpoints.h"
-#include "subject.h"
 
 #define CALLS_MAX 256 /* cases of one file */
 #define NEVER_NTH "4294967295"

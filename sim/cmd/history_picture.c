@@ -3,8 +3,8 @@
 #include "base/duration.h"
 #include "base/fmt.h"
 #include "cmd.h"
+#include "input_run.h"
 #include "report/wrong_answer.h"
-#include "subject.h"
 
 #define NO_ORDER "no order of the requests explains their responses"
 #define YEAR_NS  (SEC_NS * 3600 * 24 * 365)

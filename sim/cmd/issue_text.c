@@ -3,7 +3,7 @@
 #include "base/duration.h"
 #include "base/text.h"
 #include "cmd.h"
-#include "kept.h"
+#include "saved_run.h"
 
 #define STORY_LINES 24
 #define LOG_LINES   30

@@ -2,7 +2,7 @@
 #ifndef CMD_REPLAY_H
 #define CMD_REPLAY_H
 
-#include "kept.h"
+#include "saved_run.h"
 
 struct replay {
     const char *db;

@@ -6,7 +6,7 @@
 
 #include "base/each.h"
 #include "journal/call_parts.h"
-#include "sightings.h"
+#include "revision_writers.h"
 
 /* A poll reads the index and the revision at different moments. So a difference has to last for so
  * many indexes, or for so long. */

@@ -1,7 +1,7 @@
 #include "base/each.h"
-#include "journal/judging.h"
 #include "journal/place.h"
-#include "scenario/place.h"
+#include "journal/rule_results.h"
+#include "scenario/stable_labels.h"
 
 const struct failure *journal_worst_failure(const struct journal *journal)
 {

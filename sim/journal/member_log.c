@@ -1,8 +1,8 @@
 /* What a member has logged, for people: of each line the message, then its other fields. */
 #include "base/json_read.h"
 #include "base/text.h"
+#include "journal/exit_output.h"
 #include "journal/journal.h"
-#include "journal/last_words.h"
 
 #define PANIC_LINES  32 /* kept of a panic; its first frames may all be of the logger */
 #define FRAMES_SHOWN 5

@@ -1,6 +1,6 @@
 #include "platform/failpoints.h"
 
-#include "platform/driver.h"
+#include "platform/ops.h"
 
 void platform_use_failpoints(struct platform *platform, const char *function)
 {

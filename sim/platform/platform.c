@@ -1,5 +1,5 @@
 /* Keeps the lists of machines and tasks, and passes everything else to the driver. */
-#include "platform/driver.h"
+#include "platform/ops.h"
 
 #include "base/probe.h"
 

@@ -29,7 +29,7 @@ static inline void json_number(struct json *j, const char *key, uint64_t number)
     json_key_u64(j, key, number);
 }
 
-/* words.c */
+/* names.c */
 /* Writes the names of a set of preconditions as an array. */
 void json_needs(struct json *j, const char *key, unsigned needs);
 /* Writes the IDs of the rules that list the exemption, under the key "rules". */

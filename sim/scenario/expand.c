@@ -78,7 +78,7 @@ static const struct tree *fill_scalar(struct expansion *e, const struct tree *t)
             close = strchr(t->text + i, '}');
         }
         size_t end = close != NULL ? (size_t)(close - t->text) : 0;
-        /* ${MEMBER.id}, ${MEMBER.peer} and ${MEMBER.client} are filled in by words.c. */
+        /* ${MEMBER.id}, ${MEMBER.peer} and ${MEMBER.client} are filled in by command_words.c. */
         if (close == NULL || memchr(t->text + i, '.', end - i) != NULL) {
             buf_add_u8(&text, (uint8_t)t->text[i++]);
             continue;

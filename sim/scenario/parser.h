@@ -141,7 +141,8 @@ void unknown_word(struct parser *p, struct position at, const char *kind, const 
 /* Returns a copy of the text without blanks at its ends. */
 const char *text_trimmed(struct parser *p, const char *text, size_t len);
 
-/* who.c: which members are meant, such as "n1", "leader" or a site; value_whos also reads a list */
+/* selectors.c: which members are meant, such as "n1", "leader" or a site; value_whos also reads a
+ * list */
 bool value_who(struct parser *p, const struct tree *t, struct who *out);
 bool value_whos(struct parser *p, const struct tree *t, struct who_list *out);
 bool who_at(struct parser *p, const char *word, struct position at, struct who *out);
@@ -169,7 +170,7 @@ void pattern_check(struct parser *p, const char *pattern, struct position at, co
 bool host_at(struct parser *p, const char *word, struct position at, struct who *out);
 bool value_hosts(struct parser *p, const struct tree *t, struct who_list *out);
 
-/* app_tools.c; `into` is a struct app_spec. */
+/* etcd_tools.c; `into` is a struct app_spec. */
 void tool_read(struct parser *p, void *into, const struct tree *t);
 void tool_read_commands(struct parser *p, void *into, const struct tree *t);
 /* Rejects the keys of the application `t` that do not fit its tool. */
@@ -201,7 +202,8 @@ void round_trips_read(struct parser *p, const struct tree *t);
 int site_find(const struct scenario *s, const char *name);
 bool site_at(struct parser *p, const char *name, struct position at, size_t *site);
 
-/* words.c: splits a command into words as a POSIX shell does, with quotes and backslashes. Only
+/* command_words.c: splits a command into words as a POSIX shell does, with quotes and backslashes.
+ * Only
  * ${MEMBER.id}, ${MEMBER.peer} and ${MEMBER.client} are expanded, also inside double quotes. */
 bool words_split(struct parser *p, const struct tree *t, struct word **words, size_t *count);
 /* Reads the whole scalar as one word of a command, for commands that are given as a list. */
@@ -246,7 +248,7 @@ void spares_read(struct parser *p, const struct tree *t, bool learners);
 /* Checks that the warm-up can add the learners. */
 void learners_check(struct parser *p);
 
-/* origin.c: keys that recorded runs have */
+/* recorded_run.c: keys that recorded runs have */
 void origin_read(struct parser *p, void *into, const struct tree *t);
 /* Reads `learners` of `from` (NULL: the file has none), when all members are known. */
 void origin_read_learners(struct parser *p, const struct tree *from);

@@ -7,7 +7,7 @@
 #ifndef SCENARIO_TREE_H
 #define SCENARIO_TREE_H
 
-#include "mistake.h"
+#include "diagnostics.h"
 
 #define TREE_ALIASED_MAX 100000
 

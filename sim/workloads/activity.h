@@ -174,7 +174,7 @@ ProtobufCBinaryData activity_text(struct activity *a, const char *format, ...)
 /* Returns a message of the package etcdserverpb with default values, such as put_request. */
 #define MESSAGE(a, type) activity_message((a), &etcdserverpb__##type##__descriptor)
 
-/* side_calls.c */
+/* concurrent_calls.c */
 
 /* Starts a call or stream of a->client that no step waits for. `endpoint` is its `prefers`. The
  * result is valid until the activity ends, which cancels the call. */
@@ -187,7 +187,7 @@ void side_calls_end(struct activity *a);
 /* Returns the number of a random endpoint to which a->client is connected; 0: there is none. */
 uint8_t draw_endpoint(struct activity *a);
 
-/* draw.c: values that collide. */
+/* random_values.c: values that collide. */
 
 static inline bool one_in(struct activity *a, uint64_t n)
 {

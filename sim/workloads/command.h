@@ -3,7 +3,7 @@
 #ifndef LOAD_COMMAND_H
 #define LOAD_COMMAND_H
 
-#include "nested.h"
+#include "embedded_ctl.h"
 
 /* In an expected text, this byte stands for any bytes. */
 #define ANY_BYTES    "\x01"

@@ -42,7 +42,7 @@ struct exchange *grpc_exchange_new(struct activity *a, const char *path);
 struct route *gateway_route_new(struct activity *a);
 void gateway_route_aim(struct route *route, size_t endpoint);
 
-/* pages.c; no step waits for these requests. */
+/* http_pages.c; no step waits for these requests. */
 void ask_health(struct activity *a, struct wire *w);
 /* Asks for any page, or sends malformed JSON. */
 void ask_page(struct activity *a, struct wire *w);

@@ -3,10 +3,10 @@
 #define EXPECT_IMPL_H
 
 #include "expect/expect.h"
-#include "facts/details.h"
+#include "facts/failure_details.h"
+#include "facts/queries.h"
 #include "facts/requests.h"
-#include "facts/troubles.h"
-#include "journal/judging.h"
+#include "journal/rule_results.h"
 
 #define ATTEMPTS_MIN 3
 
@@ -22,7 +22,7 @@ void fail_open_interval(struct journal *journal, const struct interval_expect *e
 /* Adds a caveat for what stands at this place of the file. */
 void note_untested(struct journal *journal, struct position at, const char *text);
 
-/* reworded.c */
+/* legacy_messages.c */
 /* Ends with a row of NULL. */
 extern const struct rewording rewordings[];
 /* True if the output has the expected text, or a message that had this text before it was

@@ -3,7 +3,7 @@
 #define FACTS_IMPL_H
 
 #include "facts/flags.h"
-#include "facts/troubles.h"
+#include "facts/queries.h"
 
 /* The links between two members. */
 struct link_pair {
@@ -79,7 +79,7 @@ void present_leader_disturbed(struct facts *facts, size_t member);
 void prompt_update(struct facts *facts);
 void prompt_observed(struct facts *facts, const struct member_view *m, const struct obs_event *e);
 
-/* ordinary.c */
+/* ordinary_work.c */
 void ordinary_finish(struct facts *facts);
 
 /* addresses.c */

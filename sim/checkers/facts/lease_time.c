@@ -3,7 +3,7 @@
  * quorum without faults for a moment. Faults of other members, and of that quorum before the lease
  * has expired, do not matter. */
 #include "impl.h"
-#include "journal/judging.h"
+#include "journal/rule_results.h"
 
 /* Returns when the leader has measured so much time since `from_ns`; NOT_YET_NS: never. A stall
  * does not count, nor does the time since the leader's last look at its clock before it. */

@@ -70,7 +70,7 @@ void datum_free(struct mem *mem, struct datum *d);
 /* Returns the value of a key; NULL if `map` is NULL, no map, or lacks the key. */
 struct datum *datum_get(const struct datum *map, const char *key);
 
-/* spelling.c */
+/* literals.c */
 /* Returns a hash that does not depend on spelling, layout, or the order in maps and sets. */
 uint64_t datum_hash(const struct datum *d);
 /* True if `d` is this name: as a keyword, symbol or string. `d` may be NULL. */

@@ -1,6 +1,6 @@
 /* Internals of `struct invariants`: votes.c checks elections, log.c logs, snapshot.c snapshots,
  * commit.c commits, apply.c applied entries and configurations; epoch.c starts a new cluster epoch,
- * atlas.c finds undamaged copies, words.c writes the texts. */
+ * intact_copies.c finds undamaged copies, violation_text.c writes the texts. */
 #ifndef INVARIANTS_INTERNAL_H
 #define INVARIANTS_INTERNAL_H
 
@@ -166,7 +166,7 @@ static inline index_t member_last(const struct member *m)
     return m->base + m->count;
 }
 
-/* words.c: records a violation. The text is formatted as by printf. */
+/* violation_text.c: records a violation. The text is formatted as by printf. */
 struct invariants_violation *violate(struct invariants *c, enum rule_name rule, const char *format,
                                      ...) __attribute__((format(printf, 3, 4)));
 /* Returns a configuration as text, such as "n1 n2 n3, quorum 2". */

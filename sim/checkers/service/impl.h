@@ -2,11 +2,11 @@
 #ifndef SERVICE_IMPL_H
 #define SERVICE_IMPL_H
 
-#include "facts/details.h"
+#include "facts/failure_details.h"
 #include "facts/flags.h"
+#include "facts/queries.h"
 #include "facts/requests.h"
-#include "facts/troubles.h"
-#include "journal/judging.h"
+#include "journal/rule_results.h"
 #include "service/service.h"
 
 #define SNAPSHOT_COUNT_DEFAULT 100000
@@ -250,7 +250,7 @@ uint64_t most_growth(const struct call *call);
 /* removed.c */
 void removed_update(struct service_checkers *checkers);
 
-/* member_answers.c */
+/* member_responses.c */
 struct failure *fail_member_answer(struct journal *journal, const struct call *call,
                                    enum rule_name rule, const char *mistake);
 

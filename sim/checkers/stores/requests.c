@@ -3,10 +3,10 @@
 #include "base/assert.h"
 #include "base/hash.h"
 #include "base/macros.h"
-#include "facts/details.h"
-#include "history/box.h"
+#include "facts/failure_details.h"
+#include "history/value_search.h"
 #include "journal/call_parts.h"
-#include "journal/judging.h"
+#include "journal/rule_results.h"
 #include "pb/rpc.pb-c.h"
 #include "stores/checkers.h"
 

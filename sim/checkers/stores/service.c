@@ -1,10 +1,10 @@
 /* Checks the leaders, quorums and recovery of a store. Nothing here assumes etcd's timeouts, or
  * that an isolated leader steps down. */
 #include "base/assert.h"
-#include "facts/details.h"
+#include "facts/failure_details.h"
 #include "facts/requests.h"
 #include "journal/call_parts.h"
-#include "journal/judging.h"
+#include "journal/rule_results.h"
 #include "pb/rpc.pb-c.h"
 #include "scenario/driver.h"
 #include "stores/checkers.h"

@@ -1,8 +1,8 @@
 /* Reads the calls that prove an answer wrong, and those of steps with `calls`. */
 #include "base/fmt.h"
 #include "base/text.h"
-#include "earlier.h"
 #include "impl.h"
+#include "legacy_results.h"
 #include "report/wrong_answer.h"
 
 #define ALSO_MAX 8

@@ -2,7 +2,7 @@
  * to sim/output/report.
  *
  *   data.c       reads the rows of a results file
- *   pick.c       finds the requested run
+ *   select_run.c       finds the requested run
  *   lanes.c      states of members and numbers of voters over time
  *   clients.c    how the requests of the clients of `load` ended, over time
  *   instances.c  states and lines of the instances of applications
@@ -16,7 +16,7 @@
  *   page_parts.c what all pages share
  *   outcome.c    the outcome of a run, and those of all runs
  *   latency.c    the latency of requests over time, on that page
- *   figure_list.c  outages, elections, share served and latency in numbers, on that page
+ *   metric_table.c  outages, elections, share served and latency in numbers, on that page
  *   failures.c   the failures of all runs, with links to their pages
  *   bugs.c       the known bugs of etcd that runs had
  *   campaign.c   the page about all runs
@@ -313,8 +313,8 @@ static inline bool verdict_is_failure(const char *verdict)
     return strcmp(verdict, "pass") != 0 && strcmp(verdict, "stopped") != 0;
 }
 
-/* pick.c: appends the runs whose IDs begin with `wanted` (NULL: all), newest first, one per line.
- * With `whole`, only runs whose events are all in the file. */
+/* select_run.c: appends the runs whose IDs begin with `wanted` (NULL: all), newest first, one per
+ * line. With `whole`, only runs whose events are all in the file. */
 void pick_list(struct report_file *file, const char *wanted, bool whole, struct buf *why);
 
 /* clients.c: reads the requests of the clients of `load`. from_ns and to_ns must be set. Returns
@@ -349,7 +349,7 @@ void electing_read(struct report_file *file, struct report *r);
  */
 int latency_draw(struct report_file *file, struct report *r) MUST_CHECK;
 
-/* figure_list.c: writes r->figure_list. */
+/* metric_table.c: writes r->figure_list. */
 void figure_list_write(struct report_file *file, struct report *r);
 
 /* bugs.c: writes r->bugs. */

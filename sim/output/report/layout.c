@@ -1,6 +1,6 @@
 /* Lays out the figure from top to bottom: members, voters, availability, clients, then faults,
  * commands and violations. */
-#include "figure.h"
+#include "chart.h"
 
 #define LANE_HEIGHT    18
 #define LANE_PITCH     24

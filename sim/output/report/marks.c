@@ -4,8 +4,8 @@
  * A label is right of its mark, or left of it near the figure's right edge. A mark is placed in the
  * first row with enough space. After the last row, marks are drawn without labels and counted. */
 #include "base/assert.h"
-#include "earlier.h"
 #include "impl.h"
+#include "legacy_results.h"
 
 #define ROWS_MAX    16
 #define LABEL_MAX   440 /* maximum width of a label, in pixels */

@@ -3,8 +3,8 @@
 #include "base/duration.h"
 #include "base/text.h"
 #include "base/xml.h"
-#include "earlier.h"
 #include "impl.h"
+#include "legacy_results.h"
 
 #define SHARE_UNIT 1000
 

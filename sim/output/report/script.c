@@ -6,7 +6,7 @@
  * tab-separated fields. All text of the results file is in such blocks, because gnuplot treats
  * their lines as data only, while a quoted string of a command may contain substitutions. */
 #include "base/text.h"
-#include "figure.h"
+#include "chart.h"
 
 #define TICKS_MAX  11
 #define GUIDES_MAX 16

@@ -4,7 +4,7 @@
 
 #include "child/child.h"
 #include "child/procfs.h"
-#include "platform/driver.h"
+#include "platform/ops.h"
 #include "polling/polling.h"
 #include "processes/processes.h"
 #include "proxy.h"

@@ -5,7 +5,7 @@
 #include "host/host.h"
 #include "native/failpoints.h"
 #include "native/native.h"
-#include "platform/driver.h"
+#include "platform/ops.h"
 #include "polling/polling.h"
 #include "simulated/simulated.h"
 
@@ -37,8 +37,8 @@ struct simulated_machine {
     struct host *host;
 };
 
-/* What shows that the state of a member may have changed; see quiet.c. Each sign counts until a
- * time. */
+/* What shows that the state of a member may have changed; see idle_polls.c. Each sign counts until
+ * a time. */
 struct signs {
     int64_t recent_ns; /* how long a message counts */
     int64_t leader_until_ns;
@@ -98,7 +98,7 @@ extern const struct failpoint_ops simulated_failpoints;
 /* Sets sim->tap, which passes on the Raft messages of members that are stock etcd. */
 void messages_tap(struct simulated *sim);
 
-/* quiet.c */
+/* idle_polls.c */
 void quiet_begin(struct simulated_task *t, int64_t election_ns);
 /* To be called with each message that the member receives. */
 void quiet_note_message(struct simulated_task *t, const struct etcd_message *m);

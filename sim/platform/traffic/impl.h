@@ -77,7 +77,7 @@ void observed_message(struct traffic *t, struct observed_call *call, bool answer
 /* Reports the end of the call, and frees its buffers. */
 void observed_end(struct traffic *t, struct observed_call *call, enum stream_end end);
 
-/* words.c */
+/* message_text.c */
 /* Takes a path of gRPC or of the JSON API. */
 void api_call_find(struct api_call *call, struct slice path);
 /* These append the fields of a message, such as `key="a" lease=7`. */

@@ -8,8 +8,8 @@
 #include "base/duration.h"
 #include "base/each.h"
 #include "base/macros.h"
-#include "journal/judging.h"
 #include "journal/member_state.h"
+#include "journal/rule_results.h"
 #include "load/audit_client.h"
 
 /* Each part of the audit may take so many times as long as one of its requests. */

@@ -1,5 +1,5 @@
 /* The cluster epochs of a run, and which of them is the current one. All checks apply within one
- * epoch. lineage.c decides to which one a member belongs. */
+ * epoch. epoch_assignment.c decides to which one a member belongs. */
 #include "impl.h"
 
 static bool survives(void *disk, const char *path, uint64_t offset, uint64_t len)

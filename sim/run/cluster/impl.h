@@ -47,7 +47,7 @@ size_t backup_epoch(const struct member *m, const struct backup_command *restore
 /* Returns epoch.saved_by for that backup. */
 uint32_t backup_saved_by(const struct member *m, const struct backup_command *restore);
 
-/* decrees.c */
+/* recovered_epochs.c */
 /* Returns the epoch of a polled member that has started with --force-new-cluster or on a restored
  * directory, and begins it if it is new; SIZE_MAX: it has done neither. `used_in` is the epoch in
  * which its directory was last used, or SIZE_MAX. */
@@ -65,7 +65,7 @@ void restore_check_id(const struct member *m, member_id_t id);
 /* To be called with OBS_SNAPSHOT. Raft's rules accept a first state with the asked revision. */
 void restore_check_bump(const struct member *m, const struct obs_event *e);
 
-/* lineage.c */
+/* epoch_assignment.c */
 /* Assigns the member to a cluster epoch, and creates the epoch if this event begins it. To be
  * called with each event of a member before the event is checked. */
 void epoch_route(struct member *m, const struct obs_event *e);

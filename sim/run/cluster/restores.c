@@ -3,7 +3,7 @@
 #include "base/text.h"
 #include "founder_id.h"
 #include "impl.h"
-#include "journal/judging.h"
+#include "journal/rule_results.h"
 
 /* Returns the path without "./" at its beginning and slashes at its ends. The disk of a simulated
  * machine is its root and its working directory. */

@@ -209,7 +209,7 @@ bool draw_restart_of_all(struct nemesis *nemesis, struct rng *rng, struct scenar
 bool draw_stop_of_leader(struct nemesis *nemesis, struct rng *rng, struct scenario *s);
 void restarts_begin(struct nemesis *nemesis);
 
-/* aim.c */
+/* event_triggers.c */
 /* To be called when a fault was drawn that begins now. May aim another kind at the same member. */
 void aim_at_fault(struct nemesis *nemesis, enum nemesis_kind kind);
 /* To be called when a command was drawn that begins now. */
@@ -252,7 +252,7 @@ void recovery_draw(struct nemesis *nemesis, struct attack *attack);
 /* configuration.c */
 void configuration_draw(struct nemesis *nemesis);
 
-/* beginning.c */
+/* bootstrap.c */
 /* Gives the members host names in their peer URLs. */
 void beginning_use_names(struct nemesis *nemesis);
 /* Lets members with such names find each other through SRV records. */

@@ -8,7 +8,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "journal/judging.h"
+#include "journal/rule_results.h"
 #include "run.h"
 #include "simulated/inspection.h"
 

@@ -4,7 +4,7 @@
 #include "run.h"
 
 #include "base/duration.h"
-#include "journal/judging.h"
+#include "journal/rule_results.h"
 
 /* Time for the stop of a member, beside the transfer of its leadership. */
 #define STOP_NS (30 * SEC_NS)

@@ -11,7 +11,7 @@
 #include "base/duration.h"
 #include "base/hash.h"
 #include "base/probe.h"
-#include "journal/judging.h"
+#include "journal/rule_results.h"
 #include "runner/moments.h"
 #include "simulated/simulated.h"
 #include "timeline/failpoints.h"

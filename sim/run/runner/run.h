@@ -89,12 +89,12 @@ void unmodified_check(struct run *run);
  * were not drawn. */
 void unmodified_try_flags(struct run *run, size_t asked);
 
-/* real.c */
+/* real_processes.c */
 struct platform *real_platform(const struct run *run);
 /* Makes failures undecided that this machine may have caused. To be called after all checkers. */
 void real_check(struct run *run);
 
-/* store_run.c */
+/* save_run.c */
 /* Keeps a line for run_store, and takes over its text. Its other strings live as long as the run.
  */
 void kept_add_line(struct run *run, const struct resultdb_line *line);
@@ -110,7 +110,7 @@ void console_free(struct console *c);
  * To be called after the settle phase, whose limit is settle_ns. */
 void applications_finish(struct run *run, int64_t settle_ns);
 
-/* driver.c: for a store with a driver. The last two do nothing in other runs. */
+/* store_driver.c: for a store with a driver. The last two do nothing in other runs. */
 /* Sets the oracle's bound, and leads clients to the gateways. */
 void driver_prepare(struct run *run);
 /* Reads each key that has an acknowledged write, if the store has settled. */

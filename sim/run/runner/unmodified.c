@@ -1,6 +1,6 @@
 /* What a run on an unmodified server needs on both platforms: the program, a scenario without
  * impossible faults, and a verdict that does not blame the server for the platform. */
-#include "journal/judging.h"
+#include "journal/rule_results.h"
 #include "processes/processes.h"
 #include "run.h"
 #include "simulated/simulated.h"

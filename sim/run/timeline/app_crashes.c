@@ -2,7 +2,7 @@
  * script has started in the background. */
 #include "base/duration.h"
 #include "instances.h"
-#include "journal/last_words.h"
+#include "journal/exit_output.h"
 
 #define EXIT_WAIT_NS (20 * MS_NS) /* for a script that exits with the code of its child */
 

@@ -3,8 +3,8 @@
 
 #include "base/each.h"
 #include "instances.h"
-#include "journal/judging.h"
-#include "journal/last_words.h"
+#include "journal/exit_output.h"
+#include "journal/rule_results.h"
 
 int app_process_code(const struct app_process *process)
 {

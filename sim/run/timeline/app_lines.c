@@ -2,7 +2,7 @@
 #include "base/assert.h"
 #include "base/duration.h"
 #include "instances.h"
-#include "journal/judging.h"
+#include "journal/rule_results.h"
 
 /* Time that a run continues after a line matches `never`, to capture a whole traceback. */
 #define SEQUEL_NS (20 * MS_NS)

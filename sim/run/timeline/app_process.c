@@ -2,7 +2,7 @@
 #include "base/text.h"
 #include "base/url.h"
 #include "instances.h"
-#include "journal/last_words.h"
+#include "journal/exit_output.h"
 
 #define SHOWN_BYTES   400
 #define TAIL_LINES    20

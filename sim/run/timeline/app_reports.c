@@ -13,7 +13,7 @@
 #include "base/macros.h"
 #include "base/text.h"
 #include "instances.h"
-#include "journal/judging.h"
+#include "journal/rule_results.h"
 
 #define LINE_BYTES     (1 << 20)
 #define OPEN_LINES_MAX 64

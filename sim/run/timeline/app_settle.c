@@ -1,7 +1,7 @@
 /* Instances after the timeline: their faults end, they print `finally`, and they get SIGTERM. */
 #include "base/duration.h"
 #include "instances.h"
-#include "journal/judging.h"
+#include "journal/rule_results.h"
 
 static bool apps_have_finally(const struct scenario *s)
 {

@@ -4,7 +4,7 @@
 #include "impl.h"
 #include "journal/call_parts.h"
 #include "journal/command.h"
-#include "journal/judging.h"
+#include "journal/rule_results.h"
 
 #define EARLY_NS (10 * MS_NS)
 

@@ -6,11 +6,11 @@
  * survivable` a recurring step, or one that `nemesis` has drawn, skips a member if the other voters
  * would not hold every committed entry. Any other step is always carried out; if it exceeds the
  * budget, the output says so. The logs of an unmodified program cannot be seen, so its budget
- * counts disks instead of entries (cluster/lose.c). */
+ * counts disks instead of entries (cluster/loss_budget.c). */
 
 #include "base/assert.h"
 #include "impl.h"
-#include "journal/judging.h"
+#include "journal/rule_results.h"
 
 #define FOR_BUDGET " to stay within the disk budget; `budget: none` lifts it"
 

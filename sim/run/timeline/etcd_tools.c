@@ -4,7 +4,7 @@
 #include "instances.h"
 #include "journal/command.h"
 #include "journal/etcdctl.h"
-#include "journal/judging.h"
+#include "journal/rule_results.h"
 #include "scenario/target.h"
 #include "target/target.h"
 

@@ -21,7 +21,7 @@ void learners_find_staying(struct timeline *t);
 /* polled_warm_up.c */
 void polled_warm_up(struct engine_event *event);
 
-/* application.c */
+/* trailing_command.c */
 void application_begin(struct timeline *t);
 
 /* instance.c */
@@ -85,7 +85,7 @@ void checks_observe(struct timeline *t, struct member *m, const struct obs_event
 /* member_trace.c */
 void trace_observed(struct timeline *t, const struct member *m, const struct obs_event *e);
 
-/* drawn_start.c */
+/* random_start.c */
 /* True if the `start` step still makes sense: the member was added and does not run, and may lose
  * its data if the step replaces it. */
 bool drawn_start_prepare(struct timeline *t, size_t index);
@@ -155,7 +155,7 @@ void restart_ended(struct timeline *t, size_t index);
 /* Goes on with a rolling restart whose member has joined. */
 void restart_look(struct timeline *t, size_t index);
 
-/* results.c */
+/* step_results.c */
 /* Replaces the step's placeholders for results of other steps in the texts. Returns false, with the
  * reason in the step's record, if a value is not known. */
 bool results_fill(struct timeline *t, size_t index, const char **texts, size_t count);
@@ -240,7 +240,7 @@ void discovery_service_make(struct timeline *t);
  * calls `ready`. */
 void discovery_service_begin(struct timeline *t, void (*ready)(struct timeline *t));
 
-/* data.c: calls `ready` when each listed member has the scenario's `data`. */
+/* initial_data.c: calls `ready` when each listed member has the scenario's `data`. */
 void data_begin(struct timeline *t, void (*ready)(struct timeline *t));
 void discovery_service_crash(struct timeline *t);
 void discovery_service_start(struct timeline *t);
@@ -289,7 +289,7 @@ void loads_begin(struct timeline *t);
 /* Ends the clients of `load`. To be called at the end of the timeline. */
 void loads_end(struct timeline *t);
 
-/* tool.c: the tools of an unmodified server */
+/* offline_tools.c: the tools of an unmodified server */
 /* Returns which command of a tool the step is, with these words, and completes its `line`. */
 enum tool_command tool_of_step(struct timeline *t, size_t index, const char *const *words,
                                size_t count);

@@ -1,7 +1,7 @@
 /* The machines of instances: their addresses and names, the faults of their disks, and their state.
  */
 #include "instances.h"
-#include "journal/judging.h"
+#include "journal/rule_results.h"
 
 const char *instance_address(struct timeline *t, size_t index)
 {

@@ -5,7 +5,7 @@
 #include "base/each.h"
 #include "cluster/tls.h"
 #include "impl.h"
-#include "journal/last_words.h"
+#include "journal/exit_output.h"
 #include "rules/table.h"
 
 /* True if a step expects a line in the log of the process that `action` starts (NULL: another

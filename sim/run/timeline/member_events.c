@@ -1,7 +1,7 @@
 /* Turns the events that members report into rows of the output, and has predicates of steps checked
  * again. */
 #include "impl.h"
-#include "journal/judging.h"
+#include "journal/rule_results.h"
 
 /* Adds an output row for a member's change of role. A new term without a known leader is only shown
  * with --story. */

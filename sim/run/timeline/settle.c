@@ -5,7 +5,7 @@
  * few voters for a quorum can be started. */
 #include "base/duration.h"
 #include "impl.h"
-#include "journal/judging.h"
+#include "journal/rule_results.h"
 #include "rules/bugs.h"
 
 /* Returns true if the command has succeeded; otherwise keeps its error. */

@@ -4,7 +4,7 @@
 #include "base/assert.h"
 #include "base/duration.h"
 #include "base/hash.h"
-#include "journal/judging.h"
+#include "journal/rule_results.h"
 #include "scenario/stated_time.h"
 
 /* How long a timeline without `until` waits for a member that it stops, and for any other step,

@@ -1,7 +1,7 @@
 /* The warm-up; see runner.h. If the scenario names a leader, leadership is transferred to that
  * member during the warm-up, by `quoratectl move-leader`. */
 #include "impl.h"
-#include "journal/judging.h"
+#include "journal/rule_results.h"
 
 #include "base/duration.h"
 

@@ -14,9 +14,9 @@
  *   baseline.c   which failures only one of two programs has
  *   responses.c  the responses of a run, without what must differ between two programs
  *   differences.c  how the responses of two programs differ
- *   focus.c      what the runs of each focus cost and reached
+ *   focus_statistics.c      what the runs of each focus cost and reached
  *   shards.c     which shards of a campaign have ended, and how
- *   tell.c       the summary on the terminal
+ *   summary.c       the summary on the terminal
  *   overview.c   its first lines: new failures, and the share of known bugs
  *   json.c       the summary as JSON
  *   junit.c      JUnit's XML for CI
@@ -279,7 +279,7 @@ bool verdict_fails(enum verdict verdict);
  * understand. */
 bool run_is_shorter(const struct failed_run *a, const struct failed_run *b);
 
-/* tell.c: the summary */
+/* summary.c: the summary */
 /* Appends the command that repeats a run, for a shell. */
 void tell_command(const struct campaign *c, const struct failed_run *run, const char *option,
                   struct buf *out);
@@ -326,7 +326,7 @@ void goals_json(const struct campaign *c, struct json *j);
 /* Appends a failed testcase if goals_fail. */
 void goals_junit(const struct campaign *c, struct buf *out);
 
-/* focus.c: sums by kind of focus */
+/* focus_statistics.c: sums by kind of focus */
 void focus_add(struct campaign *c, const struct run_result *o);
 void focus_tell(const struct campaign *c, struct buf *out);
 void focus_json(const struct campaign *c, struct json *j);

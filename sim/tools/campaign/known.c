@@ -4,7 +4,7 @@
 
 #include "base/fmt.h"
 #include "base/text.h"
-#include "scenario/place.h"
+#include "scenario/stable_labels.h"
 
 bool list_line(struct slice *text, struct slice *line)
 {

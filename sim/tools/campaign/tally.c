@@ -1,7 +1,7 @@
 #include "impl.h"
 
 #include "base/probe.h"
-#include "scenario/place.h"
+#include "scenario/stable_labels.h"
 
 bool verdict_fails(enum verdict verdict)
 {

@@ -129,7 +129,7 @@ const char *play_members(const struct checkup *c, uint32_t set);
 void play_begin(const struct checkup *c, struct play *play, const char *title, struct variation v);
 void play_then(struct play *play, const char *format, ...) __attribute__((format(printf, 2, 3)));
 
-/* answers.c */
+/* evaluate.c */
 /* Return NOT_MEASURED if no run has the figure. */
 int64_t play_median(const struct play *play, enum figure_kind kind);
 int64_t play_worst(const struct play *play, enum figure_kind kind);

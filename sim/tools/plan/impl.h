@@ -31,7 +31,7 @@ enum plan_verb state_addition(const struct plan_state *state, size_t member);
 /* Returns the option of `member add` for this verb, such as "--learner"; "" for a voter. */
 const char *state_option(enum plan_verb verb);
 
-/* play.c: plays steps on a simulated cluster */
+/* simulate.c: plays steps on a simulated cluster */
 struct play;
 /* Creates a simulated cluster whose members are in the state plan->now. Returns NULL, with the
  * reason in `why`, if membership changes cannot lead to this state. If a run cannot be trusted,
@@ -60,7 +60,7 @@ int64_t play_restore(struct play *play, size_t member);
 /* True if a key that was written before the steps still exists. */
 bool play_has_data(struct play *play);
 
-/* judge.c: results of steps */
+/* evaluate.c: results of steps */
 /* Plays the steps, and returns the result of the last one; without steps, the result for the
  * cluster as it is. All steps but the last must be known to succeed. Steps with equal results
  * (key_of) are played only once. */
@@ -70,7 +70,7 @@ struct plan_result evaluate(struct plan *plan, const struct plan_step *steps, si
 /* The text of functions.sh.in, embedded by the build. */
 extern const char plan_functions[];
 
-/* cure.c: cures of a stalled cluster */
+/* remedies.c: cures of a stalled cluster */
 void cures_find(struct plan *plan);
 #define SERVICE_MEMBER_LIST "`member list`"
 

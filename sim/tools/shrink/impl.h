@@ -304,7 +304,8 @@ bool strengthen(struct shrinking *sh);
 /* Makes a few random changes that may let the draft fail more often, or make it smaller. */
 void vary(const struct shrinking *sh, struct draft *d, struct rng *rng);
 
-/* recur.c ---------------------------------------------------------------------------------------*/
+/* repeat_steps.c
+ * ---------------------------------------------------------------------------------------*/
 
 /* Has a step fire again and again: at random intervals, or at each event of a random kind. */
 void recur_step(struct draft *d, size_t step, struct rng *rng);
@@ -314,7 +315,8 @@ void recur_all(struct draft *d, int64_t pause_ns);
 void recur_requests(struct draft *d, size_t group, uint64_t rate);
 bool is_recurring(const struct step *step);
 
-/* leap.c ----------------------------------------------------------------------------------------*/
+/* random_slices.c
+ * ----------------------------------------------------------------------------------------*/
 
 /* Notes the voters and the leader at each step of the smallest failing run, and where its last
  * parts begin. */

@@ -314,7 +314,7 @@ void journal_differs(struct journal *journal, const char *how);
 /* Moves a failure that was found after the run to the engine time at which it happened. */
 void failure_backdate(const struct journal *journal, struct failure *failure, int64_t time_ns);
 
-/* moments.c */
+/* saved_state.c */
 /* Saves the present state of all members of a recorded run. */
 const struct cluster_moment *journal_save_moment(struct journal *journal);
 /* Returns a view of the journal with the time, members and trace lines of that moment. */

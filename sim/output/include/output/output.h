@@ -15,7 +15,7 @@ void output_scenario(const struct journal *journal, const char *build, struct bu
 void output_fired(const struct journal *journal, int64_t *fired_ns, size_t count);
 struct run_past output_past(const struct journal *journal, int64_t time_ns);
 
-/* story.c */
+/* failure_summary.c */
 void output_story(struct journal *journal, size_t lines, struct buf *out);
 
 /* member_state.c */

@@ -3,7 +3,7 @@
  * This is the only way by which a run acts. It knows neither steps nor the journal. Callers use the
  * addresses of the scenario; a platform that has other ones translates them, in arguments and in
  * output. Timers of the run are events of `engine`, whose clock the platform advances. Callbacks
- * come from platform_advance, or from the call that ends a process. driver.h has what a platform
+ * come from platform_advance, or from the call that ends a process. ops.h has what a platform
  * implements. */
 #ifndef PLATFORM_PLATFORM_H
 #define PLATFORM_PLATFORM_H

@@ -9,9 +9,9 @@
  *
  *   disk.c    requests: latency, completion     fault.c   list of the faults in force
  *   perform.c what each request does            damage.c  damaged bytes of files
- *   file.c    bytes and pending changes         strike.c  what a fault does to one request
+ *   file.c    bytes and pending changes         apply_fault.c  what a fault does to one request
  *   names.c   the directory tree                power.c   end of a process, power failure
- *   truth.c   questions of the checkers         image.c   saves and loads whole disks
+ *   durable_bytes.c   questions of the checkers         image.c   saves and loads whole disks
  *   kernel.c  status, locks and mirrors of open files
  */
 #ifndef DISK_IMPL_H
@@ -225,7 +225,7 @@ bool disk_copies(const struct disk *disk);
 int64_t fault_latency(struct disk *disk, const struct disk_req *req, int64_t ns);
 struct disk_options fault_power(const struct disk *disk);
 
-/* strike.c: what a fault does to one request. */
+/* apply_fault.c: what a fault does to one request. */
 /* Returns the error with which a fault lets this request fail; 0 if it does not fail. A failed sync
  * drops the unsynced changes. */
 int strike_fail(struct disk_req *req);

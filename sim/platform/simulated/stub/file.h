@@ -85,7 +85,7 @@ long proc_call(struct file *file, long number, const long *args);
 long lock_range(struct file *file, int command, struct flock *lock);
 long lock_whole(struct file *file, int operation);
 
-/* notices.c */
+/* inotify.c */
 void notices_receive(const struct stub_message *message);
 
 /* file_map.c */

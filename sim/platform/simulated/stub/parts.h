@@ -52,9 +52,9 @@ void failpoints_install(void);
 void failpoints_trap(void);
 void failpoints_release(int64_t number);
 
-/* points.c */
+/* preemption_points.c */
 void point_add(uint8_t *entry);
-/* shortcuts.c: `after` follows the `syscall` that has just trapped. */
+/* fast_syscalls.c: `after` follows the `syscall` that has just trapped. */
 void shortcut_add(uint8_t *after, long number);
 /* vdso.c */
 void vdso_install(void);
@@ -82,7 +82,7 @@ bool memory_is_mapped(uint64_t at, uint64_t len);
 void memory_fit_stack(uint64_t limit, uint64_t used);
 long memory_call(long number, const long *args);
 
-/* segments.c, copies.c and notices.c */
+/* segments.c, sendfile.c and inotify.c */
 long segments_call(long number, const long *args);
 long copies_call(long number, const long *args);
 long notices_call(long number, const long *args);

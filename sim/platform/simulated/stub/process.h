@@ -19,7 +19,7 @@
 
 struct space {
     uint32_t id;
-    uint32_t futex; /* 0: the entry is free; see spaces.c */
+    uint32_t futex; /* 0: the entry is free; see address_spaces.c */
     uint32_t users; /* processes; more than one only between vfork and exec */
     struct stub_running running;
     uint64_t loaded_fs;
@@ -123,7 +123,7 @@ struct process {
     struct descriptor descriptors[STUB_FILES_MAX];
 };
 
-/* spaces.c */
+/* address_spaces.c */
 extern struct space *space; /* the one that runs */
 /* Makes a new real process die with the supervisor. It touches no variable of the stub. */
 void spaces_tie_to_supervisor(void);

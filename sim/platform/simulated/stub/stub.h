@@ -79,7 +79,8 @@ void hash_add_bytes(const void *bytes, size_t len);
 /* Fills the memory from the seed. */
 void random_fill(void *bytes, size_t len);
 
-/* mail.c: messages to the supervisor ----------------------------------------------------------- */
+/* mailbox.c: messages to the supervisor -----------------------------------------------------------
+ */
 
 /* Appends a message with zeroed `args` to the outbox. The caller fills in these and the payload. */
 struct stub_message *mail_post(uint32_t kind, size_t len);

@@ -144,7 +144,7 @@ void call_answer(const struct stub_message *answer);
 /* Ends the present call after an access to bad memory; returns false if there is no such call. */
 bool call_fault(void);
 
-/* mail.c */
+/* mailbox.c */
 /* Ends the turn, and returns at the start of the next one. */
 void mail_end_turn(int64_t wake_ns);
 /* Carries out the messages in the inbox that are left. */

@@ -16,7 +16,7 @@
 #define RULE_EXEMPTIONS_MAX 16
 
 /* The preconditions of rules: X(NAME, name for programs, the condition, why a run lacks it).
- * Those before ORDINARY hold for a whole run, the others for each case (journal/judging.h). */
+ * Those before ORDINARY hold for a whole run, the others for each case (journal/rule_results.h). */
 #define NEEDS(X)                                                                               \
     X(ETCD_API, "etcd-api", "the server is etcd or quorated",                                  \
       "the store is reached through a driver")                                                 \

@@ -1,6 +1,6 @@
 /* Answers of Maintenance.Alarm. All of its actions go through the log. */
 #include "alarms.h"
-#include "suspects.h"
+#include "bug_candidates.h"
 
 static bool shows(const Etcdserverpb__AlarmResponse *response, size_t count, uint64_t member,
                   int type)

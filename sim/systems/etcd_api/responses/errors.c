@@ -1,9 +1,9 @@
 /* Errors have no revision. So the model must give the same error in one of the states that existed
  * during the call. */
+#include "bug_candidates.h"
 #include "keys.h"
 #include "leases.h"
 #include "pb/election.pb-c.h"
-#include "suspects.h"
 
 /* Bytes that etcd adds to a request before it checks the size: an ID and the user. */
 #define ENTRY_HEAD_BYTES 64

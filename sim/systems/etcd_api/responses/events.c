@@ -1,7 +1,7 @@
 #include "base/assert.h"
+#include "bug_candidates.h"
 #include "fields.h"
 #include "keys.h"
-#include "suspects.h"
 #include "watches.h"
 
 static void fail_missing(struct verifier *a, const struct watcher *w, enum rule_name rule,

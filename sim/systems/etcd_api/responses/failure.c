@@ -1,10 +1,10 @@
 /* The text of a violation: the rule, what is wrong, and the calls. */
-#include "audit.h"
 #include "base/duration.h"
 #include "base/fmt.h"
+#include "bug_candidates.h"
 #include "fields.h"
-#include "responses/stored.h"
-#include "suspects.h"
+#include "responses/serialized_calls.h"
+#include "verifier.h"
 
 bool responses_own(const char *fingerprint)
 {

@@ -2,7 +2,7 @@
 #ifndef RESPONSES_GAPS_H
 #define RESPONSES_GAPS_H
 
-#include "audit.h"
+#include "verifier.h"
 
 /* What an answer shows of the change of one key at such a revision. */
 struct clue {

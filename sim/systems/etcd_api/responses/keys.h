@@ -11,7 +11,7 @@
 #ifndef RESPONSES_KEYS_H
 #define RESPONSES_KEYS_H
 
-#include "audit.h"
+#include "verifier.h"
 
 enum doubt {
     MAY_BE_PUT = 1,
@@ -105,7 +105,7 @@ static inline struct version *version_at(const struct model_key *key, int64_t re
     return version_of(model_get(key, revision));
 }
 
-/* pending.c */
+/* unresolved_writes.c */
 /* Notes what a call may have written beyond what its answer shows. */
 void pendings_index(struct verifier *a, const struct exchange *x, const struct unpacked *u);
 /* Adds the writes of these steps as one pending call. */
@@ -124,7 +124,7 @@ unsigned pendings_doubt(const struct verifier *a, struct model_key *key, int64_t
 /* True if the range may have keys whose names the checker does not know. */
 bool pendings_hide_keys(const struct verifier *a, struct model_range range, int64_t revision);
 
-/* vacancies.c */
+/* absent_keys.c */
 /* Notes that the keys of a range that are absent in the model at a revision certainly were so. */
 void vacancy_add(struct verifier *a, struct model_range range, int64_t revision);
 /* Returns the last gap up to a revision after which that was noted for the key, before any
@@ -157,7 +157,7 @@ struct view {
     bool counted;  /* false: the response shows nothing */
 };
 
-/* view.c */
+/* prior_keys.c */
 struct view view_of(const Etcdserverpb__RequestOp *op, const void *result);
 /* Ends the doubts that a view decides. Returns false if the response depends on remaining ones. */
 bool view_learn(struct verifier *a, const struct exchange *x, const Etcdserverpb__RequestOp *op,

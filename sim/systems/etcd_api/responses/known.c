@@ -1,7 +1,7 @@
 #include "responses/known.h"
 
 #include "base/duration.h"
-#include "suspects.h"
+#include "bug_candidates.h"
 
 _Static_assert(BUG_COUNT <= RESPONSES_BUGS_MAX, "the facts have a flag for each");
 

@@ -1,9 +1,9 @@
 /* The evidence for etcd's known bugs of reads, leases, locks and permissions. */
 #include "base/duration.h"
 #include "base/each.h"
+#include "bug_candidates.h"
 #include "fields.h"
 #include "leases.h"
-#include "suspects.h"
 
 /* A member repeats its request for a read index after this time (etcd: readIndexRetryTime). */
 #define READ_RETRY_NS (500 * MS_NS)

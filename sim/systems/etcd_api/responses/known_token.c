@@ -3,8 +3,8 @@
  * before it has moved on to the entry of the Authenticate. Every version reads the revision of its
  * users and roles before that wait. */
 #include "base/duration.h"
-#include "question.h"
-#include "suspects.h"
+#include "bug_candidates.h"
+#include "permission_query.h"
 
 #define NEW_TOKEN_NS SEC_NS /* a member without faults has applied the Authenticate by then */
 

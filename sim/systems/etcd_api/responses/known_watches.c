@@ -1,7 +1,7 @@
 /* The evidence for etcd's known bugs of watches. */
 #include "base/duration.h"
+#include "bug_candidates.h"
 #include "fields.h"
-#include "suspects.h"
 #include "watches.h"
 
 /* So many responses can wait in a member for one stream (etcd: chanBufLen). */

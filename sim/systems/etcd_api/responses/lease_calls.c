@@ -1,10 +1,10 @@
 /* The calls of the service Lease: what they tell about leases, and whether that is possible. */
 #include "base/duration.h"
 #include "base/ordered.h"
+#include "bug_candidates.h"
 #include "keys.h"
 #include "leases.h"
 #include "pb/election.pb-c.h"
-#include "suspects.h"
 
 /* One request of a LeaseKeepAlive stream. */
 struct renewal {

@@ -2,8 +2,8 @@
 
 #include "base/duration.h"
 #include "base/ordered.h"
+#include "bug_candidates.h"
 #include "keys.h"
-#include "suspects.h"
 
 /* Time in which a leader without faults notices, commits and applies the end of a lease. */
 #define EXPIRY_NS (2 * SEC_NS)

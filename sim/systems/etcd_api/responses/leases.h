@@ -4,7 +4,7 @@
 #ifndef RESPONSES_LEASES_H
 #define RESPONSES_LEASES_H
 
-#include "audit.h"
+#include "verifier.h"
 
 struct lease_fact {
     const struct exchange *by;

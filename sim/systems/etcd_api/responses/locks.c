@@ -1,12 +1,12 @@
 /* A client holds a lock, or leads an election, while its key is the oldest one of the name. Each
  * answer that says so needs a revision at which that was possible. */
 #include "base/ordered.h"
+#include "bug_candidates.h"
 #include "fields.h"
 #include "keys.h"
 #include "leases.h"
 #include "pb/election.pb-c.h"
 #include "pb/lock.pb-c.h"
-#include "suspects.h"
 
 /* An answer which says that a key was the oldest one, at `revision` or earlier. */
 struct victory {

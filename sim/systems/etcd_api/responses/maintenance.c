@@ -2,9 +2,9 @@
  * requests and with each other. */
 #include <nettle/sha2.h>
 
-#include "audit.h"
 #include "base/hash.h"
-#include "suspects.h"
+#include "bug_candidates.h"
+#include "verifier.h"
 
 struct hash_seen {
     const struct exchange *by;

@@ -2,7 +2,7 @@
  * are compared with their requests and with each other. */
 #include <strings.h>
 
-#include "audit.h"
+#include "verifier.h"
 
 struct lists {
     struct verifier *verifier;

@@ -1,6 +1,6 @@
 /* Orders the calls by the revisions in their headers, and checks that order against real time. */
 #include "base/bisect.h"
-#include "suspects.h"
+#include "bug_candidates.h"
 
 /* A Lock can make three revisions: it puts its key, deletes it, and its lease ends. */
 #define REVISIONS_PER_CALL 3

@@ -3,8 +3,8 @@
  * agree with one of the states during its call. */
 #include "base/duration.h"
 #include "base/macros.h"
-#include "question.h"
-#include "suspects.h"
+#include "bug_candidates.h"
+#include "permission_query.h"
 
 #define CHANGES_MAX 64 /* that are running or have no answer, at one time */
 #define STATES_MAX  512

@@ -1,10 +1,10 @@
 /* Carries out the answered requests on the model, revision by revision, and compares the responses.
  */
+#include "bug_candidates.h"
 #include "fields.h"
 #include "gaps.h"
 #include "keys.h"
 #include "leases.h"
-#include "suspects.h"
 
 static void *put(struct verifier *a, const Etcdserverpb__RequestOp *op)
 {

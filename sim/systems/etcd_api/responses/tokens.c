@@ -1,6 +1,6 @@
 /* Tokens end when their user is deleted or gets a password, even if the login has raced with that.
  */
-#include "question.h"
+#include "permission_query.h"
 
 static const char *user_set_by(struct verifier *a, const struct exchange *x, const char **password)
 {

@@ -1,10 +1,10 @@
-/* The second method: history/box.h searches for an order in which the values alone are possible. It
- * gets each step of a request as a request of its own. Keys are left out if they can change in ways
- * that it does not know: through leases, locks, or puts that keep the value. */
+/* The second method: history/value_search.h searches for an order in which the values alone are
+ * possible. It gets each step of a request as a request of its own. Keys are left out if they can
+ * change in ways that it does not know: through leases, locks, or puts that keep the value. */
 #include "base/fmt.h"
 #include "base/hash.h"
 #include "base/sort.h"
-#include "history/box.h"
+#include "history/value_search.h"
 #include "keys.h"
 
 /* The search may take STEPS steps, or STEPS_EACH for each request if that is more. Normal histories

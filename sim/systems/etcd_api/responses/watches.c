@@ -1,7 +1,7 @@
 #include "watches.h"
 
+#include "bug_candidates.h"
 #include "fields.h"
-#include "suspects.h"
 
 #define NO_WATCH (-1)
 /* The fields of a response beside its events take less. */

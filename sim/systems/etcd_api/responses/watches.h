@@ -1,9 +1,10 @@
 /* Watches. watches.c follows the requests and responses of a stream, events.c compares the events
- * of one watch with the changes of the model, and silence.c finds responses that are overdue. */
+ * of one watch with the changes of the model, and watch_deadlines.c finds responses that are
+ * overdue. */
 #ifndef RESPONSES_WATCHES_H
 #define RESPONSES_WATCHES_H
 
-#include "audit.h"
+#include "verifier.h"
 
 struct watcher {
     const struct exchange *stream;

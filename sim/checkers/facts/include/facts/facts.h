@@ -1,6 +1,6 @@
 /* Which members and links had which faults at which times. No other module of the checkers reads
  * the faults in the journal or the samples of the oracle. This one follows a run, writes the
- * oracle's predictions into the journal, and fails nothing. facts/troubles.h has the questions
+ * oracle's predictions into the journal, and fails nothing. facts/queries.h has the questions
  * about the past. */
 #ifndef FACTS_FACTS_H
 #define FACTS_FACTS_H

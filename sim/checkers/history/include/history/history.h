@@ -35,7 +35,8 @@ struct history_kv {
     int64_t version;
 };
 
-/* The `count` of a deletion whose answer does not tell it. Only history/box.h takes this. */
+/* The `count` of a deletion whose answer does not tell it. Only history/value_search.h takes this.
+ */
 #define HISTORY_ANY_COUNT SIZE_MAX
 
 struct history_op {

@@ -1,10 +1,11 @@
 /* Reads and checks histories that other tools have recorded: Jepsen's histories of registers, and
  * reports of etcd's robustness tests. It knows neither the simulator nor files.
  *
- *   datum.c, edn.c   JSON and EDN values as trees; spelling.c says which are equal
+ *   datum.c, edn.c   JSON and EDN values as trees; literals.c says which are equal
  *   search.c         looks for an order of requests that a sequential model accepts
  *   jepsen_read.c    finds Jepsen's events, jepsen.c pairs them; register.c is their model
- *   etcd_read.c      reads a report; etcd_model.c is its model, etcd_judge.c prepares the search
+ *   robustness_read.c      reads a report; robustness_model.c is its model, robustness_check.c
+ * prepares the search
  *
  * Everything is allocated from the caller's memory, which the caller frees as a whole. */
 #ifndef HISTORY_RECORDED_H

@@ -34,7 +34,7 @@ void upkeep_observed(struct service_checkers *checkers, const struct member_view
                      const struct obs_event *e);
 void check_upkeep(const struct service_checkers *checkers);
 
-/* epochs_apart.c: to be called when the role or the leader of a member has changed. */
+/* epoch_isolation.c: to be called when the role or the leader of a member has changed. */
 void check_epochs_apart(struct journal *journal, const struct member_view *m);
 
 /* flag_effects.c */

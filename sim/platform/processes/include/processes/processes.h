@@ -3,7 +3,7 @@
  * It needs no privilege and uses only loopback. Time is real, so a seed repeats the faults of a run
  * but not its timing. Clients run inside of the runner, on the same event loop as the proxy.
  *
- *   driver.c      links, disks and power             program.c     servers and external programs
+ *   ops.c      links, disks and power             program.c     servers and external programs
  *   guest.c       clients inside of the runner       starvation.c  waits for a processor
  *   loop.c        the engine in real time            workdir.c     directories and their removal
  *   addresses.c   scenario addresses and ports       proxy.c, links.c   connections and faults

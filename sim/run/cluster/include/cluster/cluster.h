@@ -10,13 +10,14 @@
  * `struct member` is also a name in core's membership.h, so no file can include both.
  *
  *   cluster.c  creation, state of disks and links    start.c    command line and start of a member
- *   end.c      stops, crashes, replaced disks        observe.c  events that members report
+ *   member_exit.c      stops, crashes, replaced disks        observe.c  events that members report
  *   epochs.c   cluster epochs                        command.c  quoratectl
- *   join.c     settings of members that join         tend.c     planned starts
- *   lose.c     which members can be lost             settle.c   healing, quorums, agreement
- *   listed.c   IDs of bootstrap members              lineage.c  the epoch of a member
+ *   join.c     settings of members that join         scheduled_starts.c     planned starts
+ *   loss_budget.c     which members can be lost             settle.c   healing, quorums, agreement
+ *   listed.c   IDs of bootstrap members              epoch_assignment.c  the epoch of a member
  *   tls_files.c, tls_links.c  see tls.h              logged_config.c  changes that no poll shows
- *   backups.c  of which epoch a backup is            decrees.c  forced and restored polled members
+ *   backups.c  of which epoch a backup is            recovered_epochs.c  forced and restored polled
+ * members
  */
 #ifndef CLUSTER_CLUSTER_H
 #define CLUSTER_CLUSTER_H
@@ -198,7 +199,8 @@ bool member_has_old_data(const struct member *m);
  * all others. Returns false if the process cannot start. */
 bool member_start(struct member *m, const struct flag_list *own);
 
-/* end.c: the end of a process is reported through cluster.ended ---------------------------------*/
+/* member_exit.c: the end of a process is reported through cluster.ended
+ * ---------------------------------*/
 
 void member_stop(struct member *m); /* stops the process regularly, as SIGTERM does */
 void member_crash(struct member *m);
@@ -289,7 +291,8 @@ void member_join_listed(struct member *m);
  * cluster knows them. Without a quorum there is no other way to learn them. */
 void member_take_refusal(struct member *m);
 
-/* tend.c: planned starts, and removed members ---------------------------------------------------*/
+/* scheduled_starts.c: planned starts, and removed members
+ * ---------------------------------------------------*/
 
 /* True if a member with an emptied disk creates its cluster a second time, or will do so. `member
  * list` then shows the initial members with their initial IDs. Joining members must not get this
@@ -304,7 +307,8 @@ void cluster_tend(struct cluster *cluster, uint64_t set);
  * must stay. */
 bool cluster_counts_on(const struct cluster *cluster, member_id_t id);
 
-/* lose.c: which members can be lost -------------------------------------------------------------*/
+/* loss_budget.c: which members can be lost
+ * -------------------------------------------------------------*/
 
 /* True if a fault that destroys data may begin on this member's disk: a quorum of the other voters
  * holds every committed entry. Writes the reason to `who`, unless that is NULL. */

@@ -21,7 +21,7 @@ void nemesis_begin(struct nemesis *nemesis);
 /* To be called when a member's process has ended by itself. Starts it again after a while. */
 void nemesis_ended(struct nemesis *nemesis, struct member *m);
 
-/* aim.c */
+/* event_triggers.c */
 /* To be called for each event that the conditions of steps know, too. */
 void nemesis_observed(struct nemesis *nemesis, const struct member *m, enum nemesis_aim event);
 /* To be called for everything that a member reports. */

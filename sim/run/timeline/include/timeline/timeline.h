@@ -189,7 +189,7 @@ void boot_begin(struct timeline *t);
 /* Returns how much longer the warm-up takes because it adds learners. */
 int64_t learners_warm_up_ns(const struct scenario *s);
 
-/* application.c */
+/* trailing_command.c */
 void real_add_endpoints(const struct timeline *t, struct buf *out);
 /* Returns how long after the timeline the command after `--` may end; 0: none runs. The event loop
  * stops when it ends. */

@@ -1,7 +1,7 @@
 #ifndef MODEL_IMPL_H
 #define MODEL_IMPL_H
 
-#include "model/store.h"
+#include "model/key_space.h"
 
 /* Returns the first key from `name` on, and for each level the last key before it, or NULL. */
 struct model_key *model_seek(struct model *m, struct slice name, struct model_key **before);

@@ -9,9 +9,9 @@
  *   read.c      reads members and wanted changes
  *   list*.c     reads member lists as etcdctl and etcd print them
  *   orders.c    lists the orders, and checks their steps
- *   judge.c     results of steps, with several seeds
- *   play.c      plays steps on a simulated cluster
- *   cure.c      cures of a cluster that has stalled
+ *   evaluate.c     results of steps, with several seeds
+ *   simulate.c      plays steps on a simulated cluster
+ *   remedies.c      cures of a cluster that has stalled
  *   tell*.c     the result as text and as JSON
  *   script.c    the safest order as a shell script
  *   scenario.c  steps as a scenario file */
@@ -215,7 +215,8 @@ static inline bool plan_is_safe(const struct plan_order *order)
     return !order->refused && !order->stalls;
 }
 
-/* tell.c, tell_json.c, script.c, scenario.c -----------------------------------------------------*/
+/* print.c, print_json.c, script.c, scenario.c
+ * -----------------------------------------------------*/
 
 #define PLAN_ORDERS_TOLD 6
 

@@ -10,8 +10,8 @@
  *   draft.c   a file that can be changed        workers.c     runs on several cores
  *   edit.c    changes that make it smaller      rate.c        counts failing seeds
  *   times.c   changes of times                  strengthen.c  has it fail with more seeds,
- *   leap.c    small random parts of a long run  vary.c        by these changes
- *   blame.c   which steps and moments matter    recur.c       and these
+ *   random_slices.c    small random parts of a long run  vary.c        by these changes
+ *   blame.c   which steps and moments matter    repeat_steps.c       and these
  *
  * The requests of random clients are seeds, which say nothing to a reader. So their calls are
  * written down as `calls` steps (transcript.c, call_steps.c), and calls.c removes single calls,

@@ -1,6 +1,6 @@
 /* The rules about processes and about the run itself. */
+#include "journal/exit_output.h"
 #include "journal/incident.h"
-#include "journal/last_words.h"
 #include "support/changed.h"
 
 #include "base/assert.h"

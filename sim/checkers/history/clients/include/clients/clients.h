@@ -1,11 +1,12 @@
 /* Checks a history in Quorate's own format by two independent methods, as the answers of a run are
- * checked: by revisions (sim/systems/etcd_api/responses), and by values alone (history/box.h).
+ * checked: by revisions (sim/systems/etcd_api/responses), and by values alone
+ * (history/value_search.h).
  *
  * Either method can reject the history. Without all revisions, only the values can accept it. */
 #ifndef CLIENTS_CLIENTS_H
 #define CLIENTS_CLIENTS_H
 
-#include "history/box.h"
+#include "history/value_search.h"
 
 enum history_result {
     HISTORY_LINEARIZABLE,

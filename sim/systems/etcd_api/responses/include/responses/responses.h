@@ -4,7 +4,7 @@
  * The checker reads the calls of the journal and a few facts that can be seen from outside, so it
  * checks stock etcd too. It orders the calls by the revisions in their answers, checks that this
  * order agrees with real time, replays it on the model, and compares every field. A second method,
- * history/box.h, checks the values without their revisions.
+ * history/value_search.h, checks the values without their revisions.
  *
  * A call without an answer may take effect at any later time, or never.
  * sim/systems/etcd_api/responses/keys.h says what the checker then still knows about a key. It

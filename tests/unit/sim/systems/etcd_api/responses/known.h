@@ -5,7 +5,7 @@
 
 #include "journal/incident.h"
 #include "limit.h"
-#include "responses/stored.h"
+#include "responses/serialized_calls.h"
 #include "rules/bugs.h"
 
 static struct incidents incidents;

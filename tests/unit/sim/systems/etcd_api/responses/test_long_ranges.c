@@ -5,7 +5,7 @@
 #include <stdio.h>
 
 #include "base/rng.h"
-#include "model/store.h"
+#include "model/key_space.h"
 
 #define DEAD_KEYS 40
 #define LAST      (2 * DEAD_KEYS + 1) /* revision */

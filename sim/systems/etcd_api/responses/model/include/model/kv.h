@@ -10,7 +10,7 @@
 #ifndef MODEL_KV_H
 #define MODEL_KV_H
 
-#include "model/store.h"
+#include "model/key_space.h"
 
 #define OP_RANGE  ETCDSERVERPB__REQUEST_OP__REQUEST_REQUEST_RANGE
 #define OP_PUT    ETCDSERVERPB__REQUEST_OP__REQUEST_REQUEST_PUT

@@ -1,0 +1,169 @@
+/* Names the known bugs of etcd whose evidence is data: rules/table/etcd_signatures.def. */
+#include "base/fmt.h"
+#include "etcd.h"
+#include "journal/call_parts.h"
+#include "journal/divergence.h"
+#include "responses/known.h"
+
+/* An incident of a member, at most `before_ns` before the time at hand. Zeros: any process. */
+struct clue {
+    enum incident_kind kind;
+    int64_t before_ns;
+};
+
+static const struct sign {
+    enum bug_name bug;
+    const char *fingerprint;
+    const char *texts[2];
+    const char *method;
+    struct {
+        const char *field;
+        int64_t value;
+    } answer;
+    int error;
+    bool of_any_member;
+    bool diverged;
+    bool replaced;
+    const char *held;
+    struct clue during;
+    struct clue beside;
+    enum incident_kind never;       /* 0: none */
+    enum incident_kind same_number; /* 0: none */
+} signs[] = {
+#include "rules/table/etcd_signatures.def"
+};
+
+static bool has_texts(const struct failure *f, const struct sign *s)
+{
+    const char *text = f->exited != NULL ? f->exited->last_lines : "";
+    return (s->texts[0] == NULL || strstr(text, s->texts[0]) != NULL) &&
+           (s->texts[1] == NULL || strstr(text, s->texts[1]) != NULL);
+}
+
+static bool has_call(const struct journal *journal, uint32_t number, const struct sign *s)
+{
+    const struct call *call = number != 0 ? call_at(journal, number - 1) : NULL;
+    return call != NULL &&
+           (s->method == NULL || strcmp(call_method_name(call->method), s->method) == 0) &&
+           (s->error == 0 || call_has_error(call, s->error, journal->mem)) &&
+           (s->answer.field == NULL ||
+            call_answer_has(&journal->calls, call, s->answer.field, s->answer.value, journal->mem));
+}
+
+static bool was_held(const struct journal *journal, const char *function, size_t member,
+                     int64_t from_ns, int64_t to_ns)
+{
+    ARRAY_EACH (f, journal->faults) {
+        if ((f->effects & HOLDS_THREAD) != 0 && f->victims == bit(member) && f->function != NULL &&
+            strstr(f->function, function) != NULL && f->from_ns <= to_ns && f->to_ns >= from_ns) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool has_diverged(const struct journal *journal, size_t member)
+{
+    const struct divergence d = journal_divergence(journal);
+    return d.found && (d.skipped_by == member || d.applied_by == member);
+}
+
+/* True if another member has begun the same incident between the start of this one and the time. */
+static bool was_replaced(const struct incidents *all, const struct incident *it, int64_t time_ns)
+{
+    return incident_during(all, it->kind, SIZE_MAX, it->from_ns, time_ns)->member != it->member;
+}
+
+/* True if any member has begun an incident of this kind and with the same number before `it`. */
+static bool has_earlier(const struct incidents *all, enum incident_kind kind,
+                        const struct incident *it)
+{
+    ARRAY_EACH (other, *all) {
+        if (other->kind == kind && other->number == it->number && other->from_ns < it->from_ns) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* True if everything else that the sign requires has happened around the incident. The times are
+ * those of the failure. */
+static bool has_circumstances(const struct journal *journal, const struct sign *s,
+                              const struct incident *it, int64_t from_ns, int64_t to_ns)
+{
+    const struct incidents *all = journal->incidents;
+    size_t other =
+        it->kind == INCIDENT_SENDING ? journal_find_ever(journal, it->number) : it->member;
+    int64_t since_ns = it->from_ns - s->beside.before_ns;
+    if (incident_during(all, s->beside.kind, other, since_ns, it->to_ns) == NULL) {
+        return false;
+    }
+    if (s->replaced && !was_replaced(all, it, to_ns)) {
+        return false;
+    }
+    if (s->same_number != 0 && !has_earlier(all, s->same_number, it)) {
+        return false;
+    }
+    if (s->diverged && !has_diverged(journal, it->member)) {
+        return false;
+    }
+    return s->held == NULL || was_held(journal, s->held, it->member, from_ns, to_ns);
+}
+
+/* Returns the incident `during` if the failure has the whole sign; otherwise NULL. */
+static const struct incident *shows(struct journal *journal, const struct failure *f,
+                                    const struct sign *s)
+{
+    const struct incidents *all = journal->incidents;
+    const struct call *call = f->calls.failed != 0 ? call_at(journal, f->calls.failed - 1) : NULL;
+    int64_t from_ns = call != NULL ? call->sent_ns : f->time_ns;
+    bool fits =
+        slice_starts_with(slice_str(f->checker), s->fingerprint) &&
+        ((s->method == NULL && s->error == 0) || has_call(journal, f->calls.failed, s) ||
+         has_call(journal, f->calls.earlier, s)) &&
+        (s->never == 0 || incident_during(all, s->never, SIZE_MAX, INT64_MIN, f->time_ns) == NULL);
+    for (size_t i = 0; i < all->count && fits; i++) {
+        const struct incident *it = &all->items[i];
+        bool is_meant = call != NULL ? may_have_served(journal, call, it->member)
+                                     : f->members == bit(it->member);
+        bool is_in_time = it->from_ns <= f->time_ns && it->to_ns >= from_ns - s->during.before_ns;
+        if (it->kind != s->during.kind || !is_in_time || !(is_meant || s->of_any_member)) {
+            continue;
+        }
+        if (has_texts(f, s) && has_circumstances(journal, s, it, from_ns, f->time_ns)) {
+            return it;
+        }
+    }
+    return NULL;
+}
+
+void etcd_name_by_signs(struct journal *journal, struct failure *f)
+{
+    for (size_t i = 0; i < sizeof(signs) / sizeof(signs[0]) && !is_match(&f->match); i++) {
+        const struct incident *it = shows(journal, f, &signs[i]);
+        if (it != NULL) {
+            f->match = etcd_match(journal, signs[i].bug, it->member, it->from_ns,
+                                  journal_text(journal, "on %s, from %s: %s", it->name,
+                                               etcd_seconds(journal, it->from_ns),
+                                               bug_at(signs[i].bug)->evidence));
+        }
+        /* The run continues after an exit, and a history is checked again without the response. */
+        bool hides_nothing = f->exited != NULL || f->is_left_out;
+        if (f->match.bug != NULL && !hides_nothing) {
+            fmt(f->match.undecided, sizeof(f->match.undecided),
+                "the run is not judged completely after %s", etcd_seconds(journal, f->time_ns));
+        }
+    }
+}
+
+bool etcd_has_sign(struct journal *journal, const struct responses_finding *finding)
+{
+    const struct call *call = call_at(journal, finding->call);
+    struct failure f = {.row = finding->rule,
+                        .checker = rule_fingerprint(finding->rule),
+                        .time_ns = call->end != CALL_END_NONE ? call->end_ns : journal_now(journal),
+                        .calls.failed = finding->call + 1,
+                        .calls.earlier = finding->witness != CALL_NONE ? finding->witness + 1 : 0};
+    etcd_name_by_signs(journal, &f);
+    return f.match.bug != NULL;
+}

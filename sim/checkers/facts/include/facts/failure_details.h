@@ -1,0 +1,22 @@
+/* The lines below the first one in the text of a failure. */
+#ifndef FACTS_FAILURE_DETAILS_H
+#define FACTS_FAILURE_DETAILS_H
+
+#include "journal/journal.h"
+
+/* Returns which voters counted for the quorum at this time, and why the others did not. */
+const char *failure_why(struct journal *journal, int64_t time_ns);
+/* Returns the first time during the request at which writes could not succeed, or else the time of
+ * its call. */
+int64_t failure_time_to_explain(const struct journal *journal, const struct op *op);
+
+/* Returns an engine time as seconds of the timeline, such as "2.004". */
+const char *failure_time(const struct journal *journal, int64_t time_ns);
+
+/* Returns the number of failures, including the deferred ones. */
+static inline size_t failures_so_far(const struct journal *journal)
+{
+    return journal->failures.count + journal->deferred.count;
+}
+
+#endif

@@ -1,0 +1,152 @@
+#include "input_run.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "cmd.h"
+#include "installed.h"
+#include "scenario/name.h"
+
+/* A seed does not repeat a run on real processes, so its recording takes the scenario's place. */
+static int take_recording(struct input_run *subject, struct mem *mem)
+{
+    const struct resultdb_run *run = &subject->kept.run;
+    struct slice text = resultdb_read_artifact(subject->db, run, "recording", mem);
+    struct buf mistakes = {.mem = mem};
+    size_t wrong = 0;
+    scenario_free(subject->s);
+    subject->stored = true;
+    int err = scenario_parse(text, "recording", &subject->s, &mistakes, &wrong);
+    cmd_show(stderr, &mistakes);
+    return err;
+}
+
+static int open_kept(struct input_run *subject, const char *id, struct mem *mem)
+{
+    if (subject->seed_text != NULL || subject->case_name != NULL) {
+        cmd_say(stderr, "quorate: the run in --db has its own seed and case\n");
+        return ERR_USAGE;
+    }
+    int err = saved_run_open(subject->db, id, mem, &subject->kept);
+    subject->s = subject->kept.s;
+    subject->seed = err == 0 ? subject->kept.run.seed : 0;
+    return err == 0 && saved_run_is_real(&subject->kept) ? take_recording(subject, mem) : err;
+}
+
+bool input_run_is_case(const struct scenario *s, const char *name)
+{
+    return strcmp(s->name, name) == 0 ||
+           (s->case_name != NULL && scenario_case_has_name(s->case_name, name));
+}
+
+static int choose_case(struct input_run *subject)
+{
+    struct scenario *found = subject->s;
+    const char *name = subject->case_name;
+    while (found != NULL && name != NULL && !input_run_is_case(found, name)) {
+        found = found->next;
+    }
+    if (found == NULL) {
+        cmd_say(stderr, "quorate: %s has no case \"%s\"\n", subject->s->path, name);
+        return ERR_USAGE;
+    }
+    if (name == NULL && found->next != NULL) {
+        cmd_warn("only the first case, \"%s\", is used; --case chooses another", found->case_name);
+    }
+    subject->s = scenario_take(subject->s, slice_str(found->name));
+    return 0;
+}
+
+static int open_file(struct input_run *subject, const char *word, struct mem *mem)
+{
+    struct buf path;
+    struct buf text;
+    struct buf mistakes;
+    size_t wrong = 0;
+    buf_init(&path, mem);
+    buf_init(&text, mem);
+    buf_init(&mistakes, mem);
+    int err = installed_find_file(word, &path);
+    if (err == 0) {
+        err = cmd_read_file(buf_cstr(&path), SCENARIO_BYTES_MAX, &text);
+    }
+    if (err != 0) {
+        return err;
+    }
+    err = scenario_parse(buf_slice(&text), buf_cstr(&path), &subject->s, &mistakes, &wrong);
+    if (err != 0) {
+        cmd_say(stderr, "%s%zu error%s; nothing was run\n", buf_cstr(&mistakes), wrong,
+                wrong == 1 ? "" : "s");
+        return err;
+    }
+    subject->seed = subject->s->from.given ? subject->s->from.seed : 1;
+    return choose_case(subject);
+}
+
+static int open_scenario(struct input_run *subject, const char *word, struct mem *mem)
+{
+    if (subject->db != NULL) {
+        return open_kept(subject, word, mem);
+    }
+    if (word == NULL) {
+        cmd_say(stderr, "quorate: give a scenario, or a results file with --db\n");
+        return ERR_USAGE;
+    }
+    int err = open_file(subject, word, mem);
+    if (err == 0 && subject->seed_text != NULL &&
+        slice_to_u64(slice_str(subject->seed_text), &subject->seed) != 0) {
+        cmd_say(stderr, "quorate: --seed must be a number, not \"%s\"\n", subject->seed_text);
+        return ERR_USAGE;
+    }
+    return err;
+}
+
+int input_run_open(struct input_run *subject, const char *word, struct mem *mem)
+{
+    int err = open_scenario(subject, word, mem);
+    if (err == 0) {
+        err = subject->db != NULL
+                  ? saved_run_choose_platform(&subject->kept, &subject->platforms, mem)
+                  : platforms_open(&subject->platforms, 1, mem);
+    }
+    if (err == 0 && subject->db != NULL && subject->kept.target != NULL && !subject->stored) {
+        saved_run_tell_libraries(&subject->kept);
+    }
+    if (err == 0) {
+        app_options_warn(&subject->platforms.apps,
+                         app_options_used(&subject->platforms.apps, subject->s));
+    }
+    return err == 0 && !platforms_accept(&subject->platforms, subject->s, mem) ? ERR_USAGE : err;
+}
+
+struct run_options input_run_options(const struct input_run *subject)
+{
+    struct run_options options = subject->db != NULL ? saved_run_options(&subject->kept)
+                                                     : run_options_default(subject->seed);
+    options.target = subject->platforms.targets[0];
+    options.apps = subject->platforms.apps;
+    return options;
+}
+
+void input_run_close(struct input_run *subject)
+{
+    scenario_free(subject->s);
+    subject->s = NULL;
+}
+
+int input_run_write(const char *path, const struct buf *text)
+{
+    FILE *file = fopen(path, "wb");
+    bool good = file != NULL && fwrite(text->ptr, 1, text->len, file) == text->len;
+    int err = errno;
+    if (file != NULL && fclose(file) != 0) {
+        good = false;
+        err = errno;
+    }
+    if (!good) {
+        cmd_say(stderr, "quorate: %s: %s\n", path, strerror(err));
+        return ERR_IO;
+    }
+    return 0;
+}

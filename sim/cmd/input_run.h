@@ -1,0 +1,49 @@
+/* The run that `record`, `shrink` and `blame` are about: a scenario and a seed, or a run in a
+ * results file. */
+#ifndef CMD_INPUT_RUN_H
+#define CMD_INPUT_RUN_H
+
+#include "platforms.h"
+#include "saved_run.h"
+
+struct input_run {
+    const char *db;        /* value of --db, a results file; NULL: the operand names a scenario */
+    const char *case_name; /* value of --case; NULL: the first case of the scenario */
+    /* value of --seed; NULL: the seed that the scenario file records, or 1 */
+    const char *seed_text;
+    uint64_t seed;
+    struct saved_run kept;
+    struct platforms platforms;
+    bool stored; /* `s` is the recording that a run on real processes has left in --db */
+    struct scenario *s;
+};
+
+/* Finds the run. `word` is the operand of the command, or NULL. Returns 0, or a negative error
+ * after a message on stderr. Everything except the scenario is allocated from mem. */
+int input_run_open(struct input_run *subject, const char *word, struct mem *mem) MUST_CHECK;
+/* Returns the options that repeat the run. */
+struct run_options input_run_options(const struct input_run *subject);
+/* True if the value of --case names this case: as CASE, or as SCENARIO.CASE like a run's ID. */
+bool input_run_is_case(const struct scenario *s, const char *name);
+void input_run_close(struct input_run *subject);
+/* Writes a text to a file. Returns 0, or ERR_IO after a message on stderr. */
+int input_run_write(const char *path, const struct buf *text) MUST_CHECK;
+
+/* The options that select the run, for the tables of the commands. */
+#define INPUT_RUN_OPTIONS(type, field)                                                    \
+    PLATFORM_OPTIONS(type, field.platforms),                                              \
+        {.name = "--seed",                                                                \
+         .value = "N",                                                                    \
+         .at = offsetof(type, field.seed_text),                                           \
+         .text = "seed of the run (default: the seed recorded in SCENARIO, or 1)"},       \
+        {.name = "--case",                                                                \
+         .value = "NAME",                                                                 \
+         .at = offsetof(type, field.case_name),                                           \
+         .text = "case of a scenario with `vary` (default: the first)"},                  \
+    {                                                                                     \
+        .name = "--db", .value = "FILE", .at = offsetof(type, field.db),                  \
+        .text = "take the run from this results file; the argument is then a run ID "     \
+                "(scenario/seed@build), a prefix of one, or the run's number in the file" \
+    }
+
+#endif

@@ -1,0 +1,191 @@
+#include "saved_run.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "base/text.h"
+#include "build.h"
+#include "cmd.h"
+
+int saved_run_open(const char *path, const char *id, struct mem *mem, struct saved_run *kept)
+{
+    struct buf why;
+    struct buf mistakes;
+    size_t count = 0;
+    buf_init(&why, mem);
+    buf_init(&mistakes, mem);
+    kept->s = NULL;
+    kept->target = NULL;
+    int err = resultdb_read_run(path, id, mem, &kept->run, &why);
+    if (err != 0) {
+        cmd_say(stderr, "quorate: %s\n", buf_cstr(&why));
+        return err;
+    }
+    if (kept->run.text.len == 0) {
+        buf_clear(&why);
+        resultdb_run_command(kept->run.path, kept->run.scenario, kept->run.seed, &why);
+        if (*kept->run.platform != '\0') {
+            buf_add_str(&why, " --on ");
+            text_shell_word(&why, kept->run.platform);
+        }
+        if (*kept->run.programs != '\0') {
+            buf_add_str(&why, " --program ");
+            text_shell_word(&why, kept->run.programs);
+        }
+        if (*kept->run.flags != '\0') {
+            buf_add_str(&why, " --flag ");
+            text_shell_word(&why, kept->run.flags);
+        }
+        if (*kept->run.env != '\0') {
+            buf_add_str(&why, " --env ");
+            text_shell_word(&why, kept->run.env);
+        }
+        buf_add_str(&why, kept->run.apps);
+        cmd_say(stderr, "quorate: %s: only its summary was kept; run it again: %s\n", kept->run.id,
+                buf_cstr(&why));
+        return ERR_NOT_FOUND;
+    }
+    kept->same_build = strcmp(kept->run.build, BUILD_ID) == 0;
+    err = scenario_parse(kept->run.text, kept->run.path, &kept->s, &mistakes, &count);
+    if (err != 0) {
+        cmd_say(stderr,
+                "%squorate: the scenario of %s, recorded with build %s, is not understood "
+                "by this one, %s\n",
+                buf_cstr(&mistakes), kept->run.id, kept->run.build, BUILD_ID);
+    } else {
+        kept->s = scenario_take(kept->s, slice_of(kept->run.id, strcspn(kept->run.id, "/")));
+    }
+    return err;
+}
+
+bool saved_run_is_real(const struct saved_run *kept)
+{
+    return *kept->run.platform != '\0' && !target_names_simulator(kept->run.platform);
+}
+
+/* platforms_open has allocated the server for this run, so it may be changed. */
+static void match_server(const struct saved_run *kept, const struct target *server,
+                         const char *version, const char *checksums, struct buf *changed)
+{
+    target_hide_new_tools((struct target *)(uintptr_t)server, kept->s, checksums, changed->mem);
+    target_changed_files(server, kept->s, version, checksums, changed);
+}
+
+static void add_changed_files(const struct saved_run *kept, struct mem *mem, struct buf *out)
+{
+    match_server(kept, kept->target, kept->run.server, kept->run.checksums, out);
+    for (struct slice rest = slice_str(kept->run.program_files); rest.len > 0;) {
+        struct slice line = slice_cut(&rest, '\n');
+        const char *fields[3];
+        for (size_t i = 0; i < 3; i++) {
+            struct slice field = slice_cut(&line, i < 2 ? '=' : '\n');
+            fields[i] = mem_strdup(mem, field.len > 0 ? (const char *)field.ptr : "", field.len);
+        }
+        const struct target *program = target_program(kept->target, fields[0]);
+        if (program != NULL) {
+            match_server(kept, program, fields[1], fields[2], out);
+        }
+    }
+}
+
+int saved_run_choose_platform(struct saved_run *kept, struct platforms *platforms, struct mem *mem)
+{
+    struct resultdb_run *run = &kept->run;
+    struct buf changed = {.mem = mem};
+    /* A results file never chooses a program that is to run outside of the simulator. */
+    if (platforms->on == NULL && saved_run_is_real(kept) && strchr(run->platform, '=') != NULL) {
+        cmd_say(stderr, "quorate: the run was on %s; specify the binary: --on %s\n", run->server,
+                run->platform);
+        return ERR_USAGE;
+    }
+    if (app_commands_missing(&platforms->apps, kept->s, &changed) > 0 ||
+        (run->had_command && platforms->apps.beside == NULL)) {
+        cmd_say(stderr,
+                "quorate: application commands in a results file are not run automatically. If you "
+                "trust them, add these options:\n"
+                "%s\n",
+                *run->apps != '\0' ? run->apps : " --app NAME=COMMAND");
+        return ERR_USAGE;
+    }
+    kept->apps = platforms->apps;
+    bool own = platforms->on == NULL && *run->platform != '\0';
+    platforms->on = own ? run->platform : platforms->on;
+    bool built_in = platforms->on == NULL || strcmp(platforms->on, "sim") == 0;
+    if (platforms->flags == NULL && platforms->config_file == NULL && *run->flags != '\0' &&
+        !built_in) {
+        platforms->flags = run->flags;
+    }
+    if (platforms->programs == NULL && *run->programs != '\0' && !built_in &&
+        target_names_simulator(platforms->on)) {
+        platforms->programs = run->programs;
+    }
+    if (platforms->env == NULL && *run->env != '\0' && !built_in) {
+        /* A variable such as LD_PRELOAD can start a program. */
+        if (!target_names_simulator(platforms->on)) {
+            cmd_say(stderr,
+                    "quorate: environment variables in a results file are not passed to real "
+                    "processes automatically. If you trust them, pass them with --env:\n"
+                    "%s\n",
+                    run->env);
+            return ERR_USAGE;
+        }
+        platforms->env = run->env;
+    }
+    int err = platforms_open(platforms, 1, mem);
+    if (err != 0 && platforms->programs == run->programs) {
+        cmd_say(stderr, "the run had --program %s; pass that option with the current paths\n",
+                run->programs);
+    }
+    if (err != 0 && own && !saved_run_is_real(kept)) {
+        cmd_say(stderr, "the run was on simulated %s; specify that binary: --on %.*s=PATH\n",
+                run->server, (int)strcspn(run->platform, "="), run->platform);
+    }
+    kept->target = err == 0 ? platforms->targets[0] : NULL;
+    if (kept->target != NULL && kept->target->simulated) {
+        buf_add_str(&changed, run->changed_libraries != NULL ? run->changed_libraries : "");
+        add_changed_files(kept, mem, &changed);
+        run->changed_libraries = changed.len > 0 ? buf_cstr(&changed) : NULL;
+    }
+    return err;
+}
+
+void saved_run_close(struct saved_run *kept)
+{
+    scenario_free(kept->s);
+    kept->s = NULL;
+}
+
+void saved_run_tell_libraries(const struct saved_run *kept)
+{
+    if (kept->has_other_files) {
+        cmd_say(stdout, "these files differ from those of the recorded run:\n%s\n",
+                kept->run.changed_libraries);
+    } else if (kept->run.changed_libraries != NULL) {
+        cmd_say(stdout,
+                "recorded with other %slibraries; repeat it on a system that has them:\n%s\n",
+                kept->target != NULL ? "programs or " : "", kept->run.changed_libraries);
+    }
+}
+
+struct run_options saved_run_options(const struct saved_run *kept)
+{
+    struct run_options options = run_options_default(kept->run.seed);
+    options.target = kept->target;
+    options.apps = kept->apps;
+    options.until_ns = kept->run.until_ns;
+    /* The recorded run may have had a higher limit of events than the default, so a run that had
+     * finished is repeated without a limit. A run that had reached its limit is repeated up to the
+     * event at which it ended. */
+    bool unfinished = strcmp(kept->run.verdict, "unfinished") == 0;
+    options.events_limit = unfinished ? kept->run.ran : UINT64_MAX;
+    return options;
+}
+
+enum verdict saved_run_verdict(const struct saved_run *kept)
+{
+    enum verdict verdict = VERDICT_PASS;
+    while (verdict < VERDICT_ABORTED && strcmp(verdict_name(verdict), kept->run.verdict) != 0) {
+        verdict++;
+    }
+    return verdict;
+}

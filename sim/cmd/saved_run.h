@@ -1,0 +1,41 @@
+/* A run in a results file, ready to be repeated from the scenario text in the file. */
+#ifndef CMD_SAVED_RUN_H
+#define CMD_SAVED_RUN_H
+
+#include "base/mem.h"
+#include "platforms.h"
+#include "resultdb/read.h"
+#include "runner/runner.h"
+
+struct saved_run {
+    struct resultdb_run run;
+    struct scenario *s;
+    const struct target *target; /* set by saved_run_choose_platform; NULL: the built-in server */
+    struct app_commands apps;    /* likewise, from the command line */
+    bool same_build;
+    bool has_other_files;        /* set by saved_run_compare_files */
+    const char *changed_folders; /* likewise: a line for each; NULL: none */
+};
+
+/* Finds a run and parses its scenario. Returns 0, or a negative error after a message on stderr.
+ * Everything except the scenario is allocated from mem. */
+int saved_run_open(const char *path, const char *id, struct mem *mem,
+                   struct saved_run *kept) MUST_CHECK;
+/* True if the run was on real processes, so that it cannot be repeated. */
+bool saved_run_is_real(const struct saved_run *kept);
+/* Opens one platform: that of the run, unless the user has chosen one. Adds the server's files that
+ * have changed to run.changed_libraries. Returns 0, or an error after a message on stderr. */
+int saved_run_choose_platform(struct saved_run *kept, struct platforms *platforms,
+                              struct mem *mem) MUST_CHECK;
+void saved_run_close(struct saved_run *kept);
+enum verdict saved_run_verdict(const struct saved_run *kept);
+/* Adds to run.changed_libraries the files of applications that differ in a repetition of the run.
+ * `is_whole` is false if that has ended earlier. */
+void saved_run_compare_files(struct saved_run *kept, const char *db, const struct run *run,
+                             bool is_whole, struct mem *mem);
+/* Prints the libraries that have changed since the run was recorded, if any have. */
+void saved_run_tell_libraries(const struct saved_run *kept);
+/* Returns options that repeat the run exactly. */
+struct run_options saved_run_options(const struct saved_run *kept);
+
+#endif

@@ -1,0 +1,41 @@
+/* Reads what a process printed before it ended: panics and stacks of Go, fatal lines of logs, and
+ * failed assertions. */
+#ifndef JOURNAL_EXIT_OUTPUT_H
+#define JOURNAL_EXIT_OUTPUT_H
+
+#include "base/slice.h"
+
+/* What last_words_frames writes before the name of a function. */
+#define LAST_WORDS_FRAME "in "
+
+/* Returns the output from its first panic or fatal error of Go on; empty if it has none. */
+struct slice last_words_panic(struct slice printed);
+/* Appends the first `most` functions of a stack of Go, each on a new line with its file and line.
+ * Those of the runtime and of loggers are left out. */
+void last_words_frames(struct slice stack, size_t most, struct buf *out);
+/* Appends the stack of a line of a JSON log, if it has one. */
+void last_words_logged_stack(struct slice line, struct buf *out);
+/* Appends a name for the reason of an exit, such as "removed-all-voters": the words of the message
+ * without numbers, IDs, paths and quoted texts. An error of Go's runtime is named with its
+ * function. Without a message the name is the exit code, or the signal if `code` is negative. */
+void last_words_name(struct slice printed, int code, struct buf *out);
+/* For any program: appends "-" and a name if its output ends with a panic of Go or Rust, a failed
+ * assertion of C, or an exception of Python. Returns the line that says so; else the last line. */
+struct slice last_words_cause(struct slice printed, struct buf *out);
+
+/* True for an error of Go's runtime, a failed assertion, a panic of Raft, or a signal such as
+ * SIGSEGV. No program ends in these ways on purpose. */
+bool last_words_are_a_defect(struct slice printed, int code);
+/* Returns the one line that says why the process has ended, without a stack. */
+struct slice last_words_error(struct slice printed);
+/* True if that line calls the member's data corrupt, incomplete or that of another one. */
+bool last_words_refuse_data(struct slice printed);
+/* True if bbolt has found the pages of its file inconsistent. It walks them when it opens the file,
+ * and panics at the first mistake, whether a disk or bbolt itself has made that. */
+bool last_words_refuse_pages(struct slice printed);
+/* True if the error says that the member cannot join with its settings, or is refused. */
+bool last_words_refuse_start(struct slice printed);
+/* Appends a name for a report of Go's race detector: the functions of its two accesses, sorted. */
+void last_words_race_name(struct slice report, struct buf *out);
+
+#endif

@@ -1,0 +1,105 @@
+/* The command after `--`: a program that runs beside the timeline, on the machine of the commands.
+ */
+#include "base/duration.h"
+#include "instances.h"
+#include "journal/rule_results.h"
+
+static void show_output(struct app_process *process, struct row *row)
+{
+    const char *output = app_process_tail(process);
+    row->detail = *output != '\0' ? output : NULL;
+}
+
+static void on_ended(struct app_process *process)
+{
+    struct timeline *t = process->timeline;
+    const char *how = app_process_end_words(process);
+    bool early = t->journal->phase == RUN_TIMELINE && t->steps_left > 0;
+    if (process->task->state == TASK_KILLED) {
+        return; /* by application_end */
+    }
+    process->view->state = INSTANCE_DOWN;
+    process->view->ended_ns = journal_now(t->journal);
+    app_process_note(process, NULL);
+    struct row *row = journal_add_row(
+        t->journal, ROW_PLAIN, process->view->name,
+        journal_text(t->journal, "ends %s%s", how, early ? ", before the last step" : ""));
+    if (process->task->exit_code != 0) {
+        app_process_fail(process, RULE_APPLICATION_EXIT,
+                         journal_text(t->journal, "the application ended %s", how), "");
+    } else {
+        rule_held(t->journal, RULE_APPLICATION_EXIT);
+        show_output(process, row);
+    }
+    rule_held(t->journal, RULE_APPLICATION_ENDS);
+    t->journal->stopping = t->journal->stopping || t->awaits_application;
+}
+
+void real_add_endpoints(const struct timeline *t, struct buf *out)
+{
+    for (size_t i = 0; i < t->s->listed_count; i++) {
+        buf_printf(out, "%s%s", i > 0 ? "," : "", t->s->members[i].client_url);
+    }
+}
+
+void application_begin(struct timeline *t)
+{
+    const char *const *args = t->journal->options.apps.beside;
+    const struct env_var dir = {"QUORATE_DIR", TASK_OWN_DIR};
+    struct app_process *process = mem_alloc(t->mem, sizeof(*process));
+    app_process_init(process, t, t->journal->instance_count++, t->client_host, "app");
+    process->ended = on_ended;
+    t->application = process;
+    if (app_process_start(process, args, NULL, &dir, 1)) {
+        process->view->state = INSTANCE_READY;
+        app_process_note(process, NULL);
+        journal_add_row(t->journal, ROW_PLAIN, "app",
+                        journal_text(t->journal, "starts: %s", args[0]));
+    }
+}
+
+static bool still_runs(const struct timeline *t)
+{
+    return t->application != NULL && t->application->task->state == TASK_RUNNING;
+}
+
+int64_t application_await(struct timeline *t)
+{
+    int64_t wait_ns = t->journal->options.apps.wait_ns;
+    if (!still_runs(t)) {
+        return 0;
+    }
+    /* The application may use any member, so all faults end. */
+    t->journal->phase = RUN_SETTLING;
+    t->awaits_application = true;
+    loads_end(t);
+    (void)platform_heal_links(t->platform, NULL);
+    certificates_repair(t);
+    for (size_t i = 0; i < t->member_count; i++) {
+        if (t->journal->members[i].running) {
+            member_heal(&t->members[i]);
+        }
+    }
+    return wait_ns != 0 ? wait_ns : APP_WAIT_NS;
+}
+
+void application_end(struct timeline *t)
+{
+    struct journal *journal = t->journal;
+    int64_t wait_ns = journal->options.apps.wait_ns;
+    char limit[32];
+    if (!still_runs(t)) {
+        return;
+    }
+    task_signal(t->application->task, SIGNAL_KILL); /* this also passes on an unfinished line */
+    struct row *row = journal_add_row(journal, ROW_PLAIN, "app", "still runs, and is killed");
+    if (!t->awaits_application || !journal_goes_on(journal)) {
+        show_output(t->application, row);
+        return;
+    }
+    duration_format(limit, sizeof(limit), wait_ns != 0 ? wait_ns : APP_WAIT_NS);
+    const char *text = journal_text(
+        journal, "the application still ran %s after the timeline; --wait allows more", limit);
+    rule_broken(journal, RULE_APPLICATION_ENDS,
+                (struct breach){.text = text, .tail = app_process_tail(t->application)});
+}

@@ -13,17 +13,6 @@
 #define AWAIT_NS (5 * SEC_NS) /* how long a step waits for its event at most */
 #define APART_NS (20 * MS_NS) /* least time between two events that are told apart */
 
-/* Returns the index of the request's kind in `scenario_load_ops`; LOAD_OPS: the request is a part
- * of another one, such as the release of a lock. */
-static enum load_op op_of(const struct op *op)
-{
-    size_t i = 0;
-    while (i < LOAD_OPS && strcmp(op->kind, scenario_load_ops[i]) != 0) {
-        i++;
-    }
-    return (enum load_op)i;
-}
-
 static uint64_t key_of(const struct op *op)
 {
     const char *slash = strrchr(op->key, '/');
@@ -50,7 +39,8 @@ static void add_requests(const struct journal *journal, struct mem *mem, size_t 
     for (size_t i = 0; i < journal->ops.count; i++) {
         const struct op *op = &journal->ops.items[i];
         if (op->load && op->group == group) {
-            enum load_op kind = op_of(op);
+            /* A part of another request, such as the release of a lock, has no workload. */
+            enum load_op kind = workload_named(slice_str(op->kind));
             if (kind < LOAD_OPS) {
                 load->requests[load->request_count++] =
                     (struct load_request){.at_ns = journal_time(journal, op->call_ns),

@@ -1,5 +1,6 @@
 #include "schema.h"
 
+#include "base/bits.h"
 #include "base/duration.h"
 #include "base/fmt.h"
 #include "base/macros.h"
@@ -20,86 +21,17 @@
 const char *const scenario_holds[HOLD_KINDS] = {"", "lease", "lock", "leadership", "watch"};
 const char *const scenario_renewals[RENEWAL_KINDS] = {"call", "stream", "write"};
 
-const char *const scenario_load_ops[LOAD_OPS] = {"put",
-                                                 "get",
-                                                 "get-serializable",
-                                                 "delete",
-                                                 "list",
-                                                 "clear",
-                                                 "txn",
-                                                 "watch",
-                                                 "lock",
-                                                 "lease",
-                                                 "random-range",
-                                                 "random-put",
-                                                 "random-delete",
-                                                 "random-txn",
-                                                 "random-compact",
-                                                 "random-watch",
-                                                 "random-lease",
-                                                 "random-lock",
-                                                 "random-election",
-                                                 "random-users",
-                                                 "random-auth",
-                                                 "random-maintenance",
-                                                 "random-alarm",
-                                                 "kubernetes",
-                                                 "random-bulk",
-                                                 "random-everywhere",
-                                                 "random-race",
-                                                 "random-reset",
-                                                 "random-login",
-                                                 "random-resume",
-                                                 "random-gateway",
-                                                 "random-grpc",
-                                                 "random-command",
-                                                 "random-edges"};
-
-/* Descriptions for the schema, in the order of scenario_load_ops. Each ends with the meaning of the
- * key's value, which differs between `mix` and a recorded request. */
-#define PLAIN(text)  text " (relative weight)", text
-#define KEYED(text)  text " (relative weight)", text " (key number)"
-#define SEEDED(text) text " (relative weight)", text " (seed)"
-static const struct {
-    const char *in_mix;
-    const char *in_request;
-} descriptions[] = {
-    {KEYED("Writes a key")},
-    {KEYED("Reads a key linearizably")},
-    {KEYED("Reads a key serializably, so the value may be stale")},
-    {KEYED("Deletes a key")},
-    {PLAIN("Reads all of the group's keys")},
-    {PLAIN("Deletes all of the group's keys")},
-    {KEYED("Does a compare-and-swap on a key")},
-    {PLAIN("Watches the group's keys for two seconds")},
-    {KEYED("Acquires and releases a lock")},
-    {PLAIN("Grants a lease, attaches keys, renews it and lets it expire")},
-    {SEEDED("Sends a Range request with random fields")},
-    {SEEDED("Sends a Put request with random fields")},
-    {SEEDED("Sends a DeleteRange request with random fields")},
-    {SEEDED("Sends a random, possibly nested transaction")},
-    {SEEDED("Compacts and reads around the compacted revision")},
-    {SEEDED("Creates and cancels random watches on one stream")},
-    {SEEDED("Uses a lease before and after it expires or is revoked")},
-    {SEEDED("Competes for a lock, with cancellations and lost leases")},
-    {SEEDED("Campaigns in an election, with cancellations and lost leases")},
-    {SEEDED("Sends requests as a user while root changes that user and its role")},
-    {SEEDED("Enables authentication and sends requests while permissions change")},
-    {SEEDED("Requests status, hashes, defragmentation and snapshots")},
-    {SEEDED("Raises and disarms a NOSPACE or CORRUPT alarm")},
-    {SEEDED("Updates, lists, watches and compacts like kube-apiserver")},
-    {SEEDED("Writes, reads and deletes hundreds of keys")},
-    {SEEDED("Modifies a key or lease and reads it from every member")},
-    {SEEDED("Sends conflicting requests to several members at once")},
-    {SEEDED("Resets large calls and streams, then reuses the connection")},
-    {SEEDED("Authenticates while root changes or deletes the user")},
-    {SEEDED("Keeps watches open and resumes them on other members")},
-    {SEEDED("Sends requests through the JSON gateway")},
-    {SEEDED("Sends raw gRPC calls, including malformed ones")},
-    {SEEDED("Sends requests through quoratectl commands")},
-    {SEEDED("Calls every RPC with absent fields and edge values, then deletes all data")},
-};
-_Static_assert(COUNT(descriptions) == LOAD_OPS, "each type of request needs a description");
+uint64_t scenario_workloads_of(const struct load_spec *load)
+{
+    uint64_t set = 0;
+    for (size_t i = 0; i < load->request_count && load->recorded; i++) {
+        set |= bit(load->requests[i].op);
+    }
+    for (size_t op = 0; op < LOAD_OPS && !load->recorded; op++) {
+        set |= load->mix[op] > 0 ? bit(op) : 0;
+    }
+    return set;
+}
 
 static void read_clients(struct parser *p, void *into, const struct tree *t)
 {
@@ -119,8 +51,8 @@ static void read_later(struct parser *p, void *into, const struct tree *t)
 void load_op_rules(struct key_rule *rules, const char *form, bool recorded)
 {
     for (size_t i = 0; i < LOAD_OPS; i++) {
-        const char *text = recorded ? descriptions[i].in_request : descriptions[i].in_mix;
-        rules[i] = (struct key_rule){scenario_load_ops[i], read_later, form, text};
+        const char *text = recorded ? workloads[i].in_request : workloads[i].in_mix;
+        rules[i] = (struct key_rule){workloads[i].name, read_later, form, text};
     }
 }
 
@@ -131,8 +63,8 @@ static void read_mix(struct parser *p, void *into, const struct tree *t)
     uint64_t sum = 0;
     size_t before = p->m->count;
     if (t->kind == TREE_SCALAR && strcmp(t->text, "all") == 0) {
-        for (size_t i = 0; i < LOAD_OP_EDGES; i++) {
-            load->mix[i] = 1;
+        for (size_t i = 0; i < LOAD_OPS; i++) {
+            load->mix[i] = workload_has(i, WORK_NOT_IN_ALL) ? 0 : 1;
         }
         return;
     }
@@ -141,7 +73,7 @@ static void read_mix(struct parser *p, void *into, const struct tree *t)
         return;
     }
     for (size_t i = 0; i < LOAD_OPS; i++) {
-        const struct tree *share = tree_get(t, scenario_load_ops[i]);
+        const struct tree *share = tree_get(t, workloads[i].name);
         uint64_t weight = 0;
         if (share != NULL) {
             value_number(p, share, "a share of `mix`", 0, WEIGHT_MAX, &weight);
@@ -487,7 +419,8 @@ static void read_one(struct parser *p, const struct tree *t)
     check_hold(p, load, t);
     for (size_t i = 0; i < load->request_count; i++) {
         const struct load_request *r = &load->requests[i];
-        if (r->client > load->clients || (r->op < LOAD_OP_SEEDED && r->key > load->keys)) {
+        if (r->client > load->clients ||
+            (!workload_has(r->op, WORK_SEEDED) && r->key > load->keys)) {
             diagnostic_add(p->m, t->at,
                            "a request names client %zu and key %llu; the group has %zu clients and "
                            "%llu keys",

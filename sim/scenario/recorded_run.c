@@ -139,13 +139,13 @@ static void read_request(struct parser *p, struct load_request *r, const struct 
         return;
     }
     for (size_t i = 0; i < LOAD_OPS; i++) {
-        const struct tree *key = tree_get(t, scenario_load_ops[i]);
+        const struct tree *key = tree_get(t, workloads[i].name);
         if (key == NULL) {
             continue;
         }
         found++;
         r->op = (enum load_op)i;
-        if (i >= LOAD_OP_SEEDED) {
+        if (workload_has(i, WORK_SEEDED)) {
             value_number(p, key, "the seed of a random request", 1, UINT32_MAX, &r->key);
         } else if (key->kind != TREE_NULL) {
             value_number(p, key, "the number of a key", 1, REQUESTS_MAX, &r->key);

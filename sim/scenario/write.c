@@ -306,7 +306,7 @@ static void add_requests(const struct load_spec *load, struct buf *out)
         if (load->clients > 1) {
             buf_printf(out, ", client: %zu", r->client);
         }
-        buf_printf(out, ", %s: ", scenario_load_ops[r->op]);
+        buf_printf(out, ", %s: ", workloads[r->op].name);
         if (r->key > 0) {
             buf_printf(out, "%llu", (unsigned long long)r->key);
         }
@@ -324,7 +324,7 @@ static void add_draws(const struct load_spec *load, struct buf *out)
     buf_add_str(out, "    mix: {");
     for (size_t op = 0; op < LOAD_OPS; op++) {
         if (load->mix[op] > 0) {
-            buf_printf(out, "%s%s: %u", separator, scenario_load_ops[op], load->mix[op]);
+            buf_printf(out, "%s%s: %u", separator, workloads[op].name, load->mix[op]);
             separator = ", ";
         }
     }

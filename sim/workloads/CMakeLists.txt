@@ -1,1 +1,1 @@
-quorate_module(load DEPS rules client pb env base LIBS ctl peer)
+quorate_module(load DEPS workloads rules client pb env base LIBS ctl peer)

@@ -264,11 +264,9 @@ void end_with_progress(struct activity *a);
 /* Creates or cancels a watch, or asks for progress. */
 void send_random_watch(struct activity *a);
 
-/* The first steps of the kinds. */
-activity_step plain_watch, plain_lock, plain_lease, random_race;
-activity_step random_range, random_put, random_delete, random_txn, random_compact, random_watch,
-    random_lease, random_lock, random_election, random_users, random_auth, random_maintenance,
-    random_alarm, kubernetes_request, random_bulk, random_everywhere, random_reset, random_login,
-    random_resume, random_gateway, random_grpc, random_command, random_edges;
+/* The first step of each workload. */
+#define ONE_CALL(...)
+#define WORKLOAD(NAME, KEY, FIRST, ...) activity_step FIRST;
+#include "workloads/workloads.def"
 
 #endif

@@ -9,8 +9,8 @@
 struct load {
     struct env *env;
     struct requester requester;
-    uint64_t mix[LOAD_KINDS]; /* relative frequency of each kind of request */
-    uint64_t *chosen;         /* cumulative weights of the numbered keys; NULL: there are none */
+    uint64_t mix[LOAD_OPS]; /* relative frequency of each kind of request */
+    uint64_t *chosen;       /* cumulative weights of the numbered keys; NULL: there are none */
     uint64_t keys;
     uint64_t value_bytes;
     uint64_t value_bytes_max;
@@ -42,14 +42,14 @@ static uint64_t key_at(const struct load *load, uint64_t at)
     return key;
 }
 
-static enum load_kind draw_kind(struct load *load)
+static enum load_op draw_kind(struct load *load)
 {
     uint64_t sum = 0;
-    for (int i = 0; i < LOAD_KINDS; i++) {
+    for (int i = 0; i < LOAD_OPS; i++) {
         sum += load->mix[i];
     }
     uint64_t share = rng_below(&load->draws, sum);
-    enum load_kind kind = LOAD_PUT;
+    enum load_op kind = LOAD_OP_PUT;
     while (share >= load->mix[kind]) {
         share -= load->mix[kind];
         kind++;
@@ -59,14 +59,14 @@ static enum load_kind draw_kind(struct load *load)
 
 static void send_drawn(struct load *load)
 {
-    enum load_kind kind = draw_kind(load);
+    enum load_op kind = draw_kind(load);
     struct load_wanted request = {.kind = kind, .bytes = load->value_bytes};
-    if (kind >= LOAD_ACTIVITY) {
+    if (workload_has(kind, WORK_SEEDED)) {
         request.key = 1 + rng_below(&load->draws, LOAD_SEED_MAX);
-    } else if (load_kind_has_key(kind) && load->chosen != NULL) {
+    } else if (workload_has(kind, WORK_KEYED) && load->chosen != NULL) {
         request.key = 1 + key_at(load, rng_below(&load->draws, load->chosen[load->keys - 1]));
     }
-    bool writes = kind == LOAD_PUT || kind == LOAD_TXN || kind >= LOAD_ACTIVITY;
+    bool writes = workload_has(kind, WORK_HAS_VALUE | WORK_SEEDED);
     if (writes && load->value_bytes_max > load->value_bytes) {
         request.bytes += rng_below(&load->draws, load->value_bytes_max - load->value_bytes + 1);
     }
@@ -92,7 +92,7 @@ static void on_ended(struct requester *requester)
 static bool take_wanted(struct slice *text, struct load_wanted *wanted)
 {
     return slice_to_i64(slice_cut(text, ' '), &wanted->at_ns) == 0 &&
-           slice_to_u64(slice_cut(text, ' '), &wanted->kind) == 0 && wanted->kind < LOAD_KINDS &&
+           slice_to_u64(slice_cut(text, ' '), &wanted->kind) == 0 && wanted->kind < LOAD_OPS &&
            slice_to_u64(slice_cut(text, ' '), &wanted->key) == 0 &&
            slice_to_u64(slice_cut(text, ' '), &wanted->bytes) == 0;
 }
@@ -140,11 +140,11 @@ static int read_mix(struct load *load)
     const char *kind = argument(load->env, "kind");
     const char *mix = argument(load->env, "mix");
     uint64_t sum = 0;
-    for (size_t i = 0; i < LOAD_KINDS && kind != NULL; i++) {
-        load->mix[i] = strcmp(kind, load_kind_name((enum load_kind)i)) == 0;
+    for (size_t i = 0; i < LOAD_OPS && kind != NULL; i++) {
+        load->mix[i] = strcmp(kind, workloads[i].name) == 0;
         sum += load->mix[i];
     }
-    for (size_t i = 0; i < LOAD_KINDS && kind == NULL && mix != NULL && *mix != '\0'; i++) {
+    for (size_t i = 0; i < LOAD_OPS && kind == NULL && mix != NULL && *mix != '\0'; i++) {
         size_t len = strcspn(mix, ",");
         if (slice_to_u64(slice_of(mix, len), &load->mix[i]) != 0) {
             return ERR_USAGE;

@@ -4,44 +4,10 @@
 
 #define BACK_MAX 64 /* reads of earlier revisions go back by less than this */
 
-static const struct {
-    const char *name;
-    activity_step *first;
-} kinds[LOAD_KINDS] = {
-    {"put", NULL},
-    {"get", NULL},
-    {"get-serializable", NULL},
-    {"delete", NULL},
-    {"list", NULL},
-    {"clear", NULL},
-    {"txn", NULL},
-    {"watch", plain_watch},
-    {"lock", plain_lock},
-    {"lease", plain_lease},
-    {"random-range", random_range},
-    {"random-put", random_put},
-    {"random-delete", random_delete},
-    {"random-txn", random_txn},
-    {"random-compact", random_compact},
-    {"random-watch", random_watch},
-    {"random-lease", random_lease},
-    {"random-lock", random_lock},
-    {"random-election", random_election},
-    {"random-users", random_users},
-    {"random-auth", random_auth},
-    {"random-maintenance", random_maintenance},
-    {"random-alarm", random_alarm},
-    {"kubernetes", kubernetes_request},
-    {"random-bulk", random_bulk},
-    {"random-everywhere", random_everywhere},
-    {"random-race", random_race},
-    {"random-reset", random_reset},
-    {"random-login", random_login},
-    {"random-resume", random_resume},
-    {"random-gateway", random_gateway},
-    {"random-grpc", random_grpc},
-    {"random-command", random_command},
-    {"random-edges", random_edges},
+/* The first step of each workload; NULL if it is one call. */
+static activity_step *const first_steps[LOAD_OPS] = {
+#define WORKLOAD(NAME, KEY, FIRST, ...) FIRST,
+#include "workloads/workloads.def"
 };
 
 /* A request in progress. With `fresh` it has its own client. */
@@ -50,7 +16,7 @@ struct request {
     struct client_call call;
     struct client *client;
     uint64_t n;
-    enum load_kind kind;
+    enum load_op kind;
     struct buf key;
     uint64_t key_number; /* index of the key in `seen` */
     int64_t revision;    /* GET_SERIALIZABLE: the revision that is read; 0: the newest */
@@ -60,11 +26,6 @@ struct request {
     struct env_timer retry;
     struct activity activity;
 };
-
-const char *load_kind_name(enum load_kind kind)
-{
-    return kinds[kind].name;
-}
 
 void load_end_of(struct slice beginning, struct buf *end)
 {
@@ -102,7 +63,7 @@ static int64_t revision_of(const struct request *r)
 {
     const struct requester *self = r->owner;
     int64_t back = (int64_t)(r->n / 3 % BACK_MAX);
-    bool early = r->kind == LOAD_GET_SERIALIZABLE && self->numbered && !self->fresh &&
+    bool early = r->kind == LOAD_OP_SERIALIZABLE && self->numbered && !self->fresh &&
                  r->n % 3 == 0 && self->newest > back;
     return early ? self->newest - back : 0;
 }
@@ -114,12 +75,12 @@ static void start_call(struct request *r)
     int64_t deadline = env_now_ns(self->actor.env) + self->actor.timeout_ns;
     struct slice key = buf_slice(&r->key);
     struct slice end = {NULL, 0};
-    if (r->kind == LOAD_LIST || r->kind == LOAD_CLEAR) {
+    if (r->kind == LOAD_OP_LIST || r->kind == LOAD_OP_CLEAR) {
         buf_clear(&self->end);
         load_end_of(key, &self->end);
         end = buf_slice(&self->end);
     }
-    if (r->kind == LOAD_PUT) {
+    if (r->kind == LOAD_OP_PUT) {
         Etcdserverpb__PutRequest put;
         etcdserverpb__put_request__init(&put);
         put.key = pb_bytes(key);
@@ -127,18 +88,18 @@ static void start_call(struct request *r)
         client_start(client, &r->call, &client_put, &put.base, deadline);
         return;
     }
-    if (r->kind == LOAD_TXN) {
+    if (r->kind == LOAD_OP_TXN) {
         r->txn = self->seen[r->key_number].kv;
         load_txn_start(client, &r->call, key, &self->seen[r->key_number], buf_slice(&r->value),
                        r->n, deadline);
         return;
     }
-    if (r->kind == LOAD_DELETE || r->kind == LOAD_CLEAR) {
+    if (r->kind == LOAD_OP_DELETE || r->kind == LOAD_OP_CLEAR) {
         Etcdserverpb__DeleteRangeRequest gone;
         etcdserverpb__delete_range_request__init(&gone);
         gone.key = pb_bytes(key);
         gone.range_end = pb_bytes(end);
-        gone.prev_kv = r->kind == LOAD_CLEAR;
+        gone.prev_kv = r->kind == LOAD_OP_CLEAR;
         client_start(client, &r->call, &client_delete_range, &gone.base, deadline);
         return;
     }
@@ -146,7 +107,7 @@ static void start_call(struct request *r)
     etcdserverpb__range_request__init(&range);
     range.key = pb_bytes(key);
     range.range_end = pb_bytes(end);
-    range.serializable = r->kind == LOAD_GET_SERIALIZABLE;
+    range.serializable = r->kind == LOAD_OP_SERIALIZABLE;
     range.revision = r->revision = revision_of(r);
     client_start(client, &r->call, &client_range, &range.base, deadline);
 }
@@ -184,12 +145,12 @@ static void say_ok(const struct request *r, const void *response)
     const Etcdserverpb__DeleteRangeResponse *gone = response;
     int64_t revision = *header != NULL ? (*header)->revision : 0;
     struct slice text = slice_str("");
-    if (r->kind == LOAD_LIST) {
+    if (r->kind == LOAD_OP_LIST) {
         add_list(&list, range);
         text = buf_slice(&list);
     } else if (r->call.method == &client_range && range->n_kvs > 0) {
         text = pb_slice(range->kvs[0]->value);
-    } else if (r->kind == LOAD_CLEAR) {
+    } else if (r->kind == LOAD_OP_CLEAR) {
         ASSERT(gone->n_prev_kvs == (size_t)gone->deleted);
     }
     self->newest = revision > self->newest ? revision : self->newest;
@@ -220,7 +181,7 @@ static void call_done(struct client_call *call)
     if (response == NULL) {
         /* After a retry, an earlier attempt may have taken effect. */
         say_done(r, r->retries > 0 ? LOAD_UNKNOWN : outcome, 0, buf_slice(&call->text));
-    } else if (r->kind == LOAD_TXN) {
+    } else if (r->kind == LOAD_OP_TXN) {
         say_txn(r, response);
     } else {
         say_ok(r, response);
@@ -234,12 +195,12 @@ static void call_done(struct client_call *call)
 static void begin_activity(struct request *r, const struct load_wanted *wanted)
 {
     struct requester *self = r->owner;
-    bool plain = r->kind < LOAD_ACTIVITY;
+    bool plain = !workload_has(r->kind, WORK_SEEDED);
     if (!plain && self->newest > self->actor.newest) {
         self->actor.newest = self->newest;
     }
     r->activity = (struct activity){.actor = &self->actor,
-                                    .rng = rng_stream(wanted->key, kinds[r->kind].name, 0),
+                                    .rng = rng_stream(wanted->key, workloads[r->kind].name, 0),
                                     .value_bytes = wanted->bytes,
                                     .client = r->client,
                                     .key = buf_cstr(&r->key),
@@ -247,7 +208,7 @@ static void begin_activity(struct request *r, const struct load_wanted *wanted)
                                     .plain = plain,
                                     .done = end_request,
                                     .data = r};
-    activity_begin(&r->activity, kinds[r->kind].first);
+    activity_begin(&r->activity, first_steps[r->kind]);
 }
 
 /* The beginning ---------------------------------------------------------------------------------*/
@@ -256,11 +217,11 @@ static void set_key(struct request *r, uint64_t key)
 {
     const struct requester *self = r->owner;
     buf_add_str(&r->key, self->actor.prefix);
-    if (r->kind >= LOAD_ACTIVITY) {
+    if (workload_has(r->kind, WORK_SEEDED)) {
         buf_printf(&r->key, "/seed/%llu", (unsigned long long)key);
-    } else if (r->kind == LOAD_LEASE) {
+    } else if (r->kind == LOAD_OP_LEASE) {
         buf_printf(&r->key, "-lease/%s-%llu/", self->actor.name, (unsigned long long)r->n);
-    } else if (!load_kind_has_key(r->kind)) {
+    } else if (!workload_has(r->kind, WORK_KEYED)) {
         buf_add_u8(&r->key, '/');
     } else if (self->numbered) {
         r->key_number = key > 0 && key <= self->actor.keys ? key - 1 : 0;
@@ -291,25 +252,25 @@ void requester_send(struct requester *self, const struct load_wanted *wanted)
     struct env *env = self->actor.env;
     struct request *r = mem_zalloc(env->mem, 1, sizeof(*r));
     r->owner = self;
-    r->kind = (enum load_kind)wanted->kind;
+    r->kind = (enum load_op)wanted->kind;
     r->call.done = call_done;
     r->call.data = r;
     r->key.mem = r->value.mem = env->mem;
     self->open++;
     r->n = ++self->actor.requests;
     set_key(r, wanted->key);
-    if (r->kind == LOAD_PUT || r->kind == LOAD_TXN) {
+    if (workload_has(r->kind, WORK_HAS_VALUE)) {
         set_value(r, wanted->bytes);
     }
-    note_send(env,
-              (struct load_note){.kind = LOAD_NOTE_BEGIN,
-                                 .request = r->n,
-                                 .name = kinds[r->kind].name,
-                                 .key = buf_cstr(&r->key),
-                                 .text = buf_slice(&r->value),
-                                 .bytes = r->kind >= LOAD_ACTIVITY ? wanted->bytes : r->value.len});
+    note_send(env, (struct load_note){.kind = LOAD_NOTE_BEGIN,
+                                      .request = r->n,
+                                      .name = workloads[r->kind].name,
+                                      .key = buf_cstr(&r->key),
+                                      .text = buf_slice(&r->value),
+                                      .bytes = workload_has(r->kind, WORK_SEEDED) ? wanted->bytes
+                                                                                  : r->value.len});
     r->client = self->fresh ? connect_client(self) : self->lasting;
-    if (kinds[r->kind].first != NULL) {
+    if (first_steps[r->kind] != NULL) {
         begin_activity(r, wanted);
     } else {
         start_call(r);

@@ -6,20 +6,6 @@
 #include "activity.h"
 #include "txn.h"
 
-enum load_kind {
-    LOAD_PUT,
-    LOAD_GET,
-    LOAD_GET_SERIALIZABLE,
-    LOAD_DELETE,
-    LOAD_LIST,
-    LOAD_CLEAR,
-    LOAD_TXN,
-    LOAD_WATCH,
-    LOAD_LOCK,
-    LOAD_LEASE,
-    LOAD_ACTIVITY, /* this kind and the further ones draw their calls from a seed */
-};
-
 struct requester {
     struct actor actor; /* has the client's settings */
     bool numbered;      /* the keys are KEY/1, KEY/2, …; false: all requests use KEY itself */
@@ -36,15 +22,6 @@ struct requester {
     struct buf end;         /* `range_end` of the request that is being built */
     struct load_seen *seen; /* what the last transaction of this client has shown of each key */
 };
-
-const char *load_kind_name(enum load_kind kind);
-
-/* True if a request of this kind is about one of the numbered keys. */
-static inline bool load_kind_has_key(enum load_kind kind)
-{
-    return kind < LOAD_ACTIVITY && kind != LOAD_LIST && kind != LOAD_CLEAR && kind != LOAD_WATCH &&
-           kind != LOAD_LEASE;
-}
 
 /* The caller has set the fields up to `ended`, and the others to zero. */
 void requester_init(struct requester *self);

@@ -68,18 +68,10 @@ const struct figure *figures_find(const struct figures *figures, enum figure_kin
     return NULL;
 }
 
-/* True if the group has requests of a kind from `first` to before `end`. */
-static bool sends(const struct load_spec *load, size_t first, size_t end)
+/* True if the group has requests of one of the workloads in the set. */
+static bool sends(const struct load_spec *load, uint64_t set)
 {
-    bool found = false;
-    for (size_t i = 0; i < load->request_count && load->recorded; i++) {
-        found =
-            found || ((size_t)load->requests[i].op >= first && (size_t)load->requests[i].op < end);
-    }
-    for (size_t i = first; i < end && !load->recorded; i++) {
-        found = found || load->mix[i] > 0;
-    }
-    return found && load->hold == HOLD_NOTHING;
+    return (scenario_workloads_of(load) & set) != 0 && load->hold == HOLD_NOTHING;
 }
 
 bool figure_fits_group(const struct scenario *s, enum figure_kind kind, size_t group)
@@ -95,11 +87,12 @@ bool figure_fits_group(const struct scenario *s, enum figure_kind kind, size_t g
     case FIGURE_SERVED: return load != NULL || probes;
     case FIGURE_LATENCY_P50:
     case FIGURE_LATENCY_P99:
-    case FIGURE_LATENCY_MAX: return load != NULL ? sends(load, 0, LOAD_OP_WATCH) : probes;
+    case FIGURE_LATENCY_MAX:
+        return load != NULL ? sends(load, workloads_with(WORK_ONE_CALL)) : probes;
     case FIGURE_WATCH_DELAY_P99:
     case FIGURE_WATCH_DELAY_MAX:
-        return load != NULL && sends(load, LOAD_OP_WATCH, LOAD_OP_WATCH + 1) &&
-               sends(load, LOAD_OP_PUT, LOAD_OP_PUT + 1) && !sends(load, LOAD_OP_SEEDED, LOAD_OPS);
+        return load != NULL && sends(load, bit(LOAD_OP_WATCH)) && sends(load, bit(LOAD_OP_PUT)) &&
+               !sends(load, workloads_with(WORK_SEEDED));
     case FIGURE_WATCH_STALENESS:
     case FIGURE_MISSED_EVENTS: return load != NULL && load->hold == HOLD_WATCH;
     case FIGURE_HOLD_LOSSES:

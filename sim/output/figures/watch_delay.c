@@ -22,12 +22,7 @@ struct delays {
 
 static bool is_seeded(const struct op *op)
 {
-    for (size_t kind = LOAD_OP_SEEDED; kind < LOAD_OPS; kind++) {
-        if (strcmp(op->kind, scenario_load_ops[kind]) == 0) {
-            return true;
-        }
-    }
-    return false;
+    return (workload_traits(slice_str(op->kind)) & WORK_SEEDED) != 0;
 }
 
 /* Returns false if the group has no `watch`, or has random requests, whose watches begin at any
@@ -41,7 +36,7 @@ static bool find_watches(struct delays *d, size_t group)
         if (!op->load || op->group != group || op->service != SERVICE_COUNT) {
             continue;
         }
-        if (strcmp(op->kind, scenario_load_ops[LOAD_OP_WATCH]) == 0) {
+        if (strcmp(op->kind, workloads[LOAD_OP_WATCH].name) == 0) {
             *ARRAY_PUSH(journal->mem, d->watchers[op->number - 1].watches) = op;
             found = true;
         } else if (is_seeded(op)) {
@@ -57,7 +52,7 @@ static void find_puts(struct delays *d)
     for (size_t i = 0; i < journal->ops.count; i++) {
         struct op *op = &journal->ops.items[i];
         if (op->call_ns >= d->m->from_ns && op->call_ns < d->m->to_ns && op->outcome == LOAD_OK &&
-            op->revision != 0 && strcmp(op->kind, scenario_load_ops[LOAD_OP_PUT]) == 0) {
+            op->revision != 0 && strcmp(op->kind, workloads[LOAD_OP_PUT].name) == 0) {
             (void)map_put(&d->puts, (uint64_t)op->revision, op);
         }
     }

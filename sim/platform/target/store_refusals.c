@@ -1,4 +1,7 @@
 /* Which parts of a scenario need more than the put and get of a driver. */
+#include <stdio.h>
+
+#include "base/bits.h"
 #include "base/each.h"
 #include "base/macros.h"
 #include "impl.h"
@@ -121,21 +124,33 @@ static void check_step(struct checking *c, const struct step *step)
               "a start with another URL or binary");
 }
 
+static void refuse_workload(struct checking *c, struct position at)
+{
+    char text[256] = "the `mix` for a store has only";
+    uint64_t left = workloads_with(WORK_ANY_STORE);
+    const char *separator = " ";
+    while (left != 0) {
+        const size_t op = (size_t)__builtin_ctzll(left);
+        const size_t len = strlen(text);
+        left &= left - 1;
+        snprintf(text + len, sizeof(text) - len, "%s%s%s", separator, workloads[op].name,
+                 workload_has(op, WORK_NEEDS_CAS) ? " (compare-and-swap)" : "");
+        separator = __builtin_popcountll(left) == 1 ? " and " : ", ";
+    }
+    refuse(c, at, "%s", text);
+}
+
 static void check_load(struct checking *c, const struct load_spec *load)
 {
-    bool uses[LOAD_OPS];
+    const uint64_t uses = scenario_workloads_of(load);
     for (size_t op = 0; op < LOAD_OPS; op++) {
-        uses[op] = load->mix[op] > 0 && !load->recorded;
-    }
-    for (size_t i = 0; i < load->request_count; i++) {
-        uses[load->requests[i].op] = true;
-    }
-    for (size_t op = 0; op < LOAD_OPS; op++) {
-        if (uses[op] && op == LOAD_OP_TXN) {
+        if ((uses & bit(op)) == 0) {
+            continue;
+        }
+        if (!workload_has(op, WORK_ANY_STORE)) {
+            refuse_workload(c, load->at);
+        } else if (workload_has(op, WORK_NEEDS_CAS)) {
             need(c, load->at, HAS_CAS);
-        } else if (uses[op] && op != LOAD_OP_PUT && op != LOAD_OP_GET) {
-            refuse(c, load->at,
-                   "the `mix` for a store has only put, get and txn (compare-and-swap)");
         }
     }
     need_etcd(c, load->hold != HOLD_NOTHING, load->at, "`hold`");

@@ -24,19 +24,19 @@ void avoid_draw(struct nemesis *nemesis)
 static bool enables_authentication(const struct scenario *s)
 {
     const struct nemesis_spec *commands = &s->nemesis[NEMESIS_COMMANDS];
-    return has_op(s, op_named("random-auth")) || has_op(s, op_named("random-login")) ||
+    return has_op(s, LOAD_OP_RANDOM_AUTH) || has_op(s, LOAD_OP_RANDOM_LOGIN) ||
            (commands->mean_ns != 0 && (commands->variants & bit(DRAW_AUTHENTICATION)) != 0);
 }
 
 /* Gives the share of one kind of request to another, in the run's own copy of the groups. */
-static void replace_op(struct nemesis *nemesis, const char *name, const char *other)
+static void replace_op(struct nemesis *nemesis, enum load_op op, enum load_op other)
 {
     struct scenario *s = nemesis->scenario;
     struct load_spec *loads = mem_zalloc(nemesis->mem, s->load_count + 1, sizeof(loads[0]));
     for (size_t i = 0; i < s->load_count; i++) {
         loads[i] = s->loads[i];
-        loads[i].mix[op_named(other)] += loads[i].mix[op_named(name)];
-        loads[i].mix[op_named(name)] = 0;
+        loads[i].mix[other] += loads[i].mix[op];
+        loads[i].mix[op] = 0;
     }
     s->loads = loads;
 }
@@ -44,11 +44,11 @@ static void replace_op(struct nemesis *nemesis, const char *name, const char *ot
 void avoid_requests(struct nemesis *nemesis)
 {
     if (nemesis_avoids(nemesis, AVOID_LOGIN_RACES)) {
-        replace_op(nemesis, "random-login", "random-auth");
+        replace_op(nemesis, LOAD_OP_RANDOM_LOGIN, LOAD_OP_RANDOM_AUTH);
     }
     if (nemesis_avoids(nemesis, AVOID_ALARM_WITH_AUTH) &&
         enables_authentication(nemesis->scenario)) {
-        replace_op(nemesis, "random-alarm", "random-maintenance");
+        replace_op(nemesis, LOAD_OP_RANDOM_ALARM, LOAD_OP_RANDOM_MAINTENANCE);
     }
 }
 

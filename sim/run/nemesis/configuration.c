@@ -106,8 +106,7 @@ static bool conflicts(const struct scenario *s, const char *flag)
         return uses_directory;
     }
     return strcmp(flag, "listen-client-http-urls") == 0 &&
-           (s->app_count > 0 || has_op(s, op_named("random-gateway")) ||
-            has_op(s, op_named("random-edges")));
+           (s->app_count > 0 || has_op(s, LOAD_OP_RANDOM_GATEWAY) || has_op(s, LOAD_OP_EDGES));
 }
 
 /* Appends the flags of a choice, unless the scenario has one of them or rules it out. */

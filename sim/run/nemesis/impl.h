@@ -102,8 +102,6 @@ size_t focus_members(enum focus_kind focus, struct rng *rng, size_t least, size_
 void focus_draw(struct nemesis *nemesis, struct rng *rng);
 
 /* requests.c */
-/* Returns the index of a kind of request in scenario_load_ops. */
-size_t op_named(const char *name);
 /* True if some group sends this kind. */
 bool has_op(const struct scenario *s, size_t op);
 /* True if the group has one of the kinds `random-…` or `kubernetes`. */

@@ -4,67 +4,9 @@
 
 #include "base/duration.h"
 
-#define LIFE_CYCLE_COST 12
-#define BYTES_PER_COST  2048
-#define SMALL_BYTES     1024
-#define REQUESTS_MIN    2 /* of each client in a run, however costly they are */
-
-struct kind {
-    const char *name;
-    uint32_t cost; /* about how many puts take the CPU time of one request */
-    bool looks;    /* it changes no key */
-    bool major;    /* it is the only kind for most paths of a whole service */
-    bool built_in; /* it is not drawn for an unmodified server */
-};
-
-/* A kind without a row is taken for a life cycle that writes. */
-static const struct kind kinds[] = {
-    {"put", .cost = 1},
-    {"get", .cost = 1, .looks = true},
-    {"get-serializable", .cost = 1, .looks = true},
-    {"delete", .cost = 1},
-    {"list", .cost = 1},
-    {"clear", .cost = 1},
-    {"txn", .cost = 1},
-    {"random-range", .cost = 1, .looks = true},
-    {"random-put", .cost = 1},
-    {"random-delete", .cost = 1},
-    {"random-txn", .cost = 2},
-    {"random-compact", .cost = 3},
-    {"random-watch", .cost = LIFE_CYCLE_COST, .major = true},
-    {"random-lease", .cost = LIFE_CYCLE_COST, .major = true},
-    {"random-users", .cost = 20},
-    {"random-auth", .cost = 50},
-    {"random-maintenance", .cost = 4, .looks = true},
-    {"kubernetes", .cost = 5},
-    {"random-race", .cost = 35},
-    {"random-reset", .cost = 80},
-    {"random-login", .cost = 60},
-    {"random-resume", .cost = 20},
-    {"random-gateway", .cost = 30, .built_in = true},
-    {"random-grpc", .cost = 30, .built_in = true},
-    {"random-command", .cost = 30, .built_in = true},
-    {"random-bulk", .cost = 120},
-};
-
-static struct kind kind_of(size_t op)
-{
-    for (size_t i = 0; i < sizeof(kinds) / sizeof(kinds[0]); i++) {
-        if (strcmp(kinds[i].name, scenario_load_ops[op]) == 0) {
-            return kinds[i];
-        }
-    }
-    return (struct kind){scenario_load_ops[op], .cost = LIFE_CYCLE_COST};
-}
-
-size_t op_named(const char *name)
-{
-    size_t op = 0;
-    while (strcmp(scenario_load_ops[op], name) != 0) {
-        op++;
-    }
-    return op;
-}
+#define BYTES_PER_COST 2048
+#define SMALL_BYTES    1024
+#define REQUESTS_MIN   2 /* of each client in a run, however costly they are */
 
 bool has_op(const struct scenario *s, size_t op)
 {
@@ -77,7 +19,6 @@ bool has_op(const struct scenario *s, size_t op)
 
 static uint64_t ops_of(const struct load_spec *load)
 {
-    _Static_assert(LOAD_OPS <= 64, "a set of kinds of requests has 64 bits");
     uint64_t ops = 0;
     for (size_t op = 0; op < LOAD_OPS && load->hold == HOLD_NOTHING; op++) {
         ops |= load->mix[op] != 0 ? bit(op) : 0;
@@ -89,15 +30,15 @@ static uint64_t ops_of(const struct load_spec *load)
 static uint64_t drawable_ops(const struct nemesis *nemesis, const struct load_spec *load)
 {
     uint64_t ops = ops_of(load);
-    for (size_t op = 0; op < LOAD_OPS && !journal_can(nemesis->journal, HAS_EXTENSIONS); op++) {
-        ops &= kind_of(op).built_in ? ~bit(op) : ops;
+    if (!journal_can(nemesis->journal, HAS_EXTENSIONS)) {
+        ops &= ~workloads_with(WORK_BUILT_IN_ONLY);
     }
     return ops != 0 ? ops : ops_of(load);
 }
 
 bool has_random_requests(const struct load_spec *load)
 {
-    return ops_of(load) >> LOAD_OP_SEEDED != 0;
+    return (ops_of(load) & workloads_with(WORK_SEEDED)) != 0;
 }
 
 /* Draws whether a run keeps a group with `hold`. */
@@ -137,9 +78,12 @@ static uint64_t draw_kinds(struct rng *rng, uint64_t given, bool many)
     int64_t count = many ? rng_range(rng, all / 5, all * 2 / 5) + 1 : ONE_OF(rng, 1, 2, 2, 3, 3, 4);
     uint64_t weights[LOAD_OPS];
     for (size_t op = 0; op < LOAD_OPS; op++) {
-        uint32_t cost = kind_of(op).cost;
-        uint64_t paths = kind_of(op).major ? 5 : cost > LIFE_CYCLE_COST ? 3 : cost > 1 ? 2 : 1;
-        uint64_t weight = op >= LOAD_OP_SEEDED ? 2 * paths : paths;
+        uint32_t cost = workloads[op].cost;
+        uint64_t paths = workload_has(op, WORK_MAJOR) ? 5
+                         : cost > LIFE_CYCLE_COST     ? 3
+                         : cost > 1                   ? 2
+                                                      : 1;
+        uint64_t weight = workload_has(op, WORK_SEEDED) ? 2 * paths : paths;
         weights[op] = (given & bit(op)) != 0 ? weight : 0;
     }
     return draw_weighted(rng, weights, LOAD_OPS, (size_t)count);
@@ -150,18 +94,18 @@ static uint64_t draw_kinds(struct rng *rng, uint64_t given, bool many)
 static void draw_mix(struct rng *rng, struct load_spec *load, uint64_t given, uint64_t few,
                      uint64_t puts_per_s)
 {
-    bool plain = few >> LOAD_OP_SEEDED == 0;
+    bool plain = (few & workloads_with(WORK_SEEDED)) == 0;
     uint64_t beside = plain ? bit(LOAD_OP_PUT) | bit(LOAD_OP_GET)
-                            : bit(op_named("random-put")) | bit(op_named("random-range"));
+                            : bit(LOAD_OP_RANDOM_PUT) | bit(LOAD_OP_RANDOM_RANGE);
     uint32_t beside_share = (uint32_t)ONE_OF(rng, 60, 200, 600);
     uint64_t requests = 0;
     uint64_t cost = 0;
     for (size_t op = 0; op < LOAD_OPS; op++) {
-        load->mix[op] = (few & bit(op)) != 0              ? 1000 / kind_of(op).cost
+        load->mix[op] = (few & bit(op)) != 0              ? 1000 / workloads[op].cost
                         : (beside & given & bit(op)) != 0 ? beside_share
                                                           : 0;
         requests += load->mix[op];
-        cost += (uint64_t)load->mix[op] * kind_of(op).cost;
+        cost += (uint64_t)load->mix[op] * workloads[op].cost;
     }
     cost += cost * load->value_max / 2 / BYTES_PER_COST;
     load->rate_ns = 100 * SEC_NS;
@@ -198,15 +142,12 @@ static struct load_spec draw_readers(struct rng *rng, const struct load_spec *li
                              .open = true,
                              .endpoints = like->endpoints,
                              .at = like->at};
-    uint64_t looking = 0;
+    uint64_t looking = given & workloads_with(WORK_READ_ONLY);
     uint64_t cost = 1;
-    for (size_t op = 0; op < LOAD_OPS; op++) {
-        looking |= kind_of(op).looks ? given & bit(op) : 0;
-    }
     looking = draw_few(rng, looking, (size_t)ONE_OF(rng, 1, 2));
     for (size_t op = 0; op < LOAD_OPS; op++) {
         load.mix[op] = (looking & bit(op)) != 0;
-        cost = load.mix[op] != 0 && kind_of(op).cost > cost ? kind_of(op).cost : cost;
+        cost = load.mix[op] != 0 && workloads[op].cost > cost ? workloads[op].cost : cost;
     }
     load.rate = puts / cost + 1;
     return load;

@@ -102,7 +102,7 @@ static void describe_kinds(const struct scenario *s, struct buf *out)
             sent = sent || (s->loads[i].hold == HOLD_NOTHING && s->loads[i].mix[op] != 0);
         }
         if (sent) {
-            buf_printf(out, "%s%s", separator, scenario_load_ops[op]);
+            buf_printf(out, "%s%s", separator, workloads[op].name);
             separator = ", ";
         }
     }

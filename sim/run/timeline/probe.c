@@ -90,14 +90,14 @@ void probes_end(struct timeline *t)
 
 static enum service service_of(struct slice kind)
 {
-    if (slice_eq_str(kind, "put") || slice_eq_str(kind, "delete") || slice_eq_str(kind, "clear") ||
-        slice_eq_str(kind, "txn")) {
+    const unsigned traits = workload_traits(kind);
+    if ((traits & WORK_WRITES) != 0) {
         return SERVICE_WRITES;
     }
-    if (slice_eq_str(kind, "get") || slice_eq_str(kind, "list")) {
+    if ((traits & WORK_LINEARIZABLE) != 0) {
         return SERVICE_LINEARIZABLE;
     }
-    return slice_eq_str(kind, "get-serializable") ? SERVICE_SERIALIZABLE : SERVICE_COUNT;
+    return (traits & WORK_SERIALIZABLE) != 0 ? SERVICE_SERIALIZABLE : SERVICE_COUNT;
 }
 
 static void called(struct timeline *t, struct load_client *client, const struct load_note *note)
@@ -128,9 +128,7 @@ static void ended(struct journal *journal, const struct load_client *client,
     ASSERT(note->request >= 1 && note->request <= client->ops.count);
     size_t index = client->ops.items[note->request - 1];
     struct op *op = &journal->ops.items[index];
-    /* The results of these kinds are lists, which are not shortened as a value is. */
-    bool whole = strcmp(op->kind, "list") == 0 || strcmp(op->kind, "watch") == 0 ||
-                 strcmp(op->kind, "random-resume") == 0;
+    bool whole = (workload_traits(slice_str(op->kind)) & WORK_LIST_RESULT) != 0;
     journal_end_op(journal, index, note->outcome,
                    note->text.len == 0 ? ""
                    : whole             ? journal_copy(journal, note->text)

@@ -9,7 +9,7 @@ bool has_seeded_requests(const struct scenario *s)
 {
     for (size_t i = 0; i < s->load_count; i++) {
         for (size_t k = 0; k < s->loads[i].request_count; k++) {
-            if (s->loads[i].requests[k].op >= LOAD_OP_SEEDED) {
+            if (workload_has(s->loads[i].requests[k].op, WORK_SEEDED)) {
                 return true;
             }
         }
@@ -25,8 +25,10 @@ static bool replace_by_puts(struct shrinking *sh)
     for (size_t i = 0; i < d.s.load_count; i++) {
         for (size_t k = 0; k < d.s.loads[i].request_count; k++) {
             struct load_request *r = &d.s.loads[i].requests[k];
-            r->key = r->op >= LOAD_OP_SEEDED ? 1 : r->key;
-            r->op = r->op >= LOAD_OP_SEEDED ? LOAD_OP_PUT : r->op;
+            if (workload_has(r->op, WORK_SEEDED)) {
+                r->key = 1;
+                r->op = LOAD_OP_PUT;
+            }
         }
     }
     bool same = attempt(sh, &d, sh->shrink->seeds);

@@ -225,7 +225,8 @@ static void change_requests(struct draft *d, struct rng *rng)
     add_writer(s);
     size_t group = rng_below(rng, s->load_count);
     struct load_spec *load = &s->loads[group];
-    size_t op = rng_below(rng, LOAD_OP_EDGES);
+    size_t op =
+        rng_below(rng, LOAD_OPS - (size_t)__builtin_popcountll(workloads_with(WORK_NOT_IN_ALL)));
     switch (rng_below(rng, load->recorded ? 2 : 6)) {
     case 0: recur_requests(d, group, (uint64_t)ONE_OF(rng, 2, 5, 10, 20, 50, 100, 200)); break;
     case 1: memmove(load, load + 1, (--s->load_count - group) * sizeof(*load)); break;

@@ -12,8 +12,8 @@ static inline bool scenario_sends_only_edges(const struct scenario *s)
     }
     const struct load_spec *load = &s->loads[0];
     bool has_others = load->clients > 1 || load->rate > 0 || load->recorded;
-    for (size_t op = 0; op < LOAD_OP_EDGES; op++) {
-        has_others = has_others || load->mix[op] > 0;
+    for (size_t op = 0; op < LOAD_OPS; op++) {
+        has_others = has_others || (op != LOAD_OP_EDGES && load->mix[op] > 0);
     }
     return load->mix[LOAD_OP_EDGES] > 0 && !has_others;
 }

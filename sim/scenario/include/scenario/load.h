@@ -7,6 +7,7 @@
 #include <stdint.h>
 
 #include "scenario/value.h"
+#include "workloads/table.h"
 
 struct probe_spec {
     int64_t put_ns; /* interval between two puts; 0: the probe sends none */
@@ -14,24 +15,6 @@ struct probe_spec {
     int64_t serializable_ns;
     int64_t metrics_ns; /* between two readings of each member's /metrics */
     struct position at;
-};
-
-enum load_op {
-    LOAD_OP_PUT,
-    LOAD_OP_GET,
-    LOAD_OP_SERIALIZABLE,
-    LOAD_OP_DELETE,
-    LOAD_OP_LIST,
-    LOAD_OP_CLEAR,
-    LOAD_OP_TXN,
-    LOAD_OP_WATCH,
-    LOAD_OP_LOCK,
-    LOAD_OP_LEASE,
-    /* The first of the kinds `random-…` and `kubernetes`, which have a seed instead of a key. */
-    LOAD_OP_SEEDED,
-    /* `random-edges` deletes the data of all other clients, so `mix: all` ends before it. */
-    LOAD_OP_EDGES = LOAD_OP_SEEDED + 23,
-    LOAD_OPS
 };
 
 /* A request of a recorded run (`requests` of a group of clients). */
@@ -102,5 +85,8 @@ struct load_spec {
     struct who_list endpoints; /* members to which the clients connect; empty: all */
     struct position at;
 };
+
+/* Returns a bit for each workload of the group's recorded requests, or else of its mix. */
+uint64_t scenario_workloads_of(const struct load_spec *load);
 
 #endif

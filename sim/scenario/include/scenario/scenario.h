@@ -228,8 +228,6 @@ const char *scenario_packed_number(struct mem *mem, uint64_t number);
 /* The values of `hold` and `renew-by`. */
 extern const char *const scenario_holds[HOLD_KINDS];
 extern const char *const scenario_renewals[RENEWAL_KINDS];
-/* The names of requests, as in `mix`. */
-extern const char *const scenario_load_ops[LOAD_OPS];
 /* Appends the name by which steps and the random draws of faults refer to a step: its label, or
  * "step-3"; in the second round of `repeat` "LABEL-2". */
 void scenario_step_name(const struct scenario *s, size_t step, struct buf *out);

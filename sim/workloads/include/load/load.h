@@ -44,15 +44,15 @@
 #include "base/err.h"
 #include "base/slice.h"
 #include "env/env.h"
+#include "workloads/table.h"
 
-#define LOAD_KINDS    34
 #define LOAD_SEED_MAX 999999999
 /* The password with which clients and the nemesis create the user root. */
 #define LOAD_ROOT_PASSWORD "secret"
 
 /* Arguments, each `--name=value`:
  *   --endpoints=URL,URL…
- *   --kind=KIND, or --mix=N,N,…: the share of each kind, in the order of `kinds` in requester.c
+ *   --kind=KIND, or --mix=N,N,…: the share of each kind, in the order of workloads.def
  *   --key=KEY               --keys=N: use the keys KEY/1 to KEY/N
  *   --zipf-tenths=N: skew of the choice of keys; 0: none
  *   --interval-ns=N         0: each request follows the answer to the one before

@@ -40,12 +40,9 @@ static int64_t now_ns(void *data)
 static bool read_kind(struct session *s, struct slice word)
 {
     struct slice name = slice_cut(&word, '=');
-    for (size_t i = LOAD_OP_SEEDED; i < LOAD_OPS; i++) {
-        if (slice_eq_str(name, scenario_load_ops[i])) {
-            return slice_to_i64(word, &s->per_second[i]) == 0;
-        }
-    }
-    return false;
+    enum load_op op = workload_named(name);
+    return op < LOAD_OPS && workload_has(op, WORK_SEEDED) &&
+           slice_to_i64(word, &s->per_second[op]) == 0;
 }
 
 static const char *draw_requests(struct session *s)

@@ -17,10 +17,13 @@ static void draw(struct fixture *f, const char *text, uint64_t seed)
     f->run = run_new(f->s, &options);
 }
 
+/* Those of `mix: all`. */
+#define ALL_WORKLOADS ((bit(LOAD_OPS) - 1) & ~workloads_with(WORK_NOT_IN_ALL))
+
 static uint64_t requests_of(const struct load_spec *load)
 {
     uint64_t set = 0;
-    for (size_t op = 0; op < LOAD_OP_EDGES; op++) {
+    for (size_t op = 0; op < LOAD_OPS; op++) {
         set |= load->mix[op] != 0 ? bit(op) : 0;
     }
     return set;
@@ -43,24 +46,27 @@ static bool has_trait(const struct fixture *f, const char *name)
 static void test_medium_runs_soon_have_each_pair_of_random_requests_and_faults(void **state)
 {
     struct fixture f;
-    uint64_t requests[LOAD_OP_EDGES] = {0};
-    uint64_t faults[LOAD_OP_EDGES] = {0};
+    uint64_t requests[LOAD_OPS] = {0};
+    uint64_t faults[LOAD_OPS] = {0};
     uint64_t given = 0;
     (void)state;
     for (uint64_t seed = 1; seed <= 250; seed++) {
         draw(&f, WITH("{medium: 1}", "all"), seed);
         uint64_t set = requests_of(&f.run->s->loads[0]);
-        assert_in_range(__builtin_popcountll(set), LOAD_OP_EDGES / 5, LOAD_OP_EDGES / 2 + 1);
-        for (size_t op = 0; op < LOAD_OP_EDGES; op++) {
+        assert_in_range(__builtin_popcountll(set), LOAD_OPS / 5, LOAD_OPS / 2);
+        for (size_t op = 0; op < LOAD_OPS; op++) {
             requests[op] |= (set & bit(op)) != 0 ? set : 0;
             faults[op] |= (set & bit(op)) != 0 ? faults_of(f.run->s) : 0;
         }
         given = faults_of(f.s);
         teardown(&f);
     }
-    for (size_t op = LOAD_OP_SEEDED; op < LOAD_OP_EDGES; op++) {
-        assert_int_equal(requests[op] >> LOAD_OP_SEEDED,
-                         (bit(LOAD_OP_EDGES) - 1) >> LOAD_OP_SEEDED);
+    const uint64_t seeded = workloads_with(WORK_SEEDED) & ALL_WORKLOADS;
+    for (size_t op = 0; op < LOAD_OPS; op++) {
+        if ((seeded & bit(op)) == 0) {
+            continue;
+        }
+        assert_int_equal(requests[op] & seeded, seeded);
         assert_int_equal(faults[op], given);
     }
 }
@@ -175,7 +181,7 @@ static void test_each_narrow_run_has_few_kinds_and_all_together_have_every_kind(
         given = faults_of(f.s);
         teardown(&f);
     }
-    assert_int_equal(requests, bit(LOAD_OP_EDGES) - 1);
+    assert_int_equal(requests, ALL_WORKLOADS);
     assert_int_equal(faults, given);
 }
 

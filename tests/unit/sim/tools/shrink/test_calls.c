@@ -102,7 +102,7 @@ static void test_each_kind_of_request_is_sent_again_as_it_was_written_down(void 
         snprintf(text, sizeof(text),
                  HEAD "members: 1\nuntil: 3s\nprobe: {put: 1s}\n"
                       "load: {mix: {%s: 1}, rate: %d/s open}\n",
-                 scenario_load_ops[op], strcmp(scenario_load_ops[op], "random-txn") == 0 ? 50 : 2);
+                 workloads[op].name, strcmp(workloads[op].name, "random-txn") == 0 ? 50 : 2);
         setup(&f, text);
         draft_init(&d, &f.sh.best);
         assert_true(draft_transcribe(&d, &f.sh.best, MANNER_TIMED));

@@ -1,8 +1,7 @@
 /* Which parts of a scenario need more than the put and get of a driver. */
-#include <stdio.h>
-
 #include "base/bits.h"
 #include "base/each.h"
+#include "base/fmt.h"
 #include "base/macros.h"
 #include "impl.h"
 #include "scenario/driver.h"
@@ -133,8 +132,8 @@ static void refuse_workload(struct checking *c, struct position at)
         const size_t op = (size_t)__builtin_ctzll(left);
         const size_t len = strlen(text);
         left &= left - 1;
-        snprintf(text + len, sizeof(text) - len, "%s%s%s", separator, workloads[op].name,
-                 workload_has(op, WORK_NEEDS_CAS) ? " (compare-and-swap)" : "");
+        fmt(text + len, sizeof(text) - len, "%s%s%s", separator, workloads[op].name,
+            workload_has(op, WORK_NEEDS_CAS) ? " (compare-and-swap)" : "");
         separator = __builtin_popcountll(left) == 1 ? " and " : ", ";
     }
     refuse(c, at, "%s", text);

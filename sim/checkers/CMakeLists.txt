@@ -1,1 +1,1 @@
-quorate_module(checkers DEPS responses expect service LIBS stores bolt mvcc)
+quorate_module(checkers DEPS expect service)

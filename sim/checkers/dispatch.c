@@ -2,72 +2,90 @@
 #include "checkers/checkers.h"
 
 #include "impl.h"
+#include "journal/stalls.h"
 
-struct checkers *checkers_new(struct journal *journal)
+struct checkers *checkers_new(struct journal *journal, const struct checker *table)
 {
-    struct checkers *check = mem_zalloc(journal->mem, 1, sizeof(*check));
-    check->facts = facts_new(journal);
-    check->service = service_new(check->facts);
-    return check;
+    struct checkers *checkers = mem_zalloc(journal->mem, 1, sizeof(*checkers));
+    checkers->table = table;
+    checkers->facts = facts_new(journal);
+    checkers->service = service_new(checkers->facts);
+    return checkers;
 }
 
-void checkers_observed(struct checkers *check, const struct member_view *m,
+void checkers_observed(struct checkers *checkers, const struct member_view *m,
                        const struct obs_event *e)
 {
-    facts_observed(check->facts, m, e);
-    if (facts_follow_leader(check->facts)) {
-        service_observed(check->service, m, e);
+    facts_observed(checkers->facts, m, e);
+    if (facts_follow_leader(checkers->facts)) {
+        service_observed(checkers->service, m, e);
     }
-    if (journal_can(check->facts->journal, SEES_EVENTS)) {
-        upkeep_observed(check->service, m, e);
+    if (journal_can(checkers->facts->journal, SEES_EVENTS)) {
+        upkeep_observed(checkers->service, m, e);
     }
     if (e->kind == OBS_ROLE) {
-        check_epochs_apart(check->facts->journal, m);
+        check_epochs_apart(checkers->facts->journal, m);
     }
 }
 
-void checkers_changed(struct checkers *check)
+void checkers_changed(struct checkers *checkers)
 {
-    step_down_update(check->service);
-    facts_survey(check->facts);
-    service_look(check->service, true);
-    check_polled_forces(check->service);
+    step_down_update(checkers->service);
+    facts_survey(checkers->facts);
+    service_look(checkers->service, true);
+    check_polled_forces(checkers->service);
 }
 
-void checkers_due(struct checkers *check)
+void checkers_due(struct checkers *checkers)
 {
-    service_look(check->service, false);
+    service_look(checkers->service, false);
 }
 
-void checkers_disturbance(struct checkers *check, uint64_t victims)
+void checkers_disturbance(struct checkers *checkers, uint64_t victims)
 {
-    step_down_update(check->service);
-    facts_disturbed(check->facts, victims);
+    step_down_update(checkers->service);
+    facts_disturbed(checkers->facts, victims);
 }
 
-void checkers_timeline(struct checkers *check)
+static void find_epoch_starts(struct journal *journal)
 {
-    check_step_downs(check->service);
-    facts_end_timeline(check->facts);
-    check_find_epoch_starts(check->facts->journal);
-    checkers_after_timeline(check->facts);
-}
-
-void checkers_run(struct checkers *check)
-{
-    facts_finish(check->facts);
-    check_find_epoch_starts(check->facts->journal);
-    check_promotions(check->service);
-    if (journal_is_etcd(check->facts->journal)) {
-        etcd_add_incidents(check->facts);
-        check->facts->journal->split = etcd_split(check->facts);
-        etcd_name_failures(check->facts->journal, 0);
+    if (journal->system->find_epoch_starts != NULL) {
+        journal->system->find_epoch_starts(journal);
     }
-    checkers_after_run(check->facts);
-    check_upkeep(check->service);
-    size_t named = check->facts->journal->failures.count;
-    journal_add_deferred(check->facts->journal);
-    etcd_name_failures(check->facts->journal, named);
-    journal_join_failures(check->facts->journal);
-    rules_end(check->facts->journal);
+}
+
+void checkers_timeline(struct checkers *checkers)
+{
+    check_step_downs(checkers->service);
+    facts_end_timeline(checkers->facts);
+    find_epoch_starts(checkers->facts->journal);
+    checkers_run_stage(checkers, AFTER_TIMELINE);
+}
+
+/* Raft's rules are checked at each event, by the check of the cluster epoch. */
+static void count_raft(const struct facts *facts)
+{
+    for (size_t i = 0; i < facts->journal->epochs.count; i++) {
+        invariants_add_held(facts->journal->epochs.items[i].check, &facts->journal->tally);
+    }
+}
+
+void checkers_run(struct checkers *checkers)
+{
+    struct journal *journal = checkers->facts->journal;
+    facts_finish(checkers->facts);
+    find_epoch_starts(journal);
+    check_promotions(checkers->service);
+    if (journal->system->before_checks != NULL) {
+        journal->system->before_checks(checkers->facts);
+    }
+    count_raft(checkers->facts);
+    checkers_run_stage(checkers, AFTER_RUN);
+    check_upkeep(checkers->service);
+    size_t named = journal->failures.count;
+    journal_add_deferred(journal);
+    journal_recognise(journal, named);
+    journal_join_failures(journal);
+    rules_end(journal);
+    stalls_explain(journal);
 }

@@ -398,7 +398,7 @@ static void find_skipped_deletion(struct search *s)
 
 struct divergence journal_divergence(const struct journal *journal)
 {
-    if (journal_can(journal, SEES_EVENTS) || !journal_can(journal, HAS_ETCD_API) ||
+    if (journal_can(journal, SEES_EVENTS) || !journal->system->has_revisions ||
         journal->member_count < 2) {
         return (struct divergence){.call = CALL_NONE};
     }

@@ -140,10 +140,11 @@ static int64_t call_time_ns(void *journal)
     return journal_now(journal);
 }
 
-struct journal *journal_new(struct mem *mem)
+struct journal *journal_new(struct mem *mem, const struct system *system)
 {
     struct journal *journal = mem_zalloc(mem, 1, sizeof(*journal));
     journal->mem = mem;
+    journal->system = system;
     journal->incidents = mem_zalloc(mem, 1, sizeof(*journal->incidents));
     call_log_init(&journal->calls, mem, call_time_ns, journal);
     map_init(&journal->texts, mem);

@@ -2,7 +2,6 @@
 #include "journal/rule_results.h"
 
 #include "base/assert.h"
-#include "base/macros.h"
 #include "journal/place.h"
 #include "rules/sums.h"
 
@@ -13,8 +12,7 @@ static unsigned needs_lacking(const struct journal *journal)
            (!journal_can(journal, SEES_EVENTS) ? NEEDS_EVENTS : 0) |
            (!journal_can(journal, SEES_STORAGE) ? NEEDS_STORAGE : 0) |
            (!journal_can(journal, HAS_VIRTUAL_TIME) ? NEEDS_SIMULATED_TIME : 0) |
-           (journal_can(journal, RUNS_PROGRAM) ? NEEDS_BUILT_IN : 0) |
-           (journal_is_etcd(journal) ? NEEDS_QUORATED : 0) |
+           (journal_can(journal, RUNS_PROGRAM) ? NEEDS_BUILT_IN : 0) | journal->system->lacks |
            (journal->epochs.count > 1 ? NEEDS_ONE_EPOCH : 0) |
            (timeouts->election_least_ns != timeouts->election_ns ? NEEDS_EQUAL_TIMEOUTS : 0) |
            (journal->calls_held_back ? NEEDS_FREE_STREAMS : 0) |
@@ -24,22 +22,10 @@ static unsigned needs_lacking(const struct journal *journal)
            (journal->cut_short ? NEEDS_WHOLE_RUN : 0);
 }
 
-/* All other rules need etcd's API, so that a new one is never applied to a store by accident. */
-static bool fits_any_store(enum rule_name rule)
-{
-    static const enum rule_name with_its_subject[] = {RULE_DRIVER, RULE_STEP, RULE_NODE_EXIT};
-    bool fits = rule == RULE_SETTLE || rule == RULE_DECIDED || rule == RULE_FORMED ||
-                rule == RULE_ACKNOWLEDGED_SOME;
-    for (size_t i = 0; i < COUNT(with_its_subject); i++) {
-        fits |= strcmp(rule_at(rule)->subject, rule_at(with_its_subject[i])->subject) == 0;
-    }
-    return fits;
-}
-
 bool rule_applies(struct journal *journal, enum rule_name rule)
 {
     unsigned lacks = rule_at(rule)->needs & needs_lacking(journal);
-    if (journal->platform.driver != NULL && !fits_any_store(rule)) {
+    if ((journal->system->lacks & NEEDS_ETCD_API) != 0 && !rule_at(rule)->any_system) {
         lacks = NEEDS_ETCD_API;
     }
     journal->tally.rules[rule].lacks |= lacks;

@@ -1,6 +1,7 @@
 /* The part of a failure page that leads into the run: damaged files, and the commands that stop a
  * replay at the right member and time. */
 #include "base/duration.h"
+#include "base/fmt.h"
 #include "base/macros.h"
 #include "base/text.h"
 #include "failure.h"
@@ -132,12 +133,11 @@ void page_inspection(const struct scene *scene, struct buf *out)
     if (damaged_ns != NEVER_NS) {
         add_command(journal, "files:", damaged_ns + MS_NS - 1, "--files", "files", out);
     }
-    if (journal->member_count > 0 && journal_can(journal, HAS_ETCD_API) &&
+    if (journal->member_count > 0 && journal->system->ctl != NULL &&
         before_ns >= journal->zero_ns) {
-        add_command(journal, "ask:", before_ns, "--exec",
-                    journal_is_etcd(journal) ? "etcdctl endpoint status -w table"
-                                             : "quoratectl endpoint status -w table",
-                    out);
+        char command[64];
+        fmt(command, sizeof(command), "%s endpoint status -w table", journal->system->ctl);
+        add_command(journal, "ask:", before_ns, "--exec", command, out);
     }
     const struct suspect suspect = suspect_of(scene);
     if (suspect.name != NULL) {

@@ -1,6 +1,7 @@
 /* The figures of a run on a terminal, in JSON and in a results file. */
 #include "impl.h"
 
+#include "base/fmt.h"
 #include "base/json.h"
 
 static void print_cluster(const struct figures *figures, int64_t longest_leaderless_ns,
@@ -100,8 +101,9 @@ void print_figures(const struct journal *journal, const struct run_outcome *outc
             print_titled(journal->member_count > 0 ? "" : "figures", buf_cstr(&line), out);
         }
     }
-    print_server(journal_is_etcd(journal) ? "etcd reports: " : "quorated reports: ", &figures,
-                 &line, out);
+    char title[64];
+    fmt(title, sizeof(title), "%s reports: ", journal->system->name);
+    print_server(title, &figures, &line, out);
     print_clusters(journal, out);
     print_causes(journal, &figures, out);
     buf_fini(&line);

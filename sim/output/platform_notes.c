@@ -79,8 +79,7 @@ static void print_slowed_note(const struct journal *journal, struct buf *out)
 void print_platform_notes(const struct journal *journal, bool concise, struct buf *out)
 {
     const struct scenario *s = journal->given;
-    unsigned differences =
-        journal_is_etcd(journal) || journal->platform.driver != NULL ? 0 : etcd_differences(s);
+    unsigned differences = journal->system->imitates_etcd ? etcd_differences(s) : 0;
     if (!concise && journal_can(journal, RUNS_PROGRAM) && journal_can(journal, HAS_VIRTUAL_TIME)) {
         output_computing_note(out);
     }

@@ -12,11 +12,11 @@
 
 #define BRIEF_COMMANDS 3
 
-/* True if etcd runs with pre-vote although neither its version nor the user has chosen that. */
+/* True if members run with pre-vote although neither their version nor the user has chosen that. */
 static bool adds_pre_vote(const struct journal *journal)
 {
     const struct target *target = journal->options.target;
-    if (!journal_is_etcd(journal) || target_api_minor(target) > 4) {
+    if (target_api_minor(target) >= journal->system->pre_vote_since_minor) {
         return false;
     }
     for (size_t i = 0; i < journal->s->member_count; i++) {
@@ -58,7 +58,7 @@ static void print_about(struct printing *t)
     char part[32];
     duration_format(bound, sizeof(bound), journal->oracle.bound_ns);
     duration_format(part, sizeof(part), journal->oracle.timeouts.election_ns);
-    if (journal->platform.driver != NULL && !t->concise) {
+    if (journal->system->declares_recovery_time && !t->concise) {
         buf_printf(t->out, "oracle bound %s (the recovery time that the driver declares)\n", bound);
     } else if (journal->member_count > 0 && !t->concise) {
         buf_printf(
@@ -583,8 +583,7 @@ void output_json(const struct journal *journal, const char *build, struct buf *o
         json_str(&j, buf_slice(&text));
         buf_clear(&text);
     }
-    if (!journal_is_etcd(journal) && journal->platform.driver == NULL &&
-        etcd_differences(journal->given) != 0) {
+    if (journal->system->imitates_etcd && etcd_differences(journal->given) != 0) {
         json_key(&j, "etcd_differs");
         etcd_differences_write(etcd_differences(journal->given), &text);
         json_str(&j, buf_slice(&text));

@@ -5,6 +5,6 @@ target_include_directories(support_cluster PUBLIC ${CMAKE_SOURCE_DIR}/tests)
 
 # For told.h, which reads and changes a running scenario through private headers.
 add_library(support_run INTERFACE)
-target_link_libraries(support_run INTERFACE runner timeline nemesis checkers simulated host)
+target_link_libraries(support_run INTERFACE runner timeline nemesis checkers systems etcd_check simulated host)
 target_include_directories(support_run INTERFACE ${CMAKE_SOURCE_DIR}/sim/run/runner ${CMAKE_SOURCE_DIR}/sim/run
                                                  ${CMAKE_SOURCE_DIR}/sim)

@@ -97,6 +97,8 @@ static void check_lost(struct journal *journal, size_t step)
     }
 }
 
+/* Compares the writes that each new epoch lacks with `expect: {lost: …}`. Without this expectation
+ * no write may be lost. */
 void check_lost_writes(const struct facts *facts)
 {
     struct journal *journal = facts->journal;

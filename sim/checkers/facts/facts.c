@@ -30,7 +30,7 @@ bool facts_follow_leader(const struct facts *facts)
 {
     const struct journal *journal = facts->journal;
     return (journal->phase == RUN_BOOTING || journal->phase == RUN_TIMELINE) &&
-           journal_can(journal, HAS_VIRTUAL_TIME) && journal_can(journal, HAS_ETCD_API);
+           journal_can(journal, HAS_VIRTUAL_TIME) && journal->system->has_known_timeouts;
 }
 
 void facts_observed(struct facts *facts, const struct member_view *m, const struct obs_event *e)

@@ -55,8 +55,8 @@ static bool has_noticed(const struct facts *facts, size_t member, size_t other,
     bool reset = ended && !facts_meet(facts, DELAYS_MESSAGES, from_ns, from_ns + way_ns) &&
                  !periods_meet(cuts_of(facts, member, other), from_ns, from_ns + way_ns) &&
                  !periods_meet(cuts_of(facts, other, member), silent_from_ns, from_ns + way_ns);
-    if (journal_is_etcd(facts->journal) && !reset) {
-        return false; /* etcd 3.5 leaves a silent stream to TCP's keep-alive */
+    if (facts->journal->system->keeps_silent_streams && !reset) {
+        return false;
     }
     int64_t needed_ns = way_ns + (reset ? 0 : silence_ns(facts, from_ns));
     /* The link to a process that has ended stays silent after the next start. */

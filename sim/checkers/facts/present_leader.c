@@ -24,7 +24,8 @@ static void look_at_backoff(struct facts *facts, size_t a, size_t b)
     if (cut && !pair->cut && now_ns > pair->silent_ns) {
         pair->cut_ns = now_ns;
     } else if (!cut && pair->cut) {
-        int64_t most_ns = journal_is_etcd(facts->journal) ? INT64_MAX : facts->limits.replace_ns;
+        int64_t most_ns =
+            facts->journal->system->keeps_silent_streams ? INT64_MAX : facts->limits.replace_ns;
         int64_t wait_ns = now_ns - pair->cut_ns + TCP_BACKOFF_FIRST_NS;
         pair->silent_ns = now_ns + (wait_ns < most_ns ? wait_ns : most_ns);
     }

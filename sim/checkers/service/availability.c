@@ -148,3 +148,25 @@ size_t check_predictions(const struct facts *facts, size_t first)
     }
     return facts->journal->ops.count;
 }
+
+/* After a stall that is a known bug, continues with the next write that has succeeded. */
+void check_all_predictions(const struct facts *facts)
+{
+    struct journal *journal = facts->journal;
+    const struct op *ops = journal->ops.items;
+    for (size_t next = 0; next < journal->ops.count;) {
+        size_t failures = journal->failures.count;
+        next = check_predictions(facts, next);
+        journal_recognise(journal, failures);
+        if (journal->failures.count == failures ||
+            journal->failures.items[failures].match.bug == NULL) {
+            return;
+        }
+        int64_t stalled_ns = journal->failures.items[failures].time_ns;
+        while (next < journal->ops.count &&
+               (ops[next].service != SERVICE_WRITES || ops[next].outcome != LOAD_OK ||
+                ops[next].return_ns == NEVER_NS || ops[next].call_ns < stalled_ns)) {
+            next++;
+        }
+    }
+}

@@ -55,7 +55,7 @@ static bool check_error(const struct facts *facts, const struct call *call, size
     } else if (call->route->client->source == SOURCE_COMMAND &&
                (malformed || call->status == GRPC_INVALID_ARGUMENT)) {
         rule_exempted(journal, RULE_API_ERROR, EXEMPTION_OTHER_ERROR);
-    } else if (!journal_is_etcd(journal) ||
+    } else if (!journal->system->has_internal_errors ||
                rule_needs(journal, RULE_API_ERROR, NEED_PROMPT_MEMBER,
                           prompt_during(facts, member, call->sent_ns, call->end_ns) != NULL)) {
         return fail(journal, call, RULE_API_ERROR, error);
@@ -68,8 +68,7 @@ static bool check_call(const struct facts *facts, const struct call *call)
     struct journal *journal = facts->journal;
     /* Steps may close their streams, and their hosts may have faults. */
     bool of_load = call->route->client->source == SOURCE_LOAD;
-    /* etcd ends an observation without an error if one of its own reads fails. */
-    bool observes = call->method == METHOD_OBSERVE && !journal_is_etcd(journal);
+    bool observes = call->method == METHOD_OBSERVE && !journal->system->ends_observations;
     bool endless = of_load && (call->method == METHOD_WATCH || observes);
     if (call->end == CALL_END_OK && !endless) {
         rule_held(journal, RULE_GRPC);
@@ -93,9 +92,8 @@ static bool check_call(const struct facts *facts, const struct call *call)
         rule_held(journal, RULE_STREAM_END);
     }
     bool stops = slice_eq_str(error, err_text(ERR_ETCD_STOPPED));
-    /* etcd resets JSON requests over HTTP/2 without TLS, which the journal shows as the same error.
-     */
-    bool may_be_json = call->bare && journal_is_etcd(journal);
+    /* The journal shows the reset of a JSON request as the same error. */
+    bool may_be_json = call->bare && journal->system->resets_json_on_h2c;
     bool closed = !may_be_json && slice_eq_str(error, "transport is closing");
     return !of_load || (!stops && !closed) || connection_may_end(facts, call, member, stops) ||
            fail(journal, call, RULE_CONNECTION, error);

@@ -7,7 +7,6 @@
 #include "journal/http_requests.h"
 #include "journal/incident.h"
 #include "pb/rpc.pb-c.h"
-#include "scenario/driver.h"
 #include "scenario/edges.h"
 
 #define REQUEST_COLUMNS 400
@@ -92,7 +91,7 @@ static enum exemption_name exemption_of_error(const struct journal *journal,
                                               const struct member_view *m, const char *why)
 {
     struct slice words = slice_str(m->last_lines);
-    if (journal->platform.driver != NULL) { /* the words of a store's errors are not known */
+    if (journal->system->has_unknown_errors) {
         return m->disk_has_failed || m->disk_was_full || m->disk_is_damaged ? EXEMPTION_DISK_FAULT
                                                                             : EXEMPTION_NONE;
     }
@@ -156,8 +155,8 @@ void check_exit(struct journal *journal, const struct member_view *m, bool expec
         !config_has(&journal->newest, m->ended_as) ||
         (!journal_can(journal, SEES_EVENTS) &&
          (has_other_clients(journal) || removal_was_requested(journal, m->ended_as)));
-    if (journal->platform.driver != NULL && code >= 0 && code < DRIVER_EXIT_CODES) {
-        expected |= journal->options.target->driver->is_normal_exit[code];
+    if (journal->system->is_normal_exit != NULL) {
+        expected |= journal->system->is_normal_exit(journal, code);
     }
     enum exemption_name exemption =
         code != 0 ? exemption_of_error(journal, m, why) : exemption_of_success(journal, m);

@@ -281,9 +281,8 @@ void check_flag_effects(const struct facts *facts)
 {
     struct journal *journal = facts->journal;
     bool signs = flag_is(journal, "auth-token", "jwt");
-    /* etcd sends no heartbeat while it waits for an fsync of its WAL. */
     check_periodic(facts, OBS_WORK_HEARTBEAT, "heartbeat-interval",
-                   journal_is_etcd(journal) ? facts->limits.write_ns : 5 * MS_NS);
+                   journal->system->blocks_on_disk ? facts->limits.write_ns : 5 * MS_NS);
     ARRAY_EACH (call, journal->calls.calls) {
         if (signs && call->method == METHOD_AUTHENTICATE && call->end == CALL_END_OK &&
             member_of(journal, call) != SIZE_MAX) {

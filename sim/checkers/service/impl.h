@@ -7,9 +7,8 @@
 #include "facts/queries.h"
 #include "facts/requests.h"
 #include "journal/rule_results.h"
+#include "service/deadlines.h"
 #include "service/service.h"
-
-#define SNAPSHOT_COUNT_DEFAULT 100000
 
 /* A write that a member has accepted and must answer. `set` contains the members that were prompt
  * all the time since then. */
@@ -147,30 +146,23 @@ struct service_checkers {
     struct hand_over hand_over;
 };
 
-/* True if the rule's deadline applies to a case between these times. */
-static inline bool deadline_applies(const struct facts *facts, enum rule_name rule, int64_t from_ns,
-                                    int64_t to_ns)
-{
-    return rule_applies(facts->journal, rule) &&
-           rule_needs(facts->journal, rule, NEED_ORDINARY, facts_ordinary(facts, from_ns, to_ns));
-}
-
-/* True unless the member is etcd, whose handlers and timers wait for locks that it holds during
- * disk writes, and its disk had a fault between the times. */
+/* True unless the system blocks on disk writes, and the member's disk had a fault between the
+ * times. */
 static inline bool is_free_of_disk(const struct facts *facts, enum rule_name rule, size_t member,
                                    int64_t from_ns, int64_t to_ns)
 {
-    bool waits = journal_is_etcd(facts->journal) &&
+    bool waits = facts->journal->system->blocks_on_disk &&
                  periods_meet(&facts->members[member].bad_disk, from_ns, to_ns);
     return rule_needs(facts->journal, rule, NEED_SOUND_DISK, !waits);
 }
 
-/* True unless the members are etcd and may still wait on a connection that a fault has silenced.
- * Unlike quorated, etcd does not replace it within the election timeout. */
+/* True unless members may still wait on a connection that a fault has silenced, because the system
+ * does not replace it within the election timeout. */
 static inline bool has_live_streams(const struct facts *facts, enum rule_name rule, int64_t from_ns,
                                     int64_t to_ns)
 {
-    bool waits = journal_is_etcd(facts->journal) && facts_streams_may_hang(facts, from_ns, to_ns);
+    bool waits = facts->journal->system->keeps_silent_streams &&
+                 facts_streams_may_hang(facts, from_ns, to_ns);
     return rule_needs(facts->journal, rule, NEED_SOUND_LINKS, !waits);
 }
 
@@ -178,11 +170,6 @@ static inline bool has_quick_writes(const struct facts *facts, enum rule_name ru
 {
     return rule_needs(facts->journal, rule, NEED_QUICK_WRITES,
                       2 * facts->limits.write_ns <= facts->limits.hand_over_ns);
-}
-
-static inline bool has_small_batches(const struct journal *journal)
-{
-    return flag_lowest(journal, "experimental-compaction-batch-limit", 1000) < 1000;
 }
 
 /* leader_deadline.c */
@@ -238,10 +225,6 @@ void progress_observed(struct service_checkers *checkers, const struct member_vi
 
 /* open_calls.c: returns the most that the calls to a member can need at this time. */
 struct obs_calls calls_needed(const struct facts *facts, size_t member, int64_t time_ns);
-
-/* upkeep.c */
-/* Returns the time in which periodic compaction has to reach a revision; 0: it is not checked. */
-int64_t retention_limit_ns(const struct facts *facts);
 
 /* refusals.c */
 /* Returns the most that a request can add to the size of the keys: each key and its deletion. */

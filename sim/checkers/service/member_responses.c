@@ -259,9 +259,8 @@ static const char *mistake_of_error(struct journal *journal, struct claim *claim
         slice_eq_str(error, err_text(ERR_ETCD_BAD_URLS))) {
         return peer_urls_are_valid(journal, claim->call) ? "a member can listen at this URL" : NULL;
     }
-    /* etcd has the flag since 3.6. */
-    bool has_flag = !journal_is_etcd(journal) ||
-                    etcd_minor_of(journal, claim->member, claim->call->sent_ns) >= 6;
+    bool has_flag = etcd_minor_of(journal, claim->member, claim->call->sent_ns) >=
+                    (uint64_t)journal->system->max_learners_since_minor;
     claim->learners_max = has_flag ? flag_lowest(journal, "max-learners", 1) : 1;
     for (size_t i = 0; i < sizeof(causes) / sizeof(causes[0]); i++) {
         if (!slice_eq_str(error, err_text(causes[i].err))) {

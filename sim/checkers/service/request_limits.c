@@ -87,9 +87,7 @@ static struct weight weight_of(struct mem *mem, const struct call *call)
 static struct bug_match match_nested(struct journal *journal, const struct call *call,
                                      size_t member, struct weight weight)
 {
-    const char *version = journal_is_etcd(journal)
-                              ? incident_version(journal->incidents, member, call->end_ns)
-                              : NULL;
+    const char *version = incident_version(journal->incidents, member, call->end_ns);
     if (version == NULL) {
         return (struct bug_match){0};
     }
@@ -195,8 +193,8 @@ static void read_token_flags(struct enforcing *e)
     if (!e->signs_tokens) {
         uint64_t seconds = flag_highest(journal, "auth-token-ttl", 300);
         e->token_ns = seconds <= INT32_MAX ? (int64_t)seconds * SEC_NS : 0;
-        if (e->token_ns != 0 && journal_is_etcd(journal)) {
-            e->token_ns += SEC_NS; /* etcd looks for expired tokens once a second */
+        if (e->token_ns != 0) {
+            e->token_ns += journal->system->token_sweep_ns;
         }
         return;
     }

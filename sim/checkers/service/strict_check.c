@@ -4,9 +4,7 @@
  * no configuration and no count in the range gives it. */
 #include "base/duration.h"
 #include "impl.h"
-#include "journal/incident.h"
 #include "pb/rpc.pb-c.h"
-#include "rules/bug.h"
 
 enum decision {
     PASSES = 1,
@@ -165,17 +163,14 @@ static unsigned demand(struct count count, size_t needed, unsigned refusal, unsi
     return (count.least < needed ? refusal : 0) | (count.most >= needed ? further : 0);
 }
 
-/* Returns to how many voters, with itself, the member must be connected to add another. Older
- * versions of etcd need all, newer ones only a quorum of the larger cluster. */
+/* Returns to how many voters, with itself, the member must be connected to add another: all, or a
+ * quorum of the larger cluster. */
 static size_t links_for_addition(const struct change *c, size_t voters)
 {
-    static const struct bug needs_all = {.fixed = {"3.5.30", "3.6.11"}};
-    if (!journal_is_etcd(c->journal) || voters == 1) {
-        return voters;
-    }
-    const char *version = incident_version(c->journal->incidents, c->member, c->call->sent_ns);
-    version = version != NULL ? version : c->journal->options.target->version;
-    return bug_affects(&needs_all, version) ? voters : oracle_quorum(voters + 1);
+    const struct system *system = c->journal->system;
+    bool needs_quorum = voters != 1 && system->adds_with_quorum != NULL &&
+                        system->adds_with_quorum(c->journal, c->member, c->call->sent_ns);
+    return needs_quorum ? oracle_quorum(voters + 1) : voters;
 }
 
 static unsigned outcomes_of_addition(const struct change *c, const struct oracle_config *config)
@@ -221,7 +216,7 @@ static unsigned outcomes_with(const struct change *c, const struct oracle_config
     if (!strict || method == METHOD_MEMBER_UPDATE) {
         bool last = method == METHOD_MEMBER_REMOVE && config->voter_count == 1 &&
                     config_votes(config, c->about);
-        return last && !journal_is_etcd(c->journal) ? TOO_FEW_STARTED : PASSES;
+        return last && !c->journal->system->removes_last_voter ? TOO_FEW_STARTED : PASSES;
     }
     return method == METHOD_MEMBER_ADD      ? outcomes_of_addition(c, config)
            : method == METHOD_MEMBER_REMOVE ? outcomes_of_removal(c, config)

@@ -317,7 +317,7 @@ static void read_scenario(struct waiting *w)
     w->has_level = first.voters > 0 &&
                    (size_t)__builtin_popcountll(first.published) >= first.voters + first.learners &&
                    journal->epochs.count == 1 && !flag_is_given(journal, "max-feature-level");
-    w->has_level = w->has_level || journal_is_etcd(journal);
+    w->has_level = w->has_level || !journal->system->has_feature_levels;
     w->has_hosts = facts_commands_have_hosts(w->facts);
 }
 
@@ -325,7 +325,7 @@ static void read_scenario(struct waiting *w)
  * late MemberPromote, so that must not hide other calls. */
 static bool repeats_failure(const struct journal *journal)
 {
-    if (!journal_is_etcd(journal)) {
+    if (journal->system->recognise == NULL) {
         return rule_has_failed(journal, RULE_CALL_PROMPT);
     }
     ARRAY_EACH (f, journal->deferred) {

@@ -120,7 +120,7 @@ void count_lost_writes(const struct journal *journal, struct run_outcome *o)
                  journal->undecided == NULL && !epochs_may_lack_more(journal);
     struct writes writes = {0};
     int64_t lost = 0;
-    if (!journal_can(journal, HAS_ETCD_API)) { /* there are no revisions to count by */
+    if (!journal->system->has_revisions) {
         exact = exact && journal->tally.rules[RULE_STORE_RECOVERS].broken == 0;
         lost = journal->tally.rules[RULE_STORE_DURABLE].broken;
     } else if (unsafe || journal->epochs.count > 1) {

@@ -316,8 +316,8 @@ struct run_outcome outcome_of_run(const struct journal *journal, const struct fi
     take_failures(journal, &o);
     count_lost_writes(journal, &o);
     take_audit(&journal->audit, &o);
-    if (!journal_can(journal, HAS_ETCD_API)) {
-        o.lost_changes = 0; /* a store has only keys */
+    if (journal->system->has_only_keys) {
+        o.lost_changes = 0;
     }
     o.has_unseen_clients = has_other_clients(journal);
     for (size_t i = 0; i < journal->member_count; i++) {

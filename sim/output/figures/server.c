@@ -99,7 +99,7 @@ void measure_server(struct measuring *m)
 {
     const struct journal *journal = m->journal;
     measure_metrics(m);
-    if (!journal_is_etcd(journal)) {
+    if (!journal->system->logs_slowness) {
         return;
     }
     if (figures_find(&m->figures, FIGURE_DATABASE, GROUP_CLUSTER) == NULL) {

@@ -5,7 +5,6 @@
 #include "base/assert.h"
 #include "impl.h"
 #include "listed.h"
-#include "scenario/driver.h"
 
 static void on_event(struct observer *observer, const struct obs_event *e)
 {
@@ -55,8 +54,8 @@ static void member_init(struct cluster *cluster, size_t i, const struct member_s
     m->observer.event = on_event;
     m->observer.warned = on_warning;
     m->observer.worked = on_work;
-    if (!journal_can(cluster->journal, HAS_ETCD_API)) {
-        m->view->id = spec->host != NULL ? driver_member_id(spec->host) : 0;
+    if (cluster->journal->system->member_id != NULL) {
+        m->view->id = cluster->journal->system->member_id(spec);
     } else if (spec->listed) {
         const char *token = member_flag(spec, cluster->flags, "initial-cluster-token");
         struct buf url = {.mem = cluster->mem};
@@ -132,7 +131,9 @@ void cluster_survey(struct cluster *cluster, const struct machine *client)
         m->view->disk_is_well = well;
         m->view->disk_is_sound = well || machine_disk_is(m->host, DISK_IS_SOUND);
         m->view->disk_is_working = well || machine_disk_is(m->host, DISK_IS_WORKING);
-        member_list_files(m, client != NULL);
+        if (cluster->journal->system->member_surveyed != NULL) {
+            cluster->journal->system->member_surveyed(m, client != NULL);
+        }
         if (client != NULL) {
             survey_links(m, client);
         }

@@ -90,10 +90,6 @@ void tls_survey(struct cluster *cluster);
 /* observe.c: the `message` of a member's struct task_start. */
 void member_message(struct observer *observer, const struct etcd_message *message, bool sent);
 
-/* storage.c */
-/* Records the snapshot and WAL files of an etcd member: four times a second, or `at_once`. */
-void member_list_files(const struct member *m, bool at_once);
-
 /* token_keys.c: gives the member the key that this value of --auth-token names, if any. */
 void member_give_token_key(const struct member *m, const char *auth_token);
 

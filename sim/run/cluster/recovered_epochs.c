@@ -57,8 +57,8 @@ size_t recovery_epoch(struct member *m, size_t used_in)
 
 void recovery_note_end(struct member *m)
 {
-    bool written = journal_is_etcd(m->cluster->journal) && !m->booting && !m->view->paused &&
-                   machine_disk_is(m->host, DISK_IS_WELL) &&
+    bool written = m->cluster->journal->system->persists_revision && !m->booting &&
+                   !m->view->paused && machine_disk_is(m->host, DISK_IS_WELL) &&
                    cluster_now(m->cluster) - m->shown_ns >= WRITTEN_NS;
     m->left = written ? m->shown : 0;
 }
@@ -69,8 +69,7 @@ void recovery_observed(struct member *m, struct epoch *epoch)
         m->shown = m->view->revision;
         m->shown_ns = cluster_now(m->cluster);
     }
-    /* etcd answers only after it has applied its log. quorated also answers before. */
-    bool replayed = journal_is_etcd(m->cluster->journal) ||
+    bool replayed = m->cluster->journal->system->serves_after_replay ||
                     (m->view->applied > 0 && m->view->applied >= m->view->commit);
     if (epoch->polled && epoch->first == 0 && replayed) {
         epoch->first = m->view->revision;

@@ -105,7 +105,7 @@ static void change(struct cluster *cluster, const struct member *m, const struct
         if (action->authorities != 0) {
             party->signer = (enum authority)__builtin_ctz(action->authorities);
         }
-    } else if (m == NULL || !m->view->running || !journal_is_etcd(cluster->journal)) {
+    } else if (m == NULL || !m->view->running || !cluster->journal->system->loads_ca_once) {
         party->trusts = party->may_trust = party->listed = action->authorities;
     } else {
         party->listed = action->authorities;

@@ -10,7 +10,7 @@
 void avoid_draw(struct nemesis *nemesis)
 {
     const struct target *target = nemesis->journal->options.target;
-    if (!nemesis->scenario->avoids_known_bugs || !journal_is_etcd(nemesis->journal)) {
+    if (!nemesis->scenario->avoids_known_bugs || nemesis->journal->system->recognise == NULL) {
         return;
     }
     for (enum bug_trigger trigger = 0; trigger < BUG_TRIGGERS; trigger++) {

@@ -82,8 +82,7 @@ bool trait_names(struct nemesis *nemesis, struct rng *rng, struct scenario *s)
     if (s->tls != TLS_NOWHERE) {
         return true; /* certificates name neither the domain nor the addresses of moves */
     }
-    /* etcd 3.4.23 exits unless the domain also has records for TLS. */
-    if (rng_chance(rng, 500000) && !journal_is_etcd(nemesis->journal)) {
+    if (rng_chance(rng, 500000) && !nemesis->journal->system->needs_tls_srv_records) {
         beginning_list_in_dns(nemesis);
     }
     s->nemesis[NEMESIS_MEMBERSHIP].variants |=

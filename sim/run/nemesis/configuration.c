@@ -215,7 +215,7 @@ void configuration_draw(struct nemesis *nemesis)
     struct journal *journal = nemesis->journal;
     struct buf text = {.mem = nemesis->mem};
     size_t given = s->flags.count;
-    if (!s->configuration.is_random || !journal_is_etcd(journal) ||
+    if (!s->configuration.is_random || !journal->system->has_random_options ||
         !journal_can(journal, HAS_VIRTUAL_TIME)) {
         return;
     }

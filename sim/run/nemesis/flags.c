@@ -22,15 +22,14 @@ static bool is_operated_built_in(const struct nemesis *nemesis)
     return is_operated(nemesis) && nemesis_explores(nemesis);
 }
 
-/* etcd panics if its start takes longer than the retention of its automatic compaction. */
-static bool is_operated_etcd(const struct nemesis *nemesis)
+static bool needs_long_retention(const struct nemesis *nemesis)
 {
-    return is_operated(nemesis) && journal_is_etcd(nemesis->journal);
+    return is_operated(nemesis) && nemesis->journal->system->needs_long_retention;
 }
 
-static bool is_operated_quorate(const struct nemesis *nemesis)
+static bool allows_short_retention(const struct nemesis *nemesis)
 {
-    return is_operated(nemesis) && !journal_is_etcd(nemesis->journal);
+    return is_operated(nemesis) && !nemesis->journal->system->needs_long_retention;
 }
 
 /* With few keys in a turn, deletions, transactions and large reads take several turns. Such a run
@@ -68,18 +67,18 @@ static const struct flag_draw draws[] = {
 
     {"max-turn-keys", "1 4 - - - - - - - - - - - - - - - - - -", .applies = has_quick_turns},
     {"experimental-compaction-batch-limit", "1 20 -", .narrow = "1 1 4 -",
-     .applies = is_operated_quorate},
+     .applies = allows_short_retention},
     /* etcd fsyncs each batch, so batches of one key can make compactions outlast the audit. */
     {"experimental-compaction-batch-limit", "8 20 -", .narrow = "4 4 8 -",
-     .applies = is_operated_etcd},
-    {"auto-compaction-retention", "- - 200ms 2s", .applies = is_operated_quorate},
-    {"auto-compaction-retention", "- 2s", .applies = is_operated_etcd},
+     .applies = needs_long_retention},
+    {"auto-compaction-retention", "- - 200ms 2s", .applies = allows_short_retention},
+    {"auto-compaction-retention", "- 2s", .applies = needs_long_retention},
     {"experimental-corrupt-check-time", "- - 500ms", .applies = is_operated},
     {"quota-backend-bytes", "- - - 65536", .narrow = "- - - - - - 16384 65536",
-     .applies = is_operated_quorate},
+     .applies = allows_short_retention},
     /* etcd's database soon outgrows such a quota, and the rest of the run writes nothing. */
     {"quota-backend-bytes", "65536 - - - - - - - - - - - - - - - - - - - - - - - -",
-     .applies = is_operated_etcd},
+     .applies = needs_long_retention},
 
     {"max-txn-ops", "3 - - -", .narrow = "3 - - - - - - -", .applies = is_operated_built_in},
     {"max-request-bytes", "1024 8192 - -", .applies = has_small_requests},

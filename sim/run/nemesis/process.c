@@ -114,8 +114,7 @@ static void draw_power_shares(struct nemesis *nemesis, uint64_t set)
         *shares[(first + i) % 3] = (uint32_t)quarters * 250000;
         left -= quarters;
     }
-    if (journal_is_etcd(nemesis->journal) && !nemesis->scenario->unbounded) {
-        /* etcd takes only sectors of zeros for a torn write, and refuses other bytes as corrupt. */
+    if (nemesis->journal->system->needs_zeroed_tears && !nemesis->scenario->unbounded) {
         fault.tear_ppm += fault.trash_ppm;
         fault.trash_ppm = 0;
     }

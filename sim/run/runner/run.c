@@ -5,8 +5,6 @@
 #include <sys/resource.h>
 #include <time.h>
 
-#include "audit/audit.h"
-#include "audit/stalls.h"
 #include "base/assert.h"
 #include "base/duration.h"
 #include "base/hash.h"
@@ -14,6 +12,7 @@
 #include "journal/rule_results.h"
 #include "runner/moments.h"
 #include "simulated/simulated.h"
+#include "systems/systems.h"
 #include "timeline/failpoints.h"
 
 #define RUN_MEMORY_MAX    (UINT64_C(8) << 30)
@@ -57,8 +56,8 @@ static void after_event(struct engine_watch *watch)
         run->timeline->changed = false;
         predicates_look(run->timeline);
     }
-    if (journal_is_etcd(run->journal)) {
-        stalls_watch(run->stalls, &run->timeline->cluster);
+    if (run->journal->system->after_event != NULL) {
+        run->journal->system->after_event(&run->timeline->cluster);
     }
     if (run->journal->stopping) {
         engine_stop(run->engine);
@@ -108,14 +107,13 @@ struct run *run_new(const struct scenario *s, const struct run_options *options)
     struct mem_pool *pool = mem_pool_new(RUN_MEMORY_MAX, -1);
     struct mem *mem = mem_pool_mem(pool);
     struct run *run = mem_zalloc(mem, 1, sizeof(*run));
-    run->journal = journal_new(mem);
+    run->journal = journal_new(mem, system_of(options->target));
     run->journal->options = *options;
     run->journal->options.seed = run_first_seed(s, options);
     run->journal->given = s;
 
     run->pool = pool;
     run->mem = mem;
-    run->stalls = mem_zalloc(mem, 1, sizeof(*run->stalls));
     s = journal_can(run->journal, RUNS_PROGRAM) ? unmodified_scenario(run, s) : s;
     run->journal->s = s;
     if (scenario_draws(s) || options->console != NULL) {
@@ -142,8 +140,8 @@ struct run *run_new(const struct scenario *s, const struct run_options *options)
     run->journal->platform.probe_hits = run->platform->probe_hits;
 
     read_timeouts(run);
-    if (!journal_can(run->journal, HAS_ETCD_API)) {
-        driver_prepare(run);
+    if (run->journal->system->prepare != NULL) {
+        run->journal->system->prepare(run->journal, run->platform);
     }
     run->journal->zero_ns = s->cold && s->discovery == 0
                                 ? 0
@@ -166,7 +164,7 @@ struct run *run_new(const struct scenario *s, const struct run_options *options)
     run->watch.after = after_event;
     run->engine->watch = &run->watch;
     run->timeline = timeline_new(run->journal, run->platform, &run_listener, run);
-    run->checkers = checkers_new(run->journal);
+    run->checkers = checkers_new(run->journal, checker_table);
     if (run->nemesis != NULL) {
         nemesis_attach(run->nemesis, run->timeline);
     }
@@ -343,6 +341,21 @@ void run_loop(struct run *run, int64_t until_ns)
     }
 }
 
+static void advance_phase(void *run, int64_t until_ns)
+{
+    run_loop(run, until_ns);
+}
+
+static void run_phases(struct run *run, enum phase_stage stage)
+{
+    const struct phase_host host = {run->timeline, advance_phase, run};
+    for (const struct phase *row = phase_table; row->run != NULL; row++) {
+        if (row->stage == stage && (row->only == NULL || row->only == run->journal->system)) {
+            row->run(&host);
+        }
+    }
+}
+
 /* Ends all processes, and writes what only the platform knows into the journal. */
 static void finish_platform(struct run *run)
 {
@@ -350,9 +363,7 @@ static void finish_platform(struct run *run)
     cluster_survey(&run->timeline->cluster, run->timeline->client_host);
     run->journal->settle.healed = run->timeline->settle.set;
     run->journal->settle.agreed_ns = run->timeline->settle.agreed_ns;
-    if (journal_goes_on(run->journal)) {
-        final_stop(run);
-    }
+    run_phases(run, AFTER_END);
     run->engine->sink = NULL;
     unmodified_keep_stacks(run);
     platform_finish(run->platform);
@@ -361,22 +372,6 @@ static void finish_platform(struct run *run)
         *PUSH(run, run->journal->platform.counters) =
             (struct journal_counter){counter->name, counter->value};
     }
-}
-
-/* Returns how long the settle phase may take. The default grows for members that are far apart. */
-static int64_t settle_ns(const struct run *run)
-{
-    const struct oracle_timeouts *timeouts = &run->journal->oracle.timeouts;
-    if (run->journal->platform.driver != NULL && run->s->settle_ns == SCENARIO_SETTLE_NS) {
-        return run->journal->oracle.bound_ns + OP_TIMEOUT_NS;
-    }
-    bool grows = run->s->settle_ns == SCENARIO_SETTLE_NS && timeouts->distance_ns > 0;
-    return run->s->settle_ns + (grows ? oracle_election_limit_ns(timeouts) : 0);
-}
-
-static void advance_audit(void *run, int64_t until_ns)
-{
-    run_loop(run, until_ns);
 }
 
 /* Counts the rules about the run itself, of which a run is one case. */
@@ -402,25 +397,6 @@ static void warm_up_until_ready(struct run *run)
     run_diverge(run, run->diverge_ns, run->diverge_variant);
 }
 
-/* Ends the faults, and requires the cluster to make progress. */
-static void settle(struct run *run)
-{
-    struct journal *journal = run->journal;
-    journal->stopping = false;
-    settle_begin(run->timeline);
-    if (journal->member_count > 0) {
-        run_loop(run, journal_now(journal) + settle_ns(run));
-    }
-    journal->settle.timed_out = !journal->settle.done && journal_goes_on(journal);
-    bool exempted = run->s->unbounded && run->timeline->beyond_budget;
-    if (journal->settle.timed_out && !exempted) {
-        const char *text =
-            journal_text(journal, "no progress within %llds after everything was healed\n%s",
-                         (long long)(settle_ns(run) / SEC_NS), settle_awaited(run->timeline));
-        rule_broken(journal, RULE_SETTLE, (struct breach){.text = text});
-    }
-}
-
 void run_go(struct run *run)
 {
     run_start_clocks(run);
@@ -438,26 +414,13 @@ void run_go(struct run *run)
         run_loop(run, until);
     }
     end_timeline(run);
-    if (journal_goes_on(run->journal) && !run->journal->timeline_incomplete &&
-        keys_begin(run->timeline)) {
-        run->journal->stopping = false;
-        run_loop(run, run->journal->end_ns + 2 * OP_TIMEOUT_NS);
-    }
-    if (journal_goes_on(run->journal) && run->s->settle) {
-        settle(run);
-    }
-    stalls_sample(&run->timeline->cluster, UINT64_MAX);
-    driver_read_keys(run);
-    applications_finish(run, settle_ns(run));
-    if (journal_can(run->journal, HAS_ETCD_API)) {
-        cluster_read_compactions(&run->timeline->cluster);
-        final_audit(&(struct audit_host){run->timeline, advance_audit, run});
-    }
+    run_phases(run, BEFORE_END);
     run->journal->phase = RUN_OVER;
     finish_platform(run);
     checkers_run(run->checkers);
-    stalls_explain(run->journal);
-    driver_check(run);
+    if (run->journal->system->review_failures != NULL) {
+        run->journal->system->review_failures(run->journal, run->platform);
+    }
     unmodified_check(run);
     real_check(run);
     count_soundness(run);

@@ -36,7 +36,6 @@ struct run {
     struct checkers *checkers;
     struct console *console;
     struct kept_trace kept;
-    struct stall_sampler *stalls;
     struct mem_pool *pool;
     struct engine_sink engine_sink;
     struct engine_watch watch;
@@ -70,9 +69,6 @@ void run_set_own_seed(struct run *run, uint64_t seed);
 /* export_files.c: carries out options.files. After an error it fails the run and returns false. */
 bool export_files(struct run *run);
 
-/* final_stop.c */
-void final_stop(struct run *run);
-
 /* trace.c */
 void trace_line(struct engine_sink *sink, const struct engine_line *line);
 /* Passes on the lines that were held back. */
@@ -104,18 +100,5 @@ void real_keep_line(struct run *run, const struct engine_line *line);
 /* console.c */
 void console_begin(struct run *run);
 void console_free(struct console *c);
-
-/* applications.c */
-/* Waits for `finally`, for the command after `--` and for the ends of the instances.
- * To be called after the settle phase, whose limit is settle_ns. */
-void applications_finish(struct run *run, int64_t settle_ns);
-
-/* store_driver.c: for a store with a driver. The last two do nothing in other runs. */
-/* Sets the oracle's bound, and leads clients to the gateways. */
-void driver_prepare(struct run *run);
-/* Reads each key that has an acknowledged write, if the store has settled. */
-void driver_read_keys(struct run *run);
-/* Replaces the failures that the driver may have caused. */
-void driver_check(struct run *run);
 
 #endif

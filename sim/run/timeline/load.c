@@ -127,7 +127,7 @@ static void add_edge_arguments(struct timeline *t, const struct load_spec *load,
     if (journal_can(t->journal, HAS_VIRTUAL_TIME)) {
         *PUSH(t, *args) = "--changes-members=1";
     }
-    if (journal_can(t->journal, HAS_VIRTUAL_TIME) && journal_is_etcd(t->journal)) {
+    if (journal_can(t->journal, HAS_VIRTUAL_TIME) && t->journal->system->has_peer_http) {
         *PUSH(t, *args) = peers_of(t, load);
     }
 }

@@ -19,7 +19,7 @@ static bool log_is_read(const struct timeline *t, const struct member *m,
         read = step->expect.logs.count > 0 && step->action.who.items[0].member == m->index &&
                (step->action.kind == ACTION_EXIT || &step->action == action);
     }
-    return read && !journal_is_etcd(t->journal);
+    return read && (rule_at(RULE_STEP_LOG)->needs & t->journal->system->lacks) == 0;
 }
 
 static void add_flag(struct timeline *t, struct flag_list *flags, const char *name,
@@ -89,8 +89,8 @@ static bool rejects_log(const struct member *m, const char *why)
 {
     bool misled = m->view->on_damaged_disk && machine_disk_is(m->host, DISK_IS_SOUND);
     return strstr(why, "this member has an earlier state of its log") != NULL ||
-           (misled &&
-            (journal_is_etcd(m->cluster->journal) || strstr(why, err_text(ERR_CORRUPT)) != NULL));
+           (misled && (m->cluster->journal->system->hides_corruption ||
+                       strstr(why, err_text(ERR_CORRUPT)) != NULL));
 }
 
 static void note_exit(struct timeline *t, const struct member *m, int code, const char *reason)

@@ -37,7 +37,7 @@ enum tool_command tool_of_step(struct timeline *t, size_t index, const char *con
                                  ? scenario_tool_command(&t->s->steps[index].action.ctl, t->mem)
                                  : TOOL_NONE;
     if (tool == TOOL_DEFRAG &&
-        (!journal_is_etcd(t->journal) || !names_one_directory(words, count))) {
+        (!t->journal->system->has_offline_defrag || !names_one_directory(words, count))) {
         return TOOL_NONE;
     }
     if (tool != TOOL_NONE && (tool != TOOL_RESTORE || line->argument == NULL)) {

@@ -217,11 +217,11 @@ static void call(struct settle *settle, enum settle_stage stage)
         /* Every cluster accepts this change. */
         settle_update_member(t, &t->journal->members[journal_leader(t->journal)], on_changed);
 
-    } else if (stage == SETTLE_READ && journal_can(t->journal, HAS_ETCD_API)) {
+    } else if (stage == SETTLE_READ && t->journal->system->has_revisions) {
         read_after_leases(t);
     } else {
-        /* No quorum can be started, so the cluster need not make progress. Or it is a store, whose
-         * keys the runner reads one by one. */
+        /* No quorum can be started, so the cluster need not make progress. Or a later phase reads
+         * the keys one by one. */
         t->journal->settle.done = true;
         t->journal->stopping = true;
     }
@@ -249,7 +249,7 @@ void settle_begin(struct timeline *t)
         t->journal->stopping = true;
         return;
     }
-    if (t->s->site_count > 0 || !journal_can(t->journal, HAS_ETCD_API)) {
+    if (t->s->site_count > 0 || t->journal->system->settles_with_all) {
         probes_end(t); /* while they write, a distant member is always behind */
     }
     /* `every_config` is set because a voter may still need the vote of a removed member that was
@@ -262,7 +262,7 @@ void settle_begin(struct timeline *t)
             (enum settle_rest)rng_below(&rng, t->journal->oracle.pre_vote ? REST_COUNT : REST_DEAF);
         t->settle.change = true;
     }
-    if (apps_outlast_timeline(t->s) || !journal_can(t->journal, HAS_ETCD_API)) {
+    if (apps_outlast_timeline(t->s) || t->journal->system->settles_with_all) {
         t->settle.rest = REST_HEALED;
         t->settle.under_load = true;
     }

@@ -11,8 +11,7 @@ bool boot_ready(const struct timeline *t)
     if (!journal_can(t->journal, SEES_ROLES)) {
         return t->journal->epochs.items[0].complete;
     }
-    /* The founders of some stores join one by one. */
-    bool lacks_voters = !journal_can(t->journal, HAS_ETCD_API) &&
+    bool lacks_voters = t->journal->system->founders_join_singly &&
                         t->journal->newest.voter_count < t->s->listed_count;
     if (leader == SIZE_MAX || lacks_voters) {
         return t->member_count == 0;

@@ -8,6 +8,7 @@
 #include "ctl/ctl.h"
 #include "impl.h"
 #include "simulated/simulated.h"
+#include "systems/systems.h"
 #include "target/target.h"
 
 #define MEMORY_MAX (UINT64_C(1) << 30)
@@ -474,7 +475,7 @@ struct play *play_new(struct plan *plan, uint64_t seed, bool lax, struct buf *wh
     for (size_t i = 0; i < plan->member_count; i++) {
         describe(play, i);
     }
-    struct journal *journal = journal_new(play->mem);
+    struct journal *journal = journal_new(play->mem, system_of(plan->target));
     journal->options.target = plan->target;
     journal->platform.reads_messages = &play->platform->reads_messages;
     cluster_init(&play->cluster, journal, play->platform, play->specs, plan->member_count,

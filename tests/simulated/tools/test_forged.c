@@ -4,11 +4,12 @@
 
 #include "base/duration.h"
 #include "base/each.h"
-#include "checkers/impl.h"
 #include "client/event.h"
 #include "journal/etcdctl.h"
+#include "journal/rule_results.h"
 #include "pb/json.h"
 #include "scenario/target.h"
+#include "systems/checker.h"
 
 struct forgery {
     struct fixture f;

@@ -116,7 +116,7 @@ EXTERN_ALLOWED = re.compile(r"__(start|stop)_\w+|environ;")
 
 def check_judged_warnings(root):
     """The judge knows a warning by its words, so it would silently skip one that was reworded."""
-    judge = "sim/checkers/service/warnings.c"
+    judge = "sim/systems/quorated/check/warnings.c"
     sources = []
     for folder, _, files in os.walk(os.path.join(root, "core")):
         for file in files:
@@ -219,8 +219,8 @@ def check_self(cc):
             out.write("mem_free: it is not there\n")
         with open(source, "a", encoding="utf-8") as out:
             out.write('#include "../raft/raft.h"\nextern int x;\n#include <host/host.h>\n')
-        os.makedirs(f"{folder}/sim/checkers/service")
-        with open(f"{folder}/sim/checkers/service/warnings.c", "w", encoding="utf-8") as out:
+        os.makedirs(f"{folder}/sim/systems/quorated/check")
+        with open(f"{folder}/sim/systems/quorated/check/warnings.c", "w", encoding="utf-8") as out:
             out.write('    {"a warning that core lacks", 0},\n')
         expected = {"symbols": (check_symbols([library]), 1), "writable": (check_writable([library]), 2),
                     "twice": (check_twice([library, f"{folder}/libother.a"]), 2),

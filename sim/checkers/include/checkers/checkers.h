@@ -7,11 +7,12 @@
 #include "service/service.h"
 
 struct checkers {
+    const struct checker *table;
     struct facts *facts;
     struct service_checkers *service;
 };
 
-struct checkers *checkers_new(struct journal *journal);
+struct checkers *checkers_new(struct journal *journal, const struct checker *table);
 
 /* To be called with each event of a member. */
 void checkers_observed(struct checkers *checkers, const struct member_view *m,

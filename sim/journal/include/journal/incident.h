@@ -97,12 +97,4 @@ struct responses_split {
     uint32_t call; /* index of the call that only some have applied, or CALL_NONE */
 };
 
-struct journal;
-
-/* These add to the journal's incidents. They do nothing unless the members are etcd. */
-void incidents_note_start(struct journal *journal, size_t member, const char *version);
-/* `text` is one or more lines of the member's log. */
-void incidents_note_log(struct journal *journal, size_t member, struct slice text);
-void incidents_note_end(struct journal *journal, size_t member);
-
 #endif

@@ -15,6 +15,7 @@
 #include "journal/not_done.h"
 #include "journal/prediction.h"
 #include "rules/rule.h"
+#include "systems/system.h"
 
 /* The result of the settle phase. */
 struct settle_record {
@@ -36,10 +37,9 @@ struct applied_poll {
 
 /* What only the platform knows about a run. */
 struct platform_record {
-    int64_t slack_ns;                   /* how late the platform may report a change */
-    ARRAY(const char *) node_names;     /* by the number of the node in trace lines, minus 1 */
-    int64_t wall_start_ns;              /* the wall clock at the engine's time 0 */
-    const struct driver_record *driver; /* NULL: the run has no driver of a store */
+    int64_t slack_ns;               /* how late the platform may report a change */
+    ARRAY(const char *) node_names; /* by the number of the node in trace lines, minus 1 */
+    int64_t wall_start_ns;          /* the wall clock at the engine's time 0 */
     const uint64_t *probe_hits;
     const bool *reads_messages; /* between polled members, so far; NULL: no */
     ARRAY(struct journal_counter) counters;
@@ -90,6 +90,8 @@ struct journal {
     struct map texts;      /* the texts that journal_shared has returned, by their hash */
 
     /* What is played. */
+    const struct system *system;
+    void *system_state; /* belongs to the modules of that system */
     const struct scenario *s;
     const struct scenario *given; /* before anything was drawn or left out */
     struct run_options options;
@@ -196,9 +198,12 @@ static inline bool journal_can(const struct journal *journal, enum ability abili
     return target == NULL ? platform_can(ON_BUILT_IN, ability) : target_can(target, ability);
 }
 
-static inline bool journal_is_etcd(const struct journal *journal)
+/* Gives the failures from this index on their known bugs, if the system has any. */
+static inline void journal_recognise(struct journal *journal, size_t first_failure)
 {
-    return journal_can(journal, RUNS_PROGRAM) && journal->options.target->etcd;
+    if (journal->system->recognise != NULL) {
+        journal->system->recognise(journal, first_failure);
+    }
 }
 
 /* True if terms, votes, leaders and their commits are seen at their exact times. */
@@ -270,7 +275,7 @@ size_t journal_add_op(struct journal *journal, struct op op);
 void journal_end_op(struct journal *journal, size_t index, enum load_outcome outcome,
                     const char *result);
 /* Returns an empty journal. It is freed with the pool of `mem`. */
-struct journal *journal_new(struct mem *mem);
+struct journal *journal_new(struct mem *mem, const struct system *system);
 
 /* instances.c */
 /* Appends the calls that applications have written, as a file for `history check`. */

@@ -120,6 +120,8 @@ struct rule {
     enum verdict verdict;
     enum rule_timing timing;
     unsigned needs; /* NEEDS_… */
+    /* False if the rule needs etcd's API, so that no rule is applied to a store by accident. */
+    bool any_system;
     /* True if only a scenario that asks for the rule has a case of it, as with expectations. Other
      * runs do not list it as not checked. */
     bool when_asked;

@@ -4,6 +4,7 @@
 #define SERVICE_SERVICE_H
 
 #include "facts/facts.h"
+#include "systems/checker.h"
 
 /* service.c; the state of the checkers that follow a run, and stop it at their first failure */
 struct service_checkers;
@@ -37,30 +38,11 @@ void check_upkeep(const struct service_checkers *checkers);
 /* epoch_isolation.c: to be called when the role or the leader of a member has changed. */
 void check_epochs_apart(struct journal *journal, const struct member_view *m);
 
-/* flag_effects.c */
-void check_flag_effects(const struct facts *facts);
-
 /* exits.c; `expected` is true if a step expects this end. */
 void check_exit(struct journal *journal, const struct member_view *m, bool expected);
-void check_races(const struct facts *facts);
 
-/* The checkers of a whole timeline or run. Each has a file of its own. */
-void check_admission(const struct facts *facts);
-void check_alarm_members(const struct facts *facts);
-void check_broken_calls(const struct facts *facts);
-void check_enforced(const struct facts *facts);
-void check_etcd_storage(const struct facts *facts);
-void check_member_answers(const struct facts *facts);
-void check_open_calls(const struct facts *facts);
+/* availability.c */
 /* Checks the requests from this index on, up to one that fails. Returns the index after that. */
 size_t check_predictions(const struct facts *facts, size_t first);
-void check_reconnects(const struct facts *facts);
-void check_refusals(const struct facts *facts);
-void check_stable_leaders(const struct facts *facts);
-void check_strict_check(const struct facts *facts);
-void check_transfers(const struct facts *facts);
-void check_unanswered(const struct facts *facts);
-void check_warnings(const struct facts *facts);
-void check_written_files(const struct facts *facts); /* upkeep.c */
 
 #endif

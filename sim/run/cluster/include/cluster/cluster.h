@@ -399,12 +399,4 @@ void settle_answered(struct settle *settle, bool ok);
  * if no quorum is able to run. */
 bool settle_look(struct settle *settle);
 
-/* storage.c */
-/* Records how far the database file of each running etcd member is compacted. */
-void cluster_read_compactions(struct cluster *cluster);
-
-/* Returns the names of the temporary or partial files in the data directory of a simulated etcd
- * member, each followed by a newline. */
-const char *member_stray_files(const struct member *m);
-
 #endif

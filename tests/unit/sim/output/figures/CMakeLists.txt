@@ -1,1 +1,1 @@
-quorate_tests(LIBS figures)
+quorate_tests(LIBS figures systems)

@@ -9,6 +9,7 @@
 
 #include "figures/figures.h"
 #include "journal/journal.h"
+#include "systems/systems.h"
 
 #define NO_ANSWER (-1)
 #define MISSING   (-1)
@@ -23,7 +24,7 @@ static int begin(void **state)
 {
     (void)state;
     pool = mem_pool_new(1 << 24, -1);
-    journal = journal_new(mem_pool_mem(pool));
+    journal = journal_new(mem_pool_mem(pool), &quorated_system);
     journal->s = &scenario;
     journal->member_count = 3;
     journal->end_ns = 20 * SEC_NS;

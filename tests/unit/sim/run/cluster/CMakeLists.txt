@@ -1,1 +1,1 @@
-quorate_tests(LIBS cluster simulated host)
+quorate_tests(LIBS cluster systems simulated host)

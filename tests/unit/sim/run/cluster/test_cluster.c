@@ -14,6 +14,7 @@
 #include "disk/fault.h"
 #include "host/host.h"
 #include "simulated/simulated.h"
+#include "systems/systems.h"
 
 #define MEMBERS 5
 #define ALL     7 /* the set of n1, n2 and n3 */
@@ -126,7 +127,8 @@ static int setup(void **state)
     struct platform *platform = simulated_with(NULL, &options);
     f.world = simulated_world(platform);
     f.rng = rng_stream(1, "test", 0);
-    cluster_init(&f.cluster, journal_new(world_mem(f.world)), platform, specs, MEMBERS, &f.flags);
+    cluster_init(&f.cluster, journal_new(world_mem(f.world), &quorated_system), platform, specs,
+                 MEMBERS, &f.flags);
     f.cluster.observed = on_observed;
     f.cluster.ended = on_ended;
     f.client = task_new(machine_new(platform, "client", "10.1.0.1"), "client");

@@ -1,8 +1,8 @@
 /* Answers that no correct member gives, for rules that no other test breaks. */
 #include "support/changed.h"
 
-#include "checkers/impl.h"
 #include "pb/rpc.pb-c.h"
+#include "systems/checker.h"
 
 #define HEAD "version: 1\nscenario: t\n"
 

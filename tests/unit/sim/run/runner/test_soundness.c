@@ -4,6 +4,7 @@
 #include "support/changed.h"
 
 #include "base/assert.h"
+#include "etcd/log.h"
 
 #define HEAD "version: 1\nscenario: t\nmembers: [n1, n2, n3]\nleader: n1\nprobe: {put: 500ms}\n"
 
@@ -136,15 +137,12 @@ static void end_without_news_of_a_removal(struct engine_event *event)
 /* The same after the line by which etcd 3.6.14 says why it stops. */
 static void end_like_a_stopped_etcd(struct engine_event *event)
 {
-    static const struct target etcd = {.etcd = true, .simulated = true};
     struct journal *journal = run_of(event)->journal;
     bool running = journal->members[2].running;
-    journal->options.target = &etcd;
     journal->members[2].running = true;
     incidents_note_log(journal, 2,
                        slice_str("{\"level\":\"warn\",\"msg\":\"server error\",\"error\":\"the "
                                  "member has been permanently removed from the cluster\"}\n"));
-    journal->options.target = NULL;
     journal->members[2].running = running;
     end_without_news_of_a_removal(event);
 }

@@ -1,8 +1,9 @@
 /* Forged journals in which members of etcd end, stall or diverge, each in two forms: with the cause
  * of a known bug, and (`wrong`) without it. */
 #include "etcd.h"
-#include "impl.h"
+#include "etcd/log.h"
 #include "limit.h"
+#include "systems/systems.h"
 
 #define S(seconds) ((seconds)*SEC_NS)
 
@@ -95,7 +96,7 @@ static void begin(const char *version)
     static const char *const names[] = {"n1", "n2", "n3"};
     pool = mem_pool_new(1 << 26, -1);
     mem = mem_pool_mem(pool);
-    journal = journal_new(mem);
+    journal = journal_new(mem, system_of(&target));
     journal->engine = &engine;
     journal->s = &scenario;
     journal->options.target = &target;
@@ -121,10 +122,9 @@ static struct bug_match match_of(void (*run)(void), const char *version)
 {
     begin(version);
     run();
-    const struct facts known = {.journal = journal};
-    etcd_add_incidents(&known);
-    journal->split = etcd_split(&known);
-    etcd_name_failures(journal, 0);
+    if (journal->system->before_checks != NULL) {
+        journal->system->before_checks(&(struct facts){.journal = journal});
+    }
     struct bug_match match = journal->failures.count > 0 ? journal->failures.items->match
                              : journal->split != NULL    ? journal->split->match
                                                          : (struct bug_match){0};

@@ -1,0 +1,28 @@
+/* What the checkers of deadlines share with those of a system. */
+#ifndef SERVICE_DEADLINES_H
+#define SERVICE_DEADLINES_H
+
+#include "facts/flags.h"
+#include "facts/queries.h"
+#include "journal/rule_results.h"
+
+#define SNAPSHOT_COUNT_DEFAULT 100000
+
+/* True if the rule's deadline applies to a case between these times. */
+static inline bool deadline_applies(const struct facts *facts, enum rule_name rule, int64_t from_ns,
+                                    int64_t to_ns)
+{
+    return rule_applies(facts->journal, rule) &&
+           rule_needs(facts->journal, rule, NEED_ORDINARY, facts_ordinary(facts, from_ns, to_ns));
+}
+
+static inline bool has_small_batches(const struct journal *journal)
+{
+    return flag_lowest(journal, "experimental-compaction-batch-limit", 1000) < 1000;
+}
+
+/* upkeep.c */
+/* Returns the time in which periodic compaction has to reach a revision; 0: it is not checked. */
+int64_t retention_limit_ns(const struct facts *facts);
+
+#endif

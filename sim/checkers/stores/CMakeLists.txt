@@ -1,1 +1,0 @@
-quorate_module(stores DEPS facts LIBS history pb)

@@ -1,0 +1,69 @@
+#include "journal/incident.h"
+
+#include "base/hash.h"
+#include "base/text.h"
+#include "journal/journal.h"
+
+const struct incident *incident_during(const struct incidents *all, enum incident_kind kind,
+                                       size_t member, int64_t from_ns, int64_t to_ns)
+{
+    const struct incident *last = NULL;
+    for (size_t i = 0; i < all->count; i++) {
+        const struct incident *it = &all->items[i];
+        if (it->kind == kind && (member == SIZE_MAX || it->member == member) &&
+            it->from_ns <= to_ns && it->to_ns >= from_ns &&
+            (last == NULL || it->from_ns >= last->from_ns)) {
+            last = it;
+        }
+    }
+    return last;
+}
+
+const char *incident_version(const struct incidents *all, size_t member, int64_t time_ns)
+{
+    const struct incident *process =
+        incident_during(all, INCIDENT_PROCESS, member, INT64_MIN, time_ns);
+    return process != NULL ? process->version : NULL;
+}
+
+const struct incident *incident_checks_again(const struct incidents *all, size_t member,
+                                             int64_t alarm_ns, int64_t until_ns)
+{
+    int64_t raised_ns = INT64_MAX;
+    for (const struct incident *it = all->items; it < all->items + all->count; it++) {
+        if (it->kind == INCIDENT_ALARM && it->to_ns >= alarm_ns && it->from_ns < raised_ns) {
+            raised_ns = it->from_ns;
+        }
+    }
+    for (const struct incident *it = all->items; it < all->items + all->count; it++) {
+        if ((it->kind != INCIDENT_PROCESS && it->kind != INCIDENT_SNAPSHOT) ||
+            (member != SIZE_MAX && it->member != member) || it->from_ns <= raised_ns ||
+            it->from_ns > until_ns) {
+            continue;
+        }
+        /* A process that has disarmed the alarm has also applied the entries before that. */
+        const struct incident *own =
+            incident_during(all, INCIDENT_ALARM, it->member, alarm_ns, it->from_ns - 1);
+        if (own != NULL && own->to_ns < it->from_ns &&
+            own->to_ns < incident_during(all, INCIDENT_PROCESS, it->member, INT64_MIN, own->from_ns)
+                             ->to_ns) {
+            continue;
+        }
+        int64_t from_ns = it->from_ns > alarm_ns ? it->from_ns : alarm_ns;
+        if (incident_during(all, INCIDENT_ALARM, it->member, from_ns + 1, from_ns + 1) == NULL) {
+            return it;
+        }
+    }
+    return NULL;
+}
+
+uint64_t incident_name(struct slice name)
+{
+    return hash64(name.ptr, name.len, 0) | 1;
+}
+
+struct slice log_after(struct slice text, const char *mark)
+{
+    ptrdiff_t at = text_find(text, mark);
+    return slice_from(text, at >= 0 ? (size_t)at + strlen(mark) : text.len);
+}

@@ -1,1 +1,0 @@
-quorate_module(audit DEPS timeline LIBS bolt membership)

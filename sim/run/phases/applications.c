@@ -1,0 +1,40 @@
+/* The last phases of a run with applications. */
+#include "phases/phases.h"
+
+static bool goes_on(const struct timeline *t)
+{
+    return journal_goes_on(t->journal) && t->platform->trouble == NULL;
+}
+
+static void wait_until(const struct phase_host *host, int64_t until_ns)
+{
+    const struct timeline *t = host->timeline;
+    t->journal->stopping = false;
+    if (until_ns > journal_now(t->journal)) {
+        phase_advance(host, until_ns);
+    }
+}
+
+void phase_finish_applications(const struct phase_host *host)
+{
+    struct timeline *t = host->timeline;
+    struct journal *journal = t->journal;
+    if (goes_on(t) && instances_await_finally(t)) {
+        wait_until(host, journal->end_ns + settle_limit_ns(t));
+        instances_check_finally(t);
+    }
+    int64_t wait_ns = goes_on(t) ? etcd_tools_await(t) : 0;
+    if (wait_ns > 0) {
+        wait_until(host, journal_now(journal) + wait_ns);
+        etcd_tools_check(t, wait_ns);
+    }
+    wait_ns = goes_on(t) ? application_await(t) : 0;
+    if (wait_ns > 0) {
+        wait_until(host, journal->end_ns + wait_ns);
+    }
+    application_end(t);
+    while (goes_on(t) && instances_await_ends(t)) {
+        wait_until(host, INT64_MAX); /* SIGKILL follows SIGTERM */
+    }
+    instances_survey(t);
+}

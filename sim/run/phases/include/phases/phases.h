@@ -1,0 +1,20 @@
+/* The phases that runs on all systems have. sim/systems/phases.c has their order. */
+#ifndef PHASES_PHASES_H
+#define PHASES_PHASES_H
+
+#include "systems/phase.h"
+#include "timeline/timeline.h"
+
+/* settle.c */
+/* Reads the keys for which the scenario has expectations at the end of the timeline. */
+void phase_read_expected_keys(const struct phase_host *host);
+/* Ends the faults, and requires the cluster to make progress. */
+void phase_settle(const struct phase_host *host);
+/* Returns how long the settle phase may take. The default grows for members that are far apart. */
+int64_t settle_limit_ns(const struct timeline *t);
+
+/* applications.c */
+/* Waits for `finally`, for the command after `--` and for the instances to exit. */
+void phase_finish_applications(const struct phase_host *host);
+
+#endif

@@ -1,0 +1,44 @@
+/* The phases with which every run follows its timeline. */
+#include "journal/rule_results.h"
+#include "phases/phases.h"
+
+void phase_read_expected_keys(const struct phase_host *host)
+{
+    struct timeline *t = host->timeline;
+    if (journal_goes_on(t->journal) && !t->journal->timeline_incomplete && keys_begin(t)) {
+        t->journal->stopping = false;
+        phase_advance(host, t->journal->end_ns + 2 * OP_TIMEOUT_NS);
+    }
+}
+
+int64_t settle_limit_ns(const struct timeline *t)
+{
+    const struct oracle_timeouts *timeouts = &t->journal->oracle.timeouts;
+    if (t->journal->system->declares_recovery_time && t->s->settle_ns == SCENARIO_SETTLE_NS) {
+        return t->journal->oracle.bound_ns + OP_TIMEOUT_NS;
+    }
+    bool grows = t->s->settle_ns == SCENARIO_SETTLE_NS && timeouts->distance_ns > 0;
+    return t->s->settle_ns + (grows ? oracle_election_limit_ns(timeouts) : 0);
+}
+
+void phase_settle(const struct phase_host *host)
+{
+    struct timeline *t = host->timeline;
+    struct journal *journal = t->journal;
+    if (!journal_goes_on(journal) || !t->s->settle) {
+        return;
+    }
+    journal->stopping = false;
+    settle_begin(t);
+    if (journal->member_count > 0) {
+        phase_advance(host, journal_now(journal) + settle_limit_ns(t));
+    }
+    journal->settle.timed_out = !journal->settle.done && journal_goes_on(journal);
+    bool exempted = t->s->unbounded && t->beyond_budget;
+    if (journal->settle.timed_out && !exempted) {
+        const char *text =
+            journal_text(journal, "no progress within %llds after everything was healed\n%s",
+                         (long long)(settle_limit_ns(t) / SEC_NS), settle_awaited(t));
+        rule_broken(journal, RULE_SETTLE, (struct breach){.text = text});
+    }
+}

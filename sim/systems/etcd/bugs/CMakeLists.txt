@@ -1,0 +1,1 @@
+quorate_module(etcd_bugs DEPS facts responses)

@@ -1,0 +1,1 @@
+quorate_module(etcd_check DEPS journal LIBS facts responses service)

@@ -1,0 +1,15 @@
+/* What the checkers of etcd's tools and files share. */
+#ifndef ETCD_CHECK_IMPL_H
+#define ETCD_CHECK_IMPL_H
+
+#include "facts/failure_details.h"
+#include "facts/flags.h"
+#include "facts/queries.h"
+#include "facts/requests.h"
+#include "journal/incident.h"
+#include "journal/rule_results.h"
+#include "responses/responses.h"
+#include "rules/bugs.h"
+#include "systems/checker.h"
+
+#endif

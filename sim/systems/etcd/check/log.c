@@ -1,0 +1,200 @@
+#include "etcd/log.h"
+
+#include "base/text.h"
+#include "journal/incident.h"
+#include "journal/journal.h"
+
+static struct incident *begin(struct journal *journal, enum incident_kind kind, size_t member)
+{
+    struct incident *it = PUSH(journal, *journal->incidents);
+    *it = (struct incident){.kind = kind,
+                            .member = member,
+                            .name = journal->members[member].spec->name,
+                            .from_ns = journal_now(journal),
+                            .to_ns = INT64_MAX};
+    return it;
+}
+
+/* INCIDENT_KINDS ends those of every kind, and the number 0 those with any number. */
+static void end(struct journal *journal, enum incident_kind kind, size_t member, uint64_t number)
+{
+    for (size_t i = 0; i < journal->incidents->count; i++) {
+        struct incident *it = &journal->incidents->items[i];
+        if (it->member == member && it->to_ns == INT64_MAX &&
+            (kind == INCIDENT_KINDS || it->kind == kind) && (number == 0 || it->number == number)) {
+            it->to_ns = journal_now(journal);
+        }
+    }
+}
+
+void incidents_note_start(struct journal *journal, size_t member, const char *version)
+{
+    begin(journal, INCIDENT_PROCESS, member)->version = version;
+    if (journal->members[member].forced) {
+        (void)begin(journal, INCIDENT_FORCED, member);
+    }
+}
+
+enum effect_of_line {
+    BEGINS,
+    ENDS,
+    MOMENT
+};
+
+#define ALARM_OF "\",\"alarm\":\""
+#define USER     "\"user-name\":\""
+#define PEER     "\"remote-peer-id\":\""
+#define FOLLOWER "\"follower-peer-id\":\""
+#define STREAM_READER \
+    " TCP streaming connection with remote peer\",\"stream-reader-type\":\"stream Message\""
+
+/* The lines of etcd 3.4 to 3.7, by the beginning of their message. */
+static const struct {
+    const char *message;
+    enum incident_kind kind;
+    enum effect_of_line does;
+    /* What precedes it in the line; after a quote it is a name or hexadecimal. */
+    const char *number;
+} lines[] = {
+    {"opened backend db\"", INCIDENT_OPENING, BEGINS, NULL},
+    {"starting local member\"", INCIDENT_OPENING, ENDS, NULL},
+    {"starting local member\"", INCIDENT_NEW_MEMBER, BEGINS, "\"local-member-id\":\""},
+    {"restarting local member\"", INCIDENT_OPENING, ENDS, NULL},
+    {"forcing restart member\"", INCIDENT_OPENING, ENDS, NULL},
+    {"discarding uncommitted WAL entries\"", INCIDENT_DISCARDS, MOMENT, NULL},
+    {"forcing restart member\"", INCIDENT_FORCING, BEGINS, NULL},
+    {"newRaft ", INCIDENT_FORCING, ENDS, NULL},
+    {"", INCIDENT_HAS_LEARNER, MOMENT, NULL}, /* it begins with the member's ID */
+    {"established" STREAM_READER, INCIDENT_STREAM, BEGINS, "\"remote-peer-id\":\""},
+    {"lost" STREAM_READER, INCIDENT_STREAM, ENDS, "\"remote-peer-id\":\""},
+    {"alarm raised\"", INCIDENT_ALARM, BEGINS, NULL},
+    {"alarm disarmed\"", INCIDENT_ALARM, ENDS, NULL},
+    {"alarm raised" ALARM_OF "NOSPACE", INCIDENT_NOSPACE, BEGINS, NULL},
+    {"alarm disarmed" ALARM_OF "NOSPACE", INCIDENT_NOSPACE, ENDS, NULL},
+    {"alarm raised" ALARM_OF "CORRUPT", INCIDENT_CORRUPT, BEGINS, NULL},
+    {"alarm disarmed" ALARM_OF "CORRUPT", INCIDENT_CORRUPT, ENDS, NULL},
+    {"alarm disarmed" ALARM_OF "NOSPACE", INCIDENT_NOSPACE_ENDS, MOMENT, NULL},
+    {"alarm disarmed" ALARM_OF "CORRUPT", INCIDENT_CORRUPT_ENDS, MOMENT, NULL},
+    {"revision from follower must be", INCIDENT_PEER_DIFFERS, MOMENT, FOLLOWER},
+    {"compact revision from follower must be", INCIDENT_PEER_DIFFERS, MOMENT, FOLLOWER},
+    {"same compact revision then hashes must match\"", INCIDENT_PEER_DIFFERS, MOMENT, FOLLOWER},
+    {"compact revision from follower must be less than or equal to leader's\","
+     "\"leader-compact-revision\":-1,\"follower-compact-revision\":0,",
+     INCIDENT_HASH_OF_ZERO, MOMENT, NULL},
+    {"Health check error\"", INCIDENT_HEALTH_DENIED, MOMENT, NULL},
+    {"/health error\"", INCIDENT_HEALTH_DENIED, MOMENT, NULL},
+    {"invalid auth token\"", INCIDENT_REJECTS_TOKEN, MOMENT, NULL},
+    {"request auth revision is less than", INCIDENT_REJECTS_TOKEN, MOMENT, NULL},
+    {"granted a role to a user\"", INCIDENT_USER_CHANGED, MOMENT, USER},
+    {"revoked a role from a user\"", INCIDENT_USER_CHANGED, MOMENT, USER},
+    {"changed a password of a user\"", INCIDENT_USER_CHANGED, MOMENT, USER},
+    {"failed to apply request\"", INCIDENT_DENIES, MOMENT, "username:\\\""},
+    {"failed to apply request\"", INCIDENT_OLD_LOGIN, MOMENT, "username:\\\""},
+    {"removed member\"", INCIDENT_REMOVED, BEGINS, "\"removed-remote-peer-id\":\""},
+    {"server error\",\"error\":\"the member has been permanently removed", INCIDENT_LEAVING, BEGINS,
+     NULL},
+    {"restoring alarm store\"", INCIDENT_ALARM, ENDS, NULL},
+    {"restoring mvcc store\"", INCIDENT_SNAPSHOT, MOMENT, NULL},
+    {"applying snapshot\"", INCIDENT_INSTALLING, BEGINS, NULL},
+    {"applied snapshot\"", INCIDENT_INSTALLING, ENDS, NULL},
+    {"sending database snapshot\"", INCIDENT_SENDING, BEGINS, PEER},
+    {"sent database snapshot\"", INCIDENT_SENDING, ENDS, PEER},
+    {"failed to send database snapshot\"", INCIDENT_SENDING, ENDS, PEER},
+    {"defragmenting\"", INCIDENT_DEFRAGMENTING, BEGINS, NULL},
+    {"defragmented\"", INCIDENT_DEFRAGMENTING, ENDS, NULL},
+    {"finished defragmenting directory\"", INCIDENT_DEFRAGMENTING, ENDS, NULL},
+    {"restarting local member\"", INCIDENT_RETURNING, BEGINS, NULL},
+    {"published local member to cluster through raft\"", INCIDENT_RETURNING, ENDS, NULL},
+    {"restarting local member\"", INCIDENT_NO_VOTERS, BEGINS, NULL},
+    {"added member\"", INCIDENT_NO_VOTERS, ENDS, NULL},
+    {"applied snapshot\"", INCIDENT_NO_VOTERS, ENDS, NULL},
+    {"compact tree index\"", INCIDENT_COMPACTION, BEGINS, "\"revision\":"},
+    {"finished scheduled compaction\"", INCIDENT_COMPACTION, ENDS, "\"compact-revision\":"},
+    {"found hash mismatch\"", INCIDENT_OTHER_HASH, MOMENT, NULL},
+    {"same compact revision then hashes must match\"", INCIDENT_OTHER_HASH, MOMENT, NULL},
+    {"failed to save Raft hard state and entries\"", INCIDENT_LOG_FAILED, MOMENT, NULL},
+    {"starting defragment\"", INCIDENT_DEFRAGMENTS, BEGINS, NULL},
+    {"finished defragment\"", INCIDENT_DEFRAGMENTS, ENDS, NULL},
+    {"failed to revoke lease\"", INCIDENT_DROPS_EXPIRY, MOMENT, "\"lease-id\":\""},
+    {"timed out sending read state\"", INCIDENT_READ_STATE_WAITS, MOMENT, NULL},
+    {"starting initial corruption check\"", INCIDENT_INITIAL_CHECK, BEGINS, NULL},
+    {"initial corruption checking passed", INCIDENT_INITIAL_CHECK, ENDS, NULL},
+    {"received signal; shutting down\"", INCIDENT_STOPPING, BEGINS, NULL},
+};
+
+static uint64_t number_after(struct slice text, const char *mark)
+{
+    struct slice rest = log_after(text, mark);
+    uint64_t number = 0;
+    if (strstr(mark, "name") != NULL) {
+        rest = slice_cut(&rest, '"');
+        return incident_name(slice_cut(&rest, '\\'));
+    }
+    rest = slice_cut(&rest, '}');
+    int err = mark[strlen(mark) - 1] == '"' ? slice_hex_to_u64(slice_cut(&rest, '"'), &number)
+                                            : slice_to_u64(slice_cut(&rest, ','), &number);
+    return err == 0 ? number : 0;
+}
+
+/* Returns the error or value that a line of this kind must have; NULL: any. */
+static const char *error_of(enum incident_kind kind)
+{
+    switch (kind) {
+    case INCIDENT_DENIES: return "auth: permission denied";
+    case INCIDENT_OLD_LOGIN: return "auth: revision in header is old";
+    case INCIDENT_HEALTH_DENIED: return "auth: ";
+    case INCIDENT_HAS_LEARNER: return ") learners=(";
+    case INCIDENT_NO_VOTERS: return "\"commit-index\":0";
+    case INCIDENT_DROPS_EXPIRY: return "raft proposal dropped";
+    default: return NULL;
+    }
+}
+
+static void note_slowness(struct journal *journal, struct slice message)
+{
+    static const struct {
+        enum figure_kind kind;
+        const char *message;
+    } warnings[] = {{FIGURE_SLOW_REQUESTS, "apply request took too long"},
+                    {FIGURE_SLOW_SYNCS, "slow fdatasync"},
+                    {FIGURE_LATE_HEARTBEATS, "leader failed to send out heartbeat on time"}};
+    for (size_t i = 0; i < sizeof(warnings) / sizeof(warnings[0]); i++) {
+        if (slice_starts_with(message, warnings[i].message)) {
+            *PUSH(journal, journal->slowness) =
+                (struct slowness){warnings[i].kind, journal_now(journal)};
+        }
+    }
+}
+
+static void note_line(struct journal *journal, size_t member, struct slice line)
+{
+    struct slice message = log_after(line, "\"msg\":\"");
+    note_slowness(journal, message);
+    for (size_t i = 0; i < sizeof(lines) / sizeof(lines[0]); i++) {
+        const char *error = lines[i].does != ENDS ? error_of(lines[i].kind) : NULL;
+        if (!slice_starts_with(message, lines[i].message) ||
+            (error != NULL && text_find(message, error) < 0)) {
+            continue;
+        }
+        uint64_t number = lines[i].number != NULL ? number_after(message, lines[i].number) : 0;
+        if (lines[i].does == ENDS) {
+            end(journal, lines[i].kind, member, number);
+            continue;
+        }
+        struct incident *it = begin(journal, lines[i].kind, member);
+        it->number = number;
+        it->to_ns = lines[i].does == MOMENT ? it->from_ns : it->to_ns;
+    }
+}
+
+void incidents_note_log(struct journal *journal, size_t member, struct slice text)
+{
+    while (text.len > 0 && journal->members[member].running) {
+        note_line(journal, member, slice_cut(&text, '\n'));
+    }
+}
+
+void incidents_note_end(struct journal *journal, size_t member)
+{
+    end(journal, INCIDENT_KINDS, member, 0);
+}

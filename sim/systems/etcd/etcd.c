@@ -1,0 +1,60 @@
+/* Unmodified etcd, 3.4 and later. */
+#include "base/duration.h"
+#include "etcd/log.h"
+#include "etcd/run.h"
+#include "etcd/versions.h"
+#include "etcd_api/checks.h"
+#include "etcd_bugs/recognise.h"
+#include "systems/systems.h"
+
+static void before_checks(const struct facts *facts)
+{
+    etcd_add_incidents(facts);
+    facts->journal->split = etcd_split(facts);
+    etcd_name_failures(facts->journal, 0);
+}
+
+const struct system etcd_system = {
+    .name = "etcd",
+    .ctl = "etcdctl",
+    .lacks = NEEDS_QUORATED,
+
+    .has_revisions = true,
+    .has_peer_http = true,
+    .has_offline_defrag = true,
+    .has_random_options = true,
+    .ends_observations = true,
+    .resets_json_on_h2c = true,
+    .has_internal_errors = true,
+    .token_sweep_ns = SEC_NS,
+
+    .needs_old_links = true,
+    .removes_last_voter = true,
+    .needs_tls_srv_records = true,
+    .pre_vote_since_minor = 5,
+    .max_learners_since_minor = 6,
+
+    .has_known_timeouts = true,
+    .blocks_on_disk = true,
+    .keeps_silent_streams = true,
+    .ignores_clock_jumps = true,
+
+    .serves_after_replay = true,
+    .persists_revision = true,
+    .loads_ca_once = true,
+    .needs_long_retention = true,
+    .needs_zeroed_tears = true,
+    .hides_corruption = true,
+    .logs_slowness = true,
+
+    .prepare = etcd_prepare_stack_samples,
+    .after_event = etcd_sample_stalls,
+    .member_started = incidents_note_start,
+    .member_logged = incidents_note_log,
+    .member_exited = incidents_note_end,
+    .member_surveyed = etcd_list_files,
+    .find_epoch_starts = check_find_epoch_starts,
+    .before_checks = before_checks,
+    .recognise = etcd_name_failures,
+    .adds_with_quorum = etcd_adds_with_quorum,
+};

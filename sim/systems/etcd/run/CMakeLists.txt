@@ -1,0 +1,1 @@
+quorate_module(etcd_run DEPS timeline LIBS etcd_api_run bolt membership)

@@ -1,0 +1,1 @@
+quorate_module(etcd_api_check DEPS facts responses LIBS etcd_bugs bolt mvcc)

@@ -1,0 +1,17 @@
+/* What the checkers of etcd's API share. */
+#ifndef ETCD_API_CHECK_IMPL_H
+#define ETCD_API_CHECK_IMPL_H
+
+#include "etcd_api/checks.h"
+#include "etcd_bugs/recognise.h"
+#include "facts/failure_details.h"
+#include "facts/flags.h"
+#include "facts/queries.h"
+#include "facts/requests.h"
+#include "journal/incident.h"
+#include "journal/rule_results.h"
+#include "responses/responses.h"
+#include "rules/bugs.h"
+#include "systems/checker.h"
+
+#endif

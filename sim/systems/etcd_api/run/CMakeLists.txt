@@ -1,0 +1,1 @@
+quorate_module(etcd_api_run DEPS timeline)

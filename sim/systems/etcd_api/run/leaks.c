@@ -1,0 +1,164 @@
+/* After all clients have left, a member has to release what it held for them. */
+#include "impl.h"
+
+#define FIRST_PAUSE_NS (20 * MS_NS)
+#define WATCHERS       "etcd_debugging_mvcc_watcher_total"
+
+struct leak {
+    bool is_known;    /* false: the member could not be examined */
+    const char *name; /* NULL: there is none */
+    const char *words;
+};
+
+static struct leak find_goroutine(struct auditing *a, size_t member)
+{
+    struct buf stacks = {.mem = a->mem};
+    struct leak leak = {.is_known = task_goroutines(a->cluster->members[member].node, &stacks)};
+    struct buf name = {.mem = a->mem};
+    if (a->inspector->find_busy(buf_slice(&stacks), &name)) {
+        leak.name = buf_cstr(&name);
+        leak.words = journal_text(a->journal, "has a goroutine in %.*s",
+                                  (int)(strrchr(leak.name, '/') - leak.name), leak.name);
+    }
+    buf_fini(&stacks);
+    return leak;
+}
+
+/* Returns the end of the fingerprint, which tells different causes apart. */
+static const char *gauge_suffix(struct auditing *a, size_t member, const char *gauge,
+                                struct slice value)
+{
+    if (slice_starts_with(value, "-")) {
+        return "/negative";
+    }
+    struct buf stacks = {.mem = a->mem};
+    bool is_in_process = strcmp(gauge, WATCHERS) == 0 && a->inspector->has_own_watcher != NULL &&
+                         task_goroutines(a->cluster->members[member].node, &stacks) &&
+                         a->inspector->has_own_watcher(buf_slice(&stacks));
+    buf_fini(&stacks);
+    return is_in_process ? "/in-process" : "";
+}
+
+static struct leak find_gauge(struct auditing *a, size_t member)
+{
+    static const char *const gauges[] = {WATCHERS, "etcd_debugging_mvcc_slow_watcher_total",
+                                         "etcd_server_proposals_pending",
+                                         "etcd_debugging_mvcc_pending_events_total"};
+    struct leak leak = {.is_known = auditing_run(a, AUDIT_METRICS, bit(member)) != 0};
+    for (size_t i = 0; i < COUNT(gauges) && leak.is_known && leak.name == NULL; i++) {
+        const char *line = strstr(a->metrics[member], journal_text(a->journal, "\n%s ", gauges[i]));
+        struct slice rest = slice_str(line != NULL ? line + strlen(gauges[i]) + 2 : "0");
+        struct slice value = slice_cut(&rest, '\n');
+        if (!slice_eq_str(value, "0")) {
+            leak.name = journal_text(a->journal, "%s%s", gauges[i],
+                                     gauge_suffix(a, member, gauges[i], value));
+            leak.words = journal_text(a->journal, "reports %s %s", gauges[i],
+                                      journal_copy(a->journal, value));
+        }
+    }
+    return leak;
+}
+
+/* The fingerprint has the name of the file without its random digits. */
+static struct leak find_file(struct auditing *a, size_t member)
+{
+    struct slice files = slice_str(a->inspector->stray_files(&a->cluster->members[member]));
+    struct slice file = slice_cut(&files, '\n');
+    struct leak leak = {.is_known = true};
+    if (file.len == 0) {
+        return leak;
+    }
+    leak.words =
+        journal_text(a->journal, "has the temporary file %s", journal_copy(a->journal, file));
+    while (file.len > 1 && strchr(".0123456789", file.ptr[file.len - 1]) != NULL) {
+        file.len--;
+    }
+    leak.name = journal_copy(a->journal, file);
+    return leak;
+}
+
+/* A member passes as soon as it is seen without a leak. Requests may run until etcd's timeout. */
+static void check(struct auditing *a, enum rule_name rule, uint64_t members,
+                  struct leak (*find)(struct auditing *, size_t))
+{
+    struct journal *journal = a->journal;
+    int64_t waited_ns = 0;
+    for (int64_t pause_ns = FIRST_PAUSE_NS; members != 0 && auditing_goes_on(a); pause_ns *= 10) {
+        uint64_t leaking = 0;
+        EACH_MEMBER (i, members) {
+            const struct leak leak = find(a, i);
+            if (leak.name != NULL && waited_ns < a->timeout_ns) {
+                leaking |= bit(i);
+            } else if (leak.name != NULL) {
+                const char *what =
+                    journal_text(journal, "%llds after its last client has left, %s still %s",
+                                 (long long)(waited_ns / SEC_NS), name_of(a, i), leak.words);
+                sample_stacks(a, bit(i));
+                rule_broken(journal, rule,
+                            (struct breach){.what = what, .place = leak.name, .members = bit(i)});
+                a->leaking |= bit(i);
+            } else if (leak.is_known) {
+                rule_held(journal, rule);
+            } else if (journal->members[i].running && rule == RULE_AUDIT_GOROUTINES) {
+                journal_add_caveat(journal, CAVEAT_NOT_CHECKED,
+                                   "the goroutines of a member could not be read", 1);
+            }
+        }
+        members = leaking;
+        if (members != 0) {
+            pause_ns = MIN(pause_ns, a->timeout_ns - waited_ns);
+            auditing_wait(a, pause_ns);
+            waited_ns += pause_ns;
+        }
+    }
+}
+
+void auditing_check_goroutines(struct auditing *a)
+{
+    uint64_t members = 0;
+    if (a->inspector->find_busy == NULL || !journal_can(a->journal, HAS_VIRTUAL_TIME)) {
+        return;
+    }
+    EACH_MEMBER (i, a->journal->audit.read & ~a->stalled & ~a->leaking) {
+        members |= machine_disk_is(a->cluster->members[i].host, DISK_IS_WELL) ? bit(i) : 0;
+    }
+    check(a, RULE_AUDIT_GOROUTINES, members, find_goroutine);
+}
+
+void auditing_check_gauges(struct auditing *a)
+{
+    check(a, RULE_AUDIT_GAUGES, auditing_required(a), find_gauge);
+}
+
+static bool had_failing_removal(const struct scenario *s, size_t member)
+{
+    for (const struct step *step = s->steps; step < s->steps + s->step_count; step++) {
+        const struct disk_fault_spec *spec = &step->action.disk.faults[DISK_FAULT_FAIL];
+        if (step->action.kind != ACTION_DISK || !spec->present || spec->fault.op != DISK_REMOVE) {
+            continue;
+        }
+        for (size_t i = 0; i < step->action.who.count; i++) {
+            const struct who *who = &step->action.who.items[i];
+            if (who->kind != WHO_MEMBER || who->member == member) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
+void auditing_check_files(struct auditing *a)
+{
+    uint64_t members = 0;
+    if (a->inspector->stray_files == NULL || !journal_can(a->journal, SEES_STORAGE)) {
+        return;
+    }
+    EACH_MEMBER (i, a->journal->audit.read & journal_running(a->journal) & ~a->stalled) {
+        if (had_failing_removal(a->journal->s, i) && find_file(a, i).name != NULL) {
+            rule_exempted(a->journal, RULE_AUDIT_FILES, EXEMPTION_FAILED_REMOVAL);
+        } else {
+            members |= bit(i);
+        }
+    }
+    check(a, RULE_AUDIT_FILES, members, find_file);
+}

@@ -1,0 +1,20 @@
+/* The phases that follow the timeline, in their order. */
+#include "phases/phases.h"
+#include "etcd/run.h"
+#include "quorated/run.h"
+#include "store/run.h"
+#include "systems/systems.h"
+
+const struct phase phase_table[] = {
+    {phase_read_expected_keys, BEFORE_END, NULL},
+    {phase_settle, BEFORE_END, NULL},
+    {etcd_sample_all_stacks, BEFORE_END, &etcd_system},
+    {store_read_keys, BEFORE_END, &store_system},
+    {phase_finish_applications, BEFORE_END, NULL},
+    {etcd_read_compactions, BEFORE_END, &etcd_system},
+    {etcd_audit, BEFORE_END, &etcd_system},
+    {quorated_audit, BEFORE_END, &quorated_system},
+    /* Elsewhere it reports that the rule about --self-check was not checked. */
+    {quorated_final_stop, AFTER_END, NULL},
+    {0},
+};

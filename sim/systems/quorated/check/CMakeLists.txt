@@ -1,0 +1,1 @@
+quorate_module(quorated_check DEPS facts)

@@ -1,0 +1,1 @@
+quorate_module(store_check DEPS facts LIBS history pb)

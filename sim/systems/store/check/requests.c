@@ -1,0 +1,245 @@
+/* Checks the puts, gets and compare-and-swaps of a store by their values alone. */
+#include "facts/requests.h"
+#include "base/assert.h"
+#include "base/each.h"
+#include "base/hash.h"
+#include "base/macros.h"
+#include "facts/facts.h"
+#include "facts/failure_details.h"
+#include "history/value_search.h"
+#include "journal/call_parts.h"
+#include "journal/rule_results.h"
+#include "pb/rpc.pb-c.h"
+#include "systems/checker.h"
+
+struct store_history {
+    struct journal *journal;
+    struct history *history;          /* with the times of the timeline */
+    ARRAY(const struct call *) calls; /* of its requests */
+};
+
+static void take_range(const Etcdserverpb__RangeResponse *range, struct history_kv *kv,
+                       struct history_op *op)
+{
+    op->kind = HISTORY_RANGE;
+    op->kvs = kv;
+    op->count = range->n_kvs;
+    if (range->n_kvs > 0) {
+        *kv = (struct history_kv){.key = op->key, .value = pb_slice(range->kvs[0]->value)};
+    }
+}
+
+static void take_put(const Etcdserverpb__PutRequest *put, struct history_op *op)
+{
+    op->kind = HISTORY_PUT;
+    op->key = pb_slice(put->key);
+    op->value = pb_slice(put->value);
+}
+
+static void take_swap(const Etcdserverpb__TxnRequest *txn,
+                      const Etcdserverpb__TxnResponse *response, struct history_kv *kv,
+                      struct history_op *op)
+{
+    take_put(txn->success[0]->request_put, op);
+    op->swap = true;
+    if (txn->compare[0]->target_union_case == ETCDSERVERPB__COMPARE__TARGET_UNION_VALUE) {
+        op->expected = pb_slice(txn->compare[0]->value);
+    }
+    if (response != NULL && !response->succeeded) {
+        take_range(response->responses[0]->response_range, kv, op);
+    }
+}
+
+static void add_call(struct store_history *h, const struct call *call)
+{
+    struct journal *journal = h->journal;
+    void *request = call_request(call, journal->mem);
+    void *response = call_response(call, journal->mem);
+    struct history_kv kv;
+    struct history_op op = {.client = call->route->client->name,
+                            .outcome = call_is_refused(call) ? HISTORY_REFUSED : HISTORY_UNKNOWN,
+                            .call_ns = journal_time(journal, call->sent_ns)};
+    if (response != NULL) {
+        op.outcome = HISTORY_OK;
+        op.return_ns = journal_time(journal, call->end_ns);
+    }
+    if (call->method == METHOD_PUT) {
+        take_put(request, &op);
+    } else if (call->method == METHOD_TXN) {
+        take_swap(request, response, &kv, &op);
+    } else {
+        ASSERT(response != NULL);
+        op.key = pb_slice(((const Etcdserverpb__RangeRequest *)request)->key);
+        take_range(response, &kv, &op);
+    }
+    history_add(h->history, &op);
+    *PUSH(journal, h->calls) = call;
+    pb_free(journal->mem, request);
+    pb_free(journal->mem, response);
+}
+
+static const char *receiver_of(const struct journal *journal, const struct call *call)
+{
+    size_t member = journal_find_endpoint(journal, call->route->endpoint);
+    return member != SIZE_MAX ? journal->members[member].spec->name : call->route->endpoint;
+}
+
+static void fail(struct store_history *h, enum rule_name rule, const char *what,
+                 const char *details, size_t earlier, size_t wrong)
+{
+    struct journal *journal = h->journal;
+    ASSERT(wrong < h->calls.count);
+    const struct call *call = h->calls.items[wrong];
+    const struct history_op *op = history_at(h->history, wrong);
+    struct failure *failure = rule_broken(
+        journal, rule,
+        (struct breach){.what = what,
+                        .details = journal_text(journal, "%s\n%s had sent its request to %s",
+                                                details, op->client, receiver_of(journal, call)),
+                        .key = journal_copy(journal, op->key),
+                        .op = op_of_call(journal, call),
+                        .call = call,
+                        .earlier = earlier != wrong ? h->calls.items[earlier] : NULL});
+    failure_backdate(journal, failure, journal->zero_ns + history_op_end_ns(op));
+}
+
+/* Lost writes -----------------------------------------------------------------------------------*/
+
+static bool is_final_read(const struct store_history *h, size_t number)
+{
+    return h->calls.items[number]->route->client->source == SOURCE_AUDIT;
+}
+
+static uint64_t hash_of(struct slice text, uint64_t seed)
+{
+    return hash64(text.ptr, text.len, seed);
+}
+
+/* Returns until when a write may take effect. */
+static int64_t latest_effect_ns(const struct history_op *op)
+{
+    return op->outcome == HISTORY_OK ? op->return_ns : INT64_MAX;
+}
+
+/* Both maps have pointers to requests. */
+struct writes {
+    struct map newest;  /* by key: the acknowledged write that was sent last */
+    struct map writers; /* by key and value: the write that may take effect last */
+};
+
+static void note_write(struct writes *writes, const struct history_op *op)
+{
+    uint64_t key = hash_of(op->key, 0);
+    const struct history_op *newest = map_get(&writes->newest, key);
+    const struct history_op *writer = map_get(&writes->writers, hash_of(op->value, key));
+    if (op->outcome == HISTORY_OK && (newest == NULL || op->call_ns > newest->call_ns)) {
+        map_put(&writes->newest, key, (void *)(uintptr_t)op);
+    }
+    if (writer == NULL || latest_effect_ns(op) > latest_effect_ns(writer)) {
+        map_put(&writes->writers, hash_of(op->value, key), (void *)(uintptr_t)op);
+    }
+}
+
+/* Returns the acknowledged write that the read should have seen; NULL: there is none. */
+static const struct history_op *write_missed_by(const struct writes *writes,
+                                                const struct history_op *read)
+{
+    uint64_t key = hash_of(read->key, 0);
+    const struct history_op *newest = map_get(&writes->newest, key);
+    if (newest == NULL || newest->return_ns >= read->call_ns) {
+        return NULL;
+    }
+    if (read->count == 0) {
+        return newest;
+    }
+    const struct history_op *writer = map_get(&writes->writers, hash_of(read->kvs[0].value, key));
+    return writer != NULL && latest_effect_ns(writer) < newest->call_ns ? newest : NULL;
+}
+
+/* Returns the number of keys that have lost a write. */
+static size_t check_final_reads(struct store_history *h)
+{
+    struct journal *journal = h->journal;
+    struct writes writes;
+    const struct history_op *first = NULL;
+    size_t first_read = 0;
+    size_t lost = 0;
+    map_init(&writes.newest, journal->mem);
+    map_init(&writes.writers, journal->mem);
+    for (size_t i = 0; i < h->calls.count; i++) {
+        const struct history_op *op = history_at(h->history, i);
+        if (op->kind == HISTORY_PUT) {
+            note_write(&writes, op);
+        }
+        if (!is_final_read(h, i)) {
+            continue;
+        }
+        const struct history_op *missed = write_missed_by(&writes, op);
+        if (missed == NULL) {
+            rule_held(journal, RULE_STORE_DURABLE);
+        } else if (lost++ == 0 || missed->call_ns < first->call_ns) {
+            first = missed;
+            first_read = i;
+        }
+    }
+    if (first != NULL) {
+        struct buf text = {.mem = journal->mem};
+        buf_printf(&text, "keys that lack an acknowledged write: %zu; the earliest:", lost);
+        history_write_op(&text, first);
+        history_write_op(&text, history_at(h->history, first_read));
+        fail(h, RULE_STORE_DURABLE, "an acknowledged write was lost", buf_cstr(&text),
+             (size_t)(first - history_at(h->history, 0)), first_read);
+    }
+    return lost;
+}
+
+/* Linearizability -------------------------------------------------------------------------------*/
+
+static void reject(struct store_history *h, const struct value_search_verdict *v,
+                   bool has_lost_writes)
+{
+    ASSERT(v->shown_count > 0);
+    size_t a = v->shown[0];
+    size_t b = v->shown[v->shown_count - 1];
+    bool b_is_later =
+        history_op_end_ns(history_at(h->history, b)) > history_op_end_ns(history_at(h->history, a));
+    size_t wrong = b_is_later ? b : a;
+    if (!has_lost_writes || !is_final_read(h, wrong)) {
+        fail(h, RULE_STORE_LINEARIZABLE, "the history is not linearizable", v->text,
+             b_is_later ? a : b, wrong);
+    }
+}
+
+void check_store_history(const struct facts *facts)
+{
+    struct journal *journal = facts->journal;
+    struct store_history h = {.journal = journal, .history = history_new(journal->mem)};
+    const struct value_search_limits limits = value_search_limits_default();
+    struct value_search_verdict v;
+    ARRAY_EACH (call, journal->calls.calls) {
+        bool writes = (call->method == METHOD_PUT || call->method == METHOD_TXN) &&
+                      call->sent_order != CALL_NONE;
+        if (writes || (call->method == METHOD_RANGE && call->end == CALL_END_OK)) {
+            add_call(&h, call);
+        }
+    }
+    size_t lost = check_final_reads(&h);
+    value_search_check(h.history, &limits, &v);
+    switch (v.result) {
+    case VALUE_SEARCH_ACCEPTS:
+        journal->histories =
+            journal_text(journal, "linearizable, by values; %u keys were read at the end",
+                         journal->tally.rules[RULE_STORE_DURABLE].held);
+        rule_held(journal, RULE_STORE_LINEARIZABLE);
+        break;
+    case VALUE_SEARCH_REJECTS:
+        journal->histories = "NOT linearizable";
+        reject(&h, &v, lost > 0);
+        break;
+    case VALUE_SEARCH_UNDECIDED:
+        journal->histories = "linearizability not decided";
+        journal->undecided = journal_copy(journal, slice_str(v.text));
+        break;
+    }
+    history_free(h.history);
+}

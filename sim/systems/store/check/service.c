@@ -1,0 +1,179 @@
+/* Checks the leaders, quorums and recovery of a store. Nothing here assumes etcd's timeouts, or
+ * that an isolated leader steps down. */
+#include "base/assert.h"
+#include "base/each.h"
+#include "facts/facts.h"
+#include "facts/failure_details.h"
+#include "facts/requests.h"
+#include "journal/call_parts.h"
+#include "journal/rule_results.h"
+#include "pb/rpc.pb-c.h"
+#include "scenario/driver.h"
+#include "systems/checker.h"
+
+#define FAILED_PROBES 3
+
+void check_store_leaders(const struct facts *facts)
+{
+    struct journal *journal = facts->journal;
+    struct map leaders; /* by term */
+    const struct driver_record *driver = journal->system_state;
+    if (!rule_needs(journal, RULE_STORE_ONE_LEADER, NEED_TERMS, driver->reports_terms)) {
+        return;
+    }
+    map_init(&leaders, journal->mem);
+    for (size_t i = 0; i < journal->roles.count; i++) {
+        struct role_change *change = &journal->roles.items[i];
+        const struct role_change *first = map_get(&leaders, change->term);
+        if (change->down || change->role != OBS_LEADER) {
+            continue;
+        }
+        if (first == NULL || first->member == change->member) {
+            map_put(&leaders, change->term, change);
+            rule_held(journal, RULE_STORE_ONE_LEADER);
+            continue;
+        }
+        const struct breach breach = {
+            .what = journal_text(journal, "two members led in term %llu",
+                                 (unsigned long long)change->term),
+            .details = journal_text(
+                journal, "%s at %ss, and %s at %ss", journal->members[first->member].spec->name,
+                failure_time(journal, first->time_ns), journal->members[change->member].spec->name,
+                failure_time(journal, change->time_ns)),
+            .members = bit(first->member) | bit(change->member)};
+        failure_backdate(journal, rule_broken(journal, RULE_STORE_ONE_LEADER, breach),
+                         change->time_ns);
+        return;
+    }
+}
+
+static bool has_written(const struct journal *journal, const struct call *call)
+{
+    if (call->end != CALL_END_OK || call->method != METHOD_TXN) {
+        return call->end == CALL_END_OK && call->method == METHOD_PUT;
+    }
+    Etcdserverpb__TxnResponse *response = call_response(call, journal->mem);
+    bool succeeded = response->succeeded;
+    pb_free(journal->mem, &response->base);
+    return succeeded;
+}
+
+/* Returns the members that a message from this one can have reached during the call. */
+static uint64_t reachable(const struct journal *journal, size_t member, const struct call *call)
+{
+    const struct oracle_sample *last = journal_sample_at(journal, call->end_ns);
+    uint64_t open[SCENARIO_MEMBERS_MAX] = {0};
+    uint64_t running = 0;
+    for (const struct oracle_sample *s = journal_sample_at(journal, call->sent_ns); s <= last;
+         s++) {
+        running |= s->running;
+        for (size_t i = 0; i < journal->member_count; i++) {
+            open[i] |= s->open[i];
+        }
+    }
+    uint64_t set = bit(member);
+    for (uint64_t before = 0; set != before;) {
+        before = set;
+        for (size_t i = 0; i < journal->member_count; i++) {
+            set |= (set & bit(i)) != 0 ? open[i] & running : 0;
+        }
+    }
+    return set & running;
+}
+
+static bool is_quorum(const struct journal *journal, uint64_t set,
+                      const struct oracle_config *config)
+{
+    size_t voters = 0;
+    for (size_t i = 0; i < journal->member_count; i++) {
+        voters += (set & bit(i)) != 0 && config_votes(config, journal->members[i].id);
+    }
+    return voters >= oracle_quorum(config->voter_count);
+}
+
+/* A store may use a configuration from its append or from its commit, and polls show it late. */
+static bool is_any_quorum(const struct journal *journal, uint64_t set, const struct call *call)
+{
+    uint64_t outdated = 0; /* the members whose earlier configurations do not count */
+    for (size_t i = journal->configs.count; i-- > 0;) {
+        const struct config_change *c = &journal->configs.items[i];
+        if (c->time_ns > call->end_ns + OP_TIMEOUT_NS || (outdated & bit(c->member)) != 0) {
+            continue;
+        }
+        if (is_quorum(journal, set, &c->config)) {
+            return true;
+        }
+        outdated |= c->time_ns < call->sent_ns - journal->platform.slack_ns ? bit(c->member) : 0;
+    }
+    return false;
+}
+
+void check_store_quorum(const struct facts *facts)
+{
+    struct journal *journal = facts->journal;
+    ARRAY_EACH (call, journal->calls.calls) {
+        if (call->end_ns > journal->end_ns || !has_written(journal, call)) {
+            continue;
+        }
+        size_t member = journal_find_endpoint(journal, call->route->endpoint);
+        ASSERT(member != SIZE_MAX);
+        uint64_t set = reachable(journal, member, call);
+        if (is_any_quorum(journal, set, call)) {
+            rule_held(journal, RULE_STORE_QUORUM);
+            continue;
+        }
+        struct buf text = {.mem = journal->mem};
+        buf_printf(&text, "%s sent it to %s at %ss; it can have reached only",
+                   call->route->client->name, journal->members[member].spec->name,
+                   failure_time(journal, call->sent_ns));
+        for (size_t i = 0; i < journal->member_count; i++) {
+            if ((set & bit(i)) != 0) {
+                buf_printf(&text, " %s", journal->members[i].spec->name);
+            }
+        }
+        buf_add_str(&text, set == 0 ? " the driver" : "");
+        rule_broken(journal, RULE_STORE_QUORUM,
+                    (struct breach){.what = "a write was acknowledged without a quorum",
+                                    .details = buf_cstr(&text),
+                                    .members = bit(member),
+                                    .op = op_of_call(journal, call),
+                                    .call = call});
+        return;
+    }
+}
+
+/* The oracle says MUST when a quorum has been free of faults for the driver's recovery time. */
+void check_store_recovery(const struct facts *facts)
+{
+    struct journal *journal = facts->journal;
+    int64_t bound_ns = journal->oracle.bound_ns;
+    int64_t failing_since_ns = NEVER_NS;
+    size_t failed = 0;
+    ARRAY_EACH (op, journal->ops) {
+        if (op->service != SERVICE_WRITES || op->return_ns == NEVER_NS ||
+            op->return_ns > journal->end_ns) {
+            continue;
+        }
+        bool must = op->usual && oracle_track_during(&journal->oracle.writes, op->call_ns,
+                                                     op->return_ns) == ORACLE_MUST;
+        if (op->outcome == LOAD_OK) {
+            failing_since_ns = NEVER_NS;
+            failed = 0;
+            if (must) {
+                rule_held(journal, RULE_STORE_RECOVERS);
+            }
+        } else if (failing_since_ns == NEVER_NS) {
+            failing_since_ns = op->call_ns;
+        } else if (must && op->call_ns > failing_since_ns + bound_ns && ++failed == FAILED_PROBES) {
+            rule_broken(journal, RULE_STORE_RECOVERS,
+                        (struct breach){
+                            .what = journal_text(journal, "the store did not recover within %llds",
+                                                 (long long)(bound_ns / SEC_NS)),
+                            .details = journal_text(
+                                journal, "no write has succeeded since %ss; the last error: %s",
+                                failure_time(journal, failing_since_ns), op->result),
+                            .op = op});
+            return;
+        }
+    }
+}

@@ -1,0 +1,1 @@
+quorate_module(store_run DEPS timeline LIBS pb)

@@ -1,0 +1,74 @@
+/* Replaces the failures that the driver may have caused, so that the store is not blamed. */
+#include "journal/rule_results.h"
+#include "scenario/driver.h"
+#include "store/run.h"
+
+/* Removes the failures up to this verdict. Returns true if there were any. */
+static bool drop_failures(struct journal *journal, enum verdict worst)
+{
+    size_t count = journal->failures.count;
+    journal->failures.count = 0;
+    for (size_t i = 0; i < count; i++) {
+        const struct failure failure = journal->failures.items[i];
+        if (failure.verdict > worst) {
+            journal->failures.items[journal->failures.count++] = failure;
+        } else {
+            journal->tally.rules[rule_number(failure.row)].broken--;
+        }
+    }
+    journal->settle.timed_out = false;
+    return journal->failures.count < count;
+}
+
+static void blame(struct journal *journal, const char *kind, const char *details)
+{
+    rule_broken(journal, RULE_DRIVER,
+                (struct breach){.text = "the driver failed; this says nothing about the store",
+                                .details = details,
+                                .name = kind});
+}
+
+static const char *why_not_started(struct journal *journal, struct driver_record *record)
+{
+    if (journal->exits.count > 0) {
+        const struct member_view *m = &journal->members[journal->exits.items[0].member];
+        return journal_text(journal,
+                            "`%s serve` exited with code %d on %s before any fault; it has to stay "
+                            "in the foreground\n%s",
+                            journal->options.target->driver->command, m->exit_code, m->spec->name,
+                            m->last_lines);
+    }
+    return journal_text(journal, "%s%s",
+                        record->works
+                            ? "`status` never showed one leader, with all other founders as its "
+                              "voters in the same term"
+                            : "before any fault, no put succeeded whose value a get then returned",
+                        buf_cstr(&record->last_error));
+}
+
+void store_blame_driver(struct journal *journal, const struct platform *platform)
+{
+    struct driver_record *record = platform->driver_record;
+    if (platform->is_driver_trouble) {
+        (void)drop_failures(journal, VERDICT_ABORTED);
+        blame(journal, platform->trouble_kind, platform->trouble);
+    } else if (rule_has_failed(journal, RULE_FORMED) ||
+               (!record->works && journal->failures.count > 0)) {
+        (void)drop_failures(journal, VERDICT_ABORTED);
+        blame(journal, "start", why_not_started(journal, record));
+    } else if (record->unanswered == 0) {
+        rule_held(journal, RULE_DRIVER);
+    } else if (drop_failures(journal, VERDICT_STALLED) ||
+               record->answered[record->last_unanswered] == 0) {
+        blame(journal, "no-response",
+              journal_text(
+                  journal,
+                  "it left %llu requests without a response for 4s, the last of them a `%s`\n"
+                  "give each request a timeout, and respond with the result \"unknown\" after it",
+                  (unsigned long long)record->unanswered,
+                  driver_op_names[record->last_unanswered]));
+    } else {
+        journal_not_done(journal, NOT_DONE_LIMITED, 0,
+                         "the driver left requests without a response for 4s, and was restarted");
+    }
+}

@@ -34,10 +34,23 @@ def untested_commands(page):
         yield f"{page}: no test runs `{command}`; put it into a console block"
 
 
+def unlisted_reports(directory):
+    """Each report has the title that the index shows, and the README features none that is for the security contact."""
+    index = directory / "README.md"
+    for report in sorted(set(directory.glob("*.md")) - {index}):
+        text = report.read_text()
+        title = re.match(r"# (.*)", text)
+        if not title or f"[{title[1]}]({report.name})" not in index.read_text():
+            yield f"{report} needs a title, and a row with that title in {index}"
+        if "security contact" in text and report.stem in (ROOT / "README.md").read_text():
+            yield f"README.md must not feature {report}"
+
+
 def mistakes():
     docs = sorted(DOCS.rglob("*.md"))
+    reports = sorted((ROOT / "reports").rglob("*.md"))
     wrapped = [*docs, ROOT / "README.md", ROOT / "scenarios/README.md"]
-    for page in [*wrapped, ROOT / "CONTRIBUTING.md", ROOT / "core/README.md", ROOT / "sim/README.md"]:
+    for page in [*wrapped, ROOT / "CONTRIBUTING.md", ROOT / "core/README.md", ROOT / "sim/README.md", *reports]:
         yield from broken_links(page)
     for page in wrapped:
         yield from wide_lines(page)
@@ -47,6 +60,7 @@ def mistakes():
     for page in docs:
         if page != index and f"]({page.relative_to(DOCS)})" not in index.read_text():
             yield f"{index} has no link to {page}"
+    yield from unlisted_reports(ROOT / "reports/etcd")
 
 
 if __name__ == "__main__":

@@ -16,4 +16,4 @@ add_executable(quorate quorate.c cmd_scenario.c cmd_new.c cmd_export.c cmd_run.c
                cmd_checkup.c checkup_inputs.c checkup_outputs.c cmd_bugs.c bug_survey.c)
 add_dependencies(quorate build_id)
 target_include_directories(quorate PRIVATE ${CMAKE_CURRENT_BINARY_DIR})
-target_link_libraries(quorate PRIVATE responses campaign comparison plan checkup settings clients shrink runner report scenario resultdb cmd_wal server base)
+target_link_libraries(quorate PRIVATE etcd_bugs responses campaign comparison plan checkup settings clients shrink runner report scenario resultdb cmd_wal server base)

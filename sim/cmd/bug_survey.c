@@ -4,6 +4,7 @@
 #include "base/json.h"
 #include "base/text.h"
 #include "cmd.h"
+#include "etcd_bugs/table.h"
 #include "rules/table.h"
 
 #define WIDTH 100
@@ -358,9 +359,9 @@ void survey_json(const struct survey *survey, struct buf *out)
     buf_add_str(out, "\n");
 }
 
-static void add_versions(const char *const versions[BUG_LINES_MAX], struct buf *out)
+static void add_versions(const char *const versions[RELEASE_LINES_MAX], struct buf *out)
 {
-    for (size_t i = 0; i < BUG_LINES_MAX && versions[i] != NULL; i++) {
+    for (size_t i = 0; i < RELEASE_LINES_MAX && versions[i] != NULL; i++) {
         buf_printf(out, "%s %s", i > 0 ? "," : "", versions[i]);
     }
     buf_add_str(out, " |");

@@ -3,6 +3,7 @@
 #define _DEFAULT_SOURCE
 #include "cmd.h"
 #include "command.h"
+#include "etcd_bugs/table.h"
 #include "rules/table.h"
 
 #include <sys/stat.h>

@@ -12,8 +12,8 @@
 #include "scenario/size.h"
 #include "shipped/shipped.h"
 
-#define CHANCE_SEEDS 7
-#define BUG_SEEDS    3
+#define CHANCE_SEEDS  7
+#define SEEDS_PER_BUG 3
 /* Without --jobs, all runs together stay within this memory. A member needs about COPIES times the
  * size of its database. */
 #define MEMORY_BYTES (UINT64_C(3500) << 20)
@@ -259,7 +259,7 @@ static void play_all(struct checking *c)
         run_batch(c, &batches[i], true);
     }
     for (c->trial = 0; c->trial < end && bugs && c->checkup.runs_bugs; c->trial++) {
-        for (uint64_t seed = 1; seed <= (c->line.seeds_given ? 1 : BUG_SEEDS); seed++) {
+        for (uint64_t seed = 1; seed <= (c->line.seeds_given ? 1 : SEEDS_PER_BUG); seed++) {
             play_trial(c, seed);
         }
     }

@@ -2,6 +2,7 @@
  * etcd. */
 #include "cmd.h"
 #include "command.h"
+#include "etcd_bugs/table.h"
 #include "platform_table.h"
 
 #include "base/mem.h"

@@ -4,6 +4,7 @@
 #define _DEFAULT_SOURCE
 #include "cmd.h"
 #include "command.h"
+#include "etcd_bugs/table.h"
 #include "rules/table.h"
 
 #include <signal.h>
@@ -235,7 +236,7 @@ static enum verdict check_again(const struct replay *r, enum verdict stored, str
     const char *version = *r->kept.run.programs == '\0' ? r->kept.run.server : NULL;
     struct responses_findings now;
     enum verdict verdict = VERDICT_PASS;
-    if (answers_check_stored(text, version, r->mem, &now) != 0) {
+    if (answers_check_stored(text, version, &etcd_known_bugs, r->mem, &now) != 0) {
         buf_printf(out, "         not judged again: its calls are %s\n",
                    text.len > 0 ? "corrupt, or written by a later version"
                                 : "not stored; see --keep-bytes");

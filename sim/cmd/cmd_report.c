@@ -2,12 +2,18 @@
  * draws it, and a page about the run. */
 #include "cmd.h"
 #include "command.h"
+#include "etcd_bugs/table.h"
 #include "gnuplot_files.h"
 #include "issue_text.h"
 
 #include "base/mem.h"
 #include "report/report.h"
 #include "responses/serialized_calls.h"
+
+static void write_contradiction(struct slice calls, struct buf *out)
+{
+    responses_stored_contradiction(calls, &etcd_known_bugs, out);
+}
 
 struct reporting {
     const char *db;
@@ -20,7 +26,7 @@ struct reporting {
 
 static int load(struct report_file *file, int64_t run, struct report **report, struct buf *why)
 {
-    report_find_calls_with(file, responses_stored_contradiction);
+    report_find_calls_with(file, write_contradiction);
     return report_load(file, run, report, why);
 }
 

@@ -206,7 +206,7 @@ void format_expected(const struct step_expect *e, struct buf *out)
         JOINT();
         add_texts("a log with ", " and ", &e->logs, out);
     }
-    if (e->outcome != OUTCOME_NONE) {
+    if (e->outcome != STEP_OUTCOME_NONE) {
         JOINT();
         buf_printf(out, "outcome %s", scenario_outcome_name(e->outcome));
     }

@@ -86,10 +86,10 @@ void bug_match_json(const struct bug_match *match, struct json *j)
     json_object_end(j);
 }
 
-static const char *versions_text(const char *const versions[BUG_LINES_MAX], struct buf *text)
+static const char *versions_text(const char *const versions[RELEASE_LINES_MAX], struct buf *text)
 {
     buf_clear(text);
-    for (size_t i = 0; i < BUG_LINES_MAX && versions[i] != NULL; i++) {
+    for (size_t i = 0; i < RELEASE_LINES_MAX && versions[i] != NULL; i++) {
         buf_printf(text, "%s%s", i > 0 ? ", " : "", versions[i]);
     }
     return buf_cstr(text);

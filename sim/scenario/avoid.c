@@ -11,12 +11,12 @@ void avoid_read(struct parser *p, void *into, const struct tree *t)
         return;
     }
     for (size_t i = 0; i < t->count; i++) {
-        int trigger = value_choice(p, t->items[i], "`avoid`", bug_trigger_names, BUG_TRIGGERS);
+        int trigger = value_choice(p, t->items[i], "`avoid`", bug_trigger_names, AVOID_COUNT);
         p->s->avoided |= trigger >= 0 ? UINT64_C(1) << trigger : 0;
     }
 }
 
 void avoid_schema(struct json *j)
 {
-    schema_words(j, "bug-trigger", bug_trigger_names, BUG_TRIGGERS);
+    schema_words(j, "bug-trigger", bug_trigger_names, AVOID_COUNT);
 }

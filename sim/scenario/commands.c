@@ -88,7 +88,7 @@ enum tool_command scenario_tool_command(const struct ctl_action *ctl, struct mem
 static bool expects_failure(const struct step *step)
 {
     const struct step_expect *e = &step->expect;
-    return e->errors.count > 0 || e->outcome > OUTCOME_OK ||
+    return e->errors.count > 0 || e->outcome > STEP_OUTCOME_OK ||
            (e->exit.op != COMPARE_NONE && !(e->exit.op == COMPARE_EQ && e->exit.value == 0));
 }
 

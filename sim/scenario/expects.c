@@ -32,7 +32,7 @@ static void read_outcome(struct parser *p, void *into, const struct tree *t)
     static const char *const names[] = {"ok", "refused", "unknown"};
     int choice = value_choice(p, t, "outcome", names, 3);
     if (choice >= 0) {
-        ((struct step_expect_reading *)into)->e->outcome = (enum outcome)(choice + 1);
+        ((struct step_expect_reading *)into)->e->outcome = (enum step_outcome)(choice + 1);
     }
 }
 
@@ -121,7 +121,7 @@ void step_expect_read(struct parser *p, struct step_expect *e, const struct tree
         return;
     }
     MAP_READ(p, t, "what is expected of a step", command_keys, &r);
-    if (e->errors.count > 0 && e->outcome == OUTCOME_OK) {
+    if (e->errors.count > 0 && e->outcome == STEP_OUTCOME_OK) {
         diagnostic_add(p->m, t->at, "`error` and `outcome: ok` contradict each other");
     }
     if (e->errors.count > 0 && e->exit.op == COMPARE_EQ && e->exit.value == 0) {

@@ -34,7 +34,7 @@ const char *scenario_demand_name(enum demand demand)
     return names[demand];
 }
 
-const char *scenario_outcome_name(enum outcome outcome)
+const char *scenario_outcome_name(enum step_outcome outcome)
 {
     static const char *const names[] = {"-", "ok", "refused", "unknown"};
     return names[outcome];

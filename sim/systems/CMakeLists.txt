@@ -1,6 +1,7 @@
 # What generic modules may know: the headers, without the systems and tables that define them.
 add_library(system_interface INTERFACE)
 target_include_directories(system_interface INTERFACE include)
+target_link_libraries(system_interface INTERFACE rules)
 
 foreach(module etcd_api/responses/model etcd_api/responses etcd_api/check etcd_api/run
                etcd/bugs etcd/check etcd/run quorated/check quorated/run store/check store/run)

@@ -104,8 +104,8 @@ static bool ctl_is_met(struct journal *journal, const struct step_expect *e, con
            all_contained(&e->contains, out) &&
            (!e->took.present ||
             (took >= e->took.low && took - journal->platform.slack_ns <= e->took.high)) &&
-           (e->outcome == OUTCOME_NONE || outcomes[e->outcome] == op->outcome ||
-            (e->outcome == OUTCOME_REFUSED && op->partly_refused));
+           (e->outcome == STEP_OUTCOME_NONE || outcomes[e->outcome] == op->outcome ||
+            (e->outcome == STEP_OUTCOME_REFUSED && op->partly_refused));
 }
 
 /* Returns true if the result of a `start` or `exit` step meets the step's expectations. To be
@@ -204,7 +204,7 @@ static void check_endless(struct journal *journal, size_t index)
     struct step_record *st = &journal->steps[index];
     const char *out = st->output;
     bool must_end = e->ok || e->errors.count > 0 || e->exit.op != COMPARE_NONE || e->took.present ||
-                    e->outcome != OUTCOME_NONE;
+                    e->outcome != STEP_OUTCOME_NONE;
     st->got = journal_text(journal, "it had not finished when the run ended; stdout \"%s\"", out);
     st->checked = true;
     st->met = !must_end && all_contained(&e->contains, out) &&

@@ -33,7 +33,7 @@ static void check_command(struct journal *journal, const struct step *step,
     if (st->endless && silent && !was_answered(journal, st->client)) {
         fail_untested(journal, step->at, "the command printed nothing because no member answered");
     } else if (st->failures > 0 && e->errors.count == 0 && e->exit.op == COMPARE_NONE &&
-               e->outcome == OUTCOME_NONE) {
+               e->outcome == STEP_OUTCOME_NONE) {
         if (silent) {
             fail_untested(journal, step->at,
                           "the command printed nothing because it failed; if that is right, expect "

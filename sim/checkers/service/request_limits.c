@@ -4,8 +4,8 @@
 #include "base/duration.h"
 #include "impl.h"
 #include "journal/incident.h"
+#include "journal/symptom.h"
 #include "pb/rpc.pb-c.h"
-#include "rules/bugs.h"
 
 #define NO_LIMIT UINT64_MAX
 /* What etcd's estimate adds to the key and value of a put. */
@@ -83,21 +83,6 @@ static struct weight weight_of(struct mem *mem, const struct call *call)
     return weight;
 }
 
-/* Returns the match for a transaction that exceeds the quota only by its nested transactions. */
-static struct bug_match match_nested(struct journal *journal, const struct call *call,
-                                     size_t member, struct weight weight)
-{
-    const char *version = incident_version(journal->incidents, member, call->end_ns);
-    if (version == NULL) {
-        return (struct bug_match){0};
-    }
-    return bug_match_of(bug_at(BUG_QUOTA_IGNORES_NESTED), version,
-                        journal_text(journal,
-                                     "without its nested transactions, the request costs %llu, "
-                                     "which the quota permits",
-                                     (unsigned long long)weight.flat_cost));
-}
-
 static void check_quota(struct enforcing *e, const struct call *call, struct weight weight)
 {
     size_t member = member_of(e->journal, call);
@@ -112,8 +97,11 @@ static void check_quota(struct enforcing *e, const struct call *call, struct wei
         return;
     }
     struct bug_match match = {0};
-    if (weight.flat_cost == 0 || bytes + weight.flat_cost < e->quota_bytes) {
-        match = match_nested(e->journal, call, member, weight);
+    bool is_nested = weight.flat_cost == 0 || bytes + weight.flat_cost < e->quota_bytes;
+    if (is_nested && e->journal->system->claim != NULL) {
+        const struct symptom s = {SYMPTOM_NESTED_OVER_QUOTA, .member = member, .call = call,
+                                  .flat_cost = weight.flat_cost};
+        match = e->journal->system->claim(e->journal, &s);
     }
     if (match.bug != NULL && e->known_failures > 0) {
         return;

@@ -10,12 +10,14 @@
 void avoid_draw(struct nemesis *nemesis)
 {
     const struct target *target = nemesis->journal->options.target;
-    if (!nemesis->scenario->avoids_known_bugs || nemesis->journal->system->recognise == NULL) {
+    const struct system *system = nemesis->journal->system;
+    if (!nemesis->scenario->avoids_known_bugs || system->known_triggers == NULL) {
         return;
     }
-    for (enum bug_trigger trigger = 0; trigger < BUG_TRIGGERS; trigger++) {
+    uint64_t known = system->known_triggers(target->version);
+    for (enum bug_trigger trigger = 0; trigger < AVOID_COUNT; trigger++) {
         struct rng rng = rng_stream(nemesis->journal->options.seed, bug_trigger_names[trigger], 0);
-        if (bug_trigger_affects(trigger, target->version) && rng_below(&rng, USED_ONE_IN) != 0) {
+        if ((known & bit(trigger)) != 0 && rng_below(&rng, USED_ONE_IN) != 0) {
             nemesis->scenario->avoided |= bit(trigger);
         }
     }

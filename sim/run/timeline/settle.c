@@ -6,7 +6,7 @@
 #include "base/duration.h"
 #include "impl.h"
 #include "journal/rule_results.h"
-#include "rules/bugs.h"
+#include "rules/triggers.h"
 
 /* Returns true if the command has succeeded; otherwise keeps its error. */
 static bool has_succeeded(struct timeline *t, const char *command, struct task *node)
@@ -54,12 +54,12 @@ static void command(struct timeline *t, const char *name, const char *const *wor
 }
 
 /* True if a server of the run is known to answer a read with keys_only wrongly. */
-static bool omits_leases(const struct target *target)
+static bool omits_leases(const struct system *system, const struct target *target)
 {
-    bool omits =
-        target != NULL && target->etcd && bug_affects(bug_at(BUG_KEYS_ONLY), target->version);
+    bool omits = target != NULL && system->known_triggers != NULL &&
+                 (system->known_triggers(target->version) & AVOIDING(KEYS_ONLY)) != 0;
     for (size_t i = 0; target != NULL && i < target->program_count; i++) {
-        omits = omits || omits_leases(&target->programs[i]);
+        omits = omits || omits_leases(system, &target->programs[i]);
     }
     return omits;
 }
@@ -68,7 +68,7 @@ static bool omits_leases(const struct target *target)
 static void read_all(struct timeline *t)
 {
     const char *words[] = {"get", "", "--prefix", "--write-out=json", "--keys-only"};
-    size_t count = omits_leases(t->journal->options.target) ? 4 : 5;
+    size_t count = omits_leases(t->journal->system, t->journal->options.target) ? 4 : 5;
     command(t, journal_text(t->journal, "ledger-%zu", ++t->ledger_tries), words, count, on_read);
 }
 

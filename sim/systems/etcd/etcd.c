@@ -5,6 +5,8 @@
 #include "etcd/versions.h"
 #include "etcd_api/checks.h"
 #include "etcd_bugs/recognise.h"
+#include "etcd_bugs/table.h"
+#include "facts/facts.h"
 #include "systems/systems.h"
 
 static void before_checks(const struct facts *facts)
@@ -56,5 +58,7 @@ const struct system etcd_system = {
     .find_epoch_starts = check_find_epoch_starts,
     .before_checks = before_checks,
     .recognise = etcd_name_failures,
+    .claim = etcd_claim,
+    .known_triggers = etcd_known_triggers,
     .adds_with_quorum = etcd_adds_with_quorum,
 };

@@ -1,6 +1,7 @@
 /* The failures of a campaign that are known bugs of etcd. One bug may have several fingerprints. */
 #include "base/sort.h"
 #include "base/text.h"
+#include "etcd_bugs/table.h"
 #include "impl.h"
 
 static int by_number(const void *a, const void *b, void *ctx)

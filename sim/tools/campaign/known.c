@@ -4,6 +4,7 @@
 
 #include "base/fmt.h"
 #include "base/text.h"
+#include "etcd_bugs/table.h"
 #include "scenario/stable_labels.h"
 
 bool list_line(struct slice *text, struct slice *line)

@@ -1,8 +1,8 @@
 /* Which known bugs of the user's version the cluster can meet, and which of them matter. A bug is
- * only excluded by what the files show, so one without a case below is always listed. */
+ * only excluded by what the files show, so one that needs no feature is always listed. */
 #include "impl.h"
 
-#include "rules/bugs.h"
+#include "etcd_bugs/table.h"
 
 static bool is_off(const struct profile *p, const char *flag, const char *otherwise)
 {
@@ -15,102 +15,88 @@ static bool is_off(const struct profile *p, const char *flag, const char *otherw
     return setting_is_off(value);
 }
 
-static const char *exclusion(const struct profile *p, size_t bug)
+static bool has_hash_check(const struct profile *p)
 {
     const char *gates = settings_value(p->settings, "feature-gates");
-    bool checks =
-        !is_off(p, "corrupt-check-time", "0") || !is_off(p, "compact-hash-check-enabled", "0") ||
-        strstr(profile_flag(p, "feature-gates", gates != NULL ? gates : ""), "HashCheck") != NULL;
-    const char *name = bug_at(bug)->name;
-    switch (bug) {
-    case BUG_SINGLE_MEMBER: return p->count > 1 ? "there are several members" : NULL;
-    case BUG_STALE_READ:
-    case BUG_REFUSED_TRANSACTION: return p->count == 1 && p->listed ? "there is one member" : NULL;
-    case BUG_FALSE_CORRUPT:
-    case BUG_CHECK_ASKS_OTHER_CLUSTER: return checks ? NULL : "no periodic check is on";
-    case BUG_COMPACTOR_BEFORE_START:
+    return !is_off(p, "corrupt-check-time", "0") || !is_off(p, "compact-hash-check-enabled", "0") ||
+           strstr(profile_flag(p, "feature-gates", gates != NULL ? gates : ""), "HashCheck") !=
+               NULL;
+}
+
+/* Returns how the files show that the cluster lacks the feature; NULL: they do not. */
+static const char *lack_of(const struct profile *p, enum bug_feature feature)
+{
+    switch (feature) {
+    case WITH_ONE_MEMBER: return p->count > 1 ? "there are several members" : NULL;
+    case WITH_SEVERAL_MEMBERS: return p->count == 1 && p->listed ? "there is one member" : NULL;
+    case WITH_AT_MOST_TWO_VOTERS: return p->count > 2 ? "there are more than two voters" : NULL;
+    case WITH_HASH_CHECK: return has_hash_check(p) ? NULL : "no periodic check is on";
+    case WITH_AUTO_COMPACTION:
         return is_off(p, "auto-compaction-retention", "0") ? "no automatic compaction is on" : NULL;
-    case BUG_NO_LEADER: return profile_has_pre_vote(p) ? "pre-vote is on" : NULL;
-    case BUG_LAST_VOTER:
+    case WITH_NO_PRE_VOTE: return profile_has_pre_vote(p) ? "pre-vote is on" : NULL;
+    case WITH_NO_STRICT_CHECK:
         return is_off(p, "strict-reconfig-check", "true") ? NULL : "the strict check is on";
-    case BUG_ONE_OF_TWO_REMOVED: return p->count > 2 ? "there are more than two voters" : NULL;
-    case BUG_ALARM_SKIPS_PERMISSIONS:
-    case BUG_AUTH_READS_CLOSED:
-    case BUG_NEW_TOKEN:
-    case BUG_OLD_PASSWORD:
-    case BUG_OLD_USER_DIVERGES:
-    case BUG_SNAPSHOT_DROPS_PERMISSIONS:
-    case BUG_WATCH_FROM_KEY:
-    case BUG_TOKEN_AFTER_DISABLE:
-    case BUG_PERMISSION_TWICE:
-        return p->authentication == USAGE_NONE ? "authentication is off" : NULL;
-    default: break;
-    }
-    if (strstr(name, "watch") != NULL || strstr(name, "progress") != NULL) {
+    case WITH_AUTH: return p->authentication == USAGE_NONE ? "authentication is off" : NULL;
+    case WITH_WATCHES:
         return p->watches == USAGE_NONE && p->metrics_count >= p->count
                    ? "no member has had a watcher"
                    : NULL;
+    case WITH_LEASES:
+    case WITH_LEASE_RENEWALS:
+        return p->leases == USAGE_NONE && p->backup_path != NULL
+                   ? "metrics and backup show no lease"
+                   : NULL;
     }
-    bool has_no_leases = p->leases == USAGE_NONE && p->backup_path != NULL;
-    return strstr(name, "lease") != NULL && has_no_leases ? "metrics and backup show no lease"
-                                                          : NULL;
+    return NULL;
 }
 
-static enum impact impact_of(size_t bug)
+/* Returns the set of those features that the files show to be in use. */
+static unsigned features_in_use(const struct profile *p)
 {
-    switch (bug) {
-    case BUG_SINGLE_MEMBER:
-    case BUG_CRASH_SKIPS_ENTRY:
-    case BUG_DEFRAGMENT_REAPPLIES:
-    case BUG_SNAPSHOT_DROPS_PERMISSIONS: return IMPACT_LOSES_DATA;
-    case BUG_REFUSED_TRANSACTION:
-    case BUG_REVISION_USED_TWICE:
-    case BUG_FORCED_DROPS_ENTRY:
-    case BUG_ALARM_LIFTS_OTHER:
-    case BUG_ALARMED_WRITE:
-    case BUG_ALARM_SKIPS_PERMISSIONS:
-    case BUG_OLD_USER_DIVERGES:
-    case BUG_DEFRAGMENT_OVERWRITES:
-    case BUG_REFUSED_PUT: return IMPACT_DIVERGES;
-    case BUG_STALE_READ:
-    case BUG_WATCH_GOES_BACK:
-    case BUG_WATCH_MISSES_DELETE:
-    case BUG_NEGATIVE_WATCH:
-    case BUG_SLOW_WATCH:
-    case BUG_RENEWED_LEASE_ENDS:
-    case BUG_LEASE_ENDS_AFTER_PAUSE:
-    case BUG_LOCK_WITHOUT_LEASE:
-    case BUG_WATCH_FROM_KEY: return IMPACT_MISLEADS_CLIENTS;
-    default: return IMPACT_OTHER;
+    unsigned features = 0;
+    features |= p->count > 1 ? WITH_SEVERAL_MEMBERS : 0;
+    features |= p->authentication == USAGE_SEEN ? WITH_AUTH : 0;
+    features |= p->watches == USAGE_SEEN || p->kubernetes ? WITH_WATCHES : 0;
+    features |= p->leases == USAGE_SEEN ? WITH_LEASES : 0;
+    /* Kubernetes renews no lease of etcd. */
+    features |= p->leases == USAGE_SEEN && !p->kubernetes ? WITH_LEASE_RENEWALS : 0;
+    return features;
+}
+
+/* Returns why the cluster cannot meet the bug; NULL: it can. */
+static const char *exclusion(const struct profile *p, const struct bug *bug)
+{
+    const char *reason = NULL;
+    for (unsigned feature = 1; feature <= bug->needs && reason == NULL; feature <<= 1) {
+        reason = (bug->needs & feature) != 0 ? lack_of(p, feature) : NULL;
     }
+    return reason;
 }
 
 /* True if what the files show of the clients, and one everyday fault, are enough to trigger the
  * bug. The others need an unusual request, an operator's command or a narrow race. */
-static bool is_likely(const struct profile *p, size_t bug)
+static bool is_likely(const struct profile *p, const struct bug *bug)
 {
-    switch (bug) {
-    case BUG_WATCH_GOES_BACK:
-    case BUG_WATCH_MISSES_DELETE:
-    case BUG_SLOW_WATCH: return p->watches == USAGE_SEEN || p->kubernetes;
-    case BUG_RENEWED_LEASE_ENDS: /* Kubernetes renews no lease of etcd */
-        return p->leases == USAGE_SEEN && !p->kubernetes && p->count > 1;
-    case BUG_WATCH_FROM_KEY: return p->authentication == USAGE_SEEN;
-    default: return impact_of(bug) == IMPACT_LOSES_DATA;
-    }
+    return bug->impact == IMPACT_LOSES_DATA ||
+           (bug->likely_with != 0 && (bug->likely_with & ~features_in_use(p)) == 0);
 }
 
 bool profile_has_defragmentation_bug(const struct profile *p)
 {
-    return bug_affects(bug_at(BUG_DEFRAGMENT_REAPPLIES), p->version);
+    for (size_t i = 0; i < bug_count(); i++) {
+        if (bug_at(i)->endangers == OPERATION_DEFRAGMENT && bug_affects(bug_at(i), p->version)) {
+            return true;
+        }
+    }
+    return false;
 }
 
 const char *profile_data_loss_bugs(const struct profile *p)
 {
     struct buf out = {.mem = p->mem};
     for (size_t i = 0; i < bug_count(); i++) {
-        if (impact_of(i) == IMPACT_LOSES_DATA && bug_affects(bug_at(i), p->version) &&
-            exclusion(p, i) == NULL) {
+        if (bug_at(i)->impact == IMPACT_LOSES_DATA && bug_affects(bug_at(i), p->version) &&
+            exclusion(p, bug_at(i)) == NULL) {
             buf_add_str(&out, "In ");
             bug_write_reference(bug_at(i), &out);
             buf_printf(&out, ", %s. ", bug_at(i)->what);
@@ -146,9 +132,9 @@ void checkup_find_bugs(struct checkup *c, struct answer *a)
         }
         *ARRAY_PUSH(c->mem, c->bugs) =
             (struct checkup_bug){.bug = bug,
-                                 .impact = impact_of(i),
-                                 .is_likely = is_likely(p, i),
-                                 .excluded = exclusion(p, i),
+                                 .impact = bug->impact,
+                                 .is_likely = is_likely(p, bug),
+                                 .excluded = exclusion(p, bug),
                                  .command = command.len > 0 ? buf_cstr(&command) : NULL};
     }
 }

@@ -1,9 +1,9 @@
 /* What differs on stock etcd, from the table of known bugs. A plan that was played on quorated is
  * also corrected by what etcdctl of 3.5 sends. */
 #define _GNU_SOURCE /* for strverscmp */
+#include "etcd_bugs/table.h"
 #include "impl.h"
 #include "rules/bug_match.h"
-#include "rules/bugs.h"
 #include "target/target.h"
 
 static bool is_since(const struct plan *plan, const char *version)
@@ -56,15 +56,18 @@ int plan_take_version(struct plan *plan, const char *text, struct buf *why)
     return 0;
 }
 
-static void note_bug(struct plan *plan, enum bug_name name)
+static void note_bugs(struct plan *plan, enum bug_operation operation)
 {
-    const struct bug *bug = bug_at(name);
-    struct buf text = {.mem = plan->mem};
-    if (plan->version == NULL || bug_affects(bug, plan->version)) {
-        buf_printf(&text, "A risk on %s: %s (`quorate explain %s`).",
-                   plan->version != NULL ? plan->version : "some versions of etcd", bug->what,
-                   bug->name);
-        note(plan, buf_cstr(&text));
+    for (size_t i = 0; i < bug_count(); i++) {
+        const struct bug *bug = bug_at(i);
+        struct buf text = {.mem = plan->mem};
+        if (bug->endangers == operation &&
+            (plan->version == NULL || bug_affects(bug, plan->version))) {
+            buf_printf(&text, "A risk on %s: %s (`quorate explain %s`).",
+                       plan->version != NULL ? plan->version : "some versions of etcd", bug->what,
+                       bug->name);
+            note(plan, buf_cstr(&text));
+        }
     }
 }
 
@@ -122,13 +125,13 @@ void etcd_advise(struct plan *plan)
 {
     if (plan->services.count > 0) {
         advise_member_list(plan);
-        note_bug(plan, BUG_FORCED_DROPS_ENTRY);
+        note_bugs(plan, OPERATION_FORCE_NEW_CLUSTER);
         advise_restore(plan);
     }
     if (removes_one_of_two(plan)) {
-        note_bug(plan, BUG_ONE_OF_TWO_REMOVED);
+        note_bugs(plan, OPERATION_REMOVE_ONE_OF_TWO);
     }
     if (plan->lax && plan->before.result.voters == 1 && plan->orders.count > 0) {
-        note_bug(plan, BUG_LAST_VOTER);
+        note_bugs(plan, OPERATION_REMOVE_LAST_VOTER);
     }
 }

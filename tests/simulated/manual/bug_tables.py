@@ -10,6 +10,6 @@ from manual import ROOT
 for bug in json.loads(subprocess.check_output([sys.argv[1], "bugs", "--on", "sim", "--json", "--jobs", "1"]))["bugs"]:
     reasons = "^it has no scenario$|failpoints|`tool`|`configuration`|`downgrade`"
     assert bug["result"] == "not seen" or re.search(reasons, bug["detail"]), bug
-table = (ROOT / "sim/rules/include/rules/table/etcd_bugs.def").read_text()
+table = "".join(file.read_text() for file in ROOT.glob("sim/systems/etcd/bugs/*.c"))
 for file in ROOT.glob("scenarios/etcd/*.yaml"):
     assert re.search(rf'\.scenario = "{file.stem}[."]', table), f"no row names {file}"

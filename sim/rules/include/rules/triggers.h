@@ -12,13 +12,13 @@ enum bug_trigger {
 #define AVOID(NAME, ...) AVOID_##NAME,
 #include "rules/table/etcd_triggers.def"
 #undef AVOID
-    BUG_TRIGGERS
+    AVOID_COUNT
 };
 
-extern const char *const bug_trigger_names[BUG_TRIGGERS];
+#define AVOIDING(NAME) (UINT64_C(1) << AVOID_##NAME)
 
-/* True if this version has one of the trigger's bugs. */
-bool bug_trigger_affects(enum bug_trigger trigger, const char *version);
+extern const char *const bug_trigger_names[AVOID_COUNT];
+
 /* Appends the names of a set of triggers, separated by commas. */
 void bug_triggers_write(uint64_t set, struct buf *out);
 

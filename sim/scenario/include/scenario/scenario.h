@@ -244,7 +244,7 @@ const char *scenario_who_name(const struct scenario *s, const struct who *who);
 const char *scenario_role_name(enum scenario_role role);
 const char *scenario_service_name(enum service service);
 const char *scenario_demand_name(enum demand demand);
-const char *scenario_outcome_name(enum outcome outcome);
+const char *scenario_outcome_name(enum step_outcome outcome);
 /* Returns the operator as it is written in the file, such as "==" or "<=". */
 const char *scenario_compare_name(enum compare_op op);
 bool scenario_compare(const struct compare *c, int64_t value);

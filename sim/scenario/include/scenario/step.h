@@ -35,11 +35,11 @@ struct trigger {
     struct range every; /* interval in ns; drawn anew for each firing if low < high */
 };
 
-enum outcome {
-    OUTCOME_NONE,
-    OUTCOME_OK,      /* the command ended with exit code 0 */
-    OUTCOME_REFUSED, /* the request failed and certainly had no effect */
-    OUTCOME_UNKNOWN  /* the request may or may not have had an effect */
+enum step_outcome {
+    STEP_OUTCOME_NONE,
+    STEP_OUTCOME_OK,      /* the command ended with exit code 0 */
+    STEP_OUTCOME_REFUSED, /* the request failed and certainly had no effect */
+    STEP_OUTCOME_UNKNOWN  /* the request may or may not have had an effect */
 };
 
 struct text_list {
@@ -58,7 +58,7 @@ struct step_expect {
     const char *stdout_text;   /* the complete text that stdout must have; NULL: any text */
     struct compare exit;
     struct range took;
-    enum outcome outcome;
+    enum step_outcome outcome;
     /* start, exit: texts that the member's stderr has to contain, all of them */
     struct text_list logs;
     /* start, exit: time within which the expectations must be met; 0: no limit */

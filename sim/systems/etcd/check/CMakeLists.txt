@@ -1,1 +1,1 @@
-quorate_module(etcd_check DEPS journal LIBS facts responses service)
+quorate_module(etcd_check DEPS journal LIBS etcd_bugs facts responses service)

@@ -22,25 +22,18 @@ void conclude(struct etcdctl_check *j, enum rule_name rule, const char *place,
         const char *tail =
             journal_copy(j->journal, c->panic != NULL ? slice_str(c->panic)
                                                       : last_lines_of(buf_slice(&c->messages), 3));
+        size_t before = j->journal->failures.count;
         rule_broken(j->journal, rule,
                     (struct breach){.details = text,
                                     .place = place,
                                     .instance = c->client->name,
                                     .tail = *tail != '\0' ? tail : NULL,
                                     .call = j->log == &j->journal->calls ? call : NULL});
-    }
-}
-
-void conclude_known(struct etcdctl_check *j, enum rule_name rule, const char *place,
-                    const struct call *call, const char *mistake, enum bug_name bug)
-{
-    size_t before = j->journal->failures.count;
-    conclude(j, rule, place, call, mistake);
-    if (j->journal->failures.count > before) {
-        j->journal->failures.items[before].match =
-            bug_match_of(bug_at(bug), j->journal->options.target->version,
-                         journal_text(j->journal, "`%s` %.*s", j->c->line,
-                                      (int)strcspn(mistake, "\n"), mistake));
+        if (j->journal->failures.count > before) {
+            struct failure *f = &j->journal->failures.items[before];
+            f->match = etcd_claim(j->journal, &(struct symptom){SYMPTOM_ETCDCTL, .failure = f,
+                                                                .command = c, .text = mistake});
+        }
     }
 }
 
@@ -112,8 +105,7 @@ static void check_resumption(struct etcdctl_check *j, const struct call *call,
     }
     if (missed == 0 && is_old && before.from_now && before.last_event == 0 &&
         span.first == before.first - 1) {
-        conclude_known(j, RULE_ETCDCTL_WATCH, "event-of-creation", call, mistake,
-                       BUG_RESUMED_WATCH_EARLY);
+        conclude(j, RULE_ETCDCTL_WATCH, "event-of-creation", call, mistake);
         return;
     }
     const char *old = span.first_event < before.first ? "early-event" : "repeated-event";
@@ -278,17 +270,13 @@ static void report_crash(struct etcdctl_check *j)
     buf_add_str(&place, "crash");
     struct slice cause = last_words_cause(slice_str(c->panic), &place);
     const char *mistake = journal_text(j->journal, "has crashed\n%s", shown_line(j, cause));
-    bool has_odd_comparison =
-        (mentions(c->line, "lease(") && mentions(c->panic, "panic: bad value")) ||
-        (mentions(c->line, ") >= ") && mentions(c->panic, "panic: Unknown result op"));
+
     if (c->has_single_quotes && mentions(c->panic, "command.argify")) {
-        conclude_known(j, RULE_ETCDCTL_OUTPUT, "single-quotes", NULL, mistake, BUG_SINGLE_QUOTES);
+        conclude(j, RULE_ETCDCTL_OUTPUT, "single-quotes", NULL, mistake);
     } else if ((c->method == METHOD_ALARM || c->method == METHOD_MEMBER_LIST) &&
                mentions(c->panic, "(*fieldsPrinter).hdr")) {
-        conclude_known(j, RULE_ETCDCTL_OUTPUT, "missing-header", NULL, mistake,
-                       BUG_FIELDS_NEED_HEADER);
-    } else if (has_odd_comparison) {
-        conclude_known(j, RULE_ETCDCTL_OUTPUT, buf_cstr(&place), NULL, mistake, BUG_ODD_COMPARISON);
+        conclude(j, RULE_ETCDCTL_OUTPUT, "missing-header", NULL, mistake);
+
     } else {
         conclude(j, RULE_ETCDCTL_OUTPUT, buf_cstr(&place), NULL, mistake);
     }

@@ -42,9 +42,6 @@ static inline const struct call_message *next_message(const struct etcdctl_check
 /* Ends a case of the rule; with a `mistake`, as broken. */
 void conclude(struct etcdctl_check *j, enum rule_name rule, const char *place,
               const struct call *call, const char *mistake);
-/* Ends a case as broken by a known bug of the client library, which has the version of etcd. */
-void conclude_known(struct etcdctl_check *j, enum rule_name rule, const char *place,
-                    const struct call *call, const char *mistake, enum bug_name bug);
 
 /* etcdctl_requests.c */
 /* Returns false if the command has sent another request than it should have. */

@@ -79,10 +79,9 @@ void check_logins(struct etcdctl_check *j)
             check_rejection(j, call);
         } else if (call->route->login != CALL_NONE &&
                    call_has_error(login, ERR_ETCD_AUTH_OFF, j->mem)) {
-            conclude_known(
+            conclude(
                 j, RULE_ETCDCTL_LOGIN, "after-disable", call,
-                "has kept its token although authentication was disabled, and was refused for it",
-                BUG_TOKEN_AFTER_DISABLE);
+                "has kept its token although authentication was disabled, and was refused for it");
         }
     }
 }

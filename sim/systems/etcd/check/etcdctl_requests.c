@@ -26,7 +26,7 @@ static const char *fields_of(struct etcdctl_check *j, const ProtobufCMessage *re
 static void reject_request(struct etcdctl_check *j, const struct call *call, const char *mistake)
 {
     if (j->c->has_single_quotes) {
-        conclude_known(j, RULE_ETCDCTL_OUTPUT, "single-quotes", call, mistake, BUG_SINGLE_QUOTES);
+        conclude(j, RULE_ETCDCTL_OUTPUT, "single-quotes", call, mistake);
     } else {
         conclude(j, RULE_ETCDCTL_OUTPUT, journal_text(j->journal, "%s-request", j->c->name), call,
                  mistake);
@@ -110,8 +110,8 @@ static void check_attempt(struct etcdctl_check *j, const struct call *call, bool
     if (!is_last) {
         rule_held(j->journal, RULE_ETCDCTL_RETRY);
     } else if (has_time) {
-        conclude_known(j, RULE_ETCDCTL_RETRY, "learner", call,
-                       "has given up after a learner has refused it", BUG_LEARNER_NOT_RETRIED);
+        conclude(j, RULE_ETCDCTL_RETRY, "learner", call,
+                 "has given up after a learner has refused it");
     }
 }
 

@@ -2,6 +2,7 @@
 #ifndef ETCD_CHECK_IMPL_H
 #define ETCD_CHECK_IMPL_H
 
+#include "etcd_bugs/recognise.h"
 #include "facts/failure_details.h"
 #include "facts/flags.h"
 #include "facts/queries.h"
@@ -9,7 +10,6 @@
 #include "journal/incident.h"
 #include "journal/rule_results.h"
 #include "responses/responses.h"
-#include "rules/bugs.h"
 #include "systems/checker.h"
 
 #endif

@@ -153,7 +153,9 @@ static void check_health(const struct facts *facts, const struct client_check *c
                      journal->members[h.member].spec->name, check->held ? "succeeded" : "failed",
                      check->held ? illness : "it was prompt and had no such alarm"));
     if (!check->held) {
-        failure->match = etcd_match_failed_health(journal, h.member, h.from_ns, h.to_ns);
+        failure->match =
+            etcd_claim(journal, &(struct symptom){SYMPTOM_FAILED_HEALTH, .member = h.member,
+                                                  .from_ns = h.from_ns, .to_ns = h.to_ns});
     }
 }
 

@@ -11,7 +11,7 @@
 #include "journal/incident.h"
 #include "journal/rule_results.h"
 #include "responses/responses.h"
-#include "rules/bugs.h"
+
 #include "systems/checker.h"
 
 #endif

@@ -1,6 +1,7 @@
 /* Gives the calls of a run to the checker of answers, with what is known of members and flags. */
 #include "base/duration.h"
 #include "base/macros.h"
+#include "etcd_bugs/table.h"
 #include "impl.h"
 #include "responses/known.h"
 #include "responses/minimal_history.h"
@@ -323,8 +324,8 @@ static uint32_t dispensable_call(const struct journal *journal, const struct res
     return CALL_NONE;
 }
 
-/* Reports the findings. If etcd_signatures.def explains one, reports only that, and returns the
- * call to leave out; otherwise CALL_NONE. */
+/* Reports the findings. If the signature of a known bug fits one, reports only that, and returns
+ * the call to leave out; otherwise CALL_NONE. */
 static uint32_t add_findings(struct journal *journal, const struct responses_findings *found,
                              bool may_repeat)
 {
@@ -333,7 +334,7 @@ static uint32_t add_findings(struct journal *journal, const struct responses_fin
     ARRAY_EACH (f, found->list) {
         uint32_t call =
             may_repeat && f->match.bug == NULL ? dispensable_call(journal, f) : CALL_NONE;
-        if (call != CALL_NONE && etcd_has_sign(journal, f)) {
+        if (call != CALL_NONE && etcd_has_signature(journal, f)) {
             add_finding(journal, f, is_shown && first < PROOFS_MAX)->is_left_out = true;
             return call;
         }
@@ -396,6 +397,7 @@ static void check(const struct facts *known, struct responses_findings *found)
         .grace_ns = journal->system->ignores_clock_jumps ? 0 : known->limits.unnoticed_jump_ns,
         .data = known,
         .incidents = is_stock_etcd(journal) ? journal->incidents : NULL,
+        .known_bugs = &etcd_known_bugs,
         .member_at = member_at,
         .split = journal->split,
     };

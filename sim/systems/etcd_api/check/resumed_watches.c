@@ -105,7 +105,9 @@ static const char *mistake_in(const struct resumed *r, const struct op *op, stru
                                 (long long)revision, (long long)last);
         }
         /* The run has already failed for a known bug that explains the gap. */
-        if (missed != 0 && !etcd_explains_gap(r->journal, op, missed, revision)) {
+        const struct symptom symptom = {SYMPTOM_GAP_AFTER_RESUMING, .op = op, .missed = missed,
+                                        .next = revision};
+        if (missed != 0 && etcd_claim(r->journal, &symptom).bug == NULL) {
             *gap = missed;
             return journal_text(r->journal, "has missed the event of revision %lld",
                                 (long long)missed);

@@ -1,6 +1,6 @@
 /* Answers of Maintenance.Alarm. All of its actions go through the log. */
 #include "alarms.h"
-#include "bug_candidates.h"
+#include "deviation.h"
 
 static bool shows(const Etcdserverpb__AlarmResponse *response, size_t count, uint64_t member,
                   int type)
@@ -44,7 +44,8 @@ static const char *mistake_of_alarms(struct verifier *a, const struct exchange *
         bool asked = lists ? request->alarm == 0 || (int)request->alarm == type
                            : request->memberid == member && (int)request->alarm == type;
         if (type == 0 && asked &&
-            known_old_response(a, x, BUG_ALARM_WITHOUT_TYPE, "shows an alarm without a type")) {
+            deviation_is_tolerated(a, DEVIATION_ALARM_WITHOUT_TYPE, x,
+                                   "shows an alarm without a type")) {
             continue;
         }
         if (type == 0 || !asked || shows(response, i, member, type)) {

@@ -49,16 +49,16 @@ bool caller_is_checked(const struct permission_query *q)
     return demand_of(q).strict != ANYBODY;
 }
 
-enum bug_name caller_bug(const struct verifier *a, const struct permission_query *q)
+enum deviation_kind caller_deviation(const struct verifier *a, const struct permission_query *q)
 {
     const struct call *call = q->x->call;
     if (!a->facts->etcd || q->error != 0 || demand_of(q).usual != USER) {
-        return BUG_COUNT;
+        return DEVIATION_NONE;
     }
     if (call->method == METHOD_LEASE_TIME_TO_LIVE) {
-        return BUG_LEASE_SHOWS_KEYS;
+        return DEVIATION_UNCHECKED_LEASE_KEYS;
     }
-    return call->route->user == NULL ? BUG_CALLS_NEED_NO_USER : BUG_COUNT;
+    return call->route->user == NULL ? DEVIATION_UNCHECKED_CALLER : DEVIATION_NONE;
 }
 
 /* Checks the permissions for the keys of the leases that the call reads or changes. */

@@ -1,6 +1,6 @@
 /* Errors have no revision. So the model must give the same error in one of the states that existed
  * during the call. */
-#include "bug_candidates.h"
+#include "deviation.h"
 #include "keys.h"
 #include "leases.h"
 #include "pb/election.pb-c.h"
@@ -316,8 +316,8 @@ static int hash_error(struct verifier *a, const struct exchange *x,
     }
     if (request->revision < compacted ||
         (request->revision == compacted && refused &&
-         known_old_response(a, x, BUG_HASH_AT_COMPACTED,
-                            "asked for the revision of the last compaction"))) {
+         deviation_is_tolerated(a, DEVIATION_HASH_REFUSED, x,
+                                "asked for the revision of the last compaction"))) {
         return ERR_ETCD_COMPACTED;
     }
     return request->revision > a->model.revision ? ERR_ETCD_FUTURE_REV : 0;

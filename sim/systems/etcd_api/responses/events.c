@@ -1,5 +1,5 @@
 #include "base/assert.h"
-#include "bug_candidates.h"
+#include "deviation.h"
 #include "fields.h"
 #include "keys.h"
 #include "watches.h"
@@ -22,13 +22,15 @@ static void fail_missing(struct verifier *a, const struct watcher *w, enum rule_
 
 /* Fails for a missing event, unless a known bug is allowed. Returns true if that also explains the
  * lack of the following events. */
-static bool miss(struct verifier *a, const struct watcher *w, enum rule_name rule,
+static bool miss(struct verifier *a, struct watcher *w, enum rule_name rule,
                  const struct model_version *change, const struct exchange *witness)
 {
-    if (known_missed_deletion(a, w, change) || known_skipped_history(a, w, change->revision)) {
+    if (deviation_is_claimed(
+            a, &(struct deviation){DEVIATION_MISSED_EVENT, .watcher = w, .change = change})) {
         return false;
     }
-    bool skips = known_gap(a, w, change->revision);
+    bool skips = deviation_is_claimed(
+        a, &(struct deviation){DEVIATION_WATCH_GAP, .watcher = w, .change = change});
     if (!skips) {
         fail_missing(a, w, rule, change, witness);
     }
@@ -110,7 +112,7 @@ static struct model_version *find_change(struct verifier *a, struct watcher *w,
     return NULL;
 }
 
-static void compare_event(struct verifier *a, const struct watcher *w, const Mvccpb__Event *event,
+static void compare_event(struct verifier *a, struct watcher *w, const Mvccpb__Event *event,
                           struct model_version *change, uint32_t order)
 {
     int64_t revision = change->revision;
@@ -126,9 +128,12 @@ static void compare_event(struct verifier *a, const struct watcher *w, const Mvc
         key_shown(a, w->stream, event->prev_kv, 0, revision - 1);
     } else if (w->request->prev_kv) {
         /* etcd does not look for the previous version of a key that was created. */
-        a->model.compacted = change->version == 1 || known_missing_prev_kv(a, w, event)
-                                 ? revision
-                                 : verifier_compacted(a, verifier_span_between(a, 0, order), true);
+        a->model.compacted =
+            change->version == 1 ||
+                    deviation_is_claimed(a, &(struct deviation){DEVIATION_MISSING_PREV_KV,
+                                                                .watcher = w, .event = event})
+                ? revision
+                : verifier_compacted(a, verifier_span_between(a, 0, order), true);
     }
     const char *difference =
         fields_difference(a->scratch, model_event(&a->model, w->request, change), event);
@@ -147,13 +152,23 @@ static void compare_event(struct verifier *a, const struct watcher *w, const Mvc
     }
 }
 
+/* True if the event is old or for another key, and a known bug claims it. */
+static bool is_claimed_stray(struct verifier *a, struct watcher *w, const Mvccpb__Event *event)
+{
+    bool is_stray = event->kv != NULL &&
+                    (event->kv->mod_revision <= w->through ||
+                     !model_covers(model_watch_range(w->request), pb_slice(event->kv->key)));
+    return is_stray && deviation_is_claimed(a, &(struct deviation){DEVIATION_STRAY_EVENT,
+                                                                   .watcher = w, .event = event});
+}
+
 void watcher_take_events(struct verifier *a, struct watcher *w,
                          const Etcdserverpb__WatchResponse *response, uint32_t order)
 {
     size_t strays = 0;
     for (size_t i = 0; i < response->n_events && !a->stopped; i++) {
         const Mvccpb__Event *event = response->events[i];
-        if (known_stray_event(a, w, event)) {
+        if (is_claimed_stray(a, w, event)) {
             strays++;
             continue;
         }

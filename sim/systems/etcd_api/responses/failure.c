@@ -1,7 +1,7 @@
 /* The text of a violation: the rule, what is wrong, and the calls. */
 #include "base/duration.h"
 #include "base/fmt.h"
-#include "bug_candidates.h"
+#include "deviation.h"
 #include "fields.h"
 #include "responses/serialized_calls.h"
 #include "verifier.h"

@@ -1,6 +1,6 @@
 /* Collects what answers show of the revisions that no answered write has made. */
 #include "base/hash.h"
-#include "bug_candidates.h"
+#include "deviation.h"
 #include "gaps.h"
 #include "keys.h"
 #include "pb/election.pb-c.h"
@@ -102,7 +102,7 @@ void clues_collect(struct verifier *a, struct map *clues)
         for (size_t i = 0; i < u.results.count; i++) {
             struct view view = view_of(u.steps.items[i], u.results.items[i]);
             view.open |=
-                known_omitted_leases(a, x, u.steps.items[i], u.results.items[i]) ? OPEN_LEASE : 0;
+                verifier_omits_leases(a, x, u.steps.items[i], u.results.items[i]) ? OPEN_LEASE : 0;
             for (size_t k = 0; k < view.kv_count; k++) {
                 add_kv(&c, view.kvs[k], view.open);
             }

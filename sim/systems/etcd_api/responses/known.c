@@ -1,15 +1,13 @@
 #include "responses/known.h"
 
 #include "base/duration.h"
-#include "bug_candidates.h"
-
-_Static_assert(BUG_COUNT <= RESPONSES_BUGS_MAX, "the facts have a flag for each");
+#include "deviation.h"
 
 #define FAILURES_MAX (1 + RESPONSES_FURTHER_MAX)
 
 /* The latest evidence for each bug; NULL: there is none. */
 struct evidence {
-    const struct bug_match *of[BUG_COUNT];
+    const struct bug_match *of[RESPONSES_BUGS_MAX];
 };
 
 struct suspects {
@@ -75,7 +73,7 @@ static const char *only_version(const struct incidents *all)
     return version;
 }
 
-bool verifier_allows(struct verifier *a, enum bug_name bug, size_t member, int64_t time_ns,
+bool verifier_allows(struct verifier *a, const struct bug *bug, size_t member, int64_t time_ns,
                      const char *evidence, ...)
 {
     const struct responses_facts *facts = a->facts;
@@ -84,8 +82,9 @@ bool verifier_allows(struct verifier *a, enum bug_name bug, size_t member, int64
     if (version == NULL) {
         return false;
     }
-    bool affected = bug_affects(bug_at(bug), version);
-    if ((affected ? facts->allowed : facts->allowed_anywhere)[bug]) {
+    size_t number = facts->known_bugs->number(bug);
+    bool affected = bug_affects(bug, version);
+    if ((affected ? facts->allowed : facts->allowed_anywhere)[number]) {
         return true;
     }
     if (facts->suspects != NULL) {
@@ -95,8 +94,8 @@ bool verifier_allows(struct verifier *a, enum bug_name bug, size_t member, int64
         va_start(args, evidence);
         buf_vprintf(&text, evidence, args);
         va_end(args);
-        *match = bug_match_of(bug_at(bug), version, buf_cstr(&text));
-        facts->suspects->now.of[bug] = match;
+        *match = bug_match_of(bug, version, buf_cstr(&text));
+        facts->suspects->now.of[number] = match;
     }
     return false;
 }
@@ -265,7 +264,7 @@ static struct trial *explain(const struct trial *t, size_t number, bool affected
     }
     /* A bug after which the call still fails, in other words, is only the second choice. */
     struct trial *best = NULL;
-    for (size_t bug = 0; bug < BUG_COUNT; bug++) {
+    for (size_t bug = 0; bug < RESPONSES_BUGS_MAX; bug++) {
         const struct bug_match *match = t->suspects.at_failure[number].of[bug];
         if (match == NULL || (match->bug != NULL) != affected) {
             continue;

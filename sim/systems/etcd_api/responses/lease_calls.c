@@ -1,7 +1,7 @@
 /* The calls of the service Lease: what they tell about leases, and whether that is possible. */
 #include "base/duration.h"
 #include "base/ordered.h"
-#include "bug_candidates.h"
+#include "deviation.h"
 #include "keys.h"
 #include "leases.h"
 #include "pb/election.pb-c.h"
@@ -367,7 +367,8 @@ static void check_time_to_live(struct verifier *a, const struct exchange *x,
         return;
     }
     /* A follower's lease has an endless TTL, for which check_remaining fails the call. */
-    if (response->ttl == INT64_MAX / SEC_NS || known_stale_lease(a, x)) {
+    if (response->ttl == INT64_MAX / SEC_NS ||
+        deviation_is_tolerated(a, DEVIATION_OLD_LEASE_STATE, x, NULL)) {
         span.from = 0;
         span.low = 2 * (int64_t)x->member_floor;
     }

@@ -2,7 +2,7 @@
 
 #include "base/duration.h"
 #include "base/ordered.h"
-#include "bug_candidates.h"
+#include "deviation.h"
 #include "keys.h"
 
 /* Time in which a leader without faults notices, commits and applies the end of a lease. */
@@ -108,8 +108,11 @@ static void prepare(struct verifier *a, struct lease *lease)
             renew(a, grant, &lease->renewals.items[i]);
         }
     }
-    for (size_t i = 0; i < lease->grants.count; i++) {
-        known_early_end(a, lease, &lease->grants.items[i]);
+    for (size_t i = 0; i < lease->grants.count && !lease->anonymous; i++) {
+        struct grant *grant = &lease->grants.items[i];
+        (void)deviation_is_claimed(
+            a, &(struct deviation){DEVIATION_EARLY_EXPIRY, .lease = lease, .grant = grant,
+                                   .time_ns = grant->expires_ns, .expires_ns = &grant->expires_ns});
     }
     /* A lease that was revoked has not expired. */
     for (size_t i = 0; i < lease->revokes.count && !a->other_writers; i++) {
@@ -217,7 +220,9 @@ bool lease_may_exist(struct verifier *a, int64_t id, struct span span)
     ARRAY_EACH (grant, lease->grants) {
         if (overlaps(grant, span, span) &&
             (!is_overdue(a, lease, grant, now_ns) ||
-             known_dropped_expiry(a, grant, id, now_ns, EXPIRY_NS))) {
+             deviation_is_claimed(a, &(struct deviation){DEVIATION_OVERDUE_LEASE, .grant = grant,
+                                                         .lease_id = id, .time_ns = now_ns,
+                                                         .ending_ns = EXPIRY_NS}))) {
             return true;
         }
     }
@@ -330,7 +335,8 @@ void lease_exists(struct verifier *a, const struct exchange *x, int64_t id, stru
                       verifier_lease(a, id));
     } else if (end != NULL) {
         lease_is_absent(a, end->by, id, end->span);
-    } else if (!known_late_renewal(a, x, grant, span)) {
+    } else if (!deviation_is_claimed(a, &(struct deviation){DEVIATION_LEASE_AFTER_ITS_END, .x = x,
+                                                            .grant = grant, .order = span.from})) {
         verifier_fail(a, RULE_LEASE_ENDED, x, grant->over.by,
                       "the lease %llx or its key exists after the lease has ended",
                       verifier_lease(a, id));

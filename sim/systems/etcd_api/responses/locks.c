@@ -1,7 +1,7 @@
 /* A client holds a lock, or leads an election, while its key is the oldest one of the name. Each
  * answer that says so needs a revision at which that was possible. */
 #include "base/ordered.h"
-#include "bug_candidates.h"
+#include "deviation.h"
 #include "fields.h"
 #include "keys.h"
 #include "leases.h"
@@ -131,6 +131,16 @@ static bool may_have_lost_old_key(struct verifier *a, const struct victory *won)
     return false;
 }
 
+/* True if a known bug lets the call win, although its key was gone after this revision. */
+static bool may_win_without_key(struct verifier *a, const struct exchange *x, struct slice key,
+                                int64_t revision)
+{
+    enum deviation_kind kind = x->call->method == METHOD_LOCK ? DEVIATION_LOCK_WITHOUT_KEY
+                                                              : DEVIATION_ELECTION_WITHOUT_KEY;
+    return deviation_is_claimed(
+        a, &(struct deviation){kind, .x = x, .key = key, .revision = revision});
+}
+
 /* Adds a victory at the last revision from `first` on at which its key may exist. Older keys only
  * become fewer, so the key was the oldest one then if it ever was. */
 static void add(struct verifier *a, struct victories *all, struct victory won, int64_t first)
@@ -143,12 +153,13 @@ static void add(struct verifier *a, struct victories *all, struct victory won, i
     }
     if (won.revision < first && won.by->call->method == METHOD_LOCK) {
         int64_t last = waited_until(a, &won, first);
-        if (last != 0 && known_lost_key(a, won.by, won.key->name, last)) {
+        if (last != 0 && may_win_without_key(a, won.by, won.key->name, last)) {
             return;
         }
     }
     if (may_have_lost_old_key(a, &won) &&
-        known_lost_key(a, won.by, won.key->name, verifier_floor(a, won.by->call->sent_order))) {
+        may_win_without_key(a, won.by, won.key->name,
+                            verifier_floor(a, won.by->call->sent_order))) {
         return;
     }
     verifier_held(a, RULE_LOCK_WITHOUT_KEY);
@@ -274,7 +285,7 @@ static bool check_rival(struct verifier *a, const struct victory *won, struct ri
         rival->holder = locks ? won->by : rival->holder;
     } else if ((created < won->created || (locks && rival->holder != NULL)) &&
                !(has_outwaited(a, won, v) &&
-                 known_lost_key(a, won->by, won->key->name, won->revision))) {
+                 may_win_without_key(a, won->by, won->key->name, won->revision))) {
         const char *winner = verifier_key(a, won->key->name); /* the page begins with its key */
         verifier_fail(a, won->ended ? RULE_LOCK_WITHOUT_KEY : RULE_TWO_HOLDERS, won->by,
                       rival->holder != NULL ? rival->holder : writer_of(a, created),

@@ -3,7 +3,7 @@
 #include <nettle/sha2.h>
 
 #include "base/hash.h"
-#include "bug_candidates.h"
+#include "deviation.h"
 #include "verifier.h"
 
 struct hash_seen {
@@ -29,8 +29,8 @@ static void check_hash(struct verifier *a, const struct exchange *x, const struc
     int64_t revision = ((Etcdserverpb__HashKVRequest *)u->request)->revision;
     int64_t compacted = response->compact_revision;
     if (revision == 0 && compacted == -1 && follows_compaction_at_zero(a, x) &&
-        known_old_response(a, x, BUG_COMPACTION_AT_ZERO,
-                           "has the hash that was kept for a compaction at revision 0")) {
+        deviation_is_tolerated(a, DEVIATION_HASH_BEFORE_COMPACTION, x,
+                               "has the hash that was kept for a compaction at revision 0")) {
         return;
     }
     revision = revision != 0 ? revision : x->revision;

@@ -1,6 +1,6 @@
 /* Orders the calls by the revisions in their headers, and checks that order against real time. */
 #include "base/bisect.h"
-#include "bug_candidates.h"
+#include "deviation.h"
 
 /* A Lock can make three revisions: it puts its key, deletes it, and its lease ends. */
 #define REVISIONS_PER_CALL 3
@@ -40,7 +40,9 @@ static const char *header_mistake(struct verifier *a, const struct exchange *x,
     if (is_made_by_proxy(x, header)) {
         return header->revision < 0 ? "has an impossible revision" : NULL;
     }
-    if (is_shared(x) && known_cached_range(a, x, header)) {
+    bool lacks_ids = header->cluster_id == 0 && header->member_id == 0 && header->raft_term == 0;
+    if (lacks_ids && header->revision >= 1 && method == METHOD_RANGE && is_shared(x) &&
+        deviation_is_claimed(a, &(struct deviation){DEVIATION_HEADER_WITHOUT_IDS, .x = x})) {
         return NULL;
     }
     a->cluster = a->cluster != 0 || x->inherited ? a->cluster : header->cluster_id;
@@ -197,6 +199,14 @@ struct span verifier_span_of_member(const struct verifier *a, const struct excha
     return span;
 }
 
+/* True for a linearizable read that was sent after a newer revision had been shown. */
+static bool is_stale_read(const struct verifier *a, const struct exchange *x)
+{
+    return x->role == ROLE_READER &&
+           (x->call->method == METHOD_RANGE || x->call->method == METHOD_TXN) &&
+           revision_at(a, x->revision + 1)->seen <= x->call->sent_order;
+}
+
 static void check_real_time(struct verifier *a, const struct exchange *x)
 {
     int64_t next = (int64_t)x->revision + (x->role != ROLE_WRITER);
@@ -333,7 +343,10 @@ void verifier_order(struct verifier *a)
     }
     VERIFIER_EACH (x, a) {
         if (x->outcome == OUTCOME_OK) {
-            x->role = known_stale_read(a, x) ? ROLE_LOCAL : x->role;
+            bool is_claimed =
+                is_stale_read(a, x) &&
+                deviation_is_claimed(a, &(struct deviation){DEVIATION_STALE_READ, .x = x});
+            x->role = is_claimed ? ROLE_LOCAL : x->role;
             place(a, x);
         }
     }

@@ -1,7 +1,7 @@
 #include "permission_query.h"
 
 #include "base/sort.h"
-#include "bug_candidates.h"
+#include "deviation.h"
 #include "fields.h"
 #include "keys.h"
 #include "pb/election.pb-c.h"

@@ -2,8 +2,8 @@
 #ifndef RESPONSES_PERMISSION_QUERY_H
 #define RESPONSES_PERMISSION_QUERY_H
 
+#include "deviation.h"
 #include "model/auth.h"
-#include "rules/bugs.h"
 #include "verifier.h"
 
 struct permission_query {
@@ -15,7 +15,7 @@ struct permission_query {
     int error;        /* of the answer */
     bool token_ended; /* the call must fail if authentication is enabled */
     /* The checks that older releases of etcd lack. */
-    bool unguarded;         /* the one that caller_bug names */
+    bool unguarded;         /* the one that caller_deviation names */
     bool skips_nested;      /* of the permissions of nested transactions */
     bool skips_put_options; /* of the permissions for prev_kv and the lease of a put in a
                                transaction */
@@ -45,8 +45,9 @@ bool caller_is_checked(const struct permission_query *q);
 /* Returns the error that a client without the role root has to get, or 0. */
 int caller_permit(struct verifier *a, const struct permission_query *q,
                   const struct model_auth *auth);
-/* Returns the bug by which an older etcd lets the call succeed; BUG_COUNT: there is none. */
-enum bug_name caller_bug(const struct verifier *a, const struct permission_query *q);
+/* Returns what is wrong if the call has succeeded without its check of the caller; DEVIATION_NONE:
+ * it has no such check. */
+enum deviation_kind caller_deviation(const struct verifier *a, const struct permission_query *q);
 /* Returns the states that the member can have had during the call. It has applied at least what was
  * acknowledged before the last write or login that it has served itself. */
 struct span caller_span(const struct verifier *a, const struct exchange *x);

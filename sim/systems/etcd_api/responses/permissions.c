@@ -1,15 +1,13 @@
 /* Users, roles and permissions. Their changes make no revisions, but they are rare. So the checker
  * keeps for each period of time all states that the changes so far can have led to. An answer must
  * agree with one of the states during its call. */
+#include "permissions.h"
 #include "base/duration.h"
 #include "base/macros.h"
-#include "bug_candidates.h"
-#include "permission_query.h"
+#include "deviation.h"
 
 #define CHANGES_MAX 64 /* that are running or have no answer, at one time */
 #define STATES_MAX  512
-/* For so long etcd 3.5 may still find the old record of a user in its buffer of recent writes. */
-#define OLD_RECORD_NS SEC_NS
 
 struct state {
     struct model_auth auth;
@@ -40,11 +38,6 @@ struct permissions {
     bool ever_enabled;
 };
 
-static bool changes_users(const struct exchange *x)
-{
-    return is_auth(x) && call_may_change(x->call);
-}
-
 static bool is_change(const struct exchange *x)
 {
     return changes_users(x) && may_have_effect(x);
@@ -55,11 +48,22 @@ static struct period *last_period(const struct permissions *p)
     return &p->periods.items[p->periods.count - 1];
 }
 
-static void give_up(struct verifier *a, uint32_t order)
+const struct exchange *const *permissions_changes(const struct verifier *a, size_t *count)
+{
+    *count = a->permissions->sent.count;
+    return a->permissions->sent.items;
+}
+
+void permissions_give_up(struct verifier *a, uint32_t order, const char *reason)
 {
     a->permissions->known_until = order;
-    a->verdict->skipped[RESPONSES_PERMISSIONS] =
-        "too many changes of users and roles ran at once or got no answer";
+    a->verdict->skipped[RESPONSES_PERMISSIONS] = reason;
+}
+
+static void give_up(struct verifier *a, uint32_t order)
+{
+    permissions_give_up(a, order,
+                        "too many changes of users and roles ran at once or got no answer");
 }
 
 static void add_state(struct verifier *a, struct state state)
@@ -104,7 +108,7 @@ static bool apply(struct verifier *a, struct model_auth *auth, const struct chan
         return false;
     }
     *auth = as_root;
-    return known_unchecked(a, c->by);
+    return deviation_is_claimed(a, &(struct deviation){DEVIATION_CHANGE_NEEDS_ROOT, .x = c->by});
 }
 
 /* Adds the states that running changes lead to. */
@@ -187,28 +191,6 @@ static void database_restored(struct verifier *a, uint32_t order)
     expand(a);
 }
 
-/* True if a known bug of etcd has given the members different users or roles by the end of the
- * call. No permission is checked afterwards. */
-static bool members_differ(struct verifier *a, const struct exchange *x)
-{
-    const struct exchange *end = a->exchanges + a->log->calls.count;
-    const struct exchange *enables = a->exchanges;
-    while (enables < end &&
-           (enables->call->method != METHOD_AUTH_ENABLE || !may_have_effect(enables))) {
-        enables++;
-    }
-    for (const struct exchange *y = end; --y > enables;) {
-        if (y->outcome != OUTCOME_IGNORED && changes_users(y) &&
-            known_auth_differs(a, y, x->call->end_ns)) {
-            a->permissions->known_until = y->call->sent_order;
-            a->verdict->skipped[RESPONSES_PERMISSIONS] =
-                "after alarm-skips-permissions, the members differ in their users or roles";
-            return true;
-        }
-    }
-    return false;
-}
-
 /* Returns the line of a failure that says what the model knows of the call's user. */
 static const char *model_line(struct verifier *a, const struct exchange *x,
                               const struct model_auth *auth)
@@ -242,7 +224,8 @@ static void change_answered(struct verifier *a, const struct exchange *x)
             add_state(a, state);
         }
     }
-    if (last_period(p)->states.count == 0 && !members_differ(a, x)) {
+    if (last_period(p)->states.count == 0 &&
+        !deviation_is_claimed(a, &(struct deviation){DEVIATION_IMPOSSIBLE_CHANGE, .x = x})) {
         struct model_auth auth =
             before.states.count > 0 ? before.states.items[0].auth : (struct model_auth){0};
         const char *line = model_line(a, x, &auth);
@@ -254,8 +237,7 @@ static void change_answered(struct verifier *a, const struct exchange *x)
     }
 }
 
-/* True if a state during the call gives its answer. */
-static bool is_possible(struct verifier *a, struct permission_query *q)
+bool permissions_allow(struct verifier *a, struct permission_query *q)
 {
     const struct permissions *p = a->permissions;
     size_t end = p->periods.count;
@@ -282,14 +264,14 @@ static bool may_be_unchecked(struct verifier *a, struct permission_query q,
                              const struct model_auth *auth)
 {
     bool is_txn = q.u.op != NULL && q.u.op->request_case == OP_TXN;
-    enum bug_name bug = is_txn ? BUG_NESTED_TXN : caller_bug(a, &q);
-    if (q.error != 0 || bug == BUG_COUNT || a->facts->incidents == NULL) {
+    enum deviation_kind kind = is_txn ? DEVIATION_UNCHECKED_NESTED_TXN : caller_deviation(a, &q);
+    if (q.error != 0 || kind == DEVIATION_NONE || a->facts->incidents == NULL) {
         return false;
     }
     q.skips_nested = is_txn;
     q.unguarded = !is_txn;
     return permission_query_agrees(a, &q, auth) &&
-           known_old_response(a, q.x, bug, "succeeded without the permission for it");
+           deviation_is_tolerated(a, kind, q.x, "succeeded without the permission for it");
 }
 
 /* Drops the states that the answer rules out, so that a change without an answer is decided. */
@@ -360,16 +342,16 @@ static const struct exchange *disabled_by(struct verifier *a, const struct excha
     return disable;
 }
 
-static bool known_token_checked(struct verifier *a, const struct exchange *x)
+static bool may_check_token_without_auth(struct verifier *a, const struct exchange *x)
 {
-    return known_old_response(
-        a, x, BUG_TOKEN_AFTER_DISABLE,
+    return deviation_is_tolerated(
+        a, DEVIATION_TOKEN_WITHOUT_AUTH, x,
         "had a token, and was refused after the member had applied AuthDisable");
 }
 
 bool verifier_may_reject_token(struct verifier *a, const struct exchange *x, uint32_t order)
 {
-    return disabled_by(a, x, order) != NULL ? known_token_checked(a, x)
+    return disabled_by(a, x, order) != NULL ? may_check_token_without_auth(a, x)
                                             : may_have_lost_token(a, x, order);
 }
 
@@ -391,102 +373,6 @@ bool verifier_may_be_outdated(struct verifier *a, const struct exchange *x, uint
     return a->facts->etcd && login != NULL && may_have_changed_since(a, login, order);
 }
 
-/* The functions below ask the question again, as a known bug of etcd would answer it. */
-
-static bool is_possible_for_root(struct verifier *a, struct permission_query q)
-{
-    const struct exchange *x = q.x;
-    struct call_route route = *x->call->route;
-    struct call call = *x->call;
-    struct exchange of_root = *x;
-    route.user = "root";
-    call.route = &route;
-    of_root.call = &call;
-    q.x = &of_root;
-    return is_possible(a, &q);
-}
-
-/* True if the user's record decides the result of the login, and gives another one in a state
- * during the call. In further states, such as after an unanswered AuthDisable, it may not count. */
-static bool contradicts_record(struct verifier *a, struct permission_query q)
-{
-    static const int results[] = {0, ERR_ETCD_AUTH_FAILED, ERR_ETCD_NO_PASSWORD};
-    int answered = q.error;
-    bool is_result = false;
-    bool expects_other = false;
-    for (size_t i = 0; i < COUNT(results); i++) {
-        q.error = results[i];
-        is_result = is_result || q.error == answered;
-        expects_other = expects_other || (q.error != answered && is_possible(a, &q));
-    }
-    return is_result && expects_other;
-}
-
-static bool has_old_password(struct verifier *a, struct permission_query q)
-{
-    const struct call *call = q.x->call;
-    if (call->method != METHOD_AUTHENTICATE || !contradicts_record(a, q)) {
-        return false;
-    }
-    q.span =
-        verifier_span_between(a, verifier_order_at(a, call->sent_ns - OLD_RECORD_NS), q.span.to);
-    return is_possible(a, &q) &&
-           verifier_allows(
-               a, BUG_OLD_PASSWORD, verifier_member(a, q.x), call->end_ns,
-               "the answer to the login of %s is right for the password that the user had "
-               "less than a second earlier",
-               verifier_seconds(a, call->sent_ns));
-}
-
-/* The old record may also be that from before the user got the role root. */
-static bool lacks_new_root_role(struct verifier *a, const struct permission_query *q)
-{
-    const struct call *call = q->x->call;
-    const struct permissions *p = a->permissions;
-    for (size_t i = 0;
-         i < p->sent.count && q->error == ERR_ETCD_DENIED && call->route->user != NULL; i++) {
-        const struct call *change = p->sent.items[i]->call;
-        if (change->method != METHOD_USER_GRANT_ROLE || change->sent_ns > call->sent_ns ||
-            change->end_ns < call->sent_ns - OLD_RECORD_NS) {
-            continue;
-        }
-        const Etcdserverpb__AuthUserGrantRoleRequest *grant = call_request(change, a->scratch);
-        if (strcmp(grant->role, "root") == 0 && strcmp(grant->user, call->route->user) == 0) {
-            return verifier_allows(
-                a, BUG_OLD_PASSWORD, verifier_member(a, q->x), call->end_ns,
-                "the user was denied at %s, as is right without the role root that "
-                "it had got less than a second earlier",
-                verifier_seconds(a, call->sent_ns));
-        }
-    }
-    return false;
-}
-
-/* etcd compares a new permission only with the first one that has its key. */
-static bool has_permission_twice(struct verifier *a, struct permission_query q)
-{
-    Etcdserverpb__AuthRoleGetResponse *role = q.u.response;
-    if (q.x->call->method != METHOD_ROLE_GET || role == NULL) {
-        return false;
-    }
-    size_t count = 0;
-    bool shares_key = false;
-    for (size_t i = 0; i < role->n_perm; i++) {
-        bool same_key = count > 0 && slice_eq(pb_slice(role->perm[count - 1]->key),
-                                              pb_slice(role->perm[i]->key));
-        bool same = same_key && slice_eq(pb_slice(role->perm[count - 1]->range_end),
-                                         pb_slice(role->perm[i]->range_end));
-        shares_key |= same_key && !same;
-        count -= same;
-        role->perm[count++] = role->perm[i];
-    }
-    bool twice = count < role->n_perm;
-    role->n_perm = count;
-    return twice && shares_key && is_possible(a, &q) &&
-           verifier_allows(a, BUG_PERMISSION_TWICE, verifier_member(a, q.x), q.x->call->end_ns,
-                           "the role has one range twice, beside another range with the same key");
-}
-
 /* True if the call has succeeded only because an older etcd lacks one of its checks. */
 static bool lacks_newer_check(struct verifier *a, struct permission_query q)
 {
@@ -494,45 +380,37 @@ static bool lacks_newer_check(struct verifier *a, struct permission_query q)
         return false;
     }
     q.skips_put_options = true;
-    if (is_possible(a, &q)) {
-        return known_old_response(
-            a, q.x, BUG_TXN_PUT_OPTIONS,
+    if (permissions_allow(a, &q)) {
+        return deviation_is_tolerated(
+            a, DEVIATION_UNCHECKED_PUT_OPTIONS, q.x,
             "lacks only the permission for the prev_kv or the lease of a put");
     }
     q.skips_nested = true;
-    return is_possible(a, &q) && known_old_response(a, q.x, BUG_NESTED_TXN,
-                                                    "lacks a permission for a nested transaction");
+    return permissions_allow(a, &q) &&
+           deviation_is_tolerated(a, DEVIATION_UNCHECKED_NESTED_TXN, q.x,
+                                  "lacks a permission for a nested transaction");
 }
 
 static bool lacks_guard(struct verifier *a, struct permission_query q)
 {
     const struct call *call = q.x->call;
-    enum bug_name bug = caller_bug(a, &q);
+    enum deviation_kind kind = caller_deviation(a, &q);
     q.unguarded = true;
-    if (bug == BUG_COUNT || !is_possible(a, &q)) {
+    if (kind == DEVIATION_NONE || !permissions_allow(a, &q)) {
         return false;
     }
     /* The version is not known without incidents. The settle phase logs in only after a refusal. */
     if (a->facts->incidents == NULL || call->route->client->source >= SOURCE_SETTLE) {
         return !a->facts->auth_strict;
     }
-    return verifier_allows(
-        a, bug, verifier_member(a, q.x), call->end_ns, "the %s of %s succeeded %s",
-        call_method_name(call->method), verifier_seconds(a, call->sent_ns),
-        call->route->user == NULL ? "without a user"
-                                  : "for a user who may not read the lease's keys");
+    return deviation_is_claimed(a, &(struct deviation){kind, .x = q.x});
 }
 
 static bool is_known_bug(struct verifier *a, const struct permission_query *q)
 {
-    if (lacks_newer_check(a, *q) || lacks_guard(a, *q)) {
-        return true;
-    }
-    if (verifier_alarm_during(a, q->x) != NULL && is_possible_for_root(a, *q)) {
-        return known_unchecked(a, q->x);
-    }
-    return a->facts->incidents != NULL && (has_old_password(a, *q) || lacks_new_root_role(a, q) ||
-                                           has_permission_twice(a, *q) || members_differ(a, q->x));
+    return lacks_newer_check(a, *q) || lacks_guard(a, *q) ||
+           deviation_is_claimed(
+               a, &(struct deviation){DEVIATION_AUTH_RESPONSE, .x = q->x, .query = q});
 }
 
 /* etcd compares the revision of users and roles before and after a LeaseTimeToLive with keys, if
@@ -581,7 +459,8 @@ static void check_answer(struct verifier *a, const struct exchange *x)
     }
     if (outdated && !verifier_may_be_outdated(a, x, x->call->end_order)) {
         if (may_lack_change(a, x) &&
-            known_new_token(a, x, x->call->end_order, BUG_NEW_TOKEN_OUTDATED)) {
+            deviation_is_claimed(a, &(struct deviation){DEVIATION_TOKEN_OUTDATED, .x = x,
+                                                        .order = x->call->end_order})) {
             return;
         }
         verifier_fail(
@@ -592,7 +471,7 @@ static void check_answer(struct verifier *a, const struct exchange *x)
     bool rejects_token = x->error == ERR_ETCD_AUTH_TOKEN && x->call->route->user != NULL;
     const struct exchange *disable = rejects_token ? disabled_by(a, x, x->call->end_order) : NULL;
     if (disable != NULL) {
-        if (!known_token_checked(a, x)) {
+        if (!may_check_token_without_auth(a, x)) {
             verifier_fail(a, RULE_AUTH_REFUSED, x, disable,
                           "a token was rejected although authentication is disabled");
         }
@@ -606,7 +485,8 @@ static void check_answer(struct verifier *a, const struct exchange *x)
         return;
     }
     if (rejects_token) {
-        if (!known_new_token(a, x, x->call->end_order, BUG_NEW_TOKEN)) {
+        if (!deviation_is_claimed(a, &(struct deviation){DEVIATION_TOKEN_REJECTED, .x = x,
+                                                         .order = x->call->end_order})) {
             verifier_fail(
                 a, RULE_AUTH_REFUSED, x, exchange_at(a, x->call->route->login),
                 "a token was rejected although no fault, change or time can have ended it");
@@ -623,7 +503,7 @@ static void check_answer(struct verifier *a, const struct exchange *x)
     if (x->error == 0 && is_kv(x) && q.span.low < 2 * (int64_t)x->revision) {
         q.span.low = 2 * (int64_t)x->revision;
     }
-    if (is_possible(a, &q)) {
+    if (permissions_allow(a, &q)) {
         count_answer(a, x);
         narrow(a, &q);
     } else if (is_known_bug(a, &q)) {
@@ -644,7 +524,7 @@ static void check_granted_range(struct verifier *a, const struct exchange *x)
 {
     const struct permission_query q = {.x = x, .u.request = call_request(x->call, a->scratch)};
     if (permission_query_has_invalid_range(a, &q) &&
-        !known_old_response(a, x, BUG_EMPTY_PERMISSION, "has an empty key or range")) {
+        !deviation_is_tolerated(a, DEVIATION_EMPTY_PERMISSION, x, "has an empty key or range")) {
         verifier_wrong_error(a, x, ERR_ETCD_AUTH_MANAGEMENT);
     }
 }
@@ -706,7 +586,7 @@ bool verifier_may_permit(struct verifier *a, const struct exchange *x, struct mo
     /* etcd 3.4 gives the same reason for a token that it does not know. */
     return order >= a->permissions->known_until ||
            (refused && user != NULL && a->facts->etcd && verifier_may_reject_token(a, x, order)) ||
-           is_possible(a, &q);
+           permissions_allow(a, &q);
 }
 
 bool verifier_may_renew(struct verifier *a, const struct exchange *x, int64_t lease, uint32_t order)
@@ -714,5 +594,5 @@ bool verifier_may_renew(struct verifier *a, const struct exchange *x, int64_t le
     struct permission_query q = {.x = x, .renewed = lease};
     q.span = x->call->route->user != NULL ? caller_span(a, x) : verifier_span(a, x);
     q.span.to = order;
-    return order >= a->permissions->known_until || is_possible(a, &q);
+    return order >= a->permissions->known_until || permissions_allow(a, &q);
 }

@@ -1,6 +1,6 @@
 /* Carries out the answered requests on the model, revision by revision, and compares the responses.
  */
-#include "bug_candidates.h"
+#include "deviation.h"
 #include "fields.h"
 #include "gaps.h"
 #include "keys.h"
@@ -63,6 +63,22 @@ static void adopt(const Etcdserverpb__RequestOp *op, void *expected, const void 
     }
 }
 
+bool verifier_omits_leases(struct verifier *a, const struct exchange *x,
+                           const Etcdserverpb__RequestOp *op, const void *result)
+{
+    const Etcdserverpb__RangeResponse *response = result;
+    if (op->request_case != OP_RANGE || result == NULL || !op->request_range->keys_only ||
+        response->n_kvs == 0) {
+        return false;
+    }
+    for (size_t i = 0; i < response->n_kvs; i++) {
+        if (response->kvs[i]->lease != 0) {
+            return false;
+        }
+    }
+    return deviation_is_claimed(a, &(struct deviation){DEVIATION_OMITTED_LEASES, .x = x});
+}
+
 void verifier_step(struct verifier *a, const struct exchange *x, const Etcdserverpb__RequestOp *op,
                    void *result)
 {
@@ -70,7 +86,7 @@ void verifier_step(struct verifier *a, const struct exchange *x, const Etcdserve
     if (op->request_case != OP_PUT && op->request_case != OP_DELETE && !view.counted) {
         return;
     }
-    view.open |= known_omitted_leases(a, x, op, result) ? OPEN_LEASE : 0;
+    view.open |= verifier_omits_leases(a, x, op, result) ? OPEN_LEASE : 0;
     bool exact = view.counted && view_learn(a, x, op, &view);
     void *expected = op->request_case == OP_PUT                ? put(a, op)
                      : op->request_case == OP_DELETE && !exact ? delete_in_doubt(a, op)

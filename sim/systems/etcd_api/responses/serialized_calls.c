@@ -162,6 +162,7 @@ void responses_store(const struct call_log *log, const struct responses_facts *f
 
 struct reading {
     struct mem *mem;
+    const struct known_bugs *bugs; /* may be NULL */
     struct call_log log;
     struct responses_facts facts;
     ARRAY(struct responses_start) starts;
@@ -290,15 +291,14 @@ static void read_incident(struct reading *r)
 static void read_split(struct reading *r)
 {
     struct slice parts = buf_slice(&r->first);
-    struct slice name = slice_cut(&parts, '\n');
-    for (size_t i = 0; i < bug_count(); i++) {
-        if (slice_eq_str(name, bug_at(i)->name)) {
-            struct bug_match *match = &r->split.match;
-            *match = bug_match_of(bug_at(i), buf_cstr(&r->second), next_part(r, &parts));
-            fmt(match->undecided, sizeof(match->undecided), "%s", next_part(r, &parts));
-            r->split.from_ns = r->n[0];
-            r->facts.split = &r->split;
-        }
+    const char *name = next_part(r, &parts);
+    const struct bug *bug = r->bugs != NULL ? r->bugs->named(name) : NULL;
+    if (bug != NULL) {
+        struct bug_match *match = &r->split.match;
+        *match = bug_match_of(bug, buf_cstr(&r->second), next_part(r, &parts));
+        fmt(match->undecided, sizeof(match->undecided), "%s", next_part(r, &parts));
+        r->split.from_ns = r->n[0];
+        r->facts.split = &r->split;
     }
 }
 
@@ -348,12 +348,12 @@ static bool read_line(struct reading *r, struct slice word, struct slice line)
 }
 
 /* Returns NULL if the text is damaged. */
-static struct reading *read_text(struct slice text, struct mem *mem)
+static struct reading *read_text(struct slice text, const struct known_bugs *bugs, struct mem *mem)
 {
     struct reading *r = mem_alloc(mem, sizeof(*r));
     struct slice word = {NULL, 0};
     bool valid = true;
-    *r = (struct reading){.mem = mem, .first = {.mem = mem}, .second = {.mem = mem}};
+    *r = (struct reading){.mem = mem, .first = {.mem = mem}, .second = {.mem = mem}, .bugs = bugs};
     map_init(&r->down, mem);
     map_init(&r->members, mem);
     call_log_init(&r->log, mem, time_of_line, r);
@@ -363,6 +363,7 @@ static struct reading *read_text(struct slice text, struct mem *mem)
         valid = read_line(r, word, line);
     }
     r->facts.every_rule = true;
+    r->facts.known_bugs = bugs;
     r->facts.runs = runs;
     r->facts.member_at = member_at;
     r->facts.data = r;
@@ -376,15 +377,15 @@ static struct reading *read_text(struct slice text, struct mem *mem)
 
 const struct call_log *responses_stored_calls(struct slice text, struct mem *mem, int64_t *zero_ns)
 {
-    const struct reading *r = read_text(text, mem);
+    const struct reading *r = read_text(text, NULL, mem);
     *zero_ns = r != NULL ? r->facts.zero_ns : 0;
     return r != NULL ? &r->log : NULL;
 }
 
-int answers_check_stored(struct slice text, const char *version, struct mem *mem,
-                         struct responses_findings *found)
+int answers_check_stored(struct slice text, const char *version, const struct known_bugs *bugs,
+                         struct mem *mem, struct responses_findings *found)
 {
-    struct reading *r = read_text(text, mem);
+    struct reading *r = read_text(text, bugs, mem);
     if (r == NULL) {
         return ERR_FORMAT;
     }
@@ -396,11 +397,12 @@ int answers_check_stored(struct slice text, const char *version, struct mem *mem
     return 0;
 }
 
-void responses_stored_contradiction(struct slice text, struct buf *out)
+void responses_stored_contradiction(struct slice text, const struct known_bugs *bugs,
+                                    struct buf *out)
 {
     struct responses_findings found;
     struct contradiction fewest;
-    if (answers_check_stored(text, NULL, out->mem, &found) == 0 && found.list.count > 0 &&
+    if (answers_check_stored(text, NULL, bugs, out->mem, &found) == 0 && found.list.count > 0 &&
         found.list.items->call != CALL_NONE) {
         responses_fewest(found.list.items, out->mem, &fewest);
         contradiction_write(&fewest, found.list.items->facts->zero_ns, out);

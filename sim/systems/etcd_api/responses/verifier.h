@@ -8,7 +8,7 @@
  *                  all other answers
  *   values.c       the check by values
  *
- * bug_candidates.h has what they ask about the known bugs of etcd. */
+ * deviation.h says how they report what a known bug may explain. */
 #ifndef RESPONSES_VERIFIER_H
 #define RESPONSES_VERIFIER_H
 
@@ -245,6 +245,9 @@ void verifier_wrong_error(struct verifier *a, const struct exchange *x, int expe
 void verifier_errors(struct verifier *a);
 
 /* replay.c */
+/* True if the response of this step shows no lease for its keys, and a known bug claims that. */
+bool verifier_omits_leases(struct verifier *a, const struct exchange *x,
+                           const Etcdserverpb__RequestOp *op, const void *result);
 void verifier_replay(struct verifier *a);
 /* Carries out a step, and compares its response with `result`, which may be NULL. */
 void verifier_step(struct verifier *a, const struct exchange *x, const Etcdserverpb__RequestOp *op,

@@ -1,6 +1,6 @@
 #include "watches.h"
 
-#include "bug_candidates.h"
+#include "deviation.h"
 #include "fields.h"
 
 #define NO_WATCH (-1)
@@ -83,11 +83,13 @@ static const char *take_refusal(struct verifier *a, const struct stream *s, cons
     }
     bool denied = strstr(reason, err_text(ERR_ETCD_DENIED)) != NULL ||
                   strstr(reason, err_text(ERR_ETCD_USER_EMPTY)) != NULL;
-    if (denied ? verifier_may_permit(a, w->stream, model_watch_range(w->request), order, 0, true)
-               : w->stream->call->route->user != NULL &&
-                     strstr(reason, err_text(ERR_ETCD_AUTH_TOKEN)) != NULL &&
-                     (verifier_may_reject_token(a, w->stream, order) ||
-                      known_new_token(a, w->stream, order, BUG_NEW_TOKEN))) {
+    if (denied
+            ? verifier_may_permit(a, w->stream, model_watch_range(w->request), order, 0, true)
+            : w->stream->call->route->user != NULL &&
+                  strstr(reason, err_text(ERR_ETCD_AUTH_TOKEN)) != NULL &&
+                  (verifier_may_reject_token(a, w->stream, order) ||
+                   deviation_is_claimed(a, &(struct deviation){DEVIATION_TOKEN_REJECTED,
+                                                               .x = w->stream, .order = order}))) {
         return NULL;
     }
     return "refuses a watch for a reason that does not apply";
@@ -120,7 +122,8 @@ static const char *take_creation(struct verifier *a, struct stream *s,
     }
     w->born = response->header->revision;
     if (!verifier_may_permit(a, w->stream, model_watch_range(request), order, w->born, false) &&
-        !known_open_range(a, w, order)) {
+        !deviation_is_claimed(
+            a, &(struct deviation){DEVIATION_FORBIDDEN_WATCH, .watcher = w, .order = order})) {
         verifier_fail(a, RULE_AUTH_PERMITTED, w->stream, NULL,
                       "the user may not read what it watches: %s",
                       fields_text(a->scratch, request));
@@ -163,7 +166,8 @@ static const char *take_cancellation(struct verifier *a, struct stream *s, struc
                    : NULL;
     }
     if (compacted <= w->through + 1 && w->request->start_revision >= 0 &&
-        !known_needless_cancellation(a, w, compacted)) {
+        !deviation_is_claimed(a, &(struct deviation){DEVIATION_NEEDLESS_CANCELLATION, .watcher = w,
+                                                     .revision = compacted})) {
         return "ends a watch that needs no compacted revision";
     }
     if (has_kept_up(a, s, w, order)) {
@@ -177,7 +181,8 @@ static const char *take_cancellation(struct verifier *a, struct stream *s, struc
 /* A client resumes after the revision of a notification, so that must not go back. */
 static void take_progress(struct verifier *a, struct watcher *w, int64_t revision, uint32_t asked)
 {
-    if (known_progress(a, w, revision, asked)) {
+    struct deviation d = {DEVIATION_PROGRESS, .watcher = w, .revision = revision, .order = asked};
+    if (revision != w->through && deviation_is_claimed(a, &d)) {
         return;
     }
     verifier_held(a, RULE_WATCH_PROGRESS);
@@ -218,7 +223,9 @@ static const char *take_response(struct verifier *a, struct stream *s,
     bool control = response->created || response->canceled;
     a->watch = w != NULL && !response->created ? w->number : 0;
     bool is_empty = !control && response->n_events == 0 && response->header->revision == 0;
-    if (is_empty && w != NULL && !w->ended && known_silent_end(a, w, order)) {
+    if (is_empty && w != NULL && !w->ended &&
+        deviation_is_claimed(
+            a, &(struct deviation){DEVIATION_EMPTY_WATCH_RESPONSE, .watcher = w, .order = order})) {
         w->ended = true;
         return NULL;
     }

@@ -11,6 +11,7 @@
 #include <stdint.h>
 
 #include "base/slice.h"
+#include "rules/bug_match.h"
 
 struct cluster;
 struct env_var;
@@ -19,6 +20,7 @@ struct journal;
 struct member;
 struct member_spec;
 struct platform;
+struct symptom;
 
 #define SYSTEM_VARIABLES_MAX 6
 
@@ -95,6 +97,10 @@ struct system {
     void (*before_checks)(const struct facts *facts);
     /* Gives the failures from this index on their known bugs. */
     void (*recognise)(struct journal *journal, size_t first_failure);
+    /* Returns the match of the known bug that claims the symptom; zeros if there is none. */
+    struct bug_match (*claim)(struct journal *journal, const struct symptom *symptom);
+    /* Returns the set of the triggers (rules/triggers.h) of the known bugs of this version. */
+    uint64_t (*known_triggers)(const char *version);
     /* True if a member may exit with this code at any time. */
     bool (*is_normal_exit)(const struct journal *journal, int code);
     /* True if, to add a voter, the member needs links to a quorum only, and not to all voters. */

@@ -1,1 +1,1 @@
-quorate_tests(LIBS rules)
+quorate_tests(LIBS etcd_bugs rules)

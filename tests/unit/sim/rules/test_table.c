@@ -7,7 +7,7 @@
 
 #include <cmocka.h>
 
-#include "rules/bugs.h"
+#include "etcd_bugs/table.h"
 #include "rules/explain.h"
 #include "rules/table.h"
 
@@ -107,34 +107,34 @@ static void test_a_bug_affects_each_release_line_until_its_own_fix(void **state)
     static const struct {
         const char *version;
         const char *fix;
-        enum bug_name bug;
+        const char *bug;
         bool affected;
     } cases[] = {
-        {"etcd 3.4.16", "3.4.42", BUG_STALE_READ, false},
-        {"etcd 3.4.41", "3.4.42", BUG_STALE_READ, true},
-        {"etcd 3.4.42", "3.4.42", BUG_STALE_READ, false},
-        {"etcd 3.5.9", "3.5.28", BUG_STALE_READ, true},
-        {"etcd v3.5.13-k3s1", "3.5.28", BUG_STALE_READ, true},
-        {"3.6.8", "3.6.9", BUG_STALE_READ, true},
-        {"etcd 3.7.0", "3.6.9", BUG_STALE_READ, false},
-        {"etcd 3.4.44", "3.5.0", BUG_LOCK_WITHOUT_LEASE, true},
-        {"etcd 3.6.14", "3.7.0", BUG_REFUSED_TRANSACTION, true},
-        {"etcd 3.7.0-rc.1", "3.7.0", BUG_REFUSED_TRANSACTION, false},
-        {"etcd 3.4.23", "3.6.0", BUG_OLD_PASSWORD, false},
-        {"etcd 3.5.30", "3.6.0", BUG_OLD_PASSWORD, true},
-        {"etcd 3.5.21", NULL, BUG_WATCH_FROM_NOW, false},
-        {"etcd 3.5.22", NULL, BUG_WATCH_FROM_NOW, true},
-        {"etcd 3.10.0", NULL, BUG_WATCH_FROM_NOW, true},
-        {"etcd 3.4.16", "3.4.20", BUG_RENEWAL_AFTER_REVOCATION, true},
-        {"etcd 3.6.14", "3.5.3", BUG_RENEWAL_AFTER_REVOCATION, false},
-        {"etcd 3.7.1", NULL, BUG_RENEWAL_AFTER_REVOCATION, true},
-        {"quorated 3.4.23", NULL, BUG_LAST_VOTER, false},
-        {NULL, NULL, BUG_LAST_VOTER, false},
+        {"etcd 3.4.16", "3.4.42", "stale-read", false},
+        {"etcd 3.4.41", "3.4.42", "stale-read", true},
+        {"etcd 3.4.42", "3.4.42", "stale-read", false},
+        {"etcd 3.5.9", "3.5.28", "stale-read", true},
+        {"etcd v3.5.13-k3s1", "3.5.28", "stale-read", true},
+        {"3.6.8", "3.6.9", "stale-read", true},
+        {"etcd 3.7.0", "3.6.9", "stale-read", false},
+        {"etcd 3.4.44", "3.5.0", "lock-without-lease", true},
+        {"etcd 3.6.14", "3.7.0", "refused-transaction-applied", true},
+        {"etcd 3.7.0-rc.1", "3.7.0", "refused-transaction-applied", false},
+        {"etcd 3.4.23", "3.6.0", "old-password-works", false},
+        {"etcd 3.5.30", "3.6.0", "old-password-works", true},
+        {"etcd 3.5.21", NULL, "watch-from-now-gets-old-event", false},
+        {"etcd 3.5.22", NULL, "watch-from-now-gets-old-event", true},
+        {"etcd 3.10.0", NULL, "watch-from-now-gets-old-event", true},
+        {"etcd 3.4.16", "3.4.20", "renewal-after-revocation", true},
+        {"etcd 3.6.14", "3.5.3", "renewal-after-revocation", false},
+        {"etcd 3.7.1", NULL, "renewal-after-revocation", true},
+        {"quorated 3.4.23", NULL, "last-voter-removed", false},
+        {NULL, NULL, "last-voter-removed", false},
     };
     (void)state;
     for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
-        const char *fix = bug_fix(bug_at(cases[i].bug), cases[i].version);
-        assert_int_equal(bug_affects(bug_at(cases[i].bug), cases[i].version), cases[i].affected);
+        const char *fix = bug_fix(bug_named(cases[i].bug), cases[i].version);
+        assert_int_equal(bug_affects(bug_named(cases[i].bug), cases[i].version), cases[i].affected);
         assert_string_equal(fix != NULL ? fix : "", cases[i].fix != NULL ? cases[i].fix : "");
     }
 }
@@ -142,11 +142,11 @@ static void test_a_bug_affects_each_release_line_until_its_own_fix(void **state)
 static void test_each_bug_has_its_own_name_and_its_evidence(void **state)
 {
     (void)state;
-    for (size_t i = 0; i < BUG_COUNT; i++) {
+    for (size_t i = 0; i < bug_count(); i++) {
         assert_non_null(bug_at(i)->what);
         assert_non_null(bug_at(i)->evidence);
         assert_false(bug_is_called(bug_at(i), slice_str("0")));
-        for (size_t k = 0; k < BUG_COUNT; k++) {
+        for (size_t k = 0; k < bug_count(); k++) {
             assert_int_equal(bug_is_called(bug_at(k), slice_str(bug_at(i)->name)), k == i);
         }
     }

@@ -53,7 +53,7 @@ static void test_example_scenario_is_read(void **state)
     assert_int_equal(s->steps[1].trigger.kind, TRIGGER_AFTER);
     assert_int_equal(s->steps[1].trigger.point.step, 0);
     assert_int_equal(s->steps[1].expect.errors.count, 2);
-    assert_int_equal(s->steps[1].expect.outcome, OUTCOME_UNKNOWN);
+    assert_int_equal(s->steps[1].expect.outcome, STEP_OUTCOME_UNKNOWN);
     assert_int_equal(s->steps[2].trigger.within_ns, 5 * SEC_NS);
     assert_int_equal(s->steps[2].trigger.when->op, PRED_COMPARE);
     assert_int_equal(s->steps[3].trigger.point.step, 2);

@@ -75,14 +75,6 @@ enum trial {
     TRIALS
 };
 
-/* From least to most harmful. */
-enum impact {
-    IMPACT_OTHER,
-    IMPACT_MISLEADS_CLIENTS,
-    IMPACT_DIVERGES,
-    IMPACT_LOSES_DATA
-};
-
 struct checkup_bug {
     const struct bug *bug;
     enum impact impact;

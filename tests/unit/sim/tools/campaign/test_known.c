@@ -6,8 +6,8 @@
 
 #include <cmocka.h>
 
+#include "etcd_bugs/table.h"
 #include "impl.h"
-#include "rules/bugs.h"
 #include "rules/table.h"
 
 static bool known(const char *text, const char *fingerprint)
@@ -90,7 +90,8 @@ static bool known_bug(const char *text, const char *version)
     struct scenario s = {.name = "shop"};
     const struct run_failure failure = {.rule = rule_at(RULE_NODE_EXIT),
                                         .fingerprint = "node/exit/removed-all-voters",
-                                        .match = bug_match_of(bug_at(BUG_STALE_READ), version, "")};
+                                        .match =
+                                            bug_match_of(bug_named("stale-read"), version, "")};
     return known_has(slice_str(text), &s, &failure);
 }
 

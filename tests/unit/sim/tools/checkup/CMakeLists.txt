@@ -1,1 +1,1 @@
-quorate_tests(LIBS checkup)
+quorate_tests(LIBS etcd_bugs checkup)

@@ -7,6 +7,7 @@
 #include <cmocka.h>
 
 #include "checkup/checkup.h"
+#include "etcd_bugs/table.h"
 #include "rules/bug.h"
 
 static const struct rule unsafe = {.verdict = VERDICT_UNSAFE};

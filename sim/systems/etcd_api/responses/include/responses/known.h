@@ -1,13 +1,25 @@
 /* Tells which wrong answers are known bugs of etcd.
  *
- * At each place where a known bug can break a rule, the checker looks for the cause of that bug,
- * and if it is there, notes the bug as a suspect. The calls are then checked again with the effect
- * of that one bug allowed. If the failure disappears, it is that bug. The effect stays allowed, so
- * the checker reaches the answers behind it, until only new failures remain. */
+ * At each place where a known bug can break a rule, the checker reports a deviation. The rows of
+ * the bugs that cause such deviations look for their cause, and if it is there, note their bug as a
+ * suspect. The calls are then checked again with the effect of that one bug allowed. If the failure
+ * disappears, it is that bug. The effect stays allowed, so the checker reaches the answers behind
+ * it, until only new failures remain. */
 #ifndef RESPONSES_KNOWN_H
 #define RESPONSES_KNOWN_H
 
 #include "responses/responses.h"
+
+struct deviation;
+struct verifier;
+
+/* A table of known bugs, with at most RESPONSES_BUGS_MAX rows. */
+struct known_bugs {
+    const struct bug *(*named)(const char *name); /* NULL: there is none */
+    size_t (*number)(const struct bug *bug);
+    /* Asks the rows that claim this kind of deviation, until one returns true. */
+    bool (*claim)(struct verifier *a, struct deviation *d);
+};
 
 struct responses_finding {
     const struct rule *rule;

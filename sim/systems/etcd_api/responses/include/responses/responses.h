@@ -18,7 +18,7 @@
 #include "rules/bug_match.h"
 #include "rules/rule.h"
 
-#define RESPONSES_BUGS_MAX 128
+#define RESPONSES_BUGS_MAX 256
 
 /* A start of a member's process. Afterwards the member may show older states than before. */
 struct responses_start {
@@ -104,6 +104,7 @@ struct responses_facts {
     /* For the known bugs of etcd, see responses/known.h. Without `incidents`, none is looked for.
      */
     const struct incidents *incidents;
+    const struct known_bugs *known_bugs;
     size_t (*member_at)(const void *data, const char *endpoint); /* SIZE_MAX: not known */
     const struct responses_split *split;                         /* may be NULL */
     /* Set by responses_explain. The effects of these bugs are allowed, by their numbers: on

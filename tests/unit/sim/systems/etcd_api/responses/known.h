@@ -3,10 +3,10 @@
 #ifndef TEST_KNOWN_H
 #define TEST_KNOWN_H
 
+#include "etcd_bugs/table.h"
 #include "journal/incident.h"
 #include "limit.h"
 #include "responses/serialized_calls.h"
-#include "rules/bugs.h"
 
 static struct incidents incidents;
 static struct responses_findings found;
@@ -51,7 +51,8 @@ static inline void check_history(void (*history)(void), const char *version, boo
     runs(0, version, 0);
     history();
     responses_store(&calls, &facts, &text);
-    assert_int_equal(answers_check_stored(buf_slice(&text), NULL, mem, &found), 0);
+    assert_int_equal(answers_check_stored(buf_slice(&text), NULL, &etcd_known_bugs, mem, &found),
+                     0);
 }
 
 static inline void assert_finding(size_t index, const char *rule, const char *bug)
@@ -62,10 +63,10 @@ static inline void assert_finding(size_t index, const char *rule, const char *bu
     assert_string_equal(f->match.bug != NULL ? f->match.bug->name : "", bug);
 }
 
-static inline void check_bug(void (*history)(void), enum bug_name name, const char *version,
+static inline void check_bug(void (*history)(void), const char *name, const char *version,
                              const char *rule)
 {
-    const struct bug *bug = bug_at(name);
+    const struct bug *bug = bug_named(name);
     check_history(history, version, false);
     assert_finding(0, rule, bug->name);
     assert_int_equal(found.list.count, 1);

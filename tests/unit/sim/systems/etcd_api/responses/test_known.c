@@ -6,7 +6,7 @@
 #define PROGRESS               "'watch_id':-1"
 #define NAME                   "'name':'bA=='"
 
-KNOWN(stale_read_of_a_former_leader, BUG_STALE_READ, "3.5.16", "linearizability/stale-read")
+KNOWN(stale_read_of_a_former_leader, "stale-read", "3.5.16", "linearizability/stale-read")
 {
     put_until(2, 2);
     ask(METHOD_RANGE, B);
@@ -23,14 +23,14 @@ KNOWN(stale_read_of_a_former_leader, BUG_STALE_READ, "3.5.16", "linearizability/
     ok(METHOD_RANGE, A, 2, ONLY(KV(A, 2, 2, 1)));
 }
 
-KNOWN(keys_only_without_leases, BUG_KEYS_ONLY, "3.7.1", "lease/keys")
+KNOWN(keys_only_without_leases, "keys-only-omits-lease", "3.7.1", "lease/keys")
 {
     ok(METHOD_LEASE_GRANT, "'ID':1,'TTL':60", 1, "'ID':1,'TTL':60");
     ok(METHOD_PUT, A ",'lease':1", 2, "");
     ok(METHOD_RANGE, wrong ? A : A ",'keys_only':true", 2, ONLY(KV(A, 2, 2, 1)));
 }
 
-KNOWN(progress_before_events, BUG_PROGRESS_BEFORE_EVENTS, "3.4.23", "watch/missing")
+KNOWN(progress_before_events, "progress-before-events", "3.4.23", "watch/missing")
 {
     put_until(2, 2);
     ok(METHOD_WATCH, "'create_request':{" A ",'start_revision':2,'progress_notify':true}", 2,
@@ -40,7 +40,7 @@ KNOWN(progress_before_events, BUG_PROGRESS_BEFORE_EVENTS, "3.4.23", "watch/missi
     answer(METHOD_WATCH, 2, PUT(2, 1));
 }
 
-KNOWN(progress_overtaken_by_an_event, BUG_PROGRESS_BEFORE_EVENTS, "3.4.23", "watch/progress")
+KNOWN(progress_overtaken_by_an_event, "progress-before-events", "3.4.23", "watch/progress")
 {
     ok(METHOD_WATCH, "'create_request':{" A "}", 1, "'created':true");
     for (int i = 0; i < 2; i++) {
@@ -54,7 +54,7 @@ KNOWN(progress_overtaken_by_an_event, BUG_PROGRESS_BEFORE_EVENTS, "3.4.23", "wat
     answer(METHOD_WATCH, 1, PROGRESS);
 }
 
-KNOWN(progress_below_the_start, BUG_PROGRESS_BELOW_START, "3.5.16", "watch/progress")
+KNOWN(progress_below_the_start, "progress-below-start", "3.5.16", "watch/progress")
 {
     put_until(2, 3);
     ok(METHOD_WATCH, "'create_request':{" A ",'start_revision':9,'progress_notify':true}", 3,
@@ -68,7 +68,8 @@ static void gets_snapshot(void)
     happens(INCIDENT_SNAPSHOT, wrong ? 1 : 0, now - 1, now - 1);
 }
 
-KNOWN(watch_from_the_future_after_a_snapshot, BUG_WATCH_FROM_FUTURE, "3.5.16", "watch/early")
+KNOWN(watch_from_the_future_after_a_snapshot, "watch-from-future-gets-old-events", "3.5.16",
+      "watch/early")
 {
     ok(METHOD_WATCH, "'create_request':{" A ",'start_revision':9}", 1, "'created':true");
     gets_snapshot();
@@ -76,7 +77,7 @@ KNOWN(watch_from_the_future_after_a_snapshot, BUG_WATCH_FROM_FUTURE, "3.5.16", "
     answer(METHOD_WATCH, 2, PUT(2, 1));
 }
 
-KNOWN(watch_goes_back_after_a_snapshot, BUG_WATCH_GOES_BACK, "3.4.23", "watch/order")
+KNOWN(watch_goes_back_after_a_snapshot, "watch-goes-back", "3.4.23", "watch/order")
 {
     ok(METHOD_WATCH, "'create_request':{" A "}", 1, "'created':true");
     put_until(2, 3);
@@ -86,7 +87,8 @@ KNOWN(watch_goes_back_after_a_snapshot, BUG_WATCH_GOES_BACK, "3.4.23", "watch/or
     answer(METHOD_WATCH, 3, PUT(3, 2));
 }
 
-KNOWN(watch_from_now_gets_a_concurrent_write, BUG_WATCH_FROM_NOW, "3.5.30", "watch/early")
+KNOWN(watch_from_now_gets_a_concurrent_write, "watch-from-now-gets-old-event", "3.5.30",
+      "watch/early")
 {
     put_until(2, wrong ? 2 : 1);
     ask(METHOD_WATCH, "'create_request':{" A "}");
@@ -95,7 +97,7 @@ KNOWN(watch_from_now_gets_a_concurrent_write, BUG_WATCH_FROM_NOW, "3.5.30", "wat
     answer(METHOD_WATCH, 2, PUT(2, 1));
 }
 
-KNOWN(watch_misses_a_compacted_deletion, BUG_WATCH_MISSES_DELETE, "3.4.23", "watch/missing")
+KNOWN(watch_misses_a_compacted_deletion, "watch-misses-delete", "3.4.23", "watch/missing")
 {
     put_until(2, 2);
     ok(METHOD_DELETE_RANGE, A, 3, "'deleted':1");
@@ -117,17 +119,19 @@ static void skips_history(const char *other_watch, int64_t delay_ns)
 
 #define FROM(revision) "'create_request':{" B ",'start_revision':" #revision "}"
 
-KNOWN(negative_watch_drops_events_of_another, BUG_NEGATIVE_WATCH, "3.5.16", "watch/missing")
+KNOWN(negative_watch_drops_events_of_another, "negative-watch-drops-events", "3.5.16",
+      "watch/missing")
 {
     skips_history(wrong ? FROM(1) : FROM(-1), 0);
 }
 
-KNOWN(negative_watch_harms_only_while_it_is_behind, BUG_NEGATIVE_WATCH, "3.4.23", "watch/missing")
+KNOWN(negative_watch_harms_only_while_it_is_behind, "negative-watch-drops-events", "3.4.23",
+      "watch/missing")
 {
     skips_history(FROM(-1), wrong ? SEC_NS : SEC_NS / 10);
 }
 
-KNOWN(slow_watch_skips_compacted_events, BUG_SLOW_WATCH, "3.4.23", "watch/missing")
+KNOWN(slow_watch_skips_compacted_events, "slow-watch-has-gaps", "3.4.23", "watch/missing")
 {
     ok(METHOD_WATCH, "'create_request':{" A "}", 1, "'created':true");
     send_request("'create_request':{" B ",'progress_notify':true}");
@@ -140,7 +144,7 @@ KNOWN(slow_watch_skips_compacted_events, BUG_SLOW_WATCH, "3.4.23", "watch/missin
     answer(METHOD_WATCH, 4, PUT(4, 3));
 }
 
-KNOWN(watch_gets_events_of_its_predecessor, BUG_WATCH_ID_USED_AGAIN, "3.5.30", "watch/early")
+KNOWN(watch_gets_events_of_its_predecessor, "watch-id-used-again", "3.5.30", "watch/early")
 {
     ok(METHOD_WATCH,
        wrong ? "'create_request':{" B ",'watch_id':7}" : "'create_request':{" A ",'watch_id':7}", 1,
@@ -153,7 +157,7 @@ KNOWN(watch_gets_events_of_its_predecessor, BUG_WATCH_ID_USED_AGAIN, "3.5.30", "
     answer(METHOD_WATCH, 2, "'watch_id':7," PUT(2, 1));
 }
 
-KNOWN(canceled_watch_lacks_prev_kv, BUG_CANCELED_WATCH, "3.5.16", "watch/differ")
+KNOWN(canceled_watch_lacks_prev_kv, "canceled-watch-lacks-prev-kv", "3.5.16", "watch/differ")
 {
     put_until(2, 2);
     ok(METHOD_WATCH, "'create_request':{" A ",'prev_kv':true}", 2, "'created':true");
@@ -164,7 +168,8 @@ KNOWN(canceled_watch_lacks_prev_kv, BUG_CANCELED_WATCH, "3.5.16", "watch/differ"
     answer(METHOD_WATCH, 3, PUT(3, 2));
 }
 
-KNOWN(event_without_prev_kv_overtakes_a_creation, BUG_CANCELED_WATCH, "3.5.16", "watch/differ")
+KNOWN(event_without_prev_kv_overtakes_a_creation, "canceled-watch-lacks-prev-kv", "3.5.16",
+      "watch/differ")
 {
     put_until(2, 2);
     ok(METHOD_WATCH, "'create_request':{" A ",'prev_kv':true}", 2, "'created':true");
@@ -200,34 +205,34 @@ static void revoked_lease_is_renewed(void)
     ok(METHOD_LEASE_KEEP_ALIVE, "'ID':1", 1, "'ID':1,'TTL':5");
 }
 
-KNOWN(stalled_leader_ends_a_renewed_lease, BUG_RENEWED_LEASE_ENDS, "3.4.23", "lease/early")
+KNOWN(stalled_leader_ends_a_renewed_lease, "renewed-lease-ends", "3.4.23", "lease/early")
 {
     renewed_lease_ends(INCIDENT_DISK_FAULT);
 }
 
-KNOWN(held_leader_ends_a_renewed_lease, BUG_RENEWED_LEASE_ENDS, "3.4.23", "lease/early")
+KNOWN(held_leader_ends_a_renewed_lease, "renewed-lease-ends", "3.4.23", "lease/early")
 {
     renewed_lease_ends(INCIDENT_LEASES_HELD);
 }
 
-KNOWN(paused_leader_ends_a_renewed_lease, BUG_LEASE_ENDS_AFTER_PAUSE, "3.5.30", "lease/early")
+KNOWN(paused_leader_ends_a_renewed_lease, "lease-ends-after-pause", "3.5.30", "lease/early")
 {
     renewed_lease_ends(INCIDENT_PAUSE);
 }
 
-KNOWN(stalled_leader_renews_a_revoked_lease, BUG_STALLED_LEADER_RENEWS, "3.4.23", "lease/ended")
+KNOWN(stalled_leader_renews_a_revoked_lease, "stalled-leader-renews-lease", "3.4.23", "lease/ended")
 {
     leader_has(INCIDENT_DISK_FAULT);
     revoked_lease_is_renewed();
 }
 
-KNOWN(paused_leader_renews_a_revoked_lease, BUG_PAUSED_LEADER_RENEWS, "3.5.30", "lease/ended")
+KNOWN(paused_leader_renews_a_revoked_lease, "paused-leader-renews-lease", "3.5.30", "lease/ended")
 {
     leader_has(INCIDENT_PAUSE);
     revoked_lease_is_renewed();
 }
 
-KNOWN(leader_renews_before_it_applies_a_revocation, BUG_RENEWAL_AFTER_REVOCATION, "3.7.1",
+KNOWN(leader_renews_before_it_applies_a_revocation, "renewal-after-revocation", "3.7.1",
       "lease/ended")
 {
     happens(INCIDENT_LEADER, wrong ? 0 : 1, 0, INT64_MAX);
@@ -235,7 +240,7 @@ KNOWN(leader_renews_before_it_applies_a_revocation, BUG_RENEWAL_AFTER_REVOCATION
     revoked_lease_is_renewed();
 }
 
-KNOWN(expiry_ends_a_new_lease, BUG_EXPIRY_ENDS_NEW_LEASE, "3.5.30", "lease/early")
+KNOWN(expiry_ends_a_new_lease, "expiry-ends-new-lease", "3.5.30", "lease/early")
 {
     ok(METHOD_LEASE_GRANT, "'ID':1,'TTL':5", 1, "'ID':1,'TTL':5");
     now = (wrong ? 4 : 6) * SEC_NS;
@@ -257,17 +262,17 @@ static void expiry_is_dropped(uint64_t id, int64_t leads_until_ns, int64_t seen_
     ok(METHOD_PUT, A ",'lease':1", 2, "");
 }
 
-KNOWN(dropped_expiry_of_the_same_lease, BUG_DROPPED_EXPIRY, "3.7.1", "lease/late")
+KNOWN(dropped_expiry_of_the_same_lease, "dropped-expiry-waits", "3.7.1", "lease/late")
 {
     expiry_is_dropped(wrong ? 2 : 1, INT64_MAX, 19 * SEC_NS);
 }
 
-KNOWN(dropped_expiry_until_the_next_attempt, BUG_DROPPED_EXPIRY, "3.7.1", "lease/late")
+KNOWN(dropped_expiry_until_the_next_attempt, "dropped-expiry-waits", "3.7.1", "lease/late")
 {
     expiry_is_dropped(1, INT64_MAX, (wrong ? 22 : 20) * SEC_NS);
 }
 
-KNOWN(dropped_expiry_under_the_same_leader, BUG_DROPPED_EXPIRY, "3.7.1", "lease/late")
+KNOWN(dropped_expiry_under_the_same_leader, "dropped-expiry-waits", "3.7.1", "lease/late")
 {
     expiry_is_dropped(1, wrong ? 13 * SEC_NS : INT64_MAX, 19 * SEC_NS);
 }
@@ -285,12 +290,12 @@ static void wait_and_lose_key(enum call_method method, const char *first, const 
     ok(METHOD_PUT, B, 6, "");
 }
 
-KNOWN(lock_without_its_key, BUG_LOCK_WITHOUT_LEASE, "3.4.23", "lock/no key")
+KNOWN(lock_without_its_key, "lock-without-lease", "3.4.23", "lock/no key")
 {
     wait_and_lose_key(METHOD_LOCK, LOCK_1, LOCK_2);
 }
 
-KNOWN(lock_waits_with_the_key_of_an_abandoned_call, BUG_LOCK_WITHOUT_LEASE, "3.4.23",
+KNOWN(lock_waits_with_the_key_of_an_abandoned_call, "lock-without-lease", "3.4.23",
       "lock/two holders")
 {
     ok(METHOD_LEASE_GRANT, "'ID':1,'TTL':60", 1, "'ID':1,'TTL':60");
@@ -302,7 +307,7 @@ KNOWN(lock_waits_with_the_key_of_an_abandoned_call, BUG_LOCK_WITHOUT_LEASE, "3.4
     ok(METHOD_LOCK, NAME ",'lease':2", 4, LOCK_2);
 }
 
-KNOWN(election_without_its_key, BUG_ELECTION_WITHOUT_LEASE, "3.5.30", "lock/no key")
+KNOWN(election_without_its_key, "election-without-lease", "3.5.30", "lock/no key")
 {
     wait_and_lose_key(METHOD_CAMPAIGN, "'leader':{" NAME "," LOCK_1 ",'rev':2,'lease':1}",
                       "'leader':{" NAME "," LOCK_2 ",'rev':3,'lease':2}");
@@ -370,7 +375,8 @@ static void members_diverge(void)
     put_until(2, 2);
     ok(METHOD_RANGE, A ",'count_only':true", 2, wrong ? "'count':2" : "'count':1");
     split = (struct responses_split){
-        bug_match_of(bug_at(BUG_REFUSED_TRANSACTION), "etcd 3.5.30", ""), now + 1, CALL_NONE};
+        bug_match_of(bug_named("refused-transaction-applied"), "etcd 3.5.30", ""), now + 1,
+        CALL_NONE};
     facts.split = &split;
     put_until(2, 2);
 }
@@ -385,7 +391,7 @@ static void test_answers_before_a_divergence_are_still_judged(void **state)
     assert_finding(1, "linearizability/same-revision", "refused-transaction-applied");
 }
 
-KNOWN(watch_gets_events_of_its_successor, BUG_WATCH_ID_USED_AGAIN, "3.5.30", "watch/differ")
+KNOWN(watch_gets_events_of_its_successor, "watch-id-used-again", "3.5.30", "watch/differ")
 {
     ok(METHOD_WATCH, "'create_request':{" B ",'watch_id':7}", 1, "'created':true,'watch_id':7");
     send_request("'cancel_request':{'watch_id':7}");

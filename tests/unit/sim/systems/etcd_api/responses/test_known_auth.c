@@ -1,14 +1,14 @@
 /* The known bugs of etcd in users, roles and tokens. */
 #include "known.h"
 
-KNOWN(write_without_a_user_during_an_alarm, BUG_ALARM_SKIPS_PERMISSIONS, "3.5.30", "auth/permitted")
+KNOWN(write_without_a_user_during_an_alarm, "alarm-skips-permissions", "3.5.30", "auth/permitted")
 {
     enable_auth();
     happens(INCIDENT_ALARM, 0, 0, wrong ? now : INT64_MAX);
     ok(METHOD_DELETE_RANGE, A, 1, "");
 }
 
-KNOWN(unanswered_change_during_an_alarm, BUG_ALARM_SKIPS_PERMISSIONS, "3.5.30", "auth/permitted")
+KNOWN(unanswered_change_during_an_alarm, "alarm-skips-permissions", "3.5.30", "auth/permitted")
 {
     enable_auth();
     happens(INCIDENT_ALARM, 0, 0, now + !wrong * SEC_NS);
@@ -17,7 +17,7 @@ KNOWN(unanswered_change_during_an_alarm, BUG_ALARM_SKIPS_PERMISSIONS, "3.5.30", 
     ok(METHOD_RANGE, A, 1, "");
 }
 
-KNOWN(token_rejected_after_disable, BUG_TOKEN_AFTER_DISABLE, "3.4.23", "auth/refused")
+KNOWN(token_rejected_after_disable, "token-rejected-after-disable", "3.4.23", "auth/refused")
 {
     enable_auth();
     ok(METHOD_AUTHENTICATE, "'name':'root','password':'old'", 1, "'token':'t'");
@@ -27,7 +27,7 @@ KNOWN(token_rejected_after_disable, BUG_TOKEN_AFTER_DISABLE, "3.4.23", "auth/ref
     refuse(METHOD_RANGE, A, wrong ? ERR_ETCD_DENIED : ERR_ETCD_AUTH_TOKEN);
 }
 
-KNOWN(watch_denied_after_disable, BUG_TOKEN_AFTER_DISABLE, "3.4.23", "watch/response")
+KNOWN(watch_denied_after_disable, "token-rejected-after-disable", "3.4.23", "watch/response")
 {
     enable_auth();
     ok(METHOD_AUTHENTICATE, "'name':'root','password':'old'", 1, "'token':'t'");
@@ -38,7 +38,7 @@ KNOWN(watch_denied_after_disable, BUG_TOKEN_AFTER_DISABLE, "3.4.23", "watch/resp
        wrong ? REFUSED "'busy'" : REFUSED "'etcdserver: permission denied'");
 }
 
-KNOWN(only_a_restarted_member_refuses_a_change, BUG_ALARM_SKIPS_PERMISSIONS, "3.5.30",
+KNOWN(only_a_restarted_member_refuses_a_change, "alarm-skips-permissions", "3.5.30",
       "auth/permitted")
 {
     enable_auth();
@@ -51,7 +51,7 @@ KNOWN(only_a_restarted_member_refuses_a_change, BUG_ALARM_SKIPS_PERMISSIONS, "3.
     ok(METHOD_ROLE_GET, "'role':'r'", 1, "");
 }
 
-KNOWN(old_password_works, BUG_OLD_PASSWORD, "3.5.30", "auth/permitted")
+KNOWN(old_password_works, "old-password-works", "3.5.30", "auth/permitted")
 {
     enable_auth();
     ok(METHOD_AUTHENTICATE, "'name':'root','password':'old'", 1, "'token':'t'");
@@ -63,7 +63,7 @@ KNOWN(old_password_works, BUG_OLD_PASSWORD, "3.5.30", "auth/permitted")
     ok(METHOD_AUTHENTICATE, "'name':'root','password':'old'", 1, "'token':'t'");
 }
 
-KNOWN(deleted_user_still_has_no_password, BUG_OLD_PASSWORD, "3.5.30", "auth/refused")
+KNOWN(deleted_user_still_has_no_password, "old-password-works", "3.5.30", "auth/refused")
 {
     ok(METHOD_USER_ADD, "'name':'u','options':{'no_password':true}", 1, "");
     enable_auth();
@@ -77,7 +77,7 @@ KNOWN(deleted_user_still_has_no_password, BUG_OLD_PASSWORD, "3.5.30", "auth/refu
 }
 
 /* Without the deletion, only the disabled authentication contradicts the response. */
-KNOWN(deleted_user_is_found_beside_an_open_disable, BUG_OLD_PASSWORD, "3.5.30", "auth/refused")
+KNOWN(deleted_user_is_found_beside_an_open_disable, "old-password-works", "3.5.30", "auth/refused")
 {
     ok(METHOD_USER_ADD, "'name':'u','options':{'no_password':true}", 1, "");
     enable_auth();
@@ -92,7 +92,7 @@ KNOWN(deleted_user_is_found_beside_an_open_disable, BUG_OLD_PASSWORD, "3.5.30", 
     refuse(METHOD_AUTHENTICATE, "'name':'u','password':'any'", ERR_ETCD_NO_PASSWORD);
 }
 
-KNOWN(root_lacks_its_new_role, BUG_OLD_PASSWORD, "3.5.30", "auth/refused")
+KNOWN(root_lacks_its_new_role, "old-password-works", "3.5.30", "auth/refused")
 {
     enable_auth();
     now += wrong ? 2 * SEC_NS : 0;
@@ -112,27 +112,27 @@ static void issue(const char *response)
     called = "n2";
 }
 
-KNOWN(token_is_rejected_only_while_it_is_new, BUG_NEW_TOKEN, "3.5.30", "auth/refused")
+KNOWN(token_is_rejected_only_while_it_is_new, "new-token-rejected", "3.5.30", "auth/refused")
 {
     issue("'token':'t.9'");
     now += wrong ? SEC_NS : SEC_NS / 2;
     refuse(METHOD_PUT, A, ERR_ETCD_AUTH_TOKEN);
 }
 
-KNOWN(new_token_is_not_signed, BUG_NEW_TOKEN, "3.5.30", "auth/refused")
+KNOWN(new_token_is_not_signed, "new-token-rejected", "3.5.30", "auth/refused")
 {
     issue(wrong ? "'token':'head.claims.9'" : "'token':'t.9'");
     refuse(METHOD_PUT, A, ERR_ETCD_AUTH_TOKEN);
 }
 
-KNOWN(new_token_is_not_rejected_by_its_issuer, BUG_NEW_TOKEN, "3.5.30", "auth/refused")
+KNOWN(new_token_is_not_rejected_by_its_issuer, "new-token-rejected", "3.5.30", "auth/refused")
 {
     issue("'token':'t.9'");
     called = wrong ? "n1" : "n2";
     refuse(METHOD_PUT, A, ERR_ETCD_AUTH_TOKEN);
 }
 
-KNOWN(new_token_is_not_rejected_after_its_use, BUG_NEW_TOKEN, "3.5.30", "auth/refused")
+KNOWN(new_token_is_not_rejected_after_its_use, "new-token-rejected", "3.5.30", "auth/refused")
 {
     issue("'token':'t.9'");
     called = wrong ? "n2" : "n3";
@@ -141,7 +141,8 @@ KNOWN(new_token_is_not_rejected_after_its_use, BUG_NEW_TOKEN, "3.5.30", "auth/re
     refuse(METHOD_PUT, A, ERR_ETCD_AUTH_TOKEN);
 }
 
-KNOWN(new_token_is_not_outdated_at_its_issuer, BUG_NEW_TOKEN_OUTDATED, "3.5.30", "auth/refused")
+KNOWN(new_token_is_not_outdated_at_its_issuer, "new-token-called-outdated", "3.5.30",
+      "auth/refused")
 {
     issue("'token':'t.9'");
     called = wrong ? "n1" : "n2";
@@ -150,7 +151,8 @@ KNOWN(new_token_is_not_outdated_at_its_issuer, BUG_NEW_TOKEN_OUTDATED, "3.5.30",
            ERR_ETCD_USER_EMPTY);
 }
 
-KNOWN(watch_of_all_keys_from_a_permitted_one, BUG_WATCH_FROM_KEY, "3.5.30", "auth/permitted")
+KNOWN(watch_of_all_keys_from_a_permitted_one, "watch-from-key-skips-permissions", "3.5.30",
+      "auth/permitted")
 {
     ok(METHOD_ROLE_ADD, "'name':'r'", 1, "");
     ok(METHOD_ROLE_GRANT_PERMISSION,
@@ -166,7 +168,7 @@ KNOWN(watch_of_all_keys_from_a_permitted_one, BUG_WATCH_FROM_KEY, "3.5.30", "aut
     ok(METHOD_WATCH, "'create_request':{" ALL "}", 2, "'created':true");
 }
 
-KNOWN(call_without_a_user_does_not_prove_an_unanswered_disabling, BUG_CALLS_NEED_NO_USER, "3.5.16",
+KNOWN(call_without_a_user_does_not_prove_an_unanswered_disabling, "calls-need-no-user", "3.5.16",
       "auth/refused")
 {
     enable_auth();
@@ -186,7 +188,7 @@ KNOWN(call_without_a_user_does_not_prove_an_unanswered_disabling, BUG_CALLS_NEED
     refuse(METHOD_PUT, A, ERR_ETCD_USER_EMPTY);
 }
 
-KNOWN(role_has_a_permission_twice, BUG_PERMISSION_TWICE, "3.5.30", "auth/differ")
+KNOWN(role_has_a_permission_twice, "role-has-permission-twice", "3.5.30", "auth/differ")
 {
     ok(METHOD_ROLE_ADD, "'name':'r'", 1, "");
     ok(METHOD_ROLE_GRANT_PERMISSION,

@@ -1,7 +1,11 @@
 /* Forged journals in which members of etcd end, stall or diverge, each in two forms: with the cause
  * of a known bug, and (`wrong`) without it. */
-#include "etcd.h"
 #include "etcd/log.h"
+#include "etcd_bugs/recognise.h"
+#include "etcd_bugs/table.h"
+#include "facts/facts.h"
+#include "journal/member_state.h"
+#include "journal/rule_results.h"
 #include "limit.h"
 #include "systems/systems.h"
 
@@ -132,9 +136,9 @@ static struct bug_match match_of(void (*run)(void), const char *version)
     return match;
 }
 
-static void check_bug(void (*run)(void), enum bug_name name, const char *version)
+static void check_bug(void (*run)(void), const char *name, const char *version)
 {
-    const struct bug *bug = bug_at(name);
+    const struct bug *bug = bug_named(name);
     wrong = false;
     struct bug_match match = match_of(run, version);
     assert_ptr_equal(match.bug, bug);
@@ -161,19 +165,19 @@ static void check_bug(void (*run)(void), enum bug_name name, const char *version
     }                                          \
     static void name(void)
 
-KNOWN(last_voter_is_removed, BUG_LAST_VOTER, "3.5.30")
+KNOWN(last_voter_is_removed, "last-voter-removed", "3.5.30")
 {
     set_flag(&scenario.flags, "strict-reconfig-check", wrong ? "true" : "false");
     exits("panic: removed all voters");
 }
 
-KNOWN(compactor_runs_before_the_start, BUG_COMPACTOR_BEFORE_START, "3.5.30")
+KNOWN(compactor_runs_before_the_start, "compactor-before-start", "3.5.30")
 {
     shows(wrong ? 0 : 1, 5, 1);
     exits("panic: nil pointer dereference\n  in v3compactor.Periodic.Run");
 }
 
-KNOWN(log_is_damaged_after_a_failed_write, BUG_LOG_AFTER_FAILED_WRITE, "3.5.30")
+KNOWN(log_is_damaged_after_a_failed_write, "log-damaged-after-failed-write", "3.5.30")
 {
     logs(0, "failed to save Raft hard state and entries", "");
     at(S(1));
@@ -183,7 +187,7 @@ KNOWN(log_is_damaged_after_a_failed_write, BUG_LOG_AFTER_FAILED_WRITE, "3.5.30")
     exits("walpb: crc mismatch");
 }
 
-KNOWN(verification_fails_after_a_crash, BUG_VERIFY_AFTER_CRASH, "3.5.30")
+KNOWN(verification_fails_after_a_crash, "verification-fails-after-crash", "3.5.30")
 {
     if (wrong) {
         logs(0, "received signal; shutting down", "");
@@ -194,7 +198,7 @@ KNOWN(verification_fails_after_a_crash, BUG_VERIFY_AFTER_CRASH, "3.5.30")
     exits("backend.ConsistentIndex (28) must be <= WAL.HardState.commit (27)");
 }
 
-KNOWN(write_waits_behind_a_late_read_state, BUG_LATE_READ_STATES, "3.7.1")
+KNOWN(write_waits_behind_a_late_read_state, "late-read-states-block-raft", "3.7.1")
 {
     logs(0, "timed out sending read state", "");
     at(wrong ? S(1) : MS_NS);
@@ -202,7 +206,7 @@ KNOWN(write_waits_behind_a_late_read_state, BUG_LATE_READ_STATES, "3.7.1")
     journal->failures.items->checker = "step/ctl/@1";
 }
 
-KNOWN(shorter_timeout_prevents_an_election, BUG_NO_LEADER, "3.5.30")
+KNOWN(shorter_timeout_prevents_an_election, "no-leader-with-quorum", "3.5.30")
 {
     set_flag(&specs[2].flags, "election-timeout", "400");
     journal->oracle.timeouts =
@@ -212,7 +216,7 @@ KNOWN(shorter_timeout_prevents_an_election, BUG_NO_LEADER, "3.5.30")
     fails(RULE_SETTLE, "");
 }
 
-KNOWN(dead_stream_blocks_votes, BUG_DEAD_STREAM, "3.5.30")
+KNOWN(dead_stream_blocks_votes, "dead-stream-blocks-votes", "3.5.30")
 {
     static const char stream[] =
         ",\"stream-reader-type\":\"stream Message\",\"remote-peer-id\":\"b\"";
@@ -229,7 +233,7 @@ KNOWN(dead_stream_blocks_votes, BUG_DEAD_STREAM, "3.5.30")
     fails(RULE_SETTLE, "");
 }
 
-KNOWN(added_members_wait_for_each_other, BUG_JOIN_WAITS, "3.5.30")
+KNOWN(added_members_wait_for_each_other, "join-waits-for-version", "3.5.30")
 {
     for (size_t i = 1; i <= 2; i++) {
         journal->members[i].added = true;
@@ -247,8 +251,9 @@ static void test_a_failed_health_check_needs_a_denied_read_and_a_change_of_users
         begin("etcd 3.7.1");
         ok(causes & 1 ? METHOD_ROLE_ADD : METHOD_ROLE_LIST, "", 1, "");
         logs(0, "/health error", causes & 2 ? ",\"output\":\"auth: user name is empty\"" : "");
-        assert_ptr_equal(etcd_match_failed_health(journal, 0, 0, now + 1).bug,
-                         causes == 3 ? bug_at(BUG_HEALTH_DURING_AUTH_CHANGE) : NULL);
+        const struct symptom failed = {SYMPTOM_FAILED_HEALTH, .to_ns = now + 1};
+        assert_ptr_equal(etcd_claim(journal, &failed).bug,
+                         causes == 3 ? bug_named("health-fails-during-auth-change") : NULL);
         mem_pool_free(pool);
     }
 }
@@ -280,7 +285,7 @@ static void test_a_copy_of_the_database_stays_only_after_a_crash_and_since_3_7(v
     wrong = false;
     assert_non_null(match_of(power_failure_undoes_the_renaming, "etcd 3.7.1").bug);
     assert_ptr_equal(match_of(copy_of_the_database_stays, "etcd 3.7.1").bug,
-                     bug_at(BUG_DEFRAGMENT_LEAVES_FILE));
+                     bug_named("defragment-crash-leaves-file"));
     assert_null(match_of(copy_of_the_database_stays, "etcd 3.6.14").bug);
     wrong = true;
     assert_null(match_of(copy_of_the_database_stays, "etcd 3.7.1").bug);
@@ -305,10 +310,11 @@ static void test_added_members_that_wait_for_a_quorum_are_no_regression(void **s
 {
     (void)state;
     waited_ns = S(20);
-    assert_ptr_equal(match_of(two_added_members_wait, "etcd 3.7.1").bug, bug_at(BUG_SECOND_VOTER));
+    assert_ptr_equal(match_of(two_added_members_wait, "etcd 3.7.1").bug,
+                     bug_named("second-voter-waits"));
     waited_ns = S(30); /* longer than the timeouts for three peers */
     const struct bug_match match = match_of(two_added_members_wait, "etcd 3.7.1");
-    assert_true(match.bug == NULL && match.resembles == bug_at(BUG_JOIN_WAITS));
+    assert_true(match.bug == NULL && match.resembles == bug_named("join-waits-for-version"));
 }
 
 static void configures(member_id_t first, member_id_t second)
@@ -338,7 +344,7 @@ static void test_a_forced_start_explains_a_stored_member_only_after_a_discard(vo
     at(S(1));
     logs(0, "discarding uncommitted WAL entries", "");
     configures(0xa, 0xc);
-    assert_ptr_equal(bug_of_stored_member("b", true), bug_at(BUG_FORCED_DROPS_ENTRY));
+    assert_ptr_equal(bug_of_stored_member("b", true), bug_named("forced-cluster-drops-entry"));
     assert_null(bug_of_stored_member("c", true));
     assert_null(bug_of_stored_member("d", true));
     mem_pool_free(pool);
@@ -351,13 +357,13 @@ static void test_a_restore_explains_a_missing_member_only_if_it_never_started(vo
     configures(0xa, 0xd);
     assert_null(bug_of_stored_member("d", false));
     *PUSH(journal, journal->epochs) = (struct epoch){.origin = EPOCH_RECOVERED, .time_ns = now};
-    assert_ptr_equal(bug_of_stored_member("d", false), bug_at(BUG_RESTORE_KEEPS_MEMBERS));
+    assert_ptr_equal(bug_of_stored_member("d", false), bug_named("restore-keeps-old-members"));
     assert_null(bug_of_stored_member("a", false));
     assert_null(bug_of_stored_member("e", false));
     mem_pool_free(pool);
 }
 
-KNOWN(restarted_members_wait_in_their_initial_checks, BUG_INITIAL_CHECK_WAITS, "3.7.1")
+KNOWN(restarted_members_wait_in_their_initial_checks, "initial-check-waits", "3.7.1")
 {
     for (size_t i = 0; i < 2; i++) {
         logs(i, "restarting local member", "");
@@ -369,7 +375,7 @@ KNOWN(restarted_members_wait_in_their_initial_checks, BUG_INITIAL_CHECK_WAITS, "
     fails(RULE_SETTLE, "");
 }
 
-KNOWN(leader_waits_for_a_paused_member, BUG_STOP_WAITS, "3.5.30")
+KNOWN(leader_waits_for_a_paused_member, "stop-waits-for-version", "3.5.30")
 {
     becomes(0, OBS_LEADER, 0xa);
     suffers(2, PAUSES_MEMBER, wrong ? S(6) : NEVER_NS);
@@ -379,7 +385,7 @@ KNOWN(leader_waits_for_a_paused_member, BUG_STOP_WAITS, "3.5.30")
     fails(RULE_SETTLE, "");
 }
 
-KNOWN(hashes_differ_only_during_a_compaction, BUG_FALSE_CORRUPT, "3.5.30")
+KNOWN(hashes_differ_only_during_a_compaction, "false-corrupt-alarm", "3.5.30")
 {
     logs(1, "compact tree index", ",\"revision\":44");
     at(S(1));
@@ -403,7 +409,7 @@ static void lags(size_t member, size_t other, revision_t revision)
 
 #define READ_AT_9 "{'request_range':{" A ",'revision':9}}"
 
-KNOWN(refused_transaction_is_applied, BUG_REFUSED_TRANSACTION, "3.5.30")
+KNOWN(refused_transaction_is_applied, "refused-transaction-applied", "3.5.30")
 {
     /* All members carry out the ranges of a nested transaction. */
     refuse(METHOD_TXN,
@@ -413,7 +419,8 @@ KNOWN(refused_transaction_is_applied, BUG_REFUSED_TRANSACTION, "3.5.30")
     lags(0, 1, 1);
 }
 
-KNOWN(denied_transaction_is_applied_and_revisions_meet_again, BUG_REFUSED_TRANSACTION, "3.5.30")
+KNOWN(denied_transaction_is_applied_and_revisions_meet_again, "refused-transaction-applied",
+      "3.5.30")
 {
     refuse(METHOD_TXN,
            wrong ? "'success':[{'request_put':{" A "}}]"
@@ -426,7 +433,7 @@ KNOWN(denied_transaction_is_applied_and_revisions_meet_again, BUG_REFUSED_TRANSA
     }
 }
 
-KNOWN(refused_transaction_is_applied_at_a_restart, BUG_REFUSED_TRANSACTION, "3.5.30")
+KNOWN(refused_transaction_is_applied_at_a_restart, "refused-transaction-applied", "3.5.30")
 {
     refuse(METHOD_TXN, "'success':[" READ_AT_9 ",{'request_put':{" A "}}]", ERR_ETCD_FUTURE_REV);
     if (wrong) {
@@ -437,7 +444,7 @@ KNOWN(refused_transaction_is_applied_at_a_restart, BUG_REFUSED_TRANSACTION, "3.5
     shows(0, 9, 3);
 }
 
-KNOWN(restarted_member_refuses_a_write_of_an_alarm, BUG_ALARM_SKIPS_PERMISSIONS, "3.5.30")
+KNOWN(restarted_member_refuses_a_write_of_an_alarm, "alarm-skips-permissions", "3.5.30")
 {
     ok(METHOD_AUTH_ENABLE, "", 1, "");
     ok(METHOD_PUT, A, 2, "");
@@ -450,7 +457,7 @@ KNOWN(restarted_member_refuses_a_write_of_an_alarm, BUG_ALARM_SKIPS_PERMISSIONS,
     lags(1, 0, 2);
 }
 
-KNOWN(disarming_one_alarm_lifts_the_other, BUG_ALARM_LIFTS_OTHER, "3.5.30")
+KNOWN(disarming_one_alarm_lifts_the_other, "alarm-lifts-other-alarm", "3.5.30")
 {
     logs(0, "alarm raised", ",\"alarm\":\"NOSPACE\"");
     at(S(1));
@@ -465,7 +472,7 @@ KNOWN(disarming_one_alarm_lifts_the_other, BUG_ALARM_LIFTS_OTHER, "3.5.30")
     lags(1, 0, 1);
 }
 
-KNOWN(disarming_lifts_an_alarm_that_the_member_has_loaded, BUG_ALARM_LIFTS_OTHER, "3.5.30")
+KNOWN(disarming_lifts_an_alarm_that_the_member_has_loaded, "alarm-lifts-other-alarm", "3.5.30")
 {
     logs(0, "alarm raised", ",\"alarm\":\"NOSPACE\"");
     at(S(1));
@@ -481,7 +488,7 @@ KNOWN(disarming_lifts_an_alarm_that_the_member_has_loaded, BUG_ALARM_LIFTS_OTHER
 }
 
 /* Polls do not show which of the two writes the second member lacks. */
-KNOWN(alarm_is_lifted_for_the_later_of_two_writes, BUG_ALARM_LIFTS_OTHER, "3.5.30")
+KNOWN(alarm_is_lifted_for_the_later_of_two_writes, "alarm-lifts-other-alarm", "3.5.30")
 {
     ok(METHOD_PUT, A, 2, "");
     at(S(1));
@@ -501,7 +508,7 @@ KNOWN(alarm_is_lifted_for_the_later_of_two_writes, BUG_ALARM_LIFTS_OTHER, "3.5.3
     lags(1, 0, 2);
 }
 
-KNOWN(member_that_missed_a_revocation_applies_a_write, BUG_OLD_USER_DIVERGES, "3.5.30")
+KNOWN(member_that_missed_a_revocation_applies_a_write, "old-user-record-diverges", "3.5.30")
 {
     for (size_t i = 0; i < 2; i++) {
         logs(i, "granted a role to a user", ",\"user-name\":\"root\"");
@@ -518,7 +525,7 @@ KNOWN(member_that_missed_a_revocation_applies_a_write, BUG_OLD_USER_DIVERGES, "3
     lags(1, 0, 1);
 }
 
-KNOWN(only_some_members_disable_authentication, BUG_ALARM_SKIPS_PERMISSIONS, "3.5.30")
+KNOWN(only_some_members_disable_authentication, "alarm-skips-permissions", "3.5.30")
 {
     logs(0, "alarm raised", "");
     at(S(1));
@@ -532,7 +539,7 @@ KNOWN(only_some_members_disable_authentication, BUG_ALARM_SKIPS_PERMISSIONS, "3.
     fails(RULE_SETTLE, "");
 }
 
-KNOWN(corruption_check_asks_another_cluster, BUG_CHECK_ASKS_OTHER_CLUSTER, "3.4.23")
+KNOWN(corruption_check_asks_another_cluster, "corruption-check-asks-other-cluster", "3.4.23")
 {
     *PUSH(journal, journal->epoch_moves) = (struct epoch_move){.member = 0xa, .epoch = 1};
     *PUSH(journal, journal->boots) = (struct boot_seen){"n2", 0xb, 0};
@@ -544,7 +551,7 @@ KNOWN(corruption_check_asks_another_cluster, BUG_CHECK_ASKS_OTHER_CLUSTER, "3.4.
     fails(RULE_SETTLE, "");
 }
 
-KNOWN(one_of_two_voters_is_removed, BUG_ONE_OF_TWO_REMOVED, "3.5.30")
+KNOWN(one_of_two_voters_is_removed, "one-of-two-removed", "3.5.30")
 {
     PUSH(journal, journal->configs)->config =
         (struct oracle_config){.voters = {0xa, 0xb, 0xc}, .voter_count = wrong ? 3 : 2};
@@ -555,7 +562,7 @@ KNOWN(one_of_two_voters_is_removed, BUG_ONE_OF_TWO_REMOVED, "3.5.30")
     fails(RULE_SETTLE, "");
 }
 
-KNOWN(remaining_voter_has_lost_the_removal, BUG_ONE_OF_TWO_REMOVED, "3.5.30")
+KNOWN(remaining_voter_has_lost_the_removal, "one-of-two-removed", "3.5.30")
 {
     PUSH(journal, journal->configs)->config =
         (struct oracle_config){.voters = {0xa, 0xb}, .voter_count = 2};
@@ -568,7 +575,7 @@ KNOWN(remaining_voter_has_lost_the_removal, BUG_ONE_OF_TWO_REMOVED, "3.5.30")
     fails(RULE_SETTLE, "");
 }
 
-KNOWN(one_member_denies_a_write_by_an_old_record, BUG_OLD_USER_DIVERGES, "3.5.30")
+KNOWN(one_member_denies_a_write_by_an_old_record, "old-user-record-diverges", "3.5.30")
 {
     logs(1, "granted a role to a user",
          wrong ? ",\"user-name\":\"other\"" : ",\"user-name\":\"zed\"");
@@ -581,7 +588,7 @@ KNOWN(one_member_denies_a_write_by_an_old_record, BUG_OLD_USER_DIVERGES, "3.5.30
     lags(1, 0, 1);
 }
 
-KNOWN(read_error_is_called_an_invalid_database, BUG_READ_ERROR_INVALID, "3.4.23")
+KNOWN(read_error_is_called_an_invalid_database, "read-error-called-invalid-database", "3.4.23")
 {
     journal->members[0].disk_has_failed = true;
     exits("panic: failed to open database (error: invalid database)");
@@ -601,7 +608,7 @@ static void updates_learner(void)
         .time_ns = now + 1, .config = {.voters = {0xa, 0xb, 0xc}, .voter_count = 3}};
 }
 
-KNOWN(updated_learner_is_listed_as_a_voter, BUG_UPDATE_FORGETS_LEARNER, "3.5.30")
+KNOWN(updated_learner_is_listed_as_a_voter, "update-forgets-learner", "3.5.30")
 {
     updates_learner();
     if (wrong) {
@@ -611,21 +618,21 @@ KNOWN(updated_learner_is_listed_as_a_voter, BUG_UPDATE_FORGETS_LEARNER, "3.5.30"
     leads_with(1, 2);
 }
 
-KNOWN(leader_has_a_quorum_without_the_updated_learner, BUG_UPDATE_FORGETS_LEARNER, "3.5.30")
+KNOWN(leader_has_a_quorum_without_the_updated_learner, "update-forgets-learner", "3.5.30")
 {
     updates_learner();
     at(S(5));
     leads_with(1, wrong ? 3 : 2);
 }
 
-KNOWN(polls_differ_just_before_a_refused_transaction, BUG_REFUSED_TRANSACTION, "3.5.30")
+KNOWN(polls_differ_just_before_a_refused_transaction, "refused-transaction-applied", "3.5.30")
 {
     lags(0, 1, 1);
     at(now + (wrong ? 300 : 100) * MS_NS);
     refuse(METHOD_TXN, "'success':[" READ_AT_9 ",{'request_put':{" A "}}]", ERR_ETCD_FUTURE_REV);
 }
 
-KNOWN(forced_member_discards_an_applied_entry, BUG_FORCED_DROPS_ENTRY, "3.4.23")
+KNOWN(forced_member_discards_an_applied_entry, "forced-cluster-drops-entry", "3.4.23")
 {
     journal->epochs.items[0].member = 0;
     at(S(1));
@@ -635,7 +642,7 @@ KNOWN(forced_member_discards_an_applied_entry, BUG_FORCED_DROPS_ENTRY, "3.4.23")
     shows(2, 11, 1);
 }
 
-KNOWN(revision_goes_back_after_a_compaction, BUG_REVISION_USED_TWICE, "3.4.23")
+KNOWN(revision_goes_back_after_a_compaction, "revision-used-twice", "3.4.23")
 {
     ok(METHOD_PUT, A, 2, "");
     ok(wrong ? METHOD_PUT : METHOD_DELETE_RANGE, A, 3, "");
@@ -645,7 +652,7 @@ KNOWN(revision_goes_back_after_a_compaction, BUG_REVISION_USED_TWICE, "3.4.23")
     shows(0, 9, 1);
 }
 
-KNOWN(only_member_loses_its_last_write, BUG_SINGLE_MEMBER, "3.4.16")
+KNOWN(only_member_loses_its_last_write, "single-member-loses-write", "3.4.16")
 {
     journal->member_count = 1;
     ok(METHOD_PUT, A, 2, "");
@@ -662,14 +669,17 @@ static void test_only_a_wrong_notification_explains_a_gap_of_the_client_library(
     ok(METHOD_WATCH, "'create_request':{" A "}", 1, "'created':true");
     answer(METHOD_WATCH, 5, "'watch_id':-1");
     const struct op op = {.client = "c", .return_ns = now};
-    assert_false(etcd_explains_gap(journal, &op, 4, 6));
-    PUSH(journal, journal->failures)->match.bug = bug_at(BUG_PROGRESS_BEFORE_EVENTS);
-    assert_true(etcd_explains_gap(journal, &op, 4, 6));
-    assert_false(etcd_explains_gap(journal, &op, 6, 7));
+    struct symptom gap = {SYMPTOM_GAP_AFTER_RESUMING, .op = &op, .missed = 4, .next = 6};
+    assert_null(etcd_claim(journal, &gap).bug);
+    PUSH(journal, journal->failures)->match.bug = bug_named("progress-before-events");
+    assert_non_null(etcd_claim(journal, &gap).bug);
+    gap.missed = 6;
+    gap.next = 7;
+    assert_null(etcd_claim(journal, &gap).bug);
     mem_pool_free(pool);
 }
 
-KNOWN(false_alarm_is_not_logged, BUG_FALSE_CORRUPT, "3.7.1")
+KNOWN(false_alarm_is_not_logged, "false-corrupt-alarm", "3.7.1")
 {
     logs(1, "compact tree index", ",\"revision\":44");
     at(S(1));
@@ -680,7 +690,7 @@ KNOWN(false_alarm_is_not_logged, BUG_FALSE_CORRUPT, "3.7.1")
     last_refusal_fails();
 }
 
-KNOWN(defragmentation_fails, BUG_FAILED_DEFRAGMENTATION, "3.5.16")
+KNOWN(defragmentation_fails, "failed-defragmentation-panics", "3.5.16")
 {
     journal->members[0].disk_has_failed = true;
     logs(0, "starting defragment", "");
@@ -689,20 +699,20 @@ KNOWN(defragmentation_fails, BUG_FAILED_DEFRAGMENTATION, "3.5.16")
     exits("panic: nil pointer dereference\n  in backend.batchTx.unsafePut");
 }
 
-KNOWN(log_is_lost, BUG_LOST_LOG, "3.5.30")
+KNOWN(log_is_lost, "lost-log-panics", "3.5.30")
 {
     journal->members[0].wiped = !wrong;
     exits("panic: tocommit(9) is out of range [lastIndex(8)]\n  in raft.raftLog.commitTo");
 }
 
-KNOWN(database_is_damaged, BUG_DAMAGED_DATABASE, "3.5.30")
+KNOWN(database_is_damaged, "damaged-database-crashes", "3.5.30")
 {
     journal->members[0].db_is_damaged = !wrong;
     journal->members[0].disk_is_damaged = true;
     exits("fatal error: fault\n  in bbolt.Cursor.search");
 }
 
-KNOWN(second_voter_starts_late, BUG_SECOND_VOTER, "3.5.30")
+KNOWN(second_voter_starts_late, "second-voter-waits", "3.5.30")
 {
     journal->members[1].added = true;
     logs(1, "opened backend db", "");

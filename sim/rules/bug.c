@@ -1,24 +1,5 @@
-/* The rows of etcd's known bugs, and which versions have them. */
-#include "rules/bugs.h"
-
-#include "base/assert.h"
-
-static const struct bug bugs[BUG_COUNT] = {
-#define BUG(NAME, ID, ...)    [BUG_##NAME] = {.name = ID, __VA_ARGS__},
-#define HAZARD(NAME, ID, ...) BUG(NAME, ID, .hazard = true, __VA_ARGS__)
-#include "rules/table/etcd_bugs.def"
-};
-
-size_t bug_count(void)
-{
-    return BUG_COUNT;
-}
-
-const struct bug *bug_at(size_t number)
-{
-    ASSERT(number < BUG_COUNT);
-    return &bugs[number];
-}
+/* Which versions have a known bug, and how its row is cited. */
+#include "rules/bug.h"
 
 bool bug_is_called(const struct bug *bug, struct slice word)
 {
@@ -59,7 +40,7 @@ unsigned etcd_minor(const char *version)
 static const char *entry_for(const char *const *list, struct version version)
 {
     size_t i = 0;
-    while (i + 1 < BUG_LINES_MAX && list[i + 1] != NULL &&
+    while (i + 1 < RELEASE_LINES_MAX && list[i + 1] != NULL &&
            version_of(list[i]).line < version.line) {
         i++;
     }

@@ -1,46 +1,15 @@
-/* Names the known bugs of etcd whose evidence is data: rules/table/etcd_signatures.def. */
-#include "base/fmt.h"
-#include "etcd.h"
+/* Compares a failure with the evidence of a bug that is data: struct signature in claim.h. */
+#include "evidence.h"
 #include "journal/call_parts.h"
-#include "journal/divergence.h"
-#include "responses/known.h"
 
-/* An incident of a member, at most `before_ns` before the time at hand. Zeros: any process. */
-struct clue {
-    enum incident_kind kind;
-    int64_t before_ns;
-};
-
-static const struct sign {
-    enum bug_name bug;
-    const char *fingerprint;
-    const char *texts[2];
-    const char *method;
-    struct {
-        const char *field;
-        int64_t value;
-    } answer;
-    int error;
-    bool of_any_member;
-    bool diverged;
-    bool replaced;
-    const char *held;
-    struct clue during;
-    struct clue beside;
-    enum incident_kind never;       /* 0: none */
-    enum incident_kind same_number; /* 0: none */
-} signs[] = {
-#include "rules/table/etcd_signatures.def"
-};
-
-static bool has_texts(const struct failure *f, const struct sign *s)
+static bool has_texts(const struct failure *f, const struct signature *s)
 {
     const char *text = f->exited != NULL ? f->exited->last_lines : "";
     return (s->texts[0] == NULL || strstr(text, s->texts[0]) != NULL) &&
            (s->texts[1] == NULL || strstr(text, s->texts[1]) != NULL);
 }
 
-static bool has_call(const struct journal *journal, uint32_t number, const struct sign *s)
+static bool has_call(const struct journal *journal, uint32_t number, const struct signature *s)
 {
     const struct call *call = number != 0 ? call_at(journal, number - 1) : NULL;
     return call != NULL &&
@@ -86,9 +55,9 @@ static bool has_earlier(const struct incidents *all, enum incident_kind kind,
     return false;
 }
 
-/* True if everything else that the sign requires has happened around the incident. The times are
- * those of the failure. */
-static bool has_circumstances(const struct journal *journal, const struct sign *s,
+/* True if everything else that the signature requires has happened around the incident. The times
+ * are those of the failure. */
+static bool has_circumstances(const struct journal *journal, const struct signature *s,
                               const struct incident *it, int64_t from_ns, int64_t to_ns)
 {
     const struct incidents *all = journal->incidents;
@@ -110,9 +79,9 @@ static bool has_circumstances(const struct journal *journal, const struct sign *
     return s->held == NULL || was_held(journal, s->held, it->member, from_ns, to_ns);
 }
 
-/* Returns the incident `during` if the failure has the whole sign; otherwise NULL. */
+/* Returns the incident `during` if the failure has the whole signature; otherwise NULL. */
 static const struct incident *shows(struct journal *journal, const struct failure *f,
-                                    const struct sign *s)
+                                    const struct signature *s)
 {
     const struct incidents *all = journal->incidents;
     const struct call *call = f->calls.failed != 0 ? call_at(journal, f->calls.failed - 1) : NULL;
@@ -137,33 +106,14 @@ static const struct incident *shows(struct journal *journal, const struct failur
     return NULL;
 }
 
-void etcd_name_by_signs(struct journal *journal, struct failure *f)
+struct bug_match signature_match(const struct bug *bug, const struct signature *signature,
+                                 struct journal *journal, const struct failure *f)
 {
-    for (size_t i = 0; i < sizeof(signs) / sizeof(signs[0]) && !is_match(&f->match); i++) {
-        const struct incident *it = shows(journal, f, &signs[i]);
-        if (it != NULL) {
-            f->match = etcd_match(journal, signs[i].bug, it->member, it->from_ns,
-                                  journal_text(journal, "on %s, from %s: %s", it->name,
-                                               etcd_seconds(journal, it->from_ns),
-                                               bug_at(signs[i].bug)->evidence));
-        }
-        /* The run continues after an exit, and a history is checked again without the response. */
-        bool hides_nothing = f->exited != NULL || f->is_left_out;
-        if (f->match.bug != NULL && !hides_nothing) {
-            fmt(f->match.undecided, sizeof(f->match.undecided),
-                "the run is not judged completely after %s", etcd_seconds(journal, f->time_ns));
-        }
+    const struct incident *it = shows(journal, f, signature);
+    if (it == NULL) {
+        return NO_MATCH;
     }
-}
-
-bool etcd_has_sign(struct journal *journal, const struct responses_finding *finding)
-{
-    const struct call *call = call_at(journal, finding->call);
-    struct failure f = {.row = finding->rule,
-                        .checker = rule_fingerprint(finding->rule),
-                        .time_ns = call->end != CALL_END_NONE ? call->end_ns : journal_now(journal),
-                        .calls.failed = finding->call + 1,
-                        .calls.earlier = finding->witness != CALL_NONE ? finding->witness + 1 : 0};
-    etcd_name_by_signs(journal, &f);
-    return f.match.bug != NULL;
+    return etcd_match(journal, bug, it->member, it->from_ns,
+                      journal_text(journal, "on %s, from %s: %s", it->name,
+                                   etcd_seconds(journal, it->from_ns), bug->evidence));
 }

@@ -1,0 +1,172 @@
+/* The known bugs of etcd that concern the client library, etcdctl and the gRPC proxy. */
+#include "evidence.h"
+#include "journal/etcdctl.h"
+#include "scenario/target.h"
+
+#define REFUSAL_NS (100 * MS_NS)
+
+static struct bug_match odd_comparison(const struct bug *bug, struct journal *journal,
+                                       const struct symptom *s)
+{
+    const struct etcdctl_command *c = s->command;
+    bool crashed = c->panic != NULL && slice_starts_with(slice_str(s->failure->place), "crash");
+    bool fits =
+        crashed && ((mentions(c->line, "lease(") && mentions(c->panic, "panic: bad value")) ||
+                    (mentions(c->line, ") >= ") && mentions(c->panic, "panic: Unknown result op")));
+    return fits ? in_etcdctl(bug, journal, s) : NO_MATCH;
+}
+
+static struct bug_match in_proxy(const struct bug *bug, struct journal *journal,
+                                 const struct symptom *s)
+{
+    return bug_match_of(bug, journal->options.target->version,
+                        journal_text(journal, "%s: %s", s->failure->instance, bug->evidence));
+}
+
+static bool is_proxied_watch_with_token(const struct call *call)
+{
+    return call->method == METHOD_WATCH && call->route->proxied && call->route->login != CALL_NONE;
+}
+
+/* True if the proxy may have had to resume a watch, and a member has then rejected a token.
+ * Later clients of the same keys share that watch. */
+static bool may_have_resumed(const struct journal *journal, const struct call_log *log,
+                             const char *proxy)
+{
+    ARRAY_EACH (call, log->calls) {
+        if (!is_proxied_watch_with_token(call) || strcmp(call->route->endpoint, proxy) != 0) {
+            continue;
+        }
+        ARRAY_EACH (fault, journal->faults) {
+            if (fault->from_ns <= call->end_ns && fault->to_ns >= call->sent_ns &&
+                incident_during(journal->incidents, INCIDENT_REJECTS_TOKEN, SIZE_MAX,
+                                MAX(fault->from_ns, call->sent_ns), call->end_ns) != NULL) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
+/* True if the watch has no response, and a member has rejected a token just after its request. */
+static bool was_refused_at_once(const struct journal *journal, const struct call *call)
+{
+    return call->first_message == CALL_NONE &&
+           incident_during(journal->incidents, INCIDENT_REJECTS_TOKEN, SIZE_MAX, call->sent_ns,
+                           call->sent_ns + REFUSAL_NS) != NULL;
+}
+
+static bool waits_on_lost_watch(const struct journal *journal, const struct etcdctl_command *c,
+                                int64_t time_ns)
+{
+    for (const struct call *call = NULL; (call = etcdctl_next_call(c, call)) != NULL;) {
+        if (is_proxied_watch_with_token(call) && call->end_ns >= time_ns &&
+            (was_refused_at_once(journal, call) ||
+             may_have_resumed(journal, c->client->log, call->route->endpoint))) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static struct bug_match lost_watch(const struct bug *bug, struct journal *journal,
+                                   const struct symptom *s)
+{
+    const struct failure *f = s->failure;
+    ARRAY_EACH (command, journal->etcdctl_commands) {
+        const struct etcdctl_command *c = *command;
+        if (strcmp(c->client->name, f->instance) == 0 && strcmp(c->name, f->place) == 0 &&
+            waits_on_lost_watch(journal, c, f->time_ns)) {
+            return in_proxy(bug, journal, s);
+        }
+    }
+    return NO_MATCH;
+}
+
+static bool cached_range(const struct bug *bug, struct verifier *a, struct deviation *d)
+{
+    const struct exchange *x = d->x;
+    const struct call *call = x->call;
+    ARRAY_EACH (txn, a->log->calls) {
+        if (txn->method == METHOD_TXN && txn->sent_ns < call->end_ns &&
+            strcmp(txn->route->endpoint, call->route->endpoint) == 0) {
+            return verifier_allows(a, bug, NO_MEMBER, call->end_ns,
+                                   "the proxy had passed on a transaction when it responded at %s "
+                                   "with a header that has only a revision",
+                                   verifier_seconds(a, call->end_ns));
+        }
+    }
+    return false;
+}
+
+static const struct bug rows[] = {
+    {.name = "resumed-watch-gets-old-event",
+     .what = "clientv3 resumes a watch without a start revision one revision too early, so it gets "
+             "an event from before its creation",
+     .scenario = "etcd-resumed-watch-gets-old-event",
+     .evidence = "the watch has no start revision, has got no event, and resumes at exactly the "
+                 "revision at which it was created",
+     .needs = WITH_WATCHES,
+     .claims = CLAIMS(
+         {.symptoms = SYMPTOM_ETCDCTL, .place = "event-of-creation", .recognise = in_etcdctl})},
+    {.name = "client-gives-up-at-learner",
+     .pull = 17692,
+     .fixed = {"3.4.32", "3.5.14"},
+     .what = "clientv3 does not try another endpoint after a learner has refused a request",
+     .scenario = "etcd-client-gives-up-at-learner",
+     .evidence = "etcdctl has several endpoints, and exits at once with the error of a learner",
+     .claims = CLAIMS({.symptoms = SYMPTOM_ETCDCTL, .place = "learner", .recognise = in_etcdctl})},
+    {.name = "etcdctl-cuts-single-quotes",
+     .fixed = {"3.5.28", "3.6.9"},
+     .what = "`etcdctl txn` and `watch --interactive` cut an argument in single quotes at the "
+             "wrong place, or panic",
+     .scenario = "etcd-etcdctl-cuts-single-quotes",
+     .evidence = "the input has such an argument, and etcdctl panics in argify, rejects the input "
+                 "or sends another request",
+     .avoided_by = AVOIDING(SINGLE_QUOTES),
+     .claims =
+         CLAIMS({.symptoms = SYMPTOM_ETCDCTL, .place = "single-quotes", .recognise = in_etcdctl})},
+    {.name = "etcdctl-panics-on-comparison",
+     .issue = 20773,
+     .what = "`etcdctl txn` panics on a comparison of a lease, and on an unknown operator",
+     .scenario = "etcd-etcdctl-panics-on-comparison",
+     .evidence = "the input has such a comparison, and etcdctl panics with \"bad value\" or "
+                 "\"Unknown result op\"",
+     .avoided_by = AVOIDING(ODD_COMPARISONS),
+     .claims = CLAIMS({.symptoms = SYMPTOM_ETCDCTL, .recognise = odd_comparison, .rank = 1})},
+    {.name = "etcdctl-fields-need-header",
+     .fixed = {"3.7.0"},
+     .what = "etcdctl with --write-out=fields panics on a response without a header, as for `alarm "
+             "disarm`, or `member list` at the gRPC proxy",
+     .scenario = "etcd-etcdctl-fields-need-header",
+     .evidence = "a command about alarms or members panics where it prints the header",
+     .avoided_by = AVOIDING(HEADERLESS_FIELDS),
+     .claims =
+         CLAIMS({.symptoms = SYMPTOM_ETCDCTL, .place = "missing-header", .recognise = in_etcdctl})},
+    {.name = "proxy-resolver-spins",
+     .fixed = {"3.5.20"},
+     .what = "a gRPC proxy with --resolver-prefix uses a whole CPU once its watch of that prefix "
+             "has ended",
+     .scenario = "etcd-proxy-resolver-spins",
+     .evidence = "the proxy has a resolver, and has just logged that a revision was compacted",
+     .claims =
+         CLAIMS({.symptoms = SYMPTOM_TOOL_HANG, .place = RESOLVER_SPINS, .recognise = in_proxy})},
+    {.name = "proxy-drops-watch-cancellation",
+     .issue = 18231,
+     .what = "the gRPC proxy resumes a watch with an expired token, and does not tell its client "
+             "that the member has refused it, so the client waits for ever",
+     .scenario = "etcd-proxy-drops-watch-cancellation",
+     .evidence = "the command waits on a watch with a token at the proxy, and such a watch was "
+                 "open there during a fault, after which a member has logged a token as invalid; "
+                 "or a member has logged that just after the request, which has no response",
+     .needs = WITH_WATCHES,
+     .claims = CLAIMS({.symptoms = SYMPTOM_TOOL_HANG, .recognise = lost_watch})},
+    {.name = "proxy-caches-range-of-txn",
+     .what = "the gRPC proxy serves a serializable read with the cached range of a transaction, "
+             "whose header has no cluster ID, member ID or term",
+     .scenario = "etcd-proxy-caches-range-of-txn",
+     .evidence = "the header has only a revision, and a transaction went through that proxy before",
+     .claims = CLAIMS({.deviation = DEVIATION_HEADER_WITHOUT_IDS, .allows = cached_range})},
+};
+
+const struct bug_subject clients_bugs = {rows, COUNT(rows)};

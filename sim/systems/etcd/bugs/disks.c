@@ -1,0 +1,91 @@
+/* The known bugs of etcd that concern disk errors and damaged data. */
+#include "evidence.h"
+#include "journal/exit_output.h"
+
+static struct bug_match lost_entries(const struct bug *bug, struct journal *journal,
+                                     const struct symptom *s)
+{
+    const char *words = s->failure->details;
+    const struct member_view *m = s->failure->exited;
+    bool fits = mentions(words, " is out of range [") &&
+                mentions(words, LAST_WORDS_FRAME "raft.") &&
+                (m->disk_is_damaged || m->wiped || m->copied);
+    return fits ? match_exit(
+                      bug, journal, s,
+                      "lacks entries that Raft refers to, and its data was damaged or replaced")
+                : NO_MATCH;
+}
+
+static struct bug_match damaged_page(const struct bug *bug, struct journal *journal,
+                                     const struct symptom *s)
+{
+    const char *words = s->failure->details;
+    const struct member_view *m = s->failure->exited;
+    bool fits = m->db_is_damaged && (mentions(words, LAST_WORDS_FRAME "bbolt.") ||
+                                     mentions(words, "fatal error: fault"));
+    return fits
+               ? match_exit(
+                     bug, journal, s,
+                     "crashed on a page of its database, with a disk that has damaged or lost data")
+               : NO_MATCH;
+}
+
+static struct bug_match failed_read(const struct bug *bug, struct journal *journal,
+                                    const struct symptom *s)
+{
+    const char *words = s->failure->details;
+    const struct member_view *m = s->failure->exited;
+    bool fits = mentions(words, "failed to open database") && mentions(words, "invalid database") &&
+                m->disk_has_failed &&
+                has_served(journal, m->index, s->failure->time_ns + POLL_LAG_NS, INT64_MAX);
+    return fits ? match_exit(bug, journal, s,
+                             "called its database invalid after an I/O error, and opened it at a "
+                             "later start")
+                : NO_MATCH;
+}
+
+static struct bug_match failed_defragmentation(const struct bug *bug, struct journal *journal,
+                                               const struct symptom *s)
+{
+    const char *words = s->failure->details;
+    const struct member_view *m = s->failure->exited;
+    bool fits = mentions(words, "nil pointer") && mentions(words, LAST_WORDS_FRAME "backend.") &&
+                (m->disk_has_failed || m->disk_was_full) &&
+                incident_during(journal->incidents, INCIDENT_DEFRAGMENTS, m->index,
+                                s->failure->time_ns, s->failure->time_ns) != NULL;
+    return fits ? match_exit(bug, journal, s,
+                             "met a nil pointer in its backend, after its disk had failed a "
+                             "defragmentation")
+                : NO_MATCH;
+}
+
+static const struct bug rows[] = {
+    {.name = "lost-log-panics",
+     .hazard = true,
+     .what = "a member that has lost acknowledged entries panics when its leader refers to them",
+     .scenario = "etcd-lost-log-panics",
+     .evidence = "Raft panics with an index that is out of range, and the member's data was "
+                 "damaged, replaced or copied",
+     .claims = CLAIMS({.symptoms = SYMPTOM_EXIT, .recognise = lost_entries, .rank = 2})},
+    {.name = "damaged-database-crashes",
+     .hazard = true,
+     .what = "the pages of the database have no checksums, so a member crashes on a damaged one",
+     .evidence = "the member crashes within bbolt or on mapped memory, and its disk has damaged "
+                 "the database file",
+     .claims = CLAIMS({.symptoms = SYMPTOM_EXIT, .recognise = damaged_page, .rank = 4})},
+    {.name = "read-error-called-invalid-database",
+     .what = "if a read of the database fails at startup, the member panics with \"invalid "
+             "database\" although the file is intact",
+     .evidence = "the process has met an I/O error, and the member serves after a later start",
+     .claims = CLAIMS({.symptoms = SYMPTOM_EXIT, .recognise = failed_read, .rank = 3})},
+    {.name = "failed-defragmentation-panics",
+     .pull = 18842,
+     .fixed = {"3.4.35", "3.5.17"},
+     .what = "after a defragmentation that the disk has failed, a member dies of a nil pointer",
+     .scenario = "etcd-failed-defragmentation-panics",
+     .evidence = "the panic is a nil pointer in the backend, and the process has met a fault of "
+                 "its disk and has not finished a defragmentation",
+     .claims = CLAIMS({.symptoms = SYMPTOM_EXIT, .recognise = failed_defragmentation, .rank = 1})},
+};
+
+const struct bug_subject disks_bugs = {rows, COUNT(rows)};

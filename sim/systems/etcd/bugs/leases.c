@@ -1,0 +1,364 @@
+/* The known bugs of etcd that concern leases, locks and elections. */
+#include "leases.h"
+#include "evidence.h"
+#include "fields.h"
+
+/* A leader proposes the ends of so many leases at a time (etcd: maxPendingRevokes). Each waits for
+ * 5s and two election timeouts. */
+#define REVOCATIONS_AT_ONCE 16
+
+/* If the incident has stopped the Raft loop of a leader that was replaced meanwhile, returns until
+ * when that leader did not know it; otherwise INT64_MIN. The loop waits for the disk, and for the
+ * lock of the leases when the leader steps down. */
+static int64_t unaware_until_ns(const struct verifier *a, const struct incident *trouble)
+{
+    const struct incidents *all = a->facts->incidents;
+    if (trouble->kind != INCIDENT_PAUSE && trouble->kind != INCIDENT_DISK_FAULT &&
+        trouble->kind != INCIDENT_LEASES_HELD) {
+        return INT64_MIN;
+    }
+    const struct incident *office =
+        incident_during(all, INCIDENT_LEADER, trouble->member, trouble->from_ns, trouble->to_ns);
+    for (size_t i = 0; i < all->count && office != NULL; i++) {
+        const struct incident *next = &all->items[i];
+        if (next->kind == INCIDENT_LEADER && next->member != trouble->member &&
+            next->from_ns > trouble->from_ns && next->from_ns > office->from_ns &&
+            next->from_ns - 2 * a->facts->election_ns <= trouble->to_ns) {
+            int64_t until_ns = office->to_ns > trouble->to_ns ? office->to_ns : trouble->to_ns;
+            return until_ns < time_of(a, a->orders) ? until_ns : time_of(a, a->orders);
+        }
+    }
+    return INT64_MIN;
+}
+
+static const char *trouble_words(const struct incident *trouble)
+{
+    switch (trouble->kind) {
+    case INCIDENT_PAUSE: return "was paused";
+    case INCIDENT_LEASES_HELD: return "was held in the code of leases";
+    default: return "got a fault of its disk";
+    }
+}
+
+/* Returns when the lease expires at the earliest on a leader that sees no renewal after this time.
+ */
+static int64_t expiry_without_later_ns(const struct verifier *a, const struct lease *lease,
+                                       const struct grant *grant, int64_t time_ns)
+{
+    int64_t renewed_ns = grant->fact.by->call->sent_ns;
+    for (size_t i = 0; i < lease->renewals.count; i++) {
+        const struct span *span = &lease->renewals.items[i].span;
+        if (time_of(a, span->to) < time_ns && time_of(a, span->from) > renewed_ns) {
+            renewed_ns = time_of(a, span->from);
+        }
+    }
+    return renewed_ns + lease_ttl_ns(grant->fact.ttl);
+}
+
+/* Lowers the time before which the grant cannot expire. */
+static void end_by_former_leader(const struct bug *bug, struct verifier *a,
+                                 const struct deviation *d, bool paused)
+{
+    const struct lease *lease = d->lease;
+    const struct grant *grant = d->grant;
+    const struct incidents *all = a->facts->incidents;
+    int64_t renewed_ns = d->time_ns - lease_ttl_ns(grant->fact.ttl);
+    int64_t queue_ns =
+        (int64_t)(1 + a->leases->most_at_once / REVOCATIONS_AT_ONCE) * request_timeout_ns(a);
+    ARRAY_EACH (it, *all) {
+        int64_t until_ns =
+            (it->kind == INCIDENT_PAUSE) == paused ? unaware_until_ns(a, it) : INT64_MIN;
+        if (until_ns == INT64_MIN || renewed_ns > until_ns + queue_ns) {
+            continue;
+        }
+        int64_t expiry_ns = expiry_without_later_ns(a, lease, grant, it->from_ns);
+        if (expiry_ns <= until_ns && expiry_ns < grant->expires_ns &&
+            verifier_allows(
+                a, bug, it->member, it->from_ns,
+                "the leader %s %s at %s and was replaced; without the later renewals, the "
+                "lease %llx expired there at %s",
+                it->name, trouble_words(it), verifier_seconds(a, it->from_ns),
+                (unsigned long long)lease->base.id, verifier_seconds(a, expiry_ns))) {
+            *d->expires_ns = expiry_ns;
+        }
+    }
+}
+
+static bool ended_by_stalled_leader(const struct bug *bug, struct verifier *a, struct deviation *d)
+{
+    end_by_former_leader(bug, a, d, false);
+    return false;
+}
+
+static bool ended_by_paused_leader(const struct bug *bug, struct verifier *a, struct deviation *d)
+{
+    end_by_former_leader(bug, a, d, true);
+    return false;
+}
+
+static bool ended_by_older_lease(const struct bug *bug, struct verifier *a, struct deviation *d)
+{
+    const struct lease *lease = d->lease;
+    const struct grant *grant = d->grant;
+    const struct call *call = grant->fact.by->call;
+    int64_t renewed_ns = grant->expires_ns - lease_ttl_ns(grant->fact.ttl);
+    if (renewed_ns - request_timeout_ns(a) > call->end_ns) {
+        return false;
+    }
+    for (const struct grant *old = lease->grants.items; old < grant; old++) {
+        int64_t expiry_ns = expiry_without_later_ns(a, lease, old, call->sent_ns);
+        if (expiry_ns <= call->end_ns && expiry_ns >= call->sent_ns - request_timeout_ns(a) &&
+            expiry_ns <= time_of(a, old->over.span.to) &&
+            verifier_allows(a, bug, verifier_member(a, grant->fact.by), call->sent_ns,
+                            "an earlier lease with the ID %llx could expire at %s, before the new "
+                            "one was granted",
+                            (unsigned long long)lease->base.id, verifier_seconds(a, expiry_ns))) {
+            *d->expires_ns = call->sent_ns;
+        }
+    }
+    return false;
+}
+
+/* True if the call is a renewal, and another call has shown the end of the lease. */
+static bool is_late_renewal(const struct deviation *d)
+{
+    return d->x->call->method == METHOD_LEASE_KEEP_ALIVE && d->grant->over.by != NULL;
+}
+
+static bool renewed_by_former_leader(const struct bug *bug, struct verifier *a,
+                                     const struct deviation *d, bool paused)
+{
+    if (!is_late_renewal(d)) {
+        return false;
+    }
+    size_t member = verifier_member(a, d->x);
+    int64_t sent_ns = time_of(a, d->order);
+    int64_t ended_ns = time_of(a, d->grant->over.span.to);
+    ARRAY_EACH (it, *a->facts->incidents) {
+        if ((it->kind == INCIDENT_PAUSE) == paused && it->from_ns < ended_ns &&
+            sent_ns <= unaware_until_ns(a, it) &&
+            (it->member == member || d->x->term < d->grant->over.by->term) &&
+            verifier_allows(a, bug, it->member, it->from_ns,
+                            "the leader %s %s at %s and was replaced, which it did not know at the "
+                            "renewal of %s",
+                            it->name, trouble_words(it), verifier_seconds(a, it->from_ns),
+                            verifier_seconds(a, sent_ns))) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool renewed_by_stalled_leader(const struct bug *bug, struct verifier *a,
+                                      struct deviation *d)
+{
+    return renewed_by_former_leader(bug, a, d, false);
+}
+
+static bool renewed_by_paused_leader(const struct bug *bug, struct verifier *a, struct deviation *d)
+{
+    return renewed_by_former_leader(bug, a, d, true);
+}
+
+static bool renewed_before_applying(const struct bug *bug, struct verifier *a, struct deviation *d)
+{
+    const struct exchange *x = d->x;
+    const struct grant *grant = d->grant;
+    const struct incidents *all = a->facts->incidents;
+    const struct exchange *ender = grant->over.by;
+    if (!is_late_renewal(d)) {
+        return false;
+    }
+    int64_t sent_ns = time_of(a, d->order);
+    int64_t ended_ns = time_of(a, grant->over.span.to);
+    const struct incident *leader =
+        incident_during(all, INCIDENT_LEADER, SIZE_MAX, sent_ns, sent_ns);
+    return leader != NULL && ender->call->method == METHOD_LEASE_REVOKE &&
+           verifier_member(a, ender) != leader->member && x->term >= ender->term &&
+           sent_ns - ended_ns <= a->facts->election_ns &&
+           verifier_allows(a, bug, leader->member, sent_ns,
+                           "the renewal was sent %lld ms after a follower had answered the "
+                           "revocation, in the same term",
+                           (long long)((sent_ns - ended_ns) / MS_NS));
+}
+
+/* etcd repeats the revocation of an expired lease after its request timeout, even if the first
+ * attempt has failed at once (ExpiredLeasesRetryInterval). */
+static bool dropped_expiry(const struct bug *bug, struct verifier *a, struct deviation *d)
+{
+    const struct grant *grant = d->grant;
+    int64_t id = d->lease_id;
+    int64_t time_ns = d->time_ns;
+    int64_t ending_ns = d->ending_ns;
+    const struct incidents *all = a->facts->incidents;
+    ARRAY_EACH (it, *all) {
+        if (it->kind != INCIDENT_DROPS_EXPIRY || it->number != (uint64_t)id ||
+            it->from_ns < grant->fact.by->call->sent_ns || it->from_ns > time_ns ||
+            time_ns - it->from_ns >= request_timeout_ns(a) + ending_ns) {
+            continue;
+        }
+        const struct incident *office =
+            incident_during(all, INCIDENT_LEADER, it->member, it->from_ns, it->from_ns);
+        if (office != NULL && office->to_ns >= time_ns) {
+            return verifier_allows(
+                a, bug, it->member, it->from_ns,
+                "Raft dropped the revocation of the lease %llx on the leader %s at "
+                "%s, which repeats it only after its request timeout",
+                (unsigned long long)id, it->name, verifier_seconds(a, it->from_ns));
+        }
+    }
+    return false;
+}
+
+/* Returns the first leadership of another member that began after this one; NULL: there is none. */
+static const struct incident *successor_of(const struct incidents *all,
+                                           const struct incident *office)
+{
+    ARRAY_EACH (next, *all) {
+        if (next->kind == INCIDENT_LEADER && next->member != office->member &&
+            next->from_ns > office->from_ns) {
+            return next;
+        }
+    }
+    return NULL;
+}
+
+static bool described_by_former_leader(const struct bug *bug, struct verifier *a,
+                                       struct deviation *d)
+{
+    const struct exchange *x = d->x;
+    const struct incidents *all = a->facts->incidents;
+    const struct call *call = x->call;
+    ARRAY_EACH (it, *all) {
+        /* A member stops serving leases a little after Raft has made it a follower. */
+        bool serves = it->kind == INCIDENT_LEADER && it->from_ns <= call->end_ns &&
+                      it->to_ns >= call->sent_ns - a->facts->election_ns;
+        const struct incident *next = serves ? successor_of(all, it) : NULL;
+        if (next != NULL && next->from_ns <= call->end_ns) {
+            return verifier_allows(a, bug, it->member, it->from_ns,
+                                   "%s still acted as the leader at the LeaseTimeToLive of %s, "
+                                   "although %s had replaced it at %s",
+                                   it->name, verifier_seconds(a, call->sent_ns), next->name,
+                                   verifier_seconds(a, next->from_ns));
+        }
+    }
+    return false;
+}
+
+static bool lost_key(const struct bug *bug, struct verifier *a, struct deviation *d)
+{
+    const struct exchange *x = d->x;
+    struct slice key = d->key;
+    int64_t revision = d->revision;
+    return verifier_allows(a, bug, verifier_member(a, x), x->call->end_ns,
+                           "the call waited from %s to %s behind an older key; its own key %s was "
+                           "gone after revision %lld",
+                           verifier_seconds(a, x->call->sent_ns),
+                           verifier_seconds(a, x->call->end_ns), fields_quoted(a->scratch, key),
+                           (long long)revision);
+}
+
+static const struct bug rows[] = {
+    {.name = "renewed-lease-ends",
+     .issue = 15247,
+     .fixed = {"3.4.31", "3.5.13"},
+     .what = "a leader whose disk stalls ends a lease that its successor has renewed",
+     .scenario = "etcd-renewed-lease-ends",
+     .evidence = "the lease ended after a leader with a stalled disk had been replaced, and that "
+                 "leader had not seen the renewal",
+     .impact = IMPACT_MISLEADS_CLIENTS,
+     .needs = WITH_LEASES,
+     .likely_with = WITH_LEASE_RENEWALS | WITH_SEVERAL_MEMBERS,
+     .claims = CLAIMS(
+         {.deviation = DEVIATION_EARLY_EXPIRY, .allows = ended_by_stalled_leader, .rank = 1})},
+    {.name = "lease-ends-after-pause",
+     .what = "a leader that was paused ends a lease that its successor has renewed",
+     .scenario = "etcd-lease-ends-after-pause",
+     .evidence = "the lease ended after a paused leader had been replaced and had resumed, and "
+                 "that leader had not seen the renewal",
+     .impact = IMPACT_MISLEADS_CLIENTS,
+     .needs = WITH_LEASES,
+     .claims = CLAIMS({.deviation = DEVIATION_EARLY_EXPIRY, .allows = ended_by_paused_leader})},
+    {.name = "stalled-leader-renews-lease",
+     .issue = 15247,
+     .fixed = {"3.4.31", "3.5.13"},
+     .what = "a leader whose disk stalls renews a lease that its successor has revoked",
+     .scenario = "etcd-stalled-leader-renews-lease",
+     .evidence = "the renewal was answered in an older term than the end of the lease, by a leader "
+                 "whose disk had stalled",
+     .needs = WITH_LEASES,
+     .claims = CLAIMS({.deviation = DEVIATION_LEASE_AFTER_ITS_END,
+                       .allows = renewed_by_stalled_leader,
+                       .rank = 1})},
+    {.name = "paused-leader-renews-lease",
+     .what = "a leader that was paused renews a lease that its successor has revoked",
+     .scenario = "etcd-paused-leader-renews-lease",
+     .evidence = "the renewal was answered in an older term than the end of the lease, by a leader "
+                 "that had been paused",
+     .needs = WITH_LEASES,
+     .claims = CLAIMS(
+         {.deviation = DEVIATION_LEASE_AFTER_ITS_END, .allows = renewed_by_paused_leader},
+         /* As after a pause, the leader takes a recent tick for the proof that it still leads. */
+         {.signature = {"lease/ended", .method = "LeaseKeepAlive", .during = {INCIDENT_LEADER, 0},
+                        .replaced = true, .held = "raft."},
+          .rank = 1})},
+    {.name = "stale-time-to-live",
+     .what = "a replaced leader serves LeaseTimeToLive from its old state, so a revoked lease "
+             "looks alive",
+     .scenario = "etcd-stale-time-to-live",
+     .evidence = "a member still acted as the leader after the election of another one, and the "
+                 "response is right for an earlier state of the lease",
+     .claims =
+         CLAIMS({.deviation = DEVIATION_OLD_LEASE_STATE, .allows = described_by_former_leader})},
+    {.name = "expiry-ends-new-lease",
+     .what = "the expiry of a lease ends a newer one with the same ID",
+     .scenario = "etcd-expiry-ends-new-lease",
+     .evidence =
+         "an earlier lease with the same ID could expire while the new one was being granted",
+     .needs = WITH_LEASES,
+     .avoided_by = AVOIDING(LEASE_IDS),
+     .claims =
+         CLAIMS({.deviation = DEVIATION_EARLY_EXPIRY, .allows = ended_by_older_lease, .rank = 2})},
+    {.name = "renewal-after-revocation",
+     .hazard = true,
+     .pull = 20589,
+     .fixed = {"3.4.20", "3.5.3"},
+     .since = {"3.7.0"},
+     .what =
+         "a leader renews a lease whose revocation it has not yet applied; 3.7 allows this again",
+     .scenario = "etcd-renewal-after-revocation",
+     .evidence = "the renewal was sent within an election timeout after a follower had answered "
+                 "the revocation, in the same term",
+     .claims = CLAIMS({.deviation = DEVIATION_LEASE_AFTER_ITS_END,
+                       .allows = renewed_before_applying,
+                       .rank = 2})},
+    {.name = "dropped-expiry-waits",
+     .hazard = true,
+     .pull = 10693,
+     .what = "a lease that expires during a leadership transfer that fails lives for over 5 s more",
+     .scenario = "etcd-dropped-expiry-waits",
+     .evidence = "the leader has logged that Raft dropped the revocation of this lease, still "
+                 "leads, and has not had the time to repeat it",
+     .claims = CLAIMS({.deviation = DEVIATION_OVERDUE_LEASE, .allows = dropped_expiry})},
+    {.name = "lock-without-lease",
+     .issue = 11456,
+     .fixed = {"3.5.0"},
+     .what = "a lock is granted after the key of the waiting client has been deleted",
+     .scenario = "etcd-lock-without-lease",
+     .evidence = "the key existed during the call of Lock, behind an older key, and was gone "
+                 "before the answer",
+     .impact = IMPACT_MISLEADS_CLIENTS,
+     .needs = WITH_LEASES,
+     .claims = CLAIMS({.deviation = DEVIATION_LOCK_WITHOUT_KEY, .allows = lost_key})},
+    {.name = "election-without-lease",
+     .hazard = true,
+     .issue = 19597,
+     .what = "an election is won after the key of the waiting candidate has been deleted",
+     .scenario = "etcd-election-without-lease",
+     .evidence = "the key existed during the call of Campaign, behind an older key, and was gone "
+                 "before the answer",
+     .needs = WITH_LEASES,
+     .claims = CLAIMS({.deviation = DEVIATION_ELECTION_WITHOUT_KEY, .allows = lost_key})},
+};
+
+const struct bug_subject leases_bugs = {rows, COUNT(rows)};

@@ -1,0 +1,335 @@
+/* The known bugs of etcd that concern elections and membership changes. */
+#include "evidence.h"
+#include "journal/call_parts.h"
+
+static int64_t election_timeout_ms(const struct journal *journal, size_t member)
+{
+    const char *text =
+        member_flag(journal->members[member].spec, &journal->s->flags, "election-timeout");
+    int64_t ms = 0;
+    return text != NULL && slice_to_i64(slice_str(text), &ms) == 0 ? ms : 1000;
+}
+
+/* Returns how many terms a member has begun without a leader in the time before the failure. */
+static term_t terms_without_leader(const struct journal *journal, size_t member, int64_t from_ns,
+                                   int64_t to_ns)
+{
+    term_t count = 0;
+    ARRAY_EACH (c, journal->roles) {
+        count += c->member == member && !c->down && c->role == OBS_CANDIDATE &&
+                 c->time_ns >= from_ns && c->time_ns <= to_ns;
+    }
+    return count;
+}
+
+static struct bug_match match_no_leader(const struct bug *bug, struct journal *journal,
+                                        const struct symptom *s)
+{
+    int64_t from_ns = s->from_ns;
+    int64_t to_ns = s->to_ns;
+    const struct incidents *all = journal->incidents;
+    size_t fastest = SIZE_MAX;
+    size_t equals = 0;
+    for (size_t m = 0; m < journal->member_count; m++) {
+        if (incident_during(all, INCIDENT_PROCESS, m, from_ns, from_ns) == NULL) {
+            continue;
+        }
+        int64_t more_ms = fastest != SIZE_MAX ? election_timeout_ms(journal, m) -
+                                                    election_timeout_ms(journal, fastest)
+                                              : -1;
+        equals = more_ms < 0 ? 0 : equals + (more_ms == 0);
+        fastest = more_ms < 0 ? m : fastest;
+    }
+    const struct oracle_timeouts *timeouts = &journal->oracle.timeouts;
+    if (journal->oracle.pre_vote || fastest == SIZE_MAX || equals > 0 ||
+        timeouts->election_least_ns == timeouts->election_ns ||
+        incident_during(all, INCIDENT_LEADER, SIZE_MAX, from_ns, to_ns) != NULL) {
+        return NO_MATCH;
+    }
+    term_t terms = terms_without_leader(journal, fastest, from_ns, to_ns);
+    if (terms < 3 && journal_sees_elections(journal)) {
+        return NO_MATCH;
+    }
+    return etcd_match(journal, bug, fastest, from_ns,
+                      journal_text(journal,
+                                   "pre-vote is off, %s has the shortest election timeout, and no "
+                                   "member led from %s to %s",
+                                   journal->members[fastest].spec->name,
+                                   etcd_seconds(journal, from_ns), etcd_seconds(journal, to_ns)));
+}
+
+/* The forced start writes the removals of the other members to the WAL, but not their commit. */
+static struct bug_match match_interrupted_force(const struct bug *bug, struct journal *journal,
+                                                const struct symptom *s)
+{
+    int64_t to_ns = s->to_ns;
+    const struct incidents *all = journal->incidents;
+    const struct epoch *epoch = &journal->epochs.items[journal->epochs.count - 1];
+    if (!epoch->forced || epoch->served) {
+        return NO_MATCH;
+    }
+    const struct incident *forced =
+        incident_during(all, INCIDENT_FORCING, epoch->member, INT64_MIN, to_ns);
+    const struct incident *process =
+        stuck_in(journal, INCIDENT_PROCESS, epoch->member, to_ns - STALL_NS, to_ns);
+    if (forced == NULL || process == NULL || process->from_ns <= forced->from_ns ||
+        incident_during(all, INCIDENT_LEADER, epoch->member, process->from_ns, to_ns) != NULL) {
+        return NO_MATCH;
+    }
+    return etcd_match(journal, bug, epoch->member, to_ns,
+                      journal_text(journal,
+                                   "%s was forced at %s and exited before it served; it has not "
+                                   "been the leader since its start at %s",
+                                   process->name, etcd_seconds(journal, forced->from_ns),
+                                   etcd_seconds(journal, process->from_ns)));
+}
+
+/* Returns the two voters that the cluster had at this time; NULL if it had more or fewer. */
+static const struct oracle_config *pair_at(const struct journal *journal, int64_t time_ns)
+{
+    const struct oracle_config *newest = NULL;
+    for (size_t i = 0; i < journal->configs.count && journal->configs.items[i].time_ns <= time_ns;
+         i++) {
+        const struct oracle_config *config = &journal->configs.items[i].config;
+        newest = newest == NULL || config->index >= newest->index ? config : newest;
+    }
+    return newest != NULL && newest->voter_count == 2 ? newest : NULL;
+}
+
+static bool knows_removal(const struct incidents *all, size_t member, member_id_t id,
+                          int64_t time_ns)
+{
+    ARRAY_EACH (it, *all) {
+        if (it->kind == INCIDENT_REMOVED && it->member == member && it->number == id &&
+            it->from_ns <= time_ns && it->to_ns >= time_ns) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static struct bug_match match_pair(const struct bug *bug, struct journal *journal,
+                                   const struct symptom *s)
+{
+    int64_t to_ns = s->to_ns;
+    const struct incidents *all = journal->incidents;
+    for (size_t i = journal->calls.calls.count; i-- > 0;) {
+        const struct call *call = &journal->calls.calls.items[i];
+        bool removes =
+            call->method == METHOD_MEMBER_REMOVE && call->sent_ns < to_ns && !call_is_refused(call);
+        const struct oracle_config *pair = removes ? pair_at(journal, call->sent_ns) : NULL;
+        if (pair == NULL) {
+            continue;
+        }
+        member_id_t id = target_of(journal, call);
+        size_t removed = journal_find_ever(journal, id);
+        size_t other = journal_find_ever(journal, pair->voters[pair->voters[0] == id]);
+        if (config_votes(pair, id) && removed != SIZE_MAX && other != SIZE_MAX &&
+            !knows_removal(all, other, id, to_ns) &&
+            incident_during(all, INCIDENT_PROCESS, removed, to_ns, to_ns) == NULL &&
+            incident_during(all, INCIDENT_PROCESS, other, to_ns, to_ns) != NULL &&
+            incident_during(all, INCIDENT_LEADER, other, call->sent_ns + STALL_NS, to_ns) == NULL) {
+            return etcd_match(journal, bug, other, to_ns,
+                              journal_text(journal,
+                                           "%s, one of two voters, was removed at %s and has "
+                                           "stopped; %s has not led since",
+                                           journal->members[removed].spec->name,
+                                           etcd_seconds(journal, call->sent_ns),
+                                           journal->members[other].spec->name));
+        }
+    }
+    return NO_MATCH;
+}
+
+static bool was_learner(const struct journal *journal, member_id_t id, int64_t time_ns)
+{
+    bool learner = false;
+    for (size_t i = 0; i < journal->configs.count && journal->configs.items[i].time_ns <= time_ns;
+         i++) {
+        const struct oracle_config *config = &journal->configs.items[i].config;
+        learner = config_has(config, id) ? !config_votes(config, id) : learner;
+    }
+    return learner;
+}
+
+static bool was_listed_as_voter(const struct journal *journal, member_id_t id, int64_t time_ns)
+{
+    const struct oracle_config *newest = NULL;
+    ARRAY_EACH (change, journal->configs) {
+        if (change->time_ns <= time_ns &&
+            (newest == NULL || change->config.index >= newest->index)) {
+            newest = &change->config;
+        }
+    }
+    return newest != NULL && config_votes(newest, id);
+}
+
+/* Returns when the member was updated as a learner, if it has not been promoted since; otherwise
+ * NEVER_NS. */
+static int64_t updated_as_learner_ns(struct journal *journal, member_id_t id, int64_t until_ns)
+{
+    int64_t updated_ns = NEVER_NS;
+    ARRAY_EACH (call, journal->calls.calls) {
+        bool updates = call->method == METHOD_MEMBER_UPDATE;
+        bool promotes = call->method == METHOD_MEMBER_PROMOTE && call->end == CALL_END_OK;
+        if ((!updates && !promotes) || call->sent_ns > until_ns || target_of(journal, call) != id) {
+            continue;
+        }
+        if (promotes || was_learner(journal, id, call->sent_ns)) {
+            updated_ns = promotes ? NEVER_NS : call->sent_ns;
+        }
+    }
+    return updated_ns;
+}
+
+/* Polls take the voters from the list of members. The leader must still have a quorum of the true
+ * voters. */
+static struct bug_match match_updated_learner(const struct bug *bug, struct journal *journal,
+                                              const struct symptom *s)
+{
+    const struct failure *f = s->failure;
+    const char *evidence = NULL;
+    size_t learner = SIZE_MAX;
+    int majority = f->violation->margin;
+    for (size_t i = 0; i < journal->member_count; i++) {
+        const struct member_view *m = &journal->members[i];
+        int64_t updated_ns = updated_as_learner_ns(journal, m->id, f->time_ns);
+        if (updated_ns != NEVER_NS && was_listed_as_voter(journal, m->id, f->time_ns)) {
+            learner = i;
+            majority++; /* it was not asked for its vote */
+            evidence = journal_text(journal,
+                                    "the learner %s is listed as a voter since its MemberUpdate of "
+                                    "%s, and was not promoted",
+                                    m->spec->name, etcd_seconds(journal, updated_ns));
+        }
+    }
+    if (evidence != NULL && majority > 0) {
+        const struct incident *leader =
+            incident_during(journal->incidents, INCIDENT_LEADER, SIZE_MAX, INT64_MIN, f->time_ns);
+        return etcd_match(journal, bug, leader != NULL ? leader->member : learner, f->time_ns,
+                          evidence);
+    }
+    return NO_MATCH;
+}
+
+/* Raft logs each configuration with learners when it switches to it. A promotion switches too, but
+ * only once its entry is committed, so the addition has to precede it without such a line. */
+static struct bug_match match_early_promotion(const struct bug *bug, struct journal *journal,
+                                              const struct symptom *s)
+{
+    const struct call *call = s->call;
+    if (call->method != METHOD_MEMBER_PROMOTE || call->end != CALL_END_OK ||
+        s->failure->row != rule_at(RULE_STRICT_CHECK)) {
+        return NO_MATCH;
+    }
+    const struct incidents *all = journal->incidents;
+    const struct incident *leader =
+        incident_during(all, INCIDENT_LEADER, SIZE_MAX, call->sent_ns, call->sent_ns);
+    const struct call *addition = NULL;
+    for (const struct call *other = call_at(journal, 0); other < call; other++) {
+        if (other->method == METHOD_MEMBER_ADD && other->end == CALL_END_OK) {
+            addition = other;
+        }
+    }
+    if (leader == NULL || addition == NULL ||
+        incident_during(all, INCIDENT_HAS_LEARNER, leader->member, addition->sent_ns,
+                        call->sent_ns) != NULL ||
+        incident_during(all, INCIDENT_HAS_LEARNER, leader->member, call->sent_ns, call->end_ns) ==
+            NULL) {
+        return NO_MATCH;
+    }
+    return etcd_match(journal, bug, leader->member, call->sent_ns,
+                      journal_text(journal,
+                                   "the leader %s had not passed the MemberAdd of %s to Raft when "
+                                   "the promotion was requested at %s",
+                                   leader->name, etcd_seconds(journal, addition->sent_ns),
+                                   etcd_seconds(journal, call->sent_ns)));
+}
+
+static struct bug_match removed_all_voters(const struct bug *bug, struct journal *journal,
+                                           const struct symptom *s)
+{
+    const char *words = s->failure->details;
+    bool fits = mentions(words, "removed all voters") &&
+                !flag_is_only(journal, "strict-reconfig-check", "true");
+    return fits ? match_exit(bug, journal, s,
+                             "panicked with \"removed all voters\", and the strict check is off")
+                : NO_MATCH;
+}
+
+static const struct bug rows[] = {
+    {.name = "no-leader-with-quorum",
+     .hazard = true,
+     .pull = 167,
+     .tracker = "etcd-io/raft",
+     .what = "without pre-vote, a member with an older log and a shorter election timeout keeps a "
+             "quorum from electing a leader",
+     .scenario = "etcd-no-leader-with-quorum",
+     .evidence = "pre-vote is off, no member leads, and the one with the shortest election timeout "
+                 "campaigns again and again",
+     .needs = WITH_NO_PRE_VOTE,
+     .avoided_by = AVOIDING(NO_PRE_VOTE),
+     .claims = CLAIMS(
+         {.symptoms = STALLS | SYMPTOM_ENDLESS_WAIT, .recognise = match_no_leader, .rank = 9})},
+    {.name = "forced-cluster-interrupted",
+     .fixed = {"3.7.0"},
+     .what = "a member that crashes between --force-new-cluster and its first election waits for "
+             "its removed peers after a normal start",
+     .scenario = "etcd-forced-cluster-interrupted",
+     .evidence = "the forced process exited before it had served clients, and its member has run "
+                 "since without the flag and without becoming the leader",
+     .claims = CLAIMS({.symptoms = STALLS, .recognise = match_interrupted_force, .rank = 4})},
+    {.name = "one-of-two-removed",
+     .hazard = true,
+     .what = "one of two voters is removed and stops before the other has the commit on its disk, "
+             "so no leader is elected again",
+     .scenario = "etcd-one-of-two-removed",
+     .evidence = "one of two voters was being removed and does not run; the other has not applied "
+                 "the removal since its start, and has not led",
+     .needs = WITH_AT_MOST_TWO_VOTERS,
+     .endangers = OPERATION_REMOVE_ONE_OF_TWO,
+     .claims = CLAIMS({.symptoms = STALLS, .recognise = match_pair, .rank = 3})},
+    {.name = "join-takes-removed-id",
+     .issue = 21178,
+     .what = "a member that is added again at its old address can get its removed ID from a slow "
+             "peer, and panics or exits",
+     .scenario = "etcd-join-takes-removed-id",
+     .evidence = "the member has started without data under an ID whose removal another member had "
+                 "applied, and exits as removed or panics with an index that is out of range",
+     .claims = CLAIMS(
+         {.signature = {"node/exit/tocommit-is-out-of-range", .during = {INCIDENT_NEW_MEMBER, 0},
+                        .same_number = INCIDENT_REMOVED}},
+         {.signature = {"node/exit/removed-id", .during = {INCIDENT_NEW_MEMBER, 0},
+                        .same_number = INCIDENT_REMOVED}})},
+    {.name = "update-forgets-learner",
+     .issue = 21694,
+     .fixed = {"3.5.31", "3.6.12"},
+     .what = "after MemberUpdate a learner is listed as a voter, although Raft does not count it",
+     .scenario = "etcd-update-forgets-learner",
+     .needs_votes = true,
+     .evidence = "a leader has a quorum of the listed voters only without those that were updated "
+                 "as learners and never promoted",
+     .avoided_by = AVOIDING(LEARNER_UPDATE),
+     .claims = CLAIMS({.symptoms = SYMPTOM_NO_QUORUM, .recognise = match_updated_learner})},
+    {.name = "unstarted-learner-promoted",
+     .pull = 15097,
+     .fixed = {"3.4.24", "3.5.7"},
+     .what = "a leader that is still applying the addition of a learner promotes it, although it "
+             "has never started",
+     .scenario = "etcd-unstarted-learner-promoted",
+     .needs_votes = true,
+     .evidence = "the leader switched Raft to the configuration with the learner only during the "
+                 "MemberPromote call",
+     .claims = CLAIMS({.symptoms = SYMPTOM_WRONG_CALL, .recognise = match_early_promotion})},
+    {.name = "last-voter-removed",
+     .hazard = true,
+     .issue = 13848,
+     .what = "without the strict check, the only voter is removed and panics",
+     .scenario = "etcd-last-voter-removed",
+     .evidence = "the member panics with \"removed all voters\", and the strict check is off",
+     .needs = WITH_NO_STRICT_CHECK,
+     .endangers = OPERATION_REMOVE_LAST_VOTER,
+     .claims = CLAIMS({.symptoms = SYMPTOM_EXIT, .recognise = removed_all_voters})},
+};
+
+const struct bug_subject membership_bugs = {rows, COUNT(rows)};

@@ -1,0 +1,216 @@
+/* The known bugs of etcd that concern races and crashes in rare operations. */
+#include "evidence.h"
+
+static struct bug_match waits_for_dead_receiver(const struct bug *bug, struct journal *journal,
+                                                const struct symptom *s)
+{
+    return match_dead_connection(bug, journal, s->failure, INCIDENT_SENDING);
+}
+
+static struct bug_match own_address_in_use(const struct bug *bug, struct journal *journal,
+                                           const struct symptom *s)
+{
+    const struct failure *f = s->failure;
+    struct bug_match match = {0};
+    if (!configuration_has(&journal->s->configuration, OPTION_REPEATED_URLS)) {
+        return match;
+    }
+    for (size_t i = 0; i < journal->member_count && match.bug == NULL; i++) {
+        const struct member_view *m = f->exited != NULL ? f->exited : &journal->members[i];
+        if (m->index == i && m->last_lines != NULL && mentions(m->last_lines, "listen tcp") &&
+            mentions(m->last_lines, "bind: address already in use")) {
+            match = etcd_match(journal, bug, i, f->time_ns,
+                               journal_text(journal, "on %s, %s", m->spec->name, bug->evidence));
+        }
+    }
+    return match;
+}
+
+static const struct bug rows[] = {
+    {.name = "auth-reads-closed-database",
+     .what = "a follower panics at an authenticated request while it installs a snapshot",
+     .scenario = "etcd-auth-reads-closed-database",
+     .evidence =
+         "the member installs a snapshot, and its store of users panics in a closed database",
+     .needs = WITH_AUTH,
+     .claims = CLAIMS(
+         {.signature = {"node/exit/nil-pointer-in-bbolt.", .texts = {"auth.(*authStore)"},
+                        .during = {INCIDENT_INSTALLING, 0}}},
+         {.signature = {"node/exit/assertion-failed-tx-closed", .texts = {"auth.(*authStore)"},
+                        .during = {INCIDENT_INSTALLING, 0}}})},
+    {.name = "removed-member-panics",
+     .what = "a removed member panics at a read while it stops",
+     .scenario = "etcd-removed-member-panics",
+     .evidence = "the member has logged that it stops for its removal, and a read finds no "
+                 "transaction of the database",
+     .claims = CLAIMS(
+         {.signature = {"node/exit/nil-pointer-in-bbolt.", .texts = {".UnsafeRange", ".rangeKeys"},
+                        .during = {INCIDENT_LEAVING, 0}}})},
+    {.name = "defragment-overwrites-snapshot",
+     .issue = 20271,
+     .pull = 20553,
+     .fixed = {"3.4.38", "3.5.23", "3.6.5"},
+     .what = "a defragmentation puts the old database back over a snapshot that was installed "
+             "meanwhile",
+     .scenario = "etcd-defragment-overwrites-snapshot",
+     .evidence =
+         "the member has installed a snapshot during a defragmentation, and then lacks its data",
+     .impact = IMPACT_DIVERGES,
+     .claims = CLAIMS(
+         {.signature = {"node/exit/failed-to-recover-backend-from-snapshot",
+                        .during = {INCIDENT_INSTALLING, 60 * MIN_NS},
+                        .beside = {INCIDENT_DEFRAGMENTING, 0}}},
+         {.signature = {"durability/acknowledged", .during = {INCIDENT_INSTALLING, 60 * MIN_NS},
+                        .beside = {INCIDENT_DEFRAGMENTING, 0}}},
+         {.signature = {"linearizability/", .diverged = true,
+                        .during = {INCIDENT_INSTALLING, 60 * MIN_NS},
+                        .beside = {INCIDENT_DEFRAGMENTING, 0}},
+          .rank = 1})},
+    {.name = "backup-reads-replaced-database",
+     .pull = 1057,
+     .tracker = "etcd-io/bbolt",
+     .fixed = {"3.4.38", "3.5.23", "3.6.5"},
+     .what = "a backup from a member that installs a snapshot is corrupt, although its checksum is "
+             "right",
+     .scenario = "etcd-backup-reads-replaced-database",
+     .evidence = "the member installs a snapshot during the call of Snapshot",
+     .claims = CLAIMS(
+         {.signature = {"answer/backup", .method = "Snapshot", .during = {INCIDENT_INSTALLING, 0}},
+          .rank = 1})},
+    {.name = "backup-never-ends",
+     .what =
+         "if a member fails to read its database for a backup, it sends empty parts without end",
+     .scenario = "etcd-backup-never-ends",
+     .evidence = "the stream has an empty part, and the member's disk had a fault during the call",
+     .claims = CLAIMS({.signature = {"answer/backup/empty-part", .method = "Snapshot",
+                                     .during = {INCIDENT_DISK_FAULT, 0}}})},
+    {.name = "late-read-states-block-raft",
+     .since = {"3.4.42", "3.5.28", "3.6.9"},
+     .what = "late responses to a repeated ReadIndex block the Raft loop for up to 1 s each, so "
+             "writes wait and the leader can be replaced",
+     .scenario = "etcd-late-read-states-block-raft",
+     .evidence = "a member has logged \"timed out sending read state\" while the request waited",
+     .claims = CLAIMS({.signature = {"oracle/must/call", .during = {INCIDENT_READ_STATE_WAITS, 0}}},
+                      {.signature = {"step/ctl", .of_any_member = true,
+                                     .during = {INCIDENT_READ_STATE_WAITS, 50 * MS_NS}}})},
+    {.name = "first-boot-interrupted",
+     .issue = 2877,
+     .what = "a new cluster never elects a leader after a crash between the creation of a log and "
+             "its first entry",
+     .scenario = "etcd-first-boot-interrupted",
+     .evidence =
+         "a member has restarted with an empty log and knows no member, and nobody has ever led",
+     .claims =
+         CLAIMS({.signature = {"settle/", .of_any_member = true, .during = {INCIDENT_NO_VOTERS, 0},
+                               .never = INCIDENT_LEADER}})},
+    {.name = "hash-at-revision-one",
+     .what = "Hash answers with revision 1 while the member installs a snapshot",
+     .scenario = "etcd-hash-at-revision-one",
+     .evidence = "the member installs a snapshot during the call, and the answer has revision 1",
+     .claims = CLAIMS({.signature = {"", .method = "Hash", .answer = {"revision", 1},
+                                     .during = {INCIDENT_INSTALLING, 0}}})},
+    {.name = "live-lease-reported-expired",
+     .what = "a former leader that has restarted or is cut off says that a live lease has ended",
+     .scenario = "etcd-live-lease-reported-expired",
+     .evidence = "an answer says that the lease has ended, while a former leader has restarted and "
+                 "does not serve clients yet, or has not learned of its successor",
+     .needs = WITH_LEASES,
+     .claims = CLAIMS(
+         {.signature = {"lease/early", .method = "LeaseTimeToLive", .answer = {"TTL", -1},
+                        .of_any_member = true, .during = {INCIDENT_RETURNING, 0},
+                        .beside = {INCIDENT_LEADER, 2 * SEC_NS}}},
+         {.signature = {"lease/early", .method = "LeaseTimeToLive", .answer = {"TTL", -1},
+                        .of_any_member = true, .during = {INCIDENT_LEADER, 0}, .replaced = true}},
+         {.signature = {"lease/early", .method = "LeaseKeepAlive", .answer = {"TTL", 0},
+                        .during = {INCIDENT_LEADER, 0}, .replaced = true}})},
+    {.name = "former-leader-describes-lease",
+     .pull = 17705,
+     .fixed = {"3.4.32", "3.5.14"},
+     .what = "a member that no longer leads answers LeaseTimeToLive, with old keys and the TTL "
+             "9223372036",
+     .scenario = "etcd-former-leader-describes-lease",
+     .evidence = "the answer has the TTL 9223372036, as only a follower's leases do",
+     .needs = WITH_LEASES,
+     .claims = CLAIMS(
+         {.signature = {"answer/field", .method = "LeaseTimeToLive", .answer = {"TTL", 9223372036}},
+          .rank = 1})},
+    {.name = "new-leader-tells-endless-lease",
+     .what =
+         "a member that becomes the leader during LeaseTimeToLive answers with the TTL 9223372036",
+     .scenario = "etcd-new-leader-tells-endless-lease",
+     .evidence = "the answer has the TTL 9223372036, and a member that led during the call was "
+                 "held in a method of a lease",
+     .needs = WITH_LEASES,
+     .claims = CLAIMS({.signature = {"answer/field", .method = "LeaseTimeToLive",
+                                     .answer = {"TTL", 9223372036}, .of_any_member = true,
+                                     .during = {INCIDENT_LEADER, 0}, .held = "lease.(*Lease)."}})},
+    {.name = "new-watch-lacks-prev-kv",
+     .what = "an event of a watch that is being created lacks its prev_kv",
+     .scenario = "etcd-new-watch-lacks-prev-kv",
+     .evidence = "an event differs, and the member was held in the function that creates watches",
+     .needs = WITH_WATCHES,
+     .claims = CLAIMS({.signature = {"watch/differ", .method = "Watch",
+                                     .held = "(*serverWatchStream).recvLoop"}})},
+    {.name = "refused-put-applied",
+     .pull = 11935,
+     .fixed = {"3.5.0"},
+     .what = "a restarted member applies a put that it had refused, if the lease was granted "
+             "afterwards",
+     .scenario = "etcd-refused-put-applied",
+     .evidence = "a member that has restarted shows a put that was refused for a missing lease",
+     .impact = IMPACT_DIVERGES,
+     .claims = CLAIMS({.signature = {"linearizability/refused-took-effect", .method = "Put",
+                                     .error = ERR_ETCD_LEASE_NOT_FOUND,
+                                     .during = {INCIDENT_RETURNING, 60 * MIN_NS}},
+                       .rank = 1})},
+    {.name = "forced-cluster-keeps-learner",
+     .pull = 20896,
+     .fixed = {"3.5.25", "3.6.6"},
+     .what = "--force-new-cluster keeps a learner that was added before the last snapshot",
+     .scenario = "etcd-forced-cluster-keeps-learner",
+     .evidence = "the forced member has started Raft from a snapshot with a learner",
+     .claims = CLAIMS({.signature = {"config/forced-alone", .during = {INCIDENT_FORCING, MIN_NS},
+                                     .beside = {INCIDENT_HAS_LEARNER, 0}}})},
+    {.name = "snapshot-waits-for-dead-peer",
+     .what = "a follower gets no entries for 30 s if it loses its power while it stores a snapshot",
+     .scenario = "etcd-snapshot-waits-for-dead-peer",
+     .evidence = "the leader still waits for the answer to a snapshot, whose receiver lost its "
+                 "power meanwhile",
+     .claims =
+         CLAIMS({.symptoms = SYMPTOM_LAGGING_MEMBER, .recognise = waits_for_dead_receiver},
+                {.signature = {"settle/", .of_any_member = true, .during = {INCIDENT_SENDING, 0},
+                               .beside = {INCIDENT_POWER_OFF, 0}}})},
+    {.name = "repeated-url-stops-start",
+     .pull = 16272,
+     .fixed = {"3.4.28", "3.5.10"},
+     .what = "a member does not start if a flag has the same listen URL twice",
+     .scenario = "etcd-repeated-url-stops-start",
+     .needs_votes = true,
+     .evidence = "its URLs are repeated, and it has exited because its own address is in use",
+     .avoided_by = AVOIDING(REPEATED_URLS),
+     .claims = CLAIMS({.symptoms = SYMPTOM_FAILED_START, .recognise = own_address_in_use})},
+    {.name = "stale-unix-socket",
+     .fixed = {"3.5.0"},
+     .what =
+         "a member that listens for clients on a Unix socket does not start again after a crash",
+     .scenario = "etcd-stale-unix-socket",
+     .needs_votes = true,
+     .evidence = "it has exited because the file of its Unix socket still exists",
+     .avoided_by = AVOIDING(UNIX_SOCKET),
+     .claims =
+         CLAIMS({.signature = {"node/exit/", .texts = {"listen unix", "address already in use"}}})},
+    {.name = "restart-during-downgrade",
+     .hazard = true,
+     .since = {"3.5.0"},
+     .fixed = {"3.6.0"},
+     .what = "a member that stops while a downgrade is enabled never starts again with its "
+             "version, even after the downgrade is canceled",
+     .scenario = "etcd-restart-during-downgrade",
+     .needs_votes = true,
+     .evidence = "it has refused to start because its database says that a downgrade is enabled",
+     .avoided_by = AVOIDING(EXIT_IN_DOWNGRADE),
+     .claims = CLAIMS({.signature = {"node/exit/",
+                                     .texts = {"not allowed to join when downgrade is enabled"}}})},
+};
+
+const struct bug_subject races_bugs = {rows, COUNT(rows)};

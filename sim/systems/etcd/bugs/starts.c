@@ -1,0 +1,354 @@
+/* The known bugs of etcd that concern members that start, restart or stop. */
+#include "evidence.h"
+
+/* Returns how long a starting member can wait for its peers. It asks one after the other, and each
+ * request ends after the timeout of 5s and two election timeouts. */
+static int64_t longest_wait_ns(const struct journal *journal, int64_t further_requests)
+{
+    int64_t members = (int64_t)(journal->newest.voter_count + journal->newest.learner_count);
+    return (MAX(members - 1, 1) + further_requests) *
+           (6 * SEC_NS + 2 * journal->oracle.timeouts.election_ns);
+}
+
+/* An election follows the wait. */
+static struct bug_match match_second_voter(const struct bug *bug, struct journal *journal,
+                                           const struct symptom *s)
+{
+    int64_t from_ns = s->from_ns;
+    int64_t to_ns = s->to_ns;
+    int64_t longest_ns = longest_wait_ns(journal, 0);
+    for (size_t m = 0; m < journal->member_count; m++) {
+        const struct incident *it =
+            incident_during(journal->incidents, INCIDENT_OPENING, m, from_ns, to_ns);
+        int64_t end_ns = it != NULL && it->to_ns < to_ns ? it->to_ns : to_ns;
+        /* With short election timeouts, a deadline passes before the wait is long enough to tell.
+         */
+        int64_t seen_ns = it != NULL ? MAX(end_ns, it->from_ns + STALL_NS) : end_ns;
+        if (it != NULL && journal->members[m].added && end_ns - it->from_ns <= longest_ns &&
+            seen_ns <= journal_now(journal) &&
+            stuck_in(journal, INCIDENT_OPENING, m, seen_ns - STALL_NS, seen_ns) != NULL &&
+            incident_during(journal->incidents, INCIDENT_LEADER, SIZE_MAX, end_ns, end_ns) ==
+                NULL) {
+            return etcd_match(journal, bug, m, end_ns,
+                              journal_text(journal,
+                                           "the added member %s did not start Raft from %s to %s, "
+                                           "and the others had no leader",
+                                           it->name, etcd_seconds(journal, it->from_ns),
+                                           etcd_seconds(journal, end_ns)));
+        }
+    }
+    return NO_MATCH;
+}
+
+/* A member responds to its peers only after its own check. Its first attempt to publish its name
+ * can then time out too. */
+static struct bug_match match_initial_check(const struct bug *bug, struct journal *journal,
+                                            const struct symptom *s)
+{
+    int64_t to_ns = s->to_ns;
+    const struct incidents *all = journal->incidents;
+    ARRAY_EACH (it, *all) {
+        int64_t seen_ns = it->from_ns + STALL_NS;
+        if (it->kind != INCIDENT_INITIAL_CHECK || it->to_ns < seen_ns || it->from_ns > to_ns ||
+            seen_ns > journal_now(journal) || to_ns - it->from_ns > longest_wait_ns(journal, 1) ||
+            stuck_in(journal, INCIDENT_RETURNING, it->member, it->from_ns, to_ns) == NULL) {
+            continue;
+        }
+        for (size_t m = 0; m < journal->member_count; m++) {
+            const struct incident *other =
+                stuck_in(journal, INCIDENT_INITIAL_CHECK, m, seen_ns, seen_ns);
+            if (m != it->member && other != NULL) {
+                return etcd_match(journal, bug, it->member, to_ns,
+                                  journal_text(journal,
+                                               "%s has not served since it began its initial check "
+                                               "at %s, and %s was in its own check meanwhile",
+                                               it->name, etcd_seconds(journal, it->from_ns),
+                                               other->name));
+            }
+        }
+    }
+    return NO_MATCH;
+}
+
+static struct bug_match early_compaction(const struct bug *bug, struct journal *journal,
+                                         const struct symptom *s)
+{
+    const char *words = s->failure->details;
+    bool fits = mentions(words, "nil pointer") && mentions(words, "v3compactor.") &&
+                !has_served(journal, s->process->member, s->process->from_ns, s->failure->time_ns);
+    return fits ? match_exit(
+                      bug, journal, s,
+                      "met a nil pointer in a call from its compactor, before it served clients")
+                : NO_MATCH;
+}
+
+/* True if the member knew no leader at some moment between the times. */
+static bool lacked_leader(const struct journal *journal, size_t member, int64_t from_ns,
+                          int64_t to_ns)
+{
+    bool lacked = false;
+    for (size_t i = 0; i < journal->roles.count && journal->roles.items[i].time_ns <= to_ns; i++) {
+        const struct role_change *c = &journal->roles.items[i];
+        if (c->member == member) {
+            lacked = c->leader == 0 || (lacked && c->time_ns > from_ns);
+        }
+    }
+    return lacked;
+}
+
+static struct bug_match match_dead_stream(const struct bug *bug, struct journal *journal,
+                                          const struct symptom *s)
+{
+    int64_t from_ns = s->from_ns;
+    int64_t to_ns = s->to_ns;
+    const struct incidents *all = journal->incidents;
+    ARRAY_EACH (it, *all) {
+        if (it->kind != INCIDENT_STREAM || it->from_ns > from_ns || it->to_ns < from_ns + SEC_NS) {
+            continue;
+        }
+        size_t peer = journal_find_ever(journal, it->number);
+        const struct incident *off =
+            peer != SIZE_MAX ? incident_during(all, INCIDENT_POWER_OFF, peer, it->from_ns, from_ns)
+                             : NULL;
+        if (off != NULL && off->from_ns > it->from_ns &&
+            incident_during(all, INCIDENT_PROCESS, peer, to_ns, to_ns) != NULL &&
+            /* A peer that has not started Raft has no votes to send. */
+            incident_during(all, INCIDENT_OPENING, peer, to_ns, to_ns) == NULL &&
+            lacked_leader(journal, it->member, from_ns, to_ns)) {
+            return etcd_match(
+                journal, bug, it->member, from_ns,
+                journal_text(journal,
+                             "%s had no leader, and still read the stream that it had "
+                             "from %s before the power failure of %s",
+                             it->name, off->name, etcd_seconds(journal, off->from_ns)));
+        }
+    }
+    return NO_MATCH;
+}
+
+static struct bug_match reads_dead_stream(const struct bug *bug, struct journal *journal,
+                                          const struct symptom *s)
+{
+    return match_dead_connection(bug, journal, s->failure, INCIDENT_STREAM);
+}
+
+static struct bug_match match_join(const struct bug *bug, struct journal *journal,
+                                   const struct symptom *s)
+{
+    int64_t from_ns = s->from_ns;
+    int64_t to_ns = s->to_ns;
+    const struct incident *first = NULL;
+    for (size_t m = 0; m < journal->member_count; m++) {
+        const struct incident *it = journal->members[m].added
+                                        ? stuck_in(journal, INCIDENT_OPENING, m, from_ns, to_ns)
+                                        : NULL;
+        if (it != NULL && first != NULL) {
+            return etcd_match(journal, bug, m, to_ns,
+                              journal_text(journal,
+                                           "the added members %s and %s have listened since %s and "
+                                           "%s, and neither has started Raft",
+                                           first->name, it->name,
+                                           etcd_seconds(journal, first->from_ns),
+                                           etcd_seconds(journal, it->from_ns)));
+        }
+        first = first != NULL ? first : it;
+    }
+    return NO_MATCH;
+}
+
+/* Two added members that wait for a quorum look like two that wait for each other. */
+static struct bug_match match_added(const struct bug *bug, struct journal *journal,
+                                    const struct symptom *s)
+{
+    const struct bug_match join = match_join(bug, journal, s);
+    bool waits_for_quorum =
+        join.bug == NULL &&
+        match_second_voter(bug_named("second-voter-waits"), journal, s).bug != NULL;
+    return waits_for_quorum ? NO_MATCH : join;
+}
+
+/* Returns the fault of another member that can have left a leader's request unanswered up to this
+ * time; NULL: there is none. Only TCP's keep-alive ends a connection to a machine without power. */
+static const struct incident *silent_peer(const struct incidents *all, const struct incident *stop,
+                                          int64_t time_ns)
+{
+    ARRAY_EACH (it, *all) {
+        bool silent =
+            it->kind == INCIDENT_PAUSE ? it->to_ns >= time_ns : it->kind == INCIDENT_POWER_OFF;
+        if (silent && it->member != stop->member && it->from_ns <= stop->from_ns &&
+            incident_during(all, INCIDENT_LEADER, stop->member, it->from_ns, it->to_ns) != NULL &&
+            incident_during(all, INCIDENT_PROCESS, stop->member, time_ns, time_ns)->from_ns <
+                it->to_ns) {
+            return it;
+        }
+    }
+    return NULL;
+}
+
+static struct bug_match match_stop(const struct bug *bug, struct journal *journal,
+                                   const struct symptom *s)
+{
+    int64_t from_ns = s->from_ns;
+    int64_t to_ns = s->to_ns;
+    for (size_t m = 0; m < journal->member_count; m++) {
+        const struct incident *stop = stuck_in(journal, INCIDENT_STOPPING, m, from_ns, to_ns);
+        const struct incident *silent =
+            stop != NULL ? silent_peer(journal->incidents, stop, to_ns) : NULL;
+        if (silent != NULL) {
+            return etcd_match(
+                journal, bug, m, to_ns,
+                journal_text(journal,
+                             "%s still runs after the SIGTERM of %s; it was the leader "
+                             "while %s %s",
+                             stop->name, etcd_seconds(journal, stop->from_ns), silent->name,
+                             silent->kind == INCIDENT_PAUSE ? "was paused" : "had no power"));
+        }
+    }
+    return NO_MATCH;
+}
+
+static struct bug_match empty_certificate(const struct bug *bug, struct journal *journal,
+                                          const struct symptom *s)
+{
+    const char *words = s->failure->details;
+    const struct member_view *m = s->failure->exited;
+    bool fits = mentions(words, "failed to find any PEM data") &&
+                configuration_has(&journal->s->configuration, OPTION_PEER_AUTO_TLS) &&
+                incident_during(journal->incidents, INCIDENT_POWER_OFF, m->index, INT64_MIN,
+                                s->process->from_ns) != NULL;
+    return fits ? match_exit(bug, journal, s,
+                             "found its own certificate or key empty after a power failure")
+                : NO_MATCH;
+}
+
+/* True if an earlier process of the member has ended without SIGTERM, and none has served since. */
+static bool is_recovering(const struct journal *journal, const struct incident *process)
+{
+    const struct incidents *all = journal->incidents;
+    ARRAY_EACH (it, *all) {
+        if (it->kind == INCIDENT_PROCESS && it->member == process->member && it != process &&
+            it->to_ns <= process->from_ns &&
+            incident_during(all, INCIDENT_STOPPING, it->member, it->from_ns, it->to_ns) == NULL &&
+            !has_served(journal, it->member, it->to_ns + POLL_LAG_NS, process->to_ns)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static struct bug_match failed_verification(const struct bug *bug, struct journal *journal,
+                                            const struct symptom *s)
+{
+    const char *words = s->failure->details;
+    bool fits = (mentions(words, "must be <= WAL.HardState.commit") ||
+                 mentions(words, "isn't equal to snapshot index")) &&
+                is_recovering(journal, s->process);
+    return fits ? match_exit(bug, journal, s,
+                             "failed an assertion about its consistent index, before it served "
+                             "after a crash")
+                : NO_MATCH;
+}
+
+static struct bug_match damaged_log(const struct bug *bug, struct journal *journal,
+                                    const struct symptom *s)
+{
+    const struct incident *failed =
+        incident_during(journal->incidents, INCIDENT_LOG_FAILED, s->process->member, INT64_MIN,
+                        s->process->from_ns);
+    const char *words = s->failure->details;
+    bool fits = mentions(words, "crc mismatch") && failed != NULL &&
+                !has_served(journal, s->process->member, failed->from_ns + POLL_LAG_NS,
+                            s->failure->time_ns);
+    return fits ? match_exit(
+                      bug, journal, s,
+                      journal_text(
+                          journal,
+                          "refuses its log, and has not served since a write to that failed at %s",
+                          etcd_seconds(journal, failed->from_ns)))
+                : NO_MATCH;
+}
+
+static const struct bug rows[] = {
+    {.name = "second-voter-waits",
+     .issue = 18385,
+     .since = {"3.5.0"},
+     .what = "an added voter asks for the state of downgrades, which needs a quorum with that "
+             "voter, and starts 7 s late for each peer",
+     .scenario = "etcd-second-voter-waits",
+     .evidence = "an added member without faults has opened its database, and has not started Raft "
+                 "for 4 s or more, at most 8 s for each peer, after which no member leads",
+     .claims = CLAIMS(
+         {.symptoms = STALLS | SYMPTOM_ENDLESS_WAIT, .recognise = match_second_voter, .rank = 7})},
+    {.name = "initial-check-waits",
+     .hazard = true,
+     .what = "with the initial corruption check, members that restart together start 7 s late for "
+             "each peer",
+     .scenario = "etcd-initial-check-waits",
+     .evidence = "two members without faults were in their initial checks together for 4 s, and "
+                 "one of them has not served since, for at most 8 s for each member",
+     .claims = CLAIMS(
+         {.symptoms = STALLS | SYMPTOM_ENDLESS_WAIT, .recognise = match_initial_check, .rank = 8})},
+    {.name = "compactor-before-start",
+     .what = "a member panics if its automatic compaction runs before the server has started",
+     .scenario = "etcd-compactor-before-start",
+     .evidence = "the panic is a nil pointer in a call from the compactor, before the member has "
+                 "served clients",
+     .needs = WITH_AUTO_COMPACTION,
+     .claims = CLAIMS({.symptoms = SYMPTOM_EXIT, .recognise = early_compaction})},
+    {.name = "dead-stream-blocks-votes",
+     .since = {"3.5.0"},
+     .what = "a member keeps reading the dead stream of a peer that lost its power, and for 30 s "
+             "gets no votes or heartbeats from it",
+     .scenario = "etcd-dead-stream-blocks-votes",
+     .evidence = "a member without a leader still reads the stream that it had from a peer before "
+                 "the power failure of that peer",
+     .claims = CLAIMS(
+         {.symptoms = STALLS | SYMPTOM_ENDLESS_WAIT, .recognise = match_dead_stream, .rank = 11},
+         {.symptoms = SYMPTOM_LAGGING_MEMBER, .recognise = reads_dead_stream})},
+    {.name = "join-waits-for-version",
+     .pull = 13750,
+     .fixed = {"3.6.0"},
+     .what =
+         "two added members that start together wait for each other's version without a timeout",
+     .scenario = "etcd-join-waits-for-version",
+     .evidence = "two added members without faults have opened their databases, and for 4 s "
+                 "neither has started Raft",
+     .claims =
+         CLAIMS({.symptoms = STALLS | SYMPTOM_ENDLESS_WAIT, .recognise = match_added, .rank = 6})},
+    {.name = "stop-waits-for-version",
+     .pull = 13750,
+     .fixed = {"3.6.0"},
+     .what = "a leader does not end after SIGTERM while another member leaves the request for its "
+             "version unanswered",
+     .scenario = "etcd-stop-waits-for-version",
+     .evidence = "a member still runs 4 s after SIGTERM, and was the leader while another one had "
+                 "no power, or had a pause that still lasts",
+     .claims = CLAIMS({.symptoms = STALLS | SYMPTOM_NO_EXIT, .recognise = match_stop, .rank = 10})},
+    {.name = "auto-tls-files-not-synced",
+     .issue = 17399,
+     .what = "the certificate and key of auto TLS are written without fsync, and a member whose "
+             "power failure leaves them empty never starts again",
+     .scenario = "etcd-auto-tls-files-not-synced",
+     .needs_votes = true,
+     .evidence = "the member makes its own certificates, has lost its power, and finds no PEM data",
+     .claims = CLAIMS({.symptoms = SYMPTOM_EXIT, .recognise = empty_certificate})},
+    {.name = "verification-fails-after-crash",
+     .issue = 22028,
+     .since = {"3.5.0"},
+     .what = "with ETCD_VERIFY, a member exits if a crash has left its database ahead of the "
+             "commit index in its WAL, which etcd otherwise accepts",
+     .scenario = "etcd-verification-fails-after-crash",
+     .needs_votes = true,
+     .evidence = "the assertion is about the consistent index, and the member has not served since "
+                 "it ended without SIGTERM",
+     .claims = CLAIMS({.symptoms = SYMPTOM_EXIT, .recognise = failed_verification})},
+    {.name = "log-damaged-after-failed-write",
+     .what = "after a failed write to its log a member writes a further record, and then never "
+             "starts again",
+     .scenario = "etcd-log-damaged-after-failed-write",
+     .evidence = "the member refuses its log with \"crc mismatch\", and has not served since a "
+                 "write to that log failed",
+     .claims = CLAIMS({.symptoms = SYMPTOM_EXIT, .recognise = damaged_log})},
+};
+
+const struct bug_subject starts_bugs = {rows, COUNT(rows)};

@@ -1,0 +1,430 @@
+/* The known bugs of etcd that concern users, roles and tokens. */
+#include "evidence.h"
+#include "fields.h"
+#include "journal/call_parts.h"
+#include "permissions.h"
+#include "watches.h"
+
+/* For so long etcd 3.5 may still find the old record of a user in its buffer of recent writes. */
+#define OLD_RECORD_NS   SEC_NS
+#define NEW_TOKEN_NS    SEC_NS /* a member without faults has applied the Authenticate by then */
+#define FOLLOWER_LAG_NS (100 * MS_NS)
+
+/* True if the user's record decides the result of the login, and gives another one in a state
+ * during the call. In further states, such as after an unanswered AuthDisable, it may not count. */
+static bool contradicts_record(struct verifier *a, struct permission_query q)
+{
+    static const int results[] = {0, ERR_ETCD_AUTH_FAILED, ERR_ETCD_NO_PASSWORD};
+    int answered = q.error;
+    bool is_result = false;
+    bool expects_other = false;
+    for (size_t i = 0; i < COUNT(results); i++) {
+        q.error = results[i];
+        is_result = is_result || q.error == answered;
+        expects_other = expects_other || (q.error != answered && permissions_allow(a, &q));
+    }
+    return is_result && expects_other;
+}
+
+static bool has_old_password(const struct bug *bug, struct verifier *a, struct deviation *d)
+{
+    struct permission_query q = *d->query;
+    const struct call *call = q.x->call;
+    if (call->method != METHOD_AUTHENTICATE || !contradicts_record(a, q)) {
+        return false;
+    }
+    q.span =
+        verifier_span_between(a, verifier_order_at(a, call->sent_ns - OLD_RECORD_NS), q.span.to);
+    return permissions_allow(a, &q) &&
+           verifier_allows(
+               a, bug, verifier_member(a, q.x), call->end_ns,
+               "the answer to the login of %s is right for the password that the user had "
+               "less than a second earlier",
+               verifier_seconds(a, call->sent_ns));
+}
+
+/* The old record may also be that from before the user got the role root. */
+static bool lacks_new_root_role(const struct bug *bug, struct verifier *a, struct deviation *d)
+{
+    const struct permission_query *q = d->query;
+    const struct call *call = q->x->call;
+    size_t count = 0;
+    const struct exchange *const *changes = permissions_changes(a, &count);
+    for (size_t i = 0; i < count && q->error == ERR_ETCD_DENIED && call->route->user != NULL; i++) {
+        const struct call *change = changes[i]->call;
+        if (change->method != METHOD_USER_GRANT_ROLE || change->sent_ns > call->sent_ns ||
+            change->end_ns < call->sent_ns - OLD_RECORD_NS) {
+            continue;
+        }
+        const Etcdserverpb__AuthUserGrantRoleRequest *grant = call_request(change, a->scratch);
+        if (strcmp(grant->role, "root") == 0 && strcmp(grant->user, call->route->user) == 0) {
+            return verifier_allows(
+                a, bug, verifier_member(a, q->x), call->end_ns,
+                "the user was denied at %s, as is right without the role root that "
+                "it had got less than a second earlier",
+                verifier_seconds(a, call->sent_ns));
+        }
+    }
+    return false;
+}
+
+/* Returns the last incident of the member with this user between the times; NULL: there is none. */
+static const struct incident *about_user(const struct incidents *all, enum incident_kind kind,
+                                         size_t member, const char *user, int64_t from_ns,
+                                         int64_t to_ns)
+{
+    for (size_t i = all->count; i-- > 0;) {
+        const struct incident *it = &all->items[i];
+        if (it->kind == kind && it->member == member && it->from_ns >= from_ns &&
+            it->from_ns <= to_ns && it->number == incident_name(slice_str(user))) {
+            return it;
+        }
+    }
+    return NULL;
+}
+
+/* True if the member that lacks the write had just changed the user; or has not applied an earlier
+ * change of the user, which came just after one of root. A denied change is not logged. */
+static bool had_old_record(const struct incidents *all, const struct divergence *d,
+                           const char *user, int64_t time_ns)
+{
+    ARRAY_EACH (it, *all) {
+        if (it->kind == INCIDENT_USER_CHANGED && it->number == incident_name(slice_str(user)) &&
+            it->member != d->skipped_by && it->from_ns < time_ns &&
+            about_user(all, INCIDENT_USER_CHANGED, d->skipped_by, user, it->from_ns - UNSYNCED_NS,
+                       time_ns) == NULL &&
+            about_user(all, INCIDENT_USER_CHANGED, d->skipped_by, "root", it->from_ns - UNSYNCED_NS,
+                       it->from_ns) != NULL) {
+            return true;
+        }
+    }
+    return about_user(all, INCIDENT_USER_CHANGED, d->skipped_by, user, time_ns - UNSYNCED_NS,
+                      time_ns) != NULL;
+}
+
+/* A member that finds the old record of a user denies an entry that the others apply. */
+static struct responses_split *old_user(const struct bug *bug, struct journal *journal,
+                                        const struct symptom *s)
+{
+    const struct divergence *d = s->divergence;
+    const struct incidents *all = journal->incidents;
+    const struct call *call = d->call != CALL_NONE ? call_at(journal, d->call) : NULL;
+    const char *user = call != NULL ? call->route->user : NULL;
+    const struct incident *denies = user != NULL ? about_user(all, INCIDENT_DENIES, d->skipped_by,
+                                                              user, call->sent_ns, proven_ns(d))
+                                                 : NULL;
+    if (denies == NULL || !had_old_record(all, d, user, denies->from_ns) ||
+        about_user(all, INCIDENT_DENIES, d->applied_by, user, call->sent_ns, call->end_ns) !=
+            NULL) {
+        return NULL;
+    }
+    const char *evidence = journal_text(
+        journal,
+        "%s denied the %s of %s that %s applied; it had needed the record of that user or of root "
+        "less than a second after a change of it",
+        denies->name, call_method_name(call->method), user, name_of_member(journal, d->applied_by));
+    return etcd_split_of(journal, bug, d->skipped_by, call->sent_ns, evidence);
+}
+
+/* Returns how often the member has changed the user in the second after its last change of root
+ * before a time; -1 if it has not changed root. */
+static int changes_after_root(const struct incidents *all, size_t member, const char *user,
+                              int64_t until_ns)
+{
+    const struct incident *root =
+        about_user(all, INCIDENT_USER_CHANGED, member, "root", INT64_MIN, until_ns);
+    int count = root != NULL ? 0 : -1;
+    for (const struct incident *it = root; root != NULL && it < all->items + all->count; it++) {
+        count += it->kind == INCIDENT_USER_CHANGED && it->member == member &&
+                 it->number == incident_name(slice_str(user)) && it->from_ns <= until_ns &&
+                 it->from_ns <= root->from_ns + UNSYNCED_NS;
+    }
+    return count;
+}
+
+/* The reverse case: a member finds the old record of root and denies a change of a user. It then
+ * applies a write of that user, whose login is out of date on the others. */
+static struct responses_split *old_root(const struct bug *bug, struct journal *journal,
+                                        const struct symptom *s)
+{
+    const struct divergence *d = s->divergence;
+    const struct incidents *all = journal->incidents;
+    const struct call *call = d->call != CALL_NONE ? call_at(journal, d->call) : NULL;
+    const char *user = call != NULL ? call->route->user : NULL;
+    const struct incident *refuses =
+        user != NULL
+            ? about_user(all, INCIDENT_OLD_LOGIN, d->skipped_by, user, call->sent_ns, proven_ns(d))
+            : NULL;
+    int applied = refuses != NULL ? changes_after_root(all, d->applied_by, user, call->end_ns) : -1;
+    if (applied < 0 || applied >= changes_after_root(all, d->skipped_by, user, refuses->from_ns)) {
+        return NULL;
+    }
+    const char *evidence = journal_text(
+        journal,
+        "%s applied the %s of %s that %s refused; it had missed a change of that user less than a "
+        "second after a change of root",
+        name_of_member(journal, d->applied_by), call_method_name(call->method), user,
+        refuses->name);
+    return etcd_split_of(journal, bug, d->applied_by, call->sent_ns, evidence);
+}
+
+static bool issued_simple_token(struct verifier *a, const struct exchange *login)
+{
+    const Etcdserverpb__AuthenticateResponse *response = call_response(login->call, a->scratch);
+    const char *dot = response != NULL ? strchr(response->token, '.') : NULL;
+    uint64_t index = 0;
+    return dot != NULL && slice_to_u64(slice_str(dot + 1), &index) == 0;
+}
+
+static bool same_endpoint(const struct call *one, const struct call *other)
+{
+    return strcmp(one->route->endpoint, other->route->endpoint) == 0;
+}
+
+/* True if a response of the call's member has shown, before the call, that it has the token. */
+static bool had_token(struct verifier *a, const struct exchange *x, const struct exchange *login)
+{
+    if (same_endpoint(login->call, x->call) || login->call->end_order <= caller_span(a, x).from) {
+        return true;
+    }
+    for (uint32_t order = login->call->end_order + 1; order < x->call->sent_order; order++) {
+        const struct exchange *other = exchange_at(a, a->call_at[order]);
+        if (other->call->end_order == order && other->outcome == OUTCOME_OK && is_kv(other) &&
+            other->call->route->login == x->call->route->login &&
+            same_endpoint(other->call, x->call)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* A simple token ends with the index that a member waits for before it looks the token up.
+ * Since 3.5.3, etcd takes that index before it has moved on to the entry of the Authenticate. Every
+ * version reads the revision of its users and roles before that wait. */
+static bool has_new_token(const struct bug *bug, struct verifier *a, struct deviation *d)
+{
+    const struct exchange *x = d->x;
+    uint32_t order = d->order;
+    const struct exchange *login = exchange_at(a, x->call->route->login);
+    return login != NULL && issued_simple_token(a, login) &&
+           time_of(a, order) - login->call->end_ns < NEW_TOKEN_NS && !had_token(a, x, login) &&
+           verifier_allows(a, bug, verifier_member(a, x), time_of(a, order),
+                           "another member had issued the simple token at %s, less than a second "
+                           "before it was rejected",
+                           verifier_seconds(a, login->call->end_ns));
+}
+
+static bool open_range(const struct bug *bug, struct verifier *a, struct deviation *d)
+{
+    const struct watcher *w = d->watcher;
+    uint32_t order = d->order;
+    const struct model_range first = {.key = model_watch_range(w->request).key};
+    return slice_eq(pb_slice(w->request->range_end), slice_of("", 1)) &&
+           verifier_may_permit(a, w->stream, first, order, w->born, false) &&
+           verifier_allows(a, bug, verifier_member(a, w->stream), time_of(a, w->heard),
+                           "the watch is for all keys from %s on, and its user may read that key",
+                           fields_quoted(a->scratch, first.key));
+}
+
+static bool succeeded_unguarded(const struct bug *bug, struct verifier *a, struct deviation *d)
+{
+    const struct call *call = d->x->call;
+    if (d->fact != NULL) {
+        return as_reported(bug, a, d);
+    }
+    return verifier_allows(
+        a, bug, verifier_member(a, d->x), call->end_ns, "the %s of %s succeeded %s",
+        call_method_name(call->method), verifier_seconds(a, call->sent_ns),
+        call->route->user == NULL ? "without a user"
+                                  : "for a user who may not read the lease's keys");
+}
+
+static struct bug_match match_denied_health(const struct bug *bug, struct journal *journal,
+                                            const struct symptom *s)
+{
+    size_t member = s->member;
+    int64_t from_ns = s->from_ns;
+    int64_t to_ns = s->to_ns;
+    if (incident_during(journal->incidents, INCIDENT_HEALTH_DENIED, member, from_ns, to_ns) ==
+        NULL) {
+        return NO_MATCH;
+    }
+    /* A follower applies a change after its response. */
+    int64_t since_ns = from_ns - FOLLOWER_LAG_NS;
+    ARRAY_EACH (call, journal->calls.calls) {
+        if (call->method >= METHOD_AUTH_ENABLE && call_may_change(call) && call->sent_ns < to_ns &&
+            call->end_ns > since_ns) {
+            return etcd_match(
+                journal, bug, member, from_ns,
+                journal_text(journal,
+                             "%s denied the read of its own health check during the %s of %s",
+                             journal->members[member].spec->name, call_method_name(call->method),
+                             etcd_seconds(journal, call->sent_ns)));
+        }
+    }
+    return NO_MATCH;
+}
+
+static struct bug_match match_follower_promotion(const struct bug *bug, struct journal *journal,
+                                                 const struct symptom *s)
+{
+    const struct call *call = s->call;
+    if (call->method != METHOD_MEMBER_PROMOTE || s->failure->row != rule_at(RULE_CALL_PROMPT)) {
+        return NO_MATCH;
+    }
+    size_t member = member_of(journal, call);
+    if (call->route->user == NULL || incident_during(journal->incidents, INCIDENT_LEADER, member,
+                                                     call->sent_ns, call->sent_ns) != NULL) {
+        return NO_MATCH;
+    }
+    return etcd_match(
+        journal, bug, member, call->sent_ns,
+        journal_text(journal,
+                     "%s was a follower when it got the MemberPromote of the user %s at %s",
+                     journal->members[member].spec->name, call->route->user,
+                     etcd_seconds(journal, call->sent_ns)));
+}
+
+/* etcd compares a new permission only with the first one that has its key. */
+static bool has_permission_twice(const struct bug *bug, struct verifier *a, struct deviation *d)
+{
+    struct permission_query q = *d->query;
+    Etcdserverpb__AuthRoleGetResponse *role = q.u.response;
+    if (q.x->call->method != METHOD_ROLE_GET || role == NULL) {
+        return false;
+    }
+    size_t count = 0;
+    bool shares_key = false;
+    for (size_t i = 0; i < role->n_perm; i++) {
+        bool same_key = count > 0 && slice_eq(pb_slice(role->perm[count - 1]->key),
+                                              pb_slice(role->perm[i]->key));
+        bool same = same_key && slice_eq(pb_slice(role->perm[count - 1]->range_end),
+                                         pb_slice(role->perm[i]->range_end));
+        shares_key |= same_key && !same;
+        count -= same;
+        role->perm[count++] = role->perm[i];
+    }
+    bool twice = count < role->n_perm;
+    role->n_perm = count;
+    return twice && shares_key && permissions_allow(a, &q) &&
+           verifier_allows(a, bug, verifier_member(a, q.x), q.x->call->end_ns,
+                           "the role has one range twice, beside another range with the same key");
+}
+
+static const struct bug rows[] = {
+    {.name = "old-password-works",
+     .since = {"3.5.0"},
+     .fixed = {"3.6.0"},
+     .what = "a member finds the old record of a user until the next commit of the database, so an "
+             "old password works, and a new password or the new role root does not",
+     .scenario = "etcd-old-password-works",
+     .evidence = "the answer is right for the password or the roles that the user had less than a "
+                 "second earlier",
+     .needs = WITH_AUTH,
+     .avoided_by = AVOIDING(LOGIN_RACES),
+     .claims = CLAIMS({.deviation = DEVIATION_AUTH_RESPONSE, .allows = has_old_password},
+                      {.deviation = DEVIATION_AUTH_RESPONSE, .allows = lacks_new_root_role})},
+    {.name = "old-user-record-diverges",
+     .since = {"3.5.0"},
+     .fixed = {"3.6.0"},
+     .what = "a member finds the old record of a user while it applies entries, and denies a write "
+             "that the others apply",
+     .scenario = "etcd-old-user-record-diverges",
+     .evidence = "only the member that lacks the write has logged its refusal; it had just changed "
+                 "that user, or one of the two has missed a change of it just after one of root",
+     .impact = IMPACT_DIVERGES,
+     .needs = WITH_AUTH,
+     .avoided_by = AVOIDING(LOGIN_RACES),
+     .claims = CLAIMS(
+         {.symptoms = SYMPTOM_DIVERGENCE | SYMPTOM_RIVAL_CALL, .splits = old_user, .rank = 5},
+         {.symptoms = SYMPTOM_DIVERGENCE | SYMPTOM_RIVAL_CALL, .splits = old_root, .rank = 5})},
+    {.name = "new-token-rejected",
+     .hazard = true,
+     .issue = 18437,
+     .since = {"3.5.3"},
+     .what = "a follower rejects a new simple token, because it waits only for the entry before "
+             "the Authenticate",
+     .scenario = "etcd-new-token-rejected",
+     .needs_votes = true,
+     .evidence = "another member had issued the simple token less than a second earlier, and no "
+                 "response shows that this member had applied the Authenticate",
+     .needs = WITH_AUTH,
+     .avoided_by = AVOIDING(TOKEN_ELSEWHERE),
+     .claims = CLAIMS({.deviation = DEVIATION_TOKEN_REJECTED, .allows = has_new_token})},
+    {.name = "new-token-called-outdated",
+     .hazard = true,
+     .what = "a follower that lags behind a change of users or roles refuses a new simple token "
+             "with \"revision of auth store is old\"",
+     .scenario = "etcd-new-token-called-outdated",
+     .needs_votes = true,
+     .evidence = "another member had issued the simple token less than a second earlier, and no "
+                 "response shows that this member had applied it and all earlier changes",
+     .claims = CLAIMS({.deviation = DEVIATION_TOKEN_OUTDATED, .allows = has_new_token})},
+    {.name = "watch-from-key-skips-permissions",
+     .advisory = "GHSA-xg4h-6gfc-h4m8",
+     .fixed = {"3.5.33", "3.6.14", "3.7.1"},
+     .what = "a user who may read one key can watch all keys from that one on",
+     .scenario = "etcd-watch-from-key-skips-permissions",
+     .evidence = "the range of the watch has no end, and its user may read its first key",
+     .impact = IMPACT_MISLEADS_CLIENTS,
+     .needs = WITH_AUTH,
+     .likely_with = WITH_AUTH,
+     .avoided_by = AVOIDING(OPEN_WATCH),
+     .claims = CLAIMS({.deviation = DEVIATION_FORBIDDEN_WATCH, .allows = open_range})},
+    {.name = "lease-shows-keys",
+     .pull = 15656,
+     .fixed = {"3.4.26", "3.5.9"},
+     .what = "LeaseTimeToLive lists the keys of a lease for a client that may not read them",
+     .scenario = "etcd-lease-shows-keys",
+     .evidence = "the request asks for keys, and its client has no read permission for one of them",
+     .needs = WITH_LEASES,
+     .claims =
+         CLAIMS({.deviation = DEVIATION_UNCHECKED_LEASE_KEYS, .allows = succeeded_unguarded})},
+    {.name = "calls-need-no-user",
+     .advisory = "GHSA-q8m4-xhhv-38mg",
+     .fixed = {"3.4.42", "3.5.28", "3.6.9"},
+     .what =
+         "a client without a user can compact, change alarms, move the leader and manage leases",
+     .scenario = "etcd-calls-need-no-user",
+     .evidence = "such a call succeeded without a user, and needed no permission for a key",
+     .claims = CLAIMS({.deviation = DEVIATION_UNCHECKED_CALLER, .allows = succeeded_unguarded})},
+    {.name = "token-rejected-after-disable",
+     .pull = 13577,
+     .fixed = {"3.4.28", "3.5.10"},
+     .what = "after authentication is disabled, requests and watches that still have a token are "
+             "refused",
+     .scenario = "etcd-token-rejected-after-disable",
+     .evidence = "the member had applied an AuthDisable before the call, and no AuthEnable can "
+                 "have followed",
+     .needs = WITH_AUTH,
+     .claims =
+         CLAIMS({.deviation = DEVIATION_TOKEN_WITHOUT_AUTH, .allows = as_reported},
+                {.symptoms = SYMPTOM_ETCDCTL, .place = "after-disable", .recognise = in_etcdctl})},
+    {.name = "health-fails-during-auth-change",
+     .since = {"3.4.29", "3.5.11", "3.6.0"},
+     .what = "/health, /readyz and /livez fail on a healthy member if authentication is enabled, "
+             "or a user or role changes, during their read",
+     .scenario = "etcd-health-fails-during-auth-change",
+     .evidence =
+         "the member has logged an error of authentication for the check, during such a change",
+     .claims = CLAIMS({.symptoms = SYMPTOM_FAILED_HEALTH, .recognise = match_denied_health})},
+    {.name = "follower-cannot-promote",
+     .pull = 21494,
+     .fixed = {"3.5.28", "3.6.6"},
+     .what = "with authentication, MemberPromote times out at a follower, which forwards it "
+             "without the token",
+     .scenario = "etcd-follower-cannot-promote",
+     .evidence = "the call is a MemberPromote with a token, and its member was not the leader",
+     .claims = CLAIMS({.symptoms = SYMPTOM_WRONG_CALL, .recognise = match_follower_promotion})},
+    {.name = "role-has-permission-twice",
+     .pull = 21845,
+     .what = "a role that is granted a permission again has it twice",
+     .scenario = "etcd-role-has-permission-twice",
+     .evidence = "the role is shown with two permissions for the same range, and has another range "
+                 "with the same first key",
+     .needs = WITH_AUTH,
+     .avoided_by = AVOIDING(PERMISSION_AGAIN),
+     .claims = CLAIMS({.deviation = DEVIATION_AUTH_RESPONSE, .allows = has_permission_twice})},
+};
+
+const struct bug_subject users_bugs = {rows, COUNT(rows)};

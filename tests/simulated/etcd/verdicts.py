@@ -133,7 +133,15 @@ class Known(Case):
     def test_older_responses_are_named_bugs_in_exactly_the_affected_versions(self):
         names = ("hash-refuses-compacted-revision,stale-time-to-live,nested-txn-skips-permissions,"
                  "txn-put-skips-permissions,empty-permission-granted,forced-cluster-interrupted,"
-                 "token-rejected-after-disable,quota-ignores-nested-txn")
+                 "token-rejected-after-disable,quota-ignores-nested-txn,lease-shows-keys")
+        self.assert_shown_if_affected(names)
+
+    def test_the_bugs_of_etcdctl_and_the_proxy_are_named_in_exactly_the_affected_versions(self):
+        self.assert_shown_if_affected("client-gives-up-at-learner,etcdctl-cuts-single-quotes,etcdctl-panics-on-comparison,"
+                                      "etcdctl-fields-need-header,proxy-resolver-spins,proxy-drops-watch-cancellation,"
+                                      "proxy-caches-range-of-txn")
+
+    def assert_shown_if_affected(self, names):
         output = subprocess.check_output([QUORATE, "bugs", ETCD, "--only", names, "--json", "--jobs=1"])
         for bug in json.loads(output)["bugs"]:
             self.assertEqual(bug["result"], "shows" if bug["expected"] else "not seen", bug)

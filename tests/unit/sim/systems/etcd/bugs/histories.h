@@ -1,7 +1,7 @@
 /* Forges histories with a known bug of etcd, each in two forms: with its cause, and (`wrong`) with
  * the same fingerprint but without that cause. All calls count as those of the first member. */
-#ifndef TEST_KNOWN_H
-#define TEST_KNOWN_H
+#ifndef TEST_HISTORIES_H
+#define TEST_HISTORIES_H
 
 #include "etcd_bugs/table.h"
 #include "journal/incident.h"

@@ -1,6 +1,6 @@
 /* The known bugs of etcd in keys, watches, leases and locks, and how a bug is told from the rest.
  */
-#include "known.h"
+#include "histories.h"
 
 #define PUT(revision, version) "'events':[{'kv':" KV(A, 2, revision, version) "}]"
 #define PROGRESS               "'watch_id':-1"

@@ -1,5 +1,5 @@
 /* The known bugs of etcd in users, roles and tokens. */
-#include "known.h"
+#include "histories.h"
 
 KNOWN(write_without_a_user_during_an_alarm, "alarm-skips-permissions", "3.5.30", "auth/permitted")
 {

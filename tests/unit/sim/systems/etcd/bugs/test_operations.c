@@ -1,0 +1,83 @@
+/* The known bugs that fail a start or a promotion. */
+#include "journals.h"
+
+static void refuses_to_start(const char *words)
+{
+    journal->members[0].last_lines = words;
+    incidents_note_end(journal, 0);
+    fails_with(RULE_NODE_EXIT,
+               (struct breach){.details = words, .place = "start", .members = bit(0)});
+    journal->failures.items->exited = &journal->members[0];
+}
+
+KNOWN(listen_url_is_repeated, "repeated-url-stops-start", "3.4.23")
+{
+    scenario.configuration.options = wrong ? 0 : 1U << OPTION_REPEATED_URLS;
+    refuses_to_start("listen tcp 10.0.0.1:2380: bind: address already in use");
+}
+
+KNOWN(unix_socket_is_left_by_a_crash, "stale-unix-socket", "3.4.23")
+{
+    refuses_to_start(wrong ? "listen unix n1:0: bind: permission denied"
+                           : "listen unix n1:0: bind: address already in use");
+}
+
+KNOWN(member_restarts_during_a_downgrade, "restart-during-downgrade", "3.5.30")
+{
+    refuses_to_start(
+        wrong
+            ? "invalid downgrade; server version is lower than determined cluster version"
+            : "invalid downgrade; server version is not allowed to join when downgrade is enabled");
+}
+
+/* The forged run lacks the preconditions of these rules. */
+static void last_call_fails(enum rule_name rule)
+{
+    const struct call *call = &journal->calls.calls.items[journal->calls.calls.count - 1];
+    fails_with(RULE_REFUSAL, (struct breach){.call = call});
+    journal->failures.items->row = rule_at(rule);
+}
+
+ISOLATED(follower_forwards_a_promotion_without_the_token, "follower-cannot-promote", "3.5.16")
+{
+    becomes(wrong ? 0 : 1, OBS_LEADER, wrong ? 0xa : 0xb);
+    ok(METHOD_AUTHENTICATE, "'name':'root'", 1, "'token':'t'");
+    user = "root";
+    ask(METHOD_MEMBER_PROMOTE, "'ID':12");
+    at(S(5));
+    last_call_fails(RULE_CALL_PROMPT);
+}
+
+static void leader_takes_the_learner(void)
+{
+    at(now + MS_NS);
+    logs(0, "a switched to configuration voters=(10 11) learners=(12)", "");
+    at(now + MS_NS);
+}
+
+ISOLATED(learner_is_promoted_before_raft_knows_it, "unstarted-learner-promoted", "3.4.23")
+{
+    becomes(0, OBS_LEADER, 0xa);
+    ok(METHOD_MEMBER_ADD, "'isLearner':true", 0, "");
+    if (wrong) {
+        leader_takes_the_learner();
+    }
+    ask(METHOD_MEMBER_PROMOTE, "'ID':12");
+    if (!wrong) {
+        leader_takes_the_learner();
+    }
+    answer(METHOD_MEMBER_PROMOTE, 0, "");
+    last_call_fails(RULE_STRICT_CHECK);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_listen_url_is_repeated),
+        cmocka_unit_test(test_unix_socket_is_left_by_a_crash),
+        cmocka_unit_test(test_member_restarts_during_a_downgrade),
+        cmocka_unit_test(test_follower_forwards_a_promotion_without_the_token),
+        cmocka_unit_test(test_learner_is_promoted_before_raft_knows_it),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

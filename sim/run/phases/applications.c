@@ -1,5 +1,6 @@
 /* The last phases of a run with applications. */
 #include "phases/phases.h"
+#include "timeline/instances.h"
 
 static bool goes_on(const struct timeline *t)
 {
@@ -23,10 +24,11 @@ void phase_finish_applications(const struct phase_host *host)
         wait_until(host, journal->end_ns + settle_limit_ns(t));
         instances_check_finally(t);
     }
-    int64_t wait_ns = goes_on(t) ? etcd_tools_await(t) : 0;
+    const struct app_tools *tools = journal->system->tools;
+    int64_t wait_ns = goes_on(t) && tools != NULL ? tools->await(t) : 0;
     if (wait_ns > 0) {
         wait_until(host, journal_now(journal) + wait_ns);
-        etcd_tools_check(t, wait_ns);
+        tools->check(t, wait_ns);
     }
     wait_ns = goes_on(t) ? application_await(t) : 0;
     if (wait_ns > 0) {

@@ -1,8 +1,9 @@
 /* Finds crashes that the exit code of an instance does not show, such as that of a server which a
  * script has started in the background. */
 #include "base/duration.h"
-#include "instances.h"
+#include "impl.h"
 #include "journal/exit_output.h"
+#include "timeline/instances.h"
 
 #define EXIT_WAIT_NS (20 * MS_NS) /* for a script that exits with the code of its child */
 

@@ -2,9 +2,10 @@
 #include <signal.h>
 
 #include "base/each.h"
-#include "instances.h"
+#include "impl.h"
 #include "journal/exit_output.h"
 #include "journal/rule_results.h"
+#include "timeline/instances.h"
 
 int app_process_code(const struct app_process *process)
 {

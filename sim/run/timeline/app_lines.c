@@ -1,8 +1,9 @@
 /* Tries the patterns of `never`, `sometimes`, `finally` and `printed` on the lines of instances. */
 #include "base/assert.h"
 #include "base/duration.h"
-#include "instances.h"
+#include "impl.h"
 #include "journal/rule_results.h"
+#include "timeline/instances.h"
 
 /* Time that a run continues after a line matches `never`, to capture a whole traceback. */
 #define SEQUEL_NS (20 * MS_NS)

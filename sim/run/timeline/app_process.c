@@ -1,8 +1,9 @@
 /* Starts a process of one of the user's programs, and writes its lines into the journal. */
 #include "base/text.h"
 #include "base/url.h"
-#include "instances.h"
+#include "impl.h"
 #include "journal/exit_output.h"
+#include "timeline/instances.h"
 
 #define SHOWN_BYTES   400
 #define TAIL_LINES    20

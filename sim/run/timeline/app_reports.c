@@ -12,8 +12,9 @@
 #include "base/json_read.h"
 #include "base/macros.h"
 #include "base/text.h"
-#include "instances.h"
+#include "impl.h"
 #include "journal/rule_results.h"
+#include "timeline/instances.h"
 
 #define LINE_BYTES     (1 << 20)
 #define OPEN_LINES_MAX 64

@@ -1,7 +1,8 @@
 /* Instances after the timeline: their faults end, they print `finally`, and they get SIGTERM. */
 #include "base/duration.h"
-#include "instances.h"
+#include "impl.h"
 #include "journal/rule_results.h"
+#include "timeline/instances.h"
 
 static bool apps_have_finally(const struct scenario *s)
 {
@@ -79,7 +80,7 @@ static struct instance *first_late(const struct timeline *t)
 void instances_look(struct timeline *t)
 {
     if ((t->app_checks->awaits_finally && first_late(t) == NULL) ||
-        (t->app_checks->awaits_tools && etcd_tools_are_done(t)) ||
+        (t->app_checks->awaits_tools && t->journal->system->tools->are_done(t)) ||
         (t->app_checks->awaits_ends && instances_running(t) == 0)) {
         t->journal->stopping = true;
     }

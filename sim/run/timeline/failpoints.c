@@ -1,8 +1,9 @@
 #include "timeline/failpoints.h"
 
 #include "base/duration.h"
-#include "instances.h"
+#include "impl.h"
 #include "journal/not_done.h"
+#include "timeline/instances.h"
 
 /* How long a timeline without `until` waits for a failpoint while no other step is due. */
 #define PATIENCE_NS (20 * SEC_NS)

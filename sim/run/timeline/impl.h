@@ -2,6 +2,7 @@
 #ifndef TIMELINE_IMPL_H
 #define TIMELINE_IMPL_H
 
+#include "timeline/endpoints.h"
 #include "timeline/timeline.h"
 
 /* warm_up.c */
@@ -40,7 +41,7 @@ bool apps_outlast_timeline(const struct scenario *s);
 /* Ends the faults of instances, and asks them to end unless they are still needed. */
 void instances_settle(struct timeline *t);
 
-/* etcd_tools.c */
+/* proxy_urls.c */
 /* Appends the URLs of the proxies in the list, after a comma unless `out` is empty. */
 void proxies_add_urls(struct timeline *t, const struct who_list *list, struct buf *out);
 
@@ -53,8 +54,6 @@ void instances_publish(struct timeline *t);
 /* instance_sets.c */
 uint64_t instances_ready(const struct timeline *t);
 uint64_t instances_leading(const struct timeline *t);
-/* Without `sites`, only the instances that the list names itself. */
-uint64_t instances_resolve(const struct timeline *t, const struct who_list *list, bool sites);
 /* Returns the names of these members and instances, such as "n1, worker.2". */
 const char *hosts_named(struct timeline *t, uint64_t members, uint64_t instances);
 
@@ -136,8 +135,6 @@ uint64_t members_present(const struct timeline *t, bool unstarted);
  * i. */
 uint64_t who_resolve(const struct timeline *t, const struct who *who);
 uint64_t whos_resolve(const struct timeline *t, const struct who_list *list);
-/* Like whos_resolve, but a site also has its members that are not added yet. */
-uint64_t whos_placed(const struct timeline *t, const struct who_list *list);
 /* Returns the names of the members in a set, such as "n1, n2". */
 const char *members_named(struct timeline *t, uint64_t set);
 
@@ -209,11 +206,6 @@ void machine_end(struct timeline *t, size_t index);
 
 /* command.c */
 void ctl_do(struct timeline *t, size_t index);
-/* Starts a command of the testbed itself, as root if authentication may be enabled. Each further
- * `attempt` tries another password that root has had. */
-void ctl_launch(struct timeline *t, const char *name, uint64_t via, const char *const *words,
-                size_t count, size_t attempt, void (*ended)(struct task *node, void *data),
-                void *data);
 void ctl_hosts_make(struct timeline *t);
 /* Returns the members that a command asks without `via`: all that run, except learners; if there is
  * none, those that are listed or were started before. */
@@ -270,11 +262,6 @@ struct observer *client_observer(struct load_client *client);
 int64_t leases_left_ns(const struct timeline *t);
 
 /* holder.c */
-struct arguments {
-    const char **items;
-    size_t count;
-    size_t cap;
-};
 const struct env_program *holder_program_of(const struct load_spec *load);
 void holder_add_arguments(struct timeline *t, const struct load_client *client,
                           struct arguments *args);
@@ -282,8 +269,6 @@ void holder_changed(struct timeline *t, const struct load_client *client, bool h
                     struct slice why);
 
 /* load.c */
-/* Returns the client URLs of these members, joined by commas; of an empty list, of all voters. */
-const char *endpoints_of(struct timeline *t, const struct who_list *endpoints);
 void loads_make(struct timeline *t);
 void loads_begin(struct timeline *t);
 /* Ends the clients of `load`. To be called at the end of the timeline. */

@@ -5,7 +5,8 @@
 #include <stdlib.h>
 
 #include "base/text.h"
-#include "instances.h"
+#include "impl.h"
+#include "timeline/instances.h"
 
 void inspection_freeze(struct timeline *t)
 {

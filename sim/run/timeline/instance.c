@@ -2,7 +2,8 @@
 #include "base/assert.h"
 #include "base/duration.h"
 #include "base/text.h"
-#include "instances.h"
+#include "impl.h"
+#include "timeline/instances.h"
 
 /* A process that has not ended this long after SIGTERM is killed. */
 #define STOP_NS (10 * SEC_NS)
@@ -12,6 +13,11 @@
 #define WAKING_NS SEC_NS
 /* A process that exits with an error within this time has failed to start. */
 #define START_NS SEC_NS
+
+static const struct app_tools *tools_of(const struct instance *instance)
+{
+    return instance->process.timeline->journal->system->tools;
+}
 
 static struct timeline *timeline_of(const struct instance *instance)
 {
@@ -110,7 +116,7 @@ static bool read_line(struct app_process *process, const char *line)
     bool changes = process->timeline->journal->phase == RUN_TIMELINE && read_signs(instance, line);
     app_checks_read(instance, line);
     if (instance->etcdctl != NULL) {
-        etcdctl_read_line(instance, line);
+        tools_of(instance)->command_printed(instance, line);
     }
     return changes;
 }
@@ -163,7 +169,7 @@ static void on_next_command(struct engine_event *event)
 static void on_command_ended(struct app_process *process)
 {
     struct instance *instance = container_of(process, struct instance, process);
-    int64_t pause_ns = etcdctl_ended(instance);
+    int64_t pause_ns = tools_of(instance)->command_ended(instance);
     engine_cancel(process->timeline->engine, &instance->due);
     instance->paused = false;
     if (!instance->doomed || instance->starts_again) {
@@ -240,7 +246,7 @@ void instance_start(struct instance *instance)
         return;
     }
     const char *const *args =
-        app->tool != APP_NO_TOOL ? etcd_tool_arguments(instance) : arguments_of(t, line);
+        app->tool != APP_NO_TOOL ? tools_of(instance)->arguments(instance) : arguments_of(t, line);
     if (args == NULL) {
         return;
     }
@@ -300,7 +306,7 @@ void instance_hit(struct instance *instance, enum action_kind kind)
         task_signal(task, SIGNAL_PAUSE);
         instance->paused = instance_runs(instance);
         if (instance->paused && instance->etcdctl != NULL) {
-            etcdctl_note_pause(instance);
+            tools_of(instance)->command_paused(instance);
         }
         engine_cancel(t->engine, &instance->waking);
         note_state(instance);
@@ -363,7 +369,9 @@ void instances_make(struct timeline *t)
         instance->process.read = read_line;
         instance->process.app_name = instance->app->name;
         instance->process.ended = instance->app->tool == APP_ETCDCTL ? on_command_ended : on_ended;
-        etcd_tool_make(instance);
+        if (instance->app->tool != APP_NO_TOOL) {
+            tools_of(instance)->make(instance);
+        }
     }
     app_checks_make(t);
 }

@@ -1,7 +1,8 @@
 /* The machines of instances: their addresses and names, the faults of their disks, and their state.
  */
-#include "instances.h"
+#include "impl.h"
 #include "journal/rule_results.h"
+#include "timeline/instances.h"
 
 const char *instance_address(struct timeline *t, size_t index)
 {

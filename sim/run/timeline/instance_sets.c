@@ -1,5 +1,6 @@
 /* The instances that the words of steps and conditions mean. Bit i of a set is instance i. */
-#include "instances.h"
+#include "impl.h"
+#include "timeline/instances.h"
 
 static uint64_t in_state(const struct timeline *t, enum instance_state state)
 {

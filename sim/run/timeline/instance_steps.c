@@ -1,6 +1,7 @@
 /* What steps do to the processes and machines of instances. A step that also hits members finishes
  * by those, and its instances take their own time. */
-#include "instances.h"
+#include "impl.h"
+#include "timeline/instances.h"
 
 #include "base/duration.h"
 

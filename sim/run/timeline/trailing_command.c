@@ -1,8 +1,9 @@
 /* The command after `--`: a program that runs beside the timeline, on the machine of the commands.
  */
 #include "base/duration.h"
-#include "instances.h"
+#include "impl.h"
 #include "journal/rule_results.h"
+#include "timeline/instances.h"
 
 static void show_output(struct app_process *process, struct row *row)
 {

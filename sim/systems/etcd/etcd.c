@@ -2,6 +2,7 @@
 #include "base/duration.h"
 #include "etcd/log.h"
 #include "etcd/run.h"
+#include "etcd/tools.h"
 #include "etcd/versions.h"
 #include "etcd_api/checks.h"
 #include "etcd_bugs/recognise.h"
@@ -20,6 +21,7 @@ const struct system etcd_system = {
     .name = "etcd",
     .ctl = "etcdctl",
     .lacks = NEEDS_QUORATED,
+    .tools = &etcd_tools,
 
     .has_revisions = true,
     .has_peer_http = true,

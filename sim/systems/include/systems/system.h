@@ -13,6 +13,7 @@
 #include "base/slice.h"
 #include "rules/bug_match.h"
 
+struct app_tools;
 struct cluster;
 struct env_var;
 struct facts;
@@ -28,6 +29,9 @@ struct system {
     const char *name;
     const char *ctl; /* the command line client with which a user inspects members */
     unsigned lacks;  /* the preconditions of rules (NEEDS_…) that no run on this system has */
+
+    /* Its tools that a scenario can run as `apps` (timeline/instances.h). */
+    const struct app_tools *tools;
 
     /* API and data */
     bool has_revisions;       /* a revision orders all writes, and one request reads all keys */

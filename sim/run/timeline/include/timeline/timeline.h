@@ -203,11 +203,6 @@ bool instances_await_finally(struct timeline *t);
 void instances_check_finally(struct timeline *t);
 bool instances_await_ends(struct timeline *t);
 
-/* etcd_tools.c: after the settle phase. Returns how long the event loop may run until etcdctl and
- * the proxies have shown that they do not hang; 0: there is nothing to wait for. */
-int64_t etcd_tools_await(struct timeline *t);
-void etcd_tools_check(struct timeline *t, int64_t waited_ns);
-
 /* instance_hosts.c */
 /* Completes the views of the instances. To be called at the end of the run. */
 void instances_survey(struct timeline *t);

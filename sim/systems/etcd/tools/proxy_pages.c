@@ -3,7 +3,7 @@
 #include "base/duration.h"
 #include "base/macros.h"
 #include "base/text.h"
-#include "instances.h"
+#include "impl.h"
 #include "journal/command.h"
 #include "peer/fetch.h"
 #include "scenario/target.h"

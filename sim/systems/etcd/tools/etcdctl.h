@@ -1,10 +1,10 @@
 /* What the files share that run `tool: etcdctl`. */
-#ifndef TIMELINE_ETCDCTL_H
-#define TIMELINE_ETCDCTL_H
+#ifndef ETCD_TOOLS_ETCDCTL_H
+#define ETCD_TOOLS_ETCDCTL_H
 
 #include "base/duration.h"
 #include "base/each.h"
-#include "instances.h"
+#include "impl.h"
 #include "journal/etcdctl.h"
 #include "pb/pb.h"
 #include "pb/rpc.pb-c.h"

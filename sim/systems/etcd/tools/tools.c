@@ -1,7 +1,8 @@
 /* Applications that are tools of the etcd under test, and the checks that none spins or hangs. */
+#include "etcd/tools.h"
 #include "base/duration.h"
 #include "base/macros.h"
-#include "instances.h"
+#include "impl.h"
 #include "journal/command.h"
 #include "journal/etcdctl.h"
 #include "journal/rule_results.h"
@@ -47,11 +48,8 @@ static void on_slowed(struct app_process *process)
     }
 }
 
-void etcd_tool_make(struct instance *instance)
+static void make(struct instance *instance)
 {
-    if (instance->app->tool == APP_NO_TOOL) {
-        return;
-    }
     instance->process.slowed = on_slowed;
     if (instance->app->tool == APP_ETCDCTL) {
         etcdctl_make(instance);
@@ -60,7 +58,7 @@ void etcd_tool_make(struct instance *instance)
     }
 }
 
-const char *const *etcd_tool_arguments(struct instance *instance)
+static const char *const *arguments(struct instance *instance)
 {
     return instance->app->tool == APP_ETCDCTL ? etcdctl_arguments(instance)
                                               : proxy_arguments(instance);
@@ -91,7 +89,7 @@ static bool is_awaited(const struct timeline *t, const struct instance *instance
            reaches_voter(t, instance);
 }
 
-bool etcd_tools_are_done(const struct timeline *t)
+static bool are_done(const struct timeline *t)
 {
     for (size_t i = 0; i < t->s->instance_count; i++) {
         if (is_awaited(t, &t->instances[i])) {
@@ -163,10 +161,10 @@ static void read_through(struct engine_event *event)
     ctl_launch(t, name, t->settle.set, words, 3, proxy->reads++, on_read, proxy);
 }
 
-int64_t etcd_tools_await(struct timeline *t)
+static int64_t await(struct timeline *t)
 {
     const struct journal *journal = t->journal;
-    if (!journal->settle.done || etcd_tools_are_done(t)) {
+    if (!journal->settle.done || are_done(t)) {
         return 0;
     }
     t->app_checks->awaits_tools = true;
@@ -198,7 +196,7 @@ static void report_hang(struct timeline *t, struct instance *instance, int64_t w
                         (long long)(waited_ns / SEC_NS)));
 }
 
-void etcd_tools_check(struct timeline *t, int64_t waited_ns)
+static void check(struct timeline *t, int64_t waited_ns)
 {
     t->app_checks->awaits_tools = false;
     for (size_t i = 0; i < t->s->instance_count; i++) {
@@ -209,3 +207,14 @@ void etcd_tools_check(struct timeline *t, int64_t waited_ns)
         }
     }
 }
+
+const struct app_tools etcd_tools = {
+    .make = make,
+    .arguments = arguments,
+    .command_printed = etcdctl_read_line,
+    .command_paused = etcdctl_note_pause,
+    .command_ended = etcdctl_ended,
+    .await = await,
+    .are_done = are_done,
+    .check = check,
+};

@@ -4,8 +4,9 @@
 
 #include <regex.h>
 
-#include "impl.h"
 #include "rules/table.h"
+#include "timeline/endpoints.h"
+#include "timeline/timeline.h"
 
 /* Exit codes. */
 #define GO_PANIC       2
@@ -130,6 +131,26 @@ struct app_checks {
     bool awaits_tools;
 };
 
+/* How a system runs its own tools as instances of an application with `tool`. */
+struct app_tools {
+    void (*make)(struct instance *instance);
+    /* Returns the arguments of its next process, which end with NULL; NULL: there is no next one.
+     */
+    const char *const *(*arguments)(struct instance *instance);
+
+    /* For an instance that runs one command after another. */
+    void (*command_printed)(struct instance *instance, const char *line);
+    void (*command_paused)(struct instance *instance);
+    /* Returns the time until the next command. */
+    int64_t (*command_ended)(struct instance *instance);
+
+    /* After the settle phase. `await` returns how long the event loop may run until all tools have
+     * shown that they do not hang; 0: there is nothing to wait for. `check` follows the wait. */
+    int64_t (*await)(struct timeline *t);
+    bool (*are_done)(const struct timeline *t);
+    void (*check)(struct timeline *t, int64_t waited_ns);
+};
+
 /* app_process.c */
 void app_process_init(struct app_process *process, struct timeline *t, size_t index,
                       struct machine *machine, const char *name);
@@ -187,43 +208,14 @@ void app_reports_end(struct app_process *process);
 /* Stops the event loop if it has waited for instances, and these have printed or ended. */
 void instances_look(struct timeline *t);
 
-/* proxies.c */
-#define PROXY_PORT         23790
-#define PROXY_METRICS_PORT 23791
+/* proxy_urls.c */
+#define PROXY_PORT 23790
 
-void proxy_make(struct instance *proxy);
-const char *const *proxy_arguments(struct instance *proxy);
 /* Returns the URL that stands for the proxy in the journal, whether or not it serves TLS. */
 const char *proxy_url(const struct instance *proxy);
 /* True if the run has client TLS, and no proxy of the list (NULL: none) has to do without it. */
 bool proxies_serve_tls(const struct timeline *t, const struct who_list *list);
 bool proxy_serves_tls(const struct instance *proxy);
-/* Returns the prefix that the proxy gives to all keys; NULL: none. */
-const char *proxy_namespace(const struct instance *proxy);
-
-/* proxy_pages.c */
-/* Returns the path of the page that the proxy has to serve next; NULL: none. */
-const char *proxy_next_page(const struct instance *proxy);
-/* Starts a client for that page, which exits with 0 if the page is good. */
-void proxy_read_page(struct instance *proxy, void (*ended)(struct task *task, void *proxy));
-
-/* etcd_tools.c */
-/* Prepares an instance of a tool. */
-void etcd_tool_make(struct instance *instance);
-/* Returns the arguments of its next process, which end with NULL; NULL: there is no next one. */
-const char *const *etcd_tool_arguments(struct instance *instance);
-/* True if all tools have shown that they do not hang. */
-bool etcd_tools_are_done(const struct timeline *t);
-
-/* etcdctl.c */
-void etcdctl_make(struct instance *instance);
-const char *const *etcdctl_arguments(struct instance *instance);
-void etcdctl_read_line(struct instance *instance, const char *line);
-void etcdctl_note_pause(struct instance *instance);
-/* Records the end of a command, and fails the run for a crash. Returns the time until the next. */
-int64_t etcdctl_ended(struct instance *instance);
-/* Returns the command that the instance has started last. */
-const struct etcdctl_command *etcdctl_last(const struct instance *instance);
 
 /* instance_hosts.c */
 /* Returns QUORATE_HOSTS_NAME, which has the addresses of the application's instances. */

@@ -1,0 +1,41 @@
+/* The URLs at which clients reach instances that are proxies. */
+#include "impl.h"
+#include "timeline/instances.h"
+
+const char *proxy_url(const struct instance *proxy)
+{
+    return journal_text(proxy->process.timeline->journal, "http://%s:%d", proxy->machine->address,
+                        PROXY_PORT);
+}
+
+void proxies_add_urls(struct timeline *t, const struct who_list *list, struct buf *out)
+{
+    for (uint64_t set = instances_resolve(t, list, false); set != 0; set &= set - 1) {
+        buf_printf(out, "%s%s", out->len > 0 ? "," : "",
+                   proxy_url(&t->instances[__builtin_ctzll(set)]));
+    }
+}
+
+/* A proxy has one port, and the clients of `load` have no TLS in the simulator. So if they use any
+ * proxy, no proxy serves TLS. */
+static bool any_serves_load(const struct scenario *s)
+{
+    for (size_t i = 0; i < s->app_count; i++) {
+        if (app_serves_load(s, i)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool proxy_serves_tls(const struct instance *proxy)
+{
+    const struct timeline *t = proxy->process.timeline;
+    return journal_has_tls_port(t->journal) && !any_serves_load(t->s);
+}
+
+bool proxies_serve_tls(const struct timeline *t, const struct who_list *list)
+{
+    bool has_proxy = list != NULL && instances_resolve(t, list, false) != 0;
+    return journal_has_tls_port(t->journal) && !(has_proxy && any_serves_load(t->s));
+}

@@ -1,0 +1,1 @@
+quorate_module(etcd_tools DEPS timeline LIBS target peer)

@@ -5,11 +5,13 @@ structure.py symbols LIBRARY...   undefined symbols of core that are not on the 
 structure.py writable LIBRARY...  writable global data of core, which must not exist
 structure.py twice LIBRARY...     global names that two modules define
 structure.py lint ROOT            includes with "../", `extern` declarations in source files, and judged warnings that core lacks
+structure.py generic ROOT         names of systems and of known bugs in the generic modules of sim
 structure.py uncalled BUILD LIST  functions of core and sim that only tests call and that LIST does not name
 structure.py self CC              tests that each check finds planted violations
 """
 import collections
 import os
+import pathlib
 import re
 import subprocess
 import sys
@@ -153,6 +155,45 @@ def check_lint(root):
                             yield f"{place}: core includes sim"
 
 
+GENERIC_MODULES = ("run", "checkers", "journal", "output", "workloads")
+# Patterns for code without comments and strings, each with what to write instead.
+SYSTEM_NAMES = (
+    (r"\b(etcd|quorated|store)_system\b|\b\w+_is_(etcd|quorated|store)\b|\bHAS_ETCD_API\b|(->|\.)etcd\b|"
+     r"\btarget(->|\.)driver\b|\bON_(SIM_)?(ETCD|QUORATED|STORE)\b|\bstrcmp\([\w>.-]*system->(name|ctl)",
+     "asks which system runs; add a property or a hook to struct system"),
+    (r"\bBUG_(?!TRIGGERS\b)[A-Z_]+|\bbug_named\b", "names a known bug; report what deviated, and let the bug's row claim it"),
+)
+# The response checker is missing here, because its header also says which errors the API defines.
+SYSTEM_HEADERS = r"(etcd\w*|quorated|store|audit|model)/.*"
+COMMENT_OR_LITERAL = re.compile(r"""/\*.*?\*/|//[^\n]*|"(?:\\.|[^"\\])*"|'(?:\\.|[^'\\])*'""", re.DOTALL)
+
+
+def system_names_in(path, text):
+    """Yields (offset, message) for the source file at this path below sim."""
+    code = COMMENT_OR_LITERAL.sub(lambda match: " " * len(match.group()), text)
+    for pattern, advice in SYSTEM_NAMES:
+        for match in re.finditer(pattern, code):
+            yield match.start(), f"{match.group()} {advice}"
+    for match in re.finditer(r'^#\s*include\s+"(.*)"', text, re.MULTILINE):
+        header = match.group(1)
+        lists_systems = header == "systems/systems.h" and not path.startswith("run/runner/")
+        if lists_systems or re.fullmatch(SYSTEM_HEADERS, header):
+            yield match.start(), f"includes {header}; generic code reaches a system through struct system"
+
+
+def check_generic(root):
+    sim = pathlib.Path(root, "sim")
+    for module in GENERIC_MODULES:
+        files = sorted(path for path in (sim / module).rglob("*") if path.suffix in (".c", ".h", ".def"))
+        if not files:
+            yield f"sim/{module} has no source files"
+        for file in files:
+            path, text = file.relative_to(sim).as_posix(), file.read_text(encoding="utf-8")
+            for offset, message in system_names_in(path, text):
+                line = text.count("\n", 0, offset) + 1
+                yield f"sim/{path}:{line}: {message}"
+
+
 def objects_of(build, folders):
     return sorted(os.path.join(folder, file) for top in folders
                   for folder, _, files in os.walk(os.path.join(build, top)) for file in files if file.endswith(".o"))
@@ -204,6 +245,17 @@ int mem_alloc(void) { return ++counter + (int)time(0) + hidden[counter & 3]++; }
 """
 
 
+PLANTED_SYSTEM_NAMES = """
+#include "etcd/run.h"
+#include "systems/systems.h"
+#include "systems/system.h"
+/* A comment may name etcd_system and BUG_STALE_READ. */
+const char *directory = "n1.etcd";
+bool a = journal->system == &store_system, b = target->etcd, c = journal_can(journal, HAS_ETCD_API);
+const struct bug *d = bug_at(BUG_STALE_READ), *e = bug_named("stale-read");
+"""
+
+
 def check_self(cc):
     with tempfile.TemporaryDirectory() as folder:
         os.makedirs(f"{folder}/core/planted")
@@ -222,9 +274,12 @@ def check_self(cc):
         os.makedirs(f"{folder}/sim/systems/quorated/check")
         with open(f"{folder}/sim/systems/quorated/check/warnings.c", "w", encoding="utf-8") as out:
             out.write('    {"a warning that core lacks", 0},\n')
+        for module in GENERIC_MODULES:
+            os.makedirs(f"{folder}/sim/{module}")
+            pathlib.Path(folder, "sim", module, "x.c").write_text(PLANTED_SYSTEM_NAMES, encoding="utf-8")
         expected = {"symbols": (check_symbols([library]), 1), "writable": (check_writable([library]), 2),
                     "twice": (check_twice([library, f"{folder}/libother.a"]), 2),
-                    "lint": (check_lint(folder), 4),
+                    "lint": (check_lint(folder), 4), "generic": (check_generic(folder), 7 * len(GENERIC_MODULES)),
                     "uncalled": (check_uncalled(f"{folder}/build", f"{folder}/allowed"), 2)}
         for name, (found, count) in expected.items():
             found = list(found)
@@ -235,7 +290,7 @@ def check_self(cc):
 def main():
     checks = {"symbols": check_symbols, "writable": check_writable, "twice": check_twice,
               "lint": lambda args: check_lint(args[0]), "uncalled": lambda args: check_uncalled(*args),
-              "self": lambda args: check_self(args[0])}
+              "generic": lambda args: check_generic(args[0]), "self": lambda args: check_self(args[0])}
     if len(sys.argv) < 3 or sys.argv[1] not in checks:
         sys.exit(__doc__)
     found = list(checks[sys.argv[1]](sys.argv[2:]))

@@ -1,5 +1,6 @@
 # Installs the manual from the tree SOURCE to DESTINATION, with the files that it links to at the same relative paths.
-foreach(path README.md CONTRIBUTING.md LICENSE docs examples reports scenarios core/README.md sim/README.md
+file(GLOB_RECURSE modules RELATIVE ${SOURCE} ${SOURCE}/sim/README.md)
+foreach(path README.md CONTRIBUTING.md LICENSE docs examples reports scenarios core/README.md ${modules}
              tests/planted/README.md)
     get_filename_component(parent ${DESTINATION}/${path} DIRECTORY)
     file(INSTALL ${SOURCE}/${path} DESTINATION ${parent} USE_SOURCE_PERMISSIONS)

@@ -50,7 +50,7 @@ def mistakes():
     docs = sorted(DOCS.rglob("*.md"))
     reports = sorted((ROOT / "reports").rglob("*.md"))
     wrapped = [*docs, ROOT / "README.md", ROOT / "scenarios/README.md"]
-    for page in [*wrapped, ROOT / "CONTRIBUTING.md", ROOT / "core/README.md", ROOT / "sim/README.md", *reports]:
+    for page in [*wrapped, ROOT / "CONTRIBUTING.md", ROOT / "core/README.md", *ROOT.glob("sim/**/README.md"), *reports]:
         yield from broken_links(page)
     for page in wrapped:
         yield from wide_lines(page)

@@ -238,6 +238,8 @@ bool link_is_open(const struct link *link);
 struct fate link_fate(struct link *link, size_t len, bool is_record);
 /* Draws the latency of a message without payload, such as SYN or RST. */
 int64_t link_latency(struct link *link);
+/* Returns the mean time that a chunk takes in this direction, with the delays of all faults. */
+int64_t link_mean_delay(const struct link *link);
 /* Draws the time between the two pieces of a chunk that is split. */
 int64_t link_split_gap(struct link *link);
 int64_t link_retransmit(struct link *link);

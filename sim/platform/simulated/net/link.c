@@ -161,6 +161,19 @@ int64_t link_latency(struct link *link)
     return latency_ns + distance(link);
 }
 
+int64_t link_mean_delay(const struct link *link)
+{
+    const struct net_options *o = &link->net->options;
+    int64_t both_ends_ns =
+        link->from == link->to ? 2 * o->loopback_ns : o->latency_min_ns + o->latency_max_ns;
+    both_ends_ns += link->distance_low_ns + link->distance_high_ns;
+    for (size_t i = 0; i < link->fault_count; i++) {
+        const struct net_fault *f = &link->faults[i].fault->what;
+        both_ends_ns += f->delay_min_ns + f->delay_max_ns;
+    }
+    return both_ends_ns / 2;
+}
+
 int64_t link_split_gap(struct link *link)
 {
     return base_latency(link, rng_u64(&link->rng)) / 4;

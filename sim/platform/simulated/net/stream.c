@@ -143,21 +143,29 @@ static void tell_drained(struct pipe *pipe)
     engine_set(net_of(pipe)->engine, &end->drained, net_of(pipe)->engine->now_ns);
 }
 
-/* TCP enlarges its window on a long link, up to the send buffer of Linux. Here bytes leave the
- * window after half of a round trip, so half of those 4 MiB give the same rate. */
-#define LONG_LINK_NS     MS_NS
-#define LONG_LINK_WINDOW ((size_t)2 << 20)
+/* TCP enlarges its window to what the link carries in a round trip, up to the send buffer of Linux.
+ * Here bytes leave the window after half of a round trip, so half of those 4 MiB give the same
+ * rate. */
+#define SHORT_ROUND_TRIP_NS (2 * MS_NS)
+#define LONG_LINK_WINDOW    ((size_t)2 << 20)
 
 static size_t window_of(const struct pipe *pipe)
 {
     const struct link *link = pipe->link;
-    int64_t delay_ns = link->distance_low_ns;
-    bool narrow = false;
-    for (size_t i = 0; i < link->fault_count; i++) {
-        delay_ns += link->faults[i].fault->what.delay_min_ns;
-        narrow = narrow || link->faults[i].fault->what.bytes_per_second != 0;
+    size_t least = link->net->options.window_bytes;
+    int64_t round_trip_ns = link_mean_delay(link) + link_mean_delay(pipe->to->out.link);
+    if (round_trip_ns <= SHORT_ROUND_TRIP_NS) {
+        return least;
     }
-    return delay_ns >= LONG_LINK_NS && !narrow ? LONG_LINK_WINDOW : link->net->options.window_bytes;
+    uint64_t window = LONG_LINK_WINDOW;
+    uint64_t round_trip_ms = (uint64_t)(round_trip_ns / MS_NS);
+    for (size_t i = 0; i < link->fault_count; i++) {
+        uint64_t bytes_per_second = link->faults[i].fault->what.bytes_per_second;
+        if (bytes_per_second != 0 && bytes_per_second / 1000 < window / round_trip_ms) {
+            window = bytes_per_second / 1000 * round_trip_ms;
+        }
+    }
+    return window > least ? (size_t)window : least;
 }
 
 void pipe_send(struct pipe *pipe)

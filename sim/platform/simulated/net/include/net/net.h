@@ -43,7 +43,8 @@ struct net_options {
      */
     bool tcp_backoff;
     uint32_t split_ppm; /* share of chunks that arrive in two pieces */
-    /* maximum number of bytes of a stream that were sent and not yet read by the peer */
+    /* maximum number of bytes of a stream that were sent and not yet read by the peer; a round trip
+     * of more than 2 ms enlarges it */
     size_t window_bytes;
 };
 

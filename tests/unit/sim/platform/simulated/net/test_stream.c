@@ -89,6 +89,39 @@ static void test_reader_that_stops_fills_window_then_queue(void **state)
     assert_int_equal(f->client.drained, 1);
 }
 
+/* Returns how many of 4 MiB leave the writer's queue at once. The faults are those of the two
+ * directions. */
+static size_t window_with(int64_t latency_ns, struct net_fault there, struct net_fault back)
+{
+    const size_t len = 4 << 20;
+    struct net_options options = net_options_default;
+    options.latency_min_ns = options.latency_max_ns = latency_ns;
+    struct fixture *f = fixture_new(&options);
+    net_pair(f, false);
+    net_break(f, &there);
+    net_fault_add(f->net, "back", f->machine[1], f->machine[0], &back);
+    net_write(f->client.end, slice_of(mem_zalloc(f->engine.mem, 1, len), len));
+    net_flush(f->net);
+    size_t window = len - net_queued(f->client.end);
+    fixture_free(f);
+    return window;
+}
+
+static void test_window_follows_the_round_trip(void **state)
+{
+    const struct net_fault none = {0};
+    const struct net_fault jitter = {.delay_max_ns = 800 * MS_NS};
+    struct net_fault limited = {.delay_max_ns = 200 * MS_NS, .bytes_per_second = 10 << 20};
+    (void)state;
+    assert_int_equal(window_with(300 * US_NS, none, none), 256 << 10);
+    assert_int_equal(window_with(300 * US_NS, jitter, none), 2 << 20);
+    assert_int_equal(window_with(300 * US_NS, none, jitter), 2 << 20);
+    assert_int_equal(window_with(2 * MS_NS, none, none), 2 << 20);
+    assert_in_range(window_with(300 * US_NS, limited, none), 900 << 10, 1 << 20);
+    limited.bytes_per_second = 1 << 20;
+    assert_int_equal(window_with(300 * US_NS, limited, none), 256 << 10);
+}
+
 static void test_side_that_has_ended_still_receives(void **state)
 {
     struct fixture *f = *state;
@@ -327,6 +360,7 @@ int main(void)
         NET_CASE(test_writes_of_one_turn_are_one_chunk),
         cmocka_unit_test(test_chunks_are_split_by_chance),
         NET_CASE(test_reader_that_stops_fills_window_then_queue),
+        cmocka_unit_test(test_window_follows_the_round_trip),
         NET_CASE(test_side_that_has_ended_still_receives),
         NET_CASE(test_close_is_an_end_and_then_a_reset),
         NET_CASE(test_close_with_unread_bytes_is_a_reset),

@@ -12,6 +12,12 @@ fails too does not count. To study one bug:
 
   ./dev mutants --bugs NAME --keep DIR --no-run
   DIR/NAME/quorate campaign scenarios/nightly.yaml --seeds 1..100
+
+With --etcd it builds Debian's etcd with the Raft bugs of tests/planted/etcd_bugs.py, and runs the campaign `raft` on each.
+Known bugs of etcd do not count, nor does a failure that the same run has without the bug. To study one:
+
+  ./dev mutants --etcd --keep DIR --no-run
+  quorate campaign raft --on sim:etcd=DIR/etcd --env PLANTED_BUG=NAME --time 1m
 """
 
 import argparse
@@ -30,6 +36,7 @@ from typing import Iterator
 
 import benchmark
 import bugs
+import etcd_score
 import exclusions
 import programs
 import sites
@@ -184,32 +191,41 @@ def main() -> None:
     parser = argparse.ArgumentParser(prog="./dev mutants", description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--sample", type=int, default=1, metavar="SEED", help="the seed that chooses the changes (1)")
     parser.add_argument("--count", type=int, default=100, metavar="N", help="number of changes (100)")
-    parser.add_argument("--seconds", type=float, metavar="N", help="CPU seconds for each (45; with --bugs 30)")
+    parser.add_argument("--seconds", type=float, metavar="N", help="CPU seconds for each (45; with --bugs or --etcd 30)")
     parser.add_argument("--seeds", type=int, default=1200, metavar="N", help="seeds for the coverage, and at most for a change (1200)")
     parser.add_argument("--first-seed", type=int, default=1, metavar="N", help="the first of these seeds (1)")
     parser.add_argument("--no-planted", action="store_true", help="leave out the bugs of tests/planted/bugs/regress")
     parser.add_argument("--only", nargs="+", metavar="NAME", help="run only these changes, by their number, or planted bugs")
     parser.add_argument("--lines", action="store_true", help="list the lines that no seed executes")
-    parser.add_argument("--scenario", type=pathlib.Path, default=SOURCE / "scenarios/nightly.yaml", metavar="FILE", help="(nightly)")
+    parser.add_argument("--scenario", type=pathlib.Path, metavar="FILE", help="(nightly; with --etcd the directory raft)")
     parser.add_argument("--build", type=pathlib.Path, default=SOURCE / "build", metavar="DIR", help="a release build with quorate")
     parser.add_argument("--jobs", type=int, default=len(os.sched_getaffinity(0)), metavar="N", help="campaigns at once (one for each processor)")
     parser.add_argument("--json", action="store_true", help="print one JSON object a line")
     parser.add_argument("--bugs", nargs="*", metavar="NAME",
                         help="run the benchmark, on these sets, bugs, files or folders (held-out, practice), with as many seeds as fit into the time")
-    parser.add_argument("--keep", type=pathlib.Path, metavar="DIR", help="with --bugs: leave each program and its results in DIR/NAME")
+    parser.add_argument("--etcd", nargs="*", metavar="NAME", help="score these bugs in etcd (all)")
+    parser.add_argument("--keep", type=pathlib.Path, metavar="DIR",
+                        help="with --bugs: leave each program and its results in DIR/NAME; with --etcd: build DIR/etcd")
     parser.add_argument("--no-run", action="store_true", help="with --keep: only build the programs")
     options = parser.parse_args()
+    mechanical_only = options.bugs is None and options.etcd is None
     if options.seconds is None:
-        options.seconds = 45 if options.bugs is None else 30
-    if (options.keep and options.bugs is None) or (options.no_run and not options.keep):
-        parser.error("--no-run needs --keep, and --keep needs --bugs")
+        options.seconds = 45 if mechanical_only else 30
+    options.scenario = (options.scenario or SOURCE / ("scenarios/nightly.yaml" if options.etcd is None else "scenarios/raft")).resolve()
+    if options.bugs is not None and options.etcd is not None:
+        parser.error("--bugs and --etcd exclude each other")
+    if (options.keep and mechanical_only) or (options.no_run and not options.keep):
+        parser.error("--no-run needs --keep, and --keep needs --bugs or --etcd")
     if options.count < 0 or options.seconds <= 0 or min(options.seeds, options.jobs) < 1:
         parser.error("--seconds, --seeds and --jobs are more than 0, and --count is 0 or more")
-    if not options.scenario.is_file() or not (options.build / "bin/quorate").is_file():
+    if not options.scenario.exists() or not (options.build / "bin/quorate").is_file():
         parser.error(f"{options.scenario} and {options.build / 'bin/quorate'} have to exist")
-    if options.bugs is not None:
+    if not mechanical_only:
         try:
-            benchmark.Benchmark(options).run(bugs.select(options.bugs or ["held-out", "practice"]))
+            if options.etcd is not None:
+                etcd_score.main(options)
+            else:
+                benchmark.Benchmark(options).run(bugs.select(options.bugs or ["held-out", "practice"]))
         except ValueError as error:
             raise SystemExit(f"mutants: {error}") from error
         return

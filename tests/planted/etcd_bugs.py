@@ -1,0 +1,74 @@
+"""The bugs that `./dev mutants --etcd` plants in the source of Debian's etcd. Each is modelled on a public bug of a Raft system.
+
+An edit names a file by the end of its path, a function in it, and a few words that occur once in that function. In the text that
+replaces them, `@` stands for these words, and `BUG` is true if the bug is switched on. Without words, the text is inserted at the
+beginning of the function.
+"""
+
+import dataclasses
+
+
+@dataclasses.dataclass(frozen=True)
+class Edit:
+    file: str
+    function: str
+    words: str
+    text: str
+    release: str = ""  # such as "3.4", if the edit is for one release only
+
+
+@dataclasses.dataclass(frozen=True)
+class Bug:
+    name: str
+    effect: str
+    edits: list[Edit]
+
+
+BUGS = [
+    Bug("vote-not-synced", "a new term or vote forces no fsync",
+        [Edit("raft/node.go", "MustSync", "", "if BUG { return entsnum != 0 }")]),
+    Bug("vote-forgotten", "a member that becomes a follower clears its vote although the term stays",
+        [Edit("raft/raft.go", "becomeFollower", "", "if BUG { r.Vote = None }")]),
+    Bug("old-term-committed", "a leader commits an entry of an earlier term by counting its replicas",
+        [Edit("raft/log.go", "maybeCommit", "== term", "@ || BUG && maxIndex > l.committed")]),
+    Bug("response-before-fsync", "a follower sends its messages before it saves the WAL",
+        [Edit("etcdserver/raft.go", "start", "updateCommittedIndex(&ap, rh)",
+              "@; if BUG && !islead { r.transport.Send(r.processMessages(rd.Messages)); rd.Messages = nil }")]),
+    Bug("heartbeat-commits-tail", "a heartbeat has the leader's commit index, which the follower caps by its last index",
+        [Edit("raft/raft.go", "sendHeartbeat", "m := ", "if BUG { commit = r.raftLog.committed }; @"),
+         Edit("raft/raft.go", "handleHeartbeat", "", "if BUG { m.Commit = min(m.Commit, r.raftLog.lastIndex()) }")]),
+    Bug("wal-keeps-overwritten-tail", "when the WAL is read, an overwritten entry does not cut off the entries behind it",
+        [Edit("wal/wal.go", "ReadAll", "ents = append(", "if BUG && up < uint64(len(ents)) { ents[up] = e; continue }; @")]),
+    Bug("read-before-first-commit", "a leader serves ReadIndex before the first commit of its term",
+        [Edit("raft/raft.go", "stepLeader", "!r.committedEntryInCurrentTerm()", "!BUG && @")]),
+    Bug("learner-counts-for-commit", "acknowledgements of learners count for the commit index",
+        [Edit("raft/raft.go", "maybeCommit", "return ", """if BUG {
+            var acked []uint64
+            for _, p := range r.prs.Progress { acked = append(acked, p.Match) }
+            sort.Slice(acked, func(a, b int) bool { return acked[a] > acked[b] })
+            if len(acked) > 0 { mci = acked[len(r.prs.Voters[0])/2] }
+        }; @""")]),
+    Bug("pending-change-forgotten", "a new leader forgets that a membership change is pending",
+        [Edit("raft/raft.go", "becomeLeader", "emptyEnt := ", "if BUG { r.pendingConfIndex = 0 }; @")]),
+    Bug("snapshot-keeps-old-members", "a member that installs a snapshot keeps its old configuration for its own snapshots",
+        [Edit("etcdserver/server.go", "applySnapshot", "ep.confState = ", "if BUG { return }; @")]),
+    Bug("learner-does-not-vote", "a member that believes it is a learner ignores requests for votes",
+        [Edit("raft/raft.go", "Step", "canVote := ", "if BUG && r.isLearner { return nil }; @")]),
+    Bug("snapshot-failure-not-reported", "the failure to send a snapshot is not reported to Raft",
+        [Edit("rafthttp/snapshot_sender.go", "send", "s.r.ReportSnapshot(m.To, raft.SnapshotFailure)", "if !BUG { @ }")]),
+    Bug("received-snapshot-not-synced", "the database of a received snapshot gets no fsync",
+        [Edit("snap/db.go", "SaveDBFrom", "err = fileutil.Fsync(f)", "if !BUG { @ }")]),
+    Bug("old-leader-expires-leases", "a deposed leader stops its lease timers only when no leader is known",
+        [Edit("etcdserver/server.go", "run", "s.lessor.Demote()", "if !BUG || s.getLead() == raft.None { @ }")]),
+    Bug("watch-not-resynced", "watchers stay synced when a snapshot replaces the key space",
+        [Edit("mvcc/watchable_store.go", "Restore", "for wa := ", "if BUG { return nil }; @")]),
+    Bug("index-saved-before-apply", "the database gets the index of an entry before the entry is applied",
+        [Edit("etcdserver/server.go", "applyEntryNormal", "var ar ", """if BUG {
+            var index [8]byte
+            for i := range index { index[i] = byte(e.Index >> uint(56-8*i)) }
+            tx := s.be.BatchTx(); tx.Lock(); tx.UnsafePut([]byte("meta"), []byte("consistent_index"), index[:]); tx.Unlock()
+        }; @""", "3.4"),
+         Edit("etcdserver/server.go", "applyEntryNormal", "var raftReq ", """if BUG && bool(shouldApplyV3) {
+            s.consistIndex.SetConsistentIndex(e.Index, e.Term)
+        }; @""", "3.5")]),
+]

@@ -1,0 +1,89 @@
+#!/usr/bin/env python3
+"""`etcd_build.py FOLDER` builds FOLDER/etcd from Debian's package golang-etcd-server-dev, with all bugs of etcd_bugs.py.
+
+Each bug is off unless the environment variable PLANTED_BUG has its name. The installed source stays as it is: the compiler reads the
+changed files from FOLDER. Go's cache makes a second build quick.
+"""
+
+import json
+import os
+import pathlib
+import re
+import shutil
+import subprocess
+import sys
+
+import etcd_bugs
+
+GOPATH = pathlib.Path("/usr/share/gocode")
+SOURCE = GOPATH / "src/go.etcd.io/etcd"
+VARIABLE = "PLANTED_BUG"
+# The directory of the main package in each release that the bugs fit.
+MAIN = {"3.4": ".", "3.5": "server"}
+
+
+def release() -> str:
+    """Returns the release of the installed source, such as "3.4". Raises ValueError if the bugs do not fit it."""
+    files = [file for file in (SOURCE / "version/version.go", SOURCE / "api/version/version.go") if file.is_file()]
+    found = re.search(r'\bVersion += "(\d+\.\d+)', files[0].read_text(encoding="utf-8")) if files else None
+    if found is None:
+        raise ValueError(f"{SOURCE} has no source of etcd; install golang-go and golang-etcd-server-dev")
+    if found[1] not in MAIN:
+        raise ValueError(f"{SOURCE} is etcd {found[1]}, but the bugs fit only {' and '.join(MAIN)}; adapt tests/planted/etcd_bugs.py")
+    return found[1]
+
+
+def edited(text: str, edit: etcd_bugs.Edit, name: str) -> str:
+    """Returns the text of a Go file with this edit of the named bug. Raises ValueError if the edit does not fit."""
+    functions = list(re.finditer(rf"^func (?:\(.*?\) )?{edit.function}\(.*\{{\n((?s:.*?))^\}}", text, re.MULTILINE))
+    if len(functions) != 1:
+        raise ValueError(f"{name}: {edit.file} has {len(functions)} functions {edit.function}, not one; adapt etcd_bugs.py")
+    begin, end = functions[0].span(1)
+    body, new = text[begin:end], edit.text.replace("BUG", f'(plantedBug == "{name}")').replace("@", edit.words)
+    if edit.words and body.count(edit.words) != 1:
+        raise ValueError(f"{name}: its words occur {body.count(edit.words)} times in {edit.function}, not once; adapt etcd_bugs.py")
+    return text[:begin] + (body.replace(edit.words, new) if edit.words else f"{new};{body}") + text[end:]
+
+
+def changed_files(version: str) -> dict[pathlib.Path, str]:
+    """Returns the texts of the files that have bugs, and of one new file in each of their packages that reads the switch."""
+    texts: dict[pathlib.Path, str] = {}
+    for bug in etcd_bugs.BUGS:
+        for edit in (edit for edit in bug.edits if edit.release in ("", version)):
+            files = sorted(SOURCE.glob(f"**/{edit.file}"))
+            if len(files) != 1:
+                raise ValueError(f"{bug.name}: {SOURCE} has {len(files)} files {edit.file}, not one; adapt etcd_bugs.py")
+            file = files[0]
+            texts[file] = edited(texts.get(file) or file.read_text(encoding="utf-8"), edit, bug.name)
+            texts[file.with_name("planted.go")] = f'package {file.parent.name}\nimport "os"\nvar plantedBug = os.Getenv("{VARIABLE}")\n'
+    return texts
+
+
+def build(folder: pathlib.Path) -> pathlib.Path:
+    """Returns the binary; the installed etcdctl and etcdutl are linked beside it. Raises ValueError if it cannot be built."""
+    version, folder = release(), folder.resolve()
+    (folder / "changed").mkdir(parents=True, exist_ok=True)
+    copies = {}
+    for number, (file, text) in enumerate(changed_files(version).items()):
+        copies[str(file)] = str(folder / f"changed/{number}-{file.name}")
+        pathlib.Path(copies[str(file)]).write_text(text, encoding="utf-8")
+    overlay = folder / "changed/overlay.json"
+    overlay.write_text(json.dumps({"Replace": copies}), encoding="utf-8")
+    words = ["go", "build", "-trimpath", "-overlay", str(overlay), "-gcflags=all=-dwarf=false", "-ldflags=-s -w", "-o", str(folder / "etcd")]
+    environment = {**os.environ, "GO111MODULE": "off", "GOPATH": str(GOPATH), "CGO_ENABLED": "0", "GOFLAGS": "", "GOGC": "400"}
+    if subprocess.run(words, cwd=SOURCE / MAIN[version], env=environment, check=False).returncode != 0:
+        raise ValueError(f"etcd {version} does not compile with the bugs; adapt tests/planted/etcd_bugs.py")
+    for tool in filter(None, map(shutil.which, ("etcdctl", "etcdutl"))):
+        link = folder / pathlib.Path(tool).name
+        link.unlink(missing_ok=True)
+        link.symlink_to(tool)
+    return folder / "etcd"
+
+
+if __name__ == "__main__":
+    if len(sys.argv) != 2 or sys.argv[1].startswith("-"):
+        sys.exit(__doc__)
+    try:
+        print(build(pathlib.Path(sys.argv[1])))
+    except ValueError as error:
+        sys.exit(f"mutants: {error}")

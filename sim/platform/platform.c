@@ -215,6 +215,12 @@ bool machine_disk_keeps(const struct machine *machine, const char *path, uint64_
     return machine->platform->driver->disk_keeps(machine, path, offset, len);
 }
 
+size_t machine_disk_read(const struct machine *machine, const char *path, uint64_t offset,
+                         uint8_t *into, size_t len)
+{
+    return machine->platform->driver->disk_read(machine, path, offset, into, len);
+}
+
 void machine_disk_visit(const struct machine *machine, const char *path,
                         void (*visit)(void *data, const char *name, bool durable), void *data)
 {

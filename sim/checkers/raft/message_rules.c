@@ -218,3 +218,44 @@ void invariants_message(struct invariants_place *place, int64_t now_ns, uint64_t
     }
     logs_sent(c, s, election_of(c->messages, m), m);
 }
+
+void invariants_count(struct invariants_place *place, enum rule_name rule, bool held)
+{
+    uint32_t *counts = held ? place->invariants->tested : place->invariants->undecided;
+    counts[rule]++;
+}
+
+/* Returns the last part of the fingerprint, which is the same whichever checker breaks the rule. */
+static enum obs_kind kind_of(enum rule_name rule)
+{
+    switch (rule) {
+    case RULE_LEADER_VOTES:
+    case RULE_MONOTONIC: return OBS_ROLE;
+    case RULE_VOTE_UP_TO_DATE:
+    case RULE_DURABLE_KEPT: return OBS_VOTE;
+    case RULE_COMMIT_QUORUM:
+    case RULE_COMMIT_TERM:
+    case RULE_COMMIT_LEADER:
+    case RULE_COMMIT_HEARTBEAT: return OBS_COMMIT;
+    case RULE_DURABLE_TRUE:
+    case RULE_RESTARTABLE: return OBS_PERSISTED;
+    case RULE_SNAPSHOT_COVERED: return OBS_SNAPSHOT;
+    case RULE_CONF_SAME: return OBS_CONFIG;
+    case RULE_READ_INDEX: return OBS_READ;
+    case RULE_MESSAGE_JUSTIFIED:
+    case RULE_MESSAGE_ANSWERED: return OBS_KIND_COUNT;
+    default: return OBS_APPEND;
+    }
+}
+
+void invariants_report(struct invariants_place *place, int64_t now_ns, uint64_t event,
+                       enum rule_name rule, const char *text)
+{
+    struct invariants *c = place->invariants;
+    c->now_ns = now_ns;
+    c->event = event;
+    c->about = bit(place->index);
+    c->kind = kind_of(rule);
+    c->tested[rule]++;
+    violate(c, rule, "%s %s", place->name, text);
+}

@@ -75,7 +75,7 @@ struct invariants_violation *violate(struct invariants *c, enum rule_name rule, 
     v->event = c->event;
     v->members = c->about;
     v->rule = rule_at(rule);
-    v->place = obs_kind_name(c->kind);
+    v->place = c->kind != OBS_KIND_COUNT ? obs_kind_name(c->kind) : NULL;
     v->text = buf_cstr(&text);
     buf_init(&text, c->mem);
     if (c->messages != NULL) {

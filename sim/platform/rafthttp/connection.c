@@ -14,6 +14,7 @@ struct rafthttp_connection {
     /* The stream that was requested and whose answer has not ended. Go sends a request only when
      * it has the answer to the last one, so all other answers can be skipped unread. */
     enum frame_format stream;
+    member_id_t asker; /* the member that has requested it */
     uint64_t cluster;
     bool failed;
 };
@@ -26,7 +27,7 @@ struct rafthttp_connection *rafthttp_connection_new(
     struct rafthttp_connection *c = mem_alloc(mem, sizeof(*c));
     const struct direction empty = {.http = {.head.mem = mem, .line.mem = mem},
                                     .frames.partial.mem = mem};
-    *c = (struct rafthttp_connection){mem, found, data, {empty, empty}, FRAMES_NONE, 0, false};
+    *c = (struct rafthttp_connection){mem, found, data, {empty, empty}, FRAMES_NONE, 0, 0, false};
     return c;
 }
 
@@ -46,7 +47,9 @@ static int begin_request(struct rafthttp_connection *c, struct direction *d)
     enum frame_format body = FRAMES_NONE;
     c->stream = FRAMES_NONE;
     if (slice_starts_with(head, "GET /raft/stream/message/")) {
+        struct slice id = slice_from(head, strlen("GET /raft/stream/message/"));
         c->stream = FRAMES_MESSAGES;
+        c->asker = slice_hex_to_u64(slice_cut(&id, ' '), &c->asker) == 0 ? c->asker : 0;
     } else if (slice_starts_with(head, "GET /raft/stream/msgapp/")) {
         c->stream = FRAMES_APPENDS;
     } else if (slice_starts_with(head, "POST /raft/snapshot ")) {
@@ -80,7 +83,7 @@ static int read_messages(struct rafthttp_connection *c, enum rafthttp_side sende
     while ((result = frame_reader_next(frames, &body)) > 0) {
         frames->message.cluster = c->cluster;
         /* A heartbeat without a sender only keeps the connection alive. */
-        if (frames->message.from != 0 && etcd_message_is_known(&frames->message)) {
+        if (frames->message.from != 0 && etcd_message_name(&frames->message) != NULL) {
             c->found(c->data, sender, &frames->message);
         }
     }
@@ -100,10 +103,19 @@ int rafthttp_connection_read(struct rafthttp_connection *c, enum rafthttp_side s
         case HTTP_NOTHING: return 0;
         case HTTP_HEAD: err = is_request ? begin_request(c, d) : begin_answer(c, d); break;
         case HTTP_BODY: err = read_messages(c, sender, body); break;
-        case HTTP_END: c->stream = is_request ? c->stream : FRAMES_NONE; break;
+        case HTTP_END:
+            c->stream = is_request ? c->stream : FRAMES_NONE;
+            d->frames.format = FRAMES_NONE;
+            break;
         default: err = part; break;
         }
         c->failed = err != 0;
     }
     return err;
+}
+
+member_id_t rafthttp_connection_stream_to(const struct rafthttp_connection *c)
+{
+    bool accepted = c->sent[RAFTHTTP_LISTENER].frames.format == FRAMES_MESSAGES;
+    return c->stream == FRAMES_MESSAGES && accepted && !c->failed ? c->asker : 0;
 }

@@ -1,6 +1,8 @@
 /* Reads the fields of etcd's raft.proto that tell about terms, votes and commits. */
+#include "base/hash.h"
 #include "base/varint.h"
 #include "impl.h"
+#include "rafthttp/fields.h"
 
 enum {
     MESSAGE_TYPE = 1,
@@ -13,36 +15,25 @@ enum {
     MESSAGE_COMMIT = 8,
     MESSAGE_SNAPSHOT = 9,
     MESSAGE_REJECT = 10,
-    MESSAGE_FIELDS
-};
-enum {
-    ENTRY_TYPE = 1, /* 0: no change of the configuration */
-    ENTRY_TERM = 2,
-    ENTRY_INDEX = 3
+    MESSAGE_CONTEXT = 12
 };
 enum {
     SNAPSHOT_METADATA = 2
 };
 enum {
+    METADATA_MEMBERS = 1,
     METADATA_INDEX = 2,
     METADATA_TERM = 3
 };
 
-/* The last value of each field with a number below MESSAGE_FIELDS. */
-struct fields {
-    uint64_t numbers[MESSAGE_FIELDS];
-    struct slice bytes[MESSAGE_FIELDS];
-};
-
-/* raft.proto has only varints and fields with a length. */
-static bool read_fields(struct slice in, struct fields *out)
+bool etcd_fields_read(struct slice in, struct etcd_fields *out)
 {
     struct reader r = reader_of(in);
-    *out = (struct fields){.numbers = {0}};
+    *out = (struct etcd_fields){.numbers = {0}};
     while (r.len > 0 && !r.failed) {
         uint64_t tag = read_varint(&r);
         uint64_t value = read_varint(&r);
-        uint64_t field = tag >> 3 < MESSAGE_FIELDS ? tag >> 3 : 0;
+        uint64_t field = tag >> 3 < ETCD_FIELDS ? tag >> 3 : 0;
         if ((tag & 7) == 0) {
             out->numbers[field] = value;
         } else if ((tag & 7) == 2) {
@@ -56,15 +47,18 @@ static bool read_fields(struct slice in, struct fields *out)
 
 bool etcd_entry_decode(struct slice bytes, struct etcd_message *m)
 {
-    struct fields entry;
-    bool valid = read_fields(bytes, &entry);
-    m->index = entry.numbers[ENTRY_INDEX];
-    m->log_term = entry.numbers[ENTRY_TERM];
-    m->change = entry.numbers[ENTRY_TYPE] != 0 ? m->index : m->change;
+    struct etcd_fields entry;
+    bool valid = etcd_fields_read(bytes, &entry);
+    m->index = entry.numbers[ETCD_ENTRY_INDEX];
+    m->log_term = entry.numbers[ETCD_ENTRY_TERM];
+    if (entry.numbers[ETCD_ENTRY_TYPE] != ETCD_ENTRY_NORMAL) {
+        m->change_before = m->change;
+        m->change = m->index;
+    }
     return valid;
 }
 
-/* `bytes` is a message that read_fields has accepted. */
+/* `bytes` is a message that etcd_fields_read has accepted. */
 static bool decode_entries(struct slice bytes, struct etcd_message *m)
 {
     bool valid = true;
@@ -79,17 +73,23 @@ static bool decode_entries(struct slice bytes, struct etcd_message *m)
 
 static bool decode_snapshot(struct slice bytes, struct etcd_message *m)
 {
-    struct fields f;
-    bool valid = read_fields(bytes, &f) && read_fields(f.bytes[SNAPSHOT_METADATA], &f);
+    struct etcd_fields f;
+    bool valid = etcd_fields_read(bytes, &f) && etcd_fields_read(f.bytes[SNAPSHOT_METADATA], &f);
     m->index = f.numbers[METADATA_INDEX];
     m->log_term = f.numbers[METADATA_TERM];
+    m->members = f.bytes[METADATA_MEMBERS];
     return valid;
+}
+
+static uint64_t hash_of_context(struct slice context)
+{
+    return context.len > 0 ? hash64(context.ptr, context.len, 0) | 1 : 0;
 }
 
 bool etcd_message_decode(struct slice bytes, struct etcd_message *m)
 {
-    struct fields f;
-    if (!read_fields(bytes, &f) || f.numbers[MESSAGE_TYPE] > UINT8_MAX) {
+    struct etcd_fields f;
+    if (!etcd_fields_read(bytes, &f) || f.numbers[MESSAGE_TYPE] > UINT8_MAX) {
         return false;
     }
     *m = (struct etcd_message){.type = (enum etcd_message_type)f.numbers[MESSAGE_TYPE],
@@ -99,6 +99,7 @@ bool etcd_message_decode(struct slice bytes, struct etcd_message *m)
                                .index = f.numbers[MESSAGE_INDEX],
                                .log_term = f.numbers[MESSAGE_LOG_TERM],
                                .commit = f.numbers[MESSAGE_COMMIT],
+                               .context = hash_of_context(f.bytes[MESSAGE_CONTEXT]),
                                .rejected = f.numbers[MESSAGE_REJECT] != 0};
     if (m->type == ETCD_APPEND) {
         m->previous = m->index;
@@ -107,22 +108,10 @@ bool etcd_message_decode(struct slice bytes, struct etcd_message *m)
     if (m->type == ETCD_SNAPSHOT) {
         return decode_snapshot(f.bytes[MESSAGE_SNAPSHOT], m);
     }
-    return f.bytes[MESSAGE_ENTRY].len == 0 || decode_entries(bytes, m);
-}
-
-bool etcd_message_is_known(const struct etcd_message *m)
-{
-    switch (m->type) {
-    case ETCD_APPEND:
-    case ETCD_APPEND_RESULT:
-    case ETCD_VOTE:
-    case ETCD_VOTE_RESULT:
-    case ETCD_SNAPSHOT:
-    case ETCD_HEARTBEAT:
-    case ETCD_HEARTBEAT_RESULT:
-    case ETCD_TIMEOUT_NOW:
-    case ETCD_PRE_VOTE:
-    case ETCD_PRE_VOTE_RESULT: return true;
+    if (m->type == ETCD_READ_INDEX || m->type == ETCD_READ_INDEX_RESULT) {
+        bool valid = etcd_fields_read(f.bytes[MESSAGE_ENTRY], &f);
+        m->context = hash_of_context(f.bytes[ETCD_ENTRY_DATA]);
+        return valid;
     }
-    return false;
+    return m->type != ETCD_APPEND || f.bytes[MESSAGE_ENTRY].len == 0 || decode_entries(bytes, m);
 }

@@ -14,8 +14,6 @@
 bool etcd_message_decode(struct slice bytes, struct etcd_message *m);
 /* Reads the index and term of a raftpb.Entry into m->index and m->log_term. */
 bool etcd_entry_decode(struct slice bytes, struct etcd_message *m);
-/* True if enum etcd_message_type names the type. */
-bool etcd_message_is_known(const struct etcd_message *m);
 
 /* streams.c: the messages in a body. */
 enum frame_format {

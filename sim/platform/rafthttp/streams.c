@@ -65,6 +65,7 @@ static int read_kind(struct frame_reader *r, uint8_t kind)
         r->message.previous = r->message.index;
         r->message.previous_term = r->message.log_term;
         r->message.change = 0;
+        r->message.change_before = 0;
         return expect(r, FRAME_COUNT, NUMBER_BYTES);
     }
     if (kind == KIND_WHOLE) {

@@ -80,6 +80,6 @@ static void on_ended(struct native_tap *tap, struct native_connection *c)
 
 struct native_tap *app_requests_tap(struct simulated *sim)
 {
-    sim->applications_tap = (struct native_tap){on_wrote, on_read, on_ended};
+    sim->applications_tap = (struct native_tap){on_wrote, on_read, on_ended, NULL};
     return &sim->applications_tap;
 }

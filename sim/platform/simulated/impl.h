@@ -61,6 +61,8 @@ struct simulated_task {
     uint16_t client_port;
     uint16_t peer_port;
     void (*message)(struct observer *observer, const struct etcd_message *message, bool sent);
+    void (*synced)(struct observer *observer);
+    void (*stream)(struct observer *observer, member_id_t to, bool open);
     /* A member that a driver has started. */
     bool is_store;
     int crash_code; /* of any of its processes; 0: none has crashed */

@@ -8,6 +8,7 @@ struct tapped {
     struct simulated_task *member;
     enum rafthttp_side side;
     struct rafthttp_connection *reader;
+    member_id_t stream_to; /* as last reported */
 };
 
 static void on_message(void *data, enum rafthttp_side sender, const struct etcd_message *m)
@@ -17,6 +18,9 @@ static void on_message(void *data, enum rafthttp_side sender, const struct etcd_
     bool sent = sender == end->side;
     if (t->message != NULL) {
         t->message(t->polled.view.observer, m, sent);
+    }
+    if (etcd_message_is_for_client(m)) {
+        return;
     }
     view_message(&t->polled.view, m, sent);
     if (!sent) {
@@ -32,9 +36,18 @@ static struct tapped *tapped_of(struct simulated *sim, struct native_connection 
     if (c->data == NULL && of_peers && t->polled.poller != NULL) {
         struct tapped *end = c->data = mem_alloc(sim->platform.mem, sizeof(*end));
         *end = (struct tapped){t, c->accepted ? RAFTHTTP_LISTENER : RAFTHTTP_DIALLER,
-                               rafthttp_connection_new(sim->platform.mem, on_message, end)};
+                               rafthttp_connection_new(sim->platform.mem, on_message, end), 0};
     }
     return c->data;
+}
+
+static void report_stream(struct tapped *end, member_id_t to)
+{
+    struct simulated_task *t = end->member;
+    if (to != end->stream_to && t->stream != NULL && !simulated_of(&t->task)->detached) {
+        t->stream(t->polled.view.observer, to != 0 ? to : end->stream_to, to != 0);
+    }
+    end->stream_to = to;
 }
 
 static void read_bytes_of(struct native_tap *tap, struct native_connection *c, bool written,
@@ -47,6 +60,9 @@ static void read_bytes_of(struct native_tap *tap, struct native_connection *c, b
     }
     enum rafthttp_side sender = written == c->accepted ? RAFTHTTP_LISTENER : RAFTHTTP_DIALLER;
     int err = rafthttp_connection_read(end->reader, sender, bytes);
+    if (c->accepted) {
+        report_stream(end, rafthttp_connection_stream_to(end->reader));
+    }
     /* Anybody may connect to a peer port. If that is a member, its own end has the same error. */
     if (err != 0 && !c->accepted) {
         sim->platform.reads_messages = false;
@@ -70,13 +86,23 @@ static void on_ended(struct native_tap *tap, struct native_connection *c)
 {
     struct tapped *end = c->data;
     if (end != NULL) {
+        report_stream(end, 0);
         rafthttp_connection_free(end->reader);
         mem_free(container_of(tap, struct simulated, tap)->platform.mem, end);
+    }
+}
+
+static void on_synced(struct native_tap *tap, struct node *node)
+{
+    struct simulated *sim = container_of(tap, struct simulated, tap);
+    struct simulated_task *t = (void *)sim->platform.tasks.items[node_number(node) - 1];
+    if (t->synced != NULL && t->polled.poller != NULL && !sim->detached) {
+        t->synced(t->polled.view.observer);
     }
 }
 
 void messages_tap(struct simulated *sim)
 {
     sim->platform.reads_messages = true;
-    sim->tap = (struct native_tap){on_wrote, on_read, on_ended};
+    sim->tap = (struct native_tap){on_wrote, on_read, on_ended, on_synced};
 }

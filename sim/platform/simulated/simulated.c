@@ -333,6 +333,12 @@ static bool sim_disk_keeps(const struct machine *machine, const char *path, uint
     return disk_survives(disk_of(machine), path, offset, len);
 }
 
+static size_t sim_disk_read(const struct machine *machine, const char *path, uint64_t offset,
+                            uint8_t *into, size_t len)
+{
+    return disk_read_visible(disk_of(machine), path, offset, into, len);
+}
+
 static void sim_disk_visit(const struct machine *machine, const char *path,
                            void (*visit)(void *data, const char *name, bool durable), void *data)
 {
@@ -425,6 +431,7 @@ static const struct platform_ops driver = {
     .disk_is = sim_disk_is,
     .disk_totals = sim_disk_totals,
     .disk_keeps = sim_disk_keeps,
+    .disk_read = sim_disk_read,
     .disk_visit = sim_disk_visit,
     .disk_fault_is_idle = sim_disk_fault_is_idle,
     .disk_has_damaged = sim_disk_has_damaged,

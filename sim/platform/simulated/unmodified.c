@@ -321,6 +321,8 @@ bool unmodified_start(struct simulated_task *t, const struct task_start *start,
             return stores_start(t, node);
         }
         t->message = start->message;
+        t->synced = start->synced;
+        t->stream = start->stream;
         t->polled.epoch = start->epoch;
         return start_member(t,
                             start->server != NULL ? start->server : simulated_of(&t->task)->target,

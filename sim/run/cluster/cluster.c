@@ -91,6 +91,9 @@ void cluster_init(struct cluster *cluster, struct journal *journal, struct platf
 
 void cluster_fini(struct cluster *cluster)
 {
+    for (size_t i = 0; i < cluster->member_count; i++) {
+        member_unfollow(&cluster->members[i]);
+    }
     epochs_fini(cluster);
 }
 

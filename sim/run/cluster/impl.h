@@ -3,6 +3,7 @@
 #define CLUSTER_IMPL_H
 
 #include "cluster/cluster.h"
+#include "raft_model/raft_model.h"
 
 static inline int64_t cluster_now(const struct cluster *cluster)
 {
@@ -89,6 +90,16 @@ void tls_survey(struct cluster *cluster);
 
 /* observe.c: the `message` of a member's struct task_start. */
 void member_message(struct observer *observer, const struct etcd_message *message, bool sent);
+/* Passes the new violations of the member's epoch to cluster.violated. */
+void member_pass_violations(struct member *m);
+
+/* raft_model.c */
+/* Begins to follow the process that has just started; `start` needs no host. */
+void member_follow(struct member *m, struct raft_process_start start);
+void member_unfollow(struct member *m);
+/* The `synced` and `stream` of a member's struct task_start. */
+void member_synced(struct observer *observer);
+void member_stream(struct observer *observer, member_id_t to, bool open);
 
 /* token_keys.c: gives the member the key that this value of --auth-token names, if any. */
 void member_give_token_key(const struct member *m, const char *auth_token);

@@ -99,6 +99,9 @@ static void observe_truncate(struct member *m, index_t from)
 static void observe_applied(struct member *m, index_t index, uint64_t state_hash,
                             revision_t revision)
 {
+    if (m->followed != NULL) {
+        raft_process_applied(m->followed, index);
+    }
     m->view->applied = index;
     m->view->state_hash = state_hash;
     bool is_polled = !journal_can(m->cluster->journal, SEES_EVENTS);
@@ -217,7 +220,18 @@ void member_message(struct observer *observer, const struct etcd_message *messag
                message->term > m->view->term) {
         observer->worked(observer, OBS_WORK_PRE_VOTE);
     }
-    invariants_message(epoch->places[m->index], engine->now_ns, engine->event, message, sent);
+    if (m->followed != NULL) {
+        raft_process_message(m->followed, engine->now_ns, message, sent);
+    }
+    if (!etcd_message_is_for_client(message)) {
+        invariants_message(epoch->places[m->index], engine->now_ns, engine->event, message, sent);
+        member_pass_violations(m);
+    }
+}
+
+void member_pass_violations(struct member *m)
+{
+    struct epoch *epoch = epoch_at(m->cluster, m->view->epoch);
     /* After a deferred rule the run goes on, so none is left out. */
     for (const struct invariants_violation *v;
          (v = invariants_violation(epoch->check, epoch->seen)) != NULL;) {

@@ -44,6 +44,9 @@
     X(READ_STATE_WAITS, "read-state-waits", "has blocked its Raft loop for 1 s on a read")    \
     X(INITIAL_CHECK, "initial-check", "compares its hash with its peers before it serves")    \
     X(STOPPING, "stopping", "has got SIGTERM")                                                \
+    /* From the model of Raft, at the moment of a violation. */                               \
+    X(OVERWRITTEN_TAIL, "overwritten-tail", "has overwritten entries after its snapshot")     \
+    X(REPEATED_ROUND, "repeated-round", "has begun the heartbeats of a read a second time")   \
     /* From the faults and roles in the journal; the checkers add these. */                   \
     X(PAUSE, "pause", "is paused")                                                            \
     X(DISK_FAULT, "disk-fault", "has a fault of its disk")                                    \

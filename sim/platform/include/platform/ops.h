@@ -53,6 +53,8 @@ struct platform_ops {
     void (*trap)(struct task *task, const char *probe, uint64_t n);
     bool (*disk_keeps)(const struct machine *machine, const char *path, uint64_t offset,
                        uint64_t len);
+    size_t (*disk_read)(const struct machine *machine, const char *path, uint64_t offset,
+                        uint8_t *into, size_t len);
     void (*disk_visit)(const struct machine *machine, const char *path,
                        void (*visit)(void *data, const char *name, bool durable), void *data);
     bool (*disk_fault_is_idle)(const struct machine *machine, uint32_t number);

@@ -118,6 +118,10 @@ struct task_start {
     /* With platform.reads_messages: receives each Raft message that the member sends or receives,
      * before the events that follow from it. */
     void (*message)(struct observer *observer, const struct etcd_message *message, bool sent);
+    /* Likewise each completed fsync, and the beginning and end of each stream on which the member
+     * sends its responses to another one. */
+    void (*synced)(struct observer *observer);
+    void (*stream)(struct observer *observer, member_id_t to, bool open);
     /* Receives each write to stdout, which task_output then need not keep; of an external program
      * each line of stdout and stderr, without its newline. May be NULL. */
     void (*printed)(struct task *task, struct slice text, void *data);
@@ -298,9 +302,13 @@ bool machine_disk_is(const struct machine *machine, enum disk_quality quality);
 struct disk_totals machine_disk_totals(const struct machine *machine);
 /* True if a fault has ever changed bytes of this file, or has lost a write to it after its sync. */
 bool machine_disk_has_damaged(const struct machine *machine, const char *path);
-/* True if a power failure now would keep these bytes. Only with reports_all_events. */
+/* True if a power failure now would keep these bytes. Only in the simulator. */
 bool machine_disk_keeps(const struct machine *machine, const char *path, uint64_t offset,
                         uint64_t len);
+/* Copies the bytes that a process would read now, and returns their number; 0 also without such a
+ * file. Only in the simulator. */
+size_t machine_disk_read(const struct machine *machine, const char *path, uint64_t offset,
+                         uint8_t *into, size_t len);
 /* Visits the file at this path, or each file below the directory. `durable` is true if a power
  * failure now would keep all of it. Only in the simulator. */
 void machine_disk_visit(const struct machine *machine, const char *path,

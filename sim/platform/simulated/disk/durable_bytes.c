@@ -70,6 +70,13 @@ void disk_visit(const struct disk *disk, const char *path,
     }
 }
 
+size_t disk_read_visible(const struct disk *disk, const char *path, uint64_t offset, uint8_t *into,
+                         size_t len)
+{
+    const struct inode *inode = names_find(disk, path);
+    return inode != NULL && !inode->is_directory ? inode_read(inode, offset, into, len) : 0;
+}
+
 static int read_platter(const struct disk *disk, const char *path, uint64_t offset, uint8_t *into,
                         size_t *len, bool damaged)
 {

@@ -37,6 +37,10 @@ static void post_answer(void *data)
 static void answered(void *data, const struct filesystem_answer *answer)
 {
     struct native *native = data;
+    struct native_tap *tap = native->program->options.tap;
+    if (answer->synced != NULL && tap != NULL && tap->synced != NULL) {
+        tap->synced(tap, native->node);
+    }
     native->files->answer = answer;
     node_disk_done(native->node, answer->synced, post_answer, native);
 }

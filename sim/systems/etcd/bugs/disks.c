@@ -59,7 +59,54 @@ static struct bug_match failed_defragmentation(const struct bug *bug, struct jou
                 : NO_MATCH;
 }
 
+/* Returns the incident at which a member has broken a rule with overwritten entries in its log. */
+static const struct incident *tail_at(const struct journal *journal, const struct failure *f)
+{
+    return f->members == 0
+               ? NULL
+               : incident_during(journal->incidents, INCIDENT_OVERWRITTEN_TAIL,
+                                 (size_t)__builtin_ctzll(f->members), f->time_ns, f->time_ns);
+}
+
+/* Returns the incident of a wrong vote, if a leader without a committed entry has followed it by
+ * this time. The members then disagree about the log, and any other rule may break. */
+static const struct incident *tail_elected_leader(const struct journal *journal, int64_t time_ns)
+{
+    const struct incident *vote = NULL;
+    ARRAY_EACH (f, journal->failures) {
+        if (f->row == rule_at(RULE_VOTE_UP_TO_DATE) && vote == NULL) {
+            vote = tail_at(journal, f);
+        } else if (f->row == rule_at(RULE_LEADER_COMPLETE) && f->time_ns <= time_ns) {
+            return vote;
+        }
+    }
+    return NULL;
+}
+
+static struct bug_match overwritten_tail(const struct bug *bug, struct journal *journal,
+                                         const struct symptom *s)
+{
+    const struct incident *it = tail_at(journal, s->failure);
+    it = it != NULL ? it : tail_elected_leader(journal, s->failure->time_ns);
+    return it == NULL ? NO_MATCH
+                      : etcd_match(journal, bug, it->member, it->from_ns,
+                                   journal_text(journal, "on %s, at %s: %s", it->name,
+                                                etcd_seconds(journal, it->from_ns), bug->evidence));
+}
+
 static const struct bug rows[] = {
+    {.name = "overwritten-entries-return",
+     .issue = 22442,
+     .pull = 22443,
+     .what = "a member that restarts from a snapshot of its last entry reads overwritten entries "
+             "after it, and can elect a leader that lacks committed writes",
+     .scenario = "etcd-overwritten-entries-return",
+     .needs_votes = true,
+     .evidence = "the log in the member's WAL ends at its snapshot, an overwritten entry has a "
+                 "higher index, and the member campaigns or votes before it saves another entry",
+     .impact = IMPACT_LOSES_DATA,
+     .needs = WITH_SEVERAL_MEMBERS,
+     .claims = CLAIMS({.symptoms = SYMPTOM_FAILURE, .recognise = overwritten_tail})},
     {.name = "lost-log-panics",
      .hazard = true,
      .what = "a member that has lost acknowledged entries panics when its leader refers to them",

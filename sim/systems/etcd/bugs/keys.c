@@ -367,11 +367,15 @@ static const struct bug rows[] = {
      .fixed = {"3.4.42", "3.5.28", "3.6.9"},
      .what = "a former leader answers a linearizable read with an overwritten value",
      .scenario = "etcd-stale-read",
-     .evidence = "the read was answered in an older term than the write that it misses, and an "
-                 "earlier read through another member had waited for long enough to be repeated",
+     .evidence =
+         "the read was answered in an older term than the write that it misses, and an "
+         "earlier read through another member had waited for long enough to be repeated; or "
+         "the leader has taken the repeated heartbeats of one read as the confirmation of "
+         "another",
      .impact = IMPACT_MISLEADS_CLIENTS,
      .needs = WITH_SEVERAL_MEMBERS,
-     .claims = CLAIMS({.deviation = DEVIATION_STALE_READ, .allows = read_in_older_term})},
+     .claims = CLAIMS({.deviation = DEVIATION_STALE_READ, .allows = read_in_older_term},
+                      {.signature = {"state/read-index", .during = {INCIDENT_REPEATED_ROUND}}})},
     {.name = "single-member-loses-write",
      .issue = 14370,
      .fixed = {"3.4.21", "3.5.5"},

@@ -20,7 +20,7 @@
 #include "base/slice.h"
 #include "env/observer.h"
 #include "rafthttp/message.h"
-#include "rules/rule.h"
+#include "rules/table.h"
 
 struct invariants_violation {
     int64_t time_ns;
@@ -67,6 +67,11 @@ void invariants_event(struct invariants_place *place, int64_t now_ns, uint64_t e
 void invariants_message(struct invariants_place *place, int64_t now_ns, uint64_t event,
                         const struct etcd_message *m, bool sent);
 void invariants_polled(struct invariants_place *place, const struct obs_event *obs);
+/* Record a case of the model that follows such a member (raft_model/raft_model.h): one that has
+ * held or was not decided, or a violation, whose `text` follows the member's name. */
+void invariants_count(struct invariants_place *place, enum rule_name rule, bool held);
+void invariants_report(struct invariants_place *place, int64_t now_ns, uint64_t event,
+                       enum rule_name rule, const char *text);
 /* To be called when the process on this machine has ended, cleanly or not. */
 void invariants_ended(struct invariants_place *place);
 /* To be called when the disk was emptied, or damaged in a way that its member cannot detect. The

@@ -34,5 +34,7 @@ void rafthttp_connection_free(struct rafthttp_connection *c);
  * error all further bytes are ignored. */
 int rafthttp_connection_read(struct rafthttp_connection *c, enum rafthttp_side sender,
                              struct slice bytes) MUST_CHECK;
+/* Returns the member to which the listener now streams messages other than appends; 0: none. */
+member_id_t rafthttp_connection_stream_to(const struct rafthttp_connection *c);
 
 #endif

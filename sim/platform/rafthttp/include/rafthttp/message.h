@@ -4,10 +4,12 @@
 
 #include <stdbool.h>
 
+#include "base/slice.h"
 #include "base/types.h"
 
 /* The numbers are etcd's. Messages of other types are not passed on. */
 enum etcd_message_type {
+    ETCD_PROPOSAL = 2,
     ETCD_APPEND = 3,
     ETCD_APPEND_RESULT = 4,
     ETCD_VOTE = 5,
@@ -16,6 +18,8 @@ enum etcd_message_type {
     ETCD_HEARTBEAT = 8,
     ETCD_HEARTBEAT_RESULT = 9,
     ETCD_TIMEOUT_NOW = 14,
+    ETCD_READ_INDEX = 15,
+    ETCD_READ_INDEX_RESULT = 16,
     ETCD_PRE_VOTE = 17,
     ETCD_PRE_VOTE_RESULT = 18
 };
@@ -35,10 +39,21 @@ struct etcd_message {
     index_t previous; /* in an append: the entry before those that it brings */
     term_t previous_term;
     index_t commit;
-    index_t change; /* the last entry of an append that changes the configuration; 0: none */
+    index_t change;        /* the last entry of an append that changes the configuration; 0: none */
+    index_t change_before; /* the last but one */
+    /* A hash of the bytes that identify a read, in a request for a read index, a heartbeat and
+     * their results; of those that mark a request for votes after a leadership transfer. 0: none.
+     */
+    uint64_t context;
+    struct slice members; /* the raftpb.ConfState of a snapshot; only valid during the callback */
     bool rejected;
 };
 
+/* Returns etcd's name for the type, such as "MsgApp"; NULL: enum etcd_message_type lacks it. */
+const char *etcd_message_name(const struct etcd_message *m);
+/* True for a proposal, a request for a read index, and its result. Members forward these for their
+ * clients, so `from` need not be the sender, and they show nothing about elections or logs. */
+bool etcd_message_is_for_client(const struct etcd_message *m);
 /* True if only the leader of its term sends such a message. */
 bool etcd_message_is_of_leader(const struct etcd_message *m);
 /* Returns the leader that the sender follows, as far as this message shows it; 0: it does not. */

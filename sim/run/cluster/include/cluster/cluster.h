@@ -120,6 +120,7 @@ struct member {
      * was started */
     uint64_t disk_failed;
     uint64_t disk_refused;
+    struct raft_process *followed; /* the model of its process; NULL: there is none */
 };
 
 /* A member in the last output of `member list`. */
@@ -169,7 +170,8 @@ struct cluster {
      * after events of members. The user of the module sets it after faults, and clears it. */
     bool changed;
     bool detached; /* true: events and ends of members are ignored, because the run is over */
-    struct cluster_tls *tls; /* NULL: there is no TLS; see cluster/tls.h */
+    struct cluster_tls *tls;       /* NULL: there is no TLS; see cluster/tls.h */
+    struct raft_model *raft_model; /* NULL: no member is followed */
     ARRAY(struct backup_command) backups;
     member_id_t added_in_log;  /* the last member whose addition a log has shown before any poll */
     ARRAY(struct listed) list; /* the members in the last output of `member list` */

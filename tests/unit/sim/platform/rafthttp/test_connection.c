@@ -26,11 +26,13 @@ struct fixture {
     struct rafthttp_connection *c;
     struct buf found;
     size_t piece_bytes;
+    uint64_t context; /* of the last message */
 };
 
 static void on_found(void *data, enum rafthttp_side sender, const struct etcd_message *m)
 {
     struct fixture *f = data;
+    f->context = m->context;
     buf_printf(&f->found, "%s %x: type %d %d>%d term %d entry %d/%d commit %d\n",
                sender == RAFTHTTP_DIALLER ? "dialler" : "listener", (unsigned)m->cluster, m->type,
                (int)m->from, (int)m->to, (int)m->term, (int)m->index, (int)m->log_term,
@@ -85,8 +87,40 @@ static void test_a_stream_is_read_in_pieces_of_any_size(void **state)
                  "\x02") "\x08\x08\r\n"
                          "c\r\n" NUMBER("\x04") "\x08\x02\x18\x01\r\n"
                                                 "8\r\n" NUMBER("\x0c") "\r\nc\r\n" VOTE "\r\n"));
-        close_connection(&f, "listener c1: type 5 1>2 term 7 entry 9/6 commit 0\n");
+        close_connection(&f, "listener c1: type 2 1>0 term 0 entry 0/0 commit 0\n"
+                             "listener c1: type 5 1>2 term 7 entry 9/6 commit 0\n");
     }
+}
+
+static void test_a_read_has_the_same_context_in_its_request_and_its_heartbeats(void **state)
+{
+    struct fixture f;
+    (void)state;
+    open_connection(&f, 100);
+    talk(&f, BYTES(STREAM("message")),
+         BYTES(ACCEPTED "12\r\n" NUMBER("\x0a") "\x08\x0f\x18\x01\x3a\x04\x22\x02id\r\n"));
+    uint64_t context = f.context;
+    assert_int_not_equal(context, 0);
+    talk(&f, BYTES(""), BYTES("10\r\n" NUMBER("\x08") "\x08\x08\x18\x01\x62\x02id\r\n"));
+    assert_int_equal(f.context, context);
+    talk(&f, BYTES(""), BYTES("10\r\n" NUMBER("\x08") "\x08\x08\x18\x01\x62\x02no\r\n"));
+    assert_int_not_equal(f.context, context);
+    close_connection(&f, NULL);
+}
+
+static void test_a_stream_is_open_from_its_acceptance_to_its_last_chunk(void **state)
+{
+    struct fixture f;
+    (void)state;
+    open_connection(&f, 100);
+    talk(&f, BYTES(STREAM("message")), BYTES(""));
+    assert_int_equal(rafthttp_connection_stream_to(f.c), 0);
+    talk(&f, BYTES(""), BYTES(ACCEPTED));
+    assert_int_equal(rafthttp_connection_stream_to(f.c), 2);
+    talk(&f, BYTES(""), BYTES("0\r\n\r\n"));
+    talk(&f, BYTES(STREAM("message")), BYTES(""));
+    assert_int_equal(rafthttp_connection_stream_to(f.c), 0);
+    close_connection(&f, "");
 }
 
 static void test_the_short_form_of_an_append_continues_the_last_one(void **state)
@@ -169,6 +203,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_a_stream_is_read_in_pieces_of_any_size),
+        cmocka_unit_test(test_a_read_has_the_same_context_in_its_request_and_its_heartbeats),
+        cmocka_unit_test(test_a_stream_is_open_from_its_acceptance_to_its_last_chunk),
         cmocka_unit_test(test_the_short_form_of_an_append_continues_the_last_one),
         cmocka_unit_test(test_a_change_of_the_configuration_is_found_before_the_last_entry),
         cmocka_unit_test(test_messages_are_found_among_other_requests_of_a_connection),

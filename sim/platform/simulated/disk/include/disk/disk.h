@@ -174,6 +174,9 @@ bool disk_is_good(const struct disk *disk, const char *path, uint64_t offset, ui
  * failure now would leave its path and all its bytes. */
 void disk_visit(const struct disk *disk, const char *path,
                 void (*visit)(void *data, const char *name, bool durable), void *data);
+/* Reads what a process would read now, and returns the number of bytes; 0 also without a file. */
+size_t disk_read_visible(const struct disk *disk, const char *path, uint64_t offset, uint8_t *into,
+                         size_t len);
 /* Reads durable bytes, damaged ones included, and sets `count` to their number. Returns 0, or
  * ERR_NOT_FOUND if there is no file with a durable name. */
 int disk_read_durable(const struct disk *disk, const char *path, uint64_t offset, uint8_t *into,

@@ -37,6 +37,8 @@ struct native_tap {
     void (*read)(struct native_tap *tap, struct native_connection *connection, struct slice bytes);
     /* The last call for a connection: the program has closed it, or its process has ended. */
     void (*ended)(struct native_tap *tap, struct native_connection *connection);
+    /* An fsync of a file or directory has completed, and the program does not know that yet. */
+    void (*synced)(struct native_tap *tap, struct node *node);
 };
 
 struct native_options {

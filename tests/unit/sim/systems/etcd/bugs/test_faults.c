@@ -26,6 +26,28 @@ KNOWN(last_voter_is_removed, "last-voter-removed", "3.5.30")
     exits("panic: removed all voters");
 }
 
+static void model_sees(enum incident_kind kind, size_t member)
+{
+    static const bool reads_messages = true;
+    journal->platform.reads_messages = &reads_messages;
+    *PUSH(journal, *journal->incidents) = (struct incident){kind, member, "n1", now, now, NULL, 0};
+}
+
+KNOWN(member_campaigns_with_overwritten_entries, "overwritten-entries-return", "3.5.30")
+{
+    model_sees(INCIDENT_OVERWRITTEN_TAIL, wrong ? 1 : 0);
+    fails_with(RULE_DURABLE_KEPT, (struct breach){.text = "", .members = bit(0)});
+    journal_add_deferred(journal);
+}
+
+KNOWN(repeated_round_confirms_another_read, "stale-read", "3.5.16")
+{
+    model_sees(INCIDENT_REPEATED_ROUND, 0);
+    at(wrong ? MS_NS : 0);
+    fails_with(RULE_READ_INDEX, (struct breach){.text = "", .members = bit(0)});
+    journal_add_deferred(journal);
+}
+
 KNOWN(compactor_runs_before_the_start, "compactor-before-start", "3.5.30")
 {
     shows(wrong ? 0 : 1, 5, 1);
@@ -588,6 +610,8 @@ int main(void)
         cmocka_unit_test(test_second_voter_starts_late),
         cmocka_unit_test(test_only_a_wrong_notification_explains_a_gap_of_the_client_library),
         cmocka_unit_test(test_last_voter_is_removed),
+        cmocka_unit_test(test_member_campaigns_with_overwritten_entries),
+        cmocka_unit_test(test_repeated_round_confirms_another_read),
         cmocka_unit_test(test_compactor_runs_before_the_start),
         cmocka_unit_test(test_log_is_damaged_after_a_failed_write),
         cmocka_unit_test(test_verification_fails_after_a_crash),

@@ -1,0 +1,1 @@
+quorate_module(raft_model DEPS rafthttp rules base)

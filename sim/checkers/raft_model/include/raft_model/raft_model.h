@@ -1,0 +1,93 @@
+/* Follows each process of stock etcd with a model of Raft, from its messages and its durable bytes.
+ *
+ * The rules come from Ongaro's thesis and from the actions of etcd's specification, etcdraft.tla:
+ *
+ *   - each message that a process sends is justified by what it has read and made durable
+ *   - each request that it reads gets a response, unless Raft allows silence
+ *   - after each fsync, its disk holds a state from which it can restart
+ *
+ * A process is compared only with its own past: the WAL that it found at its start, what it has
+ * added since, and the messages that it has read. So the rules hold in forced and restored
+ * clusters, on replaced disks, and if the network loses or reorders messages. The library
+ * `invariants` compares the members with each other.
+ *
+ * A message may leave long after Raft made it, and a message that was read may wait long before
+ * Raft sees it. So a message is accepted if any state that the process may have had justifies it.
+ *
+ * The module knows neither the simulator nor the journal. */
+#ifndef RAFT_MODEL_RAFT_MODEL_H
+#define RAFT_MODEL_RAFT_MODEL_H
+
+#include "base/mem.h"
+#include "rafthttp/message.h"
+#include "rules/table.h"
+
+/* What else the model has seen at a violation, as evidence for a known bug of etcd. */
+enum raft_circumstance {
+    RAFT_NOTHING_ELSE,
+    /* The log in the WAL ends at its snapshot, an overwritten entry has a higher index, and the
+     * process has saved no entry yet. */
+    RAFT_OVERWRITTEN_TAIL,
+    /* After the request for this read, the leader has begun the round of an earlier read again. */
+    RAFT_REPEATED_ROUND
+};
+
+/* How the model sees a member's machine, and reports its cases. Each function gets `data` of
+ * struct raft_process_start. */
+struct raft_host {
+    /* Visits a file, or those of a directory in the order of their names. `durable` is true if a
+     * power failure now would keep the whole file. */
+    void (*list)(void *data, const char *path,
+                 void (*visit)(void *context, const char *name, bool durable), void *context);
+    /* Copies what a process would read, and returns the number of bytes; 0 also without a file. */
+    size_t (*read)(void *data, const char *path, uint64_t offset, uint8_t *into, size_t len);
+    /* True if a power failure now would keep these bytes. */
+    bool (*survives)(void *data, const char *path, uint64_t offset, uint64_t len);
+    /* False if the disk has lost, changed or refused data since the process started. */
+    bool (*disk_is_sound)(void *data);
+    /* True while a failpoint pauses one of the process's goroutines. */
+    bool (*is_held)(void *data);
+    const char *(*name)(void *data, member_id_t id);
+    /* Counts a case that has held, or that the model could not decide. */
+    void (*count)(void *data, enum rule_name rule, bool held);
+    /* Reports a violation. `text` continues a sentence that begins with the member's name. */
+    void (*violated)(void *data, enum rule_name rule, const char *text,
+                     enum raft_circumstance circumstance);
+};
+
+struct raft_process_start {
+    const struct raft_host *host;
+    void *data;
+    const char *data_dir;
+    const char *wal_dir; /* NULL: in the data directory */
+    int64_t election_ns;
+    bool forced;     /* --force-new-cluster */
+    bool skips_sync; /* --unsafe-no-fsync; such a process is not followed */
+    /* Since etcd 3.7 a restart takes the members from the database, and reads no .snap file. */
+    bool restarts_from_database;
+};
+
+/* What the processes of a run share. */
+struct raft_model;
+struct raft_process;
+
+/* The model is freed with `mem`. */
+struct raft_model *raft_model_new(struct mem *mem);
+
+/* Reads the disk as the process will find it. The texts of `start` are copied. */
+struct raft_process *raft_process_new(struct raft_model *model,
+                                      const struct raft_process_start *start);
+void raft_process_free(struct raft_process *p);
+
+/* The events of a process. After a violation without such a circumstance, it is no longer checked.
+ */
+void raft_process_message(struct raft_process *p, int64_t now_ns, const struct etcd_message *m,
+                          bool sent);
+/* An fsync of any file or directory has completed. */
+void raft_process_synced(struct raft_process *p);
+/* The process has shown this applied index. */
+void raft_process_applied(struct raft_process *p, index_t index);
+/* A stream on which the process sends its responses to this member has begun or ended. */
+void raft_process_stream(struct raft_process *p, member_id_t to, bool open);
+
+#endif

@@ -1,0 +1,127 @@
+/* Finds requests that a process has read and leaves without a response.
+ *
+ * No deadline is involved. The process sends all its responses to a member through one queue. If
+ * that queue's stream has stayed open, and has carried three further rounds of messages, then Raft
+ * has dealt with the request: one round may have been ready before it, and one may go with it. */
+#include "impl.h"
+
+#define ROUNDS 3
+
+static struct peer *peer_of(struct raft_process *p, member_id_t id)
+{
+    for (size_t i = 0; i < p->peers.count; i++) {
+        if (p->peers.items[i].id == id) {
+            return &p->peers.items[i];
+        }
+    }
+    struct peer *peer = ARRAY_PUSH(p->mem, p->peers);
+    peer->id = id;
+    return peer;
+}
+
+void raft_process_stream(struct raft_process *p, member_id_t to, bool open)
+{
+    struct peer *peer = peer_of(p, to);
+    peer->streams += open ? 1 : -1;
+    memset(peer->requests, 0, sizeof(peer->requests));
+}
+
+static const struct {
+    enum etcd_message_type request;
+    enum etcd_message_type response;
+} types[REQUEST_KINDS] = {[REQUEST_VOTE] = {ETCD_VOTE, ETCD_VOTE_RESULT},
+                          [REQUEST_PRE_VOTE] = {ETCD_PRE_VOTE, ETCD_PRE_VOTE_RESULT},
+                          [REQUEST_APPEND] = {ETCD_APPEND, ETCD_APPEND_RESULT},
+                          [REQUEST_HEARTBEAT] = {ETCD_HEARTBEAT, ETCD_HEARTBEAT_RESULT}};
+
+/* Of the responses to appends in one batch, etcd sends only the last. A heartbeat of an earlier
+ * term gets such a response, too. */
+static void drop_other_appends(struct raft_process *p, member_id_t leader)
+{
+    for (size_t i = 0; i < p->peers.count; i++) {
+        if (p->peers.items[i].id != leader) {
+            p->peers.items[i].requests[REQUEST_APPEND].term = 0;
+        }
+    }
+}
+
+void silence_read(struct raft_process *p, const struct etcd_message *m)
+{
+    if (etcd_message_is_of_leader(m)) {
+        drop_other_appends(p, m->from);
+    }
+    struct peer *peer = peer_of(p, m->from);
+    if (peer->streams == 0 || m->to != p->id || m->cluster != p->cluster) {
+        return;
+    }
+    for (size_t kind = 0; kind < REQUEST_KINDS; kind++) {
+        if (m->type == types[kind].request && m->term > peer->requests[kind].term) {
+            peer->requests[kind] = (struct open_request){
+                .term = m->term, .own_term = p->state.term, .is_transfer = m->context != 0};
+        }
+    }
+}
+
+/* A member ignores a request of an earlier term, and a candidate while it may have a leader (thesis
+ * 3.3 and 4.2.3). */
+static bool may_ignore(const struct raft_process *p, enum request_kind kind,
+                       const struct open_request *request)
+{
+    if (MAX(p->state.term, p->highest_term) > request->term) {
+        return true;
+    }
+    if ((kind != REQUEST_VOTE && kind != REQUEST_PRE_VOTE) || request->is_transfer) {
+        return false;
+    }
+    for (size_t i = p->terms.count; i-- > 0 && p->terms.items[i]->term >= request->own_term;) {
+        const struct term_view *t = p->terms.items[i];
+        if (t->term < request->term && (t->leader != 0 || t->leads || t == p->led)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void count_round(struct raft_process *p, int64_t now_ns, member_id_t from,
+                        enum request_kind kind, struct open_request *request)
+{
+    if (p->start.host->is_held(p->start.data)) {
+        request->rounds = 0;
+        return;
+    }
+    if (request->rounds > 0 && now_ns - request->round_ns < p->start.election_ns / 2) {
+        return;
+    }
+    request->round_ns = now_ns;
+    if (++request->rounds < ROUNDS) {
+        return;
+    }
+    if (!may_ignore(p, kind, request)) {
+        process_violated(p, RULE_MESSAGE_ANSWERED,
+                         "has read %s of %s in term %llu, and goes on sending to it without a "
+                         "response (etcdraft.tla, ReceiveDirect)",
+                         etcd_message_name(&(struct etcd_message){.type = types[kind].request}),
+                         peer_name(p, from), U(request->term));
+    }
+    request->term = 0;
+}
+
+void silence_sent(struct raft_process *p, int64_t now_ns, const struct etcd_message *m)
+{
+    if (m->type == ETCD_APPEND_RESULT) {
+        drop_other_appends(p, m->to);
+    }
+    if (m->type == ETCD_APPEND || m->type == ETCD_SNAPSHOT) {
+        return; /* these have connections of their own */
+    }
+    struct peer *peer = peer_of(p, m->to);
+    for (size_t kind = 0; kind < REQUEST_KINDS; kind++) {
+        struct open_request *request = &peer->requests[kind];
+        if (request->term != 0 && m->type == types[kind].response) {
+            request->term = 0;
+            process_held(p, RULE_MESSAGE_ANSWERED);
+        } else if (request->term != 0) {
+            count_round(p, now_ns, m->to, (enum request_kind)kind, request);
+        }
+    }
+}

@@ -1,0 +1,314 @@
+/* Follows the WAL, and checks that each fsync leaves a state from which the member can restart. */
+#include "base/fmt.h"
+#include "impl.h"
+
+#define FILE_NAME_BYTES 48
+
+enum {
+    METADATA_ID = 1,
+    METADATA_CLUSTER = 2
+};
+enum {
+    STATE_TERM = 1,
+    STATE_VOTE = 2,
+    STATE_COMMIT = 3
+};
+enum {
+    SNAPSHOT_INDEX = 1,
+    SNAPSHOT_TERM = 2
+};
+
+static const char *snap_file_name(struct entry_id snapshot, char name[FILE_NAME_BYTES])
+{
+    fmt(name, FILE_NAME_BYTES, "%016llx-%016llx.snap", U(snapshot.term), U(snapshot.index));
+    return name;
+}
+
+static void read_members(struct raft_process *p, struct entry_id snapshot, struct config *config)
+{
+    char name[FILE_NAME_BYTES];
+    struct buf file = {.mem = p->mem};
+    config_decode(config, snap_file_members(&p->start, snap_file_name(snapshot, name), &file));
+    buf_fini(&file);
+}
+
+/* A restart takes its configuration from the snapshot, which also tells what etcd has rejected. */
+static void adopt_members(struct raft_process *p, const struct config *config)
+{
+    if (config->known) {
+        log_set_config(&p->log, p->snapshot.index, config, &p->model->history);
+    }
+}
+
+static void demand_file(struct raft_process *p, struct entry_id snapshot, const char *name)
+{
+    enum file_state state = snap_file_state(&p->start, p->mem, name);
+    DEMAND(p, RULE_RESTARTABLE, state == FILE_DURABLE,
+           "has synced a WAL that restarts from the snapshot at entry %llu, but the file %s %s "
+           "(thesis 5.1)",
+           U(snapshot.index), name,
+           state == FILE_MISSING ? "is missing" : "would not survive a power failure");
+}
+
+/* To be called before entries are replaced by an entry or a snapshot. */
+static void note_cut(struct raft_process *p)
+{
+    if (p->phase == PROCESS_BOOTS) {
+        *ARRAY_PUSH(p->mem, p->cut_ends) = p->log.last;
+    }
+    p->has_overwritten_tail = false;
+}
+
+static void install_incoming(struct raft_process *p)
+{
+    note_cut(p);
+    p->snapshot = p->incoming;
+    p->incoming = (struct entry_id){0, 0};
+    log_reset(&p->log, p->snapshot);
+    if (p->phase == PROCESS_FOLLOWED) {
+        char name[FILE_NAME_BYTES];
+        struct config config;
+        fmt(name, sizeof(name), "%016llx.snap.db", U(p->snapshot.index));
+        demand_file(p, p->snapshot, name);
+        read_members(p, p->snapshot, &config);
+        adopt_members(p, &config);
+    }
+}
+
+static bool has_read_snapshot(const struct raft_process *p, struct entry_id snapshot)
+{
+    ARRAY_EACH (read, p->snapshots_read) {
+        if (read->index == snapshot.index && read->term == snapshot.term) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* A restart applies only the entries after the snapshot. */
+static void check_database(struct raft_process *p, index_t snapshot)
+{
+    index_t applied = 0;
+    if (!database_durable_index(&p->start, p->mem, &applied)) {
+        process_undecided(p, RULE_SNAPSHOT_COVERED);
+        return;
+    }
+    DEMAND(p, RULE_SNAPSHOT_COVERED, applied >= snapshot,
+           "saves a snapshot at entry %llu, but its durable database has applied only entry %llu "
+           "(thesis 5.1)",
+           U(snapshot), U(applied));
+}
+
+static void check_snapshot(struct raft_process *p, struct entry_id snapshot, bool is_own)
+{
+    char name[FILE_NAME_BYTES];
+    if (!p->start.restarts_from_database) {
+        demand_file(p, snapshot, snap_file_name(snapshot, name));
+    }
+    DEMAND(p, RULE_SNAPSHOT_COVERED, is_own || has_read_snapshot(p, snapshot),
+           "saves a snapshot at entry %llu of term %llu, which no leader has sent, and its durable "
+           "log ends at entry %llu of term %llu (thesis 5.1)",
+           U(snapshot.index), U(snapshot.term), U(p->log.last), U(log_last(&p->log).term));
+    if (is_own) {
+        struct config config;
+        commits_check(p, snapshot.index, "in a snapshot");
+        check_database(p, snapshot.index);
+        read_members(p, snapshot, &config);
+        snapshot_check_members(p, "saves", snapshot.index, &config);
+        if (!p->start.restarts_from_database || snapshot.index >= p->boot_last) {
+            adopt_members(p, &config);
+        }
+    }
+}
+
+static void saved_snapshot(struct raft_process *p, const struct etcd_fields *f)
+{
+    const struct entry_id snapshot = {f->numbers[SNAPSHOT_INDEX], f->numbers[SNAPSHOT_TERM]};
+    if (snapshot.index <= p->snapshot.index) {
+        return; /* a goroutine saves each snapshot, so an older one can come later */
+    }
+    bool is_own = log_holds(&p->log, snapshot);
+    *(is_own ? &p->snapshot : &p->incoming) = snapshot;
+    if (p->phase == PROCESS_FOLLOWED) {
+        check_snapshot(p, snapshot, is_own);
+    }
+    if (!is_own && p->state.commit >= snapshot.index) {
+        install_incoming(p);
+    }
+}
+
+static void check_entry(struct raft_process *p, struct entry_id entry)
+{
+    term_t before = log_term(&p->log, entry.index - 1);
+    term_t replaced = log_term(&p->log, entry.index);
+    DEMAND(p, RULE_RESTARTABLE, entry.index <= p->log.last + 1,
+           "has synced a WAL in which entry %llu follows entry %llu (thesis 3.5)", U(entry.index),
+           U(p->log.last));
+    DEMAND(p, RULE_LOG_SHAPE, entry.term >= before,
+           "saves entry %llu of term %llu after an entry of term %llu (thesis 3.5)", U(entry.index),
+           U(entry.term), U(before));
+    if (entry.index <= p->log.last && replaced != entry.term) {
+        p->truncated_from = MIN(p->truncated_from, entry.index);
+        DEMAND(p, RULE_COMMITTED_KEPT, entry.index > p->state.commit,
+               "overwrites entry %llu with one of term %llu, although its WAL has the commit index "
+               "%llu (etcdraft.tla, ConflictAppendEntriesRequest)",
+               U(entry.index), U(entry.term), U(p->state.commit));
+    }
+    struct term_view *t = term_view(p, entry.term);
+    t->first = t->first == 0 ? entry.index : t->first;
+    t->last = entry.index;
+    p->led = t->vote == p->id ? t : p->led;
+    if (p->start.forced && entry.term <= p->boot_state.term) {
+        p->told = MAX(p->told, entry.index); /* the removals of the other members */
+    }
+}
+
+static void saved_entry(struct raft_process *p, const struct etcd_fields *f)
+{
+    const struct entry_id entry = {f->numbers[ETCD_ENTRY_INDEX], f->numbers[ETCD_ENTRY_TERM]};
+    if (p->incoming.index != 0 && entry.index == p->incoming.index + 1) {
+        install_incoming(p);
+    }
+    p->incoming = (struct entry_id){0, 0};
+    if (entry.index <= p->log.last || p->has_overwritten_tail) {
+        note_cut(p);
+    }
+    if (p->phase == PROCESS_FOLLOWED) {
+        check_entry(p, entry);
+    }
+    if (entry.index == 0) {
+        return;
+    }
+    if (entry.index > p->log.last + 1 || entry.index <= p->log.base.index) {
+        /* The segments with the earlier entries were purged. */
+        log_reset(&p->log, (struct entry_id){entry.index - 1, 0});
+    }
+    log_append(&p->log, entry);
+    if (f->numbers[ETCD_ENTRY_TYPE] != ETCD_ENTRY_NORMAL) {
+        struct change_history *history = &p->model->history;
+        const struct change change =
+            f->numbers[ETCD_ENTRY_TYPE] == ETCD_ENTRY_CHANGE
+                ? change_decode(history, entry.index, f->bytes[ETCD_ENTRY_DATA])
+                : (struct change){CHANGE_UNKNOWN, 0, entry.index};
+        log_add_change(&p->log, &change, history);
+    }
+}
+
+/* A member campaigns only after it has applied the changes that it knows to be committed. A leader
+ * does not wait for its own, and in etcd 3.4 neither does the target of a leadership transfer. */
+static void begin_term(struct raft_process *p, struct term_view *t)
+{
+    index_t applied = MAX(p->applied_floor, p->log.base.index);
+    index_t led_until = p->led != NULL ? MIN(p->led->last, p->state.commit) : 0;
+    bool may_lag = log_last_change(&p->log, led_until) > applied;
+    t->transfer_floor = applied;
+    t->config_floor = may_lag ? applied : MAX(applied, p->state.commit);
+}
+
+static void check_state(struct raft_process *p, struct hard_state next)
+{
+    const struct hard_state *old = &p->state;
+    DEMAND(p, RULE_MONOTONIC, next.term >= old->term && next.commit >= old->commit,
+           "saves term %llu and commit index %llu after term %llu and commit index %llu "
+           "(etcdraft.tla, UpdateTerm and CommitTo)",
+           U(next.term), U(next.commit), U(old->term), U(old->commit));
+    if (next.term == old->term && old->vote != 0) {
+        DEMAND(p, RULE_MONOTONIC, next.vote == old->vote,
+               "saves a vote for %s in term %llu, in which it has voted for %s (thesis 3.4)",
+               peer_name(p, next.vote), U(next.term), peer_name(p, old->vote));
+    }
+    struct term_view *t = term_view(p, next.term);
+    commits_count(p);
+    if (next.term > old->term) {
+        DEMAND(p, RULE_MESSAGE_JUSTIFIED,
+               next.term == 1 || next.vote == p->id || next.term <= p->highest_term,
+               "saves term %llu without a campaign, but the members whose messages it has read "
+               "have reached only term %llu (etcdraft.tla, UpdateTerm)",
+               U(next.term), U(p->highest_term));
+        begin_term(p, t);
+    }
+    t->vote = next.vote;
+    p->led = t->vote == p->id && t->first != 0 ? t : p->led;
+    if (next.term == 1) {
+        p->told = MAX(p->told, next.commit); /* the founders begin with committed entries */
+    }
+    if (next.commit > old->commit) {
+        commits_check(p, next.commit, "in its WAL");
+    }
+}
+
+static void saved_state(struct raft_process *p, const struct etcd_fields *f)
+{
+    const struct hard_state next = {f->numbers[STATE_TERM], f->numbers[STATE_VOTE],
+                                    f->numbers[STATE_COMMIT]};
+    if (p->incoming.index != 0 && next.commit >= p->incoming.index) {
+        install_incoming(p);
+    }
+    if (p->phase == PROCESS_FOLLOWED) {
+        check_state(p, next);
+    }
+    p->state = next;
+}
+
+static void saved_record(struct raft_process *p, const struct wal_record *record)
+{
+    switch (record->type) {
+    case WAL_METADATA:
+        p->id = record->fields.numbers[METADATA_ID];
+        p->cluster = record->fields.numbers[METADATA_CLUSTER];
+        break;
+    case WAL_ENTRY: saved_entry(p, &record->fields); break;
+    case WAL_STATE: saved_state(p, &record->fields); break;
+    case WAL_SNAPSHOT: saved_snapshot(p, &record->fields); break;
+    case WAL_CRC: break;
+    }
+}
+
+void storage_boot(struct raft_process *p)
+{
+    struct wal_record record;
+    log_reset(&p->log, (struct entry_id){0, 0});
+    while (wal_reader_next(&p->wal, false, &record)) {
+        saved_record(p, &record);
+    }
+    p->incoming = (struct entry_id){0, 0}; /* etcd ignores a snapshot beyond the commit index */
+    if (p->snapshot.index != 0 &&
+        (!p->start.restarts_from_database || !log_knows_configs(&p->log, p->snapshot.index))) {
+        struct config config;
+        read_members(p, p->snapshot, &config);
+        adopt_members(p, &config);
+    }
+    ARRAY_EACH (end, p->cut_ends) {
+        p->has_overwritten_tail |= p->log.last == p->snapshot.index && *end > p->log.last;
+    }
+    p->truncated_from = UINT64_MAX;
+    p->boot_state = p->state;
+    p->boot_last = p->log.last;
+    p->told = p->start.forced ? p->log.last : p->state.commit;
+    struct term_view *t = term_view(p, p->state.term);
+    t->vote = p->state.vote;
+    t->config_floor = p->state.commit;
+    t->transfer_floor = p->log.base.index;
+    p->phase = p->state.commit <= p->log.last ? PROCESS_FOLLOWED : PROCESS_LOST;
+}
+
+void storage_synced(struct raft_process *p)
+{
+    struct wal_record record;
+    bool is_batch = false;
+    while (p->phase == PROCESS_FOLLOWED && wal_reader_next(&p->wal, true, &record)) {
+        const struct hard_state before = p->state;
+        saved_record(p, &record);
+        is_batch |= record.type == WAL_ENTRY || p->state.term != before.term;
+    }
+    if (!is_batch && p->state.commit <= p->log.last) {
+        return;
+    }
+    DEMAND(p, RULE_RESTARTABLE, p->state.commit <= p->log.last,
+           "has synced a WAL with the commit index %llu, whose log ends at entry %llu "
+           "(etcdraft.tla, CommittedIsDurableInv)",
+           U(p->state.commit), U(p->log.last));
+    commits_count(p);
+    p->applied_floor = p->applied_at_sync;
+    p->applied_at_sync = p->applied;
+}

@@ -1,0 +1,120 @@
+/* Connects the processes of members whose messages are read to the model of Raft. */
+#include "impl.h"
+#include "journal/incident.h"
+
+static struct invariants_place *place_of(const struct member *m)
+{
+    return epoch_at(m->cluster, m->view->epoch)->places[m->index];
+}
+
+static void list_files(void *data, const char *path,
+                       void (*visit)(void *context, const char *name, bool durable), void *context)
+{
+    const struct member *m = data;
+    machine_disk_visit(m->host, path, visit, context);
+}
+
+static size_t read_file(void *data, const char *path, uint64_t offset, uint8_t *into, size_t len)
+{
+    const struct member *m = data;
+    return machine_disk_read(m->host, path, offset, into, len);
+}
+
+static bool survives(void *data, const char *path, uint64_t offset, uint64_t len)
+{
+    const struct member *m = data;
+    return machine_disk_keeps(m->host, path, offset, len);
+}
+
+static bool has_sound_disk(void *data)
+{
+    const struct member *m = data;
+    const struct disk_totals totals = machine_disk_totals(m->host);
+    return !m->view->on_damaged_disk && machine_disk_is(m->host, DISK_IS_SOUND) &&
+           totals.failures == m->disk_failed && totals.refusals == m->disk_refused &&
+           totals.losses == m->disk_losses;
+}
+
+static bool is_held(void *data)
+{
+    const struct member *m = data;
+    return m->view->held_threads > 0;
+}
+
+static const char *name_of(void *data, member_id_t id)
+{
+    const struct member *m = data;
+    const struct cluster *cluster = m->cluster;
+    for (size_t i = 0; i < cluster->member_count; i++) {
+        const struct member *other = &cluster->members[i];
+        if (other->view->id == id || other->added_id == id) {
+            return other->spec->name;
+        }
+    }
+    return journal_text(cluster->journal, "%llx", (unsigned long long)id);
+}
+
+static void count_case(void *data, enum rule_name rule, bool held)
+{
+    invariants_count(place_of(data), rule, held);
+}
+
+static void violated(void *data, enum rule_name rule, const char *text, enum raft_circumstance seen)
+{
+    struct member *m = data;
+    const struct engine *engine = m->cluster->platform->engine;
+    if (seen != RAFT_NOTHING_ELSE) {
+        *PUSH(m->cluster->journal, *m->cluster->journal->incidents) =
+            (struct incident){.kind = seen == RAFT_OVERWRITTEN_TAIL ? INCIDENT_OVERWRITTEN_TAIL
+                                                                    : INCIDENT_REPEATED_ROUND,
+                              .member = m->index,
+                              .name = m->spec->name,
+                              .from_ns = engine->now_ns,
+                              .to_ns = engine->now_ns};
+    }
+    invariants_report(place_of(m), engine->now_ns, engine->event, rule, text);
+    member_pass_violations(m);
+}
+
+static const struct raft_host host = {list_files, read_file, survives,   has_sound_disk,
+                                      is_held,    name_of,   count_case, violated};
+
+void member_follow(struct member *m, struct raft_process_start start)
+{
+    struct cluster *cluster = m->cluster;
+    if (cluster->raft_model == NULL) {
+        cluster->raft_model = raft_model_new(cluster->mem);
+    }
+    start.host = &host;
+    start.data = m;
+    m->followed = raft_process_new(cluster->raft_model, &start);
+}
+
+void member_unfollow(struct member *m)
+{
+    if (m->followed != NULL) {
+        raft_process_free(m->followed);
+        m->followed = NULL;
+    }
+}
+
+/* The model needs all messages of a process. */
+static struct raft_process *followed(struct observer *observer)
+{
+    const struct member *m = container_of(observer, struct member, observer);
+    return m->cluster->platform->reads_messages && !m->cluster->detached ? m->followed : NULL;
+}
+
+void member_synced(struct observer *observer)
+{
+    if (followed(observer) != NULL) {
+        raft_process_synced(followed(observer));
+    }
+}
+
+void member_stream(struct observer *observer, member_id_t to, bool open)
+{
+    if (followed(observer) != NULL) {
+        raft_process_stream(followed(observer), to, open);
+    }
+}

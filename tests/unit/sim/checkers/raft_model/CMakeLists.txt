@@ -1,0 +1,1 @@
+quorate_tests(LIBS raft_model base SUPPORT member.c)

@@ -279,7 +279,7 @@ static int choose_platform(const struct command *command, struct running *r, str
     r->line.options.target = r->platforms.targets[0];
     r->line.options.apps = r->platforms.apps;
     r->line.options.keeps_responses = baseline.on != NULL;
-    if (r->line.options.target == NULL && !r->line.seeds_given) {
+    if (r->line.options.target == NULL && !r->line.seeds_given && r->line.options.time_ns == 0) {
         cmd_say(stderr, "quorate: `campaign` needs --seeds A..B\n");
         command_usage(command, stderr);
         return ERR_USAGE;
@@ -332,8 +332,8 @@ static const struct option options[] = {
     {.name = "--seeds",
      .value = "A..B",
      .take = campaign_take_seeds,
-     .text = "run every scenario with each of these seeds. Required on sim; on other platforms, "
-             "the default is seed 1, or as many seeds as fit into --time"},
+     .text = "run every scenario with each of these seeds. The default is as many seeds as fit "
+             "into --time, or on other platforms than sim, seed 1"},
     PLATFORM_OPTIONS(struct running, platforms),
     {.name = "--baseline",
      .value = "PLATFORM",
@@ -425,11 +425,12 @@ const struct command command_campaign = {
             "run in a hundred is repeated to detect nondeterminism. The worst verdict sets\n"
             "the exit code. A scenario is listed as not run if the platform does not support\n"
             "it, or if a binary that it needs is not given. A command after `--` runs\n"
-            "alongside each scenario. The shipped directory `hunt` searches a build of etcd\n"
-            "for new bugs, and includes `nightly` and `races`.",
+            "alongside each scenario. The shipped directory `raft` searches for consensus\n"
+            "bugs. `hunt` runs it first, and then searches the rest of etcd.",
     .options = options,
     .exits = exits_of_verdicts,
     .examples = "quorate campaign scenarios --seeds 1..100 --db night.db --junit night.xml\n"
                 "quorate campaign ordinary --on sim:etcd --config-file etcd.yml --seeds 1..200\n"
+                "quorate campaign raft --on sim:etcd=bin/etcd --time 2m\n"
                 "quorate campaign hunt --on sim:etcd=bin/etcd --time 20m",
     .run = run};

@@ -19,8 +19,8 @@
 #define LINE_WIDTH   100
 
 /* The subdirectories in which a name is looked up. */
-static const char *const groups[] = {"questions/", "etcd/", "remedies/",
-                                     "races/",     "hunt/", "regress/"};
+static const char *const groups[] = {"questions/", "etcd/",           "remedies/", "races/",
+                                     "raft/",      "raft/any-store/", "hunt/",     "regress/"};
 #define GROUP_COUNT (sizeof(groups) / sizeof(groups[0]))
 
 /* Sets `path` to that of a shipped scenario or directory. Returns false if there is none; `path`

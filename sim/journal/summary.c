@@ -72,6 +72,7 @@ struct run_summary journal_summary(const struct journal *journal)
                               .apps = journal->options.apps,
                               .reason = "",
                               .drawn = journal->drawn,
+                              .situations = journal->situations,
                               .not_done = not_done_lines(journal),
                               .goals = journal->goals.items,
                               .goal_count = journal->goals.count,

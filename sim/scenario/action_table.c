@@ -37,7 +37,10 @@ static unsigned link_effects(const struct action *a)
 {
     const struct net_fault *f = &a->link.fault;
     bool resets = a->link.reset_now || f->reset_ppm != 0 || f->reset_after != 0;
-    return (resets ? BREAKS_CONNECTIONS : 0) | (f->hang ? CUTS_LINKS : 0);
+    /* Unlike a lost packet, such a message is not sent again, and a snapshot's connection breaks.
+     */
+    bool drops = f->messages != 0 && f->loss_ppm != 0;
+    return (resets || drops ? BREAKS_CONNECTIONS : 0) | (f->hang || drops ? CUTS_LINKS : 0);
 }
 
 static int64_t link_lag_ns(const struct action *a)

@@ -55,7 +55,7 @@ int64_t scenario_pure_delay_ns(const struct action *a)
     const struct net_fault *f = &a->link.fault;
     bool pure = a->kind == ACTION_LINK && !a->link.clients && !a->link.reset_now && !f->hang &&
                 f->loss_ppm == 0 && f->duplicate_ppm == 0 && f->reorder_ppm == 0 &&
-                f->reset_ppm == 0 && f->bytes_per_second == 0;
+                f->reset_ppm == 0 && f->bytes_per_second == 0 && f->messages == 0;
     return pure && !action_spares_members(a) ? f->delay_max_ns : 0;
 }
 

@@ -80,7 +80,10 @@ static const struct variant aims[] = {
     {"commit", AIM_COMMIT},     {"change", AIM_CHANGE},     {"snapshot", AIM_SNAPSHOT},
     {"campaign", AIM_CAMPAIGN}, {"truncate", AIM_TRUNCATE}, {"start", AIM_START},
     {"read", AIM_READ},         {"request", AIM_REQUEST},   {"command", AIM_COMMAND},
-    {"overlap", AIM_OVERLAP}};
+    {"overlap", AIM_OVERLAP},   {"ack", AIM_ACK},           {"promote", AIM_PROMOTE},
+    {"return", AIM_RETURN},     {"rejoin", AIM_REJOIN}};
+static const struct variant walk_exits[] = {
+    {"crash", WALK_CRASH}, {"power-off", WALK_POWER_OFF}, {"isolate", WALK_ISOLATE}};
 #define VARIANTS_MAX  COUNT(changes)
 #define KEYS_MAX      16
 #define MEAN_LEAST_NS (10 * MS_NS)
@@ -129,6 +132,11 @@ static void read_for(struct parser *p, void *into, const struct tree *t)
 static void read_aim(struct parser *p, void *into, const struct tree *t)
 {
     read_set(p, t, "`aim`", aims, COUNT(aims), &((struct nemesis_reading *)into)->spec->aims);
+}
+
+static void read_file_ops(struct parser *p, void *into, const struct tree *t)
+{
+    value_percent(p, t, "`file-ops`", &((struct nemesis_reading *)into)->spec->file_ops_ppm);
 }
 
 static void read_variants(struct parser *p, void *into, const struct tree *t)
@@ -237,6 +245,14 @@ static size_t keys_of(enum nemesis_kind number, struct key_rule *rules)
     size_t count = kind->keys != NULL ? kind->key_count : 2;
     memcpy(rules, kind->keys != NULL ? kind->keys : attack_keys, count * sizeof(rules[0]));
     count += kind->keys != NULL ? 0 : add_worst_keys(number, rules + count);
+    if (number == NEMESIS_LINK) {
+        rules[count++] = (struct key_rule)AIM_KEY;
+    }
+    if (number == NEMESIS_CRASH || number == NEMESIS_POWER_OFF || number == NEMESIS_PAUSE) {
+        rules[count++] = (struct key_rule){"file-ops", read_file_ops, "percent",
+                                           "Share of the faults that wait for one of the member's "
+                                           "next file operations; default: 0%"};
+    }
     if (hits_instances(number)) {
         rules[count++] = (struct key_rule){
             "hits", read_hits, "texts",
@@ -279,6 +295,8 @@ static void check_for_instances(struct parser *p, enum nemesis_kind number, cons
         diagnostic_add(
             p->m, t->at,
             "bridge, ring, staggered and held need an application with several instances");
+    } else if (spec->file_ops_ppm != 0 || spec->worst.messages != 0) {
+        diagnostic_add(p->m, t->at, "`file-ops` and `messages` are for members");
     } else if (spec->clients) {
         diagnostic_add(
             p->m, t->at,
@@ -322,7 +340,7 @@ static void read_kind(struct parser *p, enum nemesis_kind number, const struct t
         (number == NEMESIS_CLOCK && clock_action_is_empty(&r.spec->clock)) ||
         (number == NEMESIS_CPU && r.spec->cpu_slow_ns == 0)) {
         diagnostic_add(p->m, t->at, "`%s` does not say what is wrong at worst: %s", kind->name,
-                       key_names(p, rules + 2, count - (number == NEMESIS_LINK ? 4 : 3), "or"));
+                       key_names(p, rules + 2, count - (number == NEMESIS_LINK ? 6 : 3), "or"));
     }
 }
 
@@ -334,22 +352,71 @@ static void read_later(struct parser *p, void *into, const struct tree *t)
     (void)t;
 }
 
-static const struct key_rule failpoints_key = {
-    "failpoints", failpoint_draws_read, "random-failpoints",
-    "Random pauses and crashes in etcd's functions, mostly in rarely called ones"};
+static void read_walk_exits(struct parser *p, void *into, const struct tree *t)
+{
+    read_set(p, t, "`kinds`", walk_exits, COUNT(walk_exits), &((struct walk_spec *)into)->exits);
+}
+
+static void read_walk_for(struct parser *p, void *into, const struct tree *t)
+{
+    value_range(p, t, "`for`", true, &((struct walk_spec *)into)->duration);
+}
+
+static const struct key_rule walk_keys[] = {
+    {"for", read_walk_for, "span", "How long each quorum serves; default: 500ms..2500ms"},
+    {"within", IN(struct walk_spec, patience_ns), "duration",
+     "How long to wait for a quorum to form before moving on; default: 15s"},
+    {"kinds", read_walk_exits, "kind-of-walk | [kind-of-walk]",
+     "How members leave the quorum; default: all"},
+    {"file-ops", IN(struct walk_spec, file_ops_ppm), "percent",
+     "Probability that a returning member fails at one of its first file operations; default: 50%"},
+};
+
+static void read_walk(struct parser *p, void *into, const struct tree *t)
+{
+    (void)into;
+    p->s->walk = (struct walk_spec){.at = t->at,
+                                    .present = true,
+                                    .duration = {true, 500 * MS_NS, 2500 * MS_NS, t->at},
+                                    .patience_ns = 15 * SEC_NS,
+                                    .exits = all_of(walk_exits, COUNT(walk_exits)),
+                                    .file_ops_ppm = 500000};
+    MAP_READ(p, t, "`walk`", walk_keys, &p->s->walk);
+    if (p->no_members) {
+        diagnostic_add(p->m, t->at, "`walk` " NEEDS_MEMBERS_TEXT);
+    }
+}
+
+/* The keys of `nemesis` after those of enum nemesis_kind. The first two inject faults, too. */
+static const struct key_rule further_keys[] = {
+    {"failpoints", failpoint_draws_read, "random-failpoints",
+     "Random pauses and crashes in etcd's functions, mostly in rarely called ones"},
+    {"walk", read_walk, "quorum-walk",
+     "Keeps only a bare quorum running, and replaces it by overlapping ones"},
+    {"calm", IN(struct nemesis_plan, calm_ns), "duration",
+     "The last part of the timeline, in which no random fault begins; default: 0s"},
+    {"subsets", IN(struct nemesis_plan, subsets), "bool",
+     "Each seed uses only some of the faults, variants and aims; default: false"},
+};
+#define FAULT_KEYS (NEMESIS_KINDS + 2)
 
 void nemesis_read(struct parser *p, const struct tree *t)
 {
-    struct key_rule rules[NEMESIS_KINDS + 1] = {[NEMESIS_KINDS] = failpoints_key};
+    struct key_rule rules[NEMESIS_KINDS + COUNT(further_keys)];
+    memcpy(rules + NEMESIS_KINDS, further_keys, sizeof(further_keys));
     for (size_t i = 0; i < NEMESIS_KINDS; i++) {
         rules[i] = (struct key_rule){kinds[i].name, read_later, "", NULL};
     }
-    if (!MAP_READ(p, t, "`nemesis`", rules, NULL)) {
+    if (!MAP_READ(p, t, "`nemesis`", rules, &p->s->plan)) {
         return;
     }
-    if (t->count == 0) {
+    size_t named = 0;
+    for (size_t i = 0; i < FAULT_KEYS; i++) {
+        named += tree_get(t, rules[i].name) != NULL;
+    }
+    if (named == 0) {
         diagnostic_add(p->m, t->at, "`nemesis` names no kind of fault: %s",
-                       key_names(p, rules, NEMESIS_KINDS + 1, "or"));
+                       key_names(p, rules, FAULT_KEYS, "or"));
     }
     for (size_t i = 0; i < NEMESIS_KINDS; i++) {
         const struct tree *value = tree_get(t, kinds[i].name);
@@ -360,6 +427,9 @@ void nemesis_read(struct parser *p, const struct tree *t)
     bool has_only_one_fault = t->count == 1 && p->s->failpoints.once.present;
     if (!p->s->until_given && !has_only_one_fault) {
         diagnostic_add(p->m, t->at, "`nemesis` needs `until`: when the run ends");
+    } else if (p->s->plan.calm_ns > 0 && p->s->plan.calm_ns >= p->s->until_ns) {
+        diagnostic_add(p->m, t->at,
+                       "`calm` leaves no time for faults; make it shorter than `until`");
     }
 }
 
@@ -389,7 +459,8 @@ static const char *const descriptions[NEMESIS_KINDS] = {
 
 void nemesis_schema(struct json *j)
 {
-    struct key_rule all[NEMESIS_KINDS + 1] = {[NEMESIS_KINDS] = failpoints_key};
+    struct key_rule all[NEMESIS_KINDS + COUNT(further_keys)];
+    memcpy(all + NEMESIS_KINDS, further_keys, sizeof(further_keys));
     char tables[NEMESIS_KINDS][32];
     for (enum nemesis_kind i = 0; i < NEMESIS_KINDS; i++) {
         struct key_rule rules[KEYS_MAX];
@@ -409,6 +480,8 @@ void nemesis_schema(struct json *j)
         all[i] = (struct key_rule){kinds[i].name, NULL, tables[i], descriptions[i]};
     }
     define_variants(j, "aim", aims, COUNT(aims));
+    define_variants(j, "kind-of-walk", walk_exits, COUNT(walk_exits));
+    SCHEMA_TABLE(j, "quorum-walk", "", walk_keys);
     SCHEMA_TABLE(j, "nemesis", "", all);
 }
 
@@ -433,7 +506,7 @@ void scenario_nemesis_words(const struct scenario *s, enum nemesis_kind kind, st
 bool scenario_draws_faults(const struct scenario *s)
 {
     bool draws = s->swarm || s->avoids_known_bugs || s->configuration.is_random ||
-                 s->listed_least != 0 || s->failpoints.chance_ppm != 0;
+                 s->listed_least != 0 || s->failpoints.chance_ppm != 0 || s->walk.present;
     for (size_t i = 0; i < NEMESIS_KINDS; i++) {
         draws = draws || s->nemesis[i].mean_ns != 0;
     }

@@ -141,6 +141,35 @@ static void read_reset(struct parser *p, void *into, const struct tree *t)
     }
 }
 
+static void read_messages(struct parser *p, void *into, const struct tree *t)
+{
+    uint32_t *set = &((struct link_action *)link_of(into, t))->fault.messages;
+    size_t count = t->kind == TREE_LIST ? t->count : 1;
+    if (count == 0) {
+        diagnostic_add(p->m, t->at, "`messages` names nothing; leave it out for all traffic");
+    }
+    for (size_t i = 0; i < count; i++) {
+        int kind = value_choice(p, t->kind == TREE_LIST ? t->items[i] : t, "`messages`",
+                                message_kind_names, MESSAGE_KINDS);
+        if (kind >= 0) {
+            *set |= kind == MSG_OTHER ? (1U << MESSAGE_KINDS) - 2 : 1U << kind;
+        }
+    }
+}
+
+void link_check_messages(struct parser *p, const struct step_reading *r)
+{
+    const struct link_action *link = &r->step->action.link;
+    const struct net_fault *f = &link->fault;
+    bool has_others = f->duplicate_ppm != 0 || f->reorder_ppm != 0 || f->reset_ppm != 0 ||
+                      f->bytes_per_second != 0 || f->hang || link->reset_now || link->clients;
+    if (f->messages != 0 && (has_others || (f->loss_ppm == 0 && f->delay_max_ns == 0))) {
+        diagnostic_add(
+            p->m, r->of_link->at,
+            "`messages` needs `loss` or `delay`, and works with no other fault of a link");
+    }
+}
+
 const struct key_rule link_keys[] = {
     {"loss", IN_LINK(fault.loss_ppm), "percent", "Percentage of messages that are dropped"},
     {"delay", read_delay, "span", "Latency added to each message"},
@@ -153,12 +182,19 @@ const struct key_rule link_keys[] = {
      "Resets connections, either once or on this percentage of messages"},
     {"hang", IN_LINK(fault.hang), "bool", "Buffers all traffic until the fault ends"},
     {"clients", IN_LINK(clients), "bool", "Affects client traffic instead of peer traffic"},
+    {"messages", read_messages, "message-type | [message-type]",
+     "Restricts `loss` and `delay` to these types of Raft messages"},
 };
 const size_t link_key_count = sizeof(link_keys) / sizeof(link_keys[0]);
 
 void link_title(const struct link_action *link, struct buf *title)
 {
     const struct net_fault *fault = &link->fault;
+    for (size_t kind = 0; kind < MESSAGE_KINDS; kind++) {
+        if ((fault->messages >> kind & 1) != 0) {
+            buf_printf(title, ", %s", message_kind_names[kind]);
+        }
+    }
     title_share(title, "loss", fault->loss_ppm);
     title_share(title, "duplicate", fault->duplicate_ppm);
     title_share(title, "reorder", fault->reorder_ppm);
@@ -174,5 +210,6 @@ void link_title(const struct link_action *link, struct buf *title)
 
 void network_schema(struct json *j)
 {
+    schema_words(j, "message-type", message_kind_names, MESSAGE_KINDS);
     SCHEMA_TABLE(j, "partition", "", partition_keys);
 }

@@ -69,9 +69,11 @@ static void read_flags(struct parser *p, void *into, const struct tree *t)
 
 static void read_boot(struct parser *p, void *into, const struct tree *t)
 {
-    static const char *const names[] = {"warm", "cold"};
+    static const char *const names[] = {"warm", "cold", "quick"};
+    int choice = value_choice(p, t, "`boot`", names, 3);
     (void)into;
-    p->s->cold = value_choice(p, t, "`boot`", names, 2) == 1;
+    p->s->cold = choice == 1;
+    p->s->boots_quickly = choice == 2;
 }
 
 static void read_discovery(struct parser *p, void *into, const struct tree *t)
@@ -205,6 +207,12 @@ static void read_repeat(struct parser *p, void *into, const struct tree *t)
                    "`repeat` is a step: timeline: [{repeat: {times: 3, steps: [...]}}]");
 }
 
+static void read_weight(struct parser *p, void *into, const struct tree *t)
+{
+    (void)into;
+    value_number(p, t, "`weight`", 1, SCENARIO_WEIGHT_MAX, &p->s->weight);
+}
+
 static const struct key_rule root_keys[] = {
     {"version", read_version, "1..1", "Version of the scenario format"},
     {"scenario", read_name, "text",
@@ -221,8 +229,9 @@ static const struct key_rule root_keys[] = {
      "settings"},
     {"dns", read_later, "dns", "Initial records of the simulated DNS server"},
     {"leader", read_later, "text", "Member that is the leader at 0s; default: random"},
-    {"boot", read_boot, "=warm | =cold",
-     "With cold, there is no warm-up and steps must start the members; default: warm"},
+    {"boot", read_boot, "=warm | =quick | =cold",
+     "With quick, etcd's warm-up skips the 6s that its strict reconfiguration check needs. With "
+     "cold, there is no warm-up and steps must start the members; default: warm"},
     {"probe", read_probe, "probe",
      "Clients that measure availability by sending a request at a fixed interval"},
     {"timeline", read_later, "[step]", "Steps that inject faults and run commands"},
@@ -257,6 +266,8 @@ static const struct key_rule root_keys[] = {
     {"data", data_read, "data", "Data to preload into each member's database; default: none"},
     {"checkpoint", read_later, "checkpoint",
      "Groups of seeds share the start of a run; default: seeds are independent"},
+    {"weight", read_weight, "1..100",
+     "Number of its seeds in each round of a campaign with --time; default: 1"},
     {"machines", machines_read, "machines", "Network and disk performance when no fault is active"},
     {"spares", read_later, "member-list", "Spare machines for members that steps may add"},
     {"sites", read_later, "{nothing | texts}",

@@ -18,7 +18,7 @@
 #define DEPTH_MAX      32
 #define NODES_MAX      256
 #define ROLE_COUNT     5
-#define FUNCTION_COUNT 15
+#define FUNCTION_COUNT 20
 
 enum type {
     TYPE_BAD,
@@ -237,7 +237,12 @@ static struct predicate *parse_name(struct lexer *x, const char *word, size_t le
                                    {"election", PRED_EVENT, AIM_ELECTION},
                                    {"vote", PRED_EVENT, AIM_VOTE},
                                    {"change", PRED_EVENT, AIM_CHANGE},
-                                   {"snapshot", PRED_EVENT, AIM_SNAPSHOT}};
+                                   {"snapshot", PRED_EVENT, AIM_SNAPSHOT},
+                                   {"campaign", PRED_EVENT, AIM_CAMPAIGN},
+                                   {"write", PRED_EVENT, AIM_WRITE},
+                                   {"ack", PRED_EVENT, AIM_ACK},
+                                   {"truncate", PRED_EVENT, AIM_TRUNCATE},
+                                   {"rejoin", PRED_EVENT, AIM_REJOIN}};
     static const struct {
         const char *name;
         enum predicate_op op;
@@ -247,9 +252,9 @@ static struct predicate *parse_name(struct lexer *x, const char *word, size_t le
                      {"config.pending", PRED_PENDING}};
     size_t start = x->i;
     for (size_t i = 0; i < FUNCTION_COUNT; i++) {
-        /* A member may be named like a function of applications. */
-        bool of_apps = is_of_apps(functions[i].op);
-        if (strcmp(word, functions[i].name) == 0 && (!of_apps || x->t->text[start + len] == '(')) {
+        /* A member may be named like an event, or like a function of applications. */
+        bool is_free = is_of_apps(functions[i].op) || functions[i].op == PRED_EVENT;
+        if (strcmp(word, functions[i].name) == 0 && (!is_free || x->t->text[start + len] == '(')) {
             struct predicate *n = node(x, functions[i].op, start);
             n->value = functions[i].event;
             x->i += len;

@@ -212,7 +212,9 @@ static void check_link(struct parser *p, const struct step_reading *r)
                        key_names(p, link_keys, link_key_count, "and"));
     } else if (r->of_link == NULL && r->step->action.kind == ACTION_LINK) {
         diagnostic_add(p->m, r->action->at, "`link` does not say what is wrong: %s",
-                       key_names(p, link_keys, link_key_count - 1, "or"));
+                       key_names(p, link_keys, link_key_count - 2, "or"));
+    } else {
+        link_check_messages(p, r);
     }
 }
 

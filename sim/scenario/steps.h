@@ -55,6 +55,9 @@ void failpoint_read(struct parser *p, struct step_reading *r, const struct tree 
                     enum action_kind kind);
 void failpoint_draws_read(struct parser *p, void *into, const struct tree *t);
 
+/* network.c: reports a `link` step whose `messages` do not fit its other keys. */
+void link_check_messages(struct parser *p, const struct step_reading *r);
+
 /* programs.c */
 void action_program(struct parser *p, void *into, const struct tree *t);
 /* Reads the `program` of a step, which only some commands may have. */

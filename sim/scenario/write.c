@@ -288,6 +288,7 @@ static void add_settings(const struct scenario *s, struct buf *out)
         buf_printf(out, "discovery: %llu\n", (unsigned long long)s->discovery);
     }
     buf_add_str(out, s->cold ? "boot: cold\n" : "");
+    buf_add_str(out, s->boots_quickly ? "boot: quick\n" : "");
     buf_add_str(out, s->unbounded ? "budget: none\n" : "");
     add_probe(out, "put", s->probe.put_ns, &probes);
     add_probe(out, "get", s->probe.get_ns, &probes);

@@ -115,6 +115,14 @@ static void add_link(const struct writer *w, const struct action *a)
     struct buf *out = w->out;
     buf_add_str(out, "link: ");
     add_arrow(w, a);
+    const char *separator = ", messages: [";
+    for (size_t kind = 0; kind < MESSAGE_KINDS; kind++) {
+        if ((fault->messages >> kind & 1) != 0) {
+            buf_printf(out, "%s%s", separator, message_kind_names[kind]);
+            separator = ", ";
+        }
+    }
+    buf_add_str(out, fault->messages != 0 ? "]" : "");
     add_share(out, "loss", fault->loss_ppm);
     add_share(out, "duplicate", fault->duplicate_ppm);
     add_share(out, "reorder", fault->reorder_ppm);

@@ -1,1 +1,1 @@
-quorate_module(rafthttp DEPS base)
+quorate_module(rafthttp DEPS base fault)

@@ -100,6 +100,9 @@ extern const struct failpoint_ops simulated_failpoints;
 /* Sets sim->tap, which passes on the Raft messages of members that are stock etcd. */
 void messages_tap(struct simulated *sim);
 
+/* quorated_messages.c */
+enum message_kind quorated_message_kind(struct slice record);
+
 /* idle_polls.c */
 void quiet_begin(struct simulated_task *t, int64_t election_ns);
 /* To be called with each message that the member receives. */

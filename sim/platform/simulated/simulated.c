@@ -461,6 +461,7 @@ struct platform *simulated_new(struct mem *mem, const struct simulated_options *
     if (options->sync_min_ns != 0 && options->sync_min_ns <= options->sync_max_ns) {
         world.disk.sync_min_ns = options->sync_min_ns;
     }
+    world.net.kind_of_record = quorated_message_kind;
     struct platform *platform = simulated_with(mem, &world);
     if (options->target != NULL) {
         unmodified_open((struct simulated *)platform, options->target);

@@ -31,7 +31,8 @@ void unmodified_refuse(struct simulated *sim, const char *program, const char *w
 static struct native_program *program_at(struct simulated *sim, const char *path, bool server)
 {
     const struct native_options options = {.tap = server && sim->target->etcd ? &sim->tap : NULL,
-                                           .failpoints = server ? sim->failpoints : NULL};
+                                           .failpoints = server ? sim->failpoints : NULL,
+                                           .is_etcd = server && sim->target->etcd};
     struct mem *mem = sim->platform.mem;
     char why[WHY_MAX];
     for (size_t i = 0; i < sim->programs.count; i++) {

@@ -104,11 +104,15 @@ static bool messages_are_read(const struct target *target, const struct scenario
 /* Returns the events of members that are seen, as bits of enum nemesis_aim. */
 static uint32_t aims_seen(const struct target *target, const struct scenario *s)
 {
-    if (!target_can(target, HAS_ETCD_API)) {
-        return target_can(target, SEES_ROLES) ? BIT(AIM_ELECTION) | BIT(AIM_CHANGE) : 0;
+    const uint32_t of_messages = BIT(AIM_VOTE) | BIT(AIM_CAMPAIGN) | BIT(AIM_WRITE) | BIT(AIM_ACK) |
+                                 BIT(AIM_TRUNCATE) | BIT(AIM_SNAPSHOT) | BIT(AIM_READ);
+    uint32_t seen = BIT(AIM_RETURN);
+    if (target_can(target, SEES_ROLES)) {
+        seen |= BIT(AIM_ELECTION) | BIT(AIM_CHANGE) | BIT(AIM_PROMOTE) | BIT(AIM_START) |
+                BIT(AIM_REJOIN) | BIT(AIM_COMMAND) | BIT(AIM_OVERLAP);
     }
-    return BIT(AIM_ELECTION) | BIT(AIM_COMMIT) | BIT(AIM_CHANGE) |
-           (messages_are_read(target, s) ? BIT(AIM_VOTE) | BIT(AIM_CAMPAIGN) : 0);
+    seen |= target_can(target, HAS_ETCD_API) ? BIT(AIM_COMMIT) : 0;
+    return seen | (messages_are_read(target, s) ? of_messages : 0);
 }
 
 static void check_predicate(struct checking *c, const struct predicate *p)
@@ -121,8 +125,7 @@ static void check_predicate(struct checking *c, const struct predicate *p)
     } else if (p->op == PRED_TERM && !messages_are_read(c->target, c->s)) {
         refuse(c, p->at, "`term`: polling shows only the term of the last applied entry");
     } else if (p->op == PRED_EVENT && (BIT(p->value) & aims_seen(c->target, c->s)) == 0) {
-        refuse(c, p->at, "polling does not show %swrites to the log and snapshots",
-               messages_are_read(c->target, c->s) ? "" : "votes, ");
+        refuse(c, p->at, "polling does not show votes, writes to the log and snapshots");
     } else if (p->op == PRED_ROLE_NAME && !messages_are_read(c->target, c->s) &&
                (p->value == ROLE_CANDIDATE || p->value == ROLE_PRE_CANDIDATE)) {
         refuse(c, p->at, "polling does not tell a candidate from a follower");
@@ -233,7 +236,9 @@ static void check_fault(struct checking *c, const struct action *a)
     case ACTION_PARTITION: check_between_instances(c, a); break;
     case ACTION_LINK:
         check_between_instances(c, a);
-        if (link->loss_ppm != 0 || link->duplicate_ppm != 0 || link->reorder_ppm != 0) {
+        if (link->messages != 0 && !messages_are_read(c->target, c->s)) {
+            refuse(c, a->at, "`messages` needs --on sim, or --on sim:etcd without `tls`");
+        } else if (link->loss_ppm != 0 || link->duplicate_ppm != 0 || link->reorder_ppm != 0) {
             need(c, a->at, CAN_FAULT_PACKETS);
         }
         break;
@@ -489,6 +494,22 @@ static void limit_to_abilities(const struct target *target, struct scenario *s, 
         (worst->loss_ppm != 0 || worst->duplicate_ppm != 0 || worst->reorder_ppm != 0)) {
         add_name(removed, "faults of packets");
         worst->loss_ppm = worst->duplicate_ppm = worst->reorder_ppm = 0;
+    }
+    if (worst->messages != 0 && !messages_are_read(target, s)) {
+        add_name(removed, "faults of single messages");
+        worst->messages = 0;
+    }
+    if (target->seccomp_err != 0 && (s->walk.exits & BIT(WALK_POWER_OFF)) != 0) {
+        add_name(removed, "power failures in the walk (seccomp is forbidden)");
+        s->walk.exits = (s->walk.exits & ~BIT(WALK_POWER_OFF)) | BIT(WALK_CRASH);
+    }
+    bool waits_for_files = s->walk.file_ops_ppm != 0;
+    for (size_t i = 0; i < NEMESIS_KINDS && !target_can(target, HAS_FAILPOINTS); i++) {
+        waits_for_files |= n[i].file_ops_ppm != 0;
+        n[i].file_ops_ppm = s->walk.file_ops_ppm = 0;
+    }
+    if (waits_for_files && !target_can(target, HAS_FAILPOINTS)) {
+        add_name(removed, "faults at file operations");
     }
 }
 

@@ -214,6 +214,9 @@ void member_message(struct observer *observer, const struct etcd_message *messag
     if (m->view->foreign || m->cluster->detached) {
         return;
     }
+    if (m->cluster->message != NULL) {
+        m->cluster->message(m->cluster, m, message, sent);
+    }
     if (sent && message->type == ETCD_HEARTBEAT) {
         observer->worked(observer, OBS_WORK_HEARTBEAT);
     } else if (sent && message->type == ETCD_PRE_VOTE_RESULT && !message->rejected &&

@@ -14,6 +14,12 @@
     (1U << AIM_ELECTION | 1U << AIM_CHANGE | 1U << AIM_SNAPSHOT | 1U << AIM_TRUNCATE | \
      1U << AIM_START | 1U << AIM_COMMAND)
 
+/* Most runs have these events only a few times, and seldom while a fault is due. So with `subsets`
+ * their first occurrences get faults of their own. */
+#define RARE_AIMS  (1U << AIM_SNAPSHOT | 1U << AIM_TRUNCATE | 1U << AIM_PROMOTE)
+#define RARE_TIMES 4
+#define RARE_PPM   500000
+
 /* Returns the event at which a fault is aimed. An election is one of the cluster, so the elections
  * of the other members count as earlier ones. */
 static struct cue cue_of(const struct nemesis *nemesis, const struct member *m,
@@ -31,21 +37,39 @@ static struct cue cue_of(const struct nemesis *nemesis, const struct member *m,
     return cue;
 }
 
+int64_t nemesis_round_ns(const struct nemesis *nemesis)
+{
+    return MISFORTUNE_NS + 4 * nemesis->scenario->latency_max_ns + nemesis->scenario->sync_max_ns;
+}
+
 static void strike(struct attack *attack, const struct member *m, enum nemesis_aim event)
 {
     struct nemesis *nemesis = attack->nemesis;
     struct rng *rng = &nemesis->rng;
     bool at_once = rng_chance(rng, 500000);
-    /* An operation takes a few round trips and syncs, which are slow in some runs. */
-    int64_t most_ns = MISFORTUNE_NS +
-                      (rng_chance(rng, 500000)
-                           ? 4 * nemesis->scenario->latency_max_ns + nemesis->scenario->sync_max_ns
-                           : 0);
+    int64_t most_ns = rng_chance(rng, 500000) ? nemesis_round_ns(nemesis) : MISFORTUNE_NS;
     attack->aim = -1;
     attack->victim = m->index;
     attack->cue = cue_of(nemesis, m, event);
     engine_set(nemesis->journal->engine, &attack->hit,
                journal_now(nemesis->journal) + (at_once ? 0 : rng_range(rng, 0, most_ns)));
+}
+
+static void strike_at_rare_event(struct nemesis *nemesis, const struct member *m,
+                                 enum nemesis_aim event)
+{
+    uint64_t kinds = 0;
+    if (!nemesis->scenario->plan.subsets || (RARE_AIMS >> event & 1) == 0 ||
+        nemesis->event_counts[event]++ >= RARE_TIMES) {
+        return;
+    }
+    for (size_t i = 0; i < NEMESIS_KINDS; i++) {
+        const struct nemesis_spec *spec = &nemesis->scenario->nemesis[i];
+        kinds |= spec->mean_ns != 0 && (spec->aims >> event & 1) != 0 ? bit(i) : 0;
+    }
+    if (kinds != 0 && rng_chance(&nemesis->rng, RARE_PPM)) {
+        strike(&nemesis->attacks[nemesis_pick(nemesis, kinds)], m, event);
+    }
 }
 
 static bool overlaps(const struct nemesis *nemesis, enum nemesis_aim event)
@@ -64,6 +88,10 @@ void nemesis_observed(struct nemesis *nemesis, const struct member *m, enum neme
     if (nemesis->journal->phase != RUN_TIMELINE) {
         return;
     }
+    if (event == AIM_ELECTION) {
+        walk_note_election(nemesis);
+    }
+    strike_at_rare_event(nemesis, m, event);
     bool overlap = overlaps(nemesis, event);
     nemesis->event_ns[event] = journal_now(nemesis->journal);
     for (size_t i = 0; i < NEMESIS_KINDS; i++) {
@@ -108,16 +136,8 @@ void nemesis_reported(struct nemesis *nemesis, const struct member *m, const str
     }
     if (e->kind == OBS_REQUEST) {
         on_request(nemesis, m, e->request.method);
-    } else if (e->kind == OBS_ROLE && e->role.role == OBS_CANDIDATE) {
-        nemesis_observed(nemesis, m, AIM_CAMPAIGN);
-    } else if (e->kind == OBS_TRUNCATE) {
-        nemesis_observed(nemesis, m, AIM_TRUNCATE);
-    } else if (e->kind == OBS_BOOT) {
-        nemesis_observed(nemesis, m, AIM_START);
     } else if (e->kind == OBS_PUBLISHED) {
         beginning_published(nemesis);
-    } else if (e->kind == OBS_READ) {
-        nemesis_observed(nemesis, m, AIM_READ);
     }
 }
 

@@ -27,6 +27,23 @@ struct attack {
     struct cue cue;          /* that event */
 };
 
+/* The state of the quorum walk. Its sets are of members. */
+struct walk {
+    enum walk_stage {
+        WALK_WAITING, /* the last quorum has left, and the next has not returned yet */
+        WALK_FORMING,
+        WALK_SERVING
+    } stage;
+    int64_t stage_end_ns;
+    struct engine_event look;
+    bool ends_at_election;
+    uint64_t quorum;
+    size_t pivot; /* the member that will also be in the next quorum */
+    size_t trap;  /* the step that waits for a file operation of the pivot; SIZE_MAX: none */
+    uint64_t away;
+    size_t steps[SCENARIO_MEMBERS_MAX]; /* by which each of them is away */
+};
+
 struct method_count {
     const char *name;
     uint64_t requests;
@@ -40,6 +57,7 @@ struct nemesis {
 
     struct rng rng;
     struct attack attacks[NEMESIS_KINDS];
+    struct walk walk;
     size_t learners; /* number of learners that are added when the timeline begins */
     size_t change;   /* the last step of the newest membership change; SIZE_MAX: none so far */
     size_t disable;  /* the newest step that disables authentication; SIZE_MAX: none so far */
@@ -65,6 +83,7 @@ struct nemesis {
     int64_t stop_ns; /* when the leader is stopped; likewise */
     struct engine_event stop;
     int64_t event_ns[AIMS]; /* when any member last had each of these events; 0: never */
+    uint32_t event_counts[AIMS];
     ARRAY(struct method_count) methods;
     /* While a fault is drawn for an application, numbers and sets mean its instances instead of
      * members; otherwise NULL. */
@@ -93,6 +112,25 @@ uint64_t draw_most(struct rng *rng, uint64_t set);
 uint64_t draw_few(struct rng *rng, uint64_t set, size_t count);
 /* Likewise, of the elements whose weight is not 0, and in proportion to it. */
 uint64_t draw_weighted(struct rng *rng, const uint64_t *weights, size_t elements, size_t count);
+/* Returns a number from `low` to `high`, with all orders of magnitude about equally likely. */
+int64_t draw_magnitude(struct rng *rng, int64_t low, int64_t high);
+
+/* subsets.c */
+void subsets_draw(struct nemesis *nemesis);
+
+/* walk.c */
+void walk_begin(struct nemesis *nemesis);
+void walk_note_election(struct nemesis *nemesis);
+
+/* raft_faults.c */
+/* Has a crash, power failure or pause of one member wait for one of its next file operations, as
+ * far as the platform can do that. */
+void wait_for_file_operation(struct nemesis *nemesis, size_t index, bool is_returning);
+/* Resets the member's connections, and so drops the messages that wait in them. */
+void reset_links_of(struct nemesis *nemesis, size_t member);
+/* Decides whether a fault of links is one for attack_messages. */
+bool attack_hits_messages(struct nemesis *nemesis);
+void attack_messages(struct nemesis *nemesis, const struct attack *attack);
 
 /* focus.c */
 enum focus_kind focus_choose(const struct nemesis *nemesis, struct rng *rng);
@@ -152,6 +190,8 @@ int64_t nemesis_paced(const struct nemesis *nemesis, int64_t time_ns);
 
 /* True if the scenario has room for the steps of one more fault. */
 bool nemesis_has_room(const struct nemesis *nemesis);
+/* True in the last part of the timeline, in which no fault begins. */
+bool nemesis_is_calm(const struct nemesis *nemesis);
 void attack_links(struct nemesis *nemesis);
 struct disk_fault draw_disk_fault(struct rng *rng, enum disk_fault_kind kind);
 
@@ -208,6 +248,8 @@ bool draw_stop_of_leader(struct nemesis *nemesis, struct rng *rng, struct scenar
 void restarts_begin(struct nemesis *nemesis);
 
 /* event_triggers.c */
+/* Returns about how long an operation takes: a few round trips and an fsync. */
+int64_t nemesis_round_ns(const struct nemesis *nemesis);
 /* To be called when a fault was drawn that begins now. May aim another kind at the same member. */
 void aim_at_fault(struct nemesis *nemesis, enum nemesis_kind kind);
 /* To be called when a command was drawn that begins now. */

@@ -126,7 +126,9 @@ void attack_links(struct nemesis *nemesis)
     uint64_t running = targets_running(nemesis);
     uint64_t allowed = targets_allowed(nemesis, NEMESIS_LINK);
     bool everywhere = rng_chance(rng, 500000) && allowed == running;
-    size_t victim = nemesis_target(nemesis, allowed);
+    const struct attack *attack = &nemesis->attacks[NEMESIS_LINK];
+    bool is_aimed = spec->aims != 0 && attack->victim != SIZE_MAX;
+    size_t victim = is_aimed ? attack->victim : nemesis_target(nemesis, allowed);
     size_t index;
     struct step *step = nemesis_step(nemesis, NEMESIS_LINK, ACTION_LINK, &index);
     struct action *a = &step->action;
@@ -250,6 +252,13 @@ static bool is_spared(struct nemesis *nemesis, enum nemesis_kind kind)
            rng_chance(&nemesis->rng, SPARED_PPM);
 }
 
+bool nemesis_is_calm(const struct nemesis *nemesis)
+{
+    const struct scenario *s = nemesis->scenario;
+    int64_t now_ns = journal_time(nemesis->journal, journal_now(nemesis->journal));
+    return s->plan.calm_ns > 0 && now_ns >= s->until_ns - s->plan.calm_ns;
+}
+
 static bool is_respite(const struct nemesis *nemesis)
 {
     int64_t now_ns = journal_time(nemesis->journal, journal_now(nemesis->journal));
@@ -267,8 +276,9 @@ static void begin(struct nemesis *nemesis, struct attack *attack)
             "a random fault was left out, because the run has reached its limit of steps");
     }
     bool all_down = nemesis->journal->member_count > 0 && journal_running(nemesis->journal) == 0;
-    if (all_down || !nemesis_has_room(nemesis) || is_respite(nemesis) || nemesis->older ||
-        is_spared(nemesis, attack->kind) || !targets_choose(nemesis, attack->kind)) {
+    if (all_down || !nemesis_has_room(nemesis) || is_respite(nemesis) || nemesis_is_calm(nemesis) ||
+        nemesis->older || is_spared(nemesis, attack->kind) ||
+        !targets_choose(nemesis, attack->kind)) {
         return;
     }
     if (nemesis->app != NULL) {
@@ -279,7 +289,13 @@ static void begin(struct nemesis *nemesis, struct attack *attack)
     case NEMESIS_POWER_OFF:
     case NEMESIS_PAUSE: attack_members(nemesis, attack); break;
     case NEMESIS_PARTITION: attack_connections(nemesis, attack); break;
-    case NEMESIS_LINK: attack_links(nemesis); break;
+    case NEMESIS_LINK:
+        if (attack_hits_messages(nemesis)) {
+            attack_messages(nemesis, attack);
+        } else {
+            attack_links(nemesis);
+        }
+        break;
     case NEMESIS_DISK: attack_disk(nemesis, attack); break;
     case NEMESIS_MEMBERSHIP: change_draw(nemesis); break;
     case NEMESIS_CLOCK: attack_clock(nemesis, attack); break;
@@ -356,6 +372,7 @@ void nemesis_begin(struct nemesis *nemesis)
     nemesis->disable = SIZE_MAX;
     nemesis->recovery = SIZE_MAX;
     nemesis->backup = SIZE_MAX;
+    subsets_draw(nemesis);
     for (size_t i = 0; i < NEMESIS_KINDS; i++) {
         struct attack *attack = &nemesis->attacks[i];
         *attack = (struct attack){
@@ -371,6 +388,7 @@ void nemesis_begin(struct nemesis *nemesis)
     beginning_draw(nemesis);
     learners_draw(nemesis);
     restarts_begin(nemesis);
+    walk_begin(nemesis);
     failpoint_rounds_begin(nemesis);
     single_fault_begin(nemesis);
 }

@@ -135,7 +135,9 @@ void attack_members(struct nemesis *nemesis, struct attack *attack)
     struct rng *rng = &nemesis->rng;
     uint64_t running = targets_allowed(nemesis, attack->kind);
     uint64_t set = bit(nemesis_victim(nemesis, attack));
-    uint64_t more = rng_below(rng, 10);
+    uint32_t file_ops_ppm = nemesis->scenario->nemesis[attack->kind].file_ops_ppm;
+    bool at_file = file_ops_ppm != 0 && nemesis->app == NULL && rng_chance(rng, file_ops_ppm);
+    uint64_t more = at_file ? UINT64_MAX : rng_below(rng, 10);
     size_t index;
     if (more == 0) {
         set = running;
@@ -149,7 +151,9 @@ void attack_members(struct nemesis *nemesis, struct attack *attack)
     step->duration = length_of(nemesis, attack->kind, set);
     nemesis_name_all(nemesis, &step->action.who, set);
     nemesis_after(nemesis, index, SIZE_MAX, 0);
-    if (attack->kind == NEMESIS_CRASH) {
+    if (at_file) {
+        wait_for_file_operation(nemesis, index, false);
+    } else if (attack->kind == NEMESIS_CRASH) {
         draw_crash(nemesis, index);
     }
 }

@@ -46,3 +46,10 @@ uint64_t draw_weighted(struct rng *rng, const uint64_t *weights, size_t elements
     }
     return kept;
 }
+
+int64_t draw_magnitude(struct rng *rng, int64_t low, int64_t high)
+{
+    int64_t doublings = 63 - __builtin_clzll((uint64_t)(high / low));
+    int64_t from = low << rng_range(rng, 0, doublings);
+    return rng_range(rng, from, 2 * from - 1 < high ? 2 * from - 1 : high);
+}

@@ -71,6 +71,7 @@ static size_t steps_limit(const struct scenario *s)
     int64_t limit = (int64_t)s->step_count + LEARNERS_MAX * STEPS_PER_CHANGE;
     limit += s->focused ? STEPS_PER_KIND : 0; /* for traits */
     limit += s->failpoints.chance_ppm != 0 ? 4 * STEPS_PER_KIND + s->until_ns / (10 * MS_NS) : 0;
+    limit += s->walk.present ? STEPS_PER_KIND + s->until_ns / (20 * MS_NS) : 0;
     for (size_t i = 0; i < NEMESIS_KINDS; i++) {
         int64_t mean = s->nemesis[i].mean_ns;
         int64_t each = i == NEMESIS_MEMBERSHIP || i == NEMESIS_CRASH || i == NEMESIS_PARTITION ||
@@ -79,6 +80,7 @@ static size_t steps_limit(const struct scenario *s)
                            : 2;
         limit += mean != 0 ? each * (s->until_ns / mean + STEPS_PER_KIND) : 0;
     }
+    limit *= s->plan.subsets ? 2 : 1; /* it may double the pace */
     return limit < SCENARIO_STEPS_MAX ? (size_t)limit : SCENARIO_STEPS_MAX;
 }
 

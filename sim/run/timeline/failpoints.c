@@ -209,6 +209,17 @@ void failpoint_step_end(struct timeline *t, size_t index)
     keep_only(st, NULL);
 }
 
+void failpoint_step_withdraw(struct timeline *t, size_t index)
+{
+    struct step_state *st = &t->steps[index];
+    if (st->record->phase == STEP_FIRED) {
+        keep_only(st, NULL);
+        st->record->phase = STEP_FINISHED;
+        st->record->fired_ns = NEVER_NS;
+        step_pass_over(t, index);
+    }
+}
+
 void failpoint_steps_end(struct timeline *t)
 {
     t->failpoints_ended = true;

@@ -239,9 +239,6 @@ void discovery_service_start(struct timeline *t);
 
 /* condition.c */
 bool predicate_holds(struct timeline *t, const struct predicate *p, int64_t since_ns);
-/* True if each member follows the present leader, has applied what was committed when it started,
- * and serves clients. */
-bool members_have_joined(const struct timeline *t, uint64_t set);
 /* True if the condition of some step depends on the number of disk requests. */
 bool predicates_ask_disks(const struct timeline *t);
 
@@ -284,5 +281,27 @@ const char *tool_obstacle(struct timeline *t, size_t index, enum tool_command to
 /* Like cluster_start_command, on the node of the step. */
 bool tool_launch(struct timeline *t, size_t index, enum tool_command tool, uint64_t via,
                  struct task_start start);
+
+/* protocol_events.c */
+void protocol_event(struct timeline *t, const struct member *m, enum nemesis_aim event);
+/* To be called before the view of the member contains the event. */
+void protocol_observe(struct timeline *t, const struct member *m, const struct obs_event *e);
+void protocol_note_return(struct timeline *t, const struct member *m);
+/* To be called when a fault of links has ended, before the views of the members show that. */
+void protocol_note_healing(struct timeline *t);
+/* To be called when the newest configuration has other members than before. */
+void protocol_note_config(struct timeline *t, const struct oracle_config *before);
+void timeline_message(struct cluster *cluster, struct member *m, const struct etcd_message *e,
+                      bool sent);
+
+/* situations.c */
+void situation_reached(struct timeline *t, enum situation situation);
+void situations_observe(struct timeline *t, const struct member *m, const struct obs_event *e);
+void situations_note_event(struct timeline *t, const struct member *m, enum nemesis_aim event);
+void situations_note_snapshot(struct timeline *t, const struct member *m);
+void situations_note_change(struct timeline *t, const struct oracle_config *before);
+/* To be called when the view of the member has a new configuration. */
+void situations_note_config(struct timeline *t, const struct member *m);
+void situations_note_down(struct timeline *t, const struct member *m);
 
 #endif

@@ -68,6 +68,9 @@ bool timeline_start_member(struct timeline *t, struct member *m, const struct ac
     if (t->journal->epochs.count > epochs) {
         epoch_tell(t, m, epochs);
     }
+    if (started) {
+        protocol_note_return(t, m);
+    }
     t->changed = t->changed || started;
     return started;
 }
@@ -148,6 +151,7 @@ static void on_ended(struct cluster *cluster, struct member *m)
     m->view->last_lines =
         journal_copy(t->journal, reason_for_end(task_output(m->node, ENV_STDERR)));
     failpoint_holds_end(t, m);
+    situations_note_down(t, m);
     role_record(t, m, true);
     if (m->node->state == TASK_ABORTED) {
         note_exit(t, m, -SIGABRT,
@@ -184,6 +188,7 @@ void members_make(struct timeline *t)
     cluster_tls_init(&t->cluster);
     t->cluster.observed = timeline_observed;
     t->cluster.violated = timeline_violated;
+    t->cluster.message = timeline_message;
     t->cluster.ended = on_ended;
     t->members = t->cluster.members;
     t->member_count = t->cluster.member_count;

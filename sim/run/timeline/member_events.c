@@ -106,7 +106,9 @@ static void observe_config(struct timeline *t, struct member *m, const struct ob
     checks_observe(t, m, e);
     if (!config_same_members(&newest, &t->journal->newest)) {
         t->stable_since_ns = journal_now(t->journal);
+        protocol_note_config(t, &newest);
     }
+    situations_note_config(t, m);
     t->changed = true;
     if (t->journal->configs.count > known) {
         tell_config(t, m);
@@ -158,33 +160,6 @@ static void tell_snapshot(struct timeline *t, struct member *m, const struct obs
                                         (unsigned long long)e->snapshot.index));
 }
 
-/* Returns the event of scenarios (`aim`, `when: vote(n1)`) that a member reports; AIMS: none. */
-static enum nemesis_aim event_of(const struct member *m, const struct obs_event *e)
-{
-    switch (e->kind) {
-    case OBS_ROLE:
-        return e->role.role == OBS_LEADER && m->view->role != OBS_LEADER ? AIM_ELECTION : AIMS;
-    case OBS_VOTE: return AIM_VOTE;
-    case OBS_APPEND: return e->append.count > 0 ? AIM_WRITE : AIMS;
-    case OBS_COMMIT: return e->commit.by_leader ? AIM_COMMIT : AIMS;
-    case OBS_CONFIG: return AIM_CHANGE;
-    case OBS_SNAPSHOT: return AIM_SNAPSHOT;
-    default: return AIMS;
-    }
-}
-
-static void observe_event(struct timeline *t, const struct member *m, const struct obs_event *e)
-{
-    enum nemesis_aim event = event_of(m, e);
-    if (event == AIMS) {
-        return;
-    }
-    if (t->journal->draws) {
-        t->events->aim_reached(t->listener, m, event);
-    }
-    t->notes[m->index].event_ns[event] = journal_now(t->journal);
-}
-
 void timeline_observed(struct cluster *cluster, struct member *m, const struct obs_event *e)
 {
     struct timeline *t = container_of(cluster, struct timeline, cluster);
@@ -192,7 +167,7 @@ void timeline_observed(struct cluster *cluster, struct member *m, const struct o
         record_observed(t->journal, m->view, e);
     }
     trace_observed(t, m, e);
-    observe_event(t, m, e);
+    protocol_observe(t, m, e);
     switch (e->kind) {
     case OBS_ROLE: observe_role(t, m, e); break;
     case OBS_CONFIG: observe_config(t, m, e); break;
@@ -201,11 +176,7 @@ void timeline_observed(struct cluster *cluster, struct member *m, const struct o
     t->events->member_reported(t->listener, m, e);
     switch (e->kind) {
     case OBS_BOOT: tell_boot(t, m, e); break;
-    case OBS_SNAPSHOT:
-        tell_snapshot(t, m, e);
-        t->changed = t->changed || t->watched > 0;
-        break;
-    case OBS_VOTE:
+    case OBS_SNAPSHOT: tell_snapshot(t, m, e); break;
     case OBS_APPLY:
     case OBS_COMMIT: t->changed = t->changed || t->watched > 0; break;
     case OBS_PUBLISHED:

@@ -496,6 +496,7 @@ void network_heal(struct timeline *t, size_t index, const char *label)
 {
     struct step_state *st = &t->steps[index];
     (void)platform_heal_links(t->platform, label);
+    protocol_note_healing(t);
     t->journal->bad_link_count -= st->bad_links;
     st->bad_links = 0;
     st->delayed[0] = 0;

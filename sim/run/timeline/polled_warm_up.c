@@ -16,7 +16,8 @@ static bool changes_members(const struct timeline *t)
         const char *command = t->s->steps[i].action.ctl.text;
         changes = changes || (command != NULL && strstr(command, "member") != NULL);
     }
-    return changes && t->s->listed_count > 1 && t->journal->system->needs_old_links;
+    return changes && !t->s->boots_quickly && t->s->listed_count > 1 &&
+           t->journal->system->needs_old_links;
 }
 
 /* Ends the warm-up as soon as the cluster is ready. Until then, zero_ns is its deadline. */

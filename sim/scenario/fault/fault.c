@@ -4,6 +4,23 @@
 
 #include "base/assert.h"
 
+const char *const message_kind_names[MESSAGE_KINDS] = {
+    [MSG_OTHER] = "all",
+    [MSG_PRE_VOTE] = "pre-vote",
+    [MSG_PRE_VOTE_RESPONSE] = "pre-vote-response",
+    [MSG_VOTE] = "vote",
+    [MSG_VOTE_RESPONSE] = "vote-response",
+    [MSG_APPEND] = "append",
+    [MSG_APPEND_RESPONSE] = "append-response",
+    [MSG_HEARTBEAT] = "heartbeat",
+    [MSG_HEARTBEAT_RESPONSE] = "heartbeat-response",
+    [MSG_SNAPSHOT] = "snapshot",
+    [MSG_PROPOSAL] = "proposal",
+    [MSG_READ_INDEX] = "read-index",
+    [MSG_READ_INDEX_RESPONSE] = "read-index-response",
+    [MSG_TIMEOUT_NOW] = "timeout-now",
+};
+
 const char *disk_op_name(enum disk_op op)
 {
     static const char *const names[DISK_OP_COUNT] = {

@@ -16,6 +16,7 @@ const struct system store_system = {
     .has_only_keys = true,
     .founders_join_singly = true,
     .declares_recovery_time = true,
+    .data_files = "data/", /* not those of a JVM in /tmp, for example */
     .settles_with_all = true,
     .has_unknown_errors = true,
 

@@ -78,42 +78,12 @@ void campaign_free(struct campaign *c)
     mem_free(c->mem, c);
 }
 
-/* Order of the runs -----------------------------------------------------------------------------*/
-
-/* True if the run belongs to this shard. Runs are given to the shards in turn, with each seed
- * beginning at the next shard, so that each shard has runs of every scenario. A scenario with a
- * weight has no runs in the rounds after its last seed. */
-static bool is_ours(const struct campaign *c, uint64_t number)
-{
-    uint64_t seed_index = number_seed(c, number) - c->options.seed_first;
-    uint64_t place = seed_index + number_part(c, number);
-    return seed_index < c->seeds && place % c->options.shards == c->options.shard - 1;
-}
-
-static uint64_t count_ours(const struct campaign *c)
-{
-    uint64_t shards = c->options.shards;
-    uint64_t total = 0;
-    for (size_t i = 0; i < c->parts.count; i++) {
-        uint64_t first = (c->options.shard - 1 + shards - i % shards) % shards;
-        total += c->seeds > first ? (c->seeds - 1 - first) / shards + 1 : 0;
-    }
-    return total;
-}
-
 /* True if the run is done twice, to check that both results are the same. This applies to one in
  * CAMPAIGN_TWICE_IN runs, among them the first of a campaign; the factor 37 spreads the others over
  * the scenarios. */
 static bool is_twice(uint64_t number)
 {
     return number % CAMPAIGN_TWICE_IN == 37 * (number / CAMPAIGN_TWICE_IN) % CAMPAIGN_TWICE_IN;
-}
-
-static void find_next(struct campaign *c)
-{
-    while (c->next < c->seeds * c->round.count && !is_ours(c, c->next)) {
-        c->next++;
-    }
 }
 
 /* Counting of finished runs, in their order -----------------------------------------------------*/
@@ -236,8 +206,7 @@ static bool choose(struct campaign *c, struct pool_job *job)
             return true;
         }
     }
-    find_next(c);
-    if (c->by_time || c->next >= c->seeds * c->round.count ||
+    if (c->by_time || order_first_left(c) == UINT64_MAX ||
         c->pending.count - c->settled >= PENDING_MAX) {
         return false;
     }
@@ -245,7 +214,7 @@ static bool choose(struct campaign *c, struct pool_job *job)
     bool ahead = c->options.failures_max > 0 &&
                  c->failing + (c->pending.count - c->settled) >= c->options.failures_max;
     struct pending *p = ARRAY_PUSH(c->mem, c->pending);
-    p->number = c->next++;
+    p->number = order_take(c, clock_ns() - c->started_ns);
     p->twice = target_can(c->options.target, HAS_VIRTUAL_TIME) && is_twice(p->number);
     c->begun++;
     *job = (struct pool_job){p->number, ahead ? JOB_AHEAD : JOB_RUN, false};
@@ -411,8 +380,8 @@ static int run_all(struct campaign *c, struct buf *why)
     if (err != 0) {
         buf_add_str(why, "no process could be started");
     }
-    find_next(c);
-    c->first_missing = c->next < c->first_missing ? c->next : c->first_missing;
+    uint64_t left = order_first_left(c);
+    c->first_missing = left < c->first_missing ? left : c->first_missing;
     c->ended = true;
     if (c->store != NULL && shard_record(c) != 0) {
         buf_printf(&c->not_stored, "%s: %s; the campaign's verdict is not in it", c->options.db,
@@ -444,8 +413,8 @@ int campaign_go(struct campaign *c, struct buf *why)
         return ERR_INVALID;
     }
     ASSERT(c->parts.count > 0 && c->begun == 0);
-    includes_make_round(c);
-    c->total = count_ours(c);
+    order_make_round(c);
+    c->total = order_count_runs(c);
     if (c->options.db != NULL && resultdb_open(c->options.db, c->mem, &c->store, why) != 0) {
         return ERR_IO;
     }

@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "base/encoding.h"
+#include "base/macros.h"
 #include "base/text.h"
 #include "impl.h"
 #include "shipped/shipped.h"
@@ -15,8 +16,8 @@
 
 /* The search below one path. */
 struct search {
-    size_t found;    /* number of scenario files */
-    uint64_t weight; /* from a line of CAMPAIGN_INCLUDE; 0: the user has given the path */
+    size_t found; /* number of scenario files */
+    struct inclusion how;
 };
 
 static int add_path(struct campaign *c, const char *path, int depth, struct search *search,
@@ -63,14 +64,22 @@ static bool can_run(struct campaign *c, const struct scenario *s, struct buf *li
     return refusals.count == 0;
 }
 
-static void add_case(struct campaign *c, struct scenario *s, uint64_t weight)
+static void weigh(struct part *part, struct inclusion how)
+{
+    part->weight = MAX(how.weight, 1) * MAX(part->s->weight, 1);
+    part->goes_first = how.goes_first;
+}
+
+static void add_case(struct campaign *c, struct scenario *s, struct inclusion how)
 {
     struct buf lines = {.mem = c->mem};
     struct campaign_sink *sink = c->options.sink;
     if (sink != NULL && sink->wants != NULL && !sink->wants(sink, s)) {
         scenario_free(s);
     } else if (can_run(c, s, &lines)) {
-        *ARRAY_PUSH(c->mem, c->parts) = (struct part){.s = s, .weight = weight > 0 ? weight : 1};
+        struct part *part = ARRAY_PUSH(c->mem, c->parts);
+        part->s = s;
+        weigh(part, how);
     } else {
         not_run_add(c, s, buf_cstr(&lines));
         scenario_free(s);
@@ -79,12 +88,12 @@ static void add_case(struct campaign *c, struct scenario *s, uint64_t weight)
 }
 
 /* True if the campaign has this file already. Its cases then get the weight. */
-static bool reweigh(struct campaign *c, const struct scenario *s, uint64_t weight)
+static bool reweigh(struct campaign *c, const struct scenario *s, struct inclusion how)
 {
     bool found = false;
     for (size_t i = 0; i < c->parts.count; i++) {
         if (slice_eq(c->parts.items[i].s->text, s->text)) {
-            c->parts.items[i].weight = weight;
+            weigh(&c->parts.items[i], how);
             found = true;
         }
     }
@@ -94,7 +103,8 @@ static bool reweigh(struct campaign *c, const struct scenario *s, uint64_t weigh
     return found;
 }
 
-static int add_file(struct campaign *c, const char *path, uint64_t weight, struct buf *mistakes)
+static int add_file(struct campaign *c, const char *path, struct inclusion how,
+                    struct buf *mistakes)
 {
     struct buf text;
     struct scenario *s = NULL;
@@ -110,7 +120,7 @@ static int add_file(struct campaign *c, const char *path, uint64_t weight, struc
         err = ERR_INVALID;
     }
     buf_fini(&text);
-    if (err == 0 && weight > 0 && reweigh(c, s, weight)) {
+    if (err == 0 && how.weight > 0 && reweigh(c, s, how)) {
         scenario_free(s);
         return 0;
     }
@@ -132,7 +142,7 @@ static int add_file(struct campaign *c, const char *path, uint64_t weight, struc
          * counted separately. */
         struct scenario *next = s->next;
         s->next = NULL;
-        add_case(c, s, weight);
+        add_case(c, s, how);
         s = next;
     }
     return 0;
@@ -237,12 +247,12 @@ static int add_path(struct campaign *c, const char *path, int depth, struct sear
         return add_folder(c, path, depth, search, mistakes);
     }
     search->found++;
-    return add_file(c, path, search->weight, mistakes);
+    return add_file(c, path, search->how, mistakes);
 }
 
-int files_include(struct campaign *c, const char *path, uint64_t weight, struct buf *mistakes)
+int files_include(struct campaign *c, const char *path, struct inclusion how, struct buf *mistakes)
 {
-    return add_path(c, path, 0, &(struct search){.weight = weight}, mistakes);
+    return add_path(c, path, 0, &(struct search){.how = how}, mistakes);
 }
 
 int campaign_add(struct campaign *c, const char *path, struct buf *mistakes)

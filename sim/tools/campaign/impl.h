@@ -5,6 +5,8 @@
  *   job.c        the work of a worker, and the format of its answer
  *   files.c      scenario files and folders
  *   includes.c   the scenarios that a directory includes, and their weights
+ *   order.c      the order of the runs
+ *   situations.c which hard situations were reached
  *   tally.c      sums by scenario and by fingerprint
  *   known.c      lists of known failures and unreached probes
  *   bugs.c       the failures that are known bugs of etcd, by bug
@@ -85,6 +87,7 @@ struct pending {
 struct part {
     struct scenario *s;
     uint64_t weight; /* see CAMPAIGN_INCLUDE */
+    bool goes_first; /* likewise */
     uint64_t runs;
     uint64_t verdicts[VERDICT_COUNT];
     uint64_t unknown_failures; /* number of failures whose fingerprints are not in --known */
@@ -165,6 +168,7 @@ struct campaign {
     ARRAY(struct part) parts;
     ARRAY(struct round_slot) round; /* set by campaign_go */
     ARRAY(char *) include_files;
+    uint64_t first_per_cent; /* of the time, for the scenarios that go first */
     ARRAY(struct kind) kinds;
     ARRAY(struct goal_sum) goals; /* sorted by name */
     ARRAY(struct not_run) not_run;
@@ -179,7 +183,8 @@ struct campaign {
     /* runs that were begun, sorted by number; the first `settled` ones are counted */
     ARRAY(struct pending) pending;
     size_t settled;
-    uint64_t next; /* number of the next run to begin */
+    uint64_t next_first; /* number of the next run of the scenarios that go first */
+    uint64_t next;       /* of the others */
     uint64_t begun;
     int64_t started_ns;
     int64_t told_ns;
@@ -215,6 +220,10 @@ struct campaign {
     int64_t wall_ns;
     uint64_t *hits;
     struct focus_sums focuses[FOCUS_KINDS];
+    struct {
+        uint64_t runs;
+        uint64_t times;
+    } situations[SITUATIONS];
     char *functions; /* as of run_functions, for all runs; NULL: none has drawn failpoints */
     enum verdict worst;
 };
@@ -233,15 +242,33 @@ static inline uint64_t number_seed(const struct campaign *c, uint64_t number)
 
 /* files.c */
 int files_read(const char *path, struct buf *into) MUST_CHECK;
-/* Like campaign_add, for a line of CAMPAIGN_INCLUDE. */
-int files_include(struct campaign *c, const char *path, uint64_t weight,
+/* What a line of CAMPAIGN_INCLUDE says of its scenarios. */
+struct inclusion {
+    uint64_t weight; /* 0: the user has given the path */
+    bool goes_first;
+};
+/* Like campaign_add, for such a line. */
+int files_include(struct campaign *c, const char *path, struct inclusion how,
                   struct buf *mistakes) MUST_CHECK;
 
 /* includes.c */
 /* Remembers the directory's CAMPAIGN_INCLUDE, if it has one. */
 void includes_note(struct campaign *c, const char *directory);
-void includes_make_round(struct campaign *c);
 void includes_fini(struct campaign *c);
+
+/* order.c */
+void order_make_round(struct campaign *c);
+/* Returns how many runs this shard has. */
+uint64_t order_count_runs(const struct campaign *c);
+/* Returns the lowest number of a run that has not begun; UINT64_MAX: there is none. */
+uint64_t order_first_left(struct campaign *c);
+/* Returns the number of the run that begins now. */
+uint64_t order_take(struct campaign *c, int64_t elapsed_ns);
+
+/* situations.c */
+void situations_add(struct campaign *c, const struct situations *reached);
+void situations_tell(const struct campaign *c, bool verbose, struct buf *out);
+void situations_json(const struct campaign *c, struct json *j);
 
 /* overview.c */
 void overview_tell(const struct campaign *c, struct kind *const *order, size_t count,

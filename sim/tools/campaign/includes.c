@@ -1,13 +1,10 @@
-/* The shipped scenarios that a directory includes (CAMPAIGN_INCLUDE), and the order of runs that
- * their weights give. A weight changes only that order: a campaign that finishes has run every
- * scenario with every seed. */
+/* The shipped scenarios that a directory includes (CAMPAIGN_INCLUDE). */
 #include <errno.h>
 
+#include "base/sort.h"
 #include "base/text.h"
 #include "impl.h"
 #include "shipped/shipped.h"
-
-#define WEIGHT_MAX 100
 
 void includes_note(struct campaign *c, const char *directory)
 {
@@ -25,17 +22,24 @@ static int add_line(struct campaign *c, const char *file, struct slice line, str
     struct slice rest = line;
     struct slice name = text_word(&rest);
     uint64_t weight = 1;
+    bool is_share = rest.len > 0 && rest.ptr[rest.len - 1] == '%';
     int err = ERR_INVALID;
+    rest.len -= is_share;
     buf_printf(&path, "%s/%.*s", shipped_directory(), (int)name.len, (const char *)name.ptr);
-    if (rest.len > 0 && (slice_to_u64(rest, &weight) != 0 || weight == 0 || weight > WEIGHT_MAX)) {
-        buf_printf(mistakes, "%s: \"%.*s\": the weight must be a number from 1 to %d\n", file,
-                   (int)line.len, (const char *)line.ptr, WEIGHT_MAX);
+    if ((rest.len > 0 || is_share) &&
+        (slice_to_u64(rest, &weight) != 0 || weight == 0 || weight > SCENARIO_WEIGHT_MAX)) {
+        buf_printf(mistakes,
+                   "%s: \"%.*s\": the weight must be a number from 1 to %d, or a share of the time "
+                   "such as 50%%\n",
+                   file, (int)line.len, (const char *)line.ptr, SCENARIO_WEIGHT_MAX);
     } else if (!shipped_path_exists(buf_cstr(&path))) {
         buf_printf(mistakes,
                    "%s: \"%.*s\" is not shipped; write a path such as nightly.yaml or races\n",
                    file, (int)name.len, (const char *)name.ptr);
     } else {
-        err = files_include(c, buf_cstr(&path), weight, mistakes);
+        c->first_per_cent += is_share ? weight : 0;
+        err = files_include(c, buf_cstr(&path), (struct inclusion){is_share ? 1 : weight, is_share},
+                            mistakes);
     }
     buf_fini(&path);
     return err;
@@ -56,23 +60,21 @@ static int add_lines(struct campaign *c, const char *file, struct buf *mistakes)
     return err == 0 ? 0 : ERR_INVALID;
 }
 
+static int compare_precedence(const void *a, const void *b, void *ctx)
+{
+    (void)ctx;
+    return ((const struct part *)b)->goes_first - ((const struct part *)a)->goes_first;
+}
+
 int campaign_add_included(struct campaign *c, struct buf *mistakes)
 {
     int err = 0;
     for (size_t i = 0; i < c->include_files.count && err == 0; i++) {
         err = add_lines(c, c->include_files.items[i], mistakes);
     }
+    sort_stable(c->parts.items, c->parts.count, sizeof(c->parts.items[0]), compare_precedence, NULL,
+                c->mem);
     return err;
-}
-
-void includes_make_round(struct campaign *c)
-{
-    for (size_t part = 0; part < c->parts.count; part++) {
-        uint64_t count = c->options.is_weighted ? c->parts.items[part].weight : 1;
-        for (uint64_t index = 0; index < count; index++) {
-            *ARRAY_PUSH(c->mem, c->round) = (struct round_slot){part, index, count};
-        }
-    }
 }
 
 void includes_fini(struct campaign *c)

@@ -603,6 +603,7 @@ void campaign_tell(struct campaign *c, bool verbose, struct buf *out)
     buf_add_str(out, "\n");
     outcome_sums_write_harms(&c->outcomes, 2, out);
     tell_worth(c, verbose, out);
+    situations_tell(c, verbose, out);
     goals_tell(c, verbose, out);
     functions_tell(c, verbose, out);
     if (c->options.rules) {

@@ -153,6 +153,7 @@ void tally_add(struct campaign *c, uint64_t number, const struct run_result *o, 
         c->caveats[kind] += (sum->caveats >> kind) & 1;
     }
     focus_add(c, o);
+    situations_add(c, &sum->situations);
     goals_add(c, part->s, o->goals);
     functions_add(c, o->functions);
     rule_sums_add(&c->rules, &sum->tally);

@@ -47,10 +47,27 @@ class Includes(Case):
 
     def test_a_weight_orders_the_runs_of_a_campaign_with_a_time_limit(self):
         self.scenario("timeline: [{ctl: get a, expect: {contains: never}}]", "own/failing.yaml")
-        for limit, runs in ([], 1), (["--time=1h"], 3):
+        for limit, runs in ([], [2, 1, 1]), (["--time=1h"], [2, 1, 4]):
             said = self.campaign("two-member-stall.yaml 3\n", "--json", "--seeds=1..9", "--max-failures=2", *limit,
                                  code=UNMET)
-            self.assertEqual([row["runs"] for row in said["scenarios"]], [2, 1, runs])
+            self.assertEqual([row["runs"] for row in said["scenarios"]], runs)
+
+    def test_scenarios_with_a_share_of_the_time_go_first(self):
+        self.scenario("timeline: [{ctl: get a, expect: {contains: never}}]", "own/failing.yaml")
+        for limit, runs in ([], 1), (["--time=1h"], 9):
+            said = self.campaign("two-member-stall.yaml 50%\n", "--json", "--seeds=1..9", "--max-failures=1", *limit,
+                                 code=UNMET)
+            self.assertEqual([row["runs"] for row in said["scenarios"]], [runs, 1, 0])
+
+    def test_the_others_run_when_that_share_is_used_up(self):
+        runs = self.runs("nightly.yaml 1%\n", "--time=2s", "--seeds=1..1000")
+        self.assertGreater(runs["mine"], runs["nightly"])
+
+    def test_the_beginning_of_a_round_samples_the_whole_directory(self):
+        for number in range(20):
+            self.scenario("timeline: [{ctl: get a, expect: {contains: never}}]", f"many/s{number:02}.yaml")
+        said = self.quorate("campaign", "many", "--jobs=1", "--json", "--time=1h", "--max-failures=6", code=UNMET)
+        self.assertEqual({number // 5 for number, row in enumerate(said["scenarios"]) if row["runs"]}, {0, 1, 2, 3})
 
     def test_a_scenario_that_is_also_named_runs_once(self):
         self.assertEqual(self.runs("two-member-stall.yaml\n", "two-member-stall", "--seeds=1..1"), {"mine": 1, "two-member-stall": 1})
@@ -59,11 +76,11 @@ class Includes(Case):
         self.assertIn('"nighly.yaml" is not shipped', self.campaign("nighly.yaml\n", "--seeds=1..1", code=INVALID))
         self.assertIn("a number from 1 to 100", self.campaign("nightly.yaml 0\n", "--seeds=1..1", code=INVALID))
 
-    def test_the_hunt_of_a_lone_binary_includes_nightly_and_races(self):
+    def test_the_hunt_of_a_lone_binary_includes_raft_and_races(self):
         command = shutil.copy(QUORATE, "."), "campaign", "hunt", "--seeds=1..1", "--jobs=1"
         said = subprocess.check_output(command, text=True, stderr=subprocess.STDOUT)
         self.assertNotIn("campaign.include", said)
-        self.assertRegex(said, r"(?s)1 run\b.*NOT run.*hunt-compaction.*races-compaction")
+        self.assertRegex(said, r"(?s)hard situations.*NOT run.*hunt-compaction.*races-compaction")
 
 
 class Summary(Case):

@@ -5,6 +5,7 @@
 #include "base/slice.h"
 #include "journal/instance.h"
 #include "journal/reason.h"
+#include "journal/situations.h"
 #include "rules/bug_match.h"
 #include "rules/rule.h"
 #include "scenario/focus.h"
@@ -149,6 +150,7 @@ struct run_summary {
     uint64_t steps_fired;     /* bit i is set if step i has fired; only for the first 64 steps */
     bool has_unfinished_step; /* a step has failed because the timeline ended before it */
     struct rule_tally tally;
+    struct situations situations;
 };
 
 static inline struct run_failure run_worst_failure(const struct run_summary *sum)

@@ -4,6 +4,7 @@
 
 #include "base/duration.h"
 #include "base/turn.h"
+#include "rafthttp/filter.h"
 #include "socket.h"
 
 /* Unsent bytes at which a write blocks; at least ENV_STREAM_QUEUE_HIGH, so that `drained` follows.
@@ -98,16 +99,70 @@ void connection_read(struct connection *connection, size_t len)
     }
 }
 
+/* Returns NULL unless the program is etcd. */
+static struct rafthttp_filter *filter_of(struct connection *connection)
+{
+    struct native *native = connection->native;
+    if (connection->filter == NULL && native->program->options.is_etcd) {
+        connection->filter = rafthttp_filter_new(native->env->mem, connection->tapped.accepted);
+    }
+    return connection->filter;
+}
+
+static struct message_fate fate_of_message(void *end, enum message_kind kind)
+{
+    return net_message_fate(end, kind);
+}
+
+static void release_messages(struct connection *connection, int64_t due_ns)
+{
+    int64_t next_ns = rafthttp_filter_release(connection->filter, due_ns, &connection->received);
+    if (next_ns != INT64_MAX) {
+        env_timer_set(connection->native->env, &connection->release, next_ns);
+    }
+}
+
+static void on_release(struct env_timer *timer)
+{
+    struct connection *connection = timer->data;
+    if (connection->error == 0) {
+        release_messages(connection, env_now_ns(connection->native->env));
+        pass_on(connection);
+    }
+}
+
+static void filter_messages(struct connection *connection, struct slice bytes)
+{
+    struct net_end *end = node_stream_end(&connection->stream);
+    const struct rafthttp_faults faults = {
+        .fate = net_has_message_faults(end) ? fate_of_message : NULL,
+        .data = end,
+        .now_ns = net_has_message_faults(end) ? env_now_ns(connection->native->env) : 0};
+    if (!rafthttp_filter_receive(connection->filter, bytes, &faults, &connection->received)) {
+        connection->error = -ECONNRESET;
+        connection->resets = true;
+    } else if (faults.fate != NULL) {
+        release_messages(connection, faults.now_ns);
+    }
+}
+
 static void on_data(struct env_stream *stream, struct slice bytes)
 {
     struct connection *connection = stream->data;
-    buf_add_slice(&connection->received, bytes);
+    if (filter_of(connection) != NULL) {
+        filter_messages(connection, bytes);
+    } else {
+        buf_add_slice(&connection->received, bytes);
+    }
     pass_on(connection);
 }
 
 static void on_eof(struct env_stream *stream)
 {
     struct connection *connection = stream->data;
+    if (connection->filter != NULL && connection->error == 0) {
+        release_messages(connection, INT64_MAX);
+    }
     connection->has_eof = true;
     pass_on(connection);
 }
@@ -186,6 +241,9 @@ void connection_write(struct connection *connection, struct slice bytes)
         return;
     }
     tap_bytes(connection, true, bytes);
+    if (filter_of(connection) != NULL) {
+        rafthttp_filter_wrote(connection->filter, bytes);
+    }
     if (connection->error == 0) {
         env_stream_write(env, &connection->stream, bytes);
         connection->uncredited += bytes.len;
@@ -246,6 +304,9 @@ static void on_closed(struct env_stream *stream)
     struct connection *connection = stream->data;
     buf_fini(&connection->received);
     buf_fini(&connection->queries);
+    if (connection->filter != NULL) {
+        rafthttp_filter_free(connection->filter);
+    }
     mem_free(connection->native->env->mem, connection);
 }
 
@@ -257,6 +318,7 @@ struct connection *connection_new(struct native *native)
     connection->native = native;
     connection->stream = (struct env_stream){.events = &events, .data = connection};
     connection->timer.data = connection;
+    connection->release = (struct env_timer){.fire = on_release, .data = connection};
     connection->tapped.node = native->node;
     list_init(&connection->link);
     buf_init(&connection->received, native->env->mem);
@@ -319,6 +381,9 @@ void connection_close(struct connection *connection)
         on_closed(&connection->stream);
     } else {
         stop_timer(connection);
+        if (env_timer_is_set(&connection->release)) {
+            env_timer_stop(connection->native->env, &connection->release);
+        }
         env_stream_close(connection->native->env, &connection->stream);
     }
 }

@@ -298,15 +298,16 @@ static void give_patches(struct node_traps *own, struct failpoint_table *table, 
 void failpoints_load(struct native *native, const struct stub_program *file)
 {
     struct failpoints *all = native->program->options.failpoints;
-    if (all == NULL || !all->is_used) {
+    if (all == NULL) {
         return;
     }
     struct turn *turn = turn_enter(NULL);
-    struct failpoint_table *table = failpoint_table_of(all, file->path);
+    /* Traps at file operations need no patches, so a run may add them at any time. */
+    struct failpoint_table *table = all->is_used ? failpoint_table_of(all, file->path) : NULL;
     native->traps = traps_of(all, native->node);
     native->traps->native = native;
     turn_leave(turn);
-    if (native->traps->readings == NULL &&
+    if (table != NULL && native->traps->readings == NULL &&
         (native->program->user_files == NULL || table->has_named ||
          (all->functions.count == 0 && table->code->count > 0 && native->reader == NULL))) {
         give_patches(native->traps, table, file->number);

@@ -13,6 +13,8 @@ struct connection {
     bool resets;      /* at its close, by SO_LINGER */
     struct env_stream stream;
     struct native_connection tapped;
+    struct rafthttp_filter *filter; /* of the received bytes; NULL until it is needed */
+    struct env_timer release;       /* for the next message that it has delayed */
     bool to_name_server;
     struct buf queries;     /* that the name server has not answered */
     struct env_timer timer; /* for its next answer, or for a connect or close that waits */

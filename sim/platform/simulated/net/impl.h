@@ -48,6 +48,7 @@ struct link {
     uint32_t blocked;
     uint32_t hung;
     uint32_t refusing;
+    uint32_t selective;   /* number of faults with `messages` */
     int64_t cut_until_ns; /* when a fault that blocked the link has last ended */
     struct fault_here *faults;
     size_t fault_count;
@@ -236,6 +237,8 @@ bool link_is_open(const struct link *link);
 /* Applies the faults of the link to a chunk or record of `len` bytes that is sent now, and returns
  * what happens to it. */
 struct fate link_fate(struct link *link, size_t len, bool is_record);
+/* Likewise for the faults with `messages`, which link_fate leaves out. */
+struct message_fate link_message_fate(struct link *link, enum message_kind kind);
 /* Draws the latency of a message without payload, such as SYN or RST. */
 int64_t link_latency(struct link *link);
 /* Returns the mean time that a chunk takes in this direction, with the delays of all faults. */

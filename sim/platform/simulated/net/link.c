@@ -34,6 +34,7 @@ static void attach(struct link *link, const struct fault *fault)
     link->blocked += fault->what.blocked;
     link->hung += fault->what.hang;
     link->refusing += fault->what.refuse;
+    link->selective += fault->what.messages != 0;
 }
 
 static void detach(struct link *link, const struct fault *fault)
@@ -48,6 +49,7 @@ static void detach(struct link *link, const struct fault *fault)
                 fault->what.blocked ? link->net->engine->now_ns : link->cut_until_ns;
             link->hung -= fault->what.hang;
             link->refusing -= fault->what.refuse;
+            link->selective -= fault->what.messages != 0;
             return;
         }
     }
@@ -250,9 +252,36 @@ struct fate link_fate(struct link *link, size_t len, bool is_record)
                         .split = (uint32_t)draw,
                         .cut = UINT64_MAX};
     for (size_t i = 0; i < link->fault_count; i++) {
-        fault_fate(link, &link->faults[i], len, is_record, &fate);
+        if (link->faults[i].fault->what.messages == 0) {
+            fault_fate(link, &link->faults[i], len, is_record, &fate);
+        }
     }
     return fate;
+}
+
+struct message_fate link_message_fate(struct link *link, enum message_kind kind)
+{
+    struct message_fate fate = {0};
+    for (size_t i = 0; i < link->fault_count; i++) {
+        struct fault_here *here = &link->faults[i];
+        const struct net_fault *f = &here->fault->what;
+        if ((f->messages >> kind & 1) != 0) {
+            fate.lost |= rng_chance(&here->rng, f->loss_ppm);
+            fate.delay_ns += rng_range(&here->rng, f->delay_min_ns, f->delay_max_ns);
+        }
+    }
+    return fate;
+}
+
+bool net_has_message_faults(struct net_end *end)
+{
+    const struct link *link = end_peer(end)->out.link;
+    return link != NULL && link->selective > 0;
+}
+
+struct message_fate net_message_fate(struct net_end *end, enum message_kind kind)
+{
+    return link_message_fate(end_peer(end)->out.link, kind);
 }
 
 /* Connections that wait for a blocked link to open. */

@@ -125,6 +125,12 @@ int net_send(struct net_end *end, struct slice record)
     pipe->burst += record.len;
     net->counts.records_sent++;
     struct fate fate = link_fate(link, record.len, true);
+    if (link->selective > 0 && net->options.kind_of_record != NULL) {
+        struct message_fate own = link_message_fate(link, net->options.kind_of_record(record));
+        fate.lost |= own.lost;
+        fate.reordered |= own.delay_ns > 0;
+        fate.arrive_ns += own.delay_ns;
+    }
     pipe_note_loss(pipe);
     if (pipe->lost_ns != 0 && link->blocked == 0 &&
         net->engine->now_ns >= pipe_silent_until(pipe)) {

@@ -107,6 +107,10 @@ enum nemesis_aim {
     AIM_REQUEST,  /* the member accepted a write; each method is about as likely as the others */
     AIM_COMMAND,  /* the nemesis sent a command or a membership change; the member is the leader */
     AIM_OVERLAP,  /* the event of one long operation came right after that of another */
+    AIM_ACK,      /* the member acknowledged new entries */
+    AIM_PROMOTE, /* a member was the first to apply a promotion; the member is the former learner */
+    AIM_RETURN,  /* the member's process was started, or it was reconnected to a quorum */
+    AIM_REJOIN,  /* the member follows a leader, or leads, for the first time since it returned */
     AIMS
 };
 
@@ -119,15 +123,40 @@ struct nemesis_spec {
      * nemesis_cut, enum disk_fault_kind, enum nemesis_change, enum
      * nemesis_command or enum nemesis_recovery i. */
     uint32_t variants;
-    bool spares_members;       /* `hits` names only applications */
-    uint64_t instances;        /* the set of those that the faults may hit */
-    uint32_t aims;             /* set of enum nemesis_aim; 0: faults hit at random times */
-    struct net_fault worst;    /* `link`: the highest share and delay of each effect */
-    bool resets;               /* `link`: a fault may break the connections when it begins */
-    bool clients;              /* `link`: some faults affect clients instead of members */
+    bool spares_members;    /* `hits` names only applications */
+    uint64_t instances;     /* the set of those that the faults may hit */
+    uint32_t aims;          /* set of enum nemesis_aim; 0: faults hit at random times */
+    uint32_t file_ops_ppm;  /* share of the faults that wait for a file operation of their victim */
+    struct net_fault worst; /* `link`: the highest share and delay of each effect */
+    bool resets;            /* `link`: a fault may break the connections when it begins */
+    bool clients;           /* `link`: some faults affect clients instead of members */
     struct clock_action clock; /* `clock`: the largest value of each effect, in both directions */
     /* `cpu`: the longest time for which a process is busy after a turn */
     int64_t cpu_slow_ns;
+};
+
+/* Values of `kinds` of `walk`: how a member leaves the quorum. */
+enum walk_exit {
+    WALK_CRASH,
+    WALK_POWER_OFF,
+    WALK_ISOLATE,
+    WALK_EXITS
+};
+
+/* `walk`: only a bare quorum runs, and gives way to one that overlaps with it, again and again. */
+struct walk_spec {
+    struct position at;
+    bool present;
+    struct range duration; /* `for`: how long a quorum serves */
+    int64_t patience_ns;   /* how long it may take to form */
+    uint32_t exits;        /* set of enum walk_exit */
+    uint32_t file_ops_ppm; /* chance that a returning member fails at a file operation */
+};
+
+/* The keys of `nemesis` that apply to all kinds of faults. */
+struct nemesis_plan {
+    int64_t calm_ns; /* the last part of the timeline, in which no fault begins */
+    bool subsets;    /* each seed uses only some kinds, variants and aims, at a pace of its own */
 };
 
 enum failpoint_kind {

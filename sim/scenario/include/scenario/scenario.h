@@ -33,6 +33,7 @@
 #define SCENARIO_MEMBERS_MAX 64
 #define SCENARIO_SITES_MAX   16
 #define SCENARIO_STEPS_MAX   4096
+#define SCENARIO_WEIGHT_MAX  100
 #define SCENARIO_VERSION     1
 /* value of `settle` if the file does not have the key */
 #define SCENARIO_SETTLE_NS   INT64_C(20000000000)
@@ -134,6 +135,7 @@ struct scenario {
     bool leader_given;
     size_t leader; /* index of the member that leads when the timeline begins */
     bool cold;
+    bool boots_quickly; /* the warm-up of unmodified members ends as soon as they serve */
     struct data_spec data;
     enum tls_scope tls;
     struct position tls_at;
@@ -150,6 +152,9 @@ struct scenario {
     size_t instance_count;
     struct nemesis_spec nemesis[NEMESIS_KINDS];
     struct failpoint_draws failpoints;
+    struct walk_spec walk;
+    uint64_t weight; /* its seeds in each round of a campaign with a time limit; 0: one */
+    struct nemesis_plan plan;
     /* true: the seed leaves out some kinds of faults, and draws latencies and requests */
     bool swarm;
     uint32_t focus_shares[FOCUS_KINDS]; /* with `swarm`: how often a seed draws each focus */

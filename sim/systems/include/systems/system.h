@@ -71,6 +71,8 @@ struct system {
     bool has_unknown_errors;   /* the messages with which a member exits are not known */
     bool hides_corruption;     /* corrupt data can make it exit with any message */
     bool logs_slowness;        /* its log has warnings that count as metrics */
+    /* A part of the paths of its data files, if members also write others; NULL: they do not. */
+    const char *data_files;
 
     /* Hooks of a run */
     /* Called when the platform exists. It may set journal.system_state. */

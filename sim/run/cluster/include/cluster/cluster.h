@@ -39,6 +39,7 @@
 #define NOT_PLANNED_NS INT64_MAX
 
 struct cluster;
+struct etcd_message;
 
 /* A log file of a member, as the member reported it with its persist events. */
 struct log_file {
@@ -164,6 +165,9 @@ struct cluster {
     void (*observed)(struct cluster *cluster, struct member *m, const struct obs_event *e);
     /* Called when a message of stock etcd breaks a rule. */
     void (*violated)(struct cluster *cluster, const struct invariants_violation *violation);
+    /* Called with each Raft message that stock etcd sends or receives. May be NULL. */
+    void (*message)(struct cluster *cluster, struct member *m, const struct etcd_message *message,
+                    bool sent);
     /* Called when a member's process has ended, for any reason. */
     void (*ended)(struct cluster *cluster, struct member *m);
     /* True after a change of processes, configurations, epochs, links or disks. This module sets it

@@ -21,5 +21,8 @@ struct step_trap {
 void failpoint_step_adopt(struct step_trap *trap, int64_t armed_ns);
 /* Lets all threads go on, and notes what was never reached. To be called when the timeline ends. */
 void failpoint_steps_end(struct timeline *t);
+/* Disarms a drawn step whose failpoint was not reached. It has had no effect, so it is not
+ * recorded. */
+void failpoint_step_withdraw(struct timeline *t, size_t index);
 
 #endif

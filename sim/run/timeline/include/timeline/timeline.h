@@ -98,6 +98,20 @@ struct member_actions {
     size_t waiting_exit;
 };
 
+/* Where a member stands in Raft, across its restarts. It only times faults and counts situations.
+ */
+struct raft_progress {
+    index_t last; /* on etcd: the newest entry that it has sent or could accept */
+    term_t last_term;
+    index_t acknowledged;
+    index_t commit;
+    index_t campaign_last; /* its last entry when it last campaigned */
+    int64_t snapshot_ns;   /* when it last received a snapshot; 0: never */
+    struct oracle_config config;
+    bool is_returning; /* it has had no leader since it was started or reconnected */
+    bool was_elected_last;
+};
+
 /* What the timeline tells its listener. */
 struct timeline_events {
     void (*console_wanted)(void *listener);
@@ -134,6 +148,7 @@ struct timeline {
     struct member *members; /* those of `cluster` */
     size_t member_count;
     struct member_actions notes[SCENARIO_MEMBERS_MAX];
+    struct raft_progress progress[SCENARIO_MEMBERS_MAX];
     struct step_state *steps;
     struct rng rng;
     struct cluster cluster;
@@ -238,6 +253,8 @@ void commands_end(struct timeline *t);
 
 /* condition.c */
 void predicates_look(struct timeline *t);
+/* True if each of them follows the leader, has caught up and serves clients. */
+bool members_have_joined(const struct timeline *t, uint64_t set);
 
 /* final_keys.c */
 /* Begins to read the keys for which the scenario has expectations at the end. Returns false

@@ -118,6 +118,34 @@ bool disk_fault_is_silent(enum disk_fault_kind kind);
 
 /* Faults of links -------------------------------------------------------------------------------*/
 
+/* The types of Raft's messages that etcd and quorated have in common. */
+enum message_kind {
+    MSG_OTHER,
+    MSG_PRE_VOTE,
+    MSG_PRE_VOTE_RESPONSE,
+    MSG_VOTE,
+    MSG_VOTE_RESPONSE,
+    MSG_APPEND,
+    MSG_APPEND_RESPONSE,
+    MSG_HEARTBEAT,
+    MSG_HEARTBEAT_RESPONSE,
+    MSG_SNAPSHOT,
+    MSG_PROPOSAL,
+    MSG_READ_INDEX,
+    MSG_READ_INDEX_RESPONSE,
+    MSG_TIMEOUT_NOW,
+    MESSAGE_KINDS
+};
+
+/* As in scenarios, where the place of MSG_OTHER has "all". */
+extern const char *const message_kind_names[MESSAGE_KINDS];
+
+/* What faults do to one message. */
+struct message_fate {
+    bool lost;
+    int64_t delay_ns;
+};
+
 /* A fault of one directed link. All zeros: no effect. */
 struct net_fault {
     /* key of the random stream from which the fault draws, such as rng_stream(seed, label,
@@ -126,6 +154,9 @@ struct net_fault {
     /* share of records that are lost, and of stream chunks that arrive late because they are sent
      * again */
     uint32_t loss_ppm;
+    /* A set of enum message_kind: the fault has only loss and delay, and only for these messages,
+     * which others can overtake. 0: it affects all traffic. */
+    uint32_t messages;
     uint32_t duplicate_ppm; /* share of records that arrive twice */
     /* share of records that arrive up to reorder_ns late, so that later records can overtake
      * them */

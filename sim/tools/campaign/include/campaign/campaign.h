@@ -32,7 +32,9 @@
  * with `quorate run`. */
 #define CAMPAIGN_FAILURES "quorate-failures"
 /* A directory's list of the shipped scenarios and directories that run with it. Each line has a
- * path such as nightly.yaml, and may have a weight: the number of its seeds in each round. */
+ * path such as nightly.yaml, and may have a weight: the number of its seeds in each round. Or it
+ * has a share such as 60%: these scenarios go first, and have that share of the time limit to
+ * themselves. */
 #define CAMPAIGN_INCLUDE "campaign.include"
 
 struct campaign_progress {

@@ -46,6 +46,7 @@ struct native_options {
     struct failpoints *failpoints; /* NULL: none */
     /* CPU time that a thread may compute without a call or a read of the clock; 0: 10 s */
     int64_t stuck_ns;
+    bool is_etcd; /* faults of links with `messages` apply to the Raft messages that it receives */
     bool real_cpuid; /* true: acts as on a processor that cannot trap `cpuid` */
     /* Called once for each start of an application that never sleeps, when its calls begin to take
      * longer (stub/busy.c). It is called outside of turns, and may be NULL. */

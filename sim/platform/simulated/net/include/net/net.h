@@ -46,6 +46,8 @@ struct net_options {
     /* maximum number of bytes of a stream that were sent and not yet read by the peer; a round trip
      * of more than 2 ms enlarges it */
     size_t window_bytes;
+    /* Tells which Raft message a record is, for faults with `messages`. May be NULL. */
+    enum message_kind (*kind_of_record)(struct slice record);
 };
 
 extern const struct net_options net_options_default;
@@ -142,6 +144,11 @@ struct net_end *net_connect(struct net *net, uint32_t machine, uint32_t node, co
 void net_accept(struct net_end *end, const struct net_events *events, void *owner);
 /* Writes "address:port" of the peer to `out`, for logs. */
 void net_remote(const struct net_end *end, char *out, size_t size);
+
+/* The network does not know the messages in a stream. So the receiver asks whether the link to its
+ * end has faults with `messages`, and what they do to each message. */
+bool net_has_message_faults(struct net_end *end);
+struct message_fate net_message_fate(struct net_end *end, enum message_kind kind);
 
 /* Writes a copy of the bytes to the stream. They are sent at net_flush, in one chunk with all other
  * writes of the same turn. */

@@ -1,0 +1,24 @@
+version: 1
+scenario: raft-change-in-snapshot
+about: |
+  A follower learns of membership changes only through a snapshot. It then restarts, leads, and sends a snapshot
+  itself.
+members: [n1, n2, n3]
+leader: n1
+boot: quick
+flags: {heartbeat-interval: 30, election-timeout: 150, snapshot-count: 4, experimental-snapshot-catchup-entries: 2,
+        strict-reconfig-check: false, max-learners: 2}
+probe: {put: 200ms}
+timeline:
+  - {at: 0s, partition: {isolate: n3}, as: cut}
+  - {ctl: "member add n4 --learner --peer-urls=${n4.peer}", via: n1, expect: ok}
+  - {calls: {Put: {key: a}, times: 20}, via: n1}
+  - {crash: [n1, n2], for: 5ms}   # etcd before 3.5.13 drops entries only at a restart
+  - {after: 10ms, link: n3 <-> all, reset: true, for: 1ms}
+  - {after: 5ms, heal: cut}
+  - {after: 1s, calls: {Put: {key: a}, times: 10, timeout: 200ms}}
+  - {after: 200ms, crash: n3, for: 5ms}
+  - {after: 400ms, transfer: n3}
+  - {after: 100ms, start: n4}
+  - {after: 600ms, ctl: "member promote ${n4.id}"}
+until: 5s

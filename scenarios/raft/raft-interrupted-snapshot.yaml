@@ -1,0 +1,24 @@
+version: 1
+scenario: raft-interrupted-snapshot
+about: |
+  A follower with a watcher needs a snapshot. It fails during or after the transfer, or the snapshot is lost.
+weight: 3
+members: [n1, n2, n3]
+leader: n1
+machines: {sync: 5ms}
+boot: quick
+flags: {heartbeat-interval: 30, election-timeout: 150, snapshot-count: 4, experimental-snapshot-catchup-entries: 2}
+load:
+  - {mix: {put: 1}, rate: 30/s open, endpoints: [n1], timeout: 300ms}
+  - {hold: watch, endpoints: [n3]}
+timeline:
+  - {at: 50ms, partition: {isolate: n3}, keep: clients, for: 950ms}
+  - {at: 500ms, crash: [n1, n2], for: 5ms}   # etcd before 3.5.13 drops entries only at a restart
+  - {at: 990ms, link: n3 <-> all, reset: true, for: 1ms}
+  - {at: 990ms, link: all -> n3, messages: snapshot, loss: 30%, for: 300ms}
+nemesis:
+  power-off: {mean-every: 5s, for: 5ms..100ms, file-ops: 100%, aim: snapshot}
+  subsets: true
+  calm: 1s
+avoid: known-bugs
+until: 3s

@@ -1,0 +1,15 @@
+version: 1
+scenario: raft-slow-fsync
+about: |
+  The followers have slow disks, and lose power together with or without the leader.
+members: [n1, n2, n3]
+leader: n1
+boot: quick
+flags: {heartbeat-interval: 30, election-timeout: 150}
+load: {mix: {put: 1}, rate: 50/s open, endpoints: [n1], timeout: 300ms}
+timeline:
+  - {at: 0s, disk: {member: [n2, n3], slow: 15ms, drop: 100%}, for: 400ms}
+  - {at: 300ms, power-off: [n2, n3], for: 10ms}
+  - {at: 300ms, partition: {isolate: n1}, for: 800ms}
+  - {at: 1400ms, power-off: all, for: 10ms}
+until: 1500ms

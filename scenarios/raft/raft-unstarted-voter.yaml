@@ -1,0 +1,17 @@
+version: 1
+scenario: raft-unstarted-voter
+about: |
+  A voter is added but not started, so every other member is needed. Leaders change, and the voter is removed again.
+members: [n1, n2, n3]
+boot: quick
+flags: {heartbeat-interval: 30, election-timeout: 150, snapshot-count: 4, experimental-snapshot-catchup-entries: 2,
+        strict-reconfig-check: false, max-learners: 2}
+load: {clients: 2, mix: {put: 1, get: 1}, keys: 1, rate: 15/s open, timeout: 200ms}
+timeline:
+  - {at: 0s, ctl: "member add n4 --peer-urls=${n4.peer}", expect: ok}
+  - {after: 1ms, partition: {isolate: follower}, keep: clients, for: 300ms}
+  - {at: 800ms, crash: leader, for: 300ms..500ms}
+  - {at: 2s, partition: {isolate: follower}, keep: clients, for: 300ms}
+  - {at: 1950ms, ctl: "member remove ${n4.id} --command-timeout=1s"}
+  - {at: 2600ms, partition: {isolate: leader}, for: 1s}
+until: 4s

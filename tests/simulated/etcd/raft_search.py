@@ -1,0 +1,127 @@
+"""The parts of `quorate campaign raft`, on quorated and on the etcd of PATH: raft_search.py QUORATE [TEST]."""
+import json
+import os
+import pathlib
+import re
+import subprocess
+import sys
+import tempfile
+import unittest
+
+QUORATE = os.path.abspath(sys.argv.pop(1))
+SIM, ETCD = "--on=sim", "--on=sim:etcd"
+INVALID = 2
+FAST = "boot: quick\nflags: {heartbeat-interval: 30, election-timeout: 150}\n"
+
+
+class Case(unittest.TestCase):
+    def setUp(self):
+        os.chdir(self.enterContext(tempfile.TemporaryDirectory()))
+
+    def scenario(self, text, members="[n1, n2, n3]"):
+        pathlib.Path("s.yaml").write_text(f"version: 1\nscenario: s\nmembers: {members}\n{FAST}{text}\n")
+        return "s.yaml"
+
+    def quorate(self, *words, code=0):
+        done = subprocess.run([QUORATE, *words], text=True, capture_output=True)
+        self.assertEqual(done.returncode, code, done.stdout + done.stderr)
+        return json.loads(done.stdout) if "--json" in words else done.stdout + done.stderr
+
+    def situations(self, file, *words):
+        said = self.quorate("campaign", file, "--json", "--jobs=1", "--known=etcd-bugs", *words)
+        return {row["name"]: row["times"] for row in said["situations"]}
+
+    def recording(self, file, *words):
+        pathlib.Path("recorded.yaml").unlink(missing_ok=True)
+        self.quorate("record", file, *words, "-o", "recorded.yaml")
+        return pathlib.Path("recorded.yaml").read_text()
+
+
+class Messages(Case):
+    def test_lost_appends_stop_writes_while_heartbeats_keep_the_leader(self):
+        file = self.scenario("""leader: n1
+timeline:
+  - {ctl: put a 1, expect: ok}
+  - {link: n1 -> all, messages: append, loss: 100%, as: fault}
+  - {ctl: put a 2 --command-timeout=600ms, via: n1, expect: {outcome: unknown}}
+  - {heal: fault}
+  - {after: 200ms, ctl: get a, via: n2, expect: {stdout: "a\\n2\\n"}}
+expect: [{at: end, elections: 0}]""")
+        for platform in SIM, ETCD:
+            self.quorate("run", file, platform)
+
+    def test_a_delay_hits_only_its_type(self):
+        file = self.scenario("""leader: n1
+timeline:
+  - {ctl: put a 1, expect: ok}
+  - {link: n2 -> n1, messages: read-index, delay: 100ms}
+  - {ctl: get a, via: n2, expect: {took: 100ms..200ms}}
+  - {ctl: put a 2, via: n2, expect: {took: "<= 90ms"}}""")
+        for platform in SIM, ETCD:
+            self.quorate("run", file, platform)
+
+    def test_what_cannot_work_is_refused(self):
+        for keys, more, platform, message in (("messages: vote", "", SIM, "needs `loss` or `delay`"),
+                                              ("messages: vote, loss: 1%, hang: true", "", SIM, "no other fault"),
+                                              ("messages: votes, loss: 1%", "", SIM, 'did you mean "vote"'),
+                                              ("messages: vote, loss: 1%", "tls: members", ETCD, "without `tls`")):
+            file = self.scenario(f"timeline: [{{link: n1 -> n2, {keys}}}]\n{more}")
+            self.assertIn(message, self.quorate("run", file, platform, code=INVALID))
+
+
+class Events(Case):
+    def test_steps_wait_for_the_events_of_a_deposed_leader(self):
+        file = self.scenario("""leader: n1
+timeline:
+  - {at: 0s, when: write(n2), within: 1s}
+  - {when: ack(n2), within: 1s}
+  - {at: 10ms, ctl: put a 1}
+  - {at: 100ms, partition: {isolate: n1}, keep: clients, for: 1s}
+  - {at: 110ms, ctl: put a 2 --command-timeout=100ms, via: n1}
+  - {at: 110ms, when: campaign(n2) or campaign(n3), within: 1s}
+  - {at: 1100ms, when: truncate(n1) and rejoin(n1), within: 1s}""")
+        for platform in SIM, ETCD:
+            reached = self.situations(file, platform, "--seeds=1..1")
+            self.assertEqual((reached["truncation"], reached["snapshot"], reached["change"]), (1, 0, 0))
+
+    def test_a_fault_hits_a_file_operation_of_the_member_that_receives_a_snapshot(self):
+        for seed in range(1, 9):
+            recorded = self.recording("raft-interrupted-snapshot", ETCD, f"--seed={seed}")
+            if re.search(r"when: \"?snapshot\(n3\).*power-off: \{member: n3, op:", recorded):
+                break
+        self.assertEqual(self.situations("recorded.yaml", ETCD, f"--seeds={seed}..{seed}")["interrupted-snapshot"], 1)
+
+
+class Walk(Case):
+    WALK = "load: {rate: 20/s open, timeout: 200ms}\nnemesis: {walk: {for: 100ms..300ms, within: 2s}, calm: 500ms}\nuntil: 3s"
+
+    def test_every_leader_is_elected_by_a_bare_quorum(self):
+        for members in 3, 5:
+            reached = self.situations(self.scenario(self.WALK.replace(", calm: 500ms", ""), members), "--seeds=1..10")
+            self.assertGreater(reached["election"], 20)
+            self.assertEqual(reached["bare-quorum"], reached["election"])
+            self.assertGreater(reached["interrupted-recovery"], 0)
+
+    def test_a_recording_repeats_the_walk_without_the_nemesis(self):
+        file = self.scenario(self.WALK)
+        for platform in SIM, ETCD:
+            self.assertNotIn("nemesis", self.recording(file, platform, "--seed=2"))
+            lanes = [re.findall(r"^  n\d +[Lfcx]{20,}$", self.quorate("run", name, platform, "--seed=2"), re.M)
+                     for name in (file, "recorded.yaml")]
+            self.assertEqual(lanes[0], lanes[1])
+            self.assertEqual(len(lanes[0]), 3)
+            self.assertFalse(any(lane.endswith("x") for lane in lanes[0]), "all members return for the calm")
+
+
+class Summary(Case):
+    def test_it_lists_the_situations_that_were_reached_and_those_that_never_were(self):
+        said = self.quorate("campaign", "raft-storm-elections", "--seeds=1..2", "--jobs=1")
+        self.assertRegex(said, r"hard situations: \d+ of 22 reached\n +4 runs  a new leader was elected")
+        self.assertRegex(said, r"NEVER  a follower received a snapshot")
+
+    def test_the_campaign_reaches_all_of_them_on_quorated(self):
+        self.assertNotIn(0, self.situations("raft", "--seeds=1..4").values())
+
+
+if __name__ == "__main__":
+    unittest.main()

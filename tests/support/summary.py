@@ -20,6 +20,8 @@ def main():
     count, seconds, failed = collections.Counter(), collections.Counter(), []
     for path in sys.argv[1:]:
         build = "sanitized" if "build-dev" in os.path.abspath(path) else "release"
+        if path.endswith("other-etcd.xml"):
+            build = "other etcd"
         for case in ElementTree.parse(path).getroot().iter("testcase"):
             group = group_of(build, case.get("name"))
             count[group] += 1

@@ -176,7 +176,8 @@ class Configurations(Case):
             self.assertIn(message, self.quorate("run", file, *words, code=INVALID))
 
     def test_a_torn_wal_is_repaired(self):
-        logs = (self.quorate("run", "hunt-wal-repair", ETCD, f"--seed={seed}", "--trace") for seed in range(1, 9))
+        """About one seed in five leaves a record that needs the repair. The search ends with the first one."""
+        logs = (self.quorate("run", "hunt-wal-repair", ETCD, f"--seed={seed}", "--trace") for seed in range(1, 41))
         self.assertTrue(any('"msg":"repaired"' in log for log in logs))
 
 
@@ -200,7 +201,11 @@ class Once(Case):
 
     def test_an_io_error_is_a_fault_of_the_disk(self):
         file = self.defragmentation("once: 1s..1200ms, chance: 50%, kinds: io-error")
-        self.assertRegex(self.quorate("run", file, ETCD, "--story"), r"disk of n1, fail ")
+        done = subprocess.run([QUORATE, "run", file, ETCD, "--story"], text=True, capture_output=True)
+        self.assertRegex(done.stdout, r"disk of n1, fail ")
+        # Depending on the call that fails, etcd 3.5.16 panics.
+        if done.returncode != 0:
+            self.assertRegex(done.stdout, r"(?m)^known: +failed-defragmentation-panics")
 
     def test_io_errors_hit_several_kinds_of_calls_and_are_recorded(self):
         file = self.scenario("timeline: [{at: 900ms, stop: n1, for: 400ms}, {at: 1500ms}]\naudit: none\n"

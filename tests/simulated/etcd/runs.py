@@ -442,7 +442,10 @@ class Faults(Case):
                              "at: 1s, disk: {member: n1, stall: true}, for: 100ms",
                              'at: 1s, ctl: "member promote ${n2.id} --command-timeout=50ms", via: n1',
                              "at: 1104ms, crash: n1, for: 100ms", head="until: 2s")
-        said = self.quorate("run", file, *ON, "--story")
+        # etcd 3.5.16 does not store a promotion in its database, which the final audit finds.
+        is_affected = b"Version: 3.5.16" in subprocess.check_output(["etcd", "--version"])
+        said = self.quorate("run", file, *ON, "--story", code=1 if is_affected else 0)
+        self.assertEqual(re.findall(r"(?m)^known: +([\w-]+)", said), ["member-change-not-stored"] if is_affected else [])
         changes = re.findall(r"(?m)^ +1\.\d+ +n1 +configuration: (.*?)  ", said)
         self.assertIn(changes, (["voters n1 n2"], ["voters n2 n1"]))
         self.assertIn("quorum n1, n2: a write passed", said)

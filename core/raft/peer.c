@@ -77,7 +77,7 @@ void peer_reset(struct peer *peer, index_t last)
     peer->round_acked = 0;
     peer->lease_from_ns = INT64_MIN;
     peer->probed_ns = INT64_MIN;
-    window_reset(&peer->inflights.window);
+    window_reset(&peer->inflights.window, WINDOW_BYTES_MIN);
     inflights_clear(&peer->inflights);
     /* Forwarded proposals are accepted only in the term for which they were sent, so a new leader
      * needs no sequence numbers of earlier terms. */
@@ -120,7 +120,7 @@ void peer_arrived_through(struct peer *peer, const struct raft_config *config, i
     struct inflights *f = &peer->inflights;
     const struct inflight *append;
     for (; (append = inflights_under_way(f)) != NULL && append->last <= index; f->arrived++) {
-        window_answered(&f->window, config, append->bytes, append->sent_ns, now_ns);
+        window_answered(&f->window, config->election_ns, append->bytes, append->sent_ns, now_ns);
     }
 }
 
@@ -130,12 +130,12 @@ void peer_arrived_before(struct peer *peer, const struct raft_config *config, in
     struct inflights *f = &peer->inflights;
     const struct inflight *append;
     uint64_t bytes = 0;
-    bool was_first = window_heartbeat_answered(&f->window, config, sent_ns, now_ns);
+    bool was_first = window_heartbeat_answered(&f->window, config->election_ns, sent_ns, now_ns);
     while (!was_first && (append = inflights_under_way(f)) != NULL && append->sent_ns <= sent_ns) {
         f->arrived++;
         bytes += append->bytes;
     }
-    window_answered(&f->window, config, bytes, sent_ns, now_ns);
+    window_answered(&f->window, config->election_ns, bytes, sent_ns, now_ns);
 }
 
 bool peer_acked(struct peer *peer, index_t index, index_t base)

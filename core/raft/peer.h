@@ -6,7 +6,11 @@
 #ifndef RAFT_PEER_H
 #define RAFT_PEER_H
 
-#include "window.h"
+#include "raft/raft.h"
+#include "raft/window.h"
+
+/* First and smallest size of the window for appends. */
+#define WINDOW_BYTES_MIN (UINT64_C(16) * 1024)
 
 /* An append that was sent but not acknowledged: the index of its last entry and its size. */
 struct inflight {

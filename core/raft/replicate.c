@@ -34,7 +34,7 @@ static bool send_snapshot(struct raft *r, struct peer *peer)
  * Entries that are only on the disk do not share a message with others. */
 static size_t fill_append(const struct raft *r, const struct peer *peer, uint64_t *bytes)
 {
-    uint64_t batch_bytes = window_append_bytes(&peer->inflights.window, &r->config);
+    uint64_t batch_bytes = window_append_bytes(&peer->inflights.window, r->config.election_ns);
     uint64_t bytes_max = MIN(batch_bytes, r->config.append_bytes_max);
     index_t first = peer->next;
     size_t count = 0;

@@ -49,7 +49,7 @@ void event_unreachable(struct raft *r, member_id_t to)
         peer_to_probe(peer);
     }
     ASSERT(peer->inflights.count == 0);
-    window_reset(&peer->inflights.window);
+    window_reset(&peer->inflights.window, WINDOW_BYTES_MIN);
 }
 
 void event_reachable(struct raft *r, member_id_t to)

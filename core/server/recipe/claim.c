@@ -48,6 +48,7 @@ static void end(struct pending *pending, int err)
     rivals_fini(&claim->rivals);
     buf_fini(&claim->name);
     buf_fini(&claim->key);
+    buf_fini(&claim->unsigned_key);
     buf_fini(&claim->value);
     mem_free(mem, claim);
 }
@@ -178,6 +179,7 @@ static void put(struct claim *claim, revision_t created,
     Etcdserverpb__PutRequest put;
     Etcdserverpb__RangeRequest own;
     Etcdserverpb__RangeRequest oldest;
+    Etcdserverpb__RangeRequest own_unsigned;
     guard_init(&guard, buf_slice(&claim->key), created);
     etcdserverpb__put_request__init(&put);
     put.key = pb_bytes(buf_slice(&claim->key));
@@ -193,7 +195,25 @@ static void put(struct claim *claim, revision_t created,
         guard_get(&guard, false, &own);
         guard_get(&guard, false, &oldest);
     }
+    if (created == 0 && claim->unsigned_key.len > 0) {
+        etcdserverpb__range_request__init(&own_unsigned);
+        own_unsigned.key = pb_bytes(buf_slice(&claim->unsigned_key));
+        guard_require(&guard, buf_slice(&claim->unsigned_key), 0);
+        guard_get(&guard, false, &own_unsigned);
+    }
     call(claim, "Txn", &guard.txn.base, answered);
+}
+
+/* Returns the key that an earlier call with the same lease has created. Of two, the older one. */
+static const Mvccpb__KeyValue *earlier_key(const Etcdserverpb__TxnResponse *response)
+{
+    const Etcdserverpb__RangeResponse *own = response->responses[0]->response_range;
+    if (response->n_responses < 3 || response->responses[2]->response_range->n_kvs == 0) {
+        return own->kvs[0];
+    }
+    const Mvccpb__KeyValue *own_unsigned = response->responses[2]->response_range->kvs[0];
+    bool is_older = own->n_kvs == 0 || own_unsigned->create_revision < own->kvs[0]->create_revision;
+    return is_older ? own_unsigned : own->kvs[0];
 }
 
 static void joined(struct inner *inner, const ProtobufCMessage *message)
@@ -209,7 +229,9 @@ static void joined(struct inner *inner, const ProtobufCMessage *message)
     claim->mine = response->succeeded;
     claim->created = response->header->revision;
     if (!response->succeeded) {
-        const Mvccpb__KeyValue *own = response->responses[0]->response_range->kvs[0];
+        const Mvccpb__KeyValue *own = earlier_key(response);
+        buf_clear(&claim->key);
+        buf_add_slice(&claim->key, pb_slice(own->key));
         claim->created = own->create_revision;
         if (!slice_eq(pb_slice(own->value), buf_slice(&claim->value))) {
             put(claim, claim->created, proclaimed);
@@ -229,6 +251,10 @@ static void join(struct claim *claim)
     /* As Go's %x does it: a negative ID has a sign. */
     unsigned long long id = (unsigned long long)claim->lease;
     buf_printf(&claim->key, "%s%llx", claim->lease < 0 ? "-" : "", claim->lease < 0 ? -id : id);
+    if (claim->lease < 0) {
+        buf_add_slice(&claim->unsigned_key, buf_slice(&claim->rivals.from));
+        buf_printf(&claim->unsigned_key, "%llx", id);
+    }
     put(claim, 0, joined);
 }
 
@@ -253,6 +279,7 @@ void claim_begin(struct grpc_call *client, const struct claim_kind *kind, struct
     rivals_init(&claim->rivals, mem, name);
     buf_init(&claim->name, mem);
     buf_init(&claim->key, mem);
+    buf_init(&claim->unsigned_key, mem);
     buf_init(&claim->value, mem);
     buf_add_slice(&claim->name, name);
     buf_add_slice(&claim->value, value);

@@ -15,6 +15,8 @@ struct claim {
     struct rivals rivals;
     struct buf name;
     struct buf key;
+    /* The key that releases up to 0.5.0 create for a negative lease ID; empty for other IDs. */
+    struct buf unsigned_key;
     struct buf value;
     int64_t lease;
     revision_t created; /* create revision of the key; 0: not known yet */

@@ -6,24 +6,30 @@
 void guard_init(struct guard *guard, struct slice key, revision_t created)
 {
     etcdserverpb__txn_request__init(&guard->txn);
-    etcdserverpb__compare__init(&guard->compare);
-    guard->compare.key = pb_bytes(key);
-    guard->compare.target = ETCDSERVERPB__COMPARE__COMPARE_TARGET__CREATE;
-    guard->compare.target_union_case = ETCDSERVERPB__COMPARE__TARGET_UNION_CREATE_REVISION;
-    guard->compare.create_revision = created;
-    guard->compares[0] = &guard->compare;
-    guard->txn.n_compare = 1;
     guard->txn.compare = guard->compares;
     guard->txn.success = guard->success;
     guard->txn.failure = guard->failure;
     guard->op_count = 0;
+    guard_require(guard, key, created);
+}
+
+void guard_require(struct guard *guard, struct slice key, revision_t created)
+{
+    ASSERT(guard->txn.n_compare < 2);
+    Etcdserverpb__Compare *compare = &guard->conditions[guard->txn.n_compare];
+    etcdserverpb__compare__init(compare);
+    compare->key = pb_bytes(key);
+    compare->target = ETCDSERVERPB__COMPARE__COMPARE_TARGET__CREATE;
+    compare->target_union_case = ETCDSERVERPB__COMPARE__TARGET_UNION_CREATE_REVISION;
+    compare->create_revision = created;
+    guard->compares[guard->txn.n_compare++] = compare;
 }
 
 static Etcdserverpb__RequestOp *add(struct guard *guard, bool success)
 {
     size_t *count = success ? &guard->txn.n_success : &guard->txn.n_failure;
     Etcdserverpb__RequestOp *op = &guard->ops[guard->op_count++];
-    ASSERT(*count < 2);
+    ASSERT(*count < (success ? 2 : 3));
     (success ? guard->success : guard->failure)[(*count)++] = op;
     etcdserverpb__request_op__init(op);
     return op;

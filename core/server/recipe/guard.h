@@ -10,16 +10,18 @@
 /* A transaction that takes effect only if a key has this create revision. */
 struct guard {
     Etcdserverpb__TxnRequest txn;
-    Etcdserverpb__Compare compare;
-    Etcdserverpb__Compare *compares[1];
-    Etcdserverpb__RequestOp ops[4];
+    Etcdserverpb__Compare conditions[2];
+    Etcdserverpb__Compare *compares[2];
+    Etcdserverpb__RequestOp ops[5];
     size_t op_count;
     Etcdserverpb__RequestOp *success[2];
-    Etcdserverpb__RequestOp *failure[2];
+    Etcdserverpb__RequestOp *failure[3];
 };
 
 /* Begins a transaction, which borrows the key. created 0: the key must not exist. */
 void guard_init(struct guard *guard, struct slice key, revision_t created);
+/* Adds the same condition for a second key. */
+void guard_require(struct guard *guard, struct slice key, revision_t created);
 /* Add an operation, which is borrowed. */
 void guard_put(struct guard *guard, Etcdserverpb__PutRequest *put);
 void guard_delete(struct guard *guard, Etcdserverpb__DeleteRangeRequest *gone);

@@ -109,7 +109,7 @@ static void finish_persist(struct raft *r, struct raft_persist *p)
     }
     p->last_index = entries_last(&r->log);
     p->last_term = entries_term(&r->log, p->last_index);
-    writes_push(r, p->token, p->last_index);
+    writes_push(r, p);
     if (p->sync) {
         r->token_sync = p->token;
         r->commit_synced = r->commit;

@@ -3,7 +3,7 @@
  * replaced them are not durable yet (etcd-io/raft#8). */
 #include "raft_impl.h"
 
-void writes_push(struct raft *r, uint64_t token, index_t last)
+void writes_push(struct raft *r, const struct raft_persist *p)
 {
     struct writes *w = &r->writes;
     if (w->count == w->cap) {
@@ -13,9 +13,14 @@ void writes_push(struct raft *r, uint64_t token, index_t last)
             ring[i] = w->ring[(w->head + i) & (w->cap - 1)];
         }
         mem_free(r->mem, w->ring);
-        *w = (struct writes){ring, cap, 0, w->count};
+        *w = (struct writes){ring, cap, 0, w->count, w->bytes};
     }
-    w->ring[(w->head + w->count) & (w->cap - 1)] = (struct write){token, last};
+    uint64_t bytes = 0;
+    for (size_t i = 0; i < p->entry_count; i++) {
+        bytes += p->entries[i].payload.len + RAFT_ENTRY_OVERHEAD;
+    }
+    w->ring[(w->head + w->count) & (w->cap - 1)] = (struct write){p->token, p->last_index, bytes};
+    w->bytes += bytes;
     w->count++;
 }
 
@@ -39,6 +44,7 @@ static index_t complete_through(struct raft *r, uint64_t token)
     index_t last = 0;
     while (w->count > 0 && w->ring[w->head].token <= token) {
         last = w->ring[w->head].last;
+        w->bytes -= w->ring[w->head].bytes;
         w->head = (w->head + 1) & (w->cap - 1);
         w->count--;
     }

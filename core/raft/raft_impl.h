@@ -18,6 +18,7 @@
 struct write {
     uint64_t token;
     index_t last;
+    uint64_t bytes; /* size of its entries, counted as in an append */
 };
 
 struct writes {
@@ -25,6 +26,7 @@ struct writes {
     size_t cap; /* size of the array; a power of two */
     size_t head;
     size_t count;
+    uint64_t bytes; /* of all writes in the queue */
 };
 
 /* A read that waits for its index. On a leader, it waits for a read round that a quorum answers;
@@ -284,7 +286,7 @@ void read_take(struct raft *r, struct read_wait wait);
 int take_proposal(struct raft *r, const struct raft_entry *entries, size_t count);
 
 /* Defined in persist.c. */
-void writes_push(struct raft *r, uint64_t token, index_t last);
+void writes_push(struct raft *r, const struct raft_persist *p);
 void writes_clamp(struct raft *r, index_t last);
 
 /* Defined in output.c. */

@@ -78,6 +78,12 @@ void recv_append(struct raft *r, const struct raft_message *m)
         PROBE("raft.append_malformed");
         return;
     }
+    if (r->writes.bytes >= r->config.inflight_bytes_max) {
+        /* The leader cannot tell a stalled disk from lost appends, and sends one more for each
+         * heartbeat. This one counts as lost, and is sent again when the disk has caught up. */
+        PROBE("raft.append_exceeds_unwritten");
+        return;
+    }
     if (m->index < r->log.base) {
         /* Entries up to the base of this log are committed, so the leader has the same. */
         PROBE("raft.append_before_base");

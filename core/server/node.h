@@ -156,6 +156,7 @@ struct server {
     /* Used by log/consensus.c: */
     struct env_timer raft_timer;
     struct list held; /* records to peers that may be sent only after a persist */
+    size_t held_count;
     struct list late; /* appends that wait for entries from the disk (log/late.c) */
     /* The entries that are being read for the first of them; late_count 0: none are. */
     index_t late_first;

@@ -6,6 +6,10 @@
 #include "node.h"
 #include "observe.h"
 
+/* While the disk is stalled, each heartbeat causes one more acknowledgement that has to wait.
+ * Beyond this number the oldest records are dropped, which Raft tolerates like any lost message. */
+#define HELD_MAX 4096
+
 /* A record that may be sent once its persist has completed. */
 struct held {
     struct list link;
@@ -28,6 +32,7 @@ struct after {
 static void free_held(struct server *server, struct held *held)
 {
     list_remove(&held->link);
+    server->held_count--;
     buf_fini(&held->record);
     mem_free(server->env->mem, held);
 }
@@ -75,6 +80,9 @@ static void send_message(struct server *server, const struct raft_message *messa
     held->record = server->record;
     buf_init(&server->record, server->env->mem);
     list_push_back(&server->held, &held->link);
+    if (++server->held_count > HELD_MAX) {
+        free_held(server, container_of(server->held.next, struct held, link));
+    }
 }
 
 static void release_held(struct server *server, uint64_t token)

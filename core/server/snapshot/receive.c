@@ -17,6 +17,7 @@
 #include "log/consensus.h"
 #include "node.h"
 #include "observe.h"
+#include "snapshot/pace.h"
 
 /* Number of election timeouts without a piece or an offer of the snapshot, after which the transfer
  * is given up. */
@@ -43,7 +44,6 @@ struct snapshot_receive {
     uint64_t file; /* ID of the snapshot file; 0: not known yet */
     uint64_t size;
     struct snapshot_pace pace;
-    int64_t asked_ns;
     int64_t start_ns;
     int64_t heard_ns; /* time of the last piece or offer of the snapshot */
     struct env_timer timer;
@@ -81,11 +81,13 @@ static void say_end(struct snapshot_receive *receive, enum snapshot_what what)
 static void ask(struct snapshot_receive *receive)
 {
     struct server *server = receive->server;
+    int64_t now_ns = env_now_ns(server->env);
     bool wants = receive->state == RECEIVE_OFFERED && receive->ready;
     struct snapshot_ask record_ask = {.index = receive->index,
                                       .term = receive->term,
                                       .file = receive->file,
-                                      .want = wants ? receive->pace.want : 0};
+                                      .want =
+                                          wants ? snapshot_pace_ask(&receive->pace, now_ns) : 0};
     struct buf record;
     if (receive->file != 0 && receive->sink != NULL) {
         record_ask.offset = storage_sink_offset(receive->sink);
@@ -94,8 +96,8 @@ static void ask(struct snapshot_receive *receive)
     buf_add_u8(&record, RECORD_SNAPSHOT_ASK);
     snapshot_put_ask(&record, &record_ask);
     send_record(receive, &record);
-    receive->asked_ns = env_now_ns(server->env);
-    env_timer_set(server->env, &receive->timer, receive->asked_ns + server->config.election_ns);
+    int64_t wait_ns = wants ? snapshot_pace_timeout_ns(&receive->pace) : server->config.election_ns;
+    env_timer_set(server->env, &receive->timer, now_ns + wait_ns);
 }
 
 static bool awaits_pieces(const struct snapshot_receive *receive)
@@ -126,7 +128,6 @@ static void on_timer(struct env_timer *timer)
     }
     if (receive->state == RECEIVE_OFFERED) {
         PROBE("server.snapshot_asks_again");
-        snapshot_pace_lost(&receive->pace);
     }
     ask(receive);
 }
@@ -368,6 +369,9 @@ bool snapshot_offered(struct server *server, const struct raft_message *message,
     } else if (receive->index != message->index || receive->term != message->log_term) {
         offered_another(receive, message, record);
     } else {
+        if (message->from != receive->from) {
+            snapshot_pace_init(&receive->pace, server->config.election_ns); /* another link */
+        }
         keep_offer(receive, message, record);
         if (receive->state == RECEIVE_SUSPENDED) {
             PROBE("server.snapshot_resumed");
@@ -413,7 +417,7 @@ void snapshot_piece_came(struct server *server, member_id_t from, struct slice b
     int64_t now_ns = env_now_ns(server->env);
     receive->ready = false;
     receive->heard_ns = now_ns;
-    snapshot_pace_answered(&receive->pace, now_ns - receive->asked_ns, server->config.heartbeat_ns);
+    snapshot_pace_answered(&receive->pace, piece.bytes.len, now_ns);
 }
 
 void snapshot_end_came(struct server *server, member_id_t from, struct slice body)

@@ -1,7 +1,6 @@
 #include "snapshot/wire.h"
 
 #include "base/assert.h"
-#include "base/duration.h"
 
 /* Maximum size of a snapshot file; a record with a larger size is malformed. */
 #define FILE_BYTES_MAX (UINT64_C(1) << 46)
@@ -83,52 +82,4 @@ int snapshot_get_end(struct slice body, struct snapshot_end *end)
     }
     end->what = (enum snapshot_what)what;
     return 0;
-}
-
-/* Number of slow answers in a row that show a narrow link. A single one may be due to a varying
- * delay, against which smaller pieces do not help. */
-#define SLOW_IN_A_ROW 6
-/* Round trip from which on the largest usual piece leaves a link idle for most of the time. */
-#define FAR_NS (10 * MS_NS)
-
-void snapshot_pace_init(struct snapshot_pace *pace, int64_t election_ns)
-{
-    *pace = (struct snapshot_pace){
-        .want = SNAPSHOT_WANT_MIN, .fastest_ns = INT64_MAX, .election_ns = election_ns};
-}
-
-void snapshot_pace_answered(struct snapshot_pace *pace, int64_t took_ns, int64_t heartbeat_ns)
-{
-    ASSERT(took_ns >= 0);
-    /* If even the smallest piece is slow, the latency of the link has risen. That time is the new
-     * baseline, unless it is a third of the election timeout or more. */
-    bool again = pace->want == SNAPSHOT_WANT_MIN && took_ns < pace->election_ns / 3;
-    if (took_ns < pace->fastest_ns || again) {
-        pace->fastest_ns = took_ns;
-    }
-    int64_t longer = took_ns - pace->fastest_ns;
-    /* The link is idle for a round trip between two pieces, so a distant member needs larger ones.
-     * The round trip is the time of the smallest piece without that for its bytes. */
-    int64_t further = pace->want / SNAPSHOT_WANT_MIN - 1;
-    int64_t extra_ns = 4 * (pace->fastest_ns - (further > 0 ? longer / further : 0));
-    extra_ns = extra_ns > 0 ? extra_ns : 0;
-    extra_ns = extra_ns < pace->election_ns / 5 ? extra_ns : pace->election_ns / 5;
-    bool far = pace->fastest_ns >= FAR_NS;
-    uint32_t most = far ? SNAPSHOT_WANT_FAR : SNAPSHOT_WANT_MAX;
-    bool slow = longer > heartbeat_ns + 2 * extra_ns;
-    pace->slow = slow ? pace->slow + 1 : 0;
-    if (slow && (pace->slow >= SLOW_IN_A_ROW || longer > pace->election_ns / 2)) {
-        snapshot_pace_lost(pace);
-    } else if (longer < heartbeat_ns / 4 + extra_ns && pace->want < most) {
-        bool leaps = far && further > 0 && longer < extra_ns / 16 && pace->want <= most / 4;
-        pace->want *= leaps ? 4 : 2;
-    }
-}
-
-void snapshot_pace_lost(struct snapshot_pace *pace)
-{
-    pace->slow = 0;
-    if (pace->want > SNAPSHOT_WANT_MIN) {
-        pace->want /= 2;
-    }
 }

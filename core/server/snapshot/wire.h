@@ -59,24 +59,4 @@ int snapshot_get_ask(struct slice body, struct snapshot_ask *ask) MUST_CHECK;
 int snapshot_get_piece(struct slice body, struct snapshot_piece *piece) MUST_CHECK;
 int snapshot_get_end(struct slice body, struct snapshot_end *end) MUST_CHECK;
 
-/* How many bytes to ask for at once. Heartbeats use the same link and must not wait long for a
- * piece, so the receiver asks for more while large pieces take hardly longer than small ones, and
- * for less when they do. */
-struct snapshot_pace {
-    uint32_t want;
-    uint32_t slow;      /* number of answers in a row that took too long */
-    int64_t fastest_ns; /* shortest time between a request and its answer */
-    int64_t election_ns;
-};
-
-#define SNAPSHOT_WANT_MIN 4096u /* size of the first piece, with which later ones are compared */
-#define SNAPSHOT_WANT_MAX (1024u * 1024)
-/* The maximum on a long link. A sender may answer with fewer bytes, as older versions do. */
-#define SNAPSHOT_WANT_FAR (8u * 1024 * 1024)
-
-void snapshot_pace_init(struct snapshot_pace *pace, int64_t election_ns);
-/* Adapts `want` to the time that the last answer took, relative to the heartbeat interval. */
-void snapshot_pace_answered(struct snapshot_pace *pace, int64_t took_ns, int64_t heartbeat_ns);
-void snapshot_pace_lost(struct snapshot_pace *pace);
-
 #endif

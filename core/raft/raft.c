@@ -41,7 +41,7 @@ static void step(struct raft *r, const struct raft_event *e)
     case RAFT_EVENT_TRANSFER: event_transfer(r, e->member); return;
     case RAFT_EVENT_TRANSFER_ABORT: event_transfer_abort(r); return;
     case RAFT_EVENT_SNAPSHOT_TAKEN: event_snapshot_taken(r, e); return;
-    case RAFT_EVENT_SNAPSHOT_SENT: event_snapshot_sent(r, e->member, e->ok); return;
+    case RAFT_EVENT_SNAPSHOT_SENT: event_snapshot_sent(r, e); return;
     case RAFT_EVENT_UNREACHABLE: event_unreachable(r, e->member); return;
     case RAFT_EVENT_REACHABLE: event_reachable(r, e->member); return;
     case RAFT_EVENT_FAST_FORWARD: event_fast_forward(r, e->elapsed_ns); return;

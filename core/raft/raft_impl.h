@@ -165,7 +165,7 @@ void event_read(struct raft *r, uint64_t context);
 void event_transfer(struct raft *r, member_id_t to);
 void event_transfer_abort(struct raft *r);
 void event_snapshot_taken(struct raft *r, const struct raft_event *e);
-void event_snapshot_sent(struct raft *r, member_id_t to, bool ok);
+void event_snapshot_sent(struct raft *r, const struct raft_event *e);
 void event_unreachable(struct raft *r, member_id_t to);
 void event_reachable(struct raft *r, member_id_t to);
 void event_fast_forward(struct raft *r, int64_t elapsed_ns);

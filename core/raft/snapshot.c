@@ -25,13 +25,20 @@ void event_snapshot_taken(struct raft *r, const struct raft_event *e)
     }
 }
 
-void event_snapshot_sent(struct raft *r, member_id_t to, bool ok)
+void event_snapshot_sent(struct raft *r, const struct raft_event *e)
 {
-    struct peer *peer = find_peer(r, to);
-    if (r->role != RAFT_LEADER || peer == NULL || peer->state != RAFT_SENDING_SNAPSHOT) {
+    struct peer *peer = find_peer(r, e->member);
+    if (r->role != RAFT_LEADER || peer == NULL) {
         return;
     }
-    if (!ok) {
+    /* The entries after the snapshot need not find the throughput of the link again. */
+    if (e->ok && e->count > peer->inflights.window.size) {
+        peer->inflights.window.size = e->count;
+    }
+    if (peer->state != RAFT_SENDING_SNAPSHOT) {
+        return;
+    }
+    if (!e->ok) {
         peer->pending_snapshot = 0;
     }
     peer_to_probe(peer);

@@ -7,16 +7,15 @@
 #define PROBE_BYTES 256u
 /* RTT from which on the largest usual piece leaves a link idle for most of the time. */
 #define FAR_NS (10 * MS_NS)
-/* Doubling takes ten round trips to reach megabytes. If the size of the pieces has had no effect on
- * their RTT so many times in a row, the link is far from full, and the size grows by LEAP. */
-#define STEADY_MIN 2
-#define LEAP       8
+/* The most that a piece grows at once on a link without jitter. */
+#define LEAP_MAX 32
 
-/* Heartbeats pass between appends, but wait for the whole of a piece. So the window gets half of
- * the election timeout, which makes a piece occupy the link for about 5/8 of it at most. */
+/* Heartbeats pass between appends, but wait for the whole of a piece. So the window gets only a
+ * part of the election timeout, and even on the longest link a piece is meant to take less than
+ * one. */
 static int64_t budget_ns(const struct snapshot_pace *pace)
 {
-    return pace->election_ns / 2;
+    return pace->election_ns * 3 / 4;
 }
 
 void snapshot_pace_init(struct snapshot_pace *pace, int64_t election_ns)
@@ -44,15 +43,21 @@ int64_t snapshot_pace_timeout_ns(const struct snapshot_pace *pace)
     return MAX(pace->election_ns, window_target_rtt_ns(&pace->window, budget_ns(pace)) * 5 / 4);
 }
 
+/* Doubling takes ten round trips to reach megabytes. While the RTT of a long link has never varied,
+ * the little time that a larger piece has added gives the throughput. */
 static void leap_if_steady(struct snapshot_pace *pace, uint64_t bytes, int64_t rtt_ns)
 {
-    int64_t change_ns = MAX(rtt_ns - pace->last_rtt_ns, pace->last_rtt_ns - rtt_ns);
-    bool grew = pace->window.size > bytes;
-    pace->steady = grew && change_ns < pace->election_ns / 100 ? pace->steady + 1 : 0;
-    pace->last_rtt_ns = rtt_ns;
-    if (pace->steady >= STEADY_MIN && pace->window.idle_rtt_ns >= FAR_NS) {
-        pace->window.size = MAX(pace->window.size, LEAP * bytes);
+    int64_t added_ns = MAX(rtt_ns - pace->last_rtt_ns, pace->last_rtt_ns - rtt_ns) + 1;
+    bool is_first = pace->last_bytes == 0;
+    pace->has_varied |= !is_first && added_ns > pace->election_ns / 100;
+    if (!is_first && !pace->has_varied && bytes > pace->last_bytes &&
+        pace->window.idle_rtt_ns >= FAR_NS) {
+        uint64_t fitting =
+            (bytes - pace->last_bytes) * (uint64_t)(pace->election_ns / 8 / added_ns);
+        pace->window.size = MAX(pace->window.size, MIN(fitting, LEAP_MAX * bytes));
     }
+    pace->last_bytes = bytes;
+    pace->last_rtt_ns = rtt_ns;
 }
 
 void snapshot_pace_answered(struct snapshot_pace *pace, uint64_t bytes, int64_t now_ns)

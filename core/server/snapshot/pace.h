@@ -18,8 +18,9 @@ struct snapshot_pace {
     uint32_t want;          /* size in the latest request; 0: no request is outstanding */
     int64_t asked_ns;       /* time of that request */
     int64_t first_asked_ns; /* time of the first request for the same offset */
+    uint64_t last_bytes;    /* size and RTT of the last piece */
     int64_t last_rtt_ns;
-    uint32_t steady; /* number of pieces in a row that took as long as the one before */
+    bool has_varied; /* the RTTs of two successive pieces have differed noticeably */
 };
 
 void snapshot_pace_init(struct snapshot_pace *pace, int64_t election_ns);

@@ -4,6 +4,7 @@
  * member answers a heartbeat. */
 #include "base/assert.h"
 #include "base/hash.h"
+#include "base/macros.h"
 #include "base/probe.h"
 #include "log/consensus.h"
 #include "node.h"
@@ -24,6 +25,7 @@ struct send {
     uint64_t file; /* ID of the snapshot file; 0 until it is open */
     uint64_t size;
     bool reading;
+    size_t last_pieces[2];   /* sizes of the last two pieces; the very last may be a short rest */
     struct snapshot_ask ask; /* the receiver's newest request; index 0: none came yet */
     struct env_timer timer;
 };
@@ -54,9 +56,10 @@ static void drop(struct send *send)
     mem_free(server->env->mem, send);
 }
 
-static void tell_raft(struct server *server, member_id_t to, bool ok)
+static void tell_raft(struct server *server, member_id_t to, bool ok, size_t piece_bytes)
 {
-    struct raft_event event = {.type = RAFT_EVENT_SNAPSHOT_SENT, .member = to, .ok = ok};
+    struct raft_event event = {
+        .type = RAFT_EVENT_SNAPSHOT_SENT, .member = to, .ok = ok, .count = piece_bytes};
     consensus_step(server, &event);
 }
 
@@ -64,8 +67,9 @@ static void end(struct send *send, bool ok)
 {
     struct server *server = send->server;
     member_id_t to = send->to;
+    size_t piece_bytes = MAX(send->last_pieces[0], send->last_pieces[1]);
     drop(send);
-    tell_raft(server, to, ok);
+    tell_raft(server, to, ok, piece_bytes);
 }
 
 /* Ends the transfer because the file cannot be read. */
@@ -169,6 +173,8 @@ static void bytes_read(void *data, int status, uint64_t offset, struct slice byt
     if (bytes.len == 0) {
         return; /* the receiver has asked for bytes after the end of the file */
     }
+    send->last_pieces[0] = send->last_pieces[1];
+    send->last_pieces[1] = bytes.len;
     const struct snapshot_piece piece = {.index = send->index,
                                          .term = send->term,
                                          .file = send->file,
@@ -207,7 +213,7 @@ void snapshot_release(struct server *server)
     }
     server->snapshots.held = false;
     for (size_t i = 0; i < server->members.count; i++) {
-        tell_raft(server, server->members.members[i]->id, false);
+        tell_raft(server, server->members.members[i]->id, false, 0);
     }
 }
 

@@ -42,8 +42,8 @@ enum raft_event_type {
      * may drop log entries through `compact_to`. compact_to <= index <= raft_applied, and index <=
      * raft_durable. For a snapshot that the engine knows, `conf` is not needed. */
     RAFT_EVENT_SNAPSHOT_TAKEN,
-    /* Reports whether the state that belongs to a RAFT_SNAPSHOT message has reached `member`
-     * (`ok`). The host must report this once for each such message. */
+    /* Reports whether the state of a RAFT_SNAPSHOT message has reached `member` (`ok`), once for
+     * each such message. If so, `count` is how many bytes the link has delivered at once. */
     RAFT_EVENT_SNAPSHOT_SENT,
     RAFT_EVENT_UNREACHABLE, /* messages to `member` were dropped; the engine sends it one append at
                                a time until it answers */

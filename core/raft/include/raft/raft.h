@@ -49,8 +49,7 @@ struct raft_config {
     /* Maximum size of the payloads in one append; a single larger entry is allowed. */
     uint64_t append_bytes_max;
     uint32_t inflight_max; /* maximum number of unacknowledged appends to a follower */
-    /* Maximum total size of the unacknowledged appends to a follower. A follower ignores appends
-     * while so many bytes wait for its disk. */
+    /* Maximum total size of the unacknowledged appends to a follower; it ignores further ones. */
     uint64_t inflight_bytes_max;
     /* Maximum size of the payloads in a leader's log that are not committed. */
     uint64_t uncommitted_bytes_max;

@@ -61,7 +61,7 @@ static void test_pieces_reach_their_maximum_on_wide_links(void **state)
     struct transfer far = begin(WIDE, 600 * MS_NS);
     receive(&near, 8 * MIB);
     assert_int_equal(near.pace.window.size, SNAPSHOT_WANT_MAX);
-    assert_in_range(receive(&far, 8 * MIB), 0, 7 * far.rtt_ns);
+    assert_in_range(receive(&far, 8 * MIB), 0, 5 * far.rtt_ns);
     assert_int_equal(far.pace.window.size, SNAPSHOT_WANT_FAR);
 }
 
@@ -72,7 +72,9 @@ static void test_narrow_links_are_used_but_leave_time_for_heartbeats(void **stat
         for (int64_t rtt_ns = MS_NS; rtt_ns <= 625 * MS_NS; rtt_ns *= 5) {
             struct transfer t = begin(rate, rtt_ns);
             assert_in_range(receive(&t, 60 * rate), 0, 130 * SEC_NS);
-            assert_in_range(t.longest_piece_ns, 0, 900 * MS_NS);
+            /* The time of the first piece counts as latency. */
+            int64_t first_ns = SNAPSHOT_WANT_MIN * SEC_NS / rate;
+            assert_in_range(t.longest_piece_ns, 0, rtt_ns + 2 * first_ns + 200 * MS_NS);
         }
     }
 }
@@ -84,7 +86,7 @@ static void test_jitter_does_not_keep_pieces_small(void **state)
         struct transfer t = begin(WIDE, MS_NS);
         t.jitter_ns = 480 * MS_NS;
         t.seed = seed;
-        assert_in_range(receive(&t, 4 * MIB), 0, 15 * SEC_NS);
+        assert_in_range(receive(&t, 4 * MIB), 0, 20 * SEC_NS);
     }
 }
 

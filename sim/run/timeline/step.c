@@ -122,7 +122,11 @@ void steps_limit_standstill(struct timeline *t)
 static bool has_timer(const struct timeline *t)
 {
     for (size_t i = 0; i < t->s->step_count; i++) {
-        if (engine_is_set(&t->steps[i].late)) {
+        const struct step_state *st = &t->steps[i];
+        /* The timer of step_limit_stop stays set after the members have stopped. */
+        bool has_stopped = t->s->steps[i].action.kind == ACTION_STOP &&
+                           st->record->phase != STEP_WATCHED && st->pending == 0;
+        if (engine_is_set(&st->late) && !has_stopped) {
             return true;
         }
     }

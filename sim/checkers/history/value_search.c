@@ -59,6 +59,12 @@ static bool is_needed(const struct value_search *box, size_t key, const struct v
     return need_beside(box, key, op) > 0 && box->make[box->state[key]] == 0;
 }
 
+/* True if an unordered read shows the pair, or an unordered swap replaces it. */
+static bool is_shown(const struct value_search *box, uint32_t pair)
+{
+    return box->need[pair] > 0 || box->hope[pair] > 0;
+}
+
 /* True if ordering this request next cannot rule out a solution. That holds for a request that
  * changes nothing and fits the present state. It also holds for a put if no unordered request needs
  * the value that it writes or replaces, and no unordered delete counts the key. */
@@ -68,11 +74,52 @@ static bool is_free(struct value_search *box, const struct value_search_op *op)
         return false;
     }
     if (op->kind == HISTORY_PUT) {
-        return value_search_fits(box, op) && box->need[op->pair] == 0 &&
+        return value_search_fits(box, op) && !is_shown(box, op->pair) &&
                need_beside(box, op->first, op) == 0 && box->hope[box->state[op->first]] == 0 &&
                box->counts[op->first] == 0;
     }
     return (op->kind == HISTORY_RANGE || op->count == 0) && value_search_fits(box, op);
+}
+
+/* True for a put that can matter only by creating its key for a delete to count. */
+static bool is_unseen(const struct value_search *box, const struct value_search_op *op)
+{
+    return op->kind == HISTORY_PUT && !is_shown(box, op->pair);
+}
+
+/* True if no solution from here on needs this write, whose outcome is unknown. */
+static bool is_dead(const struct value_search *box, const struct value_search_op *op)
+{
+    if (op->kind != HISTORY_PUT) {
+        return false;
+    }
+    bool is_swap = op->from != PAIR_ANY;
+    if (is_swap && box->state[op->first] != op->from && box->make[op->from] == 0) {
+        return true;
+    }
+    bool may_create = !is_swap || op->from == box->absent[op->first];
+    return is_unseen(box, op) && (!may_create || box->counts[op->first] == 0);
+}
+
+/* A write with unknown outcome can take effect at any later time, so these pile up, and each step
+ * would look at all of them. Drops the write if it can no longer matter, or parks it if an
+ * equivalent one is available. Returns false if it stays. */
+static bool set_aside(struct value_search *box, size_t i)
+{
+    const struct value_search_op *op = &box->ops[i];
+    if (is_dead(box, op)) {
+        value_search_drop(box, i);
+        return true;
+    }
+    bool unseen = is_unseen(box, op);
+    size_t *last = unseen ? &box->last_unseen[op->first] : &box->last_twin[op->twin];
+    if (*last != NOBODY && *last != i && !box->is_taken[*last] && !box->is_aside[*last] &&
+        box->ops[*last].call_ns <= horizon(box) && is_unseen(box, &box->ops[*last]) == unseen) {
+        value_search_park(box, i, *last);
+        return true;
+    }
+    *last = i;
+    return false;
 }
 
 static void take_free(struct value_search *box)
@@ -80,29 +127,33 @@ static void take_free(struct value_search *box)
     bool changed = true;
     while (changed && !value_search_spent(box)) {
         changed = false;
-        size_t op = box->calls.next[box->count];
-        while (op != box->count && box->ops[op].call_ns <= horizon(box)) {
-            size_t next = box->calls.next[op];
+        size_t prev = box->count;
+        size_t op;
+        while ((op = box->calls.next[prev]) != box->count && box->ops[op].call_ns <= horizon(box)) {
             box->verdict->steps++;
             if (is_free(box, &box->ops[op])) {
                 value_search_take(box, op);
                 changed = true;
+            } else if (!box->ops[op].required && set_aside(box, op)) {
+                changed = true;
+            } else {
+                prev = op;
             }
-            op = next;
         }
     }
 }
 
 /* True if the search has to try this write. If the outcome of a write is unknown, it is only tried
- * if it produces a value that an unordered read shows or an unordered swap replaces, or changes a
- * key that an unordered delete counts. */
+ * if it produces a value that an unordered read shows or an unordered swap replaces, or creates or
+ * deletes a key that an unordered delete counts. */
 static bool is_useful(const struct value_search *box, const struct value_search_op *op)
 {
     bool useful = op->required;
     for (size_t k = op->first; k < op->last && !useful; k++) {
         uint32_t pair = op->kind == HISTORY_PUT ? op->pair : box->absent[k];
-        useful = box->state[k] != pair &&
-                 (box->need[pair] > 0 || box->hope[pair] > 0 || box->counts[k] > 0);
+        bool changes_count = pair == box->absent[k] || box->state[k] == box->absent[k];
+        useful =
+            box->state[k] != pair && (is_shown(box, pair) || (changes_count && box->counts[k] > 0));
     }
     return useful;
 }

@@ -24,6 +24,7 @@ struct value_search_op {
     uint32_t pair; /* PUT: the pair that the write produces */
     uint32_t from; /* PUT: the pair that must be present before the write; PAIR_ANY: any */
     size_t count;  /* DELETE, if answered: number of deleted keys */
+    size_t twin;   /* unknown outcome: the first such request that has the same effect */
     int64_t call_ns;
     int64_t return_ns;
 };
@@ -56,9 +57,19 @@ struct undo {
     size_t writer;
 };
 
+enum move {
+    MOVE_ORDER, /* the request is the next one in the order */
+    MOVE_DROP,  /* a write with unknown outcome is left out */
+    MOVE_PARK,  /* such a write waits until an equivalent one has left the ring `calls` */
+};
+
 struct taken {
     size_t op;
-    size_t undos; /* number of entries in `undos` before this request was added */
+    enum move move;
+    size_t prev;     /* the request before it in the ring `calls` */
+    size_t follower; /* the parked write that has taken its place in that ring, or NOBODY */
+    size_t ahead;    /* MOVE_PARK: the write for which it waits */
+    size_t undos;    /* number of entries in `undos` before this request was added */
 };
 
 struct mark {
@@ -100,8 +111,15 @@ struct value_search {
     bool *is_taken;      /* for each request: true if it is in the order */
     struct ring calls;   /* unordered requests except serial ones, sorted by call time */
     struct ring returns; /* unordered answered requests, sorted by return time */
-    struct taken *trail; /* the requests in the order, the first one first */
+    bool *is_aside;      /* for each request: true if it is dropped or parked */
+    size_t *behind;      /* for each request: the next parked write in its queue, or NOBODY */
+    /* The write behind which equivalent ones were last parked: for each `twin`, and for each key
+     * for the puts whose value nothing shows. Only hints, which backtracking does not restore. */
+    size_t *last_twin;
+    size_t *last_unseen;
+    struct taken *trail; /* the moves that have led to this order, the first one first */
     size_t trail_count;
+    size_t trail_cap;
     size_t trail_answered; /* number of answered requests in `trail` */
     struct undo *undos;
     size_t undo_count;
@@ -144,7 +162,11 @@ void value_search_begin(struct value_search *box);
  * the steps of the search. */
 bool value_search_fits(struct value_search *box, const struct value_search_op *op);
 void value_search_take(struct value_search *box, size_t op);
-/* Removes all but the first `count` requests from the order, the last one first. */
+/* Take a write with unknown outcome out of the ring `calls`: for good, or until the equivalent
+ * write `ahead` leaves that ring. Both writes must have been called early enough to come next. */
+void value_search_drop(struct value_search *box, size_t op);
+void value_search_park(struct value_search *box, size_t op, size_t ahead);
+/* Takes back all but the first `count` moves, the last one first. */
 void value_search_untake(struct value_search *box, size_t count);
 static inline bool value_search_spent(const struct value_search *box)
 {

@@ -198,6 +198,7 @@ bool value_search_plan(struct value_search *box)
         box->absent = mem_zalloc(box->mem, keys, sizeof(*box->absent));
         box->state = mem_zalloc(box->mem, keys, sizeof(*box->state));
         box->writer = mem_zalloc(box->mem, keys, sizeof(*box->writer));
+        box->last_unseen = mem_zalloc(box->mem, keys, sizeof(*box->last_unseen));
         box->counts = mem_zalloc(box->mem, keys, sizeof(*box->counts));
     }
     mem_free(box->mem, reach);
@@ -283,6 +284,37 @@ static void merge_serial(struct value_search *box)
     box->count = kept;
 }
 
+static int compare_effects(const void *a, const void *b, void *ctx)
+{
+    const struct value_search_op *x = (const struct value_search_op *)ctx + *(const size_t *)a;
+    const struct value_search_op *y = (const struct value_search_op *)ctx + *(const size_t *)b;
+    const size_t xs[] = {x->kind, x->first, x->last, x->pair, x->from};
+    const size_t ys[] = {y->kind, y->first, y->last, y->pair, y->from};
+    for (size_t i = 0; i < sizeof(xs) / sizeof(xs[0]); i++) {
+        if (xs[i] != ys[i]) {
+            return xs[i] < ys[i] ? -1 : 1;
+        }
+    }
+    return 0;
+}
+
+static void find_twins(struct value_search *box)
+{
+    size_t *unknown = mem_alloc(box->mem, (box->count + 1) * sizeof(*unknown));
+    size_t count = 0;
+    for (size_t i = 0; i < box->count; i++) {
+        if (!box->ops[i].required) {
+            unknown[count++] = i;
+        }
+    }
+    sort_stable(unknown, count, sizeof(*unknown), compare_effects, box->ops, box->mem);
+    for (size_t i = 0; i < count; i++) {
+        bool is_first = i == 0 || compare_effects(&unknown[i - 1], &unknown[i], box->ops) != 0;
+        box->ops[unknown[i]].twin = is_first ? unknown[i] : box->ops[unknown[i - 1]].twin;
+    }
+    mem_free(box->mem, unknown);
+}
+
 static size_t count_wants(const struct value_search *box, const struct value_search_part *part)
 {
     size_t wants = 0;
@@ -315,6 +347,7 @@ void value_search_build(struct value_search *box, const struct value_search_part
     }
     sort_stable(box->ops, box->count, sizeof(*box->ops), compare_ops, NULL, box->mem);
     merge_serial(box);
+    find_twins(box);
     box->need = mem_zalloc(box->mem, pair_room, sizeof(*box->need));
     box->hope = mem_zalloc(box->mem, pair_room, sizeof(*box->hope));
     box->make = mem_zalloc(box->mem, pair_room, sizeof(*box->make));
@@ -323,7 +356,11 @@ void value_search_build(struct value_search *box, const struct value_search_part
     box->calls.next = mem_alloc(box->mem, n * sizeof(size_t));
     box->returns.prev = mem_alloc(box->mem, n * sizeof(size_t));
     box->returns.next = mem_alloc(box->mem, n * sizeof(size_t));
+    box->is_aside = mem_zalloc(box->mem, n, sizeof(*box->is_aside));
+    box->behind = mem_alloc(box->mem, n * sizeof(*box->behind));
+    box->last_twin = mem_alloc(box->mem, n * sizeof(*box->last_twin));
     box->trail = mem_alloc(box->mem, n * sizeof(*box->trail));
+    box->trail_cap = n;
 }
 
 static void free_all(struct mem *mem, void *const *all, size_t count)
@@ -338,7 +375,8 @@ void value_search_clear(struct value_search *box)
     void *const all[] = {box->ops,        box->wants,        box->values,       box->need,
                          box->make,       box->serial_of,    box->is_taken,     box->calls.prev,
                          box->calls.next, box->returns.prev, box->returns.next, box->trail,
-                         box->undos,      box->seen,         box->hope};
+                         box->undos,      box->seen,         box->hope,         box->is_aside,
+                         box->behind,     box->last_twin};
     free_all(box->mem, all, sizeof(all) / sizeof(all[0]));
     box->undos = NULL;
     box->seen = NULL;
@@ -347,6 +385,7 @@ void value_search_clear(struct value_search *box)
 
 void value_search_free(struct value_search *box)
 {
-    void *const all[] = {box->j.keys, box->plan, box->absent, box->state, box->writer, box->counts};
+    void *const all[] = {box->j.keys, box->plan,   box->absent,     box->state,
+                         box->writer, box->counts, box->last_unseen};
     free_all(box->mem, all, sizeof(all) / sizeof(all[0]));
 }

@@ -12,12 +12,17 @@
 #define LANE_STATE_A UINT64_C(0xC2B2AE3D27D4EB4F)
 #define LANE_STATE_B UINT64_C(0x165667B19E3779F9)
 
+static void ring_add_after(struct ring *ring, size_t prev, size_t op)
+{
+    ring->prev[op] = prev;
+    ring->next[op] = ring->next[prev];
+    ring->prev[ring->next[prev]] = op;
+    ring->next[prev] = op;
+}
+
 static void ring_add_last(struct ring *ring, size_t head, size_t op)
 {
-    ring->prev[op] = ring->prev[head];
-    ring->next[op] = head;
-    ring->next[ring->prev[head]] = op;
-    ring->prev[head] = op;
+    ring_add_after(ring, ring->prev[head], op);
 }
 
 static void ring_leave(struct ring *ring, size_t op)
@@ -68,8 +73,9 @@ void value_search_begin(struct value_search *box)
         const struct value_search_op *op = &box->ops[i];
         for (size_t k = op->first; k < op->last; k++) {
             box->state[k] = box->absent[k];
-            box->writer[k] = NOBODY;
+            box->writer[k] = box->last_unseen[k] = NOBODY;
         }
+        box->behind[i] = box->last_twin[i] = NOBODY;
         count_in(box, op, 1);
         if (!op->serial) {
             ring_add_last(&box->calls, head, i);
@@ -141,19 +147,49 @@ static void serve_serial(struct value_search *box, size_t key)
     }
 }
 
+/* Records a move, and removes its request from the ring `calls`. The first write that is parked
+ * behind it takes its place, with the rest of the queue. */
+static struct taken *begin_move(struct value_search *box, size_t op, enum move move)
+{
+    ARRAY_ROOM(box->mem, box->trail, box->trail_count, box->trail_cap);
+    struct taken *taken = &box->trail[box->trail_count++];
+    *taken = (struct taken){
+        .op = op, .move = move, .follower = box->behind[op], .undos = box->undo_count};
+    box->is_aside[op] = move != MOVE_ORDER;
+    if (taken->follower != NOBODY) {
+        ring_add_after(&box->calls, op, taken->follower);
+        box->is_aside[taken->follower] = false;
+    }
+    if (!box->ops[op].serial) {
+        taken->prev = box->calls.prev[op];
+        ring_leave(&box->calls, op);
+    }
+    return taken;
+}
+
+void value_search_drop(struct value_search *box, size_t op)
+{
+    begin_move(box, op, MOVE_DROP);
+    count_in(box, &box->ops[op], SIZE_MAX);
+}
+
+void value_search_park(struct value_search *box, size_t op, size_t ahead)
+{
+    begin_move(box, op, MOVE_PARK)->ahead = ahead;
+    box->behind[op] = box->behind[ahead];
+    box->behind[ahead] = op;
+}
+
 void value_search_take(struct value_search *box, size_t i)
 {
     const struct value_search_op *op = &box->ops[i];
     ASSERT(!box->is_taken[i]);
     box->is_taken[i] = true;
-    box->trail[box->trail_count++] = (struct taken){i, box->undo_count};
+    begin_move(box, i, MOVE_ORDER);
     box->trail_answered += op->required;
     box->verdict->steps += 1 + op->last - op->first;
     box->mark.a += rng_hash(LANE_OP_A, i);
     box->mark.b += rng_hash(LANE_OP_B, i);
-    if (!op->serial) {
-        ring_leave(&box->calls, i);
-    }
     if (op->required) {
         ring_leave(&box->returns, i);
     }
@@ -173,27 +209,42 @@ void value_search_take(struct value_search *box, size_t i)
     }
 }
 
+static void unorder(struct value_search *box, const struct taken *last)
+{
+    const struct value_search_op *op = &box->ops[last->op];
+    while (box->undo_count > last->undos) {
+        const struct undo *undo = &box->undos[--box->undo_count];
+        mark_state(box, box->state[undo->key], undo->pair);
+        box->state[undo->key] = undo->pair;
+        box->writer[undo->key] = undo->writer;
+    }
+    count_in(box, op, 1);
+    if (op->required) {
+        ring_return(&box->returns, last->op);
+    }
+    box->mark.a -= rng_hash(LANE_OP_A, last->op);
+    box->mark.b -= rng_hash(LANE_OP_B, last->op);
+    box->trail_answered -= op->required;
+    box->is_taken[last->op] = false;
+}
+
 void value_search_untake(struct value_search *box, size_t count)
 {
     while (box->trail_count > count) {
         const struct taken *last = &box->trail[--box->trail_count];
-        const struct value_search_op *op = &box->ops[last->op];
-        while (box->undo_count > last->undos) {
-            const struct undo *undo = &box->undos[--box->undo_count];
-            mark_state(box, box->state[undo->key], undo->pair);
-            box->state[undo->key] = undo->pair;
-            box->writer[undo->key] = undo->writer;
+        switch (last->move) {
+        case MOVE_ORDER: unorder(box, last); break;
+        case MOVE_DROP: count_in(box, &box->ops[last->op], 1); break;
+        case MOVE_PARK: box->behind[last->ahead] = box->behind[last->op]; break;
         }
-        count_in(box, op, 1);
-        if (op->required) {
-            ring_return(&box->returns, last->op);
+        if (last->follower != NOBODY) {
+            ring_leave(&box->calls, last->follower);
+            box->is_aside[last->follower] = true;
         }
-        if (!op->serial) {
-            ring_return(&box->calls, last->op);
+        if (!box->ops[last->op].serial) {
+            ring_add_after(&box->calls, last->prev, last->op);
         }
-        box->mark.a -= rng_hash(LANE_OP_A, last->op);
-        box->mark.b -= rng_hash(LANE_OP_B, last->op);
-        box->trail_answered -= op->required;
-        box->is_taken[last->op] = false;
+        box->behind[last->op] = last->follower;
+        box->is_aside[last->op] = false;
     }
 }

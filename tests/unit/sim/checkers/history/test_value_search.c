@@ -63,6 +63,22 @@ static void put(const char *key, const char *value, int64_t call, int64_t ret)
     history_add(h, &op);
 }
 
+/* Adds a compare-and-swap. `expected` "": the key must not exist. */
+static void swap(const char *key, const char *expected, const char *value, int64_t call,
+                 int64_t ret)
+{
+    const struct history_op op = {.client = "c1",
+                                  .kind = HISTORY_PUT,
+                                  .outcome = outcome_of(ret),
+                                  .key = slice_str(key),
+                                  .value = slice_str(value),
+                                  .swap = true,
+                                  .expected = slice_str(expected),
+                                  .call_ns = call,
+                                  .return_ns = ret};
+    history_add(h, &op);
+}
+
 static void del(const char *key, const char *end, size_t count, int64_t call, int64_t ret)
 {
     const struct history_op op = {.client = "c2",
@@ -295,10 +311,52 @@ static void test_many_unknown_writes_need_few_steps(void **state)
     assert_true(verdict.steps < 1000000);
 }
 
+static void test_a_put_may_be_visible_only_through_an_unknown_swap(void **state)
+{
+    (void)state;
+    put("x", "1", 1, 100);
+    put("x", "2", 2, 10);
+    swap("x", "1", "3", 3, 0);
+    get("x", "x=2", 20, 30);
+    get("x", "x=3", 110, 120);
+    expect(VALUE_SEARCH_ACCEPTS);
+}
+
+/* Returns the steps for a sequential client that leaves timed-out writes of each kind behind. */
+static uint64_t steps_with_timeouts(int rounds, bool deletes)
+{
+    begin();
+    for (int i = 0; i < rounds; i++) {
+        char lost[16];
+        int64_t now = 100 * (int64_t)i + 1;
+        snprintf(lost, sizeof(lost), "lost%d", i);
+        put("x", lost, now, 0);
+        put("x", "1", now + 1, 0);
+        put("x", "1", now + 2, now + 3);
+        get("x", "x=1", now + 4, now + 5);
+        swap("x", "1", lost + 1, now + 6, 0);
+        swap("x", lost, "2", now + 7, 0);
+        swap("x", "", lost + 2, now + 8, 0);
+        del("x", "", 0, now + 9, 0);
+        if (deletes) {
+            del("x", "", 1, now + 10, now + 11);
+        }
+    }
+    expect(VALUE_SEARCH_ACCEPTS);
+    return verdict.steps;
+}
+
+static void test_steps_grow_in_proportion_to_timed_out_writes(void **state)
+{
+    (void)state;
+    assert_in_range(steps_with_timeouts(5000, false), 0, 11 * steps_with_timeouts(500, false));
+    assert_in_range(steps_with_timeouts(5000, true), 0, 11 * steps_with_timeouts(500, true));
+}
+
 /* On small random histories, the verdict of the black box is compared with that of a search through
  * every order of the requests. */
 
-#define TINY_MAX 7
+#define TINY_MAX 9
 #define KEYS     3
 
 struct tiny {
@@ -308,6 +366,8 @@ struct tiny {
     int first;   /* first and last key of the request, as numbers */
     int last;
     char value;
+    bool swap;
+    char expected;    /* the value that a swap replaces; 0: the key does not exist */
     char shown[KEYS]; /* the value of each key in the answer; 0: the key does not exist */
     int count;
     bool serial;
@@ -323,8 +383,10 @@ static bool run_tiny(struct tiny *op, char *keys, bool ask)
         present += keys[k] != 0;
     }
     if (op->kind == HISTORY_PUT) {
+        op->expected = ask ? keys[op->first] : op->expected;
+        bool holds = !op->swap || op->expected == keys[op->first];
         keys[op->first] = op->value;
-        return true;
+        return holds;
     }
     bool fits = true;
     if (op->kind == HISTORY_DELETE) {
@@ -367,12 +429,15 @@ static bool any_order(unsigned done, const char *keys)
 static void make_tiny(struct rng *rng)
 {
     tiny_count = 2 + (int)rng_below(rng, TINY_MAX - 1);
+    uint64_t key_count = 1 + rng_below(rng, KEYS);
+    uint32_t unknown_ppm = rng_chance(rng, 500000) ? 250000 : 700000;
     for (int i = 0; i < tiny_count; i++) {
         struct tiny *op = &tiny[i];
         memset(op, 0, sizeof(*op));
         uint64_t dice = rng_below(rng, 10);
         op->kind = dice < 4 ? HISTORY_PUT : dice < 6 ? HISTORY_DELETE : HISTORY_RANGE;
-        op->first = (int)rng_below(rng, KEYS);
+        op->first = (int)rng_below(rng, key_count);
+        op->swap = rng_chance(rng, 300000);
         op->last = op->first + 1;
         if (op->kind != HISTORY_PUT && rng_chance(rng, 400000)) {
             op->last += (int)rng_below(rng, (uint64_t)(KEYS - op->first));
@@ -397,7 +462,7 @@ static void make_tiny(struct rng *rng)
         }
     }
     for (int i = 0; i < tiny_count; i++) {
-        if (tiny[i].kind != HISTORY_RANGE && rng_chance(rng, 250000)) {
+        if (tiny[i].kind != HISTORY_RANGE && rng_chance(rng, unknown_ppm)) {
             tiny[i].ret = INT64_MAX;
         }
     }
@@ -427,7 +492,10 @@ static void tell_tiny(void)
                          op->shown[k]);
             }
         }
-        if (op->kind == HISTORY_PUT) {
+        char expected[2] = {op->expected, '\0'};
+        if (op->kind == HISTORY_PUT && op->swap) {
+            swap(names[op->first], expected, value, op->call, ret);
+        } else if (op->kind == HISTORY_PUT) {
             put(names[op->first], value, op->call, ret);
         } else if (op->kind == HISTORY_DELETE) {
             del(names[op->first], end, (size_t)op->count, op->call, ret);
@@ -477,6 +545,8 @@ int main(void)
         unit(test_keys_outside_of_the_range_are_rejected),
         unit(test_a_serializable_read_may_show_any_earlier_state),
         unit(test_a_search_that_reaches_its_limit_is_undecided),
+        unit(test_a_put_may_be_visible_only_through_an_unknown_swap),
+        unit(test_steps_grow_in_proportion_to_timed_out_writes),
         unit(test_many_unknown_writes_need_few_steps),
         unit(test_small_histories_agree_with_trying_every_order),
     };

@@ -109,6 +109,18 @@ static void test_timeline_without_until_does_not_wait_for_any_step_for_ever(void
                        "lease: 7}}]}, {ctl: lock --ttl 600 a true}]\n");
 }
 
+static void test_timeline_without_until_ends_at_a_missed_deadline_after_a_stop(void **state)
+{
+    struct fixture f;
+    (void)state;
+    play_to(&f,
+            CLUSTER
+            "timeline: [{at: 0s, stop: n3, for: 1s}, {at: 3s, when: leader == none, within: 1s}]\n",
+            VERDICT_UNMET);
+    assert_int_equal(f.run->journal->end_ns - f.run->journal->zero_ns, 4 * SEC_NS);
+    teardown(&f);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -119,6 +131,7 @@ int main(void)
         cmocka_unit_test(test_leadership_goes_to_a_follower),
         cmocka_unit_test(test_bound_of_the_oracle_covers_the_timeouts_of_restarts),
         cmocka_unit_test(test_heal_cancels_a_crash_that_waits_for_its_place),
+        cmocka_unit_test(test_timeline_without_until_ends_at_a_missed_deadline_after_a_stop),
         cmocka_unit_test(test_timeline_without_until_does_not_wait_for_a_stop_for_ever),
         cmocka_unit_test(test_timeline_without_until_does_not_wait_for_any_step_for_ever),
     };

@@ -94,21 +94,30 @@ static void check_register(struct recorded *r, struct search_op **ops, size_t co
                         .mem = r->mem,
                         .last_version = NO_VERSION};
     *ARRAY_PUSH(r->mem, cell.states) = (struct state){initial, 0};
+    struct map expected; /* the values that a request reads or compares with */
+    map_init(&expected, r->mem);
     map_init(&cell.claims, r->mem);
     for (size_t i = 0; i < count; i++) {
         const struct register_op *op = (const struct register_op *)ops[i];
         cell.last_version = op->version > cell.last_version ? op->version : cell.last_version;
+        if (op->function != REGISTER_WRITE) {
+            (void)map_put(&expected, op->expected.hash, ops[i]);
+        }
     }
     for (size_t i = 0; i < count; i++) {
         const struct register_op *op = (const struct register_op *)ops[i];
         ops[i]->read_only = op->function == REGISTER_READ || op->failed;
         ops[i]->overwrites = op->function == REGISTER_WRITE && cell.last_version == NO_VERSION;
-        ops[i]->effect = hash64_mix(hash64_mix(op->function, op->expected.hash), op->value.hash);
+        /* No request can tell the other values apart. */
+        uint64_t value =
+            map_get(&expected, op->value.hash) != NULL ? hash64_mix(1, op->value.hash) : 0;
+        ops[i]->effect = hash64_mix(hash64_mix(op->function, op->expected.hash), value);
         ops[i]->rank = ops[i]->end;
         if (!ops[i]->read_only && op->version != NO_VERSION) {
             (void)map_put(&cell.claims, (uint64_t)op->version, ops[i]);
         }
     }
+    map_fini(&expected);
     search_order(r, &cell.model, ops, count);
     map_fini(&cell.claims);
     mem_free(r->mem, cell.states.items);

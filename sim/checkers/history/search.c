@@ -14,7 +14,8 @@ struct entry {
     const struct search_op *op;
     struct entry *prev;
     struct entry *next;
-    const struct entry *twin; /* the previous unknown request with the same effect */
+    /* The next unknown request with the same effect. It is in the list only while this is taken. */
+    struct entry *twin;
     uint64_t hash;
     bool taken;
 };
@@ -59,6 +60,26 @@ static bool is_unknown(const struct entry *e)
     return e != NULL && e->op->end == NO_RETURN;
 }
 
+/* Links a request to the neighbours that it names, or these to each other. */
+static void set_listed(struct entry *e, bool listed)
+{
+    e->prev->next = listed ? e : e->next;
+    if (e->next != NULL) {
+        e->next->prev = listed ? e : e->prev;
+    }
+}
+
+static void list_twin(struct search *s, struct entry *e)
+{
+    struct entry *prev = e->prev;
+    for (; prev->next != NULL && prev->next < e->twin; prev = prev->next) {
+        s->model->steps++; /* the array of entries is sorted by calls */
+    }
+    e->twin->prev = prev;
+    e->twin->next = prev->next;
+    set_listed(e->twin, true);
+}
+
 static void set_taken(struct search *s, struct entry *e, bool taken)
 {
     if (!is_unknown(e)) {
@@ -68,9 +89,12 @@ static void set_taken(struct search *s, struct entry *e, bool taken)
         return;
     }
     e->taken = taken;
-    e->prev->next = taken ? e->next : e;
-    if (e->next != NULL) {
-        e->next->prev = taken ? e->prev : e;
+    if (!taken && e->twin != NULL) {
+        set_listed(e->twin, false);
+    }
+    set_listed(e, !taken);
+    if (taken && e->twin != NULL) {
+        list_twin(s, e);
     }
 }
 
@@ -194,8 +218,7 @@ static struct entry *apply_next(struct search *s, const struct frame *f, struct 
 {
     for (struct entry *e = from->next; e != NULL && e->op->call <= f->horizon; e = e->next) {
         /* An unknown request that is overwritten at once need not have taken effect. */
-        bool useless =
-            (e->twin != NULL && !e->twin->taken) || (e->op->overwrites && is_unknown(f->taken));
+        bool useless = e->op->overwrites && is_unknown(f->taken);
         s->model->steps++;
         if (e->op->read_only == read_only && !useless && s->model->apply(s->model, e->op, NULL)) {
             return e;
@@ -235,8 +258,10 @@ static void make_lists(struct search *s, struct search_op **ops, size_t count)
         struct entry *e = &entries[i];
         e->op = ops[i];
         e->hash = hash64_mix(1, i + 2);
-        e->twin = is_unknown(e) ? map_put(&twins, e->op->effect, e) : NULL;
-        if (e->twin == NULL || !s->repeats) {
+        struct entry *earlier = is_unknown(e) ? map_put(&twins, e->op->effect, e) : NULL;
+        if (earlier != NULL) {
+            earlier->twin = e;
+        } else {
             e->prev = last[is_unknown(e)];
             e->prev->next = e;
             last[is_unknown(e)] = e;

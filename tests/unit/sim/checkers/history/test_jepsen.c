@@ -258,6 +258,22 @@ static void test_failed_requests_have_no_effect(void **state)
           "no request was answered");
 }
 
+/* In each round the search first orders two writes wrongly, and then tries the timed-out ones. */
+static void test_timed_out_writes_that_nobody_reads_cost_few_steps(void **state)
+{
+    static char text[500 * 200];
+    size_t len = 0;
+    (void)state;
+    for (int i = 0; i < 500; i++) {
+        len +=
+            (size_t)snprintf(text + len, sizeof(text) - len,
+                             "%d :invoke :write %d\n0 :invoke :write 0\n1 :invoke :write 1\n"
+                             "0 :ok :write 0\n1 :ok :write 1\n0 :invoke :read nil\n0 :ok :read 0\n",
+                             i + 2, i + 2);
+    }
+    check(text, RECORDED_LINEARIZABLE, "");
+}
+
 static void test_malformed_histories_get_line_and_cause(void **state)
 {
     (void)state;
@@ -364,6 +380,7 @@ int main(void)
         cmocka_unit_test(test_the_order_of_a_file_is_compared_with_indexes_and_times),
         cmocka_unit_test(test_independent_keys_are_separate_registers),
         cmocka_unit_test(test_failed_requests_have_no_effect),
+        cmocka_unit_test(test_timed_out_writes_that_nobody_reads_cost_few_steps),
         cmocka_unit_test(test_malformed_histories_get_line_and_cause),
         cmocka_unit_test(test_the_search_agrees_with_one_that_tries_every_order),
     };

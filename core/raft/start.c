@@ -17,7 +17,7 @@ void raft_config_init(struct raft_config *config, member_id_t id, uint64_t boot)
         .append_entries_max = 1024,
         .append_bytes_max = UINT64_C(1024) * 1024,
         .inflight_max = 512,
-        .inflight_bytes_max = UINT64_C(64) * 1024 * 1024,
+        .inflight_bytes_max = UINT64_C(32) * 1024 * 1024,
         .uncommitted_bytes_max = UINT64_C(256) * 1024 * 1024,
         .reads_max = 65536,
         .log_memory_max = UINT64_MAX,

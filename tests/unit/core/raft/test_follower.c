@@ -544,26 +544,26 @@ static void test_recovering_member_ignores_timeout_now(void **state)
     assert_int_equal(raft_term(one.raft), 5);
 }
 
-static void test_appends_are_ignored_while_64_mib_wait_for_the_disk(void **state)
+static void test_appends_are_ignored_while_32_mib_wait_for_the_disk(void **state)
 {
     (void)state;
     static const uint8_t mebibyte[1 << 20];
     struct raft_entry entry;
     struct raft_persist first = {0};
     struct raft_message m;
-    for (int i = 0; i < 70; i++) {
+    for (int i = 0; i < 40; i++) {
         index_t last = raft_last(one.raft);
         m = with_entry(append(5, last, raft_log_term(one.raft, last), 2), &entry, 5);
         entry.payload = slice_of(mebibyte, sizeof(mebibyte));
         receive(m);
         first = i == 0 ? one.u.persist : first;
     }
-    assert_int_equal(raft_last(one.raft), 6 + 64);
+    assert_int_equal(raft_last(one.raft), 6 + 32);
     assert_int_equal(one.u.message_count, 0);
     assert_int_equal(raft_leader(one.raft), 2);
     complete(&first);
     receive(m);
-    assert_int_equal(only_answer()->index, 6 + 65);
+    assert_int_equal(only_answer()->index, 6 + 33);
 }
 
 int main(void)
@@ -593,7 +593,7 @@ int main(void)
         TEST(test_repeated_append_waits_for_the_outstanding_write),
         TEST(test_commit_index_alone_is_written_without_a_sync),
         TEST(test_commit_index_is_written_with_the_next_entries),
-        TEST(test_appends_are_ignored_while_64_mib_wait_for_the_disk),
+        TEST(test_appends_are_ignored_while_32_mib_wait_for_the_disk),
         TEST(test_halted_engine_is_silent),
 #define RECOVERING(name) cmocka_unit_test_setup_teardown(name, setup_recovering, teardown)
         RECOVERING(test_member_with_corrupt_entries_votes_only_after_recovery),

@@ -369,7 +369,8 @@ void instances_make(struct timeline *t)
         instance->process.read = read_line;
         instance->process.app_name = instance->app->name;
         instance->process.ended = instance->app->tool == APP_ETCDCTL ? on_command_ended : on_ended;
-        if (instance->app->tool != APP_NO_TOOL) {
+        /* The members' flags are checked on the built-in server, which has no tools. */
+        if (instance->app->tool != APP_NO_TOOL && tools_of(instance) != NULL) {
             tools_of(instance)->make(instance);
         }
     }

@@ -11,7 +11,7 @@ CREATE TABLE IF NOT EXISTS run ( -- one run of one scenario with one seed
     build        TEXT NOT NULL, -- commit of the program, "-dirty" behind it if files were changed
     path         TEXT NOT NULL, -- the scenario file as it was named
     text         TEXT NOT NULL, -- the whole scenario; '' in the summary of a run that passed in a campaign
-    knobs        TEXT NOT NULL, -- JSON object: what the seed drew (focus, drawn, drawn_flags) or a flag set; for real processes platform, server and flags; apps and command, which are only shown and never started
+    knobs        TEXT NOT NULL, -- JSON object: what the seed drew (focus, drawn, drawn_flags) or a flag set; for real processes platform, server and flags; apps and command, which are only shown and never started; tested: the version and checksum of the server, and after + that of the applications
     verdict      TEXT NOT NULL, -- pass, stopped, unsafe, stalled, nondeterministic, aborted, undecided, unmet
     fingerprint  TEXT NOT NULL, -- checker/rule/place, the same for the same kind of failure; '' if none
     reason       TEXT NOT NULL, -- the failure in words; '' if none
@@ -234,3 +234,34 @@ CREATE TABLE IF NOT EXISTS hold ( -- the times in which a client of `load` belie
     from_ns      INTEGER NOT NULL, -- since when
     to_ns        INTEGER           -- when it lost it; NULL: it did not
 );
+
+CREATE TABLE IF NOT EXISTS failure ( -- each kind of failure of a run, the worst first
+    run          INTEGER NOT NULL, -- run.run
+    verdict      TEXT NOT NULL,    -- of this failure
+    fingerprint  TEXT NOT NULL,    -- as in run
+    identifier   TEXT NOT NULL,    -- the fingerprint, and the cause if there is one: the stuck function, or the failed tests
+    status       TEXT NOT NULL     -- in its campaign: accepted (--known); with --baseline regression, inherited or undecided; else open. '': the run is of no campaign, or the failure is a consequence of another
+);
+
+-- The views group runs by the build of the tested programs. For the built-in server that is Quorate's own build.
+-- A build is newer than another one if its last run was added to the file later.
+
+CREATE VIEW IF NOT EXISTS tested_run AS
+SELECT *, max(run) OVER (PARTITION BY build) AS until
+FROM (SELECT run, scenario, seed, verdict, fingerprint, events, sim_ns, cpu_ns,
+             coalesce(iif(json_valid(knobs), knobs ->> 'tested', NULL), build) AS build,
+             iif(json_valid(knobs), knobs ->> 'server', NULL) AS server
+      FROM run);
+
+-- The failures without their probable consequences. Runs of earlier releases have only their worst one.
+CREATE VIEW IF NOT EXISTS tested_failure AS
+SELECT r.run, scenario, seed, sim_ns, build, until, coalesce(f.verdict, r.verdict) AS verdict,
+       coalesce(f.fingerprint, r.fingerprint) AS fingerprint, coalesce(identifier, r.fingerprint) AS identifier,
+       coalesce(nullif(status, ''), 'open') AS status, f.run IS NULL AS is_legacy
+FROM tested_run r LEFT JOIN failure f ON f.run = r.run
+WHERE r.fingerprint <> '' AND (status <> '' OR coalesce(f.fingerprint, r.fingerprint) = r.fingerprint);
+
+-- The runs of the newest Quorate on the newest build of each version of the server.
+CREATE VIEW IF NOT EXISTS newest_run AS
+SELECT run FROM (SELECT run, until, max(until) OVER (PARTITION BY server) AS last FROM tested_run) JOIN run USING (run)
+WHERE until = last AND build = (SELECT build FROM run GROUP BY build ORDER BY min(run) DESC LIMIT 1);

@@ -74,6 +74,12 @@ void grpc_message_encode(struct buf *out, struct slice text)
     size_t i = 0;
     while (i < text.len) {
         size_t n = slice_utf8_length(slice_from(text, i));
+        /* HTTP/2 forbids a blank at either end of a field's value (RFC 9113, 8.2.1). */
+        if (text.ptr[i] == ' ' && (i == 0 || i + 1 == text.len)) {
+            buf_add_str(out, "%20");
+            i++;
+            continue;
+        }
         if (n == 0) {
             buf_add_str(out, "%EF%BF%BD");
             i++;

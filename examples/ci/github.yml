@@ -1,7 +1,8 @@
 # GitHub Actions: a campaign with new seeds each night, and a short one with fixed seeds for each pull
 # request. Copy to .github/workflows/campaign.yml.
-# Your repository needs only a directory `scenarios`. Build Quorate's tarball with `./dev dist`, upload it to a
-# place that the runner can read, and set the repository variables QUORATE_URL and QUORATE_SHA256.
+# It runs your directory `scenarios`, and the shipped random faults against the last green build.
+# Build Quorate's tarball with `./dev dist`, upload it to a place that the runner can read, and set the
+# repository variables QUORATE_URL and QUORATE_SHA256.
 # A failure is annotated at its line in the scenario, and a scenario that could not be run gets a warning.
 # To accept a failure, add a line "SCENARIO FINGERPRINT" to the file known-failures. The line "etcd-bugs" accepts
 # all known bugs of your etcd version.
@@ -45,10 +46,12 @@ jobs:
           printf '%s\n' "$PWD/quorate/bin" "$PWD/etcd" >>"$GITHUB_PATH"
       - name: Install gnuplot for the charts
         run: sudo apt-get update && sudo apt-get install --yes --no-install-recommends gnuplot-nox
-      # Yesterday's results, to compare with.
+      # Yesterday's results, whose open failures run first, and the last green build of etcd.
       - uses: actions/cache/restore@v5
         with:
-          path: night.db
+          path: |
+            night.db
+            baseline/
           key: campaign-${{ github.run_id }}
           restore-keys: campaign-
       - name: Run the campaign
@@ -56,16 +59,28 @@ jobs:
           # Without SEEDS, each day has its own 1000 seeds.
           day=$(($(date +%s) / 86400))
           first=$((day * 1000))
+          seeds=${SEEDS:-$first..$((first + 999))}
           touch known-failures
-          quorate campaign scenarios --on sim:etcd --seeds "${SEEDS:-$first..$((first + 999))}" --time 90m \
-              --annotate --known known-failures --db night.db --junit night.xml
+          status=0
+          quorate campaign scenarios --on sim:etcd --seeds "$seeds" --time 25m \
+              --annotate --known known-failures --db night.db --junit night.xml || status=$?
+          # Random faults also find etcd's own rare bugs, so the last green build decides what is red.
+          # Exit code 1 is a regression, and 125 a failure that could not be decided.
+          keep_build() { mkdir -p baseline && cp "$(dirname "$(command -v etcd)")"/etcd* baseline/; }
+          [ -x baseline/etcd ] || keep_build
+          quorate campaign nightly --on sim:etcd --baseline sim:etcd=baseline/etcd --seeds "$seeds" --time 25m \
+              --known known-failures --db night.db --junit random.xml || status=$?
+          [ "$status" != 0 ] || keep_build
+          exit "$status"
       - name: Write the report
         if: ${{ !cancelled() }}
         run: quorate report --campaign --db night.db -o night
       - uses: actions/cache/save@v5
         if: ${{ !cancelled() }}
         with:
-          path: night.db
+          path: |
+            night.db
+            baseline/
           key: campaign-${{ github.run_id }}
       # The results file has each failed run whole: `quorate replay --db night.db RUN --trace`.
       - uses: actions/upload-artifact@v7
@@ -75,4 +90,6 @@ jobs:
           path: |
             night.db
             night.xml
+            random.xml
+            quorate-failures/
             night/

@@ -1,7 +1,7 @@
 # GitLab CI: a campaign with new seeds each night, and a short one with fixed seeds for each merge
 # request. Copy to .gitlab-ci.yml, or include it there, and add a schedule under Build > Pipeline schedules.
-# Your repository needs only a directory `scenarios`. Change the image to one with Quorate and etcd
-# (../Containerfile), and use an x86-64 runner.
+# It runs your directory `scenarios`, and the shipped random faults against the last green build.
+# Change the image to one with Quorate and etcd (../Containerfile), and use an x86-64 runner.
 # A failure is annotated at its line in the scenario, and a scenario that could not be run gets a warning.
 # To accept a failure, add a line "SCENARIO FINGERPRINT" to the file known-failures. The line "etcd-bugs" accepts
 # all known bugs of your etcd version.
@@ -14,20 +14,31 @@ campaign:
     - if: $CI_PIPELINE_SOURCE == "merge_request_event"
       variables:
         SEEDS: 1..10
-  # Yesterday's results, to compare with.
+  # Yesterday's results, whose open failures run first, and the last green build of etcd.
   cache:
     key: campaign
     when: always
     paths:
       - night.db
+      - baseline/
   script:
     - |
       # Without SEEDS, each day has its own 1000 seeds.
       day=$(($(date +%s) / 86400))
       first=$((day * 1000))
+      seeds=${SEEDS:-$first..$((first + 999))}
       touch known-failures
-      quorate campaign scenarios --on sim:etcd --seeds "${SEEDS:-$first..$((first + 999))}" --time 90m \
-          --annotate --known known-failures --db night.db --junit night.xml
+      status=0
+      quorate campaign scenarios --on sim:etcd --seeds "$seeds" --time 25m \
+          --annotate --known known-failures --db night.db --junit night.xml || status=$?
+      # Random faults also find etcd's own rare bugs, so the last green build decides what is red.
+      # Exit code 1 is a regression, and 125 a failure that could not be decided.
+      keep_build() { mkdir -p baseline && cp "$(dirname "$(command -v etcd)")"/etcd* baseline/; }
+      [ -x baseline/etcd ] || keep_build
+      quorate campaign nightly --on sim:etcd --baseline sim:etcd=baseline/etcd --seeds "$seeds" --time 25m \
+          --known known-failures --db night.db --junit random.xml || status=$?
+      [ "$status" != 0 ] || keep_build
+      exit "$status"
   after_script:
     - quorate report --campaign --db night.db -o night
   # The results file has each failed run whole: `quorate replay --db night.db RUN --trace`.
@@ -37,6 +48,7 @@ campaign:
     paths:
       - night.db
       - night/
+      - quorate-failures/
     reports:
-      junit: night.xml
+      junit: [night.xml, random.xml]
       codequality: gl-code-quality-report.json

@@ -1,8 +1,7 @@
 -- Builds
--- Every build in this file, the newest first. "Clean" is the share of its runs without a failure. A
--- build is newer than another one if its first run was added to the file later: merge files in the
--- order of their days.
-WITH age AS (SELECT build, min(run) AS since FROM run GROUP BY build)
+-- Every tested build in this file, the newest first: the server's version and checksum, and after +
+-- the checksum of the applications. "Clean" is the share of its runs without a failure. A build is
+-- newer than another one if its last run was added later: merge files in the order of their days.
 SELECT build,
        count(DISTINCT scenario) AS scenarios,
        count(DISTINCT seed) AS seeds,
@@ -10,6 +9,6 @@ SELECT build,
        sum(fingerprint <> '') AS failed,
        round(sum(cpu_ns) / 1e9, 1) AS cpu_seconds,
        round(100.0 * sum(fingerprint = '') / count(*), 1) AS clean_percent
-FROM run JOIN age USING (build)
+FROM tested_run
 GROUP BY build
-ORDER BY since DESC;
+ORDER BY until DESC;

@@ -3,7 +3,7 @@
 WITH RECURSIVE entry(scenario, line, rest) AS (
     SELECT scenario, NULL, iif(json_valid(knobs), knobs ->> 'not_done', NULL)
     FROM run
-    WHERE build = (SELECT build FROM run GROUP BY build ORDER BY min(run) DESC LIMIT 1)
+    WHERE run IN newest_run
     UNION ALL
     SELECT scenario, substr(rest, 1, instr(rest, char(10)) - 1), substr(rest, instr(rest, char(10)) + 1)
     FROM entry

@@ -3,15 +3,10 @@
 -- before it that ran them, over the seeds that pass in both. If "events ratio" grew alike, the
 -- cluster does more; if it stayed at 1, the same work costs more. Compare builds that ran
 -- on the same kind of machine.
-WITH age AS (SELECT build, min(run) AS since FROM run GROUP BY build),
-     newest AS (SELECT build, since FROM age ORDER BY since DESC LIMIT 1),
-     before AS (SELECT scenario, max(age.since) AS since
-                FROM run JOIN age USING (build)
-                WHERE build NOT IN (SELECT build FROM newest)
-                GROUP BY scenario),
-     old AS (SELECT run.* FROM run JOIN age USING (build) JOIN before USING (scenario, since)
-             WHERE verdict = 'pass'),
-     new AS (SELECT run.* FROM run JOIN newest USING (build) WHERE verdict = 'pass')
+WITH newest AS (SELECT max(run) AS until FROM run),
+     before AS (SELECT scenario, max(until) AS until FROM tested_run WHERE until NOT IN newest GROUP BY scenario),
+     old AS (SELECT * FROM tested_run JOIN before USING (scenario, until) WHERE verdict = 'pass'),
+     new AS (SELECT * FROM tested_run JOIN newest USING (until) WHERE verdict = 'pass')
 SELECT new.scenario,
        old.build AS build_before,
        count(*) AS seeds,

@@ -5,6 +5,7 @@ about: |
   have elected a new one? It runs on etcd, and on any store whose driver has `status`.
 members: 3
 load: {clients: 6, mix: {put: 1, get: 2}, rate: 12/s, keys: {count: 1}, timeout: 300ms}
+probe: {put: 1s}
 timeline:
-  - {at: 1s, partition: {isolate: leader}, keep: clients, for: 12s}
-until: 14s
+  - {at: 1s, partition: {isolate: leader}, keep: clients, for: 12s, until-recovered: true, as: isolated}
+  - {after: isolated.end + 1s}

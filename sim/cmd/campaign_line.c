@@ -61,6 +61,11 @@ static void add_progress(const struct campaign_progress *p, bool bar, struct buf
     campaign_number(p->done, out);
     buf_add_str(out, "/");
     campaign_number(p->total, out);
+    if (p->comparing) {
+        buf_printf(out, " runs at most  %zu failure%s undecided", p->kinds,
+                   p->kinds == 1 ? "" : "s");
+        return;
+    }
     buf_printf(out, " runs  %llu/s  %llu failing (%zu kind%s)  ",
                (unsigned long long)(p->done * 1000 / wall_ms), (unsigned long long)p->failing,
                p->kinds, p->kinds == 1 ? "" : "s");

@@ -173,27 +173,23 @@ static void tell_ci(const struct running *running, struct campaign *c, struct bu
     }
 }
 
-/* Repeats the runs of the finished campaign on the baseline. */
 static void run_baseline(struct running *running, struct campaign *c, struct mem *mem)
 {
-    const struct campaign_options options = baseline_options(c, running->baseline_target);
     struct buf why = {.mem = mem};
-    const char *added = "";
-    int err = 0;
-    campaign_meter_begin(&running->meter, mem, "baseline");
-    running->baseline = campaign_new(mem, &options);
-    for (size_t i = 0; campaign_scenario(c, i) != NULL && err == 0; i++) {
-        if (strcmp(campaign_scenario(c, i)->path, added) != 0) {
-            added = campaign_scenario(c, i)->path;
-            err = campaign_add(running->baseline, added, &why);
+    if (!baseline_is_identical(running->line.options.target, running->baseline_target)) {
+        campaign_meter_begin(&running->meter, mem, "baseline");
+        if (baseline_repeat(c, running->baseline_target, &running->baseline, &why) != 0) {
+            campaign_meter_end(&running->meter);
+            cmd_say(stderr, "quorate: --baseline: %s\n", buf_cstr(&why));
         }
     }
-    err = err != 0 || campaign_unfinished(c) ? err : campaign_go(running->baseline, &why);
+    buf_clear(&why);
+    campaign_meter_begin(&running->meter, mem, "comparing");
+    int err = baseline_compare(c, running->baseline != NULL ? running->baseline : c, &why);
     campaign_meter_end(&running->meter);
     if (err != 0) {
         cmd_say(stderr, "quorate: --baseline: %s\n", buf_cstr(&why));
     }
-    baseline_set(c, running->baseline);
 }
 
 static int go(struct running *running, struct campaign *c, int count, char **paths, struct mem *mem)
@@ -278,7 +274,8 @@ static int choose_platform(const struct command *command, struct running *r, str
     }
     r->line.options.target = r->platforms.targets[0];
     r->line.options.apps = r->platforms.apps;
-    r->line.options.keeps_responses = baseline.on != NULL;
+    r->line.options.has_baseline = baseline.on != NULL;
+    r->line.options.repeats_open_failures = true;
     if (r->line.options.target == NULL && !r->line.seeds_given && r->line.options.time_ns == 0) {
         cmd_say(stderr, "quorate: `campaign` needs --seeds A..B\n");
         command_usage(command, stderr);
@@ -289,8 +286,7 @@ static int choose_platform(const struct command *command, struct running *r, str
         cmd_say(stderr, "quorate: --unreached and --probes need the built-in server, --on sim\n");
         return ERR_USAGE;
     }
-    /* A baseline repeats the same seeds of every scenario. */
-    r->line.options.is_weighted = r->line.options.time_ns > 0 && r->baseline_name == NULL;
+    r->line.options.is_weighted = r->line.options.time_ns > 0;
     if (!r->line.seeds_given) {
         r->line.options.seed_first = 1;
         r->line.options.seed_last = r->line.options.time_ns > 0 ? TIMED_SEEDS : 1;
@@ -338,11 +334,13 @@ static const struct option options[] = {
     {.name = "--baseline",
      .value = "PLATFORM",
      .at = offsetof(struct running, baseline_name),
-     .text =
-         "repeat the runs on this binary, and list the failures that occur on only one of the two. "
-         "For hunt/hunt-requests, also list how their responses differ. "
-         "The exit code then suits `git bisect run`: 1 for a failure that the baseline does not "
-         "have, 125 if the --on binary cannot be tested, 128 for a usage error, otherwise 0"},
+     .text = "compare with this reference build. Each failure is recorded, and run with fresh "
+             "seeds on both builds. "
+             "The exit code then suits `git bisect run`: 1 if a failure is significantly more "
+             "frequent on the --on binary, "
+             "0 if all are inherited, 125 if that is undecided or the binary cannot be tested, and "
+             "128 for a usage error. "
+             "For hunt/hunt-requests, also list how the responses differ"},
     {.name = "--jobs",
      .value = "N",
      .take = campaign_take_jobs,
@@ -355,7 +353,8 @@ static const struct option options[] = {
      .value = "TIME",
      .time = true,
      .at = offsetof(struct running, line.options.time_ns),
-     .text = "do not start new runs after this much time, such as 10m"},
+     .text = "do not start new runs after this much time, such as 10m. With --baseline, repeating "
+             "the runs takes about as long again, and comparing failures at most as long"},
     {.name = "--max-events",
      .value = "N",
      .max = UINT64_MAX,
@@ -370,7 +369,8 @@ static const struct option options[] = {
      .value = "FILE",
      .at = offsetof(struct running, line.options.db),
      .text = "add the runs to this results file: a summary of each pass, and the first 5 failures "
-             "per fingerprint in full. If the disk fills up, later runs are not saved; this is "
+             "per fingerprint in full. The failures that are still open in the file run first. If "
+             "the disk fills up, later runs are not saved; this is "
              "reported on stderr and does not change the exit code"},
     {.name = "--junit",
      .value = "FILE",
@@ -388,7 +388,8 @@ static const struct option options[] = {
      .value = "FILE|ENTRY,...",
      .take = take_known,
      .repeats = true,
-     .text = "failures that should not fail the campaign. ENTRY is a fingerprint (a trailing `*` "
+     .text = "failures that should not fail the campaign. ENTRY is a fingerprint, with or without "
+             "its cause (a trailing `*` "
              "is a wildcard), a rule ID, the name or issue number of a known etcd bug, "
              "or " CAMPAIGN_ETCD_BUGS
              " for all known bugs of the tested version. FILE has one entry per line, optionally "

@@ -619,5 +619,5 @@ const struct command command_run = {
                 "quorate run two-member-stall --on sim:etcd --seed 7\n"
                 "quorate run two-member-stall --on sim,quorated,etcd\n"
                 "quorate run one-leader.yaml --app worker='python3 worker.py'\n"
-                "quorate run leader-crash --on etcd -- pytest",
+                "quorate run test-suite --on sim:etcd -- pytest",
     .run = run};

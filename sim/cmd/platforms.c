@@ -1,5 +1,6 @@
 #include "platforms.h"
 
+#include "app_checksum.h"
 #include "cmd.h"
 #include "etcd_config.h"
 #include "runner/runner.h"
@@ -132,6 +133,7 @@ int platforms_open(struct platforms *platforms, size_t max, struct mem *mem)
                         "etcd; sim has only its built-in server\n");
         return ERR_USAGE;
     }
+    platforms->apps.checksum = app_checksum(&platforms->apps, platforms->targets[0], mem);
     return 0;
 }
 

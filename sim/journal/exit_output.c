@@ -76,9 +76,7 @@ static bool next_frame(struct slice *stack, struct frame *frame)
     return false;
 }
 
-/* Appends "raft.node.run" for "go.etcd.io/raft/v3.(*node).run.func1(0xc0)". Paths of packages and
- * numbers of closures differ between versions. */
-static void add_function(struct slice function, struct buf *out)
+void last_words_function(struct slice function, struct buf *out)
 {
     if (function.len > 0 && function.ptr[function.len - 1] == ')') {
         size_t arguments = after_last(function, '(').len + 1;
@@ -110,7 +108,7 @@ void last_words_frames(struct slice stack, size_t most, struct buf *out)
     struct frame frame;
     for (size_t i = 0; i < most && next_frame(&stack, &frame); i++) {
         buf_add_str(out, "\n  " LAST_WORDS_FRAME);
-        add_function(frame.function, out);
+        last_words_function(frame.function, out);
         buf_printf(out, " (%.*s)", (int)frame.place.len, (const char *)frame.place.ptr);
     }
 }
@@ -190,7 +188,7 @@ static void name_panic(struct slice panic, struct buf *out)
     add_words(message, out);
     if (is_general && next_frame(&panic, &frame)) {
         buf_add_str(out, "-in-");
-        add_function(frame.function, out);
+        last_words_function(frame.function, out);
     }
 }
 
@@ -400,7 +398,7 @@ static void add_access(struct slice *report, struct buf *out)
             break;
         }
         if (line.len > 0 && line.ptr[line.len - 1] == ')' && !starts_with_one(line, hidden)) {
-            add_function(line, out);
+            last_words_function(line, out);
         }
     }
     buf_add_str(out, out->len == 0 ? "unknown" : "");

@@ -1,4 +1,6 @@
 #include "base/each.h"
+#include "base/fmt.h"
+#include "base/hash.h"
 #include "journal/place.h"
 #include "journal/rule_results.h"
 #include "scenario/stable_labels.h"
@@ -80,6 +82,23 @@ const char *journal_place(struct journal *journal, struct position at)
     struct buf place = {.mem = journal->mem};
     scenario_place(journal->s, at, &place);
     return buf_cstr(&place);
+}
+
+void run_identifier(const char *fingerprint, const struct failure_cause *cause, struct buf *out)
+{
+    buf_printf(out, "%s%s%s", fingerprint, *cause->name != '\0' ? "/" : "", cause->name);
+}
+
+struct failure_cause failure_cause_named(struct slice name)
+{
+    struct failure_cause cause = {""};
+    if (name.len < sizeof(cause.name)) {
+        fmt(cause.name, sizeof(cause.name), "%.*s", (int)name.len, (const char *)name.ptr);
+    } else {
+        fmt(cause.name, sizeof(cause.name), "%.100s-%08x", (const char *)name.ptr,
+            (unsigned)hash64(name.ptr, name.len, 0));
+    }
+    return cause;
 }
 
 bool run_fails_alike(const char *fingerprint, const char *other)

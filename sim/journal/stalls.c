@@ -68,6 +68,21 @@ static void add_stacks(const struct journal *journal, uint64_t members, int64_t 
     }
 }
 
+/* Returns the most suspicious function of any member; between equals, one of `members`. */
+static const char *stuck_function(const struct journal *journal, uint64_t members, int64_t time_ns)
+{
+    const struct stack_sample *best = NULL;
+    for (size_t i = 0; i < journal->member_count; i++) {
+        const struct stack_sample *sample = sample_near(journal, i, time_ns);
+        if (sample != NULL && sample->stuck_function != NULL &&
+            (best == NULL || sample->rank < best->rank ||
+             (sample->rank == best->rank && (members & bit(i)) != 0))) {
+            best = sample;
+        }
+    }
+    return best != NULL ? best->stuck_function : "no-stuck-goroutine";
+}
+
 static void explain(struct journal *journal, struct failure *f)
 {
     struct buf text = {.mem = journal->mem};
@@ -86,6 +101,9 @@ static void explain(struct journal *journal, struct failure *f)
     }
     add_stacks(journal, members, time_ns, &text);
     add_stacks(journal, ~members, time_ns, &text); /* the cause may be at the leader */
+    if (journal->audit.stacks.count > 0) {
+        f->cause = failure_cause_named(slice_str(stuck_function(journal, members, time_ns)));
+    }
     f->text = journal_text(journal, "%s%s", f->text, buf_cstr(&text));
     buf_fini(&text);
 }

@@ -12,14 +12,14 @@ static bool is_same_kind(const struct failure *f, const struct run_failure *othe
     if (f->match.bug != NULL || other->match.bug != NULL) {
         return f->match.bug == other->match.bug;
     }
-    return f->row == other->rule && strcmp(f->checker, other->fingerprint) == 0;
+    return f->row == other->rule && strcmp(f->checker, other->fingerprint) == 0 &&
+           strcmp(f->cause.name, other->cause.name) == 0;
 }
 
 /* Appends a failure to sum->further and increments `count`, unless its kind is listed already. */
 static void list_failure(struct run_summary *sum, const struct failure *f, size_t *count)
 {
-    const struct run_failure worst = {sum->rule, sum->fingerprint, sum->reason, sum->match,
-                                      sum->layout};
+    const struct run_failure worst = run_worst_failure(sum);
     size_t listed = sum->further_count + sum->secondary_count;
     bool is_listed = is_same_kind(f, &worst);
     for (size_t i = 0; i < listed && !is_listed; i++) {
@@ -27,7 +27,7 @@ static void list_failure(struct run_summary *sum, const struct failure *f, size_
     }
     if (!is_listed) {
         sum->further[listed] =
-            (struct run_failure){f->row, f->checker, f->text, f->match, f->layout};
+            (struct run_failure){f->row, f->checker, f->text, f->match, f->layout, f->cause};
         (*count)++;
     }
 }
@@ -76,6 +76,8 @@ struct run_summary journal_summary(const struct journal *journal)
                               .not_done = not_done_lines(journal),
                               .goals = journal->goals.items,
                               .goal_count = journal->goals.count,
+                              .evidence = journal->evidence.items,
+                              .evidence_count = journal->evidence.count,
                               .trace_hash = journal->engine->hash,
                               .events = journal->engine->event,
                               .sim_ns = journal_now(journal),
@@ -111,6 +113,7 @@ struct run_summary journal_summary(const struct journal *journal)
         sum.reason = worst->text;
         sum.layout = worst->layout;
         sum.fingerprint = worst->checker;
+        sum.cause = worst->cause;
         sum.match = worst->match;
         list_other_failures(journal, &sum);
     }

@@ -180,7 +180,9 @@ static void page_commands(const struct scene *scene, struct buf *out)
     if (journal->options.until_ns != INT64_MAX) {
         duration_format(until, sizeof(until), journal->options.until_ns);
     }
-    buf_printf(out, "fingerprint: %s\n", f->checker);
+    buf_add_str(out, "fingerprint: ");
+    run_identifier(f->checker, &f->cause, out);
+    buf_add_str(out, "\n");
     bug_match_write(&f->match, 0, out);
     page_new_beside(journal, out);
     buf_add_str(out, "explain: ");

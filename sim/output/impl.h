@@ -114,7 +114,7 @@ void print_platform_notes(const struct journal *journal, bool concise, struct bu
 
 /* known_bugs.c */
 void json_failures(const struct journal *journal, const struct run_summary *sum, struct json *j);
-void save_bugs(const struct run_summary *sum, struct mem *mem, struct resultdb *store,
-               int64_t number);
+void save_failure_rows(const struct run_summary *sum, struct mem *mem, struct resultdb *store,
+                       int64_t number);
 
 #endif

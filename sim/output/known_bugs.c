@@ -23,10 +23,13 @@ static void json_checkers(const struct journal *journal, struct json *j)
 void json_failures(const struct journal *journal, const struct run_summary *sum, struct json *j)
 {
     struct buf text = {.mem = journal->mem};
+    run_identifier(sum->fingerprint, &sum->cause, &text);
+    json_key_str(j, "identifier", buf_slice(&text));
     bug_match_json(&sum->match, j);
     json_checkers(journal, j);
     size_t count = sum->further_count + sum->secondary_count;
     if (count == 0) {
+        buf_fini(&text);
         return;
     }
     json_key_array(j, "further");
@@ -34,6 +37,9 @@ void json_failures(const struct journal *journal, const struct run_summary *sum,
         json_object(j);
         json_key_cstr(j, "verdict", verdict_name(f->rule->verdict));
         json_key_cstr(j, "fingerprint", f->fingerprint);
+        buf_clear(&text);
+        run_identifier(f->fingerprint, &f->cause, &text);
+        json_key_str(j, "identifier", buf_slice(&text));
         json_key_cstr(j, "rule", f->rule->id);
         json_key(j, "reason");
         buf_clear(&text);
@@ -64,11 +70,26 @@ static void save_match(const char *fingerprint, const struct bug_match *match, s
     buf_fini(&reference);
 }
 
-void save_bugs(const struct run_summary *sum, struct mem *mem, struct resultdb *store,
-               int64_t number)
+static void save_failure(const struct run_failure *f, enum verdict verdict, struct mem *mem,
+                         struct resultdb *store, int64_t number)
 {
-    save_match(sum->fingerprint, &sum->match, mem, store, number);
+    struct buf identifier = {.mem = mem};
+    run_identifier(f->fingerprint, &f->cause, &identifier);
+    RESULTDB_ROW(store, RESULTDB_FAILURE, resultdb_int(number),
+                 resultdb_text(verdict_name(verdict)), resultdb_text(f->fingerprint),
+                 resultdb_slice(buf_slice(&identifier)), resultdb_text(""));
+    buf_fini(&identifier);
+    save_match(f->fingerprint, &f->match, mem, store, number);
+}
+
+void save_failure_rows(const struct run_summary *sum, struct mem *mem, struct resultdb *store,
+                       int64_t number)
+{
+    const struct run_failure worst = run_worst_failure(sum);
+    if (*sum->fingerprint != '\0') {
+        save_failure(&worst, sum->verdict, mem, store, number);
+    }
     for (size_t i = 0; i < sum->further_count + sum->secondary_count; i++) {
-        save_match(sum->further[i].fingerprint, &sum->further[i].match, mem, store, number);
+        save_failure(&sum->further[i], sum->further[i].rule->verdict, mem, store, number);
     }
 }

@@ -6,6 +6,7 @@
 
 #include "base/duration.h"
 #include "base/fmt.h"
+#include "base/hash.h"
 #include "base/json.h"
 #include "base/probe.h"
 
@@ -345,7 +346,26 @@ static void save_metrics(struct saving *s)
     save_metric(s, "left-out.requests", first_op(s->journal));
 }
 
-static void write_knobs(const struct scenario *sc, const struct run_summary *sum, struct buf *out)
+void run_tested_build(const struct target *target, const struct app_commands *apps,
+                      const char *build, struct buf *out)
+{
+    if (target == NULL) {
+        buf_add_str(out, build);
+    } else {
+        uint64_t hash = hash64(target->checksums, strlen(target->checksums), 0);
+        for (size_t i = 0; i < target->program_count; i++) {
+            const char *checksums = target->programs[i].checksums;
+            hash = hash64(checksums, strlen(checksums), hash);
+        }
+        buf_printf(out, "%s %08x", target->version, (unsigned)hash);
+    }
+    if (apps->checksum != 0) {
+        buf_printf(out, " + %08x", (unsigned)apps->checksum);
+    }
+}
+
+static void write_knobs(const struct scenario *sc, const struct run_summary *sum, const char *build,
+                        struct buf *out)
 {
     struct buf flags = {.mem = out->mem};
     struct json j;
@@ -370,6 +390,11 @@ static void write_knobs(const struct scenario *sc, const struct run_summary *sum
         json_key_cstr(&j, "env", sum->target->env);
     }
     json_app_commands(sc, &sum->apps, &j);
+    if (sum->target != NULL || sum->apps.checksum != 0) {
+        struct buf tested = {.mem = out->mem};
+        run_tested_build(sum->target, &sum->apps, build, &tested);
+        json_key_str(&j, "tested", buf_slice(&tested));
+    }
     json_object_end(&j);
 }
 
@@ -389,7 +414,7 @@ void run_save_summary(const struct scenario *sc, uint64_t seed, const char *buil
     fmt(hash, sizeof(hash), "%016llx", (unsigned long long)sum->trace_hash);
     struct buf knobs;
     buf_init(&knobs, mem_pool_mem(pool));
-    write_knobs(sc, sum, &knobs);
+    write_knobs(sc, sum, build, &knobs);
     RESULTDB_ROW(store, RESULTDB_RUN, resultdb_int(number), resultdb_text(resultdb_id(store)),
                  resultdb_text(sc->name), resultdb_int((int64_t)seed), resultdb_text(build),
                  resultdb_text(sc->path), whole ? resultdb_slice(sc->text) : resultdb_text(""),
@@ -401,7 +426,7 @@ void run_save_summary(const struct scenario *sc, uint64_t seed, const char *buil
                  resultdb_int(sum->sim_ns), resultdb_int(sum->wall_ns), resultdb_int(sum->cpu_ns),
                  resultdb_int(sum->bound_ns), resultdb_int(sum->must_ns),
                  resultdb_int(sum->cannot_ns), resultdb_int(sum->may_ns));
-    save_bugs(sum, knobs.mem, store, number);
+    save_failure_rows(sum, knobs.mem, store, number);
     mem_pool_free(pool);
 }
 

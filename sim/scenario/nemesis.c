@@ -81,7 +81,7 @@ static const struct variant aims[] = {
     {"campaign", AIM_CAMPAIGN}, {"truncate", AIM_TRUNCATE}, {"start", AIM_START},
     {"read", AIM_READ},         {"request", AIM_REQUEST},   {"command", AIM_COMMAND},
     {"overlap", AIM_OVERLAP},   {"ack", AIM_ACK},           {"promote", AIM_PROMOTE},
-    {"return", AIM_RETURN},     {"rejoin", AIM_REJOIN}};
+    {"return", AIM_RETURN},     {"rejoin", AIM_REJOIN},     {"application", AIM_APPLICATION}};
 static const struct variant walk_exits[] = {
     {"crash", WALK_CRASH}, {"power-off", WALK_POWER_OFF}, {"isolate", WALK_ISOLATE}};
 #define VARIANTS_MAX  COUNT(changes)

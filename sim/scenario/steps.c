@@ -73,6 +73,12 @@ static void read_for(struct parser *p, void *into, const struct tree *t)
     value_range(p, t, "`for`", true, &r->step->duration);
 }
 
+static void read_until_recovered(struct parser *p, void *into, const struct tree *t)
+{
+    struct step_reading *r = into;
+    value_bool(p, t, "`until-recovered`", &r->step->until_recovered);
+}
+
 /* Reads `at`: a time of the timeline. */
 static void read_time(struct parser *p, struct step_reading *r)
 {
@@ -262,6 +268,10 @@ static void check_companions(struct parser *p, struct step_reading *r)
     if (a->kind == ACTION_SAVE_DIR && r->step->label == NULL) {
         diagnostic_add(p->m, a->at, "`save-dir` needs `as`: the name by which a start finds it");
     }
+    if (r->step->until_recovered && (!r->step->duration.present || p->s->probe.put_ns == 0)) {
+        diagnostic_add(p->m, r->step->at,
+                       "`until-recovered` needs `for`, and a `probe` with `put`");
+    }
     if (r->step->duration.present && action_end_of(a) == ENDS_AT_ONCE) {
         diagnostic_add(
             p->m, r->step->duration.at,
@@ -290,6 +300,8 @@ static const struct key_rule own_keys[] = {
     {"as", read_as, "text", "Label by which other steps and expectations refer to this step"},
     {"for", read_for, "span",
      "Duration of the fault; default: until a step or the settle phase heals it"},
+    {"until-recovered", read_until_recovered, "bool",
+     "Extends `for` until `probe` is served again, or the recovery time is over; default: false"},
     {"expect", keep_expect, "=ok | of-command | of-start", "Expected result of the step"},
     {"ctl", action_ctl, "texts", "Runs an etcdctl command, using quoratectl"},
     {"via", keep_via, "texts",

@@ -41,6 +41,14 @@ static void exemption(struct journal *journal, const char *text)
     rule_exempted_as(journal, RULE_APPLICATION_TESTED, EXEMPTION_APPLICATION_PARTLY, text, 1);
 }
 
+static void note_dead_thread(struct journal *journal, const struct instance_view *v)
+{
+    if (v->thread_exception != NULL) {
+        exemption(journal, journal_text(journal, "a thread of %s died of an uncaught exception: %s",
+                                        v->name, v->thread_exception));
+    }
+}
+
 /* Returns true after a caveat if faults began when the application had ended. */
 static bool missed_faults(struct journal *journal, const char *name, int64_t ended_ns)
 {
@@ -136,6 +144,7 @@ static void check_app(struct journal *journal, const struct app_spec *app)
                       journal_text(journal, "a background process of %s exited with code %d",
                                    v->name, v->background_error));
         }
+        note_dead_thread(journal, v);
         if (!v->ever_ready) {
             exemption(journal, journal_text(journal, "%s was never %s", v->name,
                                             v->ever_started ? "ready" : "started"));
@@ -153,6 +162,7 @@ void check_applications(const struct facts *facts)
     }
     if (journal->instance_count > s->instance_count) {
         const struct together all = together_of(&journal->instances[s->instance_count], 1);
+        note_dead_thread(journal, &journal->instances[s->instance_count]);
         check_use(journal, "the application", &all);
     }
 }

@@ -168,6 +168,15 @@ static bool has_drawn_faults(const struct journal *journal)
     return false;
 }
 
+static size_t drawn_commands(const struct journal *journal)
+{
+    size_t count = 0;
+    for (size_t i = 0; i < journal->s->step_count; i++) {
+        count += journal->s->steps[i].drawn && journal->steps[i].op != SIZE_MAX;
+    }
+    return count;
+}
+
 static void note_settle(struct journal *journal)
 {
     if (rule_has_failed(journal, RULE_SETTLE)) {
@@ -213,7 +222,8 @@ void check_vacuous(const struct facts *facts)
         return;
     }
     if (checked_requests(journal) ||
-        (journal_has_applications(journal) && journal->client_count == 0 && asked.called == 0)) {
+        (journal_has_applications(journal) && journal->client_count == 0 &&
+         asked.called == drawn_commands(journal))) {
         return;
     }
     if (has_drawn_faults(journal)) {

@@ -2,6 +2,7 @@
  * if all members have the same value. */
 #include "base/bisect.h"
 #include "base/duration.h"
+#include "base/macros.h"
 #include "impl.h"
 #include "pb/rpc.pb-c.h"
 
@@ -122,7 +123,12 @@ void flags_observed(struct service_checkers *checkers, const struct member_view 
                "it writes its log elsewhere");
         note->wal_dir = NULL;
     }
-    note->is_pre_candidate = m->role == OBS_PRE_CANDIDATE;
+    /* A new candidate may reject a rival's pre-vote before its own requests for votes have left. By
+     * its messages it is then a follower without a leader, in the term for which it has asked. */
+    bool may_have_won = is_polled && note->is_pre_candidate && m->role == OBS_FOLLOWER &&
+                        m->leader == 0 && m->term == note->asked_term;
+    note->is_pre_candidate = m->role == OBS_PRE_CANDIDATE || may_have_won;
+    note->asked_term = m->role == OBS_PRE_CANDIDATE ? m->term + 1 : note->asked_term;
 }
 
 /* After the run ---------------------------------------------------------------------------------*/
@@ -134,9 +140,11 @@ static void check_periodic(const struct facts *facts, enum obs_work work, const 
     struct journal *journal = facts->journal;
     int64_t interval_ns = flag_ns(journal, flag);
     int64_t period_ns = interval_ns / 2 * 3 + more_ns;
+    /* A run that is halted in its warm-up has not reached the end of its empty timeline. */
+    int64_t end_ns = MIN(journal->end_ns, journal_now(journal));
     for (size_t m = 0; m < journal->member_count && interval_ns > 0; m++) {
         ARRAY_EACH (time, facts->members[m].prompt) {
-            int64_t to_ns = time->to_ns < journal->end_ns ? time->to_ns : journal->end_ns;
+            int64_t to_ns = MIN(time->to_ns, end_ns);
             bool checked = m != time->leader &&
                            !facts_hit(facts, time->leader, UNSTEADY_TIME, time->from_ns, to_ns);
             for (int64_t at_ns = time->from_ns; checked && at_ns + period_ns < to_ns;

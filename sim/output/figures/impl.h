@@ -41,6 +41,9 @@ int64_t request_patience_ns(const struct measuring *m, size_t group);
 /* True if the request is one of the group's `requests`. */
 bool request_counts(const struct measuring *m, const struct op *op, size_t group,
                     int64_t patience_ns);
+/* False for a failed command to chosen members, such as a write to an isolated leader, if clients
+ * whose requests are not in the journal may have been served by the others. */
+bool request_shows_cluster(const struct journal *journal, const struct op *op);
 void measure_requests(struct measuring *m, size_t group);
 void measure_write_outage(struct measuring *m, size_t group);
 

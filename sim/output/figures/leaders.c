@@ -30,7 +30,11 @@ static struct leads leads_of(const struct journal *journal, const struct app_spe
         }
         uint64_t set =
             e->state == INSTANCE_LEADING ? now.set | bit(e->instance) : now.set & ~bit(e->instance);
-        if (set != now.set && e->time_ns > now.from_ns) {
+        /* Computing takes no virtual time, so a second leader may yield at the instant of its
+         * start. */
+        bool ends_overlap =
+            (now.set & ~set) != 0 && __builtin_popcountll(now.set) > 1 && e->time_ns >= now.from_ns;
+        if (set != now.set && (e->time_ns > now.from_ns || ends_overlap)) {
             *ARRAY_PUSH(journal->mem, leads) = (struct lead){now.from_ns, e->time_ns, now.set};
             now.from_ns = e->time_ns;
         }
@@ -46,6 +50,12 @@ static int64_t leaders_in(const struct journal *journal, const struct lead *lead
     bool unsure =
         !journal_can(journal, HAS_VIRTUAL_TIME) && lead->to_ns - lead->from_ns < REAL_ORDER_NS;
     return count > 1 && unsure ? count - 1 : count;
+}
+
+static bool is_measured(const struct measuring *m, const struct lead *lead)
+{
+    return lead->from_ns == lead->to_ns ? lead->from_ns >= m->from_ns && lead->from_ns < m->to_ns
+                                        : figure_overlap_ns(m, lead->from_ns, lead->to_ns) > 0;
 }
 
 /* True if the time before the first leader is more than the start of the program. */
@@ -77,7 +87,7 @@ void measure_leaders(struct measuring *m, size_t group)
     for (size_t i = 0; i < leads.count; i++) {
         const struct lead *lead = &leads.items[i];
         int64_t length_ns = figure_overlap_ns(m, lead->from_ns, lead->to_ns);
-        int64_t count = length_ns > 0 ? leaders_in(journal, lead) : 0;
+        int64_t count = is_measured(m, lead) ? leaders_in(journal, lead) : 0;
         uint64_t new = lead->set & ~(i > 0 ? lead[-1].set : 0);
         most = count > most ? count : most;
         several_ns += count > 1 ? length_ns : 0;
@@ -133,7 +143,7 @@ void figures_explain_leaders(const struct journal *journal, const struct figure 
             figure->kind == FIGURE_MOST_LEADERS && figure->value > 2 ? figure->value : 2;
         bool fits = of_gaps ? lead->set == 0 && (lead > leads.items || was_hindered(&m, lead))
                             : leaders_in(journal, lead) >= least;
-        if (fits && length_ns > worst_ns) {
+        if (fits && is_measured(&m, lead) && (worst == NULL || length_ns > worst_ns)) {
             worst = lead;
             worst_ns = length_ns;
         }

@@ -23,7 +23,8 @@ static bool last_writes_failed(const struct journal *journal)
     size_t failed = 0;
     for (size_t i = journal->ops.count; i-- > 0 && failed < LAST_WRITES;) {
         const struct op *op = &journal->ops.items[i];
-        if (op->service != SERVICE_WRITES || op->settling || !request_ended(journal, op)) {
+        if (op->service != SERVICE_WRITES || op->settling || !request_ended(journal, op) ||
+            !request_shows_cluster(journal, op)) {
             continue;
         }
         if (op->outcome == LOAD_OK || responses_checks_error(slice_str(op->result)) ||
@@ -57,8 +58,9 @@ static void find_service(const struct journal *journal, struct run_outcome *o)
     int64_t last_ns = larger(journal->end_ns - (settled ? 1 : 0), journal->zero_ns);
     const struct oracle_sample *last = journal_sample_at(journal, last_ns);
     struct reigns reigns = reigns_of(journal);
-    bool led = false;
-    for (size_t i = 0; i < reigns.count && reigns.items[i].time_ns <= last_ns; i++) {
+    bool sees_roles = journal_can(journal, SEES_ROLES);
+    bool led = !sees_roles;
+    for (size_t i = 0; sees_roles && i < reigns.count && reigns.items[i].time_ns <= last_ns; i++) {
         const struct reign *reign = &reigns.items[i];
         int64_t to_ns = i + 1 < reigns.count ? reign[1].time_ns : INT64_MAX;
         led = reign->leader != SIZE_MAX;

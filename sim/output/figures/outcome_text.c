@@ -106,7 +106,11 @@ void outcome_write_summary(const struct run_outcome *o, size_t columns, struct b
         bool is_loss = harm == HARM_LOST_WRITES || harm == HARM_MISSED_EVENTS;
         buf_add_str(out, len > start ? "; " : "");
         buf_add_str(out, is_loss && o->losses_are_least ? "at least " : "");
-        harm_write(harm, o->harms[harm], out);
+        if (harm == HARM_DOWN_AT_END && o->outage_ns == NOT_MEASURED) {
+            buf_add_str(out, "no quorum or no leader at the end of the timeline");
+        } else {
+            harm_write(harm, o->harms[harm], out);
+        }
         if (left_out > 0 || (len > start && out->len - start + MORE_COLUMNS > columns)) {
             out->len = len;
             left_out++;
@@ -181,12 +185,21 @@ static void write_exit(const struct outcome_exit *e, struct buf *out)
                e->code < 0 ? -e->code : e->code, *e->reason != '\0' ? ": " : "", e->reason);
 }
 
+/* Without measured writes, only the states of the members were observed. */
+static const char *service_words(const struct run_outcome *o)
+{
+    switch (o->outage_ns == NOT_MEASURED ? o->recovery : RECOVERY_UNKNOWN) {
+    case RECOVERY_SERVES: return "the cluster has a leader and a quorum at the end";
+    case RECOVERY_AFTER_REPAIR:
+        return "no quorum or no leader at the end; it recovered with all faults undone";
+    case RECOVERY_NOT_TRIED: return "no quorum or no leader at the end, and no repair was tried";
+    default: return recoveries[o->recovery].words;
+    }
+}
+
 void outcome_write_lines(const struct run_outcome *o, struct buf *out)
 {
-    buf_printf(out, "service\t%s",
-               o->recovery == RECOVERY_SERVES && o->outage_ns == NOT_MEASURED
-                   ? "the cluster has a leader and a quorum at the end"
-                   : recoveries[o->recovery].words);
+    buf_printf(out, "service\t%s", service_words(o));
     if (o->voters_up < o->voters) {
         buf_printf(out, " (%zu of %zu voters up)", o->voters_up, o->voters);
     }

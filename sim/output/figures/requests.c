@@ -134,13 +134,19 @@ static bool is_mistaken(const struct journal *journal, const struct op *op)
     return mistaken;
 }
 
+bool request_shows_cluster(const struct journal *journal, const struct op *op)
+{
+    return op->key != NULL || op->usual || op->outcome == LOAD_OK || !has_other_clients(journal);
+}
+
 static bool is_attempt(const struct attempts *a, const struct op *op)
 {
     bool read = op->service == SERVICE_LINEARIZABLE && op->load && a->reads[op->group];
     return (op->service == SERVICE_WRITES || read) && !op->settling &&
            op->call_ns < a->journal->end_ns &&
            (a->group == GROUP_CLUSTER || request_group(a->journal, op) == a->group) &&
-           !is_mistaken(a->journal, op) && !(a->random && request_was_invalid(op));
+           request_shows_cluster(a->journal, op) && !is_mistaken(a->journal, op) &&
+           !(a->random && request_was_invalid(op));
 }
 
 static int64_t longest_of_requests_ns(const struct measuring *m, const struct attempts *a)

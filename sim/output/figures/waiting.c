@@ -99,6 +99,16 @@ static void add_call(const struct journal *journal, const struct call *call, str
 
 /* Returns the group for which the call counts. The commands of steps are the group after the last
  * one, with their reads, writes and leases. SIZE_MAX: it counts for none. */
+static bool shows_cluster(const struct journal *journal, const struct call_client *client)
+{
+    for (size_t i = 0; i < journal->s->step_count && has_other_clients(journal); i++) {
+        if (journal->steps[i].client == client && journal->steps[i].op != SIZE_MAX) {
+            return request_shows_cluster(journal, &journal->ops.items[journal->steps[i].op]);
+        }
+    }
+    return true;
+}
+
 static size_t group_of(const struct journal *journal, const struct call *call)
 {
     const struct call_client *client = call->route->client;
@@ -107,7 +117,9 @@ static size_t group_of(const struct journal *journal, const struct call *call)
     switch (client->source) {
     case SOURCE_LOAD:
     case SOURCE_PROBE: return client->group;
-    case SOURCE_COMMAND: return uses_data ? scenario_group_count(journal->s) : SIZE_MAX;
+    case SOURCE_COMMAND:
+        return uses_data && shows_cluster(journal, client) ? scenario_group_count(journal->s)
+                                                           : SIZE_MAX;
     default: return SIZE_MAX;
     }
 }

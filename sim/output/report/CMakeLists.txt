@@ -1,5 +1,5 @@
 # The queries are part of the program: a report needs nothing from the source tree.
-foreach(name not-done builds new-failures slower clean-since)
+foreach(name not-done builds new-failures tolerated slower clean-since)
     string(REPLACE "-" "_" symbol query_${name})
     set(source ${CMAKE_CURRENT_BINARY_DIR}/${name}.c)
     set(query ${CMAKE_SOURCE_DIR}/reports/queries/${name}.sql)

@@ -14,8 +14,7 @@ void bugs_write_totals(struct report_file *file, struct buf *out)
 {
     /* The failures that are no known bug come first, with an empty name. */
     static const char sql[] =
-        "WITH newest AS (SELECT build FROM run GROUP BY build ORDER BY min(run) DESC LIMIT 1), "
-        "runs AS (SELECT run, fingerprint FROM run JOIN newest USING (build)), "
+        "WITH runs AS (SELECT run, fingerprint FROM run WHERE run IN newest_run), "
         "known AS (SELECT b.* FROM bug b JOIN runs USING (run) WHERE affected), "
         "failed AS (SELECT run, fingerprint FROM runs WHERE fingerprint <> '' UNION "
         "SELECT run, b.fingerprint FROM bug b JOIN runs USING (run)) "

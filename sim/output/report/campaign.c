@@ -13,6 +13,7 @@ static const struct {
 } queries[] = {{"not-done.sql", query_not_done},
                {"builds.sql", query_builds},
                {"new-failures.sql", query_new_failures},
+               {"tolerated.sql", query_tolerated},
                {"slower.sql", query_slower},
                {"clean-since.sql", query_clean_since}};
 
@@ -130,10 +131,9 @@ static const char *text_at(sqlite3_stmt *query, int column)
 static void write_totals(struct report_file *file, enum grade outcome, struct buf *out)
 {
     static const char sql[] =
-        "WITH newest AS (SELECT build FROM run GROUP BY build ORDER BY min(run) DESC LIMIT 1), "
-        "runs AS (SELECT scenario, verdict, build, iif(json_valid(knobs), "
+        "WITH runs AS (SELECT scenario, verdict, build, iif(json_valid(knobs), "
         "iif(knobs ->> 'platform' LIKE 'sim:%', 'simulated ', 'real processes of ') || "
-        "(knobs ->> 'server'), NULL) AS place FROM run JOIN newest USING (build)) "
+        "(knobs ->> 'server'), NULL) AS place FROM run WHERE run IN newest_run) "
         "SELECT coalesce(place, 'the simulator'), build, verdict, count(*), "
         "sum(count(*)) OVER (PARTITION BY place), "
         "(SELECT count(DISTINCT scenario) FROM runs o WHERE o.place IS r.place) FROM runs r "

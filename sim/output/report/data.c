@@ -58,6 +58,9 @@ int report_open(const char *path, struct mem *mem, struct report_file **out, str
     if (version != RESULTDB_VERSION || !has_runs) {
         return refuse(file, ERR_FORMAT, "not a results file of this version", why);
     }
+    if (resultdb_add_views(file->db) != 0) {
+        return refuse(file, ERR_FORMAT, sqlite3_errmsg(file->db), why);
+    }
     *out = file;
     return 0;
 }

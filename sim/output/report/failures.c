@@ -6,21 +6,23 @@
 
 #define SEEDS_SHOWN "12"
 
-/* One row for each scenario and fingerprint, of the newest build that has it, the newest and then
+/* One row for each scenario and identifier, of the newest build that has it, the newest and then
  * the most frequent first: the shortest run, a whole one if there is any; the number of runs; some
- * seeds. */
+ * seeds; whether that build is the newest; the identifier; its status unless it is open. */
 static const char sql[] =
-    "WITH age AS (SELECT build, min(run) AS since FROM run GROUP BY build), "
-    "failed AS (SELECT run, scenario, fingerprint, seed, since, "
-    "max(since) OVER (PARTITION BY scenario, fingerprint) AS newest, "
-    "row_number() OVER (PARTITION BY scenario, fingerprint ORDER BY since DESC, "
-    "EXISTS (SELECT 1 FROM event e WHERE e.run = r.run) DESC, sim_ns, seed) AS place "
-    "FROM run r JOIN age USING (build) WHERE fingerprint <> '') "
+    "WITH worst AS (SELECT f.* FROM tested_failure f JOIN run r USING (run, fingerprint) "
+    "GROUP BY run, identifier), "
+    "failed AS (SELECT run, scenario, identifier, status, seed, until, "
+    "max(until) OVER (PARTITION BY scenario, identifier) AS newest, "
+    "row_number() OVER (PARTITION BY scenario, identifier ORDER BY until DESC, "
+    "EXISTS (SELECT 1 FROM event e WHERE e.run = r.run) DESC, sim_ns, seed) AS place FROM worst r) "
     "SELECT max(run) FILTER (WHERE place = 1), count(*), "
     "group_concat(printf('%u', seed), ', ') FILTER (WHERE place <= " SEEDS_SHOWN ") || "
-    "iif(count(*) > " SEEDS_SHOWN ", ', ...', ''), since = (SELECT max(since) FROM age) "
-    "FROM failed WHERE since = newest GROUP BY scenario, fingerprint "
-    "ORDER BY since DESC, count(*) DESC, max(run) DESC";
+    "iif(count(*) > " SEEDS_SHOWN ", ', ...', ''), max(run IN newest_run)"
+    ", identifier, "
+    "'; ' || nullif(max(status) FILTER (WHERE place = 1), 'open') "
+    "FROM failed WHERE until = newest GROUP BY scenario, identifier "
+    "ORDER BY until DESC, count(*) DESC, max(run) DESC";
 
 static void say(struct buf *out, const char *html, const void *text)
 {
@@ -68,10 +70,11 @@ static void write_failure(const struct report_file *file, const struct report *r
     buf_printf(out, "<h3><a href=\"run-%lld/index.html\">", (long long)r->number);
     say(out, "", r->sum.id);
     say(out, "</a> <span class=\"badge bad\">", r->sum.verdict);
-    say(out, "</span></h3>\n<p class=\"quiet\"><code>", r->sum.fingerprint);
+    say(out, "</span></h3>\n<p class=\"quiet\"><code>", sqlite3_column_text(query, 4));
     say(out, "</code> in ", sqlite3_column_text(query, 1));
     say(out, sqlite3_column_int64(query, 1) == 1 ? " run: seed " : " runs: seeds ",
         sqlite3_column_text(query, 2));
+    say(out, "", sqlite3_column_text(query, 5));
     buf_add_str(out, sqlite3_column_int(query, 3) != 0 ? "" : "; not seen in the newest build");
     say(out, "</p>\n<div class=\"why\">", r->sum.reason);
     buf_add_str(out, "</div>\n");
@@ -86,7 +89,7 @@ static void write_row(const struct report *r, sqlite3_stmt *query, struct buf *o
     say(out, "<tr><td class=\"n\">", sqlite3_column_text(query, 1));
     say(out, "</td><td>", r->sum.verdict);
     buf_printf(out, "</td><td><a href=\"run-%lld/index.html\">", (long long)r->number);
-    say(out, "<code>", r->sum.fingerprint);
+    say(out, "<code>", sqlite3_column_text(query, 4));
     say(out, "</code></a></td><td><code>", r->sum.scenario);
     buf_add_str(out,
                 sqlite3_column_int(query, 3) != 0

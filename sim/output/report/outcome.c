@@ -4,9 +4,8 @@
 #include "impl.h"
 #include "rules/caveat.h"
 
-#define ROWS_SHOWN 200
-#define OF_NEWEST_BUILD \
-    "build = (SELECT build FROM run GROUP BY build ORDER BY min(run) DESC LIMIT 1) "
+#define ROWS_SHOWN      200
+#define OF_NEWEST_BUILD "run IN newest_run "
 
 static const char *column(struct mem *mem, sqlite3_stmt *query, int index)
 {

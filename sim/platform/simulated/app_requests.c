@@ -46,10 +46,26 @@ static void *begin_reading(struct simulated *sim, const struct native_connection
     return traffic;
 }
 
+static void note_traffic(struct simulated *sim, const struct native_connection *c, bool answer)
+{
+    struct task *task = sim->platform.tasks.items[node_number(c->node) - 1];
+    if (member_of(sim, c) == NULL) {
+        return;
+    }
+    task->traffic_ns = sim->platform.engine->now_ns;
+    if (!answer && task->reported != NULL) {
+        task->reported(task, &(struct task_report){REPORT_REQUEST, 0, slice_str(c->remote_address)},
+                       task->data);
+    }
+}
+
 static void look(struct native_tap *tap, struct native_connection *c, bool answer,
                  struct slice bytes)
 {
     struct simulated *sim = container_of(tap, struct simulated, applications_tap);
+    if (!sim->detached) {
+        note_traffic(sim, c, answer);
+    }
     if (c->data == NULL && !sim->detached) {
         c->data = begin_reading(sim, c, bytes);
     }

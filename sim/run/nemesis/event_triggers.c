@@ -5,9 +5,10 @@
 
 #include "base/duration.h"
 
-#define STRUCK_PPM    300000 /* chance that an aimed fault begins at an event that fits its aim */
-#define MISFORTUNE_NS (5 * MS_NS)
-#define OVERLAP_NS    (100 * MS_NS) /* two operations overlap if their events are this close */
+#define STRUCK_PPM     300000 /* chance that an aimed fault begins at an event that fits its aim */
+#define FIRST_REQUESTS 8      /* of an application, which share the chance of the first one */
+#define MISFORTUNE_NS  (5 * MS_NS)
+#define OVERLAP_NS     (100 * MS_NS) /* two operations overlap if their events are this close */
 
 /* The events of operations that take long. Reads, writes and commits overlap with everything. */
 #define LONG_AIMS                                                                      \
@@ -83,9 +84,29 @@ static bool overlaps(const struct nemesis *nemesis, enum nemesis_aim event)
     return found;
 }
 
+/* The length of a test suite is not known, so the chance falls with each request. A suite of five
+ * requests then meets a fault in most runs, and one of thousands meets them in all its parts. */
+static void on_application_request(struct nemesis *nemesis, const struct member *m)
+{
+    uint64_t requests = ++nemesis->application_requests;
+    for (size_t i = 0; i < NEMESIS_KINDS; i++) {
+        struct attack *attack = &nemesis->attacks[i];
+        if (attack->aim == AIM_APPLICATION &&
+            rng_below(&nemesis->rng, requests + FIRST_REQUESTS) == 0) {
+            size_t leader = journal_leader(nemesis->journal);
+            bool hits_leader = leader != SIZE_MAX && rng_chance(&nemesis->rng, 500000);
+            strike(attack, hits_leader ? &nemesis->timeline->members[leader] : m, AIM_APPLICATION);
+        }
+    }
+}
+
 void nemesis_observed(struct nemesis *nemesis, const struct member *m, enum nemesis_aim event)
 {
     if (nemesis->journal->phase != RUN_TIMELINE) {
+        return;
+    }
+    if (event == AIM_APPLICATION) {
+        on_application_request(nemesis, m);
         return;
     }
     if (event == AIM_ELECTION) {

@@ -85,6 +85,7 @@ struct nemesis {
     int64_t event_ns[AIMS]; /* when any member last had each of these events; 0: never */
     uint32_t event_counts[AIMS];
     ARRAY(struct method_count) methods;
+    uint64_t application_requests;
     /* While a fault is drawn for an application, numbers and sets mean its instances instead of
      * members; otherwise NULL. */
     const struct app_spec *app;

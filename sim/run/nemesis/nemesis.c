@@ -337,7 +337,9 @@ static void on_due(struct engine_event *event)
     attack->victim = SIZE_MAX;
     /* An operator seldom has bad luck: most of the commands are to reach a cluster that works. */
     bool operates = attack->kind == NEMESIS_MEMBERSHIP || attack->kind == NEMESIS_COMMANDS;
-    if (aims != 0 && rng_chance(&nemesis->rng, operates ? AIMED_PPM / 3 : AIMED_PPM)) {
+    if (aims == 1U << AIM_APPLICATION) {
+        attack->aim = AIM_APPLICATION;
+    } else if (aims != 0 && rng_chance(&nemesis->rng, operates ? AIMED_PPM / 3 : AIMED_PPM)) {
         attack->aim = (int)nemesis_pick(nemesis, aims);
     } else {
         attack->aim = -1;
@@ -381,6 +383,9 @@ void nemesis_begin(struct nemesis *nemesis)
         attack->due.kind = ENGINE_STEP;
         attack->hit.run = on_hit;
         attack->hit.kind = ENGINE_STEP;
+        if (nemesis->scenario->nemesis[i].aims == 1U << AIM_APPLICATION) {
+            attack->aim = AIM_APPLICATION; /* the application may be done within milliseconds */
+        }
         if (nemesis->scenario->nemesis[i].mean_ns != 0) {
             set_due(attack);
         }

@@ -151,6 +151,9 @@ struct run *run_new(const struct scenario *s, const struct run_options *options)
     run->journal->zero_ns += run->s->site_count > 0 && !s->cold ? run->journal->oracle.bound_ns : 0;
     run->journal->zero_ns +=
         !journal_can(run->journal, SEES_EVENTS) && !s->cold ? POLLED_WARM_UP_NS : 0;
+    if (run->journal->system->declares_recovery_time && !s->cold) {
+        run->journal->zero_ns += run->journal->oracle.bound_ns;
+    }
     run->journal->until_ns = s->until_given ? run->journal->zero_ns + run->s->until_ns : INT64_MAX;
     run->engine_sink.line = trace_line;
     run->journal->record = options->record && journal_can(run->journal, HAS_VIRTUAL_TIME)

@@ -71,6 +71,7 @@ void app_process_fail(struct app_process *process, enum rule_name rule, const ch
     }
     buf_printf(&name, "%s-%d", by_signal ? "signal" : "code", by_signal ? code - SIGNALED : code);
     bool panics = code == 2 && process->panic.len > 0;
+    size_t plain_len = name.len;
     struct slice cause =
         last_words_cause(panics ? buf_slice(&process->panic) : slice_str(tail), &name);
     buf_add_str(&text, title);
@@ -85,11 +86,13 @@ void app_process_fail(struct app_process *process, enum rule_name rule, const ch
         buf_printf(&text, "\n%s", app_shown(t, cause));
     }
     buf_printf(&text, "%s%s", *advice != '\0' ? "\n" : "", advice);
-    rule_broken(t->journal, rule,
-                (struct breach){.text = buf_cstr(&text),
-                                .instance = process->view->name,
-                                .tail = strchr(tail, '\n') != NULL ? tail : NULL,
-                                .place = buf_cstr(&name)});
+    struct failure *failure =
+        rule_broken(t->journal, rule,
+                    (struct breach){.text = buf_cstr(&text),
+                                    .instance = process->view->name,
+                                    .tail = strchr(tail, '\n') != NULL ? tail : NULL,
+                                    .place = buf_cstr(&name)});
+    failure->cause = app_causes_name(process, name.len > plain_len);
     if (t->journal->phase == RUN_TIMELINE) {
         steps_limit_standstill(t);
     }

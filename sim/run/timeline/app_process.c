@@ -109,6 +109,7 @@ static void on_line(struct task *task, struct slice line, void *data)
     buf_add_slice(&process->line, line);
     blank_out(&process->line, '\0');
     struct slice shown = line.len > 0 ? add_to_tail(process, line) : line;
+    app_causes_read(process, buf_slice(&process->line));
     bool changes = process->read != NULL && process->read(process, buf_cstr(&process->line));
     if (process->muted || (!changes && shown.len == 0)) {
         return;
@@ -170,12 +171,25 @@ static void on_ended(struct task *task, void *data)
     }
 }
 
+static void aim_at_request(struct timeline *t, struct slice address)
+{
+    for (size_t i = 0; i < t->member_count && t->journal->draws; i++) {
+        if (t->members[i].spec->startable && slice_eq_str(address, t->members[i].spec->host)) {
+            t->events->aim_reached(t->listener, &t->members[i], AIM_APPLICATION);
+        }
+    }
+}
+
 static void on_reported(struct task *task, const struct task_report *report, void *data)
 {
     struct app_process *process = data;
     struct journal *journal = process->timeline->journal;
     struct slice place = report->text;
     if (journal->phase == RUN_OVER) {
+        return;
+    }
+    if (report->kind == REPORT_REQUEST) {
+        aim_at_request(process->timeline, report->text);
         return;
     }
     if (report->kind >= REPORT_STOPPED) {
@@ -262,6 +276,7 @@ bool app_process_start(struct app_process *process, const char *const *args,
     while (args[start.arg_count] != NULL) {
         start.arg_count++;
     }
+    app_causes_reset(process);
     buf_clear(&process->tail);
     buf_clear(&process->panic);
     process->crash.signal = process->hidden_code = 0;

@@ -138,6 +138,7 @@ void instances_survey(struct timeline *t)
         struct instance_view *view = process->view;
         const struct task *task = process->task;
         view->connected = task->connections > 0;
+        view->traffic_ns = task->traffic_ns;
         view->process = task->state == TASK_NEW       ? "never started"
                         : task->state == TASK_RUNNING ? "running"
                         : task->state == TASK_KILLED

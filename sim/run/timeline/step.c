@@ -4,6 +4,7 @@
 #include "base/assert.h"
 #include "base/duration.h"
 #include "base/hash.h"
+#include "base/macros.h"
 #include "journal/rule_results.h"
 #include "scenario/stated_time.h"
 
@@ -217,10 +218,37 @@ static void on_late(struct engine_event *event)
     stop_if_blocked(t);
 }
 
+static bool has_served_since(const struct journal *journal, enum service service, int64_t since_ns)
+{
+    for (size_t i = journal->ops.count; i-- > 0 && journal->ops.items[i].call_ns > since_ns;) {
+        if (journal->ops.items[i].service == service && journal->ops.items[i].outcome == LOAD_OK) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* The limit leaves time for the failed probes by which the checkers see that recovery is late. */
+static bool awaits_recovery(const struct step_state *st)
+{
+    const struct timeline *t = st->timeline;
+    const struct probe_spec *probe = &t->s->probe;
+    int64_t since_ns = st->record->fired_ns;
+    int64_t limit_ns =
+        t->journal->oracle.bound_ns + 5 * MAX(probe->put_ns, probe->get_ns) + OP_TIMEOUT_NS;
+    return t->s->steps[st->index].until_recovered &&
+           journal_now(t->journal) < since_ns + limit_ns &&
+           !(has_served_since(t->journal, SERVICE_WRITES, since_ns) &&
+             (probe->get_ns == 0 || has_served_since(t->journal, SERVICE_LINEARIZABLE, since_ns)));
+}
+
 static void on_undo(struct engine_event *event)
 {
     struct step_state *st = container_of(event, struct step_state, undo);
-    if (st->timeline->journal->phase == RUN_TIMELINE) {
+    if (st->timeline->journal->phase == RUN_TIMELINE && awaits_recovery(st)) {
+        st->record->length_ns += SEC_NS;
+        engine_set(st->timeline->engine, event, journal_now(st->timeline->journal) + SEC_NS);
+    } else if (st->timeline->journal->phase == RUN_TIMELINE) {
         action_undo(st->timeline, st->index);
     }
 }

@@ -43,7 +43,10 @@ static void add_note(const struct campaign *c, const struct kind *k, size_t part
     buf_init(&text, c->mem);
     buf_printf(&title, "%s: %s, %llu of %llu seeds", s->name, verdict_name(k->verdict),
                (unsigned long long)count, (unsigned long long)c->parts.items[part].runs);
-    buf_printf(&text, "%s\nfingerprint: %s\n", first->reason, k->fingerprint);
+    if (c->baseline != NULL) {
+        buf_printf(&title, " (%s)", kind_status(c, k));
+    }
+    buf_printf(&text, "%s\nfingerprint: %s\n", first->reason, k->identifier);
     tell_flags(first, 0, &text);
     bug_match_write(first->match, 0, &text);
     buf_add_str(&text, "again: ");
@@ -51,7 +54,8 @@ static void add_note(const struct campaign *c, const struct kind *k, size_t part
     struct note note = {.line = first->at.line > 0 ? (uint64_t)first->at.line : 1,
                         .column = (uint64_t)first->at.column,
                         .verdict = k->verdict,
-                        .fingerprint = k->fingerprint,
+                        .is_warning = k->against_baseline == TEST_INHERITED,
+                        .fingerprint = k->identifier,
                         .title = buf_cstr(&title),
                         .text = buf_cstr(&text)};
     note.path = without_dot_slash(s->path);

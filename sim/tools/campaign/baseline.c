@@ -1,9 +1,8 @@
 #include "campaign/baseline.h"
 
+#include "base/each.h"
+#include "base/text.h"
 #include "impl.h"
-
-/* If both programs fail equally often, five failures are all on a given one in 3 % of the cases. */
-#define CONVINCING_RUNS 5
 
 /* A failure of one or both campaigns. */
 struct difference {
@@ -11,9 +10,41 @@ struct difference {
     const struct campaign *owner; /* of `kind` */
     size_t runs;
     size_t baseline_runs;
+    const struct trial *trial; /* NULL: none */
 };
 
-struct campaign_options baseline_options(const struct campaign *tested, const struct target *target)
+/* A driver may start other files, relative to its own. */
+bool baseline_is_identical(const struct target *tested, const struct target *baseline)
+{
+    if (tested == NULL || baseline == NULL) {
+        return tested == baseline;
+    }
+    return tested->simulated == baseline->simulated &&
+           (strcmp(tested->path, baseline->path) == 0 ||
+            (*tested->checksums != '\0' && strcmp(tested->checksums, baseline->checksums) == 0 &&
+             strcmp(tested->version, baseline->version) == 0));
+}
+
+static void add_repeats(struct campaign *c, const struct campaign *tested)
+{
+    size_t *parts = mem_alloc(c->mem, tested->parts.count * sizeof(*parts));
+    for (size_t i = 0; i < tested->parts.count; i++) {
+        for (parts[i] = 0;
+             parts[i] < c->parts.count &&
+             strcmp(c->parts.items[parts[i]].s->name, tested->parts.items[i].s->name) != 0;) {
+            parts[i]++;
+        }
+    }
+    ARRAY_EACH (run, tested->counted) {
+        if (parts[run->part] < c->parts.count) {
+            *ARRAY_PUSH(c->mem, c->repeats) = (struct run_key){parts[run->part], run->seed};
+        }
+    }
+    mem_free(c->mem, parts);
+}
+
+int baseline_repeat(const struct campaign *tested, const struct target *target,
+                    struct campaign **out, struct buf *why)
 {
     struct campaign_options options = tested->options;
     options.target = target;
@@ -21,32 +52,46 @@ struct campaign_options baseline_options(const struct campaign *tested, const st
     options.failures_max = 0;
     options.db = NULL;
     options.only_summaries = true;
-    options.seed_last = number_seed(tested, tested->next > 0 ? tested->next - 1 : 0);
-    return options;
+    struct campaign *c = *out = campaign_new(tested->mem, &options);
+    const char *added = "";
+    int err = 0;
+    c->seeds = 0;
+    for (size_t i = 0; i < tested->parts.count && err == 0; i++) {
+        if (strcmp(tested->parts.items[i].s->path, added) != 0) {
+            added = tested->parts.items[i].s->path;
+            err = campaign_add(c, added, why);
+        }
+    }
+    add_repeats(c, tested);
+    return err != 0 || campaign_unfinished(tested) ? err : campaign_go(c, why);
 }
 
-void baseline_set(struct campaign *tested, const struct campaign *baseline)
+int baseline_compare(struct campaign *tested, const struct campaign *baseline, struct buf *why)
 {
     tested->baseline = baseline;
     differences_find(tested);
-}
-
-/* A bug counts whether or not the version should have it, because a build between two releases has
- * the number of either. */
-static const char *name_of(const struct kind *k)
-{
-    const struct bug *bug = k->match.bug != NULL ? k->match.bug : k->match.resembles;
-    return bug != NULL ? bug->name : k->fingerprint;
-}
-
-/* Returns the runs with this failure among the first `kinds` of a campaign. */
-static size_t runs_with(const struct campaign *c, size_t kinds, const char *name)
-{
-    size_t runs = 0;
-    for (size_t i = 0; i < kinds; i++) {
-        runs += strcmp(name_of(&c->kinds.items[i]), name) == 0 ? c->kinds.items[i].runs.count : 0;
+    int err = campaign_unfinished(baseline) ? 0 : trials_run(tested, baseline->options.target);
+    tested->by_signal |= err == ERR_CANCELED;
+    if (err != 0) {
+        buf_add_str(why,
+                    err == ERR_CANCELED ? "stopped by a signal" : "no process could be started");
+    } else if (tested->options.db != NULL && tested->not_stored.len == 0 &&
+               repeats_store_statuses(tested) != 0) {
+        buf_printf(why, "%s: the result of the comparison is not in it", tested->options.db);
+        err = ERR_IO;
     }
-    return runs;
+    return err;
+}
+
+/* True if an earlier kind of the same campaign stands for this one. */
+static bool is_listed(const struct campaign *c, const struct kind *k)
+{
+    for (const struct kind *earlier = c->kinds.items; earlier < k; earlier++) {
+        if (earlier->known == k->known && kinds_are_alike(c, earlier, c, k)) {
+            return true;
+        }
+    }
+    return false;
 }
 
 /* Visits each failure once, those of the tested program first. *at begins as 0. */
@@ -57,25 +102,11 @@ static bool next_difference(const struct campaign *c, size_t *at, struct differe
         size_t index = (*at)++ - (is_own ? 0 : c->kinds.count);
         d->owner = is_own ? c : c->baseline;
         d->kind = &d->owner->kinds.items[index];
-        const char *name = name_of(d->kind);
-        d->runs = runs_with(c, c->kinds.count, name);
-        d->baseline_runs = runs_with(c->baseline, c->baseline->kinds.count, name);
-        if (runs_with(d->owner, index, name) == 0 && (is_own || d->runs == 0)) {
+        d->runs = runs_with_kind(c, d->owner, d->kind);
+        d->baseline_runs = runs_with_kind(c->baseline, d->owner, d->kind);
+        d->trial = is_own && !d->kind->known ? trial_of(c, d->kind) : NULL;
+        if (!is_listed(d->owner, d->kind) && (is_own || d->runs == 0)) {
             return true;
-        }
-    }
-    return false;
-}
-
-/* True if the baseline could run a scenario that has this failure. */
-static bool is_compared(const struct campaign *c, const struct kind *k)
-{
-    for (size_t i = 0; i < k->runs.count; i++) {
-        const char *name = c->parts.items[k->runs.items[i].part].s->name;
-        for (size_t part = 0; part < c->baseline->parts.count; part++) {
-            if (strcmp(c->baseline->parts.items[part].s->name, name) == 0) {
-                return true;
-            }
         }
     }
     return false;
@@ -88,14 +119,11 @@ int baseline_exit(const struct campaign *c)
     if (campaign_unfinished(c->baseline) || c->by_signal) {
         return BASELINE_MISTAKE;
     }
-    for (size_t i = 0; i < c->kinds.count; i++) {
-        const struct kind *k = &c->kinds.items[i];
-        bool is_open = k->verdict == VERDICT_UNDECIDED || k->verdict == VERDICT_UNFINISHED;
-        if (!k->known && !is_open && is_compared(c, k) &&
-            runs_with(c->baseline, c->baseline->kinds.count, name_of(k)) == 0) {
+    ARRAY_EACH (k, c->kinds) {
+        if (k->against_baseline == TEST_REGRESSION) {
             return BASELINE_WORSE;
         }
-        untested = untested || (is_open && !k->known);
+        untested = untested || kind_counts(k);
     }
     return untested ? BASELINE_UNTESTED : BASELINE_NO_WORSE;
 }
@@ -103,6 +131,13 @@ int baseline_exit(const struct campaign *c)
 static const char *side_of(const struct difference *d)
 {
     return d->runs == 0 ? "baseline" : d->baseline_runs == 0 ? "tested" : "both";
+}
+
+/* The name of a known bug is only shown. */
+static const char *name_of(const struct kind *k)
+{
+    const struct bug *bug = k->match.bug != NULL ? k->match.bug : k->match.resembles;
+    return bug != NULL ? bug->name : k->fingerprint;
 }
 
 static void tell_side(const struct campaign *c, const char *side, struct buf *out)
@@ -113,32 +148,127 @@ static void tell_side(const struct campaign *c, const char *side, struct buf *ou
                target != NULL ? target->name : "sim");
 }
 
-void baseline_tell(const struct campaign *c, struct buf *out)
+/* Appends the command for a run in which only the tested build has failed. */
+static void add_reproducer(const struct campaign *c, const struct trial *trial, struct buf *out)
+{
+    const struct reproducer *r = trial_best(trial);
+    if (trial->saved == NULL) {
+        uint64_t seed = r->recording != NULL ? r->from.seed : r->failing_seed;
+        tell_command(c, &(struct failed_run){.part = r->from.part, .seed = seed}, "", out);
+        return;
+    }
+    buf_add_str(out, "quorate run ");
+    text_shell_path(out, trial->saved);
+    buf_printf(out, " --seed %llu", (unsigned long long)r->failing_seed);
+    target_add_options(c->options.target, out);
+    app_commands_add_options(&c->options.apps, r->recording, out);
+}
+
+static void tell_trial(const struct campaign *c, const struct difference *d, struct buf *out)
+{
+    const struct trial *trial = d->trial;
+    const struct reproducer *r = trial != NULL ? trial_best(trial) : NULL;
+    buf_printf(out, "\n%s: %s\n", kind_status(c, d->kind), d->kind->identifier);
+    if (trial == NULL) {
+        buf_printf(out, "  a run with the verdict %s is not compared\n",
+                   verdict_name(d->kind->verdict));
+    } else if (r == NULL && c->baseline != c) {
+        buf_add_str(out, "  the baseline cannot run its scenario\n");
+    } else if (r != NULL) {
+        buf_printf(
+            out,
+            "  %s%s fails with %llu of %llu fresh seeds on the tested build, and %llu on the "
+            "baseline\n",
+            r->recording != NULL ? "the recording of " : "", c->parts.items[r->from.part].s->name,
+            (unsigned long long)trial->test.tested_failures, (unsigned long long)trial->test.rounds,
+            (unsigned long long)trial->test.baseline_failures);
+    }
+    if (r != NULL && trial->result != TEST_INHERITED) {
+        if (trial->result == TEST_UNDECIDED &&
+            d->baseline_runs + trial->test.baseline_failures == 0) {
+            buf_add_str(out,
+                        "  it was seen only on the tested build; a longer --time may decide\n");
+        }
+        buf_add_str(out, "  ");
+        add_reproducer(c, trial, out);
+        buf_add_str(out, "\n");
+    }
+}
+
+static void tell_counts(const struct campaign *c, struct buf *out)
 {
     struct difference d;
-    tell_side(c, "tested:", out);
-    tell_side(c->baseline, "baseline:", out);
-    campaign_tell_not_run(c->baseline, out);
     if (c->kinds.count + c->baseline->kinds.count > 0) {
         buf_add_str(out, "\n  fails on  tested  baseline  failure\n");
     }
     for (size_t at = 0; next_difference(c, &at, &d);) {
-        bool is_weak = d.runs * d.baseline_runs == 0 && d.runs + d.baseline_runs < CONVINCING_RUNS;
-        buf_printf(out, "  %-8s  %6zu  %8zu  %s%s%s\n", side_of(&d), d.runs, d.baseline_runs,
-                   name_of(d.kind), d.kind->known ? " (--known)" : "",
-                   is_weak ? " (few runs: may be chance)" : "");
+        bool is_named = name_of(d.kind) != d.kind->fingerprint;
+        buf_printf(out, "  %-8s  %6zu  %8zu  %s%s%s%s\n", side_of(&d), d.runs, d.baseline_runs,
+                   d.kind->identifier, is_named ? ": " : "", is_named ? name_of(d.kind) : "",
+                   d.kind->known ? " (--known)" : "");
         if (d.runs == 0) {
             buf_add_str(out, "      ");
             tell_command(d.owner, &d.kind->runs.items[d.kind->shortest], "", out);
             buf_add_str(out, "\n");
         }
     }
-    differences_tell(c, out);
-    int code = baseline_exit(c);
-    buf_printf(out, "\nexit %d (%s)\n", code,
-               code == BASELINE_NO_WORSE ? "no failure that the baseline lacks"
-               : code == BASELINE_WORSE  ? "a failure that the baseline lacks"
-                                         : "the runs have tested too little");
+}
+
+static const char *exit_words(const struct campaign *c, int code)
+{
+    bool has_inherited = false;
+    bool has_undecided = false;
+    ARRAY_EACH (trial, c->trials) {
+        has_inherited |= trial->result == TEST_INHERITED;
+        has_undecided |= trial->result == TEST_UNDECIDED;
+    }
+    switch (code) {
+    case BASELINE_NO_WORSE:
+        return has_inherited ? "no regression; failures are inherited from the baseline"
+                             : "no failure that the baseline lacks";
+    case BASELINE_WORSE: return "a failure is more frequent than on the baseline";
+    case BASELINE_UNTESTED:
+        return has_undecided ? "undecided whether a failure is more frequent than on the baseline"
+                             : "the runs have tested too little";
+    default: return "the comparison did not finish";
+    }
+}
+
+void baseline_tell(const struct campaign *c, struct buf *out)
+{
+    struct difference d;
+    tell_side(c, "tested:", out);
+    if (c->baseline == c) {
+        buf_add_str(out, "baseline: the same build, so nothing was run again\n");
+    } else {
+        tell_side(c->baseline, "baseline:", out);
+        campaign_tell_not_run(c->baseline, out);
+        tell_counts(c, out);
+        differences_tell(c, out);
+    }
+    for (size_t at = 0; next_difference(c, &at, &d) && at <= c->kinds.count;) {
+        if (!d.kind->known) {
+            tell_trial(c, &d, out);
+        }
+    }
+    buf_printf(out, "\nexit %d (%s)\n", baseline_exit(c), exit_words(c, baseline_exit(c)));
+}
+
+static void json_trial(const struct campaign *c, const struct trial *trial, struct json *j)
+{
+    struct buf command = {.mem = c->mem};
+    add_reproducer(c, trial, &command);
+    json_key_object(j, "trial");
+    json_key_cstr(j, "scenario", c->parts.items[trial_best(trial)->from.part].s->name);
+    json_key_u64(j, "seeds", trial->test.rounds);
+    json_key_u64(j, "failed", trial->test.tested_failures);
+    json_key_u64(j, "baseline_failed", trial->test.baseline_failures);
+    if (trial->saved != NULL) {
+        json_key_cstr(j, "recording", trial->saved);
+    }
+    json_key_str(j, "command", buf_slice(&command));
+    json_object_end(j);
+    buf_fini(&command);
 }
 
 void baseline_json(const struct campaign *c, struct json *j)
@@ -147,14 +277,22 @@ void baseline_json(const struct campaign *c, struct json *j)
     struct difference d;
     json_key_object(j, "baseline");
     json_key_cstr(j, "platform", target != NULL ? target->name : "sim");
+    json_key_bool(j, "identical", c->baseline == c);
     json_key_u64(j, "runs", c->baseline->done);
     json_key_array(j, "failures");
     for (size_t at = 0; next_difference(c, &at, &d);) {
         json_object(j);
         json_key_cstr(j, "failure", name_of(d.kind));
+        json_key_cstr(j, "identifier", d.kind->identifier);
         json_key_cstr(j, "fails_on", side_of(&d));
         json_key_u64(j, "runs", d.runs);
         json_key_u64(j, "baseline_runs", d.baseline_runs);
+        if (d.owner == c) {
+            json_key_cstr(j, "status", kind_status(c, d.kind));
+        }
+        if (d.trial != NULL && trial_best(d.trial) != NULL) {
+            json_trial(c, d.trial, j);
+        }
         json_object_end(j);
     }
     json_array_end(j);

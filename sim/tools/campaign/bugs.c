@@ -24,7 +24,7 @@ static struct kind joined(const struct campaign *c, const struct bug *bug, bool 
         if (k->match.bug != bug || k->known != known) {
             continue;
         }
-        buf_printf(&fingerprints, "%s%s", fingerprints.len > 0 ? ", " : "", k->fingerprint);
+        buf_printf(&fingerprints, "%s%s", fingerprints.len > 0 ? ", " : "", k->identifier);
         for (size_t j = 0; j < k->runs.count; j++) {
             if (part == SIZE_MAX || k->runs.items[j].part == part) {
                 *ARRAY_PUSH(c->mem, all.runs) = k->runs.items[j];

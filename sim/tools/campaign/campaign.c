@@ -12,7 +12,7 @@
 #define TELL_NS     (200 * MS_NS)
 #define PENDING_MAX 4096 /* maximum number of runs that have begun but are not counted yet */
 
-static int64_t clock_ns(void)
+int64_t campaign_clock_ns(void)
 {
     struct timespec now;
     clock_gettime(CLOCK_MONOTONIC, &now);
@@ -45,6 +45,7 @@ void campaign_free(struct campaign *c)
     }
     for (size_t i = 0; i < c->kinds.count; i++) {
         mem_free(c->mem, c->kinds.items[i].fingerprint);
+        mem_free(c->mem, c->kinds.items[i].identifier);
         mem_free(c->mem, c->kinds.items[i].reason);
         for (size_t k = 0; k < c->kinds.items[i].runs.count; k++) {
             struct failed_run *run = &c->kinds.items[i].runs.items[k];
@@ -71,6 +72,9 @@ void campaign_free(struct campaign *c)
         mem_free(c->mem, c->focuses[i].hits);
     }
     buf_fini(&c->not_stored);
+    mem_free(c->mem, c->counted.items);
+    mem_free(c->mem, c->repeats.items);
+    trials_fini(c);
     responses_fini(c);
     not_run_fini(c);
     includes_fini(c);
@@ -132,6 +136,10 @@ static void count(struct campaign *c, struct pending *p)
     same->held = p->again_done && same->broken == 0;
     store_result(c, p);
     tally_add(c, p->number, &p->result, p->result.hits == NULL);
+    if (c->options.has_baseline) {
+        *ARRAY_PUSH(c->mem, c->counted) =
+            (struct run_key){number_part(c, p->number), number_seed(c, p->number)};
+    }
     responses_keep(c, p->number, buf_slice(&p->result.responses));
     if (c->options.sink != NULL && c->options.sink->counted != NULL) {
         const struct campaign_run run = {c->parts.items[number_part(c, p->number)].s,
@@ -206,7 +214,8 @@ static bool choose(struct campaign *c, struct pool_job *job)
             return true;
         }
     }
-    if (c->by_time || order_first_left(c) == UINT64_MAX ||
+    bool repeats = c->repeats_begun < c->repeats.count;
+    if (c->by_time || (!repeats && order_first_left(c) == UINT64_MAX) ||
         c->pending.count - c->settled >= PENDING_MAX) {
         return false;
     }
@@ -214,7 +223,8 @@ static bool choose(struct campaign *c, struct pool_job *job)
     bool ahead = c->options.failures_max > 0 &&
                  c->failing + (c->pending.count - c->settled) >= c->options.failures_max;
     struct pending *p = ARRAY_PUSH(c->mem, c->pending);
-    p->number = order_take(c, clock_ns() - c->started_ns);
+    p->number = repeats ? REPEAT_NUMBER + c->repeats_begun++
+                        : order_take(c, campaign_clock_ns() - c->started_ns);
     p->twice = target_can(c->options.target, HAS_VIRTUAL_TIME) && is_twice(p->number);
     c->begun++;
     *job = (struct pool_job){p->number, ahead ? JOB_AHEAD : JOB_RUN, false};
@@ -264,7 +274,7 @@ static void take(struct campaign *c, const struct pool_result *result)
 
 static void tell_progress(struct campaign *c, bool keeping, bool now)
 {
-    int64_t clock = clock_ns();
+    int64_t clock = campaign_clock_ns();
     c->wall_ns = clock - c->started_ns;
     if (c->options.sink == NULL || (!now && clock - c->told_ns < TELL_NS)) {
         return;
@@ -289,7 +299,8 @@ static int loop(struct campaign *c)
     while (err == 0 && !c->by_signal && !c->by_failures) {
         struct pool_job job;
         struct pool_result result;
-        c->by_time = c->options.time_ns > 0 && clock_ns() - c->started_ns >= c->options.time_ns;
+        c->by_time =
+            c->options.time_ns > 0 && campaign_clock_ns() - c->started_ns >= c->options.time_ns;
         while (err == 0 && pool_has_room(c->pool) && choose(c, &job)) {
             err = pool_give(c->pool, &job);
         }
@@ -398,6 +409,9 @@ static int run_all(struct campaign *c, struct buf *why)
         err = pool_new(c->mem, 1, job_work, c, &c->pool);
         err = err == 0 ? keep_whole(c, why) : err;
     }
+    if (c->options.db != NULL && c->not_stored.len == 0 && repeats_store_statuses(c) != 0) {
+        buf_printf(&c->not_stored, "%s: the status of the failures is not in it", c->options.db);
+    }
     if (c->not_stored.len > 0) {
         buf_add_slice(why, buf_slice(&c->not_stored));
         err = err != 0 ? err : ERR_IO;
@@ -414,16 +428,17 @@ int campaign_go(struct campaign *c, struct buf *why)
     }
     ASSERT(c->parts.count > 0 && c->begun == 0);
     order_make_round(c);
-    c->total = order_count_runs(c);
+    c->total = order_count_runs(c) + c->repeats.count;
     if (c->options.db != NULL && resultdb_open(c->options.db, c->mem, &c->store, why) != 0) {
         return ERR_IO;
     }
     /* If the disk is full already, storing the first run reports it. */
     if (c->store != NULL) {
         (void)shard_record(c);
+        repeats_add_open(c);
     }
     int err = pool_new(c->mem, c->options.jobs, job_work, c, &c->pool);
-    c->started_ns = clock_ns();
+    c->started_ns = campaign_clock_ns();
     if (err == 0) {
         pool_at_exit(c->pool, forks_close);
         err = run_all(c, why);

@@ -1,6 +1,7 @@
-/* Counts the runs that reach each `sometimes` and assertion of applications. A campaign in which
- * none does has tested too little. */
+/* Counts the runs that reach each `sometimes` and assertion of applications, and each piece of
+ * evidence that is left to the campaign. A campaign in which none does has tested too little. */
 #include "base/bisect.h"
+#include "base/each.h"
 #include "base/text.h"
 #include "base/xml.h"
 #include "impl.h"
@@ -11,6 +12,10 @@ void goals_pack(const struct run_summary *sum, struct buf *out)
 {
     for (size_t i = 0; i < sum->goal_count; i++) {
         buf_printf(out, "%c%s\n", sum->goals[i].reached ? '+' : '-', sum->goals[i].name);
+    }
+    for (size_t i = 0; i < sum->evidence_count; i++) {
+        const struct evidence *e = &sum->evidence[i];
+        buf_printf(out, "%u%c%s\n", (unsigned)e->chances, e->is_seen ? '+' : '-', e->what);
     }
 }
 
@@ -34,63 +39,104 @@ void goals_add(struct campaign *c, const struct scenario *s, const char *packed)
     struct buf name = {.mem = c->mem};
     for (struct slice rest = slice_str(packed != NULL ? packed : ""); rest.len > 0;) {
         struct slice line = slice_cut(&rest, '\n');
+        size_t digits = strspn((const char *)line.ptr, "0123456789");
+        uint64_t chances = 0;
+        bool is_evidence = slice_to_u64(slice_of(line.ptr, digits), &chances) == 0;
+        line = slice_from(line, digits);
         buf_clear(&name);
         buf_printf(&name, "%.*s: ", (int)len, s->name);
         buf_add_slice(&name, slice_from(line, 1));
-        goal_named(c, buf_cstr(&name))->runs += slice_starts_with(line, "+");
+        struct goal_sum *goal = goal_named(c, buf_cstr(&name));
+        goal->runs += slice_starts_with(line, "+");
+        goal->is_evidence = is_evidence;
+        goal->chances += chances;
     }
     buf_fini(&name);
 }
 
-static size_t count_missed(const struct campaign *c)
+bool goal_is_decided(const struct goal_sum *goal)
 {
-    size_t missed = 0;
-    for (size_t i = 0; i < c->goals.count; i++) {
-        missed += c->goals.items[i].runs == 0;
+    return !goal->is_evidence || goal->runs > 0 || goal->chances >= EVIDENCE_CHANCES;
+}
+
+static bool is_missed(const struct goal_sum *goal)
+{
+    return goal->runs == 0 && goal_is_decided(goal);
+}
+
+struct goal_counts {
+    size_t sometimes;
+    size_t missed_sometimes;
+    size_t missed_evidence;
+};
+
+static struct goal_counts count_goals(const struct campaign *c)
+{
+    struct goal_counts counts = {0};
+    ARRAY_EACH (goal, c->goals) {
+        counts.sometimes += !goal->is_evidence;
+        *(goal->is_evidence ? &counts.missed_evidence : &counts.missed_sometimes) +=
+            is_missed(goal);
     }
-    return missed;
+    return counts;
 }
 
 bool goals_fail(const struct campaign *c)
 {
+    const struct goal_counts counts = count_goals(c);
     return c->options.shards == 1 && !c->by_failures && !campaign_unfinished(c) &&
-           count_missed(c) > 0;
+           counts.missed_sometimes + counts.missed_evidence > 0;
 }
 
 void goals_tell(const struct campaign *c, bool verbose, struct buf *out)
 {
-    if (c->goals.count == 0) {
-        return;
+    const struct goal_counts counts = count_goals(c);
+    if (counts.sometimes > 0) {
+        buf_printf(out, "\nsometimes: %zu of %zu seen\n",
+                   counts.sometimes - counts.missed_sometimes, counts.sometimes);
     }
-    buf_printf(out, "\nsometimes: %zu of %zu seen\n", c->goals.count - count_missed(c),
-               c->goals.count);
-    for (size_t i = 0; i < c->goals.count; i++) {
-        const struct goal_sum *goal = &c->goals.items[i];
-        if (goal->runs == 0 || verbose || c->goals.count <= SHOWN_MAX) {
+    ARRAY_EACH (goal, c->goals) {
+        if (!goal->is_evidence && (goal->runs == 0 || verbose || counts.sometimes <= SHOWN_MAX)) {
             buf_printf(out, "  %6llu run%s  ", (unsigned long long)goal->runs,
                        goal->runs == 1 ? " " : "s");
             text_wrap(out, goal->name, 15, 85);
         }
     }
+    buf_add_str(out, counts.missed_evidence > 0 ? "\nnot tested: no run had\n" : "");
+    ARRAY_EACH (goal, c->goals) {
+        if (goal->is_evidence && is_missed(goal)) {
+            buf_add_str(out, "  ");
+            text_wrap(out, goal->name, 4, 96);
+        }
+    }
     if (goals_fail(c)) {
         buf_add_str(out,
                     "  the campaign tested too little: it needs more seeds, or other faults\n");
-    } else if (c->options.shards > 1) {
+    } else if (c->options.shards > 1 && counts.sometimes + counts.missed_evidence > 0) {
         buf_add_str(out, "  `quorate merge --verdict` judges these for all shards together\n");
     }
 }
 
 void goals_json(const struct campaign *c, struct json *j)
 {
-    if (c->goals.count == 0) {
+    json_key_array(j, "not_tested");
+    ARRAY_EACH (goal, c->goals) {
+        if (goal->is_evidence && is_missed(goal)) {
+            json_str(j, slice_str(goal->name));
+        }
+    }
+    json_array_end(j);
+    if (count_goals(c).sometimes == 0) {
         return;
     }
     json_key_array(j, "sometimes");
-    for (size_t i = 0; i < c->goals.count; i++) {
-        json_object(j);
-        json_key_cstr(j, "name", c->goals.items[i].name);
-        json_key_u64(j, "runs", c->goals.items[i].runs);
-        json_object_end(j);
+    ARRAY_EACH (goal, c->goals) {
+        if (!goal->is_evidence) {
+            json_object(j);
+            json_key_cstr(j, "name", goal->name);
+            json_key_u64(j, "runs", goal->runs);
+            json_object_end(j);
+        }
     }
     json_array_end(j);
 }

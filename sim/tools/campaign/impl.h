@@ -13,7 +13,10 @@
  *   probes.c     how often rare branches were reached
  *   goals.c      what applications have to reach in some run
  *   functions.c  which functions of etcd never ran
- *   baseline.c   which failures only one of two programs has
+ *   repeats.c    runs that come before the others: open failures, and all runs of a baseline
+ *   baseline.c   the exit code and the summary beside a baseline
+ *   trials.c     runs the recordings of failures on both builds
+ *   sequential_test.c  decides from those runs whether a failure is a regression
  *   responses.c  the responses of a run, without what must differ between two programs
  *   differences.c  how the responses of two programs differ
  *   focus_statistics.c      what the runs of each focus cost and reached
@@ -34,6 +37,7 @@
 #include "responses.h"
 #include "rules/sums.h"
 #include "runner/runner.h"
+#include "sequential_test.h"
 
 /* The result of one run. Free it with result_drop. */
 struct run_result {
@@ -90,7 +94,6 @@ struct part {
     bool goes_first; /* likewise */
     uint64_t runs;
     uint64_t verdicts[VERDICT_COUNT];
-    uint64_t unknown_failures; /* number of failures whose fingerprints are not in --known */
     int64_t wall_ns;
     int64_t slowest_ns;
     struct outcome_sums outcomes;
@@ -114,10 +117,12 @@ struct focus_sums {
     uint64_t *hits; /* of each probe; NULL: there was no run */
 };
 
-/* A `sometimes` or an assertion of the applications of one file, with all its cases. */
+/* A `sometimes`, an assertion or a piece of evidence of one file, with all its cases. */
 struct goal_sum {
-    char *name;    /* "SCENARIO: " and the name of the app_goal */
-    uint64_t runs; /* that have reached it */
+    char *name;       /* "SCENARIO: " and the name of the app_goal */
+    uint64_t runs;    /* that have reached it */
+    bool is_evidence; /* see struct evidence; it is only shown if it is missed */
+    uint64_t chances;
 };
 
 struct failed_run {
@@ -137,17 +142,42 @@ struct failed_run {
     char *flags;             /* those that its seed drew for the members; NULL: none */
 };
 
-/* All failures with the same rule, fingerprint and bug of etcd. If the fingerprint names a place in
+struct run_key {
+    size_t part;
+    uint64_t seed;
+};
+
+/* A scenario that has a failure on the tested build: the recording of a run, or a part itself. */
+struct reproducer {
+    struct scenario *recording; /* NULL: the part */
+    struct run_key from;
+    char *identifier;  /* of the failure in it; a recording has other names for its steps */
+    uint64_t failures; /* rounds in which only the tested build has failed */
+    uint64_t failing_seed;
+};
+
+/* The comparison of one failure between the tested build and the baseline. */
+struct trial {
+    size_t kind; /* the first one with this failure */
+    ARRAY(struct reproducer) reproducers;
+    struct sequential_test test;
+    enum test_result result;
+    char *saved; /* path of the recording that has failed most often; NULL: none was written */
+};
+
+/* All failures with the same rule, identifier and bug of etcd. If the fingerprint names a place in
  * the scenario, they are also of the same file. Known failures are apart from others. */
 struct kind {
     const struct rule *rule;
     char *fingerprint;
+    char *identifier;            /* see run_identifier */
     size_t shortest;             /* index in `runs`, see run_is_shorter */
     char *reason;                /* of that run */
     struct reason_layout layout; /* likewise */
     struct bug_match match;      /* likewise */
     enum verdict verdict;
     bool known; /* --known accepts it */
+    enum test_result against_baseline;
     ARRAY(struct failed_run) runs;
 };
 
@@ -163,7 +193,13 @@ struct not_run {
 struct campaign {
     struct mem *mem;
     struct campaign_options options;
-    const struct campaign *baseline; /* NULL: none */
+    const struct campaign
+        *baseline;                 /* NULL: none; this campaign itself: the builds are identical */
+    ARRAY(struct run_key) counted; /* with options.has_baseline: all runs */
+    ARRAY(struct trial) trials;
+    ARRAY(struct run_key) repeats; /* see REPEAT_NUMBER */
+    size_t repeats_begun;
+    size_t open_failures; /* how many of `repeats` come from the results file */
     struct responses responses;
     ARRAY(struct part) parts;
     ARRAY(struct round_slot) round; /* set by campaign_go */
@@ -228,17 +264,33 @@ struct campaign {
     enum verdict worst;
 };
 
+/* The number of a run in `repeats` is its index plus this. */
+#define REPEAT_NUMBER (UINT64_C(1) << 63)
+
 /* The scenario and the seed of a run follow from its number. All runs of a campaign are numbered,
  * also those of other shards: round by round. */
 static inline size_t number_part(const struct campaign *c, uint64_t number)
 {
-    return c->round.items[number % c->round.count].part;
+    return number >= REPEAT_NUMBER ? c->repeats.items[number - REPEAT_NUMBER].part
+                                   : c->round.items[number % c->round.count].part;
 }
 static inline uint64_t number_seed(const struct campaign *c, uint64_t number)
 {
+    if (number >= REPEAT_NUMBER) {
+        return c->repeats.items[number - REPEAT_NUMBER].seed;
+    }
     const struct round_slot *slot = &c->round.items[number % c->round.count];
     return c->options.seed_first + number / c->round.count * slot->count + slot->index;
 }
+
+/* True if the failure counts against the campaign. */
+static inline bool kind_counts(const struct kind *k)
+{
+    return !k->known && k->against_baseline != TEST_INHERITED;
+}
+
+/* campaign.c */
+int64_t campaign_clock_ns(void);
 
 /* files.c */
 int files_read(const char *path, struct buf *into) MUST_CHECK;
@@ -287,6 +339,7 @@ void forks_close(void *campaign);
 int shard_record(const struct campaign *c);
 
 /* job.c: the work of a worker process */
+struct run_options job_options(const struct campaign *c, uint64_t seed);
 void job_work(void *ctx, const struct pool_job *job, struct buf *out);
 /* Reads the result of a run from a worker's answer. Returns ERR_PROTO if the answer is invalid. */
 int job_read(struct mem *mem, struct slice answer, struct run_result *out) MUST_CHECK;
@@ -302,6 +355,8 @@ void job_whole_path(const struct campaign *c, uint64_t number, struct buf *out);
 /* tally.c: sums over runs */
 void tally_add(struct campaign *c, uint64_t number, const struct run_result *o, bool crashed);
 bool verdict_fails(enum verdict verdict);
+/* True if a run of this scenario has the failure. */
+bool kind_has_part(const struct kind *k, size_t part);
 /* True if `a` has less simulated time than `b`, or else fewer events. Such a run is easier to
  * understand. */
 bool run_is_shorter(const struct failed_run *a, const struct failed_run *b);
@@ -331,6 +386,31 @@ bool known_has(struct slice known, const struct scenario *s, const struct run_fa
 /* Appends the entries of --known that matched no failure, or that name a line of a scenario. */
 void known_tell(const struct campaign *c, struct buf *out);
 
+/* repeats.c */
+/* Adds the open failures of the results file to `repeats` and to the total. */
+void repeats_add_open(struct campaign *c);
+/* True if a run of the usual order is in `repeats`. */
+bool repeats_have(const struct campaign *c, uint64_t number);
+void repeats_tell(const struct campaign *c, struct buf *out);
+/* Writes the status of each failure to the results file. */
+int repeats_store_statuses(struct campaign *c);
+/* Returns "accepted", "open", "regression", "inherited" or "undecided". */
+const char *kind_status(const struct campaign *c, const struct kind *k);
+
+/* trials.c */
+/* Compares the failures that --known does not accept. Returns ERR_CANCELED after a signal. */
+int trials_run(struct campaign *c, const struct target *baseline);
+void trials_fini(struct campaign *c);
+/* True if both are the same failure, whatever the table of known bugs says. */
+bool kinds_are_alike(const struct campaign *c, const struct kind *k, const struct campaign *other,
+                     const struct kind *of_other);
+/* Returns the number of runs of `c` with this failure of `owner`. */
+size_t runs_with_kind(const struct campaign *c, const struct campaign *owner, const struct kind *k);
+/* Returns the reproducer with the most failures; NULL: the baseline can run none. */
+const struct reproducer *trial_best(const struct trial *trial);
+/* Returns the trial of a failure of `c`; NULL: it has none. */
+const struct trial *trial_of(const struct campaign *c, const struct kind *k);
+
 /* baseline.c: these need c->baseline. */
 int baseline_exit(const struct campaign *c);
 void baseline_tell(const struct campaign *c, struct buf *out);
@@ -346,6 +426,8 @@ void bugs_list(const struct campaign *c, size_t part, struct buf *out);
 /* Appends the goals of a run as a text for goals_add. */
 void goals_pack(const struct run_summary *sum, struct buf *out);
 void goals_add(struct campaign *c, const struct scenario *s, const char *packed);
+/* True if the goal is reached, or has had enough chances. */
+bool goal_is_decided(const struct goal_sum *goal);
 /* True if no run has reached some goal. Shards leave that to `merge`. */
 bool goals_fail(const struct campaign *c);
 void goals_tell(const struct campaign *c, bool verbose, struct buf *out);

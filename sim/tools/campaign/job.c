@@ -29,9 +29,9 @@ void job_whole_path(const struct campaign *c, uint64_t number, struct buf *out)
                (unsigned long long)number_seed(c, number));
 }
 
-static struct run_options options_of(const struct campaign *c, uint64_t number)
+struct run_options job_options(const struct campaign *c, uint64_t seed)
 {
-    struct run_options options = run_options_default(number_seed(c, number));
+    struct run_options options = run_options_default(seed);
     options.events_limit = c->options.events_limit;
     options.target = c->options.target;
     options.apps = c->options.apps;
@@ -41,7 +41,7 @@ static struct run_options options_of(const struct campaign *c, uint64_t number)
 /* Repeats a run and stores it with all events in the database. */
 static void work_whole(const struct campaign *c, uint64_t number, bool differs, struct buf *out)
 {
-    struct run_options options = options_of(c, number);
+    struct run_options options = job_options(c, number_seed(c, number));
     struct run *run = NULL;
     struct buf path;
     struct buf why;
@@ -104,6 +104,8 @@ static bool is_among_first(struct campaign *c, const struct run_summary *sum)
     const char *fingerprint = beside ? sum->further->fingerprint : sum->fingerprint;
     const char *bug = sum->match.bug != NULL && !beside ? sum->match.bug->name : "";
     uint64_t hash = hash64(fingerprint, strlen(fingerprint), hash64(bug, strlen(bug), 0));
+    const char *cause = beside ? sum->further->cause.name : sum->cause.name;
+    hash = hash64(cause, strlen(cause), hash);
     size_t count = 0;
     for (size_t i = 0; i < c->stored_here.count; i++) {
         count += c->stored_here.items[i] == hash;
@@ -150,7 +152,7 @@ void job_report(struct campaign *c, const struct pool_job *job, struct run *run,
     goals_pack(&sum, &reason);
     add_text(out, buf_cstr(&reason));
     buf_clear(&reason);
-    if (c->options.keeps_responses) {
+    if (c->options.has_baseline) {
         responses_pack(run_journal(run), &reason);
     }
     buf_add_u32(out, (uint32_t)reason.len);
@@ -167,7 +169,7 @@ void job_work(void *ctx, const struct pool_job *job, struct buf *out)
         work_whole(c, job->tag, job->what == JOB_WHOLE_DIFFERS, out);
         return;
     }
-    struct run_options options = options_of(c, job->tag);
+    struct run_options options = job_options(c, number_seed(c, job->tag));
     options.memory_fill = job->what == JOB_AGAIN ? FILL : -1;
     const struct scenario *s = c->parts.items[number_part(c, job->tag)].s;
     options.keeps_trace = run_has_processes(s, &options) &&
@@ -214,6 +216,7 @@ static void set_broken(struct run_result *o, enum rule_name rule)
     o->sum.rule = rule_at(rule);
     o->sum.verdict = o->sum.rule->verdict;
     o->sum.match = (struct bug_match){0};
+    o->sum.cause = (struct failure_cause){""};
     o->sum.tally.rules[rule] = (struct rule_count){.broken = 1};
 }
 
@@ -257,7 +260,7 @@ int job_read(struct mem *mem, struct slice answer, struct run_result *out)
     out->functions = take_text(mem, &r);
     set_texts(out);
     out->goals = take_text(mem, &r);
-    out->sum.goal_count = 0;
+    out->sum.goal_count = out->sum.evidence_count = 0;
     buf_init(&out->responses, mem);
     buf_add_slice(&out->responses, read_bytes(&r, read_u32(&r)));
     take_figures(mem, &r, &out->figures);

@@ -38,6 +38,8 @@ static void add_kind(const struct campaign *c, const struct kind *k, struct json
     json_object(j);
     json_key_cstr(j, "verdict", verdict_name(k->verdict));
     json_key_cstr(j, "fingerprint", k->fingerprint);
+    json_key_cstr(j, "identifier", k->identifier);
+    json_key_cstr(j, "status", kind_status(c, k));
     json_key_cstr(j, "rule", k->rule->id);
     json_key_bool(j, "known", k->known);
     bug_match_json(&k->match, j);
@@ -100,6 +102,7 @@ void campaign_json(const struct campaign *c, struct buf *out)
     json_key_cstr(&j, "verdict", verdict_name(campaign_worst(c)));
     json_key_u64(&j, "runs", c->done);
     json_key_u64(&j, "runs_with_known_bugs", c->with_known_bugs);
+    json_key_u64(&j, "repeated_failures", c->open_failures);
     json_key_u64(&j, "forked", c->forked);
     json_key_u64(&j, "planned", c->total);
     json_key_u64(&j, "shard", c->options.shard);

@@ -38,13 +38,30 @@ static const struct kind *worst_of(const struct campaign *c, size_t part, uint64
                 count++;
             }
         }
-        if (count > 0 && !k->known && (worst == NULL || matters_more(k, worst))) {
+        if (count > 0 && kind_counts(k) && (worst == NULL || matters_more(k, worst))) {
             worst = k;
             *runs = count;
             *first = found;
         }
     }
     return worst;
+}
+
+static bool has_failed(const struct campaign *c, size_t part)
+{
+    const struct failed_run *first = NULL;
+    uint64_t runs = 0;
+    return worst_of(c, part, &runs, &first) != NULL;
+}
+
+static void list_inherited(const struct campaign *c, size_t part, struct buf *out)
+{
+    for (size_t i = 0; i < c->kinds.count; i++) {
+        const struct kind *k = &c->kinds.items[i];
+        if (k->against_baseline == TEST_INHERITED && kind_has_part(k, part)) {
+            buf_printf(out, "inherited from the baseline: %s\n", k->identifier);
+        }
+    }
 }
 
 static void add_failure(const struct campaign *c, size_t part, struct buf *out)
@@ -60,7 +77,7 @@ static void add_failure(const struct campaign *c, size_t part, struct buf *out)
     xml_escape(out, slice_of(first->reason, strcspn(first->reason, "\n")));
     buf_printf(out, ": %llu of %llu seeds, ", (unsigned long long)runs,
                (unsigned long long)p->runs);
-    add_text(out, k->fingerprint);
+    add_text(out, k->identifier);
     struct buf text = {.mem = c->mem};
     if (first->match->bug != NULL) {
         buf_add_str(&text, "; known: ");
@@ -156,7 +173,7 @@ void campaign_junit(struct campaign *c, struct buf *out)
     bool unfinished = campaign_unfinished(c);
     size_t refused = c->not_run.count;
     for (size_t i = 0; i < c->parts.count; i++) {
-        failed += c->parts.items[i].unknown_failures > 0;
+        failed += has_failed(c, i);
         skipped += c->parts.items[i].runs == 0;
     }
     buf_printf(out,
@@ -177,8 +194,9 @@ void campaign_junit(struct campaign *c, struct buf *out)
         add_seconds(out, p->wall_ns);
         struct buf notes = {.mem = c->mem};
         bugs_list(c, i, &notes);
+        list_inherited(c, i, &notes);
         not_done_sums_write(&p->not_done, "not done in ", &notes);
-        if (p->runs > 0 && p->unknown_failures == 0 && notes.len == 0) {
+        if (p->runs > 0 && !has_failed(c, i) && notes.len == 0) {
             buf_add_str(out, "\"/>\n");
             continue;
         }

@@ -7,6 +7,8 @@
 #include "etcd_bugs/table.h"
 #include "scenario/stable_labels.h"
 
+#define IDENTIFIER_BYTES 1024
+
 bool list_line(struct slice *text, struct slice *line)
 {
     while (text->len > 0) {
@@ -60,6 +62,18 @@ static bool entry_names(struct slice entry, const struct scenario *s, const char
     }
     struct slice word = text_word(&entry);
     return names_scenario(word, s) && names_fingerprint(entry, fingerprint);
+}
+
+/* True if the entry has the fingerprint and the cause, or the beginning of the cause with a `*`. */
+static bool entry_names_cause(struct slice entry, const struct scenario *s, const char *fingerprint,
+                              const char *identifier)
+{
+    struct slice rest = entry;
+    if (names_scenario(text_word(&rest), s)) {
+        entry = rest;
+    }
+    return entry.len > strlen(fingerprint) + strlen("/*") &&
+           list_names(entry, slice_str(identifier));
 }
 
 /* True if the entry is the rule's ID, or its group with any name. A `*` in another place matches
@@ -141,9 +155,12 @@ static bool entry_names_bug(struct slice entry, const struct scenario *s, const 
 bool known_has(struct slice known, const struct scenario *s, const struct run_failure *failure)
 {
     struct slice line;
+    char identifier[IDENTIFIER_BYTES];
+    fmt(identifier, sizeof(identifier), "%s/%s", failure->fingerprint, failure->cause.name);
     while (list_line(&known, &line)) {
         struct slice entry = without_remark(line);
         if (entry_names(entry, s, failure->fingerprint) ||
+            entry_names_cause(entry, s, failure->fingerprint, identifier) ||
             entry_names_rule(entry, s, failure->rule) ||
             entry_names_bug(entry, s, failure->match.bug) ||
             entry_names_line(entry, s, failure->fingerprint)) {
@@ -164,6 +181,7 @@ static void tell_entry(const struct campaign *c, struct slice entry, struct buf 
                 continue; /* not the first run of its scenario */
             }
             if (entry_names(entry, s, k->fingerprint) || entry_names_rule(entry, s, k->rule) ||
+                entry_names_cause(entry, s, k->fingerprint, k->identifier) ||
                 entry_names_bug(entry, s, k->match.bug)) {
                 return;
             }

@@ -11,8 +11,9 @@ void overview_tell(const struct campaign *c, struct kind *const *order, size_t c
     buf_printf(out, "\nnew failures:%s\n", count == 0 || order[0]->known ? " none" : "");
     for (size_t i = 0; i < count && !order[i]->known; i++) {
         const struct kind *k = order[i];
-        buf_printf(out, "  %zu  %s  %s, in %zu run%s\n", i + 1, verdict_name(k->verdict),
-                   k->fingerprint, k->runs.count, k->runs.count == 1 ? "" : "s");
+        buf_printf(out, "  %zu  %s  %s, in %zu run%s%s\n", i + 1, verdict_name(k->verdict),
+                   k->identifier, k->runs.count, k->runs.count == 1 ? "" : "s",
+                   kind_counts(k) ? "" : ", inherited");
     }
     buf_add_str(out, "known bugs of etcd: in ");
     campaign_number(c->with_known_bugs, out);

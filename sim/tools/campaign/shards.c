@@ -32,6 +32,22 @@ static uint64_t identity(const struct campaign *c)
     return hash;
 }
 
+/* Beside a baseline, the verdict leaves out inherited failures. */
+static enum verdict recorded_verdict(const struct campaign *c)
+{
+    if (c->baseline == NULL || campaign_worst(c) != c->worst) {
+        return campaign_worst(c);
+    }
+    enum verdict worst = campaign_unfinished(c) ? VERDICT_UNFINISHED : VERDICT_PASS;
+    for (size_t i = 0; i < c->kinds.count; i++) {
+        const struct kind *k = &c->kinds.items[i];
+        enum verdict verdict =
+            k->against_baseline == TEST_REGRESSION ? k->verdict : VERDICT_UNDECIDED;
+        worst = kind_counts(k) && verdict > worst ? verdict : worst;
+    }
+    return worst;
+}
+
 int shard_record(const struct campaign *c)
 {
     char campaign[17];
@@ -45,15 +61,19 @@ int shard_record(const struct campaign *c)
                                        .shard = c->options.shard,
                                        .shards = c->options.shards,
                                        .finished = !campaign_unfinished(c),
-                                       .verdict = verdict_name(campaign_worst(c))};
-    /* If the simulator has repeated every run, a better verdict is due to --known, --unreached or
-     * more memory. */
+                                       .verdict = verdict_name(recorded_verdict(c))};
+    /* If the simulator has repeated every run, a better verdict is due to --known, --baseline,
+     * --unreached or more memory. */
     bool repeated = target_can(c->options.target, HAS_VIRTUAL_TIME) && c->done == c->total &&
                     campaign_worst(c) != VERDICT_UNFINISHED;
     int err = 0;
     for (size_t i = 0; i < c->goals.count && err == 0; i++) {
-        err = resultdb_goal_write(c->store, campaign, c->goals.items[i].name,
-                                  c->goals.items[i].runs > 0);
+        const struct goal_sum *goal = &c->goals.items[i];
+        /* Only `merge` reads the evidence. */
+        if (goal_is_decided(goal) &&
+            (!goal->is_evidence || c->options.shards > 1 || goal->runs == 0)) {
+            err = resultdb_goal_write(c->store, campaign, goal->name, goal->runs > 0);
+        }
     }
     return err != 0 ? err : resultdb_shard_write(c->store, &row, repeated);
 }

@@ -167,7 +167,7 @@ static int compare_kinds(const void *a, const void *b, void *ctx)
     if (ka->runs.count != kb->runs.count) {
         return ka->runs.count > kb->runs.count ? -1 : 1;
     }
-    return strcmp(ka->fingerprint, kb->fingerprint);
+    return strcmp(ka->identifier, kb->identifier);
 }
 
 /* Returns the shortest failed run of a scenario; NULL: it has none. */
@@ -338,7 +338,7 @@ void tell_commands(const struct campaign *c, const struct kind *k, struct buf *o
 static void tell_kind(const struct campaign *c, const struct kind *k, size_t n, bool verbose,
                       struct buf *out)
 {
-    buf_printf(out, "  %zu  %s  %s\n     ", n, verdict_name(k->verdict), k->fingerprint);
+    buf_printf(out, "  %zu  %s  %s\n     ", n, verdict_name(k->verdict), k->identifier);
     add_plural(out, k->runs.count, "run");
     buf_add_str(out, k->known ? ", known: ignored\n" : "\n");
     tell_runs(c, k, verbose, out);
@@ -595,6 +595,7 @@ void campaign_tell(struct campaign *c, bool verbose, struct buf *out)
         buf_printf(out, "shard %llu of %llu\n", (unsigned long long)c->options.shard,
                    (unsigned long long)c->options.shards);
     }
+    repeats_tell(c, out);
     overview_tell(c, order, count, out);
     tell_table(c, verbose, out);
     focus_tell(c, out);

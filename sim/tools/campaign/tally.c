@@ -26,15 +26,20 @@ static struct kind *kind_of(struct campaign *c, size_t part, enum verdict verdic
 {
     const struct scenario *s = c->parts.items[part].s;
     bool known = known_has(c->options.known, s, o);
+    struct buf identifier = {.mem = c->mem};
+    run_identifier(o->fingerprint, &o->cause, &identifier);
     for (size_t i = 0; i < c->kinds.count; i++) {
         struct kind *k = &c->kinds.items[i];
         if (k->rule == o->rule && k->known == known && k->match.bug == o->match.bug &&
-            strcmp(k->fingerprint, o->fingerprint) == 0 && same_place(c, k, s)) {
+            strcmp(k->identifier, buf_cstr(&identifier)) == 0 && same_place(c, k, s)) {
+            buf_fini(&identifier);
             return k;
         }
     }
     struct kind *k = ARRAY_PUSH(c->mem, c->kinds);
     k->fingerprint = mem_strdup(c->mem, o->fingerprint, strlen(o->fingerprint));
+    k->identifier = mem_strdup(c->mem, buf_cstr(&identifier), identifier.len);
+    buf_fini(&identifier);
     k->reason = mem_strdup(c->mem, o->reason, strlen(o->reason));
     k->layout = o->layout;
     k->rule = o->rule;
@@ -44,9 +49,8 @@ static struct kind *kind_of(struct campaign *c, size_t part, enum verdict verdic
     return k;
 }
 
-/* True if a run of this scenario has failed with the verdict and fingerprint of `k`. Searches
- * backwards, because a scenario that fails often is among the last runs. */
-static bool has_part(const struct kind *k, size_t part)
+/* Searches backwards, because a scenario that fails often is among the last runs. */
+bool kind_has_part(const struct kind *k, size_t part)
 {
     for (size_t i = k->runs.count; i > 0; i--) {
         if (k->runs.items[i - 1].part == part) {
@@ -62,7 +66,7 @@ static bool add_to_kind(struct campaign *c, uint64_t number, const struct run_re
 {
     size_t part = number_part(c, number);
     struct kind *k = kind_of(c, part, verdict, failure);
-    bool first = !has_part(k, part);
+    bool first = !kind_has_part(k, part);
     struct failed_run *run = ARRAY_PUSH(c->mem, k->runs);
     run->number = number;
     run->part = part;
@@ -106,8 +110,7 @@ static bool has_known_bug(const struct run_summary *sum)
 static void add_failure(struct campaign *c, uint64_t number, const struct run_result *o,
                         bool crashed)
 {
-    const struct run_failure worst = {o->sum.rule, o->fingerprint, o->reason, o->sum.match,
-                                      o->sum.layout};
+    const struct run_failure worst = run_worst_failure(&o->sum);
     bool counts = add_to_kind(c, number, o, o->sum.verdict, &worst, crashed);
     for (size_t i = 0; i < o->sum.further_count; i++) {
         const struct run_failure *further = &o->sum.further[i];
@@ -121,7 +124,6 @@ static void add_failure(struct campaign *c, uint64_t number, const struct run_re
     c->with_known_bugs += has_known_bug(&o->sum);
     c->whole += result_is_stored(o);
     c->failing += counts;
-    c->parts.items[number_part(c, number)].unknown_failures += counts;
     c->disagreements += slice_starts_with(slice_str(o->fingerprint), "oracle/must") ||
                         slice_starts_with(slice_str(o->fingerprint), "oracle/cannot");
     c->idle +=

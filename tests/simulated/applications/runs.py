@@ -310,9 +310,8 @@ class Commands(Case):
     def test_a_command_that_missed_faults_or_still_runs_is_shown(self):
         (self.dir / "t.yaml").write_text("version: 1\nscenario: t\nmembers: 1\nuntil: 5s\ntimeline:\n"
                                          "  - {at: 1s, pause: n1, for: 1s}\n  - {at: 3s, pause: n1, for: 1s}\n")
-        self.assertRegex(self.quorate("run", "t.yaml", "--", "true"), "caveat .* before the first fault")
-        self.assertRegex(self.quorate("run", "t.yaml", "--", "sleep", "2"), "caveat .* before 1 of the 2 faults")
-        self.assertRegex(self.quorate("run", "t.yaml", "--", "sleep", "4"), "caveat .* never connected")
+        self.assertRegex(self.quorate("run", "t.yaml", "--", "sh", "-c", "sleep 2.1; etcdctl get a"),
+                         "caveat .* before 1 of the 2 faults")
         self.assertNotRegex(self.quorate("run", "t.yaml", "--", "sh", "-c", "sleep 4; etcdctl get a"),
                             "caveat +the application")
         stuck = ["--", "sh", "-c", "printf stuck-$((6 * 7)); sleep 99"]

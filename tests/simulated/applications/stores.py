@@ -26,7 +26,7 @@ class Hashicorp(Case):
     def test_an_unstarted_member_stalls_it(self):
         said = self.quorate("run", "stores/unstarted-member", *ON)
         self.assertIn("has never started", said)
-        self.assertRegex(said, r"longest: 1[1-4]\.\ds without a write")
+        self.assertRegex(said, r"longest: 1[6-9]\.\ds without a write")
 
     def test_random_failpoints_hit_it_as_a_member_and_as_an_application(self):
         faults = "until: 4s\nnemesis: {failpoints: {chance: 30%, kinds: pause, for: 2ms..20ms, in: [raft.]}}"

@@ -50,6 +50,7 @@ class Examples(unittest.TestCase):
         self.folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
         self.write("scenarios/good.yaml", SCENARIO.format("good", "ok"))
         self.write("scenarios/worker.yaml", NEEDS_COMMAND)
+        self.write("nightly/short.yaml", SCENARIO.format("short", "ok"))  # in place of the shipped one
 
     def write(self, name, text):
         path = self.folder / name
@@ -72,6 +73,15 @@ class Examples(unittest.TestCase):
             for name in "ci/github.yml", "ci/gitlab.yml":
                 self.assertIn("on simulated etcd", self.check(code, script_of(name), SEEDS="1..2"))
             self.add_failure()
+
+    def test_ci_jobs_keep_the_last_green_build_and_inherit_its_failures(self):
+        self.write("nightly/bad.yaml", SCENARIO.format("inherited", "{contains: never}"))
+        self.assertIn("inherited: step/ctl/@", self.check(0, script_of("ci/github.yml"), SEEDS="1..1"))
+        self.check(0, 'cmp baseline/etcd "$(command -v etcd)"; echo >>baseline/etcd')
+        self.add_failure()
+        (self.folder / "nightly/bad.yaml").unlink()
+        self.check(7, script_of("ci/gitlab.yml"), SEEDS="1..1")
+        self.check(1, 'cmp baseline/etcd "$(command -v etcd)"')
 
     def test_scenario_that_was_not_run_gets_warnings(self):
         output = self.check(0, script_of("ci/github.yml"), SEEDS="1..1")

@@ -37,6 +37,8 @@ struct stack_sample {
     int64_t time_ns;
     size_t member;
     const char *text;
+    const char *stuck_function; /* of the most suspicious one; NULL: all were idle */
+    unsigned rank;              /* of that goroutine; 0 is the most suspicious */
 };
 
 struct audit_record {

@@ -232,6 +232,7 @@ struct failure {
     const char *place;           /* and the rest */
     const char *text;            /* the first line says what failed, further lines give details */
     struct reason_layout layout; /* of `text` */
+    struct failure_cause cause;
     /* As in struct breach; the first two are never NULL. */
     const char *what;
     const char *details;

@@ -37,5 +37,8 @@ bool last_words_refuse_pages(struct slice printed);
 bool last_words_refuse_start(struct slice printed);
 /* Appends a name for a report of Go's race detector: the functions of its two accesses, sorted. */
 void last_words_race_name(struct slice report, struct buf *out);
+/* Appends "raft.node.run" for "go.etcd.io/raft/v3.(*node).run.func1(0xc0)". Paths of packages and
+ * numbers of closures differ between versions. */
+void last_words_function(struct slice function, struct buf *out);
 
 #endif

@@ -23,6 +23,7 @@ struct instance_view {
     bool ever_slowed;     /* by the simulator, because it never slept */
     bool connected;       /* true if it has opened a connection to a member; valid after the run */
     int64_t ended_ns;     /* when it ended by itself, if it has not run since; else NEVER_NS */
+    int64_t traffic_ns;   /* when it last exchanged bytes with a simulated member; 0: never */
     uint64_t lines;       /* how many it has printed */
     uint64_t lines_shown; /* how many of them are rows of the kind ROW_PLAIN */
     bool clock_changed;   /* by a step */
@@ -32,6 +33,7 @@ struct instance_view {
     bool ever_stayed_up;    /* or has exited in another way */
     bool wrote_assertions;
     bool may_have_lost_assertions; /* a signal ended it after it had opened their file */
+    const char *thread_exception;  /* the first that has ended one of its threads; NULL: none */
     int background_error;          /* the last error code of a background process; 0: none */
     /* At the end of the run, in words. */
     const char *process;

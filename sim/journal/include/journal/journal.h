@@ -167,6 +167,7 @@ struct journal {
     struct failure repeated;        /* the last failure that only repeated a recorded one */
     ARRAY(struct checker_result) checkers;
     ARRAY(struct caveat) caveats;
+    ARRAY(struct evidence) evidence;
     struct rule_tally tally;
     const struct responses_split *split; /* the bug of etcd that has made members differ, or NULL */
 

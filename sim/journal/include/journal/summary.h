@@ -87,12 +87,29 @@ enum run_settle {
     RUN_SETTLE_EXEMPTED
 };
 
+/* What tells failures with one fingerprint apart: the stuck function, or the names of the failed
+ * tests. It is empty for other failures. */
+struct failure_cause {
+    char name[128];
+};
+
 struct run_failure {
     const struct rule *rule;
     const char *fingerprint;
     const char *reason;
     struct bug_match match;
     struct reason_layout layout;
+    struct failure_cause cause;
+};
+
+/* A campaign is undecided if something has had this many chances, and no run has seen it. */
+#define EVIDENCE_CHANCES 10
+
+/* Something that a run has asked for, and that one run is too little to decide. */
+struct evidence {
+    const char *what; /* one line, such as "a `put` that succeeds" */
+    bool is_seen;
+    uint32_t chances;
 };
 
 /* What the seed has drawn with `swarm` and `configuration`. */
@@ -112,6 +129,7 @@ struct run_summary {
     /* identifies the kind of failure: runs that fail in the same way have the same one; "" if
      * nothing failed */
     const char *fingerprint;
+    struct failure_cause cause;
     /* reason of the failure; "" if nothing failed. Members are named by MEMBER_MARK and ID, which
      * run_reason replaces by their names */
     const char *reason;
@@ -127,6 +145,8 @@ struct run_summary {
     const char *not_done; /* see not_done_lines; may be NULL */
     const struct app_goal *goals;
     size_t goal_count;
+    const struct evidence *evidence;
+    size_t evidence_count;
     uint64_t trace_hash;
     uint64_t events;
     uint64_t ops;
@@ -155,8 +175,14 @@ struct run_summary {
 
 static inline struct run_failure run_worst_failure(const struct run_summary *sum)
 {
-    return (struct run_failure){sum->rule, sum->fingerprint, sum->reason, sum->match, sum->layout};
+    return (struct run_failure){sum->rule,  sum->fingerprint, sum->reason,
+                                sum->match, sum->layout,      sum->cause};
 }
+
+/* Appends the identifier of a failure: its fingerprint, and its cause if it has one. */
+void run_identifier(const char *fingerprint, const struct failure_cause *cause, struct buf *out);
+/* A name that is too long is cut, and ends with its hash. */
+struct failure_cause failure_cause_named(struct slice name);
 
 /* The cluster at one time of the timeline. */
 struct run_past {

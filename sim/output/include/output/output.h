@@ -76,5 +76,10 @@ void output_computing_note(struct buf *out);
 /* Appends where etcd differs (see etcd_differences), and the beginning of a line, to which the
  * caller adds the command for sim:etcd. */
 void output_etcd_note(unsigned differences, struct buf *out);
+/* Appends the name under which a results file groups the runs of one build of the tested programs:
+ * the server's version and checksum, or `build` for the built-in one, and the applications'
+ * checksum. */
+void run_tested_build(const struct target *target, const struct app_commands *apps,
+                      const char *build, struct buf *out);
 
 #endif

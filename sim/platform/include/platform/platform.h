@@ -51,6 +51,7 @@ struct task_report {
         REPORT_CHILD_FAILED,
         REPORT_BACKGROUND_FAILED, /* the same for a daemon, or a command that was started with `&`
                                    */
+        REPORT_REQUEST,           /* it has sent bytes to the member whose address is `text` */
         /* One of its processes has ended after SIGNAL_STOP, and a shell may hide how. `number` is
          * the exit code, or minus a signal. */
         REPORT_STOPPED,
@@ -74,6 +75,7 @@ struct task {
     const char *fault;      /* TASK_ABORTED: the kind of fault in a word */
     const char *fault_text; /* and its description */
     uint64_t connections;   /* that its external programs have opened to members */
+    int64_t traffic_ns; /* when they last exchanged bytes with one, in the simulator; 0: never */
     /* The callbacks of the newest start. */
     void (*printed)(struct task *task, struct slice text, void *data);
     void (*logged)(struct task *task, struct slice text, void *data);

@@ -64,6 +64,7 @@ static struct server *server_new(struct adapter *adapter, struct node *node)
     server->host = host_address(node_host(node));
     server->id = adapter_add_host(adapter, slice_str(server->host));
     server->gateway = adapter->options.add_node(adapter->options.data, node, "gateway");
+    server->awaits_trial = !adapter->options.record->works;
     request_init(&server->poll, server);
     *ARRAY_PUSH(adapter->mem, adapter->servers) = server;
     return server;

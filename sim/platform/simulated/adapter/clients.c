@@ -233,12 +233,26 @@ static void send_to(struct driver_client *client, struct request *request)
     native_write_input(client->node, line);
 }
 
+/* Reads leave one process to writes and writes one to reads, so that a slow kind of request does
+ * not look like an outage of the other. */
+static bool has_its_share(const struct server *server, const struct request *request)
+{
+    size_t alike = 0;
+    for (size_t i = 0; i < CLIENTS_MAX && !is_poll(request); i++) {
+        const struct request *other = server->clients[i].request;
+        alike += other != NULL && !is_poll(other) &&
+                 (other->op == DRIVER_GET) == (request->op == DRIVER_GET);
+    }
+    return alike >= CLIENTS_MAX - 2;
+}
+
 /* Sends the request, or fails it, and returns 0. Otherwise returns when to try again. */
 static int64_t dispatch(struct server *server, struct request *request)
 {
     int64_t now_ns = server->adapter->engine->now_ns;
     struct driver_client *unused = NULL;
-    for (size_t i = 0; i < (is_poll(request) ? CLIENTS_MAX : CLIENTS_MAX - 1); i++) {
+    size_t usable = is_poll(request) ? CLIENTS_MAX : CLIENTS_MAX - 1;
+    for (size_t i = has_its_share(server, request) ? usable : 0; i < usable; i++) {
         struct driver_client *client = &server->clients[i];
         if (client->runs && client->request == NULL) {
             if (client->started_ns == now_ns) {
@@ -263,11 +277,27 @@ static int64_t dispatch(struct server *server, struct request *request)
     return 0;
 }
 
+/* Returns when to try again. A request that waits holds up the later ones, unless it only waits for
+ * others of its own kind. */
+static int64_t dispatch_all(struct server *server)
+{
+    int64_t next_ns = INT64_MAX;
+    for (struct list *link = server->queue.next; link != &server->queue;) {
+        struct request *request = container_of(link, struct request, link);
+        int64_t due_ns = dispatch(server, request);
+        next_ns = due_ns != 0 ? MIN(next_ns, due_ns) : next_ns;
+        if (due_ns != 0 && !has_its_share(server, request)) {
+            break;
+        }
+        link = due_ns != 0 ? link->next : server->queue.next;
+    }
+    return next_ns;
+}
+
 static void pump(struct engine_event *event)
 {
     struct server *server = container_of(event, struct server, pump);
     int64_t now_ns = server->adapter->engine->now_ns;
-    int64_t next_ns = 0;
     for (size_t i = 0; i < CLIENTS_MAX; i++) {
         struct driver_client *client = &server->clients[i];
         if (client->runs && client->output.len > 0) {
@@ -277,10 +307,7 @@ static void pump(struct engine_event *event)
             kill_stuck(client);
         }
     }
-    while (next_ns == 0 && !list_empty(&server->queue)) {
-        next_ns = dispatch(server, container_of(server->queue.next, struct request, link));
-    }
-    next_ns = next_ns != 0 ? next_ns : INT64_MAX;
+    int64_t next_ns = dispatch_all(server);
     for (size_t i = 0; i < CLIENTS_MAX; i++) {
         const struct request *request = server->clients[i].request;
         next_ns = request != NULL ? MIN(next_ns, request->since_ns + STUCK_NS) : next_ns;

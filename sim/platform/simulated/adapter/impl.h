@@ -12,7 +12,7 @@
 #include "grpc/server.h"
 
 #define LINE_BYTES  (192 << 10) /* of a request or response */
-#define CLIENTS_MAX 4           /* processes of one member; the last one is kept for polls */
+#define CLIENTS_MAX 5           /* processes of one member; the last one is kept for polls */
 
 /* IDs in ascending order; the rest is 0. */
 struct id_set {
@@ -98,6 +98,7 @@ struct server {
     struct list connections;
 
     struct driver_client clients[CLIENTS_MAX];
+    bool awaits_trial; /* it is a founder that has not responded to a get of the trial key yet */
     struct list queue;
     struct engine_event pump;
 

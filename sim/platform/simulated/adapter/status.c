@@ -1,5 +1,6 @@
 /* Polls `status`, and reports changes as the events of a member. Until the driver has once written
- * a key and read it back, each poll also tries that, and no member counts as serving clients. */
+ * a key and read it back, each poll also tries that, and no member counts as serving clients. A
+ * founder also has to respond to a get of that key itself. */
 #include "impl.h"
 
 #define STEADY_NS   (250 * MS_NS) /* between the polls of a member that has a leader */
@@ -115,7 +116,7 @@ static void report_status(struct server *server, const struct reply *reply)
     report_role(server, reply, is_first);
     report_progress(server, reply);
     report_config(server, reply);
-    if (!server->reported.published && record->works) {
+    if (!server->reported.published && record->works && !server->awaits_trial) {
         server->reported.published = true;
         report(server, (struct obs_event){.kind = OBS_PUBLISHED});
     }
@@ -151,6 +152,19 @@ static void on_trial_get(struct request *request)
     await_next(request->server);
 }
 
+/* A follower may refuse every request. Without `status`, so does a server that has not started yet,
+ * and the two are told apart by the recovery time. */
+static void on_own_trial(struct request *request)
+{
+    struct server *server = request->server;
+    const struct driver *driver = server->adapter->options.driver;
+    bool has_started =
+        driver->offers[DRIVER_STATUS] || server->adapter->engine->now_ns >= driver->recovery_ns;
+    server->awaits_trial = request->reply.result != RESULT_OK &&
+                           (request->reply.result != RESULT_FAILED || !has_started);
+    await_next(server);
+}
+
 static void on_trial_put(struct request *request)
 {
     if (request->reply.result == RESULT_OK) {
@@ -169,6 +183,8 @@ static void on_status(struct request *request)
     bool follows = server->reported.leader != 0 && server->reported.role != OBS_LEADER;
     if (!server->adapter->options.record->works && !follows) {
         ask(server, DRIVER_PUT, on_trial_put);
+    } else if (server->adapter->options.record->works && server->awaits_trial) {
+        ask(server, DRIVER_GET, on_own_trial);
     } else {
         await_next(server);
     }
@@ -184,6 +200,8 @@ static void on_poll_due(struct engine_event *event)
         ask(server, DRIVER_STATUS, on_status);
     } else if (!options->record->works) {
         ask(server, DRIVER_PUT, on_trial_put);
+    } else if (server->awaits_trial) {
+        ask(server, DRIVER_GET, on_own_trial);
     } else {
         report_status(server, &(struct reply){.role = OBS_FOLLOWER});
     }

@@ -111,6 +111,7 @@ enum nemesis_aim {
     AIM_PROMOTE, /* a member was the first to apply a promotion; the member is the former learner */
     AIM_RETURN,  /* the member's process was started, or it was reconnected to a quorum */
     AIM_REJOIN,  /* the member follows a leader, or leads, for the first time since it returned */
+    AIM_APPLICATION, /* an application sent bytes to the member */
     AIMS
 };
 

@@ -84,6 +84,7 @@ struct step {
     /* `for`: how long the effect of the step lasts, in ns; drawn when the step fires if low <
      * high */
     struct range duration;
+    bool until_recovered; /* the effect lasts longer while the cluster does not serve */
     struct step_expect expect;
     int round; /* round of `repeat` to which the step belongs, from 1; 0: outside of `repeat` */
     struct position repeats;

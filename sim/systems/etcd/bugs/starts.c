@@ -10,6 +10,45 @@ static int64_t longest_wait_ns(const struct journal *journal, int64_t further_re
            (6 * SEC_NS + 2 * journal->oracle.timeouts.election_ns);
 }
 
+/* False if the member's goroutines were sampled in this time, and none waited for a peer. */
+static bool may_ask_peers(const struct journal *journal, const struct incident *opening)
+{
+    bool is_sampled = false;
+    ARRAY_EACH (sample, journal->audit.stacks) {
+        if (sample->member == opening->member && sample->time_ns > opening->from_ns + SEC_NS &&
+            sample->time_ns < opening->to_ns) {
+            is_sampled = true;
+            if (strstr(sample->text, "getDowngradeEnabled") != NULL ||
+                strstr(sample->text, "getVersion") != NULL) {
+                return true;
+            }
+        }
+    }
+    return !is_sampled;
+}
+
+/* True if the voters that were not starting at this time were a quorum, and all of them connected.
+ */
+static bool others_are_quorum(const struct journal *journal, int64_t time_ns)
+{
+    const struct oracle_sample *sample = journal_sample_at(journal, time_ns);
+    uint64_t others = 0;
+    for (size_t m = 0; sample != NULL && m < journal->member_count; m++) {
+        bool takes_part =
+            (sample->running & sample->disk_works & bit(m)) != 0 &&
+            config_votes(&sample->newest, sample->ids[m]) &&
+            incident_during(journal->incidents, INCIDENT_OPENING, m, time_ns, time_ns) == NULL;
+        others |= takes_part ? bit(m) : 0;
+    }
+    for (size_t m = 0; m < journal->member_count; m++) {
+        if ((others & bit(m)) != 0 && (others & ~sample->open[m] & ~bit(m)) != 0) {
+            return false;
+        }
+    }
+    return others != 0 &&
+           (size_t)__builtin_popcountll(others) >= oracle_quorum(sample->newest.voter_count);
+}
+
 /* An election follows the wait. */
 static struct bug_match match_second_voter(const struct bug *bug, struct journal *journal,
                                            const struct symptom *s)
@@ -25,7 +64,8 @@ static struct bug_match match_second_voter(const struct bug *bug, struct journal
          */
         int64_t seen_ns = it != NULL ? MAX(end_ns, it->from_ns + STALL_NS) : end_ns;
         if (it != NULL && journal->members[m].added && end_ns - it->from_ns <= longest_ns &&
-            seen_ns <= journal_now(journal) &&
+            seen_ns <= journal_now(journal) && may_ask_peers(journal, it) &&
+            !others_are_quorum(journal, end_ns - 1) &&
             stuck_in(journal, INCIDENT_OPENING, m, seen_ns - STALL_NS, seen_ns) != NULL &&
             incident_during(journal->incidents, INCIDENT_LEADER, SIZE_MAX, end_ns, end_ns) ==
                 NULL) {
@@ -276,7 +316,8 @@ static const struct bug rows[] = {
              "voter, and starts 7 s late for each peer",
      .scenario = "etcd-second-voter-waits",
      .evidence = "an added member without faults has opened its database, and has not started Raft "
-                 "for 4 s or more, at most 8 s for each peer, after which no member leads",
+                 "for 4 s or more, at most 8 s for each peer; it waits for a peer's response, the "
+                 "other voters are no quorum, and no member leads",
      .claims = CLAIMS(
          {.symptoms = STALLS | SYMPTOM_ENDLESS_WAIT, .recognise = match_second_voter, .rank = 7})},
     {.name = "initial-check-waits",

@@ -1,9 +1,12 @@
 #include "goroutines.h"
 
+#include <limits.h>
+
 #include "base/array.h"
 #include "base/macros.h"
 #include "base/sort.h"
 #include "base/text.h"
+#include "journal/exit_output.h"
 
 #define FRAMES_SHOWN 3
 #define STACKS_SHOWN 4
@@ -210,6 +213,29 @@ void goroutines_describe(struct slice stacks, struct buf *out)
         }
     }
     mem_free(out->mem, all.items);
+}
+
+/* Requests that wait for the stuck one do so on channels, so any other wait ranks before them. */
+static unsigned rank_of(const struct stack *s)
+{
+    return 2 * (unsigned)s->suspicion + (s->wait->is_for_work ? 1 : 0);
+}
+
+unsigned goroutines_find_stuck(struct slice stacks, struct buf *function)
+{
+    const struct stacks all = parse(stacks, function->mem);
+    const struct stack *stuck = NULL;
+    for (size_t i = 0; i < all.count && all.items[i].suspicion < SERVES_IDLE_STREAM; i++) {
+        if (stuck == NULL || rank_of(&all.items[i]) < rank_of(stuck)) {
+            stuck = &all.items[i];
+        }
+    }
+    unsigned rank = stuck != NULL ? rank_of(stuck) : UINT_MAX;
+    if (stuck != NULL) {
+        last_words_function(stuck->frames[0], function);
+    }
+    mem_free(function->mem, all.items);
+    return rank;
 }
 
 bool goroutines_find_busy(struct slice stacks, struct buf *name)

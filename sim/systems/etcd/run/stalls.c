@@ -26,8 +26,15 @@ void etcd_sample_stacks(struct cluster *cluster, uint64_t members)
         if ((members & bit(i)) != 0 && m->node != NULL && !m->view->paused &&
             task_goroutines(m->node, &stacks)) {
             goroutines_describe(buf_slice(&stacks), &text);
-            *PUSH(journal, journal->audit.stacks) = (struct stack_sample){
-                journal_now(journal), i, journal_shared(journal, slice_str(buf_cstr(&text)))};
+            struct stack_sample *sample = PUSH(journal, journal->audit.stacks);
+            *sample =
+                (struct stack_sample){.time_ns = journal_now(journal),
+                                      .member = i,
+                                      .text = journal_shared(journal, slice_str(buf_cstr(&text)))};
+            buf_clear(&text);
+            sample->rank = goroutines_find_stuck(buf_slice(&stacks), &text);
+            sample->stuck_function =
+                text.len > 0 ? journal_shared(journal, buf_slice(&text)) : NULL;
         }
         buf_fini(&stacks);
         buf_fini(&text);

@@ -149,9 +149,15 @@ struct span caller_span(const struct verifier *a, const struct exchange *x)
 bool caller_has_applied(const struct verifier *a, const struct exchange *x,
                         const struct exchange *change)
 {
+    return caller_had_applied(a, x, x->call->sent_order, change);
+}
+
+bool caller_had_applied(const struct verifier *a, const struct exchange *x, uint32_t sent,
+                        const struct exchange *change)
+{
     const struct call *call = x->call;
     const struct call *earlier = change->call;
-    if (!was_applied(change) || earlier->end_order > call->sent_order || call->route->proxied) {
+    if (!was_applied(change) || earlier->end_order > sent || call->route->proxied) {
         return false;
     }
     bool has_served_it = strcmp(earlier->route->endpoint, call->route->endpoint) == 0 &&

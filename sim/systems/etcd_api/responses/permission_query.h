@@ -54,6 +54,9 @@ struct span caller_span(const struct verifier *a, const struct exchange *x);
 /* True if the member had certainly applied the change of users or roles when it got the call. */
 bool caller_has_applied(const struct verifier *a, const struct exchange *x,
                         const struct exchange *change);
+/* The same for a later request of a stream, which was sent at `sent`. */
+bool caller_had_applied(const struct verifier *a, const struct exchange *x, uint32_t sent,
+                        const struct exchange *change);
 
 /* tokens.c */
 

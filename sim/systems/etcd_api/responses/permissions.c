@@ -319,13 +319,14 @@ static bool may_have_lost_token(struct verifier *a, const struct exchange *x, ui
 }
 
 /* Returns the AuthDisable after which the member of the call has certainly had authentication
- * disabled, from the start of the call until `order`; NULL: there is none. */
+ * disabled, from the request at `sent` until `order`; NULL: there is none. */
 static const struct exchange *disabled_by(struct verifier *a, const struct exchange *x,
-                                          uint32_t order)
+                                          uint32_t sent, uint32_t order)
 {
     const struct exchange *disable = NULL;
     ARRAY_EACH (change, a->permissions->sent) {
-        if ((*change)->call->method == METHOD_AUTH_DISABLE && caller_has_applied(a, x, *change)) {
+        if ((*change)->call->method == METHOD_AUTH_DISABLE &&
+            caller_had_applied(a, x, sent, *change)) {
             disable = *change;
         }
     }
@@ -349,10 +350,11 @@ static bool may_check_token_without_auth(struct verifier *a, const struct exchan
         "had a token, and was refused after the member had applied AuthDisable");
 }
 
-bool verifier_may_reject_token(struct verifier *a, const struct exchange *x, uint32_t order)
+bool verifier_may_reject_token(struct verifier *a, const struct exchange *x, uint32_t sent,
+                               uint32_t order)
 {
-    return disabled_by(a, x, order) != NULL ? may_check_token_without_auth(a, x)
-                                            : may_have_lost_token(a, x, order);
+    return disabled_by(a, x, sent, order) != NULL ? may_check_token_without_auth(a, x)
+                                                  : may_have_lost_token(a, x, order);
 }
 
 static void count_answer(struct verifier *a, const struct exchange *x)
@@ -469,7 +471,8 @@ static void check_answer(struct verifier *a, const struct exchange *x)
         return;
     }
     bool rejects_token = x->error == ERR_ETCD_AUTH_TOKEN && x->call->route->user != NULL;
-    const struct exchange *disable = rejects_token ? disabled_by(a, x, x->call->end_order) : NULL;
+    const struct exchange *disable =
+        rejects_token ? disabled_by(a, x, x->call->sent_order, x->call->end_order) : NULL;
     if (disable != NULL) {
         if (!may_check_token_without_auth(a, x)) {
             verifier_fail(a, RULE_AUTH_REFUSED, x, disable,
@@ -585,7 +588,8 @@ bool verifier_may_permit(struct verifier *a, const struct exchange *x, struct mo
     q.error = !refused ? 0 : user != NULL ? ERR_ETCD_DENIED : ERR_ETCD_USER_EMPTY;
     /* etcd 3.4 gives the same reason for a token that it does not know. */
     return order >= a->permissions->known_until ||
-           (refused && user != NULL && a->facts->etcd && verifier_may_reject_token(a, x, order)) ||
+           (refused && user != NULL && a->facts->etcd &&
+            verifier_may_reject_token(a, x, x->call->sent_order, order)) ||
            permissions_allow(a, &q);
 }
 

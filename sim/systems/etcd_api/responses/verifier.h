@@ -263,7 +263,8 @@ bool verifier_may_renew(struct verifier *a, const struct exchange *x, int64_t le
 bool verifier_may_permit(struct verifier *a, const struct exchange *x, struct model_range range,
                          uint32_t order, int64_t shown, bool refused);
 /* True if a member may have rejected the token of the call by this time. */
-bool verifier_may_reject_token(struct verifier *a, const struct exchange *x, uint32_t order);
+bool verifier_may_reject_token(struct verifier *a, const struct exchange *x, uint32_t sent,
+                               uint32_t order);
 /* True if etcd may have given AUTH_REVISION_OLD by this time, for a change since the login. */
 bool verifier_may_be_outdated(struct verifier *a, const struct exchange *x, uint32_t order);
 bool verifier_is_auth_error(int error);

@@ -87,7 +87,7 @@ static const char *take_refusal(struct verifier *a, const struct stream *s, cons
             ? verifier_may_permit(a, w->stream, model_watch_range(w->request), order, 0, true)
             : w->stream->call->route->user != NULL &&
                   strstr(reason, err_text(ERR_ETCD_AUTH_TOKEN)) != NULL &&
-                  (verifier_may_reject_token(a, w->stream, order) ||
+                  (verifier_may_reject_token(a, w->stream, w->created, order) ||
                    deviation_is_claimed(a, &(struct deviation){DEVIATION_TOKEN_REJECTED,
                                                                .x = w->stream, .order = order}))) {
         return NULL;

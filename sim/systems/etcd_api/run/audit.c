@@ -155,6 +155,7 @@ void final_audit(const struct phase_host *host, const struct inspector *inspecto
     }
     auditing_compare_states(&a);
     if (t->s->audit == AUDIT_STATE) {
+        auditing_check_silent_members(&a);
         auditing_check_goroutines(&a);
         return;
     }
@@ -162,6 +163,7 @@ void final_audit(const struct phase_host *host, const struct inspector *inspecto
     heal_all(&a);
     exercise(&a);
     auditing_compare_states(&a);
+    auditing_check_silent_members(&a);
     auditing_check_goroutines(&a);
     auditing_check_gauges(&a);
     auditing_check_files(&a);

@@ -12,6 +12,7 @@
 #include "load/audit_client.h"
 
 /* Each part of the audit may take so many times as long as one of its requests. */
+
 #define TIMEOUTS_PER_PART 4
 
 struct auditing {
@@ -27,6 +28,7 @@ struct auditing {
     size_t sessions;
     struct map lasting_leases; /* the IDs of those that the audit has granted for an hour */
     uint64_t stalled; /* the members that have failed a part, and get no further requests */
+    uint64_t limited; /* those that have refused a part for a reason, such as authentication */
     uint64_t leaking; /* those of which a leak has been reported */
     uint64_t corrupt; /* those whose database could not be read */
     /* The latest reading of each member; NULL: there is none. */
@@ -87,5 +89,8 @@ void auditing_check_files(struct auditing *a);
 void auditing_restart_one(struct auditing *a);
 /* The journal keeps the state that the members had before. */
 void auditing_stop_all(struct auditing *a);
+
+/* silent_members.c: to be called after auditing_compare_states. */
+void auditing_check_silent_members(struct auditing *a);
 
 #endif

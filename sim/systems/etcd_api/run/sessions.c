@@ -213,6 +213,7 @@ static void take_result(struct auditing *a, struct session *s)
         s->state->read_ns = journal_now(a->journal);
         a->served[s->member] = s->state->covered != 0 ? s->state : NULL;
     }
+    a->limited |= s->limited ? bit(s->member) : 0;
     if (!s->limited && (auditing_required(a) & bit(s->member)) != 0) {
         rule_held(a->journal, RULE_AUDIT_RESPONDS);
     }

@@ -143,14 +143,13 @@ void check_store_quorum(const struct facts *facts)
 }
 
 /* The oracle says MUST when a quorum has been free of faults for the driver's recovery time. */
-void check_store_recovery(const struct facts *facts)
+static void check_recovery_of(struct journal *journal, enum service service, const char *name)
 {
-    struct journal *journal = facts->journal;
     int64_t bound_ns = journal->oracle.bound_ns;
     int64_t failing_since_ns = NEVER_NS;
     size_t failed = 0;
     ARRAY_EACH (op, journal->ops) {
-        if (op->service != SERVICE_WRITES || op->return_ns == NEVER_NS ||
+        if (op->service != service || op->return_ns == NEVER_NS ||
             op->return_ns > journal->end_ns) {
             continue;
         }
@@ -170,10 +169,18 @@ void check_store_recovery(const struct facts *facts)
                             .what = journal_text(journal, "the store did not recover within %llds",
                                                  (long long)(bound_ns / SEC_NS)),
                             .details = journal_text(
-                                journal, "no write has succeeded since %ss; the last error: %s",
+                                journal, "no %s has succeeded since %ss; the last error: %s", name,
                                 failure_time(journal, failing_since_ns), op->result),
                             .op = op});
             return;
         }
+    }
+}
+
+void check_store_recovery(const struct facts *facts)
+{
+    check_recovery_of(facts->journal, SERVICE_WRITES, "write");
+    if (!rule_has_failed(facts->journal, RULE_STORE_RECOVERS)) {
+        check_recovery_of(facts->journal, SERVICE_LINEARIZABLE, "read");
     }
 }

@@ -41,7 +41,7 @@ static const char *why_not_started(struct journal *journal, struct driver_record
     return journal_text(journal, "%s%s",
                         record->works
                             ? "`status` never showed one leader, with all other founders as its "
-                              "voters in the same term"
+                              "voters in the same term; or each get at one founder was `unknown`"
                             : "before any fault, no put succeeded whose value a get then returned",
                         buf_cstr(&record->last_error));
 }

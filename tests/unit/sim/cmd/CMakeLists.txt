@@ -7,5 +7,6 @@ target_include_directories(unit.sim.cmd.progress PRIVATE ${CMAKE_SOURCE_DIR}/sim
 target_link_libraries(unit.sim.cmd.progress PRIVATE runner)
 if(NOT CMAKE_SYSTEM_PROCESSOR STREQUAL x86_64)
     # Their programs run in the simulator.
-    set_tests_properties(unit.sim.cmd.applications unit.sim.cmd.stores PROPERTIES DISABLED ON)
+    set_tests_properties(unit.sim.cmd.applications unit.sim.cmd.baseline unit.sim.cmd.evidence unit.sim.cmd.stores
+                         PROPERTIES DISABLED ON)
 endif()

@@ -12,7 +12,7 @@ static const char driver[] =
     "case $1-$BUG in\n"
     "describe-) exec cat description ;;\n"
     "serve-start) echo no such flag; exit 3 ;;\n"
-    "serve-exits) sleep 2; exit 3 ;;\n"
+    "serve-exits) sleep 3; exit 3 ;;\n"
     "serve-child) sh -c 'sleep 2; kill -SEGV $$' & exec sleep 999 ;;\n"
     "serve-*) cd; echo >>starts; exec sleep 999 ;;\n"
     "esac\n"
@@ -27,7 +27,12 @@ static const char driver[] =
     "  twice-*-probe) ok; ok ;;\n"
     "  silent-* | hangs-*-put-[lps]*) ;;\n"
     "  quits-*-probe) echo goodbye >&2; exit ;;\n"
+    "  broken-*-cas-* | tires-2-*-put-load*) echo '{\"result\":\"unknown\"}' ;;\n"
+    "  blank-*-put-a) echo '{\"result\":\"failed\",\"error\":\"locked by \"}' ;;\n"
+    "  slow-*-get-load*) sleep 0.9; echo '{\"result\":\"unknown\"}' ;;\n"
+    "  *-add-*) ok ;;\n"
     "  endless-*-probe) yes | tr -d '\\n' ;;\n"
+    "  alone-*-status-) ok ',\"role\":\"leader\",\"voters\":[\"10.0.0.1\"]' ;;\n"
     "  *-n1-status- | rivals-2-*-status-) ok ',\"role\":\"leader\",\"term\":1' ;;\n"
     "  *-status-) ok ',\"role\":\"follower\",\"term\":1' ;;\n"
     "  stale-*-n2-get-*) ok ',\"value\":null' ;;\n"
@@ -119,6 +124,45 @@ static void test_the_store_has_to_recover_in_its_declared_time(void **state)
     BROKEN(RULE_STORE_RECOVERS);
 }
 
+static void test_a_fault_lasts_until_the_store_recovers_or_its_time_is_over(void **state)
+{
+    (void)state;
+    prepare(USUAL, HEAD "timeline: [{at: 1s, crash: n2, for: 1s, until-recovered: true}]\n");
+    assert_run("none", 0, "(2.00s simulated");
+    write_file("t.yaml", HEAD "timeline: [{at: 1s, crash: n1, for: 1s, until-recovered: true}]\n");
+    assert_run("none", 3, "did not recover within 2s");
+}
+
+static void test_what_never_succeeds_leaves_the_run_undecided(void **state)
+{
+    (void)state;
+    prepare(USUAL, LOAD("get: 1, txn: 2", 2));
+    assert_run("broken", 6, "fingerprint: run/never-served/txn");
+    BROKEN(RULE_KIND_SERVED);
+    write_file("t.yaml",
+               LOAD("get: 1, txn: 2", 2) "expect: [{at: end, served: {load-1: \"<= 50%\"}}]\n");
+    assert_run("broken", 0, "verdict: pass");
+    write_file("t.yaml", LOAD("put: 1", 2) "timeline: [{at: 500ms, crash: n1, for: 10ms}]\n");
+    assert_int_equal(quorate("campaign t.yaml --on sim:store=driver --env BUG=tires"), 6);
+    assert_says("a `put` of load-1 that succeeds after the first fault");
+    prepare(DESCRIBES(", \"status\", \"add\"", ""),
+            "version: 1\nscenario: t\nmembers: 1\nuntil: 2s\nprobe: {put: 500ms}\n"
+            "timeline: [{ctl: member add n2 --peer-urls=http://10.0.0.2:2380}]\n");
+    assert_run("alone", 6, "no `member add` took effect");
+}
+
+static void test_the_adapter_causes_no_error_or_outage_of_its_own(void **state)
+{
+    (void)state;
+    prepare(USUAL, "version: 1\nscenario: t\nmembers: 1\nuntil: 1s\ntimeline: [{ctl: put a 1, "
+                   "expect: {error: locked by}}]\n");
+    assert_run("blank", 0, "verdict: pass");
+    write_file("t.yaml", "version: 1\nscenario: t\nmembers: 1\nuntil: 4s\nsettle: none\n"
+                         "load: {clients: 6, mix: {put: 1, get: 2}, rate: 12/s, timeout: 300ms}\n"
+                         "expect: [{at: end, longest-write-outage: \"< 1500ms\"}]\n");
+    assert_run("slow", 6, "fingerprint: run/never-served/get");
+}
+
 static void test_a_server_may_exit_only_with_a_declared_code(void **state)
 {
     (void)state;
@@ -171,6 +215,9 @@ int main(void)
         cmocka_unit_test(test_keys_that_are_written_once_are_read_at_the_end),
         cmocka_unit_test(test_a_write_needs_a_quorum_and_a_term_has_one_leader),
         cmocka_unit_test(test_the_store_has_to_recover_in_its_declared_time),
+        cmocka_unit_test(test_a_fault_lasts_until_the_store_recovers_or_its_time_is_over),
+        cmocka_unit_test(test_what_never_succeeds_leaves_the_run_undecided),
+        cmocka_unit_test(test_the_adapter_causes_no_error_or_outage_of_its_own),
         cmocka_unit_test(test_a_server_may_exit_only_with_a_declared_code),
         cmocka_unit_test(test_a_broken_driver_is_blamed_in_place_of_the_store),
         cmocka_unit_test(test_what_the_driver_does_not_offer_is_rejected),

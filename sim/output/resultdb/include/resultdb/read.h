@@ -39,6 +39,10 @@ struct resultdb_run {
 
 struct sqlite3;
 
+/* Gives a file of an earlier release the table `failure` and the views, for this connection only.
+ * Returns 0 or ERR_IO. */
+int resultdb_add_views(struct sqlite3 *db) MUST_CHECK;
+
 /* Finds the run that `wanted` names, and sets *number. "" names the only run. Returns ERR_IO,
  * ERR_NOT_FOUND, or ERR_EXISTS if several runs match. */
 int resultdb_pick(struct sqlite3 *db, const char *wanted, int64_t *number) MUST_CHECK;

@@ -48,6 +48,7 @@ enum resultdb_table {
     RESULTDB_BUG,
     RESULTDB_OUTCOME,
     RESULTDB_HOLD,
+    RESULTDB_FAILURE,
     RESULTDB_TABLE_COUNT
 };
 

@@ -36,6 +36,13 @@ struct stop_code {
     int code; /* as a shell has it */
 };
 
+/* What the lines of a process have said about failures since its start. */
+struct app_causes {
+    ARRAY(const char *) tests; /* the names of those that have failed, sorted */
+    const char *exception;     /* the type of the last one; NULL: none */
+    bool in_thread_traceback;
+};
+
 struct app_process {
     struct timeline *timeline;
     struct instance_view *view;
@@ -48,6 +55,7 @@ struct app_process {
     bool shell_waits;   /* for its program after SIGTERM */
     struct crash crash; /* the newest of any of its processes, since the start or SIGTERM */
     uint64_t crashes;
+    struct app_causes causes;
     /* A process has crashed before SIGTERM. It is checked a moment later, because the whole
      * instance may be about to exit with the same code. */
     int crash_code; /* as a shell has it; 0: none */
@@ -239,5 +247,11 @@ void instance_resume(struct instance *instance);
 /* instance_steps.c */
 /* Tells the steps that wait for the instance that it has ended. Signals count as in a shell. */
 void instance_tell_end(const struct instance *instance, int exit_code);
+
+/* app_causes.c */
+void app_causes_read(struct app_process *process, struct slice line);
+void app_causes_reset(struct app_process *process);
+/* Returns the failed tests, or else the last exception unless the fingerprint names it already. */
+struct failure_cause app_causes_name(struct app_process *process, bool names_exception);
 
 #endif

@@ -1,4 +1,4 @@
-/* Compares the failures of a campaign with those of the same runs on another program. */
+/* Decides which failures of a campaign are regressions, by a comparison with a reference build. */
 #ifndef CAMPAIGN_BASELINE_H
 #define CAMPAIGN_BASELINE_H
 
@@ -12,10 +12,17 @@ enum baseline_exit {
     BASELINE_MISTAKE = 128
 };
 
-/* Returns the options that repeat the seeds which a finished campaign has begun, on this target. */
-struct campaign_options baseline_options(const struct campaign *tested,
-                                         const struct target *target);
-/* Makes the finished `baseline` a part of the summary, the JSON and the exit code of `tested`. */
-void baseline_set(struct campaign *tested, const struct campaign *baseline);
+/* True if both are the same build of the same server, on the same platform. */
+bool baseline_is_identical(const struct target *tested, const struct target *baseline);
+/* Repeats the runs of a finished campaign on the baseline, which shows the failures and responses
+ * that only one build has. The caller frees *out after `tested` has been written, also on errors.
+ */
+int baseline_repeat(const struct campaign *tested, const struct target *target,
+                    struct campaign **out, struct buf *why) MUST_CHECK;
+/* Decides for each failure whether it is a regression or inherited, within the time limit of the
+ * campaign, and makes that a part of its summaries, results file and exit code. For identical
+ * builds, `baseline` is `tested` itself. */
+int baseline_compare(struct campaign *tested, const struct campaign *baseline,
+                     struct buf *why) MUST_CHECK;
 
 #endif

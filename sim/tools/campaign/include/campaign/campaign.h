@@ -47,6 +47,9 @@ struct campaign_progress {
     int64_t limit_ns; /* see time_ns of the options */
     /* true: all runs are done, and the failed ones are being stored with all events */
     bool keeping;
+    /* true: `done` and `total` count runs that compare failures with a baseline, and `kinds` the
+     * failures that are not decided yet */
+    bool comparing;
 };
 
 struct campaign_run {
@@ -86,9 +89,10 @@ struct campaign_options {
     const char *db; /* path of the results file; NULL: only failed runs are stored */
     /* The scenarios differ only in `nth` of their last step, which has an `at`. */
     bool is_sweep;
-    bool is_weighted;     /* true: the weights in CAMPAIGN_INCLUDE decide the order of the runs */
-    bool only_summaries;  /* true: failed runs of the simulator are not stored with all events */
-    bool keeps_responses; /* those of `random-edges`, for the comparison with a baseline */
+    bool is_weighted;    /* true: the weights in CAMPAIGN_INCLUDE decide the order of the runs */
+    bool only_summaries; /* true: failed runs of the simulator are not stored with all events */
+    bool has_baseline;   /* the campaign keeps what the comparison needs */
+    bool repeats_open_failures; /* those of the results file run first */
     /* the part of the timeline whose figures the sink gets; 0 and 0: all of it */
     int64_t figures_from_ns;
     int64_t figures_to_ns;

@@ -117,11 +117,26 @@ static void test_the_id_of_a_divided_rule_names_its_parts(void **state)
     assert_false(known_has(slice_str("member/role"), &s, &f));
 }
 
+static void test_an_entry_with_a_cause_accepts_only_that_cause(void **state)
+{
+    struct scenario s = {.name = "shop"};
+    const struct run_failure f = {
+        .rule = rule_at(RULE_STEP), .fingerprint = "a/b", .cause = {"wal.Read"}};
+    (void)state;
+    assert_true(known_has(slice_str("a/b"), &s, &f));
+    assert_true(known_has(slice_str("shop a/b/wal.Read"), &s, &f));
+    assert_true(known_has(slice_str("a/b/wal.*"), &s, &f));
+    assert_false(known_has(slice_str("a/b/mvcc.restore"), &s, &f));
+    assert_false(known_has(slice_str("other a/b/wal.Read"), &s, &f));
+    assert_false(known_has(slice_str("a/b/*"), &s, &f));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_a_bug_of_etcd_is_accepted_only_on_a_version_that_has_it),
         cmocka_unit_test(test_a_line_is_a_whole_fingerprint),
+        cmocka_unit_test(test_an_entry_with_a_cause_accepts_only_that_cause),
         cmocka_unit_test(test_comments_are_ignored),
         cmocka_unit_test(test_star_matches_any_rest),
         cmocka_unit_test(test_a_line_may_name_the_scenario),

@@ -183,6 +183,31 @@ static void two_added_members_wait(void)
     fails(RULE_SETTLE, "");
 }
 
+static const char *joiner_stack;
+
+static void added_voter_is_sampled(void)
+{
+    journal->newest = (struct oracle_config){.voter_count = 2};
+    journal->oracle.timeouts.election_ns = S(1);
+    journal->members[1].added = true;
+    logs(1, "opened backend db", "");
+    at(S(5));
+    *ARRAY_PUSH(journal->mem, journal->audit.stacks) =
+        (struct stack_sample){.time_ns = journal_now(journal), .member = 1, .text = joiner_stack};
+    at(S(6));
+    fails(RULE_SETTLE, "");
+}
+
+static void test_a_second_voter_that_is_stuck_elsewhere_is_no_known_bug(void **state)
+{
+    (void)state;
+    joiner_stack = "1 in a select: etcdserver.getDowngradeEnabled";
+    assert_ptr_equal(match_of(added_voter_is_sampled, "etcd 3.5.30").bug,
+                     bug_named("second-voter-waits"));
+    joiner_stack = "1 sleeping: wal.Create";
+    assert_null(match_of(added_voter_is_sampled, "etcd 3.5.30").bug);
+}
+
 static void test_added_members_that_wait_for_a_quorum_are_no_regression(void **state)
 {
     (void)state;
@@ -608,6 +633,7 @@ int main(void)
         cmocka_unit_test(test_read_error_is_called_an_invalid_database),
         cmocka_unit_test(test_database_is_damaged),
         cmocka_unit_test(test_second_voter_starts_late),
+        cmocka_unit_test(test_a_second_voter_that_is_stuck_elsewhere_is_no_known_bug),
         cmocka_unit_test(test_only_a_wrong_notification_explains_a_gap_of_the_client_library),
         cmocka_unit_test(test_last_voter_is_removed),
         cmocka_unit_test(test_member_campaigns_with_overwritten_entries),

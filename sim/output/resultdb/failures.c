@@ -1,0 +1,69 @@
+#include "resultdb/failures.h"
+
+#include "impl.h"
+#include "resultdb/read.h"
+
+/* They are the last statements of the schema. */
+int resultdb_add_views(sqlite3 *db)
+{
+    if (sqlite3_table_column_metadata(db, "main", "failure", NULL, NULL, NULL, NULL, NULL, NULL) ==
+        SQLITE_OK) {
+        return 0;
+    }
+    int result = SQLITE_OK;
+    const char *next = strstr(resultdb_schema, "CREATE TABLE IF NOT EXISTS failure");
+    while (next != NULL && result == SQLITE_OK) {
+        const char *rest = next + strlen("CREATE");
+        next = strstr(rest, "CREATE VIEW");
+        char *sql = sqlite3_mprintf(
+            "CREATE TEMP%.*s", (int)(next != NULL ? (size_t)(next - rest) : strlen(rest)), rest);
+        result = sql != NULL ? sqlite3_exec(db, sql, NULL, NULL, NULL) : SQLITE_NOMEM;
+        sqlite3_free(sql);
+    }
+    return result == SQLITE_OK ? 0 : ERR_IO;
+}
+
+int resultdb_failure_status(struct resultdb *store, const char *scenario, uint64_t seed,
+                            const char *identifier, const char *status)
+{
+    /* The range of IDs lets SQLite use their index. */
+    char *sql = sqlite3_mprintf(
+        "UPDATE failure SET status = %Q WHERE identifier = %Q AND run = (SELECT max(run) "
+        "FROM run JOIN failure USING (run) WHERE id > '%q/%llu@' AND id < '%q/%lluA' "
+        "AND identifier = %Q)",
+        status, identifier, scenario, (unsigned long long)seed, scenario, (unsigned long long)seed,
+        identifier);
+    int err = sql != NULL && resultdb_sql(store, sql) == 0 ? 0 : resultdb_fail(store);
+    sqlite3_free(sql);
+    return err;
+}
+
+/* Runs of earlier releases, and of a campaign that was killed, have no status. */
+static const char open_failures[] =
+    "WITH newest AS (SELECT max(run) AS run FROM run WHERE instr(coalesce(iif(json_valid(knobs), "
+    "knobs ->> 'platform', NULL), 'sim') || '=', ?1 || '=') = 1 GROUP BY scenario, seed), "
+    "failed AS (SELECT run, scenario, seed, row_number() OVER (PARTITION BY scenario, "
+    "coalesce(identifier, r.fingerprint) ORDER BY run DESC) AS place "
+    "FROM newest JOIN run r USING (run) LEFT JOIN failure USING (run) WHERE r.fingerprint <> '' "
+    "AND (status IN ('open', 'regression', 'undecided') OR NOT EXISTS "
+    "(SELECT 1 FROM failure f WHERE f.run = r.run AND f.status <> ''))) "
+    "SELECT scenario, seed FROM failed WHERE place <= ?2 GROUP BY run ORDER BY min(place), run "
+    "DESC";
+
+int resultdb_open_failures(struct resultdb *store, struct slice platform, size_t most,
+                           resultdb_open_failure_fn *take, void *ctx)
+{
+    sqlite3_stmt *query = NULL;
+    int step = SQLITE_ERROR;
+    if (sqlite3_prepare_v2(store->db, open_failures, -1, &query, NULL) == SQLITE_OK) {
+        sqlite3_bind_text(query, 1, (const char *)platform.ptr, (int)platform.len, SQLITE_STATIC);
+        sqlite3_bind_int64(query, 2, (int64_t)most);
+        while ((step = sqlite3_step(query)) == SQLITE_ROW) {
+            const char *scenario = (const char *)sqlite3_column_text(query, 0);
+            take(ctx, scenario != NULL ? scenario : "", (uint64_t)sqlite3_column_int64(query, 1));
+        }
+    }
+    int err = step == SQLITE_DONE ? 0 : resultdb_fail(store);
+    sqlite3_finalize(query);
+    return err;
+}

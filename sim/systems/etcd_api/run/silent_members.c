@@ -1,0 +1,71 @@
+/* Fails the run for a member without faults that the audit could not read. The settle phase demands
+ * progress only of a quorum of voters, so such a member may be a learner that never serves. */
+#include "impl.h"
+
+static bool has_fault_in_force(const struct journal *journal)
+{
+    ARRAY_EACH (fault, journal->faults) {
+        if (fault_harms(fault) && fault->to_ns == NEVER_NS && !fault->once) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* True if the cluster lists the member where it listens, and nothing was done to its data. */
+static bool is_healthy(const struct auditing *a, size_t member)
+{
+    const struct member *m = &a->cluster->members[member];
+    const struct member_view *v = m->view;
+    const char *listed =
+        member_state_find(a->journal->audit.state, STATE_MEMBER, state_name_of_id(a->mem, v->id));
+    return v->running && !v->paused && !v->stopping && !v->wiped && !v->copied &&
+           !v->disk_is_damaged && !v->disk_has_failed && !m->rejects_log &&
+           machine_disk_is(m->host, DISK_IS_WELL) && listed != NULL &&
+           strstr(listed, settle_peer_url(a->host->timeline, v)) != NULL;
+}
+
+static uint64_t silent_members(const struct auditing *a)
+{
+    const struct journal *journal = a->journal;
+    bool is_healed = a->healing.rest == REST_HEALED ||
+                     (a->healing.rest == REST_UNCHANGED && !has_fault_in_force(journal));
+    uint64_t silent = 0;
+    if (!is_healed || !auditing_goes_on(a) || a->stalled != 0 || journal->audit.state == NULL ||
+        journal->epochs.count > 1 || a->host->timeline->beyond_budget) {
+        return 0;
+    }
+    EACH_MEMBER (i, journal->audit.unread & ~a->limited) {
+        silent |= is_healthy(a, i) ? bit(i) : 0;
+    }
+    return silent;
+}
+
+void auditing_check_silent_members(struct auditing *a)
+{
+    struct journal *journal = a->journal;
+    int64_t began_ns = journal_now(journal);
+    while (silent_members(a) != 0 &&
+           journal_now(journal) < began_ns + TIMEOUTS_PER_PART * a->timeout_ns) {
+        uint64_t serving = 0;
+        auditing_wait(a, a->timeout_ns / 4);
+        EACH_MEMBER (i, silent_members(a)) {
+            serving |= journal->members[i].published ? bit(i) : 0;
+        }
+        if (serving != 0) {
+            auditing_compare_states(a);
+        }
+    }
+    uint64_t silent = silent_members(a);
+    if (silent == 0) {
+        return;
+    }
+    size_t member = next_member(silent, 0);
+    sample_stacks(a, UINT64_MAX);
+    const char *what =
+        journal_text(journal, "%s runs without faults, and has served no read for %llds",
+                     name_of(a, member), (long long)((journal_now(journal) - began_ns) / SEC_NS));
+    rule_broken(journal, RULE_AUDIT_RESPONDS,
+                (struct breach){.what = what, .place = "silent-member", .members = silent});
+    a->stalled |= silent;
+}

@@ -1,0 +1,184 @@
+/* `campaign --baseline`, and what a results file remembers. The builds are copies of one driver: a
+ * store of one member, whose put of the key `a` fails in as many of 64 runs as write_build is told.
+ */
+#include "program.h"
+
+#include <sys/stat.h>
+
+#include "base/fmt.h"
+
+static const char driver[] =
+    "#!/bin/sh\n"
+    "case $1 in\n"
+    "describe) exec echo '{\"protocol\": 1, \"name\": \"toy\", \"recovery_seconds\": 1, "
+    "\"operations\": [\"put\", \"get\"]}' ;;\n"
+    "serve) exec sleep 999 ;;\n"
+    "esac\n"
+    "cd\n"
+    "while IFS='\"' read -r _ _ _ op _ _ _ key _ _ _ value _; do\n"
+    "  file=${key%%/*} old=null\n"
+    "  [ -f $file ] && read -r old <$file\n"
+    "  if [ $op = get ]; then echo \"{\\\"result\\\":\\\"ok\\\",\\\"value\\\":$old}\"\n"
+    "  elif [ $key = a ] && [ $(($(od -An -N1 -tu1 /dev/urandom) %% 64)) -lt %d ]; then\n"
+    "    echo '{\"result\":\"failed\"}'\n"
+    "  else echo \"\\\"$value\\\"\" >$file; echo '{\"result\":\"ok\"}'; fi\n"
+    "done\n";
+
+#define SCENARIO                                                                   \
+    "version: 1\nscenario: t\nmembers: 1\nsettle: none\nuntil: 300ms\ntimeline:\n" \
+    "  - {ctl: put b 1}\n  - {ctl: put a 1, expect: ok, as: write}\n"
+
+static void write_build(const char *name, int failures)
+{
+    char text[sizeof(driver) + 16];
+    fmt(text, sizeof(text), driver, failures);
+    write_file(name, text);
+    assert_int_equal(chmod(name, 0755), 0);
+}
+
+static int prepare(void **state)
+{
+    int err = enter_folder(state);
+    write_build("never", 0);
+    write_build("rarely", 1);
+    write_build("seldom", 8);
+    write_build("always", 64);
+    write_build("always-too", 65);
+    write_file("t.yaml", SCENARIO);
+    return err;
+}
+
+static int campaign(const char *build, const char *words)
+{
+    return shell("%s campaign t.yaml --jobs 1 --on sim:store=%s %s", QUORATE_BIN, build, words);
+}
+
+static void test_a_more_frequent_failure_is_a_regression(void **state)
+{
+    (void)state;
+    assert_int_equal(campaign("always", "--seeds 1..2 --baseline sim:store=never"), 1);
+    assert_says("regression: step/ctl/@write\n  t fails with 8 of 8 fresh seeds on the tested "
+                "build, and 0 on");
+    assert_int_equal(campaign("always", "--seeds 1..2 --baseline sim:store=seldom --json"), 1);
+    assert_says("\"status\":\"regression\",\"trial\":{\"scenario\":\"t\"");
+    assert_int_equal(
+        campaign("always", "--seeds 1..2 --baseline sim:store=never --known step/ctl/@write"), 0);
+}
+
+static void test_the_recording_of_a_random_run_is_saved_and_fails_again(void **state)
+{
+    (void)state;
+    char command[256];
+    write_file("t.yaml", SCENARIO "nemesis: {clock: {mean-every: 100ms, offset: 1s}}\n");
+    assert_int_equal(campaign("always", "--seeds 1..1 --baseline sim:store=never"), 1);
+    assert_says("the recording of t fails with 8 of 8");
+    take_after("on the baseline\n  quorate ", command, sizeof(command));
+    assert_non_null(strstr(command, "run quorate-failures/t-1.yaml --seed "));
+    assert_int_equal(quorate(command), 7);
+    write_file("t.yaml", SCENARIO);
+}
+
+static void test_an_equally_frequent_failure_is_inherited(void **state)
+{
+    (void)state;
+    assert_int_equal(
+        campaign("always", "--seeds 1..1 --baseline sim:store=always-too --junit j.xml --db i.db"),
+        0);
+    assert_says("inherited: step/ctl/@write\n  t fails with 11 of 11 fresh seeds");
+    assert_int_equal(shell("grep -q 'failures=\"0\"' j.xml && grep -q 'inherited from' j.xml"), 0);
+    assert_int_equal(quorate("merge -o merged.db i.db --verdict"), 0);
+    assert_int_equal(
+        quorate(
+            "report --campaign --db i.db -o i && grep -A9 'Accepted and inherited' i/index.html"),
+        0);
+    assert_says("<code>inherited</code>");
+    assert_int_equal(campaign("always", "--seeds 1..1 --baseline sim:store=always"), 0);
+    assert_says("the same build, so nothing was run again\n\ninherited: step/ctl/@write");
+}
+
+static void test_a_failure_that_is_too_rare_to_decide_is_reported(void **state)
+{
+    (void)state;
+    assert_int_equal(
+        campaign("rarely", "--seeds 1..500 --max-failures 1 --baseline sim:store=never"), 125);
+    assert_says("undecided: step/ctl/@write");
+    assert_says(" of 100 fresh seeds on the tested build, and 0 on the baseline");
+    assert_says("it was seen only on the tested build");
+}
+
+static void test_open_failures_run_first_until_they_are_fixed_or_accepted(void **state)
+{
+    (void)state;
+    assert_int_equal(campaign("always", "--seeds 1..4 --db n.db"), 7);
+    assert_int_equal(campaign("always", "--seeds 10..20 --db n.db --max-failures 1"), 7);
+    assert_says("t.yaml seed 4 ");
+    assert_int_equal(campaign("never", "--seeds 30..30 --db n.db"), 0);
+    assert_says("began with 3 runs that had failed in n.db: 0 failed again");
+    assert_int_equal(quorate("report --campaign --db n.db -o n && grep '<h2>' n/index.html"), 0);
+    assert_says("Clean since a fix");
+    assert_null(strstr(output, "New since"));
+    assert_int_equal(campaign("always", "--seeds 40..40 --db n.db --known step/ctl/@write"), 0);
+    assert_says("began with 1 run that had failed in n.db: 1 failed again");
+    assert_int_equal(campaign("never", "--seeds 50..50 --db n.db"), 0);
+    assert_null(strstr(output, "began with"));
+}
+
+static void test_the_report_follows_the_files_of_an_application(void **state)
+{
+    (void)state;
+    write_file("a.yaml", "version: 1\nscenario: a\nmembers: 1\nuntil: 1s\n");
+    write_file("main.sh", ". ./library.sh\n");
+    write_file("library.sh", "exit 3\n");
+    assert_int_equal(quorate("campaign a.yaml --seeds 1..1 --db a.db -- sh main.sh"), 7);
+    write_file("library.sh", "exit 0\n");
+    assert_int_equal(quorate("campaign a.yaml --seeds 2..2 --db a.db -- sh main.sh"), 0);
+    assert_int_equal(quorate("report --campaign --db a.db -o a && grep '<h2>' a/index.html"), 0);
+    assert_says("Clean since a fix");
+}
+
+static void test_accepting_a_failed_test_does_not_accept_another(void **state)
+{
+    (void)state;
+    static const struct {
+        const char *lines;
+        const char *cause;
+    } suites[] = {
+        {"--- FAIL: TestB (0.00s)\n--- FAIL: TestA (0.00s)\nFAIL\n", "TestA+TestB"},
+        {"FAIL: test_a (m.C)\nERROR: test_b (m.C)\nFAILED (errors=1)\n", "test_a+test_b"},
+        {"test lease ... FAILED\n", "lease"},
+        {"not ok 12 - renews\n", "renews"},
+        {"Exception in thread \"main\" java.io.IOException: 17\n", "java.io.IOException"}};
+    char expected[128];
+    write_file("a.yaml", "version: 1\nscenario: a\nmembers: 1\nuntil: 1s\n");
+    write_file("main.sh", "cat lines; exit 1\n");
+    for (size_t i = 0; i < sizeof(suites) / sizeof(suites[0]); i++) {
+        write_file("lines", suites[i].lines);
+        assert_int_equal(quorate("run a.yaml --json -- sh main.sh"), 7);
+        assert_says("\"fingerprint\":\"application/exit/code-1\"");
+        fmt(expected, sizeof(expected), "\"identifier\":\"application/exit/code-1/%s\"",
+            suites[i].cause);
+        assert_says(expected);
+    }
+    const char *accepts_one =
+        "campaign a.yaml --seeds 1..1 --known application/exit/code-1/TestA -- sh main.sh";
+    write_file("lines", suites[0].lines);
+    assert_int_equal(quorate(accepts_one), 7);
+    assert_int_equal(
+        quorate("campaign a.yaml --seeds 1..1 --known application/exit/code-1 -- sh main.sh"), 0);
+    write_file("lines", "--- FAIL: TestA (0.00s)\n");
+    assert_int_equal(quorate(accepts_one), 0);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_a_more_frequent_failure_is_a_regression),
+        cmocka_unit_test(test_the_recording_of_a_random_run_is_saved_and_fails_again),
+        cmocka_unit_test(test_an_equally_frequent_failure_is_inherited),
+        cmocka_unit_test(test_a_failure_that_is_too_rare_to_decide_is_reported),
+        cmocka_unit_test(test_open_failures_run_first_until_they_are_fixed_or_accepted),
+        cmocka_unit_test(test_the_report_follows_the_files_of_an_application),
+        cmocka_unit_test(test_accepting_a_failed_test_does_not_accept_another),
+    };
+    return cmocka_run_group_tests(tests, prepare, leave_folder);
+}

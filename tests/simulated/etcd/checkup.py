@@ -244,6 +244,22 @@ class Data(Case):
         self.assertIn("checksum is wrong", self.quorate("checkup", "--backup", damaged, code=2))
         self.assertIn("<h1>Needs attention: the backup is corrupt", (self.dir / "checkup/index.html").read_text())
 
+    def test_a_bug_is_ruled_out_by_the_features_that_it_needs_and_not_by_its_name(self):
+        self.quorate("run", self.scenario("until: 1s\n"), *ON, "--files", "out", "--", "sh", "-c",
+                     "etcdctl snapshot save $QUORATE_DIR/backup.db")
+        [backup] = self.dir.glob("out/**/backup.db")
+        metrics = self.file('etcd_server_has_leader 1\netcd_server_version{server_version="3.5.7"} 1\n'
+                            "etcd_debugging_lease_granted_total 0\n")
+        members = self.file("a1, started, n1, http://127.0.0.1:2380, http://127.0.0.1:2379, false\n")
+        said = subprocess.run([QUORATE, "checkup", "--only=known-bugs", "--json", "--backup", backup, "--metrics", metrics,
+                               "--members", members], cwd=self.dir, text=True, capture_output=True).stdout
+        excluded = {bug["name"]: bug["excluded"] for bug in json.loads(said)["bugs"]}
+        self.assertEqual(excluded["nested-txn-skips-permissions"], "authentication is off")
+        self.assertEqual(excluded["stale-time-to-live"], "metrics and backup show no lease")
+        self.assertEqual(excluded["stale-read"], "there is one member")
+        self.assertFalse(excluded["empty-lease-lookup-panics"])
+        self.assertFalse(excluded["refused-transaction-applied"])
+
     def test_a_new_member_gets_the_data_and_warnings_are_counted(self):
         file = self.scenario("""data: {size: 2MB}
 probe: {metrics: 2s}

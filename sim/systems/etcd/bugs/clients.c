@@ -159,7 +159,7 @@ static const struct bug rows[] = {
      .evidence = "the command waits on a watch with a token at the proxy, and such a watch was "
                  "open there during a fault, after which a member has logged a token as invalid; "
                  "or a member has logged that just after the request, which has no response",
-     .needs = WITH_WATCHES,
+     .needs = WITH_AUTH | WITH_WATCHES,
      .claims = CLAIMS({.symptoms = SYMPTOM_TOOL_HANG, .recognise = lost_watch})},
     {.name = "proxy-caches-range-of-txn",
      .what = "the gRPC proxy serves a serializable read with the cached range of a transaction, "

@@ -355,7 +355,6 @@ static const struct bug rows[] = {
          "a transaction writes, and reads at a given revision or is denied to its user; the member "
          "that got it lacks the write that another has, or refused it just before a restart",
      .impact = IMPACT_DIVERGES,
-     .needs = WITH_SEVERAL_MEMBERS,
      .avoided_by = AVOIDING(TXN_READS),
      .claims =
          CLAIMS({.symptoms = SYMPTOM_DIVERGENCE, .splits = refused_transaction},

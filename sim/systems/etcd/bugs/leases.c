@@ -308,6 +308,7 @@ static const struct bug rows[] = {
      .scenario = "etcd-stale-time-to-live",
      .evidence = "a member still acted as the leader after the election of another one, and the "
                  "response is right for an earlier state of the lease",
+     .needs = WITH_LEASES,
      .claims =
          CLAIMS({.deviation = DEVIATION_OLD_LEASE_STATE, .allows = described_by_former_leader})},
     {.name = "expiry-ends-new-lease",
@@ -339,6 +340,7 @@ static const struct bug rows[] = {
      .scenario = "etcd-dropped-expiry-waits",
      .evidence = "the leader has logged that Raft dropped the revocation of this lease, still "
                  "leads, and has not had the time to repeat it",
+     .needs = WITH_LEASES,
      .claims = CLAIMS({.deviation = DEVIATION_OVERDUE_LEASE, .allows = dropped_expiry})},
     {.name = "lock-without-lease",
      .issue = 11456,

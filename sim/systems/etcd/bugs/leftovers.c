@@ -241,6 +241,7 @@ static const struct bug rows[] = {
      .what = "the gauge of pending events grows by each event that a filter of a watch drops",
      .scenario = "etcd-filtered-events-stay-pending",
      .evidence = "only that gauge stays above 0, and the process has served a watch with a filter",
+     .needs = WITH_WATCHES,
      .avoided_by = AVOIDING(WATCH_FILTERS),
      .claims = CLAIMS({.symptoms = SYMPTOM_LEAK,
                        .place = "etcd_debugging_mvcc_pending_events_total",

@@ -159,6 +159,7 @@ static const struct bug rows[] = {
      .scenario = "etcd-refused-put-applied",
      .evidence = "a member that has restarted shows a put that was refused for a missing lease",
      .impact = IMPACT_DIVERGES,
+     .needs = WITH_LEASES,
      .claims = CLAIMS({.signature = {"linearizability/refused-took-effect", .method = "Put",
                                      .error = ERR_ETCD_LEASE_NOT_FOUND,
                                      .during = {INCIDENT_RETURNING, 60 * MIN_NS}},

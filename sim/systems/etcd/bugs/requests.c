@@ -131,7 +131,6 @@ static const struct bug rows[] = {
      .what = "the handler of /leases/internal panics at an empty body",
      .scenario = "etcd-generated-requests.lease-lookup",
      .evidence = "such a request has got no response",
-     .needs = WITH_LEASES,
      .avoided_by = AVOIDING(EMPTY_LEASE_LOOKUP),
      .claims = CLAIMS(
          {.signature = {"http/response/peer-lease-empty", .during = {INCIDENT_PROCESS, 0}}})},

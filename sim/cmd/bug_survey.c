@@ -391,4 +391,11 @@ void survey_markdown(struct buf *out)
     markdown_table(false, out);
     buf_add_str(out, "\n");
     markdown_table(true, out);
+    buf_add_str(out, "\n## Effects that are not recognized\n\n| bug | what fails a run as a new "
+                     "failure |\n| --- | --- |\n");
+    for (size_t i = 0; i < bug_count(); i++) {
+        if (bug_at(i)->unnamed != NULL) {
+            buf_printf(out, "| `%s` | %s |\n", bug_at(i)->name, bug_at(i)->unnamed);
+        }
+    }
 }

@@ -109,6 +109,9 @@ void bug_write_text(const struct bug *bug, struct buf *out)
                bug->fixed[0] != NULL ? versions_text(bug->fixed, &text) : "no correction known", 2,
                out);
     write_line("named if", bug->evidence, 2, out);
+    if (bug->unnamed != NULL) {
+        write_line("unnamed", bug->unnamed, 2, out);
+    }
     buf_clear(&text);
     bug_write_url(bug, &text);
     if (text.len > 0) {
@@ -126,6 +129,7 @@ void bug_write_json(const struct bug *bug, struct json *j)
     json_key_cstr(j, "since", versions_text(bug->since, &text));
     json_key_cstr(j, "fixed_in", versions_text(bug->fixed, &text));
     json_key_cstr(j, "evidence", bug->evidence);
+    json_key_cstr(j, "unnamed", bug->unnamed != NULL ? bug->unnamed : "");
     json_object_end(j);
     buf_fini(&text);
 }

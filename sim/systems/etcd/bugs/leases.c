@@ -349,6 +349,7 @@ static const struct bug rows[] = {
      .scenario = "etcd-lock-without-lease",
      .evidence = "the key existed during the call of Lock, behind an older key, and was gone "
                  "before the answer",
+     .unnamed = "such a lock if its lease is granted again",
      .impact = IMPACT_MISLEADS_CLIENTS,
      .needs = WITH_LEASES,
      .claims = CLAIMS({.deviation = DEVIATION_LOCK_WITHOUT_KEY, .allows = lost_key})},

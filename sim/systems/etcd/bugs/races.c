@@ -90,6 +90,8 @@ static const struct bug rows[] = {
              "writes wait and the leader can be replaced",
      .scenario = "etcd-late-read-states-block-raft",
      .evidence = "a member has logged \"timed out sending read state\" while the request waited",
+     .unnamed =
+         "a wait that a later read ends, and heartbeats that a leader misses because of the bug",
      .claims = CLAIMS({.signature = {"oracle/must/call", .during = {INCIDENT_READ_STATE_WAITS, 0}}},
                       {.signature = {"step/ctl", .of_any_member = true,
                                      .during = {INCIDENT_READ_STATE_WAITS, 50 * MS_NS}}})},
@@ -114,6 +116,7 @@ static const struct bug rows[] = {
      .scenario = "etcd-live-lease-reported-expired",
      .evidence = "an answer says that the lease has ended, while a former leader has restarted and "
                  "does not serve clients yet, or has not learned of its successor",
+     .unnamed = "a lease that could have expired, if only its later use shows that it had not",
      .needs = WITH_LEASES,
      .claims = CLAIMS(
          {.signature = {"lease/early", .method = "LeaseTimeToLive", .answer = {"TTL", -1},
@@ -148,6 +151,7 @@ static const struct bug rows[] = {
      .what = "an event of a watch that is being created lacks its prev_kv",
      .scenario = "etcd-new-watch-lacks-prev-kv",
      .evidence = "an event differs, and the member was held in the function that creates watches",
+     .unnamed = "a missing prev_kv that no failpoint has caused",
      .needs = WITH_WATCHES,
      .claims = CLAIMS({.signature = {"watch/differ", .method = "Watch",
                                      .held = "(*serverWatchStream).recvLoop"}})},
@@ -158,6 +162,7 @@ static const struct bug rows[] = {
              "afterwards",
      .scenario = "etcd-refused-put-applied",
      .evidence = "a member that has restarted shows a put that was refused for a missing lease",
+     .unnamed = "such a put among concurrent writes",
      .impact = IMPACT_DIVERGES,
      .needs = WITH_LEASES,
      .claims = CLAIMS({.signature = {"linearizability/refused-took-effect", .method = "Put",

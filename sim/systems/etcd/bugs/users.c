@@ -426,6 +426,7 @@ static const struct bug rows[] = {
      .scenario = "etcd-role-has-permission-twice",
      .evidence = "the role is shown with two permissions for the same range, and has another range "
                  "with the same first key",
+     .unnamed = "a request that is wrongly permitted because of it",
      .needs = WITH_AUTH,
      .avoided_by = AVOIDING(PERMISSION_AGAIN),
      .claims = CLAIMS({.deviation = DEVIATION_AUTH_RESPONSE, .allows = has_permission_twice})},

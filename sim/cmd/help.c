@@ -11,12 +11,14 @@
 #define WIDTH    80
 #define TERM_MAX 100
 
-static const char summary[] = "test etcd and its applications with fault injection";
+static const char summary[] =
+    "test etcd, its applications and other Raft stores with fault injection";
 static const char about[] =
     "quorate tests etcd and its applications with fault injection. With --on\n"
     "sim:etcd, it runs your unmodified etcd under deterministic simulation, so a\n"
-    "scenario file and a seed reproduce a run exactly. Without --on, scenarios run on\n"
-    "quorated, the built-in Raft server.\n"
+    "scenario file and a seed reproduce a run exactly. With --on sim:store=DRIVER, it\n"
+    "runs another Raft store, such as NATS or your own, through a small driver.\n"
+    "Without --on, scenarios run on quorated, the built-in Raft server.\n"
     "To get started: quorate run leader-crash --on sim:etcd";
 
 static const struct {
@@ -27,7 +29,7 @@ static const struct {
     {&command_scenario_new,
      "if you write a scenario, or an application that uses etcd (run --app)"},
     {&command_explain, "if you change etcd, or a run has failed"},
-    {&command_campaign, "if you test Raft in CI"},
+    {&command_campaign, "if you test etcd or another Raft store in CI"},
     {&command_wal_verify, "if you run quorated"},
 };
 

@@ -29,9 +29,11 @@ bool platforms_accept(const struct platforms *platforms, const struct scenario *
      .value = "PLATFORM",                                                                          \
      .list = true,                                                                                 \
      .at = offsetof(type, field.on),                                                               \
-     .text = "the platform: sim (default) simulates the built-in server; sim:etcd and "            \
-             "sim:quorated simulate an unmodified binary; etcd and quorated run real processes. "  \
-             "=PATH selects the binary, as in sim:etcd=/opt/etcd/etcd"},                           \
+     .text =                                                                                       \
+         "the platform: sim (default) simulates the built-in server; sim:etcd and "                \
+         "sim:quorated simulate an unmodified binary; etcd and quorated run real processes. "      \
+         "=PATH selects the binary, as in sim:etcd=/opt/etcd/etcd. sim:store=DRIVER simulates "    \
+         "another Raft store through its driver"},                                                 \
         APP_OPTIONS(type, field.apps),                                                             \
         {.name = "--program",                                                                      \
          .value = "NAME=PATH",                                                                     \

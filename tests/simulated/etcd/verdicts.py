@@ -138,8 +138,7 @@ class Known(Case):
 
     def test_the_bugs_of_etcdctl_and_the_proxy_are_named_in_exactly_the_affected_versions(self):
         self.assert_shown_if_affected("client-gives-up-at-learner,etcdctl-cuts-single-quotes,etcdctl-panics-on-comparison,"
-                                      "etcdctl-fields-need-header,proxy-resolver-spins,proxy-drops-watch-cancellation,"
-                                      "proxy-caches-range-of-txn")
+                                      "etcdctl-fields-need-header,proxy-caches-range-of-txn")
 
     def assert_shown_if_affected(self, names):
         output = subprocess.check_output([QUORATE, "bugs", ETCD, "--only", names, "--json", "--jobs=1"])

@@ -1,4 +1,5 @@
 /* Writes an order as a shell script. */
+#include "base/hash.h"
 #include "base/text.h"
 #include "impl.h"
 
@@ -35,10 +36,44 @@ static void add_step(const struct plan *plan, struct plan_step step, bool learne
     buf_add_str(out, "\n");
 }
 
-void plan_script(const struct plan *plan, const struct plan_order *order, struct buf *out)
+/* Appends the test of the member list that succeeds once the step has taken effect. */
+static void add_effect(const struct plan *plan, struct plan_step step, bool learner,
+                       struct buf *out)
+{
+    const char *test = "is_voter";
+    if (state_adds(step)) {
+        test = "is_listed";
+    } else if (step.verb == PLAN_REMOVE) {
+        test = "is_gone";
+    } else if (learner) {
+        test = "is_started";
+    }
+    buf_printf(out, "%s ", test);
+    text_shell_word(out, key_of(plan, &plan->members[step.member]));
+}
+
+static void add_steps(const struct plan *plan, const struct plan_order *order, struct buf *out)
 {
     const struct plan_result *before = &plan->before.result;
     struct plan_state state = plan->now;
+    for (size_t i = 0; i < order->count; i++) {
+        struct plan_step step = order->rows[i].step;
+        state_step(&state, step);
+        bool learner = state.role[step.member] == PLAN_LEARNER;
+        buf_printf(out, "\nif is_due %zu ", i + 1);
+        add_effect(plan, step, learner, out);
+        buf_printf(out, "; then\n    check %zu %zu\n    ", before->voters, before->up);
+        add_step(plan, step, learner, out);
+        buf_add_str(out, "fi\n");
+        before = &order->rows[i].result;
+    }
+    buf_printf(out, "\ncheck %zu %zu\nfinish\n", before->voters, before->up);
+}
+
+void plan_script(const struct plan *plan, const struct plan_order *order, struct buf *out)
+{
+    struct buf steps = {.mem = plan->mem};
+    add_steps(plan, order, &steps);
     buf_add_str(out, "#!/bin/sh\n# Written by `quorate plan`, which found this order to be the "
                      "safest:\n");
     for (size_t i = 0; i < order->count; i++) {
@@ -47,16 +82,10 @@ void plan_script(const struct plan *plan, const struct plan_order *order, struct
         buf_add_str(out, "\n");
     }
     buf_add_str(out, "# The script checks the cluster before each step, and stops if it is not as "
-                     "planned.\n");
-    buf_printf(out, "set -euf\nctl=${ETCDCTL:-%s}\n",
-               order->way == PLAN_WAY_AUTO ? "quoratectl" : "etcdctl");
+                     "planned.\n# Run it again in the same directory to continue.\n");
+    buf_printf(out, "set -euf\nctl=${ETCDCTL:-%s}\nprogress=./quorate-plan-%06x.progress\n",
+               order->way == PLAN_WAY_AUTO ? "quoratectl" : "etcdctl",
+               (unsigned)(hash64(steps.ptr, steps.len, 0) & 0xffffff));
     buf_add_str(out, plan_functions);
-    for (size_t i = 0; i < order->count; i++) {
-        buf_printf(out, "\ncheck %zu %zu\n", before->voters, before->up);
-        state_step(&state, order->rows[i].step);
-        bool learner = state.role[order->rows[i].step.member] == PLAN_LEARNER;
-        add_step(plan, order->rows[i].step, learner, out);
-        before = &order->rows[i].result;
-    }
-    buf_printf(out, "\ncheck %zu %zu\necho 'All steps are done.'\n", before->voters, before->up);
+    buf_add_slice(out, buf_slice(&steps));
 }

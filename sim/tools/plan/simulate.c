@@ -110,6 +110,13 @@ static uint64_t voters_up(const struct play *play)
     return set;
 }
 
+/* Returns the voters that a command is sent to. etcdctl takes a snapshot only from a single one. */
+static uint64_t endpoints_for(const struct play *play, const char *const *words)
+{
+    uint64_t set = voters_up(play);
+    return strcmp(words[0], "snapshot") == 0 ? set & -set : set;
+}
+
 /* Starts a command as the etcdctl of the server would send it. A backup of etcd is restored by
  * etcd's own tool. */
 static bool launch(struct play *play, struct task *node, const char *const *words, size_t count)
@@ -126,7 +133,7 @@ static bool launch(struct play *play, struct task *node, const char *const *word
     }
     if (target == NULL || ctl_line_read(how.args, count, &line, &error) != 0 ||
         strcmp(line.subcommand, "restore") != 0) {
-        return cluster_start_command(&play->cluster, node, voters_up(play), how);
+        return cluster_start_command(&play->cluster, node, endpoints_for(play, words), how);
     }
     cluster_note_command(&play->cluster, &line, how.args, count, node, NULL);
     args[0] = target_tool(target, TOOL_RESTORE, play->mem);

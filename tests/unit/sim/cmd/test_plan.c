@@ -66,6 +66,15 @@ static void test_member_list_comes_from_standard_input(void **state)
     assert_says("{\"cure\":\"start 100\",\"keeps\":\"everything\",");
 }
 
+static void test_a_snapshot_is_a_cure_with_several_survivors(void **state)
+{
+    (void)state;
+    assert_int_equal(quorate("plan --members a,b,c,d --down c,d --etcd --json"), 1);
+    assert_says("{\"service\":\"`snapshot save`\",\"served\":true,");
+    assert_null(strstr(output, "\"works\":false"));
+    assert_says("a stands for the member with the newest data");
+}
+
 static void test_scripts_pass_shellcheck(void **state)
 {
     (void)state;
@@ -73,20 +82,23 @@ static void test_scripts_pass_shellcheck(void **state)
                                        "'replace n3 n4=http://10.0.0.4:2380' >script"),
                      0);
     assert_int_equal(shell("shellcheck script"), 0);
-    assert_int_equal(shell("grep -A 99 '^check 3 3' script"), 0);
+    assert_int_equal(shell("grep -A 99 '^if is_due 1' script"), 0);
     assert_string_equal(output,
-                        "check 3 3\nchange add n4 --peer-urls='http://10.0.0.4:2380' --learner\n"
-                        "\ncheck 3 3\nwait_for n4 'http://10.0.0.4:2380' true\n"
-                        "\ncheck 3 3\npromote http://10.0.0.4:2380\n"
-                        "\ncheck 4 4\nremove n3\n"
-                        "\ncheck 3 3\necho 'All steps are done.'\n");
+                        "if is_due 1 is_listed http://10.0.0.4:2380; then\n    check 3 3\n"
+                        "    change add n4 --peer-urls='http://10.0.0.4:2380' --learner\nfi\n"
+                        "\nif is_due 2 is_started http://10.0.0.4:2380; then\n    check 3 3\n"
+                        "    wait_for n4 'http://10.0.0.4:2380' true\nfi\n"
+                        "\nif is_due 3 is_voter http://10.0.0.4:2380; then\n    check 3 3\n"
+                        "    promote http://10.0.0.4:2380\nfi\n"
+                        "\nif is_due 4 is_gone n3; then\n    check 4 4\n    remove n3\nfi\n"
+                        "\ncheck 3 3\nfinish\n");
     assert_int_equal(shell(QUORATE_BIN " plan --members n1 --script "
                                        "'add n2=http://10.0.0.2:2380' >script"),
                      0);
     assert_int_equal(shell("shellcheck script"), 0);
-    assert_int_equal(shell("grep -e '^ctl' -e '^wait_for n2' script"), 0);
+    assert_int_equal(shell("grep -e '^ctl' -e ' wait_for n2' script"), 0);
     assert_string_equal(output, "ctl=${ETCDCTL:-quoratectl}\n"
-                                "wait_for n2 'http://10.0.0.2:2380' false\n");
+                                "    wait_for n2 'http://10.0.0.2:2380' false\n");
     assert_int_equal(quorate("plan --members n1 --script 'add n2'"), 2);
     assert_says("a script needs the peer URL of n2: 'add n2=http://HOST:2380'");
     assert_int_equal(quorate("plan --members n1 --script 'remove n1'"), 1);
@@ -150,6 +162,7 @@ int main(void)
         cmocka_unit_test(test_refused_changes_are_shown),
         cmocka_unit_test(test_a_stalled_cluster_exits_1_with_cures),
         cmocka_unit_test(test_member_list_comes_from_standard_input),
+        cmocka_unit_test(test_a_snapshot_is_a_cure_with_several_survivors),
         cmocka_unit_test(test_scripts_pass_shellcheck),
         cmocka_unit_test(test_scenarios_can_be_run),
         cmocka_unit_test(test_mistakes_exit_2),

@@ -8,7 +8,7 @@ add_library(cmd_wal STATIC cmd_wal.c wal_dir.c)
 target_include_directories(cmd_wal PRIVATE ${CMAKE_CURRENT_SOURCE_DIR})
 target_link_libraries(cmd_wal PUBLIC storage raft base)
 add_executable(quorate quorate.c cmd_scenario.c cmd_new.c cmd_export.c cmd_run.c cmd_campaign.c cmd_merge.c cmd_replay.c
-               replay_check.c
+               replay_check.c command_warnings.c
                cmd_compare.c campaign_line.c gnuplot_files.c symptoms.c
                cmd_diff.c cmd_report.c cmd_history.c history_picture.c command.c help.c trace_printer.c saved_run.c twice.c file.c cpu_count.c
                inherited.c installed.c issue_text.c progress.c cmd_plan.c input_run.c cmd_record.c cmd_shrink.c cmd_sweep.c cmd_blame.c
@@ -16,4 +16,4 @@ add_executable(quorate quorate.c cmd_scenario.c cmd_new.c cmd_export.c cmd_run.c
                cmd_checkup.c checkup_inputs.c checkup_outputs.c cmd_bugs.c bug_survey.c)
 add_dependencies(quorate build_id)
 target_include_directories(quorate PRIVATE ${CMAKE_CURRENT_BINARY_DIR})
-target_link_libraries(quorate PRIVATE etcd_bugs responses campaign comparison plan checkup settings clients shrink runner report scenario resultdb cmd_wal server base)
+target_link_libraries(quorate PRIVATE etcd_bugs responses campaign comparison plan checkup settings clients shrink runner report scenario resultdb cmd_wal server simulated ctl base)

@@ -7,6 +7,7 @@
 #include <stdio.h>
 
 #include "base/mem.h"
+#include "command_warnings.h"
 #include "installed.h"
 #include "runner/runner.h"
 
@@ -38,6 +39,8 @@ static int check(const char *name)
                 count == 1 ? "" : "s");
         goto out;
     }
+    command_warnings(s, &mistakes);
+    cmd_warn_lines(&mistakes);
     cmd_say(stdout, "%s: ok: %s, %zu member%s, %zu step%s\n", path, s->name, s->member_count,
             s->member_count == 1 ? "" : "s", s->step_count, s->step_count == 1 ? "" : "s");
     code = EXIT_PASS;
@@ -93,6 +96,7 @@ const struct command command_scenario_check = {
     .operands_min = 1,
     .operands_max = SIZE_MAX,
     .text = "Validates scenario files and prints every error with its file, line and column.\n"
+            "A command that can never succeed gets a warning, unless an error is expected.\n"
             "SCENARIO is a file or the name of a shipped scenario.",
     .exits = exits,
     .examples = "quorate scenario check scenarios/*.yaml",

@@ -85,7 +85,7 @@ enum tool_command scenario_tool_command(const struct ctl_action *ctl, struct mem
     return restores ? TOOL_RESTORE : TOOL_NONE;
 }
 
-static bool expects_failure(const struct step *step)
+bool step_expects_failure(const struct step *step)
 {
     const struct step_expect *e = &step->expect;
     return e->errors.count > 0 || e->outcome > STEP_OUTCOME_OK ||
@@ -94,13 +94,14 @@ static bool expects_failure(const struct step *step)
 
 void command_check(struct parser *p, const struct step_reading *r)
 {
-    if (r->refusal != NULL && !expects_failure(r->step)) {
+    if (r->refusal != NULL && !step_expects_failure(r->step)) {
         diagnostic_add(p->m, r->action->at,
                        "quoratectl refuses this line: %s; see `quoratectl --help`", r->refusal);
     }
     struct ctl_action *ctl = &r->step->action.ctl;
     struct ctl_line line;
-    if (ctl->word_count > 0 && !expects_failure(r->step) && read_line(p->mem, ctl, &line) == NULL) {
+    if (ctl->word_count > 0 && !step_expects_failure(r->step) &&
+        read_line(p->mem, ctl, &line) == NULL) {
         ctl->minor = line.minor;
     }
 }

@@ -90,4 +90,7 @@ struct step {
     struct position repeats;
 };
 
+/* True if the step expects its command to fail. */
+bool step_expects_failure(const struct step *step);
+
 #endif

@@ -1,15 +1,24 @@
 version: 1
 scenario: expired-certificate
 about: >
-  What happens when the certificate of a member expires? Run it with `--on sim:etcd` or `--on etcd`.
+  What happens when the certificate of a member expires, or is rejected? Run it with `--on sim:etcd` or `--on etcd`.
 answer: >
   At first nothing between the members, because an open connection is not checked again. The member is cut off when it
   next connects, here after a restart; the other two go on. It reads its certificate at each handshake, so it returns
   without a further restart once the file is replaced. If all certificates expire together, two restarts cost the
   quorum. So renew them before you restart anything (with kubeadm: `kubeadm certs renew`). New client connections fail
-  as soon as a server or client certificate expires.
+  as soon as a server or client certificate expires. A certificate that lacks the member's address, or the use as both
+  server and client, cuts the member off in the same way. `openssl x509 -noout -dates -ext
+  subjectAltName,extendedKeyUsage -in FILE` shows all three.
 symptoms:
   - certificate has expired or is not yet valid
+  - "x509: certificate is valid for"
+  - "x509: certificate is not valid for any names"
+  - "x509: cannot validate certificate for"
+  - "x509: certificate relies on legacy Common Name field"
+  - certificate specifies an incompatible key usage
+  - does not match any of DNSNames
+  - "tls: failed to verify certificate"
   - "tls: expired certificate"
   - "tls: bad certificate"
   - rejected connection

@@ -13,6 +13,7 @@
 #include "shipped/shipped.h"
 
 #define PART_MIN     7 /* a shorter part of a symptom says too little */
+#define CAUSE_SCORE  1000
 #define ANSWERS_TOLD 3 /* of further questions only the names are shown */
 
 struct match {
@@ -44,11 +45,12 @@ static const char *words_of(struct slice text, struct mem *mem)
     return buf_cstr(&words);
 }
 
-/* A longer symptom says more than a shorter one, and a whole one more than a part. */
+/* A longer symptom says more than a shorter one, and a whole one more than a part. etcd logs an
+ * error about a certificate within its message about the connection, so that error comes first. */
 static size_t score_of(const char *words, const char *symptom)
 {
     if (strstr(words, symptom) != NULL) {
-        return strlen(symptom);
+        return strlen(symptom) + (strstr(symptom, " certificate ") != NULL ? CAUSE_SCORE : 0);
     }
     return strlen(words) >= PART_MIN && strstr(symptom, words) != NULL;
 }

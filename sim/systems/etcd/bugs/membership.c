@@ -108,6 +108,57 @@ static bool knows_removal(const struct incidents *all, size_t member, member_id_
     return false;
 }
 
+/* Returns the member's last start without data, if its ID had been removed by then; else NULL. */
+static const struct incident *start_as_removed(const struct incidents *all, size_t member)
+{
+    const struct incident *start = NULL;
+    ARRAY_EACH (it, *all) {
+        start = it->kind == INCIDENT_NEW_MEMBER && it->member == member ? it : start;
+    }
+    ARRAY_EACH (it, *all) {
+        if (start != NULL && it->kind == INCIDENT_REMOVED && it->number == start->number &&
+            it->from_ns <= start->from_ns) {
+            return start;
+        }
+    }
+    return NULL;
+}
+
+/* True if all running members but this one serve clients and have the same state. */
+static bool others_have_settled(const struct journal *journal, size_t member)
+{
+    const struct member_view *first = NULL;
+    for (size_t i = 0; i < journal->member_count; i++) {
+        const struct member_view *m = &journal->members[i];
+        if (i == member || !m->running) {
+            continue;
+        }
+        first = first != NULL ? first : m;
+        if (!m->published || m->applied != first->applied || m->revision != first->revision) {
+            return false;
+        }
+    }
+    return first != NULL;
+}
+
+/* The member has stored the removed ID, so it stays out of the cluster after each restart. */
+static struct bug_match match_removed_id(const struct bug *bug, struct journal *journal,
+                                         const struct symptom *s)
+{
+    for (size_t m = 0; m < journal->member_count; m++) {
+        const struct incident *start = start_as_removed(journal->incidents, m);
+        if (start != NULL && journal->members[m].running && !journal->members[m].published &&
+            others_have_settled(journal, m)) {
+            return etcd_match(journal, bug, m, s->to_ns,
+                              journal_text(journal,
+                                           "%s has had a removed ID since its start at %s, and is "
+                                           "the only member that does not serve",
+                                           start->name, etcd_seconds(journal, start->from_ns)));
+        }
+    }
+    return NO_MATCH;
+}
+
 static struct bug_match match_pair(const struct bug *bug, struct journal *journal,
                                    const struct symptom *s)
 {
@@ -295,12 +346,14 @@ static const struct bug rows[] = {
              "peer, and panics or exits",
      .scenario = "etcd-join-takes-removed-id",
      .evidence = "the member has started without data under an ID whose removal another member had "
-                 "applied, and exits as removed or panics with an index that is out of range",
+                 "applied, and exits as removed, panics with an index that is out of range, or is "
+                 "the only member that never serves",
      .claims = CLAIMS(
          {.signature = {"node/exit/tocommit-is-out-of-range", .during = {INCIDENT_NEW_MEMBER, 0},
                         .same_number = INCIDENT_REMOVED}},
          {.signature = {"node/exit/removed-id", .during = {INCIDENT_NEW_MEMBER, 0},
-                        .same_number = INCIDENT_REMOVED}})},
+                        .same_number = INCIDENT_REMOVED}},
+         {.symptoms = SYMPTOM_UNSETTLED, .recognise = match_removed_id})},
     {.name = "update-forgets-learner",
      .issue = 21694,
      .fixed = {"3.5.31", "3.6.12"},

@@ -93,6 +93,28 @@ KNOWN(shorter_timeout_prevents_an_election, "no-leader-with-quorum", "3.5.30")
     fails(RULE_SETTLE, "");
 }
 
+static void starts_with_removed_id(const char *id)
+{
+    logs(1, "removed member", ",\"removed-remote-peer-id\":\"c\"");
+    at(S(1));
+    logs(2, "starting local member", journal_text(journal, ",\"local-member-id\":\"%s\"", id));
+    journal->members[0].published = journal->members[1].published = true;
+    at(S(30));
+}
+
+KNOWN(member_with_a_removed_id_never_serves, "join-takes-removed-id", "3.5.30")
+{
+    starts_with_removed_id(wrong ? "d" : "c");
+    fails(RULE_SETTLE, "");
+}
+
+KNOWN(removed_id_explains_no_stall_of_another_member, "join-takes-removed-id", "3.5.30")
+{
+    starts_with_removed_id("c");
+    journal->members[1].published = !wrong;
+    fails(RULE_SETTLE, "");
+}
+
 KNOWN(dead_stream_blocks_votes, "dead-stream-blocks-votes", "3.5.30")
 {
     static const char stream[] =
@@ -643,6 +665,8 @@ int main(void)
         cmocka_unit_test(test_verification_fails_after_a_crash),
         cmocka_unit_test(test_write_waits_behind_a_late_read_state),
         cmocka_unit_test(test_shorter_timeout_prevents_an_election),
+        cmocka_unit_test(test_member_with_a_removed_id_never_serves),
+        cmocka_unit_test(test_removed_id_explains_no_stall_of_another_member),
         cmocka_unit_test(test_dead_stream_blocks_votes),
         cmocka_unit_test(test_added_members_wait_for_each_other),
         cmocka_unit_test(test_restarted_members_wait_in_their_initial_checks),

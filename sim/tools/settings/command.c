@@ -3,6 +3,7 @@
 
 #define NAME_LETTERS "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_"
 #define EXPANDED_MAX 16384
+#define NESTED_MAX   256
 
 /* Returns the length of a `{{ … }}` or `$( … )` at the front, whose blanks end no word; or 1. */
 static size_t unit_length(const char *at)
@@ -47,34 +48,76 @@ struct setting_list command_words(struct settings *s, const char *text, size_t l
     return words;
 }
 
-static const char *value_of(const struct settings *s, struct slice name)
+/* Returns the last assignment before the one at `user`, as a shell does; or else a later one, which
+ * may be from a file that is read first. SIZE_MAX: there is none. */
+static size_t find_variable(const struct settings *s, struct slice name, size_t user)
 {
+    size_t later = SIZE_MAX;
     for (size_t i = s->variables.count; i-- > 0;) {
-        if (slice_eq_str(name, s->variables.items[i].name)) {
-            return s->variables.items[i].value;
+        if (i < user && slice_eq_str(name, s->variables.items[i].name)) {
+            return i;
+        }
+        if (i > user && later == SIZE_MAX && slice_eq_str(name, s->variables.items[i].name)) {
+            later = i;
         }
     }
-    return NULL;
+    return later;
 }
 
-const char *command_expand(struct settings *s, const char *text)
+struct expansion {
+    const struct settings *s;
+    struct buf out;
+    size_t nested; /* variables that were found in the values of others */
+};
+
+/* Returns the length of what ends a reference in braces, such as `}` or `:-default}`; 0: its form
+ * is not understood. */
+static size_t ending_length(const char *at)
 {
-    struct buf out = {.mem = s->mem};
+    size_t len = strcspn(at, "{}");
+    bool has_default = strchr("-?=", at[*at == ':']) != NULL && at[len] == '}';
+    if (*at == '}' || *at == ')') {
+        return 1;
+    }
+    return has_default ? len + 1 : 0;
+}
+
+/* `user` is the index of the variable whose value the text is, or SIZE_MAX. */
+static void expand(struct expansion *e, const char *text, size_t user)
+{
     while (*text != '\0') {
         bool braced = *text == '$' && (text[1] == '{' || text[1] == '(');
         const char *name = text + 1 + braced;
         size_t len = *text == '$' ? strspn(name, NAME_LETTERS) : 0;
-        const char *value =
-            len > 0 && out.len < EXPANDED_MAX ? value_of(s, slice_of(name, len)) : NULL;
-        if (value != NULL && strlen(value) < EXPANDED_MAX &&
-            (!braced || name[len] == '}' || name[len] == ')')) {
-            buf_add_str(&out, value);
-            text = name + len + braced;
+        bool has_room = e->out.len < EXPANDED_MAX && (user == SIZE_MAX || e->nested < NESTED_MAX);
+        size_t found =
+            len > 0 && has_room ? find_variable(e->s, slice_of(name, len), user) : SIZE_MAX;
+        const char *value = found != SIZE_MAX ? e->s->variables.items[found].value : NULL;
+        size_t ending = braced && value != NULL ? ending_length(name + len) : 0;
+        bool takes_default = value != NULL && *value == '\0' && ending > 1;
+        e->nested += len > 0 && user != SIZE_MAX;
+        if (value != NULL && strlen(value) < EXPANDED_MAX && (!braced || ending > 0) &&
+            !takes_default) {
+            expand(e, value, found);
+            text = name + len + ending;
         } else {
-            buf_add(&out, text++, 1);
+            buf_add(&e->out, text++, 1);
         }
     }
-    return buf_cstr(&out);
+}
+
+const char *command_expand(struct settings *s, const char *text)
+{
+    struct expansion e = {.s = s, .out = {.mem = s->mem}};
+    expand(&e, text, SIZE_MAX);
+    return buf_cstr(&e.out);
+}
+
+const char *command_value(struct settings *s, size_t variable)
+{
+    struct expansion e = {.s = s, .out = {.mem = s->mem}};
+    expand(&e, s->variables.items[variable].value, variable);
+    return buf_cstr(&e.out);
 }
 
 bool command_assigns(struct settings *s, const char *word, size_t line)

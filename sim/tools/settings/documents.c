@@ -124,7 +124,7 @@ static bool runs_etcd(struct reading *r, const yaml_node_t *container)
            starts_etcd(r, get(r, container, "command"));
 }
 
-/* Compose fills in variables from the shell and from its file .env, which are not read here. */
+/* Compose fills in variables from the shell, which is not known here, and from its file .env. */
 static void note_variables(struct settings *s, const struct setting_list *words)
 {
     for (size_t i = 0; i < words->count; i++) {
@@ -149,7 +149,7 @@ static void take_container(struct reading *r, const yaml_node_t *parent, const y
     }
     s->form = "a container of etcd";
     s->in_container = true;
-    command_note_image(s, image);
+    command_note_image(s, command_expand(s, image));
     volumes_read(s, &r->document, parent, node);
     const yaml_node_t *base = get(r, node, "extends");
     if (base != NULL) {
@@ -244,10 +244,9 @@ static void take_containers(struct reading *r, const yaml_node_t *root)
             take_container(r, node, item(r, list, i));
         }
         if (list != NULL || get(r, node, "kind") != NULL) {
-            r->refusal =
-                r->refusal != NULL
-                    ? r->refusal
-                    : "it has no setting of etcd, because none of its containers runs etcd";
+            r->refusal = r->refusal != NULL ? r->refusal
+                                            : "it has no setting of etcd, because none of its "
+                                              "containers runs etcd.\n" GENERATORS;
         }
         if (strcmp(node_text(get(r, node, "tier")), "control-plane") == 0) {
             r->s->kubernetes = true;

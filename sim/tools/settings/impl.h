@@ -6,6 +6,11 @@
 
 #define SETTINGS_MAX 4096 /* of the items in each list */
 
+/* For files from which another tool makes the settings. */
+#define GENERATORS                                                                                 \
+    "For the values of a Helm chart, give the output of `helm template`; for Kustomize, that of\n" \
+    "`kubectl kustomize`; for Compose with variables, that of `docker compose config`"
+
 /* settings.c */
 const char *settings_copy(struct settings *s, struct slice text);
 /* Appends an item of the present file. A full list drops it, and settings_finish then fails. */
@@ -15,15 +20,15 @@ void settings_flag(struct settings *s, const char *word, size_t line, enum setti
 /* Warns of a part of the present file that was not understood. It may be secret, and is not quoted.
  */
 void settings_note_ignored(struct settings *s, size_t line, const char *reason);
-/* Removes what copying adds: terminal colours, no-break spaces, and the fences of Markdown. */
-struct slice settings_cleaned(struct mem *mem, struct slice text);
 void settings_imply_k3s(struct settings *s);
 
 /* command.c */
 /* Splits a text as a shell does; each word is the `value` of an item. */
 struct setting_list command_words(struct settings *s, const char *text, size_t line);
-/* Replaces the variables that are known. */
+/* Replaces the variables that are known, also within their values. */
 const char *command_expand(struct settings *s, const char *text);
+/* Does the same for the value of variables.items[variable]. */
+const char *command_value(struct settings *s, size_t variable);
 /* Adds the variable and returns true if the word is NAME=VALUE. */
 bool command_assigns(struct settings *s, const char *word, size_t line);
 /* True if the word is a path or an image of etcd. */

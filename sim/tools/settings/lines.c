@@ -86,6 +86,8 @@ const char *lines_read(struct settings *s, struct slice text, size_t line)
     bool unit = text_find(text, "[Service]") >= 0 || text_find(text, "ExecStart=") >= 0;
     bool variables = text_find(text, "ETCD_") >= 0;
     bool commands = false;
+    size_t assignments = 0;
+    size_t others = 0;
     while (text.len > 0) {
         size_t first = line;
         const char *whole = next_line(s, &text, &line);
@@ -100,7 +102,9 @@ const char *lines_read(struct settings *s, struct slice text, size_t line)
             read_directive(s, key, value, first);
         } else if (strchr(whole, '=') != NULL && read_variable(s, key, value, first)) {
             variables = variables || *value == '"';
+            assignments++;
         } else if (*whole != '\0') {
+            others++;
             settings_push(s, &s->commands, (struct setting){.value = whole, .line = first});
             commands = commands || (strstr(whole, "etcd") != NULL && strstr(whole, " -") != NULL) ||
                        strstr(whole, "\n-") != NULL;
@@ -117,5 +121,5 @@ const char *lines_read(struct settings *s, struct slice text, size_t line)
     if (commands) {
         return "a command line";
     }
-    return variables ? "a file of variables" : NULL;
+    return variables || (assignments > 0 && others == 0) ? "a file of variables" : NULL;
 }

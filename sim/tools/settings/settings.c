@@ -6,10 +6,10 @@
 
 #define NO_BREAK_SPACE "\xC2\xA0"
 
-#define FORMS                                                                                \
-    "this must be a file for `etcd --config-file`, a manifest or Compose file with etcd, a " \
-    "systemd "                                                                               \
-    "unit,\na file of ETCD_ variables, or the configuration of kubeadm, Talos, k3s or RKE2"
+#define FORMS                                                                                   \
+    "this must be a file for `etcd --config-file`, a manifest or Compose file with etcd, a "    \
+    "systemd unit,\na file of ETCD_ variables, or the configuration of kubeadm, Talos, k3s or " \
+    "RKE2.\n" GENERATORS
 
 void settings_init(struct settings *s, struct mem *mem)
 {
@@ -221,8 +221,10 @@ int settings_add(struct settings *s, const char *path, struct slice text, struct
         return ERR_USAGE;
     }
     if (line_with(text, logic) > 0) {
-        buf_printf(why, "%s:%zu: this is a template; give the file that is made from it", path,
-                   line_with(text, logic));
+        buf_printf(why,
+                   "%s:%zu: this is a template; give the file that is made from it, such as the "
+                   "output of `helm template`",
+                   path, line_with(text, logic));
         return ERR_USAGE;
     }
     int err = documents_read(s, text, why);
@@ -245,8 +247,9 @@ int settings_add(struct settings *s, const char *path, struct slice text, struct
     return 0;
 }
 
-static void take_variable(struct settings *s, const struct setting *variable)
+static void take_variable(struct settings *s, size_t index)
 {
+    const struct setting *variable = &s->variables.items[index];
     struct buf word = {.mem = s->mem};
     if (!slice_starts_with(slice_str(variable->name), "ETCD_") || *variable->value == '\0') {
         return;
@@ -256,7 +259,7 @@ static void take_variable(struct settings *s, const struct setting *variable)
                                     : *c >= 'A' && *c <= 'Z' ? *c - 'A' + 'a'
                                                              : *c));
     }
-    buf_printf(&word, "=%s", command_expand(s, variable->value));
+    buf_printf(&word, "=%s", command_value(s, index));
     s->path = variable->path;
     settings_flag(s, buf_cstr(&word), variable->line, SETTING_VARIABLE);
 }
@@ -299,7 +302,7 @@ int settings_finish(struct settings *s, struct buf *why)
         command_take(s, &words);
     }
     for (size_t i = 0; i < s->variables.count; i++) {
-        take_variable(s, &s->variables.items[i]);
+        take_variable(s, i);
     }
     if (s->list.count == SETTINGS_MAX || s->variables.count == SETTINGS_MAX ||
         s->commands.count == SETTINGS_MAX) {

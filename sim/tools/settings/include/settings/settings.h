@@ -91,5 +91,7 @@ struct volume settings_volume(const struct settings *s, const char *flag);
 bool settings_is_flag(const char *name);
 /* True if the value has a variable or a part of a template that is not filled in. */
 bool settings_is_unresolved(const char *value);
+/* Removes what copying adds: terminal colours, no-break spaces, and the fences of Markdown. */
+struct slice settings_cleaned(struct mem *mem, struct slice text);
 
 #endif

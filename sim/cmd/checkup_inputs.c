@@ -8,6 +8,7 @@
 #include <sys/stat.h>
 
 #include "base/encoding.h"
+#include "base/hash.h"
 #include "base/macros.h"
 #include "base/text.h"
 #include "checkup_files.h"
@@ -24,6 +25,7 @@ enum kind {
     KIND_METRICS,
     KIND_LOG,
     KIND_DF,
+    KIND_REVISION,
     KIND_SETTINGS
 };
 
@@ -56,6 +58,7 @@ static int add_input(struct reading *r, struct input input)
         return ERR_USAGE;
     }
     r->bytes += text.len;
+    r->p->input_hash = hash64(text.ptr, text.len, r->p->input_hash);
     /* A member list may be protobuf. */
     input.text = input.kind == KIND_MEMBERS ? buf_slice(&text)
                                             : text_without_colours(text.mem, buf_slice(&text));
@@ -66,7 +69,7 @@ static int add_input(struct reading *r, struct input input)
 /* Any part of the name between dots counts: metrics.txt and etcd.log do. */
 static enum kind kind_of(const char *file)
 {
-    static const char *const names[] = {"members", "status", "metrics", "log", "df"};
+    static const char *const names[] = {"members", "status", "metrics", "log", "df", "revision"};
     for (struct slice rest = slice_str(file); rest.len > 0;) {
         struct slice part = slice_cut(&rest, '.');
         for (enum kind kind = 0; kind < COUNT(names); kind++) {
@@ -76,6 +79,13 @@ static enum kind kind_of(const char *file)
         }
     }
     return KIND_SETTINGS;
+}
+
+/* Compose fills in its file with the variables of this one, so it is read first. */
+static bool is_compose_environment(const char *path)
+{
+    const char *slash = strrchr(path, '/');
+    return strcmp(slash != NULL ? slash + 1 : path, ".env") == 0;
 }
 
 static int add_directory(struct reading *r, const char *dir, const char *member);
@@ -89,7 +99,7 @@ static int add_entry(struct reading *r, const char *dir, const char *name, const
     buf_printf(&path, "%s%s%s", dir, dir[strlen(dir) - 1] == '/' ? "" : "/", name);
     buf_printf(&report, "%s/checkup.json", buf_cstr(&path));
     bool is_output = strcmp(name, "checkup") == 0 || stat(buf_cstr(&report), &status) == 0;
-    if (name[0] == '.' || is_output) {
+    if ((name[0] == '.' && !is_compose_environment(name)) || is_output) {
         return 0;
     }
     bool exists = stat(buf_cstr(&path), &status) == 0;
@@ -104,7 +114,7 @@ static int add_entry(struct reading *r, const char *dir, const char *name, const
     } else if ((size_t)status.st_size >
                (kind == KIND_SETTINGS ? SETTINGS_BYTES_MAX : TEXT_BYTES_MAX)) {
         reason = "it is too large; pass a backup as --backup, and only the end of a log";
-    } else if (member == NULL && (kind == KIND_LOG || kind == KIND_DF)) {
+    } else if (member == NULL && (kind == KIND_LOG || kind == KIND_DF || kind == KIND_REVISION)) {
         reason = "it belongs in the subdirectory of its member";
     } else if (status.st_size > 0) {
         return add_input(
@@ -159,7 +169,8 @@ static int tolerate(struct reading *r, const struct input *input, int err)
         return err;
     }
     struct slice lines = buf_slice(r->why);
-    profile_warn(r->p, text_line(&lines));
+    bool has_cure = input->kind == KIND_SETTINGS; /* in its further lines */
+    profile_warn(r->p, has_cure ? lines : text_line(&lines));
     r->p->unread_files++;
     buf_clear(r->why);
     return 0;
@@ -242,10 +253,11 @@ static int read_settings(struct reading *r, const char *member, struct settings 
 {
     const struct input *last = NULL;
     settings_init(settings, r->p->mem);
-    for (size_t i = 0; i < r->inputs.count; i++) {
-        const struct input *input = &r->inputs.items[i];
+    for (size_t i = 0; i < 2 * r->inputs.count; i++) {
+        const struct input *input = &r->inputs.items[i % r->inputs.count];
+        bool is_due = is_compose_environment(input->path) == (i < r->inputs.count);
         struct settings trial;
-        if (input->kind != KIND_SETTINGS || input->member != member) {
+        if (input->kind != KIND_SETTINGS || input->member != member || !is_due) {
             continue;
         }
         int err = patroni_read(&r->p->patroni, input->path, input->text, r->why);
@@ -289,6 +301,7 @@ static int read_member(struct reading *r, const char *name)
         switch (input->kind) {
         case KIND_LOG: profile_take_log(r->p, m, input->path, input->text); break;
         case KIND_DF: profile_take_df(r->p, m, input->path, input->text); break;
+        case KIND_REVISION: profile_take_revision(r->p, m, input->path, input->text); break;
         case KIND_METRICS:
             err =
                 tolerate(r, input, profile_take_metrics(r->p, m, input->path, input->text, r->why));

@@ -346,7 +346,8 @@ static const struct option options[] = {
      .value = "FILE",
      .repeats = true,
      .take = take_status,
-     .text = "the output of `etcdctl endpoint status` for all members, with its errors"},
+     .text = "the output of `etcdctl endpoint status` for all members, with its errors, or of "
+             "`talosctl etcd status`"},
     {.name = "--metrics",
      .value = "FILE",
      .repeats = true,
@@ -385,7 +386,8 @@ static const struct option options[] = {
      .value = "QUESTION",
      .list = true,
      .at = AT(only),
-     .text = "ask only these questions, such as leader-dies,quota; `state` simulates nothing"},
+     .text = "ask only these questions, such as leader-dies,quota; `state` simulates nothing, and "
+             "`known-bugs` reproduces the bugs"},
     {.name = "--accept",
      .value = "QUESTION",
      .list = true,

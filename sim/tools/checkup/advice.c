@@ -10,6 +10,7 @@
 
 static void add_step(struct advice *a, bool is_condition, struct buf *text)
 {
+    ASSERT(a->depth == 0);
     *ARRAY_PUSH(text->mem, a->steps) = (struct advice_step){
         .text = buf_cstr(text), .commands = {.mem = text->mem}, .is_condition = is_condition};
 }
@@ -31,18 +32,67 @@ void advise_if(struct advice *a, const char *format, ...)
     va_start(args, format);
     buf_vprintf(&text, format, args);
     va_end(args);
+    advice_finish(a);
     add_step(a, true, &text);
 }
 
-void advise_command(struct advice *a, const char *format, ...)
+static struct buf *last_commands(struct advice *a)
 {
     ASSERT(a->steps.count > 0);
-    struct buf *commands = &a->steps.items[a->steps.count - 1].commands;
+    return &a->steps.items[a->steps.count - 1].commands;
+}
+
+static void add_lines(struct advice *a, const char *lines)
+{
+    for (struct slice rest = slice_str(lines); rest.len > 0;) {
+        buf_printf(last_commands(a), "%*s", (int)(2 * a->depth), "");
+        buf_add_slice(last_commands(a), slice_cut(&rest, '\n'));
+        buf_add_str(last_commands(a), "\n");
+    }
+}
+
+/* `set -e` would close the terminal into which a step is pasted, so commands are joined by &&. */
+void advise_command(struct advice *a, const char *format, ...)
+{
+    static const char block[] = "; then\n";
+    struct buf *commands = last_commands(a);
+    struct buf text = {.mem = a->profile->mem};
     va_list args;
     va_start(args, format);
-    buf_vprintf(commands, format, args);
+    buf_vprintf(&text, format, args);
     va_end(args);
-    buf_add_str(commands, "\n");
+    bool begins_block =
+        commands->len >= strlen(block) &&
+        slice_eq_str(slice_from(buf_slice(commands), commands->len - strlen(block)), block);
+    if (commands->len > 0 && !begins_block) {
+        commands->len--;
+        buf_add_str(commands, " &&\n");
+    }
+    add_lines(a, buf_cstr(&text));
+}
+
+void advise_block(struct advice *a, const char *format, ...)
+{
+    struct buf test = {.mem = a->profile->mem};
+    va_list args;
+    va_start(args, format);
+    buf_vprintf(&test, format, args);
+    va_end(args);
+    advise_command(a, "if %s; then", buf_cstr(&test));
+    a->depth++;
+}
+
+void advise_block_end(struct advice *a)
+{
+    ASSERT(a->depth > 0);
+    a->depth--;
+    add_lines(a, "fi");
+}
+
+void advise_ok(struct advice *a)
+{
+    advise_command(a, "echo ok");
+    a->has_checks = true;
 }
 
 void advise_etcdctl(struct advice *a, const struct profile_member *via, const char *format, ...)
@@ -83,8 +133,24 @@ static const char *known_or_variable(const struct advice *a, const struct profil
                          variable_name(mem, m->name));
 }
 
-const char *advice_endpoint(const struct advice *a, const struct profile_member *m)
+uint32_t advice_bit(const struct advice *a, const struct profile_member *m)
 {
+    return 1U << (m - a->profile->members);
+}
+
+const char *advice_tag(const struct advice *a)
+{
+    return checkup_words(a->profile->mem, "%06x", (unsigned)(a->profile->input_hash & 0xffffff));
+}
+
+const char *advice_snapshot_tool(const struct advice *a)
+{
+    return version_is_before(a->profile->version, "3.5.0") ? "etcdctl" : "etcdutl";
+}
+
+const char *advice_endpoint(struct advice *a, const struct profile_member *m)
+{
+    a->asks_silent |= profile_member_is_silent(m) && (a->effects.started & advice_bit(a, m)) == 0;
     return known_or_variable(a, m, profile_endpoint(a->profile, m), "url");
 }
 
@@ -134,34 +200,69 @@ static const char *unit_of(const struct advice *a, const struct settings *settin
     return ending != NULL && strcmp(ending, ".service") == 0 ? advice_quoted(a, file) : "etcd";
 }
 
-void advise_stop(struct advice *a, const struct profile_member *m)
+void advise_stop(struct advice *a, const struct profile_member *m, const char *unless)
 {
     const struct settings *settings = settings_for(a, m);
-    advise(a, "On %s, stop etcd and wait until its process is gone.", m->name);
+    struct mem *mem = a->profile->mem;
+    const char *guard = unless != NULL ? checkup_words(mem, "[ -e %s ] || ", unless) : "";
+    bool has_command =
+        settings->launcher == LAUNCHER_SYSTEMD || settings->launcher == LAUNCHER_KUBELET;
+    advise(a, "On %s, stop etcd and wait until its process is gone.%s", m->name,
+           unless != NULL && !has_command ? checkup_words(mem, " Skip this if %s exists.", unless)
+                                          : "");
     if (settings->launcher == LAUNCHER_SYSTEMD) {
-        advise_command(a, "systemctl stop %s", unit_of(a, settings));
+        advise_command(a, "%ssystemctl stop %s", guard, unit_of(a, settings));
     } else if (settings->launcher == LAUNCHER_KUBELET) {
-        advise_command(a, "mv " MANIFEST " " PARKED_MANIFEST);
+        advise_command(a, "%s[ ! -e " MANIFEST " ] ||\n  mv " MANIFEST " " PARKED_MANIFEST, guard);
     }
 }
 
-void advise_start(struct advice *a, const struct profile_member *m)
+void advise_start(struct advice *a, const struct profile_member *m, const char *needed)
 {
     const struct settings *settings = settings_for(a, m);
-    advise(a, "On %s, start etcd.", m->name);
+    bool has_command =
+        settings->launcher == LAUNCHER_SYSTEMD || settings->launcher == LAUNCHER_KUBELET;
+    if (needed != NULL && !has_command) {
+        advise(a, "On %s, start etcd, but only if `ls -d %s` succeeds.", m->name, needed);
+    } else {
+        advise(a, "On %s, start etcd.", m->name);
+    }
+    if (needed != NULL && has_command) {
+        advise_command(a, "ls -d %s", needed);
+    }
     if (settings->launcher == LAUNCHER_SYSTEMD) {
         /* etcd reports readiness only once it has a quorum. */
         advise_command(a, "systemctl daemon-reload && systemctl start --no-block %s",
                        unit_of(a, settings));
     } else if (settings->launcher == LAUNCHER_KUBELET) {
-        advise_command(a, "mv " PARKED_MANIFEST " " MANIFEST);
+        advise_command(a, "{ [ -e " MANIFEST " ] ||\n  mv " PARKED_MANIFEST " " MANIFEST "; }");
     }
+    a->effects.started |= advice_bit(a, m);
+}
+
+void advise_stop_and_start(struct advice *a, const struct profile_member *m)
+{
+    bool has_wal_dir = member_has_wal_dir(m);
+    const char *path =
+        m->settings != NULL
+            ? settings_volume(m->settings, has_wal_dir ? "wal-dir" : "data-dir").host_path
+            : NULL;
+    const char *wal = NULL;
+    if (path != NULL && m->health != HEALTH_UNSTARTED) {
+        wal = checkup_words(a->profile->mem, "%s%s", advice_quoted(a, path),
+                            has_wal_dir ? "" : "/member/wal");
+    }
+    advise_stop(a, m, NULL);
+    advise_start(a, m, wal);
 }
 
 void advise_wait(struct advice *a, const struct profile_member *m)
 {
     /* `endpoint health` fails during an alarm. */
     bool has_alarm = a->profile->no_space_alarm || a->profile->corrupt_alarm;
+    a->effects.started |= advice_bit(a, m);
+    a->effects.left &= ~advice_bit(a, m);
+    a->effects.needs_comparison = true;
     advise(a, "Continue only when %s serves again.", m->name);
     advise_etcdctl(a, m, "--command-timeout=60s %s", has_alarm ? "alarm list" : "endpoint health");
 }

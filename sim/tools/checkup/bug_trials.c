@@ -158,6 +158,7 @@ void bugs_answer(struct checkup *c, struct answer *a)
     size_t shown = 0;
     size_t patched = 0;
     struct buf urgent = {.mem = c->mem};
+    struct buf unfixed = {.mem = c->mem};
     const char *fix = NULL;
     const char *trouble = "";
     sort_stable(c->bugs.items, c->bugs.count, sizeof(c->bugs.items[0]), worst_first, c, c->mem);
@@ -173,6 +174,8 @@ void bugs_answer(struct checkup *c, struct answer *a)
             const char *own_fix = bug_fix(b->bug, c->profile->version);
             fix = fix == NULL || version_is_before(fix, own_fix) ? own_fix : fix;
             buf_printf(&urgent, "%s%s", urgent.len > 0 ? ", " : "", b->bug->name);
+        } else if (b->is_likely && b->excluded == NULL && !has_patch(c, b->bug)) {
+            buf_printf(&unfixed, "%s%s", unfixed.len > 0 ? ", " : "", b->bug->name);
         }
         if (status > a->status) {
             a->status = status;
@@ -199,8 +202,13 @@ void bugs_answer(struct checkup *c, struct answer *a)
                    buf_cstr(&urgent), fix);
         advise_upgrade(&a->runbook,
                        checkup_words(c->mem, "the latest patch release, at least %s,", fix));
+        advice_finish(&a->runbook);
     } else {
         buf_add_str(&text, "None of those is likely with the use that the files show");
+    }
+    if (unfixed.len > 0) {
+        buf_printf(&text, ". No patch release fixes %s, which your use can trigger",
+                   buf_cstr(&unfixed));
     }
     a->event.finding = buf_cstr(&text);
 }

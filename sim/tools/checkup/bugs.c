@@ -105,27 +105,35 @@ const char *profile_data_loss_bugs(const struct profile *p)
     return buf_cstr(&out);
 }
 
+const char *checkup_bug_fix(const struct checkup *c, const struct checkup_bug *b)
+{
+    return c->bugs_version != NULL ? bug_fix(b->bug, c->bugs_version) : NULL;
+}
+
+/* A script would read an empty list as "no bugs", so there is one even without an answer. */
 void checkup_find_bugs(struct checkup *c, struct answer *a)
 {
     const struct profile *p = c->profile;
+    const char *simulated = c->target != NULL ? c->target->version + strlen("etcd ") : NULL;
     if (etcd_minor(p->version) == 0) {
         a->skipped = "the files do not show your exact version; pass --status, --metrics or --on "
                      "sim:etcd=PATH";
-        return;
-    }
-    if (version_is_before(p->version, "3.4.0")) {
+        c->bugs_version = p->version == NULL ? simulated : NULL;
+    } else if (version_is_before(p->version, "3.4.0")) {
         a->skipped = "the table of bugs begins with etcd 3.4";
-        return;
+    } else {
+        c->bugs_version = p->version;
+        c->runs_bugs =
+            c->skipped == NULL && simulated != NULL && strcmp(simulated, p->version) == 0;
     }
-    c->runs_bugs =
-        c->skipped == NULL && strcmp(c->target->version + strlen("etcd "), p->version) == 0;
+    bool has_binary = simulated != NULL && (c->runs_bugs || c->bugs_version == simulated);
     for (size_t i = 0; i < bug_count(); i++) {
         const struct bug *bug = bug_at(i);
         struct buf command = {.mem = c->mem};
-        if (!bug_affects(bug, p->version)) {
+        if (c->bugs_version != NULL && !bug_affects(bug, c->bugs_version)) {
             continue;
         }
-        if (c->runs_bugs && bug->scenario != NULL) {
+        if (has_binary && bug->scenario != NULL) {
             buf_add_str(&command, "quorate bugs ");
             text_shell_path(&command, c->target->path);
             buf_printf(&command, " --only %s", bug->name);

@@ -40,12 +40,35 @@ static const struct {
          "addresses, for server and client use"},
 };
 
+/* Returns the line in which a peer has rejected this member's certificate; NULL: there is none. */
+static const char *rejection_of(const struct profile *p, const struct profile_member *m,
+                                enum log_sign sign)
+{
+    for (size_t i = 0; i < p->total; i++) {
+        const struct member_log *log = &p->members[i].log;
+        ARRAY_EACH (dial, log->dials) {
+            if (dial->peer_id == profile_member_id(m) && dial->sign == sign && sign != SIGN_NONE) {
+                return checkup_words(p->mem, "%s:%zu says \"%s\"", log->path, dial->line,
+                                     dial->message);
+            }
+        }
+    }
+    return NULL;
+}
+
+bool cause_is_own_certificate(const struct profile *p, const struct profile_member *m)
+{
+    return rejection_of(p, m, SIGN_CERTIFICATE_EXPIRED) != NULL ||
+           rejection_of(p, m, SIGN_CERTIFICATE_INVALID) != NULL;
+}
+
 /* Returns the line of a log that shows this sign. A bad certificate is logged by whoever checks it.
  */
 static const char *evidence_of(const struct profile *p, const struct profile_member *m,
                                enum log_sign sign)
 {
-    const char *evidence = m->log.evidence[sign];
+    const char *evidence =
+        rejection_of(p, m, sign) != NULL ? rejection_of(p, m, sign) : m->log.evidence[sign];
     bool is_rejected = m->log.evidence[SIGN_CERTIFICATE_INVALID] != NULL;
     if (sign == SIGN_CERTIFICATE_EXPIRED && (is_rejected || m->health != HEALTH_DOWN)) {
         for (size_t i = 0; i < p->total && evidence == NULL; i++) {
@@ -59,6 +82,9 @@ static enum log_sign own_sign(const struct profile_member *m)
 {
     if (profile_member_responds(m) || m->health == HEALTH_UNRESPONSIVE) {
         return SIGN_NONE;
+    }
+    if (m->disk.is_gone) {
+        return SIGN_DATA_LOST;
     }
     /* Both sides log a mismatch, but only the stranger never gets to serve. */
     if (m->log.fatal == SIGN_NONE && !m->log.has_served &&
@@ -86,6 +112,11 @@ static enum log_sign sign_of(const struct profile *p, const struct profile_membe
     return SIGN_NONE;
 }
 
+bool cause_is_certificate(const struct profile *p, const struct profile_member *m)
+{
+    return sign_of(p, m) == SIGN_CERTIFICATE_EXPIRED || sign_of(p, m) == SIGN_CERTIFICATE_INVALID;
+}
+
 bool cause_needs_replacement(const struct profile_member *m)
 {
     return m->health == HEALTH_FOREIGN ||
@@ -105,6 +136,9 @@ bool cause_is_peer_url(const struct profile_member *m)
     const char *listens = resolved_setting(m->settings, "listen-peer-urls");
     struct url listed;
     struct url bound;
+    if (m->old_address != NULL) {
+        return true;
+    }
     if (own == NULL || listens == NULL || m->peer_urls == NULL ||
         urls_share_address(own, m->peer_urls) || url_parse(slice_str(m->peer_urls), &listed) != 0 ||
         url_parse(slice_str(listens), &bound) != 0) {
@@ -117,6 +151,9 @@ bool cause_is_peer_url(const struct profile_member *m)
 
 const char *cause_of(const struct profile *p, const struct profile_member *m)
 {
+    if (sign_of(p, m) == SIGN_NONE && m->old_address != NULL) {
+        return checkup_words(p->mem, "its peers still dial its old address %s", m->old_address);
+    }
     if (sign_of(p, m) == SIGN_NONE && cause_is_peer_url(m)) {
         return "the member list has another peer URL than its settings";
     }
@@ -155,6 +192,13 @@ void cause_explain(struct state_finding *f, const struct profile_member *m)
     }
     if (evidence != NULL) {
         finding_explain(f, "%s.", evidence);
+    } else if (m->old_address != NULL) {
+        finding_explain(f, "%s shows that, whereas its settings have %s.", m->old_address_evidence,
+                        resolved_setting(m->settings, "initial-advertise-peer-urls"));
+    } else if (cause_is_peer_url(m)) {
+        finding_explain(f, "The list has %s.", m->peer_urls);
+    } else if (m->disk.is_gone) {
+        finding_explain(f, "Its file `revision` says so.");
     } else if (m->health == HEALTH_UNSTARTED && m->peer_urls != NULL) {
         finding_explain(f, "Its peer URL is %s.", m->peer_urls);
     } else if (m->health == HEALTH_DOWN) {
@@ -166,18 +210,57 @@ void cause_explain(struct state_finding *f, const struct profile_member *m)
     }
 }
 
-static void show_certificates(struct advice *a, const struct profile_member *m)
+/* Returns the path of a file on the member's machine, as a word for a shell; NULL: it is not set.
+ */
+static const char *file_of(const struct advice *a, const struct profile_member *m, const char *flag)
 {
-    static const char *const flags[] = {"cert-file", "peer-cert-file"};
-    for (size_t i = 0; i < COUNT(flags); i++) {
-        const char *path = resolved_setting(m->settings, flags[i]);
-        if (path != NULL) {
-            advise_command(a, "openssl x509 -noout -dates -issuer -in %s", advice_quoted(a, path));
+    const char *path = resolved_setting(m->settings, flag);
+    if (path == NULL) {
+        return NULL;
+    }
+    const char *host_path = settings_volume(m->settings, flag).host_path;
+    return advice_quoted(a, host_path != NULL ? host_path : path);
+}
+
+static bool is_same_file(const char *a, const char *b)
+{
+    return a != NULL && b != NULL && strcmp(a, b) == 0;
+}
+
+void cause_advise_certificates(struct advice *a, const struct profile_member *m)
+{
+    const char *files[] = {file_of(a, m, "peer-cert-file"), file_of(a, m, "cert-file")};
+    const char *authorities[] = {file_of(a, m, "peer-trusted-ca-file"),
+                                 file_of(a, m, "trusted-ca-file")};
+    size_t count = is_same_file(files[0], files[1]) ? 1 : 2;
+    if (files[0] == NULL && files[1] == NULL) {
+        files[0] = "\"${CERT_FILE:?}\"";
+    }
+    advise(a, "On %s, look at the dates, issuer, addresses and uses of its certificates.%s",
+           m->name,
+           m->peer_urls != NULL
+               ? checkup_words(a->profile->mem, " Its peers expect the host of %s.", m->peer_urls)
+               : "");
+    for (size_t i = 0; i < count; i++) {
+        if (files[i] != NULL) {
+            advise_command(a,
+                           "openssl x509 -in %s -noout -ext subjectAltName,extendedKeyUsage \\\n"
+                           "  -dates -issuer",
+                           files[i]);
         }
     }
-    if (a->profile->settings->launcher == LAUNCHER_KUBELET) {
-        advise_command(a, "kubeadm certs check-expiration    # then: kubeadm certs renew NAME");
+    for (size_t i = 0; i < COUNT(files); i++) {
+        bool repeats = i == 1 && count == 1 && is_same_file(authorities[0], authorities[1]);
+        if (files[i] != NULL && authorities[i] != NULL && !repeats) {
+            advise_command(a, "openssl verify -CAfile %s -untrusted %s %s", authorities[i],
+                           files[i], files[i]);
+        }
     }
+    bool by_kubeadm = a->profile->settings->launcher == LAUNCHER_KUBELET;
+    advise(a, "On %s, %s.%s", m->name, causes[sign_of(a->profile, m)].fix,
+           by_kubeadm ? " With kubeadm, see `kubeadm certs check-expiration` and `kubeadm certs "
+                        "renew NAME`."
+                      : "");
 }
 
 void cause_advise(struct advice *a, const struct profile_member *m)
@@ -186,11 +269,14 @@ void cause_advise(struct advice *a, const struct profile_member *m)
     enum log_sign sign = sign_of(p, m);
     if (cause_is_peer_url(m) && profile_spare(p) >= 0) {
         advise(a, "Tell the cluster the peer URL that %s now has.", m->name);
-        advise_etcdctl(a, profile_contact(p, m), "member update %llx \\\n  --peer-urls=%s",
-                       (unsigned long long)m->id, advice_peer_urls(a, m));
+        advise_peer_url_update(a, m);
     } else if (cause_is_peer_url(m)) {
-        advise(a, "Give %s its listed peer URL %s again; changing the list needs a quorum.",
-               m->name, m->peer_urls);
+        advise(a,
+               "Give %s its old peer address %s again, on its machine and in listen-peer-urls. "
+               "Changing the member list needs a quorum; the next checkup then shows how.",
+               m->name, m->old_address != NULL ? m->old_address : m->peer_urls);
+    } else if (cause_is_certificate(p, m)) {
+        cause_advise_certificates(a, m);
     } else if (causes[sign].fix != NULL) {
         advise(a, "On %s, %s.", m->name, causes[sign].fix);
     } else if (m->health == HEALTH_NO_LEADER) {
@@ -205,9 +291,5 @@ void cause_advise(struct advice *a, const struct profile_member *m)
                "data directory is there: with an empty one it could found a second cluster.",
                m->name);
     }
-    if (sign == SIGN_CERTIFICATE_EXPIRED || sign == SIGN_CERTIFICATE_INVALID) {
-        show_certificates(a, m);
-    }
-    advise_stop(a, m);
-    advise_start(a, m);
+    advise_stop_and_start(a, m);
 }

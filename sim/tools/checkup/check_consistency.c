@@ -28,8 +28,8 @@ static void report_split_brain(struct cluster_state *s, uint32_t foreign)
             finding_explain(f, "%s is at revision %llu.", m->name, (unsigned long long)m->revision);
         }
         if (m->health == HEALTH_FOREIGN) {
-            advise_etcdctl(a, m, "snapshot save \"split-%llx-$(date +%%s).db\"",
-                           (unsigned long long)m->id);
+            advise_single_backup(a, m,
+                                 checkup_words(s->mem, "split-%llx", (unsigned long long)m->id));
             keeps_newest &= m->revision > 0 && m->revision <= kept_revision;
         }
     }
@@ -144,8 +144,14 @@ static void check_data(struct cluster_state *s)
                "checkup again. If no majority agrees, restore all from one backup.");
     }
     if (p->corrupt_alarm) {
-        advise(&f->advice, "Only when all hashes agree, clear the alarm.");
-        advise_etcdctl(&f->advice, via, "alarm disarm");
+        struct advice *a = &f->advice;
+        advise(a, "Only when all hashes agree, clear the alarm.");
+        advise_command(a, "hashes=$(etcdctl --endpoints=%s endpoint hashkv --cluster)",
+                       advice_endpoint(a, via));
+        advise_command(a, "[ \"$(echo \"$hashes\" | cut -d, -f2 | sort -u | wc -l)\" -eq 1 ]");
+        advise_etcdctl(a, via, "alarm disarm");
+        advise_ok(a);
+        a->effects.clears_corrupt_alarm = a->effects.needs_comparison = true;
     }
 }
 
@@ -195,10 +201,12 @@ static void check_backup(struct cluster_state *s)
             finding_add(s, CHECK_BAD_BACKUP, SEVERITY_WARNING, "the backup is corrupt or cut off");
         struct advice *a = &f->advice;
         finding_explain(f, "It cannot be restored, and --skip-hash-check does not repair it.");
-        advise(a, "Once the cluster is healthy, move it aside and save a new one.");
+        advise(a, "Once the cluster is healthy, save a new one, and move the old one aside.");
         advise_command(a, "b=%s", advice_quoted(a, p->corrupt_backup));
-        advise_command(a, "mv -- \"$b\" \"$b.corrupt-$(date +%%s)\"");
-        advise_etcdctl(a, via, "snapshot save \"$b\"");
+        advise_etcdctl(a, via, "--command-timeout=10m snapshot save -- \"$b.new\"");
+        advise_command(a, "%s snapshot status -w table -- \"$b.new\"", advice_snapshot_tool(a));
+        advise_command(a, "{ [ ! -e \"$b\" ] || mv -- \"$b\" \"$b.corrupt-$(date +%%s)\"; }");
+        advise_command(a, "mv -- \"$b.new\" \"$b\"");
         advise(a, "Check the job that made it, and the free space where it writes.");
     } else if (p->backup_path != NULL && !p->backup.has_checksum) {
         finding_explain(

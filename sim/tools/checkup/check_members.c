@@ -12,35 +12,30 @@ static bool has_no_leader(const struct profile *p)
     return !p->has_leader && (lacks || (p->listed && statuses == p->count));
 }
 
-/* Returns the running voter with the newest data; NULL: none runs. */
-static const struct profile_member *best_survivor(const struct profile *p)
+static bool any_voter_responds(const struct profile *p)
 {
-    const struct profile_member *best = NULL;
     for (size_t i = 0; i < p->count; i++) {
-        const struct profile_member *m = &p->members[i];
-        if (profile_member_responds(m) && m->health != HEALTH_FOREIGN &&
-            (best == NULL || m->revision > best->revision ||
-             m->status.index > best->status.index)) {
-            best = m;
+        if (profile_member_responds(&p->members[i]) && p->members[i].health != HEALTH_FOREIGN) {
+            return true;
         }
     }
-    return best;
+    return false;
 }
 
 static void advise_quorum(struct advice *a, uint32_t broken)
 {
     const struct profile *p = a->profile;
-    const struct profile_member *survivor = best_survivor(p);
-    const struct profile_member *intact = NULL;
+    const struct profile_member *contact = NULL;
     size_t intact_count = 0;
     for (size_t i = 0; i < p->count; i++) {
-        if (!cause_needs_replacement(&p->members[i])) {
-            intact = intact != NULL ? intact : &p->members[i];
+        const struct profile_member *m = &p->members[i];
+        if (!cause_needs_replacement(m)) {
+            contact =
+                contact == NULL || (m->status.present && !contact->status.present) ? m : contact;
             intact_count++;
         }
     }
-    survivor = survivor != NULL ? survivor : intact;
-    if (intact_count > p->count / 2) {
+    if (contact != NULL && intact_count > p->count / 2) {
         for (size_t i = 0; i < p->count; i++) {
             if ((broken >> i & 1) != 0 && !cause_needs_replacement(&p->members[i])) {
                 cause_advise(a, &p->members[i]);
@@ -48,7 +43,10 @@ static void advise_quorum(struct advice *a, uint32_t broken)
         }
         advise(a, "Writes resume, and nothing is lost, once %zu of the voters are connected.",
                p->count / 2 + 1);
-        advise_etcdctl(a, survivor, "--command-timeout=60s endpoint health");
+        advise_etcdctl(a, contact, "--command-timeout=60s endpoint health");
+        a->effects.left = ~advice_bit(a, contact); /* not all of the others have to return */
+        a->effects.started |= advice_bit(a, contact);
+        a->effects.needs_comparison = true;
         advise_if(a,
                   "Only as a last resort, if so many voters can never run with their data again:");
     } else {
@@ -56,7 +54,7 @@ static void advise_quorum(struct advice *a, uint32_t broken)
                "Check that the volumes are mounted and no data-dir has changed. If a quorum still "
                "has its data, start those members with it, and stop here.");
     }
-    advise_recovery(a, survivor != NULL ? survivor : &p->members[0], survivor == NULL);
+    advise_recovery_from_newest(a);
 }
 
 static void report_no_quorum(struct cluster_state *s)
@@ -94,7 +92,7 @@ static void report_no_quorum(struct cluster_state *s)
             cause_explain(f, &p->members[i]);
         }
     }
-    if (!asked_all || best_survivor(p) == NULL) {
+    if (!asked_all || !any_voter_responds(p)) {
         advise(
             &f->advice,
             "First run `etcdctl endpoint status` on each member's own machine. If one has a "
@@ -153,7 +151,6 @@ static void report_voter(struct cluster_state *s, const struct profile_member *m
 static void report_learner(struct cluster_state *s, const struct profile_member *m)
 {
     const struct profile *p = s->profile;
-    const struct profile_member *leader = profile_contact(p, m);
     if (!profile_member_available(m)) {
         struct state_finding *f =
             finding_add(s, CHECK_LEARNER, SEVERITY_WARNING, "the learner %s", cause_title(p, m));
@@ -174,10 +171,7 @@ static void report_learner(struct cluster_state *s, const struct profile_member 
                "you promote it, then add or remove another.",
                p->count + 1, p->count);
     }
-    advise(&f->advice, "Check that %s runs, and promote it. etcd refuses this while it is behind.",
-           m->name);
-    advise_etcdctl(&f->advice, m, "endpoint status &&");
-    advise_etcdctl(&f->advice, leader, "member promote %llx", (unsigned long long)m->id);
+    advise_promotion(&f->advice, m);
     advise_if(&f->advice, "If it is not meant to stay:");
     advise_removal(&f->advice, m);
 }
@@ -208,6 +202,39 @@ static void report_unlisted(struct cluster_state *s, const struct profile_member
     advise_replacement(&f->advice, m);
 }
 
+static void report_link(struct cluster_state *s, const struct profile_member *a,
+                        const struct profile_member *b)
+{
+    const struct profile *p = s->profile;
+    const struct profile_member *suspect = profile_link(a, b).disconnected ? b : a;
+    const struct profile_member *other = suspect == a ? b : a;
+    if (!cause_is_own_certificate(p, suspect) &&
+        (cause_is_own_certificate(p, other) ||
+         (cause_of(p, suspect) == NULL && cause_of(p, other) != NULL))) {
+        suspect = other;
+    }
+    bool by_certificate = cause_is_certificate(p, suspect);
+    struct state_finding *f =
+        by_certificate
+            ? finding_add(s, CHECK_BROKEN_LINK, SEVERITY_WARNING, "%s and %s do not connect: %s",
+                          a->name, b->name, cause_of(p, suspect))
+            : finding_add(s, CHECK_BROKEN_LINK, SEVERITY_WARNING,
+                          "the link between %s and %s is broken", a->name, b->name);
+    finding_explain(f, "Both run, but may be unable to elect a leader if another member fails.");
+    if (by_certificate) {
+        cause_explain(f, suspect);
+        cause_advise_certificates(&f->advice, suspect);
+        advise(&f->advice, "etcd reads a new certificate without a restart. Restart no member "
+                           "until the two are connected.");
+        return;
+    }
+    if (cause_of(p, suspect) != NULL) {
+        finding_explain(f, "For %s, %s.", suspect->name, cause_of(p, suspect));
+    }
+    advise(&f->advice, "Check firewalls, routes, DNS and peer certificates between them, in "
+                       "both directions. Restart no member until the link is back.");
+}
+
 static void check_links(struct cluster_state *s)
 {
     const struct profile *p = s->profile;
@@ -215,32 +242,21 @@ static void check_links(struct cluster_state *s)
         const struct profile_member *a = &p->members[i];
         for (size_t k = i + 1; k < p->count && a->health == HEALTH_UP; k++) {
             const struct profile_member *b = &p->members[k];
-            if (b->health == HEALTH_UP &&
+            bool has_moved = cause_is_peer_url(a) || cause_is_peer_url(b); /* reported below */
+            if (b->health == HEALTH_UP && !has_moved &&
                 (profile_link(a, b).disconnected || profile_link(b, a).disconnected)) {
-                struct state_finding *f =
-                    finding_add(s, CHECK_BROKEN_LINK, SEVERITY_WARNING,
-                                "the link between %s and %s is broken", a->name, b->name);
-                const struct profile_member *suspect = profile_link(a, b).disconnected ? b : a;
-                finding_explain(
-                    f, "Both run, but may be unable to elect a leader if another member fails.");
-                if (cause_of(p, suspect) != NULL) {
-                    finding_explain(f, "For %s, %s.", suspect->name, cause_of(p, suspect));
-                }
-                advise(&f->advice,
-                       "Check firewalls, routes, DNS and peer certificates between them, in "
-                       "both directions. Restart no member until the link is back.");
+                report_link(s, a, b);
             }
         }
         if (profile_member_available(a) && cause_is_peer_url(a)) {
             struct state_finding *f = finding_add(
                 s, CHECK_PEER_URL, SEVERITY_WARNING,
                 "the member list has another peer URL for %s than its settings", a->name);
-            finding_explain(f, "Its peers dial %s.", a->peer_urls);
+            finding_explain(f, "Its peers dial %s.",
+                            a->old_address != NULL ? a->old_address : a->peer_urls);
             advise(&f->advice, "If %s has moved, update the list; otherwise correct its settings.",
                    a->name);
-            advise_etcdctl(&f->advice, profile_contact(p, a),
-                           "member update %llx \\\n  --peer-urls=%s", (unsigned long long)a->id,
-                           advice_peer_urls(&f->advice, a));
+            advise_peer_url_update(&f->advice, a);
         }
     }
 }

@@ -74,8 +74,9 @@ static void check_disks(struct cluster_state *s)
     const struct profile_member *fast = fast_follower(p);
     if (p->leader_known && (slow >> p->leader & 1) != 0 && fast != NULL) {
         advise(&f->advice, "For now, move the leadership to %s, whose disk is fast.", fast->name);
-        advise_etcdctl(&f->advice, &p->members[p->leader], "move-leader %llx",
-                       (unsigned long long)fast->id);
+        advise_command(&f->advice, "etcdctl --endpoints=%s,%s move-leader %llx",
+                       advice_endpoint(&f->advice, &p->members[p->leader]),
+                       advice_endpoint(&f->advice, fast), (unsigned long long)fast->id);
     }
     advise(
         &f->advice,

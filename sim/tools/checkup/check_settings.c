@@ -84,7 +84,8 @@ static void check_volumes(struct cluster_state *s)
                     "%s erases it, and the member cannot rejoin. If that hits all members, only a "
                     "backup is left.",
                     kinds[worst].eraser);
-    advise_backup(a, profile_contact(p, NULL));
+    advise(a, "Save a backup.");
+    advise_single_backup(a, profile_contact(p, NULL), "etcd");
     advise_quorum_caution(a);
     for (size_t i = 0; i < p->total; i++) {
         const struct profile_member *m = &p->members[i];
@@ -100,15 +101,7 @@ static void check_volumes(struct cluster_state *s)
                 m->name);
             continue;
         }
-        advise_stop(a, m);
-        advise(a,
-               "On %s, copy the data to a new directory on a persistent disk, and make that its "
-               "data-dir.",
-               m->name);
-        advise_command(a, "cp -aT %s \"${NEW_DATA_DIR:?}\" && sync",
-                       advice_directory(a, m, "data-dir"));
-        advise_start(a, m);
-        advise_wait(a, m);
+        advise_relocation(a, m);
     }
 }
 

@@ -41,6 +41,8 @@ int checkup_choose(struct checkup *c, const char *only, const char *accepted, st
     }
     c->count = 0;
     for (size_t i = 0; i < count; i++) {
+        /* Reproducing the bugs takes ten times as long as all other questions. */
+        c->runs_bugs &= !c->answers[i].of_bugs || (kept >> i & 1) != 0;
         c->answers[i].accepted = (accepts >> i & 1) != 0;
         if (kept == 0 || (kept >> i & 1) != 0) {
             c->answers[c->count++] = c->answers[i];

@@ -6,6 +6,12 @@ bool profile_member_responds(const struct profile_member *m)
     return m->status.present || m->metrics.present;
 }
 
+bool profile_member_is_silent(const struct profile_member *m)
+{
+    return !m->status.present && !profile_member_available(m) &&
+           (m->status.failed || !m->metrics.present);
+}
+
 bool profile_member_available(const struct profile_member *m)
 {
     return m->health == HEALTH_UP || m->health == HEALTH_UNKNOWN;

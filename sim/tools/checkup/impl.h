@@ -2,6 +2,7 @@
 #define CHECKUP_IMPL_H
 
 #include "base/duration.h"
+#include "base/each.h"
 #include "base/macros.h"
 #include "base/text.h"
 #include "checkup/checkup.h"
@@ -71,6 +72,8 @@ const char *resolved_setting(const struct settings *settings, const char *name);
 /* health.c */
 void profile_assess_health(struct profile *p);
 bool profile_member_responds(const struct profile_member *m);
+/* True if the files show that etcdctl gets no response from it. */
+bool profile_member_is_silent(const struct profile_member *m);
 /* A member that was not observed counts as available. */
 bool profile_member_available(const struct profile_member *m);
 struct peer_link profile_link(const struct profile_member *from, const struct profile_member *to);
@@ -89,6 +92,10 @@ uint64_t metrics_member_id(struct slice text);
 void profile_assign_failures(struct profile *p);
 /* machine.c */
 void log_scan(struct mem *mem, const char *path, struct slice text, struct member_log *log);
+/* old_addresses.c: sets the `old_address` of the members that have moved. */
+void profile_find_old_addresses(struct profile *p);
+/* Returns the ID from the member list, or else from the member's log; 0: it is unknown. */
+uint64_t profile_member_id(const struct profile_member *m);
 
 /* estimates.c */
 /* How an answer depends on the size of the database. */
@@ -141,6 +148,8 @@ bool play_has_new_failure(const struct play *play);
 
 /* bugs.c */
 void checkup_find_bugs(struct checkup *c, struct answer *a);
+/* Returns the first release that fixes the bug; NULL: none is known. */
+const char *checkup_bug_fix(const struct checkup *c, const struct checkup_bug *b);
 /* Returns a sentence for each bug of the user's version that loses data in ordinary use. */
 const char *profile_data_loss_bugs(const struct profile *p);
 bool profile_has_defragmentation_bug(const struct profile *p);

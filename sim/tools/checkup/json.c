@@ -171,6 +171,7 @@ void checkup_json(const struct checkup *c, int exit_code, struct buf *out)
         json_object_end(&j);
     }
     json_array_end(&j);
+    text_field(&j, "bugs_version", c->bugs_version);
     json_key_array(&j, "bugs");
     for (size_t i = 0; i < c->bugs.count; i++) {
         const struct checkup_bug *b = &c->bugs.items[i];
@@ -178,7 +179,7 @@ void checkup_json(const struct checkup *c, int exit_code, struct buf *out)
         text_field(&j, "name", b->bug->name);
         text_field(&j, "excluded", b->excluded);
         json_key_bool(&j, "likely", b->is_likely && b->excluded == NULL);
-        text_field(&j, "corrected_in", bug_fix(b->bug, c->profile->version));
+        text_field(&j, "corrected_in", checkup_bug_fix(c, b));
         text_field(&j, "command", b->command);
         json_trials(c, b, &j);
         json_object_end(&j);

@@ -32,6 +32,10 @@ static void say(struct buf *out, const char *html, const char *text)
 static void write_advice(const struct advice *a, struct buf *out)
 {
     bool has_condition = false;
+    if (a->has_checks) {
+        say(out, "<p class=\"quiet\">", ADVICE_RULE);
+        buf_add_str(out, "</p>\n");
+    }
     buf_add_str(out, "<ol>\n");
     for (size_t i = 0; i < a->steps.count; i++) {
         struct advice_step *step = &a->steps.items[i];
@@ -249,16 +253,17 @@ static void write_trial(const struct checkup *c, const struct checkup_bug *b, en
 
 static void write_bug(const struct checkup *c, const struct checkup_bug *b, struct buf *out)
 {
-    const char *fix = bug_fix(b->bug, c->profile->version);
+    const char *fix = checkup_bug_fix(c, b);
     say(out, "<tr><td><strong>", b->bug->name);
     buf_add_str(out, "</strong> <span class=\"quiet\">");
     bug_write_reference(b->bug, out);
-    say(out, "</span> <span class=\"no\">", b->is_likely ? "your use can trigger it" : "");
     say(out, "</span><br>", b->bug->what);
-    buf_add_str(out, "</td><td>");
-    write_trial(c, b, TRIAL_EVENT, out);
     say(out, "</td><td>", fix != NULL ? fix : "no release");
-    buf_add_str(out, "</td><td>");
+    if (c->runs_bugs) {
+        buf_add_str(out, "</td><td>");
+        write_trial(c, b, TRIAL_EVENT, out);
+        buf_add_str(out, "</td><td>");
+    }
     for (enum trial trial = TRIAL_WORKAROUND; trial < TRIALS; trial++) {
         if (b->plays[trial].runs > 0) {
             say(out, "", b->plays[trial].title);
@@ -268,6 +273,35 @@ static void write_bug(const struct checkup *c, const struct checkup_bug *b, stru
     buf_add_str(out, "</td></tr>\n");
 }
 
+/* True if the cluster's use can trigger the bug, or one of its runs has failed in a new way. */
+static bool is_prominent(const struct checkup_bug *b)
+{
+    bool prominent = b->is_likely;
+    for (enum trial trial = 0; trial < TRIALS; trial++) {
+        prominent |= play_has_new_failure(&b->plays[trial]);
+    }
+    return prominent;
+}
+
+static void write_bug_table(const struct checkup *c, bool prominent, const char *title,
+                            struct buf *out)
+{
+    struct buf rows = {.mem = c->mem};
+    ARRAY_EACH (b, c->bugs) {
+        if (b->excluded == NULL && is_prominent(b) == prominent) {
+            write_bug(c, b, &rows);
+        }
+    }
+    if (rows.len > 0) {
+        buf_printf(out,
+                   "<div class=\"wide\"><table>\n<tr><th style=\"width:%d%%\">%s</th><th>fixed in"
+                   "</th>%s</tr>\n%s</table></div>\n",
+                   c->runs_bugs ? 45 : 85, title,
+                   c->runs_bugs ? "<th>on your binary</th><th>workaround, as simulated</th>" : "",
+                   buf_cstr(&rows));
+    }
+}
+
 static void write_bugs(const struct checkup *c, const struct answer *a, struct buf *out)
 {
     say(out, "<h2 id=\"known-bugs\">Known bugs of your version</h2>\n<p>", answer_sentence(c, a));
@@ -275,19 +309,13 @@ static void write_bugs(const struct checkup *c, const struct answer *a, struct b
     if (a->skipped != NULL) {
         return;
     }
+    write_bug_table(c, true, "bugs that matter for your use", out);
     write_folded_advice("How to upgrade", &a->runbook, out);
-    buf_printf(out, "<details%s><summary>All of them, the worst first</summary>",
-               a->status >= ANSWER_ACT ? " open" : "");
+    buf_add_str(out, "<details><summary>The other bugs, the worst first</summary>");
     say(out, "<p class=\"quiet\">", a->limit);
-    buf_add_str(
-        out, "</p>\n<div class=\"wide\"><table>\n<tr><th style=\"width:45%\">what goes wrong</th>"
-             "<th>on your binary</th><th>fixed in</th><th>workaround, as simulated</th></tr>\n");
-    for (size_t i = 0; i < c->bugs.count; i++) {
-        if (c->bugs.items[i].excluded == NULL) {
-            write_bug(c, &c->bugs.items[i], out);
-        }
-    }
-    buf_add_str(out, "</table></div>\n<h3>Excluded by your flags and use</h3>\n<dl>\n");
+    buf_add_str(out, "</p>\n");
+    write_bug_table(c, false, "bugs that need an unusual request, a command or a narrow race", out);
+    buf_add_str(out, "<h3>Excluded by your flags and use</h3>\n<dl>\n");
     for (size_t i = 0; i < c->bugs.count; i++) {
         if (c->bugs.items[i].excluded != NULL) {
             say(out, "<dt>", c->bugs.items[i].bug->name);

@@ -2,8 +2,9 @@
  */
 #include "state_impl.h"
 
-#define LABEL_COLUMNS 9
-#define NAME_COLUMNS  16
+#define LABEL_COLUMNS  9
+#define NAME_COLUMNS   16
+#define COMMAND_COLUMN 8
 /* With these, the summary fits a terminal of 24 lines. */
 #define SUMMARY_FINDINGS     4
 #define SUMMARY_ADVICE_LINES 11
@@ -30,21 +31,40 @@ static size_t count_lines(struct slice text)
     return count;
 }
 
-/* A long command is continued after its endpoint, so that it can still be pasted. */
+/* Returns the last blank outside of quotes within `room` bytes, or else the first one after them;
+ * 0: there is none. */
+static size_t find_break(struct slice line, size_t room)
+{
+    size_t found = 0;
+    uint8_t quote = 0;
+    for (size_t i = 0; i + strlen(" &&") < line.len && (i <= room || found == 0); i++) {
+        uint8_t c = line.ptr[i];
+        if (c == '\\' && quote != '\'') {
+            i++;
+        } else if (c == quote) {
+            quote = 0;
+        } else if (quote == 0 && (c == '\'' || c == '"')) {
+            quote = c;
+        } else if (quote == 0 && c == ' ') {
+            found = i;
+        }
+    }
+    return found;
+}
+
+/* A long command is continued in the next line, so that it can still be pasted. */
 static void add_command(struct buf *out, struct slice line)
 {
-    static const char indent[] = "        ";
-    static const char start[] = "etcdctl --endpoints=";
-    buf_add_str(out, indent);
-    if (strlen(indent) + line.len > WIDTH && slice_starts_with(line, start) &&
-        line.ptr[strlen(start)] != '\'') {
-        line = slice_from(line, strlen(start));
-        struct slice endpoint = slice_cut(&line, ' ');
-        buf_printf(out, "%s%.*s \\\n%s  ", start, (int)endpoint.len, (const char *)endpoint.ptr,
-                   indent);
+    size_t indent = COMMAND_COLUMN + line.len - text_trim(line).len;
+    size_t further = indent + 2;
+    line = text_trim(line);
+    while (indent + line.len > WIDTH && find_break(line, WIDTH - indent - 2) > 0) {
+        size_t end = find_break(line, WIDTH - indent - 2);
+        buf_printf(out, "%*s%.*s \\\n", (int)indent, "", (int)end, (const char *)line.ptr);
+        line = slice_from(line, end + 1);
+        indent = further;
     }
-    buf_add_slice(out, line);
-    buf_add_str(out, "\n");
+    buf_printf(out, "%*s%.*s\n", (int)indent, "", (int)line.len, (const char *)line.ptr);
 }
 
 /* Appends whole steps, up to `lines_max` lines. Returns false if some are left. */
@@ -94,6 +114,9 @@ void cluster_state_tell(const struct cluster_state *s, struct buf *out)
         add_title(out, f);
         if (f->detail.len > 0) {
             add_labelled(out, "", buf_cstr(&f->detail));
+        }
+        if (!f->accepted && f->advice.has_checks) {
+            add_paragraph(out, "   ", ADVICE_RULE);
         }
         if (!f->accepted) {
             (void)add_advice(out, &f->advice, SIZE_MAX);

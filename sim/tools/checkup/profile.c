@@ -184,8 +184,16 @@ static void assume_members(struct profile *p, const struct settings *settings)
     size_t count = guesses[best].count;
     for (size_t i = p->count; i < count; i++) {
         struct profile_member *m = profile_add_member(p, MEMBERSHIP_VOTER);
-        if (p->count == 0 && count == initial) {
-            m->name = mem_strdup(p->mem, (const char *)names[i].ptr, names[i].len);
+        const char *name = p->count == 0 && count == initial
+                               ? mem_strdup(p->mem, (const char *)names[i].ptr, names[i].len)
+                               : NULL;
+        if (name != NULL && settings_is_unresolved(name)) {
+            profile_note(p, PROFILE_WARNING,
+                         "the name %.40s in initial-cluster is not filled in; pass --members, or "
+                         "the file that sets it",
+                         name);
+        } else {
+            m->name = name;
         }
     }
     profile_sort_members(p);
@@ -324,6 +332,9 @@ static void sum_up_members(struct profile *p)
     }
     p->bytes = p->bytes > 0 ? p->bytes : MAX(p->backup.bytes, p->played_bytes);
     p->version = p->version != NULL ? p->version : p->settings->version;
+    for (size_t i = 0; i < p->total && p->version == NULL; i++) {
+        p->version = p->members[i].log.version;
+    }
     if (p->version == NULL && strlen(p->backup.version) > strlen(".0")) {
         p->version =
             mem_strdup(p->mem, p->backup.version, strlen(p->backup.version) - strlen(".0"));
@@ -400,6 +411,7 @@ int profile_finish(struct profile *p, const struct settings *settings, const cha
     }
     name_members(p);
     profile_assess_health(p);
+    profile_find_old_addresses(p);
     sum_up_members(p);
     assume_round_trips(p);
     if (sites != NULL) {

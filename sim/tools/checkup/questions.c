@@ -423,6 +423,12 @@ static void quorum_lost(const struct checkup *c, struct answer *a)
     play_then(play, "start: {member: n%zu, dir: vault, data: restored}, expect: {lost: \">= 0\"}",
               left);
     recover(c, play, 5);
+    if (p->count > 1) {
+        advise(&a->runbook,
+               "Collect the files and run a new checkup, which finds the member with the newest "
+               "data. The next steps are only for the case that nothing but %s has survived.",
+               p->members[follower(c)].name);
+    }
     advise_recovery(&a->runbook, &p->members[follower(c)], p->count == 1);
     a->limit =
         "The operator here acts within 3s, and there are no watchers that would need a revision "
@@ -497,6 +503,8 @@ void checkup_init(struct checkup *c, struct cluster_state *state, struct target 
         if (c->skipped == NULL) {
             questions[i].write(c, a);
             answer_estimate(c, a, questions[i].size);
+            advice_finish(&a->runbook);
+            advice_finish(&a->remedy_steps);
         }
         if (a->remedy.text.len == 0) {
             a->remedy.name = NULL;
@@ -506,8 +514,9 @@ void checkup_init(struct checkup *c, struct cluster_state *state, struct target 
     bugs->of_bugs = true;
     bugs->event.title = "the known bugs of your version";
     bugs->limit =
-        "If the simulated etcd has your version, each bug is provoked on it, with the members, "
-        "flags and clients of its own scenario. That shows that the binary has it, not how "
-        "often you will meet it. A bug that was not seen may still be there.";
+        "The bugs are looked up by version. With --only known-bugs and an etcd of your version, "
+        "each is also provoked, with the members, flags and clients of its own scenario. That "
+        "shows that the binary has it, not how often you will meet it. A bug that was not seen "
+        "may still be there.";
     checkup_find_bugs(c, bugs);
 }

@@ -246,7 +246,13 @@ void cluster_state_assess(struct cluster_state *s, const struct profile *profile
     sort_stable(s->findings.items, s->findings.count, sizeof(s->findings.items[0]), by_urgency,
                 NULL, s->mem);
     for (size_t i = 0; i < s->findings.count; i++) {
-        const struct state_finding *f = &s->findings.items[i];
+        struct state_finding *f = &s->findings.items[i];
+        advice_finish(&f->advice);
+        if (f->advice.asks_silent && f->check != CHECK_NO_QUORUM) {
+            f->advice = (struct advice){.profile = profile};
+            advise(&f->advice, "The steps for this need a member that does not respond. Bring the "
+                               "members back first, and run the checkup again.");
+        }
         ASSERT(f->severity == SEVERITY_NOTE || f->advice.steps.count > 0);
     }
 }

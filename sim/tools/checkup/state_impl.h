@@ -44,24 +44,43 @@ const char *cause_title(const struct profile *p, const struct profile_member *m)
 /* Returns only the cause; NULL: the files show none. */
 const char *cause_of(const struct profile *p, const struct profile_member *m);
 bool cause_is_peer_url(const struct profile_member *m);
+bool cause_is_certificate(const struct profile *p, const struct profile_member *m);
+/* True if a peer has logged an error about the certificate of this member. */
+bool cause_is_own_certificate(const struct profile *p, const struct profile_member *m);
 /* True if it cannot return with the data that it has. */
 bool cause_needs_replacement(const struct profile_member *m);
 void cause_explain(struct state_finding *f, const struct profile_member *m);
 /* Adds the steps that bring it back with its data. */
 void cause_advise(struct advice *a, const struct profile_member *m);
+void cause_advise_certificates(struct advice *a, const struct profile_member *m);
 
-/* advice.c: single steps. Commands are appended to the last step. */
+/* advice.c: single steps. Commands are appended to the last step, and each runs only if the one
+ * before it has succeeded. A step needs no variable of another, because it may run elsewhere. */
 void advise(struct advice *a, const char *format, ...) FORMAT(2);
 void advise_if(struct advice *a, const char *format, ...) FORMAT(2);
 void advise_command(struct advice *a, const char *format, ...) FORMAT(2);
 void advise_etcdctl(struct advice *a, const struct profile_member *via, const char *format, ...)
     FORMAT(3);
-void advise_stop(struct advice *a, const struct profile_member *m);
-void advise_start(struct advice *a, const struct profile_member *m);
+/* The commands up to advise_block_end run only if this test of the shell succeeds. */
+void advise_block(struct advice *a, const char *format, ...) FORMAT(2);
+void advise_block_end(struct advice *a);
+/* Ends a step that has a test, which would fail without a message. */
+void advise_ok(struct advice *a);
+/* etcd is left running if the path `unless` exists, and is started only if the paths `needed` do.
+ * Both are words for a shell, or NULL. */
+void advise_stop(struct advice *a, const struct profile_member *m, const char *unless);
+void advise_start(struct advice *a, const struct profile_member *m, const char *needed);
+void advise_stop_and_start(struct advice *a, const struct profile_member *m);
+/* The member must be a voter by then. */
 void advise_wait(struct advice *a, const struct profile_member *m);
+uint32_t advice_bit(const struct advice *a, const struct profile_member *m);
+/* Returns a part of the names of files, by which a repeated step finds what it has done. */
+const char *advice_tag(const struct advice *a);
+/* Returns the binary that has `snapshot restore` and `snapshot status`. */
+const char *advice_snapshot_tool(const struct advice *a);
 /* These return words for a shell; what the files do not say is a variable that has to be set. */
 const char *advice_quoted(const struct advice *a, const char *word);
-const char *advice_endpoint(const struct advice *a, const struct profile_member *m);
+const char *advice_endpoint(struct advice *a, const struct profile_member *m);
 const char *advice_peer_urls(const struct advice *a, const struct profile_member *m);
 const char *advice_directory(const struct advice *a, const struct profile_member *m,
                              const char *flag);
@@ -69,22 +88,67 @@ const char *advice_directory(const struct advice *a, const struct profile_member
 const char *advice_setting(const struct advice *a, const struct profile_member *m, const char *name,
                            const char *value);
 
-/* procedures.c: sequences of steps. */
+#define ADVICE_RULE                                                                              \
+    "Paste one step at a time. Go on only if it shows no error and, if it ends with `echo ok`, " \
+    "prints ok. After a failure, fix the cause and repeat that step, or all steps."
+
+/* final_check.c */
+/* The arguments of etcdctl that print the fields "Revision" and "Count". */
+#define COUNT_KEYS "get '' --prefix --keys-only --limit=1 -w fields"
+/* If the steps since the last condition have changed the cluster, adds one that compares the
+ * revisions and the numbers of keys. To be called after the last step. */
+void advice_finish(struct advice *a);
+
+/* data_directory.c: the commands expect the data directory in $d. */
+/* Returns the path, as a word for a shell, to which the member's old data is moved. */
+const char *advice_old_data(const struct advice *a, const struct profile_member *m);
+bool member_has_wal_dir(const struct profile_member *m);
+/* Adds the step after which the member cannot found a cluster with an empty directory. */
+void advise_never_bootstrap(struct advice *a, const struct profile_member *m);
+/* Adds the commands that set $d, and with `creates` make a missing directory. */
+void advise_data_directory(struct advice *a, const struct profile_member *m, bool creates);
+/* Adds a command that fails unless etcd closes its database within a minute. */
+void advise_closed_database(struct advice *a, bool may_be_missing);
+/* Adds the commands that move the data and the WAL aside. They set $w to a separate wal-dir. */
+void advise_moving_aside(struct advice *a, const struct profile_member *m, bool may_be_missing);
+/* Moves the member to a data directory that the user chooses. */
+void advise_relocation(struct advice *a, const struct profile_member *m);
+
+/* procedures.c: maintenance. */
+/* True if a distribution manages etcd's membership. */
+bool advice_is_managed(const struct advice *a);
 void advise_backup(struct advice *a, const struct profile_member *from);
+/* Adds the command for a backup from a member that later steps stop. A repeated step keeps the
+ * file. */
+void advise_single_backup(struct advice *a, const struct profile_member *from, const char *name);
 /* Restarts this member, or with NULL one after the other. */
 void advise_restart(struct advice *a, const struct profile_member *m);
 /* Says what must be so before a running voter is stopped. */
 void advise_quorum_caution(struct advice *a);
 void advise_defragmentation(struct advice *a);
 void advise_compaction(struct advice *a);
+void advise_timeouts(struct advice *a, int64_t election_ms);
+void advise_upgrade(struct advice *a, const char *version);
+
+/* membership_changes.c */
 void advise_removal(struct advice *a, const struct profile_member *m);
+void advise_promotion(struct advice *a, const struct profile_member *m);
+/* Adds the command that gives the member its configured peer URL in the member list. */
+void advise_peer_url_update(struct advice *a, const struct profile_member *m);
+/* Adds a stopped member that the cluster of `via` does not list, without its data. */
+void advise_join(struct advice *a, const struct profile_member *m,
+                 const struct profile_member *via);
 /* Removes the member if it is listed, and adds it again without its data. */
 void advise_replacement(struct advice *a, const struct profile_member *m);
-/* Rebuilds the cluster from a snapshot of this member, or from the last backup. */
-void advise_recovery(struct advice *a, const struct profile_member *m, bool from_backup);
-void advise_timeouts(struct advice *a, int64_t election_ms);
 /* Adds a further voter, on a machine that the user chooses. */
 void advise_growth(struct advice *a);
-void advise_upgrade(struct advice *a, const char *version);
+
+/* recovery.c */
+/* Rebuilds the cluster from the data of this member, or on it from the last backup. */
+void advise_recovery(struct advice *a, const struct profile_member *m, bool from_backup);
+
+/* newest_data.c */
+/* Rebuilds the cluster from the member with the newest data, or says how to find that member. */
+void advise_recovery_from_newest(struct advice *a);
 
 #endif

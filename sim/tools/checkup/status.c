@@ -1,5 +1,6 @@
 /* Reads the output of `etcdctl endpoint status` as text, a table or JSON, with its errors. The same
- * file may have that of `endpoint health`, `alarm list` and `endpoint hashkv -w json`. */
+ * file may have that of `endpoint health`, `alarm list` and `endpoint hashkv -w json`; or
+ * the table of `talosctl etcd status`. */
 #include <stdlib.h>
 
 #include "base/json_read.h"
@@ -16,12 +17,15 @@ struct reading {
     size_t failures;
     size_t ignored;
     bool has_health_or_alarm;
+    bool is_talos;  /* the header of its table was seen */
+    bool has_nodes; /* in the first column of that table */
 };
 
 /* The response of one endpoint. */
 struct row {
     const char *endpoint;
-    const char *version;
+    const char *version; /* NULL: a hash, or the table of an older Talos */
+    bool is_of_talos;
     uint64_t id;
     uint64_t bytes;
     uint64_t used_bytes;
@@ -65,7 +69,7 @@ static void take_row(struct reading *r, const struct row *row)
     if (m->client_urls == NULL) {
         m->client_urls = row->endpoint;
     }
-    if (row->version == NULL) {
+    if (row->version == NULL && !row->is_of_talos) {
         m->status.hash = row->status.hash;
         m->status.hash_compacted = row->status.hash_compacted;
         m->status.hash_revision =
@@ -83,7 +87,7 @@ static void take_row(struct reading *r, const struct row *row)
     m->status.index = row->status.index;
     m->status.applied = row->status.applied;
     m->status.revision = row->status.revision;
-    m->version = row->version;
+    m->version = row->version != NULL ? row->version : m->version;
     m->leads = row->leads;
     m->lacks_leader |= row->lacks_leader;
     m->has_leader |= row->leads || row->status.leader_id != 0;
@@ -193,6 +197,60 @@ static bool read_row(struct reading *r, struct slice line, const struct slice *c
     return true;
 }
 
+static const char *talos_endpoint(const struct reading *r, struct slice node)
+{
+    return checkup_words(r->p->mem, has(node, ":") ? "https://[%s]:2379" : "https://%s:2379",
+                         copy(r, node));
+}
+
+/* Takes a size such as "8.0 MB" from the front of *line. */
+static bool take_size(const struct reading *r, struct slice *line, uint64_t *bytes)
+{
+    struct slice number = text_word(line);
+    struct slice unit = text_word(line);
+    const char *size = checkup_words(r->p->mem, "%s %s", copy(r, number), copy(r, unit));
+    return read_size(r, slice_str(size), bytes);
+}
+
+/* The columns are [NODE] MEMBER, DB SIZE, IN USE, LEADER, RAFT INDEX, RAFT TERM, RAFT APPLIED
+ * INDEX, LEARNER, [PROTOCOL, STORAGE] and ERRORS. Returns false if the row is damaged. */
+static bool read_talos_row(struct reading *r, struct slice line)
+{
+    struct row row = {.is_of_talos = true};
+    uint64_t term = 0;
+    row.endpoint = r->has_nodes ? talos_endpoint(r, text_word(&line)) : NULL;
+    if (slice_hex_to_u64(text_word(&line), &row.id) != 0 || !take_size(r, &line, &row.bytes) ||
+        !take_size(r, &line, &row.used_bytes) || !has(text_word(&line), "%") ||
+        slice_hex_to_u64(text_word(&line), &row.status.leader_id) != 0 ||
+        slice_to_u64(text_word(&line), &row.status.index) != 0 ||
+        slice_to_u64(text_word(&line), &term) != 0 ||
+        slice_to_u64(text_word(&line), &row.status.applied) != 0) {
+        return false;
+    }
+    struct slice learner = text_word(&line);
+    struct slice version = text_word(&line);
+    row.learner = slice_eq_str(learner, "true");
+    row.version = slice_starts_with(version, "3.") ? copy(r, version) : NULL;
+    row.leads = row.status.leader_id == row.id;
+    row.lacks_leader = row.status.leader_id == 0;
+    if (is_boolean(learner)) {
+        take_row(r, &row);
+    }
+    return is_boolean(learner);
+}
+
+/* talosctl lists the nodes that have failed as "* NODE: rpc error: ...". */
+static bool read_talos_failure(struct reading *r, struct slice line)
+{
+    ptrdiff_t end = text_find(line, ": rpc error");
+    if (!slice_starts_with(line, "* ") || end < (ptrdiff_t)strlen("* ")) {
+        return has(line, " error occurred") || has(line, " errors occurred");
+    }
+    struct slice node = slice_from(slice_of(line.ptr, (size_t)end), strlen("* "));
+    take_failure(r, slice_str(talos_endpoint(r, node)));
+    return true;
+}
+
 static void split(struct slice line, struct slice *cells)
 {
     const char *separator = ",";
@@ -219,8 +277,7 @@ static void take_health(struct reading *r, struct slice endpoint, struct slice l
 static bool is_decoration(struct slice line)
 {
     static const char *const starts[] = {
-        "+-",   "┌",  "├",       "└",          "```",
-        "null", "[]", "Error: ", "{\"level\"", "Failed to get the hash"};
+        "+-", "┌", "├", "└", "null", "[]", "Error: ", "{\"level\"", "Failed to get the hash"};
     for (size_t i = 0; i < COUNT(starts); i++) {
         if (slice_starts_with(line, starts[i])) {
             return true;
@@ -237,6 +294,17 @@ static bool read_line(struct reading *r, struct slice line)
     split(line, cells);
     bool has_endpoint = has(cells[0], ":") && !has(cells[0], " ") && cells[1].len > 0;
     if (is_decoration(line) || cells[0].len == 0 || slice_eq_str(cells[0], "ENDPOINT")) {
+        return true;
+    }
+    if (has(line, "MEMBER") && has(line, "RAFT INDEX") && !has(line, "ENDPOINT")) {
+        r->is_talos = true;
+        r->has_nodes = has(line, "NODE");
+        return true;
+    }
+    if (r->is_talos && has(line, "%)")) {
+        return read_talos_row(r, line);
+    }
+    if (read_talos_failure(r, line)) {
         return true;
     }
     if (slice_starts_with(line, failed)) {
@@ -284,9 +352,13 @@ static bool read_json_field(struct reading *r, struct row *row, struct slice key
     }
     for (size_t i = 0; i < COUNT(numbers); i++) {
         if (slice_eq_str(key, numbers[i].key) && !slice_starts_with(j->text, "-")) {
-            /* With --hex, IDs are strings. */
-            return j->token == JSON_STRING ? slice_hex_to_u64(j->text, numbers[i].value) == 0
-                                           : json_to_u64(j, numbers[i].value) == 0;
+            /* With --hex, IDs are hexadecimal strings. Other tools quote decimal numbers. */
+            bool is_id = has(key, "_id") || slice_eq_str(key, "leader");
+            if (j->token != JSON_STRING) {
+                return json_to_u64(j, numbers[i].value) == 0;
+            }
+            return (is_id && slice_hex_to_u64(j->text, numbers[i].value) == 0) ||
+                   slice_to_u64(j->text, numbers[i].value) == 0;
         }
     }
     return true;
@@ -325,6 +397,7 @@ static bool read_json(struct reading *r, struct slice *text)
 int profile_take_status(struct profile *p, const char *path, struct slice text, struct buf *why)
 {
     struct reading r = {.p = p, .path = path, .line = 1};
+    text = settings_cleaned(p->mem, text);
     p->no_space_alarm |= has(text, "NOSPACE");
     p->corrupt_alarm |= has(text, "CORRUPT");
     log_scan(p->mem, path, text, &p->client_log);
@@ -351,7 +424,7 @@ int profile_take_status(struct profile *p, const char *path, struct slice text, 
         buf_printf(
             why,
             "%s: it has no endpoint's status; save `etcdctl endpoint status -w json 2>&1`, with "
-            "all members in --endpoints",
+            "all members in --endpoints, or `talosctl etcd status`",
             path);
         return ERR_USAGE;
     }

@@ -1,127 +1,197 @@
-"""The commands that a checkup prints cure real etcd: advice.py QUORATE [TEST]."""
+"""The procedures that `checkup` and `plan` print cure real etcd, whichever command fails: advice.py QUORATE [TEST]."""
+import concurrent.futures
 import json
 import os
-import pathlib
 import re
-import shutil
-import socket
-import subprocess
 import sys
-import tempfile
 import time
 import unittest
 
-QUORATE = pathlib.Path(sys.argv.pop(1)).resolve()
-COLLECT = pathlib.Path(__file__).resolve().parents[3] / "examples/checkup/collect"
-NAMES = "ann", "bob", "cy"
-# These describe the machine on which the test runs.
-ACCEPTED = "disk-latency,peer-latency,leader-changes,clock-skew,volatile-data"
-
-
-class Case(unittest.TestCase):
-    def setUp(self):
-        self.dir = pathlib.Path(tempfile.mkdtemp())
-        self.addCleanup(shutil.rmtree, self.dir)
-        sockets = [socket.create_server(("127.0.0.1", 0)) for _ in range(6)]
-        urls = [f"http://127.0.0.1:{each.getsockname()[1]}" for each in sockets]
-        for each in sockets:
-            each.close()
-        self.urls, self.peers = dict(zip(NAMES, urls)), dict(zip(NAMES, urls[3:]))
-        self.flags, self.processes = {}, {}
-        for name in NAMES:
-            (self.dir / "files" / name).mkdir(parents=True)
-            self.flags[name] = {
-                "name": name, "data-dir": self.dir / name, "quota-backend-bytes": 2 << 20,
-                "listen-client-urls": self.urls[name], "advertise-client-urls": self.urls[name],
-                "listen-peer-urls": self.peers[name], "initial-advertise-peer-urls": self.peers[name],
-                "initial-cluster": ",".join(map("=".join, self.peers.items()))}
-            self.start(name)
-            self.addCleanup(self.stop, name)
-        for name in NAMES:
-            self.wait_for(f"etcdctl --endpoints={self.urls[name]} put kept yes")
-
-    def start(self, name):
-        command = ["etcd", *(f"--{flag}={value}" for flag, value in self.flags[name].items())]
-        (self.dir / "files" / name / "command").write_text(" ".join(command))
-        with open(self.dir / "files" / name / "log", "a") as log:
-            self.processes[name] = subprocess.Popen(command, stderr=log)
-
-    def stop(self, name):
-        self.processes[name].kill()
-        self.processes[name].wait()
-
-    def shell(self, script):
-        return subprocess.run(["sh", "-ec", script], cwd=self.dir, text=True, capture_output=True)
-
-    def wait_for(self, script, seconds=90):
-        deadline = time.monotonic() + seconds
-        while (done := self.shell(script)).returncode != 0:
-            self.assertLess(time.monotonic(), deadline, script + done.stderr)
-            time.sleep(0.5)
-        return done.stdout
-
-    def findings(self):
-        subprocess.run([COLLECT, "files", *map("=".join, self.urls.items())], cwd=self.dir, check=True,
-                       capture_output=True, env={**os.environ, "ETCDCTL_COMMAND_TIMEOUT": "3s"})
-        done = self.shell(f"'{QUORATE}' checkup files --only state --json --accept {ACCEPTED}")
-        return [f for f in json.loads(done.stdout)["state"]["findings"] if f["severity"] in ("warning", "critical")]
-
-    def follow(self, title):
-        """Does what the first finding says, as an operator would."""
-        finding = self.findings()[0]
-        self.assertIn(title, finding["title"])
-        variables = output = ""
-        for step in finding["steps"]:
-            text = step["text"]
-            if step["condition"]:
-                break
-            if step["commands"]:
-                says_to_wait = re.search("until|only when", text)
-                output = self.wait_for(variables + step["commands"], 90 if says_to_wait else 0)
-                variables += "".join(re.findall(r"(?m)^d=.*\n", step["commands"]))
-            elif match := re.match(r"On (\w+), (start|stop) etcd", text):
-                getattr(self, match[2])(match[1])
-            elif match := re.match(r"On (\w+), set `--(.*)=(.*)`, and initial-cluster", text):
-                printed = re.search('ETCD_INITIAL_CLUSTER="(.*)"', output)[1]
-                self.flags[match[1]].update({match[2]: match[3], "initial-cluster": printed})
-
-    def assert_cured(self):
-        for url in self.urls.values():
-            self.wait_for(f"etcdctl --endpoints={url} put new 1")
-            self.assertEqual(self.wait_for(f"etcdctl --endpoints={url} get kept"), "kept\nyes\n")
-        self.assertEqual(self.findings(), [])
-
-    def wipe(self, name):
-        self.stop(name)
-        shutil.rmtree(self.dir / name)
-        self.start(name)
+from operating import QUORATE, Case
 
 
 class Space(Case):
     def test_old_revisions_are_compacted_away(self):
         etcdctl = f"etcdctl --endpoints={self.urls['ann']}"
         self.wait_for(f"while printf %0100000d 0 | {etcdctl} put big; do :; done; {etcdctl} alarm list | grep NOSPACE")
-        self.follow("NOSPACE alarm blocks writes: old revisions")
+        self.follow(self.steps("NOSPACE alarm blocks writes: old revisions"))
         self.assert_cured()
 
 
 class Split(Case):
+    has_units = False
+
     def test_a_member_that_founded_its_own_cluster_rejoins(self):
         self.flags["ann"]["initial-cluster"] = f"ann={self.peers['ann']}"
         self.wipe("ann")
-        for url in self.urls.values():
-            self.wait_for(f"etcdctl --endpoints={url} endpoint health")
-        self.follow("ann runs as a separate cluster")
+        self.start("ann")
+        for name in self.names:
+            self.etcdctl(name, "endpoint health")
+        self.follow(self.steps("ann runs as a separate cluster"))
         self.assert_cured()
 
 
 class Quorum(Case):
-    def test_the_cluster_is_rebuilt_from_its_survivor(self):
-        for name in "ann", "bob":
-            self.wipe(name)
-            self.processes[name].wait(90)
-        self.follow("the quorum is lost")
+    names = "ann", "bob"
+
+    def test_the_cluster_is_rebuilt_from_a_survivor_that_responds(self):
+        self.wipe("ann")
+        (self.dir / "files/ann/revision").write_text("gone\n")
+        # As on the first node of kubeadm, an empty directory would give an empty cluster.
+        self.flags["bob"]["initial-cluster"] = f"bob={self.peers['bob']}"
+        steps = self.steps("the quorum is lost")
+        self.follow_blindly(steps, "systemctl stop")
+        self.assertEqual(list(self.dir.glob("bob/member.old-*")), [])
+        self.start_anew("bob")
+        self.follow(steps)
+        for name in self.names:
+            self.assert_has_keys(name)
+
+
+class Stale(Case):
+    has_wal_dirs = True
+
+    def test_the_cluster_is_rebuilt_from_the_newest_of_its_stopped_members(self):
+        self.stop("ann")
+        self.put("bob")
+        self.wait_for(f"grep -q {self.keys[-1]} bob/member/snap/db")
+        self.stop("bob")
+        self.wipe("cy")
+        self.flags["bob"]["initial-cluster"] = f"bob={self.peers['bob']}"
+        search = self.steps("the quorum is lost", "Only as a last resort")
+        self.assertNotIn("snapshot restore", json.dumps(search))
+        for step in search:
+            if match := re.search(r"save the output as (\S+)\.", step["text"]):
+                (self.dir / "files" / match[1]).write_text(self.shell(step["commands"]).stdout or "gone")
+        steps = self.steps("the quorum is lost", "Only as a last resort")
+        self.assertIn("Use the data of bob", steps[0]["text"])
+        steps = steps[:next(i for i, step in enumerate(steps) if step["text"].startswith("Start the clients"))]
+        for broken in "^cp", "snapshot restore", "snapshot status", "^mv.*member.old":
+            self.follow_blindly(steps, broken)
+            self.assertFalse(self.runs("bob"), broken)
+        self.start_anew("bob")
+        self.follow(steps)
+        self.assert_has_keys("bob")
+
+
+class Backup(Case):
+    names = ("ann",)
+
+    def test_a_corrupt_backup_is_replaced_and_the_new_one_restored(self):
+        self.etcdctl("ann", "snapshot save backup.db")
+        os.truncate(self.dir / "backup.db", 9000)
+        self.wait_for(f"grep -q {self.keys[-1]} ann/member/snap/db")
+        self.follow(self.steps("the backup is corrupt", None, "--backup backup.db"))
+        self.assertEqual(self.findings("--backup backup.db"), [])
+        self.wipe("ann")
+        (self.dir / "files/ann/revision").write_text("gone\n")
+        self.variables["BACKUP"] = "backup.db"
+        for file in (self.dir / "failed").iterdir():
+            file.unlink()
+        self.follow(self.steps("the quorum is lost"))
+        self.assert_has_keys("ann")
+
+
+class Relocation(Case):
+    names = ("ann",)
+
+    def test_data_in_memory_moves_to_a_disk_and_keeps_later_writes(self):
+        (self.dir / "files/ann/df").write_text("Filesystem Type 1024-blocks Used Available\ntmpfs tmpfs 9000000 0 9000000\n")
+        self.variables["NEW_DATA_DIR"] = str(self.dir / "disk")
+        self.wait_for(f"grep -q {self.keys[-1]} ann/member/snap/db")
+        findings = json.loads(self.checkup("--only state").stdout)["state"]["findings"]
+        [steps] = [finding["steps"] for finding in findings if finding["name"] == "volatile-data"]
+        self.follow(steps)
+        self.put("ann")
+        self.wait_for(f"grep -q {self.keys[-1]} disk/member/snap/db")
+        self.follow(steps)
+        self.assert_has_keys("ann")
+
+
+class Growth(Case):
+    names = "ann", "bob"
+
+    def test_a_third_voter_joins(self):
+        steps = self.steps("the number of voters is even")
+        self.configure("cy")
+        self.variables.update(NAME="cy", PEER_URL=self.peers["cy"], CLIENT_URL=self.urls["cy"])
+        self.follow(steps)
         self.assert_cured()
+
+
+class Learners(Case):
+    names = "ann", "bob"
+
+    def add_learner(self, name):
+        self.configure(name)
+        self.note_settings(self.etcdctl("ann", f"member add {name} --learner --peer-urls={self.peers[name]}"))
+
+    def test_one_that_never_started_is_removed_and_one_that_runs_is_promoted(self):
+        self.add_learner("di")
+        del self.urls["di"], self.flags["di"]
+        (self.dir / "files/di").rmdir()
+        self.follow(self.steps("never started"))
+        self.add_learner("cy")
+        self.join("cy")
+        self.etcdctl("cy", "endpoint status")
+        self.etcdctl("ann", "member list | grep ', cy, '")
+        self.follow(self.steps("cy is still a learner"))
+        self.assert_cured()
+
+
+class Move(Case):
+    def test_the_list_gets_the_new_peer_url_of_a_member(self):
+        self.stop("cy")
+        url = self.free_urls.pop()
+        self.flags["cy"].update({"listen-peer-urls": url, "initial-advertise-peer-urls": url})
+        self.start("cy")
+        self.put("ann")
+        self.follow(self.steps("another peer URL for cy"))
+        self.assertIn(url, self.etcdctl("ann", "member list"))
+        self.assert_has_keys("cy")
+
+
+class Corruption(Case):
+    def test_the_alarm_is_cleared_if_all_hashes_agree(self):
+        self.wait_for(f"curl -fsS -d '{{\"action\": 1, \"memberID\": 1, \"alarm\": 2}}' {self.urls['ann']}/v3/maintenance/alarm")
+        self.follow(self.steps("the CORRUPT alarm"))
+        self.assert_cured()
+
+
+class Plan(Case):
+    names = ("ann",)
+
+    def test_the_script_continues_after_each_failure(self):
+        self.configure("bob")
+        self.flags["bob"]["initial-cluster-state"] = "existing"
+        self.etcdctl("ann", f"member list | '{QUORATE}' plan --from - --etcd --script 'replace ann bob={self.peers['bob']}' >script")
+        for tool in (self.dir / "tools").iterdir():
+            if tool.name != "etcdctl":
+                tool.unlink()
+        (self.dir / "tools/sleep").write_text('#!/bin/sh\n[ -e "$RUN/failed" ] || exec /bin/sleep "$1"\n')
+        (self.dir / "tools/sleep").chmod(0o755)
+        stops = 0
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            while True:
+                step = "".join(file.read_text().split()[0] for file in self.dir.glob("*.progress"))
+                (self.dir / "output").write_text("")
+                run = pool.submit(self.run_with_failure, "sh script >output", LASTING="yes", STEP=step,
+                                  ETCDCTL_ENDPOINTS=self.urls["ann"])
+                while not run.done():
+                    time.sleep(0.2)
+                    if "ETCD_INITIAL_CLUSTER_STATE" in (output := (self.dir / "output").read_text()) and not self.runs("bob"):
+                        self.note_settings(output)
+                        self.join("bob")
+                done, failed = run.result()
+                if done.returncode == 0:
+                    break
+                self.assertIsNotNone(failed, done.stderr)
+                stops += 1
+        print(f"{stops} commands were made to fail", file=sys.stderr)
+        self.assertGreaterEqual(stops, 6)
+        self.assertRegex(self.etcdctl("bob", "member list"), r"^\w+, started, bob, .*false\n$")
+        self.assert_has_keys("bob")
+        self.assertIn("have 1 keys at revision", (self.dir / "output").read_text())
 
 
 unittest.main()

@@ -115,6 +115,15 @@ class Inputs(Case):
                      "ETCD_NAME=a\nETCD_ELECTION_TIMEOUT 3000\n"):
             self.assertIn(":2: this is ignored", self.quorate("checkup", "--dry-run", self.file(text)), text)
 
+    def test_the_bugs_are_listed_whatever_is_asked(self):
+        version = subprocess.check_output(["etcd", "--version"], text=True).split()[2]
+        file = self.file("ETCD_DATA_DIR=/var/lib/etcd\n")
+        for *words, listed in (("--dry-run", version), ("--only=leader-dies", "--dry-run", version), ("--only=state", None)):
+            result = json.loads(self.quorate("checkup", file, "--json", *words))
+            self.assertEqual(result["bugs_version"], listed)
+            [bug] = [bug for bug in result["bugs"] if bug["name"] == "stale-read"]
+            self.assertEqual(bug["corrected_in"] is None, listed is None)
+
     def test_only_files_of_a_checkup_are_replaced(self):
         self.cluster()
         self.cluster()
@@ -197,6 +206,20 @@ class Answers(Case):
             [answer] = self.answers("--metrics", self.file(metrics), "--size", "1MiB", "--only", "defragmentation", code=code)
             self.assertEqual(answer["status"], status)
             self.assertIn("blocks for " + time, answer["estimate"])
+
+
+class Healthy(Case):
+    def test_a_healthy_cluster_passes_without_a_run_of_a_known_bug(self):
+        version = subprocess.check_output(["etcd", "--version"], text=True).split()[2]
+        status = "".join(f"{name}:2379, {id}, {version}, 25 kB, {str(id == 'a1').lower()}, false, 2, 9, 9,\n"
+                         for name, id in (("a", "a1"), ("b", "b2"), ("c", "c3")))
+        # Without pre-vote, etcd 3.4 gives a reason to act.
+        result = json.loads(self.quorate("checkup", "--json", "--jobs", "1", "--status", self.file(status),
+                                         self.file("pre-vote: true\n")))
+        self.assertLessEqual({answer["status"] for answer in result["answers"]}, {"ok", "expected"})
+        self.assertEqual({bug["event"]["runs"] for bug in result["bugs"]}, {0})
+        page = (self.dir / "checkup/index.html").read_text()
+        self.assertIn("join-takes-removed-id", page.partition("<details><summary>The other bugs")[2])
 
 
 class Bugs(Case):

@@ -1,6 +1,7 @@
 """What `quorate checkup` finds in files alone, without any etcd in PATH: checkup_state.py QUORATE [TEST]."""
 import json
 import pathlib
+import re
 import shutil
 import subprocess
 import sys
@@ -92,7 +93,8 @@ class Members(Case):
                                      ("ready to serve client requests\ncluster ID mismatch", "cy is unreachable", False)):
             self.files["cy/log"] = log
             if replaced:
-                self.assert_first(title, ["snapshot save", "systemctl stop", "member remove c3", "/srv/cy", "add cy --learner"])
+                self.assert_first(title, ["snapshot save", "systemctl stop", "member remove c3", "add cy --learner",
+                                          "state=existing", "/srv/cy", "systemctl start", "Count"])
             else:
                 self.assert_first(title, ["systemctl start"], ["member remove"])
 
@@ -103,6 +105,97 @@ class Members(Case):
         self.assert_first("the quorum is lost", ["On bob, start"], ["restore"])
         self.files["bob/log"] = "has already been bootstrapped"
         self.assert_first("the quorum is lost", ["Fence", "API servers", "cy:2379", "--bump-revision"], ["force-new"])
+
+    def lose_quorum(self, **logs):
+        for name, log in logs.items():
+            self.kill(name, log)
+        for name in self.status:
+            self.status[name]["leader"] = self.metrics[name]["etcd_server_has_leader"] = 0
+
+    def recovery(self):
+        """Returns the steps of the first finding from the last resort on, by their condition."""
+        steps = json.loads(self.checkup("--only", "state", "--json").stdout)["state"]["findings"][0]["steps"]
+        texts = {}
+        for step in steps:
+            if step["condition"]:
+                texts[step["condition"]] = texts.get(step["condition"], "") + step["text"] + step["commands"]
+        return list(texts.values())
+
+    def test_a_cluster_is_rebuilt_from_the_newest_data(self):
+        self.lose_quorum(ann="restarting member a1 in cluster 7 at commit index 14",
+                         bob='{"msg":"restarting local member","commit-index":9600}\netcd Version: 3.4.23')
+        [steps] = self.recovery()
+        self.assertRegex(steps, "(?s)Use the data of bob.*all members but bob.*/srv/bob.*--skip-hash-check")
+        self.assertNotIn("snapshot save", steps)
+        self.status["cy"]["raftIndex"] = 9600
+        self.assertIn("cy:2379 --command-timeout=10m snapshot save", self.recovery()[0])
+        self.files["bob/log"] += "\nI | etcdserver: starting member b2 in cluster 7"
+        self.assertIn("Find out", self.recovery()[0])
+
+    def test_the_recovery_waits_until_the_files_show_the_newest_data(self):
+        restarted = "restarting member a1 in cluster 7 at commit index %d\n"
+        self.lose_quorum(ann=restarted % 14 + "raft.node: a1 elected leader b2 at term 3", bob=restarted % 54, cy=restarted % 54)
+        [steps] = self.recovery()
+        self.assertRegex(steps, "(?s)Find out.*snapshot status.*run the checkup again")
+        self.assertNotIn("snapshot restore", steps)
+        self.files.update({"ann/revision": '{"hash":1,"revision":61,"totalKey":70}', "bob/revision": "fe01cf57, 60, 69, 25 kB",
+                           "cy/revision": "gone"})
+        self.assertIn("Use the data of ann", self.recovery()[0])
+
+    def test_a_survivor_is_used_without_a_search_only_if_the_other_disks_are_lost(self):
+        self.lose_quorum(ann="", bob="")
+        search, recovery = self.recovery()
+        self.assertEqual(("snapshot restore" in search, "all members but cy" in recovery), (False, True))
+        self.files["bob/log"] = "restarting member b2 in cluster 7 at commit index 9600"
+        self.assertNotIn("snapshot restore", "".join(self.recovery()))
+
+    def test_long_commands_are_wrapped_so_that_they_can_be_pasted(self):
+        self.lose_quorum(ann="crc mismatch", bob="crc mismatch")
+        self.files["cy/etcd.service"] += "/'with a blank and a rather long name'/" + "x" * 25
+        steps = json.loads(self.checkup("--only", "state", "--json").stdout)["state"]["findings"][0]["steps"]
+        shown = re.findall(r"(?ms)^ *\d+\. (?:[^\n]*\n {6}(?! ))*[^\n]*\n((?: {8}[^\n]*\n)+)",
+                           self.checkup("--only", "state").stdout.split("\nfound")[0])
+
+        def parsed(commands):
+            return subprocess.check_output(["bash", "-c", f"f() {{ {commands} }}; declare -f f"], text=True).replace("\\\n", "").split()
+
+        self.assertEqual(list(map(parsed, shown)), [parsed(step["commands"]) for step in steps if step["commands"]])
+
+    def test_other_findings_ask_nothing_of_a_member_that_does_not_respond(self):
+        self.lose_quorum(ann="", bob="", cy="")
+        self.files["ann/etcd.service"] = "data-dir: /dev/shm/etcd"
+        findings = json.loads(self.checkup("--json").stdout)["state"]["findings"]
+        self.assertEqual([step["commands"] for step in findings[1]["steps"]], [""])
+
+    def test_the_logs_of_its_peers_show_that_a_member_has_moved(self):
+        self.lose_quorum(ann="", bob="", cy="")
+        self.files["cy/etcd.service"] = ("etcd --name cy --initial-advertise-peer-urls http://10.2.0.3:2380 "
+                                         "--listen-peer-urls http://10.2.0.3:2380")
+        for error, title in (("dial tcp 10.1.0.3:2380: i/o timeout", "old address 10.1.0.3:2380"),
+                             ("dial tcp: lookup cy.old on 10.0.0.53:53: no such host", "old address cy.old"),
+                             ("dial tcp 10.2.0.3:2380: connect: connection refused", "cannot be reached")):
+            self.files["ann/log"] = f"W | rafthttp: health check for peer c3 could not connect: {error}"
+            self.assert_first(title)
+
+    def test_a_rejected_certificate_is_not_taken_for_a_network_fault(self):
+        self.metrics["cy"].update({link("cy", "bob"): 0})
+        self.files["bob/log"] = '{"remote-peer-id":"c3","error":"x509: certificate is valid for 10.0.0.1, not 10.0.0.3"}'
+        self.files["cy/etcd.service"] += " --cert-file /c.crt --peer-cert-file /c.crt --peer-trusted-ca-file /ca.crt"
+        self.assert_first("a TLS certificate is rejected", ["On cy", "-in /c.crt .*subjectAltName", "-CAfile /ca.crt"], ["firewalls"])
+        self.assertEqual(self.checkup("--only", "state").stdout.split("\nfound")[0].count("openssl x509"), 1)
+
+    def test_the_status_of_talos(self):
+        self.metrics = {}
+        self.files["members"] = self.files["members"].replace("http://cy:2379", "https://10.0.0.3:2379")
+        for more, version in ("", None), ("  3.6.4  3.6.0", "3.6.4"):
+            self.files["status"] = (
+                "NODE  MEMBER  DB SIZE  IN USE  LEADER  RAFT INDEX  RAFT TERM  RAFT APPLIED INDEX  LEARNER  ERRORS\n"
+                f"10.0.0.1  00a1  8.0 MB  4.0 MB (50.00%)  00b2  900  3  900  false{more}\n"
+                f"10.0.0.2  00b2  9.0 MB  4.0 MB (44.44%)  00b2  900  3  900  false{more}\n"
+                "1 error occurred:\n\t* 10.0.0.3: rpc error: code = Unavailable\n")
+            state = json.loads(self.checkup("--only", "state", "--json").stdout)["state"]
+            self.assertEqual((state["leader"], state["members"][1]["database_bytes"], state["members"][1]["version"],
+                              state["findings"][0]["title"]), ("bob", 9e6, version, "cy is unreachable"))
 
     def test_a_member_that_is_cut_off_does_not_make_the_others_look_dead(self):
         self.metrics["cy"].update({link("cy", "bob"): 0})
@@ -133,7 +226,7 @@ class Members(Case):
         members = self.files["members"]
         for url in "http://ann:2379", "http://localhost:2379":
             self.files["members"] = members.replace("http://cy:2379", url)
-            self.assert_first("client URL of cy is", ["--endpoints=cy:2379"], [url])
+            self.assert_first("client URL of cy is", ["--endpoints=cy:2379 .* health"], [url + " --command-timeout=60s endpoint"])
         self.files["members"] = members.replace(":2379", ":2379,http://localhost:2379")
         self.assert_healthy()
 
@@ -161,6 +254,9 @@ class Members(Case):
     def test_each_format_of_a_status(self):
         self.metrics = {}
         for row in ("ann:2379, a1, 3.5.30, 2.1 GB, true, false, 2, 9, 9, memberID:1 alarm:NOSPACE",
+                    "ann:2379,\xa0a1,\xa03.5.30,\xa02.1\xa0GB,\xa0true,\xa0false,\xa02,\xa09,\xa09,\xa0alarm:NOSPACE",
+                    '[{"Endpoint":"ann:2379","Status":{"header":{"member_id":"a1"},"leader":"a1","version":"3.5.30",'
+                    '"dbSize":"2100000000","errors":["alarm:NOSPACE"]}}]',
                     "| ann:2379 | a1 | 3.4.23 | 2.1 GB | true | false | 2 | 9 | 9 | memberID:1 |\n| | | alarm:NOSPACE |",
                     "│ ann:2379 │ a1 │ 3.6.1 │ 3.6.0 │ 2.1 GB │ 1 GB │ 50% │ 2.1 GB │ true │ false │ 2 │ 9 │ 9 │ alarm:NOSPACE │"):
             self.files["status"] = row
@@ -228,6 +324,26 @@ class Settings(Case):
             done = self.checkup()
             self.assertIn(hint, " ".join((done.stdout + done.stderr).split()))
 
+    def test_variables_within_variables_are_filled_in_or_pointed_out(self):
+        script = "A=red\nP=$A=http://a:1\nP=${P},${B:-x}=http://b:1\netcd --name ${A} --initial-cluster ${P}\n"
+        for start, names in ("B=green\n", ["red", "green"]), ("", ["red", "n2"]), ("B=$C\nC=$B\n", ["red", "n2"]):
+            (self.dir / "start.sh").write_text(start + script)
+            said = self.quorate("checkup", "start.sh", "--only", "state", "--json").stdout
+            self.assertEqual([member["name"] for member in json.loads(said)["state"]["members"]], names)
+            self.assertEqual("not filled in" in said, "n2" in names)
+
+    def test_compose_gets_the_variables_of_its_environment_file(self):
+        self.files["cy/etcd.service"] = "services: {e: {image: 'etcd:${TAG}', command: 'etcd --data-dir ${DIR}'}}"
+        self.files["cy/.env"] = "TAG=v3.5.30\nDIR=/dev/shm/etcd\n"
+        self.assert_first("memory volume")
+
+    def test_the_input_of_another_tool_is_refused_with_the_cure(self):
+        for text, cure in (("replicaCount: 3\n", "helm template"), ("kind: Kustomization\n", "kubectl kustomize"),
+                           ("{{- if .Values.x }}\n", "helm template"), ("NODE=a\n", "docker compose config")):
+            (self.dir / "file").write_text(text)
+            done = self.quorate("checkup", "file")
+            self.assertEqual((done.returncode, cure in " ".join(done.stderr.split())), (2, True), done.stderr)
+
     def test_bugs_are_those_of_the_oldest_member_and_the_worst_come_first(self):
         self.assertEqual(self.checkup("--only", "known-bugs").returncode, 0)
         self.status["cy"]["version"] = "3.5.2"
@@ -244,8 +360,19 @@ class Settings(Case):
     def test_explain_knows_alerts_and_the_messages_of_clients(self):
         for message, question in (("[FIRING:1] etcdHighFsyncDurations", "slow-disk"),
                                   ("[-]etcd failed: reason withheld", "quorum-lost"),
+                                  ("prober detected unhealthy status: x509: certificate is valid for a, not b", "expired-certificate"),
+                                  ("lost TCP streaming connection with remote peer: tls: unknown certificate authority", "new-authority"),
                                   ("INFO: demoted self because failed to update leader lock in DCS", "lease-holder")):
             self.assertEqual(json.loads(self.quorate("explain", message, "--json").stdout)["questions"][0]["name"], question)
+
+    def test_scenario_check_warns_of_a_command_that_can_never_succeed(self):
+        for step, warning in (("ctl: member add n4 --learner", "--peer-urls"), ("ctl: lease grant", "needs TTL"),
+                              ("ctl: snapshot save b.db, via: [n1, n2]", "one member"),
+                              ("ctl: member add n4, expect: {exit: 128}", None), ("ctl: snapshot status b.db", None)):
+            (self.dir / "s.yaml").write_text(f"version: 1\nscenario: s\nmembers: 3\ntimeline: [{{at: 1s, {step}}}]\n")
+            done = self.quorate("scenario", "check", "s.yaml")
+            self.assertEqual((done.returncode, "never succeed" in done.stderr), (0, warning is not None), done.stderr)
+            self.assertIn(warning or "", " ".join(done.stderr.split()))
 
 
 unittest.main()

@@ -91,12 +91,13 @@ struct checkup {
     struct cluster_state *state;
     const struct target *target; /* NULL: there is no etcd */
     const char *skipped;         /* why nothing is simulated; may be NULL */
-    bool runs_bugs;              /* the target is the user's version */
+    bool runs_bugs;              /* they were asked for, and the target is the user's version */
     const char *dir;
     struct flag_list flags; /* those that the scenarios have; the others stay with the target */
     struct answer answers[CHECKUP_ANSWERS_MAX];
     size_t count;
-    ARRAY(struct checkup_bug) bugs; /* of this version */
+    ARRAY(struct checkup_bug) bugs;
+    const char *bugs_version; /* that has them; NULL: it is unknown, and all bugs are listed */
     bool interrupted;
 };
 

@@ -48,8 +48,22 @@ enum log_sign {
     SIGNS
 };
 
+/* Why a member has recently failed to connect to a peer. */
+struct failed_dial {
+    uint64_t peer_id;
+    const char *address; /* HOST:PORT, or a host name that did not resolve; NULL: not logged */
+    enum log_sign sign;  /* about the peer's certificate, or SIGN_NONE */
+    const char *message; /* of that sign */
+    size_t line;
+};
+
 struct member_log {
     const char *path;
+    const char *version;
+    uint64_t member_id;
+    uint64_t commit_index; /* at its last start */
+    bool has_advanced;     /* it has had a leader since, so its commit index may be higher */
+    ARRAY(struct failed_dial) dials;
     bool has_served;     /* since its last start */
     enum log_sign fatal; /* why its last start ended */
     /* Where the log has each sign; NULL: not recently. */
@@ -108,6 +122,8 @@ struct member_disk {
     uint64_t bytes;
     uint64_t free_bytes;
     bool in_memory;
+    bool is_gone;      /* the user says that its data is lost */
+    uint64_t revision; /* of the database file */
 };
 
 struct profile_member {
@@ -123,6 +139,10 @@ struct profile_member {
     struct member_status status;
     struct member_log log;
     struct member_disk disk;
+    /* The address that its peers dial in vain, if its settings have another; and whose log says so.
+     */
+    const char *old_address;
+    const char *old_address_evidence;
     /* From its metrics or its status. */
     const char *version;
     bool leads;

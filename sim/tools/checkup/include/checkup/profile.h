@@ -33,8 +33,9 @@ struct profile {
     size_t total;
     size_t count; /* of voters */
     bool overflowed;
-    size_t unread_files;                  /* collected ones that could not be used */
-    bool listed;                          /* the members are those of a member list */
+    uint64_t input_hash; /* of all files; it tells the directories of two repairs apart */
+    size_t unread_files; /* collected ones that could not be used */
+    bool listed;         /* the members are those of a member list */
     ARRAY(const char *) failed_endpoints; /* that match no member yet */
     struct member_log client_log;         /* the errors of etcdctl */
     bool no_space_alarm;
@@ -90,6 +91,9 @@ void profile_take_log(struct profile *p, struct profile_member *m, const char *p
                       struct slice text);
 void profile_take_df(struct profile *p, struct profile_member *m, const char *path,
                      struct slice text);
+/* `text` is the output of `snapshot status` for its database, or the word "gone". */
+void profile_take_revision(struct profile *p, struct profile_member *m, const char *path,
+                           struct slice text);
 /* `m` is NULL if only the metrics say whose they are. */
 int profile_take_metrics(struct profile *p, struct profile_member *m, const char *path,
                          struct slice text, struct buf *why) MUST_CHECK;

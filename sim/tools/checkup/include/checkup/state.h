@@ -13,13 +13,26 @@ enum severity {
 
 struct advice_step {
     const char *text;
-    struct buf commands; /* lines for a shell */
+    struct buf commands; /* one command list for a shell, which stops at its first error */
     bool is_condition;   /* the following steps apply only in the case that `text` names */
 };
 
 struct advice {
     const struct profile *profile;
     ARRAY(struct advice_step) steps;
+    bool has_checks;  /* some steps print "ok" at their end */
+    bool asks_silent; /* a command needs a member that is known not to respond */
+    size_t depth;     /* of the `if` blocks that are open in the last step */
+    /* What the steps since the last condition have done. The sets have bit i for members[i]. */
+    struct advice_effects {
+        bool needs_comparison;
+        bool clears_corrupt_alarm;
+        bool loses_revisions; /* an older backup was restored */
+        bool adds_machine;    /* a voter that the files do not know */
+        uint32_t started;
+        uint32_t left;
+        const struct profile_member *reference; /* for the comparison; NULL: any untouched voter */
+    } effects;
 };
 
 /* X(ID, name, the question about the same subject). Findings of equal severity keep this order,

@@ -1,0 +1,183 @@
+/* Procedures that change the membership, after etcd's guide to runtime reconfiguration. Each step
+ * reads the member list first, and does nothing if its change is already there. */
+#include "state_impl.h"
+
+/* Words for a shell. */
+struct newcomer {
+    const char *name;
+    const char *peer_urls;
+};
+
+/* Sets $list, and $url to the first peer URL as the list has it: with a comma after it. */
+static void read_list(struct advice *a, const struct profile_member *via, const char *peer_urls)
+{
+    if (peer_urls != NULL && strpbrk(peer_urls, ",$") != NULL) {
+        advise_command(a, "url=%s && url=${url%%%%,*},", peer_urls);
+    } else if (peer_urls != NULL) {
+        advise_command(a, "url=%s,", peer_urls);
+    }
+    advise_command(a, "list=$(etcdctl --endpoints=%s member list)", advice_endpoint(a, via));
+}
+
+/* Returns the member's ID as a word for a shell. */
+static const char *id_of(const struct advice *a, const struct profile_member *m)
+{
+    uint64_t id = profile_member_id(m);
+    return id != 0 ? checkup_words(a->profile->mem, "%llx", (unsigned long long)id)
+                   : "\"${MEMBER_ID:?}\"";
+}
+
+void advise_removal(struct advice *a, const struct profile_member *m)
+{
+    const struct profile_member *via = profile_contact(a->profile, m);
+    bool knows_id = a->profile->listed && m->id != 0;
+    const char *id = knows_id ? id_of(a, m) : "\"${MEMBER_ID:?}\"";
+    if (!knows_id) {
+        advise(
+            a,
+            "Look up the ID of %s, and set MEMBER_ID to it. Keep that ID if you repeat the steps.",
+            m->name);
+        advise_etcdctl(a, via, "member list");
+    }
+    advise(a, "Remove %s from the cluster.", m->name);
+    read_list(a, via, NULL);
+    advise_block(a, "echo \"$list\" | grep -q ^%s,", id);
+    advise_etcdctl(a, via, "member remove %s", id);
+    advise_block_end(a);
+    a->effects.left |= advice_bit(a, m);
+    a->effects.needs_comparison = true;
+}
+
+void advise_peer_url_update(struct advice *a, const struct profile_member *m)
+{
+    advise_etcdctl(a, profile_contact(a->profile, m), "member update %s \\\n  --peer-urls=%s",
+                   id_of(a, m), advice_peer_urls(a, m));
+    a->effects.needs_comparison |= m->role == MEMBERSHIP_VOTER;
+}
+
+/* etcd also promotes a learner that has just died, so its status is asked first. */
+void advise_promotion(struct advice *a, const struct profile_member *m)
+{
+    const struct profile_member *via = profile_contact(a->profile, m);
+    advise(a, "Check that %s runs, and promote it. etcd refuses this while it is behind.", m->name);
+    advise_etcdctl(a, m, "endpoint status");
+    read_list(a, via, NULL);
+    advise_block(a, "! echo \"$list\" | grep -q ^%s,.\\*false", id_of(a, m));
+    advise_etcdctl(a, via, "member promote %s", id_of(a, m));
+    advise_block_end(a);
+    a->effects.started |= advice_bit(a, m);
+    a->effects.needs_comparison = true;
+}
+
+/* The output of `member add` is gone when the step is repeated, so initial-cluster is made from the
+ * list. */
+static void add(struct advice *a, struct newcomer n, const struct profile_member *via,
+                bool as_learner)
+{
+    read_list(a, via, n.peer_urls);
+    advise_block(a, "! echo \"$list\" | grep -qF \"$url\"");
+    advise_etcdctl(a, via, "member add %s%s \\\n  --peer-urls=%s >/dev/null", n.name,
+                   as_learner ? " --learner" : "", n.peer_urls);
+    read_list(a, via, NULL);
+    advise_block_end(a);
+    advise_command(a,
+                   "echo \"$list\" | awk -F ', ' -v url=\"$url\" -v name=%s \\\n"
+                   "  '{n = index($0, url) ? name : $3 ? $3 : $1; gsub(/,/, \",\" n \"=\", $4)\n"
+                   "    s = s \",\" n \"=\" $4}\n"
+                   "  END {print \"ETCD_INITIAL_CLUSTER=\\\"\" substr(s, 2) \"\\\"\"}'",
+                   n.name);
+}
+
+static void promote(struct advice *a, struct newcomer n, const struct profile_member *via,
+                    const char *endpoint)
+{
+    advise_command(a, "etcdctl --endpoints=%s endpoint status", endpoint);
+    read_list(a, via, n.peer_urls);
+    advise_command(a, "row=$(echo \"$list\" | grep -F \"$url\" | grep ', started, ')");
+    advise_block(a, "[ \"${row##* }\" = true ]");
+    advise_etcdctl(a, via, "member promote \"${row%%%%,*}\"");
+    advise_block_end(a);
+    advise_ok(a);
+}
+
+static void move_old_data(struct advice *a, const struct profile_member *m,
+                          const struct profile_member *via)
+{
+    advise(a, "On %s, move the old data aside. This needs etcd stopped, and %s added.", m->name,
+           m->name);
+    advise_data_directory(a, m, true);
+    advise_block(a, "[ ! -e \"$d/member.old-%s\" ]", advice_tag(a));
+    read_list(a, via, advice_peer_urls(a, m));
+    advise_command(a, "echo \"$list\" | grep -F \"$url\" | grep ', unstarted, '");
+    advise_closed_database(a, true);
+    advise_moving_aside(a, m, true);
+    advise_block_end(a);
+    advise_ok(a);
+}
+
+/* A learner does not count for the quorum, so a mistake in its settings stops nothing. */
+void advise_join(struct advice *a, const struct profile_member *m, const struct profile_member *via)
+{
+    const struct profile *p = a->profile;
+    const struct newcomer n = {advice_quoted(a, m->name), advice_peer_urls(a, m)};
+    bool has_learner = p->total > p->count && p->members[p->count].role == MEMBERSHIP_LEARNER &&
+                       m->role != MEMBERSHIP_LEARNER && profile_spare(p) >= 0;
+    bool as_learner = !has_learner && !version_is_before(p->version, "3.4.0");
+    advise(a, "Add %s. etcd refuses this until all other voters have been connected for 5 seconds.",
+           m->name);
+    add(a, n, via, as_learner);
+    advise(a, "On %s, set %s, and initial-cluster as that step prints it.", m->name,
+           advice_setting(a, m, "initial-cluster-state", "existing"));
+    move_old_data(a, m, via);
+    advise_start(a, m, advice_old_data(a, m));
+    if (as_learner) {
+        advise(a, "Promote %s. Repeat this until it has caught up.", m->name);
+        promote(a, n, via, advice_endpoint(a, m));
+    }
+    advise_wait(a, m);
+}
+
+void advise_replacement(struct advice *a, const struct profile_member *m)
+{
+    const struct profile *p = a->profile;
+    const struct profile_member *via = profile_contact(p, m);
+    if (m->role == MEMBERSHIP_VOTER && profile_member_available(m)) {
+        advise_quorum_caution(a);
+    }
+    advise_backup(a, via);
+    if (advice_is_managed(a)) {
+        advise(a,
+               "Remove the node of %s with the tools of your distribution, which manages etcd's "
+               "membership. Then join it again without its old data.",
+               m->name);
+        a->effects.started |= advice_bit(a, m);
+        a->effects.needs_comparison = true;
+        return;
+    }
+    advise_stop(a, m, advice_old_data(a, m));
+    if (m->role != MEMBERSHIP_UNLISTED) {
+        advise_removal(a, m);
+    }
+    advise_join(a, m, via);
+}
+
+void advise_growth(struct advice *a)
+{
+    const struct profile_member *via = profile_contact(a->profile, NULL);
+    const struct newcomer n = {"\"${NAME:?}\"", "\"${PEER_URL:?}\""};
+    a->effects.needs_comparison = true;
+    if (advice_is_managed(a)) {
+        advise(a, "Join a further server node with the tools of your distribution.");
+        return;
+    }
+    advise(a, "Set NAME, PEER_URL and CLIENT_URL for a member on a new machine, and add it as a "
+              "learner.");
+    add(a, n, via, true);
+    advise(a,
+           "Start it with an empty data directory, %s, and initial-cluster as that step prints it. "
+           "Skip this if it already runs.",
+           advice_setting(a, NULL, "initial-cluster-state", "existing"));
+    advise(a, "Promote it. Repeat this until it has caught up.");
+    promote(a, n, via, "\"${CLIENT_URL:?}\"");
+    a->effects.adds_machine = true;
+}

@@ -1,0 +1,261 @@
+/* Rebuilds a cluster from one member or a backup, after etcd's guide to disaster recovery. The new
+ * data is built beside the old, in the directory $r:
+ *
+ *   saved.db   the member's data
+ *   keys       its revision and number of keys, if it responds
+ *   revision   that of the restored data
+ *   verified   the restored data directory; it is empty once that is in place
+ *   compared   the new cluster has passed the check
+ *
+ * Each step needs the result of the one before it, and does nothing if its own result exists. */
+#include "state_impl.h"
+
+#define BUMP "1000000000"
+
+enum source {
+    SOURCE_SNAPSHOT, /* `snapshot save` of a member that responds */
+    SOURCE_FILE,     /* the database file of one that does not */
+    SOURCE_BACKUP
+};
+
+struct rebuilding {
+    struct advice *a;
+    const struct profile_member *m;
+    enum source source;
+    bool bumps;
+};
+
+static void set_directories(const struct rebuilding *r, bool creates)
+{
+    advise_data_directory(r->a, r->m, creates && r->source == SOURCE_BACKUP);
+    advise_command(r->a, "r=$d/recovery-%s", advice_tag(r->a));
+    if (creates) {
+        advise_command(r->a, "{ [ -d \"$r\" ] || mkdir -m 700 \"$r\"; }");
+    }
+}
+
+static void define_revision(struct advice *a)
+{
+    advise_command(a,
+                   "revision() { %s snapshot status \"$1\" | cut -d, -f2 | grep -o '[0-9]\\+'; }",
+                   advice_snapshot_tool(a));
+}
+
+static void save(const struct rebuilding *r)
+{
+    struct advice *a = r->a;
+    if (r->source == SOURCE_FILE) {
+        advise(
+            a,
+            "If etcd has crashed on %s and not run since, let it run there with its data for ten "
+            "seconds. It need not respond, but applies the last writes in its WAL.",
+            r->m->name);
+        advise_stop(a, r->m, advice_old_data(a, r->m));
+    }
+    advise(a, "On %s, save its data. Writes that it has not applied are lost.%s", r->m->name,
+           r->source == SOURCE_SNAPSHOT ? " If it no longer responds, run a new checkup." : "");
+    set_directories(r, true);
+    advise_block(a, "[ ! -e \"$r/saved.db\" ]");
+    if (r->source == SOURCE_SNAPSHOT) {
+        advise_etcdctl(a, r->m, "--consistency=s \\\n  " COUNT_KEYS " >\"$r/keys\"");
+        advise_etcdctl(a, r->m, "--command-timeout=10m snapshot save \"$r/saved.db\"");
+    } else {
+        advise_closed_database(a, false);
+        advise_command(a, "cp \"$d/member/snap/db\" \"$r/copy\" && mv \"$r/copy\" \"$r/saved.db\"");
+    }
+    advise_block_end(a);
+    advise_ok(a);
+}
+
+static void restore(const struct rebuilding *r)
+{
+    struct advice *a = r->a;
+    const char *file = r->source == SOURCE_BACKUP ? "\"${BACKUP:?}\"" : "\"$r/saved.db\"";
+    const char *name = advice_quoted(a, r->m->name);
+    const char *urls = advice_peer_urls(a, r->m);
+    advise(a, "On %s, restore it beside the old data as a cluster of one member, and verify it. %s",
+           r->m->name,
+           r->bumps
+               ? "The revision bump makes watchers, such as those of Kubernetes, list again."
+               : "Watchers, such as those of Kubernetes, need a revision bump (--bump-revision), "
+                 "which this version lacks: restart them all afterwards.");
+    set_directories(r, r->source == SOURCE_BACKUP);
+    define_revision(a);
+    advise_block(a, "[ ! -e \"$r/verified\" ]");
+    advise_command(a, "rev=$(revision %s) && new=$(mktemp -d \"$r/try.XXXXXX\")/data", file);
+    advise_command(a,
+                   "%s snapshot restore %s --data-dir \"$new\" --name %s \\\n%s%s"
+                   "  --initial-cluster %s=%s \\\n  --initial-advertise-peer-urls %s \\\n"
+                   "  --initial-cluster-token \"restored-$(date +%%s)\"",
+                   advice_snapshot_tool(a), file, name,
+                   r->source == SOURCE_FILE ? "  --skip-hash-check \\\n" : "",
+                   r->bumps ? "  --bump-revision " BUMP " --mark-compacted \\\n" : "", name, urls,
+                   urls);
+    advise_command(a, "revision \"$new/member/snap/db\" >\"$r/revision\"");
+    advise_command(a, "grep -x %s \"$r/revision\"", r->bumps ? "$((rev + " BUMP "))" : "\"$rev\"");
+    advise_command(a, "chown -R --reference=\"$d\" \"$new\" && sync -f \"$r\"");
+    advise_command(a, "mv -T \"$new\" \"$r/verified\"");
+    advise_block_end(a);
+    advise_ok(a);
+}
+
+static void exchange(const struct rebuilding *r)
+{
+    struct advice *a = r->a;
+    bool from_backup = r->source == SOURCE_BACKUP;
+    advise(a, "On %s, move the old data aside, and the verified data into its place.%s", r->m->name,
+           from_backup ? "" : " This refuses if the old data has become newer than the saved.");
+    set_directories(r, false);
+    if (!from_backup) {
+        define_revision(a);
+    }
+    advise_command(a, "ls -d \"$r/verified\"");
+    advise_block(a, "[ ! -e \"$d/member.old-%s\" ]", advice_tag(a));
+    advise_closed_database(a, from_backup);
+    if (!from_backup) {
+        advise_command(
+            a, "[ \"$(revision \"$d/member/snap/db\")\" -le \"$(revision \"$r/saved.db\")\" ]");
+    }
+    advise_moving_aside(a, r->m, from_backup);
+    advise_block_end(a);
+    advise_block(a, "[ -d \"$r/verified/member\" ]");
+    if (member_has_wal_dir(r->m)) {
+        advise_command(a, "w=%s", advice_directory(a, r->m, "wal-dir"));
+        advise_command(a, "cp -aT \"$r/verified/member/wal\" \"$w\" && sync -f \"$w\"");
+        advise_command(a, "mv -T \"$r/verified/member\" \"$d/member\"");
+    } else {
+        advise_command(a,
+                       "{ mv -T \"$r/verified/member\" \"$d/member\" ||\n"
+                       "  { mv -T \"$d/member.old-%s\" \"$d/member\"; false; }; }",
+                       advice_tag(a));
+    }
+    advise_block_end(a);
+    advise_ok(a);
+}
+
+/* Leases expire while the clients are stopped, so the keys are counted at the restored revision.
+ * No tool of etcd counts the live keys in a file. */
+static void compare(const struct rebuilding *r)
+{
+    struct advice *a = r->a;
+    advise(a, "On %s, check that the new cluster has the restored revision and %s.", r->m->name,
+           r->source == SOURCE_SNAPSHOT ? "as many keys as were saved"
+                                        : "is not empty. Compare the printed number of keys with "
+                                          "what you expect");
+    set_directories(r, false);
+    advise_block(a, "[ ! -e \"$r/compared\" ]");
+    if (r->source == SOURCE_SNAPSHOT) {
+        advise_command(a, r->bumps ? "rev=$(cat \"$r/revision\")"
+                                   : "rev=$(awk '/^\"Revision\"/ {print $3}' \"$r/keys\")");
+        advise_command(a, "count=$(grep '^\"Count\"' \"$r/keys\")");
+        advise_etcdctl(a, r->m, "--rev=\"$rev\" \\\n  " COUNT_KEYS " | grep -Fx \"$count\"");
+    } else {
+        advise_command(a, "rev=$(cat \"$r/revision\")");
+        advise_etcdctl(a, r->m,
+                       COUNT_KEYS " |\n  grep -E '^\"(Revision|Count)\"' | awk -v rev=\"$rev\" \\\n"
+                                  "  '{print; n[NR] = $3} END {exit !(n[1] >= rev && n[2] > 0)}'");
+    }
+    advise_command(a, "touch \"$r/compared\"");
+    advise_block_end(a);
+    advise_ok(a);
+}
+
+static void rebuild(const struct rebuilding *r)
+{
+    struct advice *a = r->a;
+    if (r->source != SOURCE_BACKUP) {
+        save(r);
+    }
+    restore(r);
+    if (r->source != SOURCE_FILE) {
+        advise_stop(a, r->m, advice_old_data(a, r->m));
+    }
+    advise_never_bootstrap(a, r->m);
+    exchange(r);
+    advise_start(a, r->m,
+                 checkup_words(a->profile->mem, "%s %s/member/wal", advice_old_data(a, r->m),
+                               advice_directory(a, r->m, "data-dir")));
+    advise_wait(a, r->m);
+    compare(r);
+    a->effects.needs_comparison = false;
+}
+
+static void rebuild_managed(const struct rebuilding *r)
+{
+    struct advice *a = r->a;
+    if (r->source == SOURCE_SNAPSHOT) {
+        advise(a, "On %s, save its data. Writes that it has not applied are lost.", r->m->name);
+        advise_etcdctl(a, r->m, "--command-timeout=10m snapshot save \"survivor-$(date +%%s).db\"");
+    } else if (r->source == SOURCE_FILE) {
+        advise(a,
+               "On %s, save its data: copy member/snap/db from its data directory. That file has "
+               "no checksum, so the restore must skip the hash check.",
+               r->m->name);
+    }
+    advise(a, "Restore it with the recovery procedure of your distribution, which manages etcd's "
+              "membership. Kubernetes needs a revision bump (--bump-revision with "
+              "--mark-compacted), or else a restart of every controller.");
+    advise_wait(a, r->m);
+    advice_finish(a);
+}
+
+static enum source source_of(const struct profile_member *m, bool from_backup)
+{
+    /* A learner rejects `snapshot save`. */
+    bool responds = m->role == MEMBERSHIP_VOTER && !profile_member_is_silent(m) &&
+                    (m->status.present || !m->status.failed);
+    if (from_backup) {
+        return SOURCE_BACKUP;
+    }
+    return responds ? SOURCE_SNAPSHOT : SOURCE_FILE;
+}
+
+void advise_recovery(struct advice *a, const struct profile_member *m, bool from_backup)
+{
+    const struct profile *p = a->profile;
+    bool is_old_line = version_is_before(p->version, "3.5.0");
+    const struct rebuilding r = {
+        .a = a,
+        .m = m,
+        .source = source_of(m, from_backup),
+        .bumps = !version_is_before(p->version, is_old_line ? "3.4.27" : "3.5.10")};
+    a->effects.left = UINT32_MAX;
+    a->effects.loses_revisions = from_backup;
+    if (p->count > 1) {
+        advise(a,
+               "Fence all members but %s: stop those that have their old data, and keep them from "
+               "starting with it, or you get two clusters.",
+               m->name);
+    }
+    advise(a, "Stop the clients; with Kubernetes, all API servers.");
+    if (from_backup) {
+        advise(
+            a,
+            "Copy your newest backup to %s, and set BACKUP to its path. All later writes are lost.",
+            m->name);
+    }
+    (advice_is_managed(a) ? rebuild_managed : rebuild)(&r);
+    advise(a,
+           "Start the clients; with Kubernetes, also restart the controller managers, schedulers "
+           "and kubelets.");
+    uint32_t remaining = 0;
+    for (size_t i = 0; i < p->count; i++) {
+        const struct profile_member *other = &p->members[i];
+        if (other != m && cause_needs_replacement(other) && !advice_is_managed(a)) {
+            advise_join(a, other, m);
+        } else if (other != m) {
+            remaining |= 1U << i;
+        }
+    }
+    if (a->effects.needs_comparison) {
+        /* The others are compared with the restored member. */
+        a->effects.reference = m;
+        advice_finish(a);
+    }
+    if (remaining != 0) {
+        advise(a,
+               "Add %s again, one at a time, as a learner with an empty data directory. A checkup "
+               "of the new cluster shows the commands.",
+               profile_names(p, remaining));
+    }
+}

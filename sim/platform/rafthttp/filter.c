@@ -139,6 +139,9 @@ static void pass_frame(struct rafthttp_filter *f, const struct rafthttp_faults *
         buf_fini(&f->frame);
         f->frame = whole;
     }
+    if (fate.lost && faults->dropped != NULL) {
+        faults->dropped(faults->data, &f->frames.message);
+    }
     if (!fate.lost) {
         add_chunk(passes ? out : delay(f, faults->now_ns + fate.delay_ns), buf_slice(&f->frame));
     }

@@ -96,6 +96,7 @@ static void on_ended(struct native_tap *tap, struct native_connection *c)
 
 struct native_tap *app_requests_tap(struct simulated *sim)
 {
-    sim->applications_tap = (struct native_tap){on_wrote, on_read, on_ended, NULL};
+    sim->applications_tap =
+        (struct native_tap){.wrote = on_wrote, .read = on_read, .ended = on_ended};
     return &sim->applications_tap;
 }

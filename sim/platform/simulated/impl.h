@@ -2,6 +2,7 @@
 #ifndef SIMULATED_IMPL_H
 #define SIMULATED_IMPL_H
 
+#include "base/map.h"
 #include "host/host.h"
 #include "native/failpoints.h"
 #include "native/native.h"
@@ -24,6 +25,7 @@ struct simulated {
     struct failpoints *failpoints;
     struct polling polling;
     struct native_tap tap;
+    struct map message_routes; /* see message_trace.c */
     struct native_tap applications_tap;
     struct native_program *store; /* the processes of a driver; NULL: there is none */
     struct adapter *adapter;
@@ -102,6 +104,15 @@ void messages_tap(struct simulated *sim);
 
 /* quorated_messages.c */
 enum message_kind quorated_message_kind(struct slice record);
+
+/* message_trace.c: what becomes of a Raft message, at one end of its connection. */
+void message_trace_sent(struct simulated *sim, const struct native_connection *c,
+                        const struct etcd_message *message);
+void message_trace_received(struct simulated *sim, const struct native_connection *c,
+                            const struct etcd_message *message);
+void message_trace_dropped(struct simulated *sim, const struct native_connection *c,
+                           const struct etcd_message *message);
+void message_trace_closed(struct simulated *sim, const struct native_connection *c);
 
 /* idle_polls.c */
 void quiet_begin(struct simulated_task *t, int64_t election_ns);

@@ -6,6 +6,7 @@
 /* One end of a connection that may have such messages. */
 struct tapped {
     struct simulated_task *member;
+    const struct native_connection *connection;
     enum rafthttp_side side;
     struct rafthttp_connection *reader;
     member_id_t stream_to; /* as last reported */
@@ -16,6 +17,11 @@ static void on_message(void *data, enum rafthttp_side sender, const struct etcd_
     const struct tapped *end = data;
     struct simulated_task *t = end->member;
     bool sent = sender == end->side;
+    if (sent) {
+        message_trace_sent(simulated_of(&t->task), end->connection, m);
+    } else {
+        message_trace_received(simulated_of(&t->task), end->connection, m);
+    }
     if (t->message != NULL) {
         t->message(t->polled.view.observer, m, sent);
     }
@@ -35,7 +41,7 @@ static struct tapped *tapped_of(struct simulated *sim, struct native_connection 
     bool of_peers = c->accepted ? c->local_port == t->peer_port : c->remote_port != t->client_port;
     if (c->data == NULL && of_peers && t->polled.poller != NULL) {
         struct tapped *end = c->data = mem_alloc(sim->platform.mem, sizeof(*end));
-        *end = (struct tapped){t, c->accepted ? RAFTHTTP_LISTENER : RAFTHTTP_DIALLER,
+        *end = (struct tapped){t, c, c->accepted ? RAFTHTTP_LISTENER : RAFTHTTP_DIALLER,
                                rafthttp_connection_new(sim->platform.mem, on_message, end), 0};
     }
     return c->data;
@@ -84,11 +90,15 @@ static void on_read(struct native_tap *tap, struct native_connection *c, struct 
 
 static void on_ended(struct native_tap *tap, struct native_connection *c)
 {
+    struct simulated *sim = container_of(tap, struct simulated, tap);
     struct tapped *end = c->data;
     if (end != NULL) {
         report_stream(end, 0);
+        if (!sim->detached) {
+            message_trace_closed(sim, c);
+        }
         rafthttp_connection_free(end->reader);
-        mem_free(container_of(tap, struct simulated, tap)->platform.mem, end);
+        mem_free(sim->platform.mem, end);
     }
 }
 
@@ -101,8 +111,18 @@ static void on_synced(struct native_tap *tap, struct node *node)
     }
 }
 
+static void on_dropped(struct native_tap *tap, struct native_connection *c,
+                       const struct etcd_message *message)
+{
+    struct simulated *sim = container_of(tap, struct simulated, tap);
+    if (!sim->detached) {
+        message_trace_dropped(sim, c, message);
+    }
+}
+
 void messages_tap(struct simulated *sim)
 {
     sim->platform.reads_messages = true;
-    sim->tap = (struct native_tap){on_wrote, on_read, on_ended, on_synced};
+    map_init(&sim->message_routes, sim->platform.mem);
+    sim->tap = (struct native_tap){on_wrote, on_read, on_ended, on_synced, on_dropped};
 }

@@ -137,6 +137,7 @@ struct run *run_new(const struct scenario *s, const struct run_options *options)
     run->journal->platform.wall_start_ns = run->platform->wall_start_ns;
     run->journal->platform.slack_ns = run->platform->slack_ns;
     run->journal->platform.reads_messages = &run->platform->reads_messages;
+    run->journal->platform.messages = &run->platform->messages;
     run->journal->platform.probe_hits = run->platform->probe_hits;
 
     read_timeouts(run);

@@ -41,7 +41,8 @@ struct platform_record {
     ARRAY(const char *) node_names; /* by the number of the node in trace lines, minus 1 */
     int64_t wall_start_ns;          /* the wall clock at the engine's time 0 */
     const uint64_t *probe_hits;
-    const bool *reads_messages; /* between polled members, so far; NULL: no */
+    const bool *reads_messages;         /* between polled members, so far; NULL: no */
+    const struct message_log *messages; /* NULL: there are none */
     ARRAY(struct journal_counter) counters;
     const char *stacks; /* of the member options.stacks_of; NULL: there are none */
     int64_t wall_ns;

@@ -14,9 +14,9 @@
 #include "env/env.h"
 #include "env/observer.h"
 #include "fault/fault.h"
+#include "rafthttp/message_log.h"
 
 struct dns_record;
-struct etcd_message;
 struct target;
 struct image; /* the saved contents of a disk */
 
@@ -168,7 +168,8 @@ struct platform {
     /* True: the messages between polled members are read, so OBS_ROLE, OBS_VOTE and the OBS_COMMIT
      * of leaders come at their exact times. It turns false at a connection that cannot be read. */
     bool reads_messages;
-    int64_t latency_max_ns; /* of a message without faults */
+    struct message_log messages; /* those that were read while a trace was written */
+    int64_t latency_max_ns;      /* of a message without faults */
     int64_t sync_max_ns;
     int64_t wall_start_ns; /* what a wall clock without faults shows at the engine's time 0 */
     /* how late an answer or a polled change may be seen without starvation; 0: exactly */

@@ -109,9 +109,21 @@ static struct rafthttp_filter *filter_of(struct connection *connection)
     return connection->filter;
 }
 
-static struct message_fate fate_of_message(void *end, enum message_kind kind)
+static struct message_fate fate_of_message(void *data, enum message_kind kind)
 {
-    return net_message_fate(end, kind);
+    struct connection *connection = data;
+    return net_message_fate(node_stream_end(&connection->stream), kind);
+}
+
+static void on_dropped(void *data, const struct etcd_message *message)
+{
+    struct connection *connection = data;
+    struct native_tap *tap = connection->native->program->options.tap;
+    if (tap != NULL && tap->dropped != NULL) {
+        struct turn *turn = turn_enter(NULL);
+        tap->dropped(tap, &connection->tapped, message);
+        turn_leave(turn);
+    }
 }
 
 static void release_messages(struct connection *connection, int64_t due_ns)
@@ -136,7 +148,8 @@ static void filter_messages(struct connection *connection, struct slice bytes)
     struct net_end *end = node_stream_end(&connection->stream);
     const struct rafthttp_faults faults = {
         .fate = net_has_message_faults(end) ? fate_of_message : NULL,
-        .data = end,
+        .dropped = on_dropped,
+        .data = connection,
         .now_ns = net_has_message_faults(end) ? env_now_ns(connection->native->env) : 0};
     if (!rafthttp_filter_receive(connection->filter, bytes, &faults, &connection->received)) {
         connection->error = -ECONNRESET;
@@ -295,7 +308,9 @@ static void on_opened(struct env_stream *stream, int status)
     if (status != 0) {
         on_failed(stream, status);
     } else {
-        post(stream->data, STUB_OPENED, 0);
+        struct connection *connection = stream->data;
+        connection->tapped.number = net_connection_number(node_stream_end(stream));
+        post(connection, STUB_OPENED, 0);
     }
 }
 

@@ -40,6 +40,7 @@ static void on_incoming(struct env_listener *handle, struct env_incoming *incomi
     connection->tapped.local_port = listener->port;
     set_remote(connection, address, (uint16_t)port);
     env_stream_accept(native->env, incoming, &connection->stream);
+    connection->tapped.number = net_connection_number(node_stream_end(&connection->stream));
     list_push_back(&listener->waiting, &connection->link);
     listener->waiting_count++;
     struct stub_message *message = native_post(native, STUB_INCOMING, 0);

@@ -273,6 +273,11 @@ struct message_fate link_message_fate(struct link *link, enum message_kind kind)
     return fate;
 }
 
+uint64_t net_connection_number(const struct net_end *end)
+{
+    return end->conn->number;
+}
+
 bool net_has_message_faults(struct net_end *end)
 {
     const struct link *link = end_peer(end)->out.link;

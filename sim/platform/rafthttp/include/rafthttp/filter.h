@@ -9,12 +9,15 @@
 #include "base/mem.h"
 #include "base/slice.h"
 #include "fault/fault.h"
+#include "rafthttp/message.h"
 
 struct rafthttp_filter;
 
 /* The faults of the link over which the bytes arrive. */
 struct rafthttp_faults {
     struct message_fate (*fate)(void *data, enum message_kind kind); /* NULL: there are none */
+    /* Called with each message that is dropped from a stream. May be NULL. */
+    void (*dropped)(void *data, const struct etcd_message *message);
     void *data;
     int64_t now_ns;
 };

@@ -66,7 +66,8 @@ static void read_passed(struct fixture *f, size_t from)
 
 static bool receive(struct fixture *f, struct slice bytes)
 {
-    const struct rafthttp_faults faults = {f->kind != MSG_OTHER ? fate_of : NULL, f, 0};
+    const struct rafthttp_faults faults = {.fate = f->kind != MSG_OTHER ? fate_of : NULL,
+                                           .data = f};
     bool is_open = true;
     for (; is_open && bytes.len > 0; bytes = slice_from(bytes, f->piece_bytes)) {
         size_t from = f->passed.len;

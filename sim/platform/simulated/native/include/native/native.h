@@ -19,11 +19,14 @@
 /* Returns NULL if unmodified programs can run on this machine; otherwise the reason. */
 const char *native_unavailable(void);
 
+struct etcd_message;
+
 /* One end of a TCP connection of a process. */
 struct native_connection {
     struct node *node;
-    uint64_t id;   /* unique among the processes of one native_program */
-    bool accepted; /* false: this process has connected */
+    uint64_t id;     /* unique among the processes of one native_program */
+    uint64_t number; /* in traces, the same at both ends; 0 until it is open */
+    bool accepted;   /* false: this process has connected */
     uint16_t local_port;
     uint16_t remote_port;
     char remote_address[16];
@@ -39,6 +42,9 @@ struct native_tap {
     void (*ended)(struct native_tap *tap, struct native_connection *connection);
     /* An fsync of a file or directory has completed, and the program does not know that yet. */
     void (*synced)(struct native_tap *tap, struct node *node);
+    /* A fault has dropped this message of etcd, which the program would have read. */
+    void (*dropped)(struct native_tap *tap, struct native_connection *connection,
+                    const struct etcd_message *message);
 };
 
 struct native_options {

@@ -145,6 +145,9 @@ void net_accept(struct net_end *end, const struct net_events *events, void *owne
 /* Writes "address:port" of the peer to `out`, for logs. */
 void net_remote(const struct net_end *end, char *out, size_t size);
 
+/* Returns the number of the connection in traces, which is the same at both ends. */
+uint64_t net_connection_number(const struct net_end *end);
+
 /* The network does not know the messages in a stream. So the receiver asks whether the link to its
  * end has faults with `messages`, and what they do to each message. */
 bool net_has_message_faults(struct net_end *end);
